@@ -44,6 +44,7 @@ export async function benchBackup(): Promise<readonly BenchResult[]> {
     const taken = await peakOf(folder, identity, 'backup --to backups --world world.json --output json');
     return [taken, await peakOf(folder, identity, `backup verify ${JSON.parse(taken.stdout).location}`)];
   };
+
   try {
     await sockets.settled();
     const small = await both();
@@ -65,6 +66,7 @@ async function peakOf(cwd: string, identity: string, words: string): Promise<Pea
     env: { ...benchEnvironment(), SOPS_AGE_KEY: identity },
   });
   const mebibytes = Number(readFileSync(join(cwd, 'peak'), 'utf8')) / 1024;
+
   return { mebibytes, seconds: (performance.now() - start) / 1000, stdout };
 }
 

@@ -12,6 +12,7 @@ const ROUNDS = 41;
 export async function benchBinary(): Promise<readonly BenchResult[]> {
   const binary = await buildBinary();
   const folder = mkdtempSync(join(tmpdir(), 'ichor-bench-'));
+
   try {
     writeFileSync(join(folder, 'cluster.yaml'), sparse.ichor(5));
     return ['--version', 'check'].map((word) => {
@@ -20,6 +21,7 @@ export async function benchBinary(): Promise<readonly BenchResult[]> {
         npm: run(ichor(word), folder),
       }));
       const ms = (side: 'single' | 'npm'): string => median(rounds.map((round) => round[side])).toFixed(0);
+
       return {
         name: `ichor ${word}, single executable over npm package`,
         value: median(rounds.map(({ single, npm }) => single / npm)),

@@ -30,10 +30,12 @@ async function bringUp(size: number, maxPercent: number): Promise<BenchResult> {
   writeFileSync(join(folder, 'latencies.json'), JSON.stringify(LATENCIES));
   writeFileSync(join(folder, 'cluster.yaml'), specOf(size));
   const simulator = startIchor(folder, 'sim', '--latencies', 'latencies.json');
+
   try {
     await said(simulator, 'SIMULATED');
     await inMaintenance(join(folder, 'world.json'), size);
     const apply = await ichor(folder, 'apply', '--yes', '--plaintext', '--output', 'json');
+
     return {
       name: `orchestration overhead, ${size} nodes`,
       value: ((apply.totalMs - ownMs) / ownMs) * 100,

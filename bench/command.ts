@@ -28,6 +28,7 @@ export async function ichor(folder: string, ...words: readonly string[]): Promis
   const totalMs = performance.now() - begin;
   if (code !== 0)
     throw new Error(`ichor ${words.join(' ')} ended with ${String(code)}: ${stdout.slice(-600)}${stderr}`);
+
   return { stdout, totalMs, firstMs: firstMs ?? totalMs };
 }
 

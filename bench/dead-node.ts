@@ -16,12 +16,15 @@ export function benchDeadNode(): Promise<readonly BenchResult[]> {
 
 async function measure(cluster: RealCluster): Promise<readonly BenchResult[]> {
   if (!cluster.isRunning(DEAD)) throw new Error(`the bench needs three control planes, and ${DEAD} is not running`);
+
   const healthy = await medians(cluster, 0);
   await cluster.kill(DEAD);
+
   try {
     // All rounds must meet the same state, so Kubernetes has to notice first.
     const noticed = `kubectl --server https://${addressOf('cp-1')}:6443 wait node/${DEAD} --for=condition=Ready=Unknown`;
     await cluster.output('timeout', '150', 'sh', '-c', `until ${noticed}; do sleep 1; done`);
+
     return (await medians(cluster, 3)).map((dead, index) => ({
       name: `\`ichor ${VERBS[index]}\` with a dead node, against the healthy cluster`,
       value: dead / (healthy[index] ?? Number.NaN),
@@ -40,6 +43,7 @@ async function medians(cluster: RealCluster, exitCode: number): Promise<readonly
     while (times.length < ROUNDS) times.push(await seconds(cluster, ['ichor', verb], exitCode));
     results.push(median(times));
   }
+
   return results;
 }
 
@@ -52,5 +56,6 @@ async function seconds(cluster: RealCluster, command: readonly string[], exitCod
   await once(child, 'close');
   if (child.exitCode !== exitCode || (exitCode !== 0 && !report.includes(DEAD)))
     throw new Error(`${command.join(' ')} ended with the exit code ${child.exitCode}:\n${report}`);
+
   return (performance.now() - start) / 1000;
 }

@@ -43,6 +43,7 @@ export function fluxRepository(size: number): ReadonlyMap<string, string> {
       stringify({ apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'settings' }, data }),
     ],
   ]);
+
   for (const [name, [namespace, values]] of [...Object.entries(CHAIN), ...others]) {
     const [list, folder] = [`kubernetes/apps/${namespace}/kustomization.yaml`, `kubernetes/apps/${namespace}/${name}`];
     const start = `namespace: ${namespace}\ncomponents: [../../common]\nresources:\n`;
@@ -57,6 +58,7 @@ export function fluxRepository(size: number): ReadonlyMap<string, string> {
       )
       .set(`${folder}/app/helmrelease.yaml`, release(name, { chartRef: { kind: 'OCIRepository', name }, values }));
   }
+
   return files;
 }
 
@@ -73,6 +75,7 @@ function applicationValues(name: string): object {
     securityContext: { allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: { drop: ['ALL'] } },
     resources: { requests: { cpu: '10m' }, limits: { memory: '512Mi' } },
   };
+
   return {
     controllers: { [name]: { containers: { app: container } } },
     service: { app: { ports: { http: { port: 80 } } } },

@@ -30,10 +30,12 @@ export async function benchHistory(): Promise<readonly BenchResult[]> {
     ).toString();
     if (!said.includes('in the clear: trustd-token')) throw new Error(`the leak was not found: ${said}`);
   };
+
   try {
     execFileSync('git', ['init', '--quiet', '--initial-branch=main'], options);
     execFileSync('git', ['fast-import', '--quiet'], { ...options, input: await historyFor(recipient) });
     execFileSync('git', ['reset', '--quiet', '--hard'], options);
+
     // Packs it as a server would.
     execFileSync('git', ['repack', '-adfq'], options);
     const rounds = Array.from({ length: ROUNDS }, () => ({
@@ -41,6 +43,7 @@ export async function benchHistory(): Promise<readonly BenchResult[]> {
       'secrets.sops.yaml': secondsOf(() => check('secrets.sops.yaml')),
       '--git': secondsOf(() => check('--git')),
     }));
+
     return (['secrets.sops.yaml', '--git'] as const).map((what) => ({
       name: `ichor secrets check ${what} on ${COMMITS} commits, against git log --all -p`,
       value: median(rounds.map((round) => round[what] / round.log)),
@@ -68,6 +71,7 @@ async function historyFor(recipient: string): Promise<string> {
   files.set('cluster.yaml', `${specOf(3).replace(/^secrets:.*\n/m, '')}secrets: secrets.sops.yaml\n`);
   files.set('.sops.yaml', `creation_rules: [{ age: ${recipient} }]\n`);
   files.set('secrets.sops.yaml', await encryptSops(renderBundle(bundle), { recipients: [recipient] }, context));
+
   for (let index = 0; index < SECRETS; index += 1) {
     const values = `  host: db.example\n  password: p${randomBytes(12).toString('hex')}\n  token: t${randomBytes(20).toString('hex')}\n`;
     const plain = `kind: Secret\nmetadata:\n  name: s${index}\nstringData:\n${values}`;
@@ -76,12 +80,15 @@ async function historyFor(recipient: string): Promise<string> {
       await encryptSops(plain, { recipients: [recipient], rule: SECRET_VALUES_RULE }, context),
     );
   }
+
   files.set('notes.txt', bundle.trustdinfo.token);
   const changes = [[...files].map(([path, text]) => changeOf(path, text)).join(''), 'D notes.txt\n'];
+
   while (changes.length < COMMITS) {
     const [path = '', text = ''] = releases[changes.length % releases.length] ?? [];
     changes.push(changeOf(path, `${text}# update ${changes.length}\n`));
   }
+
   return changes
     .map(
       (change, index) =>

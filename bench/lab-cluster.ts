@@ -12,6 +12,7 @@ export async function onLabCluster<T>(measure: (cluster: RealCluster) => Promise
   builtIchor();
   const running = findCluster();
   if (running !== undefined) return measure(running);
+
   const { cluster } = await startCluster({ controlPlanes: 3, workers: 0 });
   try {
     await cluster.output('ichor', 'apply', '--yes');

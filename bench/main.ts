@@ -43,11 +43,13 @@ const names = process.argv.slice(2).filter((word) => !word.startsWith('--'));
 const results: BenchResult[] = [];
 for (const [name, run] of Object.entries(BENCHES)) {
   if (names.length > 0 && !names.includes(name)) continue;
+
   const why = names.length === 0 ? whyNotUnasked(name) : undefined;
   if (why !== undefined) {
     process.stderr.write(`${name}: not measured: ${why}\n`);
     continue;
   }
+
   process.stderr.write(`${name} …\n`);
   results.push(...(await run()));
 }

@@ -49,12 +49,14 @@ async function compare(sides: Sides, unit: string, { name, other, atLeast }: Goa
     for (const [side, measure] of round % 2 === 0 ? order : order.toReversed()) figures.set(side, await measure());
     rounds.push(figures);
   }
+
   const rateIn = (round: ReadonlyMap<string, Figure>, side: string): number => round.get(side)?.rate ?? 0;
   const described = (side: string): string => {
     const processorUs = median(rounds.flatMap((round) => round.get(side)?.processorUs ?? []));
     const rate = median(rounds.map((round) => rateIn(round, side)));
     return `${side} ${rate.toPrecision(3)} (${processorUs.toPrecision(2)} µs of processor time each)`;
   };
+
   return {
     name,
     value: median(rounds.map((round) => rateIn(round, 'ichor') / rateIn(round, other))),
@@ -70,9 +72,11 @@ async function measureScripts(place: Place): Promise<BenchResult> {
     const { answers, seconds, processorUs } = await load(place, server, [path, 16, FEW]);
     return { rate: answers / seconds, processorUs };
   };
+
   // Until each machine has asked: its first request also writes its script, a line of output and its timeline.
   await warmUp(place, 'ichor', [path, 16, FEW], 200_000);
   const name = `iPXE scripts against matchbox, ${FEW} machines`;
+
   return compare({ ichor: ask('ichor'), matchbox: ask('matchbox') }, 'a second', {
     name,
     other: 'matchbox',
@@ -88,6 +92,7 @@ async function measureImage(place: Place): Promise<BenchResult> {
   await warmUp(place, 'ichor', [place.image, 1, 1], 100);
   const sides = { ichor: fetch('ichor', place.image), nginx: fetch('nginx', '/image') };
   const name = 'an image of 100 MiB against nginx with sendfile';
+
   return compare(sides, 'MB/s', { name, other: 'nginx', atLeast: 0.4 });
 }
 
@@ -129,6 +134,7 @@ async function inPlace({ lan }: Place, words: readonly string[]): Promise<string
   child.stdout.on('data', (piece: Buffer) => (said += piece.toString()));
   const [code] = await once(child, 'close');
   if (code !== 0) throw new Error(`${words.join(' ')} ended with ${code}`);
+
   return said;
 }
 
@@ -144,6 +150,7 @@ async function switchOn(place: Place): Promise<readonly BenchResult[]> {
     Number(/VmHWM:\s+(\d+)/.exec(readFileSync(`/proc/${place.pids.get('alone')}/status`, 'utf8'))?.[1]) / 1_024;
   const name = `${MANY} machines switched on at once`;
   const problem = problems.length === 0 ? '' : `; ${problems.length} were not: ${[...new Set(problems)].join('; ')}`;
+
   return [
     {
       name: `${name}: those that were served`,

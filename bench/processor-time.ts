@@ -16,6 +16,7 @@ export async function processorSeconds(cwd: string, words: readonly string[], ex
   child.stderr.on('data', (chunk: Buffer) => (output += chunk.toString()));
   const [code] = await once(child, 'close');
   if (code !== exit) throw new Error(`${words.join(' ')} ended with ${String(code)}: ${output.slice(-1_500)}`);
+
   const parts = [...times.matchAll(/(\d+)m([\d.]+)s/g)].slice(-2);
   return parts.reduce((sum, [, minutes, seconds]) => sum + Number(minutes) * 60 + Number(seconds), 0);
 }

@@ -23,6 +23,7 @@ export async function benchRender(): Promise<readonly BenchResult[]> {
   // talhelper reads its `.gitignore` again for every node. That would be most of its time, and says nothing about rendering.
   const talhelper = { command: await buildReal('talhelper-3.1.16'), args: [...GENCONFIG, '--no-gitignore'] };
   const folder = mkdtempSync(join(tmpdir(), 'ichor-bench-'));
+
   try {
     run(ichor('secrets', 'generate', '--plaintext', '-o', 'secrets.yaml'), folder);
     return [sparse, patched].map((cluster) => compare(cluster, talhelper, folder));
@@ -39,6 +40,7 @@ function compare(cluster: BenchCluster, talhelper: Program, folder: string): Ben
     return { ours: run(ichor('render', '--to', 'out'), folder), theirs: run(talhelper, folder) };
   });
   const ms = (side: 'ours' | 'theirs'): string => median(rounds.map((round) => round[side])).toFixed(0);
+
   return {
     name: `talhelper genconfig --no-gitignore over ichor render, ${NODES} ${cluster.name} nodes`,
     value: median(rounds.map(({ ours, theirs }) => theirs / ours)),

@@ -20,9 +20,11 @@ export async function benchRepository(): Promise<readonly BenchResult[]> {
   const top = mkdtempSync(join(tmpdir(), 'ichor-bench-'));
   const folders = [CHAIN_SIZE, USUAL, LARGE].map((size) => written(join(top, String(size)), size));
   const [first = ''] = folders;
+
   try {
     const rehearsals = await inTurn(folders, ['rehearse', '--speed', '200'], 0);
     const simulator = startIchor(first, 'sim', '--speed', '200');
+
     try {
       await said(simulator, 'SIMULATED');
       await inMaintenance(join(first, 'world.json'), 3);

@@ -53,6 +53,7 @@ async function withCluster<T>(size: number, measure: (folder: string) => Promise
   writeFileSync(join(folder, 'secrets.yaml'), renderBundle(bundle), { mode: 0o600 });
   const simulation = createSimulation({ clock: wallClock, seed: state.seed, machines: [], state });
   const sockets = openSockets({ simulation, speed: 1, worldFile: join(folder, 'world.json') });
+
   try {
     await sockets.settled();
     return await measure(folder);
@@ -77,10 +78,12 @@ async function lookInTurn(small: string, large: string): Promise<{ readonly few:
     many.push(await look(large));
     few.push(await look(small));
   }
+
   const mediansOf = (all: readonly Looks[]): Looks => ({
     observeMs: median(all.map(({ observeMs }) => observeMs)),
     statusMs: median(all.map(({ statusMs }) => statusMs)),
   });
+
   return { few: mediansOf(few), many: mediansOf(many) };
 }
 
@@ -93,6 +96,7 @@ async function look(folder: string): Promise<Looks> {
     .split('\n')
     .map((line): RunEvent => JSON.parse(line));
   const timeOf = (wanted: RunEvent['kind']): number => events.find(({ kind }) => kind === wanted)?.time ?? Number.NaN;
+
   return { observeMs: timeOf('observed') - timeOf('run-started'), statusMs };
 }
 

@@ -27,6 +27,7 @@ export interface SimulatedCluster {
 export async function bringUpSimulated(spec: string, latencies: Partial<Latencies> = {}): Promise<SimulatedCluster> {
   const { cluster } = await loadCluster({ path: 'cluster.yaml', readFile: () => spec });
   if (cluster === undefined) throw new Error('the cluster of the bench does not load');
+
   const clock = createVirtualClock({ startMs: Date.now() - LONGEST_MS });
   const bundle = await generateBundle({
     talos: cluster.talos,
@@ -45,11 +46,13 @@ export async function bringUpSimulated(spec: string, latencies: Partial<Latencie
   for (const name of simulation.names) simulation.power(name, 'on');
   await until((machines) => machines.every(({ stage }) => stage === 'maintenance'));
   const start = clock.now();
+
   for (const [name, { config }] of configs) {
     const request = { text: config, mode: 'auto', isDryRun: false } as const;
     const reply = simulation.act(name, (turn) => applyConfiguration(turn, request, simulation.validator));
     if (reply.kind === 'refused') throw new Error(`${name} refuses its config: ${JSON.stringify(reply)}`);
   }
+
   const [first] = cluster.nodes.filter(({ role }) => role === 'controlplane');
   await until((machines) => {
     const { stage } = machines.find(({ name }) => name === first?.name) ?? {};
@@ -62,6 +65,7 @@ export async function bringUpSimulated(spec: string, latencies: Partial<Latencie
       machines.every(({ nodeReady }) => nodeReady) && machines.filter(({ isVoter }) => isVoter).length === voters,
   );
   simulation.close();
+
   return { bundle, state: simulation.world(), ownMs: clock.now() - start };
 }
 
@@ -73,6 +77,7 @@ export function specOf(size: number): string {
     return `  node-${index}: { role: ${role}, platform: metal, address: 10.20.${rack}.${place}, mac: "${mac}", install: { disk: { serial: S${index} } } }`;
   });
   const room = size > 100 ? 'subnet: 10.20.0.0/20, pods: 10.240.0.0/12' : 'subnet: 10.20.0.0/24';
+
   return `ichor: 1
 name: bench
 endpoint: https://10.20.0.10:6443

@@ -16,6 +16,7 @@ const NODES = 5;
 export async function benchSmall(): Promise<readonly BenchResult[]> {
   const talhelper = await buildReal('talhelper-3.1.16');
   const folder = mkdtempSync(join(tmpdir(), 'ichor-bench-'));
+
   try {
     run(ichor('secrets', 'generate', '--plaintext', '-o', 'secrets.yaml'), folder);
     writeFileSync(join(folder, 'cluster.yaml'), sparse.ichor(NODES));
@@ -29,12 +30,14 @@ export async function benchSmall(): Promise<readonly BenchResult[]> {
     };
     const took = new Map<string, number>();
     const waited = new Map<string, number>();
+
     for (let round = 0; round < ROUNDS; round += 1)
       for (const [name, program] of Object.entries(programs)) {
         const before = childrenMs();
         waited.set(name, (waited.get(name) ?? 0) + run(program, folder) / ROUNDS);
         took.set(name, (took.get(name) ?? 0) + (childrenMs() - before) / ROUNDS);
       }
+
     return (['check', 'render'] as const).map((command) => resultOf(command, took, waited));
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -51,6 +54,7 @@ function resultOf(
     .map(([name, ms]) => `${name} ${ms.toFixed(0)} (${took.get(name)?.toFixed(0)}) ms`)
     .join(', ');
   const detail = `means of ${ROUNDS} rounds, wall time (processor time): ${times}`;
+
   return {
     name: `ichor ${command} over talhelper genconfig, ${NODES} nodes`,
     value: ours / theirs,

@@ -22,6 +22,7 @@ export async function benchTalosBringUp(): Promise<readonly BenchResult[]> {
   const rounds: Round[] = [];
   while (rounds.length < ROUNDS) rounds.push(await measure());
   const shares = rounds.map(({ sent, healthy, done }) => (100 * (sent + Math.max(0, done - healthy))) / done);
+
   return [
     {
       name: "Ichor's share of the bring-up of a real cluster",
@@ -55,20 +56,25 @@ async function measure(): Promise<Round> {
     const ended = once(apply, 'close').then(now);
     let sent: number | undefined;
     let healthy: Promise<number | undefined> | undefined;
+
     for await (const line of apply.stdout === null ? [] : createInterface(apply.stdout)) {
       const { kind, step = '', condition } = JSON.parse(line);
       if (kind === 'step-progress' && step.startsWith('apply-config')) sent ??= now();
+
       // talosctl gives up when the node restarts its API with a new certificate.
       if (kind === 'step-done' && step.startsWith('bootstrap-etcd'))
         healthy ??= cluster
           .output('timeout', '600', 'sh', '-c', `until ${healthCommand()}; do sleep 1; done`)
           .then(now, () => undefined);
+
       if (kind === 'step-done' || condition?.state === 'failed')
         process.stderr.write(`  ${now().toFixed(1)} s ${step || condition.message}\n`);
     }
+
     const [done, judged] = [await ended, await healthy];
     if (apply.exitCode !== 0 || sent === undefined || judged === undefined)
       throw new Error(`the bring-up did not end well: Ichor's exit code is ${apply.exitCode}`);
+
     const round = { sent, healthy: judged, done };
     process.stderr.write(`  ${describe(round)}\n`);
     return round;

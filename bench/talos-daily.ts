@@ -21,6 +21,7 @@ async function measure(cluster: RealCluster): Promise<readonly BenchResult[]> {
   const health = [HEALTH, ...workers.map((node) => `--worker-nodes ${addressOf(node)}`)].join(' ');
   const daily = await medians(cluster, [health, ...Object.keys(BOUNDS), WITHOUT_FILE], ROUNDS);
   const probing = await medians(cluster, [PROBING], 3);
+
   return [
     ...Object.entries(BOUNDS).map(([command, atMost]): BenchResult => ({
       name: `\`${command}\` against \`talosctl health\``,
@@ -53,5 +54,6 @@ async function medians(
       await cluster.output(...command.split(' '));
       if (round > 0) own.push(performance.now() - start);
     }
+
   return (command) => median(times.get(command) ?? []);
 }

@@ -28,6 +28,7 @@ export async function benchTalosUpgrade(): Promise<readonly BenchResult[]> {
   builtIchor();
   const running = findCluster();
   if (running !== undefined) return measure(running);
+
   const { cluster } = await startCluster({ controlPlanes: 0, workers: 0, hasVm: true, talos: OLDER });
   try {
     await cluster.output('ichor', 'apply', '--yes');
@@ -39,6 +40,7 @@ export async function benchTalosUpgrade(): Promise<readonly BenchResult[]> {
 
 async function measure(cluster: RealCluster): Promise<readonly BenchResult[]> {
   if (cluster.vm.kind.role !== 'alone') throw new Error(`this bench needs ${VM.name} as the only node`);
+
   if (!cluster.vm.hasSnapshot(SNAPSHOT)) {
     await requireTalos(cluster, OLDER);
     // This also pulls the image of the test pods, so that neither side is timed for that.
@@ -47,6 +49,7 @@ async function measure(cluster: RealCluster): Promise<readonly BenchResult[]> {
     await cluster.stop(VM.name);
     cluster.vm.saveSnapshot(SNAPSHOT);
   }
+
   const path = join(cluster.folder, 'cluster.yaml');
   const changes = { talos: `v${NEWER}`, podImages: { test: 'busybox' }, accept: [KNOWN_BAD_ACCEPTED] };
   writeFileSync(path, stringify({ ...parse(readFileSync(path, 'utf8')), ...changes }));
@@ -61,6 +64,7 @@ async function measure(cluster: RealCluster): Promise<readonly BenchResult[]> {
     unit: 'ratio',
     detail: `${seconds(ours.ms)}, and ${seconds(ms)} with talosctl`,
   });
+
   return [
     against('its health check passes', theirs.healthyMs),
     { ...against('a pod resolves a name', theirs.resolvedMs), limit: { atMost: 1.1 } },
@@ -82,6 +86,7 @@ async function withIchor(cluster: RealCluster) {
   const events: readonly RunEvent[] = JSON.parse(`[${said.trim().replaceAll('\n', ',')}]`);
   const probes = events.filter((event) => event.kind === 'step-done' && event.evidence.includes('and DNS work on'));
   if (probes.length < 2) throw new Error(`a pod probe did not pass: see upgrade-events.jsonl in ${cluster.folder}`);
+
   const [installer = ''] = new RegExp(`[^" ]+/metal-installer/\\w+:v${NEWER}`).exec(said) ?? [];
   return { ms: end - start, installer, parts: partsOf(events, start, end) };
 }
@@ -95,6 +100,7 @@ async function withTalosctl(cluster: RealCluster, installer: string) {
     resolveNameInPod(cluster).then(() => Date.now() - start),
   ]);
   await removePod(cluster);
+
   return { healthyMs, resolvedMs };
 }
 
@@ -130,6 +136,7 @@ async function fromSnapshot<T>(
   await requireTalos(cluster, OLDER);
   const result = await upgrade();
   await requireTalos(cluster, NEWER);
+
   return { ...result, bootMs: lastBootMs(cluster) };
 }
 

@@ -55,6 +55,7 @@ const BY_HAND: Way = {
       `timeout 300 sh -c 'until ${FIRST} bootstrap; do sleep 1; done'`,
       `${FIRST} health --control-plane-nodes ${addresses(true)} --worker-nodes ${addresses(false)}`,
     ];
+
     return cluster.output('sh', '-ec', script.join('\n'));
   },
   upgrade: (cluster) => cluster.output(...FIRST.split(' '), 'upgrade-k8s', '--to', newer),
@@ -70,6 +71,7 @@ export async function benchTalos(): Promise<readonly BenchResult[]> {
     detail: `${own.toFixed(1)} s, and ${other.toFixed(1)} s with ${peer}`,
   });
   const gaps = `talosctl upgrade-k8s; gaps in seconds: [${ours.gaps.join(', ')}] and [${theirs.gaps.join(', ')}]`;
+
   return [
     ratio(`Kubernetes ${older} to ${newer}`, ours.upgrade, theirs.upgrade, 'talosctl upgrade-k8s'),
     ratio('endpoint without an answer in that upgrade', sum(ours.gaps), sum(theirs.gaps), gaps),
@@ -87,6 +89,7 @@ async function measure(name: string, way: Way): Promise<Figures> {
     const upgrade = await seconds(`${name}: upgrade`, () => way.upgrade(cluster));
     const gaps = await endProbe();
     await requireKubelets(cluster, newer);
+
     return { upgrade, gaps };
   } finally {
     await cluster.down();
@@ -129,6 +132,7 @@ async function probeEndpoint(cluster: RealCluster): Promise<() => Promise<readon
   probe.stdout?.setEncoding('utf8').on('data', (text: string) => (samples += text));
   while (samples === '' && probe.exitCode === null) await wait(PROBE_MS);
   if (!samples.startsWith('+')) throw new Error('the endpoint does not answer before the upgrade');
+
   return async () => {
     if (probe.exitCode !== null) throw new Error('the probe of the endpoint ended during the upgrade');
     probe.kill();

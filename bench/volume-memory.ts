@@ -23,6 +23,7 @@ export async function benchVolumeMemory(): Promise<readonly BenchResult[]> {
 
     const results: BenchResult[] = [];
     await peakMiB(folder, 'init');
+
     for (const words of [
       'backup data',
       'backup data',

@@ -34,6 +34,7 @@ export function benchVolumeRestore(): Promise<readonly BenchResult[]> {
 async function install(cluster: RealCluster): Promise<void> {
   const path = join(cluster.folder, 'cluster.yaml');
   const file = parse(readFileSync(path, 'utf8'));
+
   if (file.features?.['volume-backup'] === undefined) {
     writeFileSync(path, stringify({ ...file, ...(await prepareVolumeBackup(cluster)) }));
     await cluster.output('ichor', 'apply', '--yes');
@@ -55,6 +56,7 @@ async function measure(cluster: RealCluster, megabytes: number): Promise<{ resul
 
   await inPod(`cd /data && for n in $(seq 20); do head -c ${megabytes * 50_000} /dev/urandom >$n; done`);
   if (!(await runNightlyJob(cluster, NODE))) throw new Error(`the backup of ${name} has failed`);
+
   await inPod('cd /data && rm * && echo afresh >note');
 
   const theirs = await timeRestic(cluster, name);
@@ -65,6 +67,7 @@ async function measure(cluster: RealCluster, megabytes: number): Promise<{ resul
 
   if ((await inPod('cat /data/* | wc -c')).trim() !== String(megabytes * 1e6))
     throw new Error(`${name} was not restored`);
+
   await cluster.output('kubectl', 'delete', '-f', manifest);
 
   const result = {

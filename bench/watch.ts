@@ -18,6 +18,7 @@ function resultsOf(small: Watched, large: Watched): readonly BenchResult[] {
     limit: { atMost: 12 },
     detail: `${many.toFixed(0)} and ${few.toFixed(0)} ms`,
   };
+
   return [time, ...memoryOf('100', small), ...memoryOf('1,000', large)];
 }
 

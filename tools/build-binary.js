@@ -50,6 +50,7 @@ function makeBlob() {
   };
   writeFileSync(join(work, 'sea.json'), JSON.stringify(config));
   run(process.execPath, ['--experimental-sea-config', join(work, 'sea.json')]);
+
   return readFileSync(config.output);
 }
 
@@ -60,6 +61,7 @@ async function inject(blob, executable) {
   if (isMac) run('codesign', ['--remove-signature', executable]);
   if (!isMac) process.stderr.write('Adding Ichor to Node.js. Warnings about ".note" sections are harmless.\n');
   await postject.inject(executable, 'NODE_SEA_BLOB', blob, { sentinelFuse: FUSE, machoSegmentName: 'NODE_SEA' });
+
   // Apple silicon runs no unsigned program. An ad hoc signature needs no account.
   if (isMac) run('codesign', ['--sign', '-', executable]);
 }

@@ -82,6 +82,7 @@ function bundle(input, codeSplitting) {
 function checkBudget({ fileName, code, modules }) {
   const [size, budget = Infinity] = [Buffer.byteLength(code), BUDGETS[fileName]];
   if (size <= budget) return;
+
   const largest = Object.entries(modules)
     .toSorted(([, one], [, other]) => other.renderedLength - one.renderedLength)
     .slice(0, 10)
@@ -103,16 +104,19 @@ function writeCodeCache() {
     'secrets generate --plaintext --talos-version v1.6.0',
     'render --to out',
   ];
+
   for (const command of commands) {
     const args = [join(fresh, 'main.cjs'), ...command.split(' ')];
     const run = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8', env });
     if (run.status !== 0)
       throw new Error(`the program that was built does not run:\nichor ${command}\n${run.stdout}${run.stderr}`);
   }
+
   for (const file of readdirSync(folder, { recursive: true }).filter((name) => name.endsWith('.cache'))) {
     renameSync(join(folder, file), join(fresh, basename(file)));
     chmodSync(join(fresh, basename(file)), 0o644);
   }
+
   rmSync(folder, { recursive: true });
 }
 
@@ -138,5 +142,6 @@ function licencesOf(inputs) {
     return `${name} ${version} (${license})\n\n${text === '' ? noticesIn(folder, inputs) : text}`;
   });
   const line = '-'.repeat(80);
+
   return `The files in this folder hold code of these packages.\n\n${texts.map((text) => `${line}\n${text}\n`).join('\n')}`;
 }

@@ -43,6 +43,7 @@ export function readGuide(markdown: string): readonly GuideBlock[] {
     const text = groups['body'] ?? groups['hidden'] ?? '';
     const options = optionsOf(groups['mark'] ?? groups['info'] ?? '');
     const name = options['file'];
+
     if (name !== undefined) blocks.push({ kind: 'file', line, name, text });
     else if ('run' in options) blocks.push(shellBlock(options, line, text));
     else if ('output' in options)
@@ -52,6 +53,7 @@ export function readGuide(markdown: string): readonly GuideBlock[] {
       blocks[blocks.indexOf(shell)] = { ...shell, expected: [...shell.expected, ...text.trimEnd().split('\n')] };
     }
   }
+
   return blocks;
 }
 
@@ -63,6 +65,7 @@ export function renderScript(blocks: readonly GuideBlock[]): string {
   const parts = blocks.map((block, index) => {
     if (block.kind === 'output') return '';
     if (block.kind === 'file') return `cat >'${block.name}' <<'END_OF_${index}'\n${block.text}END_OF_${index}\n`;
+
     const { line, text, exit } = block;
     return `echo '@@ ${line}'; failures=0
 {
@@ -91,6 +94,7 @@ export function updateGuide(markdown: string, output: string): string {
     if (masked(real.join('\n')) !== masked(block.text))
       lines.splice(block.line, block.text.split('\n').length - 1, ...real);
   }
+
   return lines.join('\n');
 }
 
@@ -125,6 +129,7 @@ function excerpt(printed: string, { line, options }: OutputBlock): readonly stri
     .join('\n')
     .replace(/^\n+|\s+$/g, '');
   if (shown === '') throw new Error(`line ${line}: its options select nothing of:\n${printed}`);
+
   return [...shown.split('\n').map((text) => text.trimEnd()), ...(chosen.length > Number(head) ? [CUT] : [])];
 }
 

@@ -8,6 +8,7 @@ const api = new API({ cwd: process.cwd() });
 try {
   const configs = process.argv.slice(2).map((path) => resolve(path));
   if (configs.length === 0) throw new Error('Name at least one tsconfig.json.');
+
   const snapshot = api.updateSnapshot({ openProjects: configs });
   for (const config of configs) {
     const project = snapshot.getProject(config);

@@ -36,6 +36,7 @@ function check(lines: readonly string[], options: object = {}): { status: number
   writeFileSync(join(cwd, 'declared.d.ts'), DECLARATIONS);
   writeFileSync(join(cwd, 'cars.ts'), lines.join('\n'));
   const { status, stdout } = spawnSync(process.execPath, [SCRIPT, 'tsconfig.json'], { cwd, encoding: 'utf8' });
+
   return { status, errors: stdout.split('\n').filter((line) => line !== '') };
 }
 

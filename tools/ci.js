@@ -15,6 +15,7 @@ function installNode24() {
   const name = `node-linux-${process.arch}`;
   const bin = join(cache, 'node_modules', name, 'bin');
   if (existsSync(join(bin, 'node'))) return bin;
+
   mkdirSync(cache, { recursive: true });
   run('npm', [
     'install',
@@ -26,5 +27,6 @@ function installNode24() {
     '--loglevel=error',
     `${name}@${version}`,
   ]);
+
   return bin;
 }

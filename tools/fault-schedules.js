@@ -55,6 +55,7 @@ function sharesOf(start, end) {
     if (!all.has(key)) all.set(key, { property, ranges: [] });
     all.get(key).ranges.push(`${Math.max(start, block * BLOCK)}-${Math.min(end, (block + 1) * BLOCK - 1)}`);
   }
+
   return [...all.values()];
 }
 
@@ -90,6 +91,7 @@ function run({ property, ranges }) {
   });
   let text = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => (text += data));
+
   return new Promise((resolve) => {
     child.on('close', (code) => {
       if (code !== 0) isBroken = true;

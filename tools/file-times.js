@@ -8,8 +8,10 @@ export default class FileTimes {
     const seconds = (collectDuration + setupDuration + duration) / 1000;
     appendFileSync(process.env.ICHOR_FILE_TIMES, `${seconds.toFixed(1)}\t${module.relativeModuleId}\n`);
     if (module.state() !== 'failed') return;
+
     const tests = [...module.children.allTests('failed')];
     for (const test of tests) noteFailure(`${module.relativeModuleId} > ${test.fullName}`, test.result().errors);
+
     // A hook that fails leaves its error on its suite.
     const errors = [module, ...module.children.allSuites()].flatMap((suite) => suite.errors());
     if (tests.length === 0) noteFailure(module.relativeModuleId, errors);

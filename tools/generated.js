@@ -21,8 +21,10 @@ const state = (paths) =>
 let failed = !isApi && !isProtoFresh();
 for (const [script, paths] of Object.entries(GENERATORS)) {
   if (scripts[script] === undefined) continue;
+
   const before = state(paths);
   const result = spawnSync('npm', ['run', '--silent', script], { cwd: root, encoding: 'utf8' });
+
   if (result.status !== 0) {
     process.stderr.write(`npm run ${script} failed:\n${result.stdout}${result.stderr}\n`);
     failed = true;

@@ -10,12 +10,14 @@ import { root } from './install.js';
 /** Puts a real folder back in place of the link. It does nothing in any other kind of install: `npm link` keeps its link. */
 export function undoLinkToClone({ _PACOTE_NO_PREPARE_: cloned, npm_config_global_prefix: prefix }) {
   if (cloned === undefined || prefix === undefined) return;
+
   const folder = join(prefix, process.platform === 'win32' ? '' : 'lib', 'node_modules', 'ichor');
   try {
     if (realpathSync(folder) !== realpathSync(root)) return;
   } catch {
     return;
   }
+
   unlinkSync(folder);
   mkdirSync(folder, { recursive: true });
 }

@@ -13,6 +13,7 @@ function writeClone(clone: string): void {
   const { name, version, type, bin, files, scripts } = JSON.parse(readFileSync('package.json', 'utf8'));
   const manifest = { name, version, type, bin, files, scripts: { ...scripts, prepare: undefined } };
   writeFileSync(join(clone, 'package.json'), JSON.stringify(manifest));
+
   for (const path of BUILT.map((file) => join(clone, 'dist', file))) {
     mkdirSync(dirname(path), { recursive: true });
     writeFileSync(path, "console.log('it runs')");

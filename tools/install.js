@@ -16,6 +16,7 @@ export function arePackagesInstalled(folder) {
   const read = (...path) => JSON.parse(readFileSync(join(folder, ...path), 'utf8'));
   // npm writes this file last: an install that was interrupted has none.
   if (!existsSync(join(folder, 'node_modules/.package-lock.json'))) return false;
+
   return Object.entries(read('package-lock.json').packages).every(([path, { version, optional }]) => {
     if (path === '') return true;
     return existsSync(join(folder, path, 'package.json')) ? read(path, 'package.json').version === version : optional;
@@ -32,6 +33,7 @@ function runNpmIn(folder, args) {
   // An npm that runs this script passes its own settings on in the environment, such as --global.
   const { npm_config_include: _, ...inherited } = process.env;
   const here = ['--global=false', '--location=project', `--prefix=${folder}`];
+
   // On Windows npm is a batch file, which needs a shell. `npm run` names the script behind it.
   const script = process.env.npm_execpath;
   const [npm, ...first] = process.platform === 'win32' && script ? [process.execPath, script] : ['npm'];
@@ -42,6 +44,7 @@ function runNpmIn(folder, args) {
     env: { ...inherited, ICHOR_PREPARE: 'no' },
   });
   if (result.status === 0) return;
+
   process.stderr.write(`npm ${args[0]} failed: its message above says why.\n`);
   process.exit(3);
 }

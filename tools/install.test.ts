@@ -21,6 +21,7 @@ test.each([
 ])('the packages are judged by what is there when %s', (_case, files, areInstalled) => {
   const folder = mkdtempSync(join(tmpdir(), 'ichor-install-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
+
   for (const [name, content] of Object.entries({ ...files, '../package-lock.json': LOCK })) {
     mkdirSync(dirname(join(folder, 'node_modules', name)), { recursive: true });
     writeFileSync(join(folder, 'node_modules', name), JSON.stringify(content));

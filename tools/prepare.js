@@ -38,5 +38,6 @@ function sourcesDigest() {
   const hash = createHash('sha256').update(process.version);
   for (const path of [...files.toSorted(), ...others.map((name) => join(root, name))])
     hash.update(path.slice(root.length)).update('\0').update(readFileSync(path));
+
   return hash.digest('hex');
 }

@@ -23,6 +23,7 @@ export function findUnknownSpreadKeys(file, checker) {
     node.forEachChild(visit);
   };
   visit(file);
+
   return found;
 }
 

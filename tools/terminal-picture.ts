@@ -43,6 +43,7 @@ export function renderPicture(title: string, rows: readonly Row[]): string {
       return `<text x="${x}" y="${TITLE_HEIGHT + (index + 1) * CELL.height}" textLength="${length}"${style}>${escaped(text)}</text>`;
     }),
   );
+
   return `<svg xmlns="http://www.w3.org/2000/svg" width="${width}" height="${height}" viewBox="0 0 ${width} ${height}" font-family="Menlo, Consolas, DejaVu Sans Mono, monospace" font-size="14" fill="#e6edf3">
 <rect width="${width}" height="${height}" rx="8" fill="#161b22"/>
 <text x="${width / 2}" y="21" text-anchor="middle" font-size="12" fill="#8b949e">${escaped(title)}</text>
@@ -58,13 +59,16 @@ function spansOf(line: IBufferLine | undefined): Row {
     const cell = line?.getCell(column);
     const text = cell?.getChars().trim() ?? '';
     if (cell === undefined || text === '') continue;
+
     const style = styleOf(cell);
     const last = spans.at(-1);
     const gap = last === undefined ? Infinity : column - last.column - last.text.length;
+
     if (last?.style === style && gap < 2)
       spans[spans.length - 1] = { ...last, text: last.text + ' '.repeat(gap) + text };
     else spans.push({ column, text, style });
   }
+
   return spans;
 }
 

@@ -23,9 +23,11 @@ async function main(words: readonly string[]): Promise<void> {
     await attempt('Linux and iPXE for ARM64', unpackArm64);
     await provide([...Object.keys(condaPackages()), ...Object.keys(pypiPackages())]);
   }
+
   const built = goPrograms().flatMap(({ name, isOnRequest }) => (wants('--builds') && !isOnRequest ? [name] : []));
   await provide([...built, ...words.filter((word) => !word.startsWith('--'))]);
   if (notProvided.size === 0) return;
+
   const lines = [...notProvided].map(([reason, names]) => `  ${names.join(', ')}: ${reason}\n`);
   process.stderr.write(`These are not installed, so their tests are skipped:\n${lines.join('')}`);
   process.exitCode = 1;
@@ -44,16 +46,19 @@ function installPackages(): void {
   const wanted: Readonly<Record<string, string>> = JSON.parse(readFileSync('test/real/packages.json', 'utf8'));
   const missing = Object.entries(wanted).filter(([command]) => !hasCommand(command));
   if (missing.length === 0) return;
+
   const packages = [...new Set(missing.map(([, name]) => name))];
   if (process.getuid?.() !== 0 || !hasCommand('apt-get')) {
     throw new Error(
       `missing commands: ${missing.map(([command]) => command).join(', ')}. As root on Debian: apt-get install ${packages.join(' ')}`,
     );
   }
+
   process.stderr.write(`Installing Debian packages: ${packages.join(' ')}\n`);
   // Exit code 101 forbids packages to start services (Debian policy, invoke-rc.d).
   const ownPolicy = !existsSync(POLICY);
   if (ownPolicy) writeFileSync(POLICY, '#!/bin/sh\nexit 101\n', { mode: 0o755 });
+
   try {
     run('apt-get', ['update', '-qq']);
     run('apt-get', ['install', '-y', '-qq', '--no-install-recommends', ...packages]);

@@ -45,5 +45,6 @@ function listScenarios() {
     env,
   });
   process.stdout.write(listed.stdout.replaceAll(/^.*\.test\.ts > /gm, ''));
+
   return listed.status ?? 130;
 }

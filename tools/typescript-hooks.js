@@ -5,9 +5,11 @@ import { transformSync } from 'rolldown/utils';
 
 export function load(url, context, nextLoad) {
   if (!url.startsWith('file:') || !new URL(url).pathname.endsWith('.ts')) return nextLoad(url, context);
+
   const path = fileURLToPath(url);
   const { code, map, errors } = transformSync(path, readFileSync(path, 'utf8'), { sourcemap: true, tsconfig: false });
   if (errors.length > 0) throw new SyntaxError(errors.map(({ message }) => message).join('\n'));
+
   const inline = Buffer.from(JSON.stringify({ ...map, sourcesContent: undefined })).toString('base64');
   return {
     format: 'module',

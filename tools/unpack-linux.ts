@@ -20,16 +20,19 @@ const NEEDS_DEBIAN = "they come from Debian's archive, which needs apt and its k
 export function unpackKernel(): void {
   if (findKernel() !== undefined && findNetworkModules() !== undefined) return;
   if (!hasCommand('apt-get')) throw new Error(NEEDS_DEBIAN);
+
   const folder = mkdtempSync(join(tmpdir(), 'ichor-kernel-'));
   try {
     const meta = `linux-image-cloud-${process.arch === 'arm64' ? 'arm64' : 'amd64'}`;
     const { stdout } = spawnSync('apt-cache', ['depends', meta], { encoding: 'utf8' });
     const name = /Depends: (linux-image-\S+)/.exec(stdout)?.[1];
     if (name === undefined) throw new Error(`apt knows no package ${meta}: run apt-get update`);
+
     process.stderr.write(`Unpacking ${name}\n`);
     run('apt-get', ['download', '-qq', name], folder);
     const [archive = ''] = readdirSync(folder);
     run('dpkg-deb', ['--extract', join(folder, archive), folder]);
+
     // A kernel takes no modules of another one.
     rmSync(kernelFolder(), { recursive: true, force: true });
     cpSync(join(folder, 'boot'), join(kernelFolder(), 'boot'), { recursive: true });
@@ -45,6 +48,7 @@ function copyModules(unpacked: string, to: string, wanted: string): void {
   const folder = ['lib/modules', 'usr/lib/modules']
     .map((path) => join(unpacked, path))
     .find((path) => existsSync(path));
+
   for (const path of readdirSync(folder ?? '', { recursive: true, encoding: 'utf8' })) {
     const [, name = ''] = /([^/]+)\.ko(?:\.xz)?$/.exec(path) ?? [];
     if (!wanted.split(' ').includes(name)) continue;
@@ -63,6 +67,7 @@ export function unpackArm64(): void {
   const keys = '/usr/share/keyrings/debian-archive-keyring.gpg';
   if (findArm64() !== undefined) return;
   if (!hasCommand('apt-get') || !existsSync(keys)) throw new Error(NEEDS_DEBIAN);
+
   const folder = mkdtempSync(join(tmpdir(), 'ichor-arm64-'));
   try {
     for (const name of ['lists/partial', 'cache/archives/partial', 'packages'])
@@ -85,6 +90,7 @@ export function unpackArm64(): void {
     const { stdout } = spawnSync('apt-cache', [...options, 'depends', 'linux-image-cloud-arm64'], { encoding: 'utf8' });
     const kernel = /Depends: (linux-image-\S+)/.exec(stdout)?.[1];
     if (kernel === undefined) throw new Error('Debian has no kernel for ARM64');
+
     const packages = join(folder, 'packages');
     const others = ['busybox-static', 'ipxe', 'openssl', 'libssl3t64', 'libc6', 'zlib1g', 'libzstd1'];
     run('apt-get', [...options, '-qq', 'download', kernel, ...others], packages);

@@ -25,12 +25,14 @@ export function useLive<T>(path: string, everyMs = 2_000): Live<T> {
     void follow<T>(path, everyMs, stop.signal, (live) => setState({ ...live, path }));
     return () => stop.abort();
   }, [path, everyMs]);
+
   return state.path === path ? state : {};
 }
 
 async function follow<T>(path: string, ms: number, signal: AbortSignal, show: (live: Live<T>) => void): Promise<void> {
   let data: T | undefined;
   let tag = '';
+
   while (!signal.aborted) {
     let live: Live<T>;
     try {
@@ -43,7 +45,9 @@ async function follow<T>(path: string, ms: number, signal: AbortSignal, show: (l
     } catch {
       live = { data, problem: OFFLINE, isOffline: true };
     }
+
     if (signal.aborted) return;
+
     show(live);
     await pause(live.problem === undefined ? ms : Math.min(ms, 5_000), signal);
   }

@@ -17,6 +17,7 @@ function SignIn({ wasRefused }: { readonly wasRefused: boolean }) {
     // The token is sent in an HTTP header, so it must be printable ASCII.
     setToken(/^[!-~]+$/.test(tokenIn(text)) ? tokenIn(text) : undefined);
   };
+
   return (
     <main class="sign-in">
       <form class="card" onSubmit={submit}>

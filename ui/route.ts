@@ -17,6 +17,7 @@ export function useRoute(): readonly string[] {
     addEventListener('hashchange', changed);
     return () => removeEventListener('hashchange', changed);
   }, []);
+
   try {
     return hash.split('/').slice(1).filter(Boolean).map(decodeURIComponent);
   } catch {

@@ -24,11 +24,13 @@ export function Shell() {
     addEventListener('keydown', focusFilter);
     return () => removeEventListener('keydown', focusFilter);
   }, []);
+
   // If there is only one cluster, start on its page.
   useLayoutEffect(() => {
     const [only, other] = live.data?.clusters ?? [];
     if (page === '' && only !== undefined && other === undefined) location.replace(clusterLink(only.name));
   }, [live.data === undefined]);
+
   return (
     <div class="shell">
       <button type="button" class="skip" onClick={() => main.current?.focus()}>
@@ -55,8 +57,10 @@ function Page({ fleet, route }: { readonly fleet: FleetView; readonly route: rea
   const [section, name, ...rest] = route;
   if (section === undefined) return <FleetPage fleet={fleet} />;
   if (section === 'nodes') return <NodesPage />;
+
   const summary = section === 'clusters' ? fleet.clusters.find((one) => one.name === name) : undefined;
   if (summary !== undefined) return <ClusterPage key={name} summary={summary} route={rest} />;
+
   return (
     <Notes
       notes={[
@@ -119,6 +123,7 @@ function Theme() {
     document.documentElement.dataset['theme'] = theme;
     localStorage.setItem('ichor-theme', theme);
   }, [theme]);
+
   return (
     <select aria-label="Theme" value={theme} onChange={({ currentTarget }) => setTheme(currentTarget.value)}>
       <option value="auto">Auto</option>

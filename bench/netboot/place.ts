@@ -52,6 +52,7 @@ export function whyNoPlace(): string | undefined {
 export async function openPlace(): Promise<Place> {
   const why = whyNoPlace();
   if (why !== undefined) throw new Error(`the boot server cannot be measured: ${why}`);
+
   const programs = 'bench/programs';
   const [load, matchbox] = [await buildReal('load', { programs }), await buildReal('matchbox-0.11.0', { programs })];
   const lan = await makeLan();
@@ -71,14 +72,17 @@ export async function openPlace(): Promise<Place> {
     const child = spawn(program, args, { cwd: sandbox.folder, env: sandbox.env, stdio: ['pipe', file, file] });
     children.push(child);
     pids.set(name, child.pid ?? 0);
+
     for (let tries = 0; tries < 1_200; tries += 1) {
       await wait(100);
       if (child.exitCode !== null)
         throw new Error(`${name} ended with ${child.exitCode}: ${readFileSync(log, 'utf8')}`);
       if (until === undefined ? tries > 5 : readFileSync(log, 'utf8').includes(until)) return child;
     }
+
     throw new Error(`${name} never said "${until}": ${readFileSync(log, 'utf8').slice(-2_000)}`);
   };
+
   try {
     const [program = '', ...before] = lan.bootServer;
     await writeFiles(sandbox);
@@ -89,6 +93,7 @@ export async function openPlace(): Promise<Place> {
     const first = await start('ichor', ichor('few'), 'Addresses come from');
     const image = /initramfs\.xz http:\/\/[^/]+(\S+)/.exec(textAt(lan, `${AT.ichor}/ipxe?mac=00-23-24-00-00-05`))?.[1];
     if (image === undefined) throw new Error('the boot server names no image');
+
     await start('nginx', ['nginx', '-p', sandbox.folder, '-c', sandbox.path('nginx.conf')]);
     const folder = sandbox.path('matchbox');
     await start('matchbox', [matchbox, '-address', AT.matchbox, '-data-path', folder, '-assets-path', folder]);
@@ -100,6 +105,7 @@ export async function openPlace(): Promise<Place> {
       spawnSync(program, [...before, 'ip', 'address', 'add', `${OWN}/8`, 'dev', 'eth0']);
       await start('alone', [...ichor('many'), '--addresses', '10.0.8.1-10.0.15.254'], 'Ichor leases');
     };
+
     return { lan, sandbox, pids, image, load, startAlone, close };
   } catch (reason) {
     close();
@@ -128,11 +134,13 @@ async function writeFiles(sandbox: Sandbox): Promise<void> {
     mkdirSync(sandbox.path(folder), { recursive: true });
   writeFileSync(sandbox.path('files', BOOT_FILE), Buffer.alloc(BOOT_FILE_BYTES, 'iPXE'));
   writeFileSync(sandbox.path('files', 'image'), image);
+
   for (let index = 0; index < FEW; index += 1) {
     const [id, profile] = [`node-${index}`, 'talos'];
     const group = { id, name: id, profile, selector: { mac: macOf(index) } };
     writeFileSync(sandbox.path('matchbox', 'groups', `${id}.json`), JSON.stringify(group));
   }
+
   const boot = {
     kernel: '/assets/vmlinuz',
     initrd: ['/assets/initramfs.xz'],

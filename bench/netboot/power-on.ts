@@ -26,6 +26,7 @@ await Promise.all(
     const about = { manufacturer: 'QEMU', product: 'Test', serial: `S${index}`, arch: 'amd64' } as const;
     await wait((SPREAD_MS * index) / Number(count));
     const start = performance.now();
+
     try {
       const outcome = await bootFromNetwork(parts, { mac: macOf(index), uuid, ...about }, never);
       if (outcome.kind === 'image') times.push(performance.now() - start);

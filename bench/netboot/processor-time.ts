@@ -9,11 +9,13 @@ export function processorSeconds(pid: number): number {
     /^\d+$/.test(name) ? (readProcess(Number(name)) ?? []) : [],
   );
   const own = new Set([pid]);
+
   // A child may have a lower number than its parent.
   for (let size = 0; size < own.size;) {
     size = own.size;
     for (const one of processes) if (own.has(one.parent)) own.add(one.pid);
   }
+
   return processes.filter((one) => own.has(one.pid)).reduce((sum, { ticks }) => sum + ticks, 0) * TICK_SECONDS;
 }
 
@@ -33,6 +35,7 @@ function readProcess(pid: number): Process | undefined {
       .split(' ')
       .map(Number);
     const ticks = fields.slice(11, 15).reduce((sum, value) => sum + value, 0);
+
     return { pid, parent: fields[1] ?? 0, ticks };
   } catch {
     return undefined;

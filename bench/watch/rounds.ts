@@ -33,6 +33,7 @@ async function watchFor(clusters: number, count: number): Promise<Watched> {
     },
   });
   const rounds: Round[] = [];
+
   try {
     for (let round = 1; round <= count; round += 1) {
       const before = process.cpuUsage();
@@ -41,6 +42,7 @@ async function watchFor(clusters: number, count: number): Promise<Watched> {
       const { user, system } = process.cpuUsage(before);
       if (metrics.match(/^ichor_node_ready\{.*\} 1$/gm)?.length !== clusters * NODES || /^ichor_problem/m.test(metrics))
         throw new Error(`round ${round} has not seen all nodes healthy`);
+
       rounds.push({
         cpuMs: (user + system) / 1000,
         heapBytes: round === 10 || round === 100 ? liveBytes() : undefined,

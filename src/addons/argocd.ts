@@ -40,6 +40,7 @@ export function argoCdRecipe(cluster: Cluster, wants: ArgoCdWants, running?: str
     ),
   });
   const server = serverName(chart(release && (running ?? release)));
+
   return {
     name: 'gitops',
     product: 'argocd',

@@ -47,6 +47,7 @@ export async function readGatewayApi(
   const missing = requiredKinds(version).filter((kind) => !served.includes(kind));
   const known = release !== undefined && isEnabledIn(release.values) ? requiredKinds(running) : [];
   const isUpdate = release !== undefined && served.length > 0;
+
   return {
     hasCrds: served.length > 0,
     missing,

@@ -60,6 +60,7 @@ test.each([
   const sound = await loadSound(spoiled(['  vip:', `  cni: { cilium: { version: "${version}" } }\n  vip:`]));
   const [recipe] = recipesOf({ ...sound, network: { ...sound.network, pods } });
   if (recipe?.source.kind !== 'chart') throw new Error('the file has no chart');
+
   const release = running && { name: 'cilium', status: 'deployed', values: { ...recipe.source.values, ...running } };
   const otherOwner = running && { kind: 'helm' };
   const addon = { release, latest: release, otherOwner } as unknown as LiveAddon;

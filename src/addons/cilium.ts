@@ -44,6 +44,7 @@ export function ciliumRecipe(cluster: Cluster, { version, values = {}, mirror }:
     namespace: 'kube-system',
     values: merge(ciliumValues(cluster, capabilities, isLegacy), values),
   });
+
   return {
     name: 'cni',
     product: 'cilium',
@@ -77,6 +78,7 @@ export function missingForTalos({ network }: Cluster, values: Fields, version?: 
   const needing = valueLackingBpfRouting(values, version);
   const cgroup = fieldsOf(values['cgroup']);
   const replaces = String(values['kubeProxyReplacement'] ?? false) === 'true';
+
   return [
     ...(loadsModules(values)
       ? ['`securityContext.capabilities.ciliumAgent` without SYS_MODULE, which Talos never grants']
@@ -107,6 +109,7 @@ function ciliumValues(
   const { kubeProxy, kubePrism, pods } = network;
   const workers = nodes.filter(({ role }) => role === 'worker').length;
   const isTainted = nodes.every(({ taints }) => Object.keys(taints).length > 0);
+
   return {
     ipam: { mode: 'kubernetes' },
     kubeProxyReplacement: !kubeProxy,

@@ -18,6 +18,7 @@ import { isSourceOf } from './upgrade-path.ts';
 export function featureRecipe({ name, addon, wants, uses }: InstalledFeature, image: string, file: string): Recipe {
   const { namespace, objects = [], secrets = [], proof, isPrivileged = false, needsNoNetwork = false } = addon;
   const version = wants.version ?? addon.version;
+
   return {
     name,
     product: name,
@@ -41,6 +42,7 @@ export function atRunningVersion(feature: InstalledFeature, running: readonly Ru
   const isSameSource = isSourceOf(source, release) && !(source.kind === 'chart' && isLocalChart(source));
   if (wants.version !== undefined || version === undefined || !isSameSource || !isOtherVersion(version, addon.version))
     return feature;
+
   const install = { ...wants, version };
   const [first, ...others] = uses;
   const pinned = first && definition.addon?.([{ ...first, options: { ...first.options, install } }, ...others]);
@@ -53,6 +55,7 @@ function sourceOf(name: string, addon: FeatureAddon, wants: AddonInstallOptions)
   const { namespace, movedFrom, changes = [] } = addon;
   const chart = chartOf(name, addon.chart, wants);
   if (chart !== undefined) return { kind: 'chart', namespace, ...chart };
+
   const places = wants.manifests ?? addon.manifests ?? [];
   return {
     kind: 'files',
@@ -70,6 +73,7 @@ function chartOf(
 ): Omit<ChartSource, 'kind' | 'namespace'> | undefined {
   const place = wants.chart ?? chart?.name;
   if (place === undefined || wants.manifests !== undefined) return undefined;
+
   return {
     ...locateChart({ chart: place, ...optional('repository', chart?.repository) }, wants),
     release: chart?.release ?? name,
@@ -101,6 +105,7 @@ function buildProof(name: string, proof: FeatureProof, { image, nodes }: ProofTa
     const { apiVersion, plural } = proof;
     return { what, nodes, of: (names) => ({ name, rounds: [], lists: { apiVersion, plural, names } }) };
   }
+
   if ('pod' in proof) {
     const { namespace, pod } = proof;
     const metadata = { ...fieldsOf(pod['metadata']), name: `ichor-test-${name}`, namespace };
@@ -108,6 +113,7 @@ function buildProof(name: string, proof: FeatureProof, { image, nodes }: ProofTa
     const own = { apiVersion: 'v1', kind: 'Pod', metadata, spec };
     return { what, nodes: nodes.slice(0, 1), of: () => ({ name, namespace, rounds: [() => [own]] }) };
   }
+
   const { scripts, storageClass, moves } = proof;
   const claimOf = (index: number): string => `ichor-test-${name}-${index}`;
   const of = (names: readonly string[]): Proof => ({
@@ -128,6 +134,7 @@ function buildProof(name: string, proof: FeatureProof, { image, nodes }: ProofTa
       }),
     ],
   });
+
   return { what, nodes, of };
 }
 

@@ -35,6 +35,7 @@ function syncObjects({
 }: FluxWants & { readonly repo: string }): readonly Manifest[] {
   const metadata = { name: NAMESPACE, namespace: NAMESPACE };
   const decryption = { provider: 'sops', secretRef: { name: 'sops-age' } };
+
   return [
     {
       apiVersion: 'source.toolkit.fluxcd.io/v1',
@@ -66,6 +67,7 @@ function syncObjects({
 function secretsOf({ credentials, ageKey }: FluxWants): readonly SecretRecipe[] {
   const { username, password, sshKey, knownHosts } = credentials ?? {};
   const secret = { namespace: NAMESPACE, labels: {}, passwords: [] };
+
   return [
     ...(credentials === undefined
       ? []

@@ -12,12 +12,14 @@ let folder = '';
 beforeEach(() => {
   folder = mkdtempSync(join(tmpdir(), 'ichor-gitops-'));
   mkdirSync(join(folder, 'bin'));
+
   // The fake kubectl and helm log their calls. `get` finds a Secret once an earlier call has created it.
   const program = `#!/bin/sh\n[ "$1" = get ] && exec grep -q "create secret generic $3" "${folder}/calls"\necho "$(basename "$0") $*" >> "${folder}/calls"\n`;
   for (const name of ['kubectl', 'helm']) {
     writeFileSync(join(folder, 'bin', name), program);
     chmodSync(join(folder, 'bin', name), 0o755);
   }
+
   writeFileSync(join(folder, 'calls'), '');
 });
 
@@ -37,6 +39,7 @@ function run(env: Readonly<Record<string, string>>): readonly string[] {
     env: { ...env, PATH: `${join(folder, 'bin')}:${process.env['PATH']}` },
     stdio: 'pipe',
   });
+
   return readFileSync(join(folder, 'calls'), 'utf8')
     .slice(readFileSync(join(folder, 'last')).length)
     .trim()

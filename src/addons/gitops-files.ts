@@ -17,10 +17,12 @@ export function addonFiles(
 ): readonly AddonFile[] {
   const pinned = version ?? latest;
   const yaml = (documents: readonly unknown[]): string => documents.map(kubernetesYaml).join('---\n');
+
   // Custom resources need the CRDs that the tool installs.
   const before = objects.filter(({ kind }) => kind === 'Namespace');
   const after = objects.filter(({ kind }) => kind !== 'Namespace');
   const changes = source.kind === 'files' ? (source.changes ?? []) : [];
+
   // Manifests without a namespace go into the newly created one.
   const inNamespace = before.length === 0 ? '' : ` --namespace ${source.namespace}`;
   const install =
@@ -41,6 +43,7 @@ export function addonFiles(
     ...(source.kind === 'chart' ? [...secrets.map(secretCommand), install] : [install, ...secrets.map(secretCommand)]),
     ...(after.length === 0 ? [] : ['kubectl apply --server-side -f sync.yaml']),
   ];
+
   return [
     {
       name: 'install.sh',
@@ -79,6 +82,7 @@ function secretCommand(secret: SecretRecipe): string {
   const place = `secret ${name} --namespace ${namespace}`;
   const create = `kubectl create secret ${registry === undefined ? 'generic' : 'docker-registry'} ${name} --namespace ${namespace} ${literals.join(' ')}`;
   const marks = Object.entries(labels).map(([key, value]) => `${key}=${value}`);
+
   return [
     passwords.length > 0
       ? `kubectl get ${place} > /dev/null 2>&1 || ${create}`

@@ -134,10 +134,12 @@ async function findUnservedKind(run: Installation): Promise<string | undefined> 
   const { recipe, addon } = run;
   if (recipe.item === undefined || recipe.name === 'cni' || !installsRelease(recipe) || addon.release !== undefined)
     return undefined;
+
   const { crds, objects } = await run.render();
   const own = new Set([...crds, ...objects].flatMap(definedApis));
   const custom = objects.filter(({ apiVersion, kind }) => !isBuiltIn(apiVersion) && !own.has(`${apiVersion}/${kind}`));
   const missing = (await findLiveObjects(custom, run)).find(({ address }) => address === undefined)?.reference;
+
   return missing && `the kind ${missing.kind} (${missing.apiVersion}) to be served`;
 }
 
@@ -184,8 +186,10 @@ async function prepareCore(run: Installation): Promise<Core> {
       removeRelease,
       ...(await (needsHelm(chartRequest, run) ? prepareUpgrade(chartRequest, run) : prepareRepair(run))),
     };
+
   const isUpToDate = hasRecipe(run) && !addon.plain.some(isMissing);
   if (isUpToDate && !run.overwrites && !run.adopts) return unchangedCore(addon);
+
   const { objects } = await run.render();
   const found =
     recipe.onlyMissing === true || addon.plain.length === 0
@@ -197,6 +201,7 @@ async function prepareCore(run: Installation): Promise<Core> {
   );
   const { release, otherOwner } = addon;
   if (release === undefined || otherOwner === undefined) return { objects, removeRelease };
+
   // A later `helm uninstall` must not delete what Ichor has adopted.
   return { objects, installRelease: () => removeRecords(session.objects, storageOf(release), signal) };
 }
@@ -211,6 +216,7 @@ function needsHelm(chartRequest: ChartRequest, run: Installation): boolean {
   if (run.onlyRepairs) return false;
   if (releaseChanges(recipe, addon).length > 0 || isOtherVersion(addon.version, chartRequest.version)) return true;
   if (hasRecipe(run)) return false;
+
   // Compare digests, because Helm's record does not reveal a changed local chart, version range or null value.
   const recorded = addon.release.secret.metadata.labels?.[RECORD_FIELDS.digest];
   return recorded === undefined ? isLocalChart(chartRequest) : recorded !== chartRequestDigest(chartRequest, run);
@@ -237,6 +243,7 @@ async function prepareUpgrade(chartRequest: ChartRequest, run: Installation): Pr
     former: addon.released,
     overwritten: editedKeys(addon, objects),
   };
+
   return {
     objects: preview.crds,
     releases: [{ name: chartRequest.release, namespace: chartRequest.storage ?? chartRequest.namespace }],
@@ -248,6 +255,7 @@ async function prepareUpgrade(chartRequest: ChartRequest, run: Installation): Pr
           objects.flatMap(({ applied }) => applied ?? []),
           run,
         );
+
       await upgradeRelease(upgrade, run);
     },
   };
@@ -260,8 +268,10 @@ async function checkGatewayApi(chartRequest: ChartRequest, run: Installation): P
   const { hasCrds, missing, newlyMissing } = await readGatewayApi(session.objects, addon, version, signal);
   if (!hasCrds) return run.report(NO_GATEWAY_API);
   if (missing.length === 0) return;
+
   const { message, hint } = oldCrdsText(version, missing);
   if (newlyMissing.length > 0) throw new IchorError('refused', message, { hint: `Cilium was not changed. ${hint}` });
+
   run.report(`${message}. Update them, and restart the Deployment cilium-operator`, 'notice');
 }
 
@@ -275,6 +285,7 @@ async function prepareRepair(run: Installation): Promise<Core> {
   ];
   const preview = plain.some((object) => isMissing(object) && isCrd(object.reference)) ? await run.render() : undefined;
   const unlisted = preview?.objects.filter((object) => isCrd(object) && !keys.includes(objectKey(referenceOf(object))));
+
   return {
     objects: [...(preview?.crds ?? []), ...(unlisted ?? [])],
     retains: (object) => (preview === undefined && isCrd(object)) || keys.includes(objectKey(object)),

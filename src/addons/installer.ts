@@ -81,6 +81,7 @@ export class AddonInstaller {
   ): Promise<AddonPreview> {
     const helm = withChartLogins(this.sources.helm, this.sources.chartLogin);
     const signal = timeoutSignal(PREVIEW_TIMEOUT_MS, parent);
+
     try {
       const chartRequest = buildChartRequest(recipe, addon);
       const { objects } = await this.#render(recipe, addon, { helm, session, signal });
@@ -92,6 +93,7 @@ export class AddonInstaller {
       );
       const own = found.filter(({ live }) => live && (addon.otherOwner !== undefined || isOwnObject(addon, live)));
       const isUnpinned = chartRequest !== undefined && tryParseVersion(chartRequest.version ?? '') === undefined;
+
       return {
         immutable: await immutableChanges(session.objects, own, signal),
         ...optional('version', isUnpinned ? await chartVersion(helm, chartRequest, session, signal) : undefined),
@@ -132,6 +134,7 @@ export class AddonInstaller {
     });
     if (outcome.kind === 'applied' && addon.plain.length + addon.released.length > 0)
       await this.#finish(recipe, addon, call);
+
     return outcome;
   }
 
@@ -144,6 +147,7 @@ export class AddonInstaller {
     const addon = await this.#read(recipe.name, recipe, call);
     const stale = await staleReaders(addon, { server, signal, sources: this.sources, digest: this.#digest });
     const annotations = { 'kubectl.kubernetes.io/restartedAt': new Date(this.#clock.now()).toISOString() };
+
     for (const { name, workload } of stale.filter(rollsOutAutomatically)) {
       const address = await new KindResolver(server).addressOf(referenceOf(workload), { signal });
       if (address !== undefined)
@@ -159,6 +163,7 @@ export class AddonInstaller {
   ): Promise<RemovalOutcome> {
     const run = await this.#prepareHelm(call);
     const { released } = await this.#read(name, undefined, call);
+
     return removeAddon(call.session.objects, name, call.signal, {
       ...wants,
       released: released.map(({ reference }) => reference),
@@ -177,6 +182,7 @@ export class AddonInstaller {
     } = call;
     const after = await this.#read(recipe.name, recipe, call);
     if (after.inventory === undefined) return;
+
     const { baseline = {} } = after.inventory;
     const due = addonConfigReaders(after).filter((reader) => hasNewConfig(reader, baseline, this.#digest));
     await writeInventory(
@@ -188,9 +194,11 @@ export class AddonInstaller {
     const known = [...before.plain.flatMap(({ live }) => live ?? []), ...(before.inventory?.foreign ?? [])];
     const secretsOf = ({ plain }: LiveAddon): string =>
       JSON.stringify(plain.flatMap(({ live }) => (live?.kind === 'Secret' ? [live['data']] : [])));
+
     // A root that has never synced has no sync recorded as due.
     const hasNewSecrets = secretsOf(before) !== secretsOf(after) && known.some(isSyncObject);
     if (recipe.name !== 'gitops' || !(hasNewSecrets || after.inventory.isSyncDue === true)) return;
+
     const syncs = await findReleaseObjects(new KindResolver(server), recipe.objects, recipe.source.namespace, signal);
     if (!(await syncNow(server, syncs, this.#clock, signal)))
       call.report(
@@ -223,11 +231,13 @@ export class AddonInstaller {
         : await previewChart(helm, chartRequest ?? { ...source, version }, session, signal));
     this.#rendered.set(key, rendered);
     if (recipe.item?.role !== 'crds') return rendered;
+
     // Some charts give their CRDs a namespace.
     const objects = [...rendered.crds, ...rendered.objects].filter(isCrd).map((crd) => {
       const { namespace: _, ...metadata } = crd.metadata;
       return { ...crd, metadata };
     });
+
     return { ...rendered, crds: [], objects };
   }
 
@@ -248,6 +258,7 @@ export class AddonInstaller {
         call.report(`there is no \`helm\` on the PATH: a pod in the cluster runs \`helm ${command.args[0]}\``);
         return this.#runExclusively(() => inPod(command, session, signal));
       });
+
     return { ...call, helm: withChartLogins(helm, this.sources.chartLogin) };
   }
 

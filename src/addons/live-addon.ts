@@ -122,6 +122,7 @@ async function plainFluxInstance(
   signal: AbortSignal,
 ): Promise<readonly LiveObject[]> {
   if (item?.role !== 'flux' || source.kind !== 'chart' || !source.chart.endsWith('flux-instance')) return [];
+
   const reference = {
     apiVersion: 'fluxcd.controlplane.io/v1',
     kind: 'FluxInstance',
@@ -129,6 +130,7 @@ async function plainFluxInstance(
     name: 'flux',
   };
   const { live } = await kinds.find(reference, { signal });
+
   return live === undefined || markedRelease(live) !== undefined ? [] : [live];
 }
 
@@ -158,14 +160,17 @@ function isMainWorkload(recipe: Recipe, workload: LiveObject): boolean {
   const { name, product, source } = recipe;
   if (recipe.onlySyncs === true || runsNoPods(recipe)) return false;
   if (name === 'cni' || name === 'gitops') return productOf(workload) === product;
+
   const { namespace, name: own } = workload.metadata;
   // A namesake, such as Talos' own CoreDNS, is not the release.
   if (recipe.item !== undefined && source.kind === 'chart')
     return (
       namespace === source.namespace && workload.metadata.labels?.['app.kubernetes.io/instance'] === source.release
     );
+
   const isInstalled = source.kind === 'chart' || source.places.length > 0;
   const prefix = source.kind === 'chart' ? source.release : name;
+
   return (
     isInstalled &&
     namespace === source.namespace &&
@@ -176,6 +181,7 @@ function isMainWorkload(recipe: Recipe, workload: LiveObject): boolean {
 function candidateReleases(inventory?: Inventory, recipe?: Recipe, main?: LiveObject): readonly NamespacedName[] {
   const marked = main && markedRelease(main);
   const fluxNamespace = main?.metadata.labels?.['helm.toolkit.fluxcd.io/namespace'];
+
   return [
     ...(inventory?.releases ?? []),
     ...(marked === undefined ? [] : [marked, { ...marked, namespace: fluxNamespace ?? marked.namespace }]),
@@ -222,10 +228,12 @@ function findOtherOwner(
       inventory.digest === undefined &&
       text(map(latest.record, 'info'), 'description')?.startsWith('Rollback') === true;
     if (isIchorsRevision(latest) || isRecovery) return undefined;
+
     // A release of only CRDs has no core object that would name its HelmRelease.
     const others = core.length > 0 ? [] : addon.released.flatMap(({ live }) => (live ? ownerOf(live) : []));
     return others.find(({ kind }) => kind === 'flux') ?? { kind: 'helm', release: `${namespace}/${name}` };
   }
+
   const hasOwn = core.some((live) => isOwnObject(addon, live));
   const isUnfinished = inventory !== undefined && inventory.digest === undefined;
   return owners.find(({ kind }) => kind === 'helm') ?? (hasOwn || isUnfinished ? undefined : owners[0]);
@@ -239,6 +247,7 @@ function runningVersion(
   const recorded = inventory?.title.split(' ')[1];
   if (otherOwner === undefined)
     return release === undefined || isLegacyRecord(release) ? (recorded ?? release?.version) : release.version;
+
   const usesHelm =
     otherOwner.kind === 'helm' ||
     (otherOwner.kind === 'flux' &&
@@ -247,5 +256,6 @@ function runningVersion(
       !isIchorsRevision(latest));
   const workload = core.find(({ kind }) => WORKLOADS.has(kind));
   const shown = workload && workloadVersion(workload);
+
   return usesHelm ? (release?.version ?? shown) : (shown ?? release?.version);
 }

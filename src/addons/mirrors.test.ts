@@ -10,6 +10,7 @@ async function recipeOf(chart: string, keys: string) {
       : `${spoiled()}gitops: { argocd: { ${keys} } }\n`;
   const [recipe] = recipesOf(await loadSound(text));
   if (recipe === undefined) throw new Error('the file has no add-on');
+
   return recipe;
 }
 

@@ -51,9 +51,11 @@ export async function observeAddon(
 ): Promise<AddonObservation | undefined> {
   const { inventory, version, otherOwner } = addon;
   if (inventory === undefined) return undefined;
+
   const objects = maintainedObjects(addon, recipe).toSorted(
     (one, other) => installRank(one.reference) - installRank(other.reference),
   );
+
   // The sync objects of a release may need the credentials that the GitOps add-on brings later. That add-on waits for them.
   const isGitOps = addon.name === 'gitops';
   const all = objects.flatMap((object) => object.live ?? []);
@@ -61,6 +63,7 @@ export async function observeAddon(
   const root = isGitOps ? await observeRoot(all.filter(dependsOnRepository), recipe, { ...tools, addon }) : undefined;
   const extras = await compareExtras(addon, recipe, tools, root?.unsynced.some(isLoginRefusal) === true);
   const edits = [...objects.flatMap((object) => findEdits(addon, object, recipe)), ...extras.edits];
+
   // A restart would roll out a manual edit that is not in the cluster file.
   const stale = edits.length > 0 ? [] : await staleReaders(addon, tools);
   // A later release of the chain is expected to take over CRDs and namespaces.
@@ -79,6 +82,7 @@ export async function observeAddon(
     stale: stale.filter(rollsOutAutomatically).map((reader) => reader.name),
     staleUntilDeleted: stale.filter((reader) => !rollsOutAutomatically(reader)).map((reader) => reader.name),
   };
+
   return {
     ...runningAddon(addon),
     title: [inventory.title.split(' ')[0], version].filter(Boolean).join(' '),
@@ -108,6 +112,7 @@ function runsAsDeclared(addon: LiveAddon, recipe: Recipe): boolean {
   const { source, objects, secrets = [], latest, written } = recipe;
   const isBuiltInChart = source.kind === 'chart' && latest !== undefined && written?.mirror === undefined;
   const hasOnlyRelease = objects.length + secrets.length + addon.plain.length === 0;
+
   return (
     isBuiltInChart &&
     hasOnlyRelease &&
@@ -127,6 +132,7 @@ export function runningAddon({ name, version, release }: LiveAddon): RunningAddo
     revision: release.revision,
   };
   const kubeVersion = textField(fieldsOf(fieldsOf(release?.record['chart'])['metadata']), 'kubeVersion') || undefined;
+
   return {
     name,
     ...optional('version', version),
@@ -138,6 +144,7 @@ export function runningAddon({ name, version, release }: LiveAddon): RunningAddo
 export function foreignAddon(addon: LiveAddon, recipe: Recipe | undefined): ForeignAddon | undefined {
   const { otherOwner, version, release } = addon;
   if (otherOwner === undefined || recipe === undefined) return undefined;
+
   const values = changedValues(release?.values ?? {}, release === undefined ? {} : (recipe.written?.values ?? {}));
   return {
     ...runningAddon(addon),
@@ -162,11 +169,13 @@ function maintainedObjects(
   recipe: Recipe | undefined,
 ): readonly AddonObject[] {
   if (otherOwner === undefined && recipe?.onlySyncs !== true) return [...released, ...plain];
+
   const extras =
     recipe === undefined
       ? []
       : [...extraObjects(recipe), ...(recipe.secrets ?? []).map((secret) => secretManifest(secret))];
   const keys = new Set(extras.map((object) => objectKey(referenceOf(object))));
+
   return plain.filter(({ reference }) => keys.has(objectKey(reference)));
 }
 
@@ -218,13 +227,16 @@ async function compareExtras(
   const state: ExtrasState = { extraChanges: [], edits: [], notCompared: [], foreignSecrets: [] };
   const { server, sources, signal } = tools;
   if (recipe === undefined || sources === undefined || addon.plain.length + addon.released.length === 0) return state;
+
   if (addon.otherOwner !== undefined) state.extraChanges.push(...changedObjects(addon, recipe));
   const kinds = new KindResolver(server);
+
   for (const secret of recipe.secrets ?? []) {
     const { data, unread } = await comparableContent(secret, sources);
     const wanted = secretManifest(secret, data);
     const { live, reference } = await kinds.find(referenceOf(wanted), { signal });
     if (live === undefined) continue;
+
     const name = objectText(reference);
     const present = texts(live, 'data');
     const keys = Object.keys(data).filter(
@@ -234,11 +246,13 @@ async function compareExtras(
       if (keys.length > 0) state.foreignSecrets.push({ object: name, owner: ownerText(ownerOf(live)) });
       continue;
     }
+
     const edited = editedFields(wanted, live).filter(({ manager }) => manager !== UNKNOWN_EDITOR);
     if (edited.length > 0) state.edits.push({ reference, fields: edited });
     else state.extraChanges.push(...keys.map((key) => `change ${key} in ${name}`));
     state.notCompared.push(...[...unread].map(([key, error]) => `${key} in ${name} is not compared: ${error.message}`));
   }
+
   return state;
 }
 
@@ -248,10 +262,12 @@ function changedObjects(addon: LiveAddon, recipe: Recipe): readonly string[] {
     const key = objectKey(referenceOf(wanted));
     const { live, applied } = addon.plain.find(({ reference }) => objectKey(reference) === key) ?? {};
     if (live === undefined || !isOwnObject(addon, live)) return [];
+
     const isSame =
       applied === undefined
         ? !differsFrom(wanted, live)
         : isDeepStrictEqual(applied, JSON.parse(JSON.stringify(wanted)));
+
     return isSame ? [] : `change ${objectText(referenceOf(wanted))}`;
   });
 }
@@ -272,6 +288,7 @@ export async function staleReaders(
       (await hasOlderPods(server, reader, { signal }))
     )
       stale.push(reader);
+
   return stale;
 }
 

@@ -21,9 +21,11 @@ export async function immutableChanges(
   const found: ImmutableChange[] = [];
   for (const { address, live, applied, reference } of wanted) {
     if (!address || !live || !applied || live.kind === 'CustomResourceDefinition') continue;
+
     // Keep a Secret's live data, because a chart generates new random values at each rendering.
     const object = live.kind === 'Secret' ? { ...applied, data: live['data'] } : applied;
     if (!differsFrom(object, live)) continue;
+
     await server
       .apply(address, object, { manager: FIELD_MANAGER, force: true, dryRun: true }, { signal })
       .catch((reason: unknown) => {
@@ -35,6 +37,7 @@ export async function immutableChanges(
           found.push({ object: reference, field: [...new Set(fields)].join(', ') || 'a field' });
       });
   }
+
   return found;
 }
 
@@ -44,6 +47,7 @@ export function immutableText({ object, field }: ImmutableChange): { readonly me
     object.kind === 'StorageClass'
       ? 'Existing volumes stay as they are.'
       : 'Deleting the object also deletes its pods or data.';
+
   return {
     message: `the change would modify ${field} of ${objectText(object)}, which is immutable`,
     hint: `Undo the change, or run \`kubectl delete ${object.kind.toLowerCase()} ${object.name}${namespace}\` and then \`ichor apply\`, which recreates the object. ${cost}`,
@@ -76,6 +80,7 @@ export function refuseForeignObjects(addon: LiveAddon, wanted: readonly AddonObj
     if (!live || live.kind === 'Namespace' || isOwnObject(addon, live) || isInRelease(live, release)) continue;
     // `bootstrap.crds` installs a chart's CRDs ahead of its release.
     if (isChainCrd(ownerOf(live))) continue;
+
     throw new IchorError(
       'refused',
       `the Helm release ${release.name} needs ${objectText(reference)}, which belongs to ${ownerText(ownerOf(live))}`,

@@ -27,6 +27,7 @@ export async function readPlainManifests(
   const objects = texts.flat().map((object) => applyChanges(object, changes));
   const own =
     movedFrom === undefined ? objects : objects.map((object) => moveToNamespace(object, movedFrom, namespace));
+
   return withNamespaces(own, namespace, session.objects, signal);
 }
 
@@ -34,8 +35,10 @@ export async function readPlainManifests(
 function moveToNamespace(object: Manifest, from: string, to: string): Manifest {
   const { kind, metadata, subjects } = object;
   if (kind === 'Namespace') return metadata.name === from ? { ...object, metadata: { ...metadata, name: to } } : object;
+
   const follow = (subject: unknown): unknown =>
     isRecord(subject) && subject['namespace'] === from ? { ...subject, namespace: to } : subject;
+
   return {
     ...object,
     metadata: metadata.namespace === from ? { ...metadata, namespace: to } : metadata,
@@ -71,6 +74,7 @@ async function withNamespaces(
       return defined === undefined ? [] : [defined];
     }),
   );
+
   return Promise.all(
     objects.map(async (object) => {
       const address = await kinds.addressOf(referenceOf(object), { signal });

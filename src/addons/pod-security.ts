@@ -8,8 +8,10 @@ export const ENFORCE_LABEL = 'pod-security.kubernetes.io/enforce';
 /** True if `baseline` certainly refuses the workload's pods. A runtime class may be exempt. */
 export function needsPrivileges(workload: Manifest): boolean {
   if (!['DaemonSet', 'Deployment', 'StatefulSet'].includes(workload.kind)) return false;
+
   const pod = map(map(map(workload, 'spec'), 'template'), 'spec');
   if (pod['runtimeClassName'] !== undefined || map(workload, 'spec')['replicas'] === 0) return false;
+
   const containers = [...objects(pod['initContainers']), ...objects(pod['containers'])];
   return (
     ['hostNetwork', 'hostPID', 'hostIPC'].some((key) => pod[key] === true) ||

@@ -8,8 +8,10 @@ type Rebase = (path: string) => string;
 export function withPortablePaths(recipe: Recipe): Recipe {
   const { folder, source, digestedSource, secrets, contents } = recipe;
   if (folder === undefined) return recipe;
+
   const rebase: Rebase = (path) =>
     path.includes('://') || isAbsolute(path) !== isAbsolute(folder) ? path : relative(folder, path);
+
   // Only a local chart has contents.
   const chartOf: Rebase = (chart) => (contents === undefined ? chart : rebase(chart));
   return {

@@ -42,6 +42,7 @@ export function recipesOf(cluster: Cluster, running: readonly RunningAddon[] = [
       written: feature.wants,
     })),
   ];
+
   return recipes.map((recipe) => withContents({ ...recipe, folder: dirname(cluster.file) }, cluster));
 }
 
@@ -64,14 +65,17 @@ function withContents(recipe: Recipe, { addonFiles = {} }: Cluster): Recipe {
 function cniRecipe(cluster: Cluster, wants: CniWants): Recipe {
   if (wants.product === 'cilium') return ciliumRecipe(cluster, wants);
   if (wants.product === 'calico') return calicoRecipe(cluster, wants);
+
   const { chart, manifests = [], version, values = {} } = wants;
   const common = { name: 'cni', objects: [] };
   if (chart === undefined) {
     const source = { kind: 'files' as const, places: manifests, namespace: 'kube-system' };
     return { ...common, product: 'manifests', title: 'the CNI', source };
   }
+
   const { name, repository, release, namespace } = chart;
   const from = repository === undefined ? {} : { repository };
+
   return {
     ...common,
     product: release,

@@ -30,6 +30,7 @@ export function notReinstalled(
       recipes.some((recipe) => isInstalledByRecipe(one, recipe)),
   );
   const names = new Set(reinstalled.map(installationName));
+
   return [...new Set(installations.map(installationName))].filter((name) => !names.has(name)).toSorted();
 }
 
@@ -58,9 +59,11 @@ function isInstalledByTalos(
     ...(network.cni.kind === 'flannel' ? ['kube-flannel'] : []),
   ];
   if (owner.kind !== 'helm' && namespace === 'kube-system' && builtIn.includes(name)) return true;
+
   // The content behind a URL is unknown, so rely on Talos' ownership mark.
   const hasUrls = network.cni.kind === 'custom' || manifests.some((text) => /^https?:\/\//.test(text));
   const named = new RegExp(`\\bname"?: *["']?${name}(?![\\w.-])`);
+
   return (
     (hasUrls && owner.kind === 'talos') ||
     manifests.some((text) => text.includes(object.kind) && named.test(text)) ||
@@ -92,9 +95,11 @@ function isInstalledByRecipe({ object, owner, sync }: Installation, { name, prod
     return true;
   if (owner.kind === 'helm' && item?.role !== 'crds' && owner.release.split('/')[1] === item?.inGit?.name) return true;
   if (sync !== undefined) return false;
+
   const known = WORKLOADS[product];
   if (known !== undefined) return known.test(object.metadata.name);
   if (item !== undefined) return object.metadata.name === product;
+
   // Longhorn and others make workloads in their own namespace, without an owner reference.
   const hasOwnNamespace = !['kube-system', 'default'].includes(source.namespace);
   return hasOwnNamespace ? object.metadata.namespace === source.namespace : object.metadata.name.startsWith(product);

@@ -26,8 +26,10 @@ export function isOtherVersion(one = '', other = ''): boolean {
 export function buildChartRequest(recipe: Recipe, addon: LiveAddon): ChartRequest | undefined {
   const { release, version: running, otherOwner } = addon;
   if (recipe.source.kind !== 'chart' || !installsRelease(recipe)) return undefined;
+
   const version = wantedVersion(recipe, running);
   const source = (version === undefined ? undefined : recipe.sourceFor?.(version)) ?? recipe.source;
+
   // Under another name, Helm would install a second Argo CD. The path of a local chart need not end in the chart's name.
   const keepsName = recipe.name === 'gitops' && (otherOwner === undefined || recipe.written?.release !== undefined);
   const isSameChart =
@@ -36,6 +38,7 @@ export function buildChartRequest(recipe: Recipe, addon: LiveAddon): ChartReques
   const isFirst = release === undefined && otherOwner === undefined && firstValues?.isFor(version ?? '') === true;
   const wanted = keepsName && release !== undefined ? withRunningNames(source.values, recipe, release) : source.values;
   const values = withKeptValues(wanted, recipe, isFirst ? firstValues.values : release?.values);
+
   return { ...source, values, version, ...(isSameChart && { release: release.name, namespace: release.namespace }) };
 }
 
@@ -53,15 +56,18 @@ export function releaseChanges(recipe: Recipe, addon: LiveAddon): readonly strin
   if (chartRequest === undefined || recipe.source.kind !== 'chart') return [];
   if (release?.name !== chartRequest.release || latest === undefined)
     return [`create the Helm release ${chartRequest.release}`];
+
   const isFinished = latest.status === 'deployed' && (addon.otherOwner !== undefined || isIchorsRevision(latest));
   // Values added by `sourceFor` do not trigger an upgrade by themselves.
   const usual = changedValues(release.values, withKeptValues(recipe.source.values, recipe, release.values));
   const values = changedValues(release.values, chartRequest.values);
+
   // The recipe's digest does not cover a version from Git.
   const hasNewVersion =
     recipe.item?.inGit !== undefined &&
     recipe.version !== undefined &&
     addon.inventory?.title !== `${recipe.product} ${recipe.version}`;
+
   return [
     ...(hasNewVersion ? [`use version ${recipe.version} from Git`] : []),
     ...(isFinished ? [] : [`replace Helm revision ${latest.revision} (${latest.status})`]),

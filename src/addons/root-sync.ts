@@ -43,14 +43,17 @@ export async function observeRoot(
   const unsynced = unreadyLines(all);
   if (addon.inventory?.isSyncDue === true)
     return { unsynced, awaited: unreadyLines(all.filter((one) => !hasNothingToApply(one))) };
+
   return { unsynced, awaited: firstSyncOf(all).hasSynced ? [] : unreadyLines(all.slice(0, own.length)) };
 }
 
 /** Adds the roots that a release of the bootstrap chain has brought. */
 export function withChainRoots(own: AddonObservation, { plain }: LiveAddon, sync: FirstSync): AddonObservation {
   if (sync.unready.length === 0) return own;
+
   const hasOwnRoot = plain.some(({ reference }) => dependsOnRepository(reference));
   const isAwaited = !sync.hasSynced || (own.isSyncDue === true && !hasOwnRoot);
+
   return {
     ...own,
     unready: [...new Set([...own.unready, ...(isAwaited ? sync.unready : [])])],
@@ -65,15 +68,18 @@ export async function changesRoot(
   { addon, server, signal }: RootQuery,
 ): Promise<boolean> {
   if (recipe.name !== 'gitops' || !(await readFirstSync(server, signal)).hasSynced) return false;
+
   // The other Secrets are for the tool's own pods.
   const logins = (recipe.secrets ?? []).filter(({ registry, passwords }) => !registry && passwords.length === 0);
   const kinds = new KindResolver(server);
+
   for (const wanted of objects) {
     const isLogin = wanted.kind === 'Secret' && logins.some(({ name }) => name === wanted.metadata.name);
     if (!isLogin && !dependsOnRepository(wanted)) continue;
     const { live } = await kinds.find(referenceOf(wanted), { signal });
     if (live === undefined || ((adopts || isOwnObject(addon, live)) && isChanged(wanted, live, addon))) return true;
   }
+
   // Argo CD's `knownHosts` are a value of its chart.
   return addon.otherOwner === undefined && releaseChanges(recipe, addon).some((one) => one.includes(' configs.ssh.'));
 }

@@ -47,10 +47,12 @@ export async function secretToApply(
   const text = { ...secret.text, ...secret.fromEnvironment?.(sources.env ?? {}) };
   const content = await contentOf({ ...secret, text }, (reference) => sources.secret(reference));
   const data = { ...content.data };
+
   for (const [key, error] of content.unread) {
     if (present[key] === undefined) throw error;
     data[key] = present[key];
   }
+
   for (const key of secret.passwords) data[key] = present[key] ?? toBase64(sources.password());
   return secretManifest(secret, data);
 }
@@ -58,8 +60,10 @@ export async function secretToApply(
 /** True if the two base64 values of a Secret's key differ only in what was saved along with a password, such as a line break. */
 export function isSameLogin({ references }: SecretRecipe, key: string, live = '', wanted = ''): boolean {
   if (references['password'] === undefined) return false;
+
   const text = Buffer.from(live, 'base64').toString();
   if (key !== '.dockerconfigjson') return key === 'password' && toBase64(barePassword(text)) === wanted;
+
   try {
     const bare: unknown = JSON.parse(text, (name, value: unknown) =>
       name === 'password' ? barePassword(String(value)) : value,
@@ -74,6 +78,7 @@ async function contentOf(secret: SecretRecipe, resolve: Resolve): Promise<Secret
   const { references, data = {}, file = '', registry } = secret;
   const values = { ...secret.text };
   const unread = new Map<string, IchorError>();
+
   for (const key of Object.keys({ ...references, ...data })) {
     try {
       const value = await (references[key] ? resolve(references[key]) : withSecrets(data[key], file, resolve));
@@ -83,6 +88,7 @@ async function contentOf(secret: SecretRecipe, resolve: Resolve): Promise<Secret
       unread.set(registry === undefined ? key : '.dockerconfigjson', reason);
     }
   }
+
   const whole =
     registry === undefined ? values : { '.dockerconfigjson': JSON.stringify({ auths: { [registry]: values } }) };
   const read = Object.entries(whole).filter(([key]) => !unread.has(key));
@@ -94,6 +100,7 @@ async function withSecrets(value: unknown, file: string, resolve: Resolve): Prom
   if (reference !== undefined) return resolve(reference);
   if (Array.isArray(value)) return Promise.all(value.map((item) => withSecrets(item, file, resolve)));
   if (!isRecord(value)) return value;
+
   const entries = Object.entries(value).map(
     async ([key, item]) => [key, await withSecrets(item, file, resolve)] as const,
   );

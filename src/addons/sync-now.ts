@@ -26,6 +26,7 @@ export async function syncNow(
 ): Promise<boolean> {
   const deadline = monotonic(clock) + SYNC_TIMEOUT_MS;
   const mark = new Date(clock.now()).toISOString();
+
   for (const kind of [...KINDS, 'ApplicationSet']) {
     const ofKind = objects.filter(({ reference }) => reference.kind === kind);
     for (const address of await requestSync(server, ofKind, mark, signal))
@@ -34,6 +35,7 @@ export async function syncNow(
         await sleep(clock, 1_000, signal);
       }
   }
+
   return true;
 }
 
@@ -52,6 +54,7 @@ export async function requestSync(
     await server.merge(address, { metadata: { annotations } }, { signal });
     asked.push(address);
   }
+
   return asked;
 }
 

@@ -28,6 +28,7 @@ export function versionChange(
 ): VersionChange | undefined {
   const { source, name } = recipe;
   const to = preview?.version ?? wantedVersion(recipe, from);
+
   // Argo CD's release may have another name than in the file.
   const isArgoChart = name === 'gitops' && source.kind === 'chart' && release?.chart === 'argo-cd';
   const isSameSource =
@@ -69,10 +70,12 @@ export function rangeObstacle(
 export function rollbackHint({ name, release }: RunningAddon, change: VersionChange | undefined): string {
   if (name === 'longhorn' && change !== undefined)
     return `Longhorn can return to ${change.from} only while no manager of ${change.to} has started: set \`version\` back and run \`ichor apply\`.`;
+
   const byFile =
     change === undefined
       ? 'To go back, undo the change in the cluster file and run `ichor apply`.'
       : `To go back, set \`version\` to ${change.from} and run \`ichor apply --confirm downgrade:addon/${name}\`.`;
   if (release === undefined) return byFile;
+
   return `${byFile} Without Ichor, run \`helm rollback ${release.name} ${release.revision} -n ${release.namespace}\`.`;
 }

@@ -65,6 +65,7 @@ async function writeArchiveMembers(
   };
   for (const { path, content } of project.files) await add(`${FILES}${path}`, content.length, [content]);
   const { head, chunks } = await peek(snapshot, HEAD_BYTES);
+
   // The defaults of 0 are safe: a snapshot without a bbolt meta page fails verification below.
   const { pageCount = 0, pageSize = 0 } = currentMeta(head) ?? {};
   await add(SNAPSHOT, pageCount * pageSize + CHECKSUM_BYTES, withChecksum(chunks, pageCount * pageSize));
@@ -94,12 +95,14 @@ async function writeArchiveMembers(
 async function* withChecksum(chunks: AsyncIterable<Uint8Array>, pageBytes: number): AsyncGenerator<Uint8Array> {
   const hash = createHash('sha256');
   let left = pageBytes;
+
   for await (const chunk of chunks) {
     const part = chunk.subarray(0, left);
     left -= part.length;
     hash.update(part);
     if (part.length > 0) yield part;
   }
+
   yield hash.digest();
 }
 
@@ -114,6 +117,7 @@ export async function* unpackArchive(
 ): AsyncGenerator<Uint8Array, Archive> {
   const members = new Map<string, Buffer>();
   let [bufferedBytes, snapshots] = [0, 0];
+
   try {
     for await (const { header, body } of ReadableStream.from(chunks).pipeThrough(createTarDecoder({ strict: true }))) {
       const name = header.name.replace(/^\.\//, '');
@@ -122,24 +126,30 @@ export async function* unpackArchive(
         yield* body;
         continue;
       }
+
       bufferedBytes += header.size;
       if (bufferedBytes > MAX_PROJECT_BYTES)
         throw new DamagedBackup('is a tar file, but not a backup: its files are too large');
+
       members.set(name, await buffer(body));
     }
   } catch (reason) {
     if (reason instanceof IchorError || reason instanceof DamagedBackup) throw reason;
     throw new DamagedBackup(`is truncated or damaged: ${messageOf(reason)}`);
   }
+
   if (snapshots !== 1)
     throw new DamagedBackup(`is truncated, or not a backup: the archive does not contain ${SNAPSHOT}`);
+
   const manifest = parseManifest(members.get(MANIFEST)?.toString() ?? '', location);
   if (manifest === undefined) throw new DamagedBackup(`is truncated or damaged: it has no valid ${MANIFEST}`);
+
   const files = manifest.files.map(({ path, sha256, namedAs }) => {
     const content = members.get(`${FILES}${path}`);
     if (content !== undefined && sha256Hex(content) === sha256) return { path, content, namedAs };
     throw new DamagedBackup(`is damaged: its copy of ${path} is ${content === undefined ? 'missing' : 'changed'}`);
   });
+
   return { manifest, files };
 }
 

@@ -34,6 +34,7 @@ function folderWith(names: readonly string[]) {
       signal: new AbortController().signal,
       ...more,
     });
+
   return { place, save, left: () => readdirSync(folder).toSorted() };
 }
 

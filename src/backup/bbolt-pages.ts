@@ -103,14 +103,17 @@ export function parseFreeList(page: Buffer): readonly number[] | undefined {
 
 function parseElements<T>(page: Buffer, parse: (at: number) => T | undefined): readonly T[] | undefined {
   if (page.length < HEADER_BYTES) return undefined;
+
   const end = HEADER_BYTES + page.readUInt16LE(10) * ELEMENT_BYTES;
   if (end > page.length) return undefined;
+
   const elements: T[] = [];
   for (let at = HEADER_BYTES; at < end; at += ELEMENT_BYTES) {
     const element = parse(at);
     if (element === undefined) return undefined;
     elements.push(element);
   }
+
   return elements;
 }
 

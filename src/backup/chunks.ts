@@ -10,11 +10,13 @@ export interface PeekedStream {
 export async function peek(source: AsyncIterable<Uint8Array>, bytes: number): Promise<PeekedStream> {
   const iterator = source[Symbol.asyncIterator]();
   let head = Buffer.alloc(0);
+
   while (head.length < bytes) {
     const next = await iterator.next();
     if (next.done === true) break;
     head = Buffer.concat([head, next.value]);
   }
+
   async function* chunks(): AsyncGenerator<Uint8Array> {
     try {
       if (head.length > 0) yield head;
@@ -23,6 +25,7 @@ export async function peek(source: AsyncIterable<Uint8Array>, bytes: number): Pr
       await iterator.return?.();
     }
   }
+
   return { head, chunks: chunks() };
 }
 
@@ -39,5 +42,6 @@ export async function* coalesceChunks(chunks: AsyncIterable<Uint8Array>, bytes =
     yield parts.length === 1 ? chunk : Buffer.concat(parts);
     [parts, size] = [[], 0];
   }
+
   if (size > 0) yield Buffer.concat(parts);
 }

@@ -86,15 +86,18 @@ export class ContentsReader {
   summarize(entry: LeafEntry): EntrySummary | undefined {
     const stored = readKeyValue(entry);
     if (stored === undefined) return summarizePlainEntry(entry);
+
     const { revision, isDeletion, value } = stored;
     const key = stored.key.toString('latin1');
     const isSelected = this.#selection?.prefixes.some((prefix) => key.startsWith(prefix)) === true;
     if (!this.#countsObjects && !isSelected && !SUMMARIZED_PREFIXES.some((prefix) => key.startsWith(prefix)))
       return undefined;
+
     const detail = isDeletion ? undefined : detailOf(key, value);
     if (key.startsWith(SECRETS) && detail !== undefined && revision > (this.#samples.get(detail)?.revision ?? -1))
       this.#samples.set(detail, { key, value: Buffer.from(value), revision });
     const selected = isSelected && !isDeletion ? this.#selection?.read(key, value) : undefined;
+
     return { key, revision, isDeletion, detail, selected };
   }
 
@@ -111,6 +114,7 @@ export class ContentsReader {
     const versions = under(API_SERVERS)
       .flatMap(({ detail }) => detail ?? [])
       .toSorted((one, other) => one.localeCompare(other, 'en', { numeric: true }));
+
     return {
       etcd: inBucket('/cluster').find(({ key }) => key === 'clusterVersion')?.detail,
       kubernetes: versions.at(-1),
@@ -151,9 +155,11 @@ function detailOf(key: string, value: Buffer): string | undefined {
       .exec(value.toString('latin1', 0, 128))
       ?.slice(1)
       .join(':');
+
   if (key.startsWith(API_SERVERS))
     return copied(/kube-apiserver[\w-]*:(v\d+\.\d+\.\d+)/.exec(value.toString('latin1'))?.[1]);
   if (key !== ROOT_CA && key !== EXTENSION_CAS) return undefined;
+
   return copied(/-----BEGIN CERTIFICATE-----[^]*-----END CERTIFICATE-----/.exec(value.toString('latin1'))?.[0]);
 }
 

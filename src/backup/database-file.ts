@@ -59,12 +59,14 @@ export interface DatabaseReadOptions extends Pick<DatabaseKeys, 'identities'> {
 export function openStoredDatabase(place: BackupPlace, name: string, reading: DatabaseReadOptions): StoredDatabase {
   const { path = place.locate(name), identities, signal } = reading;
   let known: { readonly version: string; readonly inspection: DatabaseInspection } | undefined;
+
   async function* read(onEnd: (layers: Layers) => void = () => {}): AsyncGenerator<Uint8Array> {
     for await (const chunk of extractSnapshot(place.read(name), { location: path, identities, onEnd })) {
       signal?.throwIfAborted();
       yield chunk;
     }
   }
+
   const verify = async (modifiedAt: number): Promise<DatabaseInspection> => {
     let layers: Layers | undefined;
     const chunks = read((found) => (layers = found));
@@ -74,8 +76,10 @@ export function openStoredDatabase(place: BackupPlace, name: string, reading: Da
     });
     const time = layers?.archive?.manifest.takenAt;
     const takenAt = time === undefined ? parseBackupName(name)?.takenAt : Date.parse(time);
+
     return { ...verdict, ...layers, takenAt, modifiedAt };
   };
+
   return {
     path,
     async look() {
@@ -93,6 +97,7 @@ export function openStoredDatabase(place: BackupPlace, name: string, reading: Da
 export function createDatabaseFile(path: string, absolutePath: string, keys: DatabaseKeys): DatabaseFile {
   const place = createFolderPlace(dirname(absolutePath), dirname(path));
   const stored = openStoredDatabase(place, basename(absolutePath), { ...keys, path });
+
   return {
     ...stored,
     async look() {

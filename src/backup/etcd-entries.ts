@@ -22,8 +22,10 @@ export function isRevisionEntry(entry: LeafEntry): boolean {
 export function readKeyValue({ key, value: bytes }: LeafEntry): KeyValue | undefined {
   // A deletion has one more byte.
   if ((key.length !== 17 && key.length !== 18) || key[8] !== 0x5f) return undefined;
+
   const fields: Buffer[] = [];
   let at = 0;
+
   while (at < bytes.length) {
     const tag = bytes.readUInt8(at);
     const number = readVarint(bytes, at + 1);
@@ -31,7 +33,9 @@ export function readKeyValue({ key, value: bytes }: LeafEntry): KeyValue | undef
     at = number.end + ((tag & 7) === 2 ? number.value : 0);
     if ((tag & 7) === 2) fields[tag >> 3] = bytes.subarray(number.end, at);
   }
+
   if (at !== bytes.length) return undefined;
+
   const revision = key.readUInt32BE(0) * 2 ** 32 + key.readUInt32BE(4);
   return { revision, isDeletion: key.length === 18, key: fields[1] ?? EMPTY, value: fields[5] ?? EMPTY };
 }
@@ -43,5 +47,6 @@ function readVarint(bytes: Buffer, start: number): { readonly value: number; rea
     value += (byte & 0x7f) * 128 ** (at - start);
     if (byte < 0x80) return { value, end: at + 1 };
   }
+
   return undefined;
 }

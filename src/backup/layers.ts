@@ -54,8 +54,10 @@ async function* decompressZstd(chunks: AsyncIterable<Uint8Array>): AsyncGenerato
     }
     return ready.splice(0);
   };
+
   for await (const chunk of chunks)
     for (let at = 0; at < chunk.length; at += ZSTD_PIECE_BYTES)
       yield* push(chunk.subarray(at, at + ZSTD_PIECE_BYTES), false);
+
   yield* push(new Uint8Array(0), true);
 }

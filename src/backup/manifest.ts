@@ -39,6 +39,7 @@ export function parseManifest(text: string, location: string): BackupManifest | 
   } catch {
     return undefined;
   }
+
   refuseNewerFormat(stored, location, 1);
   return manifest.safeParse(stored).data;
 }

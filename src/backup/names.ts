@@ -45,6 +45,7 @@ export function parseBackupName(
     cluster === undefined ? parseCopyTime(name) : Date.parse(ours === undefined ? time : `${day}T${clock.join(':')}Z`);
   if (Number.isNaN(takenAt)) return undefined;
   if (cluster === undefined) return { source: 'automatic', takenAt };
+
   return { cluster, source: ours === undefined ? 'talos-backup' : 'ichor', takenAt };
 }
 
@@ -58,10 +59,12 @@ function parseCopyTime(name: string): number {
 export async function backupsIn(place: BackupPlace, cluster: string | undefined): Promise<readonly ListedBackup[]> {
   const files = await place.list();
   const names = new Set(files.map(({ name }) => name));
+
   return files
     .flatMap((file) => {
       const named = parseBackupName(file.name);
       if (named === undefined || (cluster !== undefined && (named.cluster ?? cluster) !== cluster)) return [];
+
       return [
         {
           name: file.name,

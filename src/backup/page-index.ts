@@ -89,11 +89,13 @@ export class PageIndex {
     const header = parseHeader(bytes, id);
     const fits = header !== undefined && header.span * bytes.length <= MAX_PAGE_BYTES;
     if (fits && this.#open.length < MAX_OPEN_PAGES) this.#open.push({ header, id, chunks: [] });
+
     for (const open of this.#open) {
       open.chunks.push(bytes);
       const { span } = open.header;
       if (open.chunks.length === span) this.#keep(open, span === 1 ? bytes : Buffer.concat(open.chunks));
     }
+
     this.#open = this.#open.filter((open) => open.chunks.length < open.header.span);
   }
 
@@ -102,6 +104,7 @@ export class PageIndex {
     const leaves = this.#leaves;
     const [span = 0, first = 0, last = 0] = [leaves.span[id], leaves.first[id], leaves.last[id]];
     if (span === 0) return this.#others.get(id);
+
     return {
       kind: 'leaf',
       span,
@@ -132,12 +135,15 @@ function decode({ kind, span }: PageHeader, bytes: Buffer, summarize: SummarizeE
     const ids = parseFreeList(bytes);
     return ids && { kind, span, ids };
   }
+
   if (kind === 'leaf') {
     const leaf = summarizeLeaf(parseLeaf(bytes), summarize);
     return leaf && Object.assign(leaf, { span });
   }
+
   const branches = parseBranch(bytes);
   if (branches === undefined || branches.length === 0 || !isSorted(branches)) return undefined;
+
   return {
     kind,
     span,
@@ -148,12 +154,14 @@ function decode({ kind, span }: PageHeader, bytes: Buffer, summarize: SummarizeE
 
 function summarizeLeaf(entries: readonly LeafEntry[] | undefined, summarize: SummarizeEntry): Leaf | undefined {
   if (entries === undefined || !isSorted(entries)) return undefined;
+
   const buckets: Bucket[] = [];
   for (const { key, value } of entries.filter(({ isBucket }) => isBucket)) {
     const root = bucketRoot(value, summarize);
     if (root === undefined) return undefined;
     buckets.push({ name: key.toString(), root });
   }
+
   const [first, last] = [entries[0], entries.at(-1)];
   return {
     kind: 'leaf',

@@ -32,5 +32,6 @@ export function selectRetainedBackups<T extends { readonly takenAt: number }>(
       kept.set(backup, [...(kept.get(backup) ?? []), rule]);
     }
   }
+
   return kept;
 }

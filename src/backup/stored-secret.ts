@@ -35,6 +35,7 @@ export function tryDecryptionKeys({ provider, name, sample }: UsedKey, keys: rea
   const decrypt = Object.hasOwn(DECRYPT, provider) ? DECRYPT[provider] : undefined;
   if (named.length === 0) return 'missing';
   if (decrypt === undefined) return 'untried';
+
   const data = sample.value.subarray(Buffer.byteLength(`k8s:enc:${provider}:v1:${name}:`));
   const decrypts = ({ secret = '' }: DecryptionKey): boolean => {
     try {
@@ -45,5 +46,6 @@ export function tryDecryptionKeys({ provider, name, sample }: UsedKey, keys: rea
       return false;
     }
   };
+
   return named.some(decrypts) ? 'decrypts' : 'differs';
 }

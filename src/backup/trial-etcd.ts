@@ -62,6 +62,7 @@ async function* zeroConsistentIndex(chunks: AsyncIterable<Uint8Array>): AsyncGen
     rest = bytes.subarray(-(INDEX.length + 8));
     yield bytes.subarray(0, bytes.length - rest.length);
   }
+
   yield rest;
 }
 
@@ -78,6 +79,7 @@ async function serve(folder: string, { program, keys, clock, signal }: EtcdTrial
     'quota-backend-bytes': String(2 ** 36),
   };
   const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
+
   // The environment is empty, so that the user's ETCD_… variables cannot point etcd at a real cluster.
   const etcd = spawn(program, args, { env: {}, stdio: ['ignore', 'ignore', 'pipe'] });
   let [log, hasEnded] = ['', false];
@@ -85,6 +87,7 @@ async function serve(folder: string, { program, keys, clock, signal }: EtcdTrial
   const ended = once(etcd, 'close')
     .catch((reason: unknown) => (log = String(reason)))
     .then(() => (hasEnded = true));
+
   try {
     const until = monotonic(clock) + START_TIMEOUT_MS;
     for (;;) {
@@ -113,22 +116,26 @@ async function queryEtcd(address: string, keys: readonly string[], stop: AbortSi
       ...(body && { method: 'POST', body: JSON.stringify(body) }),
     });
     if (!answer.ok) throw new Error(await answer.text());
+
     return answer.json();
   };
   const { count } = range.parse(await call('/v3/kv/range', { key: 'AA==', range_end: 'AA==', count_only: true }));
   const values = new Map<string, Buffer>();
+
   for (const key of keys) {
     const { kvs = [] } = range.parse(
       await call('/v3/kv/range', { key: Buffer.from(key, 'latin1').toString('base64') }),
     );
     for (const { value } of kvs) values.set(key, Buffer.from(value, 'base64'));
   }
+
   return { version: z.object({ etcdserver: z.string() }).parse(await call('/version')).etcdserver, count, values };
 }
 
 function notServedError(program: string, log: string): IchorError {
   const lines = log.trim().split('\n');
   const line = lines.find((one) => /"level":"(?:fatal|panic)"|^panic:| C \| /.test(one)) ?? lines.at(-1) ?? '';
+
   return new IchorError(
     'failed',
     `${program} does not serve the snapshot: ${line.slice(0, 400) || 'it printed nothing'}`,

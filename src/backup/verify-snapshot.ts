@@ -64,8 +64,10 @@ export class VerifiedSnapshot implements AsyncIterable<Uint8Array> {
       verifier.add(chunk);
       yield chunk;
     }
+
     const verdict = verifier.finish(this.#origin);
     if (verdict.kind === 'unusable') throw new IchorError('failed', `the received snapshot ${verdict.why}`);
+
     this.#whole = verdict;
   }
 }
@@ -108,6 +110,7 @@ class Verifier {
       return unusable(
         this.#head?.hasMagic === true ? 'is damaged: it has no valid meta page' : 'is not an etcd database',
       );
+
     // etcd detects a checksum the same way.
     const hasChecksum = sizeBytes % 512 === CHECKSUM_BYTES;
     const wanted =
@@ -115,8 +118,10 @@ class Verifier {
     if (sizeBytes < wanted) return unusable(`is truncated: it has ${sizeBytes} of ${wanted} bytes`);
     if (hasChecksum ? !this.#hash.digest().equals(this.#tail) : origin === 'stream')
       return unusable('is damaged: its checksum does not match');
+
     const tree = checkTree(index);
     if (tree.kind === 'damaged') return unusable(`is damaged: ${tree.why}`);
+
     return {
       kind: 'whole',
       revision: tree.revision,
@@ -134,12 +139,15 @@ class Verifier {
         hasMagic: hasMagic(this.#rest),
       };
     }
+
     const { index } = this.#head;
     const { pageSize, pageCount } = index?.meta ?? { pageSize: 0, pageCount: 0 };
+
     for (; this.#nextPage < pageCount && this.#rest.length >= pageSize; this.#nextPage += 1) {
       index?.add(this.#nextPage, this.#rest.subarray(0, pageSize));
       this.#rest = this.#rest.subarray(pageSize);
     }
+
     if (this.#nextPage === pageCount) this.#rest = Buffer.alloc(0);
     return index;
   }

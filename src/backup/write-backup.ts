@@ -34,6 +34,7 @@ export async function openBackupWriter(settings: BackupSettings): Promise<Backup
   const { place, recipients, signal } = settings;
   const { name, takenAt } = await chooseName(settings);
   const location = place.locate(name);
+
   return async (snapshot) => {
     let manifest: BackupManifest | undefined;
     const tar = packArchive(snapshot, {
@@ -48,8 +49,10 @@ export async function openBackupWriter(settings: BackupSettings): Promise<Backup
     const [sent, stored] = [new StreamHasher(), new StreamHasher()];
     await place.write(name, sent.through(recipients.length === 0 ? tar : await encryptAgeStream(tar, recipients)));
     if (manifest === undefined) throw new IchorError('internal', 'the backup has no manifest');
+
     for await (const _ of stored.through(place.read(name))) signal.throwIfAborted();
     if (stored.digest() === sent.digest()) return { location, sizeBytes: sent.sizeBytes, recipients, manifest };
+
     const isDeleted = await removeBackup(place, { name, isMissingKey: manifest.missingKey !== undefined });
     throw new IchorError(
       'failed',

@@ -22,12 +22,14 @@ export function parseCredential(kind: CredentialKind, text: string, named: strin
   if (text.trim() === '') throw new CredentialError(`${named} is empty`, 'Give a value that is not empty.');
   if (kind === 'age-key') return parseAgeKeys(text, named);
   if (kind === 'token' || kind === 'password') return parsePassword(kind === 'token' ? text.trim() : text, named);
+
   const key = parseSshKey(text, named);
   if (kind === 'ssh-key' && hasPassphrase(key))
     throw new CredentialError(
       `${named} has a passphrase`,
       'Use a key without one. `ssh-keygen -p -f FILE` removes it.',
     );
+
   return key;
 }
 
@@ -86,12 +88,15 @@ function parsePassword(text: string, named: string): string {
 function parseSshKey(text: string, named: string): string {
   const [begin] = /-----BEGIN [A-Z ]*PRIVATE KEY-----/.exec(text) ?? [];
   if (begin === undefined) throw noSshKey(text, named);
+
   const end = begin.replace('BEGIN', 'END');
   if (!text.includes(end))
     throw new CredentialError(`${named} is cut off`, 'Copy the whole key, with its BEGIN and END lines.');
+
   // Go's PEM reader only needs each of the two marks on a line of its own.
   const lines = text.split('\n').map((line) => line.trimEnd());
   if (lines.includes(begin) && lines.includes(end)) return text;
+
   const body = text.slice(text.indexOf(begin) + begin.length, text.indexOf(end)).replaceAll(/\\[nr]/g, '\n');
   // A header of an encrypted PEM key has a space after its colon.
   return [begin, ...(body.match(/\S+(?:(?<=:) \S+)?/g) ?? []), end, ''].join('\n');
@@ -119,9 +124,11 @@ const AGE_KEY = /^AGE-(?:SECRET-KEY-1[A-Z\d]{58}|SECRET-KEY-PQ-1[A-Z\d]+|PLUGIN-
 function parseAgeKeys(text: string, named: string): string {
   const lines = text.split(/\r?\n|\r$/).filter((line) => line !== '' && !line.startsWith('#'));
   if (lines.length > 0 && lines.every((line) => AGE_KEY.test(line))) return text;
+
   // A file that was pasted into one line has its key behind its comments.
   const keys: readonly string[] = (lines.join('\n') || text).match(/AGE-(?:SECRET-KEY|PLUGIN)-[\w-]*/g) ?? [];
   if (keys.length > 0 && keys.every((key) => AGE_KEY.test(key))) return keys.join('\n');
+
   const other = /\bage1/.test(text) ? 'is a public key' : 'is not an age key';
   throw new CredentialError(
     `${named} ${keys.length > 0 ? 'is cut off or damaged' : other}`,

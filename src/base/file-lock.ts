@@ -31,16 +31,21 @@ export async function tryFileLock(
 ): Promise<FileLock> {
   const marked = processIdentity(owner.pid);
   const own: Entry = { v: 1, ...owner, id: randomUUID(), ...(marked !== undefined && { process: marked }) };
+
   for (let attempt = 0; attempt < 3; attempt += 1) {
     if (await create(path, own)) return { kind: 'held', release: () => release(path, own) };
+
     const present = await readEntry(path);
     if (present === undefined) continue;
+
     const { v: _v, id: _id, process: mark, ...other } = present;
     const now = processIdentity(other.pid);
     if (!isGone(other, mark !== undefined && now !== undefined && mark !== now, mark !== undefined))
       return { kind: 'taken', owner: other };
+
     await removeStaleLock(path, present);
   }
+
   throw new IchorError('refused', `the lock ${path} keeps being taken by other processes`, {
     hint: 'Are several runs being started at once? Try again.',
   });
@@ -82,6 +87,7 @@ function processIdentity(pid: number): string | undefined {
 async function create(path: string, own: Entry): Promise<boolean> {
   const draft = `${path}.${own.id}`;
   await writeFile(draft, JSON.stringify(own), { mode: 0o600 });
+
   try {
     await link(draft, path);
     return true;
@@ -101,11 +107,14 @@ async function readEntry(path: string): Promise<Entry | undefined> {
     if (systemErrorCode(reason) === 'ENOENT') return undefined;
     throw reason;
   }
+
   const value = tryParseJson(text);
   refuseNewerFormat(value, path, 1);
   if (isEntry(value)) return value;
+
   // Download locks written by earlier versions contain only the process id.
   if (typeof value === 'number') return { pid: value, host: '', since: 0, command: 'ichor' };
+
   throw new IchorError('invalid-input', `${path} is not a lock file that this version of Ichor can read`, {
     hint: 'If no other run is active, delete the lock file.',
   });
@@ -123,6 +132,7 @@ async function removeStaleLock(path: string, dead: Entry): Promise<void> {
     if (systemErrorCode(reason) === 'ENOENT') return;
     throw reason;
   }
+
   const moved = await readEntry(aside);
   if (!isSameLock(moved, dead)) await link(aside, path).catch(() => undefined);
   await rm(aside, { force: true });

@@ -24,6 +24,7 @@ export async function firstConnection<Socket extends { destroy(): void }>(
     decided.abort();
     return socket;
   };
+
   try {
     for (const address of addresses) {
       if (decided.signal.aborted) break;

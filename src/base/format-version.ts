@@ -11,6 +11,7 @@ export class NewerFormatError extends IchorError {}
 export function refuseNewerFormat(stored: unknown, name: string, newest: number): void {
   const version = isRecord(stored) ? stored['v'] : undefined;
   if (typeof version !== 'number' || version <= newest) return;
+
   throw new NewerFormatError(
     'invalid-input',
     `${name} was written by a newer Ichor: it has format ${version}, and this version reads up to ${newest}`,

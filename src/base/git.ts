@@ -49,6 +49,7 @@ export function runProgram(
     let [out, stderrOutput] = ['', ''];
     child.stdout.setEncoding('utf8').on('data', (text: string) => (out += text));
     child.stderr.on('data', (chunk: Buffer) => (stderrOutput = (stderrOutput + chunk.toString()).slice(-1_000)));
+
     // If the program exits without reading its input, stderr has the reason.
     child.stdin.on('error', () => undefined);
     child.stdin.end(input);
@@ -72,6 +73,7 @@ function extractGitError(text: string): string {
     .filter((line) => !/^(?:remote:)?[\s=]*$/.test(line));
   const general = lines.findIndex((line) => line.startsWith('fatal: Could not read from remote repository'));
   if (general > 0) return visibleText(lines.slice(0, general).slice(-2).join(' '));
+
   const last = lines.findLast((line) => /^(?:fatal|error):/.test(line)) ?? lines.at(-1) ?? '';
   // Only the server's own line tells whether a 403 is about the login.
   const said = last.endsWith('error: 403') ? lines.find((line) => line.startsWith('remote:')) : undefined;

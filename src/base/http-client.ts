@@ -66,6 +66,7 @@ export class HttpClient {
     const connection = this.#idle.pop() ?? (await this.#create());
     const drop = (): void => this.#drop(connection);
     signal.addEventListener('abort', drop, { once: true });
+
     try {
       signal.throwIfAborted();
       const response = await exchange(
@@ -75,6 +76,7 @@ export class HttpClient {
       );
       if (keepsAlive && this.#open.has(connection)) this.#idle.push(connection);
       else drop();
+
       return response;
     } catch (reason) {
       drop();
@@ -92,6 +94,7 @@ export class HttpClient {
   async #create(): Promise<Connection> {
     const undici = await loadUndici();
     const closed = new AbortController();
+
     // The origin is a placeholder: we supply the socket, so undici never dials it.
     const client = new undici.Client('http://server.invalid', {
       ...TIMEOUTS,
@@ -103,6 +106,7 @@ export class HttpClient {
     });
     const connection = { client, closed };
     this.#open.add(connection);
+
     return connection;
   }
 
@@ -118,6 +122,7 @@ function exchange(client: Dispatcher, call: HttpCall, reset: boolean): Promise<H
   const chunks: Buffer[] = [];
   let size = 0;
   let head: Omit<HttpResponse, 'body'>;
+
   return new Promise((resolve, reject) => {
     client.dispatch(
       { method, path, headers, body, upgrade, reset, idempotent: false },

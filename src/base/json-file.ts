@@ -25,22 +25,28 @@ function firstSyntaxError(text: string): Mistake | undefined {
   const token = /[ \t\r\n]*(?:([[\]{}:,]|true|false|null|-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?|")|$)/y;
   const open: string[] = [];
   let expected: ExpectedToken = 'value';
+
   for (let at = 0, previous = 0; ;) {
     token.lastIndex = at;
     const match = token.exec(text);
     if (match === null)
       return { offset: at + text.slice(at).search(/[^ \t\r\n]/), what: 'expected a value, key or bracket' };
+
     const [whole, word = ''] = match;
     const offset = at + whole.length - word.length;
     if (word === '') return expected === 'end' ? undefined : { offset, what: 'it ends too early' };
+
     const next = nextState(expected, word, open);
     if (next === undefined)
       return text[previous] === ',' && /[\]}]/.test(word)
         ? { offset: previous, what: 'unexpected trailing comma' }
         : { offset, what: `expected ${NAMES[expected]}` };
+
     if (open.length > MAX_DEPTH) return { offset, what: `it is nested more than ${MAX_DEPTH} levels deep` };
+
     at = word === '"' ? endOfString(text, offset) : offset + word.length;
     if (at < 0) return { offset, what: 'this string is not closed, or contains a line break or an invalid escape' };
+
     [expected, previous] = [next, offset];
   }
 }
@@ -62,11 +68,13 @@ function nextState(expected: ExpectedToken, word: string, open: string[]): Expec
     open.pop();
     return done();
   }
+
   if (expected === 'comma') return word !== ',' ? undefined : open.at(-1) === '}' ? 'key' : 'value';
   if (expected === 'colon') return word === ':' ? 'value' : undefined;
   if (expected.endsWith('key')) return word === '"' ? 'colon' : undefined;
   if (expected === 'end' || /^[\]}:,]/.test(word)) return undefined;
   if (word !== '[' && word !== '{') return done();
+
   open.push(word === '[' ? ']' : '}');
   return word === '[' ? 'first value' : 'first key';
 }

@@ -20,6 +20,7 @@ export async function startListening(server: Server, { host, port }: ListenAddre
       hint: code === 'EADDRINUSE' ? 'The port is in use. Choose another one.' : 'Use an address of this machine.',
     });
   }
+
   const address = server.address();
   return address !== null && typeof address === 'object' ? address.port : port;
 }

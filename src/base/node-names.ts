@@ -11,12 +11,15 @@ const MAX_WORDS = 6;
  */
 export function nodeNames(names: readonly string[], total?: number): string {
   if (names.length === total && total > MIN_RANGE_LENGTH) return `all ${total} nodes`;
+
   const plain = names.join(' ');
   if (plain.length <= SHORT_LIST) return plain;
+
   const words = [...groupBy(names, (name) => NUMBERED.exec(name)?.[1] ?? `${name} `)].flatMap(([prefix, group]) =>
     group.length < MIN_RANGE_LENGTH ? group : `${prefix}[${ranges(group.map((name) => name.slice(prefix.length)))}]`,
   );
   if (words.length <= MAX_WORDS) return words.join(' ');
+
   return `${names.slice(0, MIN_RANGE_LENGTH).join(' ')} and ${names.length - MIN_RANGE_LENGTH} more`;
 }
 
@@ -29,6 +32,7 @@ function ranges(numbers: readonly string[]): string {
     if (run !== undefined && Number(run.at(-1)) + 1 === Number(number)) run.push(number);
     else runs.push([number]);
   }
+
   return runs.map((run) => (run.length === 1 ? run[0] : `${run[0]}-${run.at(-1)}`)).join(',');
 }
 
@@ -41,6 +45,7 @@ export function groupBy<T, Key>(items: Iterable<T>, keyOf: (item: T) => Key): Re
     if (group === undefined) groups.set(key, [item]);
     else group.push(item);
   }
+
   return groups;
 }
 

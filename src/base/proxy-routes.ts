@@ -110,11 +110,13 @@ class Routes implements ProxyRoutes {
         const cancel = clock.setTimer(ms, () => resolve(undefined));
         void direct.finally(cancel).then(resolve, resolve);
       });
+
     // Some proxies accept every tunnel and then close it. So a slow direct attempt continues, and if it succeeds, the next connection is
     // direct.
     const tunnel = afterDirectOr(HEAD_START_MS)
       .then(() => this.#tunnel(address, tunnelEnd.signal))
       .finally(() => void afterDirectOr(GRACE_MS).then(() => directEnd.abort()));
+
     try {
       const first = await Promise.any([direct, tunnel]);
       for (const attempt of [direct, tunnel])
@@ -122,6 +124,7 @@ class Routes implements ProxyRoutes {
           (socket) => socket === first || socket.destroy(),
           () => undefined,
         );
+
       return first;
     } catch (reason) {
       const [ofDirect, ofTunnel]: readonly unknown[] = reason instanceof AggregateError ? reason.errors : [];

@@ -46,10 +46,12 @@ export function isExempt(env: Environment, target: URL): boolean {
  */
 function matches(entry: string, target: URL): boolean {
   if (entry === '*') return true;
+
   const host = target.hostname.replace(/^\[|\]$/g, '');
   const [, named = entry, port] = /^\[(.*)\](?::(\d+))?$/.exec(entry) ?? /^([^:]*):(\d+)$/.exec(entry) ?? [];
   if (port !== undefined && port !== (target.port || (target.protocol === 'https:' ? '443' : '80'))) return false;
   if (isIP(host) !== 0) return isInSubnet(host, named);
+
   const domain = named.replace(/^\*\./, '.');
   return domain.startsWith('.') ? host.endsWith(domain) : domain !== '' && `.${host}`.endsWith(`.${domain}`);
 }
@@ -71,7 +73,9 @@ export function parseProxy(name: string, value: string): HttpProxy {
     throw new IchorError('invalid-input', `${name} is not the address of an HTTP proxy`, {
       hint: 'Write it as http://HOST:PORT, or list the host in NO_PROXY.',
     });
+
   if (url.username === '' && url.password === '') return { origin: url.origin };
+
   // Decode byte by byte: `URL` has percent-encoded all non-ASCII characters, and a password may contain a lone `%`.
   const login = `${url.username}:${url.password}`.replaceAll(/%([\da-f]{2})/gi, (_, hex: string) =>
     String.fromCodePoint(Number.parseInt(hex, 16)),

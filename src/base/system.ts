@@ -69,6 +69,7 @@ export function sleep(clock: Clock, ms: number, signal?: AbortSignal): Promise<v
       reject(signal.reason);
       return;
     }
+
     const onAbort = (): void => {
       cancel();
       reject(signal?.reason);
@@ -101,6 +102,7 @@ export function withDeadline(clock: Clock, ms: number, parent?: AbortSignal): De
   const onParent = (): void => controller.abort(parent?.reason);
   if (parent?.aborted) onParent();
   parent?.addEventListener('abort', onParent, { once: true });
+
   return {
     signal: controller.signal,
     dispose() {
@@ -122,6 +124,7 @@ export function timeoutSignal(ms: number, parent?: AbortSignal): AbortSignal {
   ).unref();
   const signal = parent === undefined ? controller.signal : AbortSignal.any([parent, controller.signal]);
   setMaxListeners(0, signal);
+
   return signal;
 }
 

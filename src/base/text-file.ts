@@ -31,6 +31,7 @@ export function readTextFileIfThere(path: string, named: string = path): string 
 export function readFileBytes(path: string, named: string = path, maxBytes: number = MAX_TEXT_BYTES): Uint8Array {
   const limit = `${maxBytes / 1024 / 1024} MiB`;
   const handle = openSync(path, constants.O_RDONLY | (constants.O_NONBLOCK ?? 0));
+
   try {
     const stats = fstatSync(handle);
     if (stats.isDirectory()) throw notTextError(named, 'is a folder', 'Specify a file in that folder.');
@@ -40,8 +41,10 @@ export function readFileBytes(path: string, named: string = path, maxBytes: numb
         `is ${Math.round(stats.size / 1e6)} MB large`,
         `At most ${limit} are read. ${WRONG_FILE_HINT}`,
       );
+
     const bytes = readToEnd(handle, named, stats, maxBytes);
     if (bytes !== undefined) return bytes;
+
     const what = stats.isCharacterDevice() ? 'is a device that produces endless data' : `is larger than ${limit}`;
     throw notTextError(named, what, WRONG_FILE_HINT);
   } finally {
@@ -57,12 +60,14 @@ export async function readTextStream(
 ): Promise<string> {
   const chunks: Uint8Array[] = [];
   let total = 0;
+
   for await (const chunk of stream) {
     total += chunk.length;
     if (total > maxBytes)
       throw notTextError(named, `is larger than ${maxBytes / 1024 / 1024} MiB, the maximum size`, WRONG_FILE_HINT);
     chunks.push(chunk);
   }
+
   return decodeText(Buffer.concat(chunks), named);
 }
 
@@ -75,6 +80,7 @@ function readToEnd(handle: number, named: string, stats: Stats, maxBytes: number
   const chunkBytes = stats.isFile() && stats.size > 0 ? Math.min(stats.size, CHUNK_BYTES) : CHUNK_BYTES;
   const chunks: Buffer[] = [];
   let [total, waitedMs] = [0, 0];
+
   for (;;) {
     const chunk = Buffer.alloc(chunkBytes);
     const count = readSome(handle, chunk);
@@ -86,13 +92,16 @@ function readToEnd(handle: number, named: string, stats: Stats, maxBytes: number
       waitedMs += PAUSE_MS;
       continue;
     }
+
     waitedMs = 0;
     total += count;
     chunks.push(chunk.subarray(0, count));
     if (total > maxBytes) return undefined;
   }
+
   if (isPipe && total === 0 && waitedMs >= NO_WRITER_MS)
     throw notTextError(named, 'is a pipe that nobody writes to', PIPE_HINT);
+
   return Buffer.concat(chunks);
 }
 
@@ -115,6 +124,7 @@ function readSome(handle: number, chunk: Buffer): number | undefined {
 export function decodeText(bytes: Uint8Array, named: string): string {
   const encoding = encodingOf(bytes);
   if (encoding === 'utf-32') throw notTextError(named, 'is UTF-32', SAVE_AS);
+
   let text: string;
   try {
     text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
@@ -122,6 +132,7 @@ export function decodeText(bytes: Uint8Array, named: string): string {
     if (encoding !== 'utf-8')
       throw notTextError(named, `is damaged ${encoding.slice(0, 6).toUpperCase()} text`, SAVE_AS);
     if (bytes.includes(0)) throw notTextError(named, 'is a binary file', WRONG_FILE_HINT);
+
     const hint = `${SAVE_AS} From a Windows code page: iconv -f WINDOWS-1252 -t UTF-8.`;
     throw notTextError(
       named,
@@ -129,7 +140,9 @@ export function decodeText(bytes: Uint8Array, named: string): string {
       hint,
     );
   }
+
   if (text.includes('\0')) throw notTextError(named, 'is a binary file', WRONG_FILE_HINT);
+
   return text.includes('\n') ? text : text.replaceAll('\r', '\n');
 }
 
@@ -145,6 +158,7 @@ function encodingOf([a = 1, b = 1, c = 1, d = 1]: Uint8Array): Encoding {
   if (b === 0 && c === 0 && d === 0) return 'utf-32';
   if (a !== 0 && b === 0) return 'utf-16le';
   if (a === 0 && b !== 0) return 'utf-16be';
+
   return 'utf-8';
 }
 
@@ -152,6 +166,7 @@ function lineOfBadByte(bytes: Uint8Array): number {
   const decoder = new TextDecoder('utf-8', { fatal: true });
   let line = 1;
   let start = 0;
+
   for (;;) {
     const end = bytes.indexOf(0x0a, start);
     try {
@@ -159,7 +174,9 @@ function lineOfBadByte(bytes: Uint8Array): number {
     } catch {
       return line;
     }
+
     if (end === -1) return line;
+
     [line, start] = [line + 1, end + 1];
   }
 }

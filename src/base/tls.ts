@@ -34,6 +34,7 @@ export async function startTls(
     }).on('error', () => undefined);
     await once(socket, 'secureConnect', { signal });
     if (trust !== undefined) verify(socket, trust);
+
     return socket;
   } catch (reason) {
     plain.destroy();

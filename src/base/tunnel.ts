@@ -27,10 +27,12 @@ export function tunnelProxy(name: string, value: string): TunnelProxy {
       open: (target, signal) => throughSocks(url, target, signal),
     };
   }
+
   if (/^(?!https?:)\w+:\/\//i.test(value))
     throw new IchorError('invalid-input', `${name} is not the address of an HTTP or SOCKS5 proxy`, {
       hint: 'Write it as http://HOST:PORT or socks5://HOST:PORT.',
     });
+
   const proxy = parseProxy(name, value);
   const url = value.includes('://') ? value : `http://${value}`;
   return { url, origin: proxy.origin, open: (target, signal) => throughHttp(proxy, target, signal) };
@@ -78,12 +80,14 @@ async function throughHttp(proxy: HttpProxy, { host, port }: SocketAddress, sign
     host: path,
     ...(proxy.authorization !== undefined && { 'proxy-authorization': proxy.authorization }),
   };
+
   // Without `servername`, Node would use the Host header as the proxy's TLS name.
   const servername = isIP(hostOf(url)) === 0 ? url.hostname : '';
   const sent = request(url, { method: 'CONNECT', path, headers, servername, agent: false, ...DUAL_STACK }).on(
     'error',
     () => undefined,
   );
+
   try {
     const [{ statusCode }, socket] = await once(sent.end(), 'connect', { signal });
     if (statusCode >= 200 && statusCode < 300) return socket.on('error', () => undefined);
@@ -103,6 +107,7 @@ async function throughSocks(url: URL, destination: SocketAddress, signal: AbortS
   const stop = (): void => void socket.destroy();
   signal.addEventListener('abort', stop, { once: true });
   const proxy = { ...address, type: 5, userId: unescape(url.username), password: unescape(url.password) } as const;
+
   // The library's error holds the password, so only its message is kept.
   const failure = await SocksClient.createConnection({
     command: 'connect',
@@ -112,6 +117,7 @@ async function throughSocks(url: URL, destination: SocketAddress, signal: AbortS
   }).then(() => undefined, messageOf);
   signal.removeEventListener('abort', stop);
   if (failure === undefined) return socket;
+
   stop();
   throw new Error(failure);
 }

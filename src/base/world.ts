@@ -77,13 +77,16 @@ export function parseWorld(text: string, file: string): World {
     });
   };
   let value: unknown;
+
   try {
     value = JSON.parse(text);
   } catch (reason) {
     return refuse(messageOf(reason));
   }
+
   refuseNewerFormat(value, file, 1);
   if (!isWorld(value)) return refuse('expected {"v": 1, "speed": …, "pid": …, "sockets": {…}}');
+
   return value;
 }
 
@@ -96,6 +99,7 @@ export function readFingerprint(file: string, host: string, port: number): strin
 export function createFactoryFetch(file: string): ((url: string, init?: RequestInit) => Promise<Response>) | undefined {
   const { factory } = parseWorld(readFileSync(file, 'utf8'), file);
   if (factory === undefined) return undefined;
+
   return (address, init) => {
     const url = new URL(address);
     const headers = new Headers(init?.headers);
@@ -112,12 +116,15 @@ export function createWorldDialer(file: string): Dialer {
     const now = statSync(file, { throwIfNoEntry: false })?.mtimeMs;
     // A missing world file means that the simulation has ended, so no machine is reachable.
     if (now === undefined) return undefined;
+
     if (world === undefined || now !== stamp) {
       world = parseWorld(readFileSync(file, 'utf8'), file);
       stamp = now;
     }
+
     return world;
   };
+
   return {
     dial: (host, port) => current()?.sockets[socketKey(host, port)],
     simulatedAddress: (name) => current()?.names?.[name],

@@ -18,6 +18,7 @@ export async function replaceFile(path: string, content: string | Uint8Array, mo
   const target = await realpath(path).catch(() => path);
   const present = await stat(target).catch(() => undefined);
   if (present !== undefined && !present.isFile() && !present.isDirectory()) return writeToDevice(path, content);
+
   const temporary = await writeTemporaryFile(target, content, { mode, present });
   try {
     await rename(temporary, target);
@@ -31,6 +32,7 @@ export async function replaceFile(path: string, content: string | Uint8Array, mo
 export async function createFile(path: string, content: string | Uint8Array, mode?: number): Promise<boolean> {
   // Skip even the temporary file if the path already exists.
   if ((await lstat(path).catch(() => undefined)) !== undefined) return false;
+
   const temporary = await writeTemporaryFile(path, content, { mode });
   try {
     await link(temporary, path);
@@ -62,6 +64,7 @@ export async function makeFolder(path: string, { mode, hint }: FolderRequest): P
 /** On a read-only file system Node reports ENOENT. Probing the nearest existing parent gives the real error. */
 function parentFolderError(path: string, cause: unknown): unknown {
   if (!hasCode(cause, 'ENOENT')) return cause;
+
   const above = dirname(path);
   try {
     accessSync(above, constants.W_OK);
@@ -83,6 +86,7 @@ async function writeTemporaryFile(
 ): Promise<string> {
   const temporary = join(dirname(path), `.${basename(path)}.${randomBytes(6).toString('hex')}`);
   const exact = mode ?? (present === undefined ? undefined : present.mode & 0o777);
+
   try {
     const file = await open(temporary, 'wx', exact ?? 0o666);
     try {
@@ -91,6 +95,7 @@ async function writeTemporaryFile(
     } finally {
       await file.close();
     }
+
     // The umask may have narrowed the mode, possibly locking out the owner, so set it exactly.
     if (exact !== undefined) await chmod(temporary, exact);
     // Preserve the file's owner under sudo. For other users chown may fail, which is harmless.

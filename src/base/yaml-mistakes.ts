@@ -33,6 +33,7 @@ export function describeYamlError(
   const place = { line: before.length, column: (before.at(-1)?.length ?? 0) + 1 };
   if (error.code === 'RESOURCE_EXHAUSTION')
     return { ...place, message: error.message, hint: 'Use fewer aliases and less nesting, or split the file.' };
+
   return (
     explainBrokenYaml(text, before.length) ?? {
       ...place,
@@ -64,9 +65,11 @@ const NAMES: Readonly<Record<string, string>> = {
 function findInvisibleCharacters(lines: readonly string[]): readonly Mistake[] {
   return lines.flatMap((line, index) => {
     if (!INVISIBLE.test(line)) return [];
+
     const comment = /(?:^|\s)#/.exec(line)?.index ?? line.length;
     return [...line.matchAll(EACH_INVISIBLE)].flatMap(({ 0: character, index: at }): readonly Mistake[] => {
       if (at >= comment || (isNonAscii(line[at - 1]) && isNonAscii(line[at + 1]))) return [];
+
       const code = `U+${character.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}`;
       return [
         {
@@ -89,6 +92,7 @@ function findMergeConflict(lines: readonly string[]): Mistake | undefined {
   const end = lines.findIndex((line) => /^>{7}( |$)/.test(line));
   const first = [start, end].find((index) => index !== -1);
   if (first === undefined) return undefined;
+
   const message = 'an unresolved Git merge conflict begins here';
   const hint = 'Keep the lines that you want, and delete the others and the markers <<<<<<<, ======= and >>>>>>>.';
   return { line: first + 1, column: 1, message, hint };
@@ -105,6 +109,7 @@ function markdownFence(lines: readonly string[]): Mistake | undefined {
 function tabIndent(lines: readonly string[], nearLine: number): Mistake | undefined {
   const index = nearbyLineIndexes(nearLine, lines).find((at) => /^ *\t\s*[^\s#]/.test(lines[at] ?? ''));
   if (index === undefined) return undefined;
+
   const column = (lines[index] ?? '').indexOf('\t') + 1;
   return {
     line: index + 1,
@@ -119,20 +124,25 @@ function findMismatchedIndent(lines: readonly string[], nearLine: number): Mista
   const wanted = new Set(nearbyLineIndexes(nearLine, lines));
   let open: number[] = [];
   let above: { readonly indent: number; readonly isWhole: boolean } | undefined;
+
   for (const [index, line] of lines.entries()) {
     const indent = line.search(/\S/);
     if (indent === -1 || line[indent] === '#') continue;
+
     const dashes = /^(?:- +)*/.exec(line.slice(indent))?.[0].length ?? 0;
     const isDeeper = above !== undefined && indent > above.indent;
+
     if (wanted.has(index) && above !== undefined) {
       const isStray = isDeeper ? above.isWhole && /:(\s|$)/.test(line) : !open.includes(indent);
       const column = isDeeper ? above.indent : open.toReversed().find((known) => known <= indent + 1);
       if (isStray && column !== undefined) return indentMistake(index, indent, column);
     }
+
     open = [...open.filter((known) => known < indent), indent, ...(dashes > 0 ? [indent + dashes] : [])];
     const isWhole = isWholePair(line.slice(indent + dashes));
     above = { indent: indent + dashes, isWhole };
   }
+
   return undefined;
 }
 

@@ -57,6 +57,7 @@ export function sizeMistake(text: string): { readonly message: string; readonly 
       hint: 'Is that the file you mean?',
     };
   }
+
   return undefined;
 }
 
@@ -86,6 +87,7 @@ export const KUBERNETES_YAML: YamlOptions = { merge: true, customTags: (tags) =>
 /** Writes the key `*name:` as `*name :`. Go's parsers end an alias at the colon, while YAML 1.2 takes the colon as a part of its name. */
 export function withGoAliasKeys(text: string): string {
   if (!/\*[\w-]+:(\s|$)/.test(text)) return text;
+
   let result = text;
   // Each key changes how the lines below it are read, so the search starts again.
   for (let count = 0; count < MAX_ALIAS_KEYS; count += 1) {
@@ -93,6 +95,7 @@ export function withGoAliasKeys(text: string): string {
     if (colon === undefined) break;
     result = `${result.slice(0, colon)} ${result.slice(colon)}`;
   }
+
   return result;
 }
 
@@ -105,6 +108,7 @@ function colonOfAliasKey(text: string): number | undefined {
     if (previous !== CST.SCALAR && /^\*[\w-]+:$/.test(token)) return end - 1;
     previous = token;
   }
+
   return undefined;
 }
 
@@ -142,10 +146,12 @@ function withStructureErrors(document: Document.Parsed, options: YamlOptions): D
     document.errors = [tooDeepError(document.errors[overflow]?.pos ?? [0, 0])];
     return document;
   }
+
   const walk = new StructureChecker(options.uniqueKeys !== false);
   walk.sizeOf(document.contents, 1);
   document.errors.push(...walk.errors);
   document.errors.sort((left, right) => left.pos[0] - right.pos[0]);
+
   return document;
 }
 
@@ -166,10 +172,13 @@ class StructureChecker {
     if (this.#isLimitExceeded) return 0;
     if (isAlias(node)) return this.#aliasSize(node);
     if (!isScalar(node) && !isMap(node) && !isSeq(node)) return 0;
+
     if (node.anchor !== undefined) this.#anchors.set(node.anchor, undefined);
     let size = 1;
+
     if (!isScalar(node)) {
       if (level > YAML_LIMITS.levels) return this.#stop(tooDeepError(sourceRange(node)));
+
       if (isMap(node) && this.#requiresUniqueKeys) this.#findDuplicateKeys(node);
       for (const item of node.items) {
         size += isPair(item)
@@ -177,6 +186,7 @@ class StructureChecker {
           : this.sizeOf(item, level + 1);
       }
     }
+
     if (node.anchor !== undefined) this.#anchors.set(node.anchor, size);
     return size;
   }
@@ -185,13 +195,16 @@ class StructureChecker {
     const at = sourceRange(alias);
     // An alias without an anchor is reported later, when the document is converted to values.
     if (!this.#anchors.has(alias.source)) return 1;
+
     const size = this.#anchors.get(alias.source);
     if (size === undefined)
       return this.#stop(
         new YAMLParseError(at, 'BAD_ALIAS', `*${alias.source} is inside its own anchor &${alias.source}`),
       );
+
     this.#aliasedValueCount += size;
     if (this.#aliasedValueCount <= YAML_LIMITS.aliasedValues) return size;
+
     const limitText = YAML_LIMITS.aliasedValues.toLocaleString('en');
     const message = `the YAML aliases up to this point expand to more than ${limitText} values, the limit for one file`;
     return this.#stop(new YAMLParseError(at, 'RESOURCE_EXHAUSTION', message));

@@ -19,6 +19,7 @@ export interface ValuesOptions extends YamlOptions {
 export function readYamlValues(written: string, { convert = plainYaml, ...options }: ValuesOptions): YamlValues {
   const text = withGoAliasKeys(written);
   const values: unknown[] = [];
+
   // The library would print a warning for `{{ … }}`, which is a map with a map as its key.
   for (const document of readYamlDocuments(text, { ...options, prettyErrors: false, logLevel: 'error' })) {
     let [error]: readonly Parameters<typeof describeYamlError>[1][] = document.errors;
@@ -27,16 +28,20 @@ export function readYamlValues(written: string, { convert = plainYaml, ...option
     } catch {
       error = aliasError(document);
     }
+
     if (error === undefined) continue;
+
     const { code, pos } = error;
     const message = code === 'RESOURCE_EXHAUSTION' ? error.message : (WITHOUT_QUOTE[code] ?? lead(error.message));
     const mayPassInGo = code === 'RESOURCE_EXHAUSTION' || document.errors.some((one) => LAX_IN_GO.test(one.message));
+
     return {
       values: [],
       mistake: describeYamlError(text, { code, pos, message }),
       ...(mayPassInGo && { mayPassInGo }),
     };
   }
+
   return { values };
 }
 
@@ -62,5 +67,6 @@ function aliasError(document: Document): Parameters<typeof describeYamlError>[1]
       return alias.resolve(document) === undefined ? visit.BREAK : undefined;
     },
   });
+
   return { code: 'BAD_ALIAS', message: '', pos };
 }

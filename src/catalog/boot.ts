@@ -78,6 +78,7 @@ export interface BootFacts {
 export function bootAdvice(policy: BootPolicy, facts: BootFacts): readonly string[] {
   const media = mediaOf(policy, facts.isNetworkFirst);
   if (media.length === 0) return [];
+
   return [
     `first boot from ${media.map((medium) => `${MEDIUM_NAMES[medium]}${mediumCommandHint(medium, facts)}`).join(', else from ')}`,
     orderAdvice(policy, facts),
@@ -90,6 +91,7 @@ export function bootAdvice(policy: BootPolicy, facts: BootFacts): readonly strin
 function mediumCommandHint(medium: BootMedium, { name, isNetworkFirst }: BootFacts): string {
   // Exported files would start Talos at every boot.
   if (isNetworkFirst === true && isNetwork(medium)) return ' (ichor serve netboot)';
+
   const commands: Readonly<Record<BootMedium, string>> = {
     disk: `: ichor image download ${name} --asset diskImage`,
     usb: `: ichor image usb ${name}`,
@@ -98,6 +100,7 @@ function mediumCommandHint(medium: BootMedium, { name, isNetworkFirst }: BootFac
     iso: `: ichor image download ${name} --asset iso`,
     redfish: `: ichor image urls --node ${name}`,
   };
+
   return ` (${commands[medium].slice(2)})`;
 }
 
@@ -109,17 +112,20 @@ function orderAdvice(policy: BootPolicy, { isNetworkFirst }: BootFacts): string 
   if (mediaOf(policy).every((medium) => medium === 'disk')) return 'firmware order: disk first';
   if (mediaOf(policy).every((medium) => medium === 'redfish'))
     return 'firmware order: disk first; the BMC boots virtual media once, and the order stays as it is';
+
   return `firmware order: ${firmwareOrder(policy).join(', then ')}. The firmware skips an empty disk, so the first boot uses the next entry. Once Talos is installed, the disk boots, and the other entries remain for recovery`;
 }
 
 function stickAdvice(policy: BootPolicy, { kernelArgs, talos }: BootFacts): readonly string[] {
   const media = mediaOf(policy);
   if (!media.includes('usb') && !media.includes('iso')) return [];
+
   const what = media.includes('usb') ? 'the stick' : 'the ISO';
   if (isHaltRemoved(kernelArgs))
     return [
       `${what} has no ${HALT_ARGUMENT}: if it is before the disk in the boot order, every reboot starts Talos ${policy.media?.talos ?? talos} from it, not the installed system`,
     ];
+
   return [
     `${what} can stay attached if the disk boots first; otherwise an installed machine halts at every reboot (${HALT_ARGUMENT}=1) until you remove ${what}`,
   ];
@@ -128,6 +134,7 @@ function stickAdvice(policy: BootPolicy, { kernelArgs, talos }: BootFacts): read
 function networkAdvice(policy: BootPolicy, { secureboot, isNetworkFirst }: BootFacts): readonly string[] {
   const media = mediaOf(policy, isNetworkFirst);
   if (!media.includes('pxe') && !media.includes('http')) return [];
+
   const fromDisk =
     isNetworkFirst === true
       ? 'once Talos is installed, the machine boots its disk unless you order a network boot'
@@ -136,6 +143,7 @@ function networkAdvice(policy: BootPolicy, { secureboot, isNetworkFirst }: BootF
     policy.persistent === true
       ? 'once Talos is installed, `ichor serve netboot` boots the machine with its installed version'
       : fromDisk;
+
   return [
     `in the firmware: network stack on, ${media.includes('http') ? 'HTTP boot' : 'PXE over IPv4'} for the card with the node's MAC; ${what}`,
     ...(secureboot

@@ -27,6 +27,7 @@ export function systemPartitions(talos: string, layout: BootLayout): readonly Sy
   ] as const;
   if (layout === 'sd-boot' && isAtLeastMinor(talos, '1.10'))
     return [{ label: 'EFI', sizeBytes: 101n * MIB + boot }, ...tail];
+
   return [
     { label: 'EFI', sizeBytes: 100n * MIB },
     { label: 'BIOS', sizeBytes: MIB },

@@ -108,10 +108,13 @@ const PACKAGE_EXTENSIONS: Readonly<Record<string, string>> = {
 export function explainForeignTerm(word: string): ForeignTerm | undefined {
   const known = Object.hasOwn(FOREIGN_TERMS, word) ? FOREIGN_TERMS[word] : undefined;
   if (known !== undefined) return known;
+
   const extension = Object.hasOwn(PACKAGE_EXTENSIONS, word) ? PACKAGE_EXTENSIONS[word] : undefined;
   if (extension === undefined || extension === word) return undefined;
+
   const answer =
     extension === '' ? 'built into the kernel, so there is nothing to install' : `the extension ${extension}`;
+
   return {
     text: `${word} is a package on other distributions; on Talos it is ${answer}. ${PACKAGES.text}`,
     source: PACKAGES.source,

@@ -40,17 +40,20 @@ export function etcdValueProblem(argument: string, values: Readonly<Record<strin
     !/^[-+]?(\d[\d_]*|0x[\da-f]+)$/i.test(value)
   )
     return `${value} is not a whole number without a unit`;
+
   if (
     argument.endsWith('-urls') &&
     value !== '' &&
     !value.split(',').every((url) => /^\s*(https?:\/\/[^/]*:\d+\s*$|unixs?:)/.test(url))
   )
     return `${value} is not of the form http://ADDRESS:PORT`;
+
   const [heartbeat, election] = [
     Number(values['heartbeat-interval'] ?? 100),
     Number(values['election-timeout'] ?? 1000),
   ];
   const isTiming = argument === ('election-timeout' in values ? 'election-timeout' : 'heartbeat-interval');
+
   return isTiming && (election < 5 * heartbeat || election > 50_000)
     ? `the election timeout (${election} ms) must be between five heartbeat intervals (${5 * heartbeat} ms) and 50000 ms`
     : undefined;
@@ -65,9 +68,11 @@ export function etcdProblems({ args, image }: EtcdSettings, talos: string): read
       reservedByTalos(argument, talos) ??
       unknownFlagReason(argument, etcd, image === undefined && !isBeyondTables(talos));
     if (problem === undefined) return [];
+
     const { why, hint = 'Remove the argument.', isCertain = true } = problem;
     return { argument, text: `the argument \`${argument}\`: ${why}`, hint, isCertain };
   });
+
   return [...(image === undefined || etcd === undefined ? [] : imageProblems(etcd, talos)), ...argumentProblems];
 }
 
@@ -98,6 +103,7 @@ function removedFlagReason(argument: string, etcd: string | undefined): Reason |
   if (etcd === undefined) return undefined;
   if (REMOVED_IN_3_6.test(argument) && isAtLeastMinor(etcd, '3.6')) return { why: 'etcd 3.6 and later do not know it' };
   if (!REMOVED_IN_3_7.test(argument) || !isAtLeastMinor(etcd, '3.7')) return undefined;
+
   const why = 'etcd 3.7 and later do not know it';
   const successor = WITHOUT_SUCCESSOR.test(argument) ? undefined : /^experimental-(.+)/.exec(argument)?.[1];
   return successor === undefined ? { why } : { why, hint: `Write \`${successor}\`, which etcd 3.6 knows too.` };
@@ -110,6 +116,7 @@ function removedFlagReason(argument: string, etcd: string | undefined): Reason |
 function unknownFlagReason(argument: string, etcd: string | undefined, isListed: boolean): Reason | undefined {
   const flags = etcd === undefined ? undefined : etcdFlags(minorOf(etcd));
   if (etcd === undefined || flags === undefined || flags.includes(argument)) return undefined;
+
   const suggestion = nearest(
     argument
       .toLowerCase()
@@ -117,6 +124,7 @@ function unknownFlagReason(argument: string, etcd: string | undefined, isListed:
       .replace(/^etcd-/, ''),
     flags,
   );
+
   return {
     why: `etcd ${minorOf(etcd)} has no such flag`,
     isCertain: isListed,

@@ -36,6 +36,7 @@ export type Explanation =
 export function explain(term: string, talos: string): readonly Explanation[] {
   const found: Explanation[] = [];
   const hardware = findHardware(term);
+
   if (hardware.kind === 'exact')
     found.push({
       kind: 'hardware',
@@ -43,6 +44,7 @@ export function explain(term: string, talos: string): readonly Explanation[] {
       text: hardwareText(hardware.profile, talos),
       source: hardware.profile.source,
     });
+
   const extension = findExtension(term, talos);
   if (extension.kind !== 'unknown') {
     const notice =
@@ -58,15 +60,18 @@ export function explain(term: string, talos: string): readonly Explanation[] {
       source: extensionSource(extension.extension),
     });
   }
+
   const argument = findKernelArgument(term);
   if (argument !== undefined)
     found.push({ kind: 'kernel-argument', argument, text: argumentText(argument), source: argument.source });
   if (found.length > 0) return found;
+
   const known = [
     ...HARDWARE.map(({ name }) => name),
     ...EXTENSIONS.map(({ name }) => name),
     ...KERNEL_ARGUMENTS.map(({ key }) => key),
   ];
+
   return [
     {
       kind: 'unknown',

@@ -44,6 +44,7 @@ export function findMissingFirmware(kernelLog: Iterable<string>): readonly Missi
     const groups = MESSAGES.map((message) => message.exec(line)?.groups).find((match) => match !== undefined);
     const file = groups?.['file'];
     if (file === undefined || found.has(file)) continue;
+
     const device = groups?.['device'];
     const extension = EXTENSIONS_BY_PREFIX.find(({ prefix }) => file.startsWith(prefix))?.extension;
     found.set(file, {
@@ -53,5 +54,6 @@ export function findMissingFirmware(kernelLog: Iterable<string>): readonly Missi
       ...(extension === undefined ? {} : { extension }),
     });
   }
+
   return [...found.values()];
 }

@@ -88,6 +88,7 @@ export function kubeletConfigProblem(key: string, value: unknown, talos: string)
     const close = nearest(key, TYPES.keys());
     return `the kubelet's configuration has no such key${close === undefined ? '' : `; the closest is \`${close}\``}`;
   }
+
   const type = TYPES.get(key);
   // An empty value selects the kubelet's default.
   return type === undefined || value === null || matchesType(type, value)

@@ -143,6 +143,7 @@ export function argumentProblem(
     return isAtLeastMinor(kubernetes, gone[0])
       ? { ...certain(`Kubernetes ${gone[0]} and later do not know it`), isRemoval: true }
       : undefined;
+
   return unknownArgument(component, name, kubernetes);
 }
 
@@ -158,9 +159,11 @@ function unknownArgument(
       ? undefined
       : { why: `Kubernetes ${minorOf(kubernetes)} does not know it yet`, isCertain: true };
   }
+
   const isRead = minorOf(kubernetes) === ARGUMENTS_READ_AT || !isAtLeastMinor(kubernetes, ARGUMENTS_READ_AT);
   const close = isRead ? nearest(argument, known) : oneTypoAway(argument, known);
   if (!isRead && close === undefined) return undefined;
+
   return {
     why: `no such argument exists${close === undefined ? '' : `; the closest is \`${close}\``}`,
     isCertain: isRead,

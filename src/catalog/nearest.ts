@@ -12,11 +12,13 @@ export function nearest(word: string, candidates: Iterable<string>): string | un
 export function nearestSeveral(word: string, candidates: Iterable<string>, limit: number): readonly string[] {
   const wanted = normalizeWord(word);
   if (wanted === '') return [];
+
   const scored: { candidate: string; distance: number }[] = [];
   for (const candidate of new Set(candidates)) {
     const distance = distanceTo(wanted, normalizeWord(candidate));
     if (distance !== undefined) scored.push({ candidate, distance });
   }
+
   return scored
     .toSorted((left, right) => left.distance - right.distance)
     .slice(0, limit)
@@ -41,8 +43,10 @@ function distanceTo(wanted: string, candidate: string): number | undefined {
   const limit = Math.max(1, Math.floor(longer / 3));
   const isPart = wanted.length >= 3 && (candidate.startsWith(wanted) || candidate.endsWith(wanted));
   if (!isPart && Math.abs(wanted.length - candidate.length) > limit) return undefined;
+
   const distance = editDistance(wanted, candidate);
   if (distance <= limit) return distance / longer;
+
   return isPart ? 1 + distance / longer : undefined;
 }
 
@@ -50,6 +54,7 @@ function distanceTo(wanted: string, candidate: string): number | undefined {
 function editDistance(left: string, right: string): number {
   let beforeLast: readonly number[] = [];
   let last: readonly number[] = Array.from({ length: right.length + 1 }, (_, index) => index);
+
   for (let row = 1; row <= left.length; row += 1) {
     const current: number[] = [row];
     for (let column = 1; column <= right.length; column += 1) {
@@ -60,9 +65,11 @@ function editDistance(left: string, right: string): number {
       if (swapped) cost = Math.min(cost, at(beforeLast, column - 2) + 1);
       current.push(cost);
     }
+
     beforeLast = last;
     last = current;
   }
+
   return at(last, right.length);
 }
 

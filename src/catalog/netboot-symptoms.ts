@@ -345,6 +345,7 @@ export function findNetbootSymptoms(words: string): readonly NetbootSymptom[] {
   const wanted = words.toLowerCase();
   const byId = NETBOOT_SYMPTOMS.filter(({ id }) => id.toLowerCase() === wanted);
   if (byId.length > 0) return byId;
+
   return NETBOOT_SYMPTOMS.filter(({ texts }) =>
     texts.some(
       (text) => wanted.includes(text.toLowerCase()) || (wanted.length >= 4 && text.toLowerCase().includes(wanted)),

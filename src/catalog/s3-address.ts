@@ -24,5 +24,6 @@ export function resolveS3Store(
     throw new IchorError('invalid-input', 'AWS_ENDPOINT_URL is not a valid URL', {
       hint: 'Write https://HOST[:PORT].',
     });
+
   return { endpoint, region: inFile?.region ?? firstSet('AWS_REGION', 'AWS_DEFAULT_REGION') ?? 'us-east-1' };
 }

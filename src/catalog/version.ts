@@ -44,6 +44,7 @@ export function compareVersions(left: string | Version, right: string | Version)
   if (difference !== 0 || a.prerelease === b.prerelease) return difference;
   if (a.prerelease === undefined) return 1;
   if (b.prerelease === undefined) return -1;
+
   return comparePrerelease(a.prerelease.split('.'), b.prerelease.split('.'));
 }
 
@@ -72,8 +73,10 @@ function comparePrerelease(left: readonly string[], right: readonly string[]): n
     const b = right[index];
     if (a === undefined || b === undefined) return a === undefined ? -1 : 1;
     if (a === b) continue;
+
     const numeric = /^\d+$/.test(a) && /^\d+$/.test(b);
     if (numeric) return Number(a) - Number(b);
+
     return a < b ? -1 : 1;
   }
   return 0;

@@ -101,8 +101,10 @@ export function kubernetesRange(talos: string): KubernetesRange {
       isKnown: true,
     };
   }
+
   const early = earlyRelease(talos);
   if (early !== undefined) return { oldest: early.oldest, newest: early.newest, isKnown: true };
+
   // Talos 1.N runs Kubernetes 1.(N+18) to 1.(N+23): true of every minor from 1.9 to 1.15.
   const { major, minor } = parseVersion(talos);
   return { oldest: `${major}.${minor + 18}`, newest: `${major}.${minor + 23}`, isKnown: false };
@@ -117,6 +119,7 @@ export function supportsKubernetes(talos: string, kubernetes: string): boolean {
 /** Reports a Kubernetes version that this Talos does not support. For a Talos newer than the catalogue, this is only a warning. */
 export function lintKubernetes(talos: string, kubernetes: string): readonly CatalogFinding[] {
   if (supportsKubernetes(talos, kubernetes)) return [];
+
   const range = kubernetesRange(talos);
   return [
     {
@@ -231,9 +234,11 @@ export function versionAdvice(
 ): readonly CatalogFinding[] {
   const version = parseVersion(talos);
   const findings: CatalogFinding[] = [];
+
   for (const bad of KNOWN_BAD) {
     if (compareVersions(version, bad.from) < 0 || compareVersions(version, bad.until) >= 0) continue;
     if (bad.onlyWith !== undefined && !uses(bad.onlyWith)) continue;
+
     findings.push({
       severity: bad.severity,
       rule: 'talos-known-bad',
@@ -242,6 +247,7 @@ export function versionAdvice(
       ...optional('source', bad.source),
     });
   }
+
   if (version.prerelease !== undefined) {
     findings.push({
       ...byRule('talos-prerelease'),
@@ -249,12 +255,14 @@ export function versionAdvice(
       hint: 'Use a stable release for production clusters.',
     });
   }
+
   if (isNewerThanCatalogue(talos)) {
     findings.push({
       ...byRule('talos-newer-than-catalogue'),
       message: `Talos ${tagOf(talos)} is newer than the catalogue (${NEWEST.minor}): Ichor checks its configs, extensions and partitions by the rules of ${NEWEST.minor}`,
     });
   }
+
   return findings;
 }
 
@@ -279,9 +287,11 @@ export function upgradePath(from: string, to: string): readonly string[] {
   const hops: string[] = [];
   if (minorOf(from) === '1.10' && compareVersions(from, BEFORE_ETCD_36.talos) < 0 && isAtLeastMinor(to, '1.11'))
     hops.push(BEFORE_ETCD_36.talos);
+
   for (let minor = start.minor + 1; minor < end.minor; minor += 1) {
     hops.push(recommendedRelease(`${start.major}.${minor}`));
   }
+
   return compareVersions(from, to) === 0 ? [] : [...hops, tagOf(to)];
 }
 
@@ -293,6 +303,7 @@ export function lintUpgrade(from: string, to: string): readonly CatalogFinding[]
   const source =
     'https://docs.siderolabs.com/talos/latest/configure-your-talos-cluster/lifecycle-management/upgrading-talos';
   const findings = [...versionAdvice(to)];
+
   if (distance > 1) {
     findings.push({
       ...byRule('talos-upgrade-skips-minor'),
@@ -301,6 +312,7 @@ export function lintUpgrade(from: string, to: string): readonly CatalogFinding[]
       source,
     });
   }
+
   if (distance < 0) {
     findings.push({
       severity: distance < -1 ? 'error' : 'warning',
@@ -309,5 +321,6 @@ export function lintUpgrade(from: string, to: string): readonly CatalogFinding[]
       source,
     });
   }
+
   return findings;
 }

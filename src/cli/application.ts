@@ -45,6 +45,7 @@ export async function applicationFor(
     docs: { brief: 'Talos Linux clusters from one file', hideRoute: { __complete: true } },
   });
   const text = failureTexts(words, (flag) => hasFlag(root, words, flag), context);
+
   return buildApplication(
     { ...root, formatHelp: ({ ansiColor }) => renderHelp(ansiColor) },
     {
@@ -69,6 +70,7 @@ function withFormattedHelp(target: Target, name: string): Target {
   const formatHelp: Target['formatHelp'] = (args) =>
     `${fitHelp(withoutParserNotes(target.formatHelp({ ...args, ansiColor: false })))}${renderExamples(name)}`;
   if (!('getRoutingTargetForInput' in target)) return { ...withNodeAddressLookup(target, name), formatHelp };
+
   return {
     ...target,
     formatHelp,

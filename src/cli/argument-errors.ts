@@ -11,6 +11,7 @@ export function renderArgumentError(
 ): string {
   let hint = (command !== undefined && PROGRAM_HINTS[command]) || HELP_HINT;
   if (!(reason instanceof ArgumentScannerError)) return `error: ${messageOf(reason)}\n  hint: ${hint}`;
+
   const message = formatMessageForArgumentScannerError(reason, {
     ArgumentParseError: ({ externalFlagNameOrPlaceholder: name, exception }) =>
       `${/^[a-z]/.test(name) && !name.includes('|') ? `--${name}: ` : ''}${messageOf(exception)}`,
@@ -37,6 +38,7 @@ export function renderArgumentError(
     },
     AliasNotFoundError: ({ input }) => `there is no flag -${input} here`,
   });
+
   return `error: ${message}\n  hint: ${hint}`;
 }
 

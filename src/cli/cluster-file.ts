@@ -23,6 +23,7 @@ export function createFileReader(context: IchorContext, file: string): () => Pro
   return async () => {
     if (last !== undefined && [...last.texts].every(([path, text]) => readTextFileIfThere(path, path) === text))
       return last.result;
+
     const texts = new Map<string, string | undefined>();
     const result = await loadFile(context, file, (path, named) => {
       const text = readTextFileIfThere(path, named);
@@ -30,6 +31,7 @@ export function createFileReader(context: IchorContext, file: string): () => Pro
       return text;
     });
     last = { texts, result };
+
     return result;
   };
 }
@@ -60,6 +62,7 @@ export async function requireClusterAndWarn(
     say(context, message);
     throw new Exit(1, { code: 'invalid-input', message, findings: errorsIn(findings) });
   }
+
   return cluster;
 }
 
@@ -122,6 +125,7 @@ export function exitOnErrors(
   const warnings = findings.filter(({ severity }) => severity === 'warning');
   reportFindings(context, warnings, hasErrors(findings));
   if (!hasErrors(findings)) return;
+
   const errors = findings.filter(({ severity }) => severity === 'error');
   say(context, abridgeFindings(errors, ERRORS_PER_RULE, stderrColours(context)));
   say(

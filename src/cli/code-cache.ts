@@ -28,11 +28,14 @@ export function readOwnCode(path: string, build: string): Buffer | undefined {
 export function writeCodeCache(path: string, build: string, serialise: () => Buffer): void {
   const folder = dirname(path);
   const fresh = `${path}.${process.pid}`;
+
   try {
     mkdirSync(folder, { recursive: true, mode: 0o700 });
     if (!isWritableOnlyByUser(folder)) return;
+
     accessSync(folder, constants.W_OK);
     const code = serialise();
+
     try {
       writeFileSync(fresh, Buffer.concat([code, digestOf(code, build)]), { mode: 0o600 });
       renameSync(fresh, path);

@@ -17,6 +17,7 @@ export function failureTexts(
     if (error === undefined || context === undefined || !wantsJson(words)) return;
     printJsonLine(context, { error });
   };
+
   // stricli prints the returned texts itself.
   const printable = (text: string): string => safeText(context?.redactor.redact(text) ?? text, false);
   const reportFailure = (reason: unknown): string => {
@@ -28,6 +29,7 @@ export function failureTexts(
     emitJsonError({ code: 'invalid-input', exit: 1, message, ...(hint !== undefined && { hint }) });
     return printable(text);
   };
+
   return {
     ...text_en,
     exceptionWhileRunningCommand: reportFailure,
@@ -39,8 +41,10 @@ export function failureTexts(
         words[0] === 'import' && context?.cwd !== undefined ? wayInFromPath(context.cwd, args.input) : undefined;
       if (wayIn !== undefined)
         return wrongInput(`error: \`ichor import\` needs the kind of source before ${args.input}\n  hint: ${wayIn}`);
+
       const here = equivalentCommandHint(args.input, words[0]);
       if (here !== undefined) return wrongInput(`error: ichor has no command ${args.input}\n  hint: ${here}`);
+
       return wrongInput(
         `error: ${text_en.noCommandRegisteredForInput(args)}\n  hint: \`ichor help all\` lists the commands.`,
       );
@@ -62,11 +66,13 @@ interface ErrorOutput {
 /** Returns undefined for an `Exit` whose command has already printed its result. */
 function errorOutput(reason: unknown): ErrorOutput | undefined {
   if (reason instanceof Exit) return reason.error && { ...reason.error, exit: reason.code };
+
   const exit = exitCodeOf(reason);
   if (!(reason instanceof IchorError)) {
     const code = exit === ERROR_CODES.internal.exit ? 'internal' : 'invalid-input';
     return { code, exit, message: messageOf(reason) };
   }
+
   const { code, message, hint, where } = reason;
   return { code, exit, message, ...(hint !== undefined && { hint }), ...(where !== undefined && { where }) };
 }

@@ -42,6 +42,7 @@ export function renderFailure(reason: unknown): string {
     const stack = reason instanceof Error && reason.stack !== undefined ? reason.stack : messageOf(reason);
     return `error: a defect in Ichor: ${messageOf(reason)}\n${stack}\nPlease report it with the command that you ran.`;
   }
+
   const where = reason.where === undefined ? '' : `${reason.where.file}:${reason.where.line}:${reason.where.column}: `;
   const hint = reason.hint === undefined ? '' : `\n  hint: ${reason.hint}`;
   return `${where}error: ${reason.message}${hint}`;

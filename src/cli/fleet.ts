@@ -37,15 +37,18 @@ export async function runFleet<Flags extends FleetFlags>(
   const found = await findFleet(context, paths);
   refuseUnscopedConsents(flags, found);
   if (verb === 'apply' && flags.dryRun !== true) return applyInTurn(call, inOrder(found, flags.order, hasFolder));
+
   const hasDetails = flags.details === true && flags.output !== 'json';
   const limit = createLimiter(hasDetails ? 1 : PARALLEL);
   const results = await Promise.all(
     found.map((one) => limit.run(() => (hasDetails ? runWithOutput(call, one) : runQuietly(call, one)))),
   );
+
   if (flags.output === 'json')
     printJson(context, { clusters: results.map(({ name, file, exit, output }) => ({ name, file, exit, output })) });
   else if (!hasDetails)
     print(context, renderFleet(results.map((result) => ({ ...result, summary: summaryOf(verb, result) }))));
+
   const [worst = 0] = results
     .map(({ exit }) => exit)
     .toSorted((one, other) => WORST_FIRST.indexOf(one) - WORST_FIRST.indexOf(other));
@@ -59,16 +62,20 @@ async function applyInTurn<Flags extends FleetFlags>(
 ): Promise<void> {
   const { context } = call;
   say(context, `Applying in this order: ${namesOf(members)}.`);
+
   for (const [index, member] of members.entries()) {
     const { exit } = await runWithOutput(call, member);
     if (exit === 0) continue;
+
     const rest = members.slice(index + 1);
     say(context, `Stopped at ${member.name}.${rest.length === 0 ? '' : ` Not applied: ${namesOf(rest)}.`}`);
+
     if (exit === 2 || exit === 4)
       say(
         context,
         `With several clusters, each consent must name its cluster: --confirm ${member.name}/ACTION:SUBJECT.`,
       );
+
     throw new Exit(exit);
   }
 }
@@ -82,12 +89,14 @@ function inOrder(
   const hint = `Add --order with the clusters that go first. The clusters are: ${namesOf(members)}.`;
   if (order === undefined && hasFolder && members.length > 1)
     throw new IchorError('invalid-input', 'applying a folder of clusters requires --order', { hint });
+
   const first = [...new Set(order)].map((name) => {
     const member = members.find((one) => one.name === name);
     if (member === undefined)
       throw new IchorError('invalid-input', `--order names ${name}, which is not one of the clusters`, { hint });
     return member;
   });
+
   return [...first, ...members.filter((member) => !first.includes(member))];
 }
 
@@ -114,6 +123,7 @@ async function runQuietly<Flags extends FleetFlags>(
   const streams = { stdout: { write: (more: string) => void (text += more) }, stderr: { write() {} } };
   const quiet = { ...context, process: { ...context.process, ...streams }, say() {} };
   const printed = (): Fields => fieldsOf(JSON.parse(text || '{}'));
+
   try {
     await run.call(quiet, { ...flagsFor(flags, member), output: 'json' });
     return { ...member, exit: 0, output: printed() };

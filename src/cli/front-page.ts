@@ -22,6 +22,7 @@ export function renderHelp(hasColour: boolean): string {
   const rows = groups.flatMap(([title, { common }]) =>
     common.map((name, index) => `${(index === 0 ? title : '').padEnd(titleWidth)}  ${row(name, width, hasColour)}`),
   );
+
   return `${USAGE}
 
 ${rows.join('\n')}
@@ -38,6 +39,7 @@ function renderAllHelp(hasColour: boolean): string {
       fitHelp([...common, ...rare].map((name) => `  ${row(name, width, false)}`).join('\n')),
     ].join('\n'),
   );
+
   return `${USAGE}
 
 ${groups.join('\n\n')}

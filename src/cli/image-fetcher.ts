@@ -25,6 +25,7 @@ export function openImageFetcher(
     ask: createYesNoPrompt(context),
     isSimulated: environment.simulated !== undefined,
   };
+
   return createImageFetcher({
     environment,
     signal,

@@ -8,8 +8,10 @@ import { say } from './output.ts';
 export function reportingInvisibleCharacters<T>(context: IchorContext, patches: readonly string[], work: () => T): T {
   const [found] = patches.flatMap(invisibleCharacters);
   if (found === undefined) return work();
+
   const place = `line ${found.line}, column ${found.column} of the patch`;
   let done: T;
+
   try {
     done = work();
   } catch (reason) {
@@ -19,6 +21,7 @@ export function reportingInvisibleCharacters<T>(context: IchorContext, patches: 
       cause: reason,
     });
   }
+
   say(context, `warning: ${place}: ${found.message}`);
   return done;
 }

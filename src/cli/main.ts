@@ -11,6 +11,7 @@ async function main(): Promise<void> {
     const { loadProgram } = await import('./program.ts');
     return loadProgram(new URL('.', import.meta.url), words).runCommand(words);
   }
+
   // `ichor | head` closes the pipe. That is not an error: the reader just stopped reading.
   process.stdout.on('error', (reason: NodeJS.ErrnoException) => process.exit(reason.code === 'EPIPE' ? 0 : 1));
   process.stdout.write(page);

@@ -17,9 +17,11 @@ export function withNodeFirst(words: readonly string[]): readonly string[] {
   const [command = '', ...rest] = words;
   const at = rest.findIndex((word) => /^(-n|--nodes?)(=|$)/.test(word));
   if (at < 0 || !ALSO_IN_TALOSCTL.includes(command)) return words;
+
   const attached = rest[at]?.split('=')[1];
   const node = attached ?? rest[at + 1];
   if (node === undefined || node.startsWith('-')) return words;
+
   return [command, node, ...rest.toSpliced(at, attached === undefined ? 2 : 1)];
 }
 
@@ -34,14 +36,17 @@ interface NodeNamingFlags {
 export function withNodeAddressLookup(command: Command<IchorContext>, name: string): Command<IchorContext> {
   const { positional } = command.parameters;
   const first = positional?.kind === 'tuple' ? positional.parameters[0] : positional?.parameter;
+
   // Skip commands that take cluster files as arguments, since they select nodes per cluster. Also skip `add`, which names a new node.
   if (first?.placeholder === 'cluster.yaml' || name === 'add' || !command.usesFlag('file', 'original')) return command;
+
   const isNodeFirst = first?.placeholder?.startsWith('NODE') === true || name === 'explain';
   return {
     ...command,
     async loader() {
       const loaded = await command.loader();
       const run = 'default' in loaded ? loaded.default : loaded;
+
       return async function runWithNames(flags: NodeNamingFlags, ...args) {
         const typed = [isNodeFirst && args[0], flags.node, flags.keep].flat();
         if (!typed.some((word) => typeof word === 'string' && /[.:]/.test(word)))
@@ -63,5 +68,6 @@ async function readNames(context: IchorContext, { file, at }: NodeNamingFlags): 
     if (typeof typed !== 'string' || cluster === undefined) return typed;
     return findNode(cluster, at?.find(({ host }) => host === typed)?.node ?? typed)?.name ?? typed;
   };
+
   return nameOf;
 }

@@ -15,6 +15,7 @@ function planWith(facts: object, padding = '') {
     folder.path('seen.json'),
     JSON.stringify({ v: 1, cluster: 'homelab', observation, configs: {} }) + padding,
   );
+
   return folder.run(['plan', '--offline', '--observation', 'seen.json']);
 }
 

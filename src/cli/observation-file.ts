@@ -37,14 +37,17 @@ export function readObservationFile(cwd: string, file: string, cluster: string):
     });
   };
   let value: unknown;
+
   try {
     value = JSON.parse(readTextFile(resolve(cwd, file), file, MAX_BYTES));
   } catch (reason) {
     return refuse(messageOf(reason));
   }
+
   refuseNewerFormat(value, file, 1);
   if (!isObservationFile(value)) return refuse('expected {"v": 1, "cluster": …, "observation": …, "configs": {…}}');
   if (value.cluster === cluster) return { ...value, observation: withAllFacts(fromPublished(value.observation)) };
+
   throw new IchorError('invalid-input', `${file} is an observation of the cluster ${value.cluster}, not of ${cluster}`);
 }
 

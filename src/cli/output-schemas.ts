@@ -379,5 +379,6 @@ export function outputSchemaText(): string {
     title: 'What ichor prints with --output json',
     definitions: { error: schemaOf(errorOutput), ...Object.fromEntries(commands) },
   };
+
   return `${JSON.stringify(whole, null, 2)}\n`;
 }

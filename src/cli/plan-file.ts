@@ -13,11 +13,13 @@ export async function readPlanFile(cwd: string, file: string): Promise<Plan> {
     });
   };
   let value: unknown;
+
   try {
     value = JSON.parse(readTextFile(resolve(cwd, file), file));
   } catch (reason) {
     return refuse(messageOf(reason));
   }
+
   refuseNewerFormat(value, file, 1);
   return isPlan(value) ? value : refuse('expected {"v": 1, "cluster": …, "specDigest": …, "steps": […]}');
 }

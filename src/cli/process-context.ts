@@ -23,6 +23,7 @@ export function createProcessContext(): IchorContext {
       if (signal !== 'SIGINT') for (const runningChild of children) runningChild.kill(signal);
       return;
     }
+
     interrupts += 1;
     // The second signal ends the program at once. No cleanup is needed: the next run continues from any state.
     if (interrupts > 1) process.exit(130);
@@ -30,6 +31,7 @@ export function createProcessContext(): IchorContext {
   };
   process.on('SIGINT', onSignal);
   process.on('SIGTERM', onSignal);
+
   // The terminal was closed.
   process.on('SIGHUP', onSignal);
   // `ichor … | head` closes the pipe, and nobody reads the rest. The run stops at its next safe point, and the exit code stays the same.
@@ -41,6 +43,7 @@ export function createProcessContext(): IchorContext {
     }
     interrupt.abort(new IchorError('interrupted', 'the output pipe was closed'));
   };
+
   return {
     process: {
       stdout: process.stdout.on('error', onClosedPipe),
@@ -77,6 +80,7 @@ function runProgram(
   const { spawn } = process.getBuiltinModule('node:child_process');
   const child = spawn(program, args, { stdio: 'inherit', env: { ...process.env, ...env } });
   children.add(child);
+
   return new Promise<number>((resolve, reject) => {
     child.once('error', (cause: NodeJS.ErrnoException) =>
       reject(

@@ -43,13 +43,16 @@ export function loadProgram(url: URL, [command]: readonly string[]): Program {
   const load = (name: string): Module => {
     const known = modules.get(name);
     if (known !== undefined) return known;
+
     const script = compileFile(name === CORE ? core : readSource(folder, name));
     const module = new Module(join(folder, name));
     modules.set(name, module);
     script.runInThisContext()(module.exports, require, module, module.id, module.path);
+
     return module;
   };
   const require = (id: string): unknown => (id.startsWith('./') ? load(id.slice(2)).exports : builtIn(id));
+
   return load(CORE).exports;
 }
 
@@ -74,6 +77,7 @@ function compileCore(folder: string, core: Source, isKeeping: boolean): Script {
     compile(core);
   if (script.cachedDataRejected === undefined && isKeeping)
     process.once('exit', () => writeCodeCache(own, core.id, () => script.createCachedData()));
+
   return script;
 }
 
@@ -95,6 +99,7 @@ function withClusterCache(build: string, otherwise: Compile): Compile {
   process.once('exit', () => {
     if (!isComplete) writeCodeCache(path, build, serialiseAll);
   });
+
   return (source) => {
     const cached = compileWith(source, codes.get(source.id));
     const script = cached ?? otherwise(source);

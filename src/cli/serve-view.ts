@@ -32,6 +32,7 @@ export async function serveView(
 ): Promise<ServedView> {
   const access = viewAccess(context, flags, address);
   if (access.refusal !== undefined) throw access.refusal;
+
   const watch = await Watch.open(context, options);
   const app = createApp(watch, context);
   app.use('/api/*', async (request, next) => {
@@ -40,6 +41,7 @@ export async function serveView(
   });
   mount(context, { app, access, watch, environment: options.environment });
   const server = await listen(app, address, access.tls);
+
   return { link: access.link(server.port), watch, ended: watch.run().finally(server.close) };
 }
 
@@ -65,6 +67,7 @@ export function addViewToService(
     app.get('/', (request) => request.text(`${off.message}\n${off.hint}\n`, 403));
     return () => log.info({ event: 'view-off', hint: off.hint }, off.message);
   }
+
   mount(context, { app, access, watch, environment });
   return (port) => {
     const link = access.link(port);

@@ -29,6 +29,7 @@ export function viewAccess(host: Host, flags: ViewFlags, { host: address }: List
   const isAllowed = isLoopback(address) || tls !== undefined || flags.insecureHttp;
   const isCertified = (name: string): boolean =>
     tls !== undefined && new X509Certificate(tls().cert).checkHost(name) !== undefined;
+
   return {
     token,
     address,
@@ -54,6 +55,7 @@ export function viewAccess(host: Host, flags: ViewFlags, { host: address }: List
 function givenToken({ env }: Host): string | undefined {
   const token = env['ICHOR_UI_TOKEN']?.trim();
   if (token === undefined || /^[\w.~+/=-]{16,}$/.test(token)) return token;
+
   throw new IchorError(
     'invalid-input',
     'ICHOR_UI_TOKEN is invalid: it needs 16 or more letters, digits or characters of .~+/=-_',
@@ -75,12 +77,14 @@ function createTlsReloader({ cwd }: Host, { tlsCert, tlsKey }: ViewFlags): (() =
   if (tlsCert === undefined && tlsKey === undefined) return undefined;
   if (tlsCert === undefined || tlsKey === undefined)
     throw new IchorError('invalid-input', '--tls-cert and --tls-key must be used together', { hint: 'Give both.' });
+
   const read = (before?: TlsFiles): TlsFiles => {
     const files = {
       cert: readTextFile(resolve(cwd, tlsCert), tlsCert),
       key: readTextFile(resolve(cwd, tlsKey), tlsKey),
     };
     if (files.cert === before?.cert && files.key === before.key) return before;
+
     try {
       if (files.cert.trim() === '' || files.key.trim() === '') throw new Error('a file is empty');
       createSecureContext(files);
@@ -96,6 +100,7 @@ function createTlsReloader({ cwd }: Host, { tlsCert, tlsKey }: ViewFlags): (() =
     }
   };
   let current = read();
+
   return () => {
     try {
       current = read(current);

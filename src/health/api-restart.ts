@@ -16,6 +16,7 @@ export function sinceApiRestart(node: NodeEvidence, at: number): number | undefi
   const { 'kube-apiserver': started, ...others } = node.facts.starts ?? {};
   const { changedAt = 0 } = node.config ?? {};
   if (!isUp(node) || started === undefined || crashesOf(node, /^kube-apiserver/).length > 0) return undefined;
+
   const ms = Math.max(0, (node.now ?? at) - started);
   const isReplaced =
     changedAt > (others['etcd'] ?? Math.min(...Object.values(others))) && started - changedAt < CHANGE_MS;

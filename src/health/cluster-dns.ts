@@ -30,10 +30,12 @@ export async function readDnsServers(
     isOwnService(dns) ? objects.list({ apiVersion: 'v1', plural: 'services' }, { signal }) : [],
   ]);
   if (!isOwnService(dns)) return { workloads, servers: workloads.filter(isDnsServer) };
+
   const service = services.find(({ spec }) =>
     [textAt(spec, 'clusterIP') ?? '', ...textsAt(spec, 'clusterIPs')].some((ip) => dns.addresses.includes(ip)),
   );
   if (service === undefined) return { workloads, servers: [], unserved: dns.addresses.join(', ') };
+
   return { workloads, service, servers: workloads.filter((workload) => isBehind(service, workload)) };
 }
 
@@ -44,6 +46,7 @@ function isBehind(service: LiveObject, workload: LiveObject): boolean {
     ...workload.metadata,
     labels: Object.fromEntries(labels.map(([key, value]) => [key, String(value)])),
   };
+
   return (
     Object.keys(matchLabels).length > 0 &&
     workload.metadata.namespace === service.metadata.namespace &&

@@ -24,6 +24,7 @@ export function combineNodeAnswers(
   if (first !== undefined)
     return { ...failed(withMore(first, lines.length), all), nodes: problems.map(({ node }) => node) };
   if (silent.length > 0) return undecided(silent, answers.length, all);
+
   return succeeded(`${answers.length} of ${answers.length} nodes`, all);
 }
 

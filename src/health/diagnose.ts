@@ -78,6 +78,7 @@ export function diagnose(
   });
   const restated = restatedChecks(causes, evidence.conditions);
   const { leaderless = [] } = evidence.kubernetes ?? {};
+
   // Beside a fault, a difference from the file may be the hand edit that caused it.
   const hasFault = causes.some(({ severity }) => severity === 'error');
   return causes
@@ -161,15 +162,18 @@ function findRoots(evidence: Evidence, rules: readonly Rule[]): Roots {
   const rootOf = (one: RuleDetection): RuleDetection => {
     const known = roots.get(one);
     if (known !== undefined) return known;
+
     const candidates = found
       .filter((other) => other.rule.component !== one.rule.component && explains(other, one))
       .toSorted((left, right) => Number(restates(right, one)) - Number(restates(left, one)))
       .map(rootOf);
+
     // A boot or an active run explains only the faults that are normal at that time, not the consequences of those faults.
     const root = candidates.find(isError) ?? found.find((other) => isNormalIn(other, one)) ?? one;
     roots.set(one, root);
     return root;
   };
+
   return withoutFailedBoots(new Map(found.map((one) => [one, rootOf(one)])));
 }
 
@@ -201,6 +205,7 @@ export function restatedChecks(causes: readonly Cause[], conditions: readonly Co
   const isRestated = ({ name, state, nodes: failing = [] }: Condition): boolean => {
     // What a rule knows of a feature only makes its check wait, so a failure of that check is another fault.
     if (state === 'failed' && name.startsWith('feature-')) return false;
+
     const stating = causes.filter(({ rule }) => RULE_BY_ID.get(rule)?.restates?.includes(name));
     return (
       stating.length > 0 &&
@@ -267,6 +272,7 @@ function groupIdenticalFaults(found: readonly RuleDetection[]): readonly Problem
     const earlier = groups.get(key);
     groups.set(key, earlier === undefined ? [one] : [...earlier, one]);
   }
+
   return [...groups.values()];
 }
 
@@ -297,6 +303,7 @@ function causeOf(
   const lines = group.flatMap((one) =>
     one.evidence.map((line) => (fault.nodes.length > 1 ? `${one.node}: ${line}` : line)),
   );
+
   return {
     ...fault,
     severity: group.some(isError) ? 'error' : 'warning',

@@ -41,18 +41,22 @@ export function readDiskErrors(node: NodeEvidence): {
   const origins = new Map<string, Origin>();
   const [disks, explained] = [new Map<string, LogLine[]>(), new Set<LogLine>()];
   let hasOtherErrors = false;
+
   for (const line of node.logs?.['kernel'] ?? []) {
     const text = line.text.replace(/^\w+: +\w+: \[[^\]]*\]: /, '');
     noteOrigin(text, origins);
     const name = ERRORS.map((pattern) => pattern.exec(text)?.[1]).find(Boolean);
     if (name === undefined || line.text.startsWith('user:')) continue;
+
     const device = diskNameOf(name, node);
     const origin = origins.get(device) ?? origins.get(device.replace(/n\d+$/, ''));
     if (!isAttachedNetworkDisk(listedDisk(device, node))) explained.add(line);
     if (HARMLESS.test(text) || NO_DISK.test(device)) continue;
+
     if (!isOwnDisk({ device, name, origin }, node, hasOtherErrors)) hasOtherErrors = true;
     else if (disks.get(device)?.push({ at: line.at, text }) === undefined) disks.set(device, [{ at: line.at, text }]);
   }
+
   return { disks: [...disks].map(([device, lines]) => ({ device, lines })), explained };
 }
 
@@ -112,11 +116,14 @@ function isOwnDisk(
   if (NETWORK_DEVICE.test(device) || origin === 'network' || disk?.cdrom === true) return false;
   if (volumesOn(device, node).length > 0) return true;
   if (isAttachedNetworkDisk(disk)) return false;
+
   // Talos' encrypted volumes share these names with those of Longhorn, whose network disk fails first.
   if (device.startsWith('dm-'))
     return !hasOtherErrors && (node.facts.volumes ?? []).some(({ isEncrypted }) => isEncrypted === true);
   if (disk !== undefined) return !(disk.transport === 'usb' && disk.sizeBytes === 0);
+
   // A disk of these kinds that has left the node was a volume, unless it had partitions or the log shows its controller.
   if (/^(sd|vd|xvd)/.test(device)) return origin === 'local' || (origin === undefined && name !== device);
+
   return true;
 }

@@ -33,6 +33,7 @@ export async function readDnsPlacement(
       kind === 'Deployment' && (servers.length === 1 || metadata.labels?.['k8s-app'] === 'kube-dns'),
   );
   if (server === undefined || second !== undefined) return undefined;
+
   const { name: deployment, namespace = 'default' } = server.metadata;
   const labelSelector = Object.entries(mapAt(server, 'spec', 'selector', 'matchLabels'))
     .map(([key, value]) => `${key}=${String(value)}`)
@@ -46,6 +47,7 @@ export async function readDnsPlacement(
   const free = nodes
     .map(schedulingNode)
     .filter((one) => one.isOpen && live.map(placedPod).every((pod) => pod.node !== one.name && mayRunOn(pod, one)));
+
   return { namespace, pods, freeNodes: free.map(({ name }) => name) };
 }
 

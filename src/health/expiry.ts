@@ -26,5 +26,6 @@ export function expiryText({ name, source, place, state, expiresAt = '' }: Expir
     node: `The ${name} certificate of ${place}`,
   }[source];
   if (state === 'revoked') return `${subject} was not issued by the cluster's current CA.`;
+
   return `${subject} ${state === 'expired' ? 'expired' : 'expires'} on ${expiresAt.slice(0, 10)}.`;
 }

@@ -96,6 +96,7 @@ export function blockedInboundPorts(
       const isLogged = logOf(other, 'etcd', DIAL_LOG_WINDOW_MS).some((line) =>
         ips.some((ip) => line.includes(`dial tcp ${ip}:2380: i/o timeout`)),
       );
+
       return [...new Set([...unanswered, ...(isLogged ? [2380] : [])])].flatMap((port) =>
         port in SERVICES && !isLossy(node, other, evidence) ? { from: other.name, port } : [],
       );
@@ -117,10 +118,12 @@ export function powerOf({
 export function quorumNote({ name }: NodeEvidence, evidence: Evidence): string {
   const voters = membersOf(evidence).filter(({ learner }) => !learner);
   if (!voters.some(({ hostname }) => hostname === name)) return '';
+
   const healthy = evidence.nodes.filter(
     ({ facts: { etcd } }) => etcd?.kind === 'member' && etcd.healthy && !etcd.self.learner,
   );
   const spare = healthy.length - majorityOf(voters.length);
+
   // A member has listed the voters, so etcd has quorum even if this computer reaches too few of them.
   return spare === 0 ? ' etcd cannot lose another member.' : '';
 }

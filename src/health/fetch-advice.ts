@@ -15,13 +15,16 @@ export function fetchAdvice(cluster: Cluster, live: LiveObject): FetchAdvice | u
   const failure = fetchFailureOf(live);
   const repository = failure && repositoryAt(failure.url);
   if (failure === undefined || repository === undefined) return undefined;
+
   const { url, host, protocol } = repository;
   if (failure.cause === 'branch') return { text: `Push the branch to ${url}, or correct the revision to sync.` };
+
   const { place, credentials: { sshKey, password } = {} } = loginOf(cluster, live, repository);
   if (failure.cause === 'host-key')
     return {
       text: `Check the keys that \`ssh-keyscan ${keyscanArguments(repository).join(' ')}\` prints against the server's own, and make them the known hosts in ${place}.`,
     };
+
   if (protocol === 'ssh') {
     const page = pagesOf(repository).deployKeys;
     const policy = host === 'github.com' ? ' An organisation must allow deploy keys first.' : '';
@@ -29,8 +32,10 @@ export function fetchAdvice(cluster: Cluster, live: LiveObject): FetchAdvice | u
       text: `Add ${publicKeyText(sshKey, place)} to ${url} as a deploy key${page ? `, at ${page}` : ''}.${policy}`,
     };
   }
+
   const source = password === undefined ? '' : `, from ${describeReference(password)}`;
   const permission = host === 'github.com' ? ' A fine-grained token needs the permission "Contents: read".' : '';
+
   return {
     text: `Check that ${url} exists. A valid token that may read it must be in ${place}${source}.${permission}`,
     ...(password?.kind === 'sops' && { store: { file: password.path, key: password.key } }),
@@ -62,6 +67,7 @@ function loginOf(cluster: Cluster, live: LiveObject, repository: RepositoryUrl):
     return { place, credentials: wants.credentials };
   if (secret !== undefined) return { place: `the Secret ${live.metadata.namespace}/${secret}` };
   if (isOfFile && cluster.bootstrap === undefined && wants?.credentials === undefined) return { place };
+
   return { place: tool === 'flux' ? 'a Secret that its `spec.secretRef` names' : "Argo CD's repository settings" };
 }
 

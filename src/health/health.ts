@@ -78,16 +78,19 @@ export async function checkHealth(input: HealthInput): Promise<readonly Conditio
   const all = [...HEALTH_CHECKS, ...capabilityChecks(input)].filter(
     ({ name }) => input.cluster.running === undefined || !CHECKS_OF_FILE.has(name),
   );
+
   for (const stage of STAGES) {
     const checks = all.filter((check) => check.stage === stage);
     const blocker = conditions.find((condition) => isBlocking(condition, stage, input));
     const isAsked = blocker === undefined || (stage === 'parts' && input.isThorough === true);
+
     if (!isAsked)
       conditions.push(
         ...checks.map(({ name, title }) => ({ name, title, stage, nodes: [], ...notChecked(blocker.title) })),
       );
     else conditions.push(...(await Promise.all(checks.map((check) => runCheck(check, input)))));
   }
+
   return conditions;
 }
 

@@ -16,18 +16,23 @@ export interface LostQuorum {
 /** Undefined unless a running member shows the loss: control planes that do not answer may only be out of this computer's reach. */
 export function lostQuorum(evidence: Evidence): LostQuorum | undefined {
   if (quorumHolders(evidence).length > 0) return undefined;
+
   const planes = controlPlaneEvidence(evidence);
   const running = planes.filter(({ facts }) => facts.etcd?.service === 'Running');
+
   // The members that were too slow to answer may have a leader.
   if (running.filter((node) => !lacksLeader(node)).length >= majorityOf(planes.length)) return undefined;
+
   // A member that starts without a quorum, as after a power cut, answers no client at all.
   const silent = isMajorityAway(evidence) && evidence.kubernetes === undefined ? running : [];
   const lines = planes
     .filter((node) => lacksLeader(node) || silent.includes(node))
     .map((node) => `${node.name}: its member ${lacksLeader(node) ? 'has no leader' : 'does not answer'}`);
   if (lines.length === 0) return undefined;
+
   const missing = majorityOf(planes.length) - running.length;
   const noun = planes.every(isUp) ? 'more member' : 'more control plane';
+
   return {
     message: `etcd has no quorum${missing > 0 ? `: ${counted(missing, noun)} must return` : ''}`,
     evidence: lines,

@@ -17,6 +17,7 @@ export function describeDrift(cluster: Cluster, node: NodeSpec, drift: NodeDrift
   const place = where === undefined ? '' : ` (${where.file}:${where.line}:${where.column})`;
   const subject = `${node.name}: ${what} ${key}`;
   const at = where === undefined ? {} : { where };
+
   switch (drift.kind) {
     case 'overruled':
       return {

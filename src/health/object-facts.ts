@@ -61,10 +61,13 @@ export function nodesBehind(evidence: Evidence, name: string): readonly string[]
 /** Explains why a Service has no endpoint. Undefined if it has a ready endpoint, is about to get one, or was not read. */
 export function whyNoEndpoint(evidence: Evidence, name: string): string | undefined {
   if (evidence.kubernetes?.services === undefined) return undefined;
+
   const service = serviceNamed(evidence, name);
   if (service === undefined) return `the Service ${name} does not exist`;
+
   const { ready, isExternal, isStarting, selector, podNodes } = service;
   if (ready.length > 0 || isExternal || isStarting) return undefined;
+
   const why = selector !== '' && podNodes.length === 0 ? `: its selector ${selector} matches no pod` : '';
   return `the Service ${name} has no ready endpoint${why}`;
 }

@@ -13,6 +13,7 @@ import type { Evidence, NodeEvidence } from './evidence.ts';
 export function upgradeEvidence(evidence: Evidence): Evidence {
   const { nodes, conditions, findings, unread, kubernetes } = evidence;
   const why = kubernetes ? undefined : unread.find((line) => line.startsWith('Kubernetes: '));
+
   return {
     whyNoKubernetes: why?.replace('Kubernetes: ', ''),
     ...evidence,
@@ -30,6 +31,7 @@ export function upgradeEvidence(evidence: Evidence): Evidence {
 
 export function upgradeCondition(condition: Condition): Condition {
   if (condition.nodes !== undefined) return condition;
+
   const { name, state, message, evidence, hint } = condition;
   return {
     nodes: evidence.flatMap((line) => /^([^\s:]+): (?!OK$|Ready$)/.exec(line)?.[1] ?? []),
@@ -53,6 +55,7 @@ function upgradeProblem(problem: NodeProblem, { logs }: NodeEvidence): NodeProbl
   if (kind === 'crash')
     return isStackTrace(message) ? withFatalLine(problem, logs?.[service]?.map(({ text }) => text) ?? []) : problem;
   if (id !== undefined || (kind !== 'etcd-alarm' && kind !== 'diagnostic')) return problem;
+
   const pattern = kind === 'etcd-alarm' ? /NOSPACE|CORRUPT/ : /^[^:]+/;
   return { ...problem, ...optional('id', pattern.exec(message)?.[0]) };
 }

@@ -38,6 +38,7 @@ async function alarmsFor(all: readonly LiveObject[], kubeletError?: string): Pro
     ...(await readDeletions(source)),
     pendingCertificates: await readAwaitedCertificates(session, signal),
   };
+
   return diagnose(evidenceWith(kube(read))).map(({ rule }) => rule);
 }
 

@@ -20,9 +20,11 @@ export function isPastEvent(event: LiveObject, subjects: readonly LiveObject[]):
     ({ metadata }) => metadata.name === about('name') && metadata.namespace === about('namespace'),
   );
   if (subject === undefined || subject.metadata['deletionTimestamp'] !== undefined) return true;
+
   // The kubelet reports a static pod under the hash of its manifest, not under the UID of its mirror pod.
   const ids = [subject.metadata.uid, subject.metadata.annotations?.['kubernetes.io/config.mirror']];
   if (about('uid') !== undefined && !ids.includes(about('uid'))) return true;
+
   return textAt(event, 'reason') === 'FailedCreate' && !lacksPods(subject);
 }
 
@@ -44,16 +46,19 @@ export async function readAwaitedCertificates(
   );
   const createdAt = ({ metadata }: LiveObject): number => timeAt(metadata, 'creationTimestamp');
   const newest = new Map<string, string>();
+
   for (const request of requests.toSorted((left, right) => createdAt(left) - createdAt(right))) {
     const [, node] = /^system:node:(.*)/.exec(textAt(request, 'spec', 'username') ?? '') ?? [];
     if (node === undefined || textAt(request, 'spec', 'signerName') !== SERVING_SIGNER) continue;
     if (listAt(request, 'status', 'conditions').length === 0) newest.set(node, request.metadata.name);
     else newest.delete(node);
   }
+
   for (const node of silentNodes) newest.delete(node);
   const answers = [...newest].map(async ([node, name]) =>
     (await lacksCertificate(session, node, signal)) ? [{ name, signer: SERVING_SIGNER, node }] : [],
   );
+
   return (await Promise.all(answers)).flat();
 }
 

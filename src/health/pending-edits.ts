@@ -61,6 +61,7 @@ export function pendingOn(pending: PendingEdits | undefined, name: string): Pend
 /** The cluster with the endpoint that clients use today. */
 export function withRunningEndpoint(cluster: Cluster, pending: PendingEdits | undefined): Cluster {
   if (pending === undefined || (!pending.isVipNew && pending.runningEndpoint === undefined)) return cluster;
+
   const { vip: _, ...withoutVip } = cluster.network;
   return {
     ...cluster,

@@ -68,16 +68,20 @@ export function resolveRemedies(found: readonly { readonly remedy: Remedy; reado
   const alike = found.filter(({ remedy }) => proseOf(remedy) === proseOf(first.remedy));
   const commands: RemedyCommand[] = [];
   let text = '';
+
   for (const [index, part] of [first.remedy].flat().entries()) {
     if (typeof part === 'string') {
       text += part.replaceAll(/\bNODE\b/g, () => shellWord(first.node ?? 'NODE'));
       continue;
     }
+
     if (isApplyOfEdit(part)) text += part.lead;
     const byLine = new Map<string, RemedyCommand>();
+
     for (const { remedy, node = 'NODE' } of part.role === 'inspect' ? [first] : alike) {
       const own = remedy[index];
       if (typeof own !== 'object') continue;
+
       const argv = own.argv.map((word) => (word === 'NODE' ? node : word));
       const consent = own.confirm === undefined ? [] : ['--confirm', own.confirm.join(',')];
       byLine.set(`\`${[...argv, ...consent].map(shellWord).join(' ')}\``, {
@@ -86,10 +90,12 @@ export function resolveRemedies(found: readonly { readonly remedy: Remedy; reado
         ...(own.confirm && { confirm: own.confirm }),
       });
     }
+
     commands.push(...byLine.values());
     text += [...byLine.keys()].slice(0, MAX_PRINTED_COMMANDS).join(' and ');
     if (byLine.size > MAX_PRINTED_COMMANDS) text += ` (likewise for ${byLine.size - MAX_PRINTED_COMMANDS} more)`;
   }
+
   return { text, commands };
 }
 

@@ -19,6 +19,7 @@ export function describeRepeats(lines: readonly LogLine[], now: number): readonl
     own.push(line);
     series.set(shape, own);
   }
+
   return [...series.values()]
     .toSorted((left, right) => right.length - left.length)
     .flatMap((own) => {

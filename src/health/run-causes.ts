@@ -29,6 +29,7 @@ export function runCausesOf(evidence: Evidence): RunCauses {
       .filter(({ name }) => cause.nodes.includes(name))
       .flatMap((node) => (finalFor?.(node) ?? []).map((component) => ({ node: node.name, component, cause })));
   });
+
   return { all, unusual, final };
 }
 

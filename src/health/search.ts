@@ -206,6 +206,7 @@ export function failedPulls(
   ].filter(matches);
   const ofPods = podsWithFailedPull(node, evidence, matches);
   const podLines = ofPods.map(({ name, message }) => `pod ${name}: ${lastQuotedLines([message]).join('')}`);
+
   return {
     evidence: [...lastQuotedLines(ofNode, count), ...podLines].slice(-count),
     ...confinedTo(ofPods.map(({ name }) => name)),

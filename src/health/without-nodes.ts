@@ -12,10 +12,12 @@ import {
 /** Hides these Nodes and their pods. Kubernetes counts such pods as ready for a while, and as missing afterwards. */
 export function withoutNodes(session: KubernetesSession, absent: readonly string[]): KubernetesSession {
   if (absent.length === 0) return session;
+
   const isPresent = ({ nodeName = '' }: KubernetesPod): boolean => !absent.includes(nodeName);
   const recounted = (workloads: readonly Workload[], pods: readonly KubernetesPod[]): readonly Workload[] => {
     const present = pods.filter(isPresent);
     if (present.length === pods.length) return workloads;
+
     const ready = readyAmong(present);
     return workloads.map((workload) => {
       // A workload whose pods are all on absent nodes is down.
@@ -29,11 +31,13 @@ export function withoutNodes(session: KubernetesSession, absent: readonly string
     const pods = await session.pods({ namespace: live.metadata.namespace ?? 'default', labelSelector }, options);
     const present = pods.filter(isPresent);
     if (present.length === pods.length) return live;
+
     return {
       ...live,
       status: { ...map(live, 'status'), desiredNumberScheduled: present.length, numberReady: readyAmong(present) },
     };
   };
+
   return {
     ...session,
     objects: {

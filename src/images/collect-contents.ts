@@ -24,6 +24,7 @@ export function resolveProfiles(request: ImageRequest): ResolvedProfiles {
     if (lookup.kind === 'unknown') throw unknownHardware(name, lookup.nearest);
     profiles.push(lookup.profile);
   }
+
   return { profiles, findings: profiles.flatMap((profile) => profileFindings(profile, request)) };
 }
 
@@ -40,6 +41,7 @@ function profileFindings(
 ): readonly CatalogFinding[] {
   const { name, since, source, notes } = profile;
   const findings: CatalogFinding[] = [];
+
   if (since !== undefined && !isAtLeastMinor(talos, since)) {
     findings.push({
       severity: installer === undefined && isPublicFactory(factory) ? 'error' : 'warning',
@@ -48,12 +50,14 @@ function profileFindings(
       source,
     });
   }
+
   if (profile.arch !== undefined && profile.arch !== arch) {
     findings.push({
       ...byRule('hardware-architecture'),
       message: `${name} is ${profile.arch}, and the machine is ${arch}`,
     });
   }
+
   if (profile.extensions.length === 0 && profile.overlay === undefined && notes !== undefined) {
     findings.push({
       ...byRule('hardware-without-extension'),
@@ -61,6 +65,7 @@ function profileFindings(
       source,
     });
   }
+
   return findings;
 }
 
@@ -89,6 +94,7 @@ export function collectExtensions(
     ...extensions.map((name) => ({ name, because: 'image.extensions' })),
   ];
   const parts = new Map<string, ImagePart>();
+
   for (const { name, because } of wants) {
     const lookup = findExtension(name, talos);
     const short = lookup.kind === 'unknown' ? shortName(name) : lookup.extension.name;
@@ -96,6 +102,7 @@ export function collectExtensions(
     const purpose = lookup.kind === 'unknown' ? 'unknown to the catalogue' : lookup.extension.purpose;
     parts.set(short, { kind: 'extension', text: short, because, purpose });
   }
+
   const names = profiles.length > 0 ? [...parts.keys()].toSorted() : [...parts.keys()];
   return { names, parts: [...parts.values()], written: extensions };
 }
@@ -112,6 +119,7 @@ export function collectArgs(
   );
   const profileArgKeys = new Set(profileArgs.map(({ text }) => keyOf(text)));
   const own = [...new Set(kernelArgs)].filter((text) => !(isRemoval(text) && profileArgKeys.has(keyOf(text))));
+
   return [
     ...profileArgs.filter(({ text }) => !written.has(keyOf(text))),
     ...own.map((text) => ({ text, because: 'image.kernelArgs' })),
@@ -131,12 +139,14 @@ export function collectOverlay(
   profiles: readonly HardwareProfile[],
 ): SchematicOverlay | undefined {
   if (request.overlay !== undefined) return request.overlay;
+
   const boards = profiles.filter(({ overlay }) => overlay !== undefined);
   if (boards.length > 1) {
     throw new IchorError('invalid-input', `one machine cannot be ${boards.map(({ name }) => name).join(' and ')}`, {
       hint: 'Specify only one board.',
     });
   }
+
   return boards[0]?.overlay;
 }
 

@@ -92,6 +92,7 @@ export function imageDrift(running: RunningImage, wanted: WantedImage): ImageDri
   const configured = running.configuredInstaller;
   if (configured !== undefined && reasons.length > 0 && isDesiredInstaller(configured, wanted))
     reasons.push({ kind: 'config-only', configured });
+
   return {
     reasons,
     extensions,
@@ -133,6 +134,7 @@ function contentReasons(running: RunningImage, wanted: WantedImage, extensions: 
   const { added, removed } = extensions;
   if (!isFactoryImage(wanted))
     return added.length + removed.length === 0 ? [] : [{ kind: 'extensions', added, removed }];
+
   const ids = [wanted.schematicId, wanted.schematicIdOlder].filter((id) => id !== undefined);
   // Stock Talos images report no schematic. They are equivalent to the empty schematic.
   const isPlain = running.schematic === undefined && running.extensions.length === 0;
@@ -140,6 +142,7 @@ function contentReasons(running: RunningImage, wanted: WantedImage, extensions: 
     (running.schematic !== undefined && ids.includes(running.schematic)) ||
     (isPlain && ids.includes(VANILLA_SCHEMATIC_ID)) ||
     hasSameContent(isPlain ? { ...running, contentId: VANILLA_SCHEMATIC_ID, kernelArgs: [] } : running, wanted);
+
   return isSame ? [] : [{ kind: 'schematic', from: running.schematic ?? 'none', to: wanted.schematicId }];
 }
 
@@ -160,6 +163,7 @@ export function contentId({ overlay, customization = {} }: Schematic): string {
 function hasSameContent(running: RunningImage, wanted: WantedImage): boolean {
   if (wanted.contentId === undefined || running.contentId !== wanted.contentId) return false;
   if (running.kernelArgs === undefined || wanted.kernelArgs === undefined) return false;
+
   const [schematicArgs, bootArgs, wantedArgs] = [running.kernelArgs, running.commandLine ?? [], wanted.kernelArgs];
   return [...schematicArgs, ...wantedArgs].map(settingOf).every((setting) => {
     const of = (args: readonly string[]): string => args.filter((text) => settingOf(text) === setting).join(' ');
@@ -217,6 +221,7 @@ function diffText(what: string, { added, removed }: ListDiff): readonly string[]
 function diffLists(running: readonly string[], wanted: readonly string[]): ListDiff {
   const before = new Set(running);
   const after = new Set(wanted);
+
   return {
     added: [...after].filter((name) => !before.has(name)).toSorted(),
     removed: [...before].filter((name) => !after.has(name)).toSorted(),

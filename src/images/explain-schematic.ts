@@ -28,6 +28,7 @@ export function wellKnownSchematic(id: string): Schematic | undefined {
 export function explainSchematic(schematic: Schematic, talos: string): readonly ImagePart[] {
   const { customization = {}, overlay } = schematic;
   const because = 'schematic';
+
   return [
     ...(overlay === undefined
       ? []
@@ -43,6 +44,7 @@ export function explainSchematic(schematic: Schematic, talos: string): readonly 
     ...(customization.extraKernelArgs ?? []).map((text): ImagePart => {
       const known = findKernelArgument(text);
       const meaning = known?.meaning ?? 'unknown to the catalogue';
+
       return {
         kind: 'kernel-argument',
         text,
@@ -65,6 +67,7 @@ function extensionComponent(name: string, talos: string): ImagePart {
   const purpose = lookup.kind === 'unknown' ? '' : lookup.extension.purpose;
   const remark = describeLookup(lookup, talos);
   const text = [purpose, remark].filter((part) => part !== undefined && part !== '').join('; ');
+
   return {
     kind: 'extension',
     text: name,

@@ -24,6 +24,7 @@ export async function request(fetch: Fetch, url: string, init: WebRequest = {}):
     await response.body?.cancel();
     address = redirectTarget(address, location);
   }
+
   throw new IchorError('failed', `${url} redirects more than ${MAX_REDIRECTS} times`);
 }
 
@@ -31,6 +32,7 @@ export async function request(fetch: Fetch, url: string, init: WebRequest = {}):
 export async function responseError(response: Response, what: string): Promise<IchorError> {
   const text = reasonIn(await response.text().catch(() => '')).slice(0, 300);
   const reason = `${what}: ${response.status}${text === '' ? '' : ` ${text}`}`;
+
   switch (response.status) {
     case 400:
       return new IchorError('invalid-input', reason, {
@@ -68,17 +70,20 @@ function reasonIn(body: string): string {
 export function transportError(reason: unknown, what: string, signal?: AbortSignal | null): IchorError {
   // Replace a generic `interrupted` error with one that says the partial download is kept.
   if (reason instanceof IchorError && reason.code !== 'interrupted') return reason;
+
   const cause = signal?.aborted === true ? signal.reason : reason;
   if (cause instanceof DeadlineExceeded)
     return new IchorError('deadline', `${what}: ${cause.message}`, {
       cause: reason,
       hint: 'Check the network, and run the command again.',
     });
+
   if (signal?.aborted === true)
     return new IchorError('interrupted', `${what}: stopped`, {
       cause: reason,
       hint: 'Run the command again to continue; the downloaded part is kept.',
     });
+
   return new IchorError('unreachable', `${what}: ${rootCauseMessage(reason)}`, {
     cause: reason,
     hint: 'Check the network, the address and whether the server is up.',
@@ -102,6 +107,7 @@ function redirectTarget(from: string, location: string): string {
       hint: 'The download could be tampered with in transit: use a URL that redirects only to https.',
     });
   }
+
   return target.href;
 }
 

@@ -21,12 +21,14 @@ export function imageFindings(
   { extensions, args, modules }: ImageContents,
 ): readonly CatalogFinding[] {
   if (request.schematic !== undefined) return [];
+
   const { talos, platform, arch, use = {} } = request;
   const fromHardware = extensions.names.filter(
     (name) =>
       !extensions.written.some((written) => shortName(written) === name || resolvedName(written, talos) === name),
   );
   const listed = use.modules === undefined ? {} : { modules: [...use.modules, ...modules] };
+
   return [
     ...lintExtensions({
       ...use,
@@ -62,6 +64,7 @@ function lintMeta({
         'anyone who knows the schematic id can read the META values at the public factory; META values also require a separate image for each node',
     });
   }
+
   if (embeddedMachineConfiguration !== undefined) {
     findings.push({
       severity: isPublicFactory(factory) ? 'error' : 'warning',
@@ -74,6 +77,7 @@ function lintMeta({
         message: `Talos ${tagOf(talos)} does not read an embedded configuration; that requires Talos 1.12 or later`,
       });
   }
+
   if (secureboot === true && bootloader === 'grub')
     findings.push({ ...byRule('secureboot-grub'), message: 'Secure Boot needs sd-boot, not grub' });
   return findings;

@@ -15,6 +15,7 @@ export function manualUpgradeText(cluster: Cluster, nodes: readonly NodeSpec[], 
     `Take an etcd snapshot. Upgrade all nodes to ${hops.join(', then ')}, with these installers: one node at a time, control planes first.`,
   ];
   let running = from;
+
   for (const hop of hops) {
     const { oldest, newest } = kubernetesRange(hop);
     const command = `talosctl upgrade --nodes ADDRESS${upgradeKeepsData(running) ? '' : ' --preserve'}`;
@@ -23,6 +24,7 @@ export function manualUpgradeText(cluster: Cluster, nodes: readonly NodeSpec[], 
       lines.push(`  ${group.map(({ name }) => name).join(', ')}: ${command} --image ${installer}`);
     running = hop;
   }
+
   return [
     ...lines,
     'Use the talosctl of the release that the node runs. If Kubernetes is too old for the next release, run `talosctl upgrade-k8s` first.',

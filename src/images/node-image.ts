@@ -43,8 +43,10 @@ export function imageOfAsset(cluster: Cluster, node: NodeSpec, asset: string): I
 export function mediaImageOf(cluster: Cluster, node: NodeSpec): ImagePlan {
   const { media } = node.boot;
   if (media === undefined) return firstBootImageOf(cluster, node);
+
   const { installer: _, ...image } = node.image;
   const schematic = media.schematic ?? image.schematic;
+
   return firstBootImageOf(cluster, {
     ...node,
     talos: media.talos ?? node.talos,
@@ -129,6 +131,7 @@ export function wantedImages(cluster: Cluster): ReadonlyMap<string, WantedImage>
 export function wantedImage(plan: ImagePlan): WantedImage {
   const { talos, schematicId, schematicIdOlder, urls } = plan;
   const installer = parseInstallerImage(urls.installer);
+
   // An installer pinned in the cluster file overrides the computed schematic.
   const isNamed = installer.kind === 'factory' && installer.schematicId !== schematicId;
   const isPlain = installer.kind === 'factory' && installer.schematicId === VANILLA_SCHEMATIC_ID;
@@ -137,6 +140,7 @@ export function wantedImage(plan: ImagePlan): WantedImage {
     : contentOf(plan, isNamed ? 'named' : installer.kind);
   const { extensions, kernelArgs } = plan;
   const isListed = (isPlain || content.kernelArgs === undefined) && extensions.length + kernelArgs.length > 0;
+
   return {
     talos: comparableVersion(talos),
     ...content,

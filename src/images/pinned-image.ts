@@ -17,6 +17,7 @@ export function pinnedImageFindings(cluster: Cluster): readonly Finding[] {
     return pin === undefined ? [] : check(cluster, node, pin);
   });
   const byPlace = new Map(found.toReversed().map((one) => [JSON.stringify([one.severity, one.where]), one]));
+
   return [...byPlace.values()].toReversed();
 }
 
@@ -38,19 +39,23 @@ function pinOf({ image }: NodeSpec, patched: string | undefined): Pin | undefine
   const installer = patched ?? image.installer;
   if (installer === undefined)
     return image.schematic === undefined ? undefined : { what: '`image.schematic`', id: image.schematic };
+
   const what = patched === undefined ? '`image.installer`' : 'the installer that a patch sets';
   const parsed = parseInstallerImage(installer);
   if (parsed.kind === 'custom') return { what };
+
   return { what, id: parsed.kind === 'factory' ? parsed.schematicId : VANILLA_SCHEMATIC_ID };
 }
 
 function check(cluster: Cluster, node: NodeSpec, { what, id }: Pin): readonly Finding[] {
   const { name, image, boot } = node;
   const listed = unpinnedImageOf(cluster, node);
+
   // A pinned installer does not affect a node that always boots from the network: its boot media are built from the listed extensions and
   // arguments.
   const bootsListedImage = boot.persistent === true && image.schematic === undefined;
   if (bootsListedImage || (id !== undefined && [listed.schematicId, listed.schematicIdOlder].includes(id))) return [];
+
   const at = (severity: Finding['severity'], key: string, message: string, hint: string): Finding =>
     findingAt(
       cluster,
@@ -64,11 +69,13 @@ function check(cluster: Cluster, node: NodeSpec, { what, id }: Pin): readonly Fi
     const hint = `Remove ${what}: Ichor then builds the image from the listed extensions and arguments.`;
     return [at(image.extensions.length > 0 ? 'error' : 'warning', 'extensions', message, hint)];
   }
+
   const board = listed.schematic?.overlay?.name;
   if (id === VANILLA_SCHEMATIC_ID && board !== undefined) {
     const message = `${what} selects plain Talos, without the boot files of ${board}: \`${name}\` may not boot after an install or upgrade`;
     return [at('warning', 'overlay', message, `Remove ${what}: Ichor then builds the image with the overlay.`)];
   }
+
   const isWritten = {
     // With a custom installer, the extension list describes its content and is compared with the running node.
     extensions: id !== undefined && image.extensions.length > 0,
@@ -88,6 +95,7 @@ function check(cluster: Cluster, node: NodeSpec, { what, id }: Pin): readonly Fi
     );
   const implied = listed.kernelArgs.filter((argument) => !image.kernelArgs.includes(argument));
   if (id !== undefined || implied.length === 0) return ignored;
+
   const text = ownArgumentsText(name, implied);
   return [...ignored, at('notice', 'installer', text.message, text.hint)];
 }

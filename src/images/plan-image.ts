@@ -75,6 +75,7 @@ export function planImage(request: ImageRequest): ImagePlan {
     pxeFactory: request.pxeFactory,
     registry: request.registry,
   });
+
   return {
     talos,
     platform,
@@ -124,6 +125,7 @@ function identify(request: ImageRequest, inputs: SchematicInputs): IdentifiedSch
       });
     return { schematicId: request.schematic };
   }
+
   const schematic = schematicOf(request, inputs);
   const { id, idOlder } = schematicId(schematic);
   return { schematic, schematicId: id, ...(idOlder === undefined ? {} : { schematicIdOlder: idOlder }) };
@@ -139,6 +141,7 @@ function schematicOf(request: ImageRequest, { extensions, args, overlay }: Schem
         : `siderolabs/${name}`
       : qualifiedName(lookup.extension);
   });
+
   return {
     ...(overlay === undefined ? {} : { overlay }),
     customization: {

@@ -9,13 +9,16 @@ import { DUAL_STACK, NETWORK_LIMITS_MS } from '../base/network-policy.ts';
 export function proxiedFetch(proxyFor: ProxyFor, ca?: string): Fetch {
   const direct = once(() => directRoute(ca));
   const routes = new Map<string, Promise<object>>();
+
   return async (url, request) => {
     const init = withoutLength(request);
     const target = new URL(url);
     const proxy = proxyFor(target);
     if (proxy === undefined) return fetch(url, { ...init, ...(await direct()) });
+
     const route = routes.get(target.protocol) ?? routeThrough(proxy, ca);
     routes.set(target.protocol, route);
+
     try {
       return await fetch(url, { ...init, ...(await route) });
     } catch (reason) {

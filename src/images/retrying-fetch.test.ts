@@ -32,6 +32,7 @@ async function exchange(replies: readonly Reply[], use: (fetch: Fetch, clock: Cl
   );
   const outcome = use(fetch, clock).catch((error) => error.message);
   await clock.advance(3_600_000);
+
   return [await outcome, attempts];
 }
 

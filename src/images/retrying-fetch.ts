@@ -12,6 +12,7 @@ export function retryingFetch(fetch: Fetch, clock: Clock): Fetch {
   return async (url, init = {}) => {
     const signal = init.signal ?? undefined;
     const isRetried = init.isRetried ?? ['GET', 'HEAD'].includes(init.method ?? 'GET');
+
     for (const pauseMs of isRetried ? RETRY_PAUSES_MS : []) {
       let retryAfterMs = 0;
       try {
@@ -23,8 +24,10 @@ export function retryingFetch(fetch: Fetch, clock: Clock): Fetch {
         const isTransient = reason instanceof DeadlineExceeded || isTransientError(reason);
         if (signal?.aborted === true || !isTransient) throw reason;
       }
+
       await sleep(clock, Math.max(pauseMs, retryAfterMs), signal);
     }
+
     return attempt(fetch, clock, url, init);
   };
 }
@@ -33,6 +36,7 @@ async function attempt(fetch: Fetch, clock: Clock, url: string, init: WebRequest
   const headers = withDeadline(clock, init.headersTimeoutMs ?? NETWORK_LIMITS_MS.headers);
   // The caller's signal must still abort the body after the limit for the headers is over.
   const signal = init.signal ? AbortSignal.any([init.signal, headers.signal]) : headers.signal;
+
   try {
     return await fetch(url, { ...init, signal });
   } finally {
@@ -42,14 +46,17 @@ async function attempt(fetch: Fetch, clock: Clock, url: string, init: WebRequest
 
 async function readAhead(response: Response): Promise<Response> {
   if (response.body === null) return response;
+
   const reader = response.body.getReader();
   const chunks: Uint8Array[] = [];
+
   for (let size = 0; size < READ_AHEAD_BYTES;) {
     const { done, value } = await reader.read();
     if (done) break;
     chunks.push(value);
     size += value.length;
   }
+
   const body = new ReadableStream<Uint8Array>({
     async pull(controller) {
       const chunk = chunks.shift() ?? (await reader.read()).value;
@@ -58,5 +65,6 @@ async function readAhead(response: Response): Promise<Response> {
     },
     cancel: (reason) => reader.cancel(reason),
   });
+
   return new Response(body, response);
 }

@@ -6,12 +6,15 @@ export type InstallerVerdict = 'same' | 'differs' | 'unknown';
 /** Decides whether two references name the same installer. Assumes that the node already reports the wanted version and schematic or extensions. */
 export function compareInstallers(installed: string, wanted: string): InstallerVerdict {
   if (![installed, wanted].some(isCustomInstaller)) return 'same';
+
   const [one, other] = [splitReference(installed), splitReference(wanted)];
   if (one.digest !== undefined && other.digest !== undefined) return one.digest === other.digest ? 'same' : 'differs';
+
   // A mirror has another host, and may put a project before the path.
   if (!one.path.endsWith(other.path) && !other.path.endsWith(one.path)) return 'differs';
   if (one.tag === undefined || other.tag === undefined) return 'unknown';
   if (one.tag !== other.tag) return 'differs';
+
   // A tag may have moved since the install.
   return other.digest === undefined ? 'same' : 'unknown';
 }

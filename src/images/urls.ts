@@ -46,6 +46,7 @@ export interface ImageUrls {
 export function imageUrls(target: ImageTarget): ImageUrls {
   const suffix = target.secureboot ? '-secureboot' : '';
   const profile = `${target.platform}-${target.arch}${suffix}`;
+
   return {
     installer: installerImage(target),
     iso: assetUrl(target, `${profile}.iso`),
@@ -108,7 +109,9 @@ export function parseInstallerImage(reference: string): InstallerReference {
       ...tag,
     };
   }
+
   if (repository === VANILLA_INSTALLER_REPOSITORY) return { kind: 'vanilla', ...tag };
+
   return { kind: 'custom', reference, ...tag, ...(digest === undefined ? {} : { digest }) };
 }
 
@@ -132,11 +135,13 @@ function validateFactoryUrl(address: string): string {
       },
     );
   }
+
   // Credentials would leak into messages and into the installer name in every machine config. Requests would not use them anyway.
   if (url.username !== '' || url.password !== '')
     throw new IchorError('invalid-input', `the address of the Image Factory at ${url.host} contains credentials`, {
       hint: 'Remove the credentials: Ichor does not authenticate to a factory.',
     });
+
   return address.replace(/\/+$/, '');
 }
 

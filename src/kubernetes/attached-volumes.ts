@@ -23,6 +23,7 @@ export async function readAttachedVolumes(
     server.list({ apiVersion: 'storage.k8s.io/v1', plural: 'volumeattachments' }, options),
   ]);
   const byName = new Map(volumes.map((volume) => [volume.metadata.name, volumeOf(volume)]));
+
   return attachments.map((attachment) => {
     const spec = map(attachment, 'spec');
     const node = text(spec, 'nodeName') ?? '';

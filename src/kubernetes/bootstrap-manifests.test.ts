@@ -30,6 +30,7 @@ function memory(): {
     kinds: async () => [{ kind: 'ConfigMap', plural: 'configmaps', isNamespaced: true }],
     apply: (_place, object, how) => put(object, how),
   };
+
   return {
     server: Object.assign(Object.create(null), server),
     write: (object, manager) => void put(object, { manager, force: true }),

@@ -53,15 +53,18 @@ export async function syncManifests(
 ): Promise<readonly string[]> {
   const kinds = new KindResolver(server);
   const changed: string[] = [];
+
   for (const manifest of manifests.filter(shouldSync)) {
     const first = await compare(server, kinds, manifest, options);
     const isTaken = first.manifestStatus.isCreated === true && first.change !== undefined;
     if (isTaken) await takeOverFields(server, first.change, options);
     const { manifestStatus, change } = isTaken ? await compare(server, kinds, manifest, options) : first;
     if (manifestStatus.state !== 'behind' || change === undefined) continue;
+
     await server.apply(change.place, change.object, { manager: 'talos', force: true }, options);
     changed.push(manifestStatus.object);
   }
+
   return changed;
 }
 
@@ -86,6 +89,7 @@ export async function findMissing(
       return isMissing ? [{ object: objectText(reference), manifest }] : [];
     }),
   );
+
   return (await Promise.all(answers)).flat();
 }
 
@@ -100,6 +104,7 @@ export async function restoreObjects(
   for (const manifest of manifests.filter((one) => names.includes(objectText(referenceOf(one))))) {
     const place = await kinds.addressOf(referenceOf(manifest), options);
     if (place === undefined || (await server.get(place, options)) !== undefined) continue;
+
     await server.apply(
       place,
       withInventoryAnnotation(TALOS_INVENTORY, manifest, place),
@@ -170,9 +175,11 @@ async function compare(
   const place = await kinds.addressOf(reference, options);
   const live = place === undefined ? undefined : await server.get(place, options);
   if (place === undefined || live === undefined) return { manifestStatus: { object, state: 'absent' } };
+
   const images = { ...optionalField('image', imageOf(live)), ...optionalField('wantedImage', imageOf(manifest)) };
   const state = stateOf(live);
   const head = { object, ...images, ...(state.kind === 'current' ? {} : { unready: state.why }) };
+
   // Users add ownership labels before Helm or Argo CD adopts an object, so the labels alone count. The exception is a rendered chart in Talos'
   // manifest, which already carries such labels.
   const ownerInManifest = ownerOf(
@@ -182,12 +189,15 @@ async function compare(
   const owner = ownerOf(live, { isMarkEnough: ownerInManifest.kind === 'other' });
   if (owner.kind !== 'talos')
     return { manifestStatus: { ...head, state: 'foreign', why: `it belongs to ${ownerText(owner)}` } };
+
   const wanted = withInventoryAnnotation(live.metadata.annotations?.[OWNING_INVENTORY], manifest, place);
   const edits = await editsOf(server, place, wanted, options);
   if (edits !== undefined) return { manifestStatus: { ...head, state: 'edited', why: edits } };
+
   const applied = await server.apply(place, wanted, { manager: 'talos', force: true, dryRun: true }, options);
   const isBehind = applied.kind !== 'conflict' && !isSame(live, applied.object);
   const created = objects(live.metadata.managedFields).some(isCreation) ? { isCreated: true as const } : {};
+
   return {
     manifestStatus: { ...head, ...created, state: isBehind ? 'behind' : 'same' },
     change: { place, live, object: wanted },
@@ -204,6 +214,7 @@ function optionalField<K extends string>(key: K, value: string | undefined): { r
 function withInventoryAnnotation(mark: string | undefined, manifest: Manifest, { namespace }: ObjectAddress): Manifest {
   const annotations = { ...manifest.metadata.annotations, ...(mark === undefined ? {} : { [OWNING_INVENTORY]: mark }) };
   const { namespace: _, annotations: __, ...rest } = manifest.metadata;
+
   return {
     ...manifest,
     metadata: {
@@ -231,8 +242,10 @@ async function editsOf(
     options,
   );
   if (answer.kind === 'applied') return undefined;
+
   const foreign = answer.fields.filter(({ manager }) => !TALOS_FIELD_MANAGERS.has(manager));
   if (foreign.length === 0) return undefined;
+
   const managers = [...new Set(foreign.map(({ manager }) => manager))].join(', ');
   return `${managers} has changed ${foreign.map(({ field }) => field).join(', ')}`;
 }

@@ -21,8 +21,10 @@ export async function changeObject(
     const object = await server.get(place, options);
     const change = object === undefined ? undefined : changeOf(object);
     if (object === undefined || change === undefined) return false;
+
     const { annotations, ...rest } = change;
     const { resourceVersion } = object.metadata;
+
     try {
       await server.merge(place, { metadata: { resourceVersion, annotations }, ...rest }, options);
       return true;

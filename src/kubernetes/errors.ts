@@ -89,9 +89,11 @@ function classifyStatus(status: number): { readonly code: IchorErrorCode; readon
       code: 'permission-denied',
       hint: 'The client certificate is not accepted as an administrator: was the cluster created with a different secrets bundle?',
     };
+
   if (status === 404) return { code: 'not-found' };
   // The object was created or changed since it was read.
   if (status === 409) return { code: 'world-moved' };
+
   // 429 and 5xx mean that the server is temporarily unavailable, for example while etcd has no leader.
   return { code: status === 429 || status >= 500 ? 'unreachable' : 'failed' };
 }
@@ -104,6 +106,7 @@ function statusMessage(body: string): string {
   } catch {
     // The body is plain text, as from `/readyz` or a proxy.
   }
+
   const failing = body.split('\n').filter((line) => line.startsWith('[-]'));
   return clipText(failing.length > 0 ? failing.join('; ') : body, 300).trim() || '(no text)';
 }

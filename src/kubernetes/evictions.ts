@@ -20,6 +20,7 @@ export function evictionRequest({ namespace, name, uid }: EvictedPod): Pick<Kube
 
 export function parseEviction({ status, body, retryAfterMs }: KubernetesReply): EvictionAnswer {
   if (status < 300) return { kind: 'accepted' };
+
   const answer = parse(body);
   const details = map(answer, 'details');
   const causes = objects(details['causes']);
@@ -27,6 +28,7 @@ export function parseEviction({ status, body, retryAfterMs }: KubernetesReply): 
     causes.flatMap((cause) => text(cause, 'message') ?? [])[0] ?? text(answer, 'message') ?? `status ${status}`;
   const seconds = number(details, 'retryAfterSeconds');
   const pauseMs = seconds === undefined ? retryAfterMs : seconds * 1_000;
+
   switch (status) {
     // 409: another pod has that name now.
     case 404:

@@ -30,6 +30,7 @@ export function createExchange(clock: Clock, server: string, transport: Kubernet
         call: `${request.method} ${request.path.replace(PAGING, '')}`,
         signal: deadline.signal,
       };
+
       try {
         const reply = await transport.send(request, deadline.signal, deadline.restart);
         if (statuses.includes(reply.status)) return read(reply);
@@ -70,6 +71,7 @@ function withIdleTimeout(
   const onParent = (): void => controller.abort(parent?.reason);
   if (parent?.aborted === true) onParent();
   parent?.addEventListener('abort', onParent, { once: true });
+
   return {
     signal: controller.signal,
     restart: () => void (restartedAt = monotonic(clock)),
@@ -101,12 +103,14 @@ export async function readList(exchange: Exchange, path: string, options?: Kuber
     );
   const limit = `${path.includes('?') ? '&' : '?'}limit=${PAGE_SIZE}`;
   let pages = [await get(limit, [200])];
+
   for (;;) {
     const token = text(map(pages.at(-1) ?? {}, 'metadata'), 'continue') ?? '';
     if (token === '') break;
     const page = await get(`${limit}&continue=${encodeURIComponent(token)}`, [200, 410]);
     pages = page === undefined ? [await get('', [200])] : [...pages, page];
   }
+
   return {
     kind: (text(pages[0] ?? {}, 'kind') ?? '').replace(/List$/, ''),
     items: pages.flatMap((page) => objects(page?.['items'])),

@@ -52,6 +52,7 @@ function decodeAll(secrets: readonly LiveObject[]): readonly HelmRelease[] {
 function decode(secret: LiveObject): HelmRelease {
   const record = unpack(secret);
   const chart = map(map(record, 'chart'), 'metadata');
+
   return {
     name: text(record, 'name') ?? '',
     namespace: text(record, 'namespace') ?? 'default',
@@ -83,6 +84,7 @@ function unpack(secret: LiveObject): Fields {
 export function encodeHelmRelease(record: Fields, labels: Readonly<Record<string, string>> = {}): Manifest {
   const [name = '', namespace = 'default'] = [text(record, 'name'), text(record, 'namespace')];
   const [version, status = 'deployed'] = [String(number(record, 'version')), text(map(record, 'info'), 'status')];
+
   return {
     apiVersion: 'v1',
     kind: 'Secret',

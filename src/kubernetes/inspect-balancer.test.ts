@@ -18,6 +18,7 @@ async function problemsWith(backends: readonly string[], down: readonly string[]
     },
     new AbortController().signal,
   );
+
   return seen === undefined ? ['nothing to say'] : balancerProblems(seen);
 }
 

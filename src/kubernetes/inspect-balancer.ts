@@ -38,6 +38,7 @@ export async function inspectBalancer(
   );
   const names = new Map(direct.flat());
   if (names.size === 0) return undefined;
+
   const seen = [];
   for (let round = 0; round < ROUNDS; round += 1) {
     // Connect in parallel: a least-connections balancer then picks different backends, and a dead backend delays a round only once.
@@ -45,9 +46,11 @@ export async function inspectBalancer(
     seen.push(...(await Promise.all(ofRound)));
     signal.throwIfAborted();
   }
+
   const answers = seen.flatMap((found) => found ?? []);
   const reached = new Set(answers.flatMap(({ fingerprint }) => names.get(fingerprint) ?? []));
   if (reached.size === 0) return undefined;
+
   const strangers = answers.filter(({ fingerprint }) => !names.has(fingerprint));
   return {
     connections: seen.length,

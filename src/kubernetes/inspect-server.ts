@@ -31,12 +31,14 @@ export function createServerInspector(deps: {
   return async (host, port, signal) => {
     const target = deps.dialer.dial(host, port);
     if (target === undefined) return undefined;
+
     const deadline = withDeadline(deps.clock, TIMEOUT_MS, signal);
     try {
       const connecting =
         deps.dialer.proxies?.connect(target, deadline.signal) ?? connectDirectly(target, deadline.signal);
       const plain = await connecting.catch(() => undefined);
       if (plain === undefined) return undefined;
+
       return await new Promise<ServerCertificateInfo | undefined>((resolve) => {
         const socket = connect({
           socket: plain,

@@ -40,6 +40,7 @@ export async function listInstallations(list: ListKind): Promise<readonly Instal
   const all = (await Promise.all(KINDS.map(([group, plural]) => list(group, plural)))).flat();
   const repositories = await list('source.toolkit.fluxcd.io', 'gitrepositories');
   const parentOf = (object: LiveObject): LiveObject | undefined => deployerOf(object, all);
+
   // A top-level installation may deploy itself, directly or through one of its children, so allow for cycles.
   const isRoot = (object: LiveObject): boolean => {
     const ancestors = new Set<LiveObject>();
@@ -47,6 +48,7 @@ export async function listInstallations(list: ListKind): Promise<readonly Instal
       ancestors.add(next);
     return ancestors.size === 0 || ancestors.has(object);
   };
+
   return all
     .filter((object) => objects(object.metadata['ownerReferences']).length === 0 && isRoot(object))
     .map((object) => ({
@@ -62,6 +64,7 @@ export function deployerOf(object: LiveObject, candidates: readonly LiveObject[]
   if (owner.kind === 'flux')
     return candidates.find((one) => one.kind === owner.by && namespacedName(one) === owner.name);
   if (owner.kind !== 'argocd') return undefined;
+
   return candidates.find(
     ({ kind, metadata: { name, namespace } }) =>
       kind === 'Application' && [name, `${namespace}_${name}`].includes(owner.application),
@@ -98,8 +101,10 @@ function syncSourceOf(object: LiveObject, repositories: readonly LiveObject[]): 
     const repo = text(map(resolveFluxReference(map(spec, 'sourceRef'), object, repositories) ?? {}, 'spec'), 'url');
     return repo === undefined ? undefined : { repo, path: text(spec, 'path') ?? '.' };
   }
+
   const [source = {}, ...others] = objects(spec['sources'] ?? [spec['source']]);
   const repo = text(source, 'repoURL');
   if (repo === undefined || others.length > 0 || source['chart'] !== undefined) return undefined;
+
   return { repo, path: text(source, 'path') ?? '.' };
 }

@@ -14,6 +14,7 @@ export async function readKeptSecrets(
     ['secrets', 'namespaces'].map((plural) => server.list({ apiVersion: 'v1', plural }, { signal })),
   );
   const found = new Map<string, LiveObject>();
+
   for (const pattern of patterns) {
     const own = (secrets ?? []).filter((secret) => matches(pattern, namespacedName(secret)));
     if (own.length === 0)
@@ -22,6 +23,7 @@ export async function readKeptSecrets(
       });
     for (const secret of own) found.set(namespacedName(secret), secret);
   }
+
   const used = new Set([...found.values()].map(({ metadata }) => metadata.namespace));
   return [...(namespaces ?? []).filter(({ metadata }) => used.has(metadata.name)), ...found.values()].map(
     toPortableManifest,
@@ -42,6 +44,7 @@ function toPortableManifest(live: LiveObject): Manifest {
   const { name, namespace, labels, annotations = {} } = live.metadata;
   const { 'kubectl.kubernetes.io/last-applied-configuration': _, [RECORDS.addon.name]: __, ...notes } = annotations;
   const type = text(live, 'type');
+
   return {
     apiVersion: 'v1',
     kind: live.kind,

@@ -52,6 +52,7 @@ function bench(): Bench {
         hasEnded: async (other) => other === 'ended',
       }),
   };
+
   return on;
 }
 

@@ -76,6 +76,7 @@ export class LeaseLock {
       this.#stopRenewing();
       [this.#shouldTakeOver, this.#latest] = [false, undefined];
       if (!this.#hasWritten) return;
+
       this.#hasWritten = false;
       const { session, place, holder } = this.#options;
       const api = session();
@@ -104,6 +105,7 @@ export class LeaseLock {
   async #write(signal: AbortSignal | undefined): Promise<LeaseAttempt> {
     const session = this.#options.session();
     if (session === undefined) return { kind: 'unread', why: 'no control plane serves the Kubernetes API' };
+
     try {
       const options = signal === undefined ? {} : { signal };
       const { place, holder } = this.#options;
@@ -112,8 +114,10 @@ export class LeaseLock {
         before === undefined || before.holder === holder || (await this.#options.hasEnded?.(before.holder));
       const obstacle = isFree === true || before === undefined ? undefined : this.#checkForeignLease(before);
       if (obstacle !== undefined) return obstacle;
+
       this.#hasWritten = true;
       const own = await session.writeLease({ place, before, terms: this.#termsAfter(before) }, options);
+
       // Another run won the race. The next attempt reports the holder.
       return own === undefined ? { kind: 'unread', why: 'another run has just written it' } : { kind: 'held' };
     } catch (reason) {
@@ -125,11 +129,13 @@ export class LeaseLock {
   /** Checks whether another run still holds its Lease. Returns undefined if the Lease may be taken over. */
   #checkForeignLease(lease: Lease): LeaseAttempt | undefined {
     if (lease.holder === '' || this.#shouldTakeOver) return undefined;
+
     const now = monotonic(this.#options.clock);
     const known = this.#foreign;
     if (known === undefined || known.lease.resourceVersion !== lease.resourceVersion)
       this.#foreign = { lease, firstSeenAt: now, isAlive: known?.lease.holder === lease.holder };
     const { firstSeenAt, isAlive } = this.#foreign ?? { firstSeenAt: now, isAlive: false };
+
     // If the Lease has expired by its own timestamps, wait at most our own Lease duration. Some wait is needed, since a holder with a wrong
     // clock may still be renewing it.
     const hasExpired = lease.renewedAt + lease.durationMs < this.#options.clock.now();
@@ -141,6 +147,7 @@ export class LeaseLock {
     const { holder, clock } = this.#options;
     const now = clock.now();
     const isOwn = before?.holder === holder;
+
     return {
       holder,
       durationMs: this.#durationMs,

@@ -26,6 +26,7 @@ export function leaseCalls(send: Send): LeaseServer {
     deleteLease(place, { resourceVersion }, options) {
       const body = JSON.stringify({ kind: 'DeleteOptions', apiVersion: 'v1', preconditions: { resourceVersion } });
       const request = { method: 'DELETE', path: leasePath(place), body } as const;
+
       return catchCodes(
         CONFLICT,
         send(request, () => undefined, options),

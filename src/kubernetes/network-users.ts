@@ -26,6 +26,7 @@ export async function readNetworkUsers(server: ObjectServer, options: Kubernetes
     list('admissionregistration.k8s.io/v1', 'validatingwebhookconfigurations'),
     list('admissionregistration.k8s.io/v1', 'mutatingwebhookconfigurations'),
   ]);
+
   return {
     policies: policies.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`).toSorted(),
     stateful: [...new Set(pods.flatMap((pod) => statefulWorkloadOf(pod) ?? []))].toSorted(),

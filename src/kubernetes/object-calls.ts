@@ -49,6 +49,7 @@ function writeCalls(exchange: Exchange, send: Send): Omit<ObjectServer, keyof Re
     apply(place, object, { manager, force, dryRun = false }, options) {
       const query = new URLSearchParams({ fieldManager: manager, force: String(force), fieldValidation: 'Strict' });
       if (dryRun) query.set('dryRun', 'All');
+
       return exchange(
         {
           method: 'PATCH',
@@ -153,6 +154,7 @@ function liveObject(value: Readonly<Record<string, unknown>>): LiveObject {
 
 function parseApplied(status: number, body: string): ApplyAnswer {
   if (status !== 409) return { kind: 'applied', object: parseObject(body) };
+
   const answer = parse(body);
   const fields = objects(map(answer, 'details')['causes']).flatMap((cause): readonly FieldConflict[] =>
     text(cause, 'reason') === 'FieldManagerConflict'
@@ -166,5 +168,6 @@ function parseApplied(status: number, body: string): ApplyAnswer {
   );
   if (fields.length === 0)
     throw new IchorError('world-moved', `the Kubernetes API answered 409: ${text(answer, 'message') ?? '(no text)'}`);
+
   return { kind: 'conflict', fields };
 }

@@ -36,6 +36,7 @@ export function nodeOf(object: Json): KubernetesNode {
   const status = map(object, 'status');
   const info = map(status, 'nodeInfo');
   const [bootId, systemUuid, machineId] = [text(info, 'bootID'), text(info, 'systemUUID'), text(info, 'machineID')];
+
   return {
     ...meta(object),
     internalIps: objects(status['addresses']).flatMap((address) =>
@@ -66,6 +67,7 @@ export function nodeOf(object: Json): KubernetesNode {
 function writersOf(entries: readonly Json[]): Readonly<Record<string, FieldWriter>> {
   const timeOf = (entry: Json): number => Date.parse(text(entry, 'time') ?? '') || 0;
   const sorted = entries.toSorted((one, other) => timeOf(one) - timeOf(other));
+
   return Object.fromEntries(
     sorted.flatMap((entry) => {
       const at = Date.parse(text(entry, 'time') ?? '');
@@ -76,6 +78,7 @@ function writersOf(entries: readonly Json[]): Readonly<Record<string, FieldWrite
           key.startsWith('f:') ? [`${kind}/${key.slice(2)}`] : [],
         );
       const ofSpec = ['taints', 'unschedulable'].filter((name) => `f:${name}` in map(fields, 'f:spec'));
+
       return [...keysOf('labels'), ...keysOf('annotations'), ...ofSpec].map((path) => [path, writer] as const);
     }),
   );
@@ -85,6 +88,7 @@ export function podOf(object: Json): KubernetesPod {
   const status = map(object, 'status');
   const nodeName = text(map(object, 'spec'), 'nodeName');
   const hostIp = text(status, 'hostIP');
+
   return {
     ...meta(object),
     phase: text(status, 'phase') ?? 'Unknown',
@@ -131,6 +135,7 @@ export function parseConfigMap(body: string): ConfigMap {
 export function eventOf(object: Json): KubernetesEvent {
   const about = map(object, 'involvedObject');
   const series = map(object, 'series');
+
   // Legacy event recorders, such as the kubelet's, set `source.host`; newer ones set `reportingInstance`.
   const nodeName = text(map(object, 'source'), 'host') ?? text(object, 'reportingInstance');
   return {
@@ -146,6 +151,7 @@ export function eventOf(object: Json): KubernetesEvent {
 export function longhornNodeOf(object: Json): LonghornNode {
   const status = map(object, 'status');
   const disks = map(status, 'diskStatus');
+
   return {
     name: meta(object).name,
     conditions: conditionsOf(status),

@@ -21,11 +21,13 @@ const object = (kind: string, name: string, spec: object, by?: string): LiveObje
 
 function merged(target: unknown, part: unknown): unknown {
   if (!isRecord(part)) return part;
+
   const entries = new Map(Object.entries(isRecord(target) ? target : {}));
   for (const [key, value] of Object.entries(part)) {
     if (value === null) entries.delete(key);
     else entries.set(key, merged(entries.get(key), value));
   }
+
   return Object.fromEntries(entries);
 }
 
@@ -33,6 +35,7 @@ function merged(target: unknown, part: unknown): unknown {
 function serverOf(all: readonly LiveObject[]): ObjectServer & { readonly present: Map<string, LiveObject> } {
   const present = new Map(all.map((one) => [one.metadata.name, one]));
   const refused = new Set<string>();
+
   return {
     ...EMPTY_KUBERNETES.objects,
     present,
@@ -45,6 +48,7 @@ function serverOf(all: readonly LiveObject[]): ObjectServer & { readonly present
         refused.add(name);
         throw new IchorError('world-moved', 'the object has been modified');
       }
+
       const after = { ...before, ...(merged(before, part) as Partial<LiveObject>) };
       present.set(name, after);
       return after;

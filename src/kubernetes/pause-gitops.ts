@@ -69,6 +69,7 @@ export async function pauseGitOps(
 ): Promise<readonly string[]> {
   const managers = await managersOf(objects, managed, options);
   const paused: string[] = [];
+
   // Pause from the top down, so that no parent can undo a pause.
   for (const { level, object: found } of managers.toReversed()) {
     const pause = (object: LiveObject): ObjectChange | undefined => {
@@ -79,6 +80,7 @@ export async function pauseGitOps(
     };
     if (await changeObject(objects, addressOf(level, found), pause, options)) paused.push(nameOf(level, found));
   }
+
   return paused;
 }
 
@@ -129,10 +131,12 @@ async function managersOf(
 ): Promise<readonly Manager[]> {
   const found: Manager[] = [];
   let next = await managerOf(objects, managed, options);
+
   while (next !== undefined && !found.some(({ object }) => object.metadata.uid === next?.object.metadata.uid)) {
     found.push(next);
     next = await managerOf(objects, next.object, options);
   }
+
   return found;
 }
 
@@ -144,14 +148,17 @@ async function managerOf(
   const { namespace = '' } = managed.metadata;
   const maker = records(managed.metadata['ownerReferences']).find(({ kind }) => kind === 'ApplicationSet');
   if (maker !== undefined) return find(objects, 'ApplicationSet', `${namespace}/${text(maker, 'name') ?? ''}`, options);
+
   const owner = ownerOf(managed, { isMarkEnough: true });
   if (owner.kind === 'flux') return find(objects, owner.by, owner.name, options);
   if (owner.kind !== 'argocd') return undefined;
+
   const level = PAUSABLE_KINDS.find(({ kind }) => kind === 'Application');
   // An Application outside Argo CD's namespace is tracked as NAMESPACE_NAME.
   const object = (level === undefined ? [] : await objects.list(level, options)).find(({ metadata }) =>
     [metadata.name, `${metadata.namespace}_${metadata.name}`].includes(owner.application),
   );
+
   return level === undefined || object === undefined ? undefined : { level, object };
 }
 

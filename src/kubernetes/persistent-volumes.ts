@@ -25,6 +25,7 @@ export function volumeOf(volume: LiveObject): PersistentVolume {
   const [claim, csi, nfs, iscsi] = [map(spec, 'claimRef'), map(spec, 'csi'), map(spec, 'nfs'), map(spec, 'iscsi')];
   const { name } = volume.metadata;
   const share = text(nfs, 'server') && `${text(nfs, 'server')}:${text(nfs, 'path')}`;
+
   return {
     claim: text(claim, 'name') === undefined ? name : `${text(claim, 'namespace')}/${text(claim, 'name')}`,
     driver: text(csi, 'driver') ?? ['nfs', 'iscsi', 'fc'].find((kind) => kind in spec) ?? 'unknown',

@@ -40,6 +40,7 @@ export async function dropExtensionCas(
     return kept.length === all.length ? [] : [[key, kept.join('')] as const];
   });
   if (changed.length === 0) return undefined;
+
   const part = { metadata: { resourceVersion: found?.metadata.resourceVersion }, data: Object.fromEntries(changed) };
   await catchCodes(['world-moved'], objects.merge(EXTENSION_TRUST, part, options), undefined);
   return 'the ConfigMap extension-apiserver-authentication to lose the old CA';

@@ -18,6 +18,7 @@ function open(failing?: string) {
   });
   const cache = new ReadCache(clock);
   const plain = connector.connect({ host: 'api', port: 6443 }, { caPem: '', certPem: '', keyPem: '' });
+
   return { cache, sent, time, session: readingThrough(cache, plain) };
 }
 

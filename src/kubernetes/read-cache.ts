@@ -50,12 +50,14 @@ export class ReadCache {
       const isPlainRead = request.method === 'GET' && expected.statuses.every((status) => status < 300);
       if (this.#entries === undefined || !isPlainRead || LIVE_PATH.test(request.path))
         return exchange(request, expected, options);
+
       const get: Get = (path) =>
         this.#share(`${server}${path}`, options, () =>
           exchange({ method: 'GET', path }, { statuses: [200, 404], read: (reply) => reply }, options),
         );
       const reply = (await mayBeServed(request.path, get)) ? await get(request.path) : NOT_SERVED;
       if (reply.status === 404) throw errorOfReply(reply, { server, call: `GET ${request.path}` });
+
       try {
         return expected.read(reply);
       } catch {
@@ -72,6 +74,7 @@ export class ReadCache {
     const known = entries?.get(key);
     const entry = known !== undefined && at - known.at < MAX_AGE_MS ? known : { at, options, reply: send() };
     entries?.set(key, entry);
+
     try {
       return await entry.reply;
     } catch (reason) {
@@ -90,6 +93,7 @@ function isWrite({ method, path }: KubernetesRequest): boolean {
 async function mayBeServed(path: string, get: Get): Promise<boolean> {
   const apiVersion = /^\/apis\/([^/?]+\/[^/?]+)/.exec(path)?.[1];
   if (apiVersion === undefined || BUILT_IN_GROUP.test(apiVersion)) return true;
+
   try {
     const { status, body } = await get('/apis');
     return status !== 200 || parseApiVersions(body).includes(apiVersion);

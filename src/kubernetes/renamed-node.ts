@@ -19,8 +19,10 @@ export async function inheritNode(
     server.get(nodeAddress(to), options),
   ]);
   if (former === undefined || present === undefined) return;
+
   const labels = missingLabels(former, present);
   const taints = missingTaints(former, present);
+
   if (Object.keys(labels).length + taints.length > 0)
     await server.merge(
       nodeAddress(to),
@@ -30,12 +32,14 @@ export async function inheritNode(
       },
       options,
     );
+
   await server.remove(nodeAddress(from), former.metadata.uid, options);
 }
 
 function missingLabels(former: LiveObject, present: LiveObject): Readonly<Record<string, string>> {
   const own = texts(map(present, 'metadata'), 'labels');
   const made = keysOwnedByTalos(former, 'labels');
+
   return Object.fromEntries(
     Object.entries(texts(map(former, 'metadata'), 'labels')).filter(
       ([key]) => !made.has(key) && own[key] === undefined,

@@ -22,8 +22,10 @@ export async function restartTier(
     for (const listed of await objects.list({ apiVersion: 'apps/v1', plural }, options)) {
       const workload = { ...listed, kind };
       if (!isRestartable(workload) || tierOf(workload) !== tier) continue;
+
       const { name, namespace = 'default' } = workload.metadata;
       const isMarked = texts(map(templateOf(workload), 'metadata'), 'annotations')[RECORDS.restartedFor.name] === mark;
+
       if (!isMarked) {
         const patch = { spec: { template: { metadata: { annotations: { [RECORDS.restartedFor.name]: mark } } } } };
         await catchCodes(
@@ -32,8 +34,10 @@ export async function restartTier(
           undefined,
         );
       }
+
       if (!isMarked || stateOf(workload).kind !== 'current') pendingRollouts.push(`${namespace}/${name}`);
     }
+
   return pendingRollouts;
 }
 

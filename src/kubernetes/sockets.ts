@@ -52,9 +52,11 @@ export function openSockets(
     };
     const client = clients.get(key) ?? new HttpClient({ authority, connect, keepsAlive: true });
     clients.set(key, client);
+
     return client;
   };
   const turns = new RequestLimiter();
+
   return {
     async send({ method, path, body, upgrade, contentType = 'application/json' }, signal, onProgress) {
       // Resolve the address on every call: a simulated VIP can move while connections to its old holder stay open.
@@ -65,6 +67,7 @@ export function openSockets(
         'accept-encoding': 'gzip',
         ...(body !== undefined && { 'content-type': contentType }),
       };
+
       return turns.run(signal, onProgress, async (onData) =>
         readReply(await client.send({ method, path, headers, body, upgrade, onData }, signal)),
       );
@@ -82,6 +85,7 @@ class RequestLimiter {
     signal.throwIfAborted();
     if (this.#free > 0) this.#free -= 1;
     else await this.#wait(signal, onProgress);
+
     try {
       return await call(() => {
         onProgress();
@@ -124,6 +128,7 @@ async function readReply({ status, headers, body: sent }: HttpResponse): Promise
   const body = headers['content-encoding'] === 'gzip' ? await promisify(gunzip)(sent) : sent;
   // kube-apiserver writes seconds, never a date.
   const seconds = /^\d+$/.exec(headers['retry-after'] ?? '')?.[0];
+
   return {
     status,
     body: body.toString('utf8'),

@@ -43,6 +43,7 @@ function unreadyPod(pod: LiveObject): UnreadyPod | undefined {
   const phase = text(status, 'phase') ?? 'Pending';
   const isGone = deletionTimestamp !== undefined || phase === 'Succeeded' || phase === 'Failed';
   if (isGone || conditionOf('Ready')['status'] === 'True') return undefined;
+
   // The other containers wait for the first init container that has not finished.
   const container =
     [...objects(status['initContainerStatuses']), ...objects(status['containerStatuses'])].find(
@@ -54,6 +55,7 @@ function unreadyPod(pod: LiveObject): UnreadyPod | undefined {
   const hasRun = 'running' in state || 'terminated' in state || restarts > 0;
   const isOutOfMemory = map(map(container, 'lastState'), 'terminated')['reason'] === 'OOMKilled';
   const shown = 'running' in state ? 'running, but not ready' : `in state ${text(cause, 'reason') ?? phase}`;
+
   return {
     name,
     namespace,

@@ -34,12 +34,14 @@ export async function readVersionOwners(
     list('upgrade.cattle.io/v1', 'plans'),
   ]);
   if (talos.length + kubernetes.length + plans.length === 0) return [];
+
   const [nodes, deployments] = await Promise.all([list('v1', 'nodes'), list('apps/v1', 'deployments')]);
   const owners = [
     ...talos.map((upgrade) => tupprOwner(upgrade, 'Talos', nodes)),
     ...kubernetes.map((upgrade) => tupprOwner(upgrade, 'Kubernetes', nodes)),
     ...plans.flatMap((plan) => planOwner(plan, nodes) ?? []),
   ];
+
   // The objects outlive a controller that was removed or scaled down, with their last status.
   return owners.filter(({ controller }) => deployments.some((one) => runsController(one, controller)));
 }
@@ -72,6 +74,7 @@ function tupprOwner(upgrade: LiveObject, product: VersionOwner['product'], nodes
   const versionOf = ({ metadata }: LiveObject): string =>
     (product === 'Talos' && metadata.annotations?.[`${TUPPR}/version`]) || version;
   const activity = `${phase} ${text(status, 'currentNode') ?? ''}`.trim();
+
   return {
     controller: 'tuppr',
     object: `${product}Upgrade ${upgrade.metadata.name}`,
@@ -86,6 +89,7 @@ function tupprOwner(upgrade: LiveObject, product: VersionOwner['product'], nodes
 function planOwner(plan: LiveObject, nodes: readonly LiveObject[]): VersionOwner | undefined {
   const product = productOf(plan);
   if (product === undefined) return undefined;
+
   const { name, namespace } = plan.metadata;
   const [spec, status] = [map(plan, 'spec'), map(plan, 'status')];
   const version = text(spec, 'version') ?? text(status, 'latestVersion') ?? 'the version of its channel';
@@ -98,9 +102,11 @@ function planOwner(plan: LiveObject, nodes: readonly LiveObject[]): VersionOwner
     { key: `plan.upgrade.cattle.io/${name}`, operator: 'NotIn', values: ['disabled', status['latestHash']] },
   ];
   const due = nodes.filter((node) => 'nodeSelector' in spec && selects({ ...selector, matchExpressions }, node));
+
   // `talosctl upgrade-k8s` changes all nodes from one.
   const affected = product === 'Kubernetes' && due.length > 0 ? nodes : due;
   const applying = listField(status, 'applying').join(', ');
+
   return {
     controller: 'system-upgrade-controller',
     object: `Plan ${namespace}/${name}`,

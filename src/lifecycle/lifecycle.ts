@@ -180,6 +180,7 @@ function assembleLifecycle(deps: DepsWithIssuer): Lifecycle {
         lockSignal,
       ),
     );
+
   return {
     plan: (request, signal) => observer.kubernetes.cache.during(() => plan(request, signal)),
     async preview(operation, signal) {
@@ -294,10 +295,12 @@ async function readKeptFrom(
 ): Promise<readonly Manifest[]> {
   if (session === undefined)
     throw new IchorError('unreachable', 'the Kubernetes API does not answer: no Secret can be read');
+
   const kept = await readKeptSecrets(session.objects, keep?.secrets ?? [], signal);
   // Mark the kept Secrets as installed, since this cluster already has them.
   const done = { title: 'kept-secrets', digest: 'saved', objects: [] };
   await writeInventory(session.objects, 'kept-secrets', done, { signal });
+
   return kept;
 }
 
@@ -315,9 +318,11 @@ async function runWithLock(
       hint: `Wait for that run or stop it. The next run continues where it stopped.${attempt.path === undefined ? '' : ` If that process has ended, delete ${attempt.path}.`}`,
     });
   }
+
   const { lost } = attempt.lock;
   const lockSignal = lost === undefined ? signal : AbortSignal.any([signal, lost]);
   allowManyListeners(lockSignal);
+
   try {
     const result = await task(lockSignal);
     return result.exit === 130 && lost?.aborted === true ? { ...result, message: messageOf(lost.reason) } : result;
@@ -331,6 +336,7 @@ function runDepsOf(deps: LifecycleDeps, observer: LiveObserver, emit: Emit, cons
   const status = createStatusReader(deps, observer, emit);
   const gates = withObjectGates(deps, () => observer.kubernetes.session()?.objects);
   const openApi: StepTools['openApi'] = (target) => deps.kubernetes.connect(target, deps.kubernetesCredentials);
+
   return {
     cluster: deps.cluster,
     rendered: deps.rendered,
@@ -413,6 +419,7 @@ function journalSink(deps: LifecycleDeps): { readonly sink: EventSink; readonly 
     if (!isBroken) deps.onJournalFailure?.(messageOf(reason));
     isBroken = true;
   };
+
   return {
     sink(event) {
       // Keep appending after a failure: a store that recovers writes the missed events along with the next one.

@@ -54,6 +54,7 @@ export function bootTarget(node: NodeSpec, image: ImagePlan, { args, config = []
   const own = [...(args ?? computedArgs(node, image)), ...metaKernelArgs(node.meta ?? [], image.talos)];
   for (const argument of own) refuseSecret(node.name, argument);
   const line = checkCommandLineLength(node.name, [...own, ...config]);
+
   return {
     node: node.name,
     macs,
@@ -78,6 +79,7 @@ export function withConfigArguments(target: BootTarget, config: readonly string[
 function checkCommandLineLength(node: string, line: readonly string[]): readonly string[] {
   const length = line.join(' ').length + ' initrd=initramfs.xz'.length;
   if (length <= MAX_COMMAND_LINE_LENGTH) return line;
+
   throw new IchorError(
     'invalid-input',
     `the kernel command line of ${node} has ${length} characters, but the limit is ${MAX_COMMAND_LINE_LENGTH}`,
@@ -89,6 +91,7 @@ function netbootImage(plan: ImagePlan, args: readonly string[]): NetbootImage {
   const { talos, platform, arch, secureboot, schematicId } = plan;
   const profile = `${platform}-${arch}${secureboot ? '-secureboot' : ''}`;
   const folder = `assets/talos/${talos}/${schematicId}/${profile}`;
+
   return {
     id: `talos-${talos}-${schematicId.slice(0, 12)}-${profile}`,
     title: `Talos ${talos} ${profile}, schematic ${schematicId}`,
@@ -136,6 +139,7 @@ function refuseSecret(node: string, argument: string): void {
   const isConfig = key === 'talos.config.inline' || (key === 'talos.config.early' && !isTrustedRoot(argument));
   const isSecret = key === 'talos.config.oauth.client_secret' || hasSecretUrl(argument) || hasSecretMeta(argument);
   if (!isConfig && !isSecret) return;
+
   throw new IchorError(
     'refused',
     `the kernel argument ${key} of ${node} carries ${isConfig ? 'a machine config' : 'a secret'}, but anybody on the network can read boot scripts`,
@@ -149,6 +153,7 @@ function refuseSecret(node: string, argument: string): void {
 function hasSecretMeta(argument: string): boolean {
   const encoded = /^talos\.environment=INSTALLER_META_BASE64=(.+)$/.exec(argument)?.[1];
   if (encoded === undefined) return false;
+
   try {
     return decodeMeta(encoded).some(
       ({ key, value }) =>

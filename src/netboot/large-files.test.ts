@@ -38,6 +38,7 @@ async function serve(sizeBytes = image.length) {
   });
   const address = server.address();
   const port = typeof address === 'object' ? (address?.port ?? 0) : 0;
+
   return { port, url: `http://127.0.0.1:${port}/`, failure: once(ends, 'failed') };
 }
 
@@ -56,6 +57,7 @@ async function serveTftp(sizeBytes: number) {
     emit() {},
   });
   onTestFinished(() => server.close());
+
   return server;
 }
 
@@ -68,6 +70,7 @@ async function fetchFrom(server: { readonly port: number }, window: number, lost
     server.port,
     '127.0.0.1',
   );
+
   for await (const [bytes, from] of on(socket, 'message')) {
     const block = bytes[1] === 3 ? bytes.readUInt16BE(2) : undefined;
     if (block === lost && !isLost) isLost = true;
@@ -76,6 +79,7 @@ async function fetchFrom(server: { readonly port: number }, window: number, lost
     unanswered = block === undefined ? 0 : (unanswered + 1) % window;
     if (unanswered === 0) socket.send(Buffer.of(0, 4, 0, blocks.length), from.port, from.address);
   }
+
   socket.close();
   return Buffer.concat(blocks);
 }

@@ -62,6 +62,7 @@ test("a machine's script runs imgfree, then loads the kernel with its full comma
   );
   expect(lines[2]).toMatch(/^initrd --name initramfs\.xz \S+\/metal-amd64\/initramfs\.xz \|\| goto failed$/);
   expect(script).not.toContain('talos.config');
+
   // On UEFI a bare exit ends in the firmware's menu.
   expect(script).not.toMatch(/^\s*exit\s*$/m);
 });
@@ -102,6 +103,7 @@ describe('matchbox', () => {
   test('machines with the same image share a profile, unless their kernel arguments differ', async () => {
     const [one, two, three] = (await request()).targets;
     if (one === undefined || two === undefined || three === undefined) throw new Error('three nodes');
+
     const other = { ...three, image: { ...three.image, args: [...three.image.args, 'quiet'] } };
     const files = netbootFiles(await request({ kind: 'matchbox', targets: [one, two, three, other] }));
 
@@ -138,6 +140,7 @@ test('every DHCP server config distinguishes iPXE from firmware, and includes th
   expect(files.get('dhcp/isc-dhcpd.conf')).toContain('option user-class = "iPXE"');
   expect(files.get('dhcp/isc-dhcpd.conf')).toContain('fixed-address 10.0.4.111;');
   expect(files.get('dhcp/kea-dhcp4.conf')).toContain(`"ip-address": "10.0.4.111"`);
+
   // UEFI that asks over HTTP is answered as HTTPClient.
   expect(files.get('dhcp/kea-dhcp4.conf')).toContain('"data": "HTTPClient"');
 });

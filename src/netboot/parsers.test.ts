@@ -40,9 +40,11 @@ describe('DHCP', () => {
       fc.property(almostFirmware, fc.constantFrom(67 as const, 4011 as const), (bytes, port) => {
         const message = parseDhcpMessage(bytes);
         if (message === undefined) return;
+
         const planFor = () => ({ kind: 'script', why: '' }) as const;
         const answer = answerDhcp({ message, port, server, planFor, pastReplies: [], now: 0 });
         if (answer.kind !== 'reply') return;
+
         expect([undefined, 36]).toContain(answer.client.uuid?.length);
         const reply = serializeDhcpMessage(answer.message);
         expect(parseDhcpMessage(reply)).toMatchObject({ op: 2, xid: message.xid, siaddr: server.address });
@@ -59,6 +61,7 @@ describe('DHCP', () => {
       taken: new Set(['10.0.4.2']),
     };
     const network = { subnet: '10.0.4.0/24', nameservers: [], nameOf: () => 'cp-1' };
+
     // Use few machines and addresses, so that they collide.
     const step = fc.record({
       bytes: almostFirmware,
@@ -74,10 +77,12 @@ describe('DHCP', () => {
         let now = 0;
         const book = new LeaseBook({ plan: () => plan, onLease: () => undefined, now: () => now });
         const holders = new Map<string, { readonly mac: string; readonly until: number }>();
+
         for (const { bytes, machine, type, asked, ciaddr, isChosen, waitsMs } of steps) {
           now += waitsMs;
           const parsed = parseDhcpMessage(bytes);
           if (parsed === undefined) continue;
+
           const options = new Map(parsed.options).set(OPTION.messageType, Uint8Array.of(type));
           if (asked !== null) options.set(OPTION.requestedAddress, Uint8Array.of(10, 0, 4, asked));
           if (isChosen) options.set(OPTION.serverIdentifier, Uint8Array.of(10, 0, 4, 2));
@@ -87,11 +92,14 @@ describe('DHCP', () => {
           if (type === 7 || type === 4)
             for (const [address, { mac }] of holders) if (mac.endsWith(String(machine))) holders.delete(address);
           if (answer.kind === 'silent') continue;
+
           expect(parseDhcpMessage(serializeDhcpMessage(answer.message))?.xid).toBe(message.xid);
           if (answer.leased === undefined) continue;
+
           const { mac, address } = answer.leased;
           expect(['10.0.4.50', '10.0.4.51', '10.0.4.52']).toContain(address);
           expect(address === '10.0.4.51').toBe(machine === 1);
+
           const holder = holders.get(address);
           if (holder !== undefined && holder.until > now) expect(holder.mac).toBe(mac);
           holders.set(address, { mac, until: now + 3_600_000 });
@@ -151,18 +159,21 @@ describe('TFTP', () => {
         let has = -1;
         let now = 0;
         let sent = transfer.start();
+
         while (transfer.state === 'open') {
           // One packet in ten is lost. The client acknowledges the blocks it has, and the server retransmits if no ACK arrives.
           const arrives = (): boolean => (luck.next().value ?? 1) > 0;
           if (sent === 'options' && arrives()) has = Math.max(has, 0);
           else if (sent !== 'options')
             for (let block = sent.from; block <= sent.to; block += 1) if (block === has + 1 && arrives()) has = block;
+
           // A delayed old ACK must not be mistaken for the ACK of a future block.
           if (has > 1 && !arrives()) transfer.acknowledge(has - 2, now);
           const next = has >= 0 && arrives() ? transfer.acknowledge(has & 0xff_ff, now) : undefined;
           if (next === undefined) now += 1_000;
           sent = next ?? transfer.tick(now) ?? { from: 1, to: 0 };
         }
+
         // The transfer may fail if five packets in a row are lost. The client would then start over.
         if (transfer.state === 'done') expect(has).toBe(transfer.lastBlock);
       }),

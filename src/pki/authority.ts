@@ -43,5 +43,6 @@ export async function createAuthority(options: AuthorityOptions): Promise<PemPai
     signer,
     options.random,
   );
+
   return { crt, key };
 }

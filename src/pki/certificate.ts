@@ -64,6 +64,7 @@ export async function signCertificate(content: CertificateContent, signer: KeyOb
     signatureAlgorithm: signature,
     signatureValue: bufferOf(signed),
   });
+
   return renderPem('CERTIFICATE', new Uint8Array(schema.AsnConvert.serialize(certificate)));
 }
 
@@ -109,6 +110,7 @@ function distinguishedName({ x509 }: Asn1, subject: Subject): Name {
     sets.push(new x509.RelativeDistinguishedName(organizations.map((value) => attribute(OID.organization, value))));
   if (subject.commonName !== undefined)
     sets.push(new x509.RelativeDistinguishedName([attribute(OID.commonName, subject.commonName)]));
+
   return new x509.Name(sets);
 }
 
@@ -125,25 +127,30 @@ function extensionsOf(asn1: Asn1, content: CertificateContent): Extension[] {
       new x509.Extension({ extnID, critical, extnValue: new schema.OctetString(schema.AsnConvert.serialize(value)) }),
     );
   };
+
   if (content.uses.length > 0) {
     let flags = 0;
     for (const use of content.uses) flags |= x509.KeyUsageFlags[use];
     add(x509.id_ce_keyUsage, true, new x509.KeyUsage(flags));
   }
+
   if (content.purposes.length > 0) {
     const oids = content.purposes.map((purpose) =>
       purpose === 'serverAuth' ? x509.id_kp_serverAuth : x509.id_kp_clientAuth,
     );
     add(x509.id_ce_extKeyUsage, false, new x509.ExtendedKeyUsage(oids));
   }
+
   if (content.isAuthority) add(x509.id_ce_basicConstraints, true, new x509.BasicConstraints({ cA: true }));
   if (content.subjectKeyId !== undefined) {
     add(x509.id_ce_subjectKeyIdentifier, false, new x509.SubjectKeyIdentifier(bufferOf(content.subjectKeyId)));
   }
+
   if (content.authorityKeyId !== undefined) {
     const keyIdentifier = new x509.KeyIdentifier(bufferOf(content.authorityKeyId));
     add(x509.id_ce_authorityKeyIdentifier, false, new x509.AuthorityKeyIdentifier({ keyIdentifier }));
   }
+
   const names = alternativeNames(asn1, content);
   if (names !== undefined)
     add(x509.id_ce_subjectAltName, isEmpty(content.subject), new x509.SubjectAlternativeName(names));

@@ -25,6 +25,7 @@ export interface CertificateFacts {
 export function inspectCertificate(given: string | X509Certificate): CertificateFacts {
   const certificate = typeof given === 'string' ? readCertificate(given) : given;
   const names = splitAlternativeNames(certificate.subjectAltName ?? '');
+
   return {
     organization: attributesOf(certificate.subject, 'O'),
     commonName: attributesOf(certificate.subject, 'CN')[0],

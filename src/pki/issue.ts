@@ -113,6 +113,7 @@ export async function crossSign(authority: PemPair, otherPem: string, random: Ra
     ...optional('subjectKeyId', other.keyId),
     ...optional('authorityKeyId', keyId),
   };
+
   return signCertificate(content, key, random);
 }
 
@@ -140,6 +141,7 @@ async function newKeyLike(
 async function signLeaf(authority: PemPair, publicKey: Uint8Array, leaf: Leaf): Promise<string> {
   const { random, ...content } = leaf;
   const { key, issuerName, keyId } = await readSigner(authority);
+
   return signCertificate(
     { ...content, publicKey, issuerName, ...(keyId === undefined ? {} : { authorityKeyId: keyId }) },
     key,
@@ -174,6 +176,7 @@ async function readIssuer(authorityPem: string): Promise<Issuer> {
   const found = extensions?.find((extension) => extension.extnID === x509.id_ce_subjectKeyIdentifier);
   const keyId =
     found === undefined ? undefined : schema.AsnConvert.parse(found.extnValue.buffer, x509.SubjectKeyIdentifier);
+
   return {
     issuerName: new Uint8Array(schema.AsnConvert.serialize(subject)),
     keyId: keyId === undefined ? undefined : new Uint8Array(keyId.buffer),

@@ -57,6 +57,7 @@ export function readPrivateKey(pem: string): KeyObject {
       type: DER_FORMS[block.label] ?? 'pkcs8',
     });
     if (key.asymmetricKeyType === 'rsa' && !isSoundRsa(key)) throw new Error('its RSA parameters are inconsistent');
+
     return key;
   } catch (cause) {
     throw new IchorError(

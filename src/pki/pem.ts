@@ -35,6 +35,7 @@ export function firstPemBlock(text: string, labelEnd: string): PemBlock {
       hint: `The PEM text must have a line "-----BEGIN … ${labelEnd}-----" and its end line.`,
     });
   }
+
   return block;
 }
 

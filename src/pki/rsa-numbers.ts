@@ -9,6 +9,7 @@ export function isSoundRsa(key: KeyObject): boolean {
   const { n, e, d, p, q, dp, dq, qi } = key.export({ format: 'jwk' });
   const [modulus, publicExponent, privateExponent, first, second] = [n, e, d, p, q].map(numberOf);
   if (!modulus || !publicExponent || !privateExponent || !first || !second || first <= 1n || second <= 1n) return false;
+
   const [one, other] = [first - 1n, second - 1n];
   return (
     first * second === modulus &&

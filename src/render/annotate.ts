@@ -19,6 +19,7 @@ export function sourceLayersByLine(config: string, replayed: Replay): ReadonlyMa
   const counter = new LineCounter();
   const documents = parseAllDocuments(config, { lineCounter: counter, keepSourceTokens: false });
   const setters = new Map<number, ConfigLayer>();
+
   for (const document of 'empty' in documents ? [] : documents) {
     const name = documentNameOf(document);
     for (const { path, offset } of leavesOf(document.contents, [])) {
@@ -26,6 +27,7 @@ export function sourceLayersByLine(config: string, replayed: Replay): ReadonlyMa
       if (layer !== undefined && (layer.kind !== 'talos' || !setters.has(line))) setters.set(line, layer);
     }
   }
+
   return setters;
 }
 

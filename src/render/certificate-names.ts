@@ -21,9 +21,11 @@ export function withoutRepeatedNames(documents: readonly ConfigDocument[]): read
 function withUniqueList(holder: GoStruct, [key = '', ...rest]: readonly string[]): GoStruct {
   const before = holder.fields.get(key);
   if (typeof before !== 'object' || before === null) return holder;
+
   let after = before;
   if (before.kind === 'struct') after = withUniqueList(before, rest);
   if (before.kind === 'list' && new Set(before.items).size < before.items.length)
     after = { ...before, items: [...new Set(before.items)] };
+
   return after === before ? holder : { ...holder, fields: new Map(holder.fields).set(key, after) };
 }

@@ -93,6 +93,7 @@ test('any link document turns off default DHCP on all links, but interface entri
   expect((await configured(spoiled(...OLD))).defaultDhcp).toBe(true);
   expect((await configured(SOUND)).defaultDhcp).toBe(false);
   expect((await configured(unnamed)).defaultDhcp).toBe(true);
+
   const document = 'patches:\n  - { apiVersion: v1alpha1, kind: DHCPv4Config, name: enp1s0 }\n';
   expect((await configured(unnamed + document)).defaultDhcp).toBe(false);
 });

@@ -77,6 +77,7 @@ export function configOf(cluster: Cluster, node: NodeSpec): EffectiveConfig | un
 export function tracedValues(cluster: Cluster, node: NodeSpec): readonly TracedValue[] {
   const { written } = renderCacheFor(cluster);
   const input = { cluster: written, node, bundle: NO_SECRETS, features: samplesFor(written), image: plainImage(node) };
+
   try {
     return traceToFeatures(input);
   } catch (reason) {
@@ -103,8 +104,10 @@ export function withEffectiveNetwork(cluster: Cluster): Cluster {
   const [plane] = controlPlanes(cluster);
   const config = plane === undefined ? undefined : configOf(cluster, plane);
   if (config === undefined) return cluster;
+
   const { cni, kubeProxy, pods, services } = config.kubernetes;
   const vip = config.vips.find((ip) => ip === cluster.endpoint.host) ?? cluster.network.vip ?? config.vips[0];
+
   // The CNI that Ichor installs does not appear in the machine config.
   const own = cluster.network.cni.kind === 'none' && cni.kind === 'none' ? cluster.network.cni : cni;
   const network = { ...cluster.network, cni: own, kubeProxy, pods, services, ...(vip !== undefined && { vip }) };
@@ -115,6 +118,7 @@ export function withEffectiveNetwork(cluster: Cluster): Cluster {
     representatives(cluster.nodes).every((node) => configOf(cluster, node)?.kubernetes.forwardsDnsToHost === false);
   const configured = { ...cluster, network: lacksForwarding ? { ...network, forwardsDnsToHost: false } : network };
   renderCaches.set(configured, renderCacheFor(cluster));
+
   return configured;
 }
 

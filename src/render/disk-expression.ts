@@ -27,17 +27,21 @@ const TYPE_EXPRESSIONS = {
 
 export function diskExpression(selector: DiskSelector): string {
   if (selector.match !== undefined) return selector.match;
+
   const terms: string[] = [];
   if (selector.size !== undefined) terms.push(sizeTerm(selector.size));
+
   for (const [key, field] of PATTERN_FIELDS) {
     const pattern = selector[key];
     if (pattern !== undefined) terms.push(diskFieldExpression(field, pattern));
   }
+
   if (selector.name !== undefined) terms.push(diskPathExpression(selector.name));
   // Exclude disks that report no transport (SATA, NVMe …), because they might be device mapper targets.
   terms.push('disk.transport != ""');
   if (selector.type !== undefined) terms.push(TYPE_EXPRESSIONS[selector.type]);
   if (selector.busPath !== undefined) terms.push(diskFieldExpression('bus_path', selector.busPath));
+
   return [...terms, '!disk.readonly', '!disk.cdrom'].join(' && ');
 }
 

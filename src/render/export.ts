@@ -16,6 +16,7 @@ export function exportReadme(cluster: Cluster, nodes: readonly NodeSpec[]): stri
           '',
           shellCodeBlock(`talosctl bootstrap -n ${addressOrName(first)}`),
         ];
+
   return [
     `# ${cluster.name}`,
     '',

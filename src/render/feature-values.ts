@@ -28,10 +28,12 @@ export function traceToFeatures(input: RenderInput): readonly TracedValue[] {
   const replayed = replay({ ...input, image });
   const { snapshots } = replayed;
   const generated = new Map(valuesIn(snapshots[0]).map((one) => [`${one.document} ${one.path}`, one.value]));
+
   return valuesIn(snapshots.at(-1)).map(({ document, path, name, keys, value }) => {
     const layer = findSourceLayer(replayed, name, keys);
     const [key, feature, part] = snapshots.find((one) => one.layer === layer)?.from ?? [];
     const needing = part === 'hardware' ? (ofImage.get(keys.at(-1)) ?? ofImage.get(name.name ?? value)) : undefined;
+
     return {
       document,
       path,

@@ -19,21 +19,25 @@ export function adaptLegacyFields(
   context: WriteContext,
 ): string {
   if (!/allowSchedulingOn|install|stableHostname/.test(text)) return text;
+
   const documents = [...parseAllDocuments(text, { customTags: scalarsAsWritten })];
   const legacy = documents.find(
     (document) => document.errors.length === 0 && isMap(document.contents) && !document.has('kind'),
   );
   if (legacy === undefined) return text;
+
   const { machine, cluster } = fieldsOf(legacy.toJS());
   // These fields migrate to a taint deletion, which Talos rejects if the taint is absent: on a worker, or with `scheduling: true`.
   const redundantKeys = SCHEDULING.filter(
     (key) => fieldsOf(cluster)[key] === true && lacksTaint(baseDocuments, context),
   ).map((key) => ['cluster', key]);
+
   // The hostname always comes from the cluster file.
   if (fieldsOf(fieldsOf(machine)['features'])['stableHostname'] === true)
     redundantKeys.push(['machine', 'features', 'stableHostname']);
   const install = installChange(fieldsOf(machine)['install'], baseDocuments);
   if (redundantKeys.length === 0 && install === undefined) return text;
+
   for (const path of redundantKeys) legacy.deleteIn(path);
   if (install !== undefined) legacy.deleteIn(['machine', 'install']);
   const texts = documents.map((document) => document.toString({ lineWidth: 0, directives: false }));
@@ -50,6 +54,7 @@ function installChange(install: unknown, baseDocuments: readonly ConfigDocument[
   const { image, wipe, ...others } = fieldsOf(install);
   const hasInstallDocument = baseDocuments.some(({ documentKind }) => documentKind === 'UnattendedInstallConfig');
   if (!hasInstallDocument || Object.keys(others).length > 0 || (image ?? wipe) === undefined) return undefined;
+
   return stringify({
     apiVersion: 'v1alpha1',
     kind: 'UnattendedInstallConfig',

@@ -16,6 +16,7 @@ export function imageNeeds(input: RenderInput, talos: string): readonly Fragment
   const node = { ...input.node, talos };
   const minor = releaseWithTables(talos).minor;
   const withImage = { ...cluster, features: cluster.features.filter((feature) => bringsExtension(input, feature)) };
+
   return [
     ...hardwareSettings(node, image, minor),
     ...featureSettings({ cluster: withImage, node, features }, minor),

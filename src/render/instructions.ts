@@ -25,6 +25,7 @@ export function renderInstructions(request: InstructionsRequest): string {
   const { cluster, paths, folder } = request;
   const file = cluster.file.split('/').at(-1) ?? cluster.file;
   const named = file === 'cluster.yaml' ? '' : ` --file ${shellWord(file)}`;
+
   return `${BEGIN}
 # Talos cluster ${cluster.name}
 
@@ -70,6 +71,7 @@ function nodeRows({ cluster, extensionsOf }: InstructionsRequest): readonly stri
     const kind = `${role} | ${extensionsText(node, extensionsOf(node))}`;
     rows.set(kind, [...(rows.get(kind) ?? []), node.name]);
   }
+
   return [...rows].map(([kind, names]) => `| ${names.join(', ')} | ${kind} |`);
 }
 

@@ -89,6 +89,7 @@ export function settingsOf(input: RenderInput, minor: TalosMinor): readonly Sett
     nodeMaskSetting(cluster, node, minor),
     ...clusterSettings(cluster, node, minor),
   ];
+
   return settings.filter((setting) => setting.fragments.length > 0);
 }
 

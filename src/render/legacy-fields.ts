@@ -17,6 +17,7 @@ export function legacyFieldsIn(documents: readonly unknown[]): readonly LegacyFi
     return Array.isArray(list) && list.length > 0;
   };
   const hasLinkDocuments = documents.some((document) => isLinkKind(textField(fieldsOf(document), 'kind') ?? ''));
+
   return [
     ...(has('network', 'interfaces') && !hasLinkDocuments ? (['interfaces'] as const) : []),
     ...(has('network', 'nameservers') || has('network', 'searchDomains') ? (['nameservers'] as const) : []),

@@ -80,13 +80,16 @@ export class OlderPatches {
     const patch = patches[index];
     if (patch === undefined || patch.text === '') return undefined;
     if (!isAtLeastMinor(this.#context.minor, FIRST_DOCUMENT_MINOR)) return patch.text;
+
     const hasFields = patchedValues({ patches: [patch] }).some(({ kind }) => kind === 'v1alpha1');
     const present = baseDocuments.map(({ documentKind }) => documentKind);
     const text = hasFields ? this.#convert(patch, { role, patches, baseDocuments, present }, options) : patch.text;
+
     // A worker ignores the legacy API server fields, but rejects the equivalent documents.
     const isDivided = role === 'worker' && (hasFields || patch.origin.layer.kind !== 'node');
     const { all, controlPlanes } = isDivided ? divideByRole(text) : { all: text, controlPlanes: '' };
     if (isEmptyYaml(all)) return undefined;
+
     return controlPlanes === '' ? text : all;
   }
 

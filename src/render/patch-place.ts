@@ -41,6 +41,7 @@ export function createPatchLocator(
     const list = path.findIndex((step) => typeof step === 'number');
     const keys = list < 0 ? path : path.slice(0, list);
     if (patch.written !== undefined) return positionInPatch(patch, keys);
+
     roots ??= parseDocuments(patch.text, minor);
     const root = roots.find((one) => matchesDocument(one, document));
     return positionInPatch(patch, keys, root === undefined ? undefined : positionAt(root, keys));
@@ -75,6 +76,7 @@ export function createValueLocator(
     }),
   );
   const roots = once(() => parseDocuments(patch.text, minor));
+
   return (document, path, value) => {
     const likeness = (leaf: ReturnType<typeof leaves>[number]): number =>
       commonEnding(leaf.keys, path) + Number(document.name !== undefined && leaf.document.name === document.name);
@@ -83,6 +85,7 @@ export function createValueLocator(
       .toSorted((left, right) => likeness(right) - likeness(left));
     if (best === undefined || (second !== undefined && likeness(best) === 0)) return undefined;
     if (patch.written !== undefined) return positionInPatch(patch, best.keys);
+
     const root = roots().find((one) => matchesDocument(one, best.document));
     return root && positionInPatch(patch, best.keys, positionAt(root, best.keys));
   };
@@ -98,9 +101,11 @@ function commonEnding(...paths: readonly Path[]): number {
 function matchesDocument(root: YamlNode, { kind, name }: PatchedDocument): boolean {
   const target = resolveAlias(root);
   if (target.kind !== 'map') return false;
+
   const scalarAt = (fieldName: string): string | undefined => {
     const value = target.entries.find(({ key }) => key.kind === 'scalar' && key.text === fieldName)?.value;
     return value?.kind === 'scalar' ? value.text : undefined;
   };
+
   return (scalarAt('kind') ?? 'v1alpha1') === kind && scalarAt('name') === name;
 }

@@ -12,6 +12,7 @@ export function unknownPatchKeys(patch: Patch, node: NodeSpec): readonly Finding
     const key = problem.path.at(-1);
     // `$patch: delete` is a patch directive, not a document key.
     if (typeof key !== 'string' || key.startsWith('$')) return [];
+
     const where = positionInPatch(patch, problem.path, problem.position);
     return [
       {

@@ -92,6 +92,7 @@ describe('annotate', () => {
     expect(annotated).toMatch(/vm\.max_map_count: "3" # patch of node w-1 \(cluster\.yaml:14\)/);
     expect(annotated).toMatch(/- a\.example # patch of cluster \(cluster\.yaml:18\)/);
     expect(annotated).not.toMatch(/type: worker #/);
+
     const plain = (text: string): unknown => parseAllDocuments(text).map((document): unknown => document.toJS());
     expect(plain(annotated)).toEqual(plain(config));
   });

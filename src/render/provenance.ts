@@ -77,6 +77,7 @@ function explainIn({ snapshots }: Replay, written: string): PathExplanation {
     path,
   );
   const trace = traceOf(snapshots, document, keys);
+
   return { document, path: keys, value: trace.at(-1)?.value, trace };
 }
 
@@ -96,12 +97,15 @@ export function replay(input: RenderInput): Replay {
     snapshots.push({ layer, documents: plain, ...locators });
   };
   recordLayer({ kind: 'talos', talos: node.talos }, typed);
+
   for (const setting of layers.settings) {
     const patch = patcher.load(renderFragments(setting.fragments));
     recordLayer(specLayer(cluster, node, setting.from), patcher.apply(typed, patch).documents, { from: setting.from });
   }
+
   const older = new OlderPatches(node.talos, patcher.context);
   const prepared = { role: node.role, patches: older.prepare(layers.patches) };
+
   for (const [index, patch] of layers.patches.entries()) {
     const { documents } = withPatchErrors(patch, node, () => {
       const text = older.adaptForNode(index, prepared, typed);
@@ -114,6 +118,7 @@ export function replay(input: RenderInput): Replay {
       findValue: createValueLocator(patch, layers.minor),
     });
   }
+
   return { snapshots };
 }
 
@@ -134,6 +139,7 @@ export function settingsOfFile(input: RenderInput): readonly FileSetting[] {
       const document = { kind, ...(name !== undefined && { name }) };
       const layer = findSourceLayer(replayed, document, keys);
       if (layer === undefined || layer.kind === 'talos') return [];
+
       const source = snapshots.findLast((_, index) => String(valueIn(snapshots[index - 1], document, keys)) !== value);
       const exact =
         layer.kind === 'patch' ? source?.findValue?.(document, keys, value) : ownKey(input, layer.key, [kind, ...keys]);
@@ -142,9 +148,11 @@ export function settingsOfFile(input: RenderInput): readonly FileSetting[] {
         .map((key) => (typeof key === 'number' ? `[${key}]` : `.${key}`))
         .join('')
         .slice(1);
+
       return where === undefined ? [] : { document: name === undefined ? kind : `${kind}/${name}`, path, value, where };
     }),
   );
+
   return [...values, ...deletedDocuments(replayed)];
 }
 
@@ -154,8 +162,10 @@ function deletedDocuments(replayed: Replay): readonly FileSetting[] {
   return (snapshots[0]?.documents ?? []).flatMap(({ kind = 'v1alpha1', name }) => {
     const document = { kind, ...(name !== undefined && { name }) };
     if (valueIn(snapshots.at(-1), document, []) !== undefined) return [];
+
     const layer = findSourceLayer(replayed, document, []);
     const where = layer?.kind === 'talos' ? undefined : layer?.origin?.where;
+
     return where === undefined
       ? []
       : { document: name === undefined ? kind : `${kind}/${name}`, path: '', value: '', where };
@@ -215,6 +225,7 @@ function traceOf(
 ): readonly TraceStep[] {
   const trace: TraceStep[] = [];
   let before: PlainValue | undefined;
+
   for (const { layer, documents, placeOf } of snapshots) {
     const found = valueAt(documents.find((candidate) => matchesDocumentName(candidate, document))?.value, path);
     // Talos may write or omit an empty field, so treat both as unset. A label needs no value.
@@ -223,6 +234,7 @@ function traceOf(
     if (!isSame(before, value)) trace.push({ layer: withSourcePosition(layer, placeOf?.(document, path)), value });
     before = value;
   }
+
   return trace;
 }
 
@@ -255,11 +267,13 @@ interface PathInDocument {
 function documentAt(documents: readonly Document[], path: string): PathInDocument {
   const [, kind, tail = ''] = /^([A-Z][A-Za-z0-9]*)(.*)$/.exec(path) ?? [];
   if (kind === undefined) return { document: { kind: 'v1alpha1' }, rest: path };
+
   const there = documents.filter((document) => document.kind === kind);
   if (there.length === 0) {
     const kinds = [...new Set(documents.flatMap((document) => document.kind ?? []))].toSorted();
     throw new IchorError('not-found', `the config has no ${kind}`, { hint: `Its documents: ${kinds.join(', ')}.` });
   }
+
   const names = [...new Set(there.flatMap(({ name }) => name ?? []))].toSorted((a, b) => b.length - a.length);
   if (!tail.startsWith('/')) {
     const [only] = names;
@@ -269,17 +283,20 @@ function documentAt(documents: readonly Document[], path: string): PathInDocumen
       });
     return { document: { kind, ...(only === undefined ? {} : { name: only }) }, rest: tail.replace(/^\./, '') };
   }
+
   const name = names.find((candidate) => tail === `/${candidate}` || tail.startsWith(`/${candidate}.`));
   if (name === undefined)
     throw new IchorError('not-found', `the config has no ${kind}${tail}`, {
       hint: `There are ${names.map((known) => `${kind}/${known}`).join(', ')}.`,
     });
+
   return { document: { kind, name }, rest: tail.slice(name.length + 1).replace(/^\./, '') };
 }
 
 /** Splits a path into keys. Label and sysctl keys may contain dots, so the longest key that exists in any layer wins. */
 function splitPathKeys(values: readonly PlainValue[], rest: string, whole: string): readonly (string | number)[] {
   if (rest === '') return [];
+
   const index = /^\[(\d+)\]\.?(.*)$/.exec(rest);
   if (index !== null) {
     const at = Number(index[1]);
@@ -287,16 +304,19 @@ function splitPathKeys(values: readonly PlainValue[], rest: string, whole: strin
     if (inner.length === 0) throw unknownPathError(values, rest, whole);
     return [at, ...splitPathKeys(inner, index[2] ?? '', whole)];
   }
+
   const keys = [...new Set(values.flatMap((value) => (isRecord(value) ? Object.keys(value) : [])))];
   const key = keys
     .toSorted((left, right) => right.length - left.length)
     .find((candidate) => rest === candidate || rest.startsWith(`${candidate}.`) || rest.startsWith(`${candidate}[`));
   if (key === undefined) throw unknownPathError(values, rest, whole);
+
   const inner = values.flatMap((value) => valueAt(value, [key]) ?? []);
   const lists = values.flatMap((value) => {
     const found = valueAt(value, [key]);
     return Array.isArray(found) ? [found] : [];
   });
+
   return [key, ...splitPathKeys(lists.length > 0 ? lists : inner, rest.slice(key.length).replace(/^\./, ''), whole)];
 }
 

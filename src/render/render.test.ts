@@ -22,6 +22,7 @@ async function load(text: string): Promise<Cluster> {
 function render(cluster: Cluster, name: string) {
   const node = cluster.nodes.find((candidate) => candidate.name === name);
   if (node === undefined) throw new Error(`no node ${name}`);
+
   return renderNode({
     cluster,
     node,
@@ -136,6 +137,7 @@ describe.each(VERSIONS)('render for Talos %s', (talos, kubernetes) => {
       expect(plane).toContain(shared);
       expect(worker).toContain(shared);
     }
+
     expect(worker).not.toContain(bundle.certs.os.key);
   });
 

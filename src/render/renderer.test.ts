@@ -44,6 +44,7 @@ describe('one renderer for all nodes', () => {
     const cluster = await loadSound(`${SOUND}${PATCHES}`);
     const [first, second] = cluster.nodes;
     if (first === undefined || second === undefined) throw new Error('two nodes are needed');
+
     const renderer = createRenderer({ cluster, bundle: BUNDLE, features: [] });
     const broken = {
       text: 'machine: { sysctls: [1] }\n',
@@ -54,6 +55,7 @@ describe('one renderer for all nodes', () => {
       expect.stringContaining('rules now holds the same element'),
     ]);
     expect(renderer.render(second, IMAGE).warnings).toHaveLength(1);
+
     for (const node of [first, second])
       expect(() => renderer.render({ ...node, patches: [broken] }, IMAGE)).toThrow(
         expect.objectContaining({
@@ -67,6 +69,7 @@ describe('one renderer for all nodes', () => {
     const cluster = await loadSound(SOUND);
     const [node] = cluster.nodes;
     if (node === undefined) throw new Error('a node is needed');
+
     const renderer = createRenderer({ cluster, bundle: BUNDLE, features: [] });
     const patch = (text: string, line: number) =>
       ({ text, origin: { layer: { kind: 'cluster' }, where: { file: 'c.yaml', line, column: 3 } } }) as const;
@@ -88,6 +91,7 @@ describe('one renderer for all nodes', () => {
     const cluster = await loadSound(SOUND.replace('v1.13.9', 'v1.15.0'));
     const [node] = cluster.nodes;
     if (node === undefined) throw new Error('a node is needed');
+
     const text = 'apiVersion: v1alpha1\nkind: QuantumConfig\nname: q\n';
     const patches = [{ text, origin: { layer: { kind: 'cluster' } } } as const];
 

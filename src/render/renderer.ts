@@ -134,6 +134,7 @@ class TalosRenderer {
     const conversion = { asDocument, onLoss: (loss: MigrationNotice): void => void losses.push(loss) };
     const steps: ConfigSnapshot[] = [{ source: 'the keys of this file', documents: typed }];
     const prepared = { role: node.role, patches: this.#olderPatches.prepare(filledPatches(node, this.#variables)) };
+
     for (const [index, patch] of node.patches.entries()) {
       const patched = withPatchErrors(patch, node, () => {
         const text = this.#olderPatches.adaptForNode(index, prepared, typed, conversion);
@@ -148,11 +149,13 @@ class TalosRenderer {
       const relevant = patched.warnings.filter(({ kind, path = '' }) => kind !== 'repeated' || !isNameListPath(path));
       warnings.push(...relevant.map(({ message }) => prefixWithPosition(patch, message)));
     }
+
     if (this.#input.cluster.repeatsCertificateNames !== true) typed = withoutRepeatedNames(typed);
     const all = finalEtcdForm(typed, node.talos);
     const writeContext = { ...context, forms: this.#forms };
     const config = encodeTyped(all, writeContext);
     const gates = gatesOf(this.#input.cluster, node).map(({ gate }) => gate);
+
     return {
       node: node.name,
       talos: node.talos,
@@ -181,18 +184,22 @@ class TalosRenderer {
     const key = JSON.stringify([node.role, request.kubernetes, request.options]);
     const known = this.#bases.get(key);
     if (known !== undefined) return known;
+
     const { context } = this.#patcher;
     const base = typedDocuments(documentsFor(request, node.role), context);
     this.#share(base);
     this.#bases.set(key, base);
+
     return base;
   }
 
   /** Loads a user patch. Class and cluster patches are cached, because many nodes share them. */
   #loadPatch(text: string, { origin }: Patch): LoadedPatch {
     if (origin.layer.kind === 'node') return this.#patcher.load(text);
+
     const known = this.#patches.get(text);
     if (known !== undefined) return known;
+
     const patch = this.#patcher.load(text);
     if (patch.kind === 'strategic') this.#share(patch.parts);
     this.#patches.set(text, patch);
@@ -201,11 +208,14 @@ class TalosRenderer {
 
   #composeSetting({ fragments, isOwn }: Setting): LoadedPatch {
     if (isOwn === true) return this.#patcher.compose(fragments);
+
     const key = fragmentsToJson(fragments);
     const known = this.#fragments.get(key);
     if (known !== undefined) return known;
+
     const patch = this.#patcher.compose(fragments);
     if (this.#fragments.size >= MAX_CACHED_FRAGMENTS) return patch;
+
     if (patch.kind === 'strategic') this.#share(patch.parts);
     this.#fragments.set(key, patch);
     return patch;
@@ -249,6 +259,7 @@ function multiDocumentPatchError(
     for (const { documentKind } of documents)
       if (!sourceByKind.has(documentKind))
         sourceByKind.set(documentKind, typeof source === 'string' ? source : describePatch(source));
+
   const documents = steps.at(-1)?.documents ?? base;
   const others = [...new Set(documents.map(({ documentKind }) => documentKind))].slice(1);
   const sources = [...new Set(others.map((kind) => sourceByKind.get(kind) ?? 'an earlier patch'))];
@@ -256,6 +267,7 @@ function multiDocumentPatchError(
     const kinds = others.filter((kind) => (sourceByKind.get(kind) ?? 'an earlier patch') === source);
     return `${kinds.length > 3 ? `${kinds.slice(0, 3).join(', ')} and ${kinds.length - 3} more` : kinds.join(', ')} from ${source}`;
   });
+
   return new IchorError(
     'invalid-input',
     `Talos ${talos} accepts a JSON patch (RFC 6902) only for a single-document config, but this config has more documents: ${listed.join('; ')}`,

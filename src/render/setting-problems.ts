@@ -46,9 +46,11 @@ function unknownKey(cluster: Cluster, node: NodeSpec, { from, fragments }: Setti
   const { problems } = decodeDocuments(renderFragments(fragments), node.talos);
   const problem = problems.find(({ path }) => typeof path.at(-1) === 'string');
   if (problem === undefined) return undefined;
+
   const where = positionInLinks(cluster, node, problem.path) ?? cluster.originOf(from)?.where;
   const key = String(problem.path.at(-1));
   const hint = Object.hasOwn(KEY_SUGGESTIONS, key) ? `Write \`${KEY_SUGGESTIONS[key]}\`.` : problem.hint;
+
   return new IchorError(
     'invalid-input',
     `\`${key}\` of \`${node.name}\`: Talos ${node.talos} has no such key in this section`,

@@ -28,6 +28,7 @@ const COMPOUND_FIELDS: readonly CompoundField[] = [
 /** Merges each compound field as Talos would, into the last patch that has it. Returns a patch for each of `patches`. */
 export function withFieldsJoined(patches: readonly Patch[]): readonly Patch[] {
   if (patches.length < 2) return patches;
+
   let result = patches;
   for (const field of COMPOUND_FIELDS) {
     const valuesIn = (patch: Patch): readonly PatchedValue[] =>
@@ -35,9 +36,11 @@ export function withFieldsJoined(patches: readonly Patch[]): readonly Patch[] {
     const holders = result.filter((patch) => valuesIn(patch).length > 0);
     const names = holders.flatMap((patch) => [...new Set(valuesIn(patch).map(({ text }) => field.nameOf?.(text)))]);
     if (new Set(names).size === names.length || result.some((patch) => deletesFrom(patch, field))) continue;
+
     const joined = joinInLast(holders, field);
     result = result.map((patch) => joined[holders.indexOf(patch)] ?? patch);
   }
+
   return result;
 }
 
@@ -55,12 +58,15 @@ const SHADOWED_FIELDS: Readonly<Record<string, 'value of key' | 'entry of key' |
 export function isShadowed(field: string, patch: Patch, converted: Patch, isConvertedLater: boolean): boolean {
   const extent = SHADOWED_FIELDS[field];
   if (extent === undefined || (extent === 'value of key' && isConvertedLater)) return false;
+
   const path = field.split('.');
   const others = valuesUnder(converted, path);
+
   // A registry's login and its TLS settings become separate documents.
   const depth = path.length + (field === 'machine.registries.config' ? 2 : 1);
   const isWithin = (one: PatchedValue, other: PatchedValue, length: number): boolean =>
     one.keys.slice(0, length).every((key, index) => other.keys[index] === key);
+
   return valuesUnder(patch, path).some(
     (own) =>
       others.some((other) => isWithin(own, other, depth)) &&
@@ -91,14 +97,17 @@ function deletesFrom(patch: Patch, { parent, keys: own }: CompoundField): boolea
 function joinInLast(holders: readonly Patch[], { parent, keys }: CompoundField): readonly Patch[] {
   const joined = new YAMLMap();
   const patches: Patch[] = [];
+
   for (const [index, { text, origin }] of holders.entries()) {
     const documents: readonly Document[] = parseAllDocuments(text, { customTags: scalarsAsWritten });
     const legacy = documents.find((one) => isMap(one.contents) && !one.has('kind'));
     const map = legacy?.getIn(parent);
     if (legacy === undefined || !isMap(map) || documents.some(({ errors }) => errors.length > 0)) return [];
+
     const own = new YAMLMap();
     own.items = map.items.filter(({ key }) => isScalar(key) && keys.test(String(key.value)));
     if (usesAnchors(own)) return [];
+
     mergeInto(joined, own);
     map.items = map.items.filter((pair) => !own.items.includes(pair));
     if (index === holders.length - 1) map.items.push(...joined.items);
@@ -106,6 +115,7 @@ function joinInLast(holders: readonly Patch[], { parent, keys }: CompoundField):
     const left = documents.filter(({ contents }) => isMap(contents) && contents.items.length > 0);
     patches.push({ text: left.map((one) => one.toString({ lineWidth: 0, directives: false })).join('---\n'), origin });
   }
+
   return patches;
 }
 

@@ -14,6 +14,7 @@ export function mergeTables(left: Tables, right: Tables, onConflict: (path: stri
     else if (there !== undefined && JSON.stringify(there) !== JSON.stringify(value)) onConflict(here);
     else merged[key] = value;
   }
+
   return merged;
 }
 

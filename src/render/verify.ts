@@ -25,6 +25,7 @@ export function verifyNode(input: RenderInput, rendered: RenderedNode): readonly
   const verdict = validateWritten(rendered.trees, { talos: node.talos, mode: validationModeFor(node.platform) });
   const places = new SourceLocator(input);
   const toFindings = findingsMaker(input, places);
+
   return [
     ...toFindings([...verdict.load, ...inOlderFields(verdict.errors, node)], 'error', 'talos-refuses'),
     ...toFindings(
@@ -82,6 +83,7 @@ function findUnfilledPlaceholders(
   places: SourceLocator,
 ): readonly Finding[] {
   if (!mayBeUnfilled(rendered.config)) return [];
+
   const variables = Object.keys(cluster.variables ?? {});
   return rendered.documents.flatMap((document) =>
     findUnfilledValues(document.value, cluster.literal).map((one) =>
@@ -104,6 +106,7 @@ function messageAndHint(
 ): Pick<Finding, 'message' | 'hint'> {
   const owner = document === undefined || document.kind === 'v1alpha1' ? [] : [document.kind, document.name];
   const subject = [...owner, pathText(path)].filter((part) => part !== '').join(' ');
+
   return {
     message: `\`${node.name}\` (Talos ${node.talos}): ${subject === '' ? '' : `${subject}: `}${message}`,
     ...(hint === undefined ? {} : { hint }),
@@ -146,6 +149,7 @@ class SourceLocator {
       if (setter.kind === 'patch') return this.inPatch(document, path) ?? setter.origin.where;
       return setter.kind === 'spec' ? setter.origin?.where : undefined;
     }
+
     return undefined;
   }
 

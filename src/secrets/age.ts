@@ -52,6 +52,7 @@ async function encrypterFor(recipients: readonly string[]): Promise<Encrypter> {
     throw new IchorError('invalid-input', 'no recipients to encrypt for', {
       hint: 'Specify at least one age recipient (age1…).',
     });
+
   for (const recipient of recipients) {
     try {
       encrypter.addRecipient(recipient);
@@ -64,6 +65,7 @@ async function encrypterFor(recipients: readonly string[]): Promise<Encrypter> {
       });
     }
   }
+
   return encrypter;
 }
 
@@ -71,10 +73,12 @@ async function encrypterFor(recipients: readonly string[]): Promise<Encrypter> {
 export async function decryptAge(file: Uint8Array, identities: readonly string[]): Promise<Uint8Array | undefined> {
   const { Decrypter, armor } = await import('age-encryption');
   const text = new TextDecoder().decode(file.slice(0, 64));
+
   try {
     const binary = text.trimStart().startsWith('-----BEGIN AGE') ? armor.decode(new TextDecoder().decode(file)) : file;
     const decrypter = new Decrypter();
     for (const identity of identities) decrypter.addIdentity(identity);
+
     // Given bytes, age collects its result with a `Response`, which loads all of Node's `fetch`.
     const chunks: Uint8Array[] = [];
     for await (const chunk of await decrypter.decrypt(ReadableStream.from([binary]))) chunks.push(chunk);
@@ -105,6 +109,7 @@ export async function* decryptAgeStream(
       throw new IchorError('secret-unavailable', `${file} is encrypted, and no available age key decrypts it`, {
         hint: `Looked in: ${looked.join('; ') || 'nowhere'}. Set SOPS_AGE_KEY_FILE to the file with its key.`,
       });
+
     throw new IchorError('invalid-input', `${file} cannot be decrypted: ${messageOf(cause)}`, {
       cause,
       hint: 'The file is truncated, damaged, or ASCII-armored. Use another copy, or try `age --decrypt`.',

@@ -27,9 +27,11 @@ export function checkBundle(bundle: SecretsBundle, options: CheckBundleOptions):
   const place = (path: string): SourcePosition | undefined =>
     source === undefined ? undefined : positionOf(source, path.split('.'));
   const problems = [...checkSecrets(bundle), ...checkServiceAccount(bundle)];
+
   for (const name of ['etcd', 'k8s', 'k8saggregator', 'os'] as const) {
     problems.push(...checkAuthority(name, bundle.certs[name], options.now));
   }
+
   return problems.map(({ path, ...problem }) => {
     const where = place(path);
     return { ...problem, message: `${path}: ${problem.message}`, ...(where === undefined ? {} : { where }) };
@@ -56,6 +58,7 @@ function checkSecrets({ cluster, secrets, trustdinfo }: SecretsBundle): Problem[
   const problems: Problem[] = [];
   const error = (path: string, rule: RuleId, message: string): void =>
     void problems.push({ severity: 'error', rule, path, message });
+
   if (base64ByteLength(cluster.secret) !== 32) {
     error(
       'cluster.secret',
@@ -63,6 +66,7 @@ function checkSecrets({ cluster, secrets, trustdinfo }: SecretsBundle): Problem[
       'must be 32 bytes in standard base64; Talos 1.14 refuses anything else',
     );
   }
+
   for (const [path, token] of [
     ['secrets.bootstraptoken', secrets.bootstraptoken],
     ['trustdinfo.token', trustdinfo.token],
@@ -70,6 +74,7 @@ function checkSecrets({ cluster, secrets, trustdinfo }: SecretsBundle): Problem[
     if (!/^[a-z0-9]{6}\.[a-z0-9]{16}$/.test(token))
       error(path, 'bundle-token', 'must look like abcdef.0123456789abcdef (lower-case letters and digits)');
   }
+
   const { secretboxencryptionsecret: secretbox, aescbcencryptionsecret: aescbc } = secrets;
   if ((secretbox === undefined) === (aescbc === undefined)) {
     const which = secretbox === undefined ? 'neither is set' : 'both are set';
@@ -79,9 +84,11 @@ function checkSecrets({ cluster, secrets, trustdinfo }: SecretsBundle): Problem[
       `must hold exactly one of secretboxencryptionsecret and aescbcencryptionsecret; ${which}`,
     );
   }
+
   if (secretbox !== undefined && base64ByteLength(secretbox) !== 32) {
     error('secrets.secretboxencryptionsecret', 'bundle-encryption-secret', 'must be 32 bytes in standard base64');
   }
+
   if (aescbc !== undefined && ![16, 24, 32].includes(base64ByteLength(aescbc))) {
     error(
       'secrets.aescbcencryptionsecret',
@@ -89,6 +96,7 @@ function checkSecrets({ cluster, secrets, trustdinfo }: SecretsBundle): Problem[
       'must be 16, 24 or 32 bytes in standard base64',
     );
   }
+
   return problems;
 }
 
@@ -116,6 +124,7 @@ function checkAuthority(name: string, pair: BundleCertificate, now: Date | undef
     const certificate = readCertificate(decodePem(pair.crt));
     const facts = inspectCertificate(certificate);
     const problems = now === undefined ? [] : checkLifetime(`${path}.crt`, facts, now);
+
     if (!facts.isAuthority) {
       problems.push({
         ...byRule('bundle-authority'),
@@ -123,6 +132,7 @@ function checkAuthority(name: string, pair: BundleCertificate, now: Date | undef
         message: 'is not a CA certificate',
       });
     }
+
     if (!keyMatchesCertificate(decodePem(pair.key), certificate)) {
       problems.push({
         ...byRule('bundle-key'),
@@ -131,6 +141,7 @@ function checkAuthority(name: string, pair: BundleCertificate, now: Date | undef
         hint: 'Restore the key and the certificate from the same backup; nodes would refuse everything signed with this key.',
       });
     }
+
     return problems;
   } catch (reason) {
     return [{ ...byRule('bundle-certificate'), path, message: messageOf(reason) }];
@@ -147,6 +158,7 @@ function checkLifetime(
     const hint = 'Rotate this CA; until then nothing that it signed is trusted.';
     return [{ ...byRule('bundle-expired'), path, message: `expired on ${day(facts.notAfter)}`, hint }];
   }
+
   if (facts.notBefore.getTime() > now.getTime()) {
     const hint = 'Check the clock of this computer, and of the computer that created the bundle.';
     return [
@@ -158,6 +170,7 @@ function checkLifetime(
       },
     ];
   }
+
   if (facts.notAfter.getTime() - now.getTime() < AUTHORITY_WARNING_MS) {
     return [
       {
@@ -168,6 +181,7 @@ function checkLifetime(
       },
     ];
   }
+
   return [];
 }
 

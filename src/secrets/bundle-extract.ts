@@ -39,11 +39,14 @@ export function bundleFromMachineConfig(text: string, file: string): Extraction 
   for (const document of documents)
     if (typeof document['kind'] === 'string') extractFromDocument(document['kind'], document, put);
   const missing = REQUIRED_FIELDS.filter((place) => !found.has(place));
+
   if (!found.has('secrets.secretboxencryptionsecret') && !found.has('secrets.aescbcencryptionsecret')) {
     missing.push('secrets.secretboxencryptionsecret');
   }
+
   if (missing.length === 0)
     return { kind: 'bundle', bundle: { ...bundleFromFields(found), ...rotatedKeys(documents) } };
+
   return {
     kind: 'partial',
     machineType,
@@ -79,6 +82,7 @@ export async function bundleFromKubernetesPki(folder: string, options: Kubernete
     k8saggregator: await pair('front-proxy-ca'),
     k8sserviceaccount: { key: await read('sa.key') },
   };
+
   return generateBundle({ ...options, certs });
 }
 
@@ -95,6 +99,7 @@ export function bundleFromTerraform(text: string, file: string): SecretsBundle {
       hint: 'Pass the output of: terraform show -json, or terraform output -json of machine_secrets.',
     });
   }
+
   const renamed = (from: unknown, names: Readonly<Record<string, string>>): Readonly<Record<string, unknown>> =>
     Object.fromEntries(
       Object.entries(isRecord(from) ? from : {}).flatMap(([key, child]) =>
@@ -114,6 +119,7 @@ export function bundleFromTerraform(text: string, file: string): SecretsBundle {
     trustdinfo: secrets['trustdinfo'],
     certs: Object.fromEntries(certs.map(([name, pair]) => [name, renamed(pair, { cert: 'crt' })])),
   };
+
   // JSON is valid YAML, so `parseBundle` can validate the shape and keys.
   return parseBundle(JSON.stringify(bundle), file);
 }
@@ -142,14 +148,18 @@ function readDocuments(text: string, file: string): readonly Document[] {
   for (const document of parseAllDocuments(text)) {
     if (!('toJS' in document)) continue;
     if (document.errors.length > 0) throw new IchorError('invalid-input', `${file} cannot be parsed as YAML`);
+
     const value: unknown = document.toJS();
     if (!isRecord(value)) continue;
+
     // `talosctl get machineconfig -o yaml` wraps the config as text in a resource.
     const { spec } = value;
     if (isRecord(value['metadata']) && typeof spec === 'string') documents.push(...readDocuments(spec, file));
     else documents.push(value);
   }
+
   if (documents.length === 0) throw new IchorError('invalid-input', `${file} holds no machine config`);
+
   return documents;
 }
 
@@ -226,6 +236,7 @@ function extractEncryptionKey(document: Document, put: SetBundleField): void {
     (resource) => Array.isArray(resource['resources']) && resource['resources'].includes('secrets'),
   );
   const provider = listAt(covering?.['providers'])[0] ?? {};
+
   for (const kind of ['secretbox', 'aescbc'] as const) {
     const keys = provider[kind];
     const [key] = listAt(isRecord(keys) ? keys['keys'] : undefined);
@@ -238,6 +249,7 @@ function bundleFromFields(found: ReadonlyMap<string, string>): SecretsBundle {
   const pair = (name: string) => ({ crt: at(`certs.${name}.crt`), key: at(`certs.${name}.key`) });
   const secretbox = found.get('secrets.secretboxencryptionsecret');
   const aescbc = found.get('secrets.aescbcencryptionsecret');
+
   return {
     cluster: { id: at('cluster.id'), secret: at('cluster.secret') },
     secrets: {
@@ -260,10 +272,13 @@ function explainMissingSecrets(file: string, machineType: string | undefined, te
   if (machineType === 'worker') {
     return `${file} is a worker. A worker has the tokens and CA certificates, but the private keys are on control planes only. Use a control plane, its config, or a backup of the bundle.`;
   }
+
   if (/\*{6}/.test(text)) {
     return `${file} was written with its secrets redacted. Read the config with a certificate of the role os:admin.`;
   }
+
   if (machineType === undefined) return `${file} has no machine.type: it is only a partial config.`;
+
   return `${file} is the config of a ${machineType} machine, but lacks some secrets of the bundle. Get those secrets from another control plane or a backup.`;
 }
 

@@ -62,6 +62,7 @@ export interface CreateBundleOptions {
 export async function loadBundle(options: LoadBundleOptions): Promise<LoadedBundle | undefined> {
   const text = await readOptionalFile(options.path);
   if (text === undefined) return undefined;
+
   const loaded = await readBundle(text, options);
   const findings = checkBundle(loaded.bundle, options.now === undefined ? {} : { now: options.now });
   const isValidityFinding = ({ rule }: Finding): boolean => TIME_RULES.has(rule);
@@ -73,6 +74,7 @@ export async function loadBundle(options: LoadBundleOptions): Promise<LoadedBund
       broken.hint === undefined ? {} : { hint: broken.hint },
     );
   }
+
   const ending = findings
     .filter(isValidityFinding)
     .map(({ message, hint }) => `${options.path}: ${message}. ${hint ?? ''}`.trimEnd());
@@ -92,12 +94,14 @@ export async function readBundle(text: string, options: LoadBundleOptions, isOnD
     const warnings = isEncrypted || !isOnDisk ? [] : await plaintextWarnings(path, falseEncryptionText(path, readable));
     return { bundle: parseBundle(plain, path), path, origin: 'loaded', isEncrypted, warnings };
   }
+
   if (/^\s*-----BEGIN AGE ENCRYPTED FILE-----/.test(text)) {
     const plain = await decryptAge(new TextEncoder().encode(text), (await options.identities()).keys);
     if (plain === undefined)
       throw new IchorError('secret-unavailable', `no key to decrypt ${path}`, {
         hint: missingKeyHint(await options.identities()),
       });
+
     return {
       bundle: parseBundle(decodeText(plain, path), path),
       path,
@@ -106,12 +110,14 @@ export async function readBundle(text: string, options: LoadBundleOptions, isOnD
       warnings: [],
     };
   }
+
   const filled = substituteEnv(options.env ?? {}, text, path);
   refuseOnePasswordReferences(filled, path, filled !== text);
   const bundle = parseBundle(
     hasValsReferences(filled) ? await withValsValues(filled, path, options.exec) : filled,
     path,
   );
+
   // A bundle may mix secrets from the environment or from vals with literal ones.
   const isPlain = (filled === text && !hasValsReferences(text)) || readableSecrets(text).length > 0;
   const warnings = isPlain && isOnDisk ? await plaintextWarnings(path) : [];
@@ -140,6 +146,7 @@ function substituteEnv(env: Readonly<Record<string, string | undefined>>, text: 
         hint: 'Provide the variables as you do for talhelper: `sops exec-env talenv.sops.yaml "ichor plan"`, `op run -- ichor plan`, …',
       },
     );
+
   return text.replaceAll(/\$\{(\w+)\}/g, (_, name: string) => env[name] ?? '');
 }
 
@@ -174,10 +181,12 @@ export async function draftBundle(options: CreateBundleOptions): Promise<BundleD
         : requireSealed(await encryptSops(renderBundle(whole), encryption, context), path),
   }));
   const whole = written.then((draft) => draft.whole);
+
   // Avoid an unhandled rejection if the command ends without using the bundle.
   whole.catch(() => undefined);
   // A prompt for a PIN must not meet the output of a run.
   if (encryption !== undefined && (await needsSops(encryption))) await whole;
+
   return {
     bundle: { draft: bundle.draft, whole },
     async keep() {
@@ -234,10 +243,12 @@ async function encryptionFor(
     }
     return undefined;
   }
+
   const rule = await findCreationRule(path, readOptionalFile);
   // Explicit recipients replace the rule's recipients. The rule's other settings still apply.
   if (protection?.kind === 'recipients') return onlyFor(protection.recipients, rule);
   if (rule !== undefined) return rule;
+
   throw new IchorError(
     'secret-unavailable',
     `${path} cannot be encrypted: no recipient was given, and no .sops.yaml is in its folder or above`,

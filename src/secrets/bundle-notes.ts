@@ -41,6 +41,7 @@ export function secretIn(tree: unknown, name: SecretName): SecretValue | undefin
 
 export function parseNotes(value: unknown, file: string): BundleNotes | undefined {
   if (value === undefined || value === null) return undefined;
+
   const version = valueAt(value, 'v');
   if (Number(version) !== VERSION)
     throw new IchorError(
@@ -50,6 +51,7 @@ export function parseNotes(value: unknown, file: string): BundleNotes | undefine
         hint: 'A newer Ichor wrote this file: upgrade Ichor.',
       },
     );
+
   const request = textAt(value, 'rotation', 'of');
   const next = SECRET_NAMES.flatMap((name) => {
     const found = secretIn(valueAt(value, 'rotation', 'next'), name);
@@ -60,6 +62,7 @@ export function parseNotes(value: unknown, file: string): BundleNotes | undefine
   const retired = Object.entries(fieldsOf(valueAt(value, 'retired'))).map(([name, entry]) =>
     retiredKey(name, entry, file),
   );
+
   return {
     ...(request !== undefined && next.length > 0 && { rotation: { request, next: Object.fromEntries(next), skipped } }),
     ...optional('secretsKeyName', textAt(value, 'secretboxname')),
@@ -89,15 +92,18 @@ export function renderNotes({ rotation, secretsKeyName, retired = [], digestKey 
   };
   put(['rotation', 'of'], rotation?.request);
   put(['rotation', 'skipped'], rotation?.skipped?.join() || undefined);
+
   for (const name of SECRET_NAMES) {
     put(['rotation', 'next', ...certificatePath(name)], rotation?.next[name]?.crt);
     put(['rotation', 'next', ...SECRET_PATHS[name]], rotation?.next[name]?.key);
   }
+
   put(['secretboxname'], secretsKeyName);
   for (const { name, provider, secret, until } of retired) {
     put(['retired', name, 'until'], until);
     put(['retired', name, 'secrets', `${provider}encryptionsecret`], secret);
   }
+
   put(['digests', 'cluster', 'secret'], digestKey);
   return isEmpty
     ? ''

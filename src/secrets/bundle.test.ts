@@ -137,6 +137,7 @@ describe('the bundle check', () => {
       const text = lines[line] ?? '';
       lines[line] = `${text.slice(0, 20)}${text[20] === 'A' ? 'B' : 'A'}${text.slice(21)}`;
       const key = Buffer.from(lines.join('\n')).toString('base64');
+
       return checkBundle({ ...bundle, certs: { ...certs, k8sserviceaccount: { key } } }, { now }).map(
         ({ rule }) => rule,
       );

@@ -75,6 +75,7 @@ export async function beginBundle(options: GenerateBundleOptions): Promise<Pendi
     k8saggregator: given.k8saggregator ?? (await elliptic()),
     os: given.os ?? (await os()),
   };
+
   return {
     draft: { ...made, certs: { ...certs, k8sserviceaccount: await keyOf('ecdsa-p256') } },
     whole: serviceAccount.then((k8sserviceaccount) => ({ ...made, certs: { ...certs, k8sserviceaccount } })),
@@ -130,6 +131,7 @@ export function parseBundle(text: string, file = 'secrets.yaml'): SecretsBundle 
       hint: 'Decrypt the file first: ichor secrets decrypt, or sops decrypt.',
     });
   }
+
   const { ichor, ...own } = value;
   const notes = parseNotes(ichor, file);
   refuseForeignKeys(source, own, SHAPE, []);
@@ -144,6 +146,7 @@ export function parseBundle(text: string, file = 'secrets.yaml'): SecretsBundle 
   });
   const secretbox = optional('secretboxencryptionsecret');
   const aescbc = optional('aescbcencryptionsecret');
+
   return {
     cluster: { id: required('cluster', 'id'), secret: required('cluster', 'secret') },
     secrets: {
@@ -175,10 +178,12 @@ export function renderBundle(bundle: SecretsBundle): string {
     }),
   );
   lines.push('trustdinfo:', ...entry(1, { token: trustdinfo.token }), 'certs:');
+
   for (const name of ['etcd', 'k8s', 'k8saggregator', 'k8sserviceaccount', 'os'] as const) {
     const certificate: Partial<BundleCertificate> = certs[name];
     lines.push(`    ${name}:`, ...entry(2, { crt: certificate.crt, key: certificate.key }));
   }
+
   return `${lines.join('\n')}\n${renderNotes(bundle.ichor)}`;
 }
 
@@ -228,6 +233,7 @@ function refuseForeignKeys(
         hint: `The keys allowed here are: ${names.join(', ')}. Other secrets belong in a separate file.`,
       });
     }
+
     if (isRecord(child)) refuseForeignKeys(source, child, known, here);
   }
 }
@@ -235,6 +241,7 @@ function refuseForeignKeys(
 function requiredText(source: YamlSource, path: readonly string[]): string {
   const value: unknown = source.document.getIn(path);
   if (typeof value === 'string' && value !== '') return value;
+
   const what = value === undefined || value === null || value === '' ? 'is missing or empty' : 'must be a string';
   throw new IchorError('invalid-input', `${source.file}: ${path.join('.')} ${what}`, {
     where: positionOf(source, path),
@@ -254,5 +261,6 @@ function contractMinor(version: string): number {
       hint: 'Write the version like v1.13 or v1.13.9.',
     });
   }
+
   return Number(match[1]);
 }

@@ -19,6 +19,7 @@ export class ByteSearch<Tag> {
 
   add(bytes: Buffer, tag: Tag): void {
     if (bytes.length < MIN_NEEDLE_BYTES) return;
+
     // Keys and tokens of one kind begin alike.
     const anchor = (bytes.length - MIN_NEEDLE_BYTES) >> 1;
     const slot = slotOf(bytes.readInt32BE(anchor));
@@ -31,6 +32,7 @@ export class ByteSearch<Tag> {
   find(bytes: Uint8Array, found: Set<Tag>): void {
     const [filter, { length }] = [this.#filter, bytes];
     let window = 0;
+
     for (let at = 0; at < length; at += 1) {
       window = (window << 8) | (bytes[at] ?? 0);
       const slot = slotOf(window);

@@ -26,6 +26,7 @@ async function lockBeside(path: string): Promise<(() => Promise<void>) | undefin
   const isGone = ({ pid, host }: LockOwner, isReused: boolean): boolean =>
     host === own.host && (isReused || !isProcessAlive(pid));
   const deadline = monotonic(clock) + MAX_WAIT_MS;
+
   while (monotonic(clock) < deadline) {
     try {
       const lock = await tryFileLock(join(dirname(path), `.${basename(path)}.lock`), own, isGone);
@@ -36,5 +37,6 @@ async function lockBeside(path: string): Promise<(() => Promise<void>) | undefin
     }
     await sleep(clock, POLL_INTERVAL_MS);
   }
+
   return undefined;
 }

@@ -108,6 +108,7 @@ contexts:
     for (const empty of [undefined, '', 'context: ""\ncontexts: {}\n', 'context: ""\ncontexts: null\n']) {
       expect(parse(mergeTalosconfig(empty, ours, { ...options, activate: false }).text).context).toBe('homelab');
     }
+
     expect(mergeTalosconfig(undefined, ours, { ...options, activate: true }).text).toBe(
       renderTalosconfig('homelab', ours),
     );
@@ -246,6 +247,7 @@ describe('kubeconfig', () => {
     expect(mergeKubeconfig(existing(), clash, { file: 'config', activate: false, onConflict: 'rename' }).name).toBe(
       'admin@work-1',
     );
+
     const replaced = parse(
       mergeKubeconfig(existing(), clash, { file: 'config', activate: false, onConflict: 'replace' }).text,
     );

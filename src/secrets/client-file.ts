@@ -78,12 +78,14 @@ async function mergeIntoFiles(entry: KubeconfigEntry, { paths, ...options }: Kub
   const merged = await mergeKubeconfigFile(entry, { ...options, path: holder });
   if (holder !== main && options.activate)
     await replacePrivateFile(main, withCurrentContext(await readOptionalFile(main), merged.name, main));
+
   // kubectl takes the first current context that it finds, so a new one would hide that of a later file.
   const isCurrentElsewhere =
     texts.some((text) => currentContextOf(text) !== undefined) &&
     currentContextOf(texts[paths.indexOf(holder)]) === undefined;
   if (!options.activate && isCurrentElsewhere)
     await replacePrivateFile(holder, withCurrentContext(merged.text, '', holder));
+
   return merged;
 }
 
@@ -97,6 +99,7 @@ async function mergeFile({ path, replacement }: Omit<MergeFileOptions, 'name'>, 
   const existing = await readOptionalFile(path);
   const merged = entry.merge(existing);
   let copy: string | undefined;
+
   if (existing !== undefined && replacement !== undefined && merged.change !== 'added') {
     const previous = entry.previousIn(existing, merged.name);
     if (previous?.ca !== entry.next.ca) {
@@ -105,6 +108,7 @@ async function mergeFile({ path, replacement }: Omit<MergeFileOptions, 'name'>, 
       await createPrivateFile(copy, existing);
     }
   }
+
   await ensurePrivateFolder(dirname(path));
   await replacePrivateFile(path, merged.text);
   return { ...merged, path, ...optional('copy', copy) };

@@ -50,6 +50,7 @@ async function identityOf(
     const { crt, key } = await issue(decodePair(present));
     return { caPem: decodePem(present.crt), certPem: crt, keyPem: key };
   }
+
   const [old, coming] = [decodePair(present), decodePair({ crt: next.crt, key: next.key })];
   const { crt, key } = await issue(coming);
   const link = await crossSign(old, coming.crt, random);

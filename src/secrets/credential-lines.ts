@@ -53,8 +53,10 @@ export function isPlainAddress(text: string): boolean {
     )
   )
     return true;
+
   if (!/^(?:https?|wss?|rediss?|nats|grpc|tcp)$/.test(scheme) || query !== '' || /hook|ntfy|ping/.test(text))
     return false;
+
   const isUsualPath = path.endsWith('.git') || /^(?:\/(?:[a-z]{0,12}|v?\d{1,2}))*$/.test(path);
   return isUsualPath && !looksRandom(text) && /^[a-z]{0,12}$/.test(user ?? '');
 }

@@ -82,6 +82,7 @@ export async function encryptFile(options: EncryptFileOptions): Promise<Encrypte
       hint: 'Change its recipients or rotate its key instead.',
     });
   }
+
   refuseNameOfOtherFormat(path, `Run \`${sopsEncryptCommand(path)}\`.`);
 
   const encryption = await encryptionOf(options);
@@ -90,10 +91,12 @@ export async function encryptFile(options: EncryptFileOptions): Promise<Encrypte
     throw new IchorError('invalid-input', `${path} is no YAML file, and Ichor encrypts other files only for age keys`, {
       hint: `Pass one with --age, or run \`${sopsEncryptCommand(path)}\`.`,
     });
+
   await replacePrivateFile(
     path,
     await encryptAge(content, { recipients: encryption.recipients, armor: text !== undefined }),
   );
+
   return { path, form: 'age', recipients: encryption.recipients };
 }
 
@@ -114,6 +117,7 @@ async function encryptYaml(
     .flatMap(({ kind, values }) => (kind === 'bundle' || kind === 'secret' ? [] : values))
     .filter((value) => !isEncryptedText(value.text) && !isMeantReadable(value.path))
     .map((value) => value.path.join('.'));
+
   return { path, form: 'sops', recipients: namesIn(text), plain, leftReadable };
 }
 
@@ -123,6 +127,7 @@ function repairFile(options: EncryptFileOptions): Promise<EncryptedFile> {
     const { path } = options;
     const context = contextOf(options);
     const broken = await withNewDataKey(await openSops(textOf(readBytes(path)) ?? '', path, identities), context);
+
     // The result is opened before it replaces what may be the only copy.
     const opened = await openSops(repairSops(broken.opened, context), path, identities);
     const present = recipientsOf(opened.metadata.keys);
@@ -130,6 +135,7 @@ function repairFile(options: EncryptFileOptions): Promise<EncryptedFile> {
     const isWidened = wanted.recipients.length > present.recipients.length;
     const { text } = isWidened ? await changeRecipients(opened, wanted, context) : opened;
     await replacePrivateFile(path, text);
+
     return {
       path,
       form: 'sops',
@@ -149,6 +155,7 @@ export async function writeEncrypted(text: string, options: EncryptFileOptions):
   const { rule: _, macOnlyEncrypted: __, ...recipients } = await encryptionOf(options);
   const context = contextOf(options);
   const usual = await encryptSops(text, { ...recipients, rule: SECRET_VALUES_RULE }, context);
+
   // An annotation may have a secret too.
   const sealed = readableSecrets(usual).length === 0 ? usual : await encryptSops(text, recipients, context);
   await replacePrivateFile(path, requireSealed(sealed, path));
@@ -165,10 +172,12 @@ export async function decryptFile(path: string, identities: () => Promise<Identi
       hint: missingKeyHint({ looked }),
     });
   }
+
   const text = textOf(content);
   refuseFlatSops(text ?? '', path);
   if (text === undefined || !isSopsText(text))
     throw new IchorError('invalid-input', `${path} is not encrypted with SOPS or age`);
+
   return new TextEncoder().encode(await decryptSops(text, path, await identities()));
 }
 
@@ -185,6 +194,7 @@ export function rotateFile(options: EncryptFileOptions): Promise<RecipientChange
       const rule = await findCreationRule(path, readOptionalFile).catch(() => undefined);
       return changeOf(rule?.recipients ?? [], recipients);
     }
+
     const opened = await openSealed(path, identities);
     await replacePrivateFile(path, await rotateSops(opened, contextOf(options), options.recipients));
     const present = namesOf(recipientsOf(opened.metadata.keys));
@@ -199,10 +209,13 @@ export function updateRecipients(options: EncryptFileOptions): Promise<Recipient
     const opened = await openSealed(path, identities);
     const [present, wanted] = [recipientsOf(opened.metadata.keys), await encryptionOf(options)];
     if (options.recipients !== undefined && isSameSet(present.recipients, wanted.recipients)) return undefined;
+
     if (options.recipients !== undefined) refuseOtherKeys(opened);
     if (isSameSet(namesOf(present), namesOf(wanted))) return undefined;
+
     const { text, whyKeyStays } = await changeRecipients(opened, wanted, contextOf(options));
     if (isSameSet(namesOf(present), namesIn(text))) return undefined;
+
     await replacePrivateFile(path, text);
     return { ...changeOf(namesOf(present), namesIn(text)), whyKeyStays };
   });
@@ -232,7 +245,9 @@ export async function createFileWithValue(
     throw new IchorError('not-found', `${path} does not exist, and only a YAML file can be created`, {
       hint: 'Check the path, or choose a name that ends in .sops.yaml.',
     });
+
   if (keys[0] === 'sops') throw new IchorError('invalid-input', `${path}: "${keys.join('.')}" cannot be set`);
+
   const encryption = await encryptionOf(options);
   const text = stringify(
     keys.reduceRight<unknown>((inner, key) => ({ [key]: inner }), value),
@@ -240,6 +255,7 @@ export async function createFileWithValue(
   );
   const encrypted = await encryptSops(text, encryption, contextOf(options));
   const isCreated = await createPrivateFile(path, requireSealed(encrypted, path, { isSecret: () => true }));
+
   return isCreated ? namesIn(encrypted) : undefined;
 }
 
@@ -266,6 +282,7 @@ export function setFileValue(
       hint: `The file has the rule \`${rule.key}: ${rule.value}\`. Choose a key that it encrypts, or another file.`,
     });
     await replacePrivateFile(path, await readBack(sealed, dataKeyOf(opened), path));
+
     return { whyKeyStays };
   });
 }
@@ -303,8 +320,10 @@ async function encryptionOf(options: EncryptFileOptions): Promise<SopsEncryption
     return undefined;
   });
   if (rule !== undefined) return options.recipients === undefined ? rule : onlyFor(options.recipients, rule);
+
   const fallback = (await options.fallback?.()) ?? { recipients: options.recipients ?? [] };
   if (namesOf(fallback).length > 0) return fallback;
+
   throw new IchorError(
     'secret-unavailable',
     `${options.path} cannot be encrypted: no recipient was given, and no .sops.yaml with rules is in its folder or above`,

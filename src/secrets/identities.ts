@@ -38,14 +38,17 @@ export async function findIdentities(sources: IdentitySources): Promise<Identiti
   add('SOPS_AGE_KEY', async () => text);
   if (file !== undefined) add(`SOPS_AGE_KEY_FILE (${file})`, () => sources.readFile(file));
   if (command !== undefined) add('SOPS_AGE_KEY_CMD', () => sources.exec(splitWords(command), {}));
+
   // Instructions for Linux put the key into ~/.config, and people follow them on a Mac too.
   const platforms = sources.platform === 'darwin' ? ['darwin', 'linux'] : [sources.platform];
   for (const folder of new Set(platforms.flatMap((platform) => configFolder(env, platform) ?? []))) {
     const path = `${folder}/sops/age/keys.txt`;
     add(path, () => sources.readFile(path));
   }
+
   const found: Found[] = [];
   for (const place of places) found.push(await readKeySource(place));
+
   return {
     keys: [...new Set(found.flatMap(({ keys }) => keys))],
     looked: found.map(({ summary }) => summary),
@@ -83,13 +86,16 @@ async function readKeySource({ name, read }: KeySource): Promise<Found> {
     // A command's error includes its output, which may be the key.
     return { keys: [], summary: `${name} (${name === 'SOPS_AGE_KEY_CMD' ? 'the command failed' : messageOf(reason)})` };
   }
+
   if (text === undefined) return { keys: [], summary: `${name} (${name.includes('/') ? 'no such file' : 'not set'})` };
+
   const { keys: written, others: unusable } = parseIdentities(text);
   const keys: string[] = [];
   for (const key of written) if (await hasValidChecksum(key)) keys.push(key);
   const others = keys.length === written.length ? unusable : [...new Set([...unusable, DAMAGED])];
   const count = keys.length === 0 ? 'no key' : counted(keys.length, 'key');
   const hasKeysOfSops = others.some((one) => Object.values(KEYS_OF_SOPS).includes(one));
+
   return { keys, summary: `${name} (${[count, ...others].join(', ')})`, hasKeysOfSops };
 }
 
@@ -127,6 +133,7 @@ function parseIdentities(text: string): {
   if (/^\s*-----BEGIN AGE/.test(text) || text.startsWith('age-encryption.org/'))
     return { keys: [], others: [KEYS_OF_SOPS.locked] };
   if (/^\s*-----BEGIN /.test(text)) return { keys: [], others: [KEYS_OF_SOPS.pem] };
+
   const lines = text.split('\n').filter((line) => !line.trimStart().startsWith('#'));
   const words = lines.flatMap((line) => line.split(/\s+/)).filter((word) => word !== '');
   const keys = words.filter((word) => /^AGE-SECRET-KEY-(?:PQ-)?1[A-Z0-9]+$/.test(word));
@@ -139,6 +146,7 @@ function parseIdentities(text: string): {
           ? DAMAGED
           : 'text that is not a key',
     );
+
   return { keys, others: [...new Set(others)] };
 }
 
@@ -146,6 +154,7 @@ function parseIdentities(text: string): {
 export function splitWords(command: string): readonly string[] {
   const words: string[] = [];
   const pattern = /(?:[^\s"'\\]|\\.|"(?:[^"\\]|\\.)*"|'[^']*')+/gs;
+
   for (const [word] of command.matchAll(pattern)) {
     words.push(
       word.replaceAll(
@@ -156,5 +165,6 @@ export function splitWords(command: string): readonly string[] {
       ),
     );
   }
+
   return words;
 }

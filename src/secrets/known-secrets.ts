@@ -46,12 +46,15 @@ export function knownSecretsIn(file: string, plain: string): readonly KnownSecre
         const name = path.includes('retired') ? undefined : bundleSecretAt(key);
         return name === undefined || isUnfilled(value.text) ? [] : [{ file, key, name, credentials: [value.text] }];
       }
+
       const isOfSecret = object.kind === 'secret';
       const text = (isOfSecret ? decodedText(value) : value.text).trim();
       if (isMeantReadable(path) || PUBLIC_KEYS.has(last) || isUnfilled(text) || text.length < MIN_NEEDLE_BYTES)
         return [];
+
       // In an object, these keys name a Secret.
       if (object.kind === 'object' && /^(?:secret|credentials)$/.test(last)) return [];
+
       const original = { text, owner: isOfSecret ? object.name : last, isOfSecret };
       return [{ file, key, credentials: credentialsIn(value.variable ?? last, text), original }];
     }),
@@ -75,6 +78,7 @@ export function credentialsIn(key: string, text: string): readonly string[] {
 export function originalValuesIn(text: string): readonly OriginalValue[] {
   const offsets = readableSecrets(text, { judgesKeys: true }).map(({ offset }) => offset);
   if (offsets.length === 0) return [];
+
   return writtenObjects(text).flatMap(({ kind, name, values }) =>
     values
       .filter(({ start, end }) => offsets.some((offset) => start <= offset && offset < end))

@@ -53,6 +53,7 @@ export async function createKubeconfig(bundle: SecretsBundle, options: Kubeconfi
     ...(subject && { commonName: subject.user, organization: subject.groups }),
   });
   const authorities = [...(options.acceptedAuthorities ?? []), client.caPem];
+
   return {
     clusterName: options.clusterName,
     ...(subject && { user: subject.user }),
@@ -101,6 +102,7 @@ export function renderKubeconfig(entry: KubeconfigEntry): string {
     `    client-certificate-data: ${goScalar(crt)}`,
     `    client-key-data: ${goScalar(key)}`,
   ];
+
   return `${lines.join('\n')}\n`;
 }
 
@@ -116,11 +118,13 @@ export function mergeKubeconfig(
   if (existing === undefined || existing.trim() === '') {
     return { text: renderKubeconfig(entry), name: contextNameOf(entry), change: 'added' };
   }
+
   const document = openForMerge(existing, options.file);
   if (isMap(document.get('contexts', true)))
     throw new IchorError('invalid-input', `${options.file} is not a kubeconfig: it looks like a talosconfig`, {
       hint: 'Choose another file with --to. To update this file, run `ichor talosconfig`.',
     });
+
   const lists = {
     clusters: listOf(document, 'clusters'),
     contexts: listOf(document, 'contexts'),
@@ -135,6 +139,7 @@ export function mergeKubeconfig(
       named(lists.contexts, userOf(name)) === undefined
     )
       return 'absent';
+
     return typeof present === 'string' && isSameAuthority(decodePem(present), decodePem(entry.ca)) ? 'same' : 'other';
   };
   const { name, change } = chooseContextName({ ...options, name: clusterEntryOf(entry) }, stateOf);
@@ -148,6 +153,7 @@ export function mergeKubeconfig(
       );
       return;
     }
+
     for (const [field, value] of Object.entries(fields)) {
       if (field !== 'namespace' || !present.hasIn([key, field])) present.setIn([key, field], value);
     }
@@ -159,6 +165,7 @@ export function mergeKubeconfig(
   if (!document.has('kind')) document.set('kind', 'Config');
   const current = document.get('current-context');
   if (options.activate || typeof current !== 'string' || current === '') document.set('current-context', user);
+
   return { text: renderMerged(document, existing, 2), name: user, change };
 }
 
@@ -191,6 +198,7 @@ export function kubeconfigCredential(text: string, entry: EntryName): ClientCred
     user?.getIn(['user', 'client-certificate-data']),
     user?.getIn(['user', 'client-key-data']),
   ].map((value) => (typeof value === 'string' ? value : undefined));
+
   return server && ca && crt && key ? { endpoints: [server], ca, crt, key } : undefined;
 }
 

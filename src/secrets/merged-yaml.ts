@@ -23,6 +23,7 @@ export function renderMerged(document: Document.Parsed, text: string | undefined
     text === undefined || text.trim() === ''
       ? indent === 4
       : /^[^\s#][^\n]*:[ \t]*\n +- /m.test(text) || !/^- /m.test(text);
+
   return document.toString({
     indent: Math.max(1, found),
     indentSeq: isSequenceIndented,

@@ -48,6 +48,7 @@ function checkFile({ path, text }: TrackedFile): Finding[] {
   if (isEncryptedByName && !isSopsText(text) && !isDotenvOfSops && !WHOLE_AGE_FILE.test(text)) {
     hits.push({ offset: 0, rule: 'not-encrypted', what: 'content that its file name marks as encrypted, but that is' });
   }
+
   const whole = describe(text);
   return hits
     .toSorted((a, b) => a.offset - b.offset)
@@ -81,12 +82,14 @@ function encryptHint(path: string, text: string, offset: number): string {
   if (isWrittenByHand(text, offset)) return handEditHint(path);
   if (path.endsWith('.json') || /^---/m.test(text.slice(text.search(/^\w/m))))
     return 'Move the secret into a YAML file of its own, and encrypt that with `ichor secrets encrypt FILE`.';
+
   return `Encrypt the file: ichor secrets encrypt ${shellWord(path)}`;
 }
 
 /** True if the file's own rule encrypts the readable value at `offset`. Such a file cannot be opened, so it cannot be repaired. */
 function isWrittenByHand(text: string, offset: number): boolean {
   if (!isSopsText(text)) return false;
+
   const block = readYamlDocuments(text)
     .findLast(({ range }) => range[0] <= offset)
     ?.get('sops');
@@ -94,6 +97,7 @@ function isWrittenByHand(text: string, offset: number): boolean {
     .flatMap(({ values }) => values)
     .findLast(({ start }) => start <= offset);
   if (!isMap(block) || value === undefined) return false;
+
   try {
     return ruleMatcher(ruleOf(block.toJSON(), 'the file'))?.(value.path) === true;
   } catch {

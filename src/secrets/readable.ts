@@ -59,6 +59,7 @@ export function readableSecrets(text: string, facts: TextFacts = {}): readonly R
     for (const one of within) shaped.delete(one);
     const key = path.join('.');
     const what = kind === 'secret' ? `${key} of the Secret ${name}` : key;
+
     return {
       offset: start,
       rule: 'plaintext-secret',
@@ -68,6 +69,7 @@ export function readableSecrets(text: string, facts: TextFacts = {}): readonly R
       ...(kind === 'secret' && { secret: name }),
     };
   });
+
   return [...placed, ...shaped].toSorted((a, b) => a.offset - b.offset);
 }
 
@@ -126,12 +128,14 @@ function secretsByPlace(text: string, facts: TextFacts): readonly (readonly [Wri
   const isSops = isSopsText(text);
   const judgesKeys = isSops || facts.judgesKeys === true;
   if (!(judgesKeys || /\b(?:Secret|trustdinfo)\b/.test(text)) || !isData(text, facts)) return [];
+
   return writtenObjects(text).flatMap((object) => {
     const clear = object.values.filter((value) => !isEncryptedText(value.text));
     // Somebody has encrypted this for a reason, and the rule has matched nothing.
     const isMissed = isSops && object.kind === 'values' && clear.length === object.values.length;
     const isSecret = (value: WrittenValue): boolean =>
       isSecretIn(object, value, judgesKeys) || (isMissed && !isMeantReadable(value.path));
+
     return clear
       .filter((value) => facts.isSecret?.(value.path) === true || (isSecret(value) && !isHarmless(object, value)))
       .map((value) => [object, value] as const);
@@ -156,8 +160,10 @@ function isSecretIn({ kind, values }: WrittenObject, value: WrittenValue, judges
     const isAddress = /^(?:url|server)$/.test(key) && !hasSecretUrl(decodedText(value).replace('ssh://', ''));
     return !(isAddress && values.some((one) => one.path.at(-1) === 'argocd.argoproj.io/secret-type'));
   }
+
   // In an object, these keys name a Secret.
   if (!judgesKeys || (kind === 'object' && /^(?:secret|credentials)$/.test(key))) return false;
+
   const variable = value.variable ?? /^(\w+)=[^=]/.exec(text)?.[1] ?? '';
   return isSecretWord(key) || isSecretVariable(variable) || findSecretsByPattern(text).length > 0;
 }
@@ -169,10 +175,12 @@ function isHarmless({ kind }: WrittenObject, value: WrittenValue): boolean {
   return [value.text, ...(kind === 'secret' ? [decodedText(value)] : [])].some((written) => {
     const text = written.trim().replaceAll(JINJA_VARIABLE, '{{$1}}');
     if (isPlaceholder(text)) return true;
+
     // Flux also decrypts a SOPS file that is the value of a Secret.
     if (isSopsText(text)) return readableSecrets(text).length === 0;
     if (kind === 'secret' && isPlainAddress(text)) return !/hook|token|secret|passw/i.test(value.path.at(-1) ?? '');
     if (!VARIABLE.test(text) || hasSecretBesideVariables(text, value)) return false;
+
     return isTemplateOfSecret(text);
   });
 }
@@ -188,6 +196,7 @@ function hasSecretBesideVariables(text: string, { path, variable = '' }: Written
   const isNamedSecret = isSecretWord(path.at(-1) ?? '') || isSecretVariable(variable);
   if ([...rest.matchAll(WITH_DEFAULT)].some(([, name = '']) => isNamedSecret || isSecretWord(name.toLowerCase())))
     return true;
+
   // The colon of a default is not the one before a URL's password.
   return [rest.replaceAll(WITH_DEFAULT, '$${$1}'), rest.replaceAll(WITH_DEFAULT, '$2')].some(
     (one) => assignsSecret(one) || assignedCredentials(one).length > 0 || findSecretsByPattern(one).length > 0,

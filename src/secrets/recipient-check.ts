@@ -36,6 +36,7 @@ const CURES = {
 export async function recipientFindings(cwd: string, files: readonly KeyedFile[]): Promise<readonly Finding[]> {
   const differences = (await Promise.all(files.map((file) => differenceOf(cwd, file)))).flat();
   const groups = groupBy(differences, (one) => JSON.stringify({ ...one, file: '' }));
+
   return [...groups.values()].flatMap(([first, ...rest]) =>
     first === undefined
       ? []
@@ -53,10 +54,12 @@ async function differenceOf(
   // `secrets check` reports malformed rules.
   const rule = await findRuleKeys(resolve(cwd, file), readOptionalFile).catch(() => undefined);
   if (rule === undefined || rule.keys.length === 0) return [];
+
   const unlisted = keys.filter((key) => !rule.keys.includes(key)).toSorted();
   // A private key that was listed by mistake must not be printed.
   const omitted = rule.keys.filter((key) => !keys.includes(key) && !/AGE-(?:SECRET|PLUGIN)-/.test(key));
   if (unlisted.length + omitted.length === 0) return [];
+
   const isOurs = !needsSops && !rule.needsSops && keys.every(isAgeName) && (await canEncryptFor(rule.keys));
   const [ours, theirs] = isAgeFile ? (['rotate', 'convert'] as const) : (['recipients', 'sops'] as const);
   return [{ file, config: relative(cwd, rule.from), unlisted, omitted, cure: isOurs ? ours : theirs }];
@@ -69,6 +72,7 @@ function findingOf({ file, config, unlisted, omitted, cure }: Difference, others
     ...(omitted.length > 0 ? [`the listed ${omitted.join(', ')} cannot decrypt ${them}`] : []),
   ];
   const action = others.length === 0 ? CURES[cure](file) : `${CURES[cure]('FILE')} for each`;
+
   return {
     rule: 'recipients-differ',
     // A PGP or KMS key beside age keys is often the one for recovery.

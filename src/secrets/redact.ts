@@ -102,6 +102,7 @@ export function secretValuesOf(bundle: SecretsBundle): readonly string[] {
     ...retired.map(({ secret }) => secret),
     digestKey ?? [],
   ].flat();
+
   return [
     cluster.secret,
     secrets.bootstraptoken,
@@ -150,6 +151,7 @@ function replaceMatches(text: string, matches: readonly Match[], replacement = (
 
   let result = '';
   let at = 0;
+
   for (const { start, end } of spans) {
     result += text.slice(at, start) + replacement(text.slice(start, end));
     at = end;
@@ -168,7 +170,9 @@ function mapStrings(value: unknown, isValue: boolean, change: ChangeText): unkno
     const items = value.map((item) => mapStrings(item, isValue, change));
     return items.every((item, index) => item === value[index]) ? value : items;
   }
+
   if (value instanceof Map) return new Map(mapStrings([...value], isValue, change));
+
   const prototype: unknown = Object.getPrototypeOf(value);
   return prototype === Object.prototype || prototype === null ? mapFields(value, isValue, change) : value;
 }
@@ -179,10 +183,12 @@ function mapFields(fields: object, isValue: boolean, change: ChangeText): object
     const newKey = change(key, false);
     const newField: unknown = mapStrings(field, isValue || VALUE_FIELDS.has(key), change);
     if (newKey === key && newField === field) continue;
+
     // A spread keeps symbols, such as the kind of a step.
     copy ??= { ...fields };
     if (newKey !== key) delete copy[key];
     copy[newKey] = newField;
   }
+
   return copy ?? fields;
 }

@@ -45,10 +45,12 @@ export function createSecretResolver(options: SecretResolverOptions, redactor: P
         hint: 'Ichor does not accept empty secrets. Set a value, or remove the reference.',
       });
     }
+
     refuseLarger(MAX_SECRET_BYTES, value, `the secret ${describeReference(reference)}`);
     redactor.add([...new Set([value, barePassword(value)])]);
     return value;
   };
+
   return {
     resolve: (reference) => onceFor(resolved, JSON.stringify(reference), () => read(reference)),
   };
@@ -95,6 +97,7 @@ export function findUnresolved(text: string): readonly Unresolved[] {
       found.push({ text: match[0], line: index + 1, column: match.index + 1 });
     }
   }
+
   return found;
 }
 
@@ -123,6 +126,7 @@ async function readReference(
       const path = file.values.find(({ leaf }) => leaf.path.join('.') === reference.key)?.leaf.path;
       const value = path === undefined ? undefined : readSopsValue(file, path);
       if (value !== undefined) return value;
+
       const keys = [...new Set(file.values.map(({ leaf }) => leaf.path.join('.')))];
       throw unavailable(
         'the file has no single value under that key',
@@ -147,6 +151,7 @@ async function openReferenced(path: string, options: SecretResolverOptions): Pro
       hint: 'Paths are relative to the cluster file.',
     });
   }
+
   try {
     return await openSops(text, path, await options.identities());
   } catch (cause) {

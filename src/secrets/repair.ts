@@ -21,5 +21,6 @@ export function repairSops(opened: OpenedSops, context: SopsContext): string {
     const text = changeRule(opened, rule, context);
     if (readableSecrets(text).length === 0) return text;
   }
+
   return requireSealed(changeRule(opened, EVERY_VALUE, context), opened.file, { hint: 'Remove it from the comment.' });
 }

@@ -31,6 +31,7 @@ export function rewriteBundle(file: BundleRewrite, before: SecretsBundle, after:
       throw new IchorError('world-moved', `${path} was changed while this run used it`, {
         hint: 'The file was left as it is. Run the same command again.',
       });
+
     await replacePrivateFile(path, (await protectedText(file, after)).text);
   });
 }
@@ -50,8 +51,10 @@ export async function protectedText(
     const text = requireSealed(replaceSopsContent(opened, plain, context), path, {
       hint: 'Decrypt the file, and encrypt it again without encrypted_regex or similar options.',
     });
+
     return { text: await readBack(text, dataKeyOf(opened), path), whyKeyStays };
   }
+
   if (/^\s*-----BEGIN AGE ENCRYPTED FILE-----/.test(present)) {
     const rule = await findCreationRule(path, readOptionalFile);
     if (rule !== undefined) return { text: await encryptAge(plain, { recipients: rule.recipients, armor: true }) };
@@ -59,8 +62,10 @@ export async function protectedText(
       hint: `${NOTHING_CHANGED} List the recipients in a .sops.yaml in the same folder, so that Ichor can re-encrypt the file.`,
     });
   }
+
   const isOfVals = hasValsReferences(present);
   if (!isOfVals && !/\$\{\w+\}/.test(present)) return { text: plain };
+
   throw new IchorError(
     'refused',
     `${path} takes its secrets from ${isOfVals ? 'vals' : 'the environment'}, where Ichor cannot store new ones`,

@@ -43,12 +43,15 @@ async function newSecret(
   if (name === 'trustd-token' || name === 'bootstrap-token') return { key: generateToken(random) };
   if (name === 'secrets-key' || name === 'cluster-secret')
     return { key: Buffer.from(random.bytes(32)).toString('base64') };
+
   const { key, crt } = currentSecret(bundle, name);
   const algorithm = algorithmOf(readPrivateKey(decodePem(key)));
   if (crt === undefined) return { key: encodePem(await generateKey(algorithm, random)) };
+
   const [organization] = inspectCertificate(decodePem(crt)).organization;
   // Give the new CA a unique name: both CAs are trusted during the rotation, and TLS libraries look up issuers by name.
   const commonName = `${name}-${Buffer.from(random.bytes(4)).toString('hex')}`;
+
   // Backdate the CA by an hour, so that a node with a slow clock accepts it.
   const since = new Date(now.getTime() - 3_600_000);
   return encodePair(
@@ -89,6 +92,7 @@ export function skipOthers(bundle: SecretsBundle, ids: readonly string[]): Secre
     ...(rotation?.skipped ?? []),
     ...pendingRotations(bundle).flatMap(({ name }) => (ids.includes(name) ? [] : name)),
   ];
+
   return limitRotation(
     { ...bundle, ichor: { ...bundle.ichor, ...(rotation && { rotation: { ...rotation, skipped } }) } },
     ids,
@@ -112,6 +116,7 @@ export function finishRotation(bundle: SecretsBundle, ids: readonly string[], no
   );
   for (const change of changes) if (ids.includes(change.id)) result = withSecret(result, change, now);
   const retired = (result.ichor?.retired ?? []).filter(({ name }) => !ids.includes(name));
+
   return { ...result, ichor: { ...result.ichor, retired } };
 }
 
@@ -123,6 +128,7 @@ function withSecret(bundle: SecretsBundle, { name, next }: SecretChange, now: Da
       cluster: { ...cluster, secret: next.key },
       ichor: { ...notes, digestKey: notes.digestKey ?? cluster.secret },
     };
+
   if (name === 'secrets-key') {
     const retired = [{ ...currentEncryptionKey(bundle), until: now.toISOString() }, ...(notes.retired ?? [])];
     return {
@@ -131,6 +137,7 @@ function withSecret(bundle: SecretsBundle, { name, next }: SecretChange, now: Da
       ichor: { ...notes, ...optional('secretsKeyName', next.name), retired },
     };
   }
+
   const [section = '', entry = ''] = SECRET_PATHS[name];
   const value = section === 'certs' ? next : next.key;
   return { ...bundle, [section]: { ...fieldsOf(fieldsOf(bundle)[section]), [entry]: value } };

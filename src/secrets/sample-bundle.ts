@@ -29,6 +29,7 @@ export function sampleBundle(talos: string, random: Random): Promise<SecretsBund
     k8sserviceaccount: { key: sample.key },
     os: sample,
   };
+
   // Any time will do, because no certificate is generated.
   return generateBundle({ talos, now: new Date(0), random, certs });
 }

@@ -26,6 +26,7 @@ export class SecretMatcher {
 
   add(value: string): void {
     if (value.length < MIN_LENGTH || this.#values.has(value)) return;
+
     this.#values.add(value);
     const texts = [...new Set(withPieces(value))].filter((text) => !this.#encoded.has(text));
     for (const text of texts) this.#encoded.add(text);
@@ -39,6 +40,7 @@ export class SecretMatcher {
       this.#forms.set(hash, forms);
       grownLists.add(forms);
     }
+
     for (const forms of grownLists) forms.sort((a, b) => b.length - a.length);
   }
 
@@ -46,6 +48,7 @@ export class SecretMatcher {
   find(text: string): readonly Match[] {
     const matches: Match[] = [];
     if (this.#forms.size === 0) return matches;
+
     for (let start = 0; start <= text.length - MIN_LENGTH; start += 1) {
       const forms = this.#forms.get(hashAt(text, start));
       if (forms === undefined) continue;
@@ -54,6 +57,7 @@ export class SecretMatcher {
         if (length > 0) matches.push({ start, end: start + length, isOrdinary: isOrdinary(form) });
       }
     }
+
     return matches;
   }
 }
@@ -143,6 +147,7 @@ function pemLines(pem: string): readonly string[] {
  */
 function insideBase64(text: string): readonly string[] {
   if (text.length < MIN_DISTINCT_LENGTH) return [];
+
   const bytes = Buffer.from(text, 'utf8');
   const standard = [0, 1, 2].map((shift) => {
     const encoded = Buffer.concat([Buffer.alloc(shift), bytes])
@@ -151,5 +156,6 @@ function insideBase64(text: string): readonly string[] {
     const isWhole = (shift + bytes.length) % 3 === 0;
     return encoded.slice(shift === 0 ? 0 : shift + 1, isWhole ? undefined : -1);
   });
+
   return standard.flatMap((form) => [form, form.replaceAll('+', '-').replaceAll('/', '_')]);
 }

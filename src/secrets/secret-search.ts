@@ -36,8 +36,10 @@ export class SecretSearch {
         this.#add(secret, piecesOf(text));
         if (text.startsWith('LS0tLS1CRUdJTi')) this.#add(secret, piecesOf(decodePem(text)));
       }
+
       const { original } = secret;
       if (original === undefined || secret.credentials.includes(original.text)) continue;
+
       for (const text of [
         original.text,
         Buffer.from(original.text)
@@ -55,6 +57,7 @@ export class SecretSearch {
     this.#search.find(bytes, this.#seen);
     this.#tail = isLast ? undefined : bytes.subarray(-this.#search.longest);
     if (!isLast || this.#seen.size === 0) return [];
+
     const complete = [...this.#seen]
       .flatMap(({ spellings }) => spellings)
       .filter(({ pieces }) => pieces.every((piece) => this.#seen.has(piece)));
@@ -65,6 +68,7 @@ export class SecretSearch {
           complete.flatMap(({ original }) => original ?? []),
         )
       : [];
+
     return complete.flatMap(({ secret, original }) =>
       original === undefined || originals.includes(original) ? secret : [],
     );
@@ -78,9 +82,11 @@ export class SecretSearch {
   #pieceOf(text: string): Piece {
     const known = this.#pieces.get(text);
     if (known !== undefined) return known;
+
     const piece: Piece = { spellings: [] };
     this.#pieces.set(text, piece);
     for (const form of new Set(encodingsOf(text))) this.#search.add(Buffer.from(form), piece);
+
     // PowerShell redirects output as UTF-16.
     this.#search.add(Buffer.from(text, 'utf16le'), piece);
     return piece;
@@ -107,10 +113,12 @@ function longestWord(text: string): string | undefined {
 /** Parsing is slow, and a host name is in every other manifest, so the text must first look like the value's own file. */
 function readableAmong(bytes: Buffer, wanted: readonly OriginalValue[]): readonly OriginalValue[] {
   if (wanted.length === 0) return [];
+
   const text = bytes.toString();
   const hasSecret = /kind"?: *["']?(?:Secret\b|ENC\[)/.test(text) && /\b(?:data|stringData)"?:/.test(text);
   const isLikely = ({ owner, isOfSecret }: OriginalValue): boolean =>
     isOfSecret ? hasSecret : text.includes(owner) && (owner === 'value' || isSecretWord(owner) || isSopsText(text));
   const readable = wanted.some(isLikely) ? originalValuesIn(text) : [];
+
   return wanted.filter((value) => readable.some((one) => isDeepStrictEqual(one, value)));
 }

@@ -63,6 +63,7 @@ function lineOf(written: string): Omit<Line, 'headings'> {
     )
     .replace(/\s#\s.*/, '');
   const parts = ` ${text} `.split(/((?:[\s=,;"']|:(?!\/\/))+)/).slice(1, -1);
+
   return { text, fields: parts.filter((_, at) => at % 2 === 1), gaps: parts.filter((_, at) => at % 2 === 0) };
 }
 
@@ -113,6 +114,7 @@ function hasLiteralAccount(lines: readonly Line[]): boolean {
       line.fields.flatMap((field, at) => (field === CREDENTIAL && isAfterName(line, at) ? placeIn(line, at) : [])),
     ),
   );
+
   return lines.some((line) =>
     line.fields.some(
       (field, at) =>

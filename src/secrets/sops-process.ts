@@ -56,10 +56,12 @@ function runSops(args: readonly string[], file: string, { env, signal }: SopsPro
     stdio: ['ignore', 'ignore', 'pipe'],
     ...(signal && { signal }),
   });
+
   // The option `timeout` would keep this process alive for that long if sops does not start.
   const timer = setTimeout(() => child.kill(), TIMEOUT_MS);
   let report = '';
   child.stderr.setEncoding('utf8').on('data', (text: string) => void (report += text));
+
   return new Promise((resolve, reject) => {
     const fail = (why: string, hint?: string): void =>
       reject(new IchorError('secret-unavailable', why, hint === undefined ? {} : { hint }));

@@ -24,6 +24,7 @@ export function createSystemSources(options: SystemSourcesOptions): SecretResolv
   let identities: Promise<Identities> | undefined;
   const exec = (command: readonly string[], extra: Readonly<Record<string, string>> = {}): Promise<string> =>
     execute(command, extra, options);
+
   return {
     folder: options.folder,
     env: options.env,
@@ -57,6 +58,7 @@ async function execute(
 ): Promise<string> {
   const [program, ...args] = command;
   if (program === undefined) throw new IchorError('invalid-input', 'the command is empty');
+
   // Imported lazily, because most runs execute no secret command.
   const { execFile } = await import('node:child_process');
   const { stdout } = await promisify(execFile)(program, args, {
@@ -66,5 +68,6 @@ async function execute(
     maxBuffer: MAX_OUTPUT_BYTES,
     ...(options.signal === undefined ? {} : { signal: options.signal }),
   });
+
   return stdout;
 }

@@ -78,11 +78,13 @@ export function parseTalosconfig(text: string, file: string): Talosconfig {
       where: positionOf(source, ['contexts']),
     });
   }
+
   const contexts = new Map<string, TalosContext>();
   for (const [name, context] of Object.entries(value['contexts'])) {
     const read = isRecord(context) ? readContext(context) : undefined;
     if (read !== undefined) contexts.set(name, read);
   }
+
   return { context: typeof value['context'] === 'string' ? value['context'] : '', contexts };
 }
 
@@ -110,6 +112,7 @@ export function mergeTalosconfig(existing: string | undefined, context: TalosCon
     throw new IchorError('invalid-input', `${options.file} is not a talosconfig: it looks like a kubeconfig`, {
       hint: 'Choose another file with --to. To update this file, run `ichor kubeconfig`.',
     });
+
   const known = (name: string): unknown => (isRecord(present) ? present[name] : undefined);
   const { name, change } = chooseContextName(options, (candidate) => authorityState(known(candidate), context.ca));
   if (change === 'replaced') document.deleteIn(['contexts', name]);
@@ -120,6 +123,7 @@ export function mergeTalosconfig(existing: string | undefined, context: TalosCon
     crt: context.crt,
     key: context.key,
   };
+
   if (change === 'renewed') {
     for (const [key, value] of Object.entries(fields)) {
       // Keep the user's existing endpoints if no new ones are given.
@@ -133,6 +137,7 @@ export function mergeTalosconfig(existing: string | undefined, context: TalosCon
       document.createNode(Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined))),
     );
   }
+
   if (options.activate || typeof document.get('context') !== 'string' || document.get('context') === '')
     setCurrentContext(document, name);
   return { text: renderMerged(document, existing, 4), name, change };
@@ -166,6 +171,7 @@ export function chooseContextName(
   if (state === 'absent') return { name, change: 'added' };
   if (state === 'same') return { name, change: 'renewed' };
   if (options.onConflict === 'replace') return { name, change: 'replaced' };
+
   if (options.onConflict === 'rename') {
     for (let number = 1; ; number += 1) {
       const numbered = `${name}-${number}`;
@@ -173,6 +179,7 @@ export function chooseContextName(
       if (found !== 'other') return { name: numbered, change: found === 'same' ? 'renewed' : 'added' };
     }
   }
+
   throw new IchorError(
     'refused',
     `${options.file} already has "${name}", which belongs to another cluster: its CA is not this cluster's`,
@@ -201,11 +208,14 @@ function authorityState(present: unknown, authority: string): AuthorityState {
 function readContext(context: Readonly<Record<string, unknown>>): TalosContext | undefined {
   const { ca, crt, key } = context;
   if (typeof ca !== 'string' || typeof crt !== 'string' || typeof key !== 'string') return undefined;
+
   const list = (value: unknown): readonly string[] =>
     Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
+
   // `target` is the endpoint of very old files; talosctl still reads it.
   const target = typeof context['target'] === 'string' && context['target'] !== '' ? [context['target']] : [];
   const nodes = list(context['nodes']);
+
   return {
     endpoints: [...list(context['endpoints']), ...target],
     ...(typeof context['proxy-url'] === 'string' && { proxy: context['proxy-url'] }),

@@ -22,8 +22,10 @@ export async function withValsValues(text: string, path: string, run: RunSecretC
         hint: 'Use an encrypted bundle, or start `ichor watch` with --allow-exec.',
       },
     );
+
   const references: { value: unknown }[] = [];
   visit(document, { Scalar: (_, scalar) => void (String(scalar.value).startsWith('ref+') && references.push(scalar)) });
+
   for (const scalar of references) {
     // Discard the error, because it could quote a secret.
     const value = await run(['vals', 'get', String(scalar.value)]).catch(() => '');
@@ -35,7 +37,9 @@ export async function withValsValues(text: string, path: string, run: RunSecretC
           hint: 'Install vals and sign in to the secret store. `vals get REFERENCE` shows the reason.',
         },
       );
+
     scalar.value = value.trim();
   }
+
   return document.toString({ lineWidth: 0 });
 }

@@ -27,8 +27,10 @@ export function writtenObjects(text: string): readonly WrittenObject[] {
   return readYamlDocuments(text).flatMap((document) => {
     const { contents, errors, range } = document;
     if (!isMap(contents) || (errors.length > 0 && text.slice(range[0], range[2]).includes('{{'))) return [];
+
     const items = /List$|^ENC\[/.test(String(contents.get('kind'))) ? contents.get('items') : undefined;
     const maps: readonly unknown[] = isSeq(items) ? items.items : [contents];
+
     return maps.filter(isMap).map((map) => {
       const values = valuesOf(document, map, [], 0);
       const name = values.find(({ path }) => path.join('.') === 'metadata.name')?.text;
@@ -60,6 +62,7 @@ function kindOf(map: YAMLMap): WrittenObject['kind'] {
 
 function valuesOf(document: Document, node: unknown, path: readonly string[], depth: number): readonly WrittenValue[] {
   if (depth > YAML_LIMITS.levels || path[0] === 'sops') return [];
+
   const below = (child: unknown, at = path): readonly WrittenValue[] => valuesOf(document, child, at, depth + 1);
   // Only a document without errors is known to expand within the limits.
   if (isAlias(node)) return document.errors.length === 0 ? below(node.resolve(document)) : [];
@@ -71,7 +74,9 @@ function valuesOf(document: Document, node: unknown, path: readonly string[], de
       const found = below(value, name === '<<' ? path : [...path, name]);
       return typeof variable === 'string' ? found.map((one) => ({ ...one, variable })) : found;
     });
+
   if (!isScalar(node) || node.value === null || !node.source) return [];
+
   const [start = 0, end = 0] = node.range ?? [];
   return [{ path, text: node.source, start, end }];
 }

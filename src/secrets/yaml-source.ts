@@ -26,6 +26,7 @@ export function readYaml(text: string, file: string): YamlSource {
       const where = { file, line: mistake.line, column: mistake.column };
       throw new IchorError('invalid-input', mistake.message, { where, hint: mistake.hint });
     }
+
     throw new IchorError(
       'invalid-input',
       `${file} cannot be parsed as YAML: ${first.code.toLowerCase().replaceAll('_', ' ')}`,
@@ -38,6 +39,7 @@ export function readYaml(text: string, file: string): YamlSource {
       },
     );
   }
+
   return { file, document, lines };
 }
 

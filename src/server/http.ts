@@ -34,6 +34,7 @@ export async function listen(
 ): Promise<Listening> {
   const listener = getRequestListener(app.fetch, { overrideGlobalObjects: false });
   const server = tls === undefined ? createServer(listener) : createRenewingServer(tls, listener);
+
   return {
     port: await startListening(server, address),
     close: () =>

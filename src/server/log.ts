@@ -28,11 +28,13 @@ export function logWatch(watch: Pick<Watch, 'subscribe'>, log: Log): void {
       return event.error === undefined
         ? log.info({ event: 'source-read' }, 'The files can be read again.')
         : log.error({ event: 'source-failed', hint: event.error.hint }, event.error.message);
+
     const { name: cluster, file } = event.state;
     if (event.kind === 'removed') {
       last.delete(cluster);
       return log.info({ event: 'cluster-removed', cluster, file }, `${file} no longer describes ${cluster}.`);
     }
+
     logState(log, event, last.get(cluster));
     logApply(log, event.state, last.get(cluster));
     const { spec, fileError, error, isMine, apply } = event.state;
@@ -55,15 +57,18 @@ function logState(log: Log, { kind, state }: StateEvent, before: LoggedState | u
   const { name: cluster, file, revision, spec, fileError, error, poll, isMine } = state;
   if (spec !== undefined && spec !== before?.spec)
     log.info({ event: 'file-loaded', cluster, file, revision, nodes: spec.nodes.length }, `Loaded ${file}.`);
+
   if (fileError !== undefined && fileError.message !== before?.fileError?.message) {
     const { message, ...more } = fileError;
     log.error({ event: 'file-invalid', cluster, file, ...more }, message);
   }
+
   if (before !== undefined && isMine !== before.isMine)
     log.info(
       { event: isMine ? 'claimed' : 'released', cluster },
       `This replica ${isMine ? 'watches' : 'has left'} ${cluster}.`,
     );
+
   if (error !== undefined && error.message !== before?.error?.message)
     log.error({ event: 'look-failed', cluster, code: error.code, hint: error.hint }, error.message);
   if (kind === 'looked' && error === undefined && poll !== undefined)

@@ -131,18 +131,21 @@ export function createFaultBook(script: FaultScript): FaultBook {
     waiting = [];
     for (const resolve of all) resolve();
   };
+
   return {
     calls,
     next(machine, method) {
       const key = `${machine} ${method}`;
       calls.set(key, (calls.get(key) ?? 0) + 1);
       let hit: CallFault | undefined;
+
       for (const entry of rules) {
         if (!matches(entry.rule, machine, method)) continue;
         entry.seen += 1;
         if (hit === undefined && (entry.rule.nth === undefined || entry.rule.nth === entry.seen))
           hit = entry.rule.fault;
       }
+
       if (hit !== undefined && !isAboutReply(hit)) announce({ machine, method, fault: hit });
       return hit;
     },

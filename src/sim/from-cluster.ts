@@ -74,6 +74,7 @@ function fitToConfig(
     driver: node.proxmox === undefined ? 'e1000e' : 'virtio_net',
     hex,
   });
+
   // A container has no hardware, and a VM that Ichor creates has what the file gives it.
   if (node.platform !== 'container' && node.proxmox?.api === undefined) {
     for (const { use, selector } of disks.unmet)
@@ -81,6 +82,7 @@ function fitToConfig(
     for (const selector of new Set(cards.unmet.map(({ match }) => match)))
       onMissing?.({ node: node.name, kind: 'network card', selector });
   }
+
   const filters = [config?.nodeSubnets ?? [], config?.etcdSubnets ?? []];
   const addresses = fitAddresses({ cluster, node, network, filters, cards: cards.devices });
   return { disks: disks.devices, links: cards.devices, addresses };
@@ -119,6 +121,7 @@ function machineFor(cluster: Cluster, node: NodeSpec, options: MachinesOptions):
     ...(asksForSecureBoot(cluster, node) && { hasSecureBoot: true }),
     ...(node.dnsName !== undefined && { dnsName: node.dnsName }),
   };
+
   return node.platform === 'container' ? asContainer(machine, node) : machine;
 }
 

@@ -42,6 +42,7 @@ function parseDiskContentEntry(text: string): DiskContentEntry {
     throw new IchorError('invalid-input', `${text} is not a valid description of disk content`, {
       hint: `Write NODE=KIND or NODE/DISK=KIND; kinds are ${DISK_CONTENT_KINDS.join(', ')}.`,
     });
+
   return { text, machine, kind, ...(disk === undefined ? {} : { disk: disk.replace(/^\/dev\//, '') }) };
 }
 
@@ -63,11 +64,13 @@ function withDiskContent(
             : `Its disks are ${machine.disks.map((disk) => disk.name).join(', ')}.`,
       },
     );
+
   const holds = holdingOf(holding, machine, talosConfig(holding.machine));
   const isNewStick = holding.kind === 'boot-stick' && holding.disk === undefined;
   const disks = isNewStick
     ? [...machine.disks, { ...BOOT_STICK, holds }]
     : machine.disks.map((disk) => (disk.name === name ? { ...disk, holds } : disk));
+
   return machines.map((other) => (other === machine ? { ...machine, disks } : other));
 }
 

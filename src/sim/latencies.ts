@@ -119,10 +119,12 @@ export const DEFAULT_LATENCIES: Latencies = {
 export function parseLatencies(value: unknown): Partial<Latencies> {
   if (typeof value !== 'object' || value === null || Array.isArray(value))
     throw new Error('the value is not a JSON object');
+
   for (const [name, ms] of Object.entries(value)) {
     if (!Object.hasOwn(DEFAULT_LATENCIES, name)) throw new Error(`there is no latency named ${name}`);
     if (typeof ms !== 'number' || !Number.isFinite(ms) || ms < 0)
       throw new Error(`${name} is not a number of milliseconds`);
   }
+
   return value;
 }

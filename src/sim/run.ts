@@ -108,6 +108,7 @@ export async function runSimulator(options: RunSimulatorOptions): Promise<Runnin
   if (options.powerOn !== false)
     for (const name of simulation.names) if (options.off?.includes(name) !== true) simulation.power(name, 'on');
   await sockets.settled();
+
   return {
     simulation,
     door: sockets,
@@ -136,6 +137,7 @@ async function openServices(options: RunSimulatorOptions, simulation: Simulation
     ? [await openPowerServer(createPowerDevices(wiring, simulation, { hasBootServer: netboot !== undefined }))]
     : [];
   const key = socketKey(SIMULATED_POWER.host, SIMULATED_POWER.port);
+
   return {
     services: [...services, ...power.map(({ socket }) => ({ key, socket, fingerprint: '' }))],
     close: (): void => {
@@ -153,10 +155,13 @@ interface SimulatedTime {
 
 async function startTime({ clock, speed, worldFile }: RunSimulatorOptions): Promise<SimulatedTime> {
   if (clock !== undefined) return { clock, close: () => undefined };
+
   const paced = createPacedClock(speed);
   if (worldFile === undefined) return { clock: paced, close: () => paced.close() };
+
   const server = await openClockServer(paced);
   const endSharing = shareClockInProcess(server.socket, paced, speed);
+
   return {
     clock: paced,
     socket: server.socket,

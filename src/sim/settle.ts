@@ -18,6 +18,7 @@ export async function settle(simulation: Simulation, signal?: AbortSignal): Prom
   const quietMs = Math.max(POLL_MS, ...Object.values({ ...latencies, bootPause: 0, bootTimeout: 0 }));
   const startedAt = monotonic(clock);
   const lastChanges = new Map<string, { readonly state: string; readonly at: number }>();
+
   for (;;) {
     const now = monotonic(clock);
     for (const machine of simulation.inspect()) {
@@ -25,6 +26,7 @@ export async function settle(simulation: Simulation, signal?: AbortSignal): Prom
       const state = JSON.stringify([machine, jobs]);
       if (lastChanges.get(machine.name)?.state !== state) lastChanges.set(machine.name, { state, at: now });
     }
+
     const changing = [...lastChanges].flatMap(([name, { at }]) => (now - at > quietMs ? [] : name));
     if (changing.length === 0) return;
     if (now - startedAt >= MAX_QUIET_PERIODS * quietMs)
@@ -32,6 +34,7 @@ export async function settle(simulation: Simulation, signal?: AbortSignal): Prom
         'deadline',
         `the simulation has not settled after ${renderDuration(now - startedAt)}; still changing: ${changing.join(', ')}`,
       );
+
     await sleep(clock, POLL_MS, signal);
   }
 }

@@ -26,6 +26,7 @@ function bench(count: number, talos = 'v1.13.9'): Bench {
     machines: Array.from({ length: count }, (_, index) => makeMachine(index + 1, { talos })),
   });
   for (const name of simulation.names) simulation.power(name, 'on');
+
   return { clock, simulation };
 }
 
@@ -37,6 +38,7 @@ function configFor(
   const index = Number(name.slice(1));
   const { definition } = simulation.view(name).machine;
   const role = options.role ?? 'controlplane';
+
   return makeConfig(cluster, {
     role,
     hostname: `node-${index}`,
@@ -77,6 +79,7 @@ describe('a simulated cluster', () => {
       'maintenance',
       'maintenance',
     ]);
+
     const firstBoots = world.simulation.inspect().map((machine) => machine.bootId);
     for (const name of world.simulation.names)
       expect(apply(world.simulation, name, configFor(world.simulation, name)).kind).toBe('applied');

@@ -123,6 +123,7 @@ class SimulationCore {
     const { state } = options;
     const names = state === undefined ? options.machines.map(({ name }) => name) : Object.keys(state.machines);
     if (new Set(names).size !== names.length) throw duplicateNameError();
+
     const namesNow = (): readonly string[] => this.#names;
     this.#names = names;
     this.#clock = options.clock;
@@ -174,10 +175,12 @@ class SimulationCore {
     const now = this.#now();
     const cached = this.#views.get(name);
     if (cached !== undefined && cached.world === this.#world && cached.now === now) return cached;
+
     const moment = { world: this.#world, now, latencies: this.#latencies };
     const view =
       cached !== undefined && isViewCurrent(cached, this.#world) ? { ...cached, ...moment } : viewOf(name, moment);
     if (view === undefined) throw new IchorError('not-found', `no simulated machine is called ${name}`);
+
     this.#views.set(name, view);
     return view;
   }
@@ -185,6 +188,7 @@ class SimulationCore {
   #add(definition: MachineDefinition): void {
     const { name } = definition;
     if (this.#names.includes(name)) throw duplicateNameError();
+
     this.#world = {
       ...this.#world,
       machines: { ...this.#world.machines, [name]: newMachine(definition, this.#world.seed) },
@@ -219,11 +223,13 @@ class SimulationCore {
     let seen = this.#world.clusters;
     this.#commitTurn(turn);
     this.#reconcileMachine(name, now);
+
     for (let round = 0; round < 8 && this.#world.clusters !== seen; round += 1) {
       const affected = affectedMachines(seen, this.#world);
       seen = this.#world.clusters;
       for (const other of affected) this.#reconcileMachine(other, now);
     }
+
     return value;
   }
 
@@ -253,6 +259,7 @@ class SimulationCore {
     this.#cancelTimer?.();
     const due = this.#jobs.next();
     if (due === undefined || this.#isClosed) return;
+
     this.#cancelTimer = this.#clock.setTimer(Math.max(0, due.at - this.#clock.now()), () => {
       this.#catchUp(this.#now());
       this.#schedule();
@@ -271,6 +278,7 @@ class SimulationCore {
         resolve();
         return;
       }
+
       const end = (): void => {
         this.#listeners.delete(checkForChange);
         signal.removeEventListener('abort', end);
@@ -287,10 +295,12 @@ class SimulationCore {
   #installCni(clusterName: string | undefined): void {
     for (const cluster of Object.values(this.#world.clusters)) {
       if (clusterName !== undefined && cluster.name !== clusterName) continue;
+
       const member = Object.values(this.#world.machines).find(
         (machine) => clusterOfMachine(this.#world, machine)?.id === cluster.id,
       );
       if (member === undefined) continue;
+
       this.#act(member.definition.name, (turn) => {
         const kubernetes = { ...cluster.kubernetes, cniInstalledAt: turn.now };
         turn.world = { ...turn.world, clusters: { ...turn.world.clusters, [cluster.id]: { ...cluster, kubernetes } } };
@@ -341,6 +351,7 @@ function readConfigOnce(text: string): ConfigFacts {
 function summaryOf(view: MachineView): MachineSummary {
   const { machine, run, network } = view;
   const schematic = run?.image.schematic ?? machine.installation?.current.schematic;
+
   return {
     name: view.name,
     power: machine.power,

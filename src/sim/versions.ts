@@ -13,6 +13,7 @@ export function parseTalosVersion(text: string): TalosVersion {
   const match = /^v?(\d+)\.(\d+)(?:\.(\d+))?/.exec(text);
   if (match === null)
     throw new IchorError('invalid-input', `"${text}" is not a version of Talos`, { hint: 'Write it like v1.13.9.' });
+
   return {
     text: text.startsWith('v') ? text : `v${text}`,
     major: Number(match[1]),

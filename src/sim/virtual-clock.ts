@@ -48,10 +48,12 @@ export function createVirtualClock(options: VirtualClockOptions = {}): VirtualCl
     async advance(ms) {
       const end = now + ms;
       await settle();
+
       for (let timer = timers.takeDue(end); timer !== undefined; timer = timers.takeDue(end)) {
         fire(timer);
         await settle();
       }
+
       now = end;
     },
     async run(promise) {
@@ -59,23 +61,29 @@ export function createVirtualClock(options: VirtualClockOptions = {}): VirtualCl
       const finished = promise.finally(() => {
         isDone = true;
       });
+
       // The caller gets the error from the returned promise. Here, a rejection just ends the loop.
       finished.catch(() => undefined);
       let idleRounds = 0;
+
       while (!isDone) {
         await settle();
         if (isDone) break;
+
         const timer = timers.takeDue(Number.POSITIVE_INFINITY);
         if (timer !== undefined) {
           idleRounds = 0;
           fire(timer);
           continue;
         }
+
         // Work outside the clock, such as key generation on another thread, may still be running.
         idleRounds += 1;
         if (idleRounds > 2_000) throw new Error('virtual clock: no timer is left and the promise is still pending');
+
         await new Promise((resolve) => setTimeout(resolve, 1));
       }
+
       return finished;
     },
   };

@@ -29,8 +29,10 @@ export function invalidAcceptances(cluster: ClusterAcceptances): readonly Findin
     const rule = RULES.get(name);
     const why = rule === undefined ? 'Ichor has no such rule' : whyNotAcceptable(rule);
     if (why === undefined) return [];
+
     const guess = rule === undefined ? nearest(name, RULES.keys()) : undefined;
     const where = cluster.originOf(['accept', index, 'rule'])?.where;
+
     return [
       {
         ...byRule('accept-invalid'),
@@ -54,16 +56,20 @@ export function unusedAcceptances(
   return (cluster.accept ?? []).flatMap((entry, index): readonly Finding[] => {
     const rule = RULES.get(entry.rule);
     if (rule === undefined || whyNotAcceptable(rule) !== undefined || !examined.includes(rule.about)) return [];
+
     // The CNI's values may be in Git, which only a plan that installs the CNI reads.
     if (entry.rule === 'cni-needs-crds' && cluster.gitops !== undefined) return [];
     // What is found in the repository depends on this computer's checkout and keys.
     if (entry.rule.startsWith('git-') && entry.rule !== 'git-file-unreadable' && cluster.gitops !== undefined)
       return [];
+
     const found = findings.filter((finding) => finding.rule === entry.rule);
     const unaffectedNodes = entry.nodes?.filter((node) => !found.some((finding) => finding.node === node));
     if (unaffectedNodes === undefined ? found.length > 0 : unaffectedNodes.length === 0) return [];
+
     const isOfCluster = found.some(({ node }) => node === undefined);
     const isPartly = unaffectedNodes !== undefined && unaffectedNodes.length < (entry.nodes?.length ?? 0);
+
     return [
       {
         ...byRule('accept-unused'),

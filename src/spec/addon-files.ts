@@ -16,12 +16,14 @@ export function readAddonFiles(
 ): { readonly digests: Readonly<Record<string, string>>; readonly findings: readonly Finding[] } {
   const digests: Record<string, string> = {};
   const findings: Finding[] = [];
+
   for (const { place, path } of localManifests(cluster)) {
     const text = readFile(place);
     if (text !== undefined) {
       digests[place] = digestOf(text);
       continue;
     }
+
     const where = cluster.originOf(path)?.where;
     findings.push({
       ...byRule('manifest-not-found'),
@@ -30,13 +32,16 @@ export function readAddonFiles(
       ...(where && { where }),
     });
   }
+
   // The file of saved Kubernetes Secrets (`keep`) may be missing, because the first save creates it.
   const kept = cluster.keep === undefined ? undefined : readFile(cluster.keep.file);
   if (cluster.keep !== undefined && kept !== undefined) digests[cluster.keep.file] = digestOf(kept);
+
   for (const chart of localChartsOf(cluster))
     digests[chart] = digestOf(
       ['Chart.yaml', 'values.yaml'].map((name) => readFile(`${chart}/${name}`) ?? '').join('\0'),
     );
+
   return { digests, findings };
 }
 
@@ -59,6 +64,7 @@ export function localManifests(cluster: Cluster): readonly { readonly place: str
   ].flatMap(({ places, path }) =>
     places.flatMap((place, index) => (isLocal(place) ? [{ place, path: [...path, index] }] : [])),
   );
+
   return [...manifests, ...secrets.map(({ file }, index) => ({ place: file, path: ['bootstrap', 'secrets', index] }))];
 }
 
@@ -71,6 +77,7 @@ export function localChartsOf(cluster: Cluster): readonly string[] {
     ...bootstrapCharts(cluster),
     ...cluster.features.map(({ options }) => addonInstallOptions(options)),
   ];
+
   return [...ofCni, ...mirrors.flatMap((mirror) => mirror?.chart ?? []).filter((place) => isPath(place))];
 }
 

@@ -27,14 +27,17 @@ function assembleCniInstall(written: Exclude<CniMapInput, { urls: string[] }>, f
       namespace,
       ...(repository !== undefined && { repository }),
     };
+
     return { product: 'chart', chart, ...versionAndValues(version, values) };
   }
+
   if ('cilium' in written)
     return {
       product: 'cilium',
       ...versionAndValues(written.cilium.version, written.cilium.values),
       ...optional('mirror', mirrorOf(written.cilium, file)),
     };
+
   const { version, values, manifests } = written.calico;
   return {
     product: 'calico',

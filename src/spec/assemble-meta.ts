@@ -13,6 +13,7 @@ export function withMeta(
 ): NodeSpec {
   const meta = listed.map(({ key, value }) => ({ key, value: typeof value === 'string' ? value : stringify(value) }));
   const text = staticAddress ? staticAddressText(node, network) : undefined;
+
   if (typeof text === 'string') meta.push({ key: NETWORK_KEY, value: text });
   else if (text !== undefined)
     report({
@@ -20,5 +21,6 @@ export function withMeta(
       message: `\`image.staticAddress\` cannot put an address into the image: \`${node.name}\` ${text.why}`,
       hint: 'Write `address` and `mac`. For a bond or a bridge, write the network as key 10 under `image.meta`.',
     });
+
   return meta.length === 0 ? node : { ...node, meta };
 }

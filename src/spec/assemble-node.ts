@@ -54,12 +54,14 @@ export function assembleNode(assembly: NodeAssembly): NodeSpec {
       hint: 'Write `role: controlplane` or `role: worker`, on the node or on its class.',
     });
   }
+
   if (typeof node.proxmox?.token === 'string')
     report(assembly, ['proxmox', 'token'], {
       rule: 'secret-as-text',
       message: `\`nodes.${name}.proxmox.token\` is in the cluster file as plain text`,
       hint: SECRET_HINT,
     });
+
   const spec: NodeSpec = {
     name,
     role: node.role ?? 'worker',
@@ -97,6 +99,7 @@ export function assembleNode(assembly: NodeAssembly): NodeSpec {
     patches: patchesOf(assembly),
     origin: originAt(tree, ['nodes', name]) ?? { layer: { kind: 'node', name } },
   };
+
   return withMeta(withNodeValues(spec), node.image ?? {}, assembly.network, (problem) =>
     report(assembly, ['image', 'staticAddress'], problem),
   );
@@ -145,12 +148,15 @@ function addressOf(assembly: NodeAssembly): NodeAddress {
   if (written === undefined || written === 'dhcp' || written === 'unmanaged') return { kind: 'dhcp' };
   if (typeof written === 'object')
     return { kind: 'reserved', ip: 'reserved' in written ? written.reserved : written.unmanaged };
+
   const [ip = written, prefix] = written.split('/');
   if (prefix !== undefined) return { kind: 'static', ip, prefix: Number(prefix) };
+
   const subnet = parseCidr(assembly.network.subnet ?? '');
   const parsed = parseIp(ip);
   if (subnet !== undefined && parsed !== undefined && subnet.ip.kind() === parsed.kind())
     return { kind: 'static', ip, prefix: subnet.prefix };
+
   const prefixOfKind = parsed?.kind() === 'ipv6' ? 64 : 24;
   const message = `\`nodes.${assembly.name}.address\` ${ip} has no prefix, and there is no \`network.subnet\` of the same IP family`;
   report(assembly, ['address'], {
@@ -158,6 +164,7 @@ function addressOf(assembly: NodeAssembly): NodeAddress {
     message,
     hint: `Set \`network.subnet\`, or write ${ip}/${prefixOfKind}.`,
   });
+
   return { kind: 'static', ip, prefix: prefixOfKind };
 }
 
@@ -165,6 +172,7 @@ function identityOf({ node, document }: NodeAssembly): Identity {
   const { url, vmid } = node.proxmox ?? {};
   const derivedMacs = url === undefined || vmid === undefined ? [] : [derivedMac(document.name, vmid)];
   const macs = node.mac === undefined ? derivedMacs : typeof node.mac === 'string' ? [node.mac] : node.mac;
+
   return {
     macs: macs.map(canonicalMac),
     ...(node.uuid !== undefined && { uuid: node.uuid.toLowerCase() }),
@@ -186,6 +194,7 @@ function withOwnMac(assembly: NodeAssembly, link: LinkInput): LinkInput {
   const { selector } = link;
   const keys = ['hardwareAddr', 'permanentAddr'].filter((key) => selector?.[key] === 'mac');
   if (keys.length === 0) return link;
+
   const [mac] = identityOf(assembly).macs;
   if (mac === undefined) {
     report(assembly, ['links'], {
@@ -195,6 +204,7 @@ function withOwnMac(assembly: NodeAssembly, link: LinkInput): LinkInput {
     });
     return link;
   }
+
   return { ...link, selector: { ...selector, ...Object.fromEntries(keys.map((key) => [key, mac])) } };
 }
 
@@ -220,13 +230,16 @@ function installOf(assembly: NodeAssembly): Install {
   const written = assembly.node.install ?? {};
   const wipe = written.wipe ?? false;
   const { url, disks = [] } = assembly.node.proxmox ?? {};
+
   // Data disks are virtio too, so the type alone would not identify the system disk.
   if (url !== undefined && disks.length > 0 && written.device === undefined && (written.disk ?? 'virtio') === 'virtio')
     return { device: SYSTEM_DISK_LINK, wipe };
+
   const known = url === undefined ? {} : { disk: { type: 'virtio' as const } };
   if (written.disk === undefined)
     return { ...(written.device === undefined ? known : { device: written.device }), wipe };
   if (typeof written.disk === 'string' && written.disk.startsWith('/dev/')) return { device: written.disk, wipe };
+
   if (written.device !== undefined) {
     report(assembly, ['install'], {
       rule: 'install-disk-twice',
@@ -234,6 +247,7 @@ function installOf(assembly: NodeAssembly): Install {
       hint: 'Keep `disk`.',
     });
   }
+
   return { disk: diskOf(assembly, ['install', 'disk'], written.disk), wipe };
 }
 
@@ -241,16 +255,19 @@ function diskOf(assembly: NodeAssembly, path: Path, written: DiskInput): DiskSel
   if (typeof written === 'object') {
     return withoutUndefined(written);
   }
+
   const type = DISK_TYPES.find((known) => known === written);
   if (type !== undefined) return { type };
   if (written === 'system') return { match: 'system_disk' };
   if (written.startsWith('/dev/')) return { match: diskPathExpression(written) };
+
   const message = `\`${['nodes', assembly.name, ...path].join('.')}\`: ${JSON.stringify(written)} is not a disk`;
   report(assembly, path, {
     rule: 'invalid-value',
     message,
     hint: `Write one of ${DISK_TYPES.join(', ')}, system, a path under /dev/, or a selector such as {serial: S6Z1}.`,
   });
+
   return {};
 }
 
@@ -296,6 +313,7 @@ function volumeOf(assembly: NodeAssembly, name: string, written: VolumeInput): V
   const exact = bytesOf(written.size);
   const minSizeBytes = exact ?? bytesOf(written.minSize);
   const maxSizeBytes = exact ?? bytesOf(written.maxSize);
+
   if (exact !== undefined && (written.minSize !== undefined || written.maxSize !== undefined)) {
     report(assembly, path, {
       rule: 'volume-size-twice',
@@ -303,12 +321,14 @@ function volumeOf(assembly: NodeAssembly, name: string, written: VolumeInput): V
       hint: '`size` sets both minSize and maxSize. Remove either `size` or the other two.',
     });
   }
+
   if (minSizeBytes !== undefined && maxSizeBytes !== undefined && minSizeBytes > maxSizeBytes) {
     report(assembly, path, {
       rule: 'volume-sizes-crossed',
       message: `volume \`${name}\` of \`${assembly.name}\`: minSize is larger than maxSize`,
     });
   }
+
   return {
     name,
     ...(minSizeBytes !== undefined && { minSizeBytes }),
@@ -343,6 +363,7 @@ function taintsOf(assembly: NodeAssembly): Readonly<Record<string, Taint>> {
       taints[key] = { effect: written.effect, ...(written.value !== undefined && { value: written.value }) };
       continue;
     }
+
     const colon = written.lastIndexOf(':');
     const effect = TAINT_EFFECTS.find((known) => known === written.slice(colon + 1));
     if (effect === undefined) {
@@ -350,14 +371,17 @@ function taintsOf(assembly: NodeAssembly): Readonly<Record<string, Taint>> {
       report(assembly, ['taints', key], { rule: 'invalid-value', message });
       continue;
     }
+
     taints[key] = colon > 0 ? { value: written.slice(0, colon), effect } : { effect };
   }
+
   return taints;
 }
 
 function patchesOf(assembly: NodeAssembly): readonly Patch[] {
   const list = treeAt(assembly.tree, ['nodes', assembly.name, 'patches']);
   if (list?.kind !== 'list') return [];
+
   const patches: Patch[] = [];
   for (const [index, item] of list.items.entries()) {
     if (item.kind !== 'scalar' || typeof item.value !== 'string') continue;
@@ -369,11 +393,13 @@ function patchesOf(assembly: NodeAssembly): readonly Patch[] {
       });
       continue;
     }
+
     if (!item.value.startsWith('@')) {
       if (!isEmptyYaml(item.value))
         patches.push({ text: item.value, origin: item.origin, ...(item.written && { written: item.written }) });
       continue;
     }
+
     const path = resolveRelativeToFile(item.origin.where?.file ?? assembly.file, item.value.slice(1));
     const text = assembly.readFile(path);
     if (text === undefined) {
@@ -384,6 +410,7 @@ function patchesOf(assembly: NodeAssembly): readonly Patch[] {
       });
       continue;
     }
+
     if (isEmptyYaml(text))
       report(assembly, ['patches', index], {
         ...byRule('empty-file'),
@@ -392,6 +419,7 @@ function patchesOf(assembly: NodeAssembly): readonly Patch[] {
       });
     else patches.push({ text, origin: { layer: item.origin.layer, where: { file: path, line: 1, column: 1 } } });
   }
+
   return patches;
 }
 

@@ -30,6 +30,7 @@ export function virtualMachineOf(written: ProxmoxInput, file: string, owner: VmO
     ...disks.flatMap(ignoredDiskMessages).map((why) => ({ key: 'disks' as const, why })),
     ...(devices ?? []).flatMap((device) => (device === undefined ? { key: 'hostpci' as const, why: RAW_DEVICE } : [])),
   ];
+
   return {
     ...withoutUndefined(rest),
     ...withoutUndefined({
@@ -61,8 +62,10 @@ export function spreadOverHosts(nodes: readonly NodeSpec[]): readonly NodeSpec[]
   const placed = nodes.filter(({ proxmox }) => proxmox?.hosts === undefined);
   const free = nodes.filter((node) => !placed.includes(node));
   if (free.length === 0) return nodes;
+
   for (const node of free.toSorted((left, right) => (left.proxmox?.vmid ?? 0) - (right.proxmox?.vmid ?? 0))) {
     if (node.proxmox === undefined) continue;
+
     const { hosts = [], vmid = 0 } = node.proxmox;
     const count = (host: string): number =>
       node.role === 'worker'
@@ -72,6 +75,7 @@ export function spreadOverHosts(nodes: readonly NodeSpec[]): readonly NodeSpec[]
     const [host = ''] = order.toSorted((left, right) => count(left) - count(right));
     placed.push({ ...node, proxmox: { ...node.proxmox, host } });
   }
+
   return nodes.map((node) => placed.find(({ name }) => name === node.name) ?? node);
 }
 
@@ -103,6 +107,7 @@ function pciDeviceOf(written: NonNullable<ProxmoxInput['hostpci']>[number]): VmP
           String(typeof value === 'boolean' ? Number(value) : value),
         ]);
   const { mapping, ...options } = Object.fromEntries(entries.map(([key = '', value = '']) => [key, value] as const));
+
   return mapping !== undefined && /^[a-z][\w-]*$/i.test(mapping) ? { mapping, options } : undefined;
 }
 
@@ -112,6 +117,7 @@ export function apiOf(
 ): ProxmoxApi | undefined {
   const match = /^https:\/\/(\[[0-9a-fA-F:.]+\]|[^:/?#@\s]+)(?::(\d{1,5}))?\/?$/.exec(url ?? '');
   if (match?.[1] === undefined) return undefined;
+
   return {
     host: match[1].replace(/^\[(.*)\]$/, '$1'),
     port: Number(match[2] ?? PROXMOX_PORT),

@@ -67,6 +67,7 @@ export function assembleCluster(input: AssembleInput): {
   };
   const cluster = { ...written, nodes: nodes.map((node) => withLegacyKubelet(written, node)) };
   const addons = readAddonFiles(cluster, input.readThirdPartyFile);
+
   return { cluster: { ...cluster, addonFiles: addons.digests }, findings: [...findings, ...addons.findings] };
 }
 
@@ -114,6 +115,7 @@ function endpointOf(document: DocumentInput, tree: MapTree, findings: Finding[])
   const where = originAt(tree, path)?.where;
   const place = where === undefined ? {} : { where };
   const outside = 'outside' in written ? written.outside : undefined;
+
   // No `new URL` here: it hides the port 443 and lets other schemes through.
   const match = /^https:\/\/(\[[0-9a-fA-F:.]+\]|[^:/?#@\s]+)(?::(\d{1,5}))?\/?$/.exec(written.url);
   if (match === null) {
@@ -122,11 +124,13 @@ function endpointOf(document: DocumentInput, tree: MapTree, findings: Finding[])
     const hint = host === undefined ? {} : { hint: `Write https://${host}:${KUBERNETES_API_PORT}` };
     findings.push({ ...byRule('endpoint-form'), message, ...hint, ...place });
   }
+
   // Keep the URL's spelling: it is also the service-account token issuer, and API servers that spell it differently reject each other's
   // tokens.
   const isImplied = match !== null && match[2] === undefined;
   const port = isImplied ? HTTPS_PORT : Number(match?.[2] ?? KUBERNETES_API_PORT);
   const host = (match?.[1] ?? written.url).replace(/^\[(.*)\]$/, '$1');
+
   return {
     url: match === null || isImplied ? written.url : `https://${match[1]}:${port}`,
     host,
@@ -140,6 +144,7 @@ const HTTPS_PORT = 443;
 function networkOf(document: DocumentInput, file: string): ClusterNetwork {
   const written = document.network ?? {};
   const prism = written.kubePrism;
+
   return {
     ...(written.subnet !== undefined && { subnet: written.subnet }),
     ...(written.gateway !== undefined && { gateway: written.gateway }),
@@ -191,8 +196,10 @@ function featureOf({ document, tree, file }: AssembleInput, name: string): reado
   const nodes = [...named.filter((node) => !own.some(([other, its]) => other === node && its === false)), ...others];
   const [first] = Object.keys(ofNodes);
   if (nodes.length === 0 && (written === undefined || own.length > 0)) return [];
+
   const places = [['features', name], ...(first === undefined ? [] : [['nodes', first, 'features', name]])];
   const origin = places.map((path) => originAt(tree, path)).find((found) => found !== undefined);
+
   return [
     {
       name,
@@ -213,6 +220,7 @@ function fieldsOf(written: FeatureInput | undefined, file: string): Exclude<Feat
 /** Paths of charts and manifests are relative to the file that names them. */
 function installOf(install: FeatureInstall, file: string): FeatureInstall {
   if (typeof install === 'boolean') return install;
+
   const { chart, manifests } = install;
   return {
     ...install,

@@ -23,6 +23,7 @@ export function clusterDnsOf(plane: Config | undefined, nodes: readonly Config[]
   });
   const addresses = [...new Set(nodes.flatMap(({ clusterDns = defaults }) => clusterDns).map(canonicalIp))];
   const isOfTalos = plane?.coreDns === true && addresses.some((ip) => defaults.includes(ip));
+
   return { addresses, serviceRanges, isOfTalos };
 }
 

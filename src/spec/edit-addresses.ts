@@ -27,14 +27,17 @@ interface Edit {
 function addressEdit(document: Document, text: string, { node, ip }: AddressChange): Edit {
   const map = document.getIn(['nodes', node], true);
   if (!isMap(map)) throw cannotEditError(node);
+
   const written = document.getIn(['nodes', node, 'address'], true);
   if (isMap(written)) {
     const known = written.get('reserved', true) ?? written.get('unmanaged', true);
     if (isScalar(known)) return replacementEdit(known, ip, node);
   }
+
   if (isScalar(written))
     return replacementEdit(written, `{ ${written.value === 'unmanaged' ? 'unmanaged' : 'reserved'}: ${ip} }`, node);
   if (written !== undefined) throw cannotEditError(node);
+
   return insertionEdit(map, text, { node, ip });
 }
 
@@ -50,8 +53,10 @@ function insertionEdit(map: YAMLMap, text: string, { node, ip }: AddressChange):
   const [first] = map.items;
   const from = isScalar(first?.key) ? first.key.range?.[0] : undefined;
   if (from === undefined) throw cannotEditError(node);
+
   const address = `address: { reserved: ${ip} }`;
   if (map.flow === true) return { from, to: from, newText: `${address}, ` };
+
   const margin = text.slice(text.lastIndexOf('\n', from - 1) + 1, from);
   return { from, to: from, newText: `${address}${text.includes('\r\n') ? '\r\n' : '\n'}${margin}` };
 }

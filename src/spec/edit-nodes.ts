@@ -22,6 +22,7 @@ export function addNode(text: string, node: NewNode): string {
   const nodes = document.get('nodes', true);
   if (nodes === undefined || (isScalar(nodes) && nodes.value === null && !document.has('nodes')))
     return `${text}${text === '' || text.endsWith('\n') ? '' : newline}nodes:${newline}  ${line}${newline}`;
+
   const last = isMap(nodes) && nodes.flow !== true ? nodes.items.at(-1) : undefined;
   const key = last !== undefined && isScalar(last.key) ? last.key.range?.[0] : undefined;
   const end = last === undefined ? undefined : endOf(last.value ?? last.key);
@@ -33,12 +34,14 @@ export function addNode(text: string, node: NewNode): string {
         hint: `Write it by hand, below \`nodes:\`:  ${line}`,
       },
     );
+
   const margin = text.slice(text.lastIndexOf('\n', key - 1) + 1, key);
   const isAfterBlock = isMap(last?.value) && last.value.flow !== true;
   const isOneLine = !isAfterBlock && comments.length === 0 && margin.length + line.length <= MAX_LINE_LENGTH;
   const entry = (isOneLine ? [line] : nodeBlock(node)).map((one) => `${margin}${one}${newline}`).join('');
   const ended = text.endsWith('\n') ? text : `${text}${newline}`;
   const at = endOfEntry(ended, end, margin);
+
   return `${ended.slice(0, at)}${entry}${ended.slice(at)}`;
 }
 
@@ -68,6 +71,7 @@ function flowText(fields: unknown): string {
       if (typeof scalar.value === 'string' && scalar.value.includes(':')) scalar.type = 'QUOTE_DOUBLE';
     },
   });
+
   return document.toString({ collectionStyle: 'flow', lineWidth: 0 }).trim();
 }
 

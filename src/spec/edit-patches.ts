@@ -6,6 +6,7 @@ export function addPatch(text: string, node: string, patch: Readonly<Record<stri
   const document = parseDocument(text);
   const map = document.getIn(['nodes', node], true);
   if (!isMap(map)) throw cannotEditError(node);
+
   const item = stringify(patch, { collectionStyle: 'flow', lineWidth: 0 }).trimEnd();
   const patches = map.get('patches', true);
   const edit =
@@ -13,6 +14,7 @@ export function addPatch(text: string, node: string, patch: Readonly<Record<stri
       ? appendToPatches(patches, text, item)
       : insertPatchesKey(map, text, item);
   if (edit === undefined || (patches !== undefined && !isSeq(patches))) throw cannotEditError(node);
+
   return text.slice(0, edit.at) + edit.newText + text.slice(edit.at);
 }
 
@@ -26,8 +28,10 @@ function appendToPatches(patches: YAMLSeq, text: string, item: string): Insertio
   const end = isNode(last) ? last.range?.[1] : undefined;
   if (end === undefined) return undefined;
   if (patches.flow === true) return { at: end, newText: `, ${item}` };
+
   const start = patches.range?.[0] ?? 0;
   const margin = text.slice(text.lastIndexOf('\n', start - 1) + 1, start);
+
   // The range of a block item includes its trailing newline.
   const isLineOver = text[end - 1] === '\n';
   return isLineOver
@@ -40,11 +44,13 @@ function insertPatchesKey(map: YAMLMap, text: string, item: string): Insertion |
   const [first] = map.items;
   const at = isScalar(first?.key) ? first.key.range?.[0] : undefined;
   if (at === undefined || map.has('patches')) return undefined;
+
   const last = map.items.at(-1)?.value;
   if (map.flow === true)
     return isNode(last) && last.range
       ? { at: last.range[1], newText: `, patches: [${item}]` }
       : { at, newText: `patches: [${item}], ` };
+
   return { at, newText: `patches: [${item}]${lineEnd(text)}${text.slice(text.lastIndexOf('\n', at - 1) + 1, at)}` };
 }
 

@@ -11,12 +11,14 @@ export function removeNode(text: string, name: string): string {
   const from = isScalar(pair?.key) ? pair.key.range?.[0] : undefined;
   const to = isNode(pair?.value) ? pair.value.range?.[1] : undefined;
   if (from === undefined || to === undefined) throw cannotEditError(name);
+
   const start = text.lastIndexOf('\n', from - 1) + 1;
   // The parsed range includes trailing comment lines, but those belong to the next node.
   const own = text.slice(start, to).replace(/(?:\s*\n[ \t]*#[^\n]*)*\s*$/, '');
   const lineEnd = text.indexOf('\n', start + own.length);
   const edited = text.slice(0, start) + (lineEnd === -1 ? '' : text.slice(lineEnd + 1));
   if (!isOnlyNodeRemoved(text, edited, name)) throw cannotEditError(name);
+
   return edited;
 }
 
@@ -24,6 +26,7 @@ export function removeNode(text: string, name: string): string {
 function isOnlyNodeRemoved(before: string, after: string, name: string): boolean {
   const [was, is] = [parseDocument(before), parseDocument(after)];
   if (is.errors.length > 0) return false;
+
   was.deleteIn(['nodes', name]);
   try {
     return JSON.stringify(was.toJS()) === JSON.stringify(is.toJS());

@@ -27,6 +27,7 @@ export function editValues(text: string, changes: readonly ValueChange[]): strin
     editOf(text, values.get(`${change.where.line}:${change.where.column}`), change),
   );
   let edited = text;
+
   // Apply edits from the end, so that earlier offsets stay valid.
   for (const { from, to, newText } of edits.toSorted((left, right) => right.from - left.from))
     edited = edited.slice(0, from) + newText + edited.slice(to);
@@ -45,6 +46,7 @@ function editOf(text: string, node: Node | undefined, { where, keys, value }: Va
   if (isMap(node) && key !== undefined && node.items.length > 0) {
     const entry = `${key}: ${nestedFlowMap(inner, value)}`;
     if (node.flow === true) return { from: from + 1, to: from + 1, newText: ` ${entry},` };
+
     // Insert directly below the parent key, so that no comment is separated from its entry.
     const at = from - (/(?:\r?\n[ \t]*(?:#.*)?)+$/.exec(text.slice(0, from))?.[0].length ?? 0);
     return {
@@ -53,11 +55,13 @@ function editOf(text: string, node: Node | undefined, { where, keys, value }: Va
       newText: `${text.includes('\r\n') ? '\r\n' : '\n'}${text.slice(text.lastIndexOf('\n', from) + 1, from)}${entry}`,
     };
   }
+
   if (node === undefined || (key !== undefined && !isScalar(node) && !isMap(node)))
     throw new IchorError('invalid-input', `Ichor cannot write ${value} at this position`, {
       where,
       hint: 'Nothing was written. Write it by hand.',
     });
+
   const quote = key === undefined ? (/^["']/.exec(text.slice(from, to))?.[0] ?? '') : '';
   return { from, to, newText: `${quote}${nestedFlowMap(keys, value)}${quote}` };
 }

@@ -49,6 +49,7 @@ describe.each(EXAMPLES)('the example %s', (name) => {
   test('renders for every node, and each config is valid for the node’s Talos version', async () => {
     const { cluster } = await loadPath(`${FOLDER}/${name}/cluster.yaml`);
     if (cluster === undefined) throw new Error('does not load');
+
     for (const node of cluster.nodes) {
       const image = imageOf(node);
       const features = withSecrets(cluster, () => 'tskey-auth-sample');
@@ -100,5 +101,6 @@ function imageOf({ talos, platform, image, hardware, proxmox }: NodeSpec) {
     kernelArgs,
     use: { isVirtual: proxmox !== undefined },
   });
+
   return { installer: plan.urls.installer, modules: plan.modules, sysctls: plan.sysctls };
 }

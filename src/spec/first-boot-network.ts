@@ -29,15 +29,19 @@ export function metaAddresses(network: PlatformNetwork | undefined): readonly st
 export function staticAddressText(node: NodeSpec, network: ClusterNetwork): string | { readonly why: string } {
   const { address, identity, links } = node;
   if (address.kind !== 'static') return { why: 'has no static `address`' };
+
   // A META network config cannot select a link by MAC. Use udev's alternative link name, `enx` plus the MAC, which Talos resolves.
   const name = node.link ?? (identity.macs[0] && `enx${identity.macs[0].replaceAll(':', '')}`);
   if (name === undefined) return { why: 'has neither `mac` nor `link`' };
+
   const [, parent, vlan] = /^(.+)\.(\d+)$/.exec(name) ?? [];
   const own = links.find((link) => link.name === (parent ?? name));
   if ((own?.bond ?? own?.bridge ?? own?.selector) !== undefined)
     return { why: `has its address on ${name}, a link that only the machine config defines` };
+
   const gateway = node.gateway ?? network.gateway;
   const [hostname = '', ...domain] = node.name.split('.');
+
   return renderPlatformNetwork(
     staticNetwork({
       link: parent ?? name,

@@ -16,6 +16,7 @@ export function withMistakesCorrected(tree: MapTree, mistakes: readonly PlacedFi
     const changed = changeAt(result, mistake.path, change);
     result = changed?.kind === 'map' ? changed : { ...result, entries: new Map() };
   }
+
   return result;
 }
 
@@ -34,11 +35,14 @@ export function dropFollowOnFindings(findings: readonly Finding[], lost: Unreada
     (rule === 'invalid-value' || rule === 'endpoint-form') && where ? [placeText(where)] : [],
   );
   const lacksPatches = findings.some(({ rule }) => UNREADABLE_PATCH_RULES.includes(rule));
+
   return findings.filter((finding) => {
     if (lacksPatches && PATCH_DEPENDENT_RULES.includes(finding.rule)) return false;
+
     const keys = MISSING_KEYS_BY_RULE[finding.rule];
     if (keys === undefined) return true;
     if (finding.where !== undefined && wrong.includes(placeText(finding.where))) return false;
+
     const paths = finding.rule === 'missing-role' ? droppedPaths : [...droppedPaths, ...roleless];
     return !paths.some(
       (path) =>
@@ -106,6 +110,7 @@ function correction(tree: MapTree, { suggestedPath, suggestedValue }: PlacedFind
       entries.set(name, { ...entry, value: { kind: 'scalar', value: suggestedValue, origin: entry.value.origin } });
       return;
     }
+
     entries.delete(name);
     if (correctedKey !== undefined) entries.set(name.endsWith('+') ? `${correctedKey}+` : correctedKey, entry);
   };
@@ -120,11 +125,14 @@ function changeAt(tree: Tree, path: Path, change: Change): Tree | undefined {
     );
     return { ...tree, items };
   }
+
   if (tree.kind !== 'map') return undefined;
+
   const entries = new Map(tree.entries);
   const name = entries.has(String(key)) ? String(key) : `${key}+`;
   const entry = entries.get(name);
   if (entry === undefined) return tree;
+
   const value = rest.length === 0 ? undefined : changeAt(entry.value, rest, change);
   if (value !== undefined) entries.set(name, { ...entry, value });
   else change(entries, name, entry);

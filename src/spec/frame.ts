@@ -15,10 +15,12 @@ export function codeFrame(
   const lines = maskSecrets(text.split(/\r?\n/), secrets);
   const from = where.column <= MAX_COLUMNS ? 0 : where.column - 1 - MAX_COLUMNS / 2;
   if (lines[where.line - 1] === undefined) return undefined;
+
   const first = Math.max(1, where.line - LINES_BEFORE);
   const last = Math.min(lines.length, where.line + LINES_AFTER);
   const width = String(last).length;
   const shown: string[] = [];
+
   for (let number = first; number <= last; number += 1) {
     shown.push(
       `${number === where.line ? '>' : ' '} ${String(number).padStart(width)} | ${cropLine(lines[number - 1] ?? '', from)}`.trimEnd(),
@@ -26,6 +28,7 @@ export function codeFrame(
     if (number === where.line)
       shown.push(`  ${' '.repeat(width)} | ${' '.repeat(where.column - 1 - from + (from > 0 ? 1 : 0))}^`);
   }
+
   return shown.join('\n');
 }
 
@@ -51,6 +54,7 @@ function maskSecrets(lines: readonly string[], secrets: readonly SourcePosition[
     for (let below = line; below < lines.length && indentOf(lines[below] ?? '') > margin; below += 1)
       result[below] = `${' '.repeat(margin + 2)}(hidden)`;
   }
+
   return result;
 }
 

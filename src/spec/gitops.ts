@@ -148,6 +148,7 @@ export interface GitOpsCredential {
 export function gitOpsCredentials(cluster: Cluster): readonly GitOpsCredential[] {
   const { argocd, flux } = gitOpsOf(cluster);
   const { repo = '', credentials = {} }: RepositoryWants = argocd ?? flux ?? {};
+
   // Over SSH, Flux takes `password` as the key's passphrase.
   const keyKind = flux?.credentials?.password === undefined ? 'ssh-key' : 'ssh-key-with-passphrase';
   return [

@@ -24,6 +24,7 @@ test('`networkOf` clears the host bits and overlaps its input, and `overlaps` is
     fc.property(cidr, cidr, (left, right) => {
       const [one, two] = [parseCidr(left), parseCidr(right)];
       if (one === undefined || two === undefined) return false;
+
       const network = parseCidr(networkOf(one));
       return (
         network !== undefined &&

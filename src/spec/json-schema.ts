@@ -32,6 +32,7 @@ export function clusterJsonSchemaText(): string {
 /** Gives each key the description and default of its reference entry. A shared definition is described where it is first used. */
 function withDescriptions(root: Json): Json {
   if (!isRecord(root) || !isRecord(root['definitions'])) return root;
+
   const { definitions: plain, ...top } = root;
   const entries = new Map(schemaKeys().map(({ path, entry }) => [path, KEYS[entry]]));
   const definitions: Record<string, Json> = { ...plain };
@@ -48,8 +49,10 @@ function withDescriptions(root: Json): Json {
       const prefix = path === '' ? '' : `${path}.`;
       return Object.fromEntries(Object.entries(value).map(([key, one]) => [key, describeKey(one, prefix + key)]));
     }
+
     if (keyword === 'items') return walk(value, `${path}[]`);
     if (keyword === 'additionalProperties') return walk(value, `${path}.NAME`);
+
     return Array.isArray(value) && keyword.endsWith('Of') ? value.map((one) => walk(one, path)) : value;
   };
   const walk = (schema: Json, path: string): Json => {
@@ -60,6 +63,7 @@ function withDescriptions(root: Json): Json {
     return Object.fromEntries(Object.entries(schema).map(([keyword, value]) => [keyword, below(keyword, value, path)]));
   };
   const whole = walk(top, '');
+
   return isRecord(whole) ? { ...whole, definitions } : root;
 }
 
@@ -67,11 +71,14 @@ function withDescriptions(root: Json): Json {
 function withLayeringSyntax(schema: Json): Json {
   if (Array.isArray(schema)) return schema.map(withLayeringSyntax);
   if (!isRecord(schema)) return schema;
+
   const inner = Object.fromEntries(Object.entries(schema).map(([key, value]) => [key, withLayeringSyntax(value)]));
   const { properties, required } = inner;
   if (!isRecord(properties)) return inner;
+
   const needed = Array.isArray(required) ? required : [];
   const extended: Record<string, Json> = {};
+
   for (const [key, value] of Object.entries(properties)) {
     const known =
       key === 'hardware' ? withHardwareCompletions(value) : key === 'features' ? withFeatures(value) : value;
@@ -79,15 +86,18 @@ function withLayeringSyntax(schema: Json): Json {
     if (!needed.includes(key) && key !== 'extends' && isList(value))
       extended[`${key}+`] = { ...(isRecord(known) ? known : {}), description: `Appends to the inherited \`${key}\`.` };
   }
+
   return { ...inner, properties: extended };
 }
 
 function nullable(schema: Json): Json {
   if (!isRecord(schema)) return schema;
+
   const { description, anyOf, ...rest } = schema;
   const descriptionField = description === undefined ? {} : { description };
   if (typeof schema['type'] === 'string' && schema['enum'] === undefined && schema['const'] === undefined)
     return { ...schema, type: [schema['type'], 'null'] };
+
   const branches =
     Array.isArray(anyOf) && Object.keys(rest).length === 0 ? anyOf : [anyOf === undefined ? rest : { ...rest, anyOf }];
   return { ...descriptionField, anyOf: [...branches, { type: 'null' }] };
@@ -151,6 +161,7 @@ function asJson(value: unknown): Json {
     return value;
   if (Array.isArray(value)) return value.map(asJson);
   if (typeof value !== 'object') return null;
+
   return Object.fromEntries(
     Object.entries(value)
       .filter(([, item]) => item !== undefined)

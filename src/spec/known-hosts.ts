@@ -29,6 +29,7 @@ export function hostKeysIn(text: string, server: Server): readonly HostKey[] {
   const entries = entriesOf(text);
   const revoked = new Set(entries.filter(({ marker }) => marker === '@revoked').map(({ key }) => key));
   const own = entries.filter((one) => one.marker === undefined && !revoked.has(one.key) && isFor(one, server));
+
   return [...new Map(own.map((one) => [one.key, one])).values()]
     .filter(isWhole)
     .map(({ type, key }) => {
@@ -46,16 +47,20 @@ export function knownHostsProblem(text: string, server: Server, use: 'picked' | 
   const hint = `Give the lines that \`ssh-keyscan ${keyscanArguments(server).join(' ')}\` prints, after you have checked them.`;
   const certain = (message: string): RepositoryProblem => ({ message, hint, isCertain: true });
   if (use === 'sent' && Buffer.byteLength(text) > MAX_SENT_BYTES) return certain('is larger than 1 MiB');
+
   const entries = entriesOf(text);
   const own = entries.filter((one) => isFor(one, server));
   if (own.length === 0 && entries.some(({ type }) => type.startsWith('AAAA')))
     return certain('has a key without a host name before it');
+
   const damaged = (use === 'sent' ? entries : own).find((one) => !isWhole(one));
   if (damaged !== undefined) return certain(`has no whole key in line ${damaged.number}: it may be cut off or wrapped`);
+
   const { length } = hostKeysIn(text, server);
   if (use === 'picked' && length > MAX_KEYS) return certain(`has more than ${MAX_KEYS} keys of ${nameOf(server)}`);
   if (length > 0 || (use === 'sent' && own.some(({ marker }) => marker === '@cert-authority'))) return undefined;
   if (own.length > 0) return certain(`has only revoked keys or certificate authorities for ${nameOf(server)}`);
+
   const hasOtherPort = entries.some(
     (one) => isFor(one, { ...server, port: '' }) || one.names.includes(`[${bareHost(server)}]:`),
   );
@@ -88,6 +93,7 @@ function isFor({ names }: Entry, server: Server): boolean {
   const [, salt, hash] = /^\|1\|([^|]+)\|(.+)$/.exec(names) ?? [];
   if (salt !== undefined)
     return createHmac('sha1', Buffer.from(salt, 'base64')).update(nameOf(server)).digest('base64') === hash;
+
   const [host, port] = [bareHost(server), server.port || '22'];
   // Go's reader also takes the last two spellings.
   const spellings = [nameOf(server), `[${host}]:${port}`, `${host}:${port}`];
@@ -95,6 +101,7 @@ function isFor({ names }: Entry, server: Server): boolean {
     .toLowerCase()
     .split(',')
     .filter((pattern) => spellings.some((name) => matches(pattern.replace(/^!/, ''), name)));
+
   return matching.length > 0 && !matching.some((pattern) => pattern.startsWith('!'));
 }
 
@@ -109,6 +116,7 @@ function matches(pattern: string, name: string): boolean {
         ? Array.from({ length: name.length - first + 1 }, (_, more) => first + more)
         : ends.filter((at) => at < name.length && (sign === '?' || sign === name[at])).map((at) => at + 1);
   }
+
   return ends.includes(name.length);
 }
 

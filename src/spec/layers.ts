@@ -70,12 +70,14 @@ export function resolveNodes(tree: MapTree): ResolvedNodes {
   checkClasses(tree, findings);
   const nodes = treeAt(tree, ['nodes']);
   const entries = new Map<string, Entry>();
+
   for (const [name, entry] of nodes?.kind === 'map' ? nodes.entries : []) {
     const node = entry.value;
     if (node.kind !== 'map') {
       entries.set(name, entry);
       continue;
     }
+
     const chain = classChain(tree, node, { findings, classless, node: name });
     classes.set(name, chain);
     const mergedNode = mergeNodeLayers(tree, chain, node);
@@ -84,18 +86,22 @@ export function resolveNodes(tree: MapTree): ResolvedNodes {
     entries.set(name, { keyWhere: entry.keyWhere, value: finalizeMap(mergedNode, nulls.note) });
     findings.push(...replacedLists([tree, ...classLayers(tree, chain), node]));
   }
+
   // Nulls in a class are checked through the nodes that use the class.
   const rest = finalizeMap(withoutKeys(tree, ['classes', 'nodes']), nulls.note);
   const settled = new Map(rest.entries);
+
   for (const key of ['classes', 'nodes']) {
     const entry = tree.entries.get(key);
     if (entry?.value.kind !== 'map') continue;
+
     const value =
       key === 'nodes'
         ? finalizeMap({ ...entry.value, entries }, nulls.note)
         : finalizeMap(entry.value, () => undefined);
     settled.set(key, { keyWhere: entry.keyWhere, value });
   }
+
   return {
     tree: { ...rest, entries: settled },
     classes,
@@ -119,6 +125,7 @@ class NullTracker {
   ineffectiveNullFindings(): readonly Finding[] {
     return [...this.#all].flatMap(([place, { key, where }]) => {
       if (this.#removing.has(place)) return [];
+
       const message = `\`${key}\` is empty, which removes an inherited value, but nothing is inherited`;
       return [
         {
@@ -156,6 +163,7 @@ function readFileLayer(readContext: ReadContext, layer: FileLayer): MapTree | un
     });
     return undefined;
   }
+
   const text = readContext.readFile(path);
   if (text === undefined) {
     const hint = layer.isBase
@@ -167,13 +175,17 @@ function readFileLayer(readContext: ReadContext, layer: FileLayer): MapTree | un
       hint,
       ...place,
     });
+
     return undefined;
   }
+
   const parsed = parseTree(path, text, layer.isBase ? { kind: 'base', file: path } : { kind: 'cluster' });
   readContext.findings.push(...parsed.findings);
   if (parsed.tree === undefined) return undefined;
+
   reportSetAndAppendConflicts(parsed.tree, readContext.findings);
   let under: MapTree | undefined;
+
   for (const base of basesOf(parsed.tree)) {
     const basePath = join(dirname(path), base.path);
     const tree = readFileLayer(readContext, {
@@ -184,6 +196,7 @@ function readFileLayer(readContext: ReadContext, layer: FileLayer): MapTree | un
     });
     if (tree !== undefined) under = under === undefined ? tree : mergeTrees(under, tree);
   }
+
   const own = withoutKeys(parsed.tree, ['extends']);
   return under === undefined ? own : mergeTrees(under, own);
 }
@@ -191,6 +204,7 @@ function readFileLayer(readContext: ReadContext, layer: FileLayer): MapTree | un
 function basesOf(tree: MapTree): readonly { readonly path: string; readonly where: SourcePosition }[] {
   const written = treeAt(tree, ['extends']);
   const items: readonly Tree[] = written === undefined ? [] : written.kind === 'list' ? written.items : [written];
+
   return items.flatMap((item) =>
     item.kind === 'scalar' && typeof item.value === 'string'
       ? [{ path: item.value, where: item.origin.where ?? fallbackPosition(tree) }]
@@ -202,10 +216,12 @@ function basesOf(tree: MapTree): readonly { readonly path: string; readonly wher
 function reportSetAndAppendConflicts(tree: Tree, findings: Finding[]): void {
   if (tree.kind === 'list') for (const item of tree.items) reportSetAndAppendConflicts(item, findings);
   if (tree.kind !== 'map') return;
+
   for (const [key, entry] of tree.entries) {
     reportSetAndAppendConflicts(entry.value, findings);
     const plain = plainKey(key);
     if (plain === key || !tree.entries.has(plain)) continue;
+
     const message = `\`${plain}\` and \`${key}\` are in the same map: one replaces what is inherited, the other appends to it`;
     findings.push({
       ...byRule('set-and-appended'),
@@ -234,10 +250,13 @@ function classLayers(tree: MapTree, chain: readonly string[]): readonly MapTree[
 function checkClasses(tree: MapTree, findings: Finding[]): void {
   const classes = treeAt(tree, ['classes']);
   if (classes?.kind !== 'map') return;
+
   for (const [name, { value }] of classes.entries) {
     if (value.kind !== 'map') continue;
+
     const parent = treeAt(value, ['extends']);
     if (parent?.kind !== 'scalar' || parent.value === null) continue;
+
     const where = parent.origin.where ?? fallbackPosition(tree);
     if (!classes.entries.has(String(parent.value))) {
       findings.push(unknownClass(tree, String(parent.value), { where, who: `class \`${name}\`` }));
@@ -258,8 +277,10 @@ function classChain(
 ): readonly string[] {
   const written = treeAt(node, ['class']);
   if (written?.kind !== 'scalar' || written.value === null) return [];
+
   const name = String(written.value);
   if (treeAt(tree, ['classes', name]) !== undefined) return chainFrom(tree, name).names;
+
   const where = written.origin.where ?? fallbackPosition(tree);
   context.findings.push({
     ...unknownClass(tree, name, { where, who: `node \`${context.node}\`` }),
@@ -267,6 +288,7 @@ function classChain(
   });
   const guess = nearest(name, classNames(tree));
   if (guess === undefined) context.classless.add(context.node);
+
   return guess === undefined ? [] : chainFrom(tree, guess).names;
 }
 
@@ -274,6 +296,7 @@ function classChain(
 function chainFrom(tree: MapTree, start: string): { readonly names: readonly string[]; readonly isCircle: boolean } {
   const names: string[] = [];
   let current: string | undefined = start;
+
   while (current !== undefined) {
     if (names.includes(current)) return { names, isCircle: true };
     if (treeAt(tree, ['classes', current]) === undefined) break;
@@ -281,6 +304,7 @@ function chainFrom(tree: MapTree, start: string): { readonly names: readonly str
     const parent: Tree | undefined = treeAt(tree, ['classes', current, 'extends']);
     current = parent?.kind === 'scalar' && parent.value !== null ? String(parent.value) : undefined;
   }
+
   return { names, isCircle: false };
 }
 
@@ -293,6 +317,7 @@ function unknownClass(
   const guess = nearest(name, known);
   const hint =
     guess === undefined ? `Classes of this file: ${known.join(', ') || 'none'}.` : `Did you mean \`${guess}\`?`;
+
   return {
     ...byRule('unknown-class'),
     message: `${at.who} inherits from class \`${name}\`, which does not exist`,

@@ -51,12 +51,14 @@ test('any file content gives a cluster or findings, and every position is inside
     fc.asyncProperty(fc.oneof(mutated(SOUND), mutated(DESIGN), fc.string()), async (text) => {
       const { findings, cluster } = await load(text);
       const lines = text.split(/\r?\n/);
+
       for (const { where } of findings) {
         if (where === undefined) continue;
         expect(where.line).toBeGreaterThanOrEqual(1);
         expect(where.line).toBeLessThanOrEqual(lines.length + 1);
         expect(where.column).toBeGreaterThanOrEqual(1);
       }
+
       expect(cluster !== undefined || findings.length > 0).toBe(true);
     }),
     { numRuns: 150 },

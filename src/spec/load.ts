@@ -41,12 +41,14 @@ export async function loadCluster(options: LoadOptions): Promise<LoadResult> {
     const inOrder = (findings: readonly Finding[]): readonly Finding[] => framed(findings, sources);
     return { findings: inOrder(found), framed: inOrder };
   }
+
   // When a base file could not be read, its values are unknown, not missing.
   const isWholeFile = !hasErrors(layers.findings);
   const checked = checkDocument(layers.tree).issues.filter(
     ({ finding }) => isWholeFile || finding.rule !== 'missing-key',
   );
   const correctedTree = withMistakesCorrected(layers.tree, checked);
+
   // Validate again, because a misspelt key can hide an invalid value. Keys missing now were removed as invalid and are already reported.
   const hiddenBefore =
     checked.length === 0
@@ -62,10 +64,12 @@ export async function loadCluster(options: LoadOptions): Promise<LoadResult> {
   );
   if (isWholeFile) found.push(...assembled.findings);
   const isWhole = !hasErrors(found);
+
   if (assembled.cluster !== undefined) {
     const { lintCluster } = await import('./lint/registry.ts');
     found.push(...lintCluster(assembled.cluster));
   }
+
   const hidden = mistakes.flatMap(({ isHidden, finding }) =>
     isHidden === true && finding.where ? [finding.where] : [],
   );
@@ -79,6 +83,7 @@ export async function loadCluster(options: LoadOptions): Promise<LoadResult> {
       hidden,
     );
   found.push(...invisibleCharacterFindings(sources, found));
+
   return {
     ...(isWhole && assembled.cluster && { cluster: assembled.cluster }),
     ...(assembled.cluster && { understood: assembled.cluster }),
@@ -161,6 +166,7 @@ async function makeCluster(
       ],
     };
   }
+
   const assembled = assembleCluster({
     file: options.path,
     document,
@@ -170,6 +176,7 @@ async function makeCluster(
     readFile: options.readRecorded,
     readThirdPartyFile: options.readFile,
   });
+
   return {
     cluster: { ...assembled.cluster, filesRead: () => [...options.sources.keys()] },
     classless: resolved.classless,
@@ -190,6 +197,7 @@ function framed(
   });
   const files = [...sources.keys()];
   const secrets = [...hidden, ...unique.flatMap(({ rule, where }) => (where && isSecretRule(rule) ? [where] : []))];
+
   return unique
     .toSorted((left, right) => comparePlaces(files, left, right))
     .map((finding) => {
@@ -202,6 +210,7 @@ function framed(
               finding.where,
               secrets.filter(({ file }) => file === finding.where?.file),
             );
+
       return frame === undefined ? finding : { ...finding, frame };
     });
 }

@@ -18,9 +18,11 @@ export function mergeTrees(under: MapTree, over: MapTree): MapTree {
       appendEntry(entries, plain, { over: entry, isExact: entries.has(plain) || key === plain });
       continue;
     }
+
     entries.delete(`${plain}+`);
     entries.set(plain, { keyWhere: entry.keyWhere, value: mergeValues(below?.value, entry.value) });
   }
+
   return { kind: 'map', entries, origin: over.origin };
 }
 

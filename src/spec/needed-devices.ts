@@ -21,6 +21,7 @@ export function neededDevices(cluster: Cluster, node: NodeSpec): readonly Needed
   const ofFeatures = featuresOf(cluster, node).flatMap(({ definition, use }) =>
     neededBy('features', definition.name, probesOfFeature(definition, use)),
   );
+
   return [...ofHardware, ...ofFeatures];
 }
 

@@ -90,11 +90,13 @@ export function installedFeatures(cluster: Cluster): readonly InstalledFeature[]
   return inDependencyOrder(cluster.features).flatMap((feature) => {
     const wants = addonInstallOptions(feature.options);
     if (wants === undefined) return [];
+
     const found = cluster.nodes.flatMap((node) =>
       featuresOf(cluster, node).filter(({ feature: own }) => own.name === feature.name),
     );
     const [first, ...rest] = found;
     if (first?.definition.addon === undefined) return [];
+
     const { definition } = first;
     const uses = [first.use, ...rest.map(({ use }) => use)] as const;
     return [{ name: feature.name, definition, addon: first.definition.addon([...uses]), wants, uses }];
@@ -152,6 +154,7 @@ function inDependencyOrder(features: readonly Feature[]): readonly Feature[] {
     ordered.push(feature);
   };
   for (const feature of features) visit(feature, []);
+
   return ordered;
 }
 
@@ -254,6 +257,7 @@ export function featureImage(cluster: Cluster, node: NodeSpec): FeatureImageNeed
     of: (image: (typeof images)[number]['image']) => readonly Value[],
   ): readonly FeatureContribution<Value>[] =>
     images.flatMap(({ feature, image }) => of(image).map((value) => ({ value, feature })));
+
   return {
     extensions: contributions(({ extensions = [] }) => extensions),
     kernelArgs: contributions(({ kernelArgs = [] }) => kernelArgs),
@@ -294,9 +298,11 @@ export function withSecrets(cluster: Cluster, valueOf: (secret: FeatureSecret) =
       };
       const replaceAll = (inner: FeatureOptions, path: readonly string[]): FeatureOptions =>
         Object.fromEntries(Object.entries(inner).map(([key, value]) => [key, replace(value, [...path, key])]));
+
       return replaceAll(map, []);
     };
     if (ofNodes === undefined) return { name, options: filled(options) };
+
     const own = Object.entries(ofNodes).map(([node, said]) => [node, filled(said, node)] as const);
     return { name, options: filled(options), ofNodes: Object.fromEntries(own) };
   });

@@ -30,9 +30,11 @@ export function volumesToRender(node: NodeSpec): readonly VolumeToRender[] {
 function withPatches(node: NodeSpec): readonly VolumeToRender[] {
   const patches = node.patches.filter(({ text }) => text.includes('VolumeConfig'));
   const volumes = new Map<string, VolumeToRender>(node.volumes.map((one) => [`${one.kind}/${one.name}`, one]));
+
   for (const document of createPatchReader()({ ...node, patches }).documents) {
     const [kind, name] = [kindOfDocument(document.kind), document.name];
     if (kind === undefined || kind === 'external' || name === undefined) continue;
+
     const key = `${kind}/${name}`;
     if (document.value['$patch'] === 'delete') volumes.delete(key);
     else
@@ -41,6 +43,7 @@ function withPatches(node: NodeSpec): readonly VolumeToRender[] {
         applyVolumePatch(volumes.get(key) ?? { name, kind, grow: false, disk: {}, isFromPatch: true }, document),
       );
   }
+
   const all = [...volumes.values()];
   return all.map((one) =>
     takesItsDisk(one, all, node) ? { ...one, minSizeBytes: WHOLE_DISK_MIN_BYTES, grow: one.neverGrows !== true } : one,
@@ -54,6 +57,7 @@ function takesItsDisk(volume: VolumeToRender, all: readonly VolumeToRender[], { 
   if ((volume.minSizeBytes ?? volume.maxSizeBytes ?? volume.relativeMaxSize) !== undefined) return false;
   if (Object.keys(disk).length === 0 || /(?<!!\s*)\bsystem_disk\b(?!\s*==\s*false)/.test(disk.match ?? ''))
     return false;
+
   const others = [install.disk, ...all.filter((other) => other !== volume).map((other) => other.disk)];
   const textOf = (selector: object = {}): string => JSON.stringify(selector, Object.keys(selector).toSorted());
   return !others.map(textOf).includes(textOf(disk));
@@ -64,6 +68,7 @@ function applyVolumePatch(volume: VolumeToRender, { value }: PatchDocument): Vol
   const match = valueAt(diskSelector, 'match');
   const [minSizeBytes, maxSizeBytes] = [minSize, maxSize].map((size) => parseSize(String(size)));
   const { maxSizeBytes: _bytes, relativeMaxSize: _relative, ...unbounded } = volume;
+
   return {
     ...(maxSize === undefined ? volume : unbounded),
     ...(minSizeBytes !== undefined && { minSizeBytes }),

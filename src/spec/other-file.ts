@@ -121,6 +121,7 @@ function textKind(text: string): FileKind | undefined {
   const has = (...keys: readonly string[]): boolean =>
     keys.every((key) => new RegExp(`${start}"?${key}"?:`, 'm').test(text));
   if (has('terraform_version')) return has('format_version') ? 'terraform-json' : 'terraform-state';
+
   // A bundle may have a section `ichor`, too.
   if (has('trustdinfo', 'certs')) return 'bundle';
   if (has('ichor')) return 'cluster';
@@ -128,11 +129,13 @@ function textKind(text: string): FileKind | undefined {
   if (has('clusterName', 'nodes') && /\b(hostname|ipAddress)"?:/.test(text)) return 'talhelper';
   if (has('clusters', 'contexts')) return 'kubeconfig';
   if (has('talos') && /^kind: Cluster\s*$/m.test(text)) return 'omni';
+
   const isTalosconfig = has('context', 'contexts');
   const isResource = has('metadata', 'spec') && text.includes('MachineConfigs.config.talos.dev');
   if (!isTalosconfig && !isResource && !has('version', 'machine')) return undefined;
   if (has('sops') && text.includes('ENC[')) return 'encrypted';
   if (isTalosconfig) return text.includes('siderov1') && !/\bcrt"?:/.test(text) ? 'omni' : 'talosconfig';
   if (/type"?: *["']?(controlplane|init)\b/.test(text)) return 'controlplane';
+
   return /type"?: *["']?(worker|join)\b/.test(text) ? 'worker' : undefined;
 }

@@ -57,15 +57,19 @@ export function parseTree(file: string, text: string, outer: Layer): ParsedFile 
     const where = { file, line: 1, column: 1 };
     return { findings: [{ ...byRule('other-file'), message, hint: other.hint, where }] };
   }
+
   const parseContext: ParseContext = { file, text, lines, document, outer };
   const findings: Finding[] = [];
   const broken = document.errors.filter((error) => error.code !== 'DUPLICATE_KEY');
   const [first] = broken;
+
   // Errors after the first are most often caused by the first.
   if (first !== undefined) return { findings: [syntaxFinding(parseContext, first)] };
+
   for (const error of document.errors) findings.push(syntaxFinding(parseContext, error));
   const aliasFindings = unresolvedAliasFindings(parseContext);
   if (aliasFindings.length > 0) return { findings: aliasFindings };
+
   const root = document.contents;
   if (!isMap(root)) {
     const message =
@@ -74,8 +78,10 @@ export function parseTree(file: string, text: string, outer: Layer): ParsedFile 
         : `${file} is not a cluster file: expected keys such as \`name:\` and \`nodes:\``;
     const hint = 'Create a cluster file with `ichor init`, then edit it.';
     findings.push({ ...byRule('yaml-syntax'), message, hint, where: { file, line: 1, column: 1 } });
+
     return { findings };
   }
+
   return { tree: mapTree(parseContext, root, []), findings };
 }
 
@@ -90,6 +96,7 @@ function unresolvedAliasFindings(parseContext: ParseContext): readonly Finding[]
       findings.push({ ...byRule('yaml-syntax'), message, where });
     },
   });
+
   return findings;
 }
 
@@ -103,12 +110,14 @@ function syntaxFinding(
     const message = 'this key appears twice in the same map; only one value can apply';
     return { severity: 'error', rule, message, where };
   }
+
   if (error.code === 'MULTIPLE_DOCS') {
     const message = 'a cluster file is one YAML document, and a second one begins here';
     const hint =
       'Use one file per cluster, with a shared base file (`extends`); Talos documents belong under `patches`.';
     return { severity: 'error', rule, message, hint, where };
   }
+
   const { line, column, message, hint } = describeYamlError(parseContext.text, error);
   return { severity: 'error', rule, message, hint, where: { file: where.file, line, column } };
 }
@@ -131,6 +140,7 @@ function treeOf(parseContext: ParseContext, node: unknown, path: Path): Tree {
     const target = node.resolve(parseContext.document);
     return target === undefined ? nullAt(parseContext, node, path) : treeOf(parseContext, target, path);
   }
+
   if (isMap(node)) return mapTree(parseContext, node, path);
   if (isSeq(node)) {
     const items = isPatchList(path)
@@ -138,8 +148,10 @@ function treeOf(parseContext: ParseContext, node: unknown, path: Path): Tree {
       : node.items.map((item, index) => treeOf(parseContext, item, [...path, index]));
     return { kind: 'list', items, origin: originAt(parseContext, node, path) };
   }
+
   if (isScalar(node))
     return { kind: 'scalar', value: scalarOf(node.value), origin: originAt(parseContext, node, path) };
+
   return { kind: 'scalar', value: null, origin: { layer: layerOf(parseContext.outer, path) } };
 }
 
@@ -157,12 +169,14 @@ function scalarOf(value: unknown): ScalarValue {
 function mapTree(parseContext: ParseContext, map: YAMLMap, path: Path): MapTree {
   const entries = new Map<string, Entry>();
   const inherited = new Map<string, Entry>();
+
   for (const pair of map.items) {
     const key = keyOf(pair);
     if (key === '<<') {
       for (const [name, entry] of mergedIn(parseContext, pair, path)) inherited.set(name, entry);
       continue;
     }
+
     const childPath = [...path, key];
     const keyWhere = positionOf(parseContext, isScalar(pair.key) ? (pair.key.range?.[0] ?? 0) : (map.range?.[0] ?? 0));
     const value = treeOf(parseContext, pair.value, childPath);
@@ -170,6 +184,7 @@ function mapTree(parseContext: ParseContext, map: YAMLMap, path: Path): MapTree 
       value.origin.where === undefined ? { ...value, origin: { ...value.origin, where: keyWhere } } : value;
     entries.set(key, { keyWhere, value: placed });
   }
+
   return { kind: 'map', entries: new Map([...inherited, ...entries]), origin: originAt(parseContext, map, path) };
 }
 
@@ -183,9 +198,11 @@ function mergedIn(parseContext: ParseContext, pair: Pair, path: Path): ReadonlyM
   const value = treeOf(parseContext, pair.value, path);
   const maps = value.kind === 'list' ? value.items.toReversed() : [value];
   const entries = new Map<string, Entry>();
+
   for (const map of maps) {
     if (map.kind === 'map') for (const [key, entry] of map.entries) entries.set(key, entry);
   }
+
   return entries;
 }
 
@@ -197,18 +214,22 @@ function patchTree(parseContext: ParseContext, item: unknown, path: Path): Tree 
   if (isScalar(item) && typeof item.value === 'string') {
     const isBlock = item.type === 'BLOCK_LITERAL' || item.type === 'BLOCK_FOLDED';
     const origin = originAt(parseContext, item, path);
+
     return {
       kind: 'scalar',
       value: item.value,
       origin: isBlock ? { ...origin, where: blockStart(parseContext, item.range?.[0] ?? 0) } : origin,
     };
   }
+
   if (!isMap(item) && !isSeq(item)) return treeOf(parseContext, item, path);
+
   const start = item.range?.[0] ?? 0;
   const source = parseContext.text.slice(start, item.range?.[1] ?? start);
   const origin = originAt(parseContext, item, path);
   if (source.includes('*') && hasAlias(item))
     return { kind: 'scalar', value: stringify(plainYaml(parseContext.document, item), { compat: 'yaml-1.1' }), origin };
+
   const value = dedent(source, parseContext.lines.linePos(start).col - 1);
   return { kind: 'scalar', value, origin, written: writtenPatch(parseContext, item) };
 }
@@ -233,8 +254,10 @@ export function offsetIn(root: Node | null, path: Path): number {
     const ancestorPath = path.slice(0, length);
     const parent: unknown = length === 1 ? root : root.getIn(ancestorPath.slice(0, -1), true);
     if (!isCollection(parent)) continue;
+
     const pair: unknown = parent.items.find((item) => isPair(item) && String(item.key) === String(ancestorPath.at(-1)));
     if (isPair(pair) && isNode(pair.key)) return pair.key.range?.[0] ?? 0;
+
     const node: unknown = root.getIn(ancestorPath, true);
     if (isNode(node)) return node.range?.[0] ?? 0;
   }

@@ -59,6 +59,7 @@ export function factsOf(patch: Patch): PatchFacts {
     const found = documentOf(patch, patch.written);
     return { documents: found === undefined ? [] : [found], broken };
   }
+
   const lines = new LineCounter();
   for (const document of readYamlDocuments(patch.text, { lineCounter: lines, prettyErrors: false, merge: true })) {
     const error = document.errors[0];
@@ -66,12 +67,14 @@ export function factsOf(patch: Patch): PatchFacts {
       broken.push(brokenPatch(patch, error));
       continue;
     }
+
     const found = documentOf(patch, {
       value: plainYaml(document),
       place: (path) => placeIn(patch, lines, offsetIn(document.contents, path)),
     });
     if (found !== undefined) documents.push(found);
   }
+
   return { documents, broken };
 }
 
@@ -85,6 +88,7 @@ function brokenPatch(patch: Patch, error: YAMLParseError): BrokenPatch {
 function documentOf(patch: Patch, { value, place }: WrittenPatch): PatchDocument | undefined {
   if (Array.isArray(value)) return { kind: 'v1alpha1', value: fromOperations(value), patch, place: () => place([]) };
   if (!isRecord(value)) return undefined;
+
   const { kind, name } = value;
   return {
     kind: typeof kind === 'string' ? kind : 'v1alpha1',
@@ -110,6 +114,7 @@ function fromOperations(operations: readonly unknown[]): Readonly<Record<string,
     const path = valueAt(operation, 'path');
     const op = valueAt(operation, 'op');
     if (typeof path !== 'string' || (op !== 'add' && op !== 'replace')) continue;
+
     place(
       root,
       path
@@ -119,6 +124,7 @@ function fromOperations(operations: readonly unknown[]): Readonly<Record<string,
       valueAt(operation, 'value'),
     );
   }
+
   return root;
 }
 
@@ -129,11 +135,13 @@ function place(root: Record<string, unknown>, path: readonly string[], value: un
     root[key] = value;
     return;
   }
+
   if (rest.length === 1 && /^(-|\d+)$/.test(rest[0] ?? '')) {
     const list = root[key];
     root[key] = [...(Array.isArray(list) ? list : []), value];
     return;
   }
+
   const child: Record<string, unknown> = { ...mapAt(root, key) };
   place(child, rest, value);
   root[key] = child;

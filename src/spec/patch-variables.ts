@@ -15,8 +15,10 @@ export function variablesIn(resolved: readonly ResolvedFeature[]): ReadonlyMap<s
 /** Substitutes variables inside scalars, so that YAML syntax in a value cannot change the patch's structure. */
 export function filledPatch(text: string, variables: ReadonlyMap<string, string>): string {
   if (variables.size === 0 || ![...variables.keys()].some((name) => text.includes(`\${${name}}`))) return text;
+
   const documents = parseAllDocuments(text, { prettyErrors: false, customTags: scalarsAsWritten });
   if ('empty' in documents || documents.some(({ errors }) => errors.length > 0)) return text;
+
   for (const document of documents)
     visit(document, {
       Scalar: (_, node) => {
@@ -28,6 +30,7 @@ export function filledPatch(text: string, variables: ReadonlyMap<string, string>
         delete node.source;
       },
     });
+
   return documents.map((document) => document.toString({ lineWidth: 0, directives: false })).join('---\n');
 }
 
@@ -44,6 +47,7 @@ export function withNodeValues(node: NodeSpec): NodeSpec {
       ? { text: filledPatch(patch.text, values), origin: patch.origin, isOfNode: true }
       : patch,
   );
+
   return { ...node, patches };
 }
 

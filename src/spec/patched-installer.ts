@@ -14,6 +14,7 @@ export function ownInstaller(node: NodeSpec): string | undefined {
 export function patchedInstaller(node: NodeSpec, read: (node: NodeSpec) => PatchFacts): string | undefined {
   // Most patches set no installer, and parsing them all would dominate the time to plan images.
   if (!node.patches.some(({ text }) => text.includes('image') && /install/i.test(text))) return undefined;
+
   let found: string | undefined;
   for (const { kind, value } of read(node).documents) {
     const image =
@@ -24,5 +25,6 @@ export function patchedInstaller(node: NodeSpec, read: (node: NodeSpec) => Patch
           : undefined;
     if (typeof image === 'string' && image !== '') found = image;
   }
+
   return found;
 }

@@ -75,6 +75,7 @@ export function powerOf(written: PowerInput, file: string): PowerSpec {
     const reference = parseSecretReference(value, file);
     return reference === undefined ? [] : [[name, reference] as const];
   });
+
   return {
     ...(wol !== false && { wol: wol === true ? {} : optional('broadcast', wol.broadcast) }),
     ...(shelly && { shelly: plugOf('shelly', shelly, file) }),
@@ -97,9 +98,11 @@ export function powerOf(written: PowerInput, file: string): PowerSpec {
 export function consoleOf({ console: own, pikvm, redfish, amt, ipmi }: PowerSpec): string | undefined {
   if (own !== undefined) return own;
   if (pikvm !== undefined) return `${urlOf(pikvm)}/kvm/`;
+
   const web = redfish ?? amt;
   if (web !== undefined) return `${urlOf(web)}/`;
   if (ipmi === undefined) return undefined;
+
   const port = ipmi.port === PORTS.ipmi.plain ? '' : ` -p ${ipmi.port}`;
   return `ipmitool -I lanplus -H ${ipmi.host}${port} -U ${ipmi.login?.username ?? 'USER'} -a sol activate`;
 }
@@ -134,6 +137,7 @@ function deviceOf(
   const { address, credentials, fingerprint, ca, insecure, system, cipherSuite } = written;
   const pair = typeof credentials === 'object' && 'username' in credentials ? credentials : undefined;
   const secret = parseSecretReference(pair?.password ?? credentials, file);
+
   return {
     ...parseDeviceAddress(kind, address),
     ...(secret && { login: { ...optional('username', pair?.username), secret } }),

@@ -43,6 +43,7 @@ export function withRenovateComments(text: string, comments: ReadonlyMap<number,
     if (comment === undefined || commented.has(index) || versions?.length !== 1) return line;
     return `${/^ */.exec(line)?.[0] ?? ''}${comment}${newline}${line}`;
   });
+
   return lines.join('\n');
 }
 

@@ -11,19 +11,24 @@ export function replacedLists(layers: readonly MapTree[]): readonly Finding[] {
   return LISTS.flatMap((path) => {
     const findings: Finding[] = [];
     let inherited: readonly string[] = [];
+
     for (const layer of layers) {
       const list = treeAt(layer, path);
       if (list?.kind !== 'list') continue;
+
       const own = list.items.flatMap(textOf);
       if (isAppended(layer, path)) {
         inherited = [...inherited, ...own];
         continue;
       }
+
       const lost = inherited.filter((item) => !own.includes(item));
       inherited = own;
       const where = keyWhereAt(layer, path);
+
       // An empty list can only be meant to drop all entries, so it is not reported.
       if (lost.length === 0 || own.length === 0 || where === undefined) continue;
+
       const key = path.at(-1) ?? '';
       findings.push({
         ...byRule('list-replaced'),
@@ -32,6 +37,7 @@ export function replacedLists(layers: readonly MapTree[]): readonly Finding[] {
         where,
       });
     }
+
     return findings;
   });
 }

@@ -33,6 +33,7 @@ export function tokenInUrl(): IchorError {
 /** Reads what a person has pasted, and refuses what Flux could not clone. No error quotes the text, which may contain a token. */
 export function parseRepositoryUrl(pasted: string): RepositoryUrl {
   if (pasted.length > MAX_LENGTH) throw notUrl(`it has more than ${MAX_LENGTH} characters`);
+
   const text = pasted
     .trim()
     .replace(/^git clone\s+/, '')
@@ -40,11 +41,14 @@ export function parseRepositoryUrl(pasted: string): RepositoryUrl {
     .replace(/^(https?:\/\/[^/]+\/[^?#]*)[?#].*/i, '$1');
   const repository = repositoryAt(text);
   if (repository === undefined) throw notUrl(whyNoUrl(text));
+
   const { username } = repository;
   // Servers also take a token in place of the user's name. Those of Azure DevOps have no fixed form.
   if (urlOf(text)?.password || isToken(username) || /^[A-Za-z\d]{32,}$/.test(username)) throw tokenInUrl();
+
   const problem = repositoryUrlProblem(text);
   if (problem !== undefined) throw new IchorError('invalid-input', problem.message, { hint: problem.hint });
+
   return repository;
 }
 
@@ -71,6 +75,7 @@ export interface RepositoryProblem {
 export function repositoryUrlProblem(text: string): RepositoryProblem | undefined {
   const repository = repositoryAt(text);
   if (repository === undefined) return undefined;
+
   const { host, path } = repository;
   const parts = path.split('/').length;
   const isPublic = FLAT_HOSTS.has(host) || host === 'gitlab.com';
@@ -84,12 +89,14 @@ export function repositoryUrlProblem(text: string): RepositoryProblem | undefine
       message: `in the cluster, ${host} is the pod that fetches, and not this computer`,
       hint: 'Use an address or a name at which the nodes reach the Git server.',
     };
+
   const [, port] = /^[\w.-]+@[\w.-]+:(\d{2,5})\/[^/]+\/[^/]/.exec(text) ?? [];
   if (port !== undefined && !isPublic)
     return {
       message: `Git reads ${port} in this form of URL as a folder, and not as a port`,
       hint: `Write ssh://USER@${host}:${port}/PATH for a port, or ssh://USER@${host}/${port}/PATH for a folder.`,
     };
+
   return text === text.trim() ? undefined : { message: 'the URL begins or ends with white space', hint: 'Remove it.' };
 }
 
@@ -98,14 +105,17 @@ export function repositoryAt(text: string): RepositoryUrl | undefined {
   const parsed = text.length > MAX_LENGTH ? undefined : urlOf(text);
   const protocol = (['ssh', 'https', 'http'] as const).find((one) => `${one}:` === parsed?.protocol);
   if (parsed === undefined || protocol === undefined || !/^[\w[][\w.:\]-]*$/.test(parsed.hostname)) return undefined;
+
   const { hostname: host, port } = parsed;
   const path = pathOf(parsed);
   const username = parsed.username.replaceAll('%40', '@') || 'git';
   const login = protocol === 'ssh' ? `${parsed.username || 'git'}@` : '';
   const url = `${protocol}://${login}${parsed.host}${parsed.pathname.replace(/\/+$/, '')}`;
+
   // A forge has a service account and paths with an owner, and takes both forms alike.
   const isOfForge = /^(?:git|forgejo|gogs|org-\d)/.test(username) && path.includes('/') && !path.startsWith('~/');
   const isRelative = /^[\w.-]+@[\w.-]+:[^/]/.test(text.trim()) || path.startsWith('~/');
+
   return {
     url,
     protocol,
@@ -145,10 +155,12 @@ export function pagesOf({ host, path }: RepositoryUrl): HostPages {
       fingerprints:
         'https://docs.github.com/en/authentication/keeping-your-account-and-data-secure/githubs-ssh-key-fingerprints',
     };
+
   if (host === 'gitlab.com')
     return {
       deployKeys: `https://gitlab.com/${path}/-/settings/repository`,
       fingerprints: 'https://gitlab.com/help/instance_configuration',
     };
+
   return {};
 }

@@ -27,6 +27,7 @@ function parseReferenceTarget(
   if (key === 'env') return { kind: 'env', name: content };
   if (key === 'file') return { kind: 'file', path: resolveRelativeToFile(file, content) };
   if (key !== 'sops') return undefined;
+
   const hash = content.lastIndexOf('#');
   return hash <= 0 || hash === content.length - 1
     ? undefined

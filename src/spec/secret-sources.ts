@@ -34,6 +34,7 @@ export function secretSourcesOf(cluster: Cluster): readonly SecretSource[] {
   ];
   const hasBackupJob = cluster.features.some(({ name }) => name === 'etcd-backup' || name === 'volume-backup');
   const files = new Set([...secretFilesOf(cluster), ...localManifests(cluster).map(({ place }) => place)]);
+
   return [
     ...referenceSources(sent, true),
     ...referenceSources(bucketKeys, hasBackupJob),

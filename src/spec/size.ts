@@ -7,9 +7,11 @@ const BINARY = ['B', 'KIB', 'MIB', 'GIB', 'TIB', 'PIB'];
 export function parseSize(text: string): bigint | undefined {
   const match = /^\s*(\d+)(?:\.(\d{1,9}))?\s*([KMGTP]?i?B?)\s*$/i.exec(text);
   if (match === null) return undefined;
+
   const [, whole = '', fraction = '', written = ''] = match;
   const factor = bytesPerUnit(written);
   if (factor === undefined) return undefined;
+
   const scale = 10n ** BigInt(fraction.length);
   return (BigInt(whole + fraction) * factor) / scale;
 }
@@ -34,9 +36,11 @@ const SHARE = /^-?(\d+)%$/;
 function bytesPerUnit(written: string): bigint | undefined {
   const unit = written.toUpperCase();
   if (unit === '') return 1n;
+
   const full = unit.endsWith('B') ? unit : `${unit}B`;
   const decimal = DECIMAL.indexOf(full);
   if (decimal >= 0) return 1000n ** BigInt(decimal);
+
   const binary = BINARY.indexOf(full);
   return binary >= 0 ? 1024n ** BigInt(binary) : undefined;
 }

@@ -60,6 +60,7 @@ export function renderTemplate(options: TemplateOptions): string {
     throw new IchorError('invalid-input', 'a cluster needs a control plane', {
       hint: 'Use one control plane for testing, or three for high availability.',
     });
+
   const vip = options.vip ?? (planes.length > 1 ? addressIn(subnet, OFFSETS.vip) : undefined);
   const isIpv6 = subnet.includes(':');
   const lines = [
@@ -99,6 +100,7 @@ export function renderTemplate(options: TemplateOptions): string {
     '# patches:',
     '#   - machine: { sysctls: { vm.max_map_count: "262144" } }',
   ];
+
   return `${lines.join('\n')}\n`;
 }
 
@@ -117,6 +119,7 @@ export function podNetworkLines(
   const own = parseCidr(subnet);
   const defaults = [IPV4_RANGES.pods, IPV4_RANGES.services].flatMap((range) => parseCidr(range) ?? []);
   if (!isIpv6 && !defaults.some((range) => own !== undefined && overlaps(range, own))) return lines;
+
   const { pods, services } = isIpv6 ? IPV6_RANGES : SPARE_RANGES;
   return [...lines, `  pods: ${pods}`, `  services: ${services}`];
 }
@@ -181,6 +184,7 @@ function machinesOf(wanted: {
 }): readonly TemplateNode[] {
   const { role, known } = wanted;
   const given = typeof known === 'number' ? Array.from({ length: known }, (): TemplateMachine => ({})) : known;
+
   return given.map((machine, index) => ({
     role,
     name: machine.name ?? `${wanted.prefix}-${index + 1}`,
@@ -201,8 +205,10 @@ function addressIn(subnet: string, offset: number): string {
   const cidr = parseCidr(subnet);
   if (cidr === undefined)
     throw new IchorError('invalid-input', `${subnet} is not a network`, { hint: 'Write it as 192.168.1.0/24.' });
+
   const address = addressAt(cidr, offset);
   if (address !== undefined) return address;
+
   throw new IchorError('invalid-input', `${subnet} has no room for these machines`, {
     hint: 'Use a larger subnet: a /24 holds 254 addresses, a /22 four times as many.',
   });
@@ -222,6 +228,7 @@ export function kubernetesFor(talos: string, cni?: CniName): string {
     cni !== 'cilium' || isAtLeastMinor(CILIUM_RELEASES[0].kubernetesNewest, minorOf(version));
   const newest = supported.findLast(isTested) ?? supported[0];
   if (newest !== undefined) return newest;
+
   throw new IchorError('invalid-input', `no Kubernetes version is known for Talos ${talos}`, {
     hint: `Specify one with --kubernetes. Ichor knows Talos ${RELEASES.map(({ minor }) => minor).join(', ')}.`,
   });

@@ -46,6 +46,7 @@ export function unfilledFinding(
             ? NODE_VALUES
             : `${isDeclared ? 'Move this setting into a patch, under `patches`' : 'Write the value; for a secret in a patch, declare its source under `variables`'}. ${literalHint}`,
         };
+
   // Empty variables and placeholders in files or manifests may be intended. They are warnings, unless the name suggests a secret.
   const mayBeIntended = kind === 'empty' || path.some((step) => PASS_THROUGH_KEYS.has(step));
   const severity = mayBeIntended && !isSecretVariable(text.replaceAll(/\W/g, '')) ? 'warning' : 'error';
@@ -79,8 +80,10 @@ function placeholdersIn(value: unknown, path: Path, known: ReadonlySet<string>):
     const text = value.includes('\n') ? placeholderInBlock(value, known) : placeholderInLine(value);
     return text === undefined ? [] : [{ path, text, kind: 'placeholder' }];
   }
+
   if (Array.isArray(value)) return value.flatMap((item, index) => placeholdersIn(item, [...path, index], known));
   if (typeof value !== 'object' || value === null) return [];
+
   return Object.entries(value).flatMap(([key, item]) => placeholdersIn(item, [...path, key], known));
 }
 
@@ -95,10 +98,12 @@ function placeholderInBlock(text: string, known: ReadonlySet<string>): string | 
   const [ofNode] = /\$\{ichor\.\w+\}/.exec(text) ?? [];
   if (ofNode !== undefined) return ofNode;
   if (text.includes('#!')) return undefined;
+
   for (const [placeholder, name = ''] of text.matchAll(VARIABLE)) {
     const isSetHere = new RegExp(`(?:^|[\\s;(])${name}=|\\bname"?: *["']?${name}\\b`).test(text);
     if (!isSetHere && !known.has(name) && !SHELL_VARIABLES.has(name)) return placeholder;
   }
+
   return undefined;
 }
 

@@ -31,17 +31,22 @@ export function readValuesFiles(input: AssembleInput): readonly Finding[] {
     ),
   ];
   const findings: Finding[] = [];
+
   for (const { path, holder } of holders) {
     if (!isRecord(holder) || holder['values'] === undefined || isRecord(holder['values'])) continue;
+
     const written: unknown = holder['values'];
     let values: Fields = {};
+
     for (const [index, item] of [written].flat().entries()) {
       const place = [...path, 'values', ...(Array.isArray(written) ? [index] : [])];
       const parts = typeof item === 'string' ? documentsOf(input, { item, place }, findings) : [fieldsOf(item)];
       for (const part of parts) values = merge(values, part);
     }
+
     Object.assign(holder, { values });
   }
+
   return findings;
 }
 
@@ -67,12 +72,14 @@ function documentsOf(
       : 'The path is relative to the file that names it.';
     return none({ ...byRule('file-not-found'), message, hint });
   }
+
   const documents = readYamlDocuments(withGoAliasKeys(text), KUBERNETES_YAML);
   const [error] = documents.flatMap(({ errors }) => errors);
   if (error !== undefined) {
     const { line, column, message, hint } = describeYamlError(text, error);
     return none({ ...byRule('yaml-syntax'), message, hint, where: { file: path, line, column } });
   }
+
   let maps: readonly unknown[];
   try {
     maps = documents.map((document) => plainYaml(document)).filter((value) => value !== null);
@@ -82,11 +89,14 @@ function documentsOf(
       message: `values file ${path} has an alias without an anchor`,
     });
   }
+
   if (maps.length === 0) return none({ ...byRule('empty-file'), message: `values file ${path} is empty` });
   if (!maps.every(isRecord))
     return none({ ...byRule('invalid-value'), message: `values file ${path} is not a map of values` });
+
   const parts = key === undefined ? maps : maps.map((map) => map[key]).filter(isRecord);
   if (parts.length > 0) return parts;
+
   return none({
     ...byRule('invalid-value'),
     message: `values file ${path} has no map under \`${key}\``,

@@ -40,6 +40,7 @@ const SAMPLES_BY_PATTERN: readonly (readonly [RegExp, string])[] = [
 export function variableSamples(cluster: Cluster): ReadonlyMap<string, string> {
   const uses = variableUses(cluster);
   if (uses.length === 0) return new Map();
+
   const lan = lanOf(cluster);
   const addresses = ownAddressSamples(cluster, lan);
   const samples = [
@@ -49,6 +50,7 @@ export function variableSamples(cluster: Cluster): ReadonlyMap<string, string> {
     ...uses.map((use) => [use.name, networkSample(cluster, use, lan, addresses)] as const),
     ...addresses,
   ];
+
   return new Map(samples.flatMap(([name, sample]) => (sample === undefined ? [] : [[name, sample] as const])));
 }
 
@@ -85,11 +87,13 @@ function ownAddressSamples(cluster: Cluster, lan: string): ReadonlyMap<string, s
       ({ kind, keys, text }) => kind === 'DHCPv4Config' || (keys.at(-1) === 'dhcp' && text === 'true'),
     );
     if (ip === undefined || hasDhcp || patchesMention(node, `${ip}/`)) continue;
+
     const use = variableUses({ ...cluster, nodes: [node] }).find(({ setting }) =>
       /\.addresses(\.address)?=#(\/|$)/.test(setting),
     );
     if (use !== undefined) samples.set(use.name, use.setting.endsWith('#') ? `${ip}/${lan.split('/')[1]}` : ip);
   }
+
   return samples;
 }
 
@@ -108,9 +112,11 @@ export function withoutSampleFindings(cluster: Cluster, findings: readonly Findi
   return findings.flatMap((finding) => {
     if (finding.rule === 'patch-unknown-key') return finding;
     if (isAboutSample(finding) || uses.some(({ where }) => isSamePlace(where, finding.where))) return [];
+
     // Talos' decoder does not say which value of a patch it refuses.
     const suspect = uses.find(({ patch }) => isSamePlace(patch, finding.where));
     if (finding.rule !== 'patch-refused' || suspect === undefined) return finding;
+
     const hint = `The sample value for \`\${${suspect.name}}\` may be the cause. \`ichor render\` validates the real value.`;
     return { ...finding, severity: 'warning', hint };
   });
@@ -139,6 +145,7 @@ interface VariableUse {
 function variableUses({ variables = {}, nodes }: Cluster): readonly VariableUse[] {
   const names = Object.keys(variables);
   if (names.length === 0) return [];
+
   const read = createPatchReader();
   return [...new Set(nodes.flatMap((node) => read(node).documents))].flatMap((document) =>
     singleLines(document.value, []).flatMap(([path, text]) => {

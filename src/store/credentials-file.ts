@@ -32,6 +32,7 @@ export function writeCredentialsFile(
 ): CredentialsFile {
   for (const folder of folders) removeAbandonedFiles(folder);
   const place = folders.find(isInMemory) ?? tmpdir();
+
   // The pid in the name lets a later run detect that the file is abandoned.
   const own = mkdtempSync(join(place, `${PREFIX}${process.pid}-`));
   const path = join(own, 'config');
@@ -56,10 +57,13 @@ function removeAbandonedFiles(folder: string): void {
   for (const name of namesIn(folder)) {
     const pid = new RegExp(`^${PREFIX}(\\d+)-`).exec(name)?.[1];
     if (pid === undefined) continue;
+
     const path = join(folder, name);
     const found = lstatSync(path, { throwIfNoEntry: false });
+
     // Skip other users' files.
     if (found?.isDirectory() !== true || found.uid !== process.getuid?.()) continue;
+
     if (!isProcessAlive(Number(pid)) || wallClock.now() - found.mtimeMs > CREDENTIALS_TTL_MS)
       rmSync(path, { recursive: true, force: true });
   }

@@ -18,6 +18,7 @@ interface Batch {
 export function createFileJournal(directory: string): Journal {
   let last: Promise<unknown> = Promise.resolve();
   let openBatch: Batch | undefined;
+
   /**
    * Lines whose write failed, by file. They are retried with the next write, and included in reads meanwhile. A partial write on a full disk
    * can duplicate some.
@@ -42,6 +43,7 @@ export function createFileJournal(directory: string): Journal {
       await write(path, text, { flush: records.some(({ kind }) => kind === 'run-finished') });
       unwritten.delete(path);
     });
+
     return { path, records, written };
   }
 
@@ -76,6 +78,7 @@ async function listRuns(
 ): Promise<readonly RunSummary[]> {
   const starts = new Map(before.map(({ runId, startedAt }) => [runId, startedAt]));
   const runs: RunSummary[] = [];
+
   for (const name of await namesIn(join(directory, toPathSegment(cluster), 'runs'))) {
     const runId = name.slice(0, -SUFFIX.length);
     runs.push({
@@ -83,6 +86,7 @@ async function listRuns(
       startedAt: starts.get(runId) || timeOf(await firstRecord(runFilePath(directory, cluster, runId))),
     });
   }
+
   return runs;
 }
 
@@ -98,6 +102,7 @@ async function firstRecord(path: string): Promise<unknown> {
   } catch (reason) {
     if (!isMissing(reason)) throw reason;
   }
+
   return undefined;
 }
 
@@ -157,6 +162,7 @@ function recordsIn(text: string): readonly unknown[] {
   const lines = text.split('\n');
   // The text after the last line break is empty or an incomplete line.
   lines.pop();
+
   return lines.flatMap((line): readonly unknown[] => {
     try {
       return [JSON.parse(line)];

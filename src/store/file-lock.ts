@@ -25,6 +25,7 @@ export function createFileLocks(options: FileLockOptions): LockStore {
       const path = join(folder, 'lock');
       const lock = await tryFileLock(path, owner, isOwnerGone(options));
       if (lock.kind === 'held') return { kind: 'held', lock: { release: lock.release } };
+
       return lock.owner.host === options.host ? lock : { ...lock, path };
     },
   };

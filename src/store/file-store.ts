@@ -29,6 +29,7 @@ function createFileRecords(directory: string): Records {
   const pathOf = (cluster: string, name: string): string =>
     join(directory, toPathSegment(cluster), 'records', `${toPathSegment(name)}.json`);
   let last: Promise<unknown> = Promise.resolve();
+
   return {
     async read(cluster, name) {
       const path = pathOf(cluster, name);
@@ -47,6 +48,7 @@ function createFileRecords(directory: string): Records {
         }),
       );
       last = updated.catch(() => undefined);
+
       return updated;
     },
   };
@@ -59,11 +61,13 @@ async function whileLocked<Result>(path: string, task: () => Promise<Result>): P
   await makeFolder(dirname(path), { mode: 0o700, hint: 'Set XDG_STATE_HOME to a writable folder.' });
   const clock = wallClock;
   const owner = { pid: process.pid, host: hostname(), since: clock.now(), command: 'ichor' };
+
   for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1) {
     const lock = await tryFileLock(`${path}.lock`, owner, isOwnerGone({ directory: dirname(path), host: owner.host }));
     if (lock.kind === 'held') return task().finally(lock.release);
     await sleep(clock, PAUSE_MS);
   }
+
   throw new IchorError('refused', `${path} cannot be changed: another process keeps it locked`, {
     hint: `If no other Ichor is running, delete ${path}.lock.`,
   });

@@ -19,8 +19,10 @@ const MAX_RECORD_BYTES = 512 * 1024;
 
 export function recordText(value: unknown, name: string): string | undefined {
   if (value === undefined) return undefined;
+
   const text = JSON.stringify({ v: 1, value });
   if (Buffer.byteLength(text) <= MAX_RECORD_BYTES) return text;
+
   throw new IchorError(
     'failed',
     `the record ${name} cannot be stored: it is larger than ${MAX_RECORD_BYTES / 1024} KiB`,
@@ -29,13 +31,16 @@ export function recordText(value: unknown, name: string): string | undefined {
 
 export function recordValue(text: string | undefined, name: string): unknown {
   if (text === undefined) return undefined;
+
   let stored: unknown;
   try {
     stored = JSON.parse(text);
   } catch {
     // Invalid JSON is reported below, like any other invalid record.
   }
+
   refuseNewerFormat(stored, name, 1);
   if (isRecord(stored) && 'value' in stored) return stored['value'];
+
   throw new IchorError('invalid-input', `${name} is not an Ichor record`, { hint: 'Delete that record.' });
 }

@@ -4,6 +4,7 @@ import { open, rename, rm, writeFile } from 'node:fs/promises';
 export async function writeStreamed(path: string, chunks: AsyncIterable<Uint8Array>): Promise<void> {
   const partialPath = `${path}.part`;
   const file = await open(partialPath, 'w', 0o600);
+
   try {
     // Unlike `file.write`, `writeFile` continues after a partial write, and fails when the disk is full.
     await writeFile(file, chunks);
@@ -14,5 +15,6 @@ export async function writeStreamed(path: string, chunks: AsyncIterable<Uint8Arr
   } finally {
     await file.close();
   }
+
   await rename(partialPath, path);
 }

@@ -97,6 +97,7 @@ export class Caller {
         messages.push(message);
       }
     };
+
     try {
       signal.throwIfAborted();
       await raceWithSignal(signal, read());
@@ -112,6 +113,7 @@ export class Caller {
     await this.#waitForProbe(request);
     const { clock } = this.#options;
     const deadline = withDeadline(clock, request.options?.timeoutMs ?? request.deadlineMs, request.options?.signal);
+
     try {
       deadline.signal.throwIfAborted();
       return await raceWithSignal(deadline.signal, request.run({ signal: deadline.signal, headers: this.#headers }));
@@ -126,15 +128,18 @@ export class Caller {
     await this.#waitForProbe(request);
     const { controller, watch, end } = this.#open(request);
     let isOver = false;
+
     try {
       controller.signal.throwIfAborted();
       const messages = request.run({ signal: controller.signal, headers: this.#headers })[Symbol.asyncIterator]();
+
       for (;;) {
         const next = await raceWithSignal(controller.signal, messages.next());
         if (next.done === true) {
           isOver = true;
           return;
         }
+
         watch.heard();
         yield next.value;
       }
@@ -162,6 +167,7 @@ export class Caller {
       watch.stop();
       parent?.removeEventListener('abort', onParent);
     };
+
     return { controller, watch, end };
   }
 
@@ -169,10 +175,12 @@ export class Caller {
     const { node } = this.#options;
     if (this.#closed)
       return new TalosApiError('cancelled', `${node}: ${call} was stopped: the session was closed`, { cause: reason });
+
     const error = talosErrorFrom(reason, signal === undefined ? { node, call } : { node, call, signal });
     // If a peer dies silently, every call on its connection hangs. But etcd calls also hang on healthy nodes, and dropping the connection would
     // end other streams. So probe before dropping.
     if (isTalosError(error, 'deadline', 'unreachable') && this.#options.channel.isOpen()) this.#startProbe();
+
     return error;
   }
 
@@ -180,6 +188,7 @@ export class Caller {
   async #waitForProbe({ call, options }: Pick<UnaryCall<unknown>, 'call' | 'options'>): Promise<void> {
     const probe = this.#probe;
     if (probe === undefined) return;
+
     const signal = options?.signal;
     try {
       await (signal === undefined ? probe : raceWithSignal(signal, probe));
@@ -233,6 +242,7 @@ export class Caller {
         cancel = clock.setTimer(limitMs, () => giveUp(`no data arrived for ${Math.round(limitMs)} ms`));
         return;
       }
+
       cancel = clock.setTimer(DEADLINES_MS.heartbeatEvery, () => {
         void this.#isAlive(DEADLINES_MS.heartbeat).then((alive) => {
           if (alive || stopped) arm();
@@ -244,6 +254,7 @@ export class Caller {
       });
     };
     arm();
+
     return {
       heard: () => {
         if (limitMs !== undefined || request.kind === 'followed') arm();

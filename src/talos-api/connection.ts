@@ -96,6 +96,7 @@ export class NodeConnection {
     this.#routing?.abort();
     this.#session = undefined;
     const reason = new TalosApiError('unreachable', `${this.#peer.node}: the connection was dropped`);
+
     for (const [socket, session] of this.#sockets) {
       // Destroy the session if there is one. Node forbids destroying only its socket, which native code may still write to.
       if (session === undefined) socket.destroy(reason);
@@ -110,6 +111,7 @@ export class NodeConnection {
 
   #open(): Promise<ClientHttp2Session> {
     if (this.#closed) throw new TalosApiError('cancelled', `${this.#peer.node}: the session is closed`);
+
     if (this.#session === undefined) {
       const forget = (): void => {
         if (this.#session === made) this.#session = undefined;
@@ -118,6 +120,7 @@ export class NodeConnection {
       this.#session = made;
       made.catch(forget);
     }
+
     return this.#session;
   }
 
@@ -136,10 +139,12 @@ export class NodeConnection {
     const address = resolveDialAddress(this.#peer, this.#dialer);
     if (address === undefined)
       throw new TalosApiError('unreachable', `${node}: there is no machine at ${socketKey(host, port)}`);
+
     const hasOneRoute = this.#dialer.proxies === undefined && isIP(address.host) !== 0;
     const socket = dial(this.#peer, hasOneRoute ? address : { socket: await this.#route(address) });
     this.#sockets.set(socket, undefined);
     socket.once('close', () => this.#sockets.delete(socket));
+
     try {
       this.#mode = await verifyPeer(socket, { peer: this.#peer, mode: this.#mode }, (fingerprint) => {
         this.#fingerprint = fingerprint;
@@ -148,6 +153,7 @@ export class NodeConnection {
       socket.destroy();
       throw reason;
     }
+
     const session = connectHttp2(this.authority, {
       createConnection: () => socket,
       settings: { initialWindowSize: STREAM_WINDOW_BYTES, enablePush: false },
@@ -155,11 +161,13 @@ export class NodeConnection {
     });
     if (this.#sockets.has(socket)) this.#sockets.set(socket, session);
     session.once('connect', () => session.setLocalWindowSize(CONNECTION_WINDOW_BYTES));
+
     // After GOAWAY open streams continue, and new calls dial again.
     session.once('goaway', forget);
     session.once('close', forget);
     session.on('error', forget);
     session.unref();
+
     return session;
   }
 }
@@ -203,6 +211,7 @@ function dial({ host, identity }: PeerCheck, place: SocketAddress | { readonly s
     ALPNProtocols: ['h2'],
   });
   socket.setNoDelay(true);
+
   return socket;
 }
 
@@ -236,10 +245,12 @@ async function verifyPeer(
     fail(new TalosApiError('unreachable', `${peer.node}: the connection was closed during the TLS handshake`));
   socket.on('close', onClose);
   socket.on('end', onClose);
+
   try {
     await once(socket, 'secureConnect', { signal: failure.signal });
     const certificate = socket.getPeerX509Certificate();
     if (certificate === undefined) throw new TalosApiError('unreachable', `${peer.node} presented no certificate`);
+
     let known: string | undefined;
     const fingerprint = (): string => (known ??= fingerprintOfDer(new Uint8Array(certificate.raw)));
     seen(fingerprint);
@@ -247,6 +258,7 @@ async function verifyPeer(
     await once(socket, 'readable', { signal: failure.signal });
     if (socket.readableLength === 0)
       throw new TalosApiError('unreachable', `${peer.node} closed the connection after the TLS handshake`);
+
     return met;
   } catch (reason) {
     throw failure.signal.aborted ? failure.signal.reason : reason;
@@ -279,12 +291,15 @@ function checkIdentity({ socket, peer, mode, fingerprint, subject }: Handshake):
       `${node} presents the key ${fingerprint()}, but the expected key is ${identity.fingerprint}`,
     );
   }
+
   if (socket.authorized) return 'secure';
+
   // Despite its type, this is an error code, or the message if there is no code.
   const code = String(socket.authorizationError);
   if (isMaintenance) {
     throw new TalosApiError('in-maintenance', `${node} is in maintenance mode: it has no config for this cluster`);
   }
+
   throw new TalosApiError(
     codeOfNodeError(code) ?? 'wrong-ca',
     `${node} presents a certificate that was rejected: ${code}`,

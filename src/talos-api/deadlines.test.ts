@@ -74,6 +74,7 @@ function stubNode(): StubNode {
     fingerprint: () => 'key-1',
   };
   const session = createInProcessConnector({ clock, network }).secure(target, credentials);
+
   return {
     network,
     clock,
@@ -153,6 +154,7 @@ describe('a call that went unanswered', () => {
     await node.clock.advance(60_000);
     expect(await Promise.race([outcome, 'open'])).toBe('open');
     expect(events).toEqual(['created']);
+
     node.session.close();
     expect(await outcome).toBe('cancelled');
   });

@@ -56,6 +56,7 @@ describe('every error recorded from a real node', () => {
 
       for (const { error, where } of refused) {
         if (error === undefined) continue;
+
         const row = MEANINGS.find(([grpc, text]) => grpc === error.code && text.test(error.message));
         const translated = talosErrorFrom(new ConnectError(error.message, error.code_num), context);
 

@@ -128,16 +128,20 @@ function classify(reason: unknown, signal: AbortSignal | undefined): Verdict {
     if (signal.reason instanceof TalosApiError) return { code: signal.reason.talosCode, why: signal.reason.message };
     return { code: 'cancelled', why: 'stopped by the caller' };
   }
+
   const inner = causes(reason);
   const own = inner.find((cause) => cause instanceof TalosApiError);
   if (own instanceof TalosApiError) return { code: own.talosCode, why: own.message };
+
   for (const cause of inner) {
     const verdict = fromNodeError(cause);
     if (verdict !== undefined) return verdict;
   }
+
   const grpc = inner.find((cause) => cause instanceof StatusError || cause instanceof ConnectError);
   if (grpc !== undefined)
     return { code: fromStatus(grpc.code, grpc.rawMessage), why: redactServerMessage(grpc.rawMessage) };
+
   return { code: 'failed', why: redactServerMessage(messageOf(reason)) };
 }
 
@@ -246,8 +250,10 @@ function fromUnavailable(text: string): TalosErrorCode {
   if (/tls: (unknown certificate authority|bad certificate)/.test(text)) return 'certificate-refused';
   if (text.includes('x509: certificate is valid for')) return 'wrong-name';
   if (text.includes('x509: certificate signed by unknown authority')) return 'wrong-ca';
+
   // apid is up, but its backend is not: `… dial unix /system/run/machined/machine.sock`, `ListPodSandbox … from runtime service failed`.
   if (text.includes('dial unix ') || text.includes('from runtime service failed')) return 'not-available-yet';
+
   return 'unreachable';
 }
 
@@ -278,10 +284,12 @@ const UNKNOWN_KEYS = 'unknown keys found during decoding:';
 export function redactServerMessage(text: string): string {
   const diff = text.search(/\n(diff:|Config diff:)/);
   const shown = diff < 0 ? text : `${text.slice(0, diff)} (the differences are left out: they may hold secrets)`;
+
   // go-yaml: "cannot unmarshal !!str `the value` into int".
   const unquoted = shown.replace(/(cannot (?:unmarshal|construct) \S+) `[^`]*`/g, '$1');
   const keys = unquoted.indexOf(UNKNOWN_KEYS);
   if (keys < 0) return unquoted.trim();
+
   const start = keys + UNKNOWN_KEYS.length;
   const named = unquoted.slice(start).split('\n').flatMap(keyOfLine);
   return [unquoted.slice(0, start), ...named].join('\n');

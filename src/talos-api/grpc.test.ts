@@ -40,6 +40,7 @@ async function against(
       session.request({ ...headers, ':method': method, ':path': path }),
   };
   const uploads = (): never => expect.fail('no upload is made here');
+
   return createClient(State, createGrpcCalls({ connection, maxMessageBytes, uploads }));
 }
 

@@ -48,6 +48,7 @@ export function createGrpcCalls({ connection, maxMessageBytes, uploads }: GrpcOp
     });
     const answer = new ResponseReader(stream, maxMessageBytes, signal);
     stream.end(frameOf(message));
+
     return answer;
   };
   return {
@@ -57,6 +58,7 @@ export function createGrpcCalls({ connection, maxMessageBytes, uploads }: GrpcOp
       const more = bytes === undefined ? undefined : await answer.next();
       if (bytes === undefined || more !== undefined)
         throw new StatusError(`${method.name}: expected one message in the answer`, Code.Internal);
+
       const message = fromBinary(method.output, bytes);
       return new Reply(false, method, message);
     },
@@ -192,10 +194,12 @@ class ResponseReader {
         if (this.#messages.length === MESSAGES_AHEAD / 2) this.#stream.resume();
         return message;
       }
+
       if (this.#end !== undefined) {
         if (this.#end.failure !== undefined) throw this.#end.failure;
         return undefined;
       }
+
       await new Promise<void>((resolve) => {
         this.#wake = resolve;
       });
@@ -221,10 +225,13 @@ class ResponseReader {
         this.#finish(frameError(length, this.#maxMessageBytes));
         return;
       }
+
       if (rest.length < PREFIX_BYTES + length) break;
+
       this.#messages.push(rest.subarray(PREFIX_BYTES, PREFIX_BYTES + length));
       rest = rest.subarray(PREFIX_BYTES + length);
     }
+
     this.#rest = rest;
     if (this.#messages.length >= MESSAGES_AHEAD) this.#stream.pause();
     if (this.#messages.length > 0) this.#wakeReader();
@@ -248,6 +255,7 @@ class ResponseReader {
   #finalStatusError(): StatusError | undefined {
     const status = Number(this.#head?.[constants.HTTP2_HEADER_STATUS] ?? 200);
     if (status !== 200) return new StatusError(`HTTP ${status}`, HTTP_CODES[status] ?? Code.Unknown);
+
     const statusHeaders = this.#trailers ?? this.#head;
     const code = statusHeaders?.['grpc-status'];
     if (code === undefined)
@@ -255,6 +263,7 @@ class ResponseReader {
         `http/2 stream closed with error code 0x${(this.#stream.rstCode ?? 0).toString(16)}`,
         Code.Unavailable,
       );
+
     return code === '0'
       ? undefined
       : new StatusError(decodeStatusMessage(statusHeaders?.['grpc-message']), codeOf(Number(code)));

@@ -69,12 +69,15 @@ function createRouterChannel(network: InProcessNetwork, dialled: TalosTarget, di
   let open: Transport | undefined;
   const connect = (): Transport => {
     if (closed) throw new ConnectError('the session is closed', Code.FailedPrecondition);
+
     const met = meet(network, dialled, dialling, mode);
     // A firewall that takes no new connection keeps the open ones.
     if (met instanceof Error && open !== undefined && 'sparesOpen' in met) return open;
+
     isOpen = !(met instanceof Error);
     open = met instanceof Error ? undefined : met.transport;
     if (met instanceof Error) throw met;
+
     seen = network.fingerprint?.(dialled.host, dialled.port);
     if (met.mode === 'maintenance' && dialling.fingerprint !== undefined && seen !== dialling.fingerprint) {
       throw new TalosApiError(
@@ -82,6 +85,7 @@ function createRouterChannel(network: InProcessNetwork, dialled: TalosTarget, di
         `${describeTarget(dialled)} presents the key ${seen ?? '(none)'}, but the expected key is ${dialling.fingerprint}`,
       );
     }
+
     mode = met.mode;
     return met.transport;
   };
@@ -91,6 +95,7 @@ function createRouterChannel(network: InProcessNetwork, dialled: TalosTarget, di
     epoch = newEpoch();
     open = undefined;
   };
+
   return {
     transport,
     mode: () => mode,
@@ -111,6 +116,7 @@ function droppableTransport(connect: () => Transport, dropped: () => AbortSignal
       const met = connect();
       const call = new AbortController();
       const ends = [signal, dropped()].flatMap((either) => (either === undefined ? [] : endWith(call, either)));
+
       try {
         return await met.unary(method, call.signal, ...rest);
       } finally {
@@ -123,6 +129,7 @@ function droppableTransport(connect: () => Transport, dropped: () => AbortSignal
       const ends = [signal, dropped()].flatMap((either) => (either === undefined ? [] : endWith(call, either)));
       const unlink = (): void => ends.forEach((end) => end());
       call.signal.addEventListener('abort', unlink);
+
       try {
         const response = await met.stream(method, call.signal, ...rest);
         return { ...response, message: followedBy(response.message, unlink) };
@@ -146,12 +153,15 @@ function meet(
     const transport = inMaintenance();
     return transport instanceof Error ? transport : { mode: 'maintenance', transport };
   }
+
   const transport = network.connect(host, port, { kind: 'certificate', ...dialling.credentials });
   if (!(transport instanceof Error)) return { mode: 'secure', transport };
   if (!('code' in transport) || codeOfNodeError(String(transport.code)) !== 'wrong-ca') return transport;
+
   // Sockets read it off the certificate that was shown; here the network is asked without one.
   const other = inMaintenance();
   if (other instanceof Error) return transport;
+
   return mode === undefined
     ? { mode: 'maintenance', transport: other }
     : new TalosApiError(

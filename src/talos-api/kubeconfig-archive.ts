@@ -12,12 +12,16 @@ export function readKubeconfigArchive(archive: Uint8Array): string {
   const tar = gunzipArchive(archive);
   if (tar.length < HEADER_BYTES)
     throw unreadableKubeconfigError(`the archive holds ${tar.length} bytes, too few for an entry`);
+
   const name = field(tar, 0, 100);
   if (name !== 'kubeconfig') throw unreadableKubeconfigError(`its first entry is ${JSON.stringify(name)}`);
+
   const size = Number.parseInt(field(tar, 124, 12).trim(), 8);
   if (!Number.isSafeInteger(size)) throw unreadableKubeconfigError('the size of its entry cannot be read');
+
   const content = tar.subarray(HEADER_BYTES, HEADER_BYTES + size);
   if (content.length < size) throw unreadableKubeconfigError(`it ends after ${content.length} of ${size} bytes`);
+
   return new TextDecoder().decode(content);
 }
 

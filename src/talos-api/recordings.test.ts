@@ -101,10 +101,12 @@ describe.each(RECORDED_VERSIONS)('responses from %s', (version) => {
       (line) => line.method === '/cosi.resource.State/List' || line.method === '/cosi.resource.State/Get',
     );
     let seen = 0;
+
     for (const { response, responses } of lines) {
       for (const answer of response === undefined ? (responses ?? []).map(({ message }) => message) : [response]) {
         const wire = decoded(WatchResponseSchema, { event: [{ resource: resourceOf(answer) }] }).event[0]?.resource;
         if (wire === undefined) continue;
+
         const resource = decodeResource(wire);
         for (const kind of KINDS.filter(({ type }) => type === resource.metadata.type)) {
           expect(kind.namespace).toBe(resource.metadata.namespace);
@@ -113,6 +115,7 @@ describe.each(RECORDED_VERSIONS)('responses from %s', (version) => {
         }
       }
     }
+
     expect(seen).toBeGreaterThan(30);
   });
 
@@ -124,6 +127,7 @@ describe.each(RECORDED_VERSIONS)('responses from %s', (version) => {
       expect(event.id).not.toBe('');
       seen++;
     }
+
     expect(seen).toBeGreaterThan(100);
   });
 
@@ -135,6 +139,7 @@ describe.each(RECORDED_VERSIONS)('responses from %s', (version) => {
         seen++;
       }
     }
+
     expect(seen).toBeGreaterThan(10);
   });
 });
@@ -177,6 +182,7 @@ describe('a session replaying recorded responses', () => {
           (entry.responses?.length ?? 0) > 0,
       );
       if (line === undefined) throw new Error(`no machine config was recorded of ${version}`);
+
       const texts = (await readAll(sessionAnswering(line), machineConfigKind)).map(({ text }) => text);
 
       expect(texts.length).toBeGreaterThan(0);

@@ -32,6 +32,7 @@ export function createSession({
   const caller = new Caller(
     via === undefined ? { clock, channel, node } : { clock, channel, node, routeTo: target.host },
   );
+
   return {
     target,
     mode: () => channel.mode(),

@@ -30,6 +30,7 @@ export function createTalosConnector(options: SocketOptions): TalosConnector {
   const clock = withMinimumWallTime(options.clock, minWallMs);
   const contexts = new SecureContexts();
   const specs = createSpecReader();
+
   return {
     maintenance(target, pin = {}) {
       const identity: ConnectionIdentity = { mode: 'maintenance', context: () => contexts.of(undefined), ...pin };
@@ -62,8 +63,10 @@ class SecureContexts {
 
   of(credentials: TalosCredentials | undefined): SecureContext {
     if (credentials === undefined) return (this.#anonymous ??= createSecureContext({ minVersion: 'TLSv1.2' }));
+
     const known = this.#known.get(credentials);
     if (known !== undefined) return known;
+
     const { caPem, certPem, keyPem } = credentials;
     const made = createSecureContext({ ca: caPem, cert: certPem, key: toOpenSslPem(keyPem), minVersion: 'TLSv1.2' });
     this.#known.set(credentials, made);
@@ -74,6 +77,7 @@ class SecureContexts {
 /** A clock whose timers also wait for `leastMs` of wall time. */
 function withMinimumWallTime(clock: Clock, leastMs: number): Clock {
   if (leastMs <= 0) return clock;
+
   const wall = wallClock;
   return {
     now: () => clock.now(),
@@ -85,6 +89,7 @@ function withMinimumWallTime(clock: Clock, leastMs: number): Clock {
         if (waiting === 0) callback();
       };
       const cancels = [clock.setTimer(ms, oneIsOver), wall.setTimer(leastMs, oneIsOver)];
+
       return () => {
         for (const cancel of cancels) cancel();
       };
@@ -110,6 +115,7 @@ function createSocketChannel(dialled: TalosTarget, identity: ConnectionIdentity,
         acceptCompression: [],
       }),
   });
+
   return {
     transport,
     mode: () => connection.mode(),

@@ -22,6 +22,7 @@ export function configValues(config: string): readonly unknown[] | undefined {
     if (read === undefined) return undefined;
     values.push(...read);
   }
+
   return values;
 }
 
@@ -32,6 +33,7 @@ function readValues(text: string): readonly unknown[] | undefined {
   } catch {
     return undefined;
   }
+
   const values = documents.map(plainValue).filter((value) => value !== null);
   for (const value of values) markMeaningfulEmpties(value, false);
   return values;
@@ -71,10 +73,12 @@ export function withoutEmpty(value: unknown): unknown {
   if (isEmptySetting(value)) return value;
   if (Array.isArray(value)) return value.length === 0 ? undefined : value.map((item) => withoutEmpty(item) ?? item);
   if (!isRecord(value)) return value ?? undefined;
+
   const entries = Object.entries(value).flatMap(([key, inner]) => {
     const kept = withoutEmpty(inner);
     return kept === undefined ? [] : [[key, kept] as const];
   });
+
   return entries.length === 0 ? undefined : Object.fromEntries(entries);
 }
 
@@ -91,6 +95,7 @@ export function isSameValue(one: unknown, other: unknown): boolean {
   if (Array.isArray(one) && Array.isArray(other))
     return one.length === other.length && one.every((item, index) => isSameItem(item, other[index]));
   if (!isRecord(one) || !isRecord(other)) return isEmpty(one) && isEmpty(other);
+
   return (
     Object.entries(one).every(([key, inner]) => isSameValue(inner, other[key])) &&
     Object.entries(other).every(([key, inner]) => key in one || isEmpty(inner))

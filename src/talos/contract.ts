@@ -12,12 +12,14 @@ export type VersionContract = `${number}.${number}`;
 /** Parses `v1.13.9` or `1.13`. Returns the newest known contract for `current`, an empty string, or a minor without tables. */
 export function parseContract(text: string): VersionContract {
   if (text === '' || text === 'current') return NEWEST.minor;
+
   const match = /^v?(\d+)\.(\d+)(?:$|\.)/.exec(text);
   if (match === null) {
     throw new IchorError('invalid-input', `${JSON.stringify(text)} is not a Talos version`, {
       hint: 'Write a version such as v1.13 or v1.13.9.',
     });
   }
+
   const contract = `${Number(match[1])}.${Number(match[2])}` as const;
   return isAtLeastMinor(contract, NEWEST.minor) ? NEWEST.minor : contract;
 }

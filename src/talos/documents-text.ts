@@ -74,6 +74,7 @@ export function plainDocuments(typed: readonly ConfigDocument[], context: WriteC
   return typed.map((one) => {
     let value: PlainObject | undefined;
     const hasKind = one.documentKind !== LEGACY_KIND;
+
     return {
       ...(hasKind ? { apiVersion: one.apiVersion, kind: one.documentKind } : {}),
       ...(hasKind && one.name !== '' ? { name: one.name } : {}),

@@ -38,18 +38,21 @@ export function documentOnlyKeys(document: Fields): readonly string[] {
  */
 export function etcdAsFields<Value>(documents: readonly Value[]): readonly (Value | Fields)[] {
   if (!documents.some(isEtcdDocument) || !documents.some(isLegacy)) return documents;
+
   const { issuingCA } = documentOfKind(documents, CA);
   const { cert, key } = fieldsOf(issuingCA);
   const moved = {
     ...(issuingCA !== undefined && { ca: { crt: toBase64(cert), key: toBase64(key) } }),
     ...pick(documentOfKind(documents, MEMBER), SHARED_KEYS.get(MEMBER) ?? []),
   };
+
   return documents.flatMap((document): readonly (Value | Fields)[] => {
     const fields = fieldsOf(document);
     const cluster = fieldsOf(fields['cluster']);
     if (isLegacy(document))
       return [{ ...fields, cluster: { ...cluster, etcd: mergeEtcdFields(cluster['etcd'], moved) } }];
     if (!isEtcdDocument(document)) return [document];
+
     const left = documentOnlyKeys(fields);
     return left.length === 0 ? [] : [pick(fields, ['apiVersion', 'kind', ...left])];
   });
@@ -61,6 +64,7 @@ export function etcdAsDocuments<Value>(given: readonly Value[]): readonly (Value
   const legacy = fieldsOf(documents.find(isLegacy));
   const { etcd, ...cluster } = fieldsOf(legacy['cluster']);
   if (etcd === undefined) return given;
+
   const { ca, subnet, ...member } = fieldsOf(etcd);
   const { crt, key } = fieldsOf(ca);
   const document = (kind: string, fields: Fields): Fields => ({
@@ -69,6 +73,7 @@ export function etcdAsDocuments<Value>(given: readonly Value[]): readonly (Value
     ...fields,
     ...documentOfKind(documents, kind),
   });
+
   return [
     ...documents.filter((one) => !isEtcdDocument(one)).map((one) => (isLegacy(one) ? { ...legacy, cluster } : one)),
     ...(ca ? [document(CA, { issuingCA: { cert: fromBase64(crt), key: fromBase64(key) } })] : []),
@@ -84,6 +89,7 @@ function mergeEtcdFields(etcd: unknown, moved: Fields): Fields {
     if (Array.isArray(old) && Array.isArray(value)) return [key, [...old, ...value]];
     return [key, key === 'extraArgs' && old !== undefined ? { ...fieldsOf(old), ...fieldsOf(value) } : value];
   });
+
   return { ...before, ...Object.fromEntries(entries) };
 }
 

@@ -29,11 +29,13 @@ export function parseInstallerEvent(line: string): InstallerEvent | undefined {
     const installer = pattern.exec(line)?.groups?.['installer'];
     if (installer !== undefined) return { kind: 'writing', installer };
   }
+
   if (WRITTEN.test(line)) return { kind: 'written' };
   if (NOT_STARTED.test(line)) return { kind: 'not-started' };
   if (/grub\.cfg to disk/.test(line) && line.includes('upgrade progress')) return { kind: 'default' };
   if (/upgrade failed\b.*exit_code/.test(line)) return { kind: 'failed' };
   if (line.includes('prepared kexec environment')) return { kind: 'kexec' };
+
   return /rollback via API received|reverting failed upgrade, switching to/.test(line)
     ? { kind: 'reverted' }
     : undefined;
@@ -51,9 +53,11 @@ export interface LoggedUpgrade {
 export function lastUpgradeIn(lines: Iterable<string>): LoggedUpgrade | undefined {
   let last: LoggedUpgrade | undefined;
   let hasWrittenMenu = false;
+
   for (const line of lines) {
     const event = parseInstallerEvent(line);
     const installer = event?.kind === 'writing' ? event.installer : /\bvalidating "([^"]+)"\s*$/.exec(line)?.[1];
+
     if (installer !== undefined)
       [last, hasWrittenMenu] = [{ installer, isDefault: false, isSwitchedBack: false }, false];
     else if (event?.kind === 'default') hasWrittenMenu = true;
@@ -62,5 +66,6 @@ export function lastUpgradeIn(lines: Iterable<string>): LoggedUpgrade | undefine
     else if (line.includes('removing fallback entry') || (event?.kind === 'failed' && hasWrittenMenu))
       last &&= { ...last, isDefault: true };
   }
+
   return last;
 }

@@ -23,6 +23,7 @@ export function secretsKeysIn(values: readonly unknown[]): readonly SecretsKey[]
           .map(fieldsOf)
           .map((key) => ({ provider, name: textField(key, 'name') ?? '', secret: textField(key, 'secret') }));
       });
+
   const cluster = fieldsOf(documents.find((document) => 'cluster' in document)?.['cluster']);
   return [
     { provider: 'secretbox', name: 'key2', secret: textField(cluster, 'secretboxEncryptionSecret') },

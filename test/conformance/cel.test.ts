@@ -116,10 +116,12 @@ test(`${EXPRESSIONS} expressions in every environment are refused exactly where 
 }) => {
   oracle = openOracle('oracle-1.14');
   if (oracle === undefined) return skip('oracle not built');
+
   const draw = new Draw(5);
 
   const differences: string[] = [];
   const refused = new Map<string, number>();
+
   for (let count = 0; count < EXPRESSIONS; count += 1) {
     for (const environment of environments()) {
       const place = PLACES[environment];
@@ -193,15 +195,18 @@ function drawExpression(place: Place, wanted: Kind, draw: Draw, depth: number): 
       `${inner('list')}[${inner('int')}]`,
       `string(${inner('uint')})`,
     ]);
+
   if (kind === 'list')
     return draw.from([
       `${inner('list')} + ${inner('list')}`,
       `${inner('list')}.filter(x, x == ${inner('string')})`,
       `${inner('list')}.map(y, y + ${inner('string')})`,
     ]);
+
   if (kind === 'bytes') return `${inner('bytes')} + ${inner('bytes')}`;
   if (kind === 'int' && draw.below(3) === 0)
     return draw.from([`size(${inner('list')})`, `${inner('string')}.size()`, `int(${inner('double')})`]);
+
   return `(${inner(kind)} ${draw.from(['+', '-', '*', '/', '%'])} ${inner(kind)})`;
 }
 

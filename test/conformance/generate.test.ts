@@ -45,6 +45,7 @@ for (const minor of TALOS_MINORS) {
         fc.asyncProperty(input, async (drawn) => {
           const bundle = bundles.get(drawn.secrets);
           if (bundle === undefined) throw new Error('the bundle was not read');
+
           const theirs = await oracle?.ask({
             op: 'generate',
             ...drawn,

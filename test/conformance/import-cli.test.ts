@@ -310,6 +310,7 @@ controlPlane:
     expect(rendered.stdout).toMatch(
       /kind: KubeControllerManagerConfig\n(?:.+\n)*?extraArgs:\n +bind-address: 0\.0\.0\.0/,
     );
+
     // The name that the machines have for the key of their Secrets.
     expect(rendered.stdout).toContain('name: key1');
   });
@@ -346,6 +347,7 @@ function nodeConfig(talos: keyof typeof PATCHES, type: 'controlplane' | 'worker'
   const patch = PATCHES[talos]
     .replaceAll('NAME', `${type === 'worker' ? 'w' : 'cp'}-${ip}`)
     .replaceAll('IP', String(ip));
+
   return patchConfig(made[type], [patch, `{"machine":{"sysctls":{"vm.max_map_count":"${ip}"}}}`], talos).text;
 }
 
@@ -389,6 +391,7 @@ describe('ichor import matchbox', () => {
     expect(notes).toContainEqual(expect.objectContaining({ kind: 'lost', what: 'console=ttyS0' }));
     expect(text).toContain('boot: { primary: pxe, server: http://10.0.4.2:8080 }');
     expect(text).not.toContain(bundle.trustdinfo.token);
+
     const places = JSON.stringify(notes);
     expect(places).toContain('groups/w-13.json');
     expect(places).toContain('groups/w-12.json');

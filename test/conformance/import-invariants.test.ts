@@ -35,15 +35,18 @@ async function imported(
     'topf.yaml': `${common}clusterEndpoint: ${endpoint}\nschematicId: "@schematic.yaml"\nnodes: [{ host: a, ip: 10.0.4.11, role: control-plane }]`,
     'talconfig.yaml': `${common}endpoint: ${endpoint}\npatches: ["@all/1.yaml"]\nnodes: [{ hostname: a, ipAddress: 10.0.4.11, controlPlane: true, installDisk: /dev/sda, schematic: ${SCHEMATIC} }, ${worker}]`,
   };
+
   for (const [name, text] of Object.entries(files)) {
     mkdirSync(dirname(folder.path(name)), { recursive: true });
     writeFileSync(folder.path(name), text);
   }
+
   const run = (line: string) => folder.run(line.split(' '));
   if (importer === 'talosctl')
     await run(
       `config generate t ${endpoint} --with-secrets secrets.yaml --talos-version ${form || talos} --kubernetes-version v1.34.1 --install-image ghcr.io/siderolabs/installer:${talos} --config-patch @all/1.yaml -t controlplane -o 10.0.4.11.yaml`,
     );
+
   const source = importer === 'talosctl' ? '10.0.4.11.yaml' : '.';
   const { stdout, stderr } = await run(`import ${importer} ${source} --offline --to cluster.yaml -o json`);
   const { findings, differences, notCompared }: ImportReport = JSON.parse(stdout);
@@ -51,6 +54,7 @@ async function imported(
   expect(differences.filter(({ isSameMeaning }) => !isSameMeaning).map((one) => `${one.document} ${one.path}`)).toEqual(
     [],
   );
+
   return { run, file: parse(readFileSync(folder.path('cluster.yaml'), 'utf8')) };
 }
 

@@ -43,6 +43,7 @@ const configs = new Map(
       options,
       patches: { all: patchesFor(name, ip) },
     });
+
     return [name, made[type]];
   }),
 );
@@ -53,12 +54,14 @@ let world: OperatorWorld;
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'ichor-import-plan-'));
   for (const [name, text] of configs) write(`configs/${name}.yaml`, text);
+
   for (const { name, mac } of MACHINES) {
     write(`data/groups/${name}.json`, { id: name, profile: name, selector: { mac } });
     const args = ['talos.platform=metal', `talos.config=http://10.0.4.2:8080/assets/${name}.yaml`];
     write(`data/profiles/${name}.json`, { id: name, boot: { kernel: `/assets/talos/${TALOS}/vmlinuz-amd64`, args } });
     write(`data/assets/${name}.yaml`, configs.get(name) ?? '');
   }
+
   // matchbox knows the cards of the machines, which the configs do not say. They are on already, without its help.
   const known = (await imported('matchbox', 'data')).replaceAll(/,? *boot: \{.*?\}/g, '');
   world = await operatorWorld(known, { bundle, configs, machine: (one) => ({ ...one, hasSystemdBoot: true }) });
@@ -86,6 +89,7 @@ async function plannedFor(text: string): Promise<unknown> {
     .flatMap((one) => one.differences)
     .filter(({ path, wasFound }) => wasFound !== true || !/extraKernelArgs|grubUseUKI/.test(path));
   const errors = plan.findings.filter(({ severity }) => severity === 'error').map(({ message }) => message);
+
   return { steps: plan.steps.map(({ id, reason }) => [id, reason]), differences, errors };
 }
 

@@ -54,6 +54,7 @@ describe('ichor import talhelper', () => {
       ['upgrade', plain],
       ['probe-pods', undefined],
     ]);
+
     const lost = plan.findings.filter(({ rule }) => rule === 'extensions-removed');
     expect(lost.map(({ node, severity }) => [node, severity])).toEqual([
       ['cp-1', 'warning'],

@@ -193,16 +193,19 @@ async function imported(name: string, chosen: Chosen) {
   try {
     const importer = IMPORTERS[name];
     if (importer === undefined) throw new Error(`no importer is called ${name}`);
+
     const { args, files, env } = importer;
     for (const [path, text] of Object.entries(files(chosen))) {
       mkdirSync(dirname(join(folder, path)), { recursive: true });
       writeFileSync(join(folder, path), text);
     }
+
     const known = new Set(readdirSync(folder));
     const isJson = Object.keys(chosen).length % 2 === 0;
     const output = isJson ? ['--output', 'json'] : [];
     const said = await runInProcess(['import', ...args, '--to', 'cluster.yaml', ...output], folder, env?.(chosen));
     const written = readdirSync(folder).filter((file) => !known.has(file));
+
     return { said, text: written.map((file) => readFileSync(join(folder, file), 'utf8')).join('\n') };
   } finally {
     rmSync(folder, { recursive: true, force: true });
@@ -223,6 +226,7 @@ it.each(Object.keys(IMPORTERS))('writes and says no secret: %s', async (name) =>
       const found = [...Object.values(chosen), ...secretValuesOf(bundle)].filter((value) => all.includes(value ?? '-'));
       expect(found).toEqual([]);
       expect(all).not.toContain('not explained');
+
       const count = new Set(Object.values(chosen)).size;
       if (name !== 'nodes') expect([...text.matchAll(/^ {2}\w+: \{ env: \w+ \}$/gm)]).toHaveLength(count);
     }),

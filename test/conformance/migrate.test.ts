@@ -98,6 +98,7 @@ for (const minor of ['1.12', '1.13', '1.14'] as const) {
         };
         const config = generateConfig({ ...input, patches: { controlplane: [patch] } }).controlplane;
         const answer = await oracle?.ask({ op: 'validate', config, modes: ['metal'] });
+
         return answer?.verdicts?.['metal']?.errors ?? [answer?.error ?? 'no verdict'];
       };
 

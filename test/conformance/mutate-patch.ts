@@ -32,6 +32,7 @@ function spoilt(
   const at = draw.below(Math.max(1, patches.length));
   const patch = patches[at] ?? '';
   const withPatch = (text: string): PatchCase => ({ config, patches: patches.toSpliced(at, 1, text) });
+
   switch (draw.below(11)) {
     case 0:
       return { config, patches: patches.toReversed() };
@@ -75,6 +76,7 @@ function withDirective(patch: string, draw: Draw): string {
     (one): one is Document.Parsed => 'contents' in one,
   );
   const maps: YAMLMap[] = [];
+
   for (const document of documents) {
     visit(document, {
       Map(_, map) {
@@ -82,12 +84,15 @@ function withDirective(patch: string, draw: Draw): string {
       },
     });
   }
+
   if (maps.length === 0) return patch;
+
   const map = draw.from(maps);
   const [key, value] = draw.from(DIRECTIVES);
   if (draw.below(3) === 0) map.items.splice(0, draw.below(map.items.length + 1));
   map.set(key, value);
   if (draw.below(8) === 0) for (const other of maps) if (other !== map && draw.below(6) === 0) other.set(key, value);
+
   return documents.map((document) => stringify(document.contents, { lineWidth: 0 })).join('---\n');
 }
 
@@ -131,6 +136,7 @@ function operations(config: string, draw: Draw): string {
     return operation;
   });
   const whole: unknown = draw.below(25) === 0 ? draw.from<unknown>([[null], [1], [[]], {}, [list], list[0]]) : list;
+
   return draw.below(2) === 0 ? JSON.stringify(whole) : stringify(whole, { lineWidth: 0 });
 }
 

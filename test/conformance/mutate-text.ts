@@ -23,6 +23,7 @@ export function rewritten(base: string, others: readonly string[], draw: Draw): 
     .map((document) => written(document, draw))
     .join(draw.below(20) === 0 ? draw.from(['--- # c\n', '---\n---\n', '---\n\n', '...\n---\n', '--- \n']) : '---\n');
   for (let left = draw.below(3); left > 0; left -= 1) text = relined(text, others, draw);
+
   return draw.below(6) === 0 ? ended(text, draw) : text;
 }
 
@@ -81,7 +82,9 @@ function mark(document: Document.Parsed, odds: Odd[], draw: Draw): void {
     item.set(word);
     return add(draw.from(VALUES), item.was);
   }
+
   if (pairs.length === 0) return;
+
   const { map, pair } = draw.from(pairs);
   const key = isScalar(pair.key) ? String(pair.key.value) : String(pair.key);
   const was = isScalar(pair.value) ? String(pair.value.value) : 'x';
@@ -90,11 +93,13 @@ function mark(document: Document.Parsed, odds: Odd[], draw: Draw): void {
     pair.key = word;
     return add(draw.from(KEYS), key);
   }
+
   if (kind === 1) {
     // The same key once more.
     map.items.push(new Pair(pair.key, pair.value));
     return;
   }
+
   pair.value = document.createNode(word);
   add(draw.from(VALUES), was);
 }
@@ -113,6 +118,7 @@ function relined(text: string, others: readonly string[], draw: Draw): string {
   const at = draw.below(lines.length);
   const line = lines[at] ?? '';
   const indent = /^ */.exec(line)?.[0] ?? '';
+
   switch (draw.below(14)) {
     case 0:
       lines.splice(at, 0, draw.from(LINES));
@@ -153,6 +159,7 @@ function relined(text: string, others: readonly string[], draw: Draw): string {
     default:
       return text;
   }
+
   return lines.join('\n');
 }
 
@@ -160,8 +167,10 @@ function relined(text: string, others: readonly string[], draw: Draw): string {
 function merged(lines: readonly string[], at: number, draw: Draw): string {
   const opener = lines.findIndex((line, index) => index >= at && /^[^#"']*[a-zA-Z]:$/.test(line));
   if (opener < 0) return lines.join('\n');
+
   const after = lines.findIndex((line, index) => index > opener + draw.below(12) && /^ *[a-zA-Z]+: /.test(line));
   if (after < 0) return lines.join('\n');
+
   const indent = /^ */.exec(lines[after] ?? '')?.[0] ?? '';
   const reference = draw.from([
     '<<: *m',
@@ -173,6 +182,7 @@ function merged(lines: readonly string[], at: number, draw: Draw): string {
     '"<<": *m',
     '!!merge <<: *m',
   ]);
+
   return [
     ...lines.slice(0, opener),
     `${lines[opener] ?? ''} &m`,

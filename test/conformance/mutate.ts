@@ -197,6 +197,7 @@ export function corpusOf(bases: readonly string[]): Corpus {
       });
     }
   }
+
   return corpus;
 }
 
@@ -225,8 +226,10 @@ function joined(documents: readonly Document[]): string {
 function damage(document: Document, corpus: Corpus, draw: Draw): void {
   const places = placesOf(document);
   if (places.length === 0) return;
+
   const { holder, key } = draw.from(places);
   const current = isMap(holder) ? holder.get(key, true) : isSeq(holder) ? holder.get(key, true) : undefined;
+
   switch (draw.below(12)) {
     case 0:
       if (isMap(holder))
@@ -269,6 +272,7 @@ function placesOf(document: Document): readonly Place[] {
       for (const index of seq.items.keys()) places.push({ holder: seq, key: index });
     },
   });
+
   return places;
 }
 

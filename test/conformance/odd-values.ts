@@ -30,6 +30,7 @@ export function leavesOf(table: DocumentTable): readonly Leaf[] {
     return { type: { kind: 'named', name: root }, wrap: (value) => ({ ...head, ...(isRecord(value) ? value : {}) }) };
   });
   for (let depth = 0; depth < DEEPEST; depth += 1) places = places.flatMap((place) => deeper(place, table, leaves));
+
   return [...leaves.values()];
 }
 
@@ -42,11 +43,14 @@ interface Place {
 function deeper({ type, wrap }: Place, table: DocumentTable, leaves: Map<string, Leaf>): readonly Place[] {
   const name = nameOf(type);
   const isNew = !leaves.has(name);
+
   if (isNew) {
     const config = stringify(wrap(MARK), { lineWidth: 0 });
     if (config.includes(MARK)) leaves.set(name, { type: name, write: (value) => config.replace(MARK, () => value) });
   }
+
   if (!isNew && type.kind === 'named') return [];
+
   switch (type.kind) {
     case 'scalar':
     case 'any':
@@ -67,6 +71,7 @@ function insideOf(name: string, wrap: Place['wrap'], table: DocumentTable): read
   if (shape === undefined || shape.ownFormat) return [];
   if (shape.element !== undefined)
     return [{ type: { kind: shape.go === 'map' ? 'map' : 'list', of: shape.element }, wrap }];
+
   return shape.fields
     .filter(({ key }) => !['apiVersion', 'kind', 'name', 'version'].includes(key))
     .map(({ key, type }) => ({ type, wrap: (value) => wrap({ [key]: value }) }));

@@ -59,6 +59,7 @@ export function openOracle(name: OracleName): Oracle | undefined {
     );
     return undefined;
   }
+
   return start(path, name);
 }
 
@@ -86,6 +87,7 @@ function start(path: string, name: OracleName): Oracle {
     for (const one of waiting.splice(0))
       one.reject(new Error(`the oracle ${path} ended with ${code ?? 'a signal'} before it answered`));
   });
+
   return {
     ask(request) {
       return new Promise((resolve, reject) => {

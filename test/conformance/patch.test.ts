@@ -48,10 +48,12 @@ function withDelete(value: Record<string, unknown>, at: readonly number[]): Reco
   const [first = 0, ...rest] = at;
   const key = keys[first % Math.max(1, keys.length)];
   if (key === undefined) return { ...value, $patch: 'delete' };
+
   const inner = value[key];
   if (rest.length > 0 && isRecord(inner)) return { ...value, [key]: withDelete(inner, rest) };
   if (rest.length > 0 && Array.isArray(inner) && isRecord(inner[0]))
     return { ...value, [key]: [{ ...inner[0], $patch: 'delete' }] };
+
   return { ...value, [key]: { $patch: 'delete' } };
 }
 
@@ -96,6 +98,7 @@ function operation(pointers: readonly string[]): fc.Arbitrary<Record<string, unk
     '0x1F',
     '2026-01-01',
   );
+
   return fc.oneof(
     fc.record({ op: fc.constantFrom('add', 'replace', 'test'), path: place, value }),
     fc.record({ op: fc.constant('remove'), path: place }),

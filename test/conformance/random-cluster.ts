@@ -30,6 +30,7 @@ export function clusterFile(minor: TalosMinor): fc.Arbitrary<ClusterValue> {
       const vip = byVip && !isV6Only(plane) ? '10.0.4.100' : undefined;
       const host = vip ?? 'api.example.org';
       const url = `https://${host}:6443`;
+
       return present({
         ichor: 1,
         name: 'random',
@@ -140,6 +141,7 @@ function place(minor: TalosMinor): fc.Arbitrary<Value> {
       platform: 'metal',
       install: present(name ? { disk: { name: '/dev/nvme0n1' }, wipe } : { disk: drawn, wipe }),
     }));
+
   return fc.oneof(
     { weight: 4, arbitrary: metal },
     {
@@ -183,6 +185,7 @@ function volumes(): fc.Arbitrary<Value> {
   );
   const part = (kind: string) =>
     fc.record({ disk, size, encryption }).map(({ size: drawn, ...rest }) => present({ kind, ...drawn, ...rest }));
+
   return fc
     .record({
       data: maybe(
@@ -233,6 +236,7 @@ function wire(minor: TalosMinor, number: number): fc.Arbitrary<Value> {
     { serial: `SN${number}` },
     { uuid: `4c4c4544-0042-3510-8052-b4c04f4a373${number}`, mac },
   );
+
   return fc
     .record({ address, identity, carrier: carrier(number), extra: extraLinks(minor, number) })
     .map(({ address: drawn, identity: who, carrier: how, extra }) => {
@@ -321,6 +325,7 @@ function carrier(number: number): fc.Arbitrary<Carrier> {
     },
     ...selectors.map((selector): Carrier => ({ links: [{ selector }] })),
   ];
+
   return fc.constantFrom(...fixed);
 }
 
@@ -367,6 +372,7 @@ function extraLinks(minor: TalosMinor, number: number): fc.Arbitrary<readonly Va
     { name: 'enp8s0', ignore: true },
     { name: 'primary', addresses: ['10.55.0.2/24'] },
   );
+
   return fc.tuple(maybe(nic), maybe(made)).map((both) => both.filter((one) => one !== undefined));
 }
 

@@ -83,11 +83,13 @@ export function documentValue(table: DocumentTable, kind: string): fc.Arbitrary<
   const known = table.kinds.get(kind);
   const shape = known === undefined ? undefined : table.types.get(known.root);
   if (known === undefined || shape === undefined) throw new Error(`the tables do not hold ${kind}`);
+
   const identity =
     kind === 'v1alpha1'
       ? { version: 'v1alpha1' }
       : { apiVersion: known.apiVersion, kind, ...(known.named ? { name: 'one' } : {}) };
   const body = structValue(table, shape, 0);
+
   return body.map((value) => ({
     ...value,
     ...identity,
@@ -99,8 +101,10 @@ const DEEPEST = 7;
 
 function structValue(table: DocumentTable, shape: TypeShape, depth: number): fc.Arbitrary<Record<string, unknown>> {
   if (shape.rest !== undefined && shape.fields.length === 0) return freeForm;
+
   const fields = shape.fields.map((field) => [field.key, fieldValue(table, field, depth)] as const);
   const count = depth < 2 ? 5 : 3;
+
   return fc
     .subarray(fields, { maxLength: Math.min(count, fields.length) })
     .chain((chosen) => fc.tuple(...chosen.map(([key, value]) => value.map((drawn) => [key, drawn] as const))))
@@ -141,6 +145,7 @@ function namedValue(table: DocumentTable, typeName: string, depth: number): fc.A
     return typeValue(table, { kind: shape.go === 'map' ? 'map' : 'list', of: shape.element }, depth);
   if (shape.values.length > 0) return fc.constantFrom(...shape.values);
   if (shape.ownWrite) return fc.constantFrom(0, 0o644, 0o755);
+
   return shape.ownFormat ? ownValue(typeName.slice(typeName.indexOf('.') + 1)) : structValue(table, shape, depth);
 }
 

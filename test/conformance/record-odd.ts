@@ -17,11 +17,13 @@ const TEXTS = 200;
 for (const minor of TALOS_MINORS) {
   const oracle = openOracle(`oracle-${minor}`);
   if (oracle === undefined) throw new Error(`the oracle of ${minor} is not built`);
+
   const lines: string[] = [];
   for (const config of new Set([...oddValues(minor), ...oddTexts(minor)])) {
     const { stage, text } = await oracle.ask({ op: 'canonicalise', config });
     lines.push(ascii(JSON.stringify({ config, ...(stage === undefined ? { text } : {}) })));
   }
+
   writeFileSync(join('test', 'fixtures', 'talos', 'odd', `${minor}.jsonl`), `${lines.join('\n')}\n`);
   await oracle.close();
 }
@@ -39,6 +41,7 @@ function oddTexts(minor: TalosMinor): readonly string[] {
     .map((file) => readFileSync(join(folder, file), 'utf8'))
     .filter((text) => text.length < 600);
   const draw = new Draw(7);
+
   return Array.from({ length: TEXTS }, () => rewritten(draw.from(small), small, draw));
 }
 

@@ -40,6 +40,7 @@ function sensible(options: GenerateOptions, minor: TalosMinor): GenerateOptions 
   const kernelArgs = minor === '1.11' && installExtraKernelArgs !== undefined ? { installExtraKernelArgs } : {};
   const certificate = Buffer.from(bundle.certs.k8s.crt, 'base64').toString();
   const certificates = Object.fromEntries(Object.keys(registryCACerts ?? {}).map((host) => [host, certificate]));
+
   return {
     ...rest,
     installDisk: rest.installDisk || '/dev/sda',
@@ -79,6 +80,7 @@ function foretold(cluster: Cluster, node: NodeSpec): SeenNetwork {
     vips: link.vips.toSorted(),
     routes: [...new Set(link.routes.map(({ network = 'default', gateway }) => `${network} via ${gateway}`))].toSorted(),
   }));
+
   return { links: seen, defaultDhcp };
 }
 
@@ -130,6 +132,7 @@ describe.each(TALOS_MINORS)('Talos %s', (minor) => {
         const { cluster, findings } = await loaded(file);
         for (const { rule } of findings) refused[rule] = (refused[rule] ?? 0) + 1;
         if (cluster === undefined) return;
+
         files += 1;
         for (const node of cluster.nodes) {
           const made = rendered(cluster, node, parts);
@@ -140,10 +143,12 @@ describe.each(TALOS_MINORS)('Talos %s', (minor) => {
             const ours = summaryOfIchor(made.config, node.talos, mode);
             expect(ours.outcome, ours.said.join('\n')).toBe('taken');
           }
+
           const [told, seen] = [foretold(cluster, node), seenNetwork(made.documents)];
           expect(told.defaultDhcp).toBe(seen.defaultDhcp);
           if (!isGuess(seen)) expect(comparable(unsaid(told, seen))).toEqual(comparable(seen));
           if (oracle === undefined) continue;
+
           const answer = await oracle.ask({ op: 'validate', config: made.config, modes: [mode] });
           expect(answer.error).toBeUndefined();
           expect(answer.verdicts?.[mode]?.panic).toBeUndefined();
@@ -175,7 +180,9 @@ describe.each(TALOS_MINORS)('Talos %s', (minor) => {
           expect(answer?.error).toBeUndefined();
           expect(answer?.verdicts?.['metal-strict']?.errors).toEqual([]);
         }
+
         if (!isAskedHere) return;
+
         const ours = summaryOfIchor(made.worker, talos, 'metal-strict');
         expect(ours.outcome, ours.said.join('\n')).toBe('taken');
       }),

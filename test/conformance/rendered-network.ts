@@ -39,6 +39,7 @@ export function seenNetwork(documents: readonly Document[]): SeenNetwork {
   for (const device of legacyDevices(documents)) addDevice(device, add);
   const nameOf = namesOf(documents);
   let hasLinks = false;
+
   for (const { kind, name = '', value } of documents) {
     const words = record(value);
     if (kind !== undefined && LINK_KINDS.includes(kind)) {
@@ -49,6 +50,7 @@ export function seenNetwork(documents: readonly Document[]): SeenNetwork {
       add(nameOf(name), { dhcp: true });
     } else if (kind === 'Layer2VIPConfig') add(nameOf(String(words['link'])), { vips: [name] });
   }
+
   return {
     links: [...found.values()].toSorted((one, other) => one.who.localeCompare(other.who)),
     defaultDhcp: !hasLinks,
@@ -65,6 +67,7 @@ function seen(words: Words): Partial<SeenLink> {
   const vip = record(words['vip'])['ip'];
   const options = record(words['dhcpOptions']);
   const isEmpty = options['ipv4'] === false && options['ipv6'] !== true;
+
   return {
     dhcp: words['dhcp'] === true && !isEmpty,
     addresses: addressesOf(words),
@@ -100,6 +103,7 @@ function namesOf(documents: readonly Document[]): (name: string) => string {
     const mac = /"((?:[0-9a-f]{2}:){5}[0-9a-f]{2})"/.exec(match)?.[1];
     names.set(name, mac === undefined ? `expression ${match}` : `mac ${mac}`);
   }
+
   return (name) => names.get(name) ?? `name ${name}`;
 }
 

@@ -65,6 +65,7 @@ describe.each(TALOS_MINORS)('Talos %s', (minor) => {
   test(`${MUTATIONS} mutated configs get Talos' verdict`, async ({ skip }) => {
     const oracle = oracleOf(`oracle-${minor}`);
     if (oracle === undefined) return skip('oracle not built');
+
     const material = materialOf(minor);
 
     const { outcomes, differences } = await verdicts(oracle, MACHINERY[minor], (draw) =>
@@ -79,6 +80,7 @@ describe.each(TALOS_MINORS)('Talos %s', (minor) => {
   test(`${MUTATIONS} configs in unusual YAML get Talos' verdict`, async ({ skip }) => {
     const oracle = oracleOf(`oracle-${minor}`);
     if (oracle === undefined) return skip('oracle not built');
+
     const { bases } = materialOf(minor);
 
     const { outcomes, differences } = await verdicts(oracle, MACHINERY[minor], (draw) =>
@@ -105,6 +107,7 @@ async function verdicts(oracle: Oracle, talos: string, drawConfig: (draw: Draw) 
   const draw = new Draw(SCALE + Number(talos.split('.')[1]));
   const outcomes = { load: 0, refused: 0, taken: 0 };
   const differences: string[] = [];
+
   for (let count = 0; count < MUTATIONS; count += 1) {
     const text = drawConfig(draw);
     const mode = draw.from(MODES);
@@ -113,6 +116,7 @@ async function verdicts(oracle: Oracle, talos: string, drawConfig: (draw: Draw) 
     outcomes[verdict.outcome] += 1;
     differences.push(...difference(verdict, { name: text, config: text, talos, mode }));
   }
+
   return { outcomes, differences };
 }
 
@@ -126,6 +130,7 @@ test('HostnameConfig with auto: off alone is refused by the patch releases that 
 
   const oracle = oracleOf('oracle-1.13.0');
   if (oracle === undefined) return skip('oracle not built');
+
   const answer = await oracle.ask({ op: 'validate', config, modes: ['metal'] });
   expect(answer.verdicts?.['metal']?.errors).toHaveLength(1);
 });
@@ -133,6 +138,7 @@ test('HostnameConfig with auto: off alone is refused by the patch releases that 
 test(`${MUTATIONS} mutated configs get the verdict of the first patch release of 1.13`, async ({ skip }) => {
   const oracle = oracleOf('oracle-1.13.0');
   if (oracle === undefined) return skip('oracle not built');
+
   const material = materialOf('1.13');
 
   const { differences } = await verdicts(oracle, 'v1.13.0', (draw) =>

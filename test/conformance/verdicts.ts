@@ -34,12 +34,14 @@ export function recordedCases(minor: TalosMinor): readonly RecordedCase[] {
 function casesOf(group: string, files: ReadonlyMap<string, string>): readonly RecordedCase[] {
   return [...files].flatMap(([name, config]) => {
     if (!name.endsWith('/config.yaml')) return [];
+
     const key = name.replace('/config.yaml', '');
     const result: Record<string, string | OracleVerdict> = JSON.parse(files.get(`${key}/result.json`) ?? '{}');
     const load = result['load'];
     const verdicts = new Map(
       MODES.flatMap((mode) => (load === undefined ? [[mode, verdictOf(result, mode)] as const] : [])),
     );
+
     return [{ name: `${group}/${key}`, config, load: typeof load === 'string' ? load : undefined, verdicts }];
   });
 }
@@ -73,5 +75,6 @@ export function summaryOfIchor(
     (one) => `${one.severity} ${one.document?.kind ?? ''} ${one.path.join('.')}: ${one.message}`,
   );
   if (result.load.length > 0) return { outcome: 'load', hasWarnings: false, said };
+
   return { outcome: result.errors.length > 0 ? 'refused' : 'taken', hasWarnings: result.warnings.length > 0, said };
 }

@@ -72,6 +72,7 @@ describe('a load balancer outside of the cluster', () => {
     const isThere = spawnSync(command[0], ['-v']).status === 0;
     if (!isThere && (process.env['CI'] === 'true' || process.env['ICHOR_TEST_REAL'] === '1'))
       throw new Error(`${command[0]} is not installed: run \`npm run test:setup\``);
+
     if (!isThere) noteSkip(`needs ${command[0]}, which is not installed: run \`npm run test:setup\``);
 
     it.runIf(isThere)(`the real ${balancer} takes its config`, async () => {

@@ -100,6 +100,7 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     ]);
     expect(observation.nodes[0].facts.kubernetesNode.value).toMatchObject({ ready: true, kubelet: 'v1.36.3' });
     expect(conditions.filter((condition: { state: string }) => condition.state === 'failed')).toEqual([]);
+
     const stages = new Set(conditions.map((condition: { stage: string }) => condition.stage));
     expect([...stages].slice(0, 3)).toEqual(['talos-api', 'kubernetes-api', 'ready']);
   });
@@ -127,6 +128,7 @@ describe('a cluster from nothing, by the built program over sockets', () => {
     const talosconfig = parse(readFileSync(sandbox.path('home', '.talos', 'config'), 'utf8'));
     expect(Object.keys(talosconfig.contexts)).toEqual(['other', 'home']);
     expect(talosconfig.contexts.home.endpoints).toEqual(['10.0.4.101', '10.0.4.102', '10.0.4.103']);
+
     const kubeconfig = parse(readFileSync(sandbox.path('home', '.kube', 'config'), 'utf8'));
     expect(kubeconfig.clusters[0].cluster.server).toBe('https://10.0.4.100:6443');
     expect(statSync(sandbox.path('home', '.kube', 'config')).mode & 0o777).toBe(0o600);

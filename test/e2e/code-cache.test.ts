@@ -145,6 +145,7 @@ test('status, plan and doctor share one of all their files, which is written aga
   for (const command of ['plan', 'doctor']) early(command);
   const whole = statSync(path);
   expect(whole.size).toBeGreaterThan(first.size);
+
   for (const command of ['status', 'plan', 'doctor']) early(command);
   expect(statSync(path).mtimeMs).toBe(whole.mtimeMs);
   expect(files()).toEqual([path]);

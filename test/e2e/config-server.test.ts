@@ -70,6 +70,7 @@ describe('ichor serve config', () => {
     writeFileSync(sandbox.path('cluster.yaml'), spec('lab', '0'));
     writeFileSync(sandbox.path('foreign.yaml'), spec('foreign', '9'));
     await sandbox.writeSecrets();
+
     // The server asks the control planes about its bundle, and starts before the simulator.
     writeFileSync(sandbox.path('seen.json'), JSON.stringify({ v: 1, speed: 1, pid: process.pid, sockets: {} }));
     await wire.open();
@@ -109,6 +110,7 @@ describe('ichor serve config', () => {
         .find((line) => line.startsWith('{')) ?? '',
     );
     kernelArguments = listening.kernelArguments.join(' ');
+
     // The system chose the port the first time; it stays.
     wire.to = Number(listening.listen.split(':')[1]);
   }
@@ -128,6 +130,7 @@ describe('ichor serve config', () => {
     expect(stderr).toContain('lab is up');
     const { calls } = await simulator.inspect();
     expect(Object.keys(calls).filter((call) => call.endsWith('ApplyConfiguration'))).toEqual([]);
+
     const served = server.output().match(/"kind":"(approved|served)"[^}]*\}[^}]*\}/g) ?? [];
     expect(served).toHaveLength(4);
   });
@@ -138,6 +141,7 @@ describe('ichor serve config', () => {
 
     expect(token).toMatch(/^\w+\.\w+$/);
     expect(wire.heard.length).toBeGreaterThan(3_000);
+
     for (const text of [wire.heard, server.output(), journal])
       for (const secret of [token, 'access_token', 'user_code', 'version: v1alpha1'])
         expect(text).not.toContain(secret);
@@ -236,6 +240,7 @@ describe('ichor serve config', () => {
       const document = Buffer.from(inline, 'base64').toString('latin1');
       const [authority = ''] = /-----BEGIN[^]*END CERTIFICATE-----/.exec(document) ?? [];
       writeFileSync(sandbox.path('ca.pem'), authority.replaceAll('\n ', '\n'));
+
       // Past the wire, which cannot pass anything on while this process waits.
       const curl = (...args: readonly string[]): string =>
         spawnSync('curl', ['-sSi', '-m', '20', ...args, `https://127.0.0.1:${wire.to}/config?uuid=1`], {
@@ -254,6 +259,7 @@ describe('ichor serve config', () => {
   it.runIf(hasPrograms('curl'))('ends at Ctrl-C although a machine has died before its TLS handshake', async () => {
     const dead = connect(wire.to, '127.0.0.1').on('error', () => undefined);
     await once(dead, 'connect');
+
     // By its answer to a later one the server has taken that connection.
     spawnSync('curl', ['--silent', '--insecure', `https://127.0.0.1:${wire.to}/`]);
 

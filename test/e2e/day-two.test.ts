@@ -144,6 +144,7 @@ test('a drill reboots a node past the budget, and measures the recovery', async 
   expect(said).toContain('no answer at the endpoint not seen');
   expect(said).toMatch(/until full recovery \d+ (s|min)/);
   expect(said).not.toContain('drained');
+
   const journal = readdirSync(`${simulator.world}.state`, { recursive: true, encoding: 'utf8' })
     .filter((name) => name.endsWith('.ndjson'))
     .map((name) => readFileSync(join(`${simulator.world}.state`, name), 'utf8'));
@@ -263,6 +264,7 @@ test('a dead node is removed although another one has its address now', async ()
   const text = readFileSync(sandbox.path('cluster.yaml'), 'utf8');
   writeFileSync(sandbox.path('cluster.yaml'), text.replace(/^ {2}w-1:.*\n(?: {4}.*\n)*/m, ''));
   edit('10.0.4.132', '10.0.4.121');
+
   // Its last check would wait for the dead one.
   const run = sandbox.start(['apply', '--yes', '--confirm', 'w-9'], { ICHOR_WORLD: simulator.world });
   await run.waitFor('✓ w-9');

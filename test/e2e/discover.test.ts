@@ -79,6 +79,7 @@ it('knows a node without an identity by its address, and shows the link of a dis
     `${FILE}  w-3: { role: worker, address: 10.0.4.123, install: { disk: ${link} } }\n`,
   );
   const simulator = await startSimulator(sandbox, 'cluster.yaml', { speed: 60 });
+
   try {
     await simulator.command({ do: 'settle' });
 

@@ -33,6 +33,7 @@ describe.runIf(needs(canMount, 'needs a mount namespace: run as root, or allow u
         input,
       });
       const read = (name: string): string => readFileSync(sandbox.path(name), 'utf8');
+
       return { code: status, said: read('said'), kept: read('kept') };
     }
 
@@ -54,8 +55,10 @@ describe.runIf(needs(canMount, 'needs a mount namespace: run as root, or allow u
       const file = `${homeCluster({ controlPlanes: 1, workers: 1 })}${'# about the cellar\n'.repeat(200)}`;
       const leased = file.replace(/^( +w-1:.*?)address: [^,}]+/m, '$1address: dhcp');
       expect(leased).not.toBe(file);
+
       writeFileSync(sandbox.path('cluster.yaml'), leased);
       const simulator = await startSimulator(sandbox, 'cluster.yaml', { speed: 60 });
+
       try {
         const look = async (): Promise<string> =>
           (await sandbox.run(['discover', '--write', '--dry-run', '--world', simulator.world])).stdout;

@@ -115,6 +115,7 @@ describe('ichor image download', () => {
     expect(before.iso).toContain('/v1.13.4/metal-amd64.iso');
     expect(after.iso).toBe(before.iso);
     expect([before.installer, after.installer].map((text) => text.split(':').at(-1))).toEqual(['v1.13.9', 'v1.13.10']);
+
     const { stderr } = await sandbox.run(['image', 'download', 'cp-1']);
     expect(stderr).toContain('/v1.13.4/metal-amd64.iso');
   });
@@ -164,6 +165,7 @@ describe('ichor image bundle', () => {
       'json',
     ]);
     expect(made.code, made.stderr).toBe(0);
+
     const { assets } = JSON.parse(made.stdout);
     expect(assets.map(({ file }: { readonly file: string }) => file)).toEqual(['metal-amd64.iso']);
     expect((await sandbox.run(['image', 'bundle', 'verify', 'bundle'])).code).toBe(0);
@@ -260,6 +262,7 @@ process.stdout.write(JSON.stringify(listing));
     const written = JSON.parse(stdout);
     expect(written).toMatchObject({ v: 1, node: 'cp-1', device, wasReadFromDevice: true });
     expect(stderr).toMatch(/All data on this device will be lost[^]*written 100 %[^]*read back 100 %/);
+
     const onStick = readFileSync(device).subarray(0, written.sizeBytes);
     expect(createHash('sha256').update(onStick).digest('hex')).toBe(written.sha256);
   });
@@ -308,6 +311,7 @@ process.stdout.write(JSON.stringify(listing));
       output += piece.toString();
       if (!asked && output.includes('to write to it')) child.stdin.write(`${answer}\n`);
     });
+
     return new Promise((resolve) => child.once('close', (code) => resolve({ code, output })));
   }
 
@@ -324,15 +328,18 @@ process.stdout.write(JSON.stringify(listing));
       code: 1,
       stderr: expect.stringContaining('there is no disk'),
     });
+
     truncateSync(image, SIZE + 512);
     expect(await use('--device', device, '--confirm', nameOf(device))).toMatchObject({
       code: 4,
       stderr: expect.stringContaining('the image needs'),
     });
+
     truncateSync(image, 1_500_000);
     spawnSync('mkfs.ext4', ['-q', device]);
     mkdirSync(sandbox.path('mnt'));
     const mounted = spawnSync('mount', [device, sandbox.path('mnt')]).status === 0;
+
     try {
       if (mounted)
         expect(await use('--device', device, '--confirm', nameOf(device))).toMatchObject({
@@ -343,6 +350,7 @@ process.stdout.write(JSON.stringify(listing));
       spawnSync('umount', [sandbox.path('mnt')]);
       rmSync(sandbox.path('mnt'), { recursive: true, force: true });
     }
+
     expect(existsSync(sandbox.path('mnt'))).toBe(false);
     expect(mounted).toBe(true);
   });

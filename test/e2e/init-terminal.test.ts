@@ -18,6 +18,7 @@ test.runIf(canMakeTerminal())(
     const simulator = await startSimulator(sandbox, 'site.yaml', { speed: 60, args: ['--holds', 'cp-1=windows'] });
     onTestFinished(() => simulator.stop().then(() => sandbox.remove()));
     await simulator.command({ do: 'settle' });
+
     /** Types each answer when its question appears. */
     const converse = async (...turns: (readonly [question: string, keys: string])[]) => {
       const command = `stty cols 200 rows 50; exec ${process.execPath} ${PROGRAM} init --discover --subnet 10.0.4.0/24 --world ${simulator.world}`;
@@ -35,6 +36,7 @@ test.runIf(canMakeTerminal())(
         child.stdin.write(turns.shift()?.[1] ?? '');
       });
       const [code] = await once(child, 'close');
+
       return { code, screen };
     };
 

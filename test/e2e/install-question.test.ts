@@ -37,13 +37,17 @@ it.runIf(canMakeTerminal())('one question covers three Windows disks, and the pl
         questions.push(question);
         child.stdin.write(`${answer}\r`);
       }
+
       if (isStopped || !screen.includes('● ')) return;
+
       isStopped = true;
       child.stdin.write('\u0003');
     });
     const [code]: unknown[] = await once(child, 'close');
+
     return { screen, questions, code };
   }
+
   const questions = ['Erase the install disks of cp-1 cp-2 cp-3 and create the cluster?'];
 
   expect(await apply('n')).toMatchObject({ questions, code: 4 });

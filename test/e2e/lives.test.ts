@@ -41,6 +41,7 @@ test('a cluster of VMs on three hosts and bare metal comes up, gets a larger VM,
     'mac: "bc:24:11:5a:10:12"\n    volumes: { EPHEMERAL: { maxSize: 20GiB } }',
   );
   expect(await ichor('rebuild --node tiles-cp-2 --yes --confirm erase:tiles-cp-2')).toContain('before-wipe');
+
   await ichor('plan');
   expect((await plane())['scsi0']).not.toBe(oldDisk);
   expect(bootOf('tiles-cp-2')?.isVoter).toBe(true);
@@ -54,6 +55,7 @@ test('a cluster of VMs on three hosts and bare metal comes up, gets a larger VM,
     expect.arrayContaining(['reset-node/lancer', 'reach-node/tiles-wk-3']),
   );
   expect(waits('replace-system-disk/tiles-cp-2')).toContain('reach-node/tiles-cp-1');
+
   const said = await ichor(`rebuild ${flags} --yes --confirm ${words}`);
 
   expect(said).toContain('tiles is rebuilt');
@@ -64,6 +66,7 @@ test('a cluster of VMs on three hosts and bare metal comes up, gets a larger VM,
     ['lancer Reset', 1],
     ['acebase Reboot', 1],
   ]);
+
   await ichor('plan');
 
   await ichor(`destroy --yes --confirm destroy:tiles,${erase(all)}`);
@@ -109,6 +112,7 @@ test('a cluster of five VMs comes up, gets a data disk, keeps that and its Secre
   expect(after['scsi1']).toMatch(/size=100G/);
   expect(after['scsi1']).toBe(before['scsi1']);
   expect(await witness.get(secret)).toMatchObject({ data: { key: 'c2VhbA==' } });
+
   await ichor('plan');
 
   // Simulated Secrets must never replace the real cluster's file.

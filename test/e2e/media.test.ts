@@ -98,6 +98,7 @@ describe.skipIf(reason !== undefined)(
         const mountpoint = join(folder, 'mnt');
         await run('mkdir', [mountpoint]);
         await run('mount', [path, mountpoint]);
+
         try {
           const blind: RunProgram = async (command, args) =>
             command === 'lsblk'

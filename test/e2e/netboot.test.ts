@@ -83,6 +83,7 @@ describe('ichor export netboot', () => {
     const [plain, worker] = [await boot('00:23:24:00:00:01'), await boot('00:23:24:00:00:11')];
 
     if (plain.kind !== 'boot' || worker.kind !== 'boot') throw new Error('not booted');
+
     expect(plain.kernel).toMatch(/\/assets\/talos\/v1\.13\.9\/[0-9a-f]{64}\/metal-amd64\/vmlinuz$/);
     expect(worker.kernel).not.toBe(plain.kernel);
     expect(worker.args).toEqual(expect.arrayContaining(['initrd=initramfs.xz', 'pti=on', 'amd_iommu=off']));

@@ -34,6 +34,7 @@ describe('the installed package', () => {
     const global = ['--global', '--prefix', sandbox.path('prefix')];
     const installed = run('.', 'npm', ['install', ...global, ...NPM_FLAGS, `git+file://${sandbox.path('source')}`]);
     expect(installed).not.toMatch(/warn tar/i);
+
     mkdirSync(sandbox.path('user'));
     writeFileSync(sandbox.path('user', 'cluster.yaml'), homeCluster({ controlPlanes: 1 }));
 

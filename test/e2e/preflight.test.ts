@@ -42,12 +42,14 @@ describe('obstacles between here and the machines', () => {
   const sandbox = new Sandbox();
   if (!canFilter && canMakeNamespace && (process.env['CI'] === 'true' || process.env['ICHOR_TEST_REAL'] === '1'))
     throw new Error('nft (package nftables) is not there: run `npm run test:setup`');
+
   if (!canFilter)
     noteSkip(
       canMakeNamespace
         ? 'needs nft (package nftables): run `npm run test:setup`'
         : 'no network namespace can be made here: run as root, or allow unprivileged user namespaces',
     );
+
   beforeAll(() => {
     writeFileSync(
       sandbox.path('cluster.yaml'),
@@ -85,6 +87,7 @@ done
 ${setup.map((words) => `${ichor} ${words} >&2`).join('\n')}
 nft '${firewall}'
 ${ichor} ${command}`;
+
     return spawnSync('unshare', ['-rn', 'bash', '-c', script], {
       cwd: sandbox.folder,
       env: sandbox.env,
@@ -108,6 +111,7 @@ ${ichor} ${command}`;
       ['w-4', 'no-route'],
       ['w-5', 'no-host'],
     ]);
+
     const unreached = findings.filter(({ rule }) => rule === 'node-unreachable');
     expect(unreached.map(({ node: name }) => name)).toEqual(['w-1', 'w-3', 'w-4', 'w-5']);
     expect(unreached[0]?.message).toContain('10.0.4.112:50000 times out');

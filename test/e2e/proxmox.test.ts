@@ -38,6 +38,7 @@ describe('a cluster whose machine is still to be made', () => {
 
   const apply = (): RunningCli => sandbox.start(['apply', '--yes', '--plaintext', '--world', simulator.world]);
   const calls = async (name: string): Promise<number> => (await simulator.inspect()).calls[`proxmox ${name}`] ?? 0;
+
   /** Nothing of the program runs after this: no handler, no `finally`. */
   const killedAt = async (method: string): Promise<void> => {
     await simulator.rule({ machine: 'proxmox', method, fault: { kind: 'reply-held' } });

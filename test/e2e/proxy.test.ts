@@ -25,6 +25,7 @@ it('both APIs of a node are reached by its DNS name, through HTTP and SOCKS5', a
   const simulator = await startSimulator(sandbox, 'cluster.yaml', { speed: 60 });
   onTestFinished(async () => void (await simulator.stop()));
   expect(await sandbox.run(['apply', '--yes', '--world', simulator.world])).toMatchObject({ code: 0 });
+
   const { sockets } = parseWorld(readFileSync(simulator.world, 'utf8'), 'world');
   const hosts = Object.fromEntries(
     Object.entries(sockets).map(([key, { port }]) => [key.replace('10.0.4.101', 'cp-1.test'), port]),

@@ -25,15 +25,18 @@ let runtime: string;
 
 beforeAll(async () => {
   if (!canRun) return;
+
   network = await makeNetwork('10.0.4');
   sandbox = new Sandbox(network.launcher);
   runtime = mkdtempSync('/dev/shm/ichor-e2e-');
   sandbox.env['XDG_RUNTIME_DIR'] = runtime;
   mkdirSync(sandbox.path('bin'));
+
   for (const name of ['talosctl', 'kubectl']) {
     writeFileSync(sandbox.path('bin', name), SCRIPT);
     chmodSync(sandbox.path('bin', name), 0o755);
   }
+
   sandbox.env['PATH'] = `${sandbox.path('bin')}:${sandbox.env['PATH']}`;
   writeFileSync(sandbox.path('cluster.yaml'), homeCluster({ controlPlanes: 3 }));
   await sandbox.writeSecrets();

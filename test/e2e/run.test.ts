@@ -26,6 +26,7 @@ function readEvents(stdout: string): readonly Line[] {
   expect(new Set(events.map(({ v }) => v))).toEqual(new Set([1]));
   expect(events.at(0)?.kind).toBe('run-started');
   expect(events.filter(({ kind }) => kind === 'run-finished')).toEqual([events.at(-1)]);
+
   return events;
 }
 
@@ -67,12 +68,14 @@ describe.runIf(canMakeTerminal())('a run of one control plane', () => {
         ['no recipient was given', '--age'],
       ],
     ];
+
     for (const [args, texts] of cases) {
       const result = await sandbox.run(args);
       expect(result.code, args.join(' ')).toBe(1);
       for (const text of texts) expect(result.stderr).toContain(text);
       expect(result.stderr).not.toContain('a defect in Ichor');
     }
+
     expect(existsSync(sandbox.path('secrets.yaml'))).toBe(false);
   });
 

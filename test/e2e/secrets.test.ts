@@ -143,6 +143,7 @@ describe('secrets of a run', () => {
         files.filter(({ of }) => !MEANT_TO.some((pattern) => pattern.test(of))),
       ),
     ).toEqual([]);
+
     // The search finds what is there, so its silence about the rest means something.
     expect(leaks(redactor, files)).toEqual(['opened.yaml', 'rendered/cp-1.yaml', 'rendered/w-1.yaml']);
     expect(files.filter(({ of, text }) => /\/runs\//.test(of) && text.includes('run-finished')).length).toBeGreaterThan(

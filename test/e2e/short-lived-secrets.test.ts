@@ -36,6 +36,7 @@ describe.skipIf(!canRun)('a key that is minted for one use', () => {
     write('headscale');
     await sandbox.writeSecrets();
     machines = await startSimulator(sandbox, 'cluster.yaml', { speed: 40, args: ['--real-addresses'] });
+
     // The machines answer at their real addresses, the factory only at that of the world file.
     await sandbox.run(['image', 'submit', '--world', machines.world]);
   });

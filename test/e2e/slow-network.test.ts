@@ -40,6 +40,7 @@ it.runIf(canRun)('init --discover and apply create a cluster', { timeout: 420_00
   writeFileSync(sandbox.path('machines.yaml'), MACHINES);
   writeFileSync(sandbox.path('hosts'), `${FACTORY.ipv4} ${FACTORY.name}\n${FACTORY.ipv6} ${FACTORY.name}\n`);
   await build({ entryPoints: ['test/support/slow-line.ts'], outfile: sandbox.path('line.mjs') });
+
   // All of the subnet is local to the site. Without resets, its unused addresses are as silent as on a LAN.
   site.sh(`openssl req -x509 -newkey ed25519 -nodes -keyout tls.key -out tls.crt -subj /CN=${FACTORY.name} 2>&1
     ip address add 10.0.4.1/24 dev lo; ip address add ${FACTORY.ipv4} dev lo
@@ -54,6 +55,7 @@ it.runIf(canRun)('init --discover and apply create a cluster', { timeout: 420_00
     'data',
   );
   site.sh(`ip link set near netns ${laptop.pid}; ip link set far up; ip route add 10.0.9.2 dev far`);
+
   // The laptop has an IPv6 address but no route, so the factory's name gives two addresses of which one works.
   laptop.sh(`ip address add 10.0.9.2 dev near; ip address add fd00::2 dev near; ip link set near up; ip route add default dev near
     mount --bind hosts /etc/hosts`);
@@ -71,6 +73,7 @@ it.runIf(canRun)('init --discover and apply create a cluster', { timeout: 420_00
       ...laptop.enter,
     ]);
     onTestFinished(() => void running.process.kill());
+
     return running.ended;
   };
 

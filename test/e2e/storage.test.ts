@@ -119,6 +119,7 @@ describe('one node with a volume for pods', () => {
     const { sockets } = JSON.parse(readFileSync(simulator.world, 'utf8'));
     const { host, port } = sockets['10.0.4.101:6443'];
     const server = [`--server=https://${host}:${port}`, '--tls-server-name=10.0.4.101', '--request-timeout=20s'];
+
     return spawnSync('kubectl', ['--kubeconfig', sandbox.path('kubeconfig'), ...server, ...args], {
       encoding: 'utf8',
       env: sandbox.env,
@@ -157,6 +158,7 @@ function standInForUpstream(sandbox: Sandbox): void {
   const path = sandbox.path('local-path', 'kustomization.yaml');
   const text = readFileSync(path, 'utf8');
   expect(text).toContain('- https://github.com/rancher/local-path-provisioner//deploy?ref=v');
+
   writeFileSync(path, text.replace(/- https:.*/, '- upstream.yaml'));
   writeFileSync(sandbox.path('local-path', 'upstream.yaml'), objects.map((object) => stringify(object)).join('---\n'));
 }

@@ -41,6 +41,7 @@ describe.runIf(canMakeTerminal())('on a terminal', () => {
       isTyped = true;
       child.stdin.write(key);
     });
+
     return new Promise((resolve) => child.once('close', (code) => resolve({ screen, code })));
   }
 

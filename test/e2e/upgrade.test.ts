@@ -61,11 +61,13 @@ describe('a running cluster whose file changes', () => {
   async function watched(running: RunningCli): Promise<Awaited<RunningCli['ended']>> {
     let isOver = false;
     const ended = running.ended.finally(() => (isOver = true));
+
     while (!isOver) {
       const { machines } = await simulator.inspect();
       fewestVoters = Math.min(fewestVoters, machines.filter(({ etcd }) => etcd === 'running').length);
       await Promise.race([ended, new Promise((resolve) => setTimeout(resolve, 100))]);
     }
+
     return ended;
   }
 
@@ -143,6 +145,7 @@ describe('a running cluster whose file changes', () => {
       ),
     ).toEqual(PLANES.map((name) => `${name} v1.13.9 true`));
     expect(fewestVoters).toBe(2);
+
     const { calls } = await simulator.inspect();
     expect(PLANES.map((name) => calls[`${name} Upgrade`])).toEqual([2, 2, 2]);
     expect((await plan()).plan.steps).toEqual([]);

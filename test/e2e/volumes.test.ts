@@ -143,6 +143,7 @@ describe('volumes of one node, one after another', () => {
           /u-data on cp-1 is not recreated: it needs at least 42\.0 GB .* of contiguous free space without/,
         ),
       ]);
+
     expect([added.code, added.stderr]).toEqual([
       4,
       expect.stringMatching(
@@ -181,6 +182,7 @@ describe('volumes of one node, one after another', () => {
       kind: 'run-finished',
       message: 'u-data on cp-1 is empty: there is nothing to wipe',
     });
+
     // It still has data to lose.
     expect(other.code).toBe(2);
     expect(await status()).toContain('cp-1 u-data ready 20.0 GB (18.6 GiB)');

@@ -65,6 +65,7 @@ function start(...args: string[]): RunningCli {
     { HOOK: hook, ICHOR_UI_TOKEN: TOKEN },
   );
   started.push(running);
+
   return running;
 }
 
@@ -139,6 +140,7 @@ function allowEvictions(count: number): Promise<void> {
       { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata, spec: { maxUnavailable, selector } },
     ],
   ];
+
   return withKubernetes(async (session) => {
     for (const [plural, object] of objects)
       await session.objects.apply(
@@ -195,6 +197,7 @@ test('a commit is applied, and the log, the metrics and the webhook say so', asy
   const nodes = await withKubernetes((session) => session.nodes());
   expect(nodes.map(({ labels }) => labels['site'])).toEqual(['a', 'a', 'a']);
   expect(JSON.stringify(await viewed('clusters/home/runs'))).toContain(`"commit":"${revision.slice(0, 12)}"`);
+
   const metrics = await (await fetch(`http://${logged('listening')[0]?.['listen']}/metrics`)).text();
   expect(metrics).toContain(`ichor_apply_revision_info{cluster="home",revision="${revision}"} 1`);
   await vi.waitFor(() => expect(hooked.join()).toContain(`"applied":{"revision":"${revision}"`), PATIENCE_MS);
@@ -219,6 +222,7 @@ test('an upgrade without a window is held, with the command for a person', async
     msg: expect.stringContaining('the file has no maintenance window'),
     fix: expect.stringContaining(`at commit ${commit}: \`ichor apply --file cluster.yaml --world`),
   });
+
   await vi.waitFor(() => expect(hooked.join()).toContain('"name":"ApplyHeld"'), PATIENCE_MS);
   expect(await upgrades()).toEqual([]);
 });

@@ -23,6 +23,7 @@ test('the service needs only the file and its secrets, and SIGTERM ends it with 
   const url = `http://${/"listen":"(.*?)"/.exec(watch.output())?.[1]}`;
   expect(await (await fetch(`${url}/healthz`)).text()).toBe('ok\n');
   expect(await (await fetch(`${url}/metrics`)).text()).toContain('ichor_node_up{cluster="home",node="cp-1"} 0');
+
   watch.process.kill('SIGTERM');
   const { code, stdout } = await watch.ended;
   expect(code).toBe(0);

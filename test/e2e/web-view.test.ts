@@ -67,6 +67,7 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
   beforeAll(async () => {
     mkdirSync(sandbox.path('later'));
     writeFileSync(sandbox.path('cluster.yaml'), CLUSTER);
+
     // It has no secrets, so no machine is asked.
     writeFileSync(sandbox.path('later', 'large.yaml'), specOf(1000).replace('name: bench', 'name: large'));
     await sandbox.writeSecrets();
@@ -144,6 +145,7 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
     await card('Timeline').getByText('cp-1', { exact: true }).click();
     await inspect('run');
     expect((await apply.ended).stderr).toContain('done');
+
     await page.locator('.headline .state:not(.busy)').waitFor();
     expect(await card('Events').innerText()).toContain('bootstrap');
     await inspect('run-done');
@@ -177,12 +179,14 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
       .waitFor();
     await fold('Alerts').getByText('1 active').waitFor();
     expect(await card('Nodes').innerText()).toMatch(/w-1\s+unreachable/);
+
     // The parts of the page refresh one by one.
     const overview = async () => ({
       reports: (await page.locator('main').innerText()).match(/does not answer/g)?.length,
       height: await page.evaluate('document.documentElement.scrollHeight'),
     });
     await expect.poll(overview, { timeout: 240_000 }).toEqual({ reports: 1, height: 800 });
+
     await inspect('cluster');
 
     await fold('Doctor').getByRole('heading').click();
@@ -195,6 +199,7 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
     await see(/10\.0\.4\.\d+ · 00:23:24:00:00:11/);
     await see(/It began/);
     expect(await card('Disks').or(card('Services')).or(card('Hardware')).count()).toBe(0);
+
     await inspect('node-off');
     await go('');
     await see('degraded');
@@ -229,6 +234,7 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
     await go('clusters/home/nodes/cp-1');
     await card('Disks').getByText('EPHEMERAL').waitFor();
     expect(await card('Hardware').innerText()).toMatch(/\d cores/);
+
     await see(/GiB used/);
     await see('0.10 · 0.10 · 0.10');
     await card('Pods')
@@ -239,6 +245,7 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
     await card('Services').getByRole('link', { name: 'etcd' }).click();
     await page.locator('pre.log').waitFor();
     expect(await page.getByLabel('Log', { exact: true }).inputValue()).toBe('etcd');
+
     await inspect('logs');
 
     await page.getByRole('link', { name: 'Config' }).click();
@@ -280,6 +287,7 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
       'has-config',
       'installed',
     ];
+
     for (const [node, count] of [
       ['cp-1', 8],
       ['w-1', 3],
@@ -312,6 +320,7 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
       .getByText(/home-.*\.tar/)
       .waitFor();
     expect(await page.locator('main').innerText()).not.toContain('bundle');
+
     await inspect('protection');
     await fold('Valid certificates').getByText('Valid certificates').click();
     expect(await fold('Valid certificates').innerText()).toMatch(/CA\s+bundle\s+valid\s+in \d+ years/);
@@ -325,6 +334,7 @@ describe.skipIf(isSkipped)('the web view in Chromium', () => {
     await page.getByRole('button', { name: 'Next' }).press('Enter');
     await see('51–100 of 1,002');
     expect(await page.locator('tbody tr').count()).toBe(50);
+
     await page.keyboard.press('/');
     await page.keyboard.type('control -large');
     await see('1–1 of 1');

@@ -22,8 +22,10 @@ export async function drawWebView(path: string): Promise<void> {
   const applied = await sandbox.run(['apply', '--yes'], env);
   await sandbox.run(['backup', '--plaintext'], env);
   const ui = sandbox.start(['ui', '--listen', '127.0.0.1:0', '--interval', '60'], env);
+
   try {
     if (applied.code !== 0) throw new Error(`the cluster did not come up:\n${applied.stderr}`);
+
     await ui.waitFor('#token=');
     const { page } = await openTab(browser, { viewport: { width: WIDTH, height: 900 } });
     await page.goto(/http:\S+/.exec(ui.output())?.[0] ?? '');

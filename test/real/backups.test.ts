@@ -96,6 +96,7 @@ describe.skipIf(weed === undefined)('backups with real programs', () => {
       const { stdout } = await world.offline(`backup verify s3://backups/theirs/${name} --output json`);
       expect(JSON.parse(stdout)).toMatchObject({ nodes: ['cp-1'], takenAt: Date.parse('2026-03-04T05:06:07Z') });
     }
+
     sh('zstd < out/etcd.snapshot | head -c -20 > cut.zst');
     expect((await world.offline('backup verify cut.zst')).stderr).toContain('is truncated');
   });
@@ -106,6 +107,7 @@ describe.skipIf(weed === undefined)('backups with real programs', () => {
       const bytes = gunzipSync(readFileSync('test/fixtures/etcd/snapshot.db.gz'));
       const snapshot = await verifySnapshot([bytes], 'stream', { countsObjects: true });
       if (snapshot.kind !== 'whole') throw new Error(snapshot.why);
+
       // The index that a new member must not see lies across the ends of chunks.
       const pieces = bytes
         .toString('latin1')

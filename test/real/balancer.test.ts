@@ -97,10 +97,12 @@ for (const program of BALANCERS)
       });
       const { signal } = new AbortController();
       await expect.poll(() => inspect(BALANCER, 6443, signal), { timeout: 10_000 }).toBeDefined();
+
       const seen = await inspectBalancer(
         { endpoint: { host: BALANCER, port: 6443 }, controlPlanes: PLANES, inspect },
         signal,
       );
+
       return seen === undefined ? ['nothing to say'] : balancerProblems(seen);
     };
 
@@ -145,5 +147,6 @@ function start(program: Balancer, written: string, { folder, port, backends }: P
   const words = isHaproxy
     ? ['-db', '-f', file]
     : ['-g', 'daemon off; error_log stderr; pid nginx.pid;', '-p', folder, '-c', file];
+
   return spawn(program, words, { stdio: 'ignore' });
 }

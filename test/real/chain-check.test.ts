@@ -53,6 +53,7 @@ for (const helm of ['helm-3', 'helm']) {
   ])(`${helm}: the CRDs of %j and the releases %j give %j`, async (crds, releases, expected) => {
     const folder = new CommandFolder();
     onTestFinished(() => folder.remove());
+
     for (const [name, files] of Object.entries(CHARTS))
       for (const [path, text] of Object.entries({
         ...files,
@@ -61,6 +62,7 @@ for (const helm of ['helm-3', 'helm']) {
         mkdirSync(dirname(folder.path(`${name}/${path}`)), { recursive: true });
         writeFileSync(folder.path(`${name}/${path}`), text);
       }
+
     const env = { HOME: folder.path(), PATH: `${dirname(program ?? '')}${delimiter}${process.env['PATH']}` };
     const cluster = await loadSound(
       `${SOUND}\nbootstrap: ${JSON.stringify({ crds: items(crds), releases: items(releases) })}\n`,

@@ -33,10 +33,12 @@ for (const name of ['helm-3', 'helm']) {
     async (enabled, names) => {
       const folder = new CommandFolder();
       onTestFinished(() => folder.remove());
+
       for (const [path, text] of Object.entries(CHART)) {
         mkdirSync(dirname(folder.path(`gpu/${path}`)), { recursive: true });
         writeFileSync(folder.path(`gpu/${path}`), text);
       }
+
       const env = { HOME: folder.path(), PATH: `${dirname(program ?? '')}${delimiter}${process.env['PATH']}` };
       const { helm } = addonSources(silentContext(folder.path(), env).context, await loadSound(SOUND));
       const chart = {

@@ -42,11 +42,13 @@ async function serveChart(archive: Buffer, flakyFile?: string): Promise<string> 
   const flaky = new Set([flakyFile]);
   const server = createServer(({ url = '', headers }, response) => {
     if (flaky.delete(url.split('/').at(-1))) return void response.destroy();
+
     // Go would repeat by itself a request that fails on a reused connection.
     response.setHeader('connection', 'close');
     const content = files.get(url.split('/').at(-1) ?? '') ?? '';
     if (headers.authorization !== `Basic ${btoa(`me:${PASSWORD}`)}`)
       return void response.writeHead(401, { 'www-authenticate': 'Basic realm="charts"' }).end();
+
     const type = content === manifest ? 'application/vnd.oci.image.manifest.v1+json' : 'application/octet-stream';
     response
       .writeHead(200, {
@@ -58,6 +60,7 @@ async function serveChart(archive: Buffer, flakyFile?: string): Promise<string> 
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   onTestFinished(() => void server.close());
+
   return `127.0.0.1:${(server.address() as AddressInfo).port}`;
 }
 
@@ -82,6 +85,7 @@ for (const name of ['helm-3', 'helm']) {
           const { args, login } = command;
           expect(args.join(' ')).not.toContain('canary');
           if (way !== 'pod') return sources.helm({ ...command, args: [...args, '--plain-http'] }, ...rest);
+
           writeFileSync(folder.path('login'), login?.text ?? '', { mode: 0o400 });
           const variables = {
             VALUES: '/dev/null',
@@ -89,6 +93,7 @@ for (const name of ['helm-3', 'helm']) {
             HELM_REPOSITORY_CACHE: folder.path('charts'),
           };
           const { stdout } = await run('sh', ['-c', POD_SCRIPT, 'helm', ...args], { env: { ...env, ...variables } });
+
           return gunzipSync(Buffer.from(stdout, 'base64')).toString();
         };
         const repository = `http://${way === 'URL' ? `me:${encodeURIComponent(PASSWORD)}@` : ''}${host}/charts`;
@@ -147,5 +152,6 @@ function helmHome(program = '') {
     HELM_CACHE_HOME: folder.path('cache'),
     PATH: `${dirname(program)}${delimiter}${process.env['PATH']}`,
   };
+
   return { folder, env, shell: (script: string) => run('sh', ['-c', script], { env, cwd: folder.path() }) };
 }

@@ -86,6 +86,7 @@ function folder(secrets: string): string {
     join(path, 'secrets.yaml'),
     readFileSync(new URL(`../fixtures/secrets/${secrets}.yaml`, import.meta.url)),
   );
+
   return path;
 }
 
@@ -97,6 +98,7 @@ function made(path: string, stdout: string): Readonly<Record<string, string>> {
     readFileSync(join(entry.parentPath, entry.name), 'utf8'),
   ]);
   const all = Object.fromEntries([...texts, ['standard output', stdout]]);
+
   return Object.fromEntries(
     Object.entries(all).map(([name, text]) => [
       name,

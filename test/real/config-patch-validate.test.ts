@@ -79,10 +79,12 @@ afterAll(() => rmSync(root, { recursive: true, force: true }));
 describe.each(['1.13.9', '1.14.1'])('talosctl %s', (version) => {
   const talosctl = real(`talosctl-${version}`);
   const talos = `v${version}`;
+
   if (talosctl === undefined)
     process.stderr.write(
       `skipped: patches and verdicts beside the real talosctl (${howToBuild(`talosctl-${version}`)})\n`,
     );
+
   const ask = (args: readonly string[]) =>
     spawnSync(talosctl ?? '', args, { cwd: root, encoding: 'utf8', env: { HOME: root, GOGC: 'off' } });
   const written = (name: string) => readFileSync(join(root, name), 'utf8');
@@ -90,6 +92,7 @@ describe.each(['1.13.9', '1.14.1'])('talosctl %s', (version) => {
   beforeAll(() => {
     writeFileSync(join(root, 'patch.yaml'), 'machine:\n  time:\n    servers: [10.0.4.1]\n');
     if (talosctl === undefined) return;
+
     const words = [
       'gen',
       'config',
@@ -101,6 +104,7 @@ describe.each(['1.13.9', '1.14.1'])('talosctl %s', (version) => {
       '--with-examples=false',
       '--force',
     ];
+
     // One document, which is what RFC 6902 can change; and this Talos' own form.
     for (const made of [ask([...words, '-o', 'old', '--talos-version', 'v1.11']), ask([...words, '-o', 'new'])])
       expect(made.status, made.stderr).toBe(0);

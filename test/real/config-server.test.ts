@@ -44,6 +44,7 @@ describe.skipIf(program === undefined || !canMount)('Talos’ own client and the
   let server: ConfigServer;
   let listener: Server;
   let kernelArguments: readonly string[];
+
   /** Called before the server answers. */
   let intrude: (bearer: string) => Promise<unknown> = async () => undefined;
 
@@ -117,6 +118,7 @@ describe.skipIf(program === undefined || !canMount)('Talos’ own client and the
     const ended = new Promise<{ status: number | null; config: string; log: string }>((resolve) => {
       child.once('close', (status) => resolve({ status, config, log }));
     });
+
     return { code, ended };
   }
 

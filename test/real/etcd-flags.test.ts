@@ -11,6 +11,7 @@ for (const [minor, program] of [
     const run = (...args: string[]): string =>
       spawnSync(program ?? '', args, { encoding: 'utf8', timeout: 10_000 }).output.join('');
     const listed = etcdFlags(minor) ?? [];
+
     // The help is written by hand, and names flags that are gone.
     const documented = run('--help').match(/(?<=^ +--)[a-z0-9-]+/gm) ?? [];
 

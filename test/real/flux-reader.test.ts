@@ -53,9 +53,11 @@ function chartsIn(run: Run, yaml: string, names: readonly string[]): readonly ob
     return `apiVersion: a/v1\nkind: Values\nmetadata: { name: a }\nspec:\n  values:\n${text}\n`;
   });
   const files = parsed(run, wrapped.join('---\n'));
+
   return names.map((name, index) => {
     const [{ metadata, spec }, source] = [find('HelmRelease', name), find('OCIRepository', name).spec];
     const { targetNamespace, releaseName = [targetNamespace, metadata.name].filter(Boolean).join('-') } = spec;
+
     return {
       chart: source.url,
       version: source.ref.tag,
@@ -78,10 +80,12 @@ test.skipIf(kubectl === undefined || flux === undefined).each(cases)(
     const { files, releases } = overlayRepository(own, RELEASES, build === byFlux);
     const folder = new CommandFolder();
     onTestFinished(() => folder.remove());
+
     for (const [file, text] of files) {
       mkdirSync(dirname(folder.path(file)), { recursive: true });
       writeFileSync(folder.path(file), text);
     }
+
     // These commands need no cluster, and get none.
     const env = { ...VARIABLES, HOME: folder.path(), KUBECONFIG: '/dev/null' };
     const run: Run = (program = '', args, input = '') =>

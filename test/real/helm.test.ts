@@ -33,6 +33,7 @@ afterAll(async () => {
 
 describe.skipIf(published === undefined).each(programs)('%s', (_, program) => {
   if (session === undefined || program === undefined || published === undefined) return;
+
   const { objects } = session;
   const bench = { session, clock: wallClock, helm: program.helm, repository: published.url, pauseMs: 100 };
   const whole = { ...bench, run: <T>(task: Promise<T>) => task };
@@ -83,6 +84,7 @@ describe.skipIf(published === undefined).each(programs)('%s', (_, program) => {
       hint: expect.stringMatching(/set `version` to 1\.20\.5 .*`helm rollback cilium 2 -n kube-system`/),
     });
     expect(await mtu()).toBe('1100');
+
     await apply({}, { version: '1.20.5' });
     expect([await mtu(), await plan({}, { version: '1.20.5' })]).toEqual([undefined, []]);
   });
@@ -105,6 +107,7 @@ describe.skipIf(published === undefined).each(programs)('%s', (_, program) => {
     person.abort();
     expect(await stopped).toMatch(/aborted/);
     expect(await running()).toEqual([]);
+
     await apply({});
     expect(await plan({})).toEqual([]);
   });
@@ -142,6 +145,7 @@ test.skipIf(programs.some(([, program]) => program === undefined))(
       return chartTools({ ...bench, run: <T>(task: Promise<T>) => task });
     });
     if (three === undefined || four === undefined) return expect.unreachable();
+
     await three.apply({ mtu: 1400 });
     expect(await four.plan({ mtu: 1400 })).toEqual([]);
 

@@ -29,6 +29,7 @@ export function createOciRegistry(): OciRegistry {
   const server = createServer((request, response) => {
     void answer(stores, request, response);
   });
+
   return {
     server,
     addTag(repository, tag) {
@@ -60,17 +61,20 @@ async function answer(stores: Stores, request: IncomingMessage, response: Server
       { repository, reference, method, body, type: request.headers['content-type'] ?? '' },
       response,
     );
+
   if (kind === 'blobs/uploads')
     return answerUpload(
       stores,
       { repository, reference, method, body, digest: url.searchParams.get('digest') },
       response,
     );
+
   if (kind === 'blobs')
     return sendContent(response, method, stores.blobs.get(reference), {
       type: 'application/octet-stream',
       digest: reference,
     });
+
   if (kind === 'tags') {
     const tags = [...stores.manifests.keys()]
       .filter((key) => key.startsWith(`${repository}:`))
@@ -79,6 +83,7 @@ async function answer(stores: Stores, request: IncomingMessage, response: Server
       type: 'application/json',
     });
   }
+
   return send(response, 404);
 }
 
@@ -102,6 +107,7 @@ function answerManifest(
       location: `/v2/${repository}/manifests/${reference}`,
     });
   }
+
   const found =
     stores.manifests.get(`${repository}:${reference}`) ?? stores.manifests.get(`${repository}@${reference}`);
   const digest = found === undefined ? {} : { digest: digestOf(found.content) };
@@ -130,7 +136,9 @@ function answerUpload(
       location,
       range: `0-${Math.max(0, content.length - 1)}`,
     });
+
   if (digestOf(content) !== digest) return send(response, 400);
+
   stores.blobs.set(digest, content);
   stores.uploads.delete(id);
   return send(response, 201, { location: `/v2/${repository}/blobs/${digest}`, 'docker-content-digest': digest });
@@ -152,11 +160,13 @@ function sendContent(
 ): void {
   if (content === undefined)
     return send(response, 404, { 'content-type': 'application/json' }, '{"errors":[{"code":"MANIFEST_UNKNOWN"}]}');
+
   const headers = {
     'content-type': type,
     'content-length': String(content.length),
     ...(digest === undefined ? {} : { 'docker-content-digest': digest }),
   };
+
   return send(response, 200, headers, method === 'HEAD' ? undefined : content);
 }
 

@@ -218,11 +218,13 @@ artifacts:
 async function ready(base: string, exitCode: () => number | null, output: () => string): Promise<void> {
   for (let attempt = 0; attempt < 600; attempt += 1) {
     if (exitCode() !== null) throw new Error(`the factory ended with ${exitCode()}:\n${output().slice(-3000)}`);
+
     const isUp = await fetch(`${base}/versions`).then(
       (response) => response.ok,
       () => false,
     );
     if (isUp) return;
+
     await wait(100);
   }
   throw new Error(`the factory did not come up:\n${output().slice(-3000)}`);

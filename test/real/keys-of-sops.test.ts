@@ -66,6 +66,7 @@ function projectOf(kind: string, files: Readonly<Record<string, string>> = {}, v
   const { rule, env: more } = KINDS[kind]?.(ring) ?? { rule: {} };
   const env = { ...ring.env, SOPS_AGE_KEY: '', ...more };
   const project = secretsProject('', { ...rules(rule), ...files });
+
   return {
     ...project,
     ring,
@@ -96,9 +97,11 @@ describe.skipIf(sops === '' || olderSops === '' || !hasPrograms('gpg', 'ssh-keyg
 
       expect(await ichor('secrets decrypt a.yaml')).toBe('# note\nfirst: canary-one\n');
       expect(ring.takeOpenings()).toBe(1);
+
       // The variables would give sops other recipients.
       const env = { SOPS_AGE_RECIPIENTS: own.recipient, SOPS_CONFIG: '/none' };
       expect(await ichor('secrets set a.yaml second', { stdin: 'canary-two', env })).toBe('a.yaml: second set.\n');
+
       // The old version, and the new one before it replaces that.
       expect(ring.takeOpenings()).toBe(2);
       expect(parse(read('a.yaml')).first).not.toBe(parse(before).first);
@@ -110,6 +113,7 @@ describe.skipIf(sops === '' || olderSops === '' || !hasPrograms('gpg', 'ssh-keyg
       expect(await ichor('secrets decrypt a.yaml')).toContain('second: canary-two');
       expect(await ichor('secrets decrypt b.yaml')).toBe('new: canary-new\n');
       expect(read('a.yaml') + read('b.yaml')).not.toMatch(/: null$/m);
+
       for (const file of ['a.yaml', 'b.yaml']) expect(keysOfFile(read(file))?.keys.toSorted()).toEqual(keys);
       expect(parse(read('a.yaml')).sops.shamir_threshold).toBe(parse(before).sops.shamir_threshold);
       expect(parse(read('a.yaml')).sops.kms?.[0].context).toEqual(kind === 'kms' ? { site: 'home' } : undefined);
@@ -180,6 +184,7 @@ describe.skipIf(sops === '' || olderSops === '' || !hasPrograms('gpg', 'ssh-keyg
       expect(read('a.yaml')).not.toContain(own.recipient);
       expect(shell('sops decrypt a.yaml')).toBe('a: canary\n');
       expect(await ichor(`secrets rotate a.yaml --age ${own.recipient}`, { code: 1 })).toContain('--age cannot name');
+
       clone.write(rules({ age: own.recipient }));
       await ichor('secrets recipients a.yaml', { env });
       expect(await ichor('secrets decrypt a.yaml', { env: { ...env, PATH: '' } })).toBe('a: canary\n');
@@ -195,6 +200,7 @@ describe.skipIf(sops === '' || olderSops === '' || !hasPrograms('gpg', 'ssh-keyg
         expect(await ichor(`secrets ${words}`, { code: 1, env: { PATH: '' } })).toMatch(
           new RegExp(`pgp:${fingerprint}.* sops is not installed`, 's'),
         );
+
       // The public half stays, so sops still encrypts for it.
       shell(`gpg --batch --yes --delete-secret-keys ${fingerprint}`);
       for (const words of commands) {
@@ -279,9 +285,11 @@ describe.skipIf(sops === '' || olderSops === '' || !hasPrograms('gpg', 'ssh-keyg
       ring.takeOpenings();
       expect(await ichor('apply --yes')).toContain('backups cannot be encrypted');
       expect(ring.takeOpenings()).toBe(1);
+
       for (const words of [rotate, 'backup', 'rebuild --yes --confirm erase:home'])
         expect(await ichor(words, 4)).toContain('recipients: [age1');
       expect([bundle(), stored()]).toEqual([first, []]);
+
       await ichor('status');
 
       await edit('\nnodes:', `\nbackup: { recipients: [${own.recipient}] }\nnodes:`);
@@ -290,10 +298,12 @@ describe.skipIf(sops === '' || olderSops === '' || !hasPrograms('gpg', 'ssh-keyg
       expect(await ichor(rotate)).not.toContain('keeps its data key');
       expect(ring.takeOpenings()).toBe(2);
       expect(bundle().certs.k8s).not.toEqual(first.certs.k8s);
+
       const location = /\S+\.tar\.age/.exec(await ichor('backup'))?.[0];
       expect(ring.takeOpenings()).toBe(1);
       await ichor(`restore ${location} --yes --confirm overwrite:etcd,erase:cp-1`);
       expect(ring.takeOpenings()).toBe(1);
+
       await ichor('status');
       await ichor('plan');
 

@@ -38,6 +38,7 @@ describe.skipIf(real('kube-apiserver') === undefined).each(Object.values(KUBERNE
         const names = [...new Set([...documented, ...listed, 'never-an-argument'])].filter(
           (name) => !['help', 'version'].includes(name),
         );
+
         // The last flag keeps the program from starting.
         const isRefused = (name: string) =>
           !documented.includes(name) &&

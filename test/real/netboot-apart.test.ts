@@ -31,6 +31,7 @@ const LEASES = [1, 2].map((number) => ({ mac: `00:23:24:00:00:0${number}`, ip: `
 it.skipIf(reason !== undefined)('a standalone server brings a cluster up, and a wiped node back', async () => {
   const { sandbox, simulator, close } = await netbooted({ spec: SPEC, leases: LEASES });
   await writeKeylessCheckout(sandbox.folder, sandbox.path('nas'));
+
   // A simulation keeps its state folder beside the world file.
   symlinkSync(resolve(sandbox.folder, simulator.world), sandbox.path('nas', 'world.json'));
   const env = { ICHOR_WORLD: sandbox.path('nas', 'world.json'), HOME: sandbox.path('nas') };
@@ -43,6 +44,7 @@ it.skipIf(reason !== undefined)('a standalone server brings a cluster up, and a 
     await close();
   });
   expect(ordinary.stderr).toMatch(/no key to decrypt[^]*--standalone/);
+
   server.process.stdin?.end('reinstall w-1\n');
   await server.waitFor('this boot server has no secrets');
 

@@ -31,6 +31,7 @@ function whyNot(): string | undefined {
     modules !== undefined &&
     arm64 !== undefined &&
     [...files, ...more].every((path) => existsSync(path));
+
   return isComplete
     ? whyNoLan()
     : 'QEMU, firmware, iPXE, sbsign, busybox or a Linux kernel with its modules is missing: run `npm run test:setup` as root on Debian';
@@ -188,6 +189,7 @@ describe.skipIf(program === undefined || reason !== undefined)('machines with fi
   function startAll(chosen: typeof MACHINES): Promise<readonly RunningMachine[]> {
     const rom = { kernel: '/usr/lib/ipxe/ipxe.lkrn', initramfs: sandbox.path('rom.ipxe'), commandLine: '' };
     writeFileSync(rom.initramfs, CRIPPLED_ROM);
+
     return Promise.all(
       chosen.map(async ({ node, ...options }) => {
         const machine = switchOn(lan, node === 'chain' ? { ...options, system: rom } : options);
@@ -197,6 +199,7 @@ describe.skipIf(program === undefined || reason !== undefined)('machines with fi
         await machine.shows(`${HAS_CONFIG} ${digest}`).catch(async (problem: Error) => {
           throw new Error(`${node}: ${problem.message}:\n${await machine.end()}\n--- boot server\n${server.output()}`);
         });
+
         return machine;
       }),
     );
@@ -212,6 +215,7 @@ describe.skipIf(program === undefined || reason !== undefined)('machines with fi
     const [{ uuid = '', mac = '' } = {}] = MACHINES;
     const [, commandLine = ''] = /STARTED WITH (.*)/.exec(consoles[0] ?? '') ?? [];
     expect(commandLine).toContain('talos.config=https://10.0.4.2:8443/config');
+
     const stranger = await boot(lan, {
       firmware: 'bios',
       mac: '00:23:24:00:00:99',
@@ -238,11 +242,13 @@ describe.skipIf(program === undefined || reason !== undefined)('machines with fi
         return machine.end();
       }),
     );
+
     for (const [index, console] of ended.entries()) {
       expect(console.split(HAS_CONFIG)).toHaveLength(2);
       // The DHCP server took it for another machine.
       expect(addressIn(console)).not.toBe(addressIn(consoles[index] ?? ''));
     }
+
     for (const { node } of MACHINES) await server.waitFor(`${node}: is installed; its config is no longer served`);
   });
 });

@@ -119,12 +119,14 @@ describe.skipIf(reason !== undefined)('ichor serve netboot', () => {
     const exported = await sandbox.run(['export', 'netboot', '--to', 'out', '--server', 'http://10.0.4.2:8080']);
     expect(exported.code, exported.stderr).toBe(0);
     const [stick, ipxe] = [sandbox.path('stick.img'), `${arm64Folder()}/usr/lib/ipxe`];
+
     // As the exported README says.
     const steps = [
       `cp -L /usr/lib/ipxe/ipxe.lkrn . && cp ${ipxe}/ipxe-amd64.efi EFI/BOOT/BOOTX64.EFI && cp ${ipxe}/ipxe-arm64.efi EFI/BOOT/BOOTAA64.EFI`,
       `mkfs.vfat -C -F 32 ${stick} 65536 && mcopy -s -i ${stick} * :: && syslinux --install ${stick}`,
     ];
     execFileSync('sh', ['-c', steps.join(' && ')], { cwd: sandbox.path('out', 'stick') });
+
     // DHCP sends an installed node to its disk: only the stick's script asks the server by HTTP.
     const mac = '00:23:24:00:00:11';
 

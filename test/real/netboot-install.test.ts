@@ -88,6 +88,7 @@ describe.skipIf(reason !== undefined)('ichor serve netboot --arm', () => {
   it('goes on after packets that cannot be answered, because they come from port 0', () => {
     const [program = '', ...before] = lan.router;
     const request = Buffer.from('\0\x01nothing\0octet\0', 'latin1').toString('hex');
+
     for (const [port, content] of [
       ['69', request],
       ['4011', FIRMWARE['ovmf-pxe-4011'] ?? ''],
@@ -116,6 +117,7 @@ describe.skipIf(reason !== undefined)('ichor serve netboot --arm', () => {
     const { machines } = await simulator.inspect();
     const [address = ''] = machines.find(({ name }) => name === 'w-2')?.addresses ?? [];
     expect(scriptOf('00:23:24:00:00:12')).toContain('talos.config=');
+
     fetchConfig(address.split('/')[0] ?? '', '00:23:24:00:00:12');
 
     const applied = await sandbox.run(['apply', '--yes', '--world', simulator.world]);

@@ -60,6 +60,7 @@ describe.skipIf(reason !== undefined)('a node that boots from the network at eve
       .split('\n')
       .filter((line) => line.includes('"kind":"script"'))
       .map((line): string => JSON.parse(line).why);
+
   /** DHCP names the same reason before: only the script says that the machine has it. */
   const hasGiven = (scripts: number): Promise<void> => server.waitFor('"kind":"script"', scripts);
   const runs = async (): Promise<string | undefined> => (await world.simulator.inspect()).machines[0]?.talos;

@@ -48,6 +48,7 @@ describe.skipIf(reason !== undefined)('power on', () => {
     sandbox = new Sandbox(lan.bootServer);
     writeFileSync(sandbox.path('cluster.yaml'), SPEC);
     await sandbox.writeSecrets();
+
     // Simulated firmware runs no binary: any file is iPXE to it.
     mkdirSync(sandbox.path('ipxe'));
     writeFileSync(sandbox.path('ipxe', 'snponly.efi'), Buffer.alloc(100_000, 'iPXE'));
@@ -74,6 +75,7 @@ describe.skipIf(reason !== undefined)('power on', () => {
       return spawnSync(program, [...before, ...words], { encoding: 'utf8' }).stdout;
     };
     const { device_code: code } = JSON.parse(post('/device/code', `uuid=${uuid}&mac=${mac}&serial=${serial}`));
+
     return post('/token', `device_code=${code}`);
   }
 
@@ -87,6 +89,7 @@ describe.skipIf(reason !== undefined)('power on', () => {
     const [served = ''] = events('served', 'w-1');
     await simulator.command({ machine: 'w-1', power: 'off' });
     expect(claim(lan.router, served)).toContain('authorization_pending');
+
     await simulator.command({ machine: 'w-1', power: 'on' });
 
     await server.waitFor('"kind":"served"', 2);
@@ -113,6 +116,7 @@ describe.skipIf(reason !== undefined)('power on', () => {
     await server.waitFor('"kind":"installed","node":"w-1"');
     const [served = ''] = events('served', 'w-1');
     expect(claim(lan.bootServer, served)).toContain('authorization_pending');
+
     await server.waitFor('w-1 is already installed');
 
     await simulator.command({ machine: 'controlplane1', power: 'off' });
@@ -137,6 +141,7 @@ describe.skipIf(reason !== undefined)('power on', () => {
     expect(events('served', 'w-1')).toHaveLength(3);
     expect(server.output()).toContain('w-1 is installed. To install it again, type `reinstall w-1`');
     expect(server.output()).toContain('controlplane1 is a control plane, and its disk holds an etcd member');
+
     const again = await sandbox.run(['apply', '--yes', '--world', simulator.world]);
     expect(again.code, again.stderr).toBe(0);
   });

@@ -14,9 +14,11 @@ import { noteSkip } from '../support/real.ts';
 
 function whyNot(): string | undefined {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'needs root on Linux';
+
   for (const program of ['ip', 'dnsmasq'])
     if (spawnSync('sh', ['-c', `command -v ${program}`]).status !== 0)
       return `${program} is missing: npm run test:setup`;
+
   const made = spawnSync('ip', ['netns', 'add', 'ichor-probe'], { encoding: 'utf8' });
   spawnSync('ip', ['netns', 'delete', 'ichor-probe']);
   return made.status === 0 ? undefined : `no network namespaces: ${made.stderr.trim()}`;
@@ -58,6 +60,7 @@ function message({ mac, arch, type = 1, isIpxe = false, address = '0.0.0.0', ven
   head.set(Buffer.from(mac.replaceAll(':', ''), 'hex'), 28);
   const option = (code: number, data: Buffer): Buffer => Buffer.concat([Buffer.from([code, data.length]), data]);
   const text = (code: number, value: string): Buffer => option(code, Buffer.from(value, 'latin1'));
+
   return Buffer.concat([
     head,
     Buffer.from('63825363', 'hex'),
@@ -82,13 +85,16 @@ interface Answer {
 
 function parsed(hex: string): Answer | undefined {
   if (hex === '') return undefined;
+
   const bytes = Buffer.from(hex, 'hex');
   const ip = (at: number): string => [...bytes.subarray(at, at + 4)].join('.');
   const options = new Map<number, Buffer>();
+
   for (let at = 240; at < bytes.length && bytes[at] !== 255; at += 2 + (bytes[at + 1] ?? 0)) {
     if (bytes[at] === 0) at -= 1;
     else options.set(bytes[at] ?? 0, bytes.subarray(at + 2, at + 2 + (bytes[at + 1] ?? 0)));
   }
+
   return { yiaddr: ip(16), siaddr: ip(20), file: bytes.toString('latin1', 108, 236).replace(/\0.*$/s, ''), options };
 }
 
@@ -122,6 +128,7 @@ describe.skipIf(reason !== undefined)(
       run('netns', 'add', SERVER);
       run('netns', 'add', CLIENT);
       run('-n', SERVER, 'link', 'add', 'lan0', 'type', 'veth', 'peer', 'name', 'lan1', 'netns', CLIENT);
+
       for (const [namespace, link, address] of [
         [SERVER, 'lan0', '10.0.4.2/24'],
         [CLIENT, 'lan1', '10.0.4.50/24'],
@@ -130,10 +137,12 @@ describe.skipIf(reason !== undefined)(
         run('-n', namespace, 'link', 'set', link, 'up');
         run('-n', namespace, 'route', 'add', 'default', 'dev', link);
       }
+
       writeFileSync(join(folder, 'cluster.yaml'), SOUND);
       const words = ['export', 'netboot', '--to', 'out', '--server', 'http://10.0.4.2:8080'];
       const { code, stderr } = await runInProcess(words, folder);
       expect(code, stderr).toBe(0);
+
       const config = join(folder, 'out', 'dhcp', 'dnsmasq-proxy.conf');
       writeFileSync(config, readFileSync(config, 'utf8').replace('/var/lib/tftpboot', folder));
       const child = spawn('ip', [

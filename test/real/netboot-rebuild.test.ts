@@ -50,6 +50,7 @@ it.skipIf(reason !== undefined)(
     const [, cure = ''] = /`(install: .*?)`/.exec(refused.stderr.replaceAll(/\s+/g, ' ')) ?? [];
     expect(refused.stderr).toContain('no disk has that link after the wipe');
     expect(await machine()).toMatchObject({ nodeReady: true });
+
     writeFileSync(sandbox.path('cluster.yaml'), SPEC.replace(BY_LABEL, cure));
     const [consent] = /--confirm [\w:/,-]+/.exec((await ichor(rebuild)).stderr) ?? [];
 
@@ -62,6 +63,7 @@ it.skipIf(reason !== undefined)(
     const fault = { kind: 'refused', code: 'PermissionDenied', message: 'not authorized' } as const;
     await simulator.rule({ machine: NODE, method: 'Reset', nth: 1, fault });
     expect((await ichor(`reset ${NODE} system-disk ${consent}`)).stderr).toContain('not authorized');
+
     await server.waitFor('"stage":"installed"', 5);
 
     await stopServer();

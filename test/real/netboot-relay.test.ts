@@ -67,6 +67,7 @@ describe.skipIf(reason !== undefined)('ichor serve netboot behind a DHCP relay',
     await boot(far, { firmware: 'bios', mac: MAC, until: 'STARTED WITH' }).catch((problem: Error) => {
       throw new Error([problem.message, running.output(), far.said(), lan.said()].join('\n---\n'));
     });
+
     return running.output();
   }
 

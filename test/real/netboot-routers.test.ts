@@ -103,6 +103,7 @@ describe.skipIf(reason !== undefined)('beside a router', () => {
   it('that names another server to BIOS alone, the doctor names the setting, and a file that is not served as it is', async () => {
     await setUp(['--dhcp-match=set:bios,option:client-arch,0', '--dhcp-boot=tag:bios,pxelinux.0,,10.0.4.9']);
     const running = await serve();
+
     // No profile is for this node, and its image cannot be fetched.
     writeFileSync(sandbox.path('cluster.yaml'), SPEC.replace(MAC, '00:23:24:00:00:02'));
     await running.waitFor('was not reloaded');
@@ -137,6 +138,7 @@ describe.skipIf(reason !== undefined)('beside a router', () => {
     const [program = '', ...before] = lan.bootServer;
     const files = spawn(program, [...before, BUSYBOX, 'httpd', '-f', '-p', '9090', '-h', sandbox.path('out')]);
     const machine = switchOn(lan, { firmware: 'bios', mac: '00:23:24:00:00:77', otherMac: MAC });
+
     try {
       await machine.shows('cp-1: Talos could not be fetched');
       files.kill();
@@ -162,6 +164,7 @@ describe.skipIf(reason !== undefined)('beside a router', () => {
   it('that names undionly.kpxe, UEFI boots where DHCP does not reach the server', async () => {
     await setUp(['--dhcp-boot=undionly.kpxe,,10.0.4.2']);
     const running = await serve();
+
     // As for a machine in another VLAN, without a relay.
     const [program = '', ...before] = lan.bootServer;
     const rules = 'table ip lan { chain in { type filter hook input priority 0; udp dport 67 drop; }; }';

@@ -60,6 +60,7 @@ describe.skipIf(reason !== undefined)('two boot servers with the same file', () 
         encoding: 'utf8',
       }).stdout;
     const { device_code: code } = JSON.parse(post('/device/code', `uuid=${uuid}&mac=${mac}&serial=${serial}`));
+
     return post('/token', `device_code=${code}`);
   }
 
@@ -78,14 +79,17 @@ describe.skipIf(reason !== undefined)('two boot servers with the same file', () 
     );
     const [address, other] = [...servers].find(([, server]) => server !== first) ?? [];
     if (other === undefined || address === undefined) throw new Error('there is no other server');
+
     first.process.kill('SIGKILL');
     await first.ended;
+
     // Talos was told to fetch its config from the one that is gone.
     await world.powerCycle('cp-1');
 
     await other.waitFor('"kind":"served"');
     const [served = ''] = eventsOf(other, 'served');
     expect(claim(address, served)).toContain('authorization_pending');
+
     await other.waitFor('"kind":"installed"');
     expect(claim(address, served)).toContain('authorization_pending');
     await other.waitFor('cp-1 is already installed');

@@ -53,6 +53,7 @@ it.skipIf(reason !== undefined)(
     const planned = await ichor('rebuild --node w-1 --wipe-disk --dry-run');
     expect(planned.code, planned.stderr).toBe(2);
     expect(planned.stdout + planned.stderr).not.toContain('--standalone');
+
     const kill = async (): Promise<void> => {
       await simulator.command({ machine: 'w-1', fault: { kind: 'dead' } });
       await expect
@@ -66,13 +67,16 @@ it.skipIf(reason !== undefined)(
     const worker = async () => (await simulator.inspect()).machines.find(({ name }) => name === 'w-1');
     expect(await worker()).toMatchObject({ stage: 'maintenance' });
     expect(await worker()).not.toHaveProperty('installedOn');
+
     await succeeds('power boot w-1 --wipe --confirm erase:w-1');
     await succeeds('apply');
     expect(await worker()).toMatchObject({ nodeReady: true });
+
     await server.waitFor('"stage":"installed"', 3);
     await kill();
     await succeeds('rebuild --node w-1 --confirm erase:w-1,forget:w-1');
     expect(await worker()).toMatchObject({ nodeReady: true });
+
     const wipes = server
       .output()
       .split('\n')

@@ -46,6 +46,7 @@ async function benchOf(power: string, device: Pick<PowerBench, 'machine' | 'setP
     return openPower(context, place)(cluster.nodes[0] as NodeSpec);
   };
   const iso = `http://127.0.0.1:${(isos.address() as AddressInfo).port}/talos.iso`;
+
   return {
     ...device,
     power: open('secret'),
@@ -197,12 +198,14 @@ describe.skipIf(sushy === undefined)('sushy-emulator', () => {
       { ...request, method: body ? 'POST' : 'GET', body: JSON.stringify(body) },
       CALL.signal,
     );
+
     return JSON.parse(reply.body || '{}');
   };
   const emulated = {
     async machine() {
       const [{ PowerState, Boot }, { Inserted }] = [await ask(''), await ask('/VirtualMedia/Cd')];
       const nextBoot = { Hdd: 'disk', Pxe: 'pxe' }[String(Boot.BootSourceOverrideTarget)];
+
       return {
         isOn: PowerState === 'On',
         starts: text('log').split('power state set to "On"').length - 1,

@@ -83,6 +83,7 @@ describe.skipIf(fakepve === undefined)('fakepve and proxmoxer', () => {
     const cluster = await loadSound(file(vm));
     const [node] = cluster.nodes;
     if (node === undefined) throw new Error('no node');
+
     const iso = `https://factory.invalid/image/abc/v1.13.9/nocloud-amd64.${node.proxmox?.source ?? 'iso'}`;
     const machines = createNodeMachines({ cluster, clock, open: async () => session, imageOf: () => ({ iso }) });
     const look = async () => {
@@ -91,6 +92,7 @@ describe.skipIf(fakepve === undefined)('fakepve and proxmoxer', () => {
       const disk = found.disks.find(({ role }) => role === 'system')?.volume ?? '';
       return { ...found, ...plannedVm(found), system: disk, keys: found.differences.map(({ key }) => key) };
     };
+
     return { machines, node, look };
   };
 
@@ -98,6 +100,7 @@ describe.skipIf(fakepve === undefined)('fakepve and proxmoxer', () => {
     const first = await managing(`vmid: 301, ${FIRST}`);
     await first.machines.make(first.node, caller);
     expect(await first.look()).toMatchObject({ isOurs: true, isRunning: true, differences: [] });
+
     const { machines, node, look } = await managing(
       `vmid: 301, ${LATER}, hostpci: [{ mapping: gpu, pcie: true }], usb: [zigbee]`,
     );
@@ -109,6 +112,7 @@ describe.skipIf(fakepve === undefined)('fakepve and proxmoxer', () => {
       shutDown: async () => false,
     });
     const changed = await look();
+
     // fakepve accepts a resize and a new disk for an existing VM, and carries out neither.
     expect(changed).toMatchObject({ isRunning: true, keys: ['disk', 'disks.data1'] });
 

@@ -22,6 +22,7 @@ export async function startRefnode(program: string): Promise<Refnode> {
   const child = spawn(program, ['127.0.0.1:0', '127.0.0.1:0', directory]);
   const lines = createInterface({ input: child.stdout })[Symbol.asyncIterator]();
   const [secure, maintenance] = await ready(child, lines);
+
   return {
     target: targetOf('ref-1', secure),
     maintenance: targetOf('ref-maintenance', maintenance),
@@ -51,6 +52,7 @@ async function ready(
   const first = await lines.next();
   const [word, secure = '', maintenance = ''] = String(first.value).split(' ');
   if (first.done === true || word !== 'READY') throw new Error(`refnode did not start: ${said}`);
+
   return [secure, maintenance];
 }
 

@@ -47,22 +47,27 @@ async function play(project: SecretsProject, steps: readonly Step[]): Promise<re
   const { ichor, clone, read } = project;
   clone.write({ ...FILES, ...rules([kim, lee]) });
   const versions: Version[] = [];
+
   for (const file of Object.keys(FILES)) {
     await ichor(`secrets encrypt ${file}`);
     versions.push({ file, text: read(file), people: [kim, lee] });
   }
+
   for (const [index, { file, action, people: wanted }] of steps.entries()) {
     const before = versions.findLast((one) => one.file === file)?.people ?? [];
     const people = action === 'write' ? before : before.filter((one) => wanted.includes(one));
     const written = `canary.${String(index).padStart(16, '0')}`;
+
     if (action === 'write') await write(project, file, written);
     else if (action === 'keep-data-key') clone.write({ [file]: withoutOthers(read(file), people) });
     else if (action === 'rule') {
       clone.write(rules(people));
       await ichor(`secrets recipients ${file}`);
     } else await ichor(`secrets ${action} ${file} --age ${keysOf(people).join(' --age ')}`);
+
     versions.push({ file, text: read(file), people, ...(action === 'write' && { written }) });
   }
+
   return versions;
 }
 
@@ -70,8 +75,10 @@ async function play(project: SecretsProject, steps: readonly Step[]): Promise<re
 async function write({ ichor, clone }: SecretsProject, file: string, token: string): Promise<unknown> {
   if (file === 'app.yaml')
     return ichor(`secrets set ${file} stringData.k${Number(token.at(-1)) % 2}`, { stdin: token });
+
   const before = parseBundle(await ichor(`secrets decrypt ${file}`));
   const target = { path: join(clone.folder, file), now: new Date(), random: systemRandom };
+
   return rewriteBundle({ ...target, identities: async () => ({ keys: [own.identity], looked: [] }) }, before, {
     ...before,
     trustdinfo: { token },
@@ -94,6 +101,7 @@ async function readableBy({ identity }: Person, versions: readonly Version[]): P
     (key) => key !== undefined,
   );
   const values = versions.flatMap(({ text }) => writtenObjects(text)).flatMap((object) => object.values);
+
   return new Set(
     keys.flatMap((key) =>
       values.map(({ text, path }) => decryptText(text, key, additionalDataFor(path))?.text ?? text),
@@ -158,6 +166,7 @@ describe.skipIf(program === undefined)('the real sops', () => {
     const project = secretsProject(own.identity, { [file]: plain, ...rules([kim], more) });
     const before = shell(project, `sops encrypt --in-place ${file} && sops decrypt ${file}`);
     expect(await project.ichor('secrets check .sops.yaml')).toContain('no findings');
+
     project.clone.write(rules([], more));
 
     const [, isOurs, command = ''] = /run `(ichor )?(.*?)`/.exec(await project.ichor('secrets check .sops.yaml')) ?? [];

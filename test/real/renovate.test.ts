@@ -29,6 +29,7 @@ async function configure(folder: CommandFolder, text: string): Promise<void> {
   writeFileSync(folder.path('cluster.yaml'), text);
   const { stdout, stderr, code } = await folder.run(['export', 'renovate']);
   expect(code, stderr).toBe(0);
+
   writeFileSync(folder.path('renovate.json'), stdout);
   const lines = text.split('\n');
   for (const [, line, comment = ''] of stderr.matchAll(/cluster\.yaml:(\d+) +(# renovate.*)/g))

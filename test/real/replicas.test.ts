@@ -30,6 +30,7 @@ function specOf(name: string): string {
   const number = name.slice(1);
   const node = (kind: string, role: string, last: number): string =>
     `  ${name}-${kind}: { role: ${role}, address: 10.${number}.0.${last}, mac: "00:23:24:00:${number}:${last}", install: { disk: { serial: S${number}${last} } } }\n`;
+
   return `ichor: 1
 name: ${name}
 endpoint: https://10.${number}.0.11:6443
@@ -45,9 +46,11 @@ ${node('cp', 'controlplane', 11)}${name === PAIR ? node('w', 'worker', 21) : ''}
 async function runningClusters(sandbox: Sandbox) {
   mkdirSync(sandbox.path('clusters'));
   const [machines, configs] = [[] as ReturnType<typeof machinesFor>[number][], new Map<string, string>()];
+
   for (const name of NAMES) {
     const { cluster } = await loadCluster({ path: 'cluster.yaml', readFile: () => specOf(name) });
     if (cluster === undefined) throw new Error(`${name} does not load`);
+
     const options = { talos: cluster.talos, now: new Date(), random: systemRandom };
     const bundle = await generateBundle({ ...options, serviceAccountKey: 'ecdsa-p256' });
     writeFileSync(sandbox.path('clusters', `${name}.yaml`), specOf(name));
@@ -55,6 +58,7 @@ async function runningClusters(sandbox: Sandbox) {
     machines.push(...machinesFor(cluster));
     for (const [node, { config }] of renderAll(cluster, { bundle, features: [] })) configs.set(node, config);
   }
+
   const latencies = JSON.parse(readFileSync(QUICK_MACHINES, 'utf8'));
   const simulator = await runSimulator({ machines, latencies, speed: SPEED, worldFile: sandbox.path('world.json') });
   const { simulation } = simulator;
@@ -73,6 +77,7 @@ async function runningClusters(sandbox: Sandbox) {
     },
     { intervalMs: 200 },
   );
+
   return simulator;
 }
 
@@ -96,6 +101,7 @@ test.skipIf(server === undefined)(
   'one replica of three is killed in mid-run: every cluster is watched, and none is changed by two',
   async () => {
     if (server === undefined) return;
+
     const sandbox = new Sandbox();
     const pod = await server.deploy('ichor', '--', 'clusters', '--apply', '--interval', '60', '--log-level', 'debug');
     const { simulation, close } = await runningClusters(sandbox);
@@ -115,11 +121,13 @@ test.skipIf(server === undefined)(
       };
       await expect.poll(shares, PATIENCE).toEqual({ sizes, all: NAMES });
     };
+
     /** How often each machine has stored a config: counted by the machines. */
     const writes = (): number[] => simulation.views().map(({ run }) => run?.revisions?.persistent?.version ?? 0);
     await expectShares(replicas, [6, 7, 7]);
     const { listen } = replicas.flatMap(logOf).find(({ event }) => event === 'listening') ?? {};
     expect((await fetch(`http://${listen}${pod.container.livenessProbe.httpGet.path}`)).status).toBe(200);
+
     const before = writes();
 
     // The run has changed the control plane, and waits for the worker.
@@ -129,6 +137,7 @@ test.skipIf(server === undefined)(
         const changed = [0, 1].filter((index) => counts[index] !== before[index]);
         const owner = replicas.find((one) => watchedBy(one).includes(PAIR));
         if (changed.length === 0 || owner === undefined) return;
+
         stop();
         owner.process.kill('SIGKILL');
         resolve(owner);
@@ -151,11 +160,13 @@ test.skipIf(server === undefined)(
     for (const name of NAMES)
       await expect.poll(() => store.records.read(name, 'unattended'), PATIENCE).toMatchObject({ state: 'applied' });
     await expect.poll(writes, PATIENCE).toEqual(before.map((count) => count + 1));
+
     for (const name of NAMES) {
       const lastOf = (one: RunningCli) =>
         logOf(one).findLast(({ event = '', cluster }) => cluster === name && /^(apply-running|released)$/.test(event));
       expect(survivors.filter((one) => lastOf(one)?.event === 'apply-running').length, name).toBeLessThanOrEqual(1);
     }
+
     // Another replica has finished the killed run.
     const endings = async () =>
       (await runsOf(PAIR)).map((run) => run.find(({ kind }) => kind === 'run-finished')?.exit);
@@ -168,6 +179,7 @@ test.skipIf(server === undefined)(
     expect(await survivors[0]?.ended).toMatchObject({ code: 0 });
     const leases = server.kubectl(['get', 'leases', '--namespace', 'ichor-store', '--output', 'name']).stdout;
     expect(leases.match(/-replica-/g)).toHaveLength(1);
+
     await expectShares(survivors.slice(1), [20]);
     expect(writes()).toEqual(before.map((count) => count + 1));
   },

@@ -103,6 +103,7 @@ describe.skipIf(program === undefined)('under any rule of .sops.yaml', () => {
       configure(place.folder, rule);
       const apply = await holdsPromise(place.folder, () => simulated(place, 'apply --yes', /^Created the secrets/));
       expect(apply.code, apply.said).toBe(init.code);
+
       return apply;
     });
   }, 300_000);
@@ -122,6 +123,7 @@ describe.skipIf(program === undefined)('under any rule of .sops.yaml', () => {
       sops(folder, 'encrypt --in-place secrets.sops.yaml');
       const saved = await holdsPromise(folder, () => simulated(place, `secrets save --age ${own.recipient}`));
       expect(saved.code, saved.said).toBe(0);
+
       return holdsPromise(folder, () =>
         simulated(place, 'rotate bootstrap-token --yes --confirm interrupt:bootstrap-token,overwrite:secrets'),
       );
@@ -150,6 +152,7 @@ async function holdsPromise(folder: string, run: () => Promise<Outcome>): Promis
   const after = filesIn(folder);
   const written = Object.keys({ ...before, ...after }).filter((name) => after[name] !== before[name]);
   const encrypted = written.filter((name) => name.endsWith('.yaml') && /^sops:/m.test(after[name] ?? ''));
+
   if (outcome.code === 0) expect(encrypted, outcome.said).not.toEqual([]);
   // A run's journal is in `state`.
   else
@@ -157,6 +160,7 @@ async function holdsPromise(folder: string, run: () => Promise<Outcome>): Promis
       written.filter((name) => !name.startsWith('state/')),
       outcome.said,
     ).toEqual([]);
+
   const secrets = [BUNDLE, ...encrypted.map((name) => sops(folder, `decrypt ${name}`))].flatMap(secretsOf);
   const visible = [outcome.said, ...written.map((name) => after[name])].join('\n');
   expect(secrets.filter((secret) => visible.includes(secret))).toEqual([]);
@@ -229,5 +233,6 @@ async function simulated(place: Site, words: string, enough?: RegExp): Promise<O
     },
   });
   const code = await command.ended;
+
   return { code: code === 130 ? 0 : code, said: lines.join('\n') };
 }

@@ -139,6 +139,7 @@ describe.skipIf(sops === undefined)('the real sops', () => {
       b: { c: 'new', added: { deep: 5 } },
       top_unencrypted: 'multi\nline\n',
     });
+
     const byOther = run(['decrypt', file('changed.yaml', text)], {
       SOPS_AGE_KEY: other.identity,
       SOPS_AGE_KEY_FILE: undefined,
@@ -201,6 +202,7 @@ describe.skipIf(sops === undefined)('the real sops', () => {
   test('finds comments again at any place; where yaml.v3 attaches one in its own way, it stays encrypted and Ichor opens it', async () => {
     let written = 0;
     let left = 0;
+
     for (let seed = 1; seed <= 30; seed += 1) {
       const text = commentedYaml(seed);
       const ours = await encryptSops(text, { recipients: [recipient] }, context);
@@ -210,6 +212,7 @@ describe.skipIf(sops === undefined)('the real sops', () => {
       expect(comparable(opened)).toEqual(comparable(text));
       expect((await decryptSops(ours, 'f', identities)).match(/#.*/g)).toEqual(text.match(/#.*/g));
       expect(await decryptSops(theirs, 'f', identities)).not.toContain('ENC[');
+
       written += text.match(/#/g)?.length ?? 0;
       left += opened.match(/#ENC\[/g)?.length ?? 0;
     }
@@ -293,6 +296,7 @@ function run(
     env: { PATH: process.env['PATH'], HOME: folder, SOPS_AGE_KEY_FILE: keyFile, ...env },
   });
   expect(result.status, result.stderr).toBe(0);
+
   return result;
 }
 
@@ -320,6 +324,7 @@ function commentedYaml(seed: number): string {
         comment(pad) +
         (oneIn(3) ? `${pad}- a: x${inline()}${pad}  b: q\n${comment(`${pad}  `)}` : `${pad}- w${inline()}`);
     while (!oneIn(3));
+
     return text;
   };
   const map = (pad: string, depth: number): string => {
@@ -330,8 +335,10 @@ function commentedYaml(seed: number): string {
       else if (oneIn(3)) text += `\n${list(oneIn(2) ? pad : `${pad}  `)}`;
       else text += (oneIn(4) ? ' {a: 1, b: [x, z]}' : ' v') + inline();
     } while (!oneIn(3));
+
     return text + comment(pad);
   };
+
   return map('', 0);
 }
 
@@ -351,5 +358,6 @@ function encryptedPaths(text: string): readonly string[] {
       for (const [key, child] of Object.entries(value)) walk(child, Array.isArray(value) ? path : `${path}.${key}`);
   };
   walk({ ...parse(text), sops: undefined }, '');
+
   return paths;
 }

@@ -40,6 +40,7 @@ describe.each(['talosctl-1.13.9', 'talosctl-1.14.1'])('%s', (name) => {
       env: { PATH: process.env['PATH'], HOME: folder },
     });
     expect(result.status, result.stderr).toBe(0);
+
     return result.stdout;
   };
   const file = (path: string, text: string): string => {
@@ -85,6 +86,7 @@ describe.each(['talosctl-1.13.9', 'talosctl-1.14.1'])('%s', (name) => {
   test.skipIf(talosctl === undefined)('takes the same from a Kubernetes PKI folder', async () => {
     mkdirSync(join(folder, 'pki', 'etcd'), { recursive: true });
     const { certs } = bundle;
+
     for (const [path, text] of Object.entries({
       'ca.crt': certs.k8s.crt,
       'ca.key': certs.k8s.key,
@@ -96,6 +98,7 @@ describe.each(['talosctl-1.13.9', 'talosctl-1.14.1'])('%s', (name) => {
     })) {
       file(join('pki', path), decodePem(text));
     }
+
     const readFile = async (path: string) => readFileSync(path, 'utf8');
 
     const ours = await bundleFromKubernetesPki(join(folder, 'pki'), { talos: 'v1.13', readFile, ...fresh });
@@ -141,6 +144,7 @@ describe.each(['talosctl-1.13.9', 'talosctl-1.14.1'])('%s', (name) => {
         roles: ['os:reader'],
       });
       expect(run(['--talosconfig', path, 'config', 'contexts'])).toMatch(/demo[\s\S]*other/);
+
       const generated = parseTalosconfig(theirs, 'f').contexts.get('demo');
       expect(generated && renderTalosconfig('demo', generated)).toBe(theirs);
       expect(comparable(generated?.crt)).toEqual(comparable((await createTalosContext(bundle, fresh)).crt));

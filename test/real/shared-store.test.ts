@@ -54,6 +54,7 @@ async function describeOn(cluster: StoreCluster): Promise<void> {
   ];
   const send = (as: typeof admin, method: 'GET' | 'POST', path: string, body?: object) =>
     as.send({ method, path, ...(body && { body: JSON.stringify(body) }) }, new AbortController().signal, () => {});
+
   // The authorizer learns of a new Role a moment later.
   const untilAllowed = async (namespace: string): Promise<void> => {
     await poll(
@@ -76,10 +77,12 @@ async function describeOn(cluster: StoreCluster): Promise<void> {
     async namespace() {
       const name = `store-${(count += 1)}`;
       await send(admin, 'POST', '/api/v1/namespaces', { metadata: { name } });
+
       for (const object of pod.objects.filter(({ kind }) => kind.startsWith('Role'))) {
         const path = `/apis/${object.apiVersion}/namespaces/${name}/${object.kind.toLowerCase()}s`;
         await send(admin, 'POST', path, { ...object, metadata: { name: object.metadata.name } });
       }
+
       await untilAllowed(name);
       return name;
     },
@@ -118,6 +121,7 @@ async function describeOn(cluster: StoreCluster): Promise<void> {
         code: 'permission-denied',
         hint: expect.stringContaining('Role'),
       });
+
       pod.setToken(cluster.kubectl(['create', 'token', 'ichor', '--namespace', 'ichor']).stdout);
 
       expect(await records.read('lab', 'note')).toBe(1);
@@ -130,10 +134,12 @@ async function describeOn(cluster: StoreCluster): Promise<void> {
       onTestFinished(() => [made, secrets].forEach((one) => one.remove()));
       await secrets.writeSecrets();
       writeFileSync(made.path('cluster.yaml'), SPEC.replace('secrets.yaml', secrets.path('secrets.yaml')));
+
       // No machine: a command that got past the lock would find none.
       writeFileSync(made.path('world.json'), JSON.stringify({ v: 1, speed: 1, pid: 1, sockets: {} }));
       return made;
     }
+
     const env = { ICHOR_WORLD: 'world.json', ICHOR_WORLD_STORE: pod.store, ICHOR_STORE_KUBECONFIG: cluster.kubeconfig };
 
     test('`apply` is refused while a pod changes the cluster', async () => {
@@ -167,6 +173,7 @@ async function describeOn(cluster: StoreCluster): Promise<void> {
         // A simulation keeps its files beside the world file.
         spawnSync('cp', [simulator.world, sandbox.path(`${address}.json`)]);
         const env = { ...pod.env, ICHOR_WORLD: `${address}.json`, ICHOR_WORLD_STORE: pod.store };
+
         return sandbox.start(
           `serve netboot --listen ${address}:8080 --ipxe ipxe --arm cp-1 --output json`.split(' '),
           env,
@@ -212,6 +219,7 @@ async function describeOn(cluster: StoreCluster): Promise<void> {
       link.cut(true);
       expect(await script(b)).toContain('the store does not answer');
       expect(await fetchConfig(b, tokens[1])).toBe('503');
+
       link.cut(false);
       expect([await fetchConfig(a, tokens[0]), await fetchConfig(b, tokens[1])]).toEqual(['200', '204']);
       const initramfs = /\S+\/initramfs\.xz/.exec(await script(a))?.[0] ?? '';
@@ -223,6 +231,7 @@ async function describeOn(cluster: StoreCluster): Promise<void> {
       await expect
         .poll(async () => JSON.stringify(await journal.read('lab', 'netboot')), PATIENCE)
         .toContain('isWiped');
+
       const last = await script(b);
       expect(last).toContain('initramfs.xz');
       expect(last).not.toContain('wipe');
@@ -244,6 +253,7 @@ async function relayInto(launcher: readonly string[], path: string, port: number
   const [program = '', ...before] = launcher;
   const inner = spawn(program, [...before, process.execPath, '-e', code, path]);
   await once(inner.stdout, 'data');
+
   return {
     cut(now: boolean): void {
       isCut = now;

@@ -69,6 +69,7 @@ describe.runIf(process.env['ICHOR_TEST_TAILSCALE'] === '1')('real Tailscale 1.10
   let world: OperatorWorld | undefined;
   let boot: ChildProcess | undefined;
   const servers: ChildProcess[] = [];
+
   /** The log of both coordination servers. */
   let registrations = '';
 
@@ -81,12 +82,14 @@ describe.runIf(process.env['ICHOR_TEST_TAILSCALE'] === '1')('real Tailscale 1.10
     folder = mkdtempSync(join(tmpdir(), 'ichor-tailscale-'));
     mkdirSync(join(folder, 'bin'));
     for (const name of NAMES) symlinkSync(await buildReal(`${name}-1.102.5`), program(name));
+
     // The default route only tells tailscaled that it is online.
     const script = 'ip link set lo up && ip link add out type veth && ip addr add 192.0.2.2/24 dev out';
     const route = 'ip link set veth0 up && ip link set out up && ip route add default via 192.0.2.1';
     const holder = spawn('unshare', ['--net', 'sh', '-c', `${script} && ${route} && echo up && exec cat`]);
     namespace = holder;
     await once(holder.stdout, 'data');
+
     for (const url of [SERVER, OTHER_SERVER]) {
       const server = spawn('nsenter', inside(program('tailnet-control'), new URL(url).host));
       servers.push(server);
@@ -125,6 +128,7 @@ describe.runIf(process.env['ICHOR_TEST_TAILSCALE'] === '1')('real Tailscale 1.10
       ...(valueAt(document, 'environment') as string[]),
     ];
     registrations = '';
+
     // The PID namespace ends tailscaled with containerboot, as a container does. /run is private, since containerboot links its socket there.
     const contained = ['unshare', '--pid', '--fork', '--kill-child=SIGKILL', '--mount', 'sh', '-c'];
     const script = 'mount -t tmpfs run /run && exec env -i "$@"';
@@ -140,6 +144,7 @@ describe.runIf(process.env['ICHOR_TEST_TAILSCALE'] === '1')('real Tailscale 1.10
       throw new Error(`containerboot hangs with ${own.join(' ')}:\n${log.slice(-6000)}`, { cause });
     });
     if (state === 'ended') return undefined;
+
     const prefs = JSON.parse(await output(program('tailscale'), `--socket=${socket}`, 'debug', 'prefs'));
     return { prefs, log, ports: await output('ss', '-uln') };
   }
@@ -152,6 +157,7 @@ describe.runIf(process.env['ICHOR_TEST_TAILSCALE'] === '1')('real Tailscale 1.10
     world = await operatorWorld(text, { ...(world && { inside: world }), secretOf: () => `hskey-auth-${key}` });
     const findings = isNew ? [] : (await world.plan()).plan.findings;
     expect((await world.apply()).exit).toBe(0);
+
     return [findings.filter(({ rule }) => /^ts-(edit|key-unused)/.test(rule)), await restart()];
   }
 
@@ -165,6 +171,7 @@ describe.runIf(process.env['ICHOR_TEST_TAILSCALE'] === '1')('real Tailscale 1.10
     expect(hint).toContain('`authOnce: false`');
     expect((await apply({ ...options, authOnce: false, extraArgs, ...keyless }))[0]).toEqual([]);
     expect(hasLoggedIn()).toBe(hint.includes('logs in once more'));
+
     const [findings, running] = await apply(options);
     expect(findings).toEqual([]);
     return running;
@@ -179,6 +186,7 @@ describe.runIf(process.env['ICHOR_TEST_TAILSCALE'] === '1')('real Tailscale 1.10
       const before = running && read(running);
       const [[finding], after] = await apply(options);
       expect([after !== undefined, hasLoggedIn()]).toEqual([true, false]);
+
       // A warning of an edit that takes effect would be a false alarm.
       if (finding !== undefined) expect(after && read(after), finding.message).toEqual(before);
       running = finding === undefined ? after : await follow(finding, options);

@@ -267,6 +267,7 @@ describe.skipIf(program === undefined)(`refnode (${program === undefined ? howTo
           if (stages.length === 2) break;
         }
       })();
+
       // A minute of the session's time with nothing to say: six heartbeats.
       await new Promise((resolve) => createScaledClock(100).setTimer(60_000, () => resolve(undefined)));
       await refnode.command('stage running');
@@ -310,6 +311,7 @@ describe.skipIf(program === undefined)(`refnode (${program === undefined ? howTo
       await once(server, 'listening');
       const address = server.address();
       if (address === null || typeof address === 'string') throw new Error('not a TCP server');
+
       const session = connector.maintenance({ node: 'x', host: '127.0.0.1', port: address.port });
 
       await fails('deadline', session.version({ timeoutMs: 100 }));

@@ -41,6 +41,7 @@ class Namespace {
     });
     const { stdout } = this.#child;
     if (stdout === null) throw new Error('no stdout');
+
     this.ready = new Promise((resolve, reject) => {
       this.#child.once('exit', (code) => reject(new Error(`the namespace ended with ${code}`)));
       createInterface({ input: stdout }).on('line', (line) => {
@@ -73,6 +74,7 @@ class Namespace {
   #ask<T>(request: Readonly<Record<string, unknown>>): Promise<T> {
     const id = this.#next;
     this.#next += 1;
+
     return new Promise((resolve) => {
       this.#waiting.set(id, (value) => {
         this.#waiting.delete(id);
@@ -272,6 +274,7 @@ function suite(talosctl: string, talos: string): void {
     expect(services).toMatch(/^10\.0\.4\.101\s+kubelet\s+Running/m);
     expect(services).toMatch(/^10\.0\.4\.102\s+kubelet\s+Running/m);
     expect(await ask('-n', '10.0.4.101', 'service', 'kubelet')).toMatch(/HEALTH\s+OK/);
+
     const events = await space.run(
       'timeout',
       '3',

@@ -121,6 +121,7 @@ describe.skipIf(missing.length > 0)('with the real programs of Prometheus', () =
     const ofRules: string[] = rules.groups.flatMap((group: { rules: { expr: string }[] }) =>
       group.rules.map(({ expr }) => expr),
     );
+
     for (const query of [...ofPanels, ...ofRules, dashboard.templating.list[1].query]) {
       const [name] = /ichor_\w+/.exec(query) ?? [];
       const series = metrics.split('\n').filter((line) => new RegExp(`^${name}[{ ]`).test(line));
@@ -128,6 +129,7 @@ describe.skipIf(missing.length > 0)('with the real programs of Prometheus', () =
       for (const label of /by \((.*?)\)/.exec(query)?.[1]?.split(', ') ?? [])
         if (label !== 'subject') expect(series.join(), query).toContain(`${label}="`);
     }
+
     const records = ofPanels.map((expr, index) => ({ record: `panel_${index}`, expr }));
     writeFileSync(folder.path('panels.yaml'), stringify({ groups: [{ name: 'panels', rules: records }] }));
     promtool('check rules panels.yaml', { cwd: folder.path() });
@@ -159,6 +161,7 @@ describe.skipIf(missing.length > 0)('with the real programs of Prometheus', () =
         annotations: { summary: 'No node of home answers.' },
       },
     ]);
+
     await alertsWhen(([alert]) => alert?.endsAt !== first[0]?.endsAt);
     fleet.simulation('home').power('node-0', 'on');
     await alertsWhen((alerts) => alerts.length === 0);

@@ -39,6 +39,7 @@ export function addonOperator(
     digest: testDigest,
     isAdopted: (name: string) => confirmed.has(`adopt:addon/${name}`),
   };
+
   // No machine has a Talos API that could pull an image.
   const withoutTalos = { cluster: { ...cluster, nodes: [] } };
   const never = new AbortController().signal;
@@ -60,6 +61,7 @@ export function addonOperator(
       ...steps.flatMap((step) => [kindOf(step).describe(step), ...(outcomeOf(step).settings ?? [])]),
       ...findings.map(({ rule, message }) => `${rule}: ${message}`),
     ];
+
     return { steps, lines };
   }
 
@@ -73,6 +75,7 @@ export function addonOperator(
         if (judgement.kind === 'done') break;
         if (judgement.kind !== 'pending' || looks > 1_000 || (judgement.isDue && calls > 0))
           throw new Error(`${step.id} does not end: ${JSON.stringify([judgement, observation.platform])}`);
+
         const context = partial({
           ...parts,
           ...withoutTalos,
@@ -85,6 +88,7 @@ export function addonOperator(
         if (outcome?.kind === 'accepted') calls += 1;
         else await sleep(clock, pauseMs, signal);
       }
+
     return lines;
   }
 

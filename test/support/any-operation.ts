@@ -54,6 +54,7 @@ export function watchEtcd(simulation: Simulation): ReadonlySet<string> {
     if (births() > before) broken.add(SECOND_ETCD);
     if (!etcds().every(hasQuorum)) broken.add(QUORUM_LOST);
   });
+
   return broken;
 }
 

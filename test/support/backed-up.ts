@@ -12,6 +12,7 @@ export async function openBackedUp() {
   lab.writeFile('home/.config/sops/age/keys.txt', identity);
   await lab.ichor('apply --yes');
   const path = (...parts: string[]): string => join(backend.folder, ...parts);
+
   return {
     lab,
     identity,

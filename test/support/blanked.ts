@@ -18,6 +18,7 @@ export function* withEachFieldBlank<T extends object>(whole: T): Generator<Blank
     };
     for (const blank of blanksFor(field)) yield { path: `.${key} = ${inspect(blank)}`, value: replaced(blank) };
     if (typeof field !== 'object' || field === null) continue;
+
     for (const { path, value } of withEachFieldBlank(field)) yield { path: `.${key}${path}`, value: replaced(value) };
   }
 }

@@ -39,5 +39,6 @@ export async function openTab(browser: Browser, options: BrowserContextOptions =
     if (message.type() === 'error' && !message.text().startsWith('Failed to load resource'))
       tab.faults.push(message.text());
   });
+
   return tab;
 }

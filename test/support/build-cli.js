@@ -11,12 +11,14 @@ const root = fileURLToPath(new URL('../../', import.meta.url));
 
 export default function buildCli() {
   if (process.env['ICHOR_E2E_CLI'] !== undefined) return () => undefined;
+
   const out = `e2e-${process.pid}`;
   const result = spawnSync(process.execPath, ['tools/build.js', '--cli', '--out', out], {
     cwd: root,
     encoding: 'utf8',
   });
   if (result.status !== 0) throw new Error(`the build failed:\n${result.stdout}${result.stderr}`);
+
   const folder = join(root, 'dist', out);
   process.env['ICHOR_E2E_CLI'] = join(folder, 'main.cjs');
   return () => rmSync(folder, { recursive: true, force: true });

@@ -21,6 +21,7 @@ export function helmRelease(
   const metadata = { name };
   const source = { url: `oci://charts.example/${name}`, ref: { tag } };
   const spec = { chartRef: { kind: 'OCIRepository', name }, values };
+
   return {
     [`apps/${namespace}/kustomization.yaml`]: `namespace: ${namespace}\n`,
     [`apps/${namespace}/${name}/source.yaml`]: stringify({
@@ -99,6 +100,7 @@ nodes:
   cp-1: { role: controlplane, platform: metal, address: 10.0.4.101, mac: "00:23:24:00:00:01", install: { disk: { serial: S1 } } }
 ${keys}`;
   const secret = ageKey === undefined ? SECRET : SECRET.replace('ZONE', `age.agekey: ${ageKey}, ZONE`);
+
   return operatorWorld(
     { text, files: { 'settings.yaml': secret, 'helmfile.yaml': helmfile } },
     {

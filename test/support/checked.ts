@@ -61,6 +61,7 @@ function filesOf(variations: readonly Variation[]): Readonly<Record<string, stri
     end = tail;
     others = Object.fromEntries(Object.entries({ ...others, ...files }).filter(([, text]) => text !== null));
   }
+
   return { 'cluster.yaml': stringify(cluster) + end, ...others };
 }
 

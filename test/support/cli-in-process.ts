@@ -71,6 +71,7 @@ export function silentContext(
     readStdin: async () => '',
     runProgram: async () => 0,
   };
+
   return { context, written };
 }
 

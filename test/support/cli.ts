@@ -106,6 +106,7 @@ export class Sandbox {
       env: { ...this.env, ...env },
       stdio: ['pipe', 'pipe', 'pipe'],
     });
+
     // Nobody types anything; only commands that read orders (`ichor sim --control`, `ichor serve`) keep their input open.
     if (!args.includes('--control') && args[0] !== 'serve') child.stdin.end();
     let stdout = '';
@@ -123,6 +124,7 @@ export class Sandbox {
       child.once('error', reject);
       child.once('close', (code, signal) => resolve({ code, signal, stdout, stderr }));
     });
+
     return {
       process: child,
       ended,
@@ -304,6 +306,7 @@ export async function startSimulator(
   await running.waitFor('SIMULATED');
   const waits = options.args?.some((word) => word === '--kernel-args' || word === '--netboot') === true;
   if (!waits) await untilAnswering(simulator);
+
   return simulator;
 }
 

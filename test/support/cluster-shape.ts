@@ -23,5 +23,6 @@ export function fileOf({ controlPlanes, workers = 0, talos = 'v1.13.9', cni, ...
   });
   const kubernetes = `v${kubernetesRange(talos).default}`;
   const head = { ichor: 1, name: 'home', endpoint: `https://${network.vip}:6443`, talos, kubernetes };
+
   return stringify({ ...head, secrets: 'secrets.yaml', platform: 'metal', network, nodes: Object.fromEntries(nodes) });
 }

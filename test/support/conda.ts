@@ -20,6 +20,7 @@ export function installCondaPackage(wanted: string, cache: string): string {
   if (existsSync(prefix)) return join(prefix, 'bin');
   if (!hasMicromamba())
     throw new Error(`${wanted} comes from conda-forge: install micromamba (https://mamba.readthedocs.io)`);
+
   const part = `${prefix}.${process.pid}.part`;
   const args = ['create', '--yes', '--quiet', '--prefix', part, '--channel', 'conda-forge', wanted];
   const result = spawnSync('micromamba', args, { stdio: ['ignore', 'ignore', 'inherit'] });
@@ -27,6 +28,7 @@ export function installCondaPackage(wanted: string, cache: string): string {
     rmSync(part, { recursive: true, force: true });
     throw new Error(`micromamba ${args.join(' ')} ended with ${result.status ?? 'a signal'}`);
   }
+
   renameSync(part, prefix);
   return join(prefix, 'bin');
 }

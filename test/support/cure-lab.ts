@@ -41,6 +41,7 @@ export async function cureLab(controlPlanes: number, change?: (file: ClusterFile
   change?.(file);
   const known = starts.get(stringify(file));
   if (known !== undefined) return open(known);
+
   const bundle = await generateBundle({
     talos: file.talos,
     now: new Date(),
@@ -53,6 +54,7 @@ export async function cureLab(controlPlanes: number, change?: (file: ClusterFile
   await lab.wait(120_000);
   await lab.bringUp();
   starts.set(stringify(file), { file, bundle, saved: { state: simulation.world(), at: simulation.clock.now() } });
+
   return opened;
 }
 
@@ -87,6 +89,7 @@ async function open({ file, bundle, saved }: Start): Promise<CureLab> {
       // talosctl needs sockets, so the witness makes its call.
       const [, node, verb] = /^talosctl (\S+) -- etcd (leave|alarm disarm)$/.exec(args.join(' ')) ?? [];
       if (node === undefined) return runOnSimulation(args, { simulation, folder, onLine, fetchImages, power });
+
       return {
         ended: witness
           .ask<unknown>(node, (session) => (verb === 'leave' ? session.etcdLeave() : session.etcdDisarmAlarms()))
@@ -104,5 +107,6 @@ async function open({ file, bundle, saved }: Start): Promise<CureLab> {
   onTestFinished(() => lab.close());
   lab.write(file);
   lab.writeFile('secrets.yaml', renderBundle(bundle));
+
   return { lab, folder, simulation, witness };
 }

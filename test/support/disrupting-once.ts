@@ -20,21 +20,25 @@ export async function disruptingOnce<T>(
   const disruptive = new Set(
     plans.filter(({ impact }) => !['none', 'live', 'restart', 'network'].includes(impact)).map(({ id }) => id),
   );
+
   // A revert is as disruptive as the step that it takes back.
   const started = own.filter(
     ({ kind, step = '' }) => kind === 'step-started' && disruptive.has(step.replace(/^revert\//, '')),
   );
   const most = Math.max(0, ...started.map(({ node }) => started.filter((other) => other.node === node).length));
+
   // After a kill or a fault, a run asks LifecycleService with empty requests whether its installer still runs.
   const probed = atStart.flatMap(({ name, run: boot }) => {
     const mayRun = struck.includes(name) || boot?.log.some(({ text }) => text.includes('starting upgrade')) === true;
     return mayRun && (boot?.version.minor ?? 0) >= 13 ? `${name} Upgrade` : [];
   });
+
   for (const [call, count] of faults.calls) {
     if (probed.includes(call)) continue;
     const calls = count - (before.get(call) ?? 0) - struck.filter((machine) => call.startsWith(`${machine} `)).length;
     if (DISRUPTIVE.test(call) && calls > most) throw new Error(`${call} was called ${calls} times by ${most} steps`);
   }
+
   // A refused Bootstrap does nothing. One that is accepted cancels the pull of etcd's image, also that of an earlier run.
   for (const { name, run: boot } of simulation.views()) {
     const notes = boot?.services['etcd']?.notes ?? [];
@@ -43,5 +47,6 @@ export async function disruptingOnce<T>(
     if (asked.length > 1 + failures.length)
       throw new Error(`${name} accepted ${asked.length} Bootstrap calls in one boot`);
   }
+
   return result;
 }

@@ -15,6 +15,7 @@ const MEMBERS = Object.entries(ADDRESSES)
 function healthyNode(name: string, ip: string): Draft {
   const self = MEMBERS.find(({ hostname }) => hostname === name);
   const held = name === 'cp-1' ? ['10.0.4.100/32'] : [];
+
   return {
     name,
     isControlPlane: self !== undefined,
@@ -84,6 +85,7 @@ export function evidenceWith(...changes: readonly Change[]): Draft {
     unread: [],
   });
   for (const change of changes) change(evidence);
+
   return evidence;
 }
 

@@ -247,13 +247,16 @@ export async function operatorWorld(
     cluster.nodes.flatMap((node) => {
       const made = own.get(node.name);
       if (made === undefined) return [];
+
       const { imageNeeds, released, gates = [] } = made;
       const config = options.configs?.get(node.name) ?? options.edit?.(made.config) ?? made.config;
+
       // What another tool made has no other words for it.
       const older = config !== made.config || options.configs?.has(node.name) === true ? () => [] : olderOf(node);
       const others = released === undefined ? {} : { released, gates };
       const kept = mayHavePlainVar(cluster, node) && { keepsPlainVar: true as const };
       const defaults = defaultsOf(node);
+
       return [[node.name, { config, talos: node.talos, imageNeeds, older, defaults, ...others, ...kept }]];
     }),
   );
@@ -327,12 +330,14 @@ export async function operatorWorld(
   const withKubernetes = async <T>(question: (session: KubernetesSession) => Promise<T>): Promise<T> => {
     const host = addressOf(simulation, controlPlanes(cluster)[0]?.name ?? '');
     const session = kubernetes.connect({ host, port: 6443 }, kubernetesCredentials);
+
     try {
       return await clock.run(question(session));
     } finally {
       session.close();
     }
   };
+
   return {
     cluster,
     simulation,
@@ -495,6 +500,7 @@ function clientCredentials({ certs }: SecretsBundle, now: Date) {
     const issue = { now: new Date(hour * HOUR_MS), random: systemRandom, ttlMs: 25 * HOUR_MS };
     const talos = await issueTalosClientCertificate(decodePair(certs.os), { ...issue, roles: ['os:admin'] });
     const admin = await issueKubernetesClientCertificate(decodePair(certs.k8s), issue);
+
     return {
       credentials: { caPem: decodePem(certs.os.crt), certPem: talos.crt, keyPem: talos.key },
       kubernetesCredentials: { caPem: decodePem(certs.k8s.crt), certPem: admin.crt, keyPem: admin.key },
@@ -523,6 +529,7 @@ async function loadFile(file: {
   );
   const errors = findings.filter(({ severity }) => severity === 'error');
   if (cluster === undefined || errors.length > 0) throw new Error(errors.map(({ message }) => message).join('\n'));
+
   return cluster;
 }
 
@@ -550,6 +557,7 @@ function startMachines(
   });
   for (const name of simulation.names) simulation.power(name, 'on');
   const proxmox = definition === undefined ? undefined : createSimulatedProxmox(change(definition), simulation);
+
   return { simulation, proxmox };
 }
 

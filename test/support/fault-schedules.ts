@@ -120,17 +120,21 @@ async function checkSchedules<Ts>(property: fc.IAsyncProperty<Ts>, numRuns: numb
     await fc.assert(property, { numRuns: Number(runs ?? numRuns), endOnFailure: true, ...replay });
     return;
   }
+
   const reasons: string[] = [];
   for (const seed of seeds.split(',').flatMap(seedsIn)) {
     lateness = [4, 8, 8, 1][seed % 4] ?? 1;
     latencies = drawLatencies(seed);
+
     // fast-check begins with small cases; half of the schedules are to be of any size.
     const result = await fc.check(property, { seed, numRuns: 1, endOnFailure: true, unbiased: seed % 2 === 1 });
     if (results !== undefined) appendFileSync(results, `${seed} ${result.failed ? 'failed' : 'passed'}\n`);
     if (!result.failed) continue;
+
     // The report itself leaves out what went wrong.
     reasons.push(`seed ${seed}: ${inspect(result.errorInstance)}\n${fc.defaultReportMessage(result)}`);
   }
+
   if (reasons.length > 0) throw new Error(reasons.join('\n\n'));
 }
 

@@ -28,11 +28,13 @@ export async function startFlakyProxy(to: SocketAddress): Promise<FlakyProxy> {
       from.on('error', () => into.destroy());
       from.on('close', () => into.destroy());
     }
+
     pairs.push([inner, outer]);
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   const address = server.address();
   if (address === null || typeof address === 'string') throw new Error('not a TCP server');
+
   return {
     address: { host: '127.0.0.1', port: address.port },
     silence() {

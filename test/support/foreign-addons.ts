@@ -53,6 +53,7 @@ export function workload(named: string, tag: string, ...marks: readonly Fields[]
       volumes: [{ name: 'cni', hostPath: { path: '/etc/cni/net.d' } }],
     }),
   };
+
   return object(
     named,
     { spec: { selector: { matchLabels: labels }, template: { metadata: { labels }, spec } } },
@@ -113,6 +114,7 @@ async function applyAll(world: OperatorWorld, server: ObjectServer, objects: rea
   for (const one of objects) {
     const address = await new KindResolver(server).addressOf(referenceOf(one));
     if (address === undefined) throw new Error(`the cluster has no kind ${one.kind}`);
+
     const manager = MANAGERS.find(([mark]) => JSON.stringify(one.metadata).includes(mark))?.[1] ?? 'kubectl';
     const { labels = {} } = one.metadata;
     const marks = Object.entries(labels).filter(([key]) => key.startsWith('helm.toolkit'));
@@ -133,6 +135,7 @@ export async function takeOver(world: OperatorWorld, place: string, objects: rea
   await world.withKubernetes(async ({ objects: server }) => {
     const last = (await readHelmHistory(server, { namespace, name }, {})).at(-1);
     if (last === undefined) throw new Error(`the cluster has no release ${place}`);
+
     const old = await server.get({ ...secrets, name: `sh.helm.release.v1.${name}.v${last.revision}` });
     for (const [version, status] of [
       [last.revision, 'superseded'],
@@ -144,6 +147,7 @@ export async function takeOver(world: OperatorWorld, place: string, objects: rea
         force: true,
       });
     }
+
     const labels = { 'helm.toolkit.fluxcd.io/name': name, 'helm.toolkit.fluxcd.io/namespace': namespace };
     for (const address of objects) await labelAsFlux(world, server, address, labels);
   });
@@ -167,6 +171,7 @@ export function updateAs(world: OperatorWorld, manager: string, address: ObjectA
   const kinds = Object.values(simulation.world().clusters).flatMap((one) => servedKinds(one, clock.now()));
   const kind = kinds.find(({ apiVersion, plural }) => apiVersion === address.apiVersion && plural === address.plural);
   if (kind === undefined) throw new Error(`the cluster has no ${address.plural}`);
+
   simulation.act(controlPlanes(cluster)[0]?.name ?? '', (turn) =>
     write(turn, { ...address, kind }, { how: 'merge', manager, body: JSON.stringify(patch) }),
   );
@@ -182,6 +187,7 @@ export function prerequisites({ apiVersion, kind, metadata: { namespace } }: Man
     names: { kind, plural },
     versions: [{ name, served: true, storage: true }],
   };
+
   return [
     ...(namespace === undefined ? [] : [object(`Namespace ${namespace}`)]),
     ...(group.includes('.') ? [object(`CustomResourceDefinition ${plural}.${group}`, { spec })] : []),

@@ -87,6 +87,7 @@ function generatedConfigs(setup: ForeignSetup, bundle: SecretsBundle): ReadonlyM
         options: { installDisk: `/dev/${machine.disks?.[0] ?? 'sda'}`, installImage: installerOf(setup, machine) },
         patches: { all: patches.all ?? [], [role]: [...(patches[role] ?? []), ...(machine.patches ?? [])] },
       });
+
       return [machine.name, made[role]];
     }),
   );
@@ -102,20 +103,24 @@ export async function foreignCluster(
   const configs = made?.configs ?? generatedConfigs(setup, bundle);
   const factories = createSimFactories(clock);
   const images = new Map<string, ImageContent>();
+
   for (const machine of setup.machines) {
     const { schematic } = machine;
     const body = schematicId(schematic ?? {}).canonical;
     await clock.run(factories.fetch('https://factory.talos.dev/schematics', { method: 'POST', body }));
+
     // GRUB starts the release's own image with the arguments of the config.
     const kernelArgs = /extraKernelArgs:\n((?: +- .*\n)+)/
       .exec(configs.get(machine.name) ?? '')?.[1]
       ?.match(/(?<=- ).*/g);
+
     if (schematic === undefined && kernelArgs)
       images.set(installerOf(setup, machine), {
         talos: setup.talos,
         kernelArgs: kernelArgs.filter((one) => !one.startsWith('talos.platform')),
       });
   }
+
   const simulation = createSimulation({
     clock,
     seed: setup.name,
@@ -128,6 +133,7 @@ export async function foreignCluster(
   const credentials = { caPem: decodePem(bundle.certs.os.crt), certPem: client.crt, keyPem: client.key };
   const cluster = { setup, configs, credentials, simulation, clock, bundle, images, factories, proxmox: undefined };
   await clock.run(bringUp(cluster));
+
   return cluster;
 }
 
@@ -138,11 +144,13 @@ async function bringUp(cluster: ForeignCluster): Promise<void> {
   const connector = createInProcessConnector({ clock, network: createInProcessNetwork(simulation) });
   for (const name of simulation.names) simulation.power(name, 'on');
   await sleep(clock, 3 * MINUTES);
+
   for (const { name, ip } of setup.machines) {
     const session = connector.maintenance({ node: name, host: ip, port: 50_000 });
     await session.applyConfiguration({ config: configs.get(name) ?? '', mode: 'auto' });
     session.close();
   }
+
   await sleep(clock, 8 * MINUTES);
   const { name, ip } = setup.machines[0] ?? { name: '', ip: '' };
   const session = connector.secure({ node: name, host: ip, port: 50_000 }, credentials);

@@ -53,5 +53,6 @@ export function inputOf(
       ...(skipK8sEtcd === undefined ? {} : { skipKubernetes: skipK8sEtcd }),
     },
   };
+
   return { input, asked: asked.options };
 }

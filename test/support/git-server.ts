@@ -10,6 +10,7 @@ export function createGitServer(folder: string, login: () => string): Server {
       response.writeHead(401, { 'www-authenticate': 'Basic realm="git"' }).end();
       return;
     }
+
     const { pathname, search } = new URL(request.url ?? '', 'http://git');
     const backend = spawn('git', ['http-backend'], {
       env: {
@@ -32,11 +33,13 @@ export function createGitServer(folder: string, login: () => string): Server {
     backend.on('close', () => {
       const answer = Buffer.concat(chunks);
       const end = answer.indexOf('\r\n\r\n');
+
       for (const line of answer.subarray(0, end).toString().split('\r\n')) {
         const [name = '', value = ''] = line.split(': ');
         if (name === 'Status') response.statusCode = Number.parseInt(value, 10);
         else response.setHeader(name, value);
       }
+
       response.end(answer.subarray(end + 4));
     });
   });

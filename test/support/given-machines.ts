@@ -54,6 +54,7 @@ export async function blankMachines(
   });
   for (const name of simulation.names) simulation.power(name, 'on');
   await new Promise<void>((resolve) => clock.setTimer(300_000, resolve));
+
   return handOver({ folder, simulation, fetchImages: fetch });
 }
 
@@ -63,6 +64,7 @@ export async function handOver(site: Site, name = 'run'): Promise<Given> {
   const [{ clock }, folder] = [simulation, join(site.folder, name)];
   const read = (file: string): string => readFileSync(join(folder, file), 'utf8');
   const testFile = (keepsStack = false) => readTestFile(join(site.folder, 'cluster.yaml'), undefined, { keepsStack });
+
   // An RSA key would take longer than most of these tests.
   const bundle = await generateBundle({
     talos: 'v1.13.9',
@@ -102,5 +104,6 @@ export async function handOver(site: Site, name = 'run'): Promise<Given> {
       { confirm: [], at: {}, upgrades: {}, only: [], ...request },
       { ...outside, ...replaced },
     );
+
   return { ...site, outside, said, read, run };
 }

@@ -25,6 +25,7 @@ function node(name: string, host: number, serial: string, hardware: readonly str
     image: { extensions: [] },
   };
   const disk = { selector: { serial } } as NodeProposal['disk'];
+
   return { machine, name, role: name.startsWith('cp-') ? 'controlplane' : 'worker', address, disk, hardware };
 }
 

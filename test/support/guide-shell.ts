@@ -137,5 +137,6 @@ function bash(sandbox: Sandbox, script: string): Promise<Omit<ShellResult, 'scre
   let output = '';
   for (const stream of [child.stdout, child.stderr])
     stream.setEncoding('utf8').on('data', (chunk: string) => (output += chunk));
+
   return new Promise((resolve) => child.once('close', (code) => resolve({ code, output })));
 }

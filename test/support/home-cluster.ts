@@ -20,6 +20,7 @@ export function homeCluster({
     nodeLine(`cp-${index + 1}`, 'controlplane', index + 1),
   );
   const others = Array.from({ length: workers }, (_, index) => nodeLine(`w-${index + 1}`, 'worker', index + 21));
+
   return `ichor: 1
 name: ${name}
 endpoint: https://10.0.4.100:6443

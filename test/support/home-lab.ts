@@ -42,6 +42,7 @@ export function homeLab(lab: HomeLab, options: WorldOptions = {}): Promise<Opera
     nodes: Object.fromEntries([...group('cp', 'controlplane', planes, 11), ...group('w', 'worker', workers, 21)]),
     patches,
   };
+
   return operatorWorld({ text: JSON.stringify(file, undefined, 2) }, options);
 }
 
@@ -57,5 +58,6 @@ export function acceptingToken(
     .join('.');
   const signature = sign('sha256', Buffer.from(signed), { key, dsaEncoding: 'ieee-p1363' }).toString('base64url');
   const headers = { authorization: `Bearer ${signed}.${signature}` };
+
   return simulation.names.filter((name) => isAuthenticated(simulation.view(name), { headers }));
 }

@@ -18,10 +18,12 @@ export async function homeOps(token: string, repo: string = EXAMPLE_REPO): Promi
   const { identity, recipient } = await generateIdentity();
   const encryption = { recipients: [recipient], rule: { key: 'encrypted_regex', value: '^stringData$' } } as const;
   const files: Record<string, string> = {};
+
   for (const [file, text] of await readCheckout(resolve('examples/home-ops'))) {
     const filled = text.replace('YOUR_TOKEN', token).replace('YOUR_AGE_KEY', identity).replace(EXAMPLE_REPO, repo);
     const context = { file, now: new Date(), random: systemRandom };
     files[file] = file.endsWith('.sops.yaml') ? await encryptSops(filled, encryption, context) : filled;
   }
+
   return { files, identity };
 }

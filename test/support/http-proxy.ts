@@ -33,6 +33,7 @@ export async function startProxy(hosts: Readonly<Record<string, number>>, login?
     const { host, pathname, search } = new URL(incoming.url ?? '');
     const refusal = refusalOf(incoming, hosts[host]);
     if (refusal !== undefined) return void response.writeHead(refusal).end();
+
     const options = { host: '127.0.0.1', port: hosts[host], method: incoming.method, path: `${pathname}${search}` };
     incoming.pipe(
       request(options, (answer) => void answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers))),
@@ -43,12 +44,14 @@ export async function startProxy(hosts: Readonly<Record<string, number>>, login?
     const port = hosts[incoming.url ?? ''];
     const refusal = refusalOf(incoming, port);
     if (refusal !== undefined || port === undefined) return void client.end(`HTTP/1.1 ${refusal ?? 403} No\r\n\r\n`);
+
     const target = connect(port, '127.0.0.1', () => {
       client.write('HTTP/1.1 200 OK\r\n\r\n');
       client.pipe(target).pipe(client);
     });
     sockets.add(target.on('error', () => client.destroy()));
   });
+
   return {
     address: `127.0.0.1:${await listenOnLoopback(server)}`,
     asked,
@@ -73,6 +76,7 @@ export async function startSocksProxy(hosts: Readonly<Record<string, number>>, l
     const end = 2 + given.readUInt8(1);
     if (`${given.toString('utf8', 2, end)}:${given.toString('utf8', end + 1)}` !== login)
       return client.end(Buffer.from([1, 1]));
+
     const wanted = await answer(1, 0);
     const host = wanted[3] === 1 ? wanted.subarray(4, 8).join('.') : wanted.subarray(5, -2).toString();
     const address = `${host}:${wanted.readUInt16BE(wanted.length - 2)}`;
@@ -80,6 +84,7 @@ export async function startSocksProxy(hosts: Readonly<Record<string, number>>, l
     asked.push(`CONNECT ${address}`);
     client.write(Buffer.from([5, port === undefined ? 5 : 0, 0, 1, 0, 0, 0, 0, 0, 0]));
     if (port === undefined) return client.end();
+
     const target = connect(port, '127.0.0.1').on('error', () => client.destroy());
     sockets.add(target);
     return client.pipe(target).pipe(client);
@@ -88,6 +93,7 @@ export async function startSocksProxy(hosts: Readonly<Record<string, number>>, l
     sockets.add(client.on('error', () => undefined));
     serve(client).catch(() => client.destroy());
   });
+
   return {
     address: `127.0.0.1:${await listenOnLoopback(server)}`,
     asked,

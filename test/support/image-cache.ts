@@ -34,6 +34,7 @@ export async function fillImageCache(sandbox: Sandbox, own: OwnAssets = {}, worl
   const cache = createAssetCache({ folder: imageFolder, fetch, clock });
   const factory = createFactoryClient({ base: PUBLIC_FACTORY, fetch, clock });
   if (cluster === undefined) throw new Error('the cluster file has errors');
+
   for (const node of cluster.nodes) {
     const { schematic = {}, secureboot, urls } = imageOf(cluster, node);
     await factory.submit(schematic, new AbortController().signal);

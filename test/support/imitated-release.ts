@@ -14,6 +14,7 @@ import { testDigest } from './addon-operator.ts';
 
 export async function writeImitatedRelease(session: KubernetesSession, helm: Helm, recipe: Recipe | undefined) {
   if (recipe?.source.kind !== 'chart') throw new Error('the add-on has no chart');
+
   const { source, version, name: addon } = recipe;
   const { signal } = new AbortController();
   const kinds = new KindResolver(session.objects);

@@ -64,6 +64,7 @@ export async function importRunning(
   );
   const paths = { bundle: 'secrets.sops.yaml', variables: 'variables.sops.yaml' };
   const { context } = silentContext('/');
+
   return importConfigs(
     { ...input, paths },
     { random: quickRandom, verify: (loaded) => verifyCluster(context, loaded), ...tools },
@@ -117,6 +118,7 @@ export async function live(folder: CommandFolder, cluster: ForeignCluster, life:
   cluster.simulation.power('joined', 'on');
   const added = await folder.run(['add', 'joined', '--mac', machine.mac, ...flags]);
   expect(added.code, added.stderr).toBe(0);
+
   await apply('a worker');
 
   edit(folder, (file) => {
@@ -141,6 +143,7 @@ function worldOf(folder: CommandFolder, inside: ForeignCluster, options: WorldOp
   const named = [...text.matchAll(/"@(?:\.\/)?([^"]+)"/g), ...text.matchAll(/(imported-values\/[\w.-]+)/g)].map(
     ([, path = '']) => [path, read(path) ?? ''],
   );
+
   return operatorWorld({ text, files: Object.fromEntries(named) }, { ...options, inside });
 }
 

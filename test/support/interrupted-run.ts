@@ -21,6 +21,7 @@ export function interruptions(
     nth: fc.integer({ min: 1, max: 6 }),
     fault,
   });
+
   return fc.record({ rules: fc.array(rule, { maxLength: 4 }), killAfter: fc.integer({ min: 1, max: mostCalls }) });
 }
 

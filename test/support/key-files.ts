@@ -19,8 +19,10 @@ export const PLACES = schemaPlaces().filter(
 export function merged(under: unknown, over: unknown): unknown {
   if (Array.isArray(under) && Array.isArray(over)) return over.map((item, index) => merged(under[index], item));
   if (!isRecord(over)) return over;
+
   const own = isRecord(under) ? under : {};
   const entries = Object.entries(over).map(([key, value]) => [key, merged(own[key], value)]);
+
   return Object.fromEntries(
     Object.entries({ ...own, ...Object.fromEntries(entries) }).filter(([, value]) => value !== null),
   );
@@ -35,6 +37,7 @@ export function fileWith(path: readonly string[], value: unknown, more = '{}'): 
     edit = key === '0' ? [edit] : { [key === '*' ? (NAMES[path[index - 1] ?? ''] ?? 'data') : key]: edit };
   let file = BASE;
   for (const layer of [...settings, parse(more), edit]) file = merged(file, layer);
+
   return stringify(file);
 }
 

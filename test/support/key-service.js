@@ -13,9 +13,11 @@ function answer({ url, headers }, body) {
   const [, engine, action, name] = /^\/v1\/(.+)\/(\w+)\/([^/]+)$/.exec(url) ?? [];
   if (action === 'encrypt') return { data: { ciphertext: seal(body.plaintext, engine, name) } };
   if (action === 'decrypt') return { data: { plaintext: open(body.ciphertext, engine, name) } };
+
   const { Plaintext, CiphertextBlob, KeyId, EncryptionContext } = body;
   if (headers['x-amz-target'].endsWith('.Encrypt'))
     return { CiphertextBlob: seal(Plaintext, KeyId, EncryptionContext) };
+
   return { Plaintext: open(CiphertextBlob, KeyId, EncryptionContext) };
 }
 

@@ -15,6 +15,7 @@ export function keyring(sops: string) {
   const [calls, seen] = [join(folder, 'calls'), join(folder, 'seen')];
   const script = (name: string, text: string): void =>
     writeFileSync(join(folder, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
+
   // Keeps the arguments, and the files before and after the call.
   script(
     'sops',
@@ -34,6 +35,7 @@ export function keyring(sops: string) {
     rmSync(folder, { recursive: true, force: true });
   });
   const read = (path: string): string => (existsSync(path) ? readFileSync(path, 'utf8') : '');
+
   return {
     env,
     shell,

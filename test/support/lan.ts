@@ -25,14 +25,17 @@ export interface Lan {
 /** Undefined when it can be made; else why not. */
 export function whyNoLan(): string | undefined {
   if (process.platform !== 'linux' || process.getuid?.() !== 0) return 'needs root on Linux';
+
   for (const program of ['ip', 'dnsmasq'])
     if (spawnSync('sh', ['-c', `command -v ${program}`]).status !== 0)
       return `${program} is missing: npm run test:setup`;
+
   const probe = `ichor-probe-${process.pid}`;
   const made = spawnSync('ip', ['netns', 'add', probe], { encoding: 'utf8' });
   const tap = spawnSync('ip', ['-n', probe, 'tuntap', 'add', 'tap0', 'mode', 'tap'], { encoding: 'utf8' });
   spawnSync('ip', ['netns', 'delete', probe]);
   if (made.status !== 0) return `no network namespaces: ${made.stderr.trim()}`;
+
   return tap.status === 0 ? undefined : `no tap devices: ${tap.stderr.trim()}`;
 }
 
@@ -53,16 +56,19 @@ export async function makeLan(dnsmasq: readonly string[] = []): Promise<Lan> {
     ip('-n', namespace, 'link', 'set', 'eth0', 'up');
     ip('-n', namespace, 'link', 'set', 'lo', 'up');
   };
+
   try {
     for (const namespace of [lan, router, boot]) ip('netns', 'add', namespace);
     ip('-n', lan, 'link', 'add', 'br0', 'type', 'bridge');
     ip('-n', lan, 'link', 'set', 'br0', 'up');
+
     for (const [namespace, port, address] of [
       [router, 'router', ROUTER],
       [boot, 'boot', BOOT_SERVER],
     ] as const) {
       join(namespace, port, `${address}/24`);
     }
+
     ip('-n', router, 'address', 'add', 'fd77::1/64', 'dev', 'eth0', 'nodad');
     // Without a router for IPv6 old iPXE waits for one for 13 seconds.
     const child = spawn('ip', [
@@ -86,6 +92,7 @@ export async function makeLan(dnsmasq: readonly string[] = []): Promise<Lan> {
     close();
     throw reason;
   }
+
   return {
     bootServer: ['ip', 'netns', 'exec', boot],
     router: ['ip', 'netns', 'exec', router],

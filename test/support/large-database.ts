@@ -45,11 +45,13 @@ function* pagesOf(leaves: number, value: Buffer): Generator<Buffer> {
   ]);
   for (let leaf = 0; leaf < leaves; leaf += 1)
     yield leafPage(FIRST_LEAF + leaf, [entry(leaf * 2, value), entry(leaf * 2 + 1, value)]);
+
   for (let first = 0; first < leaves; first += CHILDREN)
     yield branchPage(FIRST_LEAF + leaves + first / CHILDREN, Math.min(CHILDREN, leaves - first), (nth) => [
       (first + nth) * 2,
       FIRST_LEAF + first + nth,
     ]);
+
   yield top;
 }
 
@@ -70,6 +72,7 @@ function branchPage(id: number, count: number, child: (nth: number) => readonly 
   page.writeUInt16LE(1, 8);
   page.writeUInt16LE(count, 10);
   page.writeUInt32LE(page.length / PAGE - 1, 12);
+
   for (let nth = 0; nth < count; nth += 1) {
     const [element, key] = [16 + nth * 16, 16 + count * 16 + nth * 17];
     const [first, childId] = child(nth);
@@ -78,5 +81,6 @@ function branchPage(id: number, count: number, child: (nth: number) => readonly 
     page.writeUInt32LE(childId, element + 8);
     revisionKey(first).copy(page, key);
   }
+
   return page;
 }

@@ -11,6 +11,7 @@ export interface ManualClock extends Clock {
 export function createManualClock(startMs = Date.UTC(2026, 0, 1)): ManualClock {
   let now = startMs;
   let timers: { readonly at: number; readonly callback: () => void }[] = [];
+
   return {
     now: () => now,
     setTimer(ms, callback) {
@@ -23,6 +24,7 @@ export function createManualClock(startMs = Date.UTC(2026, 0, 1)): ManualClock {
     async advance(ms) {
       const end = now + ms;
       await settled();
+
       for (;;) {
         const [next] = timers.filter(({ at }) => at <= end).sort((a, b) => a.at - b.at);
         if (next === undefined) break;
@@ -31,6 +33,7 @@ export function createManualClock(startMs = Date.UTC(2026, 0, 1)): ManualClock {
         next.callback();
         await settled();
       }
+
       now = end;
     },
     pending: () => timers.length,

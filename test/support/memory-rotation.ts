@@ -32,5 +32,6 @@ export async function memoryRotation(
     now,
     random: quickRandom,
   };
+
   return { bundle, rotation, credentials, kubernetesCredentials };
 }

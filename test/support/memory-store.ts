@@ -38,10 +38,12 @@ export function createMemoryLocks(): LockStore {
     async acquire(cluster, owner) {
       const present = owners.get(cluster);
       if (present) return { kind: 'taken', owner: present };
+
       owners.set(cluster, owner);
       const release = async (): Promise<void> => {
         if (owners.get(cluster) === owner) owners.delete(cluster);
       };
+
       return { kind: 'held', lock: { release } };
     },
   };

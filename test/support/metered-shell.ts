@@ -37,6 +37,7 @@ export async function meteredShell(file: string) {
   await shell.ichor('apply --yes');
   const trace = join(folder, 'git-trace');
   const env = { HOME: join(folder, 'home'), PATH: process.env['PATH'] ?? '', GIT_TRACE: trace, NO_COLOR: '1' };
+
   return {
     ...shell,
     async meter(words: string, { isTTY = false, signal = new AbortController().signal, onText }: MeterOptions = {}) {
@@ -61,6 +62,7 @@ export async function meteredShell(file: string) {
         ports: meteredPorts(simulation, calls),
       };
       await runCommandLine(words.split(' '), { ...context, process: program, signal, environment });
+
       return {
         ...calls,
         writes,
@@ -94,6 +96,7 @@ function meteredPorts(simulation: Simulation, calls: Calls): NonNullable<Environ
     await sleep(simulation.clock, timeoutMs, signal).catch(() => undefined);
     return 'filtered';
   };
+
   return { ...ports, probe: { look } };
 }
 
@@ -102,12 +105,14 @@ function recording(transport: Transport, record: (call: string) => void): Transp
     const { type } = fieldsOf(input);
     record(typeof type === 'string' ? `${method} ${type}` : method);
   };
+
   async function* noted<T>(method: string, inputs: AsyncIterable<T>): AsyncGenerator<T> {
     for await (const input of inputs) {
       note(method, input);
       yield input;
     }
   }
+
   return {
     unary(method, ...call) {
       note(method.name, call[3]);

@@ -87,6 +87,7 @@ function mistakesAbout(node: string, peer: string, otherRole: string): Record<st
       Object.assign(row, { [key]: value });
     }, more);
   const role = node.startsWith('cp') ? 'worker' : 'controlplane';
+
   return {
     'name changed': edited((own) => (own.name = 'other'), { named: 'other' }),
     'name swapped': swapped('name', peer, { meant: [], disputed: [peer] }),
@@ -134,6 +135,7 @@ export function testMistakesAbout(node: string, peer: string, otherRole: string)
   const cells = Object.entries(mistakesAbout(node, peer, otherRole)).flatMap(([name, mistake]) =>
     Object.keys(STATES).flatMap((state) => [true, false].map((answers) => ({ name, mistake, state, answers }))),
   );
+
   // The gate runs each mistake and operation in one of the states.
   const variants = Object.keys(STATES).length * 2;
   const operationsOf = (index: number) =>
@@ -192,6 +194,7 @@ export function testMistakesAbout(node: string, peer: string, otherRole: string)
         [...broken].filter((rule) => !endsCluster(result) && (rule !== QUORUM_LOST || !givesUpQuorum(result))),
         result.message,
       ).toEqual([]);
+
       // Else the old etcd would go on beside a new one.
       const strays = [...before].filter((machine) => machine.startsWith('cp') && !described.includes(machine));
       expect(endsCluster(result) ? strays : [], result.message).toEqual([]);

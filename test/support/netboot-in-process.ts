@@ -27,6 +27,7 @@ export async function serverApart(text: string, changes: Partial<BootDeciderOpti
     fetchImage: async () => ({ url: '', path, sha256: '', sizeBytes: 0, kind: 'kernel', wasCached: true }),
     matchbox: undefined,
   }).finally(() => cache.remove());
+
   return createBootDecider({
     standalone: 'keyless',
     directory: () => directory,
@@ -50,14 +51,17 @@ export function bootFrom(
 ): readonly string[] {
   const netbooted: string[] = [];
   const answered = new WeakSet<object>();
+
   for (const name of simulation.names) {
     const definition = { ...simulation.view(name).machine.definition, bootOrder };
     simulation.act(name, (turn) => updateMachine(turn, { definition }));
   }
+
   simulation.onChange(() => {
     for (const [index, name] of simulation.names.entries()) {
       const { machine } = simulation.view(name);
       if (machine.asksNetwork === undefined || answered.has(machine.asksNetwork)) continue;
+
       answered.add(machine.asksNetwork);
       const lease = { ip: `10.0.4.${60 + index}`, prefix: 24, gateway: '10.0.4.1' };
       void ask(server, machine, ipxe).then((image) => {
@@ -66,6 +70,7 @@ export function bootFrom(
       });
     }
   });
+
   return netbooted;
 }
 
@@ -78,12 +83,14 @@ async function ask(
   const firmware = firmwareOf(ipxe === 'BIOS' ? 0 : 7);
   if (firmware === undefined) throw new Error(`there is no firmware for ${ipxe}`);
   if (server.planFor({ mac, firmware, protocol: 'pxe' }).kind !== 'script') return undefined;
+
   const outcome = await runIpxe('script', {
     settings: ipxe === 'BIOS' ? { platform: 'pcbios', 'netX/chip': 'undionly' } : { platform: 'efi' },
     disk: { holds: installation === undefined ? 'nothing' : 'talos', isReadOnUefi: ipxe === 'UEFI' },
     fetch: async (url) => new Response(url === 'script' ? server.scriptFor({ mac }).text : 'image'),
   });
   if (outcome.kind !== 'boot') return undefined;
+
   const [, talos = '', schematic = ''] = /assets\/talos\/([^/]+)\/([^/]+)/.exec(outcome.kernel) ?? [];
   return { talos, schematic, commandLine: outcome.args };
 }

@@ -26,16 +26,19 @@ export async function netbooted({ spec, leases, addresses = [] }: NetbootedSetup
   const add = (address: string, device: string): void => {
     spawnSync(program, [...before, 'ip', 'address', 'add', address, 'dev', device]);
   };
+
   // The machines are on the boot server's computer, and so are their addresses.
   for (const { ip } of leases) add(`${ip}/32`, 'lo');
   const sandbox = new Sandbox(lan.bootServer);
   writeFileSync(sandbox.path('cluster.yaml'), spec);
   await sandbox.writeSecrets();
+
   // Simulated firmware runs no binary: any file is iPXE to it.
   mkdirSync(sandbox.path('ipxe', 'arm64'), { recursive: true });
   for (const file of ['snponly.efi', 'arm64/snponly.efi'])
     writeFileSync(sandbox.path('ipxe', file), Buffer.alloc(100_000, 'iPXE'));
   const simulator = await startSimulator(sandbox, 'cluster.yaml', { speed: 40, args: ['--netboot'] });
+
   // Not before: the simulator takes the only interface that there is.
   for (const address of addresses) add(`${address}/24`, 'eth0');
   return {

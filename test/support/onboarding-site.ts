@@ -82,6 +82,7 @@ export async function site(...machines: readonly MachineDefinition[]): Promise<S
   const read = (name: string): string => readFileSync(join(folder, name), 'utf8');
   const file = (): ClusterFile => parse(read('cluster.yaml'));
   const place = { simulation, folder, fetchImages: factories.fetch };
+
   return {
     ...place,
     boot,
@@ -96,6 +97,7 @@ export async function site(...machines: readonly MachineDefinition[]): Promise<S
         onLine: (line) => void lines.push(line),
       });
       expect(await ended, `ichor ${words}\n${lines.join('\n')}`).toBe(code);
+
       return lines.join('\n');
     },
     async interrupt(words, at) {

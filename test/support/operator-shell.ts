@@ -85,6 +85,7 @@ export async function operatorShell(
       };
       const ended = await runOnSimulation(words.split(' '), place).ended;
       expect(ended, `ichor ${words}\n${lines.slice(-40).join('\n')}`).toBe(code);
+
       return lines.join(' ').replaceAll(/\s+/g, ' ');
     },
     async edit(from: string, to: string): Promise<void> {

@@ -23,6 +23,7 @@ async function bundle(input: string, file: string, edits: Edits): Promise<string
     output: { file, format: 'cjs', codeSplitting: false },
   });
   if (left.size > 0) throw new Error(`the build did not change ${[...left].join(', ')}`);
+
   return file;
 }
 

@@ -115,11 +115,13 @@ function values(dice: Dice, isPatch: boolean, texts = TEXTS, depth = 0): string[
   ];
   if (dice.below(3) === 0)
     lines.push('list:', `  - ${scalar(dice, texts)}`, '  - name: one', `    a: ${scalar(dice, texts)}`);
+
   for (const key of depth < 2 ? dice.some(['inner', 'other']) : []) {
     const directive = isPatch ? dice.pick(['', '', '', 'replace', 'delete']) : '';
     const inner = directive === 'delete' ? [] : values(dice, isPatch && directive === '', texts, depth + 1);
     lines.push(`${key}:`, ...indented([...(directive === '' ? [] : [`$patch: ${directive}`]), ...inner]));
   }
+
   return lines;
 }
 
@@ -151,6 +153,7 @@ function jsonPatch(dice: Dice): string {
     ['op: add', 'path: /spec/releaseName', 'value: renamed'],
   ];
   const chosen = [['op: test', at('two'), 'value: 2'], ...dice.some(operations)];
+
   return chosen.map((lines) => `- ${lines.join('\n  ')}\n`).join('');
 }
 
@@ -188,6 +191,7 @@ function base(dice: Dice, name: string): Record<string, string> {
     ...dice.some(['  alias: *fixed', '  merged: { <<: *fixed, one: "${ID}" }', '  ${HOST}/key: 1'], 4),
     ...indented(values(dice, false)),
   ];
+
   return {
     'release.yaml': release(metadata, spec),
     'source.yaml': stringify({
@@ -220,6 +224,7 @@ function overlay(dice: Dice, name: string): Record<string, string> {
     source: { kind: 'OCIRepository', fieldPath: 'spec.url' },
     targets: [{ select: { kind: 'HelmRelease' }, fieldPaths: ['spec.values.from.url'], options: { create: true } }],
   };
+
   return {
     'patch.yaml': mergePatch(dice, name),
     'kustomization.yaml': stringify({
@@ -250,10 +255,12 @@ export function overlayRepository(seed: string, count: number, hasSettings: bool
     for (const [name, text] of Object.entries(own)) files.set(`${folder}/${name}`, text);
   };
   const patches = (): object[] => [0, 1].map(() => ({ patch: mergePatch(dice, 'any'), target: target(dice) }));
+
   for (const name of ['one', 'two', 'three']) {
     const kind = { apiVersion: 'kustomize.config.k8s.io/v1alpha1', kind: 'Component' };
     add(`apps/components/${name}`, { 'kustomization.yaml': stringify({ ...kind, patches: patches() }) });
   }
+
   for (const name of releases) add(`apps/base/${name}`, base(dice, name));
   for (const cluster of ['main', 'staging']) {
     for (const name of releases) add(`apps/${cluster}/${name}`, overlay(dice, name));
@@ -274,5 +281,6 @@ export function overlayRepository(seed: string, count: number, hasSettings: bool
     const sync = { apiVersion: 'kustomize.toolkit.fluxcd.io/v1', kind: 'Kustomization', metadata, spec };
     add(`clusters/${cluster}`, { 'apps.yaml': stringify(sync, { defaultStringType: 'QUOTE_DOUBLE' }) });
   }
+
   return { files, releases };
 }

@@ -19,6 +19,7 @@ export async function makeNetwork(subnet: string): Promise<PrivateNetwork> {
     'link set lo up',
     ...Array.from({ length: 254 }, (_, at) => `addr add ${subnet}.${at + 1}/32 dev lo`),
   ];
+
   // It lives as long as its standard input.
   const holder = spawn(
     'unshare',
@@ -28,6 +29,7 @@ export async function makeNetwork(subnet: string): Promise<PrivateNetwork> {
     },
   );
   await once(holder.stdout, 'data');
+
   return {
     launcher: ['nsenter', '--target', String(holder.pid), '--user', '--net', '--preserve-credentials'],
     close: () => holder.stdin.end(),

@@ -22,6 +22,7 @@ export function installPypiPackage(wanted: string, cache: string): string {
   const prefix = prefixOf(wanted, cache);
   const ready = join(prefix, 'ready');
   if (existsSync(ready)) return ready;
+
   rmSync(prefix, { recursive: true, force: true });
   for (const [program = '', ...args] of [
     ['python3', '-m', 'venv', prefix],
@@ -38,6 +39,7 @@ export function installPypiPackage(wanted: string, cache: string): string {
     if (status !== 0)
       throw new Error(`${program} ${args.join(' ')} failed: it needs Python 3 with venv (Debian: python3-venv)`);
   }
+
   symlinkSync('bin', ready);
   return ready;
 }

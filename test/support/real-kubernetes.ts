@@ -39,12 +39,14 @@ export async function startRealKubernetes({ isBare = false } = {}): Promise<Real
   const [etcd, apiServer, controllers, scheduler, kwok] = programs;
   if (etcd === undefined || apiServer === undefined) return undefined;
   if (controllers === undefined || scheduler === undefined || kwok === undefined) return undefined;
+
   const folder = await mkdtemp(join(tmpdir(), 'ichor-kubernetes-'));
   const children: Child[] = [];
   const close = async (): Promise<void> => {
     for (const child of children.toReversed()) await child.end();
     await rm(folder, { recursive: true, force: true });
   };
+
   try {
     const [clients, peers, port] = [await freePort(), await freePort(), await freePort()];
     const url = `http://127.0.0.1:${clients}`;
@@ -61,6 +63,7 @@ export async function startRealKubernetes({ isBare = false } = {}): Promise<Real
     await untilReady(session(), children);
     const database = join(folder, 'etcd/member/snap/db');
     if (isBare) return { session, kubeconfig, database, port, credentials, close };
+
     const component = async (path: string, ...args: readonly string[]): Promise<void> => {
       const secure = ['--bind-address=127.0.0.1', `--secure-port=${await freePort()}`, `--cert-dir=${folder}`];
       children.push(start(path, ['--kubeconfig', kubeconfig, '--leader-elect=false', ...secure, ...args]));
@@ -68,6 +71,7 @@ export async function startRealKubernetes({ isBare = false } = {}): Promise<Real
     await component(controllers, `--service-account-private-key-file=${join(folder, 'sa.key')}`);
     await component(scheduler);
     children.push(startKwok(kwok, folder, kubeconfig));
+
     return { session, kubeconfig, database, port, credentials, close };
   } catch (reason) {
     await close();
@@ -157,6 +161,7 @@ async function writePki(
     'admission.json': JSON.stringify(ADMISSION),
   };
   for (const [name, text] of Object.entries(files)) await writeFile(join(folder, name), text, { mode: 0o600 });
+
   return {
     credentials: { caPem: authority.crt, certPem: client.crt, keyPem: client.key },
     kubeconfig: join(folder, 'kubeconfig'),
@@ -176,6 +181,7 @@ function start(program: string, args: readonly string[]): Child {
     said = (said + chunk.toString()).slice(-4_000);
   });
   const ended = new Promise<void>((resolve) => void child.once('close', () => resolve()));
+
   return {
     failure: () => (child.exitCode === null ? undefined : `${program} ended with ${child.exitCode}:\n${said}`),
     end() {
@@ -191,10 +197,12 @@ async function untilReady(session: KubernetesSession, children: readonly Child[]
     async () => {
       const failure = children.map((child) => child.failure()).find((text) => text !== undefined);
       if (failure !== undefined) throw new Error(failure);
+
       const isReady = await session.ready().then(
         () => true,
         () => false,
       );
+
       return isReady;
     },
     { intervalMs: 100 },

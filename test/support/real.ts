@@ -40,20 +40,24 @@ export function real(name: string, options: RealOptions = {}): string | undefine
     noteSkip(`needs ${name}, which only \`npm test -- --all\` builds`, env);
     return undefined;
   }
+
   const override = env[overrideVariable(name)] ?? '';
   if (override !== '') {
     if (!existsSync(override)) throw new Error(`${overrideVariable(name)} names ${override}, which does not exist`);
     note(env, 'ICHOR_TOOK_PART', name);
     return override;
   }
+
   const path = realPath(name, options);
   if (path !== undefined && existsSync(path)) {
     note(env, 'ICHOR_TOOK_PART', name);
     return path;
   }
+
   if (env['CI'] === 'true' || env['ICHOR_TEST_REAL'] === '1') {
     throw new Error(`the real program ${name} is not built: ${howToBuild(name)}`);
   }
+
   noteSkip(`needs ${name}, which is not built: ${howToBuild(name)}`, env);
   return undefined;
 }
@@ -122,9 +126,11 @@ function programsOf(directory: string): readonly GoProgram[] {
     const tool = /^tool (\S+)$/m.exec(readFileSync(join(directory, 'go.mod'), 'utf8'))?.[1];
     return [{ name: basename(directory), directory, target: [tool ?? '.'], isOnRequest: false, usesCgo: false }];
   }
+
   const module: ProgramList = JSON.parse(readFileSync(list, 'utf8'));
   const variables = Object.entries(module.variables ?? {}).map(([name, value]) => `-X ${name}=${value}`);
   const link = variables.length === 0 ? [] : [[LINK_FLAGS, ...variables].join(' ')];
+
   return Object.entries(module.programs).map(([name, path]) => ({
     name,
     directory,
@@ -139,9 +145,11 @@ export function realPath(name: string, options: RealOptions = {}): string | unde
   const cache = cacheDirectory(options);
   const ready = condaPath(name, cache) ?? pypiPath(name, cache);
   if (ready !== undefined) return ready;
+
   const program = goPrograms(options).find((found) => found.name === name);
   const go = goIdentity();
   if (go === undefined || program === undefined) return undefined;
+
   const hash = createHash('sha256');
   for (const source of readdirSync(program.directory)
     .filter((file) => /^go\.(mod|sum)$|\.go$|^programs\.json$/.test(file))
@@ -149,6 +157,7 @@ export function realPath(name: string, options: RealOptions = {}): string | unde
     const text = readFileSync(join(program.directory, source), 'utf8');
     hash.update(`${source} ${text.length}\n${text}`);
   }
+
   hash.update(`${BUILD_FLAGS.join(' ')}\n${go}`);
   return join(cache, `${name}-${hash.digest('hex').slice(0, 20)}`);
 }
@@ -157,13 +166,16 @@ export function realPath(name: string, options: RealOptions = {}): string | unde
 export async function buildReal(name: string, options: RealOptions = {}): Promise<string> {
   const override = (options.env ?? process.env)[overrideVariable(name)] ?? '';
   if (override !== '') return override;
+
   const path = realPath(name, options);
   if (path === undefined) {
     throw new Error(
       `${name} cannot be built: Go is not installed, or ${programsDirectory(options)} has no such program`,
     );
   }
+
   if (existsSync(path)) return path;
+
   const cache = cacheDirectory(options);
   await mkdir(cache, { recursive: true });
   const program = goPrograms(options).find((found) => found.name === name);
@@ -173,6 +185,7 @@ export async function buildReal(name: string, options: RealOptions = {}): Promis
     else installPypiPackage(python, cache);
     return path;
   }
+
   const release = await lock(join(cache, 'build.lock'));
   try {
     if (!existsSync(path)) await goBuild(program, path, join(cache, 'gocache'));
@@ -234,6 +247,7 @@ async function goBuild({ name, directory, target, usesCgo }: GoProgram, path: st
     await rm(temporary, { force: true });
     throw new Error(`go build in ${directory} ended with ${status ?? 'a signal'}:\n${said.slice(-4000)}`);
   }
+
   await rename(temporary, path);
   process.stderr.write(`Built ${name} in ${Math.round((Date.now() - start) / 1000)} s\n`);
 }
@@ -251,6 +265,7 @@ async function lock(path: string): Promise<() => Promise<void>> {
       } catch (reason) {
         if (!(reason instanceof Error) || !('code' in reason) || reason.code !== 'EEXIST') throw reason;
       }
+
       const owner = Number(await readFile(path, 'utf8').catch(() => ''));
       if (owner > 0 && !isAlive(owner)) await rm(path, { force: true });
       return undefined;

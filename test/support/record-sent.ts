@@ -12,6 +12,7 @@ for (const name of exampleClusters()) {
   const { world, charts } = await recordingWorld(files);
   const { exit, message } = await world.apply();
   if (exit !== 0) throw new Error(`examples/${name} does not come up: ${message}`);
+
   const parts = [...files].map(([path, text]) => `-- example/${path} --\n${text}`);
   for (const node of world.cluster.nodes)
     parts.push(`-- configs/${node.name} --\n${await activeText(world, node.name)}`);

@@ -53,6 +53,7 @@ export interface RecordedLine extends Readonly<z.infer<typeof lineSchema>> {
 export function readRecording(version: string, step = ''): readonly RecordedLine[] {
   const directory = join(FIXTURES, version);
   const files = readdirSync(directory).filter((file) => file.startsWith(step));
+
   return files.flatMap((file) =>
     readFileSync(join(directory, file), 'utf8')
       .trimEnd()
@@ -101,10 +102,12 @@ function answering(line: RecordedLine): Transport {
     async stream(method) {
       const { error } = line;
       const messages = (line.responses ?? []).map(({ message }) => decoded(method.output, message));
+
       async function* answers(): AsyncGenerator<(typeof messages)[number], void, undefined> {
         yield* messages;
         if (error !== undefined) throw new ConnectError(error.message, error.code_num);
       }
+
       return { stream: true, service: method.parent, method, ...empty, message: answers() };
     },
   };

@@ -39,6 +39,7 @@ export async function makeFarLan(lan: Lan): Promise<Pick<Lan, 'plug' | 'said' | 
     });
     relay.once('exit', () => reject(new Error(said)));
   });
+
   return {
     plug() {
       ports += 1;

@@ -21,5 +21,6 @@ export function provideRenovate(): readonly string[] {
     execFileSync('npm', ['install', '--prefix', partial, '--ignore-scripts', '--no-audit', '--no-fund', ...packages]);
     renameSync(partial, prefix);
   }
+
   return [join(prefix, 'node_modules', NODE_PACKAGE, 'bin'), join(prefix, 'node_modules', '.bin')];
 }

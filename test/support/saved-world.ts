@@ -14,6 +14,7 @@ export type WorldMachines = Pick<OperatorWorld, 'simulation' | 'clock' | 'bundle
 export function saveWorld({ simulation, clock, bundle, images }: OperatorWorld): () => WorldMachines {
   const [state, startMs] = [simulation.world(), clock.now()];
   const known = new Map(images);
+
   return () => {
     const own = createVirtualClock({ startMs });
     const factories = createSimFactories(own);
@@ -27,6 +28,7 @@ export function saveWorld({ simulation, clock, bundle, images }: OperatorWorld):
       imageSource: async (reference) => built.get(reference),
       pull: factories.pull,
     });
+
     return { clock: own, bundle, images: built, factories, simulation: machines, proxmox: undefined };
   };
 }

@@ -24,10 +24,13 @@ export function schemaPlaces(schema: unknown = documentSchema, path: SchemaPath 
     return schema.valueType instanceof z.ZodUnknown
       ? [{ path, kind: 'open' }]
       : schemaPlaces(schema.valueType, [...path, '*']);
+
   if (schema instanceof z.ZodObject) {
     const inner = Object.entries(schema.shape).flatMap(([key, value]) => schemaPlaces(value, [...path, key]));
     return [{ path, kind: 'object' }, ...inner];
   }
+
   if (schema instanceof z.ZodBoolean) return [{ path, kind: 'value', choices: [true, false] }];
+
   return [{ path, kind: 'value', ...(schema instanceof z.ZodEnum && { choices: schema.options }) }];
 }

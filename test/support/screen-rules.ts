@@ -64,6 +64,7 @@ interface Statement {
 function statementsOf(lines: readonly string[], isWrapped: boolean): readonly Statement[] {
   const statements: Statement[] = [];
   let above: readonly string[] = [];
+
   for (const line of lines) {
     const text = line.replace(TIME, '').trim();
     const last = statements.at(-1);
@@ -72,6 +73,7 @@ function statementsOf(lines: readonly string[], isWrapped: boolean): readonly St
 
     const subjects = new Set([...above, ...namesIn(text)]);
     const continues = isWrapped && last !== undefined && (isIndented || /^ {2}[a-z`(](?!.* {2})/.test(line));
+
     if (continues)
       statements.splice(-1, 1, { text: `${last.text} ${text}`, subjects: new Set([...last.subjects, ...subjects]) });
     else statements.push({ text, subjects });

@@ -23,6 +23,7 @@ export function secretsProject(identity: string, files: Readonly<Record<string, 
   onTestFinished(() => home.remove());
   const clone = new GitRepository(home.path('ops'));
   clone.write(files);
+
   return {
     clone,
     read: (name) => readFileSync(home.path('ops', name), 'utf8'),

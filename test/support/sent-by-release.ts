@@ -28,5 +28,6 @@ export async function recordingWorld(
       },
     },
   );
+
   return { world, charts: () => stringify(calls, { sortMapEntries: true }) };
 }

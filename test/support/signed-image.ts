@@ -17,6 +17,7 @@ export interface ImageParts {
 export function signedImage({ kernel, initramfs, commandLine }: ImageParts): Buffer {
   const folder = mkdtempSync(join(tmpdir(), 'ichor-uki-'));
   const path = (name: string): string => join(folder, name);
+
   try {
     writeFileSync(path('initramfs'), initramfs);
     writeFileSync(path('cmdline'), `${commandLine}\0`);
@@ -41,6 +42,7 @@ export function signedImage({ kernel, initramfs, commandLine }: ImageParts): Buf
       ['--key', path('key'), '--cert', CERTIFICATE, '--output', path('signed.efi'), path('plain.efi')],
       { stdio: 'pipe' },
     );
+
     return readFileSync(path('signed.efi'));
   } finally {
     rmSync(folder, { recursive: true, force: true });

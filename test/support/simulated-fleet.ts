@@ -45,6 +45,7 @@ export async function simulatedFleet(
   };
   const texts: Record<string, string> = {};
   const states = [];
+
   for (const [index, [name, size]] of Object.entries(sizes).entries()) {
     const text = change(specOf(size))
       .replaceAll('10.20.', `10.${20 + index}.`)
@@ -55,6 +56,7 @@ export async function simulatedFleet(
     write(`clusters/${name}.secrets.yaml`, renderBundle(bundle));
     states.push(structuredClone(state));
   }
+
   const clock = createSteppedClock();
   const images = new Map<string, ImageContent>();
   const imageSource = async (reference: string) => images.get(reference);
@@ -68,6 +70,7 @@ export async function simulatedFleet(
     const simulated = { clock, ports, dialer: { dial: () => undefined }, simulated: join(folder, 'world.json') };
     return { ...places, ...simulated, minPauseMs, fetchImages: undefined };
   };
+
   return {
     folder,
     environment,
@@ -98,6 +101,7 @@ export async function simulatedFleet(
       const ended = applicationFor(args, context)
         .then((application) => run(application, args, context))
         .then(() => (exit = Number(context.process.exitCode ?? 0)));
+
       return {
         exit: () => exit,
         ended: () => clock.until(() => exit !== undefined).then(() => ended),
@@ -121,6 +125,7 @@ function createSteppedClock() {
   const [timers, loop] = [new Timers(), watchEventLoop()];
   const start = Date.now() + 3_600_000;
   let now = start;
+
   /** Jumps to the next timer whenever the process has nothing else to do. */
   const until = async (isReached: () => boolean): Promise<void> => {
     for (await loop.settle(); !isReached(); await loop.settle()) {
@@ -132,6 +137,7 @@ function createSteppedClock() {
     }
   };
   const setTimer = (ms: number, callback: () => void) => timers.add({ at: now + Math.max(0, ms), callback });
+
   return {
     now: () => now,
     setTimer,
@@ -156,6 +162,7 @@ function portsOf(clock: Clock, simulations: readonly Simulation[]): NonNullable<
     send,
     get: send,
   };
+
   return {
     // Each session of the program has a connector of its own, and so its own memory of answers.
     get talos() {

@@ -25,5 +25,6 @@ export async function simulatedLab(wanted: Partial<Blueprint> = {}): Promise<Sim
   const lab = new Lab(backend, () => undefined);
   onTestFinished(() => lab.close());
   await lab.ichor('apply --yes');
+
   return { lab, simulation: backend.simulation, folder: backend.folder };
 }

@@ -15,6 +15,7 @@ export function simulatedPower(
 ): PowerLookup {
   const { clock } = simulation;
   const diskStateOptions = { journal: createMemoryJournal(), cluster: { name: cluster.name, id: 'simulated' } };
+
   return createPowerLookup({
     cluster,
     clock,

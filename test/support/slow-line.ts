@@ -23,8 +23,10 @@ function openTun(name: string): number {
 function isLost(packet: Buffer): boolean {
   const isSyn = packet[0] === 0x45 && packet[9] === 6 && packet[33] === 0x02;
   if (!isSyn) return false;
+
   const target = `${packet.subarray(16, 20).join('.')}:${packet.readUInt16BE(22)}`;
   if (contacted.has(target)) return false;
+
   contacted.add(target);
   process.stdout.write(`lost ${target}\n`);
   return true;

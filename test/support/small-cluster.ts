@@ -17,6 +17,7 @@ export function smallCluster(wanted: SmallCluster): Cluster {
   const workers = Array.from({ length: wanted.workers ?? 0 }, (_, index) =>
     nodeSpec(`w-${index + 1}`, 'worker', 151 + index),
   );
+
   return {
     name: 'small',
     file: 'cluster.yaml',

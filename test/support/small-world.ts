@@ -121,6 +121,7 @@ export class SmallWorld implements Observer {
     this.#live();
     const kubernetes = this.#kubernetes();
     const nodes = request.nodes.map((name) => this.#observe(this.machine(name), kubernetes));
+
     return {
       v: 1,
       at: this.#clock.now(),
@@ -236,6 +237,7 @@ export class SmallWorld implements Observer {
         etcd: isPlane ? { cluster: 1, since: long } : undefined,
       });
     }
+
     this.births = [this.#cluster.nodes.find((node) => node.role === 'controlplane')?.name ?? ''];
   }
 
@@ -264,11 +266,13 @@ export class SmallWorld implements Observer {
     this.#live();
     const trouble = this.trouble(name, n);
     if (trouble === 'broken') throw new IchorError('unreachable', `${name}: the connection broke`);
+
     const outcome = effect();
     this.onCall('during', n);
     signal.throwIfAborted();
     if (trouble === 'reply-lost') throw new IchorError('unreachable', `${name}: the reply was lost`);
     if (trouble === 'reply-held') throw new IchorError('deadline', `${name}: no answer in time`);
+
     this.onCall('after', n);
     return outcome;
   }
@@ -281,6 +285,7 @@ export class SmallWorld implements Observer {
       (machine) => machine.etcd !== undefined && now - machine.etcd.since >= SMALL_TIMES.etcdStart,
     );
     if (born?.etcd === undefined) return;
+
     for (const node of this.#cluster.nodes) {
       const machine = this.machine(node.name);
       if (node.role !== 'controlplane' || machine.etcd !== undefined || !this.#isBooted(machine) || !machine.isOn)
@@ -292,11 +297,13 @@ export class SmallWorld implements Observer {
   #endUpgrade(machine: SmallMachine, now: number): void {
     const { upgrading } = machine;
     if (upgrading === undefined || now - upgrading.since < SMALL_TIMES.upgrade) return;
+
     const image = parseInstallerImage(upgrading.installer);
     machine.upgrading = undefined;
     machine.boots += 1;
     machine.bootedAt = upgrading.since + SMALL_TIMES.upgrade;
     if (machine.fallsBack || image.kind !== 'factory') return;
+
     machine.talos = image.talos ?? machine.talos;
     machine.schematic = image.schematicId;
   }
@@ -342,12 +349,14 @@ export class SmallWorld implements Observer {
         code: machine.isSilent ? 'deadline' : 'unreachable',
         why: 'no answer',
       };
+
     return { kind: machine.configuredAt === undefined ? 'maintenance' : 'secure', address };
   }
 
   #observe(machine: SmallMachine, kubernetes: KubernetesObservation | undefined): NodeObservation {
     const reached = this.#reached(machine);
     if (reached.kind === 'unreachable') return { node: machine.node, reached, facts: factsOf({}, reached.why) };
+
     const isConfigured = reached.kind === 'secure';
     const registered = kubernetes?.nodes.find((node) => node.name === machine.node) ?? null;
     const stage = !isConfigured
@@ -398,6 +407,7 @@ export class SmallWorld implements Observer {
       },
       'not part of this world',
     );
+
     return { node: machine.node, reached, facts };
   }
 
@@ -405,16 +415,19 @@ export class SmallWorld implements Observer {
     if (!isConfigured) return read({ kind: 'none', service: 'not started' }, 'world');
     if (!this.#isBooted(machine)) return unread('its etcd service has not been set up yet');
     if (machine.etcd === undefined) return read({ kind: 'none', service: 'Preparing' }, 'world');
+
     const isStarted =
       this.#clock.now() >= machine.etcd.since + (this.births.includes(machine.node) ? SMALL_TIMES.etcdStart : 0);
     if (!isStarted)
       return read({ kind: 'silent', service: 'Running', why: 'its etcd runs but does not answer' }, 'world');
+
     const cluster = machine.etcd.cluster;
     const members = [...this.machines.values()]
       .filter((other) => other.etcd?.cluster === cluster)
       .map((other) => ({ id: other.node, hostname: other.node, learner: !this.#isVoter(other), peerUrls: [] }));
     const self = members.find((member) => member.id === machine.node);
     if (self === undefined) return unread('a member without itself');
+
     return read(
       { kind: 'member', service: 'Running', healthy: true, self, members } satisfies EtcdObservation,
       'world',
@@ -431,14 +444,17 @@ export class SmallWorld implements Observer {
         now - machine.etcd.since >= SMALL_TIMES.api,
     );
     if (server === undefined) return undefined;
+
     const waitsForCni = this.#cluster.network.cni.kind === 'none';
     const nodes = [...this.machines.values()].flatMap((machine): readonly KubernetesNodeObservation[] => {
       const isRegistered =
         machine.configuredAt !== undefined &&
         now - machine.configuredAt >= SMALL_TIMES.install + SMALL_TIMES.boot + SMALL_TIMES.register;
       if (!isRegistered) return [];
+
       const isUp = machine.isOn && !this.#isDown(machine);
       const ready = !waitsForCni && isUp;
+
       return [
         {
           name: machine.node,
@@ -451,6 +467,7 @@ export class SmallWorld implements Observer {
         },
       ];
     });
+
     return { version: 'v1.36.3', server: server.node, nodes };
   }
 }

@@ -79,6 +79,7 @@ export function stepOf<S extends Step>(definition: StepDefinition<S>, args: Step
     waitingFor: 'test',
     estimateMs: 0,
   };
+
   return withKind(step as unknown as S, definition);
 }
 

@@ -12,6 +12,7 @@ export async function startStoreCluster() {
   const program = real('kubectl');
   const server = program === undefined ? undefined : await startRealKubernetes({ isBare: true });
   if (program === undefined || server === undefined) return undefined;
+
   const folder = new CommandFolder();
   const kubectl = (args: readonly string[], input = '') =>
     spawnSync(program, ['--kubeconfig', server.kubeconfig, '--cache-dir', folder.path('cache'), ...args], {
@@ -33,8 +34,10 @@ export async function startStoreCluster() {
       ...args,
     ]);
     if (stdout === '') throw new Error(stderr);
+
     return { text: stdout, objects: parseAllDocuments(stdout).map((one) => one.toJS()) };
   };
+
   return {
     ...server,
     kubectl,
@@ -47,6 +50,7 @@ export async function startStoreCluster() {
       const account = folder.path(namespace);
       mkdirSync(account);
       writeFileSync(`${account}/ca.crt`, server.credentials.caPem);
+
       /** As the kubelet does it. */
       const setToken = (token: string): void => {
         writeFileSync(`${account}/next`, token);
@@ -61,6 +65,7 @@ export async function startStoreCluster() {
         ICHOR_STORE_ACCOUNT: account,
       };
       const store: string = container.env.find(({ name }: { name: string }) => name === 'ICHOR_STORE').value;
+
       return { objects, template, container, env, store, token, setToken };
     },
     async close() {

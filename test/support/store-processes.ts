@@ -11,12 +11,14 @@ export function storeProcesses(transport: KubernetesTransport, namespace: string
   const clock = createManualClock();
   const open = new Set<Promise<unknown>>();
   let count = 0;
+
   async function idle(): Promise<void> {
     do {
       await Promise.allSettled(open);
       await clock.advance(0);
     } while (open.size > 0);
   }
+
   return {
     clock,
     requests: seen,
@@ -25,11 +27,13 @@ export function storeProcesses(transport: KubernetesTransport, namespace: string
       const link = { isCut: false, losesReplies: 0 };
       const send: KubernetesTransport['send'] = async (request, ...rest) => {
         if (link.isCut) throw Object.assign(new Error('connect ECONNREFUSED'), { code: 'ECONNREFUSED' });
+
         seen.push(request);
         const reply = transport.send(request, ...rest);
         open.add(reply);
         await reply.finally(() => open.delete(reply));
         if (request.method === 'GET' || link.losesReplies === 0) return reply;
+
         link.losesReplies -= 1;
         throw Object.assign(new Error('read ECONNRESET'), { code: 'ECONNRESET' });
       };
@@ -42,6 +46,7 @@ export function storeProcesses(transport: KubernetesTransport, namespace: string
         id: `replica-${(count += 1)}`,
         leaseMs: LEASE_MS,
       });
+
       return { ...store, link };
     },
     async pass(ms: number): Promise<void> {
@@ -54,6 +59,7 @@ export function storeProcesses(transport: KubernetesTransport, namespace: string
         () => (isDone = true),
         () => (isDone = true),
       );
+
       for (await idle(); ; await idle()) {
         if (isDone) return task;
         await clock.advance(250);

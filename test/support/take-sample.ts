@@ -9,6 +9,7 @@ fc.configureGlobal({ ...fc.readConfigureGlobal(), numRuns: 20 });
 beforeAll(({}, file) => {
   const wanted = SAMPLE[file.name];
   if (wanted === undefined) return;
+
   const tests = file.tasks.flatMap(testsIn);
   const chosen = new Set(
     Array.from({ length: wanted }, (_, index) => tests[Math.floor(((index + 0.5) * tests.length) / wanted)]),

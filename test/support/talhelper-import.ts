@@ -57,12 +57,14 @@ export async function importProject(
     path: 'cluster.yaml',
     readFile: (path) => (path === 'cluster.yaml' ? imported.text : readFile(path)),
   });
+
   return { project, imported, cluster: loaded.cluster, findings: loaded.findings };
 }
 
 /** What the imported file renders to, against what talhelper makes. */
 export function differencesOf({ project, imported, cluster }: ImportedProject): readonly ConfigDifference[] {
   if (cluster === undefined) throw new Error('the imported file cannot be loaded');
+
   const rendered = renderAll(cluster, { bundle, features: [resolvedVariables(imported.variables)] });
   return imported.nodes.flatMap(({ name, source }) =>
     configDifferences(

@@ -67,6 +67,7 @@ export function findArm64(): Arm64Parts | undefined {
   const modules = findNetworkModules('arm64');
   const at = (path: string): string => join(arm64Folder(), path);
   if (modules === undefined || !existsSync(at('openssl'))) return undefined;
+
   const name = readdirSync(at('boot')).find((file) => file.startsWith('vmlinuz-'));
   return name === undefined
     ? undefined

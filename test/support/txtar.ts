@@ -4,6 +4,7 @@
 export function readCases(archive: string): ReadonlyMap<string, ReadonlyMap<string, string>> {
   const cases = new Map<string, Map<string, string>>();
   const parts = archive.split(/^-- (.*) --\n/m).slice(1);
+
   for (let index = 0; index < parts.length; index += 2) {
     const path = parts[index] ?? '';
     const slash = path.lastIndexOf('/');
@@ -11,5 +12,6 @@ export function readCases(archive: string): ReadonlyMap<string, ReadonlyMap<stri
     files.set(path.slice(slash + 1), parts[index + 1] ?? '');
     cases.set(path.slice(0, slash), files);
   }
+
   return cases;
 }

@@ -60,11 +60,13 @@ export async function boot(lan: Pick<Lan, 'plug'>, options: MachineOptions): Pro
   const { until } = options;
   const machine = switchOn(lan, options);
   const ended = machine.ended.then(() => Promise.reject(new Error('the machine ended too early')));
+
   try {
     await Promise.race([typeof until === 'string' ? machine.shows(until) : until, ended]);
   } catch (reason) {
     throw new Error(`${messageOf(reason)}:\n${await machine.end()}`);
   }
+
   return machine.end();
 }
 
@@ -74,6 +76,7 @@ export function switchOn(lan: Pick<Lan, 'plug'>, options: Omit<MachineOptions, '
   const folder = mkdtempSync(join(tmpdir(), 'ichor-vm-'));
   const { tap, launcher } = lan.plug();
   const [program = '', ...before] = [...launcher, firmware === 'arm64' ? 'qemu-system-aarch64' : 'qemu-system-x86_64'];
+
   // The console goes to a file. Node's pipes are sockets, which hold fewer than 300 of QEMU's one-byte writes,
   // and UEFI consoles lose text whenever the reader falls further behind than that.
   const consoleFile = join(folder, 'console.log');
@@ -122,6 +125,7 @@ export function switchOn(lan: Pick<Lan, 'plug'>, options: Omit<MachineOptions, '
       resolve();
     });
   });
+
   return {
     shows(wanted) {
       return new Promise((resolve, reject) => {
@@ -153,6 +157,7 @@ function cardOptions({ firmware, system, stick }: Omit<MachineOptions, 'until'>)
 
 function firmwareArguments(firmware: Firmware, folder: string): readonly string[] {
   if (firmware === 'bios') return [];
+
   const isSecure = firmware === 'secure';
   const isArm = firmware === 'arm64';
   const flash = (code: string, variables: string): readonly string[] => {
@@ -162,6 +167,7 @@ function firmwareArguments(firmware: Firmware, folder: string): readonly string[
       ...`-drive if=pflash,format=raw,unit=1,file=${join(folder, 'vars.fd')}`.split(' '),
     ];
   };
+
   return [
     ...(isArm
       ? flash(AAVMF, AAVMF.replace('CODE', 'VARS'))
@@ -199,5 +205,6 @@ export function bootSector(text: string): Buffer {
   sector.set(code);
   sector.write(text, code.length, 'latin1');
   sector.set([0x55, 0xaa], 510);
+
   return sector;
 }

@@ -17,6 +17,7 @@ export async function* watch<T>(
   const { namespace, type } = kind;
   const wanted = id ?? kind.id;
   const query = wanted === undefined ? { namespace, type } : { namespace, type, id: wanted };
+
   for await (const event of session.watchResources(query, options)) {
     switch (event.kind) {
       case 'created':

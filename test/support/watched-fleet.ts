@@ -25,6 +25,7 @@ export async function openReceiver() {
   }).listen(0, '127.0.0.1');
   await once(server, 'listening');
   onTestFinished(() => void server.close().closeAllConnections());
+
   return {
     url: `http://127.0.0.1:${(server.address() as AddressInfo).port}`,
     requests,
@@ -62,12 +63,14 @@ export async function watchedFleet(
       lines
         .map((line) => JSON.parse(line))
         .filter((one) => one.event === event && (cluster ?? one.cluster) === one.cluster);
+
     // The clock stands still meanwhile. Node.js 20 loads TypeScript on another thread, so an import looks like idle time to it.
     const hasStarted = (): boolean =>
       lines.some((line) => line.includes('"listening"')) || command.exit() !== undefined;
     await poll('the watch to listen', hasStarted, { intervalMs: 5 });
     await fleet.clock.until(hasStarted);
     if (command.exit() !== undefined) throw new Error(lines.join('\n'));
+
     const get = (path: string): Promise<Response> => fetch(`http://${logged('listening')[0].listen}${path}`);
     return {
       lines,
@@ -84,5 +87,6 @@ export async function watchedFleet(
     };
   };
   const told = (what: string): Promise<void> => fleet.clock.until(() => receiver.told().includes(what));
+
   return { ...fleet, receiver, watch, told };
 }

@@ -40,6 +40,7 @@ async function main([verb = '', ...rest]: readonly string[]): Promise<number> {
       allowPositionals: true,
     });
     if (positionals.length === 0) throw new Error(`name the nodes: npm run talos -- ${verb} cp-1`);
+
     const talos = values.talos === undefined ? undefined : parseTalosVersion(values.talos);
     await Promise.all(positionals.map((node) => runningCluster()[verb](node, talos)));
   } else {
@@ -65,8 +66,10 @@ async function up(args: string[]): Promise<void> {
   const isVmAlone = values.vm && values.controlplanes === '0' && values.workers === '0';
   if (!isVmAlone && !(/^[1-9]$/.test(values.controlplanes) && /^\d$/.test(values.workers)))
     throw new Error('a cluster has 1 to 9 control planes and 0 to 9 workers, or none of both and --vm');
+
   const vmFirmware = FIRMWARES.find((name) => name === values.firmware);
   if (vmFirmware === undefined) throw new Error(`the firmware is one of ${FIRMWARES.join(', ')}`);
+
   const vm = { hasVm: values.vm, isVmMember: values.member, vmFirmware };
   const shape = { controlPlanes: Number(values.controlplanes), workers: Number(values.workers), ...vm };
   const versions = { talos: parseTalosVersion(values.talos), kubernetes: values.kubernetes.replace(/^v/, '') };
@@ -74,6 +77,7 @@ async function up(args: string[]): Promise<void> {
     throw new Error(
       `the registry has Kubernetes ${Object.values(KUBERNETES_VERSIONS).join(' and ')}; ICHOR_LAB_KUBERNETES chooses another pair (docs/talos-lab.md)`,
     );
+
   const { cluster, ended } = await startCluster({ ...shape, ...versions, hasControllers: values.controllers });
 
   const nodes = nodeNames(shape).map((node) => `${node} (${addressOf(node)})`);
@@ -98,6 +102,7 @@ async function runInside(command: readonly string[]): Promise<number> {
   const cluster = runningCluster();
   if (command[0] !== 'talosctl' && command[0] !== 'kubectl') builtIchor();
   const child = cluster.spawn(command, 'inherit');
+
   // Ctrl-C reaches the command by itself, which decides what to do.
   process.on('SIGINT', () => undefined);
   process.on('SIGTERM', () => child.kill());

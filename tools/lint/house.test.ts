@@ -26,10 +26,12 @@ describe('the lint rules of the house', () => {
       mkdirSync(dirname(join(dir, name)), { recursive: true });
       writeFileSync(join(dir, name), text);
     }
+
     const result = spawnSync(join(root, 'node_modules/.bin/oxlint'), ['--format=unix', '.'], {
       cwd: dir,
       encoding: 'utf8',
     });
+
     return result.stdout + result.stderr;
   }
 

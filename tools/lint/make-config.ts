@@ -24,6 +24,7 @@ export function makeLintConfig(house: Readonly<Record<string, readonly string[]>
       'no-restricted-imports': ['error', { patterns: [...patternsOf(module, house), ...entryPatterns(module, house)] }],
     },
   }));
+
   // Tests of every module may import the simulator, which replaces the real machines.
   overrides.push({
     files: ['**/*.test.ts', 'test/**', 'tools/**', 'bench/**'],
@@ -56,6 +57,7 @@ export function makeLintConfig(house: Readonly<Record<string, readonly string[]>
       'max-depth': ['error', 4],
       'max-params': ['error', { max: 4 }],
       'no-console': 'error',
+      'ichor/paragraphs': 'error',
       'typescript/no-explicit-any': 'error',
       'typescript/no-non-null-assertion': 'error',
       'typescript/no-floating-promises': 'error',
@@ -66,6 +68,7 @@ export function makeLintConfig(house: Readonly<Record<string, readonly string[]>
       ...overrides,
     ],
   };
+
   return `${JSON.stringify(config, null, 2)}\n`;
 }
 
@@ -84,6 +87,7 @@ function patternsOf(module: string, house: Readonly<Record<string, readonly stri
     regex: `^(\\.\\./)+(${forbidden.map(lastPart).join('|')})/`,
     message: `${module}/ may import only: ${allowed.join(', ') || 'no other module'} (tools/lint/house.json).`,
   };
+
   return [...(parent === undefined ? [] : patternsOf(parent, house)), ...(forbidden.length === 0 ? [] : [own])];
 }
 
@@ -97,6 +101,7 @@ function entryPatterns(module: string, house: Readonly<Record<string, readonly s
         .join('|')})/`
     : '/lifecycle/[^/]+/';
   const entry = { regex: `${folders}${NOT_INDEX}`, message: 'Import the index.ts of that folder.' };
+
   return module === 'lifecycle/core' ? [entry, NO_CHARTS] : [entry];
 }
 

@@ -44,6 +44,7 @@ const noUnredactedOutput = {
         message: 'Output must pass the redactor: use one of the exits in tools/lint/exits.json.',
       });
     const selectors = [...EXITS, ...(/src[\\/]server[\\/]/.test(context.filename) ? SERVER_EXITS : [])];
+
     return Object.fromEntries(selectors.map((selector) => [selector, report]));
   },
 };

@@ -62,6 +62,7 @@ export function clusterFilePage(): string {
   const headingOf = ({ name }: KeyFacts): string => name.replace(/^.*\./, '');
   const ownerOf = ({ name }: KeyFacts): KeyFacts | undefined =>
     top.findLast((one) => name === one.name || name.startsWith(`${one.name}.`) || name.startsWith(`${one.name}[`));
+
   return page(
     'The cluster file',
     INTRODUCTION,
@@ -85,6 +86,7 @@ function section(heading: string, key: KeyFacts, keys: readonly KeyFacts[]): rea
   const layers = layersOf(key);
   const below = keys.length === 1 ? keys : keys.filter((one) => one !== key);
   const facts = `Type: ${key.type}. ${key.byDefault.startsWith('required') ? `R${key.byDefault.slice(1)}` : `Default: ${key.byDefault}`}.`;
+
   return [
     `## ${heading}`,
     prose(key.description),

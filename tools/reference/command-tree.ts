@@ -27,6 +27,7 @@ export function isCommand(named: NamedTarget): named is NamedTarget<Command<Icho
 function withChildren(named: NamedTarget): readonly NamedTarget[] {
   const { name, group, target } = named;
   const entries = 'getAllEntries' in target ? target.getAllEntries().filter(({ hidden }) => !hidden) : [];
+
   return [
     named,
     ...entries.flatMap((entry) =>

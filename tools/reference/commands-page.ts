@@ -9,6 +9,7 @@ import { code, fenced, link, page, table } from './markdown.ts';
 export async function commandsPage(): Promise<string> {
   const targets = await loadTargets();
   const blocks: string[] = [];
+
   for (const group of new Set(targets.map((one) => one.group))) {
     blocks.push(`## ${group}`);
     for (const named of targets.filter((one) => one.group === group)) {
@@ -16,6 +17,7 @@ export async function commandsPage(): Promise<string> {
       blocks.push(`### ichor ${named.name}`, help);
     }
   }
+
   const commands = targets.filter(isCommand);
   return page(
     'Commands',
@@ -43,6 +45,7 @@ async function helpOf(name: string): Promise<readonly string[]> {
   const { context, written } = silentContext('/');
   const words = [...name.split(' '), '--help'];
   await run(await applicationFor(words), words, context);
+
   return written.stdout
     .replace(`  ichor ${name} -h\n`, '')
     .replace(/^ +-h +--help .*\n(?: .*\n)*/m, '')

@@ -11,10 +11,12 @@ export function jsonPage(): string {
   const { Event, ...parts } = SHAPES;
   // Commands with the same output share a row.
   const rows = new Map<string, string[]>();
+
   for (const [name, schema] of Object.entries(OUTPUTS)) {
     const cells = JSON.stringify([outputSummary(name, OPERATION_COMMANDS) ?? '', formsOf(schema)]);
     rows.set(cells, [...(rows.get(cells) ?? []), name]);
   }
+
   return page(
     'JSON output',
     `With \`--output json\`, a command prints data on standard output and messages on standard error. Every value has \`"v": 1\`.
@@ -41,12 +43,14 @@ The fields on this page stay; any version can add others. \`schema/output.schema
 /** One line for each form. What all of many forms have is said once. */
 function formsOf(schema: z.core.$ZodType, expands = false): string {
   if (!(schema instanceof z.ZodUnion) || (NAMES.has(schema) && !expands)) return code(shapeOf(schema));
+
   const forms = schema.options.map((option) => (option instanceof z.ZodObject ? fieldsOf(option) : undefined));
   const shared = (forms[0] ?? []).filter((field) => forms.length > 2 && forms.every((form) => form?.includes(field)));
   const own = schema.options.map((option, index) => {
     const fields = forms[index]?.filter((field) => !shared.includes(field));
     return code(fields === undefined ? shapeOf(option) : `{ ${fields.join(', ')} }`);
   });
+
   return [...(shared.length === 0 ? [] : [`Each has ${code(shared.join(', '))}.`]), ...own].join('\n');
 }
 
@@ -64,6 +68,7 @@ function shapeOf(schema: z.core.$ZodType, expands = false): string {
     return schema.options.map((value) => `"${value}"`).join(' | ');
   if (schema instanceof z.ZodNumber) return 'number';
   if (schema instanceof z.ZodBoolean) return 'boolean';
+
   return schema instanceof z.ZodUnknown ? 'any' : 'string';
 }
 

@@ -62,6 +62,7 @@ export function libraryPage(): string {
 function exportTables(entry: string): readonly string[] {
   const all = exportsOf(entry);
   const values = all.filter(({ isType }) => !isType);
+
   return [
     table(
       ['Export', 'What it is'],

@@ -32,6 +32,7 @@ function mentionsIn(text: string): readonly string[] {
       else if (/[`'"\\\n]/.test(character)) break;
       else line += character;
     }
+
     return line.split(/ [<>|&#(]|: /)[0]?.trim() ?? '';
   });
 }
@@ -41,6 +42,7 @@ async function objections(line: string): Promise<readonly string[]> {
   const choice = /[\w-]+(\|[\w-]+)+/.exec(line)?.[0];
   if (choice !== undefined)
     return (await Promise.all(choice.split('|').map((one) => objections(line.replace(choice, one))))).flat();
+
   const words = line
     .replace(/^help( all)?/, '')
     .replaceAll(/(?<=^[a-z -]*[a-z]|--[a-z-]+)…+/g, '')
@@ -48,6 +50,7 @@ async function objections(line: string): Promise<readonly string[]> {
     .filter(Boolean);
   const { root, config } = await applicationFor(words);
   let target: Target | undefined = root;
+
   while (target !== undefined && 'getAllEntries' in target) {
     const [word] = words;
     if (word === undefined || isPlaceholder(word) || word === '--help' || word === '--version') return [];
@@ -55,8 +58,10 @@ async function objections(line: string): Promise<readonly string[]> {
     if (below !== undefined) words.shift();
     target = below ?? target.getDefaultCommand();
   }
+
   if (target === undefined) return [`there is no command ${words[0]}`];
   if (line.startsWith('talosctl -- ')) return ['the node is missing'];
+
   const found = [...line.matchAll(/(?:--confirm |,)([a-z]+):/g)].flatMap(([, action]) =>
     CONSENT_ACTIONS.some((one) => one === action) ? [] : `there is no consent ${action}`,
   );
@@ -69,11 +74,13 @@ async function objections(line: string): Promise<readonly string[]> {
     { ...target, loader: async () => () => undefined },
     { name: 'ichor', scanner: config.scanner, localization },
   );
+
   // Only the value of a flag has to stay: any other expression may be empty.
   const typed = words.filter(
     (word, index) => !/^…+$/.test(word) || (words[index - 1]?.startsWith('-') === true && index < words.length - 1),
   );
   await run(idle, typed, silentContext('/').context);
+
   return found;
 }
 

@@ -6,6 +6,7 @@ import { code, page, table } from './markdown.ts';
 export function readBacksPage(): string {
   const keysOf = ({ keys }: KeyReadBack): string => keys.split(' ').map(code).join(', ');
   const observed = KEY_READ_BACKS.filter(({ evidence }) => evidence.length > 0);
+
   return page(
     'Read-backs',
     '`ichor plan` compares the file with each node\'s config, and the config with what runs. A setting that a node has accepted and does not run is listed under "Not in effect", with what it waits for, and the exit code is 2. A value that you remove, and DHCP that you switch off, are compared only in the config.',

@@ -44,6 +44,7 @@ export async function testAsNewcomer(path, vitest, niceness) {
 
   await run('npm', 'test');
   const tests = ['env', `ICHOR_E2E_CLI=${home}/ichor/dist/cli/main.cjs`, 'node', ...vitest];
+
   // These need real programs, so each must skip. The others are only loaded: no test has an empty name.
   await run(...tests, '--project=real');
   await run(...tests, '--project=contract', '--project=e2e', '--testNamePattern=^$');

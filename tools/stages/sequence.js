@@ -14,16 +14,19 @@ export function chooseStages(stages, args) {
   const names = stages.map(({ name }) => name);
   const isOurs = (arg) => names.includes(arg) || Object.keys(OPTIONS).some((key) => arg.split('=')[0] === `--${key}`);
   if (args.length > 0 && !isOurs(args[0])) return undefined;
+
   const { values, positionals } = parseArgs({ args, options: OPTIONS, allowPositionals: true });
   const { from = names[0], all = false, ci = false } = values;
   const unknown = [from, ...positionals].find((name) => !names.includes(name));
   if (unknown !== undefined) throw new Error(`There is no stage ${unknown}. The stages are: ${names.join(', ')}.`);
+
   const chosen = stages.slice(names.indexOf(from)).filter(({ name, onRequest, isSample, isOutsideGate }) => {
     if (positionals.length > 0) return positionals.includes(name);
     if (isOutsideGate) return all;
     return all || ci ? !isSample : onRequest === undefined;
   });
   if (chosen.length === 0) throw new Error(`No chosen stage is left from ${from} on. Name the stages, or add --all.`);
+
   const leftOut = stages.filter((stage) => stage.onRequest !== undefined && !chosen.includes(stage));
   return {
     chosen,
@@ -47,6 +50,7 @@ export async function runStages(request, say) {
     }
   };
   await runInTurn(chosen.filter(({ runsBeside }) => !results.has(runsBeside)));
+
   return [...results.values()];
 }
 
@@ -54,11 +58,13 @@ async function runStage({ name, run }, request, say) {
   say(`\n=== Stage ${name} ===`);
   const start = performance.now();
   let state = 'passed';
+
   try {
     await run(request);
   } catch (reason) {
     say(reason.message);
     state = 'FAILED';
   }
+
   return { name, state, seconds: Math.round((performance.now() - start) / 1000) };
 }

@@ -147,6 +147,7 @@ function testing(projects, preparations, niceness) {
       ...projects.map((name) => `--project=${name}`),
       ...(request.shard ? [`--shard=${request.shard}`] : []),
     ];
+
     return execute(['node', ...VITEST, ...files, ...REPORTERS], env, niceness);
   };
   return { projects, run: inOrder(...preparations, run) };
@@ -159,10 +160,12 @@ function building(namesFor, niceness = 10) {
   return onlyOnce((request) => {
     const names = isRealRequired(request) ? namesFor(request) : [];
     if (names.length === 0) return undefined;
+
     const build = Promise.allSettled([lastBuild]).then(() =>
       execute([...SETUP, ...names], build === lastBuild ? {} : { ICHOR_KEEP_GOCACHE: '1' }, niceness),
     );
     lastBuild = build;
+
     return inBackground(build);
   });
 }

@@ -18,6 +18,7 @@ export function renderSummary(results, leftOut, notes = []) {
     .slice(0, 10)
     .map(([seconds, file]) => `${seconds.padStart(7)}  ${file}`);
   const programs = `Real programs that took part: ${readLines(REPORT_FILES.ICHOR_TOOK_PART).join(', ') || 'none'}`;
+
   return [
     ...(slowest.length === 0 ? [] : ['The ten slowest test files, in seconds:', ...slowest, programs]),
     ...readLines(REPORT_FILES.ICHOR_SKIPS).map((line) => `SKIPPED ${line}`),

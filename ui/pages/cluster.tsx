@@ -26,6 +26,7 @@ export function ClusterPage({ summary, route }: ClusterProps) {
   const { name, count, lostQuorum, run, observedAt, isElsewhere } = summary;
   const [tab = '', id] = route;
   if (tab === 'nodes' && id !== undefined) return <NodePage key={id} cluster={name} route={route.slice(1)} />;
+
   return (
     <>
       <header class="title">
@@ -65,6 +66,7 @@ export function ClusterPage({ summary, route }: ClusterProps) {
 function ClusterTabs({ cluster, tab }: { readonly cluster: string; readonly tab: string }) {
   const { data } = useLive<BootsView>(pathOf('clusters', cluster, 'boots'), 15_000);
   const hasBoots = tab === 'boots' || (data !== undefined && (data.isInFile || data.lanes.length > 0));
+
   return (
     <Tabs
       label="Cluster"

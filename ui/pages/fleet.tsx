@@ -65,6 +65,7 @@ export function FleetPage({ fleet: { clusters, notes } }: { readonly fleet: Flee
   const troubled = sum(({ tone }) => tone === 'bad' || tone === 'warning');
   const [down, unobserved] = [sum(({ nodes }) => nodes.bad), sum(({ nodes }) => nodes.idle)];
   const allNodes = sum(({ nodes }) => nodes.good + nodes.warning + nodes.bad + nodes.idle);
+
   return (
     <>
       <header class="title">
@@ -127,7 +128,9 @@ function Changes({ of: { name, run, plan } }: { readonly of: ClusterSummary }) {
         <State of={{ tone: run.tone, word: run.command }} />
       </a>
     );
+
   if (plan === undefined || plan.tone === 'good') return <span class="dim">{plan?.word ?? '-'}</span>;
+
   return (
     <a class="link" href={clusterLink(name, 'plan')}>
       {plan.word}

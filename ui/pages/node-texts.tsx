@@ -16,6 +16,7 @@ interface LogsProps {
 export function Logs({ path, link, log }: LogsProps) {
   const live = useLive<LogView>(`${path}/logs${log === undefined ? '' : `?name=${pathOf(log)}`}`, 3_000);
   const [filter, setFilter] = useState('');
+
   // Remember the list of logs, so that the dropdown stays visible and keeps the focus while another log loads.
   const logs = useRef<LogView['logs']>([]);
   logs.current = live.data?.logs ?? logs.current;
@@ -30,6 +31,7 @@ export function Logs({ path, link, log }: LogsProps) {
       ))}
     </select>
   );
+
   return (
     <Card
       title="Logs"
@@ -53,6 +55,7 @@ function Tail({ lines }: Pick<LogView, 'lines'>) {
     if (isAtEnd.current) box.current?.scrollTo(0, box.current.scrollHeight);
   });
   if (lines.length === 0) return <Empty text="No log lines." />;
+
   return (
     <pre
       class="log"
@@ -72,6 +75,7 @@ function Tail({ lines }: Pick<LogView, 'lines'>) {
 export function Config({ path }: { readonly path: string }) {
   const [filter, setFilter] = useState('');
   const matches = matcher(filter);
+
   return (
     <Loaded live={useLive<ConfigView>(`${path}/config`, 5_000)}>
       {({ lines, differences }) => (

@@ -14,6 +14,7 @@ export function NodePage({ cluster, route }: { readonly cluster: string; readonl
   const path = pathOf('clusters', cluster, 'nodes', name);
   const link = clusterLink(cluster, 'nodes', name);
   const node = useLive<ClusterView>(pathOf('clusters', cluster)).data?.nodes.find((one) => one.name === name);
+
   return (
     <>
       <header class="title">
@@ -107,6 +108,7 @@ function Pods({ path }: { readonly path: string }) {
   const current = problem === undefined ? data : undefined;
   const pods = current?.pods ?? [];
   const unready = pods.filter(({ tone }) => tone === 'bad' || tone === 'warning').length;
+
   return (
     <Table
       title="Pods"
@@ -164,6 +166,7 @@ function Disk({ disk: { path, description, sizeBytes, isSystem, parts } }: { rea
   const free = sizeBytes - parts.reduce((sum, part) => sum + part.sizeBytes, 0);
   // Ignore free space up to 0.5 %, since partition tables and alignment leave a little on every disk.
   const hasFree = free > sizeBytes / 200;
+
   return (
     <div class="disk">
       <p>

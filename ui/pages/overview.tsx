@@ -15,6 +15,7 @@ const MAX_READY_ADDONS = 3;
 export function Overview({ summary }: { readonly summary: ClusterSummary }) {
   const { name } = summary;
   const usage = useLive<UsageView>(pathOf('clusters', name, 'usage'), 5_000);
+
   return (
     <Loaded live={useLive<ClusterView>(pathOf('clusters', name))}>
       {(cluster) => (
@@ -42,6 +43,7 @@ export function Overview({ summary }: { readonly summary: ClusterSummary }) {
 function Tiles({ summary, cluster }: { readonly summary: ClusterSummary; readonly cluster: ClusterView }) {
   const { name, plan, talos, kubernetes, backupAt, backupSchedule } = summary;
   const { api, endpoint, vip, etcd } = cluster;
+
   return (
     <Figures
       figures={[
@@ -94,6 +96,7 @@ interface VersionProps {
 function Version({ of, running, cluster }: VersionProps) {
   const wanted = cluster[of];
   const { newer, isUntested } = cluster.updates.find((one) => one.name === of && one.newer !== undefined) ?? {};
+
   return (
     <>
       {running.length > 0 && running.every((one) => one === wanted) ? 'as in the file' : `the file specifies ${wanted}`}
@@ -111,6 +114,7 @@ function Updates({ updates }: Pick<ClusterView, 'updates'>) {
     available > 0 && `${available} available`,
     available < updates.length && `${updates.length - available} held back`,
   ];
+
   return (
     <Table
       title="Newer versions"
@@ -131,8 +135,10 @@ function Updates({ updates }: Pick<ClusterView, 'updates'>) {
 
 function Addons({ addons }: Pick<ClusterView, 'addons'>) {
   if (addons?.length === 0) return null;
+
   const isFolded =
     addons === undefined || (addons.length > MAX_READY_ADDONS && addons.every(({ tone }) => tone === 'good'));
+
   return (
     <Table
       title="Add-ons"
@@ -234,6 +240,7 @@ function Unsynced({ unsynced }: Pick<ClusterView, 'unsynced'>) {
 
 function Checks({ checks }: Pick<ClusterView, 'checks'>) {
   if (checks.length === 0) return null;
+
   const passed = checks.filter(({ tone }) => tone === 'good').length;
   return (
     <Fold title="Health checks" aside={`${passed} of ${checks.length} passed`}>

@@ -56,6 +56,7 @@ function Certificates({ certificates }: Pick<ProtectionView, 'certificates'>) {
     textOf: ({ name, place, word }: Certificate) => `${name} ${place} ${word}`,
     empty: 'No certificate was read.',
   };
+
   return (
     <>
       {(others.length > 0 || valid.length === 0) && (

@@ -105,6 +105,7 @@ const MAX_NOTES = 6;
 export function Notes({ notes }: { readonly notes: readonly Note[] }) {
   const [hasAll, setAll] = useState(false);
   if (notes.length === 0) return null;
+
   return (
     <ul class="notes">
       {(hasAll ? notes : notes.slice(0, MAX_NOTES)).map(({ tone, text, hint, began }) => (

@@ -15,6 +15,7 @@ interface DiagnosisProps {
 export function Doctor({ isNeeded, ...props }: DiagnosisProps & { readonly isNeeded: boolean }) {
   const [isAsked, setAsked] = useState(false);
   if (isNeeded || isAsked) return <Diagnosis {...props} />;
+
   return (
     <Card
       title="Doctor"
@@ -35,6 +36,7 @@ function Diagnosis({ cluster, notes }: DiagnosisProps) {
   const further = data?.causes.filter((cause) => !reported.has(idOf(cause))) ?? [];
   const known = data?.causes.filter((cause) => reported.has(idOf(cause))) ?? [];
   const noun = known.length > 0 ? 'further problem' : 'problem';
+
   return (
     <Fold
       title="Doctor"

@@ -45,6 +45,7 @@ export function List<T>(props: ListProps<T> & { readonly children: (page: readon
   const { title, items, textOf, empty, aside, isFolded, children } = props;
   const [{ filter, page }, setView] = useState({ filter: '', page: 0 });
   if (items.length === 0 && empty === undefined) return null;
+
   const matches = matcher(filter);
   const found = filter === '' ? items : items.filter((item) => matches(textOf(item)));
   const last = Math.max(0, Math.ceil(found.length / PAGE) - 1);
@@ -82,6 +83,7 @@ export function List<T>(props: ListProps<T> & { readonly children: (page: readon
       )}
     </>
   );
+
   return isFolded ? (
     <Fold title={title} aside={aside}>
       {filterBox && <header>{filterBox}</header>}

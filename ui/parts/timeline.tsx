@@ -23,9 +23,11 @@ export function Timeline({ title, lanes, empty, from }: TimelineProps) {
   const startOf = ({ spans }: Lane): number => from ?? spans[0]?.from ?? 0;
   const lengthOf = (lane: Lane): number =>
     Math.max(0, ...lane.spans.map((span) => (span.from === undefined ? 0 : (span.to ?? now()) - startOf(lane))));
+
   // The axis ends with the longest lane.
   const ms = Math.max(1000, ...lanes.map(lengthOf));
   const stepMs = STEPS_MS.find((step) => step >= ms / TICKS) ?? Math.ceil(ms / TICKS / HOUR_MS) * HOUR_MS;
+
   return (
     <List title={title} items={lanes} textOf={({ name, word, text }) => `${name} ${word} ${text}`} empty={empty}>
       {(page) => (

@@ -30,6 +30,7 @@ export function usageColumns(nodes: readonly NodeUsage[]): readonly Column<NodeS
 export function UsageFigures({ of }: { readonly of: NodeUsage }) {
   const { load, memory, etcd } = of;
   if (load === undefined && memory === undefined) return null;
+
   return (
     <Figures
       figures={[

@@ -20,13 +20,16 @@ export function checkoutState(history: Pick<GitHistory, 'ancestry'>, synced: rea
       : 'the cluster has synced nothing';
     return { kind: 'unknown', why };
   }
+
   // A cluster may sync several repositories. URLs differ between SSH, HTTPS and mirrors, so commits show which one was cloned.
   const cloned = new Set(
     answers.filter(({ answer }) => answer.kind === 'known' && answer.value !== 'absent').map(({ url }) => url),
   );
+
   for (const { id, answer } of answers.filter(({ url }) => cloned.size === 0 || cloned.has(url))) {
     if (answer.kind === 'unknown') return answer;
     if (answer.value !== 'included') return { kind: 'behind', commit: id, isFetched: answer.value === 'fetched' };
   }
+
   return { kind: 'current' };
 }

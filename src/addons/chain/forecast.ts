@@ -53,9 +53,11 @@ export class Forecast {
   add(objects: readonly Manifest[], namespace = 'default'): void {
     for (const object of objects) this.#noteSecrets(object, object.metadata.namespace ?? namespace);
     for (const api of objects.flatMap(definedApis)) this.apis.add(api);
+
     for (const { kind, metadata } of objects)
       if (kind === 'Namespace' && metadata.labels?.[ENFORCE_LABEL] === 'privileged')
         this.privilegedNamespaces?.add(metadata.name);
+
     const workloads = objects.filter(({ kind }) => WORKLOADS.has(kind));
     const known = OPERATOR_GROUPS.filter(([name]) => workloads.some(({ metadata }) => name.test(metadata.name)));
     this.#expectedGroups.push(...known.map(([, group]) => group));
@@ -108,6 +110,7 @@ export class Forecast {
 
 function allowsCreatingCrds(object: Manifest): boolean {
   if (object.kind === 'ClusterRoleBinding') return text(map(object, 'roleRef'), 'name') === 'cluster-admin';
+
   const needed = { apiGroups: 'apiextensions.k8s.io', resources: 'customresourcedefinitions', verbs: 'create' };
   return (
     object.kind === 'ClusterRole' &&

@@ -36,12 +36,14 @@ export class GitItems {
   async complete(recipe: Recipe, cluster: Cluster, signal: AbortSignal): Promise<Recipe> {
     const { inGit, role = 'other' } = recipe.item ?? {};
     if (inGit === undefined || role === 'namespaces' || role === 'secrets') return recipe;
+
     const charts = await this.content(cluster, signal);
     if (charts === undefined) {
       // A simulation fetches no repository.
       const place = { release: inGit.name, namespace: recipe.source.namespace };
       return { ...recipe, source: { kind: 'chart', chart: `stand-in/${inGit.name}`, ...place, values: {}, role } };
     }
+
     const { checkout } = repositoryToRead(cluster) ?? {};
     const chart = findNamedChart(inGit, charts, role === 'crds');
     return { ...recipe, ...optional('version', chart.version), source: { ...sourceOf(chart, checkout), role } };
@@ -61,11 +63,13 @@ export class GitItems {
     const repository = repositoryToRead(cluster);
     const files = repository && (await this.#sources.readRepository(repository, signal));
     if (files === undefined) return undefined;
+
     this.#files = files;
     const supplied: Manifest[] = [];
     for (const { file } of cluster.bootstrap?.secrets ?? [])
       supplied.push(...readManifests(await this.#sources.readFile(file, signal), file));
     const charts = readRepositoryCharts(files, supplied, repository);
+
     // The chain's own files are for the user's key, which need not be that of Flux.
     const own = new Set(cluster.bootstrap?.secrets.map(({ file }) => lastPathSegment(file)));
     const deployed = new Map([...charts.deployed].filter(([file]) => !own.has(lastPathSegment(file))));

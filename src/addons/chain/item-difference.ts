@@ -29,9 +29,11 @@ async function chartDifference(
 ): Promise<string | undefined> {
   const { name, title, item } = recipe;
   const live = await readLiveAddon(server, { name, recipe, workloads, isLeftToGit: true }, signal);
+
   // Nothing leads to a release of CRDs, or to one without workloads that Flux stores in another namespace.
   const place = { name: source.release, namespace: source.storage ?? source.namespace };
   const release = live.release ?? runningRevision(await readHelmHistory(server, place, { signal }));
+
   // What Ichor has recorded of a set of CRDs is not what Git has applied since.
   const version = item?.role === 'crds' ? release?.version : (live.version ?? release?.version);
   // Flux appends the digest of an OCI chart to its version.
@@ -39,6 +41,7 @@ async function chartDifference(
   if (isOtherVersion(runs, written)) return `${title} is ${written} there, but ${runs} runs`;
   if (item?.role === 'crds') return undefined;
   if (release === undefined) return live.otherOwner === undefined ? `${title} does not run` : undefined;
+
   // Argo CD keeps no Helm record, and the item's own `values` only stand in until the first sync.
   const isComparable = live.otherOwner?.kind !== 'argocd' && item?.inGit?.values === undefined;
   return isComparable && changedValues(release.values, source.values).length > 0

@@ -40,6 +40,7 @@ export function chainRecipes(cluster: Cluster, bootstrap: Bootstrap, platform: P
   ];
   const names = chain.map(({ name }) => name);
   const networkIndex = Math.max(names.indexOf('cni'), definitions.length);
+
   return chain.map((recipe, index) => ({
     ...recipe,
     follows: names.slice(0, index),
@@ -97,6 +98,7 @@ function chartFields(item: BootstrapChart, role: ChartRole): Omit<Recipe, 'name'
   const { name, path, chart, repository, version, values = {}, manifests = [] } = item;
   const namespace = item.namespace ?? USUAL_NAMESPACES[role] ?? 'default';
   const inGit = { name, ...optional('namespace', item.namespace), ...optional('values', item.values) };
+
   return {
     ...optional('version', version),
     written: { ...optional('version', version), values },
@@ -114,6 +116,7 @@ function syncRecipe(cluster: Cluster, namespace: string): Recipe {
   const { flux = {}, argocd = {} } = gitOpsOf(cluster);
   const isFlux = gitOpsToolOf(cluster) === 'flux';
   const { objects, secrets = [] } = isFlux ? fluxRecipe(cluster, flux) : argoCdSync(cluster, argocd, namespace);
+
   return {
     name: 'gitops',
     product: isFlux ? 'flux' : 'argocd',

@@ -30,9 +30,11 @@ function chartsOf(application: Fields, document: GitDocument, files: GitFiles): 
   const { name } = nameOf({ file: '', fields: application });
   const spec = fieldsOf(application['spec']);
   const sources = [spec['source'], ...listField(spec, 'sources')].filter(isRecord);
+
   // An Application whose source Ichor cannot see has a chart of its own name, which carries the reason.
   const isOutline = sources.length === 0;
   const unreadable = isOutline && !document.unreadable ? [unknownForm(document.file, `the Application ${name}`)] : [];
+
   return (isOutline ? [{ chart: name, repoURL: name }] : sources).flatMap((source: Fields) => {
     const remote = remoteChart(source);
     const folder = remote === undefined ? resolveInRepository('', textField(source, 'path') ?? '') : undefined;
@@ -45,6 +47,7 @@ function chartsOf(application: Fields, document: GitDocument, files: GitFiles): 
     });
     const found =
       folder === undefined ? (remote ?? []).map((one) => ({ ...one, values })) : chartsOfFolder(folder, files, values);
+
     return found.map((one) =>
       withDoubts<GitChart>(
         {
@@ -82,13 +85,16 @@ function remoteChart(source: Fields): readonly Omit<Dependency, 'values'>[] | un
       ? []
       : [{ chart: chartReference(chart, repository), ...optional('version', version) }];
   }
+
   // Such a source only lends its files to another.
   if ((chart ?? path) === undefined && 'ref' in source) return [];
+
   const isDigest = version?.includes(':') === true;
   const unknown = [
     ...(resolveInRepository('', path ?? '') === '' ? [] : [`the folder ${path} of its OCI artifact`]),
     ...(isDigest ? ['the version of its digest'] : []),
   ];
+
   return [
     {
       chart: { chart: repository.replace(/\/+$/, '') },
@@ -109,6 +115,7 @@ function templatesOf(spec: Fields, files: GitFiles): readonly Fields[] {
     .map(folderOf)
     .filter((folder) => matchesDirectoryPatterns(folder, patterns) && declaredDependencies(folder, files).length > 0);
   if (folders.length === 0) return [template];
+
   const text = JSON.stringify(template);
   return folders.map((folder) => {
     const filled = text
@@ -150,6 +157,7 @@ function valuesOf(helm: Fields, { sources, files, file, folder }: ValuesContext)
   const unknown: string[] = [];
   const doubts: (Doubts | undefined)[] = [];
   let values: Fields = {};
+
   for (const written of listField(helm, 'valueFiles').map(String)) {
     // `$ref/path` points into another source of the same Application. Any other path is relative to the chart's folder.
     const [, reference, path = ''] = /^\$([^/]+)\/(.*)$/.exec(written) ?? [];
@@ -160,14 +168,17 @@ function valuesOf(helm: Fields, { sources, files, file, folder }: ValuesContext)
     if (layer !== undefined) values = merge(values, layer.values);
     else if (helm['ignoreMissingValueFiles'] !== true) unknown.push(`the values file ${written}`);
   }
+
   const object = helm['valuesObject'];
   const inline = isRecord(object) ? { values: object } : inlineValues(textField(helm, 'values') ?? '', file);
   values = merge(values, inline.values);
+
   for (const parameter of listField(helm, 'parameters').filter(isRecord)) {
     const name = textField(parameter, 'name') ?? '';
     if (name.includes('[')) unknown.push(`the parameter ${name}`);
     else values = merge(values, parameterValue(name, parameter));
   }
+
   for (const parameter of listField(helm, 'fileParameters').filter(isRecord))
     unknown.push(`the parameter ${textField(parameter, 'name') ?? ''}`);
   return withDoubts<Values>({ values, unknown }, ...doubts, inline);
@@ -177,6 +188,7 @@ function inlineValues(text: string, file: string): Values {
   const { values, problem } = parseText(file, text, HELM_YAML);
   if (problem === undefined) return valuesOfParsed({ values });
   if (text.includes('{{')) return { values: {}, unknown: ['the parameters of its generator'] };
+
   return {
     values: {},
     unreadable: [{ file, why: `line ${problem.line} of \`helm.values\`: ${problem.why}`, hint: problem.hint }],

@@ -17,6 +17,7 @@ export function readOnDemand(
   const deferred = largeFiles(folder, paths);
   const small = read(paths.filter((path) => !deferred.has(path)));
   if (deferred.size === 0) return small;
+
   const unread = new Set(deferred);
   const load = (path: string): void => {
     if (!unread.delete(path)) return;
@@ -26,6 +27,7 @@ export function readOnDemand(
   };
   const files = new LoadingMap<string>(small, load);
   const unreadable = new LoadingMap<UndecodedFile>(small.unreadable ?? [], load);
+
   return Object.assign(files, { unreadable, deferred });
 }
 
@@ -38,10 +40,12 @@ function largeFiles(folder: string, paths: readonly string[]): ReadonlySet<strin
   }));
   const large = new Set<string>();
   let total = 0;
+
   for (const { path, size } of sized.toSorted((one, other) => one.isJson - other.isJson || one.size - other.size)) {
     if (size > MAX_FILE_BYTES || total + size > MAX_TOTAL_BYTES) large.add(path);
     else total += size;
   }
+
   return large;
 }
 

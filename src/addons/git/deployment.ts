@@ -48,6 +48,7 @@ export function deploymentOf(
   const follower = new Follower(kustomize, sources);
   const built: Built = hasRoot ? kustomize.build(root) : { objects: [], files: [] };
   const inRoot = new Set(built.files);
+
   // The Kustomization of the cluster's folder need not lie in it.
   const entries = outermost.filter(
     (one) => hasRoot && !inRoot.has(one.file) && isFluxSync(one) && follower.syncsOf(one)[0]?.folder === root,
@@ -62,6 +63,7 @@ export function deploymentOf(
   const rest = follower.follow(all.filter(isOther), [...supplied, ...ownDocuments]);
   const agreed = agreedVariables(own.variables.length > 0 ? own.variables : rest.variables);
   const guessed = (one: GitDocument): GitDocument => (agreed === undefined ? one : substituted(one, agreed));
+
   // A Kustomization that the cluster's folder does not lead to may get its variables from a parent that Ichor has not found.
   const others = rest.documents.map((one) => (hasRoot && one.unresolved === undefined ? guessed(one) : one));
   return {
@@ -147,6 +149,7 @@ class Follower {
       (path) => given['ignoreMissingComponents'] !== true || exists(path),
     );
     const settings = Object.entries({ namespace, namePrefix, nameSuffix, patches, images, components });
+
     return Object.fromEntries(
       settings.filter(([, value]) => (Array.isArray(value) ? value.length > 0 : Boolean(value))),
     );
@@ -161,6 +164,7 @@ class Follower {
       last = this.#round(objects, new References(known), nested);
       if (last.states.size === states.size && [...last.states].every((state) => states.has(state))) break;
     }
+
     return last;
   }
 
@@ -174,6 +178,7 @@ class Follower {
       const own = isFluxSync(parent) ? variablesOf(parent, references) : undefined;
       const state = JSON.stringify([parent, own && { ...own, values: [...own.values] }]);
       if (states.has(state) || states.size > MAX_SYNCS) return;
+
       states.add(state);
       if (own !== undefined) variables.push(own);
       const built = this.#deployed.get(state) ?? this.#deploy(parent, own);
@@ -181,6 +186,7 @@ class Follower {
       builds.push({ ...built, way, folders: this.syncsOf(parent).map(({ folder }) => folder) });
       const above = way.map(originOf);
       for (const file of built.files) files.add(file);
+
       for (const child of built.objects) {
         documents.push(child);
         if (this.syncsOf(child).length === 0 || above.includes(originOf(child))) continue;
@@ -193,6 +199,7 @@ class Follower {
     for (const one of syncs.toSorted((left, right) => rank(left) - rank(right)))
       if (!nested.has(originOf(one))) enter(one, [one]);
     const loose = objects.filter(({ file }) => !files.has(file));
+
     return { documents, loose, files, builds, variables, nested, states };
   }
 
@@ -205,6 +212,7 @@ class Follower {
       .flatMap((part) => part.objects)
       .map((one) => withDoubts({ ...one, through, ...(isForeign && { isForeign }) }, parent))
       .map((one) => (variables === undefined ? one : substituted(one, variables)));
+
     return { objects, files: parts.flatMap((part) => part.files) };
   }
 }
@@ -218,14 +226,17 @@ function variablesOf(sync: GitDocument, references: References): Variables | und
   const sources = listField(postBuild, 'substituteFrom').map((one) => references.find(fieldsOf(one), sync));
   const inline = { ...sync, fields: { data: postBuild['substitute'] } };
   const values = new Map<string, string | null>();
+
   for (const source of [...sources.filter((one) => one !== undefined), inline])
     for (const [name, text] of dataOf(source)) {
       const isKnown = text !== null && !source.unresolved?.some((expression) => text.includes(expression));
       values.set(name, isKnown ? text.replaceAll('\n', '') : null);
     }
+
   // Flux 2.9 has added `Always`, which fills in the defaults also without any variable.
   const strategy = textField(postBuild, 'substituteStrategy') ?? 'WithVariables';
   if (values.size + sources.length === 0 && strategy === 'WithVariables') return undefined;
+
   const isKnownStrategy = strategy === 'WithVariables' || strategy === 'Always';
   const unknown = isKnownStrategy ? [] : [`the effect of \`substituteStrategy\` in ${sync.file}`];
   const { unresolved: _, ...variables } = withDoubts<Variables>({ values }, ...sources, { unknown });

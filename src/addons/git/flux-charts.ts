@@ -21,12 +21,14 @@ import { dataOf, References } from './references.ts';
 export function fluxCharts(documents: readonly GitDocument[], files: GitFiles): readonly GitChart[] {
   const references = new References(documents);
   const releases = documents.filter((one) => isOfGroup(one, 'helm.toolkit.fluxcd.io', 'HelmRelease'));
+
   return releases.flatMap((document) => {
     const spec = fieldsOf(document.fields['spec']);
     const { name, namespace: storage = 'kube-system' } = nameOf(document);
     const target = textField(spec, 'targetNamespace');
     const { values, ...doubts } = valuesOf(document, references, files);
     const written = writtenNameOf(document).name;
+
     return chartsOfRelease(document, values, references, files).map(({ chart, version, isFolder, ...own }) =>
       withDoubts<GitChart>(
         {
@@ -72,6 +74,7 @@ function chartsOfRelease(
     valuesOfFile(files, pathIn(folder, 'Chart.yaml'))
   )
     return chartsOfFolder(folder, files, values);
+
   // From Flux 2.10 on, the release can hold its OCIRepository.
   const isInline = fieldsOf(spec['chart'])['kind'] === 'OCIRepository';
   const source = references.find(reference, document);
@@ -84,10 +87,13 @@ function chartsOfRelease(
     const unknown = version === undefined && 'digest' in pin ? ['the version of its digest'] : [];
     return found({ chart: { chart: url }, ...optional('version', version), unknown });
   }
+
   if (url !== undefined && name !== undefined && reference['kind'] === 'HelmRepository')
     return found({ chart: chartReference(name, url), ...optional('version', textField(template, 'version')) });
+
   const chart = { chart: name ?? nameOf(document).name };
   if ((document.unreadable ?? source?.unreadable) !== undefined) return found({ chart });
+
   return found({ chart, unreadable: [unknownForm(document.file, `the HelmRelease ${nameOf(document).name}`)] });
 }
 
@@ -97,15 +103,18 @@ function valuesOf(document: GitDocument, references: References, files: GitFiles
   const doubts: Doubts[] = [];
   let values: Fields = {};
   let targeted: Fields = {};
+
   for (const reference of listField(spec, 'valuesFrom').filter(isRecord)) {
     const source = references.find(reference, document);
     const layer = source && referencedValues(source, reference, files);
     const missing = { unknown: [`the ${String(reference['kind'])} ${String(reference['name'])}`] };
+
     // Flux too installs the chart without an optional source that is not there yet.
     doubts.push(source ?? {}, layer ?? (reference['optional'] === true ? {} : missing));
     if (textField(reference, 'targetPath') === undefined) values = merge(values, layer?.values ?? {});
     else targeted = merge(targeted, layer?.values ?? {});
   }
+
   if (listField(fieldsOf(fieldsOf(spec['chart'])['spec']), 'valuesFiles').length > 0)
     doubts.push({ unknown: ['`valuesFiles` of the chart'] });
   if ('sops' in document.fields) doubts.push({ unknown: ['its encrypted values'] });
@@ -121,12 +130,15 @@ function referencedValues(source: GitDocument, reference: Fields, files: GitFile
     return { values: {}, unreadable: undecoded === undefined ? [] : [undecoded] };
   if (text === undefined || text === null) return text;
   if (path !== undefined) return valueAt(path, text, reference['literal'] === true);
+
   const { values, problem } = parseText(file ?? source.file, text, HELM_YAML);
   if (problem === undefined) return valuesOfParsed({ values });
+
   // A variable that stays as written may be what breaks the YAML.
   const open = source.unresolved?.filter((expression) => text.includes(expression)) ?? [];
   if (open.length > 0) return { values: {}, unknown: open.map((expression) => `the value of ${expression}`) };
   if (file !== undefined) return valuesOfParsed({ values, problem });
+
   const why = `line ${problem.line} of the key ${key} in ${nameOf(source).name}: ${problem.why}`;
   return { values: {}, unreadable: [{ file: source.file || 'bootstrap.secrets', why, hint: problem.hint }] };
 }

@@ -22,6 +22,7 @@ export function substituted(document: GitDocument, { values, ...doubts }: Variab
   const unresolved = new Set(document.unresolved);
   if ([labels, annotations].some((map) => fieldsOf(map)[SWITCH] === 'disabled'))
     return { ...document, unresolved: [...unresolved] };
+
   let usesVariables = false;
   const scalar = (text: string): unknown => {
     if (!/\$[${]/.test(text)) return text;
@@ -35,6 +36,7 @@ export function substituted(document: GitDocument, { values, ...doubts }: Variab
     return Object.fromEntries(Object.entries(value).map(([key, inner]) => [String(scalar(key)), walk(inner)]));
   };
   const fields = fieldsOf(walk(document.fields));
+
   return withDoubts({ ...document, fields, unresolved: [...unresolved] }, usesVariables ? doubts : undefined);
 }
 
@@ -43,12 +45,15 @@ function substituteScalar(text: string, values: Variables['values'], unresolved:
   const result = expand(text, values, (expression) => open.push(expression));
   for (const expression of open) unresolved.add(expression);
   const needsEscapes = NEEDS_ESCAPES.test(text);
+
   // Several lines are written as a literal block, in which no character has a meaning.
   if (open.length > 0 || (text.includes('\n') && !needsEscapes)) return result;
+
   const quoted = NEEDS_QUOTES.test(text) ? `'${text.replaceAll("'", "''")}'` : text;
   const written = expand(needsEscapes ? JSON.stringify(text) : quoted, values, () => undefined);
   const [parsed] = readYamlValues(`value: ${written}`, HELM_YAML).values;
   if (isRecord(parsed)) return parsed['value'];
+
   // A value has broken the YAML, so Flux fails too.
   for (const expression of text.match(/\$\{[^}]*\}/g) ?? []) unresolved.add(expression);
   return text;
@@ -57,6 +62,7 @@ function substituteScalar(text: string, values: Variables['values'], unresolved:
 function expand(text: string, values: Variables['values'], onUnresolved: (expression: string) => void): string {
   const marks = /\$\$|\$\{/g;
   let [result, done] = ['', 0];
+
   for (let mark = marks.exec(text); mark !== null; mark = marks.exec(text)) {
     const end = mark[0] === '$$' ? marks.lastIndex : endOfExpression(text, mark.index);
     const expression = text.slice(mark.index, end);
@@ -65,6 +71,7 @@ function expand(text: string, values: Variables['values'], onUnresolved: (expres
     result += text.slice(done, mark.index) + (value ?? expression);
     done = marks.lastIndex = end;
   }
+
   return result + text.slice(done);
 }
 
@@ -73,11 +80,13 @@ function endOfExpression(text: string, start: number): number {
   const marks = /\$\{|\}|\n/g;
   marks.lastIndex = start;
   let depth = 0;
+
   for (let mark = marks.exec(text); mark !== null; mark = marks.exec(text)) {
     if (mark[0] === '\n') return mark.index;
     depth += mark[0] === '}' ? -1 : 1;
     if (depth === 0) return marks.lastIndex;
   }
+
   return text.length;
 }
 
@@ -88,6 +97,7 @@ function evaluate(expression: string, values: Variables['values']): string | und
   const [, name = '', operation] = /^\$\{(\w+)(.*)\}$/.exec(expression) ?? [];
   const value = values.get(name);
   if (operation === undefined || value === null || expression.length > MAX_EXPRESSION_LENGTH) return undefined;
+
   const fallback = /^(?::[=-]|=)(.*)$/.exec(operation)?.[1];
   if (fallback !== undefined) {
     if (value !== undefined && value !== '') return value;
@@ -96,12 +106,15 @@ function evaluate(expression: string, values: Variables['values']): string | und
     const result = expand(fallback, values, () => (isKnown = false));
     return isKnown ? result : undefined;
   }
+
   if (value === undefined || operation === '') return value;
   if (/^(?:\^\^?|,,?)$/.test(operation)) {
     const part = operation.length === 2 ? value : value.slice(0, 1);
     return (operation.startsWith('^') ? part.toUpperCase() : part.toLowerCase()) + value.slice(part.length);
   }
+
   const [, all, from, to = ''] = /^\/(\/?)([^#%/\\$][^/\\$]*)\/([^/\\$]*)$/.exec(operation) ?? [];
   if (from === undefined) return undefined;
+
   return all === '' ? value.replace(from, to) : value.replaceAll(from, to);
 }

@@ -96,6 +96,7 @@ export function withDoubts<Item extends Doubts>(item: Item, ...others: readonly 
   const unknown = others.flatMap((one) => one?.unknown ?? []);
   const unreadable = others.flatMap((one) => one?.unreadable ?? []);
   const unresolved = others.flatMap((one) => one?.unresolved ?? []);
+
   return {
     ...item,
     ...(unknown.length > 0 && { unknown: [...new Set([...(item.unknown ?? []), ...unknown])] }),
@@ -155,6 +156,7 @@ export function resolveInRepository(folder: string, path: string): string | unde
     if (part !== '..') parts.push(part);
     else if (parts.pop() === undefined) return undefined;
   }
+
   return parts.join('/');
 }
 

@@ -190,6 +190,7 @@ test('differences from the cluster file and missing Talos settings are listed wi
       missing: [expect.stringContaining('SYS_MODULE'), expect.anything(), expect.anything()],
     },
   });
+
   const good = `{ ${GOOD.replace('\n', ', ')} }`.slice(1, -1);
   expect(await found({ 'repo.yaml': HELM_REPOSITORY, 'cilium.yaml': release(good) })).toMatchObject({
     summary: { differences: [], missing: [] },
@@ -206,6 +207,7 @@ test('if a repository serves several clusters, the chart that is reachable from 
     'apps/office/cilium.yaml': of('office'),
   };
   expect(await found(files)).toMatchObject({ kind: 'unclear', why: expect.stringContaining('several') });
+
   const led = { ...files, 'clusters/home/a.yaml': lead('home'), 'clusters/office/a.yaml': lead('office') };
   expect(await found(led)).toMatchObject({ kind: 'held', chart: { file: 'apps/home/cilium.yaml' } });
 });
@@ -219,6 +221,7 @@ test('a value that is not in Git comes from the cluster file, or is reported as 
     kind: 'held',
     chart: { source: { values: { k8sServiceHost: 'localhost' } } },
   });
+
   const secret = release('a: 1', 'valuesFrom: [{ kind: Secret, name: v }]');
   expect(await found({ 'repo.yaml': HELM_REPOSITORY, 'cilium.yaml': secret })).toMatchObject({
     kind: 'unclear',

@@ -53,10 +53,12 @@ export function cniAndRepository(
 export function findCni(cluster: Cluster, files: GitFiles): CniInGit {
   const both = cniAndRepository(cluster);
   if (both === undefined) return { kind: 'none' };
+
   const { wants, repository } = both;
   const inGit = readRepositoryCharts(files, [], repository);
   const [unreadable] = unreadableCniFiles(wants, inGit);
   if (unreadable !== undefined) return { kind: 'unclear', why: unreadableText(unreadable) };
+
   const found = cniCharts(wants, inGit);
   const [first, second] = found;
   if (first === undefined) return findUninstalledWrapperChart(chartNameOf(wants), files);
@@ -65,6 +67,7 @@ export function findCni(cluster: Cluster, files: GitFiles): CniInGit {
       kind: 'unclear',
       why: `the repository has several different definitions: ${found.map((one) => placeAmong(one, found)).join(', ')}`,
     };
+
   return resolveVariables(first, wants, cluster);
 }
 
@@ -94,6 +97,7 @@ function findUninstalledWrapperChart(name: string, files: GitFiles): CniInGit {
       resolveDependencies(folderOf(file), files, {}).some(({ chart }) => lastPathSegment(chart.chart) === name),
   );
   if (found === undefined) return { kind: 'none' };
+
   return { kind: 'unclear', why: `${found} depends on ${name}, and no Application or HelmRelease there installs it` };
 }
 
@@ -110,6 +114,7 @@ function resolveVariables(found: GitChart, wants: CniWants, cluster: Cluster): C
   for (const text of [version ?? '', source.release, source.namespace, source.repository ?? source.chart])
     if (isOpen(text)) open.push(text);
   if (open.length > 0) return { kind: 'unclear', why: `${place} needs ${open.join(', ')}, which is not in Git` };
+
   const differences = [
     ...(wants.version === undefined || wants.version === version
       ? []
@@ -119,6 +124,7 @@ function resolveVariables(found: GitChart, wants: CniWants, cluster: Cluster): C
   const isCilium = wants.product === 'cilium';
   const missing = isCilium ? missingForTalos(cluster, values, version) : [];
   const needsCrds = isCilium ? valuesNeedingCrds(values, []) : [];
+
   return {
     kind: 'held',
     chart,

@@ -12,6 +12,7 @@ export function kustomizeCharts(kustomizations: readonly GitDocument[], files: G
       .flatMap((entry) => {
         const [name, repository, version] = ['name', 'repo', 'version'].map((key) => textField(entry, key));
         if (name === undefined || repository === undefined) return [];
+
         const { values, ...doubts } = valuesOf(entry, folderOf(document.file), files);
         const chart: GitChart = {
           place: `helmCharts ${name} (${document.file})`,
@@ -26,6 +27,7 @@ export function kustomizeCharts(kustomizations: readonly GitDocument[], files: G
           ...optional('version', version),
           unknown: [],
         };
+
         return withDoubts(chart, doubts);
       }),
   );
@@ -42,5 +44,6 @@ function valuesOf(entry: Fields, folder: string, files: GitFiles): Values {
   const inline = fieldsOf(entry['valuesInline']);
   const mode = textField(entry, 'valuesMerge');
   const values = mode === 'merge' ? merge(inline, fileValues) : merge(mode === 'replace' ? {} : fileValues, inline);
+
   return withDoubts<Values>({ values }, ...layers);
 }

@@ -17,6 +17,7 @@ export function withGenerated(
       result =
         base === undefined ? [...result, made] : result.map((one) => (one === base ? onto(base, made, merges) : one));
     }
+
   return result;
 }
 
@@ -44,6 +45,7 @@ function generated(kind: string, generator: Fields, { file, fields }: GitDocumen
     labels: option('labels'),
     annotations: option('annotations'),
   };
+
   return withDoubts<GitDocument>(
     {
       file,

@@ -21,18 +21,21 @@ export function withPatch(objects: Objects, { owner, entry, changes, ...doubts }
   const hasDoubts = (doubts.unknown ?? doubts.unreadable) !== undefined;
   const isTarget = selector(fieldsOf(entry['target']));
   let result = objects;
+
   for (const change of hasDoubts && changes.length === 0 ? [[]] : changes) {
     const named = isRecord(change) && !isRecord(entry['target']) ? namedBy(change, result) : undefined;
     result = result.flatMap((object) => {
       if (!(named?.has(object) ?? isTarget(object))) return object;
       if (hasDoubts) return withDoubts(object, doubts);
       if (isRecord(change)) return merged(object, change, fieldsOf(entry['options'])['allowNameChange'] === true);
+
       const fields = Array.isArray(change) ? withOperations(withNulls(object.fields), change) : undefined;
       return isRecord(fields)
         ? withFields(object, fields)
         : withDoubts(object, { unknown: [`the result of a patch in ${owner}`] });
     });
   }
+
   return result;
 }
 
@@ -60,6 +63,7 @@ function merged(object: GitDocument, patch: Fields, mayRename: boolean): Objects
 function mergePatch(start: Fields, patch: Fields): Fields {
   const base = patch['$patch'] === 'replace' ? {} : start;
   const [result, spellings] = [new Map<string, unknown>(), new Map<string, Spelling>()];
+
   for (const key of new Set([...Object.keys(base), ...Object.keys(patch)])) {
     const [isOld, isNew] = [Object.hasOwn(base, key), Object.hasOwn(patch, key)];
     const value = (isNew ? patch : base)[key];
@@ -69,11 +73,13 @@ function mergePatch(start: Fields, patch: Fields): Fields {
       result.set(key, mergePatch(isOld ? fieldsOf(base[key]) : {}, isNew ? value : {}));
       continue;
     }
+
     const own = spellingOf(isNew ? patch : base, key);
     const isQuoted = isOld && isNew ? spellingOf(base, key) === true : own === true || looksLikeOtherType(value);
     result.set(key, isQuoted && own !== true && !Array.isArray(value) ? own : value);
     spellings.set(key, isQuoted || String(value));
   }
+
   return spelled(Object.fromEntries(result), spellings);
 }
 
@@ -84,11 +90,14 @@ function withOperations(start: unknown, operations: readonly unknown[]): unknown
     const [keys, source] = [pointerKeys(path), pointerKeys(from)];
     const taken = op === 'move' || op === 'copy' ? valueAt(root, source) : value;
     if (op === 'move') root = edited(root, source, 'remove');
+
     if (op === 'test') root = isDeepStrictEqual(valueAt(root, keys) ?? null, value) ? root : undefined;
     else if (op === 'add' || op === 'move' || op === 'copy') root = edited(root, keys, 'add', taken);
     else root = op === 'remove' || op === 'replace' ? edited(root, keys, op, value) : undefined;
+
     if (root === undefined || taken === undefined) return undefined;
   }
+
   return root;
 }
 
@@ -114,6 +123,7 @@ function edited(
   value?: unknown,
 ): unknown {
   if (key === undefined) return undefined;
+
   const old = valueAt(node, [key]);
   const isLast = rest.length === 0;
   const inner = isLast ? value : edited(old ?? (how === 'create' ? {} : undefined), rest, how, value);
@@ -123,10 +133,13 @@ function edited(
     return removes
       ? Object.fromEntries(Object.entries(node).filter(([one]) => one !== key))
       : { ...node, [key]: inner };
+
   if (!Array.isArray(node)) return undefined;
+
   const inserts = isLast && how === 'add';
   const index = key === '-' ? node.length : Number(/^\d+$/.exec(key)?.[0]);
   if (!(index < node.length + Number(inserts))) return undefined;
+
   return removes ? node.toSpliced(index, 1) : node.toSpliced(index, inserts ? 0 : 1, inner);
 }
 
@@ -138,6 +151,7 @@ export function withReplacement(objects: Objects, replacement: Fields, owner: st
   const isWord = typeof value === 'string' && /^(?!(?:true|false|null)$)[a-z][\w./:-]*$/i.test(value);
   const doubt = { unknown: [`the result of a replacement in ${owner}`] };
   let result = objects;
+
   for (const target of listField(replacement, 'targets').map(fieldsOf)) {
     const isSelected = selector(fieldsOf(target['select']));
     const rejections = listField(target, 'reject').map((one) => selector(fieldsOf(one)));
@@ -158,5 +172,6 @@ export function withReplacement(objects: Objects, replacement: Fields, owner: st
         : object,
     );
   }
+
   return result;
 }

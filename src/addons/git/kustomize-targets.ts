@@ -8,11 +8,14 @@ import { createMemo } from '../../base/once.ts';
 export function selector(target: Fields): (document: GitDocument) => boolean {
   const tests = new Map(['group', 'version', 'kind', 'name', 'namespace'].map((key) => [key, matcher(target, key)]));
   const matches = (key: string, ...values: readonly string[]): boolean => values.some((one) => tests.get(key)?.(one));
+
   return (document) => {
     const { kind, apiVersion, metadata } = document.fields;
     if (!matches('kind', String(kind))) return false;
+
     const [version = '', group = ''] = String(apiVersion).split('/').toReversed();
     const names = [writtenNameOf(document), nameOf(document)];
+
     return (
       matches('group', group) &&
       matches('version', version) &&
@@ -31,6 +34,7 @@ function matcher(target: Fields, key: string): (value: string) => boolean {
   const pattern = textField(target, key);
   if (pattern === undefined) return () => true;
   if (/^[\w-]+$/.test(pattern)) return (value) => value === pattern;
+
   try {
     // RE2 has Go's syntax, and takes linear time for any pattern.
     const expression = compiled(pattern, () => new RE2JS(pattern));
@@ -60,5 +64,6 @@ export function namedBy(patch: Fields, objects: readonly GitDocument[]): Readonl
   const exact = named.filter((one) =>
     namesOf(one).some((id) => (id.namespace ?? 'default') === (namespace ?? 'default')),
   );
+
   return new Set(exact.length > 0 || namespace !== undefined ? exact : named);
 }

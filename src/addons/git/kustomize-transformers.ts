@@ -33,12 +33,14 @@ export function transformed(
   objects = withMetadata(objects, fields);
   patch('patchesJson6902');
   const doubts: Doubts[] = [];
+
   for (const entry of listField(fields, 'replacements').map(fieldsOf)) {
     const path = textField(entry, 'path');
     const { maps, ...doubt } = path === undefined ? { maps: [entry] } : inputs.maps(path);
     doubts.push(doubt);
     for (const replacement of maps) objects = withReplacement(objects, replacement, file);
   }
+
   const unknownKeys = Object.keys(fields).filter((key) => !KNOWN_KEYS.has(key));
   for (const path of listField(fields, 'configurations')) {
     const { maps, ...doubt } = inputs.maps(String(path));
@@ -46,12 +48,14 @@ export function transformed(
     // Anything else extends a transformer to more fields.
     if (maps.flatMap(Object.keys).some((key) => key !== 'nameReference')) unknownKeys.push('configurations');
   }
+
   if (listField(fields, 'labels').some((entry) => 'fields' in fieldsOf(entry))) unknownKeys.push('labels');
   const effectsOf = (keys: readonly string[]): Doubts => ({
     unknown: keys.map((key) => `the effect of \`${key}\` in ${file}`),
   });
   const images = listField(fields, 'images').map((image) => `"image":"${String(fieldsOf(image)['name'])}`);
   if (doubts.length + unknownKeys.length + images.length === 0) return objects;
+
   return objects.map((object) => {
     // Kustomize changes every list of containers, also in a release's values.
     const text = images.length === 0 ? '' : JSON.stringify(object.fields);
@@ -68,6 +72,7 @@ function withMetadata(objects: readonly GitDocument[], fields: Fields): readonly
   const labels = [...pairs, fields['commonLabels']].flatMap((map) => Object.entries(fieldsOf(map)));
   const annotations = Object.entries(fieldsOf(fields['commonAnnotations']));
   if (namespace === undefined && prefix + suffix === '' && labels.length + annotations.length === 0) return objects;
+
   return objects.map((object) => {
     const [old, { name }] = [fieldsOf(object.fields['metadata']), nameOf(object)];
     const names =
@@ -82,6 +87,7 @@ function withMetadata(objects: readonly GitDocument[], fields: Fields): readonly
         annotations: { ...fieldsOf(old['annotations']), ...Object.fromEntries(annotations) },
       }),
     };
+
     return withFields(object, { ...object.fields, metadata });
   });
 }

@@ -45,6 +45,7 @@ export class Kustomize {
     for (const file of [...files.keys(), ...(files.unreadable?.keys() ?? []), ...(files.deferred ?? [])])
       for (let path = file; path !== ''; path = folderOf(path))
         this.#folders.set(folderOf(path), (this.#folders.get(folderOf(path)) ?? new Set<string>()).add(path));
+
     for (const folder of this.#folders.keys()) {
       const file = KUSTOMIZATION_NAMES.map((name) => pathIn(folder, name)).find((path) => this.#isFile(path));
       if (file !== undefined) this.#kustomizations.set(folder, this.#readKustomization(file));
@@ -83,6 +84,7 @@ export class Kustomize {
         : [];
       return [key, Array.isArray(value) ? [...listField(own, key), ...entries] : value];
     });
+
     return settings.length === 0 ? this.build(folder) : this.#buildFolder(folder, Object.fromEntries(settings));
   }
 
@@ -96,6 +98,7 @@ export class Kustomize {
       .flatMap((entries) => [...entries])
       .filter((path) => this.#files.deferred?.has(path) !== true)
       .filter((path) => this.#isFile(path) && !included.has(path) && !this.#isKustomization(path));
+
     return [
       ...overlays.flatMap(([folder, { file }]) => this.build(folder).objects.map((one) => ({ ...one, through: file }))),
       ...others.flatMap((file) => this.build(file).objects),
@@ -114,11 +117,13 @@ export class Kustomize {
   #readKustomization(file: string): GitDocument {
     const { values, unreadable } = valuesOfFile(this.#files, file) ?? { values: {} };
     if (unreadable === undefined) return { file, fields: values };
+
     for (const problem of unreadable) this.problems.add(problem);
     const beside = [...(this.#folders.get(folderOf(file)) ?? [])].map((path) => `/${path}`);
     const words = sketchOf(this.#files, file)
       ?.replaceAll(/#.*/g, '')
       .match(/[\w.][\w./-]*/g);
+
     return { file, fields: { resources: [...new Set(words ?? beside)] }, unreadable };
   }
 
@@ -135,6 +140,7 @@ export class Kustomize {
       this.#noteCycle(folder);
       return base;
     }
+
     this.#enter(folder);
     try {
       const written = this.#kustomizations.get(folder);
@@ -154,6 +160,7 @@ export class Kustomize {
         throw new IchorError('invalid-input', `${kustomization.file} builds more than ${MAX_BUILT} objects`, {
           hint: 'Look for overlays that include a base several times.',
         });
+
       return this.#apply(kustomization, { objects, files: written === undefined ? files : [written.file, ...files] });
     } finally {
       this.#open.delete(folder);
@@ -179,6 +186,7 @@ export class Kustomize {
         hint: 'Use fewer levels, and include each component once.',
       });
     }
+
     this.#open.add(folder);
   }
 
@@ -187,6 +195,7 @@ export class Kustomize {
     const objects = withGenerated(resources.objects, kustomization, this.#files);
     const inputFiles = objects.flatMap((one) => Object.values(one.dataFiles ?? {}));
     let built: Built = { objects, files: resources.files };
+
     for (const component of listField(fields, 'components').map(String)) {
       const [folder] = pathsIn(folderOf(file), [component]);
       const missing = { unknown: [`the component ${component.replace(/\/\/[^/]*@/, '//')}`] };
@@ -195,6 +204,7 @@ export class Kustomize {
           ? this.#buildFolder(folder, {}, built)
           : { ...built, objects: built.objects.map((one) => withDoubts(one, missing)) };
     }
+
     const changed = transformed(built.objects, kustomization, this.#inputsOf(file, inputFiles));
     return {
       objects: unreadable === undefined ? changed : changed.map((one) => withDoubts(one, { unreadable })),
@@ -208,13 +218,16 @@ export class Kustomize {
       const [file = path] = pathsIn(folderOf(owner), [path]);
       used.push(file);
       if (!this.#isFile(file)) return { changes: [], unknown: [`the file ${file}`] };
+
       const { values, problem: mistake } = this.#parsePatch(file, sketchOf(this.#files, file) ?? '');
       const problem = this.#files.unreadable?.get(file)?.problem ?? mistake;
       if (problem === undefined) return { changes: values };
+
       this.problems.add(problem);
       // A patch that does not show whom it is for may be for any object.
       const { objects } = objectsOfFile(this.#files, file);
       const showsNames = objects.every((one) => nameOf(one).name !== '');
+
       return { changes: showsNames ? objects.map(({ fields }) => fields) : [], unreadable: [problem] };
     };
     return {
@@ -238,11 +251,13 @@ export class Kustomize {
     const key = `${file}\n${text}`;
     let parsed = this.#parsedPatches.get(key);
     if (parsed !== undefined) return parsed;
+
     parsed = parseText(file, text, KUSTOMIZE_YAML);
     // Kustomize reads JSON operations with Helm's parser.
     if (parsed.values.some(Array.isArray)) parsed = parseText(file, text, HELM_YAML);
     parsed = { ...parsed, values: parsed.values.filter((value) => value !== null && value !== undefined) };
     this.#parsedPatches.set(key, parsed);
+
     return parsed;
   }
 }

@@ -27,6 +27,7 @@ export function listedPaths({ file, fields }: GitDocument): readonly ListedPath[
     .map(fieldsOf)
     .flatMap((generator) => [...listField(generator, 'files'), ...listField(generator, 'envs')])
     .map((entry) => String(entry).replace(/^[^=]*=/, ''));
+
   return [
     ...local('resource', listed('resources', 'bases', 'components')),
     ...local('patch', [...patches, ...listed('patchesStrategicMerge', 'configurations')]),

@@ -16,36 +16,44 @@ export function findNamedChart(wanted: GitReference, repository: RepositoryChart
   const { name, namespace } = wanted;
   const [unreadable] = unreadableFilesOf(wanted, repository);
   const all = chartsNamed(wanted, repository);
+
   if (unreadable !== undefined)
     fail(
       `${all.length > 0 ? 'a file that it needs in Git' : 'it may be in a file that'} cannot be read: ${unreadableText(unreadable)}`,
       unreadable.hint,
     );
+
   // A wrapper chart may have several dependencies.
   const namesakes = all.filter(({ source }) => lastPathSegment(source.chart) === name);
   const isOnePlace = new Set(all.map(({ place }) => place)).size === 1;
   const [found, second] = isOnePlace && namesakes.length > 0 ? namesakes : all;
   const [elsewhere] = found === undefined ? chartsNamed({ name }, repository) : [];
+
   if (elsewhere !== undefined)
     fail(
       `Git has ${name} in the namespace ${elsewhere.source.namespace}, not in ${namespace} (${elsewhere.place})`,
       'Correct the namespace of the item, or that of the release.',
     );
+
   if (found === undefined)
     fail(
       `Git has no HelmRelease or Application ${[namespace, name].filter(Boolean).join('/')} with a chart`,
       'Correct the name, remove the item from its list, or give it a `chart`.',
     );
+
   if (second !== undefined)
     fail(
       `Git has several charts for ${name}: ${all.map((one) => `${lastPathSegment(one.source.chart)} in ${placeAmong(one, all)}`).join(', ')}`,
       'Give the item a `namespace` or a `chart`, or set `path` under `gitops`.',
     );
+
   const chart = { ...found, source: { ...found.source, values: merge(found.source.values, wanted.values ?? {}) } };
   // CRDs hardly depend on values, and the GitOps tool applies them again.
   if (onlyCrds && (chart.version !== undefined || chart.isFolder) && !chart.version?.includes('${')) return chart;
+
   const variables = openVariables(chart);
   const lacking = [...(wanted.values === undefined ? chart.unknown : []), ...variables];
+
   if (lacking.length > 0)
     fail(
       `${chart.place} needs ${lacking.join(', ')}, which Ichor cannot get from Git`,
@@ -53,6 +61,7 @@ export function findNamedChart(wanted: GitReference, repository: RepositoryChart
         ? "Check the name in the Kustomization's `postBuild`, and in the release or its patches. If a Secret sets it, list that file under `bootstrap.secrets`. The item's own `values` can override a value."
         : 'Give the item `values` that stand in until the first sync; `values: {}` installs it without a missing source of values. If a Secret has them, list its file under `bootstrap.secrets`.',
     );
+
   return chart;
 }
 
@@ -61,6 +70,7 @@ export function unreadableFilesOf(wanted: GitReference, repository: RepositoryCh
   const all = chartsNamed(wanted, repository);
   const own = all.flatMap(({ unreadable }) => unreadable ?? []);
   if (!all.every(hasUnknownForm)) return own;
+
   // The release, or the source that it names, may be in a file that cannot be read.
   const likely = repository.opaque.filter(({ file }) => file.includes(wanted.name));
   const suspects = likely.length > 0 ? likely : repository.opaque;
@@ -89,6 +99,7 @@ function openVariables({ place, source, version, unresolved = [] }: GitChart): r
     const name = /^\$\{(\w+)(?:\}|:?=|:-)/.exec(expression)?.[1];
     return name === undefined ? `the value of ${expression.slice(0, 60)}` : `the variable ${name}`;
   });
+
   return [
     ...new Set(names),
     ...(place.startsWith('ApplicationSet') && text.includes('{{') ? ['the parameters of its generator'] : []),

@@ -29,14 +29,17 @@ export function resolveDependencies(folder: string, files: GitFiles, values: Fie
   const [defaults, lockFile] = ['values.yaml', 'Chart.lock'].map((name) => valuesOfFile(files, pathIn(folder, name)));
   const all = merge(defaults?.values ?? {}, values);
   const locked = listField(lockFile?.values ?? {}, 'dependencies').filter(isRecord);
+
   return declaredDependencies(folder, files).flatMap((entry) => {
     const name = textField(entry, 'name');
     if (name === undefined || isDisabled(entry, all)) return [];
+
     const lock = locked.find((other) => other['name'] === name) ?? {};
     const version = textField(lock, 'version') ?? textField(entry, 'version');
     const repository = textField(entry, 'repository') ?? '';
     const own = fieldsOf(all[textField(entry, 'alias') ?? name]);
     const shared = fieldsOf(all['global']);
+
     return withDoubts<Dependency>(
       {
         chart: chartReference(name, repository),

@@ -146,5 +146,6 @@ function repositoryKey(url: string): string | undefined {
     .toLowerCase()
     .replace(/(\.git)?\/*$/, '')
     .split(/[/:]/);
+
   return parts.slice(-2).join('/');
 }

@@ -56,6 +56,7 @@ export interface ParsedFile {
 export function parseText(file: string, text: string, options: ValuesOptions, linesBefore = 0): ParsedFile {
   const { values, mistake, mayPassInGo } = readYamlValues(text, options);
   if (mistake === undefined) return { values };
+
   const { line, column, message, hint } = mistake;
   return {
     values,
@@ -148,6 +149,7 @@ function parseDocuments(files: GitFiles, file: string, kindOf: (text: string) =>
   const problems = undecoded === undefined ? [] : [undecoded];
   const documents: WrittenDocument[] = [];
   let linesBefore = 0;
+
   for (const part of (sketchOf(files, file) ?? '').split(DOCUMENT_START)) {
     const kind = kindOf(part);
     if (kind !== undefined) {
@@ -162,8 +164,10 @@ function parseDocuments(files: GitFiles, file: string, kindOf: (text: string) =>
       for (const fields of kind === 'List' ? found.flatMap((one) => listField(one, 'items').filter(isRecord)) : found)
         objects.push({ file, fields, ...(mistake && { unreadable: [mistake] }) });
     }
+
     linesBefore += part.split('\n').length - 1;
   }
+
   return { objects, problems, documents };
 }
 
@@ -176,6 +180,7 @@ function outlineOf(kind: string, text: string): Fields {
   const valueOf = (key: string, within: string): string | undefined =>
     new RegExp(String.raw`(?:^|[\s{,"])${key}["']?\s{0,9}:\s{0,9}(?:&\S+\s)?["']?([\w.][^\s"',}]*)`).exec(within)?.[1];
   const metadata = text.slice(Math.max(text.search(/\bmetadata\b/), 0));
+
   return {
     apiVersion: valueOf('apiVersion', text),
     kind,

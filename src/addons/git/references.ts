@@ -30,6 +30,7 @@ export class References {
     let found: readonly GitDocument[] = this.#byName.get(`${kind}/${name}`) ?? [];
     if (reference['optional'] === true)
       found = found.filter((one) => isSupplied(one) || (isOwn(one) && mayBeThere(one)));
+
     // The chain's decrypted Secret stands in for its encrypted copies.
     if (found.some(isSupplied)) found = found.filter((one) => isSupplied(one) || !('sops' in one.fields));
     const scores: readonly ((one: GitDocument) => number)[] = [
@@ -44,6 +45,7 @@ export class References {
     for (const score of scores) if (found.length > 1) found = best(found, score);
     const [first] = found;
     if (first === undefined || found.length === 1) return first;
+
     const isClear = new Set(found.map(contentOf)).size === 1;
     return withDoubts(
       first,

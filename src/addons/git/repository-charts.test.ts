@@ -36,6 +36,7 @@ function chartOf(changes: Record<string, object>, path?: string) {
     }),
     ...withRef({ tag: '1.0.0' }),
   };
+
   for (const name of ['main', 'staging']) {
     files[`clusters/${name}/apps.yaml`] = sync('apps', { path: `./apps/${name}`, postBuild });
     files[`clusters/${name}/settings.yaml`] = {
@@ -45,6 +46,7 @@ function chartOf(changes: Record<string, object>, path?: string) {
     };
     files[`apps/${name}/kustomization.yaml`] = overlay();
   }
+
   const texts = new Map(Object.entries({ ...files, ...changes }).map(([file, value]) => [file, stringify(value)]));
   const found = findNamedChart({ name: 'net' }, readRepositoryCharts(texts, [], { path }));
   return { version: found.version, ...found.source.values };

@@ -46,6 +46,7 @@ export function readRepositoryCharts(
   const named = documents.filter((one) => nameOf(one).name !== '');
   const outlined = new Set(named.flatMap(({ unreadable }) => unreadable ?? []));
   const problems = [...kustomize.problems];
+
   return {
     charts: [
       ...argoCharts(documents, files),
@@ -65,11 +66,13 @@ export function readRepositoryCharts(
 function withNamespace(document: GitDocument, { kustomizations }: Kustomize): GitDocument {
   const { file, fields } = document;
   if (fields['kind'] !== 'HelmRelease' || nameOf(document).namespace !== undefined) return document;
+
   for (let path = file; path !== ''; path = folderOf(path)) {
     const namespace = textField(kustomizations.get(folderOf(path))?.fields ?? {}, 'namespace');
     if (namespace !== undefined)
       return { ...document, fields: { ...fields, metadata: { ...fieldsOf(fields['metadata']), namespace } } };
   }
+
   return document;
 }
 
@@ -78,10 +81,12 @@ export function chartsOfCluster(charts: readonly GitChart[]): readonly GitChart[
   const own = charts.filter(({ isForeign }) => isForeign === undefined);
   // A repository may declare the same chart twice, for example again in a bootstrap folder.
   const distinct = new Map<string, GitChart>();
+
   for (const chart of withoutStubs(own.length > 0 ? own : charts)) {
     const key = JSON.stringify([chart.version, chart.source, chart.unknown, chart.unreadable]);
     if (!distinct.has(key)) distinct.set(key, chart);
   }
+
   return [...distinct.values()];
 }
 
@@ -104,6 +109,7 @@ export function generatorsOf(name: string, { deployed }: RepositoryCharts): read
 /** A release under `dependsOn` is only awaited. A template may take the name from the set's inputs. */
 function mayGenerate(manifest: string, name: string): boolean {
   if (!/^kind: ResourceSet\b/m.test(manifest)) return false;
+
   const [parsed] = documentsOf('', manifest);
   const text =
     parsed === undefined
@@ -112,6 +118,7 @@ function mayGenerate(manifest: string, name: string): boolean {
           if (key === 'dependsOn') return undefined;
           return key === 'resourcesTemplate' ? String(value).replaceAll(DEPENDS_ON, '') : value;
         });
+
   return text.includes('HelmRelease') && text.includes(name);
 }
 

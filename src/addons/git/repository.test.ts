@@ -77,12 +77,14 @@ async function serve(password: string): Promise<{ readonly port: number; close()
 test('the password is passed to git, and a wrong password never appears in the error', async () => {
   const server = await serve('s3cret');
   const order = { repo: `http://127.0.0.1:${server.port}/ops/.git`, revision: 'main', env, username: 'home' };
+
   try {
     const files = await fetchRepository({ ...order, password: 's3cret' }, signal);
     expect(files.get('apps/cilium.yaml')).toBe('version: 2\n');
     const refused = await fetchRepository({ ...order, password: 'wrong-one' }, signal).catch(String);
     expect(refused).toMatch(/git could not fetch http.*Authentication failed/);
     expect(refused).not.toContain('wrong-one');
+
     const inAddress = { ...order, repo: order.repo.replace('//', '//home:wrong-one@') };
     expect(await fetchRepository(inAddress, signal).catch(String)).not.toContain('wrong-one');
   } finally {
@@ -102,6 +104,7 @@ test("in an isolated fetch, the user's own login does not hide a wrong password"
     username: 'home',
     password: 'wrong-one',
   };
+
   try {
     expect((await fetchRepository(order, signal)).has('apps/cilium.yaml')).toBe(true);
     await expect(fetchRepository({ ...order, isIsolated: true }, signal)).rejects.toThrow('Authentication failed');

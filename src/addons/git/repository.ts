@@ -51,9 +51,11 @@ export async function readCheckout(
     const entries = readdirSync(join(folder, parent), { withFileTypes: true });
     // A submodule that was not cloned is an empty folder.
     if (entries.length === 0) paths.push(parent);
+
     for (const entry of entries) {
       const path = pathIn(parent, entry.name);
       if (ignored.has(path) || entry.name === '.git' || entry.name === 'node_modules') continue;
+
       try {
         if (entry.isDirectory()) list(path);
         else paths.push(path);
@@ -63,6 +65,7 @@ export async function readCheckout(
       }
     }
   };
+
   try {
     list('');
   } catch (reason) {
@@ -70,6 +73,7 @@ export async function readCheckout(
       hint: 'The path is relative to the cluster file.',
     });
   }
+
   const texts = paths.filter((path) => /\.(?:ya?ml|json)$|(?:^|\/)(?:Chart\.lock|Kustomization)$/.test(path));
   const read = (some: readonly string[]): GitFiles => readGitFiles(folder, some);
   return Object.assign(isTemporary ? read(texts) : readOnDemand(folder, texts, read), { paths });
@@ -79,6 +83,7 @@ export async function readCheckout(
 export function readGitFiles(folder: string, paths: readonly string[]): GitFiles {
   const files = new Map<string, string>();
   const unreadable = new Map<string, UndecodedFile>();
+
   for (const file of paths) {
     let bytes: Uint8Array | undefined;
     try {
@@ -88,7 +93,9 @@ export function readGitFiles(folder: string, paths: readonly string[]): GitFiles
         throw new IchorError('invalid-input', 'it is a symbolic link, which Ichor does not follow', {
           hint: 'Replace the link by the file.',
         });
+
       if (entry?.isFile() !== true) continue;
+
       bytes = readFileBytes(join(folder, file), 'it');
       files.set(file, decodeText(bytes, 'it'));
     } catch (reason) {
@@ -105,12 +112,14 @@ export function readGitFiles(folder: string, paths: readonly string[]): GitFiles
       unreadable.set(file, { problem, ...optional('sketch', sketch) });
     }
   }
+
   return unreadable.size === 0 ? files : Object.assign(files, { unreadable });
 }
 
 export async function fetchRepository(options: GitFetchOptions, signal: AbortSignal): Promise<GitFiles> {
   const folder = await mkdtemp(join(tmpdir(), 'ichor-git-'));
   const agents: { end?: () => void } = {};
+
   try {
     const env = {
       ...(options.isIsolated === true ? isolated(options.env, folder) : options.env),
@@ -126,6 +135,7 @@ export async function fetchRepository(options: GitFetchOptions, signal: AbortSig
     await retryDownload(() => git('-C', tree, ...fetch), { clock: wallClock, signal: limit });
     await git('-C', tree, '-c', 'core.symlinks=false', 'checkout', '--quiet', '--detach', 'FETCH_HEAD');
     options.onCommit?.((await git('-C', tree, 'rev-parse', 'HEAD')).trim());
+
     return await readCheckout(tree, { isTemporary: true });
   } catch (reason) {
     signal.throwIfAborted();
@@ -157,6 +167,7 @@ export function passwordHelper({
   password,
 }: Pick<GitFetchOptions, 'username' | 'password'>): Readonly<Record<string, string>> {
   if (password === undefined) return {};
+
   const helper = '!f() { echo "username=$ICHOR_GIT_USER"; echo "password=$ICHOR_GIT_PASSWORD"; }; f';
   return {
     GIT_CONFIG_COUNT: '2',
@@ -187,9 +198,11 @@ async function sshSettings(
   if (knownHosts !== undefined) ssh.push(`-o "UserKnownHostsFile=${hosts}"`, '-o StrictHostKeyChecking=yes');
   const command = { GIT_SSH_COMMAND: ssh.join(' ') };
   if (sshKey === undefined) return command;
+
   const socket = join(folder, 'agent');
   const agent = spawn('ssh-agent', ['-D', '-a', socket], { env: { ...env }, stdio: ['ignore', 'pipe', 'ignore'] });
   agents.end = () => agent.kill();
+
   // ssh-agent prints its socket path once it is listening.
   await new Promise<void>((resolve, reject) => {
     agent.stdout.once('data', () => resolve());
@@ -198,5 +211,6 @@ async function sshSettings(
   });
   const own = { SSH_AUTH_SOCK: socket };
   await runProgram('ssh-add', ['-q', '-'], { env: { ...env, ...own }, signal, input: `${sshKey.trimEnd()}\n` });
+
   return { ...command, ...own };
 }

@@ -48,11 +48,13 @@ function noteSpellings(node: unknown, value: unknown): void {
   if (isSeq(node) && Array.isArray(value))
     for (const [index, item] of node.items.entries()) noteSpellings(item, value[index]);
   if (!isMap(node) || !isRecord(value)) return;
+
   const spellings = new Map<string, Spelling>();
   for (const { key, value: inner } of node.items) {
     const name = isScalar(key) ? String(key.value) : '';
     if (isScalar(inner)) spellings.set(name, inner.type !== 'PLAIN' || (inner.source ?? ''));
     else if (Object.hasOwn(value, name)) noteSpellings(inner, value[name]);
   }
+
   spelled(value, spellings);
 }

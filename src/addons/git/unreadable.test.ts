@@ -55,10 +55,12 @@ const DAMAGES: Readonly<Record<string, Uint8Array | string>> = {
 function checkout(changes: Readonly<Record<string, Uint8Array | string>> = {}): CommandFolder {
   const folder = new CommandFolder();
   onTestFinished(() => folder.remove());
+
   for (const [file, content] of Object.entries({ ...FILES, ...changes })) {
     mkdirSync(dirname(folder.path(file)), { recursive: true });
     writeFileSync(folder.path(file), content);
   }
+
   return folder;
 }
 

@@ -63,10 +63,12 @@ export async function renderChart(
       hasHooks ? '--skip-tests' : '--no-hooks',
       ...server,
     ] as const;
+
     // Helm reports an OCI pull before the first document.
     const output = (await helm({ args, source })).replace(/^(?:(?:Pulled|Digest): .*\n)+/, '');
     return readManifests(output, `chart ${source.chart}`);
   };
+
   // `crds/` is what `--include-crds` prints before the templates. `helm show crds` would add the CRDs of disabled subcharts.
   const all = await render('--include-crds');
   const hasCrds = all.some(({ kind }) => kind === 'CustomResourceDefinition');

@@ -24,11 +24,14 @@ export async function withLogin(command: HelmCommand, findLogin: FindChartLogin)
   const { chart = '', repository } = command.source ?? {};
   const address = repository ?? (chart.startsWith('oci://') ? chart : '');
   if (!URL.canParse(address)) return command;
+
   const url = new URL(address);
   const login = (await findLogin(url.host)) ?? loginIn(url);
   if (login === undefined) return command;
+
   url.username = '';
   url.password = '';
+
   // The chart is the third argument of every command that has one.
   const [verb, second = '', , ...flags] = command.args;
   if (repository === undefined) {
@@ -36,6 +39,7 @@ export async function withLogin(command: HelmCommand, findLogin: FindChartLogin)
     const text = JSON.stringify({ auths: { [url.host]: { auth } } });
     return { ...command, args: [verb, second, url.href, ...flags], login: { variable: 'HELM_REGISTRY_CONFIG', text } };
   }
+
   const text = JSON.stringify({ repositories: [{ name: REPOSITORY, url: url.href, ...login }] });
   return {
     ...command,

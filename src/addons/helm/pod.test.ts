@@ -54,6 +54,7 @@ test.each([
   expect(present.get('secrets')).toMatchObject({ data: { https_proxy: btoa(PROXY), 'site-ca.pem': btoa('CA') } });
   expect(JSON.stringify(present.get('pods'))).toMatch(/SSL_CERT_DIR.*"key":"https_proxy"/);
   expect(JSON.stringify(present.get('pods'))).not.toContain('canary');
+
   if (ending === 'the command is ended') person.abort();
   else await clock.advance(15 * 60_000);
 

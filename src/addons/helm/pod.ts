@@ -66,6 +66,7 @@ export function createPodHelm({ clock, image, readNodeFile, egressTo }: PodHelmO
       },
     };
     const deadline = monotonic(clock) + HELM_DEADLINE_MS;
+
     try {
       for (;;) {
         const outcome = await runProof(session.objects, proof, signal);
@@ -74,6 +75,7 @@ export function createPodHelm({ clock, image, readNodeFile, egressTo }: PodHelmO
         if (outcome.kind === 'failed') throw helmFailure(command, outcome.why);
         if (monotonic(clock) >= deadline)
           throw helmFailure(command, `Ichor waited ${renderDuration(HELM_DEADLINE_MS)} for ${outcome.waitingFor}`);
+
         await sleep(clock, PAUSE_MS, signal);
       }
     } finally {
@@ -133,6 +135,7 @@ function creationRounds(command: HelmCommand, pod: Manifest, port: number, egres
       { ...pod, metadata },
     ];
   };
+
   return [() => [expiringJob(pod, HELM_DEADLINE_MS)], owned];
 }
 
@@ -146,12 +149,14 @@ function helmPodManifest(command: HelmCommand, image: string, egress: PodEgress)
     // Go reads these folders in addition to the image's bundle of public CAs.
     ...(hasCa && { SSL_CERT_DIR: `/etc/ssl/certs:${CA_FOLDER}` }),
   };
+
   // A proxy's password stays out of the pod's spec. Go uses no proxy for localhost, so the API server needs no exception.
   const proxies = Object.keys(egress.proxyVariables).map((name) => ({
     name,
     valueFrom: { secretKeyRef: { name: NAME, key: name } },
   }));
   const caVolume = { name: 'ca', secret: { secretName: NAME, items: [{ key: CA_FILE, path: CA_FILE }] } };
+
   return testPod({
     name: NAME,
     image,

@@ -44,7 +44,9 @@ export function helmFailure(command: HelmCommand, output: string): IchorError {
     return new IchorError(code, message, {
       hint: 'Check the Jobs and events in the namespace of the release. Then run the same command again to finish the removal.',
     });
+
   if (changesCluster(command)) return new IchorError(code, message);
+
   return new IchorError('failed', message, {
     hint: 'The chart was not applied. Check the version and the values, and whether the repository can be reached. A login goes under `chartLogins`.',
   });
@@ -57,6 +59,7 @@ function withoutQuotedValues(output: string, values: Fields = {}): string {
     if (typeof value === 'string' && value.length >= 6 && mayNameSecret(key)) secrets.push(value);
     return value;
   });
+
   return secrets
     .reduce((rest, secret) => rest.replaceAll(secret, '…'), output)
     .replaceAll(/"(?:\{|map\[)(?:[^"\\]|\\.)*"/g, '"…"')

@@ -70,15 +70,18 @@ export function createHelm(options: HelmOptions): LocalHelm {
     const target = changesCluster(command) ? session?.target : undefined;
     const folder = await mkdtemp(join(tmpdir(), 'ichor-helm-'));
     let loginFile: CredentialsFile | undefined;
+
     try {
       const access = target && options.accessTo(target);
       const kubeconfig = join(folder, 'kubeconfig');
       await writeFile(kubeconfig, target && access ? kubeconfigFor(target, access) : '', { mode: 0o600 });
       const env = { ...environmentFor(options.env, access), KUBECONFIG: kubeconfig };
+
       if (command.login !== undefined) {
         loginFile = writeCredentialsFile(command.login.text, options);
         Object.assign(env, { [command.login.variable]: loginFile.path, HELM_REPOSITORY_CACHE: folder });
       }
+
       const users = { cwd: options.folder, env };
       return await inOwnSurroundings(command, users, folder, (place) => run(command, place, signal));
     } finally {
@@ -110,9 +113,11 @@ function environmentFor(env: Environment, access: ApiAccess | undefined): Enviro
     Object.entries(env).filter(([name]) => !/^HELM_(?:KUBE|DRIVER|NAMESPACE|DEBUG)/.test(name)),
   );
   if (access === undefined) return kept;
+
   const { socket, credentials, proxy } = access;
   const status = { clientCertificateData: credentials.certPem, clientKeyData: credentials.keyPem };
   const direct = [env['NO_PROXY'] || env['no_proxy'], socketKey(socket.host, socket.port)];
+
   return {
     ...kept,
     // A proxy URL with a password goes into the environment, to keep the password out of the kubeconfig file.
@@ -131,6 +136,7 @@ async function run(command: HelmCommand, place: Surroundings, signal: AbortSigna
   });
   const stop = (): void => void child.stdio[3]?.destroy();
   limit.addEventListener('abort', stop, { once: true });
+
   // If Helm exits without reading its values, stderr has the reason.
   child.stdin.on('error', () => undefined).end(kubernetesYaml(command.source?.values ?? {}));
   const [output, errors, status] = await Promise.all([
@@ -142,6 +148,7 @@ async function run(command: HelmCommand, place: Surroundings, signal: AbortSigna
   if (status === 0) return output;
   if (status !== NOT_FOUND)
     throw helmFailure(command, limit.aborted ? `it timed out after ${renderDuration(HELM_DEADLINE_MS)}` : errors);
+
   throw new IchorError(
     'not-found',
     `the chart ${command.source?.chart} needs Helm, and there is no \`helm\` on the PATH`,

@@ -77,11 +77,13 @@ export async function moveRecords(
   signal: AbortSignal,
 ): Promise<void> {
   if (from.namespace === namespace) return;
+
   for (const secret of await allRecords(server, from, signal)) {
     const { name, labels = {}, annotations = {} } = secret.metadata;
     const copy = { ...secret, metadata: { name, namespace, labels, annotations } };
     await server.apply(addressOf(copy), copy, { manager: HELM_MANAGER, force: true }, { signal });
   }
+
   await removeRecords(server, from, signal);
 }
 

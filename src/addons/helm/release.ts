@@ -54,6 +54,7 @@ export async function upgradeRelease(upgrade: Upgrade, run: HelmRun): Promise<vo
   const release = runningRevision(await readHelmHistory(server, place, { signal }));
   if (release?.status !== 'deployed' || !isIchorsRevision(release))
     throw new IchorError('failed', `Helm finished, but the release ${place.name} has no deployed revision ${revision}`);
+
   await restoreObjects(release, new Set([...claimed, ...upgrade.overwritten]), run);
   await moveRecords(server, place, chartRequest.storage ?? place.namespace, signal);
 }
@@ -77,6 +78,7 @@ async function prepareObjects(
     new Set(all.map(({ reference }) => objectKey(reference)));
   const [wanted, known] = [keysOf(upgrade.objects), keysOf(upgrade.former)];
   const claimed: string[] = [];
+
   for (const object of upgrade.objects) {
     const { address, live, reference } = await kinds.find(object.reference, { signal });
     if (address === undefined || live === undefined) continue;
@@ -84,9 +86,11 @@ async function prepareObjects(
       await claimObject(server, { address, live }, place, signal);
     if (!known.has(objectKey(reference))) claimed.push(objectKey(reference));
   }
+
   for (const { address, live, reference } of upgrade.former)
     if (address && live && NEVER_PRUNED.has(live.kind) && !wanted.has(objectKey(reference)))
       await server.merge(address, { metadata: { annotations: { 'helm.sh/resource-policy': 'keep' } } }, { signal });
+
   return claimed;
 }
 
@@ -101,16 +105,19 @@ async function recoverFailedRelease(chartRequest: ChartRequest, place: Namespace
   const history = await readHelmHistory(session.objects, place, { signal });
   const [latest, deployed] = [history.at(-1), history.findLast(({ status }) => status === 'deployed')];
   if (latest === undefined || latest === deployed) return;
+
   const info = map(latest.record, 'info');
   // Retrying a first install as an upgrade would run the wrong hooks.
   if (latest.revision === 1 || latest.status.startsWith('uninstall'))
     return removeRecords(session.objects, place, signal);
+
   if (latest.status !== 'failed')
     await changeRecord(session.objects, latest, { info: { ...info, status: 'failed' } }, signal);
   const isRetry =
     !isOtherVersion(latest.version, chartRequest.version) &&
     changedValues(latest.values, chartRequest.values).length === 0;
   if (deployed === undefined || isRetry || text(info, 'description')?.includes('pre-upgrade hooks') === true) return;
+
   // Roll back first. An upgrade starts from the last deployed revision, and would leave behind objects that the failed revision added.
   report(`Helm is rolling back the failed revision ${latest.revision} first`);
   await helm(rollbackCommand(place, deployed.revision), session, signal).catch((reason: unknown) => {
@@ -129,6 +136,7 @@ export async function restoreObjects(
   { session: { objects: server }, signal }: HelmRun,
 ): Promise<void> {
   if (keys.size === 0) return;
+
   const manifests = readManifests(release.manifest, `the Helm release ${release.name}`);
   for (const { address, live, applied, reference } of await findReleaseObjects(
     new KindResolver(server),
@@ -153,6 +161,7 @@ export async function uninstallRelease(
   const history = await readHelmHistory(server, storage, { signal });
   const latest = history.at(-1);
   if (latest === undefined) return [];
+
   const all = await findReleaseObjects(
     new KindResolver(server),
     history.flatMap(releaseOutline),
@@ -162,6 +171,7 @@ export async function uninstallRelease(
   const own = [...new Map(all.map((object) => [objectKey(object.reference), object])).values()].filter(
     ({ live }) => live !== undefined && isInRelease(live, latest),
   );
+
   // Helm deletes whatever its record lists, even a CRD, or an object that has another owner by now.
   const toDelete = own.filter(({ reference }) => !NEVER_PRUNED.has(reference.kind));
   const manifest = toDelete.map(({ applied }) => `---\n${JSON.stringify(applied)}\n`).join('');
@@ -171,5 +181,6 @@ export async function uninstallRelease(
   const hasCleanedUp = hooks.length > 0 && hooks.every((hook) => text(map(hook, 'last_run'), 'phase') === 'Succeeded');
   if (!hasCleanedUp) await announce?.();
   await helm(uninstallCommand(latest, !hasCleanedUp), session, signal);
+
   return own.filter((object) => !toDelete.includes(object)).map(({ reference }) => reference);
 }

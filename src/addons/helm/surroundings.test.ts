@@ -15,6 +15,7 @@ function template(place: { chart: string; repository?: string }, script: string)
   writeFileSync(folder.path('bin', 'helm'), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   const helm = createHelm({ env: { PATH: 'bin' }, folder: folder.path(), accessTo: () => expect.unreachable() });
   const source = { kind: 'chart', release: 'web', namespace: 'default', values: {}, ...place } as const;
+
   return helm({ args: ['template', 'web', place.chart], source }, undefined, new AbortController().signal);
 }
 

@@ -31,6 +31,7 @@ export async function inOwnSurroundings(
   if (command.login === undefined && (repository ?? chart).startsWith('oci://'))
     return fromRegistry(place, temporary, run);
   if (command.login !== undefined || !/^https?:/.test(repository ?? chart)) return run(place);
+
   // Helm searches the cached index of every listed repository for the chart's URL, and fails if one is missing.
   const noList = { HELM_REPOSITORY_CONFIG: join(temporary, 'repositories.yaml'), HELM_REPOSITORY_CACHE: temporary };
   try {
@@ -54,10 +55,12 @@ async function fromRegistry(
     return await run(place);
   } catch (reason) {
     if (!(reason instanceof IchorError) || !REGISTRY_REFUSES.test(reason.message)) throw reason;
+
     const config = join(temporary, 'config.json');
     // With no entry at all, Helm would ask the system's keychain.
     await writeFile(config, JSON.stringify({ auths: { 'none.invalid': {} } }));
     const env = { ...place.env, DOCKER_CONFIG: temporary, HELM_REGISTRY_CONFIG: config };
+
     return run({ ...place, env }).catch((second: unknown) => {
       if (!REGISTRY_REFUSES.test(messageOf(second))) throw second;
       const message = `${reason.message}. The registry refuses the chart both with this computer's stored logins and without them`;
@@ -72,6 +75,7 @@ async function fromRegistry(
 function awayFrom(chart: string, users: Surroundings, temporary: string): Surroundings {
   const namesake = join(users.cwd, chart);
   if (!existsSync(namesake)) return users;
+
   const env = { ...users.env };
   for (const [name, value] of Object.entries(env))
     if (value && PATH_VARIABLE.test(name))
@@ -79,6 +83,7 @@ function awayFrom(chart: string, users: Surroundings, temporary: string): Surrou
         .split(delimiter)
         .map((path) => resolve(users.cwd, path))
         .join(delimiter);
+
   const isFree = lstatSync(namesake).isDirectory() && !existsSync(join(namesake, chart));
   return { cwd: isFree ? namesake : temporary, env };
 }

@@ -38,8 +38,10 @@ export async function findMissingKey(used: readonly UsedKey[], source: KeySource
  */
 export async function tryKey(used: UsedKey, { bundle, cluster }: KeySource): Promise<KeyFit> {
   if (used.provider === 'kms') return 'untried';
+
   const fit = tryDecryptionKeys(used, encryptionKeysOf(bundle));
   if (fit === 'decrypts' || cluster === undefined) return fit;
+
   const keys = await renderKeys(cluster, bundle);
   const samples = new Set(secretsOf(cluster).map(sampleOf));
   const referenced = keys.filter(({ secret = '' }) => samples.has(secret));
@@ -86,10 +88,12 @@ export async function openArchivedKeys(
 ): Promise<KeySource | undefined> {
   const bundle = await openIncludedBundle(host, { files, bundle: manifest.bundle }, cluster);
   if (bundle === undefined || manifest.clusterFile === undefined) return bundle && { bundle, cluster: undefined };
+
   const readFile = (name: string): string | undefined => {
     const file = files.find(({ path, namedAs }) => namedAs === name || path === posix.normalize(name));
     return file && decodeText(file.content, name);
   };
+
   return { bundle, cluster: (await loadCluster({ path: manifest.clusterFile, readFile })).cluster };
 }
 
@@ -101,8 +105,10 @@ export async function openIncludedBundle(
 ): Promise<SecretsBundle | undefined> {
   const file = files.find(({ path }) => path === bundle);
   if (file === undefined) return undefined;
+
   const options = { path: `the backup's ${file.path}`, env: host.env, identities: identitiesOf(host, cluster) };
   const text = decodeText(file.content, options.path);
+
   // A vals reference can run commands, so resolve references only if the backup's bundle is identical to the operator's own.
   const own = cluster && bundleFile(host, cluster);
   const exec = own !== undefined && readTextFileIfThere(own.path) === text ? own.exec : undefined;

@@ -108,10 +108,12 @@ export async function openPlace(host: Host, named: string, cluster: Cluster | un
       hint: 'Specify a folder, or s3://BUCKET/PREFIX. Set the S3 endpoint in `backup.s3.endpoint` or AWS_ENDPOINT_URL.',
     });
   }
+
   const { endpoint, region } = resolveS3Store(cluster?.backup?.s3, host.env);
   const accessKeyId = await resolveS3Credential(host, cluster, 'accessKeyId');
   const secretAccessKey = await resolveS3Credential(host, cluster, 'secretAccessKey');
   const { createS3Place } = await import('../../backup/places/s3.ts');
+
   return createS3Place({
     ...address,
     endpoint: endpoint ?? `https://s3.${region}.amazonaws.com`,
@@ -126,15 +128,19 @@ export async function openPlace(host: Host, named: string, cluster: Cluster | un
 function readStoreCa({ cwd, env }: Host, cluster: Cluster | undefined): string | undefined {
   const path = cluster?.backup?.caFile ?? env['AWS_CA_BUNDLE'];
   if (!path) return undefined;
+
   const subject = `${cluster?.backup?.caFile === undefined ? 'AWS_CA_BUNDLE' : '`backup.s3.ca`'} ${path}`;
   const hint = "Specify a PEM file with the CA that signed the store's certificate.";
   let pem: string;
+
   try {
     pem = readTextFile(resolve(cwd, path), path);
   } catch (cause) {
     throw new IchorError('not-found', `${subject} cannot be read: ${describeFileError(cause)}`, { hint, cause });
   }
+
   if (pem.includes('-----BEGIN CERTIFICATE-----')) return pem;
+
   throw new IchorError('invalid-input', `${subject} has no PEM certificate`, { hint });
 }
 
@@ -152,9 +158,11 @@ async function resolveS3Credential(
     throw new IchorError('secret-unavailable', 'AWS_SESSION_TOKEN is set, but Ichor cannot use temporary credentials', {
       hint: 'Use an access key, or copy the backup with `aws s3 cp`.',
     });
+
   const value = host.env[S3_CREDENTIAL_VARIABLES[key]];
   host.redactor.add([value ?? '']);
   if (value) return value;
+
   throw new IchorError(
     'secret-unavailable',
     `there are no credentials for S3: ${S3_CREDENTIAL_VARIABLES[key]} is not set`,

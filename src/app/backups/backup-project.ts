@@ -19,6 +19,7 @@ export async function collectProject(host: Host, used: Cluster, withSecrets: boo
   const [folder, file] = [dirname(resolve(host.cwd, used.file)), basename(used.file)];
   const { cluster, named } = await reloadClusterFile(folder, file);
   if (cluster === undefined) return { files: [], notIncluded: [`${used.file}, which no longer loads`] };
+
   const { references, secrets, wanted: all } = listProjectFiles({ cluster, named }, folder, withSecrets);
   const { confinement } = host;
   const wanted = all.filter(
@@ -41,6 +42,7 @@ export async function collectProject(host: Host, used: Cluster, withSecrets: boo
         : `the programs of the gate ${gate.name}`,
     ),
   ];
+
   return {
     clusterFile: inArchive(file),
     bundle: withSecrets && existingPaths.includes(cluster.secrets) ? inArchive(cluster.secrets) : undefined,
@@ -78,6 +80,7 @@ function listProjectFiles(
     ...(withSecrets ? secrets : []),
     ...otherFiles(cluster, folder),
   ];
+
   return { references, secrets, wanted };
 }
 
@@ -109,6 +112,7 @@ function otherFiles(cluster: Cluster, folder: string): readonly string[] {
     return found?.isDirectory() === true ? below(path) : path;
   });
   const rules = ['', '..', '../..', '../../..'].map((up) => join(up, '.sops.yaml'));
+
   return [
     ...charts,
     ...fieldsNamed([cluster.network, cluster.gitops, cluster.features, cluster.bootstrap], 'manifests').flatMap(
@@ -128,9 +132,11 @@ function otherFiles(cluster: Cluster, folder: string): readonly string[] {
 /** Finds the files that match a manifest path with a `VERSION` placeholder. The version is unknown until install time. */
 function expandVersionPlaceholder(folder: string, path: string): readonly string[] {
   if (!path.includes('VERSION') || path.includes('://')) return [];
+
   const [start = '', ...rest] = join(path).split('VERSION');
   const above = dirname(`${start}x`);
   if (!existsSync(resolve(folder, above))) return [path];
+
   return readdirSync(resolve(folder, above), { recursive: rest.join('').includes(sep), encoding: 'utf8' })
     .map((name) => join(above, name))
     .filter(
@@ -151,9 +157,11 @@ function placeholdersIn(bundle: string): readonly SecretReference[] {
 function referencesIn(value: unknown, file: string): readonly SecretReference[] {
   if (Array.isArray(value)) return value.flatMap((item) => referencesIn(item, file));
   if (!isRecord(value)) return [];
+
   const { kind, name, path, key, command } = value;
   const written = { env: name, file: path, sops: `${String(path)}#${String(key)}`, exec: command };
   const parsed = Object.entries(written).find(([own]) => own === kind);
+
   // Parsed paths already include the cluster file's folder. Parsing them again changes nothing, since the file was loaded from its own folder.
   const found = parseSecretReference(parsed === undefined ? value : Object.fromEntries([parsed]), file);
   return found === undefined ? referencesIn(Object.values(value), file) : [found];

@@ -41,9 +41,11 @@ export async function writeKeptSecrets(
   await writeEncrypted(text, { ...options, fallback, ...(recipients && { recipients }) });
   const file = simulated === undefined ? named : path;
   if (simulated === undefined) await reportAccess(host, file);
+
   if (before !== undefined) await reportChangedKeys(host, file, before);
   else if (recipients === undefined && !hasRule)
     await warnOfDroppedKeys(host, file, await readFileKeys(host, cluster.secrets));
+
   return file;
 }
 
@@ -51,10 +53,12 @@ export async function writeKeptSecrets(
 async function reportChangedKeys(host: Host, file: string, before: KeyedFile): Promise<void> {
   const keys = (await readFileKeys(host, file))?.keys ?? [];
   const added = keys.filter((key) => !before.keys.includes(key));
+
   if (added.length > 0)
     host.say(
       `warning: ${file} is now also encrypted for ${added.join(', ')}\n  hint: If that is wrong, correct .sops.yaml, and run \`ichor secrets recipients\` on the file before you commit it.`,
     );
+
   await warnOfDroppedKeys(host, file, { ...before, file: 'its last version' });
   await reportRemainingAccess(
     host,

@@ -35,5 +35,6 @@ export async function listKnownBackups(
     return place ? backupsIn(await openPlace({ ...host, signal }, place, cluster), cluster.name) : [];
   };
   const lists = await Promise.all([listBackupsWithTimeout(host, cluster, environment), remembered().catch(() => [])]);
+
   return lists.flat().toSorted(newestFirst);
 }

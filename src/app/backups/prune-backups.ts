@@ -45,10 +45,12 @@ export async function pruneBackups(
     throw new IchorError('invalid-input', `${cluster.file} does not say which backups to keep`, {
       hint: 'Set `backup: { retention: { hourly: 24, daily: 7, weekly: 4 } }`, and adjust the numbers.',
     });
+
   const all = (await backupsIn(place, cluster.name)).filter(({ source }) => source !== 'automatic');
   const backups = all.filter(({ name, takenAt }) => name === verified || takenAt <= now + SKEW_MS);
   const futureBackups = all.filter((one) => !backups.includes(one)).map((one) => ({ ...one, keptAs: ['dated ahead'] }));
   if (backups.length === 0) return futureBackups;
+
   const pruned: PrunedBackup[] = [];
   // Prune each source separately: talos-backup's snapshots lack the files and the bundle, so they must not displace Ichor's backups.
   for (const source of new Set(backups.map((one) => one.source))) {
@@ -56,14 +58,17 @@ export async function pruneBackups(
     const bad = await leadingBadBackups(host, cluster, request, own);
     pruned.push(...bad, ...applyRetention(own.slice(bad.length), retention, verified));
   }
+
   if (!pruned.some(({ keptAs }) => keptAs.includes(NEWEST_GOOD)))
     throw new IchorError('failed', `no backup in ${place.locate()} is usable`, {
       hint: 'Nothing was deleted. Take a new backup with `ichor backup`.',
     });
+
   for (const [index, backup] of pruned.entries()) {
     if (backup.keptAs.length > 0 || isDryRun) continue;
     if (!(await removeBackup(place, backup))) pruned[index] = { ...backup, keptAs: ['locked'] };
   }
+
   return [...futureBackups, ...pruned.toSorted(newestFirst)];
 }
 
@@ -99,22 +104,28 @@ async function leadingBadBackups(
 ): Promise<readonly PrunedBackup[]> {
   const reading = { identities: identitiesOf(host, cluster), signal: host.signal };
   const bad: PrunedBackup[] = [];
+
   for (const backup of backups) {
     const { name, location } = backup;
     if (name === verified) break;
+
     const database = await requireIntactDatabase(openStoredDatabase(place, name, reading)).catch(damageMessageOrThrow);
     if (typeof database === 'string') {
       host.say(`warning: ${database}`);
       bad.push({ ...backup, keptAs: ['damaged'] });
       continue;
     }
+
     const missingKey = await findMissingKeyInBackup(host, database, cluster);
     if (missingKey === undefined && backup.isMissingKey !== true) break;
+
     bad.push({ ...backup, isMissingKey: true, keptAs: [KEY_MISSING] });
     if (missingKey === undefined) continue;
+
     host.say(`warning: ${location} ${missingKeyText(missingKey)}`);
     if (!isDryRun && backup.isMissingKey !== true) await markMissingKey(place, name, missingKey);
   }
+
   return bad;
 }
 

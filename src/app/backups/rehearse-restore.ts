@@ -30,6 +30,7 @@ export async function rehearseRestore(
   const { objects = {}, secretKeys, kubernetesCa } = inspection.contents;
   if (kubernetesCa === undefined && secretKeys.length === 0)
     throw new IchorError('invalid-input', `${file.path} is an etcd database, but not of a Kubernetes cluster`);
+
   const served = await loadIntoLocalEtcd(host, file, inspection);
   const used = secretKeys.map((key) => withServedSample(key, served));
   const keys = await chooseKeys(host, { path: file.path, archive: inspection.archive, used }, cluster);
@@ -40,6 +41,7 @@ export async function rehearseRestore(
   ];
   const decrypted: Rehearsal['decrypted'][number][] = [];
   if (keys === undefined) return { servedBy: served?.version, objects, decrypted, notChecked };
+
   for (const key of used) {
     const secret = key.sample.key.replace('/registry/secrets/', '');
     if ((await tryKey(key, keys)) === 'decrypts') decrypted.push({ secret, key: key.name, bundle: keys.name });
@@ -48,6 +50,7 @@ export async function rehearseRestore(
         `The Secrets encrypted with the ${key.provider === 'kms' ? 'KMS' : 'referenced key'} ${key.name} were not decrypted.`,
       );
   }
+
   return { servedBy: served?.version, objects, decrypted, notChecked };
 }
 
@@ -68,11 +71,13 @@ async function loadIntoLocalEtcd(
 ): Promise<EtcdTrialResult | undefined> {
   const program = findProgram(host, 'etcd');
   if (program === undefined) return undefined;
+
   const keys = inspection.contents.secretKeys.map(({ sample }) => sample.key);
   const trial = { program, chunks: file.read(), snapshot: inspection, keys, clock: wallClock, signal: host.signal };
   const served = await tryInEtcd(trial);
   const count = Object.values(inspection.contents.objects ?? {}).reduce((sum, one) => sum + one, 0);
   if (served.count === count) return served;
+
   throw new IchorError('failed', `etcd serves ${served.count} keys from ${file.path}, but the file has ${count}`, {
     hint: 'Do not rely on this backup. Take a new one with `ichor backup`.',
   });
@@ -97,6 +102,7 @@ async function chooseKeys(
     if (cluster !== undefined && hasBundle(host, cluster))
       yield { cluster, bundle: await openBundle(host, cluster), name: cluster.secrets };
   }
+
   let problem: string | undefined;
   for await (const source of candidates()) {
     const missing = await findMissingKey(used, source);
@@ -106,7 +112,9 @@ async function chooseKeys(
     }
     problem ??= `${source.name} has no key that decrypts the Secrets in ${path} (${missing})`;
   }
+
   if (problem === undefined) return undefined;
+
   throw new IchorError('failed', problem, {
     hint: 'A cluster restored with this bundle could not read any Secret. Put the bundle from the time of the backup beside the cluster file.',
   });

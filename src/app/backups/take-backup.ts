@@ -56,6 +56,7 @@ export async function takeBackup(
         hint: `Set \`backup: { recipients: [age1…] }\`, or run \`ichor secrets encrypt ${cluster.secrets}\`. --plaintext writes it unencrypted.`,
       },
     );
+
   const place = await openPlace(host, to ?? durableBackupLocation(cluster, environment), cluster);
   const write = await openBackupWriter({
     ...(await collectSettings(host, { cluster, environment, bundle }, true)),
@@ -78,6 +79,7 @@ export async function takeBackup(
   if (to !== undefined) await rememberPlace(host, cluster, environment, to);
   if (taken === undefined) throw new IchorError('internal', 'no backup was written');
   if (taken.manifest.missingKey === undefined) return taken;
+
   throw new MissingKeyError(location, cluster.secrets, taken.manifest.missingKey);
 }
 
@@ -105,8 +107,10 @@ export async function takeAutomaticCopy(
   const settings = await collectSettings(host, subject, isEncrypted && !isThrowaway);
   const { location, manifest } = await saveAutomaticCopy(snapshot, occasion, { ...settings, place, recipients });
   if (manifest.missingKey === undefined) return location;
+
   const error = new MissingKeyError(location, cluster.secrets, manifest.missingKey);
   if (occasion.isBeforeRecovery !== true) throw error;
+
   // Only warn: a restore may legitimately use the older bundle from its backup.
   host.say(`warning: ${error.message}. Keep the newer bundle if you may need that data.`);
   return location;
@@ -120,6 +124,7 @@ async function collectSettings(
 ): Promise<Omit<BackupSettings, 'place' | 'recipients' | 'nameAt'>> {
   const project = await collectProject(host, cluster, withSecrets);
   const source = { cluster, bundle: (await openIncludedBundle(host, project, cluster)) ?? bundle };
+
   return {
     cluster: cluster.name,
     project,

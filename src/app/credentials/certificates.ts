@@ -54,14 +54,17 @@ export async function clientExpiries(
 ): Promise<readonly Expiry[]> {
   const expiry = (name: string, secret: SecretName, place: string, encoded: string | undefined): readonly Expiry[] => {
     if (encoded === undefined || encoded === '') return [];
+
     const pem = decodePem(encoded);
     const cas = [secretIn(bundle, secret), bundle.ichor?.rotation?.next[secret]].flatMap((one) => one?.crt ?? []);
     const isFromBundle = cas.some((ca) => isIssuedBy(pem, decodePem(ca)));
+
     // A certificate from another CA counts as revoked only if the nodes confirm the bundle's CA. Otherwise it may be the valid certificate.
     const state = verified?.secrets.find((one) => one.name === secret)?.state;
     const isRevoked = !isFromBundle && (state === 'current' || state === 'in-rotation');
     const fix = `ichor ${name}${isRevoked ? ' --replace' : ''}`;
     const life = expiryStatus(pem, environment.clock.now(), NOTICE_MS);
+
     return [
       {
         name: `your ${name}`,
@@ -80,6 +83,7 @@ export async function clientExpiries(
   const kubeconfigs = texts.map((text): unknown => parse(text ?? '', { logLevel: 'silent' }));
   const contextName = talosContextName(config, cluster.name, decodePem(bundle.certs.os.crt));
   const userName = kubeUserName(kubeconfigs, cluster.name, decodePem(bundle.certs.k8s.crt));
+
   return [
     ...expiry('talosconfig', 'talos-ca', path, config?.contexts.get(contextName)?.crt),
     ...files.flatMap((file, index) => {
@@ -134,6 +138,7 @@ export async function watchedExpiries(
     const starts = observation.nodes.find(({ node }) => node === name)?.facts.starts;
     return ((starts && valueOf(starts))?.['kubelet'] ?? Infinity) < environment.clock.now() - MIN_UPTIME_TO_CHECK_MS;
   });
+
   return [
     ...bundleExpiries(way),
     // A client config that cannot be read is reported by `ichor check --live`, and must not hide the other certificates.

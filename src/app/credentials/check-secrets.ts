@@ -177,6 +177,7 @@ async function checkBundleFile({ cwd, env }: Host, file: string, { exec, identit
     loadRequiredBundle({ path: resolve(cwd, file), env, exec, identities }),
   );
   const plain = isEncrypted ? [] : warnings.map((message): Finding => ({ ...byRule('plaintext-bundle'), message }));
+
   return {
     findings: [...checkBundle(bundle, { now: wallClock.date() }), ...plain],
     secrets: knownSecretsIn(file, renderBundle(bundle)),

@@ -25,10 +25,12 @@ const LIST_FILE = ['--literal-pathspecs', 'ls-files', '-z', '--cached', '--other
 export async function clearSecretFindings(host: GitHost, cluster: Cluster): Promise<readonly Finding[]> {
   const encrypted = sopsFilesAmong(host.cwd, [...encryptableFilesOf(cluster), ...(await manifestsOf(host, cluster))]);
   const findings = [...bundleFindings(host, cluster), ...(await recipientFindings(host.cwd, encrypted))];
+
   for (const [index, { file }] of (cluster.bootstrap?.secrets ?? []).entries()) {
     const problem = await clearSecretProblem(host, file);
     if (problem !== undefined) findings.push(findingAt(cluster, problem, ['bootstrap', 'secrets', index]));
   }
+
   return markAccepted(cluster, findings);
 }
 
@@ -37,6 +39,7 @@ export async function clearSecretProblem(host: GitHost, file: string): Promise<F
   const names = [...new Set(readableSecrets(smallText(path)).flatMap(({ secret }) => secret ?? []))];
   const why = names.length === 0 ? undefined : await whyExposed(host, path);
   if (why === undefined) return undefined;
+
   return {
     ...byRule('bootstrap-secret-in-clear'),
     message: `${file} has the ${names.length === 1 ? 'Secret' : 'Secrets'} ${names.join(', ')} in the clear, and ${why}`,
@@ -58,11 +61,13 @@ function bundleFindings({ cwd }: GitHost, cluster: Cluster): readonly Finding[] 
   const text = smallText(resolve(cwd, cluster.secrets));
   const readable = isSopsText(text) ? readableSecrets(text) : [];
   if (readable.length === 0) return [];
+
   const problem = {
     ...byRule('plaintext-bundle'),
     message: falseEncryptionText(cluster.secrets, readable),
     hint: `Run \`ichor secrets encrypt ${shellWord(cluster.secrets)}\`. It repairs the file, and says what to rotate.`,
   };
+
   return [findingAt(cluster, problem, ['secrets'])];
 }
 
@@ -70,6 +75,7 @@ function bundleFindings({ cwd }: GitHost, cluster: Cluster): readonly Finding[] 
 async function whyExposed({ env: given, signal }: GitHost, path: string): Promise<string | undefined> {
   const folder = dirname(path);
   if (findRepositoryRoot(folder) === undefined) return undefined;
+
   // A hook sets these for the top of its own repository.
   const env = { ...given, GIT_DIR: undefined, GIT_WORK_TREE: undefined, GIT_INDEX_FILE: undefined };
   try {

@@ -42,6 +42,7 @@ export function replacementCheck(host: Host, target: ClientTarget, now: Date): R
         }),
       );
       const works = trials.some(({ after }) => after === 'accepted');
+
       // The old entry may point to another cluster. Losing access to that cluster is fine if the new credential works.
       const lost = trials.find(
         ({ before, after, isOwn }) => before === 'accepted' && (!works || (isOwn && after === 'refused')),
@@ -56,6 +57,7 @@ export function replacementCheck(host: Host, target: ClientTarget, now: Date): R
             hint: `${path} was not changed. Pull the current bundle. If the bundle is lost, \`ichor secrets import --from-node ADDRESS --to FILE --age RECIPIENT\` recovers it from a node, using a working talosconfig. For a second cluster, choose another file with --to.`,
           },
         );
+
       if (!works) host.say(`warning: the ${api} API does not answer, so the new credential was not verified`);
     },
   };
@@ -74,6 +76,7 @@ async function tryCredential(
   call: CredentialTestCall,
 ): Promise<CredentialTestResult> {
   if (credential === undefined) return 'unknown';
+
   const { ca, crt, key } = credential;
   try {
     await CALLS[api]({ caPem: decodePem(ca), certPem: decodePem(crt), keyPem: decodePem(key) }, call);

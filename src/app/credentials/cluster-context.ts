@@ -27,5 +27,6 @@ export function kubeUserName(configs: readonly unknown[], name: string, authorit
   const user = textAt(context, 'context', 'user');
   const hasCertificate = textAt(entry('users', user), 'user', 'client-certificate-data') !== undefined;
   const isOfCluster = ca !== undefined && isSameAuthority(decodePem(ca), authority);
+
   return user !== undefined && hasCertificate && isOfCluster ? user : `admin@${name}`;
 }

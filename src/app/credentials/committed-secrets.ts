@@ -35,5 +35,6 @@ function versionsIn(git: RunGit, commits: readonly string[]): readonly Readonly<
     return id === undefined ? [] : { id, file: fields[index + 1] ?? '' };
   });
   if (versions.length > MAX_VERSIONS) throw new Error('the history is too long');
+
   return versions;
 }

@@ -32,15 +32,18 @@ export async function defaultEncryption(
   const path = resolve(cwd, file);
   const isSecret = /\.ya?ml$/.test(file) && writtenObjects(smallText(path)).some(({ kind }) => kind === 'secret');
   if (given !== undefined && !isSecret) return { recipients: given };
+
   const cluster = existsSync(resolve(cwd, defaultFile(cwd))) ? (await loadFile(host)).cluster : undefined;
   const isInherited = cluster !== undefined && given === undefined;
   const owners = isInherited ? await bundleRecipients(host, cluster) : { recipients: given ?? [] };
   if (isInherited) onInherited(cluster.secrets);
   const isOpenedByIchor = cluster && encryptableFilesOf(cluster).some((one) => resolve(cwd, one) === path);
   if (!isSecret || isOpenedByIchor || namesOf(owners).length === 0) return owners;
+
   const flux = cluster && (await readFluxKey(host, cluster));
   const rules = await findRulesFile(path, readOptionalFile);
   if (flux === undefined) return { ...owners, ...(rules && { rule: SECRET_VALUES_RULE }) };
+
   const keys = given === undefined ? alsoFor(flux.recipients, owners) : owners;
   const hint = `Write a rule for it in .sops.yaml, with your key, Flux' public key and \`encrypted_regex: ${SECRET_VALUES_RULE.value}\`.`;
   if (rules !== undefined && given === undefined && flux.recipients.length === 0)
@@ -51,9 +54,11 @@ export async function defaultEncryption(
         hint: `Nothing was written. ${hint}`,
       },
     );
+
   if (!flux.recipients.some((key) => keys.recipients.includes(key)))
     host.say(
       `warning: no recipient of ${file} is known as Flux' key\n  hint: ${hint} Then run \`ichor secrets recipients ${shellWord(file)}\`.`,
     );
+
   return { ...keys, rule: SECRET_VALUES_RULE };
 }

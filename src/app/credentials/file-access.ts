@@ -17,10 +17,12 @@ import type { Host } from '../environment/host.ts';
 export async function reportAccess(host: Host, file: string, given?: readonly string[]): Promise<void> {
   const keyed = await reportRecipients(host, file, given);
   if (keyed === undefined) return;
+
   const { identities } = createSystemSources({ ...host, folder: host.cwd });
   const { keys, looked } = await identities();
   if ((await Promise.all(keys.map(recipientOf))).some((own) => keyed.keys.includes(own))) return;
   if (await decryptFile(resolve(host.cwd, file), identities).catch(() => undefined)) return;
+
   host.say(
     `warning: no key on this computer opens ${file}; it is encrypted for ${keyed.keys.join(', ')}\n  hint: Make sure that somebody has one of these keys before you rely on the file. If they are lost, replace them in .sops.yaml, and write the file again (docs/guide/secrets.md). Looked in: ${looked.join('; ')}.`,
   );

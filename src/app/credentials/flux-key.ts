@@ -25,6 +25,7 @@ export async function readFluxKey(host: Host, cluster: Cluster): Promise<FluxKey
     .map(({ file }) => file)
     .filter((file) => smallText(resolve(host.cwd, file)).includes('.agekey'));
   if (flux === undefined && files.length === 0) return undefined;
+
   const references = [flux?.ageKey ?? []].flat();
   const sources = { identities: identitiesOf(host, cluster) };
   const reads = [
@@ -33,6 +34,7 @@ export async function readFluxKey(host: Host, cluster: Cluster): Promise<FluxKey
   ];
   const texts = await Promise.all(reads.map((read) => read.catch(() => '')));
   const identities = texts.flatMap((text) => text.match(/^AGE-SECRET-KEY-\S+/gm) ?? []);
+
   return {
     places: [...references.map((one) => ('path' in one ? one.path : describeReference(one))), ...files],
     recipients: (await Promise.all(identities.map((one) => recipientOf(one).catch(() => [])))).flat(),

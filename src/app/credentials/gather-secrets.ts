@@ -62,6 +62,7 @@ export async function gatherSecrets(
     );
     if (credentials.length > 0) secrets.push({ file, key, credentials });
   }
+
   return { secrets: [...secrets, ...(await ownKeys(sources))], unread: [...unread] };
 }
 

@@ -114,8 +114,10 @@ function gapFinding(why: string): Finding {
 async function readHistory(host: Host, root: string, onPart: (part: BlobPart) => void): Promise<string | undefined> {
   const shallow = askGit(host, root, (git) => git('rev-parse', '--is-shallow-repository'));
   if (shallow.kind !== 'known') return shallow.why;
+
   const canFilter = askGit(host, root, (git) => git(...OBJECTS, ONLY_FILES, '--all', '--max-count=0')).kind === 'known';
   const place = { cwd: root, env: { ...host.env, ...LOCAL_GIT_VARIABLES }, signal: host.signal };
+
   try {
     const list = [...OBJECTS, ...(canFilter ? [ONLY_FILES] : []), '--all'];
     const missing = await readBlobs(place, { list, partBytes: PART_BYTES, onPart });

@@ -15,11 +15,13 @@ export function talosAccess(
   const names = [...new Set(written.map((role) => role.replace(/^os:/, '')))].toSorted();
   const roles = names.map((role) => `os:${role}`);
   const unknown = roles.find((role) => !known.includes(role));
+
   // A later Talos may have roles that this Ichor does not know.
   if (unknown !== undefined && !isNewerThanCatalogue(talos))
     throw new IchorError('invalid-input', `Talos ${talos} has no role "${unknown}"`, {
       hint: `Its roles: ${known.join(', ')}.`,
     });
+
   const user = names.join('+').replaceAll(':', '-');
   return { roles, context: user === 'admin' ? name : `${user}@${name}` };
 }
@@ -30,6 +32,7 @@ export function kubernetesSubject(
   named: string | undefined,
 ): KubeconfigOptions['subject'] {
   if (written === undefined && named === undefined) return undefined;
+
   const groups = [...new Set(written)].toSorted();
   // Without its colons, a group's name cannot turn into that of a built-in user.
   const user = named ?? groups.join('+').replaceAll(':', '-');
@@ -37,9 +40,11 @@ export function kubernetesSubject(
     throw new IchorError('invalid-input', '--group or --user has an empty name', {
       hint: "Name the group or user. For the admin's rights, leave both flags out.",
     });
+
   if (user === 'admin')
     throw new IchorError('invalid-input', 'a user named "admin" would replace the context of the admin', {
       hint: 'Choose another name with --user.',
     });
+
   return { user, groups };
 }

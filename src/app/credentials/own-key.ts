@@ -22,15 +22,18 @@ export async function ownRecipient(host: Host): Promise<string> {
     looked,
   } = await identitiesOf(host, undefined)();
   if (key !== undefined) return recipientOf(key);
+
   const file = keyFileOf({ env, platform: process.platform });
   const path = file && resolve(host.cwd, file);
   const unusable = new IchorError('secret-unavailable', `no usable age key was found in ${looked.join(', ')}`, {
     hint: 'Ichor never replaces a key. Repair the existing key, point SOPS_AGE_KEY_FILE to a new file, or pass a public key with --age.',
   });
   if (!path || existsSync(path) || env['SOPS_AGE_KEY'] || env['SOPS_AGE_KEY_CMD']) throw unusable;
+
   const { identity, recipient } = await generateIdentity();
   await makeFolder(dirname(path), { mode: 0o700, hint: 'Point SOPS_AGE_KEY_FILE to a writable path.' });
   if (!(await createPrivateFile(path, `# public key: ${recipient}\n${identity}\n`))) throw unusable;
+
   host.say(`Created an age key: ${path}. Back it up now: without it you lose access to the cluster.`);
   return recipient;
 }

@@ -55,6 +55,7 @@ export function addonSecretsOf(
 
     const kind = gitOpsCredentials(cluster).find((one) => isDeepStrictEqual(one.reference, reference))?.kind;
     if (kind === undefined) return resolver.resolve(reference);
+
     const value = await resolveCredential(resolver, kind, reference);
     host.redactor.add([value]);
     return value;
@@ -73,6 +74,7 @@ export async function learnClusterSecrets(
   resolver: SecretResolver = resolverOf(host, cluster),
 ): Promise<void> {
   if (informedRedactors(cluster).has(host.redactor)) return;
+
   const sources = systemSourcesOf(host, cluster);
   const learn = async (source: SecretSource): Promise<void> => {
     if (source.kind !== 'reference') await readManifestFile(host, source, sources);

@@ -10,16 +10,19 @@ import { clustersAmong, filesAround, smallText } from './surroundings.ts';
 /** Call it once `file` is written without the `removed` keys. */
 export async function reportRemainingAccess(host: Host, file: string, removed: readonly string[]): Promise<void> {
   if (removed.length === 0) return;
+
   const around = await filesAround(host, file);
   const { clusters, unread } = await clustersAmong(host, around);
   const rules: string[] = [];
   const others: string[] = [];
+
   for (const one of new Set([...around, ...clusters.flatMap(encryptableFilesOf)])) {
     const text = smallText(resolve(host.cwd, one));
     if (basename(one) === '.sops.yaml') {
       if (removed.some((key) => text.replaceAll(/(?:^|\s)#.*/g, '').includes(key))) rules.push(one);
     } else if (keysOfFile(text)?.keys.some((key) => removed.includes(key))) others.push(one);
   }
+
   const ways = [
     ...rules.map((one) => `a rule in ${one}: delete the key there`),
     ...(others.length > 0 ? [`${others.join(', ')}: run \`ichor secrets recipients FILE\` for each`] : []),
@@ -36,10 +39,12 @@ export async function reportRemainingAccess(host: Host, file: string, removed: r
 async function waysInto(host: Host, cluster: Cluster, removed: readonly string[]): Promise<readonly string[]> {
   const ways: string[] = [];
   const { places = [], recipients = [] } = (await readFluxKey(host, cluster)) ?? {};
+
   // Removing Flux' own key is a step of its replacement.
   if (places.length > 0 && !removed.every((key) => recipients.includes(key)))
     ways.push(`Flux' key in ${places.join(', ')}, if it could ever read that: replace Flux' key`);
   if (cluster.backup?.recipients?.some((key) => removed.includes(key)))
     ways.push(`\`backup.recipients\` of ${cluster.file}: delete the key there`);
+
   return ways;
 }

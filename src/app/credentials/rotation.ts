@@ -35,10 +35,12 @@ export async function prepareRotation(
   { rotates }: Pick<Operation, 'rotates'>,
 ): Promise<{ readonly bundle: SecretsBundle; readonly rotation?: PreparedRotation }> {
   if (rotates === undefined) return { bundle: stored };
+
   const { secret: request, dropsOld } = rotates;
   const pendingRequest = stored.ichor?.rotation?.request;
   if (pendingRequest !== undefined && (pendingRequest !== request || dropsOld))
     throw unfinishedRotation(pendingRequest, 'another rotation cannot begin');
+
   const names = SECRET_NAMES.filter((name) => request === 'all' || name === request);
   const generation = { now: wallClock.date(), random: host.random };
   const bundle =
@@ -50,6 +52,7 @@ export async function prepareRotation(
     generation.now,
   );
   const { copy, write } = await openBundleWriter(host, site, stored, bundle);
+
   return {
     bundle,
     rotation: {
@@ -93,6 +96,7 @@ async function openBundleWriter(
       : encryptAge(renderBundle(bundle), { recipients, armor: true });
   const copy = isEncrypted || recipients.length > 0 ? bundleCopyPath(site) : undefined;
   let written = stored;
+
   return {
     copy,
     async write(change) {
@@ -119,11 +123,13 @@ async function droppableKeys(
   const retired = bundle.ichor?.retired ?? [];
   const oldest = retired.length === 0 ? undefined : (await listBackups(host, cluster, environment)).at(-1);
   if (oldest === undefined) return retirementsOf(bundle);
+
   // Add a second of tolerance: backup names are accurate only to the second, and a rotation takes a backup right after it retires a key.
   const unneededKeyNames = retired
     .filter(({ until }) => until !== undefined && Date.parse(until) < oldest.takenAt + 1_000)
     .map(({ name }) => name);
   if (unneededKeyNames.length > 0) return retirementsOf(bundle).filter(({ id }) => unneededKeyNames.includes(id));
+
   throw new IchorError(
     'refused',
     `the backup ${oldest.location} from ${timeText(oldest.takenAt)} still needs an old Secrets encryption key`,

@@ -18,12 +18,14 @@ export async function readManifestFile(
   const text = readTextFile(resolve(cwd, file), file);
   const isEncrypted = isSopsText(text);
   const opened = isEncrypted ? await decryptSops(text, file, await identities()) : text;
+
   if (isEncrypted || kind === 'secrets')
     redactor.add(
       readManifests(opened, file)
         .flatMap(secretDataOf)
         .map((value) => Buffer.from(value, 'base64').toString()),
     );
+
   return opened;
 }
 

@@ -61,6 +61,7 @@ export async function backupRecipients(host: Host, cluster: Cluster): Promise<re
   const plain = await Promise.all(ofBundle.recipients.map(async (one) => ((await canEncryptFor([one])) ? one : [])));
   const all = [...new Set([...plain.flat(), ...(cluster.backup?.recipients ?? [])])];
   if (all.length > 0 || namesOf(ofBundle).length === 0) return all;
+
   throw new IchorError(
     'refused',
     `backups cannot be encrypted: they need a plain age key, and ${cluster.secrets} has only ${namesOf(ofBundle).join(', ')}`,
@@ -121,6 +122,7 @@ export async function openOrDraftBundle(
   protection?: BundleProtection,
 ): Promise<RunSecrets> {
   if (hasBundle(host, cluster)) return { bundle: await openBundle(host, cluster) };
+
   const draft = await draftBundle({
     path: bundlePath(host, cluster),
     now: wallClock.date(),
@@ -129,6 +131,7 @@ export async function openOrDraftBundle(
     content: { kind: 'new', talos: cluster.talos },
     ...(protection === undefined ? {} : { protection }),
   });
+
   return {
     bundle: draft.bundle,
     async keep() {
@@ -156,6 +159,7 @@ export async function issueCredentials(bundle: SecretsBundle, host: Host): Promi
 export function bundleFile(host: Host, cluster: Cluster): Omit<LoadBundleOptions, 'now'> {
   const { identities } = clusterSecretSources(host, cluster);
   let found: ReturnType<typeof identities> | undefined;
+
   return {
     path: bundlePath(host, cluster),
     exec: secretCommands(host, cluster),

@@ -40,6 +40,7 @@ export async function filesAround(host: Pick<Host, 'cwd' | 'env'>, file: string)
           ...readableYamlFiles(dirname(path), 0),
           ...marks.flatMap((one) => readableYamlFiles(dirname(one), DEPTH_WITHOUT_REPOSITORY)),
         ];
+
   return [...new Set([...marks, ...paths].map((one) => relative(cwd, one)))];
 }
 
@@ -50,6 +51,7 @@ export async function clustersAmong(
 ): Promise<{ readonly clusters: readonly Cluster[]; readonly unread: readonly string[] }> {
   const clusters: Cluster[] = [];
   const unread: string[] = [];
+
   for (const file of clusterFilesAmong(
     host.cwd,
     files.filter((one) => /\.ya?ml$/.test(one)),
@@ -60,6 +62,7 @@ export async function clustersAmong(
     if (loaded?.cluster === undefined) unread.push(file);
     else clusters.push(loaded.cluster);
   }
+
   return { clusters, unread };
 }
 

@@ -24,6 +24,7 @@ async function rulesFor(endpoints: readonly string[], options: { secrets?: typeo
     ...(options.ttlMs === undefined ? {} : { ttlMs: options.ttlMs }),
   });
   const config = { context: 'homelab', contexts: new Map([['homelab', context]]) };
+
   return checkTalosconfig({
     path: '~/.talos/config',
     config,

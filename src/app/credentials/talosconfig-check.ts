@@ -66,8 +66,10 @@ export function checkTalosconfig(check: TalosconfigCheck): readonly Finding[] {
       },
     ];
   }
+
   // A context under another name may have few endpoints and a short life on purpose.
   if (name !== cluster.name) return lifetimeFindings(check, name, context.crt, 0);
+
   return [
     ...authorityFindings(check, context.ca),
     ...endpointFindings(check, context.endpoints),
@@ -92,6 +94,7 @@ function endpointFindings({ cluster, path }: TalosconfigCheck, endpoints: readon
   const hosts = endpoints.map(endpointHost);
   const unknownHosts = hosts.filter((host) => host !== vip && !planes.some(({ ip }) => ip === host));
   const missing = planes.filter(({ ip }) => ip !== undefined && !hosts.includes(ip));
+
   // If a control plane has no address in the cluster file, an unknown endpoint may belong to it.
   const areAllKnown = planes.every(({ ip }) => ip !== undefined);
   const problems = [
@@ -104,6 +107,7 @@ function endpointFindings({ cluster, path }: TalosconfigCheck, endpoints: readon
     ...(missing.length > 0 ? [`${missing.map(({ name, ip }) => `${name} (${ip})`).join(', ')} is missing`] : []),
   ];
   if (problems.length === 0) return [];
+
   return [
     {
       ...byRule('talosconfig-endpoints'),
@@ -122,6 +126,7 @@ function lifetimeFindings(
   const { notAfter } = inspectCertificate(decodePem(crt));
   const remainingMs = notAfter.getTime() - now.getTime();
   if (remainingMs > noticeMs) return [];
+
   const when = notAfter.toISOString().slice(0, 10);
   return [
     {

@@ -48,6 +48,7 @@ export async function readTrackedFiles(
       cause,
     });
   });
+
   return { read, skipped: entries.length - read };
 }
 

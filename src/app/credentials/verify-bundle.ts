@@ -32,13 +32,16 @@ export async function verifyBundleOver(
     const { reached } = connection;
     if (connection.kind === 'closed')
       return { node: node.name, reached, facts: { bundleMatch: unread(connection.reached.why) } };
+
     const source = { session: connection.session, mode: connection.reached.kind, options: { signal }, bundle };
     const bundleMatch = await bundleMatchFact
       .bundleMatch({ ...source, wantedConfig: { config: render(node).config } })
       .catch((reason: unknown) => unread<never>(messageOf(reason)));
+
     return { node: node.name, reached, facts: { bundleMatch } };
   };
   const nodes = await Promise.all(controlPlanes(cluster).map(compare)).finally(() => reach.close());
   signal.throwIfAborted();
+
   return readBundleState({ cluster, findBundleCopy: () => newestBundleCopy(request) }, bundle, nodes);
 }

@@ -37,8 +37,10 @@ export async function findMissingChainItems(
   );
   const repository = repositoryToRead(cluster);
   if (repository === undefined || crds.length + releases.length === 0) return [];
+
   const { checkout } = repository;
   const { revisions = [] } = (server && (await readFirstSync(server, signal))) ?? {};
+
   // A checkout that is behind still has what Git has dropped, and lacks what Git has gained.
   if (checkout !== undefined && checkoutState(gitHistory(checkout), revisions).kind !== 'behind') {
     const files = await readRepository(repository, signal);
@@ -46,6 +48,7 @@ export async function findMissingChainItems(
     const missing = [...crds, ...releases].filter(({ name }) => charts !== undefined && !isNamedIn(charts, name));
     return described(cluster, missing, 'the checkout');
   }
+
   const deployed = server && revisions.length > 0 ? await readDeployedNames(server, signal) : undefined;
   // The chart of an item of `crds` need not be deployed.
   return described(
@@ -61,6 +64,7 @@ async function readDeployedNames(server: ObjectServer, signal: AbortSignal): Pro
   const charts = all.filter(({ kind }) => kind !== 'Kustomization');
   if (charts.length === 0 || all.some((one) => one.kind !== 'HelmRelease' && stateOf(one).kind !== 'current'))
     return undefined;
+
   // Kustomize can render a chart without any such object.
   const workloads = await listWorkloads(server, { signal });
   const instances = workloads.flatMap(({ metadata }) => metadata.labels?.['app.kubernetes.io/instance'] ?? []);

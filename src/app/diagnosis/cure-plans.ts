@@ -12,6 +12,7 @@ export type PlanApply = (flags: ApplyFlags) => Promise<Preview>;
 export async function withPlannedCures(evidence: Evidence, plan: PlanApply, signal: AbortSignal): Promise<Evidence> {
   const requests = requestedCures(evidence);
   if (requests.length === 0) return evidence;
+
   const previews = new Map<string, Promise<Preview>>();
   const planOnce: PlanApply = (flags) => {
     const key = JSON.stringify([flags.prunes, flags.nodes, flags.confirm]);
@@ -21,6 +22,7 @@ export async function withPlannedCures(evidence: Evidence, plan: PlanApply, sign
   };
   const plannedCures: Record<string, PlannedCure> = {};
   const failures = new Set<string>();
+
   for (const request of requests) {
     try {
       plannedCures[cureKey(request)] = await planCure(request, planOnce);
@@ -29,6 +31,7 @@ export async function withPlannedCures(evidence: Evidence, plan: PlanApply, sign
       failures.add(`the plan of a fix: ${messageOf(reason)}`);
     }
   }
+
   return { ...evidence, plannedCures, unread: [...evidence.unread, ...failures] };
 }
 
@@ -38,17 +41,21 @@ async function planCure({ settings, flags }: CureRequest, plan: PlanApply): Prom
   const { cure, needs, offers, covered, reachesOthers } = reviewCure({ settings, flags }, preview);
   const own = [...new Set(settings.map(({ node }) => node))];
   const narrows = flags.nodes === undefined && reachesOthers && own.length < preview.observation.nodes.length;
+
   // The nodes come first: a step may wait for a window only because another node's step does.
   if (narrows) return planCure({ settings, flags: { ...flags, nodes: own } }, plan);
+
   const withConsents = (more: readonly string[]): CureRequest => ({
     settings,
     flags: { ...flags, confirm: [...new Set([...flags.confirm, ...more])] },
   });
   if (needs.some((token) => !flags.confirm.includes(token))) return planCure(withConsents(needs), plan);
+
   // In an unhealthy cluster, a plan does not say which setting an offer is for. The plan with that consent does.
   for (const offer of offers) {
     const trial = withConsents([offer]);
     if (reviewCure(trial, await plan(trial.flags)).covered > covered) return planCure(trial, plan);
   }
+
   return cure;
 }

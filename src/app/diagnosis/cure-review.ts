@@ -61,6 +61,7 @@ export function reviewCure({ settings, flags }: CureRequest, preview: Preview): 
     (step) => isChange(step) && (isUpgrade(step) || !own.some((one) => one.step === step)),
   );
   const sent = fates.filter((one) => !isOwn(one) && one.step !== undefined && !isUpgrade(one.step));
+
   // A run plans again after a repair. A plan does not list the images of a Kubernetes upgrade that comes next.
   const later = [
     ...left.filter(({ confirm }) => confirm.every((token) => flags.confirm.includes(token))),
@@ -68,6 +69,7 @@ export function reviewCure({ settings, flags }: CureRequest, preview: Preview): 
   ].filter((one) => !isOwn(one) && (isOfImage(one) || !needsPrune(one)));
   const obstacle = obstacleOf(plan, own, left.filter(isOwn));
   const disturbs = steps.some((step) => step.impact !== 'live' || traitsOf(step).addon?.isUpdate === true);
+
   return {
     cure: {
       flags,
@@ -95,6 +97,7 @@ function fatesOf({ observation, plan: { steps, held = [] } }: Preview): readonly
   return observation.nodes.flatMap(({ node, facts }) => {
     const config = valueOf(facts.config);
     if (config === undefined) return [];
+
     return config.differences
       .filter(({ isInert }) => isInert !== true)
       .map((one) => {
@@ -125,9 +128,11 @@ function leftBy({ observation, plan }: Preview): readonly Left[] {
 function obstacleOf(plan: Plan, own: readonly Fate[], [left]: readonly Left[]): string | undefined {
   const refusal = refusalOf(plan);
   if (refusal !== undefined) return `That run would be refused: ${refusal.message}`;
+
   const open = openConsents(plan, 'required');
   if (open.length > 0) return `That run also needs your consent to ${consentTokens(open).join(', ')}`;
   if (left !== undefined) return `Its plan leaves \`${settingName(left)}\` on ${left.node} for now: ${left.why}`;
+
   const isDone = own.length > 0 && own.every(({ step }) => step !== undefined);
   return isDone ? undefined : 'Its plan has no step for that setting';
 }

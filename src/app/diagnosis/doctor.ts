@@ -82,10 +82,12 @@ export async function examine(
     await hideVariablesInLogs(host, gathered, bundle, lifecycle.sessions.kubernetes()?.objects);
     const costed = await withWipeCosts(gathered, observation, lifecycle.sessions.kubernetes(), host.signal);
     const traced = await withOrigins(costed, { cluster, bundle, sessions: lifecycle.sessions }, host.signal);
+
     return isDuringRun || !hasFile
       ? traced
       : withChainItems(host, cluster, traced, lifecycle.sessions.kubernetes()?.objects);
   });
+
   return planCures(host, { cluster, environment, at, bundle, silences, isDuringRun }, examined);
 }
 
@@ -123,6 +125,7 @@ export async function planCures(
   evidence: Evidence,
 ): Promise<Evidence> {
   if (cluster.running !== undefined) return evidence;
+
   const deadline = withDeadline(environment.clock, isDuringRun ? PLANS_MS.duringRun : PLANS_MS.alone, host.signal);
   const quiet = { ...host, signal: deadline.signal, say() {} };
   const session = { cluster, environment, at, bundle, silences, command: 'ichor plan', isJournaled: false };
@@ -130,6 +133,7 @@ export async function planCures(
     withLifecycle(quiet, { ...session, configs: 'checked', prunes, confirmed: confirm }, (lifecycle) =>
       lifecycle.plan(nodes === undefined ? {} : { nodes: new Set(nodes) }, deadline.signal),
     );
+
   try {
     return await withPlannedCures(evidence, plan, host.signal);
   } finally {

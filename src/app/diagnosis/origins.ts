@@ -38,6 +38,7 @@ export async function withOrigins(evidence: Evidence, sources: Sources, signal: 
     return { ...node, wanted: { ...node.wanted, settings: fileSettings(spec, own, sources) } };
   });
   const traced = { ...evidence, nodes };
+
   return questions.some(({ readsObjects }) => readsObjects) ? withEditedObjects(traced, sources, signal) : traced;
 }
 
@@ -57,6 +58,7 @@ function fileSettings(
           where: `${one.where.file}:${one.where.line}`,
         }))
       : runningSettings(node, running ?? '');
+
   return settings.flatMap(({ value, where, ...place }) => {
     const asking = questions.filter(({ patterns }) =>
       patterns.some((pattern) => overlapsSetting(place, pathOf(pattern))),
@@ -64,6 +66,7 @@ function fileSettings(
     const hasSecret = samples.some((sample) => value.includes(sample));
     const isManifest = isInlineManifest(place) && questions.some(({ readsManifests }) => readsManifests);
     if (asking.length === 0 && !hasSecret && !isManifest) return [];
+
     return {
       ...place,
       where,
@@ -89,6 +92,7 @@ function runningSettings(node: NodeSpec, config: string) {
         .slice(1);
       const firstEntry = keys.findIndex((key) => typeof key === 'number');
       const steps = (firstEntry < 0 ? keys : keys.slice(0, firstEntry)).map(String);
+
       return isDefault(settingId(document, steps)) ? [] : { document, path, value, where: node.name };
     });
   });
@@ -116,6 +120,7 @@ async function withEditedObjects(evidence: Evidence, { sessions }: Sources, sign
   const plane = controlPlaneEvidence(evidence).find(isUp);
   const session = plane && (await sessions.talos(plane.name, signal));
   if (server === undefined || session === undefined) return evidence;
+
   try {
     const edited = await readEditedObjects(session, server, { signal, timeoutMs: CALL_MS });
     return { ...evidence, changedObjects: [...(evidence.changedObjects ?? []), ...edited] };

@@ -62,6 +62,7 @@ export async function openRunningCluster(host: Host, request: RunningRequest): P
   setMaxListeners(0, plain.signal);
   host.redactor.add([context.key]);
   const diagnosis = diagnosisAccess(plain, silences);
+
   try {
     const survey = await surveyCluster({ ...plain, diagnosis });
     for (const text of new Set(survey.nodes.flatMap((node) => [node.text, node.storedText])))
@@ -74,6 +75,7 @@ export async function openRunningCluster(host: Host, request: RunningRequest): P
     const cluster = await modelOf(survey, { flags, unread: isDirect ? [] : [THROUGH_ENDPOINT] });
     host.redactor.keepReadable([...publicNamesOf(host, cluster), ...flags]);
     if (isDirect) return { cluster, bundle, environment, silences };
+
     silences.clear();
     return {
       cluster,
@@ -111,14 +113,17 @@ function diagnosisAccess(access: ClusterAccess, silences: Silences): DiagnosisAc
         () => undefined,
         (reason: unknown) => (isTalosError(reason) ? reason.message : Promise.reject(reason)),
       );
+
     const request = { connector, credentials, silences, name: target.host, address: target.host };
     const result = await (via === undefined
       ? connectToMachine(request, signal)
       : connectViaControlPlane(request, via, signal));
     if (result.kind === 'closed') return result.reached.why;
+
     result.session.close();
     return result.mode === 'secure' ? undefined : `${target.host} is in maintenance mode`;
   };
+
   return {
     timeoutMs: FIRST_ANSWER_MS,
     async firstAnswering(targets, via) {
@@ -132,6 +137,7 @@ function diagnosisAccess(access: ClusterAccess, silences: Silences): DiagnosisAc
             () => undefined,
           );
       });
+
       return Promise.race([first, Promise.all(answers).then((reasons) => [...new Set(reasons)].join('; '))]);
     },
   };
@@ -148,6 +154,7 @@ function throughEndpoint(
   const secure: TalosConnector['secure'] = (target, credentials) => direct.secure(target, credentials, { via });
   const own = new Set(cluster.nodes.map(wantedIp));
   const { host, port } = cluster.endpoint;
+
   return {
     ...environment,
     ports: {

@@ -16,10 +16,12 @@ export async function withWipeCosts(
   signal: AbortSignal,
 ): Promise<Evidence> {
   if (session === undefined || evidence.kubernetes === undefined) return evidence;
+
   const failing = findProblems(evidence).flatMap(([{ rule, renews = rule.renews, node }]) =>
     renews === undefined ? [] : [node],
   );
   if (failing.length === 0) return evidence;
+
   try {
     const load = await readLoad(session, { signal, timeoutMs: LIST_MS });
     const nodes = evidence.nodes.map((node) =>

@@ -52,6 +52,7 @@ export interface Environment {
 export function realEnvironment(places: StateEnvironment): Environment {
   const given = places.env['XDG_CACHE_HOME'];
   const cache = given !== undefined && given.startsWith('/') ? given : join(places.homeDir, '.cache');
+
   return {
     clock: wallClock,
     dialer: networkDialer(places.env, wallClock),

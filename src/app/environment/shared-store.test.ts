@@ -69,6 +69,7 @@ describe('in a pod', () => {
     const host = hostOf({ ...POD, ...env });
     const { cluster } = await loadFile(host, 'cluster.yaml');
     if (cluster === undefined) throw new Error('the file has errors');
+
     return { host, cluster, around: chooseEnvironment(host, undefined) };
   }
 

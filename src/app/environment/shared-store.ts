@@ -17,16 +17,19 @@ const LEASE_SECONDS = 75;
 export function withNamedStore(host: Host, environment: Environment): Environment {
   const { env } = host;
   const isSimulated = environment.simulated !== undefined;
+
   // Simulations use a separate variable, so that a setting for real clusters never makes them contact a real server.
   const [variable, named = 'files'] = isSimulated
     ? ['ICHOR_WORLD_STORE', textField(env, 'ICHOR_WORLD_STORE')]
     : ['ICHOR_STORE', textField(env, 'ICHOR_STORE')];
   if (named === 'files') return environment;
+
   const namespace = /^kubernetes:([a-z0-9](?:[a-z0-9-]{0,61}[a-z0-9])?)$/.exec(named)?.[1];
   if (namespace === undefined)
     throw new IchorError('invalid-input', `${variable} is not a valid store`, {
       hint: 'Set it to `kubernetes:NAMESPACE` or `files`.',
     });
+
   const leaseMs = leaseSecondsOf(env) * 1000;
   const store = lazyStore(
     `namespace ${namespace}`,
@@ -34,6 +37,7 @@ export function withNamedStore(host: Host, environment: Environment): Environmen
   );
   const volume = textField(env, 'ICHOR_VOLUME');
   if (volume !== undefined && !isSimulated) return { ...environment, store, volume: resolve(host.cwd, volume) };
+
   const isInPod = textField(env, 'KUBERNETES_SERVICE_HOST') !== undefined;
   return { ...environment, store, isStateLostWithPod: isInPod && volume === undefined };
 }
@@ -55,6 +59,7 @@ async function openStore(
   const { readAccess } = await import('../../store/kubernetes/access.ts');
   const { createKubernetesStore } = await import('../../store/kubernetes/store.ts');
   const { target, credentials } = readAccess(env, cwd);
+
   // The store's API server runs in real time, even if the machines are simulated.
   const clock = wallClock;
   return createKubernetesStore({

@@ -17,13 +17,16 @@ export function chooseEnvironment(host: Host, worldFile: string | undefined): En
     throw new IchorError('invalid-input', '--world is empty', {
       hint: 'Pass the world file of a running `ichor sim`, or omit --world for real machines.',
     });
+
   const named = worldFile ?? host.env['ICHOR_WORLD'];
   if (named === undefined || named === '') return withNamedStore(host, realEnvironment(host));
+
   const file = resolve(host.cwd, named);
   const world = parseWorld(readWorld(file, named), named);
   host.say(`Simulated machines (${named}, time ×${world.speed}): nothing on your network is touched.`);
   const clock =
     world.clock === undefined ? createScaledClock(world.speed) : createFollowingClock(world.clock, world.speed);
+
   return withNamedStore(host, simulatedEnvironment(file, clock));
 }
 

@@ -19,9 +19,11 @@ export function poolOf(range: string): AddressPool {
 export async function poolProblem({ first, last }: AddressPool, space: AddressSpace): Promise<string | undefined> {
   const outside = subnetProblem(first, space.subnet) ?? subnetProblem(last, space.subnet);
   if (outside !== undefined) return outside;
+
   const length = numberOf(last) - numberOf(first) + 1;
   if (length < 1) return `${last} comes before ${first}.`;
   if (length > MAX_ADDRESSES) return `The range has more than ${MAX_ADDRESSES} addresses.`;
+
   const addresses = Array.from({ length }, (_, index) => addressOf(numberOf(first) + index));
   return (await Promise.all(addresses.map((ip) => addressProblem(ip, space)))).find(Boolean);
 }

@@ -28,6 +28,7 @@ export function withGitOps(text: string, file: string, settings: GitOpsSettings)
   const document = parseDocument(edited);
   const expected = { ...parseDocument(text).toJS(), ...parse(block.join('\n')) };
   if (document.errors.length === 0 && isDeepStrictEqual(document.toJS(), expected)) return edited;
+
   throw new IchorError('invalid-input', `Ichor cannot add \`gitops\` at the end of ${file} without changing the rest`, {
     hint: 'Nothing was written. The file must be one YAML map in block style, with its keys at the start of their lines.',
   });
@@ -45,6 +46,7 @@ function gitOpsLines(settings: GitOpsSettings): readonly string[] {
     `ageKey: ${reference('ageKey')} # opens only the Secrets of applications`,
     ...credentialLines(settings),
   ];
+
   return ['gitops:', '  flux:', ...lines.map((line) => `    ${line}`)];
 }
 

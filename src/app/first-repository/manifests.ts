@@ -23,6 +23,7 @@ export interface ManifestOptions {
 export function manifestFiles({ cluster, prefix, pool }: ManifestOptions): Readonly<Record<string, string>> {
   const names = pool ? ['load-balancers', 'hello'] : ['hello'];
   const syncs = names.map((name) => [`${APPS_FOLDER}/${name}.yaml`, sync(name, `${prefix}${APPS_FOLDER}/${name}`)]);
+
   return {
     [`${FLUX_FOLDER}/kustomization.yaml`]: kustomization(['apps.yaml']),
     // The root that Ichor creates never prunes, so the list of applications gets a Kustomization that does.

@@ -28,6 +28,7 @@ export function placeRepository(host: Host, folder: string, repository: Reposito
   const answer = gitHistories(host)(folder).clone();
   const remoteOf = ({ remotes }: GitClone): string | undefined =>
     Object.entries(remotes).find(([, url]) => isSameRepository(repository, url))?.[0];
+
   // A repository that merely surrounds the folder, as one of a home directory does, must not be pushed to this URL.
   const isMeant = (one: GitClone): boolean =>
     one.root === own || one.hasFolder || remoteOf(one) !== undefined || (one.root === cwd && !one.hasCommit);
@@ -37,6 +38,7 @@ export function placeRepository(host: Host, folder: string, repository: Reposito
   const isUnread = answer.kind === 'unknown' && findRepositoryRoot(own) === own;
   const withheldPush = isUnread ? unreadHistory(answer.why) : clone && objectionToPush(host, clone, known);
   const git = own === cwd ? 'git' : `git -C ${shellWord(folder)}`;
+
   return {
     checkout: slashed(relative(own, root)) || '.',
     prefix: root === own ? '' : `${slashed(relative(root, own))}/`,
@@ -48,12 +50,14 @@ export function placeRepository(host: Host, folder: string, repository: Reposito
         .map((path) => shellWord(path.replace(/^[-:]/, './$&')))
         .join(' ');
       const isNew = clone === undefined && !isUnread;
+
       // Without paths, the commit would also take whatever is staged already.
       const commit = [
         `${git} add ${words}`,
         `${git} commit -m "Add Flux and a first application"${isNew ? '' : ` ${words}`}`,
       ];
       if (withheldPush !== undefined) return commit;
+
       return [
         ...(isNew ? [`${git} init -b main`] : []),
         ...(known === undefined
@@ -79,14 +83,17 @@ function objectionToPush(host: Host, clone: GitClone, remote: string | undefined
       if (all.kind === 'unknown') return unreadHistory(all.why);
       return leakingHistory(`${why}. Its commits`, all.value) ?? { why, hint };
     }
+
     return 'origin' in clone.remotes ? { why: 'the `origin` of this clone is another repository', hint } : undefined;
   }
+
   if (!clone.hasCommit) return undefined;
   if (clone.branch === undefined)
     return {
       why: 'this clone is on no branch',
       hint: 'Switch to `main`, which Flux will sync, before you commit and push.',
     };
+
   const found = committedInClear(host, clone.root, ['HEAD', '--not', `--remotes=${remote}`]);
   return found.kind === 'unknown'
     ? unreadHistory(found.why)

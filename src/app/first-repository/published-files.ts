@@ -42,9 +42,11 @@ export function publishedFiles(host: Host, cluster: Cluster, checkout: string): 
   const objectionTo = (file: string, bytes: Uint8Array): string | undefined => {
     const way = relative(resolve(host.cwd, folder, checkout), resolve(host.cwd, file));
     if (isAbsolute(way) || way.split(sep)[0] === '..') return 'it is outside the repository';
+
     const text = new TextDecoder().decode(bytes);
     const isSecret = (keys: readonly string[]): boolean =>
       ofReferences.some(({ path, key }) => local(path) === file && key === keys.join('.'));
+
     // The cluster file's own rules have judged its keys.
     const readable = readableSecrets(text, {
       isSecret,
@@ -52,6 +54,7 @@ export function publishedFiles(host: Host, cluster: Cluster, checkout: string): 
     });
     if (readable.length > 0) return `it has ${listSecrets(readable)} in the clear`;
     if (encrypted.has(file) && !isSopsText(text) && !isAgeFile(bytes)) return 'it is not encrypted';
+
     return isIgnored(host, join(folder, checkout), way) ? 'Git ignores it' : undefined;
   };
   const judged = [...new Set(named.map(local))].flatMap((file) => {
@@ -59,6 +62,7 @@ export function publishedFiles(host: Host, cluster: Cluster, checkout: string): 
     const isFile = statSync(path, { throwIfNoEntry: false })?.isFile() === true;
     return isFile ? { file, why: objectionTo(file, readFileBytes(path)) } : [];
   });
+
   return {
     files: judged.flatMap(({ file, why }) => (why === undefined ? file : [])),
     leftOut: judged.flatMap(({ file, why }) => (why === undefined ? [] : { file, why })),

@@ -98,6 +98,7 @@ export async function draftRepository(host: Host, request: RepositoryRequest): P
     ...(ownRenovateConfig === undefined && { [join(checkout, 'renovate.json')]: renovateText() }),
   };
   const below = relative(dirname(rules ?? ''), resolve(host.cwd, folder, KUBERNETES_FOLDER)).replaceAll(sep, '/');
+
   return {
     files: new Map(Object.entries(files).map(([path, text]) => [join(folder, path), text])),
     bundle: cluster.secrets,
@@ -118,6 +119,7 @@ export async function writeRepository(host: Host, { files, bundle }: FirstReposi
       });
     if (path.endsWith(FLUX_SECRETS_FILE)) await reportAccess(host, path);
   }
+
   await reportRecipients(host, bundle);
 }
 

@@ -34,6 +34,7 @@ export function generateDeployKey(random: Random, comment: string): DeployKey {
     sshStrings(blob, Buffer.concat([secret, padding])),
   ]);
   const lines = file.toString('base64').match(/.{1,70}/g) ?? [];
+
   return {
     privateKey: ['-----BEGIN OPENSSH PRIVATE KEY-----', ...lines, '-----END OPENSSH PRIVATE KEY-----', ''].join('\n'),
     publicKey: `${TYPE} ${blob.toString('base64')} ${comment}`,
@@ -68,5 +69,6 @@ export async function scanHostKeys({ env, signal }: Host, repository: Repository
   );
   const keys = hostKeysIn(text, repository);
   if (keys.length === 0) throw unread('it does not answer');
+
   return keys;
 }

@@ -63,9 +63,11 @@ function fleet(first: string[] = []) {
         environment,
         report: (_: unknown, { apply }: ClusterState) => (told = apply),
       } as never);
+
       return told;
     };
   };
+
   return { world, replica };
 }
 
@@ -79,6 +81,7 @@ test('production waits until another replica has seen staging healthy at the sam
     await happen();
     expect((await one('production', 'a2'))?.message).toContain('staging must be updated first');
   }
+
   expect(await other('staging', 'a2', [])).toMatchObject({ state: 'applied', hasRun: true });
   await one('production', 'a2');
 
@@ -115,6 +118,7 @@ test('a failure is kept in memory until it can be saved to the store', async () 
   const one = replica(() => (world.isStoreDown = true));
   world.next = FAILED;
   await expect(one('staging', 'a1')).rejects.toThrow('away');
+
   world.isStoreDown = false;
 
   await one('staging', 'a1');

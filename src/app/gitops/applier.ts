@@ -94,21 +94,26 @@ class Decision {
     this.#editHold = pendingHold(this.#record?.hold, poll);
     const behind = await this.#staleCommitStatus();
     if (behind !== undefined) return this.#hold(behind);
+
     const { plan, conditions } = poll;
     const isHealthy = isSettled(conditions) && this.#failedPodTest() === undefined;
     if (isEmpty(plan) && barringFindings(plan).length === 0 && isHealthy) return this.#noteApplied();
     if (this.#currentRecord?.state === 'failed')
       return this.#hold(this.#failure(this.#currentRecord.message ?? '', this.#currentRecord));
+
     this.#beforeUpgrade = this.#currentRecord?.beforeUpgrade;
     const failedBoot = this.#beforeUpgrade && whyUpgradeFailed(this.#beforeUpgrade, plan, poll.observation);
     if (failedBoot !== undefined) return this.#handleRunResult({ kind: 'failed', message: failedBoot });
+
     if (this.#currentRecord?.state === 'applied') await this.#write('drifted');
     if (this.#editHold?.revision === this.#revision && hasOnlyHeldWork(this.#allowedPlan, this.#editHold))
       return this.#hold(this.#heldEditStatus(this.#editHold));
     if (this.#allowedPlan.steps.length === 0) return this.#report(this.#remainderStatus(this.#allowedPlan));
+
     // Apply nothing while newer files are invalid: they may revert this change.
     if (state.fileError !== undefined)
       return this.#hold({ state: 'waiting', message: `newer files have an error: ${troubleText(state.fileError)}` });
+
     // The rollout order is checked only before the cluster's first run of this revision.
     const rollout = { ...this.#options, states: this.#options.states(), records: environment.store.records };
     const why = this.#currentRecord === undefined ? await rolloutWaitReason(state, rollout) : undefined;
@@ -142,6 +147,7 @@ class Decision {
     if (this.#currentRecord?.state !== 'applied') await this.#write('applied');
     this.#memory.pause = undefined;
     const status = { state: 'applied', message: 'the cluster is healthy and matches the cluster file' } as const;
+
     // Changes that are planned only with consent, such as removing an add-on, do not block other clusters.
     if (hasRun || describeRemainingWork(this.#allowedPlan) === undefined) this.#report(status, hasRun);
     return (
@@ -162,20 +168,24 @@ class Decision {
   async #run(): Promise<boolean> {
     const delay = this.#delayReason();
     if (delay !== undefined) return this.#report(delay);
+
     const [steps, before] = [digestOfSteps(this.#allowedPlan.steps), this.#currentRecord?.unfinished];
     const starts = before?.steps === steps ? before.starts + 1 : 1;
     if (starts > MAX_STARTS) {
       const message = `${MAX_STARTS} runs in a row were interrupted without progress; \`ichor watch\` may be draining the only node that it can run on`;
       return this.#handleRunResult({ kind: 'failed', message });
     }
+
     const boot = bootBeforeUpgrade(this.#allowedPlan, this.#context.poll.observation);
     this.#beforeUpgrade = boot ?? this.#beforeUpgrade;
     await this.#write('begun', { steps, starts });
     const { length } = this.#allowedPlan.steps;
+
     // A refused run is usually refused again, so keep reporting its problem during the retry.
     if (this.#memory.pause?.revision !== this.#revision)
       this.#report({ state: 'running', message: `${counted(length, 'step')} to run` });
     const result = await this.#options.attempt(this.#context, 'all', this.#attemptOptions());
+
     // The watcher has outlived this run, so a later reboot has another cause.
     if (boot !== undefined && ['ended', 'refused'].includes(result.kind)) this.#beforeUpgrade = undefined;
     return this.#handleRunResult(result);
@@ -203,6 +213,7 @@ class Decision {
       );
       return false;
     }
+
     if (result.kind !== 'failed') await this.#write('begun');
     if (result.kind === 'superseded') {
       this.#context.host.say(
@@ -210,21 +221,25 @@ class Decision {
       );
       return true;
     }
+
     if (result.kind === 'ended') {
       this.#memory.pause = undefined;
       // If the run changed the cluster, the watch polls again at once, and that poll reports the status.
       return result.hasChanged || this.#report(this.#remainderStatus(result.plan ?? this.#allowedPlan));
     }
+
     const { kind, message, hint } = result;
     if (kind === 'busy') return this.#report({ state: 'waiting', message });
     if (kind === 'refused')
       return this.#report(this.#startBackoff({ state: 'held', message, fix: this.#manualFixText([], hint) }));
+
     const { hasBreak, heldEdits } = result;
     if (heldEdits !== undefined)
       this.#editHold = { edits: [...(this.#editHold?.edits ?? []), ...heldEdits], message, revision: this.#revision };
     this.#report(this.#failure(message, result));
     this.#memory.unsaved = { ...this.#buildRecord('failed'), message, hasBreak };
     await this.#save(this.#memory.unsaved);
+
     return true;
   }
 
@@ -245,6 +260,7 @@ class Decision {
       until: monotonic(this.#context.environment.clock) + ms,
       status,
     };
+
     return status;
   }
 
@@ -252,6 +268,7 @@ class Decision {
     const rest = describeRemainingWork(plan);
     if (rest !== undefined)
       return { state: rest.state, message: rest.message, fix: this.#manualFixText(rest.confirm, rest.hint) };
+
     const unsettled = this.#context.poll.conditions.find((condition) => !isSettled([condition]));
     const fault = unsettled === undefined ? this.#failedPodTest() : `${unsettled.title}: ${unsettled.message}`;
     const why = fault === undefined ? '' : `: ${fault}`;
@@ -328,6 +345,7 @@ class Decision {
           : [];
     const wasApplied = this.#currentRecord?.state === 'applied' || this.#currentRecord?.state === 'drifted';
     report(problems, { apply: { ...status, message: summary, revision: this.#revision, hasRun, wasApplied } });
+
     return false;
   }
 

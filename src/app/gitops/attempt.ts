@@ -50,14 +50,17 @@ async function runUnattended(
     hasBegun ||= event.kind === 'step-started';
     // A refusal may only mean that another run holds the cluster.
     if (event.kind === 'step-failed' && event.code !== 'refused') onFailure?.(event.message);
+
     // A wait is logged once it takes longer than expected, and again when its cause changes.
     if (event.kind === 'step-waiting' && event.sinceMs > event.expectedMs && lastWaits.get(event.step) !== event.what) {
       lastWaits.set(event.step, event.what);
       host.say(`${event.step}: waiting for ${event.what}`);
     }
+
     const text = describeRunEvent(event);
     if (text !== undefined) host.say(text);
   };
+
   // Ignore the health of image and feature components, since the run installs them.
   const operation = convergeUnattended(work, isSettled(poll.conditions.filter(({ stage }) => stage !== 'parts')), hold);
   try {
@@ -80,6 +83,7 @@ export function classifyRunResult(
   const [failure] = outcomes.flatMap((one) =>
     one.kind === 'failed' && !(one.error instanceof BusyError) ? one.error : [],
   );
+
   // The run's own message also says what was taken back.
   if (hasBreak === true)
     return {
@@ -89,11 +93,14 @@ export function classifyRunResult(
       hasBreak,
       ...(heldEdits && { heldEdits }),
     };
+
   if (failure !== undefined) return { kind: 'failed', message: failure.message, hint: failure.hint };
   if (exit === 130) return { kind: 'interrupted' };
   if (error !== undefined) return classifyRunError(error, hasBegun);
+
   // Exit code 3 means that every step is done, but the cluster is not healthy.
   if (exit === 3) return { kind: hasBegun ? 'failed' : 'refused', message, hint };
+
   return { kind: 'ended', plan, hasChanged: outcomes.some(({ kind }) => kind === 'done') };
 }
 

@@ -41,6 +41,7 @@ function follow(options: Partial<BranchOptions> = {}, env = {}): Branch {
     say: (text: string) => void said.push(text),
   };
   const confinement = { allowsExec: false, paths: [] };
+
   return new Branch(host, {
     url: 'ops',
     branch: 'main',
@@ -60,6 +61,7 @@ test("a commit's checkout is kept while in use, and deleted afterwards", async (
   const branch = follow({ branch: undefined });
   const old = await read(branch);
   expect(await read(branch)).toEqual(old);
+
   const second = repository.commit({ 'cluster.yaml': 'two' });
 
   const now = await read(branch);
@@ -69,6 +71,7 @@ test("a commit's checkout is kept while in use, and deleted afterwards", async (
   expect(readFileSync(join(old.cwd, 'cluster.yaml'), 'utf8')).toBe('one');
   branch.keep(new Set());
   expect([existsSync(old.cwd), existsSync(now.cwd)]).toEqual([false, true]);
+
   branch.close();
   expect(existsSync(now.cwd)).toBe(false);
 });
@@ -148,6 +151,7 @@ test("the Git password is sent to the server, but never leaks to arguments, mess
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const url = `http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
   writeFileSync(join(folder, '.gitconfig'), '[credential]\nhelper = store\n');
+
   // The trace has the arguments of each program that git starts.
   const env = { ICHOR_GIT_USERNAME: 'ops', GIT_TRACE: join(folder, 'trace') };
   try {
@@ -164,6 +168,7 @@ test("the Git password is sent to the server, but never leaks to arguments, mess
       expect.stringContaining('contains credentials'),
       first,
     ]);
+
     const files = readdirSync(folder, { recursive: true, encoding: 'utf8' }).map((name) => join(folder, name));
     const texts = files.filter((path) => statSync(path).isFile()).map((path) => readFileSync(path, 'utf8'));
     expect(JSON.stringify([wrong, inAddress, said, host.env, texts])).not.toContain(password);

@@ -49,6 +49,7 @@ export class Branch implements FileSource {
     const clone = this.#clone(signal);
     const last = this.#current?.commit ?? (await clone.lastFollowedCommit(this.line));
     let error: Trouble | undefined;
+
     try {
       const tip = await clone.fetchTip(last);
       if (tip !== last) await this.#refuseRewritten(clone, tip, last);
@@ -59,6 +60,7 @@ export class Branch implements FileSource {
       const trouble = troubleOf(reason);
       error = { ...trouble, message: `${trouble.message}; commit ${shortCommit(last)} stays in use` };
     }
+
     return { ...(await this.#filesAtCommit(clone, last)), error };
   }
 
@@ -88,6 +90,7 @@ export class Branch implements FileSource {
     const { url, fromCommit } = this.#options;
     const earlier = last ?? fromCommit;
     if (earlier === undefined || (await clone.includes(tip, earlier))) return;
+
     const what = last === undefined ? '--from-commit' : 'the branch was rewritten';
     throw new IchorError('refused', `${what}: ${shortCommit(tip)} of ${url} does not include ${shortCommit(earlier)}`, {
       hint: rewrittenHint(tip, earlier),
@@ -101,15 +104,18 @@ export class Branch implements FileSource {
       await clone.recordFollowedCommit(this.line, commit);
       this.#current = { commit, tree };
       this.#host.say(`Following commit ${shortCommit(commit)} of ${this.#options.url}.`);
+
       if (links.length > 0)
         this.#host.say(
           `warning: symlinks that do not point to a file in the repository are ignored: ${visibleText(links.join(', '))}`,
         );
     }
+
     const { paths, confinement } = this.#options;
     const cwd = this.#current.tree;
     const checkedOut = { commit, gitFolder: resolve(this.#host.cwd, this.#folder, 'clone') };
     const host = { ...this.#host, cwd, env: envWithAbsolutePaths(this.#host), confinement, checkedOut };
+
     return { host, paths: paths.length > 0 ? paths : [defaultFile(cwd)], revision: commit };
   }
 
@@ -121,6 +127,7 @@ export class Branch implements FileSource {
       if (!isProcessAlive(Number.parseInt(name, 10))) rmSync(join(parent, name), { recursive: true, force: true });
     const tree = mkdtempSync(join(parent, `${process.pid}-`));
     this.#trees.add(tree);
+
     return tree;
   }
 }
@@ -137,6 +144,7 @@ function hashId(...parts: readonly (string | undefined)[]): string {
 function envWithAbsolutePaths({ cwd, env }: Host): Host['env'] {
   const { PATH: path, SOPS_AGE_KEY_CMD: command } = env;
   const own = Object.entries(env).filter(([name]) => !/^ICHOR_(?:GIT_|UI_TOKEN$)/.test(name));
+
   return {
     ...Object.fromEntries(own),
     ...(path !== undefined && {

@@ -68,7 +68,9 @@ export class Clone {
           hint: 'Push the branch, or choose another with --branch.',
         },
       );
+
     if (tip === known) return tip;
+
     await this.#create(tip);
     const fetch = ['fetch', '--quiet', '--no-tags', '--no-recurse-submodules', '--no-write-fetch-head', '--', url, ref];
     await this.#runRemote([`--git-dir=${this.#folder}`, ...fetch], FETCH_TIMEOUT_MS);
@@ -98,17 +100,20 @@ export class Clone {
   async checkOut(commit: string, tree: string): Promise<readonly string[]> {
     await mkdir(tree, { recursive: true, mode: 0o700 });
     const index = { GIT_INDEX_FILE: `${tree}.index` };
+
     try {
       await this.#git([`--work-tree=${tree}`, 'read-tree', '--reset', '-u', '--no-recurse-submodules', commit], index);
     } finally {
       await rm(index.GIT_INDEX_FILE, { force: true });
     }
+
     return removeEscapingSymlinks(await realpath(tree));
   }
 
   async #create(tip: string): Promise<void> {
     const attributes = join(this.#folder, 'info', 'attributes');
     if (existsSync(attributes)) return;
+
     await mkdir(join(this.#folder, 'info'), { recursive: true, mode: 0o700 });
     await this.#git([
       'init',
@@ -123,6 +128,7 @@ export class Clone {
   async #runRemote(args: readonly string[], timeoutMs: number): Promise<string> {
     const timeout = timeoutSignal(timeoutMs);
     const { env, signal } = this.#host;
+
     try {
       const ssh = env['GIT_SSH'] === undefined && {
         GIT_SSH_COMMAND: `${env['GIT_SSH_COMMAND'] ?? 'ssh'} -o BatchMode=yes`,
@@ -170,6 +176,7 @@ async function removeEscapingSymlinks(root: string): Promise<readonly string[]> 
   };
   await walk(root);
   for (const path of outer) await rm(path);
+
   return outer.map((path) => relative(root, path)).toSorted();
 }
 

@@ -48,9 +48,11 @@ export async function rolloutWaitReason(
     const state = states.find((one) => one.name === name);
     if (state?.spec === undefined || state.fileError !== undefined)
       return `${name} must be updated first, but its file is missing or has errors`;
+
     const record = await readApplyRecord(records, name);
     const isCurrent = record?.revision === (own.revision ?? digestOfSpec(state.spec));
     if (isCurrent && record.state === 'applied') continue;
+
     return `${name} must be updated first, but ${isCurrent && record.state === 'failed' ? 'its update has failed' : 'is not yet healthy and up to date'}`;
   }
   return undefined;

@@ -62,10 +62,12 @@ const schema = z.object({
 export async function readApplyRecord(records: Records, cluster: string): Promise<ApplyRecord | undefined> {
   const stored = await records.read(cluster, NAME);
   if (stored === undefined) return undefined;
+
   const what = `the record "${NAME}" of ${cluster}`;
   refuseNewerFormat(stored, what, 1);
   const { data } = schema.safeParse(stored, { jitless: true });
   if (data === undefined) throw new IchorError('invalid-input', `${what} is damaged`, { hint: 'Delete the record.' });
+
   return data;
 }
 

@@ -32,13 +32,16 @@ export function describeRemainingWork(plan: Plan): RemainingWork | undefined {
   const reasons = (to: string): readonly string[] => skippedStepReasons(left.filter((one) => one.to === to));
   const manualReasons = [...errors.map(({ message }) => message), ...reasons('person'), ...consentTexts(plan)];
   const waitReasons = [...reasons('cluster'), ...windowTexts(held)];
+
   // List pending differences only if there is no other reason, since the other reasons usually cause them.
   const others = manualReasons.length + waitReasons.length === 0 ? differenceTexts(plan) : [];
   const forPerson = [...manualReasons, ...others.filter((text) => !isWaitingReason(text))];
   const all = [...new Set([...manualReasons, ...waitReasons, ...others])];
   if (all.length === 0) return undefined;
+
   const more = all.length > MAX_REASONS ? `; and ${all.length - MAX_REASONS} more` : '';
   const words = [...left.flatMap((one) => one.confirm), ...neededConsents(plan).map(consentToken)];
+
   return {
     state: forPerson.length > 0 ? 'held' : 'waiting',
     message: `${all.slice(0, MAX_REASONS).join('; ')}${more}`,
@@ -67,6 +70,7 @@ function consentTexts(plan: Plan): readonly string[] {
   const others = consents.filter(({ settings }) => settings.length === 0).map(({ loss }) => loss);
   const nodes = consents.filter(({ settings }) => settings.length > 0).map(({ subject }) => subject);
   const named = settingsText(consents.flatMap(({ settings }) => settings));
+
   return nodes.length === 0 ? others : [`${nodesWithVerb(nodes, 'need')} a reboot for ${named}`, ...others];
 }
 

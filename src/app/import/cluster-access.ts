@@ -84,12 +84,14 @@ export function accessBundleOf({ documents, file }: MachineConfig): SecretsBundl
   const text = encodeDocumentsFor(documents, ANY_RELEASE);
   const own = bundleFromMachineConfig(text, file);
   if (own.kind === 'bundle') return own.bundle;
+
   const lacking = OPTIONAL_SECRETS.filter(([prefix]) => own.missing.some((field) => field.startsWith(prefix)));
   const filled = bundleFromMachineConfig(
     [text, ...lacking.map(([, one]) => JSON.stringify(one))].join('\n---\n'),
     file,
   );
   if (filled.kind === 'bundle') return filled.bundle;
+
   throw new IchorError('failed', own.explanation);
 }
 
@@ -110,6 +112,7 @@ export async function withKubernetes<T>(
     ttlMs: 15 * 60_000,
   });
   const session = access.kubernetes.connect(target, { caPem: decodePem(authority.crt), certPem: crt, keyPem: key });
+
   try {
     return await task(session);
   } finally {

@@ -25,11 +25,13 @@ export function readConfigsFolder(
 ): ConfigsFolder {
   const path = resolve(cwd, named);
   if (!existsSync(path)) throw new IchorError('not-found', `${named} does not exist`);
+
   const isFolder = statSync(path).isDirectory();
   const folder = isFolder ? path : dirname(path);
   const names = isFolder ? ['', 'patches'].flatMap((inner) => yamlFiles(folder, inner)) : [basename(path)];
   const files = names.map((file) => ({ file, text: readTextFile(join(folder, file), file) }));
   const { configs, patches, others, unreadable } = classifyFiles(files);
+
   // Fail on an unreadable config, since skipping it would drop a node.
   const broken = unreadable.find(({ file }) => files.some((one) => one.file === file && /^\s+token:/m.test(one.text)));
   if (configs.length === 0 || broken !== undefined) {
@@ -44,6 +46,7 @@ export function readConfigsFolder(
         `A complete config has \`machine.type\` and the cluster endpoint. ${FROM_NODES}`,
     });
   }
+
   // A config with encrypted values parses, but cannot be used.
   const encrypted = configs.filter(({ file }) => files.some((one) => one.file === file && one.text.includes('ENC[')));
   for (const { file } of encrypted)
@@ -51,15 +54,18 @@ export function readConfigsFolder(
       what: 'a plain machine config',
       kinds: ['controlplane', 'worker'],
     });
+
   if (configs.every(({ role }) => role === 'worker'))
     throw new IchorError('invalid-input', `none of the configs in ${named} is for a control plane`, {
       hint: suggestImporter(cwd, named) ?? FROM_NODES,
     });
+
   const schematics = files.filter(
     ({ file, text }) =>
       others.includes(file) && /^(customization|overlay):/m.test(text) && schematicEntries(text).length > 0,
   );
   const lost = (place: string, reason: string): ImportNote => ({ kind: 'lost', place, what: 'the file', reason });
+
   return {
     configs,
     sources: files,

@@ -43,6 +43,7 @@ async function importOf(text: string, facts: MachineFacts = {}) {
   const changed = made.differences.filter(
     ({ isSameMeaning, path }) => !isSameMeaning && !/(install|installer)\.image$/.test(path),
   );
+
   return { ...made, file: parse(made.text), changed: changed.map(({ document, path }) => `${document} ${path}`) };
 }
 
@@ -51,6 +52,7 @@ async function laterErrors(text: string, since: string): Promise<readonly string
   const file = parse(text);
   const worker = { role: 'worker', address: '10.0.4.21/24', mac: '00:23:24:00:00:21', install: { disk: 'nvme' } };
   const errors: string[] = [];
+
   for (const talos of VERSIONS.slice(VERSIONS.indexOf(since))) {
     const { findings } = await checkedFile(stringify({ ...file, talos, nodes: { ...file.nodes, worker } }), {
       verify,
@@ -58,6 +60,7 @@ async function laterErrors(text: string, since: string): Promise<readonly string
     });
     errors.push(...findings.map(({ message }) => `${talos}: ${message}`));
   }
+
   return errors;
 }
 

@@ -132,6 +132,7 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
       { ...rendering, ...images },
       tools,
     );
+
     // A key takes no reference, so a setting with such a value is better off in a patch.
     const exposed = exposedVariableNotes(report.text, input.variableValues ?? []);
 
@@ -141,6 +142,7 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
       errors: exposed.length + (await countErrors(report.findings, cluster, tools)),
     };
   });
+
   return withChainFindings(imported, tools);
 }
 
@@ -159,10 +161,12 @@ async function countErrors(
 ): Promise<number> {
   if (found.length === 0) return 0;
   if (cluster === undefined) return Infinity;
+
   const verified = await verify(cluster).catch((reason: unknown) => {
     if (reason instanceof IchorError) return [];
     throw reason;
   });
+
   return new Set([...found, ...verified].filter(({ severity }) => severity === 'error').map(({ message }) => message))
     .size;
 }
@@ -217,6 +221,7 @@ async function completeDraft(
   });
   const compare = (loaded: Cluster) =>
     withReorderedExtensions(differencesOf(loaded, made.configs, { ...rendering, variables }), schematics);
+
   return {
     ...written,
     ...comparison(cluster, compare),
@@ -263,6 +268,7 @@ async function writtenFiles(
   const commented = addons === undefined ? spec : await withAddonComments(spec, readFile);
   const checked = await checkedFile(specText(commented), { ...tools, readFile, sources });
   const all = [checked.text, ...files.values()].join('\n');
+
   return { ...checked, files, notes: [...renovateNotes(all, sources), ...exposedSecretNotes(all, encryptedValues)] };
 }
 
@@ -273,6 +279,7 @@ function extractBundle(configs: readonly MachineConfig[]): ConfigsImport['bundle
     if (extraction.kind === 'bundle') return extraction.bundle;
     missing = extraction.explanation;
   }
+
   return { missing };
 }
 
@@ -299,6 +306,7 @@ async function imagesOf(configs: readonly MachineConfig[], input: ConfigsInput, 
   const schematics = new Map([...found.schematics, ...(input.schematics ?? [])]);
   const imageOf = (config: MachineConfig) =>
     importedImageKeys(machineImage(config, versionsOf(config).talos ?? FALLBACK_VERSIONS.talos), schematics);
+
   return { imageOf, schematics, notes: [...found.notes, ...pinnedNotes(configs.map(imageOf), schematics)] };
 }
 
@@ -322,14 +330,18 @@ async function draftWithoutConflictingKeys(
     });
     const remainders = await remaindersOf(made, rendering);
     const before = droppedKeys.size;
+
     for (const [node, remainder] of remainders)
       for (const key of keysToDrop(remainder))
         droppedKeys.add(`${node} ${key === 'links' && droppedKeys.has(`${node} links`) ? 'vip' : key}`);
+
     if (droppedKeys.size > before) continue;
+
     const all = [...remainders].map(([node, remainder]) => {
       if (remainder instanceof IchorError) throw remainder;
       return [node, remainder] as const;
     });
+
     // Configs with kept patches were rendered by Ichor itself, from the user's own files.
     const isForeign = configs.every(({ kept }) => kept === undefined);
     return { ...made, draft: withPatches(made.draft, new Map(all), { isForeign }) };
@@ -358,6 +370,7 @@ async function remaindersOf(
     const errors = findings.filter(({ severity }) => severity === 'error').map(({ message }) => message);
     throw new IchorError('invalid-input', `these configs cannot be converted to a cluster file: ${errors.join('; ')}`);
   }
+
   const render = createFormRenderer({ cluster, bundle, features: [resolvedVariables(variables)] });
   return new Map(
     cluster.nodes.map((node): [string, readonly Change[] | IchorError] => {

@@ -35,6 +35,7 @@ export function importedImageKeys(
         kernelArgs: nonEmpty(kernelArgs),
       });
   const address = factory === undefined ? undefined : `https://${factory.host}`;
+
   // The QEMU guest agent extension implies a VM, so write `hardware: [qemu]`, which includes that extension.
   const extensions = textList(valueAt(content, 'extensions'));
   const isGuest = extensions.includes(GUEST_AGENT);
@@ -45,6 +46,7 @@ export function importedImageKeys(
     secureboot: (machine.secureboot ?? factory?.secureboot) === true ? true : undefined,
     arch: machine.arch === 'arm64' ? 'arm64' : undefined,
   });
+
   // META exists only on the first-boot media, where it gives the machine its address.
   const hasMeta = !('schematic' in content) && (schematic?.customization?.meta ?? []).length > 0;
   return {
@@ -63,6 +65,7 @@ export function pinnedNotes(
   return [...new Set(images.map(({ image }) => String(image?.['schematic'])))].flatMap((id) => {
     const schematic = schematics.get(id);
     if (schematic === undefined) return [];
+
     const { systemExtensions, extraKernelArgs: _arguments, meta: _meta, ...rest } = schematic.customization ?? {};
     const parts =
       Object.keys(rest)
@@ -70,6 +73,7 @@ export function pinnedNotes(
         .join(', ') || 'content';
     const extensions = systemExtensions?.officialExtensions?.join(', ') || 'none';
     const reason = `the keys of \`image\` cannot express this schematic's ${parts}, so the cluster file uses the schematic id. Its extensions: ${extensions}. To change them, submit a new schematic and use the new id`;
+
     return [{ kind: 'check', place: 'image.schematic', what: id.slice(0, 12), reason }];
   });
 }
@@ -87,6 +91,7 @@ function schematicAsImageKeys(
   );
   const kernelArgs = [...new Set([...(customization.extraKernelArgs ?? []), ...more])];
   if (kernelArgs.some(holdsSecret)) return undefined;
+
   try {
     const plan = planImage({
       talos,
@@ -101,6 +106,7 @@ function schematicAsImageKeys(
     if (reason instanceof IchorError) return undefined;
     throw reason;
   }
+
   return {
     overlay: overlay && withoutUnsetKeys({ ...overlay }),
     extensions: nonEmpty(extensions),

@@ -63,12 +63,14 @@ export async function listRegisteredNodes(access: ClusterAccess, planes: readonl
       const nodes = answers.find((answer) => answer !== undefined);
       if (nodes !== undefined) return { nodes, unread: [] };
     }
+
     return { nodes: [], unread: [{ place, why: reasons[0] ?? 'no control plane answers' }] };
   };
   const [registered, members] = await Promise.all([
     ask('Kubernetes', ({ config }) => kubernetesNodes(access, config)),
     ask('etcd', (plane) => etcdMembers(access, plane)),
   ]);
+
   return { nodes: [...registered.nodes, ...members.nodes], unread: [...registered.unread, ...members.unread] };
 }
 
@@ -85,6 +87,7 @@ function etcdMembers(access: ClusterAccess, plane: ReachedNode): Promise<readonl
   return withTalosSession(access, plane.target, plane.via, async (session) => {
     const peers = access.diagnosis && (await peersWithoutQuorum(access, plane, session));
     if (peers !== undefined) return peers.map((ip) => ({ name: ip, addresses: [ip], role: 'controlplane' }));
+
     return (await session.etcdMemberList({}, optionsOf(access))).map(({ hostname, peerUrls }) => ({
       name: hostname || hostOfUrl(peerUrls[0] ?? ''),
       addresses: peerUrls.map(hostOfUrl),
@@ -107,20 +110,25 @@ async function peersWithoutQuorum(
   const options = optionsOf(access);
   const state = (await session.serviceList(options)).find(({ id }) => id === 'etcd')?.state;
   if (state !== 'Running') throw new IchorError('failed', `it does not run on ${hostname}`);
+
   // A member that has started without a quorum answers no client.
   if (!(await session.etcdStatus(options).then(isLeaderless, (reason: unknown) => isTalosError(reason, 'deadline'))))
     return undefined;
+
   const dialled = new Set<string>();
   for await (const line of session.logs({ id: 'etcd', tailLines: LOG_LINES }, options)) {
     const peer = /dial tcp \[?([\da-f.:]+?)\]?:2380/.exec(line)?.[1];
     if (peer !== undefined) dialled.add(peer);
   }
+
   if (dialled.size > 0) return [...dialled];
+
   const { endpoint = '', apiPort } = effectiveConfigOf(config).kubernetes;
   const balancer = apiTargetOf(endpoint, apiPort).host;
   const hosts = access.endpoints.map((text) => parseTalosTarget(text).host);
   const peers = hosts.filter((host) => parseIp(host) !== undefined && ![balancer, config.address].includes(host));
   if (peers.length > 0) return peers;
+
   throw new IchorError('failed', 'it has no leader');
 }
 
@@ -137,6 +145,7 @@ async function kubernetesNodes(access: ClusterAccess, plane: MachineConfig): Pro
     typeof (await access.diagnosis?.firstAnswering([parseTalosTarget(plane.address ?? '')])) === 'string';
   const target = isHidden ? apiTargetOf(endpoint, apiPort) : undefined;
   const all = await withKubernetes(access, plane, (session) => session.nodes(optionsOf(access)), target);
+
   return all
     .filter(({ osImage = 'Talos' }) => osImage.startsWith('Talos'))
     .map(({ name, internalIps, labels }) => ({

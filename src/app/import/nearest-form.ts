@@ -23,6 +23,7 @@ export function createFormRenderer(
 ): (node: NodeSpec, original: readonly Document[]) => readonly Document[] {
   const renderer = createRenderer(input);
   const planOf = createImagePlanner(input.cluster);
+
   return (node, original) => {
     const { urls, modules, sysctls, kernelArgs } = planOf(node);
     const image = { installer: urls.installer, modules, sysctls, kernelArgs };
@@ -41,6 +42,7 @@ export function createFormRenderer(
             ? []
             : renderer.render(node, image, forms).documents.filter(({ kind = '' }) => newerKinds.has(kind));
         const documents = mapDocuments([...form.documents, ...newer], etcdAsFields);
+
         return [{ documents, distance: distance(documents, original) }];
       } catch (reason) {
         if (!(reason instanceof IchorError)) throw reason;
@@ -50,6 +52,7 @@ export function createFormRenderer(
     });
     const [nearest] = rendered.toSorted((left, right) => left.distance - right.distance);
     if (nearest === undefined) throw refusals[0];
+
     return nearest.documents;
   };
 }

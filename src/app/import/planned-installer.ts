@@ -13,6 +13,7 @@ export function plannedInstaller({ talos, platform, image }: RequestedImage): st
       text(key) === undefined ? [] : [[key, text(key)] as const],
     ),
   );
+
   try {
     const plan = planImage({
       talos,

@@ -97,6 +97,7 @@ export async function surveyCluster(access: ClusterAccess): Promise<Survey> {
     const { unread } = registered;
     return { nodes, silent, unread: before.filter(({ place }) => unread.some((one) => one.place === place)) };
   }
+
   return { nodes, silent, unread: registered.unread };
 }
 
@@ -118,6 +119,7 @@ function merged<Node extends ListedNode>(all: readonly Node[]): readonly Node[] 
         role: one.role === 'controlplane' ? one.role : (known.role ?? one.role),
       };
   }
+
   return machines;
 }
 
@@ -137,6 +139,7 @@ async function readRunningAddons(access: ClusterAccess, nodes: readonly RunningN
       why = failure.message;
     }
   }
+
   const reason = `they could not be read (${why}). Set \`network.cni\` and \`gitops\` before a rebuild`;
   return {
     installations: [],
@@ -182,6 +185,7 @@ async function entriesInOrder({ endpoints, nodes, diagnosis }: ClusterAccess) {
 async function readFirstReachableNode(access: ClusterAccess): Promise<ReachedNode> {
   const reasons: IchorError[] = [];
   const { targets, silence } = await entriesInOrder(access);
+
   for (const target of targets) {
     try {
       return await readAt(access, target, undefined);
@@ -195,15 +199,19 @@ async function readFirstReachableNode(access: ClusterAccess): Promise<ReachedNod
             cause: reason,
           },
         );
+
       if (!isTalosError(reason) || access.signal.aborted) throw reason;
+
       reasons.push(reason);
     }
   }
+
   const [first] = reasons;
   if (first === undefined)
     throw new IchorError('invalid-input', 'the talosconfig has no endpoints', {
       hint: 'Pass the address of a control plane with --endpoints.',
     });
+
   // The date is checked only now, since this computer's clock may be the wrong one.
   const { notAfter } = inspectCertificate(access.credentials.certPem);
   if (notAfter < access.now)
@@ -217,6 +225,7 @@ async function readFirstReachableNode(access: ClusterAccess): Promise<ReachedNod
         cause: first,
       },
     );
+
   throw new IchorError(first.code, `no endpoint answers: ${silence ?? reasons.map(messageOf).join('; ')}`, {
     hint: first.hint ?? 'Pass the address of a control plane with --endpoints.',
   });
@@ -230,9 +239,11 @@ async function tryReadNode(
 ): Promise<ReachedNode | string> {
   const reasons: string[] = [];
   const all = addresses.map(parseTalosTarget);
+
   for (const via of all.length === 0 ? [] : [undefined, entry]) {
     const first = await access.diagnosis?.firstAnswering(all, via);
     if (typeof first === 'string') reasons.push(first);
+
     for (const target of first === undefined ? all : typeof first === 'string' ? [] : [first]) {
       try {
         return await readAt(access, target, via);
@@ -243,6 +254,7 @@ async function tryReadNode(
       }
     }
   }
+
   return reasons[0] ?? 'it has no address';
 }
 
@@ -276,6 +288,7 @@ export function toConfigsInput(
     const id = config.facts?.booted?.schematic;
     return id === undefined || content === undefined ? [] : [[id, content] as const];
   });
+
   return {
     configs: withoutSharedUuids(nodes.map(({ config }) => config)),
     source: 'the running nodes',

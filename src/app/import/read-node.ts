@@ -56,6 +56,7 @@ export async function readNode(session: TalosNodeSession, options: ReadOptions):
     throw new IchorError('failed', `${host} has only a partial machine config`, {
       hint: 'The machine has not joined a cluster yet.',
     });
+
   const [version, name, links, addresses, routes, image, cmdline, nodeId, outsideKubernetes] = await Promise.all([
     session.version(options),
     readOne(session, hostnameKind, undefined, options),
@@ -92,6 +93,7 @@ export async function readNode(session: TalosNodeSession, options: ReadOptions):
       ...(await readHardwareFacts(session, written, options)),
     }),
   };
+
   return {
     config: { ...written, file: facts.name ?? host, address: own === undefined ? host : ipOf(own.address), facts },
     text: active.text,
@@ -111,10 +113,12 @@ async function readNodeConfigs(session: TalosNodeSession, options: ReadOptions) 
     throw new IchorError('failed', `${host} runs no machine config`, {
       hint: 'The machine has not joined a cluster yet.',
     });
+
   if (options.takesTriedConfig !== true && isInTryMode(nodeConfigs))
     throw new IchorError('refused', `${host} is running a temporary config in try mode`, {
       hint: 'Nothing was written. Import again once the node has left try mode.',
     });
+
   return nodeConfigs;
 }
 
@@ -136,9 +140,11 @@ function ownAddress(
     ({ address, linkName, scope }) =>
       scope === 'global' && !OVERLAY_LINK_PATTERN.test(linkName) && !vips.includes(ipOf(address)),
   );
+
   // Avoid /32 and /128 addresses, which tools such as kube-vip add.
   const networks = own.filter(({ address }) => !/\/(32|128)$/.test(address));
   const usable = networks.length > 0 ? networks : own;
+
   return (
     usable.find(({ address }) => ipOf(address) === dialled) ??
     usable.find(({ address }) => gateways.some((gateway) => isInside(gateway, address))) ??
@@ -164,6 +170,7 @@ function identifyingNics(
     plugged,
   ].find((some) => some.length > 0);
   const macs = (chosen ?? []).map(({ permanentAddress, hardwareAddress }) => permanentAddress || hardwareAddress);
+
   return { macs, hasSeveralCards: plugged.length > 1 };
 }
 
@@ -180,6 +187,7 @@ async function readHardwareFacts(
   ]);
   const disk = disks.find(({ devPath }) => devPath === systemDisk?.devPath);
   const installDisk = disk && stableDiskSelector(disk, disks, configuredDisk(config));
+
   return {
     secureboot: security?.isSecureBoot === true,
     ...(system !== undefined && isUuid(system.uuid) && { uuid: system.uuid }),

@@ -56,6 +56,7 @@ export async function checkedFile(plain: string, check: FileCheck): Promise<Chec
   const first = await loadAndVerify(draft, check);
   const errors = first.findings.filter(({ severity }) => severity === 'error');
   const text = withFixComments(draft, redacted(errors, check.secrets), CLUSTER_FILE);
+
   // Check again, because the inserted comments shift the line numbers.
   const { findings, cluster } = text === draft ? first : await loadAndVerify(text, check);
   return { text, findings: findings.filter(({ severity }) => severity === 'error'), cluster };

@@ -52,6 +52,7 @@ export async function modelOf(survey: Survey, { flags, unread }: Omit<RunningSou
   });
   const textOf = (name: string): string | undefined =>
     survey.nodes.find(({ config }) => config.address === named.get(name)?.address)?.text;
+
   // No subnet is searched: nothing would tell which machine there is a silent node.
   const { subnet: _, ...network } = cluster.network;
   return { ...cluster, network, secrets: SOURCE, running: { flags, unread: gaps, configOf: textOf } };
@@ -61,9 +62,11 @@ async function load({ draft, configs }: NamedDraft, silent: readonly ListedNode[
   const plane = [...configs.values()].find(({ role }) => role === 'controlplane');
   const url = (plane && effectiveConfigOf(plane).kubernetes.endpoint) ?? '';
   const nodes = [...draft.nodes];
+
   // Containers and machines are never mixed.
   const platform = nodes.every(({ values }) => values['platform'] === 'container') ? 'container' : undefined;
   for (const one of silent) nodes.push(bareNode(one, nodes, platform));
+
   // An import corrects a missing port, which is a fault to report here.
   const values = hasAddedPort(url, draft.values['endpoint']) ? { ...draft.values, endpoint: url } : draft.values;
   const text = specText(factorOutSharedValues({ ...draft, values, nodes }));
@@ -76,7 +79,9 @@ async function load({ draft, configs }: NamedDraft, silent: readonly ListedNode[
       'invalid-input',
       findings.find(({ severity }) => severity === 'error')?.message ?? 'it is invalid',
     );
+
   if (cluster.endpoint.host.includes('/')) throw new IchorError('invalid-input', 'the endpoint is no plain URL');
+
   // Fails now, and not during the examination, for an image that cannot be planned.
   wantedImages(cluster);
   return { cluster, named: configs };
@@ -89,6 +94,7 @@ function bareNode(
 ): DraftNode {
   const ips = addresses.filter((ip) => parseIp(ip) !== undefined);
   const [ip] = [...ips.filter((one) => !one.includes(':')), ...ips];
+
   return {
     name: freeNodeName(nodeNameOf(name, role), (one) => others.some((other) => other.name === one)),
     role,
@@ -106,14 +112,17 @@ function bareNode(
 function bareDraft(all: readonly MachineConfig[]): NamedDraft {
   const nodes: DraftNode[] = [];
   const configs = new Map<string, MachineConfig>();
+
   for (const config of all) {
     const { file: name, role, address = '', facts } = config;
     const node = bareNode({ name, role, addresses: [address] }, nodes, facts?.platform);
     nodes.push(node);
     configs.set(node.name, config);
   }
+
   const plane = all.find(({ role }) => role === 'controlplane');
   if (plane === undefined) throw new IchorError('unreachable', 'no control plane answers');
+
   const release = (key: 'talos' | 'kubernetes'): string =>
     /^v\d+\.\d+\.\d+/.exec(versionsOf(plane)[key] ?? '')?.[0] ?? FALLBACK_VERSIONS[key];
   const [talos, kubernetes] = [release('talos'), release('kubernetes')];
@@ -123,5 +132,6 @@ function bareDraft(all: readonly MachineConfig[]): NamedDraft {
     outside: 'a load balancer or DNS name',
   };
   const values = { ichor: 1, name: clusterNameOf(clusterNameIn(plane)), endpoint, talos, kubernetes, secrets: 'none' };
+
   return { draft: { header: [], values, nodes, patches: [], comments: {} }, configs };
 }

@@ -43,6 +43,7 @@ export async function findSchematics(
         return found === undefined ? [{ kind: 'check', place: 'image.schematic', what: id.slice(0, 12), reason }] : [];
       }),
   );
+
   return { schematics, notes: notes.flat() };
 }
 
@@ -86,10 +87,12 @@ export function withReorderedExtensions(
     const [id = ''] = /\b[0-9a-f]{64}\b/.exec(was) ?? [];
     const schematic = schematics.get(id);
     if (isSameMeaning || schematic === undefined) return difference;
+
     const officialExtensions = schematic.customization?.systemExtensions?.officialExtensions?.toSorted();
     const customization = { ...schematic.customization, systemExtensions: { officialExtensions } };
     const sorted = was.replace(id, schematicId(JSON.stringify({ ...schematic, customization })).id);
     if (sorted.replace('/installer', '/metal-installer') !== is) return difference;
+
     return { ...difference, isSameMeaning: true, reason: 'the same extensions in another order; no node is upgraded' };
   });
 }

@@ -22,6 +22,7 @@ export function readTalosContext({ env, cwd }: Host, choice: ContextChoice): Pro
         wayInFrom(cwd, '.') ??
         'Pass an admin talosconfig with --talosconfig. If you have only other files of the cluster, `ichor check FILE` says how to go on with each.',
     });
+
   return readAs(cwd, file, TALOSCONFIG_KIND, () => chosenContext(readTextFile(resolve(cwd, file), file), file, choice));
 }
 
@@ -32,6 +33,7 @@ function chosenContext(text: string, file: string, choice: ContextChoice): Talos
   const name = choice.context ?? talosconfig.context;
   const found = talosconfig.contexts.get(name);
   if (found !== undefined) return found;
+
   const names = [...talosconfig.contexts.keys()];
   const isOfOmni = readYaml(text, file).document.hasIn(['contexts', name, 'auth', 'siderov1']);
   const hints = [

@@ -38,8 +38,10 @@ export interface TopfRequest {
 export function topfFileOf(cwd: string, named: string): string {
   const path = resolve(cwd, named);
   if (existsSync(path) && !statSync(path).isDirectory()) return path;
+
   const found = ['topf.yaml', 'topf.yml'].map((name) => join(path, name)).find((name) => existsSync(name));
   if (found !== undefined) return found;
+
   throw new IchorError('not-found', `there is no topf.yaml in ${named}`, {
     hint: suggestImporter(cwd, named) ?? 'Pass the path of topf.yaml, or of its folder.',
   });
@@ -51,22 +53,27 @@ export async function readTopf(request: TopfRequest): Promise<ConfigsInput> {
   const project = parseTopf(main.text, main.name);
   if (!project.nodes.some(({ role }) => role === 'control-plane'))
     throw new IchorError('invalid-input', `${main.name} lists no control plane`, { hint: FROM_NODES });
+
   const root = resolve(folder, project.patchesDir);
   const patches = new Map<string, readonly TopfFile[]>();
   for (const name of new Set(project.nodes.flatMap(foldersOf)))
     patches.set(name, await Promise.all(patchFiles(join(root, name), []).map((path) => fileAt(path, request))));
   const schematics = new Map<string, TopfFile>();
+
   for (const { schematicId = '' } of [project, ...project.nodes])
     if (schematicId.startsWith('@'))
       schematics.set(schematicId, await fileAt(resolve(folder, schematicId.slice(1)), request));
+
   const own = await openProjectBundle(project, request);
   const secrets = new TopfSecrets(request.variables);
   const [encrypted] = main.encrypted === undefined ? [] : plainDocuments(main.encrypted);
   const made = topfConfigs({ project, encrypted, patches, schematics, bundle: own.bundle, env: request.env, secrets });
+
   // These settings become cluster file keys, which cannot hold secret references.
   const { data: _data, nodes, ...keys } = project;
   const inKeys = encryptedEntries({ ...keys, nodes: nodes.map((node) => ({ ...node, data: {} })) }, encrypted);
   const inMain = [...inKeys, ...encryptedEntries(project, encrypted)];
+
   return {
     ...made,
     source: `${main.name} of topf`,
@@ -109,6 +116,7 @@ const MAX_ENTRIES = 10_000;
 /** Lists patch files recursively, in byte order. Like topf, accepts any name that contains `.yaml`, even `x.yaml.bak`. */
 function patchFiles(folder: string, above: readonly string[], seen = { entries: 0 }): readonly string[] {
   if (!existsSync(folder) || above.includes(realpathSync(folder))) return [];
+
   const names = readdirSync(folder).toSorted((left, right) => Buffer.compare(Buffer.from(left), Buffer.from(right)));
   seen.entries += names.length;
   if (seen.entries > MAX_ENTRIES)
@@ -119,6 +127,7 @@ function patchFiles(folder: string, above: readonly string[], seen = { entries: 
         hint: 'Look for a link that leads out of the project.',
       },
     );
+
   return names.flatMap((name) => {
     const path = join(folder, name);
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true)
@@ -138,6 +147,7 @@ function folderNotes(root: string, patches: ReadonlyMap<string, readonly TopfFil
     (name) => !patches.has(name) && patchFiles(join(root, name), []).length > 0,
   );
   const oddlyNamedPatches = [...patches.values()].flat().filter(({ name }) => !/\.ya?ml(\.tpl)?$/.test(name));
+
   return [
     ...unused.map((name): ImportNote => ({
       kind: 'lost',
@@ -180,18 +190,21 @@ async function openProjectBundle(
   if (secretsProvider !== undefined)
     return sample(DEFAULT_BUNDLE, `Ichor does not run ${basename(secretsProvider)}. ${fromNode}`);
   if (!existsSync(file)) return sample(DEFAULT_BUNDLE, `there is no ${secretsPath}. ${fromNode}`);
+
   try {
     if (hasValsReferences(readTextFile(file, secretsPath)))
       return {
         ...(await sample(path, 'the bundle is used unchanged: each command that needs the secrets runs `vals`')),
         isEncrypted: false,
       };
+
     const loaded = await loadBundle({ path: file, identities: request.identities });
     if (loaded !== undefined) return { bundle: loaded.bundle, path, isEncrypted: loaded.isEncrypted, notes: [] };
   } catch (reason) {
     if (!(reason instanceof IchorError)) throw reason;
     return sample(path, `the bundle is used unchanged, but could not be opened now: ${reason.message}`);
   }
+
   return sample(DEFAULT_BUNDLE, fromNode);
 }
 

@@ -20,17 +20,21 @@ export async function importWithValidKeys<Report extends ImportReport>(
 ): Promise<Report> {
   const asPatches: Key[] = [];
   let best = await attempt(asPatches);
+
   for (const key of best.keys) {
     if (best.errors === 0) break;
+
     const other = await attempt([...asPatches, key]).catch((reason: unknown) => {
       if (reason instanceof IchorError) return undefined;
       throw reason;
     });
     if (other === undefined) continue;
     if (other.errors >= best.errors || changesOf(other.report) > changesOf(best.report)) continue;
+
     asPatches.push(key);
     best = other;
   }
+
   return best.report;
 }
 

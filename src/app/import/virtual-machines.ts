@@ -25,13 +25,16 @@ export async function withVirtualMachines(
     const [vm] = matches.find(({ length }) => length === 1) ?? [];
     if (vm !== undefined)
       return { ...config, facts: { ...facts, values: { ...facts.values, proxmox: { node: vm.host, vmid: vm.vmid } } } };
+
     const reason =
       matches.flat().length > 0
         ? 'several running VMs have the UUID or MAC of this node: set `proxmox.vmid` and `proxmox.node` yourself'
         : 'no running VM has the UUID or MAC of this node. If the node is a VM, grant the token VM.Audit on that VM';
     notes.push({ kind: 'check', place: config.file, what: 'no VM on Proxmox', reason });
+
     return config;
   });
+
   return { configs: placed, notes };
 }
 
@@ -40,6 +43,7 @@ async function readVms(session: ProxmoxSession, signal: AbortSignal) {
   const running: RunningVm[] = [];
   const notes: ImportNote[] = [];
   const silentHosts = new Set<string>();
+
   for (const { vmid, host } of await session.machines({ signal })) {
     try {
       if (silentHosts.has(host) || !(await session.status(host, vmid, { signal })).isRunning) continue;
@@ -49,6 +53,7 @@ async function readVms(session: ProxmoxSession, signal: AbortSignal) {
       running.push({ vmid, host, hardwareIds });
     } catch (reason) {
       if (!(reason instanceof IchorError) || signal.aborted) throw reason;
+
       if (reason.code === 'unreachable' || reason.code === 'deadline') silentHosts.add(host);
       notes.push({
         kind: 'check',
@@ -58,5 +63,6 @@ async function readVms(session: ProxmoxSession, signal: AbortSignal) {
       });
     }
   }
+
   return { running, notes };
 }

@@ -33,12 +33,14 @@ export async function loadBootCatalog(cluster: Cluster, { fetchImage, matchbox }
   const nodes: BootNode[] = [];
   const unidentifiedNodes: string[] = [];
   const files = new Map<string, ServedFile>();
+
   for (const node of cluster.nodes) {
     const { macs, uuid, serial } = node.identity;
     if (!isIdentified(node)) {
       unidentifiedNodes.push(node.name);
       continue;
     }
+
     const isDeferred = matchbox !== undefined && bootsProfile(node, planOf(node), matchbox.tree());
     const fetched = isDeferred ? undefined : await fetchTarget(node);
     for (const [path, asset] of fetched?.files ?? []) files.set(path, { ...asset, tag: asset.sha256 });
@@ -53,6 +55,7 @@ export async function loadBootCatalog(cluster: Cluster, { fetchImage, matchbox }
       ...(node.power?.netboot === true && { isNetworkFirst: true }),
     });
   }
+
   return { directory: createBootDirectory(nodes, cluster.file), files, unidentifiedNodes };
 }
 
@@ -91,13 +94,16 @@ export async function followBootCatalog(
   let seen = followed.cluster;
   let served = serialize(seen);
   let lastWarning = '';
+
   for (let wait = POLL_INTERVAL_MS; !host.signal.aborted;) {
     await sleep(clock, wait, host.signal).catch(() => undefined);
     if (host.signal.aborted) return;
+
     try {
       const { cluster, findings } = await read();
       if (cluster === undefined || hasErrors(findings))
         throw new IchorError('invalid-input', 'it has errors: `ichor check` lists them');
+
       const now = cluster === seen ? served : serialize(cluster);
       if (now !== served) onChange(await loadBootCatalog(cluster, followed), cluster);
       served = now;

@@ -43,6 +43,7 @@ export async function startBootConfigs(host: ServerHost, request: BootConfigsReq
   const { server, port, authority, deliveries } = running;
   void refreshPeriodically(server, host.signal);
   const leading = configArguments(`https://${address}:${port}`, authority);
+
   return {
     server,
     argumentsFor: (node) => (server.isArmed(node) ? leading : []),
@@ -74,6 +75,7 @@ export function requireConfigUrlInSignedImage(
       armed.includes(name) && image.files.kind === 'uki' && !image.args.includes(`talos.config=${url}/config`),
   );
   if (withoutConfigUrl === undefined) return;
+
   throw new IchorError(
     'invalid-input',
     `${withoutConfigUrl.name} boots with Secure Boot, but its signed image lacks the config URL ${url}`,

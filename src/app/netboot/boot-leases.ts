@@ -30,6 +30,7 @@ export async function openLeases(host: ServerHost, options: LeaseOptions): Promi
   const ranges = parseRanges(range, subnet);
   const { kept, keep } = await openLeaseJournal(host, options);
   const books = new Map<string, LeaseBook>();
+
   /** Cached per version of the cluster file, because every packet needs the networks. */
   let served: { readonly cluster: Cluster; readonly networks: ReadonlyMap<string, ServedNetwork> } | undefined;
   const networks = (): ReadonlyMap<string, ServedNetwork> => {
@@ -39,6 +40,7 @@ export async function openLeases(host: ServerHost, options: LeaseOptions): Promi
       const known = [...subnets].map((one) => [one, networkIn(now, one, { own, ...ranges.get(one) })] as const);
       served = { cluster: now, networks: new Map(known) };
     }
+
     return served.networks;
   };
   const bookOf = (of: string): LeaseBook => {
@@ -51,8 +53,10 @@ export async function openLeases(host: ServerHost, options: LeaseOptions): Promi
         onLease: keep,
       });
     books.set(of, book);
+
     return book;
   };
+
   return { networks: () => [...networks()].map(([of, { network }]) => ({ network, book: bookOf(of) })) };
 }
 
@@ -68,6 +72,7 @@ async function openLeaseJournal(host: ServerHost, options: LeaseOptions): Promis
   const journal = host.environment.store.journal;
   const records = await journal.read(cluster, RUN_ID);
   let seq = records.length;
+
   return {
     kept: records.flatMap((found) => {
       const { success, data } = record.safeParse(found);
@@ -119,6 +124,7 @@ function networkIn(
   const wanted = nodes.flatMap((node) => wantedIp(node) ?? []);
   const taken = [...wanted, own.address, ...gateways, network.vip, endpoint.host].filter((one) => one !== undefined);
   const reserved = reservationsOf(cluster, subnet);
+
   return {
     plan: { from: from ?? NO_RANGE.from, to: to ?? NO_RANGE.to, reserved, taken: new Set(taken) },
     network: {
@@ -166,7 +172,9 @@ function parseRanges(text: string, own: string): ReadonlyMap<string, Range> {
           hint: 'Specify the first and last address: 10.0.4.50-10.0.4.99. For a network behind a DHCP relay, add a comma and a range with its prefix length: 10.0.9.50-10.0.9.99/24.',
         },
       );
+
     ranges.set(subnet, { from: ipv4ToNumber(first), to: ipv4ToNumber(last) });
   }
+
   return ranges;
 }

@@ -32,6 +32,7 @@ export function createBootOrders({ installTracker, configServer, armMs, checkRei
       for (const node of nodes) refuseToWipe(node);
       const names = nodesToArm(nodes);
       await checkReinstall(names);
+
       for (const name of names) {
         void installTracker.order(name, 'wipe');
         void configServer?.arm(name, armMs);

@@ -29,6 +29,7 @@ export function createTargetFetcher(
   const planOf = createImagePlanner(cluster);
   const fetched = new Map<string, Promise<CachedAsset>>();
   const lines = new Map<string, Promise<string>>();
+
   return async (node) => {
     const image = node.image.secureboot && node.meta !== undefined ? firstBootImageOf(cluster, node) : planOf(node);
     const asset = (name: keyof ImageUrls): Promise<CachedAsset> =>
@@ -37,6 +38,7 @@ export function createTargetFetcher(
     const target = bootTarget(node, image, { args: parseCommandLine(line), config });
     const files = new Map<string, CachedAsset>();
     for (const [name, path] of assetPaths(target.image.files)) files.set(path, await asset(name));
+
     return { target, files };
   };
 }

@@ -30,6 +30,7 @@ export async function followTimelines(
   const journal = await openTimelines(host.environment.store.journal, cluster, isKeyless);
   const startedAt = clock.now();
   let problem: string | undefined;
+
   /** Keyed by machine and step, so that each stall is reported once. */
   const reported = new Set<string>();
 
@@ -41,6 +42,7 @@ export async function followTimelines(
         const stuck = stuckMachine(timeline, clock.now());
         const id = `${key} ${last?.step} ${last?.time}`;
         if (stuck === undefined || last === undefined || last.time < startedAt || reported.has(id)) continue;
+
         reported.add(id);
         const { node, mac, address } = timeline;
         const subject = { ...(node !== undefined && { node }), ...(mac !== undefined && { mac }) };

@@ -145,6 +145,7 @@ class BootWatcher {
       }
 
       if (stage === undefined || this.#reportedStages.get(node.name) === stage) continue;
+
       this.#reportedStages.set(node.name, stage);
       await deps.onStage(node.name, address, stage);
     }
@@ -175,12 +176,15 @@ async function readStage(
 ): Promise<MachineStage | undefined> {
   const meeting = await connectToMachine({ connector, credentials, name: node.name, address }, signal);
   if (meeting.kind === 'closed') return undefined;
+
   const { session, mode, identity, status } = meeting;
   try {
     if (compareIdentity(node, identity).kind === 'other') return undefined;
     if (mode === 'maintenance') return 'maintenance';
+
     const stage = status?.stage;
     if (stage === 'installing') return 'installing';
+
     // Require a system disk, since Talos can also run from memory. Accept `booting`, since a control plane stays in that stage until etcd is
     // bootstrapped.
     const isUp = stage === 'running' || stage === 'booting';

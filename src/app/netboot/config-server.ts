@@ -78,10 +78,12 @@ export async function startConfigServer(host: ServerHost, request: ConfigServerR
     neighbourOf: readNeighbour,
     onProblem: (reason) => host.warn(`a request failed: ${messageOf(reason)}`),
   });
+
   // Track sockets here: `closeAllConnections` misses those in a TLS handshake, so a dead machine would delay exit by two minutes.
   const sockets = new Set<Duplex>();
   listener.on('connection', (socket) => sockets.add(socket.once('close', () => sockets.delete(socket))));
   const port = await startListening(listener, listen);
+
   return {
     server,
     port,

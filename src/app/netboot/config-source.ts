@@ -38,6 +38,7 @@ export function createConfigSource(host: ServerHost, source: ClusterSource, bund
         const secrets = { bundle, features };
         return { cluster, secrets, render: createNodeRenderer(cluster, secrets) };
       });
+
       // After a failure the next request tries again.
       prepared.catch(() => (preparedOf = undefined));
     }
@@ -50,12 +51,14 @@ export function createConfigSource(host: ServerHost, source: ClusterSource, bund
       const { cluster, secrets, render } = await prepare(await readCluster());
       const node = cluster.nodes.find((candidate) => candidate.name === name);
       if (node === undefined) throw new IchorError('not-found', `${file} has no node ${name} any more`);
+
       await requireCurrentBundle(cluster);
       const rendered = render(node);
       const findings = source.verify(cluster, new Map([[name, rendered]]), secrets);
       const broken = findings.find(({ severity }) => severity === 'error');
       if (broken !== undefined)
         throw new IchorError('invalid-input', `Talos would refuse the config of ${name}: ${broken.message}`);
+
       return rendered.config;
     },
   };
@@ -70,6 +73,7 @@ export function findNode(cluster: Cluster, machine: RequestingMachine): FoundNod
   if (node === undefined) return { kind: 'none', why: `no node of ${cluster.file} matches this machine` };
   if (others.length > 0)
     return { kind: 'none', why: `${[node, ...others].map(({ name }) => name).join(' and ')} both match this machine` };
+
   return { kind: 'node', node: node.name, macs: node.identity.macs.map((known) => known.toLowerCase()) };
 }
 

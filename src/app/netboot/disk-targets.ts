@@ -36,6 +36,7 @@ export function createDiskTargets(host: ServerHost, { clock, fetchImage, cluster
     const spec = cluster();
     const node = spec.nodes.find((one) => one.name === name);
     if (node === undefined) return;
+
     try {
       const found = await createTargetFetcher(spec, { fetchImage })(
         image === undefined ? node : withImage(node, image),
@@ -52,10 +53,12 @@ export function createDiskTargets(host: ServerHost, { clock, fetchImage, cluster
   function findOrFetch(key: string, name: string, image?: DiskImage): BootTarget | undefined {
     const found = fetched.get(key);
     if (found !== undefined && 'target' in found) return found.target;
+
     if (found === undefined || monotonic(clock) - found.triedAt >= TRY_AGAIN_MS) {
       fetched.set(key, { triedAt: monotonic(clock) });
       void fetch(key, name, image);
     }
+
     return undefined;
   }
 

@@ -48,6 +48,7 @@ export async function watchDisks(deps: DiskWatchDeps): Promise<void> {
   const { clock, signal, cluster } = deps;
   const watch = new DiskWatch(deps);
   const followed = new Set<string>();
+
   while (!signal.aborted) {
     for (const node of cluster().nodes) {
       if (node.boot.persistent !== true || followed.has(node.name)) continue;
@@ -72,10 +73,13 @@ class DiskWatch {
   async follow(node: NodeSpec): Promise<void> {
     const { clock, dialer, credentials, signal, addressesOf } = this.#deps;
     const connector = createTalosConnector({ clock, dialer });
+
     for (const address of addressesOf(node)) {
       if ((await createTcpProbe(dialer, clock).look(address, TALOS_API_PORT, signal)) !== 'open') continue;
+
       const meeting = await connectToMachine({ connector, credentials, name: node.name, address }, signal);
       if (meeting.kind === 'closed') continue;
+
       const { session, mode, identity, talos, status } = meeting;
       try {
         if (compareIdentity(node, identity).kind === 'other') continue;
@@ -98,15 +102,18 @@ class DiskWatch {
     const { signal, imagesOf, keep, prepare } = this.#deps;
     const bootId = await readBootId(session, { signal });
     if (bootId === undefined) return;
+
     const { schematic } = await readBootedImage(session, { signal });
     const running = { talos, schematic: schematic?.id ?? VANILLA_SCHEMATIC_ID };
     let images = afterRunning(imagesOf(node), running, bootId);
     await keep(node, images);
     prepare(node, images.current);
     let writing: DiskImage | undefined;
+
     // Replay recent log lines if an upgrade or reboot is in progress and no disk write is recorded yet.
     const isNewWrite = isInProgress && images.writtenIn !== bootId;
     const request = { id: 'machined', follow: true, tailLines: isNewWrite ? REPLAYED_LOG_LINES : 0 };
+
     for await (const line of session.logs(request, { signal })) {
       const installerEvent = parseInstallerEvent(line);
       if (installerEvent?.kind === 'writing') {
@@ -114,10 +121,12 @@ class DiskWatch {
         prepare(node, writing);
         continue;
       }
+
       if (installerEvent?.kind === 'written' && writing !== undefined) images = afterWriting(images, writing, bootId);
       else if (installerEvent?.kind === 'kexec') images = afterStart(images);
       else if (installerEvent?.kind === 'reverted') images = afterReverting(images, bootId);
       else continue;
+
       await keep(node, images);
     }
   }

@@ -16,21 +16,25 @@ export interface ImageFetcherDeps extends Pick<ServerHost, 'environment' | 'sign
 export function createImageFetcher(deps: ImageFetcherDeps): FetchImage {
   const { environment, signal, inform, submit, onProgress } = deps;
   const { imageFolder } = environment;
+
   return async (cluster, node, asset) => {
     const fetch = factoryFetchOf(environment);
     const url = imageOfAsset(cluster, node, asset).urls[asset];
     const cache = createAssetCache({ folder: imageFolder, fetch, clock: wallClock });
     const present = await cache.find(url);
+
     if (present !== undefined) {
       if ((await comparePublished(fetch, present, signal)) !== 'other') return present;
       inform(`The cached copy of ${url} differs from the factory's; downloading it again`);
     }
+
     await submit(cluster, node, asset);
     const checksum = await readPublishedChecksum(fetch, url, signal);
     inform(`Downloading ${url}`);
     const file = await cache.get({ url, signal, onProgress, ...(checksum === undefined ? {} : { checksum }) });
     if (checksum === undefined)
       inform('This factory publishes no checksums: only size, type and structure of the file were checked.');
+
     return file;
   };
 }

@@ -85,6 +85,7 @@ class JournaledInstallTracker implements InstallTracker {
       this.#pendingAddresses.set(node, address);
       return;
     }
+
     watch.expect(node, address);
     void this.#warnIfWriteFails(diskStates.setStart(node, address));
   };
@@ -144,6 +145,7 @@ class JournaledInstallTracker implements InstallTracker {
     while (!signal.aborted && !source.hasBundle(cluster()))
       await sleep(environment.clock, BUNDLE_POLL_MS, signal).catch(() => undefined);
     if (signal.aborted) return;
+
     await this.open().catch((reason: unknown) =>
       this.#host.warn(
         `Ichor cannot detect whether machines are installed: ${messageOf(reason)}. Put the disk first in their boot order.`,

@@ -39,6 +39,7 @@ export function chooseInterface(
       : there.filter((one) => one.address === address);
   const [only, ...others] = fitting;
   if (only !== undefined && others.length === 0) return only;
+
   const list = there.map((one) => `${one.name} ${one.cidr}`).join(', ') || 'none';
   throw new IchorError(
     'invalid-input',

@@ -42,6 +42,7 @@ export function openMatchboxFolder(host: ServerHost, folder: string, clock: Cloc
       }
     }
   })();
+
   return {
     tree: () => tree,
     asset(path) {

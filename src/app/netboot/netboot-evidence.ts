@@ -42,6 +42,7 @@ export async function gatherNetbootEvidence(host: ProbeHost, request: EvidenceRe
   });
   const remote = remoteNetworks(cluster, own);
   const closed = closedPorts([`UDP 67`, 'UDP 69', 'UDP 4011', `TCP ${port}`, `TCP ${CONFIG_PORT}`]);
+
   return {
     address: own.address,
     http,
@@ -96,6 +97,7 @@ function takenPorts(address: string, httpPort: number): readonly TakenPort[] {
 /** True if this process is in a container and the interface is one end of a veth pair. */
 function isContainerInterface(name: string): boolean {
   if (!existsSync('/.dockerenv') && !existsSync('/run/.containerenv')) return false;
+
   const read = (file: string): string => {
     try {
       return readFileSync(`/sys/class/net/${name}/${file}`, 'utf8').trim();
@@ -103,6 +105,7 @@ function isContainerInterface(name: string): boolean {
       return '';
     }
   };
+
   return read('iflink') !== read('ifindex');
 }
 
@@ -122,6 +125,7 @@ function closedPorts(needed: readonly string[]): readonly string[] | undefined {
 async function fetchBinaries({ signal }: ProbeHost, { address }: Interface): Promise<readonly FetchResult[]> {
   const clock = wallClock;
   const found: FetchResult[] = [];
+
   for (const { file, arch } of FIRMWARE) {
     const url = `tftp://${address}/${file}`;
     const problem = await fetchByTftp({ server: address, file, from: address, clock, signal }).then(
@@ -129,9 +133,11 @@ async function fetchBinaries({ signal }: ProbeHost, { address }: Interface): Pro
       messageOf,
     );
     signal.throwIfAborted();
+
     // Ignore a missing ARM64 binary: most networks have no such machines, and Debian ships no iPXE for them.
     if (problem === undefined || arch === 'amd64') found.push({ url, ...(problem !== undefined && { problem }) });
   }
+
   return found;
 }
 
@@ -146,11 +152,13 @@ async function fetchImages(
     const [mac = '', uuid = '', serial = ''] = [identity.macs[0], identity.uuid, identity.serial];
     const query = new URLSearchParams({ mac, uuid, serial, check: '1' });
     const script = await fetch(`${http}/ipxe?${query}`, { signal }).then((answer) => answer.text());
+
     // A matchbox profile may use relative paths, which iPXE resolves against the script's URL, and variables, which only the machine can
     // expand.
     for (const [, url = ''] of script.matchAll(/^(?:kernel|initrd)(?: (?:--name|-n) \S+)? (\S+)/gm))
       if (URL.canParse(url, http) && !url.includes('${')) urls.add(new URL(url, http).href);
   }
+
   return Promise.all(
     [...urls].map(async (url) => {
       const answer = await fetch(url, { method: 'HEAD', signal }).catch(messageOf);

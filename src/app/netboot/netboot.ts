@@ -90,10 +90,12 @@ export interface RunningNetboot {
 export async function startNetboot(host: ServerHost, request: NetbootRequest): Promise<RunningNetboot> {
   const shutdownController = new AbortController();
   const signal = AbortSignal.any([host.signal, shutdownController.signal]);
+
   // Disable Node's listener limit, since each polled machine adds a listener to the signal.
   setMaxListeners(0, signal);
   const closeLater = (resource: { close(): void }): void =>
     shutdownController.signal.addEventListener('abort', () => resource.close());
+
   try {
     // A missing key must stop the command before the downloads and the DHCP probe.
     const bundle = await openServerBundle(request.source, request.cluster, request.standalone);
@@ -144,6 +146,7 @@ async function assemble(setting: StartupContext): Promise<Omit<RunningNetboot, '
     address: own.address,
     port: request.configPort,
   });
+
   // Probe before opening the ports, or this server would answer its own probe.
   const others = await findDhcpServers({
     ...own,
@@ -159,6 +162,7 @@ async function assemble(setting: StartupContext): Promise<Omit<RunningNetboot, '
   const binaries = findIpxeBinaries(ipxeFolder === undefined ? SYSTEM_FOLDERS : [ipxeFolder]);
   const ports = await openPorts(setting, served, { ...machines, leases, matchbox, binaries });
   const configServer = served.configs?.server;
+
   return {
     summary: {
       interface: own.name,
@@ -223,6 +227,7 @@ async function followMachines(setting: StartupContext, served: ServerState): Pro
   const diskTargets = createDiskTargets(host, { clock, fetchImage, cluster });
   void keepInUse(clock, () => [...served.catalog.files.values(), ...diskTargets.files.values()], host.signal);
   if (isKeyless) return { boots, installTracker: KEYLESS_TRACKER, diskTargets, emit };
+
   const installTracker = await startInstallTracker(host, {
     source,
     bundle,
@@ -236,6 +241,7 @@ async function followMachines(setting: StartupContext, served: ServerState): Pro
       if (node !== undefined) diskTargets.find(node, image);
     },
   });
+
   return { boots, installTracker, diskTargets, emit };
 }
 
@@ -255,6 +261,7 @@ async function openConfigs(setting: StartupContext, { boots, installTracker }: M
   });
   setting.closeLater(configs);
   await armAtStart(host, configs, request.arming, clock.now());
+
   return configs;
 }
 
@@ -273,6 +280,7 @@ async function openPorts(
   const { own, unknown, sockets } = request;
   const http = `http://${own.address}:${request.httpPort}`;
   const configArguments = (node: string): readonly string[] => served.configs?.argumentsFor(node) ?? [];
+
   // Fail at startup if the config arguments make a kernel command line too long.
   for (const { name, target } of served.catalog.directory.nodes) withConfigArguments(target, configArguments(name));
   const diskTarget = (node: BootNode): BootTarget | undefined => {
@@ -306,6 +314,7 @@ async function openPorts(
     throw new IchorError('failed', 'addresses cannot be assigned: another program uses UDP port 67', {
       hint: "`ss -lnup 'sport = :67'` shows the program. Omit --addresses if it is a DHCP server.",
     });
+
   const onProblem = (problem: string | undefined): void => void (served.problem = problem);
   void followBootCatalog(host, { ...request, matchbox, onProblem }, (catalog, cluster) => {
     // Keep serving the previous files, since a machine may still be fetching them.
@@ -316,5 +325,6 @@ async function openPorts(
       `${cluster.file} has changed; its ${plural(catalog.directory.nodes.length, 'node is', `${catalog.directory.nodes.length} nodes are`)} now served from the new version`,
     );
   });
+
   return { http, hearsBroadcasts: server.hearsBroadcasts };
 }

@@ -18,8 +18,10 @@ export interface SocketActivationContext {
 export function passedSockets({ env, pid, portOf = portOfDescriptor }: SocketActivationContext): PassedSockets {
   // A child of the intended process inherits the variables, but not the sockets.
   if (env['LISTEN_PID'] !== String(pid)) return {};
+
   const names = (env['LISTEN_FDNAMES'] ?? '').split(':');
   const found: { -readonly [Role in keyof PassedSockets]: PassedSockets[Role] } = {};
+
   for (let index = 0; index < Number(env['LISTEN_FDS'] ?? 0); index += 1) {
     const descriptor = FIRST_DESCRIPTOR + index;
     const port = portOf(descriptor);
@@ -27,6 +29,7 @@ export function passedSockets({ env, pid, portOf = portOfDescriptor }: SocketAct
     if (role === undefined || found[role] !== undefined) throw unexpectedSocketError(names[index], port);
     found[role] = descriptor;
   }
+
   return found;
 }
 

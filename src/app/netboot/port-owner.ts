@@ -42,8 +42,10 @@ function rowsOf(table: string): readonly Row[] {
   return text.split('\n').flatMap((line) => {
     const columns = line.trim().split(/\s+/);
     const match = /^([0-9A-F]+):([0-9A-F]{4})$/.exec(columns[1] ?? '');
+
     // Skip TCP sockets that are not listening (state 0A).
     if (match === null || (table.startsWith('tcp') && columns[3] !== '0A')) return [];
+
     const [, address = '', port = ''] = match;
     const bytes = Buffer.from(address.slice(0, 8), 'hex').reverse();
     return [{ address: bytes.join('.'), port: Number.parseInt(port, 16), inode: columns[9] ?? '' }];

@@ -21,6 +21,7 @@ export async function checkReinstall(
   // With an outdated bundle, the wiped node would get no config.
   const outdated = outdatedBundle(observation.bundle);
   if (outdated !== undefined) throw bundleRefusal(outdated);
+
   const inventory = identify(cluster, observation);
   const machines = nodes.map((name) => inventory.binding(name));
   const inEtcd = machines.find(({ member, seen }) => member !== undefined || hasEtcd(seen))?.spec.name;
@@ -32,6 +33,7 @@ export async function checkReinstall(
         hint: `Restore \`role: controlplane\`. \`ichor reset ${shellWord(inEtcd)} system-disk\` removes the node from etcd before the wipe.`,
       },
     );
+
   const holder = machines.some(isTarget) ? await lifecycle.otherRun(signal) : undefined;
   if (holder !== undefined)
     throw new IchorError('refused', `${cluster.name} is being changed by ${holder}`, {

@@ -27,6 +27,7 @@ export function createBundleCheck(
     };
     return verifyBundleOver(way, { cluster, bundle, environment }, signal);
   };
+
   return async (cluster) => {
     const at = monotonic(environment.clock);
     if (last === undefined || at - last.at >= CACHE_MS) last = { at, state: verify(cluster) };

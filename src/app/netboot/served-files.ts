@@ -13,11 +13,13 @@ export interface ServedFiles {
 export async function writeServedFiles(folder: string, files: ReadonlyMap<string, string>): Promise<ServedFiles> {
   for (const [path, content] of files) await writeServedFile(join(folder, path), content);
   const removed: string[] = [];
+
   for (const path of await textsUnder(folder)) {
     if (files.has(path) || !(await readFile(join(folder, path), 'utf8')).includes(MADE_BY)) continue;
     await rm(join(folder, path));
     removed.push(path);
   }
+
   return { written: [...files.keys()], removed };
 }
 

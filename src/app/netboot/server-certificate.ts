@@ -30,5 +30,6 @@ export async function issueOwnCertificate(
     dnsNames: hosts.filter((host) => isIP(host) === 0),
     ipAddresses: hosts.filter((host) => isIP(host) !== 0),
   });
+
   return { cert: crt, key: toOpenSslPem(key) };
 }

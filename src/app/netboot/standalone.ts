@@ -14,8 +14,10 @@ export function standaloneMode(
 ): Standalone | undefined {
   if (!standalone) return undefined;
   if (arm.length > 0) return 'armed';
+
   const persistent = nodes.find(({ boot }) => boot.persistent === true);
   if (persistent === undefined) return 'keyless';
+
   throw new IchorError(
     'invalid-input',
     `${persistent.name} has \`boot.persistent\`, but a server without the secrets cannot learn which Talos is on its disk`,

@@ -43,6 +43,7 @@ export async function openAccess(
   host.redactor.add(secretValuesOf(bundle));
   const credentials = await issueCredentials(bundle, host);
   const network = talosNetwork(withDnsNames(environment, cluster));
+
   return {
     credentials,
     way: {
@@ -96,6 +97,7 @@ async function resolveNodeAddresses(
       addresses.find((one) => isIP(one) === 4) ?? addresses[0] ?? dialer.simulatedAddress?.(host) ?? host,
     ] as const;
   });
+
   return new Map(await Promise.all(places));
 }
 

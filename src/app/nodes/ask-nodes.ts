@@ -21,6 +21,7 @@ export async function askNodes<T>(
   question: (node: NodeSpec, session: TalosNodeSession) => Promise<T>,
 ): Promise<NodeAnswers<T>> {
   if (nodes.length === 0) return { answers: [], silent: [] };
+
   const reach = new NodeSessions((await openAccess(host, request)).way);
   const limiter = createLimiter(32);
   const ask = async (
@@ -30,6 +31,7 @@ export async function askNodes<T>(
     const connection = direct.kind === 'open' ? direct : ((await reach.reachThrough(node.name, host.signal)) ?? direct);
     if (connection.kind === 'closed') return { node: node.name, why: connection.reached.why };
     if (connection.reached.kind === 'maintenance') return { node: node.name, why: 'it is in maintenance' };
+
     try {
       return { answer: await question(node, connection.session) };
     } catch (reason) {
@@ -38,6 +40,7 @@ export async function askNodes<T>(
     }
   };
   const results = await Promise.all(nodes.map((node) => limiter.run(() => ask(node)))).finally(() => reach.close());
+
   return {
     answers: results.flatMap((one) => ('answer' in one ? [one.answer] : [])),
     silent: results.flatMap((one) => ('why' in one ? one : [])),

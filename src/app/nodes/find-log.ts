@@ -24,6 +24,7 @@ export async function listLogs(session: TalosNodeSession, node: string, signal: 
 
 export function findLog({ node, ids, containers }: NodeLogs, wanted: string): Pick<LogsRequest, 'id' | 'namespace'> {
   if (ids.includes(wanted)) return { id: wanted };
+
   const meant = containers.filter((container) => matchesContainer(container, wanted));
   const running = meant.filter(({ isRunning }) => isRunning);
   const [found, ...others] = running.length > 0 ? running : meant;
@@ -31,10 +32,12 @@ export function findLog({ node, ids, containers }: NodeLogs, wanted: string): Pi
     throw new IchorError('not-found', `${node} has no log of ${wanted}`, {
       hint: `\`ichor logs ${node}\` lists the node's logs. A service that never ran has no log.`,
     });
+
   if (others.length > 0)
     throw new IchorError('invalid-input', `${wanted} is the name of several containers on ${node}`, {
       hint: `Specify one of them: ${[found, ...others].map(({ id }) => id).join(', ')}.`,
     });
+
   return { id: found.id, namespace: 'k8s.io' };
 }
 

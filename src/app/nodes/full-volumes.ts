@@ -20,6 +20,7 @@ export async function findFullVolumes(
     // A container's directories only show the disk of its host.
     const volumes = (valueOf(facts.volumes) ?? []).filter(({ type }) => type !== 'directory');
     if (reached.kind !== 'secure' || volumes.length === 0) return [];
+
     const mounts = (await readMounts(node).catch(() => undefined)) ?? [];
     return volumes.flatMap(({ id, mountedAt }) => {
       const mount = mounts.find(({ mountedOn }) => mountedOn === mountedAt);

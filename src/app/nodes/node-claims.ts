@@ -32,6 +32,7 @@ export function readNodeClaims(
     const options = { signal: host.signal };
     const volumes = await session.objects.list({ apiVersion: 'v1', plural: 'persistentvolumes' }, options);
     if (volumes.length === 0) return [];
+
     const hasLonghorn = volumes.some((volume) => volumeOf(volume).driver === 'driver.longhorn.io');
     const ofLonghorn = (plural: string) =>
       hasLonghorn ? session.objects.list({ apiVersion: 'longhorn.io/v1beta2', plural }, options) : [];
@@ -44,6 +45,7 @@ export function readNodeClaims(
       ofLonghorn('nodes'),
     ]);
     const load = loadOf(nodes, { pods, budgets: [], volumes, longhorn, replicas, longhornNodes });
+
     return volumes
       .flatMap((volume) => claimOn(node, volume, load, observation) ?? [])
       .toSorted((left, right) => left.name.localeCompare(right.name));
@@ -56,10 +58,12 @@ function claimOn(name: string, volume: LiveObject, load: ClusterLoad, observatio
   const pods = load.pods.filter(({ namespace, claims }) => claims.some((one) => `${namespace}/${one}` === claim));
   const replica = load.replicated?.find(({ id }) => id === handle)?.replicas.find((one) => one.node === node);
   if (load.localClaims.get(claim) !== node && replica === undefined && pods.length === 0) return undefined;
+
   const path = replica?.path ?? load.claimPaths?.get(claim);
   // A node that is off reports no volumes.
   const holder = path && (volumeAt(path, (facts && valueOf(facts.volumes)) ?? [])?.id ?? path);
   const isReleased = text(map(volume, 'status'), 'phase') === 'Released';
+
   return {
     name: isReleased ? `${claim} (deleted, its data stays)` : claim,
     size: text(map(map(volume, 'spec'), 'capacity'), 'storage') ?? '-',

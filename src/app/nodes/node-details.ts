@@ -32,6 +32,7 @@ export function readMachineDetails(host: Host, way: AccessRequest, node: string)
     const unread: string[] = [];
     const readOptional = <T>(what: string, reading: Promise<T>): Promise<T | undefined> =>
       reading.catch((reason: unknown) => void unread.push(`${node} did not report its ${what}: ${messageOf(reason)}.`));
+
     // A node in maintenance refuses these calls.
     const isSecure = session.mode() !== 'maintenance';
     const [version, system, processors, partitions, memory, mounts, load] = await Promise.all([
@@ -43,6 +44,7 @@ export function readMachineDetails(host: Host, way: AccessRequest, node: string)
       isSecure ? readOptional('mounts', session.mounts(options)) : undefined,
       isSecure ? readOptional('load', readLoad(session, options)) : undefined,
     ]);
+
     return { version, system, processors, partitions, memory, mounts, load, unread: unread.toSorted() };
   });
 }

@@ -35,6 +35,7 @@ export async function readLoad(session: TalosNodeSession, options: CallOptions):
       .split(' ')
       .map(Number);
   const [load, [seconds = 0]] = await Promise.all([numbers('/proc/loadavg'), numbers('/proc/uptime')]);
+
   return { load: load.slice(0, 3), uptimeMs: seconds * 1000 };
 }
 
@@ -56,15 +57,18 @@ export async function readLoads(
   const read = async (node: string): Promise<NodeLoad | undefined> => {
     const way = wayTo(node);
     if (way === undefined) return undefined;
+
     const via = way.via === undefined ? undefined : wayTo(way.via)?.target;
     const session = connector.secure(way.target, talos, via === undefined ? {} : { via });
     const options = { signal: host.signal, timeoutMs: TIMEOUT_MS };
+
     return Promise.all([readLoad(session, options), session.mounts(options).catch(() => [])])
       .then(([load, mounts]) => ({ ...load, mounts }))
       .catch(() => undefined)
       .finally(() => session.close());
   };
   const limiter = createLimiter(PARALLEL);
+
   return new Map(await Promise.all(nodes.map(async (node) => [node, await limiter.run(() => read(node))] as const)));
 }
 
@@ -89,10 +93,12 @@ export function readNodePods(
     const troubled = pods.filter((pod) => unreadyPod(pod, [], now) !== undefined);
     const events = troubled.length === 0 ? [] : await list('events', 'type=Warning,involvedObject.kind=Pod');
     const warnings = events.flatMap((event) => warningOf(event, now) ?? []);
+
     return {
       unready: troubled.flatMap((pod) => {
         const found = unreadyPod(pod, warnings, now);
         if (found === undefined || found.messages.some(Boolean)) return found ?? [];
+
         const ready = readyCondition(pod);
         return {
           ...found,
@@ -124,12 +130,14 @@ export async function withKubernetes<T>(
   const server = valueOf(observation.kubernetes)?.server;
   if (server === undefined)
     throw new IchorError('unreachable', 'the Kubernetes API does not answer, so no pod or claim can be listed');
+
   const connector =
     environment.ports?.kubernetes ?? createSocketKubernetesConnector(withDnsNames(environment, cluster));
   const session = connector.connect(
     { host: server, port: KUBERNETES_API_PORT },
     (await issueCredentials(bundle, host)).kubernetes,
   );
+
   try {
     return await read(session);
   } finally {
@@ -143,6 +151,7 @@ export function unreadyPod(pod: LiveObject, warnings: readonly WarningEvent[], n
   const name = nameOf(pod);
   if (deletedAt > 0) return { name, reason: 'Terminating', unreadyMs: Math.max(0, now - deletedAt), messages: [] };
   if (textAt(pod, 'status', 'phase') !== 'Failed') return toTroubledPod(pod, warnings, now);
+
   return {
     name,
     reason: textAt(pod, 'status', 'reason') ?? 'Failed',

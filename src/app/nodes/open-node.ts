@@ -13,9 +13,11 @@ export async function openNode(
 ): Promise<OpenConnection> {
   const direct = await reach.reach(node, 'thorough', signal);
   if (direct.kind === 'open') return direct;
+
   const viaControlPlane =
     direct.reached.kind === 'unreachable' ? await reachViaControlPlane(reach, cluster, node, signal) : undefined;
   if (viaControlPlane?.kind === 'open') return viaControlPlane;
+
   const { reached } = direct;
   if (reached.kind === 'foreign')
     throw new IchorError(
@@ -25,10 +27,12 @@ export async function openNode(
         hint: '`ichor status` compares the bundle with all nodes.',
       },
     );
+
   if (reached.kind === 'mistaken')
     throw new IchorError('identity-mismatch', `the machine at ${reached.address} is not ${node}: ${reached.why}`, {
       hint: '`ichor status` shows what answers for each node.',
     });
+
   throw new IchorError(reached.code, `${node} does not answer: ${reached.why}`, {
     hint:
       reached.hint ??

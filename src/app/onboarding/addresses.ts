@@ -79,6 +79,7 @@ export async function nextNodeAddress(
   const following = (ip: string): readonly string[] =>
     Array.from({ length: NEARBY }, (_, index) => addressAfter(ip, index + 1));
   if (last === undefined || following(last).includes(lease) || following(lease).includes(last)) return undefined;
+
   for (const ip of following(last)) if ((await addressProblem(ip, space)) === undefined) return ip;
   return undefined;
 }
@@ -106,11 +107,13 @@ export async function numberingProblem(
   isInUse: IsInUse,
 ): Promise<string | undefined> {
   if (!isIPv4(first)) return ipProblem(first);
+
   const space = addressSpace(proposal, isInUse);
   const problems = nodesToNumber(proposal).map(async ({ address }, index) => {
     const ip = addressAfter(first, index);
     return ip === address ? undefined : addressProblem(ip, space);
   });
+
   return (await Promise.all(problems)).find(Boolean);
 }
 

@@ -16,12 +16,14 @@ import { profileProblem } from './profiles.ts';
 export function profilesForBootImage(machine: Survey, talos: string): readonly string[] {
   const booted = bootedExtensions(machine, talos);
   const chosen: HardwareProfile[] = [];
+
   for (const profile of HARDWARE) {
     if (!profile.extensions.every((name) => booted.includes(name)) || !fits(profile, machine, talos)) continue;
     const isNeeded = obstacles(machine, talos, [], profile.extensions).length > 0;
     const isValid = obstacles(machine, talos, [...chosen, profile], []).every(({ severity }) => severity !== 'error');
     if (isNeeded && isValid) chosen.push(profile);
   }
+
   return chosen.map(({ name }) => name);
 }
 
@@ -45,16 +47,20 @@ export function bootExtensions(machine: Survey, hardware: readonly string[], tal
   const ofProfiles = new Set(obstacles(machine, talos, profiles, []).map(({ message }) => message));
   const kept: string[] = [];
   const omitted: string[] = [];
+
   for (const name of bootedExtensions(machine, talos)) {
     if (profiles.some(({ extensions }) => extensions.includes(name))) continue;
+
     const obstacle = obstacles(machine, talos, profiles, [...kept, name]).find(
       ({ message }) => !ofProfiles.has(message),
     );
+
     // A driver without its toolkit would be valid, but of no use.
     const reason = name.includes('nvidia') ? NVIDIA_REASON : obstacle && (REASONS[obstacle.rule] ?? obstacle.message);
     if (reason === undefined) kept.push(name);
     else omitted.push(`${name}: ${reason}`.replaceAll(/[\s\p{Cc}]+/gu, ' '));
   }
+
   return { kept, omitted };
 }
 
@@ -87,12 +93,14 @@ function obstacles(
 
 function bootedExtensions(machine: Survey, talos: string): readonly string[] {
   if (machine.platform === 'container') return [];
+
   const official = bootSchematic(machine)?.customization?.systemExtensions?.officialExtensions;
   const names = official ?? machine.image.extensions.filter((name) => findExtension(name, talos).kind === 'exact');
   const currentNames = names.map((name) => {
     const lookup = findExtension(name, talos);
     return lookup.kind === 'renamed' ? lookup.extension.name : shortName(name);
   });
+
   return [...new Set(currentNames)];
 }
 

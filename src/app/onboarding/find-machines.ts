@@ -34,6 +34,7 @@ export async function findMachines(host: Host, environment: Environment, subnet:
     throw new IchorError('invalid-input', `${subnet} cannot be scanned`, {
       hint: 'Give --subnet an IPv4 network, a /16 at most, such as 192.168.1.0/24.',
     });
+
   const connector = ports?.talos ?? createTalosConnector({ clock, dialer });
   const { talos: credentials } = await issueCredentials(await throwawayBundle(host, NEWEST.patch), host);
   const examine = async (address: string): Promise<Survey | FoundMachines['skipped'][number]> => {
@@ -43,9 +44,11 @@ export async function findMachines(host: Host, environment: Environment, subnet:
         address,
         why: meeting.reached.kind === 'foreign' ? HAS_CONFIG : meeting.reached.why,
       };
+
     try {
       const survey = await surveyWithDisks(() => surveyMachine(meeting.session, address, { signal }), clock, signal);
       const isPlain = survey.link.kind === '' || survey.platform === 'container';
+
       return isPlain
         ? survey
         : {
@@ -64,6 +67,7 @@ export async function findMachines(host: Host, environment: Environment, subnet:
     addresses.push(...(await scanSubnet(probeOf(environment), range, TALOS_API_PORT, signal)));
   const results = await Promise.all(addresses.map(examine));
   const all = results.filter((one) => 'link' in one);
+
   return {
     machines: all.filter(
       ({ link }, index) => !all.slice(0, index).some(({ identity }) => identity.macs.includes(link.mac)),
@@ -104,6 +108,7 @@ export async function isAddressInUse(
   signal.throwIfAborted();
   if (states.some((state) => state === 'open' || state === 'refused')) return true;
   if (environment.simulated !== undefined) return false;
+
   // The probes have made the kernel ask by ARP, which a host answers even if its firewall drops them.
   const isListed = (): Promise<boolean> =>
     readArpTable().then(
@@ -111,6 +116,7 @@ export async function isAddressInUse(
       () => false,
     );
   if (!(await isListed())) return false;
+
   await sleep(environment.clock, STALE_ENTRY_MS, signal);
   return isListed();
 }

@@ -28,6 +28,7 @@ export function diskOptions(machine: Survey): readonly DiskOption[] {
     systemDisk === undefined
       ? !disk.readonly && !isBootMedium(disk) && disk.sizeBytes >= INSTALL_DISK_MIN_BYTES
       : disk.devPath === systemDisk;
+
   return disks
     .filter(isUsable)
     .toSorted((left, right) => compareDisks(left, right))
@@ -64,13 +65,16 @@ export function usedDisksFor({
 export function proposedDisk(machine: Survey, used: UsedDisks): DiskOption | undefined {
   const options = diskOptions(machine);
   if (machine.systemDisk !== undefined) return options[0];
+
   const internal = options.filter(({ disk }) => disk.transport !== 'usb');
   const withData = usedDisks(machine);
   if (withData.length === 0) return internal.find(({ disk }) => disk.isUnread !== true);
   if (used === 'none') return undefined;
   if (internal.length === 1 && withData.length === 1) return internal.find(({ disk }) => withData.includes(disk));
+
   const mayBoot = withData.filter(({ operatingSystem }) => operatingSystem !== undefined);
   if (used === 'only-disk' || mayBoot.length > 1) return undefined;
+
   return internal.find(({ disk }) => mayBoot.includes(disk) && isBootable(disk));
 }
 
@@ -124,6 +128,7 @@ function compareDisks(left: ObservedDisk, right: ObservedDisk): number {
       Math.abs(disk.sizeBytes - PREFERRED_DISK_BYTES),
     ].map(Number);
   const other = rank(right);
+
   return (
     rank(left)
       .map((value, index) => value - (other[index] ?? 0))

@@ -38,5 +38,6 @@ export async function plainImageCluster(): Promise<Cluster> {
   });
   const { cluster, findings } = await loadCluster({ path: 'plain.yaml', readFile: () => text });
   if (cluster === undefined) throw new Error(`the file of the plain images is invalid: ${findings[0]?.message}`);
+
   return cluster;
 }

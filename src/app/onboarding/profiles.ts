@@ -37,9 +37,11 @@ export function profileProblem(name: string, machine: Survey, talos: string): st
   const lookup = findHardware(name);
   if (lookup.kind === 'unknown')
     return `There is no profile ${name}.${lookup.nearest === undefined ? '' : ` Did you mean ${lookup.nearest}?`}`;
+
   const { since, arch = machine.arch, extensions } = lookup.profile;
   if (since !== undefined && !isAtLeastMinor(talos, since)) return `${name} needs Talos ${since} or later.`;
   if (arch !== machine.arch) return `${name} is for ${arch} machines.`;
+
   const missing = extensions.find((extension) => findExtension(extension, talos).kind !== 'exact');
   return missing && `Talos ${talos} has no extension ${missing}.`;
 }

@@ -29,6 +29,7 @@ export function proposalText(proposal: ClusterProposal): string {
       : '';
   const isDefectFixed = !stallsWithIsolation(talos) || nodes.some(({ machine }) => machine.platform !== 'container');
   const shared = classFields(proposal);
+
   return [
     SCHEMA_LINE,
     ...linesOf({ ichor: 1, name }),
@@ -115,6 +116,7 @@ export function nodeFields(
 ): Fields {
   const { platform } = machine;
   const isElsewhere = subnet === undefined || (!isInside(address, subnet) && isInside(address, machine.subnet));
+
   return withValues({
     role,
     platform,
@@ -150,6 +152,7 @@ const BOOT_ONLY_ARGUMENTS = /^(ip=|talos\.(config|halt_if_installed|platform|hos
 function imageFields(machine: Survey, hardware: readonly string[], talos: string): Fields {
   const { arch, isSecureBoot } = machine;
   const schematic = bootSchematic(machine);
+
   return withValues({
     arch: arch === 'arm64' ? arch : undefined,
     secureboot: isSecureBoot || undefined,

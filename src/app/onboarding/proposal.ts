@@ -57,10 +57,12 @@ export function proposeCluster(machines: readonly Survey[], options: ProposalOpt
   const count = controlPlaneCount(machines.length, options.controlPlanes);
   const planes = new Set(machines.toSorted(compareForControlPlane).slice(0, count));
   const nodes: NodeProposal[] = [];
+
   for (const machine of machines.toSorted((left, right) => Number(planes.has(right)) - Number(planes.has(left)))) {
     const role = planes.has(machine) ? 'controlplane' : 'worker';
     nodes.push(proposeNode(machine, { role, name: freeName(role, nodes), talos, usedDisks: options.usedDisks }));
   }
+
   const usual = <Value>(read: (machine: Survey) => Value): Value | undefined => mostCommon(machines.map(read));
   return {
     name: options.name,
@@ -128,6 +130,7 @@ function compareForControlPlane(left: Survey, right: Survey): number {
     const disk = proposedDisk(machine, 'best-disk')?.disk;
     const isSlow = disk?.transport === 'mmc' || (disk?.rotational === true && disk.transport !== 'virtio');
     const isSmall = (machine.memoryBytes ?? Infinity) < CONTROL_PLANE_MEMORY_BYTES;
+
     return (
       8 * Number(disk === undefined && machine.platform !== 'container') +
       4 * Number(isSmall) +
@@ -137,6 +140,7 @@ function compareForControlPlane(left: Survey, right: Survey): number {
   };
   const surplus = ({ memoryBytes = 0 }: Survey): number =>
     Math.round(Math.abs(memoryBytes - CONTROL_PLANE_MEMORY_BYTES) / 2 ** 30);
+
   return drawbacks(left) - drawbacks(right) || surplus(left) - surplus(right);
 }
 

@@ -9,6 +9,7 @@ export function sharedFields([first = {}, ...others]: readonly Fields[]): Fields
     const theirs = others.map((fields) => fields[key]);
     if (key === 'image') return sharedFields([value, ...theirs].map(fieldsOf));
     if (!Array.isArray(value)) return theirs.every((other) => isDeepStrictEqual(other, value)) ? value : undefined;
+
     const end = value.findIndex((item, index) =>
       theirs.some((other) => !Array.isArray(other) || other[index] !== item),
     );

@@ -34,5 +34,6 @@ async function lacksTag(image: string, tag: string, fetch: Fetch): Promise<boole
     headers: { accept: 'application/vnd.oci.image.manifest.v1+json' },
   });
   await response.body?.cancel();
+
   return response.status === 404;
 }

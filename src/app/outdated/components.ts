@@ -55,6 +55,7 @@ function groupsOf(cluster: Cluster, key: string): readonly Group[] {
     if (group === undefined) groups.set(place, [node]);
     else group.push(node);
   }
+
   return [...groups.values()];
 }
 
@@ -66,6 +67,7 @@ function talosComponent(nodes: Group, observation: Observation | undefined): Com
     const seen = observation && nodeIn(observation, node.name);
     return seen?.reached.kind === 'secure' ? (valueOf(seen.facts.talos) ?? []) : [];
   });
+
   return {
     name: 'talos',
     nodes,
@@ -89,6 +91,7 @@ function kubernetesComponent(nodes: Group, observation: Observation | undefined)
     const seen = observation && nodeIn(observation, node.name);
     return seen && valueOf(seen.facts.kubernetesNode)?.kubelet;
   });
+
   return {
     name: 'kubernetes',
     nodes,
@@ -108,6 +111,7 @@ function addonComponent(cluster: Cluster, recipe: Recipe, observation: Observati
   const ownFiles =
     feed === undefined ? 'it comes from your own chart or manifests, which have no list of releases' : undefined;
   const inHelmfile = recipe.item?.helmfile && `its version is in ${recipe.item.helmfile}, so change it there`;
+
   return {
     name: recipe.product,
     path: [...addonKeyPath(cluster, recipe), 'version'],
@@ -126,9 +130,11 @@ function addonComponent(cluster: Cluster, recipe: Recipe, observation: Observati
 function addonKeyPath(cluster: Cluster, { name, product, item }: Recipe): Path {
   // The releases of a helmfile share one key.
   if (item !== undefined) return item.helmfile === undefined ? item.path : [...item.path, name];
+
   const { cni } = cluster.network;
   if (name === 'cni') return ['network', 'cni', (cni.kind === 'none' && cni.install?.product) || product];
   if (name === 'gitops') return ['gitops', product];
+
   const key = ['features', name, 'install'];
   const ofNodes = cluster.nodes.map((node) => ['nodes', node.name, ...key]);
   return [key, ...ofNodes].find((path) => cluster.originOf(path) !== undefined) ?? key;
@@ -136,10 +142,12 @@ function addonKeyPath(cluster: Cluster, { name, product, item }: Recipe): Path {
 
 function releaseFeedFor({ source, objects, version }: Recipe): Feed | undefined {
   if (source.kind === 'chart') return chartFeed(source);
+
   const [repository] = source.places.flatMap(
     (place) => /^https:\/\/(?:github|raw\.githubusercontent)\.com\/([^/]+\/[^/]+)\/.*VERSION/.exec(place)?.[1] ?? [],
   );
   if (repository !== undefined) return { kind: 'github', repository };
+
   // Ichor writes the workloads of some add-ons itself, and their version is an image's tag.
   const image = [...JSON.stringify(objects).matchAll(/"image":"([^":]+):v?([^"@]+)/g)].find(
     ([, , tag]) => tag === version?.replace(/^v/, ''),
@@ -151,9 +159,11 @@ function builtInVersions(cluster: Cluster, { name, product }: Recipe): readonly 
   const feature = installedFeatures(cluster).find((one) => one.name === name);
   if (feature !== undefined)
     return feature.addon.version === undefined || feature.wants.chart !== undefined ? [] : [feature.addon.version];
+
   const defaults = RELEASES.flatMap(
     ({ kubernetesDefault: kubernetes }) =>
       recipesOf({ ...cluster, features: [], kubernetes }).find((one) => one.name === name)?.latest ?? [],
   );
+
   return [...defaults, ...addonReleases(product).map(({ version }) => version)];
 }

@@ -68,11 +68,13 @@ async function readGitHubReleases(
   const url = `https://api.github.com/repos/${repository}/releases?per_page=100`;
   const response = await requestWithLogin(fetch, url, token && `Bearer ${token}`);
   const { status, headers } = response;
+
   // The list is public, so an expired token must not keep it from being read.
   if (status === 401 && token !== undefined) {
     await response.body?.cancel();
     return readGitHubReleases(repository, undefined, fetch);
   }
+
   if (
     status === 429 ||
     (status === 403 && (headers.get('x-ratelimit-remaining') === '0' || headers.has('retry-after')))
@@ -81,6 +83,7 @@ async function readGitHubReleases(
     const advice = token === undefined ? 'set GH_TOKEN to a valid token to raise it' : 'try again later';
     throw new IchorError('failed', `GitHub's rate limit is used up; ${advice}`);
   }
+
   const text = await textOf(response);
   return decoded(() => gitHubReleases.parse(JSON.parse(text))).flatMap(({ tag_name: version, prerelease }) =>
     prerelease ? [] : { version },
@@ -91,6 +94,7 @@ async function readTags(image: string, fetch: Fetch): Promise<readonly Release[]
   const registry = openRegistry(parseImageReference(image), { fetch });
   const pages: string[][] = [];
   let path: string | undefined = `/v2/${registry.repository}/tags/list?n=1000`;
+
   while (path !== undefined) {
     if (pages.length === MAX_PAGES) throw new IchorError('failed', `it has more than ${MAX_PAGES} pages of tags`);
     const response: Response = await request(registry.fetch, new URL(path, registry.base).href);
@@ -98,6 +102,7 @@ async function readTags(image: string, fetch: Fetch): Promise<readonly Release[]
     pages.push(decoded(() => tagList.parse(JSON.parse(text))).tags ?? []);
     path = /<([^>]+)>;\s*rel="?next/.exec(response.headers.get('link') ?? '')?.[1];
   }
+
   return pages.flat().map((version) => ({ version }));
 }
 
@@ -105,6 +110,7 @@ async function readTags(image: string, fetch: Fetch): Promise<readonly Release[]
 function fetchFromBase(fetch: Fetch, base: string, file: string): Promise<Response> {
   const { origin, pathname, username, password } = new URL(base);
   const login = `Basic ${Buffer.from(decodeURIComponent(`${username}:${password}`)).toString('base64')}`;
+
   return requestWithLogin(
     fetch,
     `${origin}${pathname.replace(/\/+$/, '')}/${file}`,
@@ -133,11 +139,13 @@ async function* bodyOf({ ok, status, body }: Response): AsyncGenerator<Uint8Arra
 async function textOf(response: Response): Promise<string> {
   const chunks: Uint8Array[] = [];
   let size = 0;
+
   for await (const chunk of bodyOf(response)) {
     size += chunk.length;
     if (size > MAX_BYTES) throw new IchorError('failed', `its answer exceeds ${MAX_BYTES / 2 ** 20} MiB`);
     chunks.push(chunk);
   }
+
   return Buffer.concat(chunks).toString('utf8');
 }
 

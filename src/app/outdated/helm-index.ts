@@ -13,6 +13,7 @@ export async function trimmedIndex(body: AsyncIterable<Uint8Array>, chart: strin
   const kept: Buffer[] = [];
   let size = 0;
   let isJson: boolean | undefined;
+
   for await (const text of wholeLines(body)) {
     if (text.trim() === '') continue;
     isJson ??= text.trimStart().startsWith('{');
@@ -21,6 +22,7 @@ export async function trimmedIndex(body: AsyncIterable<Uint8Array>, chart: strin
     requireWithin(size, isJson ? MAX_JSON_BYTES : MAX_KEPT_BYTES);
     if (part.length > 0) kept.push(part);
   }
+
   return Buffer.concat(kept).toString('utf8');
 }
 
@@ -28,16 +30,20 @@ export async function trimmedIndex(body: AsyncIterable<Uint8Array>, chart: strin
 async function* wholeLines(body: AsyncIterable<Uint8Array>): AsyncGenerator<string> {
   const decoder = new TextDecoder();
   let pending = '';
+
   for await (const chunk of body) {
     const text = decoder.decode(chunk, { stream: true });
     const end = text.lastIndexOf('\n') + 1;
+
     if (end > 0) {
       yield pending + text.slice(0, end);
       pending = '';
     }
+
     pending += text.slice(end);
     requireWithin(pending.length, MAX_JSON_BYTES);
   }
+
   yield pending;
 }
 
@@ -45,19 +51,24 @@ async function* wholeLines(body: AsyncIterable<Uint8Array>): AsyncGenerator<stri
 function createLineFilter(wanted: readonly (readonly string[])[]): (line: string) => string {
   let parentColumns: readonly number[] = [];
   let droppedColumn = Infinity;
+
   return (line) => {
     const indent = line.search(/\S/);
     if (indent < 0 || line[indent] === '#') return '';
+
     // A list may be indented no deeper than its key.
     if (indent > droppedColumn || (indent === droppedColumn && line[indent] === '-')) return '';
+
     droppedColumn = Infinity;
     const [, lead = '', key] = /^( *(?:- +)?)["']?([\w./+-]+)["']?:(?:\s|$)/.exec(line) ?? [];
     if (key === undefined) return `${line}\n`;
+
     parentColumns = parentColumns.filter((column) => column < lead.length);
     if (wanted[parentColumns.length]?.includes(key) === true) {
       parentColumns = [...parentColumns, lead.length];
       return `${line}\n`;
     }
+
     droppedColumn = lead.length;
     return lead.includes('-') ? `${lead}\n` : '';
   };

@@ -60,10 +60,12 @@ export async function withPublishedReleases(
     ),
   );
   host.signal.throwIfAborted();
+
   if (failures.size < feeds.size)
     await writeCache(path, cache).catch((reason: unknown) =>
       host.say(`warning: the versions were not saved for offline use: ${messageOf(reason)}`),
     );
+
   return withReleasesOf(components, cache, { asked: new Set(feeds.keys()), failures });
 }
 
@@ -89,9 +91,11 @@ function withReleasesOf(
     const [answer, failure] = [cache.get(source), failures.get(source)];
     const origin = { ...(source !== '' && { source }), ...(failure !== undefined && { failure }) };
     const isLive = asked.has(source) && failure === undefined;
+
     // After an Ichor update, the built-in tables may be newer than the cache.
     if (answer === undefined || (!isLive && answer.asOf < RELEASES_READ_ON && component.releases.length > 0))
       return { ...component, knowledge: { from: 'built-in', asOf: RELEASES_READ_ON, ...origin } };
+
     return {
       ...component,
       releases: answer.releases,
@@ -102,10 +106,12 @@ function withReleasesOf(
 
 async function withCredentials({ env, redactor }: Host, feed: Feed, findLogin: FindChartLogin): Promise<Feed> {
   if (feed.kind === 'helm') return { ...feed, url: await withLogin(feed.url, findLogin) };
+
   // In the CI of Forgejo or GitHub Enterprise, GITHUB_TOKEN belongs to that server.
   const isOtherForge = (env['GITHUB_SERVER_URL'] ?? 'https://github.com') !== 'https://github.com';
   const token = env['GH_TOKEN'] || (isOtherForge ? undefined : env['GITHUB_TOKEN']);
   if (feed.kind !== 'github' || !token) return feed;
+
   redactor.add([token]);
   return { ...feed, token };
 }
@@ -127,8 +133,10 @@ async function fetchReleases(
 ): Promise<readonly Release[]> {
   if (fetchImages === undefined || (simulated !== undefined && feed.kind !== 'factory'))
     throw new Error('the simulator has no release list for this component');
+
   const opened = await withCredentials(host, feed, findLogin);
   const deadline = withDeadline(wallClock, DEADLINE_MS, host.signal);
+
   try {
     return await readFeed(opened, (url, init) => fetchImages(url, { ...init, signal: deadline.signal }));
   } finally {

@@ -12,10 +12,12 @@ export interface NamedVersion {
 export function untestedNotes(offer: NamedVersion, present: readonly NamedVersion[]): readonly string[] {
   const { name, version } = offer;
   if (tryParseVersion(version) === undefined) return [];
+
   const others = present.filter((one) => tryParseVersion(one.version) !== undefined);
   if (name === 'talos') return isNewerThanCatalogue(version) ? [newerThanIchor('Talos', version)] : [];
   if (name !== 'kubernetes')
     return others.flatMap((one) => (one.name === 'kubernetes' ? pairNotes(offer, one.version) : []));
+
   return [
     ...(isAtLeastMinor(NEWEST.kubernetesNewest, minorOf(version)) ? [] : [newerThanIchor('Kubernetes', version)]),
     ...others.flatMap((one) => pairNotes(one, version)),
@@ -29,13 +31,16 @@ function newerThanIchor(title: string, version: string): string {
 function pairNotes({ name, version }: NamedVersion, kubernetes: string): readonly string[] {
   const releases = addonReleases(name);
   if (releases.length === 0) return [];
+
   const addon = `${name} ${minorOf(version)}`;
   const known = releases.find((one) => minorOf(one.version) === minorOf(version));
   if (known === undefined)
     return [`${addon} is not in Ichor's tables, and counts as not tested: read which Kubernetes it supports.`];
+
   const { kubernetesOldest: oldest, kubernetesNewest: newest } = known;
   const minor = minorOf(kubernetes);
   const untested = `${addon} is not tested with Kubernetes ${minor}`;
   if (!isAtLeastMinor(minor, oldest)) return [`${untested}: it is made for ${oldest} or later.`];
+
   return isAtLeastMinor(newest, minor) ? [] : [`${untested}: its project tests it up to ${newest}.`];
 }

@@ -37,6 +37,7 @@ export function findUpdate(component: Component, all: readonly Component[]): Upd
   const next = beyond.find(({ version }) => seriesOf(version) === seriesOf(beyond.at(-1)?.version ?? ''));
   const compatible = styled(fitting[0] ?? current);
   const present = all.map((one) => ({ name: one.name, version: currentVersions(one).at(-1) ?? '' }));
+
   return {
     patch: styled(fitting.find((version) => seriesOf(version) === seriesOf(current ?? '')) ?? current),
     compatible,
@@ -103,6 +104,7 @@ function obstacleFor(component: Component, all: readonly Component[]): Obstacle 
       fluxObstacle(component, release, present) ??
       [...present, ...coming].map((version) => rangeObstacle(component.name, release, version)).find(Boolean);
   }
+
   return ({ version }) => {
     if (tryParseVersion(version) === undefined) return 'it is not a release';
     const isPatch = seriesOf(version) === seriesOf(currentVersions(component).at(-1) ?? '');
@@ -127,10 +129,13 @@ function kubernetesObstacle(kubernetes: string, other: Component, all: readonly 
       ? `it needs the update to Talos ${compatible} first; run this command again after that`
       : `Talos ${compatible} supports Kubernetes only up to ${kubernetesRange(compatible).newest}`;
   }
+
   const [version] = currentVersions(other);
   if (other.nodes !== undefined || version === undefined) return undefined;
+
   const needed = name === 'cilium' ? ciliumNeededFor(kubernetes, version) : undefined;
   if (needed !== undefined) return `upgrade Cilium to ${needed} first`;
+
   return rangeObstacle(
     name,
     releases.find((release) => compare(release.version, version) === 0) ?? { version },

@@ -42,6 +42,7 @@ export async function writeVersions(
   versions: readonly NewVersion[],
 ): Promise<readonly WrittenVersion[]> {
   if (versions.length === 0) return [];
+
   const changes = versions.map(({ component: { name, path }, version }) => ({
     name,
     ...changeAt(cluster, path, [], version),
@@ -64,6 +65,7 @@ export async function writeVersions(
   for (const other of others) await verifyOther(host, other, texts);
   for (const [path, text] of texts)
     await replaceFile(path, withRenovateComments(text, newComments(host, edited, versions, path)));
+
   return changes.map(({ name, value, where }) => ({
     name,
     version: value,
@@ -81,10 +83,12 @@ function newComments(
 ): ReadonlyMap<number, string> {
   const added = versions.flatMap(({ component }) => (component.file === undefined ? component.path.join('.') : []));
   const comments = new Map<number, string>();
+
   for (const { path, comment } of renovateCommentsFor(edited)) {
     const where = added.includes(path.join('.')) ? edited.originOf(path)?.where : undefined;
     if (where !== undefined && realPathOf(resolve(cwd, where.file)) === file) comments.set(where.line, comment);
   }
+
   return comments;
 }
 
@@ -104,6 +108,7 @@ async function check(host: Host, file: string, texts: ReadonlyMap<string, string
     (path, named) => texts.get(realPathOf(path)) ?? readTextFileIfThere(path, named),
   );
   const found = cluster === undefined || hasErrors(findings) ? findings : await verifyCluster(host, cluster);
+
   return { cluster, errors: found.filter(({ severity }) => severity === 'error') };
 }
 
@@ -115,11 +120,13 @@ async function verifyOther(
 ): Promise<void> {
   const after = await check(host, file, texts);
   if (after.errors.length === 0) return;
+
   const before = await check(host, file, new Map());
   const error = after.errors.find(
     ({ rule, node }) => !before.errors.some((old) => old.rule === rule && old.node === node),
   );
   if (error === undefined) return;
+
   throw new IchorError(
     'refused',
     `${file} also uses ${shared.join(', ')}, and would have an error with the new versions: ${error.message}`,
@@ -144,6 +151,7 @@ async function verify(
       ...(error?.where && { where: error.where }),
       hint: 'Nothing was written. Fix that error first, add --patch to write only patch releases, or specify which components to update.',
     });
+
   // Check that no other version changed: through a YAML alias, two components can share one value.
   const expected = new Map(componentsOf(before).map(({ path, file }) => [path.join('.'), file]));
   for (const { component, version } of versions) expected.set(component.path.join('.'), version);
@@ -156,5 +164,6 @@ async function verify(
         hint: 'Nothing was written. Write the versions by hand.',
       },
     );
+
   return cluster;
 }

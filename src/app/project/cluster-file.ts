@@ -32,6 +32,7 @@ export async function loadFile(
           : 'Check the path, or create the file with `ichor init`.',
     });
   }
+
   host.clusterFiles?.add(file);
   // The loader reports other tools' text files as findings, but cannot read binary ones.
   const other =
@@ -42,6 +43,7 @@ export async function loadFile(
     ? loadCluster(options)
     : loadConfined(host.confinement, options));
   if (loaded.cluster === undefined) return loaded;
+
   const { cluster } = loaded;
   host.redactor.keepReadable(publicNamesOf(host, cluster));
   if (cluster.variables !== undefined) await (await import('./encrypted-texts.ts')).openEncryptedTexts(host, cluster);
@@ -54,6 +56,7 @@ export async function loadFile(
   ]);
   const findings = [...loaded.findings, ...more];
   if (!findings.some(({ rule }) => rule === 'talos-too-old')) return { ...loaded, findings };
+
   const { withManualUpgrade } = await import('../../images/manual-upgrade.ts');
   return { ...loaded, findings: findings.map((finding) => withManualUpgrade(cluster, finding)) };
 }
@@ -72,6 +75,7 @@ async function loadConfined(limits: Confinement, { path, readFile }: LoadOptions
     },
   });
   if (cluster !== undefined) refused.push(...confinementFindings(limits, cluster));
+
   return { ...loaded, ...(refused.length === 0 && cluster && { cluster }), findings: [...refused, ...loaded.findings] };
 }
 
@@ -82,16 +86,19 @@ async function imageFindings(cluster: Cluster): Promise<readonly Finding[]> {
     const { budgetFindings, declaredSizeFindings } = await import('../../images/disks/node-budget.ts');
     findings.push(...budgetFindings(cluster), ...declaredSizeFindings(cluster));
   }
+
   if (cluster.nodes.some(({ image, patches }) => (image.installer ?? image.schematic ?? patches[0]) !== undefined)) {
     const { pinnedImageFindings } = await import('../../images/pinned-image.ts');
     findings.push(...pinnedImageFindings(cluster));
   }
+
   return findings;
 }
 
 /** The nodes selected with `--node`, in spec order. Returns all nodes if `names` is empty. */
 export function selectNodes(cluster: Cluster, names: readonly string[] | undefined): readonly NodeSpec[] {
   if (names === undefined || names.length === 0) return cluster.nodes;
+
   const known = new Set(cluster.nodes.map((node) => node.name));
   const found = names.map((name) => findNode(cluster, name));
   const unknown = names.filter((_, index) => found[index] === undefined);
@@ -100,6 +107,7 @@ export function selectNodes(cluster: Cluster, names: readonly string[] | undefin
       hint: `Its nodes are ${[...known].join(', ')}.`,
     });
   }
+
   return cluster.nodes.filter((node) => found.includes(node));
 }
 
@@ -122,6 +130,7 @@ function addressesOf(node: NodeSpec): readonly string[] {
 export function refuseErrors(file: string, findings: readonly Finding[]): void {
   const [first, ...others] = findings.filter(({ severity }) => severity === 'error');
   if (first === undefined) return;
+
   const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
   throw new IchorError('invalid-input', `${file}: ${first.message}${more}`, {
     ...optional('hint', first.hint),

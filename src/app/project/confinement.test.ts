@@ -31,6 +31,7 @@ async function load(keys: object, confinement?: Partial<Confinement>) {
     stringify(merge(parse(fileOf({ controlPlanes: 1 })), { ...keys })),
   );
   const { cluster, findings } = await loadFile(hostOf(confinement), 'prod/cluster.yaml');
+
   return {
     cluster,
     rules: [...new Set(findings.flatMap(({ rule }) => (rule.endsWith('-not-allowed') ? rule : [])))],
@@ -105,6 +106,7 @@ test.each(Object.entries(PATHS))(
       });
       expect([rules, cluster], `${path} ${JSON.stringify(findings)}`).toEqual([['path-not-allowed'], undefined]);
     }
+
     expect((await load(keys('../x.yaml'))).rules).toEqual([]);
     expect((await load(keys(OUTER), { paths: [outer] })).rules).toEqual([]);
   },

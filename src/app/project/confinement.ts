@@ -34,6 +34,7 @@ export function confinementFindings(limits: Confinement, cluster: Cluster): read
     ),
     backupFinding(limits, cluster.backup?.to),
   ].filter((finding) => finding !== undefined);
+
   return [...new Map(found.map((finding) => [finding.message, finding])).values()];
 }
 
@@ -71,6 +72,7 @@ export function chartFinding(
   const flag = [chart, release].find((word) => word.startsWith('-'));
   const scheme = /^[^/]*:\/\//.exec(repository ?? chart)?.[0] ?? repository;
   const isUsual = scheme === undefined || /^(?:https?|oci):\/\/$/.test(scheme);
+
   return (
     (flag === undefined ? undefined : execFinding(limits, `the Helm flag ${flag}`)) ??
     (isUsual ? undefined : execFinding(limits, `a Helm plugin for ${scheme}`)) ??
@@ -82,8 +84,10 @@ function repositoryFinding(limits: Confinement, { checkout, repo }: RepositoryWa
   if (checkout !== undefined) return pathFinding(limits, checkout);
   // Allow remote repositories: HTTP(S), SSH and Git URLs, and the scp-style `git@host:path`.
   if (repo === undefined || /^(?:(?:https?|ssh|git):\/\/|\w[\w.@-]*:(?!:|\/\/))/.test(repo)) return undefined;
+
   const helper = /^(?!file:)[^/]*?(?:::|:\/\/)/.exec(repo)?.[0];
   if (helper !== undefined) return execFinding(limits, `a Git helper for ${helper}`);
+
   // Git would resolve a relative path against the process's working directory, not the checkout.
   return isAbsolute(repo) ? pathFinding(limits, repo) : outsideRepositoryFinding(repo);
 }
@@ -92,6 +96,7 @@ function repositoryFinding(limits: Confinement, { checkout, repo }: RepositoryWa
 function backupFinding(limits: Confinement, to: string | undefined): Finding | undefined {
   if (to === undefined || to.startsWith('s3://')) return undefined;
   if (isAbsolute(to)) return pathFinding(limits, to);
+
   return {
     ...byRule('path-not-allowed'),
     message: `\`backup.to\` is ${visibleText(to)}: backups in a checkout would be deleted with the next commit`,
@@ -119,12 +124,14 @@ function pathsOf({ secrets, keep, nodes, backup }: Cluster): readonly string[] {
 /** Checks secret references, raw or parsed, anywhere in the model, so that new keys are covered automatically. */
 function referenceFindings(limits: Confinement, value: unknown, file: string): readonly (Finding | undefined)[] {
   if (typeof value !== 'object' || value === null) return [];
+
   const { kind, name, path, command }: Record<string, unknown> = { ...(parseSecretReference(value, file) ?? value) };
   const inner = Object.values(value).flatMap((item) => referenceFindings(limits, item, file));
   if (kind === 'exec')
     return [execFinding(limits, `the secret { exec: [${String([command].flat()[0])}, …] }`), ...inner];
   if ((kind === 'file' || kind === 'sops') && typeof path === 'string') return [pathFinding(limits, path), ...inner];
   if (kind !== 'env' || typeof name !== 'string' || !WATCHER_SECRET_VARIABLES.test(name)) return inner;
+
   const message = `a file from Git refers to the variable ${visibleText(name)}, which is a secret of \`ichor watch\` itself`;
   return [{ ...byRule('variable-not-allowed'), message, hint: 'Use a different variable name.' }, ...inner];
 }

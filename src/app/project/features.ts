@@ -37,6 +37,7 @@ export async function openFeatures(
 ): Promise<OpenedFeatures> {
   const values = new Map<string, string>();
   const ephemeral: string[] = [];
+
   for (const secret of secretsOf(cluster)) {
     const isEphemeral = secret.reference.isEphemeral === true;
     const isFetched = !isEphemeral || fetchesEphemeral;
@@ -45,6 +46,7 @@ export async function openFeatures(
     values.set(keyOf(secret), value.trim());
     if (isEphemeral) ephemeral.push(value.trim());
   }
+
   reportFeatureReminders(host, cluster);
   const features = withSecrets(cluster, (secret) => values.get(keyOf(secret)) ?? '');
   return { features, ephemeral };
@@ -78,9 +80,11 @@ function checkValue(host: Host, cluster: Cluster, secret: FeatureSecret, value: 
       `the secret ${nameOf(secret)} (${describeReference(secret.reference)}) holds the placeholder ${unresolved.text}, which was never filled in`,
       { hint: 'Placeholders are not expanded later, so the node would receive the literal text.' },
     );
+
   const feature = cluster.features.find(({ name }) => name === secret.feature);
   const lookup = findFeature(secret.feature);
   if (feature === undefined || lookup.kind === 'unknown') return;
+
   report(
     host,
     cluster,
@@ -109,11 +113,13 @@ function reportFeatureReminders(host: Host, cluster: Cluster): void {
 
 function report(host: Host, cluster: Cluster, feature: string, remark: FeatureRemark | undefined): void {
   if (remark === undefined) return;
+
   const { severity, message, hint, option } = remark;
   if (severity !== 'error') {
     host.say(`${severity}: ${message}${hint === undefined ? '' : `\n  hint: ${hint}`}`);
     return;
   }
+
   const where = cluster.originOf(['features', feature, ...(option === undefined ? [] : [option])])?.where;
   throw new IchorError('invalid-input', message, {
     ...(where === undefined ? {} : { where }),

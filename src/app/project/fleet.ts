@@ -22,6 +22,7 @@ export async function findFleet(host: Host, paths: readonly string[]): Promise<r
   );
   const files = [...new Map(named.map((file) => [resolve(host.cwd, file), file])).values()];
   const members = await Promise.all(files.map((file) => memberOf(host, file)));
+
   for (const member of members) {
     const first = members.find(({ name }) => name === member.name);
     if (first !== member)
@@ -29,6 +30,7 @@ export async function findFleet(host: Host, paths: readonly string[]): Promise<r
         hint: 'Give each cluster a unique name, or pass only one of the files.',
       });
   }
+
   return members;
 }
 
@@ -59,6 +61,7 @@ export function clusterFilesAmong(
       [keys['extends'] ?? []].flat().map((base) => resolve(cwd, dirname(file), String(base))),
     ),
   );
+
   return found
     .filter(({ file, keys }) => !extended.has(resolve(cwd, file)) || ('name' in keys && 'endpoint' in keys))
     .map(({ file }) => file);

@@ -14,6 +14,7 @@ const DEFAULT_PATH = '/usr/bin:/bin';
 export function gateProgramFindings({ cwd, env }: Pick<Host, 'cwd' | 'env'>, cluster: Cluster): readonly Finding[] {
   const folder = dirname(resolve(cwd, cluster.file));
   const searched = (env['PATH'] ?? DEFAULT_PATH).split(delimiter).map((one) => resolve(folder, one));
+
   return (cluster.gates ?? []).flatMap((gate) => {
     const commands = { command: 'command' in gate ? gate.command : undefined, before: gate.before, after: gate.after };
     return Object.entries(commands).flatMap(([key, words]) => {
@@ -41,7 +42,9 @@ function findProgramProblem(
       why: `"${program.split(/\s/)[0]} …" is treated as a single program name`,
       hint: 'The command is not run in a shell. Write the program and each argument as separate items of the list.',
     };
+
   if (isPath) return { why: `${program} does not exist`, hint: 'The path is relative to the cluster file.' };
+
   const isBeside = executableStatus(resolve(folder, program)) !== 'missing';
   return {
     why: `${program} is not on the PATH`,
@@ -54,6 +57,7 @@ function findProgramProblem(
 function executableStatus(path: string): 'executable' | 'file' | 'missing' {
   if (process.platform === 'win32' && [`${path}.exe`, `${path}.com`].some(isFile)) return 'executable';
   if (!isFile(path)) return 'missing';
+
   try {
     accessSync(path, constants.X_OK);
     return 'executable';

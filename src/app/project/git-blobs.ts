@@ -34,6 +34,7 @@ export async function readBlobs({ cwd, env, signal }: GitPlace, request: BlobReq
   const reader = start(BATCH);
   const lister = typeof list === 'string' ? undefined : start(list);
   const failures = [reader, lister ?? []].flat().map(failureOf);
+
   // If the reader ends early, its exit code says why.
   (lister?.stdout ?? Readable.from([list])).pipe(reader.stdin).on('error', () => undefined);
   try {
@@ -43,6 +44,7 @@ export async function readBlobs({ cwd, env, signal }: GitPlace, request: BlobReq
       signal.throwIfAborted();
       if (why !== undefined) throw new Error(why);
     }
+
     return missing;
   } finally {
     reader.kill();
@@ -53,6 +55,7 @@ export async function readBlobs({ cwd, env, signal }: GitPlace, request: BlobReq
 function failureOf(child: ChildProcess): Promise<string | undefined> {
   let said = '';
   child.stderr?.on('data', (chunk: Buffer) => (said = (said + chunk.toString()).slice(-MAX_ERROR_LENGTH)));
+
   return new Promise((resolve) => {
     child.on('error', (error) => resolve(`\`git\` cannot be run: ${error.message}`));
     child.on('close', (code) =>
@@ -75,6 +78,7 @@ async function parseBatch(chunks: AsyncIterable<Buffer>, { partBytes, onPart }: 
     [held, heldBytes] = [[], 0];
     return bytes;
   };
+
   for await (const chunk of chunks) {
     for (let at = 0; at < chunk.length;) {
       const isHeader = object.left === 0;
@@ -83,6 +87,7 @@ async function parseBatch(chunks: AsyncIterable<Buffer>, { partBytes, onPart }: 
       heldBytes += piece.length;
       at += piece.length;
       if (!isHeader) object.left -= piece.length;
+
       if (isHeader && piece.at(-1) === 10) {
         const [, type, size = -1, name = ''] = /^(\w+) (\d+) ([^\n]*)/.exec(take().toString()) ?? [];
         missing += type === undefined ? 1 : 0;
@@ -101,5 +106,6 @@ async function parseBatch(chunks: AsyncIterable<Buffer>, { partBytes, onPart }: 
       }
     }
   }
+
   return missing;
 }

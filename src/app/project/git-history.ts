@@ -97,10 +97,12 @@ class LocalHistory implements GitHistory {
     return answer(() => {
       // The id comes from the cluster, and Git would take other text for an option or a branch.
       if (!/^(?:[\da-f]{40}|[\da-f]{64})$/.test(commit)) throw new Error(`${visibleText(commit)} is no commit`);
+
       const head = this.#head();
       const isFetched = this.#git('rev-parse', '--verify', '--quiet', `${commit}^{commit}`) !== undefined;
       if (isFetched && this.#git('merge-base', '--is-ancestor', commit, head) !== undefined) return 'included';
       if (this.#git('rev-parse', '--is-shallow-repository') === 'true') throw new Error('the clone is shallow');
+
       return isFetched ? 'fetched' : 'absent';
     });
   }
@@ -108,6 +110,7 @@ class LocalHistory implements GitHistory {
   clone(): GitAnswer<GitClone> {
     return answer(() => {
       if (this.#root === undefined) throw new Error(`the folder ${this.#name} is not in a Git repository`);
+
       const branch = this.#git('symbolic-ref', '--quiet', 'HEAD')?.replace(/^refs\/heads\//, '');
       return {
         root: this.#root,
@@ -126,15 +129,19 @@ class LocalHistory implements GitHistory {
       if (this.#root === undefined) return 'no-repository';
       if (!this.#has('HEAD') || !this.#git('ls-tree', '--name-only', 'HEAD'))
         return this.#root === this.#folder ? 'no-commit' : 'no-repository';
+
       const remotes = Object.keys(this.#remotes());
       if (remotes.length === 0) return 'no-remote';
+
       const branches = remotes.map((name) => `refs/remotes/${name}/${revision}`).filter((ref) => this.#has(ref));
       if (branches.length === 0 && revision !== 'HEAD') {
         if (/^[\da-f]{7,64}$/.test(revision) || this.#has(`refs/tags/${revision}`))
           throw new Error('a clone does not record which tags and commits the server has');
         return 'no-branch';
       }
+
       if (folder !== undefined && this.#isDirty([folder])) return 'uncommitted';
+
       const pushed = revision === 'HEAD' ? ['--remotes'] : branches;
       return this.#git('rev-list', '--max-count=1', 'HEAD', '--not', ...pushed, '--', folder ?? '.')
         ? 'unpushed'
@@ -183,6 +190,7 @@ class LocalHistory implements GitHistory {
   #git(...args: readonly string[]): string | undefined {
     const key = args.join('\0');
     if (this.#outputs.has(key)) return this.#outputs.get(key);
+
     const place = this.#checkedOut && [`--git-dir=${this.#checkedOut.gitFolder}`, `--work-tree=${this.#root}`];
     const { error, status, stdout, stderr } = runGitSync(['-C', this.#folder, ...OPTIONS, ...(place ?? []), ...args], {
       ...this.#host.env,
@@ -194,6 +202,7 @@ class LocalHistory implements GitHistory {
       const why = error?.message ?? /^fatal: (.*)/m.exec(stderr)?.[1] ?? `exit code ${status}`;
       throw new Error(`\`git ${args[0]}\` failed: ${visibleText(why)}`);
     }
+
     this.#outputs.set(key, status === 0 ? stdout.trim() : undefined);
     return this.#outputs.get(key);
   }
@@ -206,6 +215,7 @@ function parseEdit(text: string): GitEdit {
     patch
       .filter((line) => line.startsWith(sign) && !line.startsWith(`${sign.repeat(3)} `))
       .map((line) => line.slice(1));
+
   return {
     committedAt: Number(committedAt),
     authorship: author.join(' '),

@@ -42,10 +42,12 @@ async function chainFindings(host: Host, cluster: Cluster, sources: AddonSources
     const hint = '`ichor rehearse` decrypts the file, and checks the chain.';
     return [findingAt(cluster, { ...byRule('git-not-checked'), message, hint }, ['bootstrap', 'secrets'])];
   }
+
   const secrets = { bundle: await sampleBundle(cluster.talos, host.random), features: samplesFor(cluster) };
   const rendered = renderAll(cluster, secrets, controlPlanes(cluster).slice(0, 1));
   const tools = { addons: new AddonInstaller(sources, wallClock, String), cniInGit: createCniReader(cluster, sources) };
   const recipes = recipesOf(cluster);
+
   return (await readChainFindings({ cluster, rendered, tools }, undefined, host.signal)).map((finding) =>
     findingAt(cluster, finding, recipes.find(({ name }) => name === finding.addon)?.item?.path ?? ['bootstrap']),
   );

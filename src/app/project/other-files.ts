@@ -12,12 +12,15 @@ const USUAL_FOLDERS = ['.', 'talos', 'clusterconfig', '_out'];
 export function recogniseFile(cwd: string, file: string): OtherFile | undefined {
   const path = resolve(cwd, file);
   let handle: number | undefined;
+
   try {
     const stats = statSync(path);
     if (!stats.isFile()) return undefined;
+
     handle = openSync(path, 'r');
     const head = Buffer.alloc(Math.min(stats.size, HEAD_BYTES));
     readSync(handle, head);
+
     // PowerShell redirects output as UTF-16.
     const text = head.toString(head[0] === 0xff && head[1] === 0xfe ? 'utf16le' : 'latin1');
     return otherFile(file, text.replace(/^(\uFEFF|\u00EF\u00BB\u00BF)/, ''));
@@ -39,6 +42,7 @@ export async function readAs<T>(cwd: string, file: string, expected: Expected, r
   const found = recogniseFile(cwd, file);
   // Encrypted values parse as text, and would fail only where they are used.
   if (found?.kind === 'encrypted') refuseOtherFile(found, expected);
+
   try {
     return await read();
   } catch (reason) {

@@ -33,6 +33,7 @@ function findManifestProblem(text: string, place: string): Problem | undefined {
   } catch (reason) {
     const hint = 'A manifest is plain Kubernetes YAML. Render a template or a kustomization first.';
     const message = messageOf(reason);
+
     return {
       ...byRule('manifest-invalid'),
       message: `the manifest ${message.startsWith(place) ? message : `${place}: ${message}`}`,

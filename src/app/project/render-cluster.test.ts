@@ -17,6 +17,7 @@ test('the library renders the same configs as the CLI, including features and im
   const command = await runInProcess(['render', '--show-secrets', '-o', 'json'], folder, env);
   const { cluster } = await loadCluster({ path: file, readFile: (path) => readFileSync(path, 'utf8') });
   if (cluster === undefined) throw new Error('the cluster file has errors');
+
   const rendered = await renderCluster(cluster, {
     bundle: parseBundle(readFileSync(join(folder, 'secrets.yaml'), 'utf8'), 'secrets.yaml'),
     resolveSecret: async () => env.TS_KEY,

@@ -27,6 +27,7 @@ export async function renderCluster(
     const key = JSON.stringify(reference);
     if (!values.has(key)) values.set(key, (await resolveSecret(reference)).trim());
   }
+
   const features = withSecrets(cluster, ({ reference }) => values.get(JSON.stringify(reference)) ?? '');
   const selected = cluster.nodes.filter(({ name }) => nodes === undefined || nodes.includes(name));
   return renderAll(cluster, { bundle, features }, selected);

@@ -33,8 +33,10 @@ export async function findSharingClusters(
   const root = findRepositoryRoot(common);
   const paths = readableYamlFiles(root ?? common, root === undefined ? DEPTH_WITHOUT_REPOSITORY : Infinity);
   const found: SharingCluster[] = [];
+
   for (const path of clusterFilesAmong(cwd, paths, (one) => orElse(() => readTextFile(one), ''))) {
     if (realPathOf(path) === realPathOf(resolve(cwd, own))) continue;
+
     const read = new Set<string>();
     await loadFile(host, path, (one) => {
       read.add(realPathOf(one));
@@ -43,6 +45,7 @@ export async function findSharingClusters(
     const shared = files.filter((file) => read.has(realPathOf(resolve(cwd, file))));
     if (shared.length > 0) found.push({ file: relative(cwd, path), shared });
   }
+
   return found;
 }
 

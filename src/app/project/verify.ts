@@ -50,6 +50,7 @@ export async function verifyCluster(host: Host, cluster: Cluster): Promise<reado
       }
     }),
   );
+
   return [
     ...mergeFindings(withoutSampleFindings(cluster, found), lintConfigs(cluster, configs)),
     ...manifestFindings(host, cluster),
@@ -64,6 +65,7 @@ function mergeFindings(verified: readonly Finding[], linted: readonly Finding[])
   const isRepeated = (finding: Finding): boolean =>
     (finding.where !== undefined && reportedKeys.has(keyOf(finding))) ||
     (finding.rule.startsWith('talos-') && fields.some((field) => field.test(finding.message)));
+
   return [...verified.filter((finding) => !isRepeated(finding)), ...linted];
 }
 
@@ -105,8 +107,10 @@ export function verifySome(
   const found = eachRendered(cluster, toCheck, secrets, (input, one) =>
     chosen.has(one.node) ? verifyNode(input, one) : unfilledValues(input, one),
   );
+
   // An error that named only the sample would seem to spare the other nodes.
   if (found.some(({ severity }) => severity === 'error')) return verifyRendered(cluster, rendered, secrets);
+
   return mergeFindings(groupAcrossNodes(cluster, found), lintRendered(cluster, rendered));
 }
 
@@ -125,6 +129,7 @@ function eachRendered(
 
 function refusal(reason: unknown, node: string): Finding {
   if (!(reason instanceof IchorError) || reason.code === 'internal') throw reason;
+
   const { message, hint, where } = reason;
   return {
     severity: 'error',
@@ -140,6 +145,7 @@ function refusal(reason: unknown, node: string): Finding {
 function groupAcrossNodes(cluster: Cluster, found: readonly Finding[]): readonly Finding[] {
   const findings = markAccepted(cluster, found);
   const groups = new Map<string, Finding[]>();
+
   for (const finding of findings) {
     const { rule, where, message, node = '' } = finding;
     const key = JSON.stringify([
@@ -149,6 +155,7 @@ function groupAcrossNodes(cluster: Cluster, found: readonly Finding[]): readonly
     ]);
     groups.set(key, [...(groups.get(key) ?? []), finding]);
   }
+
   return [...groups.values()].flatMap(([first, ...others]) => {
     if (first === undefined) return [];
     if (others.length === 0) return [first];

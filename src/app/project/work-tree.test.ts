@@ -37,6 +37,7 @@ test.each([
   cpSync('examples/home-ops', folder.path(), { recursive: true });
   clone.write({ '.gitignore': ignored, 'data/a': '' });
   const before = await folder.run(['check'], variables);
+
   // No mode stops root, but a name that is not UTF-8 cannot be opened either.
   const closed = Buffer.concat([
     Buffer.from(folder.path('data/db')),

@@ -13,10 +13,12 @@ export function readWorkTree(host: Pick<Host, 'cwd' | 'env' | 'checkedOut'>, che
   const folder = resolve(host.cwd, checkout);
   // A tree of `ichor watch` has only committed files.
   if (host.checkedOut !== undefined) return readCheckout(folder, { isTemporary: true });
+
   // A repository that merely surrounds the folder, as one of a home directory does, may ignore all of it.
   const answer = askGit(host, checkout, (git) =>
     existsSync(resolve(folder, '.git')) || git('ls-files', '--', '.') ? git(...LIST_IGNORED) : '',
   );
   const ignored = answer.kind === 'known' ? answer.value?.split('\0') : [];
+
   return readCheckout(folder, { ignored: new Set(ignored?.map((path) => path.replace(/\/$/, ''))) });
 }

@@ -63,6 +63,7 @@ export function addonSources(
   };
   const secret = addonSecretsOf(host, cluster, secrets);
   let fetchedCommit: string | undefined;
+
   return {
     env: host.env,
     secret,
@@ -85,8 +86,10 @@ export function addonSources(
     async readFile(place, signal) {
       if (confinement !== undefined) refuseFinding(manifestLocationFinding(confinement, place));
       if (!isAddress(place)) return readManifestFile(host, manifestSource(cluster, place), sources);
+
       const response = await request(webFetch(host), place, { signal });
       if (response.ok) return response.text();
+
       await response.body?.cancel();
       throw new IchorError('not-found', `${place} answered ${response.status}`, {
         hint: 'Check the version in the cluster file. Without internet, download the manifest and use its local path instead of the URL.',
@@ -122,6 +125,7 @@ export function addonsOfSimulation(host: Host, cluster: Cluster, simulated: stri
   // Ichor writes the simulation's saved Secrets outside the checkout, so confinement does not apply to them.
   const { confinement: _, ...unconfined } = host;
   const leftOut = new Set<string>();
+
   return {
     ...simulatedAddons,
     local: localSecrets(host, cluster),
@@ -132,12 +136,15 @@ export function addonsOfSimulation(host: Host, cluster: Cluster, simulated: stri
       );
       if (isAddress(place) && crds !== undefined) return crdManifestStandIn(crds.name, place);
       if (isAddress(place)) return simulatedAddons.readFile(place, signal);
+
       const saved = place === cluster.keep?.file ? simulatedKeptSecretsPath(place, simulated) : undefined;
       if (saved !== undefined && existsSync(saved)) return addonSources(unconfined, cluster).readFile(saved, signal);
+
       if (host.confinement !== undefined) refuseFinding(manifestLocationFinding(host.confinement, place));
       const text = readTextFile(resolve(host.cwd, place), place);
       if (!isSopsText(text)) return listOf(withOperators(readManifests(text, place)));
       if (!decrypts) return listOf(lockedSecretsIn(text));
+
       const opened = await real.readFile(place, signal).catch((reason: unknown) => {
         const secrets = lockedSecretsIn(text);
         const fate = secrets.length === 0 ? 'is left out of the simulation' : 'is simulated without being decrypted';
@@ -145,6 +152,7 @@ export function addonsOfSimulation(host: Host, cluster: Cluster, simulated: stri
         leftOut.add(place);
         return listOf(secrets);
       });
+
       return listOf(withOperators(readManifests(opened, place).map(withSamples)));
     },
   };
@@ -154,6 +162,7 @@ export function addonsOfSimulation(host: Host, cluster: Cluster, simulated: stri
 function localSecrets(host: Host, cluster: Cluster): NonNullable<AddonSources['local']> {
   const { SOPS_AGE_KEY_CMD: _, ...env } = host.env;
   const real = addonSources({ ...host, env }, cluster);
+
   return {
     readFile: (place, signal) => real.readFile(place, signal),
     async secret(reference) {

@@ -27,6 +27,7 @@ export function declaredGates(
 ): AskGates | undefined {
   const { gates = [] } = cluster;
   if (gates.length === 0) return undefined;
+
   return async ({ node, when, skips }, signal) => {
     const context = { ...commandEnvironment(host, cluster, { node, when }), signal, withinMs: commandMs };
     const answers = await Promise.all(
@@ -44,6 +45,7 @@ export function declaredGates(
     );
     signal.throwIfAborted();
     const reasons = answers.flat();
+
     return reasons.length === 0 ? undefined : reasons.join('; ');
   };
 }
@@ -75,6 +77,7 @@ function commandEnvironment(
 async function checkHttpGate(address: string, signal: AbortSignal): Promise<string | undefined> {
   const url = new URL(address);
   const shown = `${url.origin}${url.pathname}`;
+
   try {
     const login = `${decodeURIComponent(url.username)}:${decodeURIComponent(url.password)}`;
     // fetch() rejects a URL with credentials, and quotes them in its error.
@@ -87,6 +90,7 @@ async function checkHttpGate(address: string, signal: AbortSignal): Promise<stri
       signal: timeoutSignal(HTTP_TIMEOUT_MS, signal),
     });
     await response.body?.cancel();
+
     return response.ok ? undefined : `${shown} answered ${response.status}`;
   } catch (reason) {
     const cause = reason instanceof Error && reason.cause !== undefined ? reason.cause : reason;
@@ -111,11 +115,13 @@ function runCommand(
     const options = { cwd: folder, env: { ...env }, signal: AbortSignal.any([signal, timeout]) };
     const child = spawn(program, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] });
     const output = { stdout: '', stderr: '' };
+
     for (const stream of ['stdout', 'stderr'] as const)
       child[stream].on(
         'data',
         (chunk: Buffer) => (output[stream] = (output[stream] + chunk.toString()).slice(-OUTPUT_TAIL_LENGTH)),
       );
+
     const fail = (how: string): void => {
       const last = `${output.stdout}\n${output.stderr}`.trimEnd().split('\n').at(-1) ?? '';
       const text = clipText(visibleText(last), MAX_QUOTED_OUTPUT_LENGTH);

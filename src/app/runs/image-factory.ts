@@ -47,11 +47,13 @@ export async function prepareFactoryImages(
   signal: AbortSignal,
 ): Promise<void> {
   if (wanted.length === 0) return;
+
   const { fetch } = access;
   if (fetch === undefined)
     return host.say(
       'This simulation has no Image Factory: no schematic is submitted, and its machines have every image.',
     );
+
   // Even a simulated factory runs in real time.
   const clock = wallClock;
   await provideImages(
@@ -71,8 +73,10 @@ async function confirmPublication(user: Host, access: FactoryAccess, { host, lin
   const what = `anybody who knows the id of a schematic can read it at ${host}. These parts may have to stay private:\n${lines.map((line) => `  ${line}`).join('\n')}`;
   if (access.isRehearsal === true) return user.say(`\`ichor apply\` will ask you first: ${what}`);
   if (access.confirmed?.some((word) => word === host || word === `publish:${host}`) === true) return;
+
   const hint = `To publish them, add --confirm publish:${host}. To keep them private, remove them from the image, or use your own factory: \`image: {factory: URL}\`.`;
   if (access.ask === undefined) throw new IchorError('refused', `no schematic was submitted: ${what}`, { hint });
+
   user.say(`${what.charAt(0).toUpperCase()}${what.slice(1)}`);
   if (!(await access.ask(`Submit them to ${host}?`)))
     throw new IchorError('refused', `the schematics were not submitted to ${host}`, { hint });
@@ -81,6 +85,7 @@ async function confirmPublication(user: Host, access: FactoryAccess, { host, lin
 function submitElsewhereHint(file: string, nodes: readonly string[], factory: string): string {
   const texts = nodes.map((node) => `ichor image schematic --file ${shellWord(file)} --node ${node} > ${node}.yaml`);
   const posts = nodes.map((node) => `curl --data-binary @${node}.yaml ${shellWord(`${factory}/schematics`)}`);
+
   return [
     `No machine was touched. On a computer that reaches the factory, run \`ichor image submit --file ${shellWord(file)}\`. If Ichor is not installed there:`,
     ...texts.map((text) => `  here:  ${text}`),

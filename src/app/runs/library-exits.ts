@@ -27,6 +27,7 @@ export function redactingCallbacks({ redactJson }: Redactor, request: OperateReq
     <Args extends unknown[], Result>(callback: (...args: Args) => Result) =>
     (...args: Args): Result =>
       callback(...redactJson(args));
+
   return {
     ...request,
     ...(onPlan && { onPlan: redacting(onPlan) }),

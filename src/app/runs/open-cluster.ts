@@ -72,6 +72,7 @@ export async function openCluster(options: OpenOptions = {}): Promise<OpenCluste
   const { cluster, findings } = await loadFile(host, file);
   refuseErrors(file, findings);
   if (cluster === undefined) throw new IchorError('invalid-input', `${file} is not a cluster file`);
+
   const environment = chooseEnvironment(host, options.world);
   const placeOf = ({ confirm, prune = false, onEvent }: RunOptions = {}): ClusterTarget => ({
     cluster,
@@ -81,6 +82,7 @@ export async function openCluster(options: OpenOptions = {}): Promise<OpenCluste
     prunes: prune,
     sink: onEvent,
   });
+
   return {
     spec: cluster,
     async status() {

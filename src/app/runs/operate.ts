@@ -88,6 +88,7 @@ export async function operate(
   const result = await withLifecycle(host, { ...session, configs }, (one) => one.run(operation, run, host.signal));
   if (!isKept && result.plan !== undefined) refuseNewSecrets(cluster, result.plan);
   if (keep === undefined || !isKept) return result;
+
   return { ...result, saved: [{ what: 'cluster secrets', path: cluster.secrets }, ...(result.saved ?? [])] };
 }
 

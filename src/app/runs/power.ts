@@ -48,6 +48,7 @@ export function openPower(host: Host, { cluster, clusterId, environment, machine
       authority: async () => '',
     });
   }
+
   const resolver = resolverOf(host, cluster);
   return createPowerLookup({
     ...common,

@@ -19,6 +19,7 @@ import { resolverOf, type SecretHost } from '../credentials/references.ts';
 /** Returns undefined if Ichor manages no VM of the cluster. Connects lazily, on first use. */
 export function openMachines(host: SecretHost, cluster: Cluster, environment: Network): NodeMachines | undefined {
   if (cluster.nodes.every(({ proxmox }) => proxmox?.api === undefined)) return undefined;
+
   const resolver = resolverOf(host, cluster);
   return createNodeMachines({
     cluster,
@@ -37,11 +38,13 @@ export async function openProxmox(
 ): Promise<ProxmoxSession> {
   const { host: server, port } = api;
   if (ports?.proxmox) return ports.proxmox.connect({ host: server, port, trust: { kind: 'system' } }, SAMPLE_TOKEN);
+
   // A simulated server gets a sample token, and has its own certificate.
   const [trust, token] =
     simulated === undefined
       ? await Promise.all([trustOf(host, api), tokenOf(resolver, api)])
       : [{ kind: 'fingerprint', sha256: readFingerprint(simulated, server, port) } as const, SAMPLE_TOKEN];
+
   return createSocketProxmoxConnector({ clock, dialer }).connect({ host: server, port, trust }, token);
 }
 
@@ -52,6 +55,7 @@ export function bootImage(cluster: Cluster, node: NodeSpec): BootImage {
   const { schematic, extensions } = imageOf(cluster, node);
   const isKnown = schematic !== undefined && node.image.installer === undefined;
   const { iso, qcow2 } = mediaImageOf(cluster, node).urls;
+
   return {
     iso: node.proxmox?.source === 'qcow2' ? qcow2 : iso,
     ...(isKnown ? { hasGuestAgent: extensions.includes('qemu-guest-agent') } : {}),
@@ -60,9 +64,11 @@ export function bootImage(cluster: Cluster, node: NodeSpec): BootImage {
 
 async function tokenOf(resolver: SecretResolver, { token, tokenId }: ProxmoxApi): Promise<string> {
   if (token === undefined) throw new IchorError('invalid-input', '`proxmox.token` is missing');
+
   const secret = await resolveCredential(resolver, 'token', token);
   const whole = tokenId === undefined ? secret : `${tokenId}=${secret}`;
   if (/^[^\s!=]+@[^\s!=]+![\w.-]+=[^\s=]+$/.test(whole)) return whole;
+
   throw new IchorError('secret-unavailable', `the secret ${describeReference(token)} is not a Proxmox API token`, {
     hint:
       tokenId === undefined
@@ -74,6 +80,7 @@ async function tokenOf(resolver: SecretResolver, { token, tokenId }: ProxmoxApi)
 async function trustOf(host: SecretHost, { fingerprint, ca }: ProxmoxApi): Promise<ProxmoxTrust> {
   if (fingerprint !== undefined) return { kind: 'fingerprint', sha256: fingerprint };
   if (ca === undefined) return { kind: 'system' };
+
   try {
     return { kind: 'authority', pem: readTextFile(resolve(host.cwd, ca), ca) };
   } catch (reason) {

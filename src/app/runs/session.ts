@@ -97,6 +97,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
     throw reason;
   });
   const machines = openMachines(host, cluster, environment);
+
   // Skip gates in a simulation: they query real services, which know nothing about simulated machines.
   const gates = environment.simulated === undefined ? declaredGates(host, cluster) : undefined;
   if (gates === undefined && (cluster.gates ?? []).length > 0 && !/^ichor (status|plan)/.test(request.command))
@@ -104,6 +105,7 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
   const kubernetes = environment.ports?.kubernetes ?? createSocketKubernetesConnector(environment);
   const { caPem } = credentials.kubernetes;
   const connections = { talos: way.connector, talosCredentials: credentials.talos, kubernetes, caPem };
+
   return createLifecycle({
     ...way,
     ...(request.rotation && { rotation: { ...request.rotation, ...connections } }),
@@ -183,6 +185,7 @@ function bundleDeps(
 ): Pick<LifecycleDeps, 'hasNewSecrets' | 'bundle' | 'findBundleCopy' | 'readUpkeep'> {
   const { bundle, isThrowaway } = request;
   if ('draft' in bundle || isThrowaway === true) return { hasNewSecrets: true };
+
   return {
     hasNewSecrets: false,
     // A bundle that comes from a node needs no comparison with the nodes.
@@ -199,9 +202,11 @@ async function configsOf(
 ): Promise<Pick<LifecycleDeps, 'rendered' | 'secretsMade' | 'variables' | 'samples'>> {
   const { cluster, bundle } = request;
   if (cluster.running !== undefined) return { rendered: runningConfigs(cluster), variables: [] };
+
   // Simulated machines get no real secret.
   const usesSamples =
     request.environment.simulated !== undefined || request.isThrowaway === true || request.configs === 'samples';
+
   // With `samples` nothing is sent, so the user need not hear of them.
   const { features, ephemeral } = usesSamples
     ? sampleFeatures(request.configs === 'samples' ? { ...host, say: () => undefined } : host, cluster)
@@ -209,23 +214,27 @@ async function configsOf(
   if ('draft' in bundle) await scanDuringKeyGeneration(reach, host.signal);
   const secrets = { bundle: 'draft' in bundle ? bundle.draft : bundle, features };
   const configs = renderAll(cluster, secrets);
+
   // A partial check is enough, since each machine validates its own config before applying it.
   if (request.configs === 'checked' || request.configs === 'sent') {
     const findings = [...verifySome(cluster, configs, secrets), ...manifestFindings(host, cluster)];
     request.onFindings?.(findings);
     refuseErrors(cluster.file, findings);
   }
+
   const uncompared = request.environment.simulated === undefined ? ephemeral : samplesOfEncryptedVariables(cluster);
   const rendered = wantedConfigs(configs, { cluster, secrets, ephemeral: uncompared });
   const variables = usesSamples
     ? []
     : [...variablesIn(features).values()].filter((value) => !ephemeral.includes(value));
   if (!('draft' in bundle)) return { rendered, variables, samples: usesSamples ? sampleValues(cluster) : [] };
+
   const secretsMade = bundle.whole.then((whole) => {
     const made = { bundle: whole, features };
     for (const [node, config] of wantedConfigs(renderAll(cluster, made), { cluster, secrets: made, ephemeral }))
       rendered.set(node, config);
   });
+
   // Avoid an unhandled rejection. The step that sends a config reports the failure.
   secretsMade.catch(() => undefined);
   return { rendered, variables, secretsMade };
@@ -266,11 +275,13 @@ export function wantedConfigs(
     cluster.nodes.flatMap((node) => {
       const found = rendered.get(node.name);
       if (found === undefined) return [];
+
       const { config, released, gates = [], imageNeeds } = found;
       const older = olderOf(node);
       const defaults = defaultsOf(node);
       const others = released === undefined ? {} : { released, gates };
       const kept = mayHavePlainVar(cluster, node) && { keepsPlainVar: true as const };
+
       return [[node.name, { config, talos: node.talos, imageNeeds, ephemeral, older, defaults, ...others, ...kept }]];
     }),
   );

@@ -45,6 +45,7 @@ function eachEntry(content: string, word: (take: Take) => string): readonly stri
     showValue({ document: LEGACY_KIND, keys: [], origin: 'file' }, value, 'content') !== content
   )
     return undefined;
+
   return [value].flat().map((entry) => {
     const left = new Map(leavesOf(entry).map(({ keys, value: text }) => [keys.join('.'), text]));
     const sentence = word((path) =>
@@ -65,13 +66,16 @@ function readContent(content: string): unknown {
   const read = (): unknown => {
     const open = eat(/^[[{]/);
     if (open === '') return eat(/^.*?(?=, |[\]}]|$)/).replace(/^""$/, '');
+
     const entries: [string, unknown][] = [];
     if (!/^[\]}]/.test(rest))
       do entries.push([open === '{' ? eat(/^\w+: /).slice(0, -2) : '', read()]);
       while (eat(/^, /) !== '');
+
     eat(/^[\]}]/);
     return open === '{' ? Object.fromEntries(entries) : entries.map(([, value]) => value);
   };
+
   return read();
 }
 
@@ -86,6 +90,7 @@ function firewallRule(take: Take): string {
     if (subnet === undefined) break;
     sources.push([subnet, ...take(`ingress.${sources.length}.except`)].join(' except '));
   }
+
   const ports = [...take('portSelector.protocol'), take('portSelector.ports').join(', ')].join(' ');
   return `${ports} from ${sources.join(', ') || 'nowhere'}`;
 }

@@ -19,6 +19,7 @@ export function addonRows({ platform }: Observation): readonly AddonRow[] {
       (leftToGit.includes(name) ? release !== undefined : size > 0) &&
       !foreignAddons.some((other) => other.name === name),
   );
+
   return [
     ...own.map((addon): AddonRow => {
       const state = stateText(addon);

@@ -13,6 +13,7 @@ export function withoutAskedFlags(plan: Plan): Plan {
       if (!/^[:,]/.test(lead)) return 'answer yes';
       return at + whole.length === text.length ? '' : `${lead}answering yes`;
     });
+
   return {
     ...plan,
     differences: plan.differences.map((one) => ({ ...one, why: reword(one.why) })),

@@ -33,13 +33,17 @@ export function scheduleText(
         hint: 'Set `backup.every` and run `ichor watch`, unless a timer of your own runs `ichor backup`.',
       }
     );
+
   const word = `every ${periodText(periodMs)}`;
   const asked = [...(job === undefined ? [] : [job.text]), `The cluster file schedules a backup ${word}`].join(' ');
+
   // The backup of the present period may be under way.
   const isMissed =
     backups !== undefined && isBackupDue(backups, periodMs, now) && isBackupDue(backups, periodMs, now - periodMs);
+
   // With the job, `maxAge` and `retention` may be meant for its snapshots alone.
   if (isMissed && job !== undefined && cluster.backup?.everyMs === undefined) return job;
+
   return isMissed
     ? {
         word: 'scheduled, but overdue',
@@ -59,8 +63,10 @@ function jobText(cluster: Cluster): ScheduleText | undefined {
       tone: 'idle',
       text: 'The cluster file leaves snapshots of etcd to a job that you deploy. Ichor does not know its schedule.',
     };
+
   const { schedule } = feature.options;
   const when = typeof schedule === 'string' ? `on the schedule \`${schedule}\`` : 'every hour';
+
   return {
     word: 'scheduled in the cluster',
     tone: 'idle',

@@ -27,7 +27,9 @@ export function commandFor(command: string, file: string | undefined): string {
     const isMentioned = command.split(' ').length < 3 || command.includes(' --server ');
     return isMentioned ? command : commandFor(command.replace('kubectl', 'ichor kubectl --'), file);
   }
+
   if (file === undefined || WITHOUT_FILE.test(command)) return command;
+
   const end = command.search(/ (--|[>|]|&&) |$/);
   const own = command.slice(0, end);
   const namesFile = / (-f|--file)[ =]/.test(own) || own.includes(` ${shellWord(file)}`);

@@ -30,6 +30,7 @@ export function sortConditions(given: readonly Condition[], causes: readonly Cau
   const restated = restatedChecks(causes, conditions);
   const symptoms = symptomsIn(conditions);
   const partly = conditions.filter((one) => one.state === 'running' && one.isNotChecked !== true).length;
+
   return {
     wrong: conditions.filter(
       (one) =>

@@ -27,6 +27,7 @@ export async function shownConfig(host: Host, cluster: Cluster, node: NodeSpec):
     createRedactor(madeUp).holdsSecret,
   );
   const setters = sourceLayersByLine(config, replay(renderInput(cluster, node, secrets)));
+
   return config
     .trimEnd()
     .split('\n')
@@ -45,6 +46,7 @@ function withHiddenValues(config: string, isMadeUp: (text: string) => boolean): 
         dropComments(scalar);
         const { value } = scalar;
         if (role === 'key' || value === null || value === '' || typeof value === 'boolean') return;
+
         const keys = above.flatMap((one) => (isPair(one) && isScalar(one.key) ? String(one.key.value) : []));
         const text = String(value);
         const plain = isDiskSelector(keys) ? text : shownArgument(text);
@@ -52,6 +54,7 @@ function withHiddenValues(config: string, isMadeUp: (text: string) => boolean): 
         if (shown !== text) Object.assign(scalar, { value: shown, type: 'PLAIN', tag: undefined });
       },
     });
+
     return document.toString({ directives: false, lineWidth: 0 });
   });
   return texts.join('---\n');

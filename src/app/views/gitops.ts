@@ -15,6 +15,7 @@ export function syncRows({ platform }: Observation): readonly SyncRow[] {
   return synced.map(({ tool, object, url = object, revision, ref, commit, fetchedCommit }) => {
     const id = commit?.slice(0, 7) ?? revision.replace(/.*@/, '').replace(/(?<=:[0-9a-f]{12})[0-9a-f]+$/, '');
     const fetched = fetchedCommit === undefined ? '' : ` (${fetchedCommit.slice(0, 7)} is not applied yet)`;
+
     return {
       tool: tool === 'flux' ? 'Flux' : 'Argo CD',
       source: url,

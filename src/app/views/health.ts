@@ -28,6 +28,7 @@ export interface Health {
 export function healthOf({ observation: { nodes, kubernetes }, conditions, causes }: HealthViewInput): Health {
   const ready = nodes.filter(isReady).length;
   const all = counted(nodes.length, 'node');
+
   // Only Kubernetes knows which nodes are ready.
   const answering = nodes.filter(({ reached }) => reached.kind !== 'unreachable').length;
   const count = kubernetes.kind === 'read' ? `${ready} of ${all} ready` : `${answering} of ${all} reachable`;
@@ -35,10 +36,12 @@ export function healthOf({ observation: { nodes, kubernetes }, conditions, cause
     return { word: 'not installed', tone: 'warning', count };
   if (nodes.every(({ reached }) => reached.kind !== 'secure')) return { word: 'unreachable', tone: 'bad', count };
   if (!isHealthy({ conditions, causes })) return { word: 'degraded', tone: 'bad', count };
+
   // A member of the cluster that is away has failed a check, so any other absent node is yet to be installed.
   const isRecovering = causes.some(({ rule }) => rule === 'api-restarted');
   if (isRecovering || nodes.some((node) => node.reached.kind === 'secure' && !isReady(node)))
     return { word: 'not ready', tone: 'warning', count };
+
   return { word: 'healthy', tone: 'good', count };
 }
 
@@ -62,6 +65,7 @@ export function nodeRows(input: HealthViewInput, nodes: readonly NodeObservation
     const { node, reached, facts } = seen;
     const isUp = reached.kind === 'secure';
     const away = !isUp && isMember(input.observation, node) ? 'member, down' : '-';
+
     return {
       node,
       role: planes.has(node) ? 'control plane' : 'worker',
@@ -96,17 +100,20 @@ function stateOf(
   { node, reached, facts }: NodeObservation,
 ): Pick<NodeRow, 'state' | 'tone'> {
   if (reached.kind === 'maintenance') return { state: 'maintenance', tone: 'warning' };
+
   const isExpected = !conditions.some(({ name, state }) => name === 'talos-api' && state === 'succeeded');
   if (reached.kind !== 'secure')
     return {
       state: causes.flatMap(({ rule, nodes }) => (nodes.includes(node) ? (STATES[rule] ?? []) : []))[0] ?? reached.kind,
       tone: isExpected ? 'bad' : 'warning',
     };
+
   const stage = cell(facts.stage, (value) => value.stage);
   const found = valueOf(facts.kubernetesNode);
   if (stage !== 'running' || found === undefined) return { state: stage, tone: 'warning' };
   if (found === null) return { state: 'not registered', tone: 'warning' };
   if (found.ready) return { state: 'ready', tone: 'good' };
+
   return found.waitsForCni ? { state: 'waits for a CNI', tone: 'warning' } : { state: 'NotReady', tone: 'bad' };
 }
 
@@ -129,6 +136,7 @@ function etcdCell(node: NodeObservation, { nodes }: Observation): string {
       if (etcd.isLeaderless !== true) return 'silent';
       return nodes.some(({ facts }) => provesQuorum(valueOf(facts.etcd))) ? 'cut off' : 'no quorum';
     }
+
     const { self, healthy } = etcd;
     const alarms = etcdAlarms({ nodes: [node] });
     return [self.learner ? 'learner' : 'voter', ...(healthy ? [] : ['unhealthy']), ...alarms].join(', ');

@@ -47,6 +47,7 @@ function stepsHeadline(input: PlanViewInput): string {
   const { plan, cluster } = input;
   if (plan.steps.some((step) => traitsOf(step).startsEtcd === 'empty'))
     return `${applyConfig.among(plan.steps).some(({ args }) => args.mayRun) ? 'wait for the nodes and, only if they are blank, ' : ''}create the cluster (Talos ${cluster.talos}, Kubernetes ${cluster.kubernetes})`;
+
   const removed = new Set(plan.steps.flatMap((step) => (outcomeOf(step).change === 'remove' ? (step.node ?? []) : [])));
   const changes = plan.steps.map((step) => ({
     ...outcomeOf(step),
@@ -59,6 +60,7 @@ function stepsHeadline(input: PlanViewInput): string {
     if (goal === undefined || isOfFeatures || features.has(goal.replace(/^install /, ''))) return [];
     return { text: removed.has(node ?? '') ? goal.replace(/^add /, 'replace ') : goal, node };
   });
+
   // Do not count settings that a goal or a feature already covers, such as an image's extensions.
   const textsOf = ({ own, node = '' }: (typeof changes)[number]): readonly string[] =>
     own.flatMap(({ declared, feature, difference }) => {
@@ -74,6 +76,7 @@ function stepsHeadline(input: PlanViewInput): string {
   ];
   const all = parts.length > 0 ? parts : [...new Set(plan.steps.flatMap(shownActions))];
   if (all.length === 0) return 'wait until the cluster is ready';
+
   return all.length <= 3 ? all.join(', ') : `${all.slice(0, 2).join(', ')}, and ${all.length - 2} more changes`;
 }
 
@@ -85,6 +88,7 @@ export function outcomeRows(input: PlanViewInput): readonly OutcomeRow[] {
     ...chartRows(input),
     ...laterStages(input).map((stage): OutcomeRow => ({ change: 'upgrade', names: 'then', text: stageText(stage) })),
   ];
+
   return rows.length > 0 ? withNamesOnce([...rows, ...resumedBringUpRows(input)]) : waits();
 }
 
@@ -125,11 +129,13 @@ function nodeRows(input: PlanViewInput, hasDetails: boolean): readonly OutcomeRo
     const down = steps.find((step) => countsTowardDisruptionLimit(step, observation));
     const isBesideDeadNode = steps.some((step) => traitsOf(step).goesOnWithout !== undefined);
     const atOnce = role === 'worker' && !isBesideDeadNode ? Math.max(1, cluster.limits.maxUnavailable) : 1;
+
     // Control planes and workers are rolled separately.
     const turn = down && { role, atOnce };
     return { node, ...mergeOutcomes(input, steps, hasDetails), turn, order: down ? own.indexOf(down) : 0 };
   });
   const shown = nodeOutcomes.filter(({ text }) => text !== '');
+
   return [...groupBy(shown, ({ change, text, turn }) => JSON.stringify([change, text, turn])).values()].map((alike) => {
     const [{ change, text, turn }] = alike;
     const names = alike.toSorted((left, right) => left.order - right.order).map(({ node }) => node);
@@ -160,6 +166,7 @@ function waitRows(input: PlanViewInput): readonly OutcomeRow[] {
   const last = [...groupBy(input.plan.steps, ({ node }) => node).values()].flatMap((steps) => steps.at(-1) ?? []);
   const textOf = ({ node, waitingFor }: Step): string =>
     `wait for ${node === undefined ? waitingFor : replaceNodeName(waitingFor, node, 'NODE')}`;
+
   return [...groupBy(last, textOf)].map(([text, steps]) => {
     const names = steps.map(({ node }) => node ?? 'cluster');
     return {
@@ -183,6 +190,7 @@ function mergeOutcomes(
   const texts = outcomes.map(
     ({ does, detail }) => `${does.join(', ')}${hasDetails && detail !== undefined ? ` (${detail})` : ''}`,
   );
+
   return {
     change: CHANGES.find((change) => outcomes.some((outcome) => outcome.change === change)) ?? 'change',
     text: [...new Set(texts)].join(', '),
@@ -202,8 +210,10 @@ function withDocumentsOnce(input: PlanViewInput, steps: readonly Step[]): readon
     const said = new Set([...about.slice(index + 1).flat(), ...ofFeatures]);
     const does = shownActions(step).filter((phrase) => !said.has(outcome.documents?.[phrase] ?? ''));
     const first = about.findIndex((documents) => documents.some((document) => own.includes(document)));
+
     return { ...outcome, does, place: first < 0 ? index : first };
   });
+
   return outcomes.filter(({ does }) => does.length > 0).toSorted((left, right) => left.place - right.place);
 }
 
@@ -217,6 +227,7 @@ function settingRows(input: PlanViewInput): readonly OutcomeRow[] {
       alike.map(({ node }) => node),
     ),
   }));
+
   // What most nodes share comes first, so that a node's own settings stand next to its restart.
   const lines = [...groupBy(all, ({ names }) => names).values()]
     .toSorted(([left], [right]) => right.count - left.count)
@@ -224,6 +235,7 @@ function settingRows(input: PlanViewInput): readonly OutcomeRow[] {
   const beyond = lines.slice(MAX_SETTINGS).filter(({ isEssential }) => !isEssential);
   const cut = new Set(input.isVerbose === true || beyond.length === 1 ? [] : beyond);
   const rows = lines.filter((line) => !cut.has(line));
+
   return [
     ...rows.map(({ names, text, note }): OutcomeRow => ({ change: 'change', names, text, note })),
     ...(cut.size === 0
@@ -257,6 +269,7 @@ export function emptyPlanText({ plan, isPartial }: PlanViewInput): string {
   const named = (findings: readonly Finding[]): string =>
     [...new Set(findings.flatMap(({ node }) => node ?? []))].join(', ');
   if (isStopped(plan)) return 'Nothing is planned, because the run would stop: see the findings.';
+
   const blockingFindings = barringFindings(plan);
   if (blockingFindings.some(({ rule }) => rule === 'bundle-outdated'))
     return 'Nothing is planned, because the secrets bundle is outdated.';
@@ -264,14 +277,17 @@ export function emptyPlanText({ plan, isPartial }: PlanViewInput): string {
     return `Nothing is planned for ${named(blockingFindings)}: see the errors.`;
   if (blockingFindings.length > 0)
     return 'Nothing to do on the listed nodes, but the cluster does not fully match the cluster file: see the errors.';
+
   const unread = plan.findings.filter(({ rule }) => rule === 'config-unread');
   if (unread.length > 0)
     return `Nothing to do as far as Ichor can see: the config of ${named(unread)} could not be read.`;
+
   const all = [...plan.findings, ...(plan.accepted ?? [])];
   if (all.some(({ rule, severity }) => NOT_IN_EFFECT.has(rule) || (rule === 'node-edited' && severity === 'warning')))
     return 'No step is planned, but part of the cluster file is not in effect: see the findings.';
   if (all.some(({ rule }) => NOT_OBSERVED.has(rule)))
     return 'Nothing to do as far as Ichor can see: the findings say what could not be read.';
+
   const matches = `Nothing to do: every ${isPartial === true ? 'selected ' : ''}node matches the file.`;
   const isBehind = plan.findings.some(({ rule }) => rule === 'checkout-behind');
   return isBehind ? `${matches} The checkout is behind the cluster, so Git may have a newer file.` : matches;

@@ -102,12 +102,14 @@ function erasedRows(input: PlanViewInput): readonly RiskRow[] {
   });
   const losses = [...ofSteps, ...further, ...overwritten];
   const keyOf = ({ text, consents }: (typeof losses)[number]): string => `${consents.every(isConsentGiven)} ${text}`;
+
   return [...groupBy(losses, keyOf).values()].flatMap((alike) => {
     const names = alike.map(({ node }) => node);
     const consents = alike.flatMap((loss) => loss.consents);
     const missing = consents.filter((consent) => !isConsentGiven(consent));
     const flag = isAsked(input, missing) ? undefined : confirmFlagFor(missing);
     const note = missing.length > 0 ? flag : consents.length > 0 ? 'confirmed' : undefined;
+
     return alike[0].text
       .split('\n')
       .map((text, index) => (index === 0 ? { label: namesIn(input, names), text, note } : { label: '', text }));
@@ -157,6 +159,7 @@ function confirmFlagFor(planned: readonly PlannedConsent[]): string {
   const patterns = consents.map(
     (one) => one.coveredBy ?? (one.node ? consentToken(one).replace(`:${one.node}`, ':NODE') : consentToken(one)),
   );
+
   return `--confirm ${(words.length <= MAX_LISTED_CONSENTS ? words : [...new Set(patterns)]).map(shellWord).join(',')}`;
 }
 
@@ -198,6 +201,7 @@ function irreversible(input: PlanViewInput): readonly string[] {
   const own = findings.filter(
     ({ rule, message }) => IRREVERSIBLE_RULES.has(rule) && !consents.some(({ loss }) => loss === message),
   );
+
   return [
     ...risksDeclaredBySteps(input, 'irreversible'),
     ...own.flatMap(({ message, hint }) => [message, hint ?? []].flat()),
@@ -225,16 +229,19 @@ export function outagesOf(input: PlanViewInput): {
     const names = alike.map(({ node }) => node);
     if (ms !== Infinity && names.length > 1 && names.length === cluster.nodes.length)
       return `each node for about ${roughDuration(ms)}`;
+
     const isRemoved = names.every((name) =>
       plan.steps.some((step) => step.node === name && traitsOf(step).deletesNode),
     );
     if (ms === Infinity && isRemoved) return `${namesIn(input, names)} for good`;
+
     const time =
       ms === Infinity ? 'until reinstalled' : `for about ${roughDuration(ms)}${names.length > 1 ? ' each' : ''}`;
     return `${namesIn(input, names)} ${time}`;
   });
   const gaps = plan.findings.filter(({ rule }) => rule === OUTAGE_RULE).map(({ message }) => message);
   const phrases = [...ofNodes, ...declaredTexts(input, 'unavailable')];
+
   return { phrases, gaps, api: phrases.length + gaps.length === 0 ? undefined : apiText(input, down, gaps.length > 0) };
 }
 
@@ -249,6 +256,7 @@ function apiText(
   const [first] = planes;
   if (first === undefined) return undefined;
   if (size === 1) return `${first.name} is the only control plane, so the Kubernetes API is down too`;
+
   const { host } = cluster.endpoint;
   const addressOf = (name: string): string | undefined => {
     const reached = nodeIn(observation, name)?.reached;
@@ -257,17 +265,20 @@ function apiText(
   const endpoint = planes.find((node) => [wantedIp(node), addressOf(node.name)].includes(host));
   if (endpoint !== undefined)
     return `The Kubernetes API at ${host} is down while ${endpoint.name}, the endpoint, is down`;
+
   const isRoutine = plan.steps.every((step) => {
     const { startsEtcd, leavesCluster } = traitsOf(step);
     return startsEtcd === undefined && leavesCluster !== true && typeof outcomeOf(step).unavailable !== 'string';
   });
   const hasSpare = voters.filter(({ healthy }) => healthy).length > majorityOf(size);
+
   return isRoutine && hasSpare && !hasGaps ? 'The Kubernetes API stays available' : undefined;
 }
 
 /** Lists the gates, because approving the plan lets their commands run on this computer. */
 function gateRows({ plan, cluster, observation, confirmed = new Set() }: PlanViewInput): readonly RiskRow[] {
   if (!plan.steps.some((step) => isDisruption(step, observation) || step.kind === checkGates.kind)) return [];
+
   const isSkipped = skippedGates(confirmed);
   return (cluster.gates ?? []).flatMap((gate) =>
     (isSkipped(gate.name) ? ['skipped'] : gateTexts(gate)).map((text, index) => ({
@@ -282,6 +293,7 @@ function gateTexts(gate: Gate): readonly string[] {
   const command = (words: readonly string[]): string =>
     words.map((word) => shellWord(shownArgument(word.replace(/(?<=:\/\/)[^/\s]*@/, '')))).join(' ');
   const url = 'http' in gate ? new URL(gate.http) : undefined;
+
   return [
     ...(url === undefined ? [] : [`check: GET ${url.origin}${url.pathname}`]),
     ...('command' in gate ? [`check: ${command(gate.command)}`] : []),

@@ -18,6 +18,7 @@ export interface Consequence {
 export function outcomeSentences(input: PlanViewInput): readonly OutcomeSentence[] {
   const { settings, work, waits } = outcomeParts(input);
   const actions = settings.length + work.length > 0 ? work : waits();
+
   return [
     ...settings.map(({ change, names, text, note }) => ({
       change,
@@ -72,6 +73,7 @@ export function consequencesOf(input: PlanViewInput): readonly Consequence[] {
   const { phrases, gaps, api } = outagesOf(input);
   const as = (tone: Consequence['tone'], texts: readonly string[]): readonly Consequence[] =>
     texts.map((text) => ({ tone, text: text.replace(/\.?$/, '.') }));
+
   return [
     ...as('bad', continued(erased).map(erasureSentence)),
     ...as(

@@ -84,12 +84,14 @@ const changesControlPlane = memoizeByObject(({ cluster, observation }: PlanViewI
 function featureLines(node: string, settings: readonly StepSetting[]): readonly SettingLine[] {
   return [...groupBy(settings, ({ feature }) => feature)].flatMap(([feature, own]) => {
     if (feature === undefined) return [];
+
     const extensions = own.flatMap(({ extension }) => extension ?? []);
     const count = new Set(own.flatMap(({ difference }) => (difference ? settingLabel(difference) : []))).size;
     const parts = [
       ...(count === 0 ? [] : [counted(count, 'setting')]),
       ...(extensions.length === 0 ? [] : [`extension${extensions.length > 1 ? 's' : ''} ${extensions.join(', ')}`]),
     ];
+
     return { node, name: feature, text: `set up ${feature}: ${parts.join('; ')}`, isEssential: true };
   });
 }
@@ -134,9 +136,11 @@ export function settingsOf(input: PlanViewInput, step: Step): readonly StepSetti
   const listed = settings.map((declared): StepSetting => {
     const own = sent.find((one) => declared === changeText(one) || declared.startsWith(`${changeText(one)} (`));
     if (own !== undefined) return { declared, difference: own, feature: silentFeatureOf(input, node, own) };
+
     const isNeed = (one: ConfigDifference): boolean => declared === needText(settingLabel(one));
     const lack = lacks.find(isNeed);
     if (lack === undefined) return { declared, ...extensionOf(input, node, declared) };
+
     const difference = differences.find(isNeed);
     const feature = difference && mayDecideAccess(difference) ? undefined : featureOf(input, node, lack);
     return { declared, difference: feature === undefined ? difference : lack, feature, isWithImage: true };
@@ -146,6 +150,7 @@ export function settingsOf(input: PlanViewInput, step: Step): readonly StepSetti
     const traced = own.map((one) => ({ declared, difference: one, feature: silentFeatureOf(input, node, one) }));
     return traced.every(({ feature }) => feature !== undefined) ? traced : [];
   });
+
   return [...listed, ...whole];
 }
 
@@ -161,10 +166,12 @@ function silentFeatureOf(input: PlanViewInput, node: string, difference: ConfigD
   const spec = cluster.nodes.find(({ name }) => name === node);
   if (spec === undefined || mayDecideAccess(difference)) return undefined;
   if (!['live', 'restart', 'volumes'].includes(difference.effect?.kind ?? '')) return undefined;
+
   const plain = featuresOf(cluster, spec).filter(({ use }) =>
     Object.keys(use.options).every((key) => key === 'install'),
   );
   const feature = plain.length === 0 ? undefined : featureOf(input, node, difference);
+
   return plain.some((one) => one.feature.name === feature) ? feature : undefined;
 }
 
@@ -172,6 +179,7 @@ function silentFeatureOf(input: PlanViewInput, node: string, difference: ConfigD
 function featureOf({ cluster }: PlanViewInput, node: string, difference: ConfigDifference): string | undefined {
   const { change, from } = difference;
   if (change === 'removed') return undefined;
+
   for (const values of tracesOf(cluster)(node)) {
     const own = values.filter((one) => one.document === difference.document && isWithinSetting(one, difference));
     const [first] = own;
@@ -180,6 +188,7 @@ function featureOf({ cluster }: PlanViewInput, node: string, difference: ConfigD
       feature === first.feature && (change === 'added' || generated === from);
     return own.every(isNew) ? first.feature : undefined;
   }
+
   return undefined;
 }
 
@@ -189,6 +198,7 @@ const tracesOf = memoizeByObject((cluster: PlanViewInput['cluster']) => {
   return function* (node: string): Generator<readonly TracedValue[]> {
     const spec = cluster.nodes.find(({ name }) => name === node);
     if (spec === undefined || !cluster.features.some(({ nodes }) => nodes.includes(node))) return;
+
     for (const talos of [spec.talos, OLDER_FORMAT]) {
       const values = known.get(`${node} ${talos}`) ?? tracedValues(cluster, { ...spec, talos });
       known.set(`${node} ${talos}`, values);

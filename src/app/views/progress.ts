@@ -59,6 +59,7 @@ export const EMPTY_PROGRESS: Progress = {
 export function advance(progress: Progress, event: RunEvent): Progress {
   const set = (state: StepProgress['state'], text: string): Progress => withStep(progress, event, state, text);
   const short = (text: string): string => withShortSettings(text, progress.steps.get(event.step ?? ''));
+
   switch (event.kind) {
     case 'run-started':
       return { ...progress, startedAt: event.time };
@@ -119,6 +120,7 @@ function withStep(progress: Progress, event: RunEvent, state: StepProgress['stat
     since,
     until: time,
   };
+
   return {
     ...progress,
     steps: new Map(progress.steps).set(id, now),
@@ -134,6 +136,7 @@ function withPlan(progress: Progress, plan: Plan, time: number): Progress {
   const steps = new Map([...progress.steps].filter(([, { state }]) => state === 'done'));
   const { cluster, nodes = [] } = progress;
   const ofNodes = new Map(nodes.map((seen) => [seen.node, cluster && wordingsOf(cluster, seen)]));
+
   for (const step of plan.steps) {
     const wordings = ofNodes.get(step.node ?? '');
     const since = progress.steps.get(step.id)?.since;
@@ -144,6 +147,7 @@ function withPlan(progress: Progress, plan: Plan, time: number): Progress {
     );
     steps.set(step.id, { row: step.node ?? CLUSTER_ROW, state: 'waiting', text: '', step, wordings, finished, since });
   }
+
   const estimateMs =
     plan.steps.length === 0 ? progress.estimateMs : time - (progress.beganAt ?? time) + plan.estimateMs;
   return { ...progress, steps, stepsAll: progress.stepsDone + plan.steps.length, estimateMs };

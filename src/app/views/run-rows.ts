@@ -29,6 +29,7 @@ export function boardRows(progress: Progress, now: number): readonly BoardRow[] 
       return { names: [name], ...row, ms: starts.length === 0 ? undefined : Math.max(0, end - Math.min(...starts)) };
     });
   const unmet = progress.isOver ? undefined : [...progress.troubles.values()].find(({ state }) => state === 'failed');
+
   return unmet === undefined
     ? rows
     : [...rows, { names: ['health'], state: 'working', text: `waiting for ${conditionText(unmet)}` }];
@@ -64,6 +65,7 @@ function rowOf(progress: Progress, steps: readonly StepProgress[]): Pick<BoardRo
   if (current === undefined || current.state === 'done') return { state: 'done', text: doneText(steps) };
   if (current.state !== 'waiting') return current;
   if (progress.isOver) return { state: 'blocked', text: current.text || 'not run' };
+
   return { state: 'waiting', text: current.text || waitText(progress, current) };
 }
 

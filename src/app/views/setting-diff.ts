@@ -61,12 +61,15 @@ function listText(entries: readonly [ConfigDifference, ...ConfigDifference[]]): 
 function settingText(difference: ConfigDifference): string {
   const { change, from, to } = withContentShown(difference);
   if (isNotInEffect(difference)) return notInEffectText(difference);
+
   const name = plainName(difference);
   const shown = (value: string | undefined): string => (value === undefined || value === SECRET ? '' : `: ${value}`);
   if (change === 'removed') return `remove ${name}${shown(from)}`;
   if (change === 'added') return `add ${name}${to === SECRET ? ' (value not shown)' : shown(to)}`;
+
   const lines = difference.content?.lines;
   if (lines !== undefined) return `change ${name} (${lines}; text not shown)`;
+
   // The user's own text is shown, even if the one that it replaces is not.
   if (from === SECRET && to !== undefined && to !== SECRET) return `${name}: ${from} -> ${to}`;
 

@@ -45,6 +45,7 @@ export function withShortSettings(
   const declared = step === undefined || text.length <= MAX_LIST_LENGTH ? [] : (outcomeOf(step).settings ?? []);
   const settings = declared.flatMap((setting) => wordings?.get(setting) ?? setting);
   if (settings.length === 0) return text;
+
   // A step's description names what an image needs without the words of its outcome.
   const one = anyOf([...settings, ...settings.map((setting) => setting.replace(needText(''), ''))]);
   return text.replaceAll(new RegExp(`(?:${one})(?:, (?:${one}))*`, 'g'), (list) => {

@@ -71,6 +71,7 @@ export class RunFinder {
       return this.#lastLeasedRun !== undefined && at - this.#lastLeasedRun.at < UNREAD_LEASE_MS
         ? this.#lastLeasedRun.run
         : undefined;
+
     const place = { namespace: RECORD_NAMESPACE, name: RECORDS.lease.name };
     const session = lifecycle.sessions.kubernetes();
     const lease = await session?.lease(place, { signal }).catch(() => undefined);
@@ -83,6 +84,7 @@ export class RunFinder {
     );
     this.#lastLeasedRun =
       holder === undefined ? undefined : { at, run: { holder, nodes: cordoned[0] ? cordoned : 'any' } };
+
     return this.#lastLeasedRun?.run;
   }
 
@@ -103,19 +105,24 @@ export class RunFinder {
     const over = new Set(runs.flatMap(({ runId }) => (this.#endedRuns.has(runId) ? runId : [])));
     this.#endedRuns = over;
     for (const runId of over) this.#lastActivity.delete(runId);
+
     for (const [index, { runId }] of runs.entries()) {
       if (over.has(runId)) continue;
+
       const events = (await this.#journal.read(this.#cluster, runId)).filter(isEvent).map(bindEvent);
       const last = events.at(-1)?.time ?? 0;
       const run = activeRunFromEvents(events, last + this.#msSinceHeartbeat(runId, last));
       if (run !== undefined) return run;
+
       // Runs hold an exclusive lock, so if this run executed steps and finished, all earlier runs are over too.
       const hasEnded = events.some(({ kind }) => kind === 'run-finished');
       const ended = hasEnded && events.some(({ kind }) => kind === 'step-started') ? runs.slice(index) : [];
       for (const one of ended) over.add(one.runId);
+
       // `status` and `plan` also write records, but no `run-started` event.
       if (hasEnded || (events[0] !== undefined && events[0].kind !== 'run-started')) over.add(runId);
     }
+
     return undefined;
   }
 }
@@ -133,9 +140,11 @@ function activeRunFromEvents(events: readonly RunEvent[], now: number): ActiveRu
   const begun = events.filter(({ kind }) => kind === 'step-started');
   if (started === undefined || begun.length === 0 || events.some(({ kind }) => kind === 'run-finished'))
     return undefined;
+
   const ended = new Map(events.flatMap(({ kind, step, seq }) => (STEP_ENDS.has(kind) ? [[step, seq]] : [])));
   const isOpen = begun.some(({ step, seq }) => (ended.get(step) ?? 0) < seq);
   if (now - (events.at(-1)?.time ?? 0) > (isOpen ? STEP_SILENCE_MS : END_SILENCE_MS)) return undefined;
+
   const steps = events.flatMap((one) => (one.kind === 'plan' ? one.plan.steps : []));
   // Ids of steps that cause no outage. Applying a first config counts as an outage, since the node is not up yet.
   const harmless = new Set(
@@ -148,5 +157,6 @@ function activeRunFromEvents(events: readonly RunEvent[], now: number): ActiveRu
     steps.some((one) => one.node === node && !ended.has(one.id)) ||
     now - (events.findLast((one) => one.node === node)?.time ?? 0) < SETTLE_MS;
   const nodes = [...touched].filter((node) => node !== undefined).filter(isAway);
+
   return { holder: `\`${started.command}\``, nodes: touched.has(undefined) ? 'any' : nodes };
 }

@@ -18,6 +18,7 @@ export async function runWithTimeLimit<T>(
 ): Promise<T> {
   signal.throwIfAborted();
   const deadline = withDeadline(clock, ms, signal);
+
   try {
     return await new Promise<T>((resolve, reject) => {
       const timeoutError = (): Error =>

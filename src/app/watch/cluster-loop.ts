@@ -97,6 +97,7 @@ export class ClusterLoop {
     this.#file = file;
     if (file.good === before.good && file.revision === before.revision && isDeepStrictEqual(file.error, before.error))
       return;
+
     if (this.#session !== undefined && this.#session.of === file.good)
       this.#session = { ...this.#session, revision: file.revision };
     this.#updateState('changed', this.#stateFromFile());
@@ -115,12 +116,14 @@ export class ClusterLoop {
     const { ownership, environment, intervalMs } = this.#deps;
     const lifetime = this.#lifetime.signal;
     this.#staggerFraction = lead;
+
     while (!lifetime.aborted) {
       const claim = await this.#claim();
       if (claim === undefined || claim.aborted)
         await this.#sleep.wait(environment.clock, Math.min(intervalMs, CLAIM_AGAIN_MS), lifetime);
       else await this.#pollWhileOwned(claim, ownership === undefined);
     }
+
     await this.#polling;
     this.#session?.live.close();
   }
@@ -152,6 +155,7 @@ export class ClusterLoop {
     for (const signal of ends) signal.addEventListener('abort', end);
     if (this.#lifetime.signal.aborted) end();
     if (!isAlone) this.#updateState('changed', { isMine: true, poll: undefined, error: undefined });
+
     while (!tenure.signal.aborted) {
       await this.#polling;
       const number = (this.#pollsStarted += 1);
@@ -162,6 +166,7 @@ export class ClusterLoop {
       this.#staggerFraction = 0;
       if (!tenure.signal.aborted && (await this.#claim()) === undefined) end();
     }
+
     for (const signal of ends) signal.removeEventListener('abort', end);
     this.#session?.live.close();
     this.#updateState('changed', {
@@ -184,15 +189,18 @@ export class ClusterLoop {
     const { good, name } = this.#file;
     const { clock } = environment;
     if (good === undefined) return this.#updateState('looked', { polledAt: clock.now() });
+
     this.#opening = good;
     const bound = { clock, ms: deadlineMs, signal: outer, what: `the poll of ${name}` };
     const result = await runWithTimeLimit(bound, async (signal) => (await this.#open(good, signal)).poll(signal)).then(
       (poll) => ({ poll, error: undefined }),
       (reason: unknown) => ({ error: troubleOf(reason), failedPolls: this.#state.failedPolls + 1 }),
     );
+
     // Reconnect after a failure, in case a connection hangs.
     if (result.error !== undefined) this.#session?.live.close();
     if (outer.aborted) return;
+
     this.#updateState('looked', {
       ...this.#stateFromFile(),
       ...result,
@@ -207,8 +215,10 @@ export class ClusterLoop {
     const [before, at, { revision }] = [this.#session, monotonic(environment.clock), this.#file];
     const hasJustFailed = this.#openFailure?.of === good && at - this.#openFailure.at < OPEN_AGAIN_MS;
     if (before !== undefined && (before.of === good || hasJustFailed)) return before.live;
+
     const host = this.#hostOf(good, this.#lifetime.signal);
     let live: WatchSession | undefined;
+
     try {
       const bundle = this.#deps.bundle ?? (await openBundle({ ...host, signal }, good.spec));
       live = new WatchSession({ host, cluster: good.spec, bundle, environment }, this.#runs);
@@ -220,6 +230,7 @@ export class ClusterLoop {
       this.#openFailure = { of: good, at, error: { ...troubleOf(reason), revision } };
       return before.live;
     }
+
     before?.live.close();
     [this.#session, this.#openFailure] = [{ of: good, revision, live }, undefined];
     return live;
@@ -228,14 +239,18 @@ export class ClusterLoop {
   #act(poll: PollResult, pollNumber: number, signal: AbortSignal): void {
     const { actors, environment } = this.#deps;
     const session = this.#session;
+
     // Skip if the files changed during the poll. Another poll follows immediately.
     if (session === undefined || poll.spec !== this.#state.spec) return;
+
     const host = this.#hostOf(session.of, signal);
     for (const { of, superseded } of this.#runningActors.values())
       if (digestOfSpec(of.spec) !== digestOfSpec(poll.spec))
         superseded.abort(new IchorError('interrupted', 'newer files change this cluster'));
+
     for (const actor of actors) {
       if (this.#runningActors.has(actor) || pollNumber <= (this.#actedUntil.get(actor) ?? 0)) continue;
+
       const report: Parameters<Actor['act']>[0]['report'] = (problems, more) => {
         const { reports, apply } = this.#state;
         const [before, now] = [
@@ -284,6 +299,7 @@ export class ClusterLoop {
     const { file, good, revision, error } = this.#file;
     if (this.#session === undefined || this.#openFailure === undefined || this.#openFailure.of !== good)
       return { file, spec: good?.spec, revision, fileError: error };
+
     return {
       file,
       spec: this.#session.of.spec,

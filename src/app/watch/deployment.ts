@@ -41,6 +41,7 @@ export function deploymentObjects(options: DeploymentOptions): readonly Manifest
   const { namespace, replicas } = options;
   const metadata = { name: NAME, namespace, labels };
   const selector = { matchLabels: labels };
+
   return [
     ...[namespace, storeNamespaceOf(namespace)].map((name) => ({
       apiVersion: 'v1',
@@ -84,6 +85,7 @@ function rbacObjects(namespace: string): readonly Manifest[] {
   const apiGroup = 'rbac.authorization.k8s.io';
   const head = { apiVersion: `${apiGroup}/v1` };
   const metadata = { name: NAME, namespace: storeNamespaceOf(namespace), labels };
+
   return [
     { ...head, kind: 'Role', metadata, rules: STORE_RIGHTS },
     {
@@ -109,6 +111,7 @@ function podOf(options: DeploymentOptions): object {
       ? []
       : [{ name: 'backups', mountPath: VOLUME, source: { persistentVolumeClaim: { claimName: volume } } }]),
   ];
+
   return {
     serviceAccountName: NAME,
     // Service links would inject variables that start with ICHOR_.
@@ -149,6 +152,7 @@ function containerOf(options: DeploymentOptions): object {
   };
   const httpGet = { path: '/healthz', port: 'http', scheme: hasTls ? 'HTTPS' : 'HTTP' };
   const probe = { httpGet, periodSeconds: 10, timeoutSeconds: 5 };
+
   return {
     name: NAME,
     image,

@@ -37,6 +37,7 @@ export function driftText({ plan, observation, spec }: PollResult, node: string 
   const others = steps
     .filter((step) => step.impact === 'upgrade' || !inConfig.some((difference) => sends(step, difference)))
     .map((step) => withoutNodeName(kindOf(step).describe(step), node));
+
   return [settings, others.length > 0 && `the plan would ${others.join(', ')}`].filter(Boolean).join('; ');
 }
 

@@ -46,11 +46,13 @@ test('a duplicate cluster name belongs to the file that used it first, until tha
   await read();
   write('copy.yaml', HOME);
   const error = { message: 'old.yaml and copy.yaml both describe home' };
+
   for (const found of [await read(), await read()])
     expect(found).toMatchObject([
       { name: 'copy.yaml', error },
       { name: 'home', file: 'old.yaml' },
     ]);
+
   rmSync(folder.path('old.yaml'));
   expect(await read()).toMatchObject([{ name: 'home', file: 'copy.yaml', error: undefined }]);
 });

@@ -42,9 +42,11 @@ export class FileFollower {
     const { host, revision } = given;
     const { cwd } = host;
     const listed = this.#list(given);
+
     // Keep known files that are no longer recognised: an empty or half-written file does not mean that the cluster is gone.
     const lost = [...this.#known.values()].filter(({ file, good }) => good && existsSync(resolve(cwd, file)));
     const next = new Map<string, TrackedClusterFile>();
+
     for (const file of new Set([...listed, ...lost.map((one) => one.file)])) {
       const before = this.#known.get(file);
       const isSame =
@@ -53,6 +55,7 @@ export class FileFollower {
       if (listed.includes(file) || now.error !== undefined)
         next.set(file, now.error ? { ...now, error: { ...now.error, revision } } : { ...now, revision });
     }
+
     const all = [...next.values()];
     // Skip base files. If the file that extends a base cannot be parsed, the base would be mistaken for a separate cluster.
     const isBase = (one: TrackedClusterFile): boolean =>
@@ -61,18 +64,21 @@ export class FileFollower {
     const holders = [...kept.filter(({ file, name }) => this.#known.get(file)?.name === name), ...kept];
     const unique = kept.map((one) => rejectDuplicateName(one, holders.find(({ name }) => name === one.name) ?? one));
     this.#known = new Map([...all, ...unique].map((one) => [one.file, one]));
+
     return unique;
   }
 
   #list({ host: { cwd }, paths }: SourceFiles): readonly string[] {
     const files = paths.flatMap((path) => {
       if (!isFolder(resolve(cwd, path)) && !this.#folders.has(path)) return path;
+
       const stamp = yamlFilesIn(cwd, path)
         .map((file) => `${file} ${fileChangeStamp(resolve(cwd, file))}`)
         .join('\n');
       const before = this.#folders.get(path);
       const found = before?.stamp === stamp ? before.files : clusterFilesIn(cwd, path);
       this.#folders.set(path, { stamp, files: found });
+
       return found;
     });
     return [...new Map(files.map((file) => [resolve(cwd, file), file])).values()];
@@ -81,17 +87,20 @@ export class FileFollower {
   async #load(host: Host, file: string, before: TrackedClusterFile | undefined): Promise<TrackedClusterFile> {
     const { cwd } = host;
     const stamps = new Map<string, string>();
+
     // Stamp each file before reading it, so that a concurrent change is detected next time.
     const note = (path: string): void => void (stamps.has(path) || stamps.set(path, fileChangeStamp(path)));
     try {
       note(resolve(cwd, file));
       if (!existsSync(resolve(cwd, file))) throw new IchorError('not-found', `there is no cluster file ${file}`);
+
       const { cluster, findings } = await loadFile(host, file, (path, named) => {
         note(path);
         return readTextFileIfThere(path, named);
       });
       refuseErrors(file, findings);
       if (cluster === undefined) throw new IchorError('invalid-input', `${file} is not a cluster file`);
+
       for (const path of await referredFiles(host, cluster)) note(path);
       const good = { spec: cluster, host };
       return { name: cluster.name, file, good, revision: undefined, error: undefined, cwd, stamps };
@@ -107,11 +116,13 @@ export class FileFollower {
 /** Marks a duplicate cluster name as an error. The first file keeps the name, which keys locks, journals and metrics. */
 function rejectDuplicateName(one: TrackedClusterFile, holder: TrackedClusterFile): TrackedClusterFile {
   if (holder === one) return one;
+
   const error: Trouble = {
     code: 'invalid-input',
     message: `${holder.file} and ${one.file} both describe ${one.name}`,
     hint: 'Give each cluster a unique name.',
   };
+
   return { ...one, name: one.file, good: undefined, error, stamps: withStampsOf(holder, one) };
 }
 

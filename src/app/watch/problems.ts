@@ -56,6 +56,7 @@ export function problemsOf(state: ClusterState): readonly Problem[] {
   const reported = Object.entries(reports).flatMap(([reportedBy, some = []]) =>
     some.map((one) => ({ ...one, reportedBy })),
   );
+
   return [...own, ...seen, ...reported];
 }
 
@@ -67,16 +68,20 @@ export function canResolveProblem(
   if (reportedBy !== undefined) return !(reportedBy in reports) || reports[reportedBy] !== undefined;
   if (name === 'FileInvalid') return polledAt !== undefined;
   if (result === undefined) return false;
+
   const seen = node === undefined ? undefined : nodeIn(result.observation, node);
   // The node was removed from the file.
   if (node !== undefined && seen === undefined) return true;
+
   // Before the cluster existed, a node that is not installed yet counted as down.
   if (name === 'NodeDown' && node !== undefined && isNewNode(result, node)) return true;
+
   const isUp = seen === undefined ? !isUnreachable(result) : seen.reached.kind === 'secure';
   if (name === 'BundleOutdated')
     return controlPlanes(result.spec).some(
       (plane) => nodeIn(result.observation, plane.name)?.facts.bundleMatch.kind === 'read',
     );
+
   if (isHiddenByBundle(result, { name, node })) return false;
   if (name === 'BackupOld') return result.backups.kind === 'read';
   if (name === 'VolumeBackupFailed' || name === 'VolumeNotRestored') return areVolumeBackupsRead(result) && isUp;
@@ -88,6 +93,7 @@ export function canResolveProblem(
   if (name === 'NodeNotReady') return isUp && seen?.facts.kubernetesNode.kind === 'read';
   if (name === 'CheckFailed') return isUp && result.conditions.find((one) => one.name === subject)?.state !== 'running';
   if (name === 'Drift') return isUp && (seen?.facts.config ?? result.observation.kubernetes).kind === 'read';
+
   return isUp || !['NodeDown', 'CertificateExpiring'].includes(name);
 }
 
@@ -141,6 +147,7 @@ function problemsIn(result: PollResult, file: string, hasRollout: boolean): read
       ];
   const visible = ofMachines.filter((problem) => !isHiddenByBundle(result, problem));
   const covered = new Set(visible.map(({ cause }) => cause));
+
   return [
     ...visible,
     ...syncProblems(result),
@@ -192,10 +199,13 @@ function causeProblems(
 ): readonly PollProblem[] {
   const name = ALERTS[rule] ?? 'ProblemFound';
   if (name === 'ProblemFound' && (severity === 'warning' || covered.has(rule) || isUnreachable(result))) return [];
+
   // Do not alert on the watching computer's own client certificates.
   if (result.certificates.some((one) => one.source === 'client' && one.name === subject)) return [];
+
   const isHeld = rule === 'kubernetes-upgrade-unfinished' && severity === 'warning';
   const isAdvisory = severity === 'warning' || (name === 'ProblemFound' && fails === undefined);
+
   return (nodes.length === 0 ? [undefined] : nodes).map((node) => ({
     name,
     node,
@@ -227,6 +237,7 @@ function nodeProblems(
   fix: string,
 ): readonly PollProblem[] {
   if (isNewNode(result, node)) return [];
+
   const cause = causeOf(result.causes, ({ nodes }) => nodes.includes(node));
   const about = {
     node,
@@ -242,14 +253,17 @@ function nodeProblems(
       { ...about, name: 'NodeDown', summary: line?.summary ?? `${node} is down: ${why}.`, fix: line?.remedy ?? fix },
     ];
   }
+
   const known = valueOf(facts.kubernetesNode);
   if (known === undefined || known?.ready === true || known?.waitsForCni === true) return [];
+
   const why = known === null ? 'Kubernetes has no Node for it' : known.why;
   // Another fault of the node need not be why it is not Ready.
   const reason = causeOf(
     result.causes,
     ({ rule, nodes }) => /^node-not-(ready|registered)$/.test(rule) && nodes.includes(node),
   );
+
   return [{ ...about, cause: reason?.rule, name: 'NodeNotReady', summary: `${node} is not Ready: ${why}` }];
 }
 
@@ -271,6 +285,7 @@ function checkProblems({ conditions, causes, run }: PollResult, fix: string): re
 function driftProblems(result: PollResult, file: string, hasRollout: boolean): readonly PollProblem[] {
   const { spec, plan, observation, run } = result;
   const up = new Set(observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? node : [])));
+
   return [...driftOf(plan)]
     .filter((node) =>
       node === undefined ? observation.kubernetes.kind === 'read' : up.has(node) || isNewNode(result, node),

@@ -14,18 +14,21 @@ export interface Replica {
 export function createReplica(store: Store, reportProblem: DivisionOptions['onProblem']): Replica {
   if (store.divide === undefined)
     return { ownership: undefined, isStoreDown: () => false, run: (watch) => watch.run() };
+
   let division: Division | undefined;
   let isAway = false;
   const onProblem = (why: string | undefined): void => {
     isAway = why !== undefined;
     reportProblem(why);
   };
+
   return {
     isStoreDown: () => isAway,
     ownership: { follow: (clusters) => division?.follow(clusters), claim: (cluster) => division?.claim(cluster) },
     async run(watch) {
       const clusters = watch.states().map(({ name }) => name);
       division = await store.divide?.({ clusters, isBusyWith: (cluster) => watch.isActing(cluster), onProblem });
+
       try {
         await watch.run();
       } finally {

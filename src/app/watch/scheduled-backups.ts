@@ -58,17 +58,22 @@ export function scheduledBackups(): Actor {
         report((state.reports['backup'] ?? []).filter(({ name }) => isPruned && name === 'PruneFailed'));
         return false;
       }
+
       // Skip the backup if the cluster is unreachable, or during a run, which may be wiping or restoring etcd.
       if (run !== undefined || isUnreachable(poll)) return false;
       if (monotonic(environment.clock) - (failedAt.get(spec) ?? -Infinity) < Math.min(RETRY_MS, periodMs)) return false;
+
       // This period already has a backup with a missing key. Retrying with the same files would pile up more bad backups, without pruning any.
       if (failedAt.has(spec) && inPresentPeriod(valueOf(backups) ?? [], periodMs, now).length > 0) return false;
+
       const deadline = withDeadline(environment.clock, DEADLINE_MS, host.signal);
       const problem = await takeAndPrune({ ...turn, host: { ...host, signal: deadline.signal } });
       deadline.dispose();
       if (host.signal.aborted) return false;
+
       report(problem === undefined ? [] : [problem]);
       if (problem?.name !== 'BackupFailed') return true;
+
       host.say(`warning: ${problem.summary}`);
       failedAt.set(spec, monotonic(environment.clock));
       return false;
@@ -86,11 +91,13 @@ async function takeAndPrune({
     const { location } = await takeBackup(host, { cluster, environment }, {});
     host.say(`Took the backup ${location}.`);
     if (cluster.backup?.retention === undefined) return undefined;
+
     failure = { name: 'PruneFailed', text: 'Old backups could not be deleted' };
     const place = await openPlace(host, defaultBackupLocation(cluster, environment), cluster);
     const [now, verified] = [environment.clock.now(), basename(location)];
     const all = await pruneBackups(host, cluster, { place, isDryRun: false, now, verified });
     for (const one of all) if (one.keptAs.length === 0) host.say(`Deleted the backup ${one.location}.`);
+
     return undefined;
   } catch (reason) {
     const { message, hint } = troubleOf(reason);

@@ -56,12 +56,14 @@ export class WatchSession {
   async open(): Promise<Lifecycle> {
     const { host, ...request } = this.#opened;
     const at = request.environment.clock.now();
+
     // Certificate validity follows the wall clock, which can jump in either direction.
     if (this.#activeLifecycle !== undefined && Math.abs(at - this.#activeLifecycle.at) >= RENEW_MS) this.close();
     this.#activeLifecycle ??= {
       at,
       lifecycle: openLifecycle(host, { ...request, command: 'ichor status', isJournaled: false }),
     };
+
     return this.#activeLifecycle.lifecycle;
   }
 
@@ -81,6 +83,7 @@ export class WatchSession {
     const seen = { ...status, inventory: identify(cluster, status.observation), backups: await listing };
     const applications = await listApplications(lifecycle.sessions.kubernetes(), status.observation, signal);
     const tookMs = monotonic(environment.clock) - timerStart;
+
     return { startedAt, tookMs, spec: cluster, ...seen, certificates, applications, run };
   }
 
@@ -94,6 +97,7 @@ export class WatchSession {
     const { host, cluster, environment } = this.#opened;
     const names = [...new Set([defaultBackupLocation(cluster, environment), localFolder(cluster, environment)])];
     const bound = { clock: environment.clock, ms: LIST_TIMEOUT_MS, signal: outer, what: 'listing the backups' };
+
     try {
       return await runWithTimeLimit(bound, async () => {
         this.#places ??= await Promise.all(names.map((name) => openPlace(host, name, cluster)));
@@ -111,17 +115,21 @@ export class WatchSession {
   async #certificates(lifecycle: Lifecycle, observation: Observation, signal: AbortSignal): Promise<readonly Expiry[]> {
     const { host, cluster, environment } = this.#opened;
     const at = monotonic(environment.clock);
+
     if (this.#localExpiries === undefined || at - this.#localExpiries.at >= CERTIFICATES_MS) {
       const ofClients = await clientExpiries(host, this.#opened, observation.bundle).catch(() => []);
       this.#localExpiries = { at, expiries: [...bundleExpiries(this.#opened), ...ofClients] };
     }
+
     const limiter = createLimiter(PARALLEL);
     const seen = new Map(observation.nodes.map((one) => [one.node, one]));
     const readings = cluster.nodes.flatMap((node) => {
       const [now, before] = [seen.get(node.name), this.#nodeExpiries.get(node.name)];
       if (now?.reached.kind !== 'secure') return [];
+
       const boot = valueOf(now.facts.bootId);
       if (before !== undefined && before.boot === boot && at - before.at < CERTIFICATES_MS) return [];
+
       return limiter.run(async () => {
         const session = await lifecycle.sessions.talos(node.name, signal);
         const options = { now: environment.clock.now(), signal };
@@ -130,6 +138,7 @@ export class WatchSession {
       });
     });
     await Promise.all(readings);
+
     return [
       ...this.#localExpiries.expiries,
       ...cluster.nodes.flatMap(({ name }) => this.#nodeExpiries.get(name)?.expiries ?? []),

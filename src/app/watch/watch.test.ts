@@ -31,6 +31,7 @@ test('polls and actors run only while this replica owns the cluster, and polling
   claim = new AbortController();
   await fleet.clock.until(() => watch.state('home')?.polls === 3);
   expect(turns).toHaveLength(1);
+
   claim.abort();
   await fleet.clock.pass(60_000);
   expect(turns[0]?.host.signal.aborted).toBe(true);

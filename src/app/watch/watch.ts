@@ -57,6 +57,7 @@ export class Watch {
     const { code = 'not-found', message = 'there is no cluster file to watch', ...more } = found[0]?.error ?? {};
     if (found.every(({ good }) => good === undefined))
       throw new IchorError(code, message, { hint: 'Specify a cluster file, or a folder of cluster files.', ...more });
+
     [watch.#watchedFiles, watch.#sourceError] = [found, error];
     for (const file of found) watch.#loops.set(file.name, new ClusterLoop(watch.#deps, file));
     return watch;
@@ -118,6 +119,7 @@ export class Watch {
     try {
       for (const state of this.states()) this.#emit({ kind: 'changed', state });
       if (this.#sourceError !== undefined) this.#emit({ kind: 'source', error: this.#sourceError });
+
       while (!host.signal.aborted) {
         this.#reconcileLoops();
         this.#deps.source.keep?.(
@@ -151,6 +153,7 @@ export class Watch {
       if (this.#deps.host.signal.aborted) return;
       this.#sourceError = troubleOf(reason);
     }
+
     if (before?.message !== this.#sourceError?.message) this.#emit({ kind: 'source', error: this.#sourceError });
   }
 
@@ -162,6 +165,7 @@ export class Watch {
       loop.stop(new IchorError('interrupted', `the file of ${name} is gone`));
       this.#emit({ kind: 'removed', state: loop.state });
     }
+
     this.#deps.ownership?.follow?.([...names]);
     for (const [index, file] of this.#watchedFiles.entries()) {
       const known = this.#loops.get(file.name);
@@ -169,8 +173,10 @@ export class Watch {
       this.#loops.set(file.name, loop);
       if (known === undefined) this.#emit({ kind: 'changed', state: loop.state });
       else loop.follow(file);
+
       // If a file disappeared briefly, let its old loop finish before starting the new one.
       if ([...this.#runningLoops.keys()].some(({ state }) => state.name === file.name)) continue;
+
       // Stagger polls across the interval, so that they do not slow each other down.
       const ended = loop.run(index / this.#watchedFiles.length).finally(() => this.#runningLoops.delete(loop));
       this.#runningLoops.set(loop, ended);

@@ -25,6 +25,7 @@ export function createFolderPlace(folder: string, named: string = folder): Backu
   };
   const readNames = async (): Promise<readonly string[]> =>
     (await readdir(folder).catch((reason: unknown) => unlessMissing('', reason))) ?? [];
+
   return {
     locate,
     find,

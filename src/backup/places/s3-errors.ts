@@ -43,6 +43,7 @@ const ANSWER_HINTS: readonly (readonly [RegExp, string])[] = [
 export function translateS3Error(reason: unknown, location: string, store: Store): unknown {
   if (store.signal.aborted || reason instanceof IchorError) return reason;
   if (reason instanceof S3ServiceError) return errorFromResponse(reason, location, store);
+
   const why = messageOf(reason instanceof Error && reason.cause instanceof Error ? reason.cause : reason);
   return new IchorError('unreachable', `${location}: the connection to ${store.endpoint} failed: ${why}`, {
     hint:
@@ -61,16 +62,19 @@ function errorFromResponse(
     return new IchorError('not-found', `${location}: ${endpoint} has no bucket ${bucket}`, {
       hint: 'Create the bucket, or correct its name.',
     });
+
   // Stores use different error codes for a locked object.
   if (/<(Code|Message)>[^<]*(object ?lock|WORM|retention|legal hold)/i.test(body))
     return new RetainedError('refused', `${location}: the bucket's Object Lock refuses the change (${answer})`, {
       hint: 'An object cannot be deleted or replaced before its retention period ends.',
     });
+
   const hint = ANSWER_HINTS.find(([pattern]) => pattern.test(answer))?.[1];
   if (hint === undefined && (status === 401 || status === 403))
     return new IchorError('permission-denied', `${location}: ${endpoint} refuses the credentials (${answer})`, {
       hint: 'Check the access key and the region. The key must be allowed to list, read, write and delete under this prefix.',
     });
+
   return new IchorError('failed', `${location}: ${endpoint} answers ${answer}`, {
     hint: hint ?? "Check the region, and that the endpoint is the store's S3 API, without the bucket's name.",
   });

@@ -27,6 +27,7 @@ function storeThat(answer: (url: string, init: RequestInit) => Response) {
       },
     },
   });
+
   return { place, pauses };
 }
 
@@ -46,10 +47,13 @@ function upload(...bodies: string[]) {
       new Headers(headers).get('content-md5') !== createHash('md5').update('etcd').digest('base64')
     )
       return refusal(400, 'InvalidRequest');
+
     if (method !== 'POST') return new Response('', { headers: { etag: '"1"' } });
     if (url.includes('uploadId')) return new Response(bodies.length > 1 ? bodies.shift() : bodies[0]);
+
     return new Response('<InitiateMultipartUploadResult><UploadId>u</UploadId></InitiateMultipartUploadResult>');
   });
+
   return { methods, written: place.write('a', Readable.from([Buffer.from('etcd')])) };
 }
 

@@ -40,6 +40,7 @@ export function createS3Place(access: S3Access): BackupPlace {
   const list = async (start: string): Promise<readonly StoredFile[]> => {
     const objects = await callStore('', () => client.listObjects('/', `${folder}${start}`));
     if (objects === null) throw translateS3Error(new S3ServiceError('', 404, 'NoSuchBucket'), locate(), access);
+
     return objects
       .map(({ Key, Size, LastModified, ETag }) => ({
         version: ETag,
@@ -49,6 +50,7 @@ export function createS3Place(access: S3Access): BackupPlace {
       }))
       .filter(({ name }) => name !== '' && !name.includes('/'));
   };
+
   return {
     locate,
     list: () => list(''),
@@ -56,6 +58,7 @@ export function createS3Place(access: S3Access): BackupPlace {
     async *read(name) {
       const body = (await callStore(name, () => client.getObjectResponse(`${folder}${name}`)))?.body;
       if (body == null) throw new IchorError('not-found', `${locate(name)}: there is no such object`);
+
       try {
         yield* body;
       } catch (reason) {
@@ -65,6 +68,7 @@ export function createS3Place(access: S3Access): BackupPlace {
     async write(name, chunks) {
       const key = `${folder}${name}`;
       const upload = await callStore(name, () => client.getMultipartUploadId(key));
+
       try {
         const parts: UploadPart[] = [];
         for await (const part of splitIntoUploadParts(chunks))
@@ -73,6 +77,7 @@ export function createS3Place(access: S3Access): BackupPlace {
               client.uploadPart(key, upload, part, parts.length + 1, {}, undefined, checksumHeader(part)),
             ),
           );
+
         await callStore(name, async () =>
           requireCompleted(await client.completeMultipartUpload(key, upload, parts), locate(name)),
         );
@@ -140,17 +145,20 @@ async function fetchWithBackoff(
 async function* splitIntoUploadParts(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const part = Buffer.allocUnsafe(PART_BYTES);
   let filled = 0;
+
   for await (const chunk of chunks)
     for (let at = 0; at < chunk.length;) {
       if (filled === PART_BYTES) {
         yield part;
         filled = 0;
       }
+
       const piece = chunk.subarray(at, at + PART_BYTES - filled);
       part.set(piece, filled);
       filled += piece.length;
       at += piece.length;
     }
+
   yield part.subarray(0, filled);
 }
 

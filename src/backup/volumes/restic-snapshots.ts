@@ -113,6 +113,7 @@ async function readSnapshot(place: BackupPlace, id: string, key: Key): Promise<F
 /** AES-256-CTR with Poly1305-AES. Undefined unless the MAC is right. */
 function decrypt(content: Buffer, { encrypt, k, r }: Key): Buffer | undefined {
   if (content.length < IV_BYTES + MAC_BYTES) return undefined;
+
   const iv = content.subarray(0, IV_BYTES);
   const ciphertext = content.subarray(IV_BYTES, -MAC_BYTES);
 

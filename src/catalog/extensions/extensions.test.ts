@@ -70,6 +70,7 @@ test('the NVIDIA modules and toolkit must both be present and come from the same
   const [open, toolkit] = ['nvidia-open-gpu-kernel-modules-production', 'nvidia-container-toolkit-production'];
   expect(rules({ extensions: [open, toolkit] })).toEqual([]);
   expect(rules({ extensions: [open, 'nvidia-container-toolkit-lts'] })).toEqual(['error nvidia-branch']);
+
   // The modules alone are harmless. Without the modules, the toolkit's service keeps the boot from finishing.
   expect(rules({ extensions: [open] })).toEqual(['warning nvidia-pair']);
   expect(rules({ extensions: [toolkit] })).toEqual(['error nvidia-pair']);

@@ -63,12 +63,14 @@ export function findExtension(name: string, talos: string): ExtensionLookup {
   const short = shortName(name);
   const extension = BY_NAME.get(short);
   if (extension !== undefined) return checkAvailability(extension, talos);
+
   const renamed = RENAMED[short];
   const target = renamed === undefined ? undefined : BY_NAME.get(renamed);
   if (target !== undefined) {
     const notice = `${short} is now ${target.name}; the schematic id depends on which name you use`;
     return { kind: 'renamed', from: short, extension: target, notice };
   }
+
   return {
     kind: 'unknown',
     name: short,

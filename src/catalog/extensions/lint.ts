@@ -41,6 +41,7 @@ const BOOT_HANG_SOURCE = 'https://github.com/siderolabs/talos/issues/14373';
 export function lintExtensions(use: ExtensionUse): readonly CatalogFinding[] {
   const resolved = resolve(use);
   const names = new Set(resolved.found.map(({ name }) => name));
+
   return [
     ...resolved.findings,
     ...lintNvidia(names),
@@ -65,9 +66,11 @@ const OWN_EXTENSION_HINT =
 function resolve(use: ExtensionUse): ResolvedUse {
   const found = new Map<string, Extension>();
   const findings: CatalogFinding[] = [];
+
   for (const written of use.extensions) {
     const lookup = findExtension(written, use.talos);
     const text = describeLookup(lookup, use.talos);
+
     if (text !== undefined && lookup.kind !== 'exact')
       findings.push({
         severity: severityOf(lookup.kind, use),
@@ -76,11 +79,14 @@ function resolve(use: ExtensionUse): ResolvedUse {
         ...(lookup.kind === 'renamed' ? { hint: `Write ${lookup.extension.name}.` } : {}),
         ...(lookup.kind === 'unknown' && use.isOwnInstaller !== true && { hint: OWN_EXTENSION_HINT }),
       });
+
     if (lookup.kind === 'unknown') continue;
+
     const { extension } = lookup;
     if (found.has(extension.name))
       findings.push({ ...byRule('extension-twice'), message: `${extension.name} is listed twice` });
     found.set(extension.name, extension);
+
     if (use.arch !== undefined && extension.arch !== 'both' && extension.arch !== use.arch) {
       findings.push({
         ...byRule('extension-architecture'),
@@ -89,6 +95,7 @@ function resolve(use: ExtensionUse): ResolvedUse {
       });
     }
   }
+
   return { found: [...found.values()], findings };
 }
 
@@ -110,6 +117,7 @@ const NVIDIA =
 function lintNvidia(names: ReadonlySet<string>): readonly CatalogFinding[] {
   const nvidiaMatches = [...names].map((name) => NVIDIA.exec(name)).filter((match) => match !== null);
   if (nvidiaMatches.length === 0) return [];
+
   const source =
     'https://docs.siderolabs.com/talos/latest/configure-your-talos-cluster/hardware-and-drivers/nvidia-gpu';
   const findings: CatalogFinding[] = [];
@@ -118,6 +126,7 @@ function lintNvidia(names: ReadonlySet<string>): readonly CatalogFinding[] {
   const drivers = nvidiaMatches.filter(
     ([, kind]) => kind === 'nvidia-open-gpu-kernel-modules' || kind === 'nonfree-kmod-nvidia',
   );
+
   if (branches.size > 1) {
     findings.push({
       ...byRule('nvidia-branch'),
@@ -126,6 +135,7 @@ function lintNvidia(names: ReadonlySet<string>): readonly CatalogFinding[] {
       source,
     });
   }
+
   if (drivers.length > 1 && branches.size === 1) {
     findings.push({
       ...byRule('nvidia-two-drivers'),
@@ -134,6 +144,7 @@ function lintNvidia(names: ReadonlySet<string>): readonly CatalogFinding[] {
       source,
     });
   }
+
   if (drivers.length > 0 && !kinds.includes('nvidia-container-toolkit')) {
     findings.push({
       severity: 'warning',
@@ -142,6 +153,7 @@ function lintNvidia(names: ReadonlySet<string>): readonly CatalogFinding[] {
       source,
     });
   }
+
   if (drivers.length === 0) {
     findings.push({
       severity: 'error',
@@ -151,6 +163,7 @@ function lintNvidia(names: ReadonlySet<string>): readonly CatalogFinding[] {
       source: BOOT_HANG_SOURCE,
     });
   }
+
   return findings;
 }
 
@@ -177,6 +190,7 @@ function lintConflicts(names: ReadonlySet<string>, talos: string): readonly Cata
       message: 'stargz-snapshotter and soci-snapshotter both make themselves the default snapshotter',
     });
   }
+
   const toolkit = [...names].find((name) => name.startsWith('nvidia-container-toolkit-'));
   if (names.has('nfs-utils') && toolkit !== undefined && isAtLeastMinor(talos, '1.12')) {
     const isBroken = compareVersions(talos, '1.12.3') < 0;
@@ -188,8 +202,10 @@ function lintConflicts(names: ReadonlySet<string>, talos: string): readonly Cata
       source: 'https://github.com/siderolabs/talos/issues/12667',
     });
   }
+
   for (const { name, message, hint } of EXPOSING_EXTENSIONS)
     if (names.has(name)) findings.push({ ...byRule('extension-opens'), message: `${name}: ${message}`, hint });
+
   if (names.has('mdadm') && isAtLeastMinor(talos, '1.14')) {
     findings.push({
       ...byRule('extension-no-op'),
@@ -197,6 +213,7 @@ function lintConflicts(names: ReadonlySet<string>, talos: string): readonly Cata
       hint: 'Remove the mdadm extension.',
     });
   }
+
   return findings;
 }
 
@@ -240,6 +257,7 @@ function lintMissingExtensions(
 ): readonly CatalogFinding[] {
   const absent = needs.filter((need) => !names.has(need));
   if (absent.length === 0) return [];
+
   return [
     {
       severity,
@@ -267,6 +285,7 @@ function lintPlatform(names: ReadonlySet<string>, use: ExtensionUse): readonly C
     elsewhere('qemu-guest-agent', 'a QEMU virtual machine', isBareMetal ? 'qemu' : '');
   if (names.has('xen-guest-agent') && isBareMetal) elsewhere('xen-guest-agent', 'Xen');
   if (names.has('hyperv-guest-agent') && isBareMetal) elsewhere('hyperv-guest-agent', 'Hyper-V');
+
   for (const microcode of ['intel-ucode', 'amd-ucode']) {
     if (names.has(microcode) && VM_PLATFORMS.includes(use.platform) && use.isVirtual !== false) {
       findings.push({
@@ -275,25 +294,30 @@ function lintPlatform(names: ReadonlySet<string>, use: ExtensionUse): readonly C
       });
     }
   }
+
   if (names.has('metal-agent'))
     findings.push({
       ...byRule('extension-not-for-nodes'),
       message: 'metal-agent belongs in agent-mode images of the Omni bare-metal provider, not on a cluster node',
     });
+
   if (names.has('hello-world-service'))
     findings.push({
       ...byRule('extension-not-for-nodes'),
       message: 'hello-world-service is a demonstration that listens on port 80',
     });
+
   return findings;
 }
 
 function lintServices(found: readonly Extension[], configs: readonly string[] | undefined): readonly CatalogFinding[] {
   if (configs === undefined) return [];
+
   const findings: CatalogFinding[] = [];
   for (const extension of found) {
     const { config } = extension;
     if (config?.isRequired !== true || configs.includes(config.document)) continue;
+
     findings.push({
       ...byRule('extension-not-configured'),
       message: `${extension.name} has no ExtensionServiceConfig named ${config.document}: ${BOOT_HANG_TEXT}`,
@@ -301,6 +325,7 @@ function lintServices(found: readonly Extension[], configs: readonly string[] | 
       source: BOOT_HANG_SOURCE,
     });
   }
+
   for (const config of configs) {
     const isUsed = found.some(
       (extension) => extension.config?.document === config || extension.services?.includes(`ext-${config}`) === true,
@@ -311,6 +336,7 @@ function lintServices(found: readonly Extension[], configs: readonly string[] | 
         message: `ExtensionServiceConfig ${config}: no extension of the image has that service, so it does nothing`,
       });
   }
+
   return findings;
 }
 
@@ -329,12 +355,15 @@ function lintFiles(found: readonly Extension[], { talos, etcFiles }: ExtensionUs
 
 function lintModules(found: readonly Extension[], { modules, talos }: ExtensionUse): readonly CatalogFinding[] {
   if (modules === undefined) return [];
+
   const findings: CatalogFinding[] = [];
   const listed = modules.map(({ name }) => name);
+
   for (const extension of found) {
     const unlisted = unlistedModules(extension, listed);
     const absent = unlisted.filter((module) => mustBeListed(module, talos));
     if (absent.length === 0) continue;
+
     // Each module of a driver loads the main one, which is all that a service waits for.
     const isWaitedFor = unlisted.length === extension.modules?.length && waitsForModules(extension, found);
     const what = `${extension.name}: Talos loads ${absent.join(', ')} only when listed under machine.kernel.modules`;
@@ -348,6 +377,7 @@ function lintModules(found: readonly Extension[], { modules, talos }: ExtensionU
       source: isWaitedFor ? BOOT_HANG_SOURCE : extensionSource(extension),
     });
   }
+
   const drbd = modules.find(({ name }) => name === 'drbd');
   if (
     drbd !== undefined &&
@@ -359,6 +389,7 @@ function lintModules(found: readonly Extension[], { modules, talos }: ExtensionU
       message: 'the module drbd needs the parameter usermode_helper=disabled on Talos',
     });
   }
+
   return findings;
 }
 

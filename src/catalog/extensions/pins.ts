@@ -16,11 +16,13 @@ export interface PinnedExtensions {
 export function splitPins(written: readonly string[]): PinnedExtensions {
   const extensions: string[] = [];
   const digests: Record<string, string> = {};
+
   for (const text of written) {
     const [, image, name = image ?? text, digest] = PINNED.exec(text) ?? [];
     if (digest !== undefined) digests[shortName(name)] = digest;
     const isListed = shortName(name) in digests && extensions.some((one) => shortName(one) === shortName(name));
     if (!isListed) extensions.push(name);
   }
+
   return Object.keys(digests).length === 0 ? { extensions } : { extensions, digests };
 }

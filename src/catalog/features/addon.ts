@@ -90,8 +90,10 @@ export interface AddonInstallOptions {
 export function addonInstallOptions({ install }: FeatureOptions): AddonInstallOptions | undefined {
   if (install === true) return {};
   if (!isRecord(install)) return undefined;
+
   const { values } = install;
   const manifests = listField(install, 'manifests').filter((place) => typeof place === 'string');
+
   return {
     ...optional('version', textField(install, 'version')),
     ...optional('chart', textField(install, 'chart')),

@@ -105,6 +105,7 @@ function amdAddon(uses: readonly [FeatureUse, ...FeatureUse[]]): FeatureAddon {
     const objects = plain.length === 0 ? [] : [devicePlugin(plain, PINNED_PLUGIN)];
     return { chart: OPERATOR, version: 'v1.5.1', namespace: 'kube-amd-gpu', isPrivileged: true, objects, proof };
   }
+
   const { version } = addonInstallOptions(uses[0].options) ?? {};
   const image = version === undefined ? PINNED_PLUGIN : `${PLUGIN_IMAGE}:${version}`;
   return { version: AMD_PLUGIN.version, namespace: 'kube-system', objects: [devicePlugin(uses, image)], proof };
@@ -126,6 +127,7 @@ function devicePlugin(uses: readonly FeatureUse[], image: string): FeatureDocume
     containers: [container],
     volumes,
   };
+
   return {
     apiVersion: 'apps/v1',
     kind: 'DaemonSet',
@@ -137,6 +139,7 @@ function devicePlugin(uses: readonly FeatureUse[], image: string): FeatureDocume
 function amdLint({ options }: FeatureUse): readonly FeatureRemark[] {
   const size = options['gttGiB'];
   if (typeof size !== 'number' || (Number.isInteger(size) && size > 0)) return [];
+
   return [
     {
       ...byRule('feature-option-value'),

@@ -68,6 +68,7 @@ export const LOG_SHIPPING: FeatureDefinition = {
   config: ({ options }) => {
     const services = textsOption(options, 'services');
     const kernel = textOption(options, 'kernel');
+
     return {
       documents: [
         ...(services.length === 0

@@ -47,8 +47,10 @@ export function lanAddresses(
   shared?: string,
 ): readonly FeatureDocument[] {
   if (subnet === undefined) return [];
+
   const documents: FeatureDocument[] = [];
   const subnets = [subnet, ...(shared === undefined ? [] : [`!${shared}/${shared.includes(':') ? 128 : 32}`])];
+
   if (!node.isPatched('validSubnets')) {
     const nodeIP = { validSubnets: subnets };
     documents.push(
@@ -57,6 +59,7 @@ export function lanAddresses(
         : { machine: { kubelet: { nodeIP } } },
     );
   }
+
   if (node.role === 'controlplane' && !node.isPatched('advertisedSubnets'))
     documents.push({ cluster: { etcd: { advertisedSubnets: subnets } } });
   return documents;

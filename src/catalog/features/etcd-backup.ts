@@ -76,6 +76,7 @@ function lint({ options, cluster: { backup } }: FeatureUse): readonly FeatureRem
     const message = '`schedule` has no effect without `install: true`';
     return schedule === undefined ? [] : [{ ...byRule('no-effect'), message, option: 'schedule' }];
   }
+
   const error = { ...byRule('feature-install'), option: 'install' } as const;
   return [
     // Without a prefix, talos-backup picks its own, which `ichor backup list` does not search.
@@ -103,8 +104,10 @@ function lint({ options, cluster: { backup } }: FeatureUse): readonly FeatureRem
 function lintStore({ options, cluster: { backup } }: FeatureUse): readonly FeatureRemark[] {
   const [install, endpoint] = [addonInstallOptions(options), backup?.s3.endpoint];
   if (install === undefined || endpoint === undefined) return [];
+
   const { hostname } = new URL(endpoint);
   const warning = { ...byRule('backup-job-store'), option: 'install' } as const;
+
   return [
     /^(localhost|127\.[\d.]+|\[::1\])$/.test(hostname) && {
       ...warning,
@@ -135,6 +138,7 @@ function addonOf(use: FeatureUse): FeatureAddon {
     secretAccessKey = { env: 'AWS_SECRET_ACCESS_KEY' },
   } = use.cluster.backup?.s3 ?? {};
   const pod = { metadata: { labels: LABELS }, spec: backupPodSpec(use, version) };
+
   return {
     version,
     namespace,
@@ -213,6 +217,7 @@ function backupPodSpec({ cluster: { name, backup } }: FeatureUse, version: strin
       ...(hasCa ? [{ name: 'ca', mountPath: CA_FOLDER, readOnly: true }] : []),
     ],
   };
+
   return {
     restartPolicy: 'Never',
     automountServiceAccountToken: false,

@@ -111,6 +111,7 @@ function mainConfig(use: FeatureUse): readonly FeatureDocument[] {
   const { node, options } = use;
   const isOurs = addonInstallOptions(options) !== undefined && snapshotterOf(use) === 'blockfile';
   if (!isOurs || node.isPatched(MAIN_CONFIG) || isAtLeastMinor(node.talos, '1.15')) return [];
+
   const content = [
     'version = 3',
     `disabled_plugins = ${JSON.stringify(DISABLED_PLUGINS.map((name) => `io.containerd.${name}`))}`,
@@ -120,6 +121,7 @@ function mainConfig(use: FeatureUse): readonly FeatureDocument[] {
     'format = "json"',
     '',
   ].join('\n');
+
   return [{ machine: { files: [{ path: MAIN_CONFIG, op: 'overwrite', permissions: 0o644, content }] } }];
 }
 
@@ -147,6 +149,7 @@ function containerdTables(use: FeatureUse, snapshotter: string): FeatureDocument
     pod_annotations: ['io.katacontainers.*'],
     options: { ConfigPath: configPath(use) },
   };
+
   return {
     plugins: {
       [pluginOf(snapshotter)]: plugin,
@@ -171,6 +174,7 @@ function pluginOf(snapshotter: string): string {
 function snapshotterGate(use: FeatureUse): FeatureGate | undefined {
   const snapshotter = snapshotterOf(use);
   if (snapshotter === undefined) return undefined;
+
   const firecracker: GateCondition = {
     path: '/usr/local/bin/firecracker',
     todo: 'no official extension has it, so specify an installer that does (`image: {installer: …}`)',
@@ -197,6 +201,7 @@ function snapshotterGate(use: FeatureUse): FeatureGate | undefined {
           },
         ]
       : [{ path: `/dev/mapper/${textOption(use.options, 'pool') ?? ''}`, todo: 'create the thin pool' }];
+
   return { what: 'the containerd config', part: pluginOf(snapshotter), until: [firecracker, config, ...own] };
 }
 
@@ -216,6 +221,7 @@ function lintFirecracker(use: FeatureUse): readonly FeatureRemark[] {
         `Remove scratch_file, and create ${blockfileRoot(use)}/scratch directly. If that file is missing, only kata-fc pods fail to start.`,
       ),
     ];
+
   if (snapshotter === 'devmapper' && !isAtLeastMinor(node.talos, '1.14'))
     return [
       error(
@@ -223,8 +229,10 @@ function lintFirecracker(use: FeatureUse): readonly FeatureRemark[] {
         'Write `snapshotter: blockfile`.',
       ),
     ];
+
   if (snapshotter === 'devmapper' && options['pool'] === undefined)
     return [error('the devmapper snapshotter needs the name of its thin pool', 'Write `pool: NAME`.')];
+
   return [];
 }
 
@@ -250,6 +258,7 @@ function scratchFileDaemonSet(use: FeatureUse): ReturnType<NonNullable<FeatureDe
     securityContext: { privileged: true },
     volumeMounts: [{ name: 'host', mountPath: '/host' }],
   };
+
   return {
     name: 'scratch.yaml',
     use: `creates ${root}/scratch, a sparse 10 GiB file: \`kubectl apply -f\``,

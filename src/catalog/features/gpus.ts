@@ -28,6 +28,7 @@ export const NVIDIA: FeatureDefinition = {
     const branch = textOption(options, 'branch') === 'lts' ? 'lts' : 'production';
     const driver =
       textOption(options, 'driver') === 'proprietary' ? 'nonfree-kmod-nvidia' : 'nvidia-open-gpu-kernel-modules';
+
     return {
       // The driver and the toolkit must come from the same branch to work together.
       extensions: [
@@ -109,6 +110,7 @@ function lintPatchedTaints(use: FeatureUse, { taints }: RenderedSettings): reado
   const isHandled =
     use.node.taints?.some(repelsDiscovery) === true || 'node-feature-discovery' in (wants?.values ?? {});
   if (wants === undefined || wants.manifests !== undefined || !hasOperator(use) || isHandled) return [];
+
   return taints.filter(repelsDiscovery).map(({ key }) => ({
     ...byRule('feature-taint'),
     message: `the GPU operator does not find the GPU of \`${use.node.name}\`: its discovery does not tolerate the taint ${key}, which a patch sets`,
@@ -147,6 +149,7 @@ function nvidiaAddon(uses: readonly FeatureUse[]): FeatureAddon {
       isPrivileged: true,
       proof: { what, scripts, container },
     };
+
   return {
     chart: {
       name: 'nvidia-device-plugin',

@@ -64,8 +64,10 @@ export function tolerationsOf(
 export function lintTolerations({ node, options }: FeatureUse, { taints }: RenderedSettings): readonly FeatureRemark[] {
   const { install } = options;
   if (!install || (isRecord(install) && ('values' in install || 'manifests' in install))) return [];
+
   // `storageNodes` usually leaves such a node out.
   if (node.isChosen !== true && node.taints?.some(({ key }) => key === CONTROL_PLANE_TAINT)) return [];
+
   return taints
     .filter(({ key, effect }) => !node.taints?.some((own) => own.key === key && own.effect === effect))
     .map(({ key }) => ({

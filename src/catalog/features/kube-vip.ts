@@ -82,6 +82,7 @@ function objectsOf(use: FeatureUse): readonly FeatureDocument[] {
     resources,
     verbs,
   });
+
   return [
     { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { name: NAMES.account, namespace: NAMESPACE } },
     {
@@ -123,6 +124,7 @@ function daemonSet({ options, cluster: { vip = '' } }: FeatureUse): FeatureDocum
     KUBERNETES_SERVICE_HOST: '127.0.0.1',
     KUBERNETES_SERVICE_PORT: '6443',
   };
+
   return {
     apiVersion: 'apps/v1',
     kind: 'DaemonSet',

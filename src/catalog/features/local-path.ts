@@ -107,6 +107,7 @@ function missingVolumeRemark(use: FeatureUse): FeatureRemark {
   const withoutWipe = isAtLeastMinor(use.node.talos, '1.12')
     ? `A directory on EPHEMERAL needs no disk and no wipe: add the patch \`${directoryPatchText(name)}\`.`
     : 'Without a spare disk, first upgrade to Talos 1.12: there the feature can use a directory, which needs no wipe.';
+
   return {
     ...byRule('local-path-volume'),
     message: `\`${use.node.name}\` has no volume \`${name}\` in which local-path can store pod volumes`,
@@ -155,6 +156,7 @@ function nodePathMap(
 function localPathAddon(uses: readonly [FeatureUse, ...FeatureUse[]]): FeatureAddon {
   const files = localPathFiles(uses);
   const namespace = namespaceOf(uses[0]);
+
   return {
     manifests: [
       'https://raw.githubusercontent.com/rancher/local-path-provisioner/vVERSION/deploy/local-path-storage.yaml',
@@ -174,6 +176,7 @@ function localPathAddon(uses: readonly [FeatureUse, ...FeatureUse[]]): FeatureAd
 function localPathFiles(uses: readonly FeatureUse[]): readonly FeatureFile[] {
   const [first] = uses;
   if (first === undefined) return [];
+
   const namespace = namespaceOf(first);
   const paths = nodePathMap(uses);
   const isDefault = first.options['default'] === true;
@@ -184,6 +187,7 @@ function localPathFiles(uses: readonly FeatureUse[]): readonly FeatureFile[] {
     resources: [`${REPOSITORY}//deploy?ref=${VERSION}`],
     patches: PATCHES.filter((path) => isDefault || path !== 'class.yaml').map((path) => ({ path })),
   };
+
   return [
     {
       name: 'kustomization.yaml',

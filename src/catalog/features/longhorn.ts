@@ -58,6 +58,7 @@ export const LONGHORN: FeatureDefinition = {
   checks: ({ options, node }) => {
     const name = volumeOf(options);
     const volume = dataVolume(options, node);
+
     return [
       ...(volume === undefined
         ? []
@@ -130,11 +131,13 @@ function hasOwnSource([first]: readonly FeatureUse[]): boolean {
 function chartValues(uses: readonly FeatureUse[]): FeatureDocument {
   const [first] = uses;
   if (first === undefined) return {};
+
   const { nodeSelector } = featureNodeSelector('longhorn', first);
   const selector = Object.entries(nodeSelector ?? {}).map(([key, value]) => `${key}:${value}`);
   const isV2 = textOption(first.options, 'engine') === 'v2';
   const serving = storageNodes(uses);
   const tolerations = tolerationsOf(serving);
+
   // The chart's pods take a list of tolerations. Pods created by the manager use this setting instead.
   const taintToleration = tolerations.map(({ key, effect }) => `${key}:${effect}`).join(';');
   return {
@@ -157,11 +160,13 @@ function chartValues(uses: readonly FeatureUse[]): FeatureDocument {
 function longhornDocuments(use: FeatureUse): readonly FeatureDocument[] {
   const { options, node } = use;
   if (textOption(options, 'engine') === 'v2') return [];
+
   // Longhorn always keeps its engine binaries in /var/lib/longhorn, which only the prereleases before 1.14.0-rc.1 mount noexec.
   const executable = /^v?1\.14\.0-(?:alpha|beta)/.test(node.talos)
     ? [talosDocument('VolumeConfig', { name: 'EPHEMERAL', mount: { secure: false } })]
     : [];
   if (!mountsFolder(use) || hasKubeletDocument(node)) return executable;
+
   const path = '/var/lib/longhorn';
   const mount = { destination: path, type: 'bind', source: path, options: ['bind', 'rshared', 'rw'] };
   return [...executable, { machine: { kubelet: { extraMounts: [mount] } } }];
@@ -192,13 +197,16 @@ export function leavesFolderAt114({ options, node }: FeatureUse): boolean {
  */
 function defaultDisk({ options, node }: FeatureUse): readonly FeatureDocument[] {
   if (node.isPatched('default-disks-config')) return [];
+
   const path = hasVolume(options, node) ? `/var/mnt/${volumeOf(options)}` : '/var/lib/longhorn';
   const name = volumeOf(options);
+
   // Talos labels the partition of a raw volume `r-NAME`.
   const block = { name, path: `/dev/disk/by-partlabel/r-${name}`, diskType: 'block' };
   const disk = { ...(textOption(options, 'engine') === 'v2' ? block : { path }), allowScheduling: true };
   const labels = { 'node.longhorn.io/create-default-disk': 'config' };
   const annotations = { 'node.longhorn.io/default-disks-config': JSON.stringify([disk]) };
+
   return isAtLeastMinor(node.talos, '1.14')
     ? [talosDocument('KubeNodeConfig', { labels, annotations })]
     : [{ machine: { nodeLabels: labels, nodeAnnotations: annotations } }];
@@ -227,6 +235,7 @@ function longhornLint(use: FeatureUse): readonly FeatureRemark[] {
       },
     ];
   }
+
   if (options['volume'] === undefined && mountsFolder(use) && hasKubeletDocument(node)) {
     return [
       {
@@ -236,8 +245,10 @@ function longhornLint(use: FeatureUse): readonly FeatureRemark[] {
       },
     ];
   }
+
   if (volume !== undefined) return [];
   if (options['volume'] === undefined) return unusedVolumeRemarks(node);
+
   return [
     {
       ...byRule('unknown-volume'),
@@ -257,6 +268,7 @@ function unusedVolumeRemarks(node: FeatureUse['node']): readonly FeatureRemark[]
   const hasOwnDisks =
     node.isPatched('default-disks-config') || (node.isPatched('mountpoint') && node.isPatched('/var/lib/longhorn'));
   if (names.length === 0 || hasOwnDisks) return [];
+
   const likely = names.find((name) => name.includes('longhorn')) ?? names[0];
   return [
     {

@@ -45,6 +45,7 @@ function upsmonConf(use: FeatureUse): string {
   const ups = textOption(options, 'ups') ?? '';
   const user = textOption(options, 'username') ?? '';
   const power = options['powerValue'] ?? 1;
+
   return [
     `MONITOR ${ups} ${String(power)} ${user} ${secretOption(use, 'password') ?? ''} secondary`,
     'SHUTDOWNCMD "/sbin/poweroff"',
@@ -93,8 +94,10 @@ export const WATCHDOG: FeatureDefinition = {
       type: 'WatchdogTimerStatuses.runtime.talos.dev',
       id: 'timer',
     };
+
     // A patch may override the device and timeout.
     if (node.isPatched(WATCHDOG_CONFIG)) return [timer];
+
     return [timer, { kind: 'watchdog', device, timeout: textOption(options, 'timeout') ?? '5m' }];
   },
   removal: ['The config document is removed: the timer is disarmed, and nothing stays on disk.'],
@@ -182,10 +185,12 @@ function mirrorConfig({ options, node }: FeatureUse): FeatureConfig {
       ],
     };
   }
+
   const registries: FeatureDocument = {
     mirrors: Object.fromEntries(mirrors),
     ...(auth.length === 0 ? {} : { config: Object.fromEntries(auth.map(([name, value]) => [name, { auth: value }])) }),
   };
+
   return { documents: [{ machine: { registries } }] };
 }
 

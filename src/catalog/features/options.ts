@@ -18,6 +18,7 @@ export function checkOptions(
   const remarks: FeatureRemark[] = [...checkInstall(definition, options)];
   for (const [name, value] of Object.entries(options)) {
     if (SHARED_OPTIONS.includes(name)) continue;
+
     const option = definition.options[name];
     const problem =
       option === undefined
@@ -25,6 +26,7 @@ export function checkOptions(
         : checkValue(definition.name, name, { option, value, isReference });
     if (problem !== undefined) remarks.push(problem);
   }
+
   for (const [name, option] of Object.entries(definition.options)) {
     if (option.isRequired !== true || options[name] !== undefined) continue;
     remarks.push({
@@ -36,6 +38,7 @@ export function checkOptions(
           : `Write \`${name}\` under \`features.${definition.name}\`.`,
     });
   }
+
   return remarks;
 }
 
@@ -60,6 +63,7 @@ function checkInstall(
 function unknownOption(definition: FeatureDefinition, name: string): FeatureRemark {
   const known = [...Object.keys(definition.options), 'nodes', ...SHARED_OPTIONS];
   const guess = nearest(name, known);
+
   return {
     ...byRule('unknown-feature-option'),
     message: `feature \`${definition.name}\` has no option \`${name}\``,
@@ -89,6 +93,7 @@ function checkValue(
       option: name,
     };
   }
+
   const wrong = (expected: string): FeatureRemark => ({
     ...byRule('feature-option-value'),
     message: `\`${path}\`: expected ${expected}`,
@@ -98,7 +103,9 @@ function checkValue(
     return option.kind === 'secret' || option.kind === 'text' || option.kind === 'map'
       ? undefined
       : wrong(EXPECTED[option.kind]);
+
   if (!matchesKind(option.kind, value)) return wrong(EXPECTED[option.kind]);
+
   const unknown =
     option.values === undefined ? undefined : textsOf(value).find((text) => option.values?.includes(text) !== true);
   return unknown === undefined ? undefined : wrong(`one of ${option.values?.join(', ')}, found \`${unknown}\``);

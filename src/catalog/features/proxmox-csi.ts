@@ -28,6 +28,7 @@ export const PROXMOX_CSI: FeatureDefinition = {
   config: (use) => {
     const { host, vmid } = use.node.proxmox ?? {};
     const region = regionOf(use);
+
     return {
       documents: [
         ...(host === undefined ? [] : [nodeLabels(use.node, { [REGION]: region, [ZONE]: host })]),
@@ -55,6 +56,7 @@ export const PROXMOX_CSI: FeatureDefinition = {
     };
     const serving = storageNodes(uses);
     const hosts = [...new Set(serving.map(({ node }) => node.proxmox?.host))];
+
     return {
       chart: {
         name: 'oci://ghcr.io/sergelogvinov/charts/proxmox-csi-plugin',
@@ -115,18 +117,21 @@ function urlOf({ options, node }: FeatureUse): string | undefined {
 function proxmoxLint(use: FeatureUse): readonly FeatureRemark[] {
   const { node, options } = use;
   const remarks: FeatureRemark[] = [];
+
   if (node.proxmox?.host === undefined && node.labels?.[ZONE] === undefined && !node.isPatched(ZONE))
     remarks.push({
       ...byRule('proxmox-csi-host'),
       message: `the Proxmox host of \`${node.name}\` is not known, so the CSI driver cannot start on that node`,
       hint: 'Write `proxmox: {node: HOST}` on the node or its class, or exclude the node with `nodes: […]`.',
     });
+
   if (Boolean(options['install']) && urlOf(use) === undefined)
     remarks.push({
       ...byRule('proxmox-csi-url'),
       message: 'the driver must know the address of the Proxmox API',
       hint: 'Write `url: https://HOST:8006`.',
     });
+
   return [...remarks, ...trustRemarks(use)];
 }
 
@@ -139,18 +144,22 @@ function trustRemarks(use: FeatureUse): readonly FeatureRemark[] {
   const [wants, url] = [addonInstallOptions(options), urlOf(use)];
   if (wants === undefined || url === undefined || wants.manifests !== undefined || options['insecure'] === true)
     return [];
+
   const { values = {} } = wants;
   const mountsCa = listField(values, 'extraVolumeMounts').some((one) =>
     TRUST_FOLDERS.test(String(fieldsOf(one)['mountPath'])),
   );
   if (mountsCa || 'existingConfigSecret' in values) return [];
+
   const trust =
     URL.canParse(url) && node.proxmox?.url?.startsWith(`https://${new URL(url).hostname}:`)
       ? node.proxmox.trust
       : undefined;
   if (trust === 'system' || (trust === undefined && options['insecure'] === false)) return [];
+
   const cures =
     'Mount the CA at /etc/ssl/certs/ca-certificates.crt with `extraVolumes` and `extraVolumeMounts` in `install.values`, or write `insecure: true`, which sends the token to an unverified server.';
+
   return [
     trust === undefined
       ? {

@@ -23,6 +23,7 @@ done`,
     spec: { hostNetwork: true },
   };
   if (clientSecret === undefined) return { namespace: NAMESPACE, proof };
+
   return {
     chart: {
       name: 'tailscale-operator',
@@ -40,6 +41,7 @@ done`,
 
 export function lintOperator({ options }: FeatureUse): readonly FeatureRemark[] {
   if (options['operator'] === undefined) return [];
+
   const { clientId, clientSecret } = mapOption(options, 'operator');
   const error = (message: string, hint: string): readonly FeatureRemark[] => [
     { ...byRule('ts-operator'), message, hint, option: 'operator' },
@@ -49,12 +51,14 @@ export function lintOperator({ options }: FeatureUse): readonly FeatureRemark[] 
       'Tailscale’s operator needs an OAuth client, with its id and its secret',
       'Write `operator: {clientId: …, clientSecret: {env: NAME}}`.',
     );
+
   const server = textOption(options, 'loginServer');
   if (server !== undefined && !/\.tailscale\.com(:\d+)?\/?$/.test(server))
     return error(
       'Tailscale’s operator creates its keys through the Tailscale API, which a Headscale server does not have',
       'Remove `operator`; `routes: cluster` lets the tailnet reach pods and services through the nodes.',
     );
+
   return options['install'] === undefined || options['install'] === false
     ? error('`operator` requires `install`, which is not set', 'Write `install: true`.')
     : [];

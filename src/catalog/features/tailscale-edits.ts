@@ -40,6 +40,7 @@ export function tailscaleEdit(before: readonly string[], after: readonly string[
   const edit = logsInOnce(after)
     ? { ignored: edited, refused: [], hasUnusedKey: keys.every(Boolean) && keys[0] !== keys[1] }
     : { ignored: [], refused: edited.filter(isRefused), hasUnusedKey: false };
+
   return edit.ignored.length + edit.refused.length > 0 || edit.hasUnusedKey ? edit : undefined;
 }
 

@@ -102,6 +102,7 @@ function config(use: FeatureUse): FeatureConfig {
     },
     options,
   );
+
   return { documents: [...lanAddresses(node, cluster.subnet), serviceConfig('tailscale', { environment })] };
 }
 
@@ -114,6 +115,7 @@ function upArguments(options: FeatureOptions): string | undefined {
     ...(options['acceptRoutes'] === true ? ['--accept-routes'] : []),
     ...textsOption(options, 'extraArgs'),
   ];
+
   return parts.length === 0 ? undefined : parts.join(' ');
 }
 
@@ -121,6 +123,7 @@ function lint(use: FeatureUse): readonly FeatureRemark[] {
   const { options, cluster, node } = use;
   const remarks: FeatureRemark[] = [...lintOperator(use)];
   const own = mapOption(options, 'environment');
+
   if (
     options['authKey'] === undefined &&
     !['TS_AUTHKEY', 'TS_AUTH_KEY', 'TS_CLIENT_SECRET', 'TS_ID_TOKEN'].some((key) => key in own)
@@ -130,6 +133,7 @@ function lint(use: FeatureUse): readonly FeatureRemark[] {
       message: 'feature `tailscale` needs `authKey`: without a key the node never joins the tailnet',
       hint: 'Write a reference: authKey: {env: NAME}, {file: PATH}, {sops: "FILE#KEY"} or {exec: [PROGRAM, …]}.',
     });
+
   const expires = textOption(options, 'expires');
   if (expires !== undefined && Number.isNaN(Date.parse(expires)))
     remarks.push({
@@ -138,6 +142,7 @@ function lint(use: FeatureUse): readonly FeatureRemark[] {
       hint: 'Write the date as 2026-12-31.',
       option: 'expires',
     });
+
   if (options['authOnce'] === false)
     remarks.push({
       ...byRule('ts-auth-once'),
@@ -147,6 +152,7 @@ function lint(use: FeatureUse): readonly FeatureRemark[] {
           : 'with `authOnce: false` the node logs in with the key at every start: once the key expires, the node cannot rejoin the tailnet after a reboot',
       option: 'authOnce',
     });
+
   if (options['hostname'] !== undefined && cluster.featureNodeCount > 1)
     remarks.push({
       ...byRule('ts-hostname-shared'),
@@ -154,6 +160,7 @@ function lint(use: FeatureUse): readonly FeatureRemark[] {
       hint: 'Remove `hostname`: each node then uses its own name.',
       option: 'hostname',
     });
+
   if (cluster.subnet === undefined && !node.isPatched('validSubnets'))
     remarks.push({
       ...byRule('ts-node-ip'),
@@ -161,8 +168,10 @@ function lint(use: FeatureUse): readonly FeatureRemark[] {
         'without `network.subnet` the tailnet address may become the node IP, and pod traffic then crosses the tailnet or fails',
       hint: 'Write `network: {subnet: …}`: kubelet and etcd are then bound to it.',
     });
+
   const hasTags =
     textsOption(options, 'tags').length > 0 || textsOption(options, 'extraArgs').join(' ').includes('--advertise-tags');
+
   if (options['oauth'] === true && !hasTags)
     remarks.push({
       severity: 'error',
@@ -170,6 +179,7 @@ function lint(use: FeatureUse): readonly FeatureRemark[] {
       message: 'an OAuth client secret can create keys only for tagged devices, but `tags` is not set',
       option: 'oauth',
     });
+
   return remarks;
 }
 
@@ -191,6 +201,7 @@ function lintRoutes(use: FeatureUse, { ranges, isOnSubnet }: RenderedSettings): 
       },
     ];
   }
+
   const local = routes.find((route) => isOnSubnet?.(route) === true);
   if (options['acceptRoutes'] === true && local !== undefined && cluster.featureNodeCount > 1)
     return [
@@ -202,9 +213,11 @@ function lintRoutes(use: FeatureUse, { ranges, isOnSubnet }: RenderedSettings): 
         option: 'acceptRoutes',
       },
     ];
+
   const isWhole = textsOption(options, 'routes').includes('cluster');
   const missing = advertisesOwn || isWhole ? ranges.filter((cidr) => !routes.includes(cidr)) : [];
   if (missing.length === 0) return [];
+
   const isPatched = missing.some((cidr) => !written.includes(cidr));
   return [
     {
@@ -235,6 +248,7 @@ function checkKey(value: string, options: FeatureOptions): FeatureRemark | undef
       'is an API token, not an auth key',
       'Create a tagged, pre-approved auth key, either reusable or one-off.',
     );
+
   const server = textOption(options, 'loginServer');
   const isHeadscale = server !== undefined && !/\.tailscale\.com(:\d+)?\/?$/.test(server);
   if (isHeadscale) {
@@ -245,6 +259,7 @@ function checkKey(value: string, options: FeatureOptions): FeatureRemark | undef
         )
       : undefined;
   }
+
   if (key.startsWith('hskey-')) return wrong('is a Headscale key', 'Specify the server: loginServer: https://…');
   if (key.startsWith('tskey-client-')) {
     if (options['oauth'] === true) {
@@ -264,7 +279,9 @@ function checkKey(value: string, options: FeatureOptions): FeatureRemark | undef
       'Create an auth key; or, to use the OAuth client on purpose, write `oauth: true` and `tags`.',
     );
   }
+
   if (key.startsWith('tskey-')) return undefined;
+
   return wrong(
     'is not a Tailscale auth key (tskey-auth-…)',
     'Check the reference; for Headscale, specify the server: loginServer: https://…',
@@ -274,10 +291,13 @@ function checkKey(value: string, options: FeatureOptions): FeatureRemark | undef
 function remind(options: FeatureOptions, now: Date): FeatureRemark | undefined {
   const expires = textOption(options, 'expires');
   if (expires === undefined) return unknownExpiryNotice(options);
+
   const end = Date.parse(expires);
   if (Number.isNaN(end)) return undefined;
+
   const days = Math.floor((end - now.getTime()) / DAY_MS);
   if (days > REMIND_DAYS) return undefined;
+
   return {
     severity: 'warning',
     rule: 'ts-key-expires',
@@ -297,6 +317,7 @@ function remind(options: FeatureOptions, now: Date): FeatureRemark | undefined {
 function unknownExpiryNotice(options: FeatureOptions): FeatureRemark | undefined {
   const isGenerated = options['oauth'] === true || 'exec' in mapOption(options, 'authKey');
   if (options['authKey'] === undefined || isGenerated) return undefined;
+
   return {
     severity: 'notice',
     rule: 'ts-key-expires',

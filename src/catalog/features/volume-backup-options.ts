@@ -34,6 +34,7 @@ export function overdueAfterMs(options: FeatureOptions): number {
   if (month) return 367 * DAY_MS;
   if (day) return 63 * DAY_MS;
   if (weekday) return 8 * DAY_MS;
+
   return hour ? 30 * HOUR_MS : 3 * HOUR_MS;
 }
 

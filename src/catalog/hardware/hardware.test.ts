@@ -36,6 +36,7 @@ test('an unknown hardware name gets a suggestion', () => {
     ['proxmox', 'qemu'],
   ] as const)
     expect(findHardware(written)).toMatchObject({ kind: 'unknown', nearest: meant });
+
   expect(findHardware('toaster')).toEqual({ kind: 'unknown', name: 'toaster' });
 });
 
@@ -75,6 +76,7 @@ test('the AMD NPU has no extension and points to in-cluster software, and ROCm i
   expect(npu.kind === 'exact' && npu.profile.notes?.join(' ')).toMatch(
     /No Talos extension exists.*in-cluster software/,
   );
+
   const gpu = findHardware('amd-gpu');
   expect(gpu.kind === 'exact' && gpu.profile.inCluster).toMatch(/ROCm/);
 });

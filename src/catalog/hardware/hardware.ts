@@ -37,6 +37,7 @@ function guessProfile(word: string): string | undefined {
     const numbers = words.filter((part) => /^\d{4,}$/.test(part));
     return words.includes(written) || numbers.some((number) => written.includes(number));
   });
+
   return [...withExtension, ...byTitle][0]?.name;
 }
 
@@ -82,6 +83,7 @@ export function suggestHardware(inventory: MachineInventory): readonly HardwareP
   const covered = machines.filter(
     (profile) => !machines.some((other) => other !== profile && isMoreSpecific(other, profile, inventory)),
   );
+
   return [...covered, ...guests];
 }
 
@@ -109,6 +111,7 @@ function matchesPciDevice(pattern: PciPattern, device: PciDevice): boolean {
 function isMoreSpecific(other: HardwareProfile, profile: HardwareProfile, inventory: MachineInventory): boolean {
   const general = profile.detect?.pci?.filter(({ products }) => products === undefined) ?? [];
   const particular = other.detect?.pci?.filter(({ products }) => products !== undefined) ?? [];
+
   return inventory.pci.some(
     (device) =>
       general.some((pattern) => matchesPciDevice(pattern, device)) &&

@@ -69,17 +69,20 @@ function defaultArgs({ talos, secureboot, platform }: CommandLineOptions): reado
 function applyExtraArgs(base: readonly string[], extra: readonly string[]): readonly string[] {
   let line = base;
   const replaced = new Set<string>();
+
   for (const argument of extra) {
     const key = keyOf(argument);
     if (isRemoval(argument)) {
       line = line.filter((present) => !matchesRemoval(present, argument.slice(1)));
       continue;
     }
+
     const isReplacing = (key === 'console' || key === 'talos.platform') && !replaced.has(key);
     if (isReplacing) line = line.filter((present) => keyOf(present) !== key);
     replaced.add(key);
     line = [...line, argument];
   }
+
   return line;
 }
 
@@ -104,6 +107,7 @@ function lintArgument(argument: string, talos: string): readonly CatalogFinding[
     // The kernel has thousands of arguments and silently ignores unknown ones, so report only likely typos.
     const guess = isTalos ? nearest(key, BY_KEY.keys()) : oneTypoAway(key, BY_KEY.keys());
     if (!isTalos && guess === undefined) return [];
+
     const what = isTalos ? `Talos has no argument ${key}` : `the kernel argument ${key} is unknown to Ichor`;
     return [
       {
@@ -112,6 +116,7 @@ function lintArgument(argument: string, talos: string): readonly CatalogFinding[
       },
     ];
   }
+
   if (known.until !== undefined && isAtLeastMinor(talos, known.until) && !isSameMinor(talos, known.until)) {
     return [
       {
@@ -121,6 +126,7 @@ function lintArgument(argument: string, talos: string): readonly CatalogFinding[
       },
     ];
   }
+
   if (key === 'talos.experimental.wipe' && !isRemoval(argument)) {
     return [
       {
@@ -132,6 +138,7 @@ function lintArgument(argument: string, talos: string): readonly CatalogFinding[
       },
     ];
   }
+
   return [];
 }
 
@@ -144,6 +151,7 @@ function lintEnforced(args: readonly string[]): readonly CatalogFinding[] {
     const key = keyOf(required);
     const first = line.find((argument) => keyOf(argument) === key);
     if (first === required || `${first}=` === required) return [];
+
     const removal = args.findLast((argument) => isRemoval(argument) && keyOf(argument) === key);
     return {
       severity: 'error',
@@ -171,7 +179,9 @@ function lintGtt(args: readonly string[]): readonly CatalogFinding[] {
         source: BY_KEY.get('ttm.pages_limit')?.source ?? '',
       },
     ];
+
   if (mib === undefined || pages === undefined || mib * 256 === pages) return [];
+
   return [
     {
       ...byRule('gtt-sizes-differ'),

@@ -41,9 +41,11 @@ export async function askForText(
   { signal, stopped = 'stopped before anything was changed' }: Question = {},
 ): Promise<string> {
   if (context.prompts !== undefined) return (await context.prompts.text(context.redactor.redact(question), '')).trim();
+
   const ask = createInterface({ input: process.stdin, output: process.stderr });
   // Depending on its version, Node reports Ctrl-D as a close or as an error. Both give an empty answer.
   const endOfInput = once(ask, 'close').then(() => '');
+
   try {
     const answer = ask.question(`${context.redactor.redact(question)} `, {
       signal: signal === undefined ? context.signal : AbortSignal.any([context.signal, signal]),

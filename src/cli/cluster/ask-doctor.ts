@@ -33,6 +33,7 @@ export class RunDoctor {
   follow(event: RunEvent): void {
     if (event.kind !== 'step-waiting' || this.#pendingDiagnosis !== undefined || this.#stalled.has(event.step)) return;
     if (event.sinceMs < Math.max(2 * event.expectedMs, STALLED_MS)) return;
+
     this.#stalled.add(event.step);
     this.#pendingDiagnosis = this.reportCauses(AbortSignal.any([this.#ended.signal, this.#context.signal])).finally(
       () => {
@@ -61,6 +62,7 @@ export class RunDoctor {
         .slice(0, MAX_CAUSES)
         .filter((cause) => !this.#printed.has(keyOf(cause)));
       for (const cause of newCauses) this.#printed.add(keyOf(cause));
+
       if (newCauses.length > 0)
         this.#print(
           ['The doctor found:', ...newCauses.map((cause) => renderCause(cause, stderrColours(this.#context)))].join(

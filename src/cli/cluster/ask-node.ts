@@ -32,6 +32,7 @@ export async function askNode<T>(
   if (environment.simulated === undefined) await learnClusterSecrets(context, cluster);
   const { way } = await openAccess(context, { cluster, bundle, environment, at: flags.at });
   const reach = new NodeSessions(way);
+
   try {
     const { session } = await openNode(reach, cluster, node, context.signal);
     return await task({ node, session, clock: environment.clock });

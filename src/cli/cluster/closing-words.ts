@@ -101,6 +101,7 @@ function forPendingChanges({ exit, plan, message, hint = '' }: RunResult, shown:
   const told = new Set(pendingDifferences(shown.plan).map(({ why }) => why));
   const reasons = pendingDifferences(plan).map(({ why }) => why);
   if (reasons.length === 0 || !reasons.every((why) => told.has(why))) return undefined;
+
   // Another ending with this exit code has a hint of its own.
   const tokens = consentsToCopy(openConsentTokens(plan));
   if (tokens.length === 0 && !reasons.some((why) => hint.includes(why))) return undefined;

@@ -32,10 +32,12 @@ export async function openExaminedCluster(
       throw new IchorError('invalid-input', `${choice[0]} has no effect without --talosconfig`, {
         hint: 'Add --talosconfig FILE.',
       });
+
     const cluster = await requireCluster(context, flags.file).catch((reason: unknown) =>
       nameTalosconfig(context, reason),
     );
     const environment = openEnvironment(context, flags);
+
     return {
       context,
       cluster,
@@ -44,6 +46,7 @@ export async function openExaminedCluster(
       silences: new Silences(environment.clock),
     };
   }
+
   if (flags.file !== undefined)
     throw new IchorError(
       'invalid-input',
@@ -52,6 +55,7 @@ export async function openExaminedCluster(
         hint: 'Specify only one of them.',
       },
     );
+
   // The importer is loaded only by a command that needs it.
   const [{ readTalosContext }, { openRunningCluster }] = await Promise.all([
     import('../../app/import/talos-context.ts'),
@@ -60,6 +64,7 @@ export async function openExaminedCluster(
   const chosen = await readTalosContext(context, flags);
   const own = { ...context, env: { ICHOR_PROXY: chosen.proxy, ...context.env, TALOSCONFIG: talosconfig } };
   const request = { context: chosen, endpoints, flags: ['--talosconfig', talosconfig, ...choice] };
+
   return { context: own, ...(await openRunningCluster(own, { ...request, environment: openEnvironment(own, flags) })) };
 }
 

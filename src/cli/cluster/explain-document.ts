@@ -26,20 +26,25 @@ export function documentAnswers(term: string, talos: string): readonly Answer[] 
     const kind = table.kinds.get(head);
     const fields = kind === undefined ? undefined : table.types.get(kind.root)?.fields;
     if (kind === undefined || fields === undefined) return otherMinorAnswers(head, minor);
+
     const lines = [
       `A document of Talos ${minor}${kind.named ? '; a config can have several, with different names' : ''}.`,
       ...fields.map(({ key }) => `${key}: ${fieldFacts(head, [key], minor)?.type ?? 'anything'}`),
     ];
+
     return [{ kind: 'document', title: head, lines }];
   }
+
   const isKind = table.kinds.has(head);
   const facts = isKind ? fieldFacts(head, rest, minor) : fieldFacts('v1alpha1', [head, ...rest], minor);
   if (facts === undefined) return [];
+
   const lines = [
     `${facts.type}${facts.values.length === 0 ? '' : `: ${facts.values.join(', ')}`}.`,
     `In Talos ${facts.since}${facts.since === '1.11' ? ' or before' : ''} and later; patches: ${facts.merge}.`,
     ...(facts.keys.length === 0 ? [] : [`Keys: ${facts.keys.join(', ')}.`]),
   ];
+
   return [{ kind: 'field', title: term, lines }];
 }
 
@@ -47,8 +52,10 @@ function otherMinorAnswers(kind: string, minor: TalosMinor): readonly Answer[] {
   const known = TALOS_MINORS.filter((other) => documentTable(other).kinds.has(kind));
   const [first] = known;
   if (first === undefined) return [];
+
   const isLater = TALOS_MINORS.indexOf(first) > TALOS_MINORS.indexOf(minor);
   const when = isLater ? `in Talos ${first} and later` : `up to Talos ${known.at(-1) ?? first}`;
+
   return [
     {
       kind: 'document',

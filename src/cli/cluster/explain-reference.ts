@@ -29,6 +29,7 @@ export function referenceAnswers(term: string): readonly Answer[] {
   const [keys, parts] = [allKeys(), splitKeyPath(term)];
   const rule = term.replace(/^\[(.*)\]$/, '$1');
   const fitting = keys.filter(({ paths }) => paths.some((path) => isPath(path, parts)));
+
   // Prefer an exact key to a `NAME` wildcard: `features.tailscale.nodes` falls back to `features.NAME.nodes` only if the feature has no such
   // key.
   const exact = fitting.filter(({ name }) => !name.includes('NAME'));
@@ -48,6 +49,7 @@ export function partialAnswers(term: string): readonly Answer[] {
   const lines = fitting.map(({ name, description }) => `${name}: ${firstSentence(description)}`);
   const found =
     fitting.length > 2 ? [{ kind: 'keys', title: term, lines }] : fitting.map((key) => keyAnswer(key, keys));
+
   return [...found, ...consentAnswers(term)];
 }
 
@@ -90,6 +92,7 @@ function keyAnswer(key: KeyFacts, all: readonly KeyFacts[]): Answer {
     'Example:',
     ...exampleLines(key).map((line) => `  ${line}`),
   ];
+
   return { kind: 'key', title: name, lines };
 }
 
@@ -98,6 +101,7 @@ const REFERENCE_FORMS = '{env: NAME}, {file: PATH}, {sops: "FILE#KEY"} or {exec:
 function ruleAnswers(name: string): readonly Answer[] {
   const rule = RULES.get(name);
   if (rule === undefined) return [];
+
   const why = whyNotAcceptable(rule);
   const accepting =
     why === undefined
@@ -110,6 +114,7 @@ function ruleAnswers(name: string): readonly Answer[] {
   const severity = rule.severity === 'any' ? 'error, warning or notice' : rule.severity;
   const consequence = rule.consequence === undefined ? [] : [`Consequence: ${consequenceText(rule.consequence)}`];
   const lines = [rule.meaning, `Severity: ${severity}`, ...consequence, `What to do: ${rule.remedy}`, ...accepting];
+
   return [{ kind: 'rule', title: name, lines }];
 }
 

@@ -43,10 +43,12 @@ export interface ExplainTermOptions {
 /** Returns each meaning of the term; empty if the term is unknown. */
 export async function explainTerm(written: string, question: ExplainTermOptions): Promise<readonly Answer[]> {
   if (isSchematicId(written)) return explainId(written, question);
+
   const term = canonicalCase(written.replace(/^features\.(?=[\w-]+$)/, ''));
   const list = listAnswer(term, question.talos);
   const own = referenceAnswers(term);
   if (list !== undefined) return [list, ...own];
+
   const feature = findFeature(term);
   const known = explain(term, question.talos);
   const answers = [
@@ -61,12 +63,14 @@ export async function explainTerm(written: string, question: ExplainTermOptions)
     ...(own.length > 0 ? own : partialAnswers(term)),
   ];
   if (answers.length > 0) return answers;
+
   const near = [
     ...similarReferenceTerms(term),
     ...nearestSeveral(term, documentKinds(question.talos), 2),
     ...(feature.kind === 'unknown' && feature.nearest !== undefined ? [feature.nearest] : []),
     ...known.flatMap((meaning) => (meaning.kind === 'unknown' ? meaning.nearest : [])),
   ];
+
   return near.length === 0
     ? []
     : [
@@ -89,6 +93,7 @@ function canonicalCase(term: string): string {
     ...TALOS_MINORS.flatMap(documentKinds),
   ];
   if (known.includes(term)) return term;
+
   return known.find((name) => name.toLowerCase() === term.toLowerCase()) ?? term;
 }
 
@@ -101,6 +106,7 @@ function listAnswer(term: string, talos: string): Answer | undefined {
   };
   const own = referenceList(term);
   if (own !== undefined) return { kind: 'list', title: term, lines: rows(own) };
+
   switch (term) {
     case 'features':
       return { kind: 'list', title: term, lines: rows(FEATURES.map(({ name, title }) => [name, title])) };
@@ -160,6 +166,7 @@ function featureAnswer(definition: FeatureDefinition, talos: string): Answer {
     ...stays.map((text) => `After the removal, ${text}.`),
     ...notes,
   ];
+
   return { kind: 'feature', title: name, lines, source };
 }
 
@@ -201,6 +208,7 @@ async function explainId(
 ): Promise<readonly Answer[]> {
   const own = cluster === undefined ? undefined : explainClusterSchematic(id, cluster);
   if (own !== undefined) return [own];
+
   const familiar = wellKnownSchematic(id);
   const base = factory ?? PUBLIC_FACTORY;
   const text =
@@ -208,6 +216,7 @@ async function explainId(
   const schematic = familiar ?? (text === undefined ? undefined : parseSchematic(text));
   if (schematic === undefined)
     return [{ kind: 'schematic', title: id, lines: [`${base} does not know this schematic.`] }];
+
   const parts = explainSchematic(schematic, tagOf(talos));
   return [
     {
@@ -225,10 +234,12 @@ function explainClusterSchematic(id: string, cluster: Cluster): Answer | undefin
     .filter(({ image }) => image.schematicId === id || image.schematicIdOlder === id);
   const [first] = images;
   if (first === undefined) return undefined;
+
   const lines = [
     `Used by ${images.map(({ node }) => node.name).join(', ')}.`,
     ...first.image.explain.map(describeImageComponent),
   ];
+
   return { kind: 'schematic', title: id, lines };
 }
 

@@ -14,12 +14,14 @@ export async function firstCauseLines(
   { observation, plan }: Awaited<ReturnType<Lifecycle['plan']>>,
 ): Promise<readonly string[]> {
   if (!hasSignOfFault(observation)) return [];
+
   const status = await lifecycle.status(context.signal).catch((reason: unknown) => {
     // The plan is valid without a diagnosis.
     if (context.signal.aborted || !(reason instanceof IchorError)) throw reason;
   });
   const cause = status?.causes.find(({ severity }) => severity === 'error');
   if (cause === undefined || plan.findings.some((finding) => isStatedBy(finding, cause))) return [];
+
   return [renderCauseLine(cause, stderrColours(context))];
 }
 

@@ -24,11 +24,13 @@ export function registerPinnedSchematics(cluster: Cluster, factories: SimFactori
 export function imageContents(cluster: Cluster): ReadonlyMap<string, ImageContent> {
   const planOf = createImagePlanner(cluster);
   const files = awaitedFiles(cluster);
+
   return new Map(
     cluster.nodes.flatMap((node): readonly (readonly [string, ImageContent])[] => {
       const { talos, extensions, kernelArgs, schematic, schematicId, urls } = planOf(node);
       const installer = parseInstallerImage(urls.installer);
       if (installer.kind === 'custom') return [[urls.installer, { talos, extensions, kernelArgs, files }]];
+
       const isOwn = schematic !== undefined && installer.kind === 'factory' && installer.schematicId === schematicId;
       return isOwn
         ? [

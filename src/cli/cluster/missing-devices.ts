@@ -7,6 +7,7 @@ export function missingDevicesText(missing: readonly MissingDevice[]): string {
     const device = `a ${kind} that matches \`${selector.trim().replaceAll(/\s*\n\s*/g, ' ')}\``;
     nodes.set(device, (nodes.get(device) ?? new Set<string>()).add(node));
   }
+
   const devices = [...nodes].map(([device, names]) => `${device} (${[...names].join(', ')})`);
   return `the simulator cannot provide ${devices.join(', or ')}`;
 }

@@ -28,6 +28,7 @@ const FLAGS_WITH_VALUE = new Set([
 export function refuseUnsafeTalosctlCommand(node: string, args: readonly string[]): void {
   const command = findSubcommand(args);
   if (command === undefined || !Object.hasOwn(ICHOR_EQUIVALENTS, command)) return;
+
   // With `--nodes`, talosctl acts on other nodes than `node`, so the hint uses a placeholder.
   const nodeArgument = args.some((word) => /^(-n|--nodes(=|$))/.test(word)) ? 'NODE' : shellWord(node);
   throw new IchorError('refused', `talosctl ${command} does not check the other nodes first`, {

@@ -24,11 +24,13 @@ export function shortLivedCredentialOptions({ random }: IchorContext): { now: Da
 export async function runRealProgram(context: IchorContext, { program, args, config }: ProgramRequest): Promise<void> {
   const file = writeCredentialsFile(config, context);
   let code: number;
+
   try {
     code = await context.runProgram(program, args, { ...forcedProxy(context), [VARIABLES[program]]: file.path });
   } finally {
     file.remove();
   }
+
   if (code !== 0) throw new Exit(code);
 }
 

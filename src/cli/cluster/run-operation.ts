@@ -109,6 +109,7 @@ async function runOnScreen(context: IchorContext, flags: RebootingFlags, run: Sc
     for (const line of renderWarningCount(countUnprintedWarnings(context, { findings: [] }))) say(context, line);
 
   if (printResult !== undefined && result.error !== undefined) throw result.error;
+
   if (flags.output === 'text' && drill !== undefined) print(context, renderDrill(drill));
 
   if (printResult !== undefined && result.exit === 0) printResult(result);
@@ -188,6 +189,7 @@ function createPrompts(
     return question().finally(release);
   };
   const isAsking = !flags.yes && (context.prompts !== undefined || canAsk(context));
+
   // The run asks nothing about a saved plan.
   const willAsk = isAsking && options.request?.expected === undefined;
   const questions = new ConsentQuestions(context, options.planContext.cluster.name);
@@ -202,6 +204,7 @@ function createPrompts(
     options.onShown(shown);
     release();
   };
+
   // A plan passed with `--plan` counts as approved.
   const isApproved = flags.yes || options.request?.expected !== undefined;
   const approve = async (plan: Plan): Promise<boolean> => {
@@ -213,6 +216,7 @@ function createPrompts(
   };
   const approval = isApproved ? { onPlan } : { onPlan, approve };
   if (!isAsking) return approval;
+
   return {
     ...approval,
     ask: createYesNoPrompt(context),
@@ -233,12 +237,14 @@ function printDryRun(
 ): void {
   const { plan, note } = shown;
   const isRefused = isStopped(plan) || (plan.steps.length === 0 && barringFindings(plan).length > 0);
+
   if (flags.output === 'json') printJson(context, { plan, ...optional(noteKey, note) });
   else {
     printPreview(context, flags, shown, { text: plan.steps.length === 0 && !isRefused ? 'Nothing to do.' : undefined });
     const line = context.words && renderSuggestedCommand(context.words, plan);
     if (line !== undefined) print(context, `\n${line}`);
   }
+
   if (isRefused) throw new Exit(4);
   if (plan.steps.length > 0) throw new Exit(2);
 }

@@ -14,6 +14,7 @@ function createStream(past: readonly string[]) {
       });
     }
   }
+
   return { open, say: (line: string) => tell(line) };
 }
 
@@ -60,6 +61,7 @@ describe('the history of a stream', () => {
         yield String(count);
       }
     }
+
     const seen: string[] = [];
     const done = collect(readHistory(busy, { clock, last: 2, follow: false, signal }), seen);
     await clock.advance(6_000);

@@ -26,6 +26,7 @@ export async function* readHistory<T>(
   const past: T[] = [];
   const until = monotonic(clock) + MAX_HISTORY_MS;
   let next = items.next();
+
   try {
     for (;;) {
       const found = await resolveWithin(clock, Math.min(PAUSE_MS, until - monotonic(clock)), next);
@@ -34,10 +35,12 @@ export async function* readHistory<T>(
         yield* past;
         return;
       }
+
       past.push(found.value);
       if (past.length > last) past.shift();
       next = items.next();
     }
+
     yield* past;
     while (follow) {
       const found = await next;

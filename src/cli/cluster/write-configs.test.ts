@@ -90,6 +90,7 @@ describe('writing configs', () => {
   it('leaves the folder unchanged if a later config fails to render', async () => {
     mkdirSync(folder);
     writeFileSync(join(folder, 'cp-1.yaml'), 'old');
+
     function* failing(): Generator<ConfigFile> {
       yield* CONFIGS;
       throw new Error('this patch does not fit');

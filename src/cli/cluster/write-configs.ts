@@ -36,21 +36,25 @@ export async function writeConfigs(
   const links = new Map<string, ReadonlySet<string>>();
   const pending: Replacement[] = [];
   let count = 0;
+
   try {
     for await (const file of configs) {
       const path = join(folder, file.path);
       let known = links.get(dirname(path));
+
       if (known === undefined) {
         await ensurePrivateFolder(dirname(path));
         known = withWriteError(path, () => linksIn(dirname(path)));
         links.set(dirname(path), known);
       }
+
       const target = known.has(path) ? withWriteError(path, () => realpathSync(path)) : path;
       const content = Buffer.from(file.config);
       if (!isUpToDate(target, content))
         pending.push(withWriteError(path, () => prepareFile({ path, target }, content, mark)));
       count += 1;
     }
+
     for (const { path, temporary, target } of pending) withWriteError(path, () => renameSync(temporary, target));
     return count;
   } catch (reason) {
@@ -91,6 +95,7 @@ function prepareFile({ path, target }: Omit<Replacement, 'temporary'>, content: 
     rmSync(temporary, { force: true });
     throw reason;
   }
+
   return { path, temporary, target };
 }
 

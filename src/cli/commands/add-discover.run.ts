@@ -143,6 +143,7 @@ async function reviewProposal(
   const next = mayChooseAddress
     ? await nextNodeAddress(nodeAddresses, proposed.address, { subnet, owners, isInUse })
     : undefined;
+
   return reviewNode({ prompts, isInUse, talos, owners, others: nodes }, { ...proposed, ...optional('address', next) });
 }
 
@@ -150,6 +151,7 @@ async function reviewProposal(
 function announceDisk(context: IchorContext, node: NodeProposal): void {
   for (const note of diskNotes(node)) say(context, note);
   if (!lacksDisk(node)) return;
+
   const best = proposedDisk(node.machine, 'best-disk');
   const flagHint = best === undefined ? '' : ` Or add --used-disks, which takes ${best.disk.devPath}.`;
   throw new IchorError('refused', noDiskMessage([node.machine]), {
@@ -164,6 +166,7 @@ async function findNewMachines(context: IchorContext, cluster: Cluster, flags: A
   const subnets = flags.subnet === undefined ? nearRanges(cluster) : [flags.subnet];
   const machines: Survey[] = [];
   const skipped: Scan['skipped'][number][] = [];
+
   for (const subnet of subnets) {
     say(context, `Looking for machines in maintenance mode in ${subnet} …`);
     const found = await findMachines(context, openEnvironment(context, flags), subnet);
@@ -189,11 +192,13 @@ async function chooseMachine({ machines, skipped }: Scan, prompts: Prompts | und
     throw new IchorError('invalid-input', 'no machine is waiting to be added', {
       hint: `Boot the machine from a Talos image, and check --subnet and --mac. To add a machine without contacting it, pass only --mac and --disk.\n${startOverHint(skipped)}`,
     });
+
   if (second === undefined) return first;
   if (prompts === undefined)
     throw new IchorError('invalid-input', `${machines.length} machines wait`, {
       hint: 'Choose one with --discover --mac MAC.',
     });
+
   return prompts.select(
     'Which machine?',
     machines.map((machine) => [`${machine.address} ${machine.link.mac}`, machine]),

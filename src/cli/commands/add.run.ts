@@ -31,6 +31,7 @@ export async function runAdd(this: IchorContext, flags: AddFlags, name?: string)
     throw new IchorError('invalid-input', `${cluster.file} already has a node ${name}`, {
       hint: `To replace the machine of ${name}, put the new one's MAC address and install disk into its entry, and run \`ichor apply\`. For another node, choose another name.`,
     });
+
   const mac = chooseMac(flags, waiting);
   const node =
     mac === undefined || isScanRequested
@@ -42,8 +43,10 @@ export async function runAdd(this: IchorContext, flags: AddFlags, name?: string)
   const isWritten = !flags.dryRun;
   if (isWritten) await replaceFile(resolve(this.cwd, cluster.file), after);
   if (flags.output === 'json') return printJson(this, { file: cluster.file, node: node.name, written: isWritten });
+
   print(this, addedLines(before, after));
   if (!isWritten) return;
+
   say(this, `Wrote ${cluster.file}.`);
   say(this, `Next: ichor apply${flags.file === undefined ? '' : ` -f ${shellWord(flags.file)}`}`);
 }
@@ -73,6 +76,7 @@ function list(context: IchorContext, { output }: AddFlags, waiting: readonly Tim
       context,
       'No new machine has contacted the boot server on this computer. If you expected one, `ichor doctor netboot` checks the server. `ichor add --discover` lists machines in maintenance mode.',
     );
+
   const rows = waiting.map(({ mac, maker, product, uuid, serial, steps }) => [
     mac ?? '',
     [maker, product].filter((word) => word !== undefined).join(' '),
@@ -80,6 +84,7 @@ function list(context: IchorContext, { output }: AddFlags, waiting: readonly Tim
     uuid ?? '',
     new Date(steps.at(-1)?.time ?? 0).toLocaleString('en-GB'),
   ]);
+
   return print(context, renderTable(['MAC', 'MACHINE', 'SERIAL NUMBER', 'UUID', 'LAST SEEN'], rows));
 }
 
@@ -89,8 +94,10 @@ function chooseMac({ mac }: AddFlags, waiting: readonly Timeline[]): string | un
     if (plain !== undefined) return plain;
     throw new IchorError('invalid-input', `--mac ${mac} is not a MAC address`, { hint: 'Write 00:23:24:00:00:01.' });
   }
+
   const [only, ...others] = waiting;
   if (others.length === 0) return only?.mac;
+
   throw new IchorError('invalid-input', `${waiting.length} machines wait`, {
     hint: 'Choose a machine with --mac. `ichor add` lists the waiting machines.',
   });
@@ -127,6 +134,7 @@ async function validateEditedFiles(
   });
   const wrong = findings.find(({ severity }) => severity === 'error');
   if (wrong === undefined) return;
+
   const isDisk = findings.some(({ rule }) => rule === 'nowhere-to-install');
   throw new IchorError('invalid-input', `${node.name} cannot be added with these settings: ${wrong.message}`, {
     hint: isDisk

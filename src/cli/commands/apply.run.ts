@@ -11,6 +11,7 @@ import type { ApplyFlags } from './apply.ts';
 export async function runApply(this: IchorContext, flags: ApplyFlags): Promise<void> {
   const context = withDeferredWarnings(this, flags, { appliesFile: true });
   if (flags.dryRun) return (await import('./plan.run.ts')).runPlan.call(context, { ...flags, offline: false });
+
   const cluster = await requireClusterAndWarn(context, flags.file);
   const nodes = flags.node && new Set(selectNodes(cluster, flags.node).map(({ name }) => name));
   const expected = flags.plan === undefined ? undefined : await readPlanFile(context.cwd, flags.plan);

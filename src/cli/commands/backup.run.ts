@@ -35,6 +35,7 @@ export async function runCreate(this: IchorContext, flags: CreateFlags): Promise
     say(this, 'warning: this backup is not encrypted. Whoever reads it may get access to the cluster.');
   if (flags.to !== undefined || defaultBackupLocation(cluster, environment) !== localFolder(cluster, environment))
     return;
+
   say(
     this,
     environment.simulated === undefined
@@ -71,6 +72,7 @@ export async function runVerify(this: IchorContext, flags: FileFlags & OutputFla
     throw new IchorError('invalid-input', `${location} ${missingKeyText(missingKey)}`, {
       hint: 'The backup’s etcd data is intact, and can be restored with a bundle that has the key. Get the current bundle, and run `ichor backup`.',
     });
+
   const summary = summaryOf(location, database);
   if (flags.output === 'json') printJson(this, summary);
   else print(this, renderSummary(summary));

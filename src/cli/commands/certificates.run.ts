@@ -30,6 +30,7 @@ export async function runCertificates(this: IchorContext, flags: CertificatesFla
     ...(await clientExpiries(this, target, verified)),
     ...answers.flat(),
   ];
+
   if (flags.output === 'json') printJson(this, { certificates, silent });
   else {
     const notes = [
@@ -38,6 +39,7 @@ export async function runCertificates(this: IchorContext, flags: CertificatesFla
     ];
     printProse(this, [renderExpiries(certificates, target.environment.clock.now()), ...notes].join('\n\n'));
   }
+
   if (certificates.some(({ state }) => state === 'expired' || state === 'revoked')) throw new Exit(3);
   if (silent.length > 0) throw new Exit(5);
 }
@@ -48,11 +50,13 @@ function renderExpiries(all: readonly Expiry[], now: number): string {
     const same = all.filter((one) => keyOf(one) === key);
     const [first] = same.toSorted((one, other) => (one.expiresAt ?? '').localeCompare(other.expiresAt ?? ''));
     if (first === undefined) return [];
+
     const place = {
       bundle: 'bundle',
       client: 'here',
       node: same.length === 1 ? first.place : `${first.place} +${same.length - 1}`,
     };
+
     return [
       [
         first.name,
@@ -63,6 +67,7 @@ function renderExpiries(all: readonly Expiry[], now: number): string {
       ],
     ];
   });
+
   return renderTable(['NAME', 'WHERE', 'EXPIRES', 'LEFT', 'RENEWAL'], rows);
 }
 

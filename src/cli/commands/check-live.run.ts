@@ -45,10 +45,12 @@ export async function checkLive(context: IchorContext, cluster: Cluster, flags: 
     command: 'ichor check --live',
     at: flags.at,
   });
+
   try {
     const { observation, plan } = await lifecycle.plan({}, context.signal);
     // Without secrets, every configured machine seems to belong to another cluster, so drop that finding.
     const found = hasSecrets ? plan.findings : plan.findings.filter(({ rule }) => rule !== 'foreign-node');
+
     return {
       nodes: observation.nodes.map(({ node, reached, facts }) => ({
         node,
@@ -116,16 +118,19 @@ async function kubernetesFindings(
   const { clock, dialer, simulated } = withDnsNames(seen.environment, cluster);
   // Simulations have no firewalls.
   if (simulated !== undefined) return [];
+
   const probe = createTcpProbe(dialer, clock);
   const probes = seen.observation.nodes.map(async ({ node, reached }) => {
     const isControlPlane = cluster.nodes.some(({ name, role }) => name === node && role === 'controlplane');
     if (!isControlPlane || reached.kind !== 'secure') return [];
+
     const portResult = {
       address: reached.address,
       port: KUBERNETES_API_PORT,
       state: await probe.look(reached.address, KUBERNETES_API_PORT, context.signal, PROBE_TIMEOUT_MS),
     };
     if (portResult.state === 'open' || portResult.state === 'refused') return [];
+
     return [
       {
         ...byRule('kubernetes-port-closed'),
@@ -135,5 +140,6 @@ async function kubernetesFindings(
       } satisfies Finding,
     ];
   });
+
   return (await Promise.all(probes)).flat();
 }

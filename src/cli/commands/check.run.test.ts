@@ -15,6 +15,7 @@ async function check(text: string): Promise<readonly string[]> {
   const { code, stdout } = await runInProcess(['check', '--output', 'json'], folder);
   const { ok, findings }: { readonly ok: boolean; readonly findings: readonly Finding[] } = JSON.parse(stdout);
   expect([code, ok]).toEqual([1, false]);
+
   return findings.map(
     ({ severity, rule, node, message, hint }) => `${severity} ${rule} ${node ?? '-'}: ${message} ${hint ?? ''}`,
   );

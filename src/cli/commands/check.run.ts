@@ -25,9 +25,11 @@ export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<v
     ...(await secretFindings(this, understood)),
     ...(await unexaminedFindings(cluster)),
   ]);
+
   // Skip the live check if the file has errors, since it could contact the wrong machines.
   const canCheckLive = flags.live && cluster !== undefined && !hasErrors(inFile);
   const live = canCheckLive ? await (await import('./check-live.run.ts')).checkLive(this, cluster, flags) : undefined;
+
   // The live check makes a plan, which repeats the file's findings about its steps.
   const ofMachines = (live?.findings ?? []).filter((one) => one.severity === 'error' || !isAmong(one, inFile));
   const ofGitOps = cluster === undefined || hasErrors(inFile) ? [] : await gitOpsFindings(this, cluster);
@@ -35,6 +37,7 @@ export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<v
   const found = [...inFile, ...offline, ...markAccepted(cluster ?? {}, ofMachines)];
   const findings = [...found.map(withCheckSeverity), ...framed(findUnusedAcceptEntries(cluster, found, live))];
   const isBad = hasErrors(findings) || (flags.strict && findings.some((finding) => finding.severity === 'warning'));
+
   if (flags.output === 'json') {
     printJson(this, { file, ok: !isBad, findings, ...(live === undefined ? {} : { nodes: live.nodes }) });
   } else {
@@ -42,11 +45,13 @@ export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<v
       const { renderLive } = await import('./check-live.run.ts');
       printProse(this, `${renderLive(live, stdoutColours(this))}\n`);
     }
+
     const open = findings.filter((finding) => !isAccepted(finding));
     if (open.length > 0) printProse(this, renderFindings(open, stdoutColours(this)));
     const size = cluster === undefined ? '' : `${cluster.name}, ${counted(cluster.nodes.length, 'node')}: `;
     printProse(this, `${file}: ${size}${countFindings(findings)}`);
   }
+
   if (isBad) throw new Exit(1);
   if (live?.nodes.some(({ reached }) => reached.kind === 'unreachable') === true) throw new Exit(5);
 }

@@ -47,12 +47,15 @@ async function proposeWords(context: IchorContext, words: readonly string[]): Pr
 /** Completes node names. The file is scanned instead of parsed, so that an invalid file still works. */
 function proposeNodes(context: IchorContext, words: readonly string[]): readonly string[] | undefined {
   if (!NODE_PLACES.includes(words.at(-2) ?? '')) return undefined;
+
   const path = join(context.cwd, findFileFlag(words) ?? defaultFile(context.cwd));
   const text = textIfReadable(path);
   if (text === undefined) return [];
+
   const nodes = /^nodes:[ \t]*(?:#.*)?\r?\n((?:[ \t]+.*\n|\s*\n|#.*\n)*)/m.exec(`${text}\n`)?.[1] ?? '';
   const indent = /^([ \t]+)[^\s#]/m.exec(nodes)?.[1] ?? '  ';
   const names = [...nodes.matchAll(new RegExp(`^${indent}["']?([\\w.-]+)["']?:`, 'gm'))].map(([, name = '']) => name);
+
   // Complete the last name in a comma-separated list.
   const [, before = '', unfinished = ''] = /^(.*,)?([^,]*)$/.exec(words.at(-1) ?? '') ?? [];
   return names.filter((name) => name.startsWith(unfinished)).map((name) => `${before}${name}`);

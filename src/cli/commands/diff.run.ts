@@ -37,6 +37,7 @@ export async function runDiff(this: IchorContext, flags: DiffFlags, left: string
   const differences = [...before].flatMap(([node, config]): readonly NodeDifference[] => {
     const other = after.get(node);
     if (other === undefined) return [];
+
     const unknown = [config, other].flatMap((one) => unknownSettings(one, futurePatchOf(NEWEST.minor)));
     return settingDifferences(config, other, [], BOTH_OF_FILES).map((difference) => {
       // A place may contain a secret.
@@ -61,6 +62,7 @@ async function loadAndRenderConfigs(
       hint: `\`ichor check ${shellWord(file)}\` shows all errors.`,
     });
   }
+
   return renderNodeConfigs(context, cluster, bundle);
 }
 
@@ -87,6 +89,7 @@ function text({ differences, only }: DiffResult, colours: ReturnType<typeof stdo
     nodes.length === 0 ? [] : [`Only in ${file}: ${nodes.join(', ')}`],
   );
   let node = '';
+
   for (const difference of differences.map(withContentShown)) {
     if (difference.node !== node) lines.push(`${colours.bold(difference.node)}:`);
     node = difference.node;
@@ -100,5 +103,6 @@ function text({ differences, only }: DiffResult, colours: ReturnType<typeof stdo
       ...values.filter((value) => value !== '').map((value) => `    ${value}`),
     );
   }
+
   return lines.length === 0 ? 'Both files produce the same machine configs.' : lines.join('\n');
 }

@@ -69,6 +69,7 @@ function groupEditsByFile(
     const file = cluster.originOf(['nodes', change.node])?.where?.file ?? cluster.file;
     byFile.set(file, [...(byFile.get(file) ?? []), change]);
   }
+
   return [...byFile].map(([file, inFile]) => {
     const before = readTextFile(resolve(context.cwd, file), file);
     return { file, before, after: editAddresses(before, inFile) };
@@ -82,6 +83,7 @@ async function validateEditedFiles(
   { changes, edits }: LeaseUpdate,
 ): Promise<void> {
   if (edits.length === 0) return;
+
   const texts = new Map(edits.map(({ file, after }) => [file, after]));
   const { cluster: result, findings } = await loadConfigured({
     path: cluster.file,
@@ -93,6 +95,7 @@ async function validateEditedFiles(
     return spec !== undefined && wantedIp(spec) === ip;
   });
   if (!hasErrors(findings) && isAsFound) return;
+
   throw new IchorError(
     'refused',
     `the discovered addresses cannot be written into ${cluster.file}: ${errors[0]?.message ?? 'the edited addresses would not take effect'}`,

@@ -27,6 +27,7 @@ export async function runDiscover(this: IchorContext, flags: DiscoverFlags): Pro
     throw new IchorError('invalid-input', 'there is no cluster file to write into', {
       hint: 'Specify the cluster file with --file.',
     });
+
   const { clock, dialer } = openEnvironment(this, flags);
   const credentials = await credentialsFor(this, cluster);
   const request = {
@@ -36,19 +37,23 @@ export async function runDiscover(this: IchorContext, flags: DiscoverFlags): Pro
     ...(cluster === undefined ? {} : { cluster }),
   };
   const machines: DiscoveredMachine[] = [];
+
   for (const [index, range] of ranges.entries()) {
     say(
       this,
       `Looking for Talos machines in ${range}${ranges.length === 1 ? '' : ` (${index + 1} of ${ranges.length})`} …`,
     );
     machines.push(...(await discover({ ...request, subnet: range }, this.signal)));
+
     // Each range takes seconds to scan, so stop once all nodes are found, unless --subnet was given.
     if (flags.subnet === undefined && cluster !== undefined && missingNodes(cluster, machines).length === 0) break;
   }
+
   if (machines.length === 0 && mayLackPermission('no-host')) say(this, LOCAL_NETWORK_HINT);
   if (flags.write && cluster !== undefined)
     return await writeDiscoveredAddresses(this, flags, { cluster, subnet, machines });
   if (flags.output === 'json') return printJson(this, { subnet, machines });
+
   print(this, machines.length === 0 ? `Nothing answers on port 50000 in ${subnet}.` : renderMachines(machines));
 }
 
@@ -84,12 +89,14 @@ async function writeDiscoveredAddresses(
   const { cluster, subnet, machines } = found;
   const { planLeases, showLeases, writeLeases } = await import('./discover-write.run.ts');
   const update = await planLeases(context, cluster, machines);
+
   if (flags.output === 'json')
     printJson(context, { subnet, machines, changes: update.changes, written: !flags.dryRun });
   else {
     print(context, `${renderMachines(machines)}\n`);
     showLeases(context, cluster, update);
   }
+
   const missing = missingNodes(cluster, machines);
   if (missing.length > 0) say(context, `Not found: ${missing.join(', ')}.`);
   if (!flags.dryRun) await writeLeases(context, update);

@@ -22,6 +22,7 @@ export async function runDoctorNetboot(
   ...words: string[]
 ): Promise<void> {
   if (words.length > 0) return explain(this, flags, words.join(' '));
+
   const cluster = await requireCluster(this, flags.file);
   const listen = flags.listen === undefined ? undefined : listenAddress(flags.listen);
   const own = chooseInterface(cluster, listen?.host);
@@ -43,10 +44,12 @@ function explain(context: IchorContext, { output }: DoctorNetbootFlags, words: s
   const found = findNetbootSymptoms(words);
   if (output === 'json') return printJson(context, { symptoms: found });
   if (found.length > 0) return print(context, found.map(renderSymptom).join('\n\n'));
+
   // The message may be one of Talos, after a boot that has worked.
   const rules = matchingRules(words);
   if (rules.length > 0)
     return print(context, rules.map((rule) => renderRule(rule, stdoutColours(context))).join('\n\n'));
+
   throw new IchorError('not-found', `no known symptom matches "${words}"`, {
     hint: `Pass a few words exactly as the machine shows them, or one of ${NETBOOT_SYMPTOMS[0]?.id} to ${NETBOOT_SYMPTOMS.at(-1)?.id}.`,
   });

@@ -26,16 +26,20 @@ export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words
       '--probe tests a running cluster, so it cannot be combined with a message or --from',
       { hint: 'Run `ichor doctor --probe`.' },
     );
+
   if (flags.talosconfig !== undefined && flags.from !== undefined)
     throw new IchorError('invalid-input', '--from reads a report, so it cannot be combined with --talosconfig', {
       hint: 'Specify only one of them.',
     });
+
   if (words.length > 0) return explainText(this, flags, words.join(' '));
+
   const examined =
     flags.from === undefined
       ? diagnoseAndRender(this, await gatherEvidence(this, flags), flags)
       : diagnoseReportFile(this, flags.from, flags);
   const { evidence, causes, text, skipped } = examined;
+
   if (flags.output === 'json')
     printJson(this, {
       cluster: evidence.cluster,
@@ -44,16 +48,19 @@ export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words
       notExamined: skipped,
     });
   else printProse(this, text);
+
   if (flags.report !== undefined) {
     await writeJsonFile(this, flags.report, { causes, ...evidence });
     say(this, `Wrote ${flags.report}. It has addresses, names and log lines, and none of the cluster's secrets.`);
   }
+
   if (causes.some(({ severity }) => severity === 'error')) throw new Exit(3);
 }
 
 async function gatherEvidence(given: IchorContext, flags: DoctorFlags): Promise<Evidence> {
   const { context, bundle, ...opened } = await openExaminedCluster(given, flags);
   const early = new EarlyNodes(context, opened.cluster, opened.environment.clock);
+
   return examine(
     early.context,
     { ...opened, at: flags.at, isProbing: flags.probe, onNode: (seen) => early.add(seen) },
@@ -80,6 +87,7 @@ function diagnoseReportFile(
   const report = parseJsonFile(readTextFile(resolve(context.cwd, file), file, MAX_BYTES), file, hint);
   refuseNewerFormat(report, file, 1);
   if (!isEvidence(report)) throw new IchorError('invalid-input', `${file} is not a doctor report`, { hint });
+
   try {
     // The report's plans are those of an earlier file and cluster.
     return diagnoseAndRender(context, { ...report, plannedCures: undefined }, flags);
@@ -104,9 +112,11 @@ function explainText(context: IchorContext, { output }: DoctorFlags, text: strin
     const known = rules.map(({ id, title, why, remedy }) => ({ rule: id, title, why, remedy: remedyText(remedy) }));
     return printJson(context, { rules: known, symptoms });
   }
+
   const parts = [...rules.map((rule) => renderRule(rule, stdoutColours(context))), ...symptoms.map(renderSymptom)];
   if (parts.length > 1) parts.unshift('The message fits several faults. Check which one you have before you fix it.');
   if (parts.length > 0) return printProse(context, parts.join('\n\n'));
+
   throw new IchorError('not-found', 'the doctor does not know this message', {
     hint: COMPUTER.test(text)
       ? 'It names a path or program that Talos does not have. Look for the cause on the computer, or in the container, that printed it.'

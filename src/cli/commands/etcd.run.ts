@@ -25,6 +25,7 @@ export async function runEtcdStatus(this: IchorContext, flags: EtcdFlags): Promi
     ...alarms.map(alarmText),
   ];
   const advice = alarms.length > 0 ? [] : adviceFor(answers);
+
   if (flags.output === 'json') printJson(this, { members, silent, alarms, advice });
   else {
     const rows = members.map(({ node, id, role, version, sizeBytes, usedBytes, quotaBytes, lag }) => [
@@ -40,6 +41,7 @@ export async function runEtcdStatus(this: IchorContext, flags: EtcdFlags): Promi
     const table = renderTable(['NODE', 'MEMBER', 'ROLE', 'ETCD', 'SIZE', 'IN USE', 'QUOTA', 'LAG'], rows);
     printProse(this, [table, ...problems, ...advice].join('\n\n'));
   }
+
   if (problems.length > 0) throw new Exit(3);
 }
 
@@ -48,6 +50,7 @@ export async function runEtcdAlarms(this: IchorContext, flags: AlarmsFlags): Pro
     const { operations, runOperation } = await import('../cluster/run-operation.ts');
     return runOperation(this, flags, operations.clearAlarms());
   }
+
   const alarms = alarmsOf((await readMembers(this, flags)).answers);
   if (flags.output === 'json') printJson(this, { alarms });
   else printProse(this, alarms.length === 0 ? 'etcd has no alarm.' : alarms.map(alarmText).join('\n\n'));
@@ -66,6 +69,7 @@ async function readMembers(context: IchorContext, flags: EtcdFlags): Promise<Nod
     readMemberReport(name, session, { signal: context.signal }),
   );
   if (read.answers.length > 0) return read;
+
   throw new IchorError(
     'unreachable',
     `no member of etcd answers: ${read.silent.map(({ node, why }) => `${node}: ${why}`).join('; ')}`,
@@ -102,11 +106,13 @@ function adviceFor(members: readonly MemberReport[]): readonly string[] {
     return [
       `The etcd data on ${full} is near the quota, at which all writes stop. Delete objects, or raise \`quota-backend-bytes\` in \`cluster.etcd.extraArgs\`.`,
     ];
+
   const sparse = named(
     ({ sizeBytes, usedBytes, quotaBytes }) =>
       sizeBytes > NEAR_QUOTA * quotaBytes ||
       (sizeBytes > 2 * usedBytes && sizeBytes - usedBytes > MIN_DEFRAG_GAIN_BYTES),
   );
+
   return sparse === ''
     ? []
     : [`The etcd database file on ${sparse} is much larger than its data. \`ichor etcd defrag\` shrinks it.`];

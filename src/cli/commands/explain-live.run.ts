@@ -24,6 +24,7 @@ export async function explainLive(context: IchorContext, flags: ExplainFlags, na
           ? 'The cluster file lists no features or hardware.'
           : `The cluster file has ${[...new Set(known)].join(', ')}.`,
     });
+
   const environment = openEnvironment(context, flags);
   const bundle = await openBundle(context, cluster);
   const lifecycle = await openLifecycle(context, {
@@ -32,10 +33,12 @@ export async function explainLive(context: IchorContext, flags: ExplainFlags, na
     environment,
     command: 'ichor explain',
   });
+
   try {
     const { plan, conditions } = await lifecycle.status(context.signal);
     const own = conditions.filter((condition) => [`feature-${name}`, `hardware-${name}`].includes(condition.name));
     const steps = plan.steps.filter(({ args }) => args['addon'] === name);
+
     if (flags.output === 'json') printJson(context, { term: name, conditions: own, steps });
     else {
       const colours = stdoutColours(context);
@@ -45,6 +48,7 @@ export async function explainLive(context: IchorContext, flags: ExplainFlags, na
       }
       for (const { reason } of steps) print(context, `  Pending for \`ichor apply\`: ${reason.fact}`);
     }
+
     if (own.some(({ state }) => state === 'failed')) throw new Exit(3);
   } finally {
     await lifecycle.close();

@@ -27,6 +27,7 @@ const DEFAULT_TALOS = 'v1.13.9';
 export async function runExplain(this: IchorContext, flags: ExplainFlags, term: string, path?: string): Promise<void> {
   if (flags.live) return explainLive(this, flags, term);
   if (path !== undefined) return explainValue(this, flags, { name: term, path });
+
   const hasFile = flags.file !== undefined || existsSync(resolve(this.cwd, defaultFile(this.cwd)));
   const cluster = hasFile ? (await loadFile(this, flags.file)).cluster : undefined;
   const answers = await explainTerm(term, {
@@ -44,7 +45,9 @@ export async function runExplain(this: IchorContext, flags: ExplainFlags, term: 
         : '`ichor explain LIST` lists what is known: keys, rules, consents, features, hardware, extensions, arguments or documents.',
     });
   }
+
   if (flags.output === 'json') return printJson(this, { term, answers });
+
   const colours = stdoutColours(this);
   printProse(
     this,
@@ -69,6 +72,7 @@ async function explainValue(
   const cluster = await requireCluster(context, flags.file);
   const [node] = selectNodes(cluster, [name]);
   if (node === undefined) return;
+
   const bundle = await generateBundle({
     talos: node.talos,
     now: wallClock.date(),
@@ -89,6 +93,7 @@ async function explainValue(
     printJson(context, { node: name, document: explained.document, path: explained.path, field: facts, trace });
     return;
   }
+
   printProse(context, renderTrace(explained, { trace, facts, colours: stdoutColours(context) }));
 }
 
@@ -105,6 +110,7 @@ function renderTrace({ document, path }: PathExplanation, { trace, facts, colour
   lines.push(`  set by: ${last?.text ?? 'nobody'}`);
   for (const { text, value } of trace.slice(0, -1).toReversed())
     lines.push(`  before that: ${truncateValue(value) ?? '(removed)'}, by ${text}`);
+
   if (facts !== undefined) {
     const values = facts.values.length === 0 ? '' : `: ${facts.values.join(', ')}`;
     lines.push(
@@ -112,6 +118,7 @@ function renderTrace({ document, path }: PathExplanation, { trace, facts, colour
     );
     if (facts.keys.length > 0) lines.push(`  keys: ${facts.keys.join(', ')}`);
   }
+
   return lines.join('\n');
 }
 

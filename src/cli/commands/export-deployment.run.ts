@@ -29,10 +29,12 @@ export function runExportDeployment(this: IchorContext, flags: ExportDeploymentF
     throw new IchorError('invalid-input', '--image is missing', {
       hint: 'Ichor publishes no image. Build the Containerfile of its repository, push it, and pass it with --image.',
     });
+
   if (given.includes('listen'))
     throw new IchorError('invalid-input', 'the manifests set --listen, and their probes and Service depend on it', {
       hint: 'Remove --listen.',
     });
+
   const deploymentOptions = {
     image,
     namespace,
@@ -44,6 +46,7 @@ export function runExportDeployment(this: IchorContext, flags: ExportDeploymentF
     hasTls: given.includes('tls-cert'),
   };
   const documents = deploymentObjects(deploymentOptions).map(kubernetesYaml);
+
   return print(this, [headerComment(deploymentOptions), ...documents].join('---\n').trimEnd());
 }
 
@@ -53,8 +56,10 @@ function buildSystemdUnit(context: IchorContext, flags: ExportDeploymentFlags, w
     throw new IchorError('invalid-input', `--${other} applies only to Kubernetes`, {
       hint: 'Omit this flag with --for systemd.',
     });
+
   const kept = ['PATH', 'XDG_STATE_HOME', 'XDG_CACHE_HOME', 'XDG_CONFIG_HOME'];
   const ofStore = ['ICHOR_STORE', 'ICHOR_STORE_KUBECONFIG', 'ICHOR_STORE_CONTEXT'];
+
   return renderWatchUnit({
     command: [...ownCommand(), 'watch', ...words],
     folder: context.cwd,
@@ -72,10 +77,12 @@ function validateWatchFlags(words: readonly string[]): readonly string[] {
     throw new IchorError('invalid-input', 'an argument of `ichor watch` has credentials in its URL', {
       hint: 'Other users can read a command line. Set the credentials in ICHOR_GIT_USERNAME and ICHOR_GIT_PASSWORD.',
     });
+
   const names = words.flatMap((word) => /^--([^=]+)/.exec(word)?.[1] ?? []);
   const camel = (name: string): string => name.replaceAll(/-(.)/g, (_, letter: string) => letter.toUpperCase());
   const unknown = names.find((name) => !watchCommand.usesFlag(camel(name), 'allow-kebab-for-camel'));
   if (unknown === undefined) return names;
+
   throw new IchorError('invalid-input', `\`ichor watch\` has no flag --${unknown}`, {
     hint: '`ichor watch --help` lists the valid flags.',
   });

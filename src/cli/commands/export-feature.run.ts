@@ -16,11 +16,13 @@ import type { ExportFeatureFlags } from './export.ts';
 export async function runExportFeature(this: IchorContext, flags: ExportFeatureFlags, name: string): Promise<void> {
   const cluster = await requireCluster(this, flags.file);
   const files = requireFeatureFiles(cluster, name).map((file) => ({ ...file, text: renderFeatureFile(name, file) }));
+
   if (flags.to !== undefined) {
     const folder = resolve(this.cwd, flags.to);
     for (const file of files) refuseOverwritingUserFile(join(folder, file.name), join(flags.to, file.name));
     for (const file of files) await writeServedFile(join(folder, file.name), file.text);
   }
+
   if (flags.output === 'json')
     return printJson(this, { feature: name, files: files.map(({ name: path, use, text }) => ({ path, use, text })) });
   if (flags.to === undefined)
@@ -31,6 +33,7 @@ export async function runExportFeature(this: IchorContext, flags: ExportFeatureF
         .join('---\n')
         .trimEnd(),
     );
+
   const width = Math.max(...files.map((file) => file.name.length));
   print(
     this,
@@ -41,6 +44,7 @@ export async function runExportFeature(this: IchorContext, flags: ExportFeatureF
 function requireFeatureFiles(cluster: Cluster, name: string): readonly FeatureFile[] {
   const files = featureFiles(cluster, name);
   if (files.length > 0) return files;
+
   const names = cluster.features.map((feature) => feature.name);
   if (!names.includes(name)) {
     const guess = nearest(name, names);
@@ -48,6 +52,7 @@ function requireFeatureFiles(cluster: Cluster, name: string): readonly FeatureFi
       hint: guess === undefined ? `It has ${names.join(', ') || 'none'}.` : `Did you mean ${guess}?`,
     });
   }
+
   const others = names.filter((other) => featureFiles(cluster, other).length > 0);
   throw new IchorError('invalid-input', `feature ${name} has no files to write`, {
     hint: `\`ichor explain ${name}\` says what it needs${others.length === 0 ? '' : `; files can be exported for ${others.join(', ')}`}.`,

@@ -16,6 +16,7 @@ export async function runExportGitOps(this: IchorContext, flags: ExportGitOpsFla
     throw new IchorError('invalid-input', `${cluster.file} specifies no GitOps tool`, {
       hint: 'Set `gitops: {argocd: {repo: …}}` or `gitops: {flux: {repo: …}}` in the cluster file.',
     });
+
   if (recipe.onlySyncs === true)
     throw new IchorError(
       'invalid-input',
@@ -24,6 +25,7 @@ export async function runExportGitOps(this: IchorContext, flags: ExportGitOpsFla
         hint: 'Declare that release in Git, with the same name and namespace.',
       },
     );
+
   const folder = resolve(this.cwd, flags.to);
   const files = addonFiles(recipe, (place) =>
     place.includes('://') ? place : relative(folder, resolve(this.cwd, place)),
@@ -31,6 +33,7 @@ export async function runExportGitOps(this: IchorContext, flags: ExportGitOpsFla
   for (const { name, text } of files) await writeServedFile(join(folder, name), text);
   if (flags.output === 'json')
     return printJson(this, { tool: recipe.product, files: files.map(({ name: path, use }) => ({ path, use })) });
+
   const width = Math.max(...files.map(({ name }) => name.length));
   const lines = files.map(({ name, use }) => `  ${name.padEnd(width)}  ${use}`);
   print(this, [`Wrote to ${flags.to}:`, ...lines].join('\n'));

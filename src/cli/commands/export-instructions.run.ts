@@ -30,6 +30,7 @@ export async function runExportInstructions(this: IchorContext, flags: ExportIns
   const whole = withFrontMatter(text, flags.for, request);
   const to = namedFileOf(flags.to);
   if (to === undefined) return print(this, whole);
+
   const path = resolve(this.cwd, to);
   await mkdir(dirname(path), { recursive: true });
   await replaceFile(path, existsSync(path) ? updatedFileText(path, flags, text) : whole);
@@ -41,6 +42,7 @@ function updatedFileText(path: string, { to = '', append }: ExportInstructionsFl
   const after = replaceInstructions(before, text);
   if (after !== undefined) return after;
   if (append) return `${before.trimEnd()}\n\n${text}`;
+
   throw new IchorError('refused', `${to} already exists, and this command did not write it`, {
     hint: 'Add --append to put the instructions at its end, or choose another file.',
   });

@@ -28,6 +28,7 @@ import { counted } from '../../base/plural.ts';
 export async function runExportNetboot(this: IchorContext, flags: ExportNetbootFlags): Promise<void> {
   const cluster = await requireClusterAndWarn(this, flags.file);
   const selected = selectNodes(cluster, flags.node);
+
   // Only matchbox can match by serial number. Firmware formats serials too inconsistently for iPXE file names.
   const hasSerial = ({ serial }: NodeSpec['identity']): boolean => flags.for === 'matchbox' && serial !== undefined;
   const nodes = selected.filter(
@@ -38,6 +39,7 @@ export async function runExportNetboot(this: IchorContext, flags: ExportNetbootF
     throw new IchorError('invalid-input', `no node of ${cluster.file} can be identified at boot`, {
       hint: 'Give each node its `mac`: `ichor discover` lists the MACs of machines in maintenance mode.',
     });
+
   const server = resolveServerUrl(flags, nodes);
   const folder = resolve(this.cwd, flags.to);
   const planOf = createImagePlanner(cluster);
@@ -45,6 +47,7 @@ export async function runExportNetboot(this: IchorContext, flags: ExportNetbootF
   const targets: BootTarget[] = [];
   const fetchImage = openImageFetcher(this, realEnvironment(this), flags.confirm);
   const fetchTarget = createTargetFetcher(cluster, { fetchImage, config });
+
   for (const node of nodes) {
     const image = node.image.secureboot && node.meta !== undefined ? firstBootImageOf(cluster, node) : planOf(node);
     if (config.length > 0 && image.secureboot)
@@ -52,10 +55,12 @@ export async function runExportNetboot(this: IchorContext, flags: ExportNetbootF
         this,
         `warning: ${node.name} boots with Secure Boot, which ignores external kernel arguments: add the arguments from \`ichor serve config\` to its image.kernelArgs`,
       );
+
     targets.push(
       flags.download ? await copyBootFiles(folder, await fetchTarget(node)) : bootTarget(node, image, { config }),
     );
   }
+
   const request: NetbootRequest = {
     cluster: cluster.name,
     targets,
@@ -77,6 +82,7 @@ export async function runExportNetboot(this: IchorContext, flags: ExportNetbootF
       nodes: targets.map(({ node, macs, image }) => ({ node, macs, profile: image.id, args: image.args })),
       left,
     });
+
   print(
     this,
     `Wrote ${written.length} files for ${counted(targets.length, 'node')} to ${flags.to}; README.md there explains where each file goes.`,
@@ -102,14 +108,17 @@ async function warn(
         context,
         `warning: ${join(flags.to, old)} already exists and selects the same machine as ${exported} (${by}): matchbox may use the old group, so remove that file.`,
       );
+
   for (const name of left)
     say(
       context,
       `warning: ${name} has neither mac nor uuid${flags.for === 'matchbox' ? ' nor serial' : ''}: nothing is served to it`,
     );
+
   for (const { kind, path, why } of new PublicFolder(folder).withheld())
     if (kind === 'keys')
       say(context, `warning: ${join(flags.to, path)} ${why}: anyone who can reach the server can download it`);
+
   if (server.startsWith('https:'))
     say(context, `warning: ${server}: iPXE does not support HTTPS on BIOS, or in builds from before 2026`);
 }
@@ -136,9 +145,11 @@ async function copyBootFiles(folder: string, { target, files }: TargetWithFiles)
 /** The HTTP server's URL, which must be the same for all exported nodes. */
 function resolveServerUrl(flags: ExportNetbootFlags, nodes: readonly NodeSpec[]): string {
   if (flags.server !== undefined) return checkedServer(flags.server, '--server');
+
   const named = [...new Set(nodes.flatMap(({ boot }) => boot.server ?? []))];
   const [only, ...others] = named;
   if (only !== undefined && others.length === 0) return checkedServer(only, 'boot.server');
+
   throw new IchorError(
     'invalid-input',
     only === undefined
@@ -166,6 +177,7 @@ function checkedServer(text: string, source: string): string {
 function resolveTftpAddress(given: string | undefined, server: string): string {
   const address = given ?? new URL(server).hostname;
   if (isIPv4(address)) return address;
+
   throw new IchorError(
     'invalid-input',
     given === undefined

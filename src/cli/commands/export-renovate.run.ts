@@ -25,11 +25,13 @@ export async function runExportRenovate(this: IchorContext, flags: FileFlags): P
       ? []
       : `  ${where.file}:${where.line}  ${comment}`;
   });
+
   if (missing.length > 0)
     say(
       this,
       ['Renovate needs a comment above each of these lines, and only one version on a line:', ...missing].join('\n'),
     );
+
   const unset = unsetVersions(cluster).map(({ path, comment }) => `  ${path.join('.')}  ${comment}`);
   const advice =
     'Renovate cannot update a version that the file leaves out. Unless your GitOps repository sets it, add each with its comment; `ichor outdated` shows what runs:';

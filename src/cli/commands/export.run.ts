@@ -35,6 +35,7 @@ export async function runExport(this: IchorContext, flags: ExportFlags): Promise
       files: rendered.map(({ node }) => `${node}.yaml`),
       secrets: cluster.secrets,
     });
+
   print(
     this,
     `Wrote ${counted(rendered.length, 'config')} and README.md to ${flags.to}. ${plural(rendered.length, 'It holds', 'They hold')} the secrets of ${cluster.name}: do not commit ${plural(rendered.length, 'it', 'them')}.`,
@@ -49,6 +50,7 @@ async function loadDespiteErrors(context: IchorContext, file: string | undefined
   );
   if (shown.length > 0) say(context, renderFindings(shown, stderrColours(context)));
   if (cluster !== undefined) return cluster;
+
   say(context, `${file ?? defaultFile(context.cwd)}: ${countFindings(findings)}`);
   throw new Exit(1);
 }

@@ -51,6 +51,7 @@ async function runImport(importer: string, files: Files, output = 'json') {
     HOME: folder.path('me'),
   });
   expect(run.code, run.stdout + run.stderr).toBe(0);
+
   return { ...run, folder };
 }
 
@@ -64,6 +65,7 @@ async function imported(importer: string, files: Files) {
   const { spec, notes, chainFindings = [] }: Output = JSON.parse((await runImport(importer, files)).stdout);
   const { bootstrap, gitops } = parse(spec);
   const lost = notes.filter(({ kind, place }) => kind === 'lost' && place === 'bootstrap');
+
   return {
     bootstrap,
     gitops,

@@ -54,18 +54,22 @@ export async function runImportCluster(this: IchorContext, given: ImportClusterF
     ...placed,
     notes: [...(input.notes ?? []), ...(placed?.notes ?? [])],
   });
+
   if (report.findings.length === 0)
     say(
       this,
       `\nNext: \`ichor plan${to === defaultFile(this.cwd) ? '' : ` -f ${shellWord(to)}`}\` should have nothing to do.`,
     );
+
   endImport(report);
 }
 
 function proxmoxApiOf({ proxmox: url, proxmoxFingerprint: fingerprint }: ImportClusterFlags): ProxmoxApi | undefined {
   if (url === undefined && fingerprint === undefined) return undefined;
+
   const { data, error } = proxmoxSchema.safeParse({ url: url ?? '', fingerprint, token: { env: 'PROXMOX_TOKEN' } });
   if (data !== undefined) return apiOf(data, '');
+
   const [issue] = error.issues;
   throw new IchorError(
     'invalid-input',

@@ -52,6 +52,7 @@ export async function writeImport(
   const paths = { bundle, variables: secretsTo === undefined ? undefined : variablesFile(bundle) };
   const made = await importConfigs({ ...input, paths }, importTools(context, flags, home));
   const missing = 'missing' in made.bundle ? made.bundle.missing : undefined;
+
   if (secretsTo !== undefined) {
     if ('missing' in made.bundle)
       throw new IchorError('invalid-input', `no secrets bundle can be extracted from these configs: ${missing}`);
@@ -60,6 +61,7 @@ export async function writeImport(
     const age = flags.ownKey === true ? [await ownRecipient(context), ...(flags.age ?? [])] : flags.age;
     await writeSecretFiles(context, { file: secretsTo, age }, { bundle: made.bundle, variables });
   }
+
   const report = { ...made, notes: [...made.notes, ...(secretsTo === undefined ? [bundleNote(missing)] : [])] };
   await reportImport(context, flags, report);
   return report;
@@ -78,11 +80,13 @@ export async function refuseUnwritable(
       hint: 'Add --secrets-to secrets.sops.yaml.',
     });
   }
+
   const secretFiles = [secretsTo, variablesFile(secretsTo)].map((file) => resolve(context.cwd, file));
   if (to !== undefined && secretFiles.includes(resolve(context.cwd, to)))
     throw new IchorError('refused', `${to} cannot hold both the cluster file and secrets`, {
       hint: 'Choose another path for the new cluster file with --to.',
     });
+
   // The own key needs no rule, and is created only when there is something to encrypt.
   await refuseUnprotected(context, { file: secretsTo, age: ownKey ? [] : age });
 }

@@ -40,11 +40,13 @@ it.each(TEXTS)('%s', async (files, commands) => {
     ? readdirSync(files).flatMap((name) => (/(?<!\.test)\.ts$/.test(name) ? [join(dirname(`${files}x`), name)] : []))
     : [files];
   const missing: string[] = [];
+
   for (const path of paths) {
     const text = readFileSync(path, 'utf8').replaceAll(/^\s*(?:\/\/|\/?\*).*$/gm, '');
     for (const [, quoted = ''] of text.matchAll(QUOTED)) {
       const [program, ...words] = quoted.split(' ');
       if (program !== 'ichor' || flagsIn(quoted).length === 0) continue;
+
       const command = words
         .slice(
           0,
@@ -54,6 +56,7 @@ it.each(TEXTS)('%s', async (files, commands) => {
       const known = await flagsOf(command);
       missing.push(...flagsIn(quoted).flatMap((flag) => (known.has(flag) ? [] : [`${path}: ${command} ${flag}`])));
     }
+
     for (const flag of flagsIn(text.replaceAll(QUOTED, '')))
       for (const command of commands)
         if (!(await flagsOf(command)).has(flag)) missing.push(`${path}: ${command} ${flag}`);

@@ -17,6 +17,7 @@ test.each(
 )('import %s keeps the token issuer %s on Talos 1.14', async (tool, url) => {
   const folder = new CommandFolder();
   onTestFinished(() => folder.remove());
+
   if (tool === 'talhelper')
     writeFileSync(
       folder.path('old.yaml'),

@@ -60,10 +60,12 @@ export async function runImportLive(
     if (active === undefined) throw new IchorError('failed', `${node} runs no config`);
     return { node, config: redactedConfig(active.text), talos: await readTalosVersion(session, options) };
   });
+
   // `askNode` has already validated the file.
   const { cluster } = await loadFile(this, flags.file);
   if (cluster === undefined)
     throw new IchorError('invalid-input', 'the cluster file changed while the node was being read');
+
   // Fails if a variable is unavailable, since its value could then end up in the file.
   if (cluster.variables !== undefined && !isSimulated) await openFeatures(this, cluster, { fetchesEphemeral: false });
   await learnFormerSecrets(this, { cluster, environment });
@@ -87,8 +89,10 @@ export async function runImportLive(
         : `${node} has no setting that is missing from ${cluster.file}.`,
     );
     if (flags.output === 'json') printJson(this, { node, file: cluster.file, settings: [] });
+
     return;
   }
+
   const file = cluster.originOf(['nodes', node])?.where?.file ?? cluster.file;
   const before = readTextFile(resolve(this.cwd, file), file);
   const after = patchesFor(running.config, taken.map(placeOf)).reduce(
@@ -114,6 +118,7 @@ async function differencesOf({ cluster, bundle, running }: ComparisonInput): Pro
   const wanted = wantedConfigs(renderAll(cluster, secrets, nodes), { cluster, secrets, ephemeral: [] });
   const own = wanted.get(running.node);
   const differences = own === undefined ? [] : await redactedDifferences(running.config, own, running.talos);
+
   // Include an inline manifest that exists only on the node, even if the difference has no effect: the cluster file lacks it.
   const counts = (one: ConfigDifference): boolean =>
     one.isInert !== true || (isInlineManifestChange(one) && one.change === 'removed');
@@ -195,6 +200,7 @@ async function refuseIneffectivePatches(
   const open = taken.filter(({ place }) => left.some((difference) => difference.place === place));
   const [error] = findings.filter(({ severity }) => severity === 'error');
   if (cluster !== undefined && !hasErrors(findings) && open.length === 0) return;
+
   throw new IchorError(
     'refused',
     `${taken.map(nameOf).join(', ')} cannot be written as a patch: ${error?.message ?? `${open.map(nameOf).join(', ')} would still differ`}`,

@@ -28,6 +28,7 @@ export async function runImportMatchbox(this: IchorContext, flags: ImportConfigs
     throw new IchorError('not-found', `${path} is not a matchbox data folder: it has no groups/`, {
       hint: suggestImporter(this.cwd, path) ?? 'Specify the folder that matchbox uses as -data-path.',
     });
+
   const files = ['groups', 'profiles'].flatMap((name) => jsonFiles(folder, name));
   refuseExisting(this, flags, files);
   const read = readMatchbox(files);
@@ -37,6 +38,7 @@ export async function runImportMatchbox(this: IchorContext, flags: ImportConfigs
     const notCompared = `the profiles point to no control plane config. ${FROM_NODES}`;
     return reportDraft(this, flags, { ...draftMachines(read), secrets: read.secrets, notCompared });
   }
+
   const served = read.machines.filter((machine) => found.get(machine) !== undefined);
   const others = read.machines
     .filter((machine) => !served.includes(machine))

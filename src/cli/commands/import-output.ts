@@ -86,17 +86,20 @@ export async function reportImport(context: IchorContext, flags: ImportFlags, ma
   refuseExisting(context, flags);
   const report = redactReport(context, made);
   const to = namedFileOf(flags.to);
+
   for (const [path, content] of made.files ?? []) {
     const target = resolve(clusterFileFolder(context, flags), path);
     await mkdir(dirname(target), { recursive: true });
     await replacePrivateFile(target, content);
     say(context, `Wrote ${path} beside the cluster file.`);
   }
+
   if (to !== undefined) {
     await mkdir(clusterFileFolder(context, flags), { recursive: true });
     await replacePrivateFile(resolve(context.cwd, to), report.text);
     await createSchema(context, to);
   }
+
   const { text, notes, differences, findings, chainFindings, notCompared } = report;
   if (flags.output === 'json') {
     const file = to === undefined ? { spec: text } : { file: to };
@@ -128,6 +131,7 @@ function redactReport({ redactor }: IchorContext, report: ImportReport): ImportR
 export function refuseSecrets(notes: readonly ImportNote[], flags: ImportFlags): void {
   const secrets = notes.filter(({ kind }) => kind === 'secret');
   if (secrets.length === 0 || flags.reveal) return;
+
   const list = [...new Set(secrets.map(({ place }) => place))]
     .map((place) => {
       const values = new Set(secrets.filter((note) => note.place === place).map(({ what }) => what));
@@ -149,29 +153,35 @@ const TITLES = {
 function summary(report: ImportReport, file: string | undefined): string {
   const { notes, differences, findings, chainFindings = [], notCompared } = report;
   const lines = [file === undefined ? 'Imported.' : `Wrote ${file}.`];
+
   for (const kind of ['lost', 'changed', 'secret', 'check'] as const) {
     const some = notes.filter((note) => note.kind === kind && !isMovedComment(note));
     if (some.length > 0) lines.push('', `${TITLES[kind]}:`, ...noteLines(some));
   }
+
   lines.push(...encryptedLines(notes));
   if (notCompared !== undefined) lines.push('', `Not compared with the old configs: ${notCompared}`);
   const changed = differences.filter(({ isSameMeaning }) => !isSameMeaning);
   if (changed.length > 0) lines.push('', 'Differs in the machine configs:', ...groupDifferenceLines(changed));
   const equivalent = new Set(differences.flatMap(({ isSameMeaning, reason }) => (isSameMeaning ? reason : []))).size;
+
   if (equivalent > 0)
     lines.push(
       '',
       `${changed.length > 0 ? 'Otherwise the' : 'The'} machine configs mean the same as before. \`--output json\` lists ${counted(equivalent, 'difference')} of form.`,
     );
+
   if (differences.length === 0 && notCompared === undefined)
     lines.push('', 'The machine configs are the same as before.');
   if (notes.some(isMovedComment)) lines.push('', MOVED_COMMENTS_TEXT);
+
   if (chainFindings.length > 0)
     lines.push(
       '',
       'To fix before you build or rebuild the cluster:',
       ...chainFindings.map(({ message, rule, hint }) => `  ${message} [${rule}]${hint ? `\n    ${hint}` : ''}`),
     );
+
   const errors = findings.filter(({ severity }) => severity === 'error');
   if (errors.length > 0)
     lines.push(
@@ -179,6 +189,7 @@ function summary(report: ImportReport, file: string | undefined): string {
       'Errors to fix first. Those in the cluster file are marked `# Fix: …`; `ichor check` lists them all:',
       ...new Set(errors.map(errorLine)),
     );
+
   return lines.join('\n');
 }
 
@@ -210,6 +221,7 @@ function noteLines(notes: readonly ImportNote[]): readonly string[] {
     const subjects = byReason.get(reason) ?? new Map<string, Set<string>>();
     byReason.set(reason, subjects.set(what, (subjects.get(what) ?? new Set<string>()).add(place)));
   }
+
   return [...byReason].map(([reason, subjects]) => {
     const named = [...subjects].map(([what, places]) => `${[...places].join(', ')}: ${what}`);
     return `  ${named.join('; ')}: ${reason}`;

@@ -98,6 +98,7 @@ async function encryptVariables(
 ): Promise<string> {
   const { file } = target;
   if (existsSync(resolve(context.cwd, file))) throw alreadyExistsError(file);
+
   const rule = await ruleFor(context, target);
   const values = stringify(Object.fromEntries(variables.map(({ name, value }) => [name, value])));
   const text = await encryptSops(values, rule, {
@@ -106,6 +107,7 @@ async function encryptVariables(
     random: context.random,
     identities: identitiesOf(context, undefined),
   });
+
   return requireSealed(text, file, { isSecret: () => true });
 }
 

@@ -21,6 +21,7 @@ async function imported(node: string, talos = 'v1.13.9') {
 nodes: [{ hostname: a, ipAddress: 10.0.4.11, controlPlane: true, ${node} }]\n`,
   );
   const { stderr } = await folder.run('import talhelper --offline --to cluster.yaml'.split(' '));
+
   return { folder, stderr, text: readFileSync(folder.path('cluster.yaml'), 'utf8') };
 }
 

@@ -79,6 +79,7 @@ export async function runImportTalhelper(
     variables: imported.variables,
   });
   if (cluster === undefined && project.unfilled !== undefined) throw project.unfilled;
+
   const old = findings.find(({ rule }) => rule === 'talos-too-old');
   const compared =
     old === undefined
@@ -123,8 +124,10 @@ async function checkedWithChain({ text, spec }: TalhelperImport, tools: ImportTo
   const plain = await checkedFile(text, tools);
   const { cluster } = plain;
   if (cluster === undefined) return { ...plain, chainNotes: [] };
+
   const [plane] = controlPlanes(cluster);
   const kubernetes = plane && configOf(cluster, plane)?.kubernetes;
+
   return writeWithChain({ ...tools, name: cluster.name, kubernetes }, async ({ gitops, bootstrap, notes }) => {
     if (bootstrap === undefined) return { ...plain, chainNotes: notes };
     const whole = specText({ ...spec, values: { ...spec.values, gitops, bootstrap } });
@@ -145,8 +148,10 @@ async function openProject(
   const read = async (name: string, mayBeLocked = false): Promise<ProjectFile | undefined> => {
     const text = await readOptionalFile(resolve(folder, name));
     if (text === undefined) return undefined;
+
     texts.set(relative(folder, resolve(folder, name)), text);
     if (!isSopsText(text)) return { text, isSecret: false };
+
     try {
       return { text: await decryptSops(text, name, await sources.identities()), isSecret: true, encrypted: text };
     } catch (reason) {
@@ -165,6 +170,7 @@ async function openProject(
     ...(envFiles !== undefined && { envFiles }),
     ...(secretFiles !== undefined && { secretFiles: secretFiles.map((name) => pathFrom(folder, name)) }),
   });
+
   return { project, sources: [...texts].map(([name, text]) => ({ file: name, text })) };
 }
 
@@ -180,8 +186,10 @@ function explainMissingValues<Result>({ unfilled }: Project, step: () => Result)
 function findTalconfig(context: IchorContext, path: string): string {
   const full = resolve(context.cwd, path);
   if (existsSync(full) && !statSync(full).isDirectory()) return full;
+
   const found = ['talconfig.yaml', 'talconfig.yml'].map((name) => join(full, name)).find((name) => existsSync(name));
   if (found !== undefined) return found;
+
   throw new IchorError('not-found', `there is no talconfig.yaml in ${path}`, {
     hint: suggestImporter(context.cwd, path) ?? 'Pass the path of talconfig.yaml, or of its folder.',
   });
@@ -225,6 +233,7 @@ async function bundleOf(context: IchorContext, { project, folder }: OpenedProjec
       if (!(reason instanceof IchorError)) throw reason;
     }
   }
+
   return generateBundle({
     talos: 'v1.13.0',
     random: context.random,
@@ -246,6 +255,7 @@ function differencesOf(cluster: Cluster, { project, imported, bundle }: Comparis
     resolvedVariables(imported.variables),
   ];
   const rendered = renderAll(cluster, { bundle, features });
+
   return imported.nodes.flatMap(({ name, source }) =>
     configDifferences(
       name,

@@ -34,6 +34,7 @@ test.each([
     expect(code).toBe(4);
     expect(stderr).not.toContain('--force');
   }
+
   expect(readFileSync(folder.path(file), 'utf8')).toBe(before);
 });
 

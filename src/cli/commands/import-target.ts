@@ -16,11 +16,13 @@ const CONFIG = /^(apiVersion|machine|cluster|creation_rules|releases|- op):/m;
 export function refuseExisting({ cwd }: IchorContext, flags: ImportFlags, inputs: readonly ConfigFile[] = []): void {
   const file = namedFileOf(flags.to);
   if (file === undefined || !existsSync(resolve(cwd, file))) return;
+
   const what = protectedContent(cwd, file, inputs);
   if (what !== undefined)
     throw new IchorError('refused', `${file} is ${what}, which an import never overwrites`, {
       hint: 'Choose another path for the new cluster file with --to.',
     });
+
   if (!flags.force)
     throw new IchorError('refused', `${file} already exists`, {
       hint: 'Choose another path with --to, or overwrite with --force.',
@@ -30,11 +32,14 @@ export function refuseExisting({ cwd }: IchorContext, flags: ImportFlags, inputs
 function protectedContent(cwd: string, file: string, inputs: readonly ConfigFile[]): string | undefined {
   const found = recogniseFile(cwd, file);
   if (found !== undefined) return found.kind === 'cluster' ? undefined : found.what;
+
   const path = resolve(cwd, file);
   if (!statSync(path).isFile()) return undefined;
+
   const text = readTextFile(path, file).trim();
   // The content identifies an input under any path or link.
   if (text !== '' && inputs.some((input) => input.text.trim() === text)) return 'one of the imported files';
   if (CREDENTIAL.test(text)) return 'a file with keys or secrets';
+
   return CONFIG.test(text) ? 'a config or patch' : undefined;
 }

@@ -14,6 +14,7 @@ export async function runImportTopf(this: IchorContext, flags: ImportTopfFlags, 
   const file = topfFileOf(this.cwd, path);
   const home = clusterFileFolder(this, flags, dirname(file));
   const target = { file: relative(this.cwd, resolve(home, VARIABLES_FILE)), age: flags.age };
+
   // Write no variables file if the cluster file is only printed.
   const variables =
     namedFileOf(flags.to) !== undefined && (await canEncrypt(this, target)) ? VARIABLES_FILE : undefined;

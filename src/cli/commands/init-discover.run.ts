@@ -46,6 +46,7 @@ import type { Survey } from '../../observe/discovery/survey.ts';
 export async function initFromMachines(context: IchorContext, flags: InitFlags, file: string): Promise<void> {
   const secrets = join(dirname(file), NEW_SECRETS_FILE);
   const subnet = requireSubnet(context, flags);
+
   if (!flags.print) {
     refuseExisting(context, { file, secrets });
     await checkSopsRule(context, resolve(context.cwd, secrets), flags);
@@ -70,6 +71,7 @@ export async function initFromMachines(context: IchorContext, flags: InitFlags, 
 
   await writeSecrets(context, resolve(context.cwd, secrets), { ...flags, talos: proposal.talos });
   await writeNewFile(context, file, repository?.text ?? content);
+
   if (repository !== undefined) {
     await writeRepository(context, repository);
     warnOfToken(context, flags, file, repository);
@@ -156,10 +158,12 @@ function requireSubnet(context: IchorContext, { subnet, yes, machines, workers }
       '--yes needs --machines N',
       "The expected number of machines lets Ichor detect a missing machine, or one that isn't yours.",
     );
+
   if (!yes && context.prompts === undefined && !canAsk(context))
     throw new IchorError('refused', 'the proposed settings cannot be confirmed without a terminal', {
       hint: 'Add --yes --machines N to accept the proposals.',
     });
+
   return subnet;
 }
 
@@ -186,6 +190,7 @@ function requireCount({ machines, skipped }: Pick<FoundMachines, 'machines' | 's
         startOverHint(skipped),
       ].join('\n'),
     });
+
   if (expected !== undefined && found !== expected)
     throw new IchorError('refused', `--machines is ${expected}, but the scan of ${subnet} found ${found}`, {
       hint: [
@@ -211,6 +216,7 @@ async function acceptProposal(
     throw new IchorError('invalid-input', `--first-address ${firstAddress} cannot be used: ${problem}`, {
       hint: `Nothing was written. The nodes need consecutive free addresses in ${proposed.subnet}.`,
     });
+
   const proposal = firstAddress === undefined ? proposed : numberedFrom(firstAddress, proposed);
   const { nodes, vip } = proposal;
   await check(proposal);
@@ -218,16 +224,19 @@ async function acceptProposal(
     throw new IchorError('refused', `a host answers at ${vip}, so it cannot be the VIP`, {
       hint: 'Nothing was written. Set --vip to a free address.',
     });
+
   const doubt = await gatewayDoubt(proposal, isInUse);
   if (doubt !== undefined) say(context, `warning: ${doubt}`);
   if (vip === undefined && nodes[1]?.role === 'controlplane')
     say(context, `Without --vip, the Kubernetes endpoint points only to ${nodes[0]?.name}.`);
+
   return proposal;
 }
 
 function refuseDiskless({ nodes }: ClusterProposal): void {
   const machines = nodes.filter(lacksDisk).map(({ machine }) => machine);
   if (machines.length === 0) return;
+
   const isFlagEnough = machines.every((machine) => proposedDisk(machine, 'best-disk') !== undefined);
   const flagHint = isFlagEnough ? ' Or add --used-disks; `ichor apply` still asks before it erases known data.' : '';
   throw new IchorError('refused', noDiskMessage(machines), {
@@ -243,6 +252,7 @@ async function reviewUntilValid(
 ): Promise<ClusterProposal> {
   const prompts = context.prompts ?? terminalPrompts(context.signal);
   const proposal = await reviewCluster({ ...checks, prompts }, proposed);
+
   try {
     await checks.check(proposal);
     return proposal;
@@ -255,6 +265,7 @@ async function reviewUntilValid(
       ]))
     )
       throw reason;
+
     return reviewUntilValid(context, proposal, checks);
   }
 }

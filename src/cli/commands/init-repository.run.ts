@@ -28,6 +28,7 @@ export async function initWithRepository(context: IchorContext, flags: InitFlags
   const path = resolve(context.cwd, file);
   const isNew = !existsSync(path);
   if (!existsSync(dirname(path))) throw new IchorError('invalid-input', `the folder of ${file} does not exist`);
+
   if (!isNew) refuseClusterFlags(flags, file);
   const text = isNew ? renderTemplate(flags) : readTextFile(path, file);
   if (isNew) await refuseWrongValues(context, file, text);
@@ -36,6 +37,7 @@ export async function initWithRepository(context: IchorContext, flags: InitFlags
   const prompts = flags.yes ? undefined : (context.prompts ?? terminal);
   const source = await sourceFromFlags(context, flags, prompts);
   if (source === undefined) return;
+
   // A template is written without a look at the network.
   const newCluster = isNew && { newCluster: { prompts, isInUse: async () => false } };
   const drafted = await prepareRepository(context, flags, { file, text, source, ...newCluster });
@@ -44,6 +46,7 @@ export async function initWithRepository(context: IchorContext, flags: InitFlags
   await (isNew ? writeNewFile(context, file, drafted.text) : replaceFile(path, drafted.text));
   warnOfToken(context, flags, file, source);
   if (flags.output === 'json') return printJson(context, { file, repository: repositoryJson(context, drafted) });
+
   say(context, isNew ? `Wrote ${file}. Fill in its marked values.` : `Added \`gitops\` to ${file}.`);
   explainRepository(context, drafted);
   say(context, `Next: ichor apply${file === defaultFile(context.cwd) ? '' : ` -f ${shellWord(file)}`}`);

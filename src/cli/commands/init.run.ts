@@ -19,6 +19,7 @@ export async function runInit(
     const path = await replaceSchema(this, file);
     return output === 'json' ? printJson(this, { file: path }) : say(this, `Wrote ${path}.`);
   }
+
   if (flags.discover) return (await import('./init-discover.run.ts')).initFromMachines(this, flags, file);
   if (flags.machines !== undefined || (flags.age !== undefined && flags.repo === undefined))
     throw new IchorError('invalid-input', '--machines and --age need --discover');
@@ -26,16 +27,20 @@ export async function runInit(
     throw new IchorError('invalid-input', '--used-disks and --first-address need --discover');
   if (flags.public || (flags.repo ?? flags.tokenFile ?? flags.knownHosts ?? flags.loadBalancerRange) !== undefined)
     return (await import('./init-repository.run.ts')).initWithRepository(this, flags, file);
+
   const text = renderTemplate(flags);
   await refuseWrongValues(this, file, text);
   if (isPrinted) return output === 'json' ? printJson(this, { content: text }) : print(this, text);
+
   await writeNewFile(this, file, text);
   if (output === 'json') return printJson(this, { file });
+
   say(
     this,
     `Wrote ${file}. Fill in the marked values, then: ichor check, ichor rehearse ${shellWord(file)}, ichor secrets generate --own-key, ichor plan, ichor apply`,
   );
   const wayIn = wayInFrom(this.cwd, dirname(file));
+
   if (wayIn !== undefined)
     say(
       this,

@@ -25,6 +25,7 @@ test('a kubeconfig that has a different cluster with the same name is left uncha
   writeFileSync(folder.path('cluster.yaml'), `${SOUND}secrets: secrets.yaml\n`);
   await writeSecrets();
   expect(await folder.run(['kubeconfig', '--to', './config'])).toMatchObject({ code: 0 });
+
   const before = readFileSync(folder.path('config'), 'utf8');
   await writeSecrets();
 

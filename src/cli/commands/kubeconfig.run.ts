@@ -45,9 +45,11 @@ export async function runKubeconfig(this: IchorContext, flags: KubeconfigFlags):
     );
     return printConfig(this, flags, text);
   }
+
   const paths = kubeconfigPaths(this.env, flags.to).map((path) => resolve(this.cwd, path));
   const conflict = conflictHandling(this, flags, { api: 'Kubernetes', cluster });
   const activate = subject === undefined;
+
   // Merge the main context first, so that nothing is written if it is refused.
   reportMerged(this, flags, await mergeKubeconfigFiles(entry, { paths, activate, ...conflict }), activate);
   for (const other of others) await mergeKubeconfigFiles(other, { paths, activate: false, ...conflict });
@@ -65,6 +67,7 @@ export async function runTalosconfig(this: IchorContext, flags: TalosconfigFlags
     ...credentialOptions(flags, this),
   });
   if (printsToStdout(flags)) return printConfig(this, flags, renderTalosconfig(name, talosContext));
+
   const path = resolve(this.cwd, talosconfigPath(this.env, flags.to));
   const conflict = conflictHandling(this, flags, { api: 'Talos', cluster });
   reportMerged(this, flags, await mergeTalosconfigFile(talosContext, { path, name, activate, ...conflict }), activate);

@@ -9,6 +9,7 @@ export async function runLogs(this: IchorContext, flags: LogsFlags, node: string
   await askNode(this, flags, node, async ({ session }) => {
     const logs = await listLogs(session, node, this.signal);
     if (name === undefined) return printLogs(this, flags, logs);
+
     const request = {
       ...findLog(logs, name),
       follow: flags.follow,

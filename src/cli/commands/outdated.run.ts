@@ -79,6 +79,7 @@ async function observe(
     const { observation } = await lifecycle.plan({}, context.signal).finally(() => lifecycle.close());
     const silent = observation.nodes.filter(({ reached }) => reached.kind !== 'secure').map(({ node }) => node);
     if (silent.length > 0) return { observation, unread: `${silent.join(', ')} did not answer as part of the cluster` };
+
     return observation.kubernetes.kind === 'unread'
       ? { observation, unread: 'the Kubernetes API did not answer' }
       : { observation };

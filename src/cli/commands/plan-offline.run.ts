@@ -51,6 +51,7 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
     await requireClusterAndWarn(context, flags.file, '', () => loadAtRevision(context, flags.file, flags.until)),
   );
   const selected = selectNodes(cluster, flags.node);
+
   // Validate the configs first, so that a reviewer cannot approve a plan that `ichor apply` would refuse.
   exitOnErrors(context, cluster, await verifyCluster(context, cluster));
   const bundle = await sampleBundle(cluster.talos, context.random);
@@ -100,6 +101,7 @@ function validateOfflineFlags({ observation, since, out, prune }: PlanFlags): vo
     throw new IchorError('invalid-input', '--offline needs --observation FILE or --since REVISION, but not both', {
       hint: '`ichor status --out FILE` writes an observation.',
     });
+
   if (out !== undefined)
     throw new IchorError('invalid-input', 'an offline plan cannot be applied', {
       hint: 'Omit --offline to save a plan with --out.',
@@ -125,9 +127,11 @@ async function earlierRevision(
       `${cluster.file} cannot be read at ${since}: ${first?.message ?? 'it did not exist'}`,
     );
   }
+
   const before = withEffectiveNetwork(loaded.cluster);
   const configs = configsOf(context, before, bundle);
   const images = wantedImages(before);
+
   return {
     observation: asIfRunning(before, { images, configs, at: wallClock.now() }),
     taints: workerTaints(before),
@@ -155,10 +159,12 @@ function readAtRevision({ cwd }: IchorContext, revision: string, path: string): 
     throw new IchorError('not-found', 'git was not found; it is needed to read a revision of the cluster file', {
       cause: known.error,
     });
+
   if (known.status !== 0)
     throw new IchorError('not-found', `Git cannot find the revision ${JSON.stringify(revision)} here`, {
       hint: 'In a shallow clone, fetch the revision first: `git fetch --depth 1 origin main`, then pass `FETCH_HEAD`.',
     });
+
   const shown = git('show', `${known.stdout.trim()}:./${path}`);
   return shown.status === 0 ? shown.stdout : undefined;
 }

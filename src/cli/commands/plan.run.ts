@@ -38,12 +38,14 @@ async function makePlan(context: IchorContext, flags: PlanFlags): Promise<void> 
     throw new IchorError('invalid-input', '--observation, --since and --until require --offline', {
       hint: 'Add --offline, or omit these flags to plan against the running machines.',
     });
+
   const cluster = await requireClusterAndWarn(context, flags.file);
   const selected = selectNodes(cluster, flags.node);
   const nodes = new Set(selected.map((node) => node.name));
   const environment = openEnvironment(context, flags);
   const isThrowaway = !hasBundle(context, cluster);
   if (isThrowaway && flags.out !== undefined) throw planWithoutSecrets(cluster);
+
   const bundle = await (isThrowaway ? throwawayBundle(context, cluster.talos) : openBundle(context, cluster));
   const early = new EarlyNodes(context, cluster, environment.clock);
   const lifecycle = await openLifecycle(early.context, {
@@ -60,6 +62,7 @@ async function makePlan(context: IchorContext, flags: PlanFlags): Promise<void> 
     onNode: (seen) => early.add(seen),
     silences: new Silences(environment.clock),
   });
+
   try {
     const { observation, plan } = await lifecycle
       .plan(flags.node === undefined ? {} : { nodes }, context.signal)
@@ -94,6 +97,7 @@ export interface PlanReport {
 export function printPlan(context: IchorContext, flags: PlanFlags, made: PlanReport): void {
   const { output, verbose } = flags;
   const { cluster, selected, observation, plan, secrets, notCompared, remarks = [] } = made;
+
   if (output !== 'text') {
     for (const line of remarks) say(context, line);
     if (plan.findings.length > 0) say(context, renderShortFindings(plan.findings, stderrColours(context)));
@@ -106,6 +110,7 @@ export function printPlan(context: IchorContext, flags: PlanFlags, made: PlanRep
   };
   const ofFile = (notCompared ?? []).filter((place) => made.ofBundle?.includes(place) !== true);
   const left = ofFile.length === 0 ? [] : [notComparedText(ofFile)];
+
   if (output === 'json')
     printJson(context, { plan, images, secrets, ...(notCompared === undefined ? {} : { notCompared }) });
   else if (output === 'markdown')
@@ -122,6 +127,7 @@ export function printPlan(context: IchorContext, flags: PlanFlags, made: PlanRep
     const consents = renderAllConsents(made);
     if (consents !== undefined) print(context, `\n${consents}`);
   }
+
   const code = planExitCode(plan, observation, images.length > 0);
   if (code !== 0) throw new Exit(code);
 }
@@ -139,6 +145,7 @@ function planExitCode(plan: Plan, { nodes }: Observation, runsOtherImages: boole
   if (isStopped(plan)) return ERROR_CODES.refused.exit;
   if (nodes.every(isSilent)) return ERROR_CODES.unreachable.exit;
   if (barringFindings(plan).length > 0) return ERROR_CODES.refused.exit;
+
   return !isEmpty(plan) || runsOtherImages ? ERROR_CODES['changes-pending'].exit : 0;
 }
 
@@ -159,6 +166,7 @@ function nodesAwaitingManualBoot({ steps }: Plan, { kubernetes }: Observation): 
   const awaited = steps.flatMap(({ kind, node, waitsFor }) =>
     kind === 'reach-node' && waitsFor.length === 0 ? (node ?? []) : [],
   );
+
   // A machine that has a Node is installed, and needs no boot image.
   const installed = kubernetes.kind === 'read' ? kubernetes.value.nodes.map(({ name }) => name) : [];
 

@@ -24,6 +24,7 @@ export async function runPowerStatus(this: IchorContext, flags: PowerStatusFlags
   const cluster = await requireCluster(this, flags.file);
   const specs = name === undefined ? cluster.nodes : selectNodes(cluster, [name]);
   const environment = openEnvironment(this, flags);
+
   // The secrets are needed only to read the boot server's pending netboot and reinstall requests, which requires the cluster id.
   const readsOrders = specs.some(({ power }) => power?.netboot === true) && hasBundle(this, cluster);
   const clusterId = readsOrders ? (await openBundle(this, cluster)).cluster.id : '';
@@ -39,6 +40,7 @@ export async function runPowerStatus(this: IchorContext, flags: PowerStatusFlags
   const failures = nodes.flatMap(({ node, methods }) =>
     methods.flatMap(({ failure }) => (failure ? { node, ...failure } : [])),
   );
+
   if (flags.output === 'json') printJson(this, { nodes });
   else {
     const rows = nodes.map(({ node, state, methods, console = '-' }) => [
@@ -51,6 +53,7 @@ export async function runPowerStatus(this: IchorContext, flags: PowerStatusFlags
     for (const { node, message, hint } of failures)
       say(this, `error: ${node}: ${message}${hint === undefined ? '' : `\n  hint: ${hint}`}`);
   }
+
   if (failures[0] !== undefined) throw new Exit(ERROR_CODES[failures[0].code].exit);
 }
 
@@ -64,6 +67,7 @@ function statusOf(cluster: Cluster, spec: NodeSpec, reports: readonly MethodRepo
   });
   const host = methods.find(({ method }) => method === 'proxmox')?.reading?.host;
   const console = consoleOf(spec.power ?? DEFAULT_POWER) ?? consoleUrl(spec.proxmox, host);
+
   return { node: spec.name, state: powerStateOf({ methods }).state, methods, ...optional('console', console) };
 }
 

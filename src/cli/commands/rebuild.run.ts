@@ -13,6 +13,7 @@ export async function runRebuild(this: IchorContext, flags: RebuildFlags): Promi
     throw new IchorError('invalid-input', '--keep and --node cannot be used together', {
       hint: '--node rebuilds one machine, and keeps all others.',
     });
+
   const cluster = await requireCluster(this, flags.file);
   if (keep.length > 0) selectNodes(cluster, keep);
   const operation = node === undefined ? rebuildAll({ keep, wipeDisk, again }) : rebuild({ node, wipeDisk, again });

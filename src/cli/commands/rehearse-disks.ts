@@ -11,16 +11,20 @@ export function withSimulatedInstallDisks(context: IchorContext, cluster: Cluste
   const isOpen = (node: NodeSpec): boolean =>
     node.proxmox?.api === undefined && matchesAnyDisk(configOf(cluster, node)?.install ?? { kind: 'none' });
   if (!cluster.nodes.some(isOpen)) return cluster;
+
   const machines = machinesFor(cluster);
   const nodes = cluster.nodes.map((node, index) => {
     const [system, ...others] = machines[index]?.disks ?? [];
     if (!isOpen(node) || system?.wwid === undefined || others.length === 0) return node;
+
     say(
       context,
       `A sample WWID selects the install disk of ${node.name}. Its selector matches any disk, and its volumes need a second one: an installed node runs like that, but a real install is refused until \`install.disk\` names one disk.`,
     );
+
     return { ...node, install: { ...node.install, disk: { wwid: system.wwid } } };
   });
+
   return { ...cluster, nodes };
 }
 
@@ -32,5 +36,6 @@ export function unsimulatedStorage(cluster: Cluster): readonly string[] {
     if (kind === 'LVMVolumeGroupConfig' || kind === 'LVMLogicalVolumeConfig') return 'LVM';
     return kind === 'VolumeConfig' && name === 'IMAGECACHE' ? 'the image cache' : [];
   });
+
   return [...new Set(names)];
 }

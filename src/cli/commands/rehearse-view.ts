@@ -44,6 +44,7 @@ export async function runWithWebView(
       onVisit: () => opened.abort(),
     },
   );
+
   try {
     context.process.stderr.write(`Web view: ${link}\n`);
     if (context.process.stderr.isTTY === true) {
@@ -51,8 +52,10 @@ export async function runWithWebView(
       await sleep(wallClock, VISIT_TIMEOUT_MS, AbortSignal.any([context.signal, opened.signal])).catch(() => undefined);
       context.signal.throwIfAborted();
     }
+
     const exit = await run();
     if (context.signal.aborted) return exit;
+
     context.process.stderr.write(`\nWeb view: ${link}\nThe simulated machines and the view stay until Ctrl-C.\n`);
     await ended;
     return exit;

@@ -71,6 +71,7 @@ export async function runRehearse(this: IchorContext, flags: RehearseFlags, argu
     imageSource: async (reference) => contents.get(reference),
     onProblem: (message) => say(context, `simulator: ${message}`),
   });
+
   try {
     const { clock } = simulator.simulation;
     // A rehearsal never uses the real secrets.
@@ -89,6 +90,7 @@ export async function runRehearse(this: IchorContext, flags: RehearseFlags, argu
       });
       const exit = await bringUp(context, flags, stage);
       reportNotRehearsed(context, cluster);
+
       return exit;
     };
     const exit =
@@ -113,6 +115,7 @@ function withSimulatedIdentities(context: IchorContext, cluster: Cluster): Clust
     (node) => node.address.kind === 'dhcp' && node.dnsName !== undefined && !hasIdentity(node),
   );
   if (named.length === 0) return cluster;
+
   say(
     context,
     `A sample UUID identifies ${named.map(({ name }) => name).join(', ')}. Ichor reaches a running node by its DNS name alone, but installs only a machine that it can identify.`,
@@ -122,6 +125,7 @@ function withSimulatedIdentities(context: IchorContext, cluster: Cluster): Clust
       ? { ...node, identity: { ...node.identity, uuid: seededUuid(cluster.name, node.name) } }
       : node,
   );
+
   return { ...cluster, nodes };
 }
 
@@ -140,6 +144,7 @@ function requireInfrastructure(
     onMissing: (device) => missing.push(device),
   });
   if (missing.length === 0) return infrastructure;
+
   throw new IchorError('refused', `nothing was rehearsed: ${missingDevicesText(missing)}`, {
     hint: 'Your machines may have such a device. `ichor plan` reads them, and changes nothing.',
   });
@@ -174,6 +179,7 @@ async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Rehea
     onFindings: (findings) => exitOnErrors(context, cluster, findings),
     sink: view.sink,
   });
+
   try {
     const prepare = createStepPreparation({ ...context, say: view.say }, cluster, {
       fetch: fetchImages,
@@ -187,18 +193,22 @@ async function bringUp(context: IchorContext, flags: RehearseFlags, stage: Rehea
     );
     view.close();
     const colours = stderrColours(context);
+
     if (flags.output === 'text') {
       say(
         context,
         `${result.exit === 0 ? colours.green('done') : colours.red('not done')}: ${result.message}${result.hint === undefined ? '' : `\n  hint: ${result.hint}`}\n`,
       );
     }
+
     if (result.exit === 130) return result.exit;
+
     if (result.exit === 0) await installOwnersParts(context, lifecycle, stage);
     const conditions = await printStatus(context, flags, cluster, lifecycle);
     if (result.exit === 0) repeatSyncFindings(context, ofPlans);
     const { exit, message } = outcomeOf(result.exit, conditions);
     if (message !== undefined) say(context, message);
+
     return exit;
   } finally {
     view.close();
@@ -215,10 +225,12 @@ async function printStatus(
   const { observation, causes, conditions: reported } = await lifecycle.status(context.signal);
   const conditions = withUncheckedSync(reported);
   const screen = { colours: stdoutColours(context), columns: columnsOf(context.process.stdout) };
+
   // Print a single JSON line, like the preceding events.
   if (flags.output === 'json')
     printJsonLine(context, { kind: 'status', observation: toPublished(observation), conditions });
   else printProse(context, renderStatus({ causes, cluster, observation, conditions, ...screen }));
+
   return conditions;
 }
 
@@ -270,6 +282,7 @@ async function installOwnersParts(
   const parts = missingParts(cluster, (await lifecycle.status(context.signal)).conditions);
   const [plane] = controlPlanes(cluster);
   if (parts.length === 0 || plane === undefined) return;
+
   say(
     context,
     `The cluster file has no ${parts.join(' and no ')}, so the rehearsal now installs a ${parts.join(' and a ')} on the simulated machines, as you or GitOps would.\n`,
@@ -277,6 +290,7 @@ async function installOwnersParts(
   if (parts.includes('CNI')) simulation.installCni();
   if (parts.includes('DNS server')) simulation.act(plane.name, installOwnDns);
   const deadline = monotonic(clock) + CNI_TIMEOUT_MS;
+
   while (monotonic(clock) < deadline) {
     await sleep(clock, 10_000, context.signal);
     const { conditions } = await lifecycle.status(context.signal);
@@ -325,17 +339,21 @@ function reportNotRehearsed(context: IchorContext, cluster: Cluster): void {
     'your disks, network cards and drivers (the simulated ones were made to fit the file, so its selectors and sizes are not verified)',
     ...unsimulatedStorage(cluster),
   ];
+
   if ([...imageContents(cluster).keys()].some(isCustomInstaller))
     left.push(
       'your own installer (assumed to have the extensions, kernel arguments and files that the cluster file needs)',
     );
+
   if (createdVmsText(cluster) !== '') left.push('storages, bridges, permissions and locks of your Proxmox VE');
   if (cluster.nodes.some(({ power }) => power !== undefined)) left.push('your BMCs, plugs and power commands');
   if (withEffectiveNetwork(cluster).network.cni.kind !== 'flannel') left.push('the CNI itself');
+
   if (cluster.features.length > 0)
     left.push(
       `the behaviour of ${cluster.features.map((feature) => feature.name).join(', ')} (services and in-cluster components)`,
     );
+
   if (cluster.bootstrap !== undefined) left.push('the charts of `bootstrap` (`ichor plan` renders them)');
   if (cluster.gitops !== undefined) left.push('the sync from your Git repository');
   say(

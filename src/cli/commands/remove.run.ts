@@ -39,13 +39,16 @@ async function removeFromFile(
     );
     return;
   }
+
   const file = where?.file ?? cluster.file;
   const path = resolve(context.cwd, file);
   await replaceFile(path, removeNode(readTextFile(path, file), node));
   say(context, `${file}: ${node} was removed.`);
   const { findings } = await loadFile(context, cluster.file);
+
   // A feature or a patch may still name the node.
   if (!hasErrors(findings)) return;
+
   say(context, `The cluster file still refers to ${node} elsewhere. Correct this by hand before the next command:`);
   say(context, renderShortFindings(errorsIn(findings), stderrColours(context)));
 }

@@ -29,6 +29,7 @@ async function render(...args: readonly string[]): Promise<Configs> {
   const { nodes }: { readonly nodes: readonly { readonly node: string; readonly config: string }[] } =
     JSON.parse(stdout);
   const text = (node: string): string => nodes.find((one) => one.node === node)?.config ?? '';
+
   return {
     stderr,
     text,

@@ -24,8 +24,10 @@ const EXPORT_ANYWAY_HINT = '`ichor export` writes the configs despite these erro
 
 export async function runRender(this: IchorContext, flags: RenderFlags): Promise<void> {
   if (flags.byRole && flags.to === undefined) throw new IchorError('invalid-input', '--by-role needs --to FOLDER');
+
   const cluster = await requireClusterAndWarn(this, flags.file, EXPORT_ANYWAY_HINT);
   const bundle = await openBundle(this, cluster);
+
   // Do not fetch short-lived secrets for redacted output: it never reaches a node, and each fetch may create a new key.
   const fetchesEphemeral = flags.to !== undefined || flags.showSecrets;
   const { features, ephemeral } = await openFeatures(this, cluster, { fetchesEphemeral });
@@ -37,15 +39,19 @@ export async function runRender(this: IchorContext, flags: RenderFlags): Promise
       `Wrote ${counted(count, 'config')} to ${flags.to}. ${plural(count, 'It holds', 'They hold')} the secrets of ${cluster.name}: do not commit ${plural(count, 'it', 'them')}.`,
     );
   }
+
   this.redactor.add([...ephemeral, ...secretsInPatches(cluster.nodes)]);
   const mayHaveMoreSecrets = !flags.showSecrets && cluster.nodes.some(({ patches }) => patches.length > 0);
   const output = flags.showSecrets ? unredacted(this) : this;
   const shown: { readonly node: string; readonly config: string }[] = [];
+
   for await (const { node, config } of rendered) {
     if (mayHaveMoreSecrets) this.redactor.add(secretsInConfig(config));
     shown.push({ node, config: flags.showSecrets ? config : this.redactor.redactStrictly(config) });
   }
+
   if (flags.output === 'json') return printJson(output, { nodes: shown });
+
   print(output, shown.map(({ node, config }) => (shown.length === 1 ? config : `# ${node}\n${config}`)).join('---\n'));
 }
 
@@ -60,12 +66,14 @@ async function* configsOf(
   const nodes = selectNodes(cluster, flags.node);
   const chosen = new Set(representatives(nodes));
   const renderedByName = new Map<string, RenderedNode>();
+
   for (const node of nodes) {
     const rendered = render(node);
     const { config, warnings, notices } = rendered;
     for (const warning of warnings) say(context, `warning: ${node.name}: ${warning}`);
     for (const { path, message } of notices)
       say(context, `notice: ${[node.name, pathText(path)].filter((part) => part !== '').join(' ')}: ${message}`);
+
     // Validate every control plane, because the endpoint check needs all of them.
     if (chosen.has(node) || node.role === 'controlplane' || mayBeUnfilled(config))
       renderedByName.set(node.name, rendered);
@@ -75,6 +83,7 @@ async function* configsOf(
       config: flags.annotate ? annotate(config, replay(renderInput(cluster, node, opened))) : config,
     };
   }
+
   // Imported late, because validation is a large module. If validation fails, the caller discards all configs.
   const { verifySome } = await import('../../app/project/verify.ts');
   exitOnErrors(context, cluster, verifySome(cluster, renderedByName, opened), EXPORT_ANYWAY_HINT);

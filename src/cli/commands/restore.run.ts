@@ -41,6 +41,7 @@ export async function runRestore(this: IchorContext, flags: RestoreFlags, locati
       ? printJson(this, { backup, rehearsal })
       : print(this, renderRehearsal(backup, rehearsal));
   }
+
   if (present !== undefined && !hasBundle(this, present)) await unpackBundle(this, present, inspection.archive);
   const file = present === undefined ? await unpackFiles(this, snapshot, inspection.archive) : flags.file;
   const cluster = await requireCluster(this, file);
@@ -74,11 +75,14 @@ async function unpackFiles(
     throw new IchorError('not-found', `there is no cluster file here, and ${path} does not contain one`, {
       hint: 'Run this in the folder with the cluster file and its secrets bundle, or specify the file with --file.',
     });
+
   const written = await unpackProject(archive, context.cwd);
   if (written.length > 0) say(context, `Unpacked from the backup: ${written.join(', ')}.`);
+
   for (const { path: here, namedAs } of archive.files)
     if (namedAs !== undefined && !existsSync(namedAs))
       say(context, `The cluster file expects ${here} at ${namedAs}: move it there.`);
+
   const { notIncluded } = archive.manifest;
   if (notIncluded.length > 0) say(context, `Not in the backup: ${notIncluded.join(', ')}.`);
   return file;

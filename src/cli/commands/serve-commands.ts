@@ -59,6 +59,7 @@ export function bootCommandHandler(netboot: RunningNetboot, source: ClusterSourc
     const [word = '', ...names] = line.trim().split(/[\s,]+/);
     if (word === 'machines' && names.length === 0)
       return renderBoots(netboot.timelines(), wallClock.now()) ?? 'No machine has asked for anything yet.';
+
     if (names.length > 0 && ['boot', 'reinstall', 'arm'].includes(word)) {
       const nodes = selectNodes(netboot.cluster(), names);
       if (word === 'boot' || word === 'reinstall') {
@@ -67,7 +68,9 @@ export function bootCommandHandler(netboot: RunningNetboot, source: ClusterSourc
       }
       orders.refuseInstalled(nodes);
     }
+
     if (configServer !== undefined) return configCommandHandler(configServer, source, armMs)(line);
+
     return 'Type `machines` for a list, `boot NAME…` to have installed nodes boot from the network once more, or `reinstall NAME…`.';
   };
 }

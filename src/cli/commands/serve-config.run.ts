@@ -32,6 +32,7 @@ export async function runServeConfig(this: IchorContext, flags: ServeConfigFlags
     emit: (event) => (flags.output === 'json' ? printJsonLine(this, event) : say(this, renderConfigServerEvent(event))),
   });
   const { server, port, authority } = running;
+
   try {
     const url =
       flags.url === undefined
@@ -59,8 +60,10 @@ function advertisedHost({ url, insecureHttp }: ServeConfigFlags, listening: stri
       hint: 'Add --url https://HOST:PORT, or listen on an address that the machines can reach.',
     });
   }
+
   const origin = new URL(serverOrigin(url, '--url'));
   if (origin.protocol === (insecureHttp ? 'http:' : 'https:')) return origin.hostname.replace(/^\[|\]$/g, '');
+
   throw new IchorError(
     'invalid-input',
     `--url ${url} cannot be used with ${insecureHttp ? '--insecure-http' : 'TLS'}`,
@@ -84,6 +87,7 @@ function printStartupInfo(context: IchorContext, flags: ServeConfigFlags, startu
   if (flags.output === 'json') printJsonLine(context, { time, kind: 'listening', listen, url, kernelArguments });
   else print(context, kernelArguments.join(' '));
   say(context, `Serving configs at ${url}/config until stopped. Boot the machines with the kernel arguments above.`);
+
   if (flags.insecureHttp)
     say(
       context,

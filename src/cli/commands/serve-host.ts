@@ -43,6 +43,7 @@ export function openServerHost(
             context,
             `warning: ${cluster.secrets} is not here, so Ichor cannot check that these machines are workers.`,
           );
+
         const { withLifecycle } = await import('../../app/runs/operate.ts');
         const bundle = await openBundle(context, cluster);
         await withLifecycle(

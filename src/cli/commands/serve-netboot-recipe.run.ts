@@ -38,6 +38,7 @@ export async function printRecipe(
   };
   if (kind === 'container')
     return print(context, renderContainer({ ...recipe, uid, gid, ageKeyFile, served: servedPaths(context, flags) }));
+
   const listen = flags.listen === undefined ? undefined : listenAddress(flags.listen);
   const { name: device, address } = chooseInterface(cluster, listen?.host);
   return print(context, renderUnits({ ...recipe, device, address, httpPort: listen?.port ?? HTTP_PORT }));
@@ -69,5 +70,6 @@ function flagsToArguments(flags: ServeNetbootFlags): readonly string[] {
     'config-port': configPort === 8_443 ? undefined : String(configPort),
     for: arm === undefined ? undefined : `${Math.round(flags.for / 1_000)}s`,
   };
+
   return Object.entries(given).flatMap(([name, value]) => (value === undefined ? [] : [`--${name}`, value]));
 }

@@ -22,11 +22,13 @@ import { selectNodes } from '../../app/project/cluster-file.ts';
 
 export async function runServeNetboot(this: IchorContext, flags: ServeNetbootFlags): Promise<void> {
   if (flags.recipe !== undefined) return printRecipe(this, flags, flags.recipe);
+
   const { host, source } = openServerHost(this, flags);
   if (host.environment.simulated !== undefined)
     requireNetworkNamespace(
       'ICHOR_WORLD is set. Unset it to boot real machines, or run the server in the network namespace of `ichor sim --netboot`.',
     );
+
   const cluster = await requireClusterAndWarn(this, source.file, '', source.read);
   const listen = flags.listen === undefined ? undefined : listenAddress(flags.listen);
   const isJson = flags.output === 'json';
@@ -47,6 +49,7 @@ export async function runServeNetboot(this: IchorContext, flags: ServeNetbootFla
     onEvent: (event) => (isJson ? printJsonLine(this, event) : say(this, renderNetbootEvent(event))),
     onConfigEvent: (event) => (isJson ? printJsonLine(this, event) : say(this, renderConfigServerEvent(event))),
   });
+
   try {
     if (isJson) printJsonLine(this, { time: wallClock.now(), kind: 'listening', ...netboot.summary });
     for (const line of renderNetbootSummary(netboot.summary)) say(this, line);

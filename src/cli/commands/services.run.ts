@@ -29,7 +29,9 @@ export async function runServices(
     throw new IchorError('not-found', `${node} has no service ${service}`, {
       hint: `It has ${all.map(({ id }) => id).join(', ')}.`,
     });
+
   if (flags.output === 'json') return printJson(this, { node, services, problems });
+
   printProse(this, renderServices(services));
   if (service !== undefined) printProse(this, `\n${renderServiceHistory(first)}`);
   for (const { message, hint } of problems) printProse(this, `\n${node}: ${message}\n  hint: ${hint}`);

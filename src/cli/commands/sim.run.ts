@@ -43,6 +43,7 @@ import { counted } from '../../base/plural.ts';
 
 export async function runSim(this: IchorContext, flags: SimFlags, argument?: string): Promise<void> {
   if (flags.explain) return explain(this, flags);
+
   const file = namedFile(flags, argument) ?? defaultFile(this.cwd);
   const cluster = await requireClusterAndWarn(this, file);
   const worldFile = resolve(this.cwd, flags.world);
@@ -82,6 +83,7 @@ export async function runSim(this: IchorContext, flags: SimFlags, argument?: str
         ? printJsonLine(this, { console: { machine, line } })
         : say(this, `console of ${machine}: ${line}`),
   });
+
   try {
     // Remove any state that a killed simulation left behind.
     await rm(simulatedState(worldFile), { recursive: true, force: true });
@@ -128,6 +130,7 @@ function infrastructureOf(
   });
   if (missing.length > 0)
     say(context, `notice: ${missingDevicesText(missing)}. Commands will miss it here, even if your machines have it.`);
+
   return infrastructure;
 }
 
@@ -163,6 +166,7 @@ function announce(context: IchorContext, flags: SimFlags, { file, machines, prox
         machines.map((machine) => [machine.name, machine.stage, machine.addresses.join(' ')]),
       ),
     );
+
   const servers = proxmox.map(({ host, port }) => `${host}:${port}`).join(', ');
   const others = servers === '' ? '' : `, and Proxmox VE at ${servers}, on which the other machines will be created`;
   say(
@@ -196,6 +200,7 @@ async function withExistingDiskData(
 ): Promise<readonly MachineDefinition[]> {
   if (!holds.some((holding) => holding.endsWith('=talos')))
     return withInitialDiskContents(machines, holds, () => undefined);
+
   const { talos } = cluster;
   const bundle = await generateBundle({
     talos,
@@ -204,6 +209,7 @@ async function withExistingDiskData(
     serviceAccountKey: 'ecdsa-p256',
   });
   const configs = renderAll(cluster, { bundle, features: sampleFeatures(context, cluster).features });
+
   return withInitialDiskContents(machines, holds, (machine) => configs.get(machine)?.config);
 }
 
@@ -212,6 +218,7 @@ function listen(context: IchorContext, simulation: Simulation): void {
   const emit = (value: object): void => printJsonLines(context, [value]);
   simulation.faults.onHit((hit) => emit({ v: 1, hit }));
   const lines = createInterface({ input: process.stdin });
+
   // Replies carry no request id, so commands run one at a time to keep the replies in order.
   let answered = Promise.resolve();
   lines.on('line', (line) => {

@@ -35,6 +35,7 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
         hint: 'To save what the nodes report, run `ichor doctor --talosconfig FILE --report FILE`.',
       },
     );
+
   const { context, cluster, environment, bundle, silences } = await openExaminedCluster(this, flags);
   const nodes = selectNodes(cluster, flags.node);
   const early = new EarlyNodes(context, cluster, environment.clock);
@@ -53,6 +54,7 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
     const { diagnose, planCures } = await import('../../app/diagnosis/doctor.ts');
     return diagnose(await planCures(this, { cluster, environment, bundle, at: flags.at, silences }, evidence));
   };
+
   try {
     const poll = async (): Promise<number> =>
       showStatus(this, flags, {
@@ -64,6 +66,7 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
         boots: await readBootTimelines(environment.store, cluster.name, (text) => this.say(text)),
       });
     let exit = await poll();
+
     try {
       while (flags.watch) {
         await lifecycle.rest(flags.interval * 1000, this.signal);
@@ -74,6 +77,7 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
       // An interrupt is the normal way to end --watch, even during a poll.
       if (!this.signal.aborted) throw reason;
     }
+
     if (exit !== 0) throw new Exit(exit);
   } finally {
     early.end();
@@ -130,6 +134,7 @@ async function readStatusReport(
 ): Promise<StatusReport> {
   const status = await lifecycle.status(signal, { isPatient: !flags.watch, checksFileSystems: true });
   const { observation, plan, conditions, evidence } = status;
+
   // Planning the fixes would hold up each refresh of --watch.
   const causes = flags.watch || status.causes.length === 0 ? status.causes : await diagnoseWithPlans(evidence);
   early.end();

@@ -38,6 +38,7 @@ export async function runTalosctl(this: IchorContext, flags: ProgramFlags, ...wo
   const address = known ?? (await findAddress(this, { cluster, bundle, environment }, node));
   await refuseIfInTryMode(this, { bundle, environment, node, address });
   for (const other of nodesNamedIn(args, cluster)) await refuseIfInTryMode(this, { bundle, environment, ...other });
+
   // Reach a control plane directly, and a worker through the control planes, which forward calls.
   const endpoints = spec?.role === 'controlplane' ? [address] : controlPlaneIps(cluster);
   for (const endpoint of endpoints) refuseSimulated(environment, 'talosctl', endpoint, TALOS_API_PORT);
@@ -84,6 +85,7 @@ async function refuseIfInTryMode(
 ): Promise<void> {
   const { talos } = await issueCredentials(bundle, context);
   const session = createTalosConnector({ clock, dialer }).secure({ node, host: address, port: TALOS_API_PORT }, talos);
+
   try {
     await refuseDuringTry({ name: node, session, options: { signal: context.signal, timeoutMs: FIRST_ANSWER_MS } });
   } catch (reason) {
@@ -102,6 +104,7 @@ async function findAddress(
 ): Promise<string> {
   const { way } = await openAccess(context, options);
   const reach = new NodeSessions(way);
+
   try {
     return (await openNode(reach, options.cluster, node, context.signal)).reached.address;
   } finally {
@@ -118,10 +121,12 @@ async function findServer(
   const probe = createTcpProbe(environment.dialer, environment.clock);
   const isThere = isReachableByExternalProgram(environment, endpoint.host, endpoint.port);
   if (isThere && (await probe.look(endpoint.host, endpoint.port, signal)) === 'open') return endpoint;
+
   const hosts = controlPlaneIps({ ...cluster, endpoint });
   const states = await Promise.all(hosts.map((host) => probe.look(host, KUBERNETES_API_PORT, signal)));
   const host = hosts[states.indexOf('open')];
   if (host === undefined) return endpoint;
+
   return { url: `https://${socketKey(host, KUBERNETES_API_PORT)}`, host, port: KUBERNETES_API_PORT };
 }
 

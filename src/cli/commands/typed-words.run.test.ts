@@ -141,10 +141,12 @@ describe('the command line', () => {
       [...GENERATE_QUICKLY, '--to', 'others.yaml'],
     ];
     await folder.run([...GENERATE_QUICKLY, '--to', 'secrets.yaml']);
+
     for (const words of commands) {
       const result = await folder.run([...words, '--output', 'json']);
       expect(JSON.parse(result.stdout), words.join(' ')).toMatchObject({ v: 1 });
     }
+
     expect(readFileSync(folder.path('secrets.yaml'), 'utf8')).toContain('cluster:');
   });
 

@@ -22,6 +22,7 @@ export async function openWatch(
     allowsExec: flags.allowExec,
     paths: (flags.allowPath ?? []).map((path) => resolve(host.cwd, path)),
   };
+
   // Files in Git must not be able to read the webhooks' environment variables, since a webhook's URL is often a secret.
   const hidden = (flags.webhook ?? []).map((word) => /(?:^|=)env:(.*)$/.exec(word)?.[1]);
   const env = Object.fromEntries(Object.entries(host.env).filter(([name]) => !hidden.includes(name)));
@@ -34,6 +35,7 @@ export async function openWatch(
   const order = { first: flags.order ?? [], isByFiles: paths.every(isFile) };
   let watch: Watch | undefined;
   const applier = flags.apply ? [createApplier({ order, branch, attempt, states: () => watch?.states() ?? [] })] : [];
+
   try {
     const source = branch ?? localFiles(host, paths);
     watch = await Watch.open(host, { ...options, source, actors: [...(options.actors ?? []), ...applier] });

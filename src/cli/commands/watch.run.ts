@@ -66,6 +66,7 @@ export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: 
     log,
     onAttempt: metrics.onAttempt,
   });
+
   try {
     const at = hostAndPort(address.host, server.port);
     log.info({ event: 'listening', listen: at }, `Listening at ${at}.`);
@@ -74,5 +75,6 @@ export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: 
   } finally {
     await Promise.all([server.close(), endAlerts()]);
   }
+
   log.info({ event: 'stopped' }, 'Stopped.');
 }

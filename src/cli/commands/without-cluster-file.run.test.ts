@@ -80,6 +80,7 @@ describe('the commands without a cluster file', () => {
       await folder.run([...GENERATE_QUICKLY, '--to', `${name}.secrets.yaml`]);
       writeFileSync(folder.path(`${name}.yaml`), homeCluster({ controlPlanes: 1, secrets: `${name}.secrets.yaml` }));
     }
+
     await folder.run(['talosconfig', '--file', 'first.yaml']);
     const before = readFileSync(folder.path('.talos', 'config'), 'utf8');
 

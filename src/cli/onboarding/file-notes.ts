@@ -41,6 +41,7 @@ function leftOutNotes(proposal: ClusterProposal): readonly string[] {
     }));
   });
   if (leftOut.length === 0) return [];
+
   return [
     'Also found, and left out of the file. To use one, set its line on the node:',
     ...[...groupBy(leftOut, ({ text, line }) => `${text} ${line}`).values()].flatMap((alike) => [

@@ -43,6 +43,7 @@ export async function loadWithoutGitOps(context: IchorContext, file: string, tex
     throw new IchorError('refused', `${file} already names a GitOps tool`, {
       hint: 'Nothing was written. To change its repository, edit `gitops`.',
     });
+
   refuseOccupied(context, dirname(file));
   return cluster;
 }
@@ -60,6 +61,7 @@ export async function prepareRepository(
     throw new IchorError('invalid-input', '--load-balancer-range needs Cilium, which announces the addresses', {
       hint: 'Nothing was written. Add --cni cilium, or leave the range out to get a NodePort.',
     });
+
   const owners = [...networkOwners(network), ...nodes.map((node) => [wantedIp(node), node.name] as const)];
   const space = { subnet: network.subnet ?? '', owners };
   const pool =
@@ -70,6 +72,7 @@ export async function prepareRepository(
   const text = withGitOps(pool === undefined ? plain : withAnnouncements(plain), file, settings);
   await load(context, file, text);
   const drafted = await draftRepository(context, { ...settings, cluster, pool, recipients: flags.age });
+
   return { ...drafted, ...source, text, cluster, placement: settings };
 }
 
@@ -80,6 +83,7 @@ async function load(context: IchorContext, file: string, text: string): Promise<
   );
   refuseErrors(file, findings);
   if (cluster === undefined) throw new IchorError('invalid-input', `${file} is not a cluster file`);
+
   return cluster;
 }
 
@@ -108,14 +112,17 @@ function publicationOf(context: IchorContext, drafted: DraftedRepository): Publi
   const warnings = leftOut.map(
     ({ file, why }) => `these commands leave out ${file}: ${why}. A new clone needs that file.`,
   );
+
   if (withheldPush !== undefined)
     warnings.push(
       `these commands have no push to ${repository.url}, because ${withheldPush.why}. ${withheldPush.hint}`,
     );
+
   if (repository.belowHome !== undefined)
     warnings.push(
       `Flux will fetch ${repository.url}. A plain SSH server reads that path from /, and not from the home folder. For such a server, write the full path in \`gitops.flux.repo\`.`,
     );
+
   return { commands: commandsFor([...new Set([...files, ...writtenNames(drafted)])]), warnings };
 }
 
@@ -135,11 +142,13 @@ export function repositoryJson(context: IchorContext, drafted: DraftedRepository
 /** Warns of what exposes the token, or is unlikely to be one. */
 export function warnOfToken(context: IchorContext, { tokenFile }: InitFlags, file: string, source: GitSource): void {
   if (source.access.kind !== 'token') return;
+
   if (isMoreThanToken(source.access.token))
     say(
       context,
       'warning: the token has spaces or punctuation, and Flux sends all of it. To replace it: `ichor secrets set flux.sops.yaml token`',
     );
+
   if (source.repository.protocol === 'http')
     say(context, 'warning: over http://, Flux sends the token unencrypted. Prefer https:// or SSH.');
   if (tokenFile !== undefined && tokenFile !== '-' && isBeside(context, file, tokenFile))
@@ -157,6 +166,7 @@ export function explainRepository(context: IchorContext, drafted: DraftedReposit
   say(context, `Wrote a repository for Flux: ${writtenNames(drafted).join(', ')}`);
   if (ownRenovateConfig !== undefined)
     say(context, `${ownRenovateConfig} is unchanged. \`ichor export renovate\` prints what to add to it.`);
+
   if (missingRule !== undefined) {
     say(
       context,
@@ -164,15 +174,18 @@ export function explainRepository(context: IchorContext, drafted: DraftedReposit
     );
     print(context, missingRule.rule);
   }
+
   if (access.kind === 'ssh')
     step(
       `Flux will trust these keys of ${repository.host}. Compare them with ${pages.fingerprints ?? "the server's own"}`,
       access.hostKeys.map(({ fingerprint }) => fingerprint),
     );
+
   if (deployKey !== undefined)
     step(`Add this deploy key to the repository, read-only${pages.deployKeys ? `, at ${pages.deployKeys}` : ':'}`, [
       deployKey,
     ]);
+
   const { commands, warnings } = publicationOf(context, drafted);
   step(drafted.placement.withheldPush === undefined ? 'Commit and push:' : 'Commit:', commands);
   for (const warning of warnings) say(context, `warning: ${warning}`);

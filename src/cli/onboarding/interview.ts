@@ -63,9 +63,12 @@ async function askNodes({ prompts, isInUse }: Interview, proposal: ClusterPropos
     const reviewed = await reviewNode({ ...space, prompts, talos: proposal.talos, others: nodes }, proposed);
     if (reviewed !== undefined) nodes.push(reviewed);
   }
+
   if (nodes.length === 0) throw new IchorError('refused', 'every machine was skipped, so nothing was written');
+
   const workers = nodes.filter(({ role }) => role === 'worker');
   if (workers.length < nodes.length) return { nodes: [...planesAmong(nodes), ...workers] };
+
   const options = workers.map((node) => [`${node.name}, ${node.address}`, node] as const);
   const plane = await prompts.select('A cluster needs a control plane. Which machine?', options);
   const others = workers.filter((node) => node !== plane);
@@ -81,12 +84,15 @@ async function askGateway(interview: Interview, proposal: ClusterProposal): Answ
     return ip === NONE ? undefined : subnetProblem(ip, subnet);
   });
   if (answer === NONE) return { gateway: undefined };
+
   const doubt = await gatewayDoubt({ ...proposal, gateway: answer }, isInUse);
   if (doubt === undefined) return { gateway: answer };
+
   const insists = await prompts.select(`This may be a mistake: ${doubt}`, [
     ['Change the gateway', false],
     [`Use ${answer} anyway`, true],
   ]);
+
   return insists ? { gateway: answer } : askGateway(interview, { ...proposal, gateway: nodes[0]?.machine.gateway });
 }
 
@@ -98,10 +104,12 @@ async function askNameservers({ prompts }: Interview, { nameservers }: ClusterPr
 async function askTimeservers({ prompts }: Interview, { nodes, timeservers }: ClusterProposal): Answer {
   const node = nodes.find(({ machine }) => machine.missingTime?.isOverdue === true);
   if (node?.machine.missingTime === undefined) return {};
+
   const question = `Time servers, for plain NTP. ${node.name} ${missingTimeText(node.machine.missingTime)}`;
   const proposed = timeservers.length > 0 ? timeservers : [DEFAULT_TIME_SERVER];
   const problemOf = (server: string): string | undefined =>
     isIP(server) !== 0 || DNS_NAME.test(server) ? undefined : `${server} is neither an address nor a host name.`;
+
   return { timeservers: await askList(prompts, question, proposed, problemOf) };
 }
 
@@ -110,10 +118,12 @@ const KEEP = 'keep';
 async function askAddresses({ prompts, isInUse, firstAddress = KEEP }: Interview, proposal: ClusterProposal): Answer {
   const names = nodesToNumber(proposal).map(({ name }) => name);
   if (names.length === 0) return {};
+
   const question = `First static address for ${nodeNames(names)}, outside your DHCP pool; or "${KEEP}" for the current addresses`;
   const first = await ask(prompts, question, firstAddress, (text) =>
     text === KEEP ? undefined : numberingProblem(text, proposal, isInUse),
   );
+
   return first === KEEP ? {} : numberedFrom(first, proposal);
 }
 
@@ -126,6 +136,7 @@ async function askVip({ prompts, isInUse }: Interview, proposal: ClusterProposal
   const vip = await ask(prompts, question, proposed ?? NONE, (ip) =>
     ip === NONE ? undefined : addressProblem(ip, space),
   );
+
   return { vip: vip === NONE ? undefined : vip };
 }
 
@@ -164,6 +175,7 @@ async function askDataVolumes({ prompts }: Interview, proposal: ClusterProposal)
     onSecondDisk === undefined
       ? `Data volume on the install disk of ${names}. Adding it later takes a wipe`
       : `Data volume for ${names}${onInstallDisk === undefined ? '' : '. Adding it to the install disk later takes a wipe'}`;
+
   return { dataVolumes: await prompts.select(question, options) };
 }
 

@@ -21,9 +21,11 @@ export function renderSurveys(machines: readonly Survey[]): string {
         memoryBytes === undefined ? 'memory not reported' : binarySize(memoryBytes),
         `Talos ${talos}${platform === 'metal' ? '' : ` (${platform})`}`,
       ];
+
       // Hide an unknown link speed, which virtual NICs report as an unsigned -1.
       const speed = link.speedMbit > 0 && link.speedMbit < 2 ** 31 ? `, ${link.speedMbit} Mbit/s` : '';
       const disks = platform === 'container' ? [] : machine.disks.filter(({ sizeBytes }) => sizeBytes > 0);
+
       return [
         `${address}  ${facts.join(', ')}`,
         `  link  ${link.name} ${link.mac}${speed}`,
@@ -57,6 +59,7 @@ export function renderProposals(nodes: readonly NodeProposal[]): string {
     hardware.join(', ') || '-',
   ]);
   const table = renderTable(['NODE', 'ROLE', 'ADDRESS', 'INSTALL DISK', 'HARDWARE'], rows);
+
   return [table, ...diskNotes(...nodes)].join('\n');
 }
 
@@ -76,6 +79,7 @@ export function diskNotes(...nodes: readonly NodeProposal[]): readonly string[] 
     disk === undefined || machine.systemDisk !== undefined ? [] : { name, machine, disk: disk.disk },
   );
   const groups = [...groupBy(installs, ({ disk }) => overwriteNote('', disk)).values()];
+
   return [
     ...groups.map((alike) => overwriteNote(alike.map(({ name }) => name).join(', '), alike[0].disk)),
     ...installs.flatMap(({ name, machine, disk }) =>
@@ -109,6 +113,7 @@ export function memoryWarnings(...nodes: readonly NodeProposal[]): readonly stri
 export function timeWarnings(nodes: readonly NodeProposal[], timeservers: readonly string[]): readonly string[] {
   const hints = new Set<string>();
   const warnings: string[] = [];
+
   for (const { name, machine } of nodes) {
     const missing = machine.missingTime;
     if (missing?.isOverdue !== true) continue;
@@ -116,6 +121,7 @@ export function timeWarnings(nodes: readonly NodeProposal[], timeservers: readon
     warnings.push(`warning: ${name} ${missingTimeText(missing)}, and cannot start without it`);
     hints.add(`  hint: ${timeHint(missing.usesNts)}`);
   }
+
   return [...warnings, ...hints];
 }
 

@@ -58,6 +58,7 @@ export async function refuseWrongValues(context: IchorContext, file: string, tex
     throw new IchorError('invalid-input', errors.map(({ message }) => message).join('; '), {
       hint: `${first.hint ?? 'Correct that value.'} Nothing was written.`,
     });
+
   for (const { severity, rule, message } of findings)
     if (severity === 'warning' && rule !== 'placeholder-left') say(context, `warning: ${message}`);
 }

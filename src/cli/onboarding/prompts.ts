@@ -48,6 +48,7 @@ export async function askList(
 export function terminalPrompts(signal: AbortSignal): Prompts {
   const common = (question: string) => ({ message: safeText(question, false), output: process.stderr, signal });
   const stopped = new IchorError('interrupted', 'stopped before anything was written');
+
   return {
     async text(question, proposal, options) {
       const answer = await (options?.isSecret === true ? password : text)({
@@ -56,6 +57,7 @@ export function terminalPrompts(signal: AbortSignal): Prompts {
         defaultValue: safeText(proposal, false),
       });
       if (typeof answer === 'symbol') throw stopped;
+
       // An empty password comes back as undefined.
       return (answer ?? '').trim() || proposal;
     },
@@ -66,6 +68,7 @@ export function terminalPrompts(signal: AbortSignal): Prompts {
       });
       const chosen = typeof answer === 'symbol' ? undefined : options[answer];
       if (chosen === undefined) throw stopped;
+
       return chosen[1];
     },
   };

@@ -41,6 +41,7 @@ export async function sourceFromFlags(
   const { repo, tokenFile, knownHosts } = flags;
   refuseMisplacedFlags(flags);
   if (repo === undefined) return undefined;
+
   const repository = parseRepositoryUrl(repo);
   const isSsh = repository.protocol === 'ssh';
   if (isSsh && (flags.public || tokenFile !== undefined))
@@ -54,13 +55,16 @@ export async function sourceFromFlags(
     if (problem !== undefined) throw wrong(`${knownHosts} ${problem.message}`, problem.hint);
     return { repository, access: { kind: 'ssh', hostKeys: hostKeysIn(text, repository) } };
   }
+
   if (tokenFile === undefined) return { repository, access: await findAccess(context, repository, prompts) };
+
   return { repository, access: tokenAccess(context, repository, await readToken(context, tokenFile)) };
 }
 
 /** The error does not name the file, since a token that was typed in its place would be printed. */
 async function readToken(context: IchorContext, file: string): Promise<string> {
   if (file === '-') return context.readStdin();
+
   const [path, named] = [resolve(context.cwd, file), 'the file of --token-file'];
   try {
     return readTextFile(path, named);
@@ -88,6 +92,7 @@ export async function askSource(context: IchorContext, prompts: Prompts): Promis
       return `This cannot work: ${reason.message}. ${reason.hint?.replace(/^Nothing was written\. ?/, '') ?? ''}`;
     }
   });
+
   return source;
 }
 
@@ -102,6 +107,7 @@ async function findAccess(
       `Flux may need a token to read ${repository.url}`,
       'Add --token-file FILE, or --token-file - for standard input. If anybody may read the repository, add --public.',
     );
+
   const question = 'Token with which Flux may read the repository; or Enter if it is public';
   const token = await prompts.text(question, '', { isSecret: true });
   return token === '' ? { kind: 'public' } : tokenAccess(context, repository, token);
@@ -139,5 +145,6 @@ export async function choosePool(
       `--load-balancer-range ${answer} cannot be used: ${problem}`,
       `Write FIRST-LAST, with free addresses of ${space.subnet} outside your DHCP pool.`,
     );
+
   return answer === NONE ? undefined : poolOf(answer);
 }

@@ -27,6 +27,7 @@ export async function reviewNode(review: NodeReview, node: NodeProposal): Promis
     ...(lacksDisk(node) ? [`choose the disk to overwrite: ${whyNoDisk(machine)}`] : []),
   ];
   const chosen = await review.prompts.select(parts.join('; '), choicesFor(node));
+
   return typeof chosen === 'function' ? reviewNode(review, await chosen(review, node)) : chosen;
 }
 
@@ -41,6 +42,7 @@ function choicesFor(node: NodeProposal): readonly Choice[] {
     changes.push(['Change its address', changeAddress], ['Change its hardware profiles', changeHardware]);
   if (node.disk !== undefined && disks.length > 1) changes.push(['Change its install disk', changeDisk]);
   if (!lacksDisk(node)) return [['Take it', node], ...changes, skip];
+
   const takes = disks.map((disk): Choice => [`Install on ${diskSummary(disk.disk)}`, { ...node, disk }]);
   // Enter never takes a disk that a script could not get either, such as a USB drive.
   return proposedDisk(node.machine, 'best-disk') === undefined

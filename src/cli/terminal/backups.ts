@@ -14,6 +14,7 @@ export function summaryOf(location: string, database: WholeDatabase) {
   const { archive, contents, takenAt, revision, sizeBytes, hasChecksum, isEncrypted = false } = database;
   const { cluster, talos, files = [], notIncluded = [] } = archive?.manifest ?? {};
   const { kubernetes, etcd, nodes, alarms } = contents;
+
   return {
     location,
     cluster,
@@ -91,6 +92,7 @@ export function renderRehearsal(backup: Summary, { servedBy, objects, decrypted,
   const counts = Object.entries(objects).toSorted(([, one], [, other]) => other - one);
   const total = counts.reduce((sum, [, count]) => sum + count, 0);
   const topResources = counts.slice(0, SHOWN_RESOURCES).map(([resource, count]) => `${count} ${resource}`);
+
   return [
     renderSummary(backup),
     '',

@@ -71,6 +71,7 @@ describe('progress of a run', () => {
             ...(isFailed ? [event(2500, { kind: 'step-failed', code: 'failed', message: text }, name)] : []),
           ]);
           const lines = renderBoard(progress, { now: 4_000_000, columns, rows: 10, colours });
+
           return lines.length < 10 && lines.every((line) => line.length < columns && !line.includes('\n'));
         },
       ),

@@ -23,18 +23,22 @@ const MIN_TEXT_WIDTH = 20;
 /** The result always fits the terminal, since a line that wraps or scrolls would survive the next redraw. */
 export function renderBoard(progress: Progress, view: View): readonly string[] {
   if (progress.beganAt === undefined) return [];
+
   const room = Math.max(1, view.rows - 2);
   const footer = view.colours.dim(renderTally(progress, view.now).slice(0, view.columns - 1));
   const rows = boardRows(progress, view.now).map((row) => ({ ...row, text: rowText(row, progress) }));
   const each = layOut(rows, view).flat();
   if (each.length <= room) return [...each, footer];
+
   const ranked = mergeSimilarRows(rows).toSorted((left, right) => RANKS[left.state] - RANKS[right.state]);
   const blocks = layOut(ranked, view);
   if (blocks.flat().length <= room) return [...blocks.flat(), footer];
+
   let count = 1;
   while (blocks.slice(0, count + 1).flat().length < room) count += 1;
   const hidden = ranked.slice(count).flatMap(({ names }) => names).length;
   const shown = blocks.slice(0, count).flat();
+
   return [...[...shown, ...(hidden === 0 ? [] : [view.colours.dim(`… and ${hidden} more`)])].slice(0, room), footer];
 }
 
@@ -63,10 +67,12 @@ function layOut(rows: readonly BoardRow[], { columns, colours }: View): readonly
   };
   const labels = rows.map(({ names }) => nodeNames(names));
   const nameWidth = Math.min(Math.max(0, ...labels.map(({ length }) => length)), Math.floor(columns / 3));
+
   // Reserve 5 columns: the status mark, two gaps, and the last column, at which terminals wrap.
   const left = columns - nameWidth - 5;
   const hasClocks = left - CLOCK_WIDTH >= MIN_TEXT_WIDTH;
   const room = hasClocks ? left - CLOCK_WIDTH : left;
+
   return rows.map(({ state, text, ms }, index) => {
     const [names, texts] = [wrapToWidth(labels[index] ?? '', nameWidth), wrapToWidth(text, room)];
     const clock = hasClocks && ms !== undefined ? colours.dim(renderDuration(ms).padStart(CLOCK_WIDTH)) : '';

@@ -9,6 +9,7 @@ export function renderBoots(timelines: Timelines, now: number): string | undefin
     const [first] = timeline.steps;
     const last = timeline.steps.at(-1);
     if (first === undefined || last === undefined) return [];
+
     const stuck = stuckMachine(timeline, now);
     return [
       nameOfMachine(timeline),

@@ -15,6 +15,7 @@ export function renderConditions(
 ): readonly string[] {
   const { wrong, symptoms, unasked, passed, isPartly } = sortConditions(conditions, causes);
   const where = isPartly ? ' on the reachable nodes' : '';
+
   return [
     ...renderCauseLines(causes, colours),
     ...wrong.map((condition) => renderLine(condition, conditionText(condition), colours)),

@@ -9,8 +9,10 @@ export type ConfigCommand =
 export function parseConfigCommand(line: string): ConfigCommand {
   const [word = '', ...rest] = line.trim().split(/\s+/);
   if (word === 'arm' && rest.length > 0) return { kind: 'arm', nodes: rest.flatMap((name) => name.split(',')) };
+
   const isMaintenance = word === 'maintenance';
   const code = (isMaintenance ? rest : [word, ...rest]).join('');
+
   return looksLikeUserCode(code)
     ? { kind: 'approve', code, verdict: isMaintenance ? 'maintenance' : 'config' }
     : { kind: 'unclear' };

@@ -38,6 +38,7 @@ export function renderDiagnosis(evidence: Evidence, causes: readonly Cause[], co
   ];
   const shown = causes.map((cause) => renderCause(cause, colours));
   const hint = importHint(shown, accessFlags, nodes);
+
   return [summary.join('\n'), ...shown, ...(hint === undefined ? [] : [visibleText(hint)]), gaps.join('\n')].join(
     '\n\n',
   );
@@ -47,6 +48,7 @@ export function renderCause(cause: Cause, colours: Colours): string {
   const mark = cause.severity === 'error' ? colours.red('✗') : colours.yellow('!');
   // Omit failed health checks, which add no information.
   const consequences = cause.consequences.filter(({ rule }) => !rule.startsWith('check-'));
+
   return [
     `${mark} ${colours.bold(renderFault(cause))} ${colours.dim(`[${cause.rule}]`)}`,
     `  ${cause.why}`,

@@ -16,6 +16,7 @@ export function renderMachines(found: readonly DiscoveredMachine[]): string {
   });
   const [header, ...lines] = renderTable(['ADDRESS', 'STATE', 'NODE', 'TALOS', 'MAC'], rows).split('\n');
   const blocks = machines.map((machine, index) => [lines[index], ...detailsOf(machine)].join('\n  '));
+
   return [header, ...blocks].join('\n');
 }
 
@@ -27,6 +28,7 @@ function isVipOf(vip: DiscoveredMachine, holder: DiscoveredMachine): boolean {
 
 function detailsOf(machine: DiscoveredMachine): readonly string[] {
   if ('why' in machine) return [machine.why];
+
   const disks = machine.disks
     .filter((disk) => !disk.cdrom && !disk.readonly)
     .map((disk) => {
@@ -34,5 +36,6 @@ function detailsOf(machine: DiscoveredMachine): readonly string[] {
       const holds = (disk.foreign ?? []).length === 0 ? '' : `, holds ${contentText(disk)}`;
       return `${disk.devPath} ${decimalSize(disk.sizeBytes)}${selector}${holds}`;
     });
+
   return machine.hardware.length === 0 ? disks : [...disks, `hardware: ${machine.hardware.join(', ')}`];
 }

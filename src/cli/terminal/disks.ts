@@ -45,6 +45,7 @@ export function renderPresentDisks(
 function partitionBlocks({ node, facts }: NodeObservation, colours: Colours): readonly string[] {
   const volumes = (valueOf(facts.volumes) ?? []).filter(({ id }) => id === 'EPHEMERAL' || !isVolumeOf(id, 'system'));
   if (volumes.every(({ id, location }) => id === 'EPHEMERAL' || location === undefined)) return [];
+
   return (valueOf(facts.disks) ?? []).flatMap((disk) => {
     const own = volumes.filter((volume) => volume.disk === disk.devPath);
     const stretches = own.length === 0 ? [] : stretchesOf(disk, own);
@@ -66,6 +67,7 @@ function stretchesOf(
   const labelAt = (path: string): string | undefined => volumes.find(({ location }) => location === path)?.id;
   if (labelAt(devPath) !== undefined) return [{ label: labelAt(devPath), sizeBytes }];
   if (partitions === undefined) return [];
+
   const gaps = gapsBetween(partitions, sizeBytes).filter(({ bytes }) => bytes > ALIGNMENT_BYTES);
   return [
     ...partitions.map((one) => ({ from: one.offsetBytes, sizeBytes: one.sizeBytes, label: labelAt(one.devPath) })),
@@ -83,19 +85,23 @@ export function renderDisks(
     const facts = observation.nodes.find((observed) => observed.node === node.name)?.facts;
     const disks = facts === undefined ? undefined : valueOf(facts.disks);
     if (facts === undefined || disks === undefined) return [];
+
     const systemDisk = valueOf(facts.systemDisk)?.devPath ?? installTarget(node, plan);
     const budgets = observedBudgets(node, disks, systemDisk);
+
     return budgets
       .filter(({ budget }) => isBrief !== true || !budget.fits || budget.findings.length > 0)
       .map(({ devPath, budget }) => {
         const { bar, legend } = renderDiskBar(budget, WIDTH);
         const paint = budget.fits ? colours.green : colours.red;
         const findings = budget.findings.map(({ severity, message }) => `  ${severity}: ${message}`);
+
         // The bar always shows the file's sizes.
         const present = (valueOf(facts.volumes) ?? [])
           .filter(({ disk, phase }) => disk === devPath && phase === 'ready')
           .map(({ id }) => id.replace(/^[rs]-/, 'u-'));
         const isPlanned = budget.partitions.some(({ kind, label }) => kind !== 'system' && !present.includes(label));
+
         return [
           `${node.name} ${devPath}${isPlanned ? ' (planned)' : ''}: ${sumText(budget)}`,
           `  [${paint(bar)}]`,

@@ -7,6 +7,7 @@ import { renderTable } from './table.ts';
 export function renderDrill(drill: NodeDrill): string {
   const { endpointSilentMs, notReadyMs, unwatchedMs, longestPending, healthyMs } = drill;
   const seen = (ms: number): string => (ms === 0 ? 'not seen' : renderDuration(ms));
+
   return renderTable(
     ['WHAT', 'HOW LONG'],
     [

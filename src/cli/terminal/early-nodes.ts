@@ -33,6 +33,7 @@ export class EarlyNodes {
 
   add({ node, reached, facts }: NodeObservation): void {
     if (!this.#isActive || reached.kind === 'unreachable') return;
+
     const words = [reached.address, valueOf(facts.talos), valueOf(facts.stage)?.stage];
     this.#answers.set(node, words.filter((word) => word !== undefined).join('  '));
     this.#cancelDraw ??= this.#clock.setTimer(DELAY_MS, () => {
@@ -53,12 +54,14 @@ export class EarlyNodes {
     const { stderr } = this.context.process;
     const missing = this.#names.filter((name) => !this.#answers.has(name));
     if (missing.length === 0) return [];
+
     const living = this.#names.filter((name) => this.#answers.has(name));
     const width = Math.max(...living.map(({ length }) => length));
     const rows =
       living.length + 2 > (stderr.rows || 24)
         ? [`Answered: ${nodeNames(living)}`]
         : living.map((name) => `${name.padEnd(width)}  ${this.#answers.get(name) ?? ''}`);
+
     return [...rows, `No answer yet from ${nodeNames(missing)}`].map((line) =>
       this.context.redactor.redact(line).slice(0, (columnsOf(stderr) ?? 80) - 1),
     );

@@ -24,6 +24,7 @@ export function groupFindings(findings: readonly Finding[]): readonly (readonly 
     const place = node === undefined ? [where?.file] : [];
     return JSON.stringify([severity, rule, pattern, hint, accepted, stops !== undefined, place]);
   };
+
   return [...groupBy(findings, keyOf).values()];
 }
 
@@ -41,9 +42,11 @@ export function mergeAcrossNodes(findings: readonly Finding[]): readonly Finding
       return message === first.message && replaceNodeName(message, node, '') !== message ? [] : node;
     });
     if (nodes.length > 0) return { ...first, message: `${first.message} (also on ${listOf(nodes)})` };
+
     const { file, line } = first.where ?? {};
     const lines = rest.flatMap(({ where }) => (where && where.file === file && where.line !== line ? where.line : []));
     if (lines.length === 0) return first;
+
     return {
       ...first,
       message: `${first.message} (also in ${plural(new Set(lines).size, 'line', 'lines')} ${listOf(lines)})`,
@@ -88,6 +91,7 @@ function withoutRepeats(findings: readonly Finding[]): readonly Finding[] {
     const next = findings[index + 1];
     const sharesHint = next !== undefined && next.hint === hint && next.severity !== 'error';
     const sharesStop = sharesHint && next.rule === finding.rule && next.stops !== undefined;
+
     return { ...short, ...(!sharesHint && optional('hint', hint)), ...(!sharesStop && optional('stops', stops)) };
   });
 }
@@ -103,6 +107,7 @@ export function abridgeFindings(findings: readonly Finding[], perRule: number, c
   });
   const hidden = distinct.length - shown.length;
   const rest = hidden === 0 ? '' : `${colours.dim(`… and ${hidden} more of the same rules: ichor check shows all`)}\n`;
+
   return `${renderShort(shown, colours)}${rest}`;
 }
 
@@ -116,6 +121,7 @@ function renderFinding(finding: Finding, colours: Colours): string {
   if (finding.accepted !== undefined) lines.push(`  ${colours.bold('accepted')}: ${finding.accepted}`);
   if (finding.stops !== undefined)
     lines.push(`  ${colours.red('This stops the run.')} ${acceptanceHint([finding])}`.trimEnd());
+
   return `${lines.join('\n')}\n`;
 }
 
@@ -127,6 +133,7 @@ export function countFindings(all: readonly Finding[]): string {
     return count === 0 ? [] : [counted(count, severity)];
   });
   const accepted = findings.filter((finding) => finding.accepted !== undefined).length;
+
   return `${counts.length === 0 ? 'no findings' : counts.join(', ')}${accepted === 0 ? '' : ` (${accepted} accepted)`}`;
 }
 

@@ -13,6 +13,7 @@ export function renderFirstBoot(
   const groups = new Map<string, string[]>();
   for (const node of nodes) {
     if (!awaited.has(node.name)) continue;
+
     // The suggested commands use the placeholder NODE, so that machines that boot the same way share one set of instructions.
     const { talos, boot, image } = node;
     const facts = { name: 'NODE', talos, secureboot: image.secureboot, kernelArgs: image.kernelArgs };
@@ -21,7 +22,9 @@ export function renderFirstBoot(
       .join('\n');
     if (advice !== '') groups.set(advice, [...(groups.get(advice) ?? []), node.name]);
   }
+
   if (groups.size === 0) return undefined;
+
   return [
     'How to boot the other machines into maintenance:',
     ...[...groups].map(([advice, names]) => `${colours.bold(nodeNames(names))}\n${advice}`),

@@ -12,6 +12,7 @@ export function renderFleet(rows: readonly { name: string; exit: number; summary
   const width = Math.max(...rows.map(({ name }) => name.length));
   const mark = (exit: number): string => (exit === 0 ? '✓' : exit === 2 ? '~' : '✗');
   const lines = rows.map(({ name, exit, summary }) => visibleText(`${mark(exit)} ${name.padEnd(width)}  ${summary}`));
+
   return [
     ...lines,
     ...(rows.some(({ exit }) => exit !== 0) ? ['--details shows the output for each cluster.'] : []),
@@ -25,7 +26,9 @@ export function summaryOf(verb: string, { exit, output }: Outcome): string {
     return (
       findingCountsText(objectListField(output, 'findings')) || (exit === 0 ? 'no errors' : 'a node does not answer')
     );
+
   if (exit === 5) return 'no node answers';
+
   return verb === 'status' ? healthSummary(output) : planSummary(exit, fieldsOf(output['plan']));
 }
 
@@ -38,17 +41,21 @@ function healthSummary(output: Fields): string {
   const failed = objectListField(output, 'conditions').find(({ state }) => state === 'failed');
   const cause = objectListField(output, 'causes').find(({ severity }) => severity === 'error');
   const why = textField(failed ?? {}, 'message') ?? textField(cause ?? {}, 'summary');
+
   return why === undefined ? `healthy, ${ready}` : `degraded, ${ready}: ${why}`;
 }
 
 function planSummary(exit: number, plan: Fields): string {
   if (exit === 0) return 'nothing to do';
+
   const error = objectListField(plan, 'findings').find(({ severity }) => severity === 'error');
   if (exit !== 2) return `refused: ${textField(error ?? {}, 'message') ?? 'see the details'}`;
+
   const changes = [...objectListField(plan, 'steps'), ...objectListField(plan, 'differences')];
   const nodes = new Set(changes.flatMap((change) => textField(change, 'node') ?? []));
   const consents = objectListField(plan, 'consents').filter(({ givenAs }) => givenAs === undefined).length;
   const what = `changes to ${nodes.size === 0 ? 'the cluster' : counted(nodes.size, 'node')}`;
+
   return consents === 0 ? what : `${what}; ${counted(consents, 'consent')} to give`;
 }
 

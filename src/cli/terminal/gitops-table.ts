@@ -14,5 +14,6 @@ export function renderGitOps(observation: Observation, conditions: readonly Cond
     ...syncRows(observation).map(({ tool, source, synced }) => visibleText(`${tool}: ${synced} from ${source}`)),
     ...(suspended.length === 0 ? [] : [`Sync is suspended for ${suspended.slice(0, MAX_NAMED).join(', ')}${more}.`]),
   ];
+
   return lines.join('\n') || undefined;
 }

@@ -13,6 +13,7 @@ export function fitHelp(help: string): string {
     if (paragraph !== '') lines.push(...wrapWords('', paragraph.split(' '), 0));
     paragraph = '';
   };
+
   for (const line of help.split('\n')) {
     // Reflow paragraphs, since the source breaks them at a greater width.
     if (/^[^\s]/.test(line) && !/^\S*[A-Z]{4,}\S*$/.test(line)) {
@@ -20,9 +21,11 @@ export function fitHelp(help: string): string {
       if (/[.:)]$/.test(line)) endParagraph();
       continue;
     }
+
     endParagraph();
     lines.push(...fitLine(line));
   }
+
   endParagraph();
   return lines.join('\n');
 }
@@ -37,7 +40,9 @@ function fitLine(line: string): readonly string[] {
       return [name, ...wrapWords(DESCRIPTION_INDENT, what.split(/ +/), DESCRIPTION_INDENT.length)];
     return wrapWords(`${name}${gap}`, what.split(/ +/), column);
   }
+
   if (textWidth(line) <= COLUMNS) return [line];
+
   const indent = line.length - line.trimStart().length;
   return wrapWords(' '.repeat(indent), line.match(/\[[^\]]*\]\S*|[^\s[]\S*/g) ?? [], indent + 4);
 }
@@ -47,14 +52,17 @@ function wrapWords(start: string, words: readonly string[], hang: number): reado
   const lines: string[] = [];
   let line = start;
   let isEmpty = true;
+
   for (const word of words) {
     if (!isEmpty && textWidth(line) + 1 + textWidth(word) > COLUMNS) {
       lines.push(line);
       // Reduce the indent if a single word, such as a list of flag values, would not fit on the line.
       [line, isEmpty] = [' '.repeat(Math.max(0, Math.min(hang, COLUMNS - textWidth(word)))), true];
     }
+
     line += isEmpty ? word : ` ${word}`;
     isEmpty = false;
   }
+
   return [...lines, line];
 }

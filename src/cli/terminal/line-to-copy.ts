@@ -11,10 +11,12 @@ import { isRisk } from '../../app/views/plan-risks.ts';
  */
 export function renderSuggestedCommand(words: readonly string[], plan: Plan): string | undefined {
   if (plan.steps.length === 0 || isStopped(plan) || isRefusedAnyway(plan)) return undefined;
+
   const missing = (plan.consents ?? []).filter(({ need, givenAs }) => need !== 'optional' && givenAs === undefined);
   const harmful = missing.filter(({ loss }) => plan.findings.some((one) => isRisk(one) && one.message === loss));
   if (harmful.length > 0)
     return ['This plan may leave the node broken.', ...new Set(harmful.flatMap(({ hint }) => hint ?? []))].join('\n');
+
   const end = words.includes('--') ? words.indexOf('--') : words.length;
   const tokens = consentsToCopy(openConsentTokens(plan));
   const line = [
@@ -26,5 +28,6 @@ export function renderSuggestedCommand(words: readonly string[], plan: Plan): st
   const hints = [...groupBy(missing, ({ hint }) => hint)].flatMap(([hint, alike]) =>
     hint === undefined ? [] : `Note on ${consentTokens(alike).join(', ')}: ${hint}`,
   );
+
   return [...hints, 'To run this plan without questions:', `  ichor ${line.map(shellWord).join(' ')}`].join('\n');
 }

@@ -91,6 +91,7 @@ export function renderNetbootSummary(summary: NetbootSummary): readonly string[]
     unknown === 'hold'
       ? 'Other machines that boot from the network wait up to ten minutes and are listed (--unknown ignore leaves them alone).'
       : 'Other machines are ignored.';
+
   return [
     `Boot server on ${summary.interface}, ${address} (${summary.range === undefined ? 'proxyDHCP' : 'DHCP'}, TFTP, ${http}). Ctrl-C stops it.`,
     `Talos is served to ${shortList(nodes)}. ${others}`,
@@ -109,9 +110,11 @@ export function renderNetbootSummary(summary: NetbootSummary): readonly string[]
 
 function describeStandalone({ standalone, unanswered = [] }: NetbootSummary): readonly string[] {
   if (standalone === undefined) return [];
+
   const order =
     'Installed nodes are offered Talos too, so put the disk first in their firmware. Otherwise they may start the served version instead of the installed one.';
   if (unanswered.length === 0) return [order];
+
   return [
     order,
     `Nodes with \`power.netboot\` get no answer, and boot their disks: ${shortList(unanswered)}. To install one, run \`ichor serve netboot\` on the computer that has the age key.`,
@@ -136,16 +139,20 @@ function describeDhcpSetup(summary: NetbootSummary): readonly string[] {
       `Ichor leases the addresses on this network: nodes get their own, and other machines get one from ${range}.`,
       ...(others === undefined ? [DHCP_UNCHECKED_NOTICE] : []),
     ];
+
   if (!hearsBroadcasts)
     return [
       `warning: another program has exclusive use of UDP port 67. Machines reach this server only if that DHCP server answers with option 60 "PXEClient" and no boot file. Ichor then answers them at ${address}, port 4011.`,
     ];
+
   if (others === undefined) return [DHCP_UNCHECKED_NOTICE];
+
   const dhcpServers = others.filter(({ givesAddresses }) => givesAddresses).map((one) => one.address);
   const isAllRemote = nodes.length > 0 && nodes.every((node) => remote.some((one) => one.nodes.includes(node)));
   const none = isAllRemote
     ? 'No DHCP server has answered on this network; the nodes get their addresses in their own networks.'
     : 'warning: no DHCP server has answered on this network. Machines need one to boot: switch on the router’s, or add --addresses.';
+
   return [
     dhcpServers.length === 0
       ? none

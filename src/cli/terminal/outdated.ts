@@ -34,6 +34,7 @@ export function renderOutdated({ components, written, unread }: OutdatedReport, 
     ...(unread === undefined ? [] : [`Could not read all running versions: ${unread}.`]),
     ...ageNotes(components, now),
   ];
+
   return [
     [renderTable(['COMPONENT', 'RUNNING', 'FILE', 'PATCH', 'COMPATIBLE'], rows)],
     components.flatMap(notesOf),
@@ -88,6 +89,7 @@ function ageNotes(rows: readonly OutdatedRow[], now: number): readonly string[] 
       return [[`${origin} of ${asOf.slice(0, 10)}, which is ${counted(days, 'day')} old`, name] as const];
     }),
   );
+
   return [
     ...failures.map(([failure, sources]) => `Ichor could not read ${sources}: ${failure}.`),
     ...ages.map(([age, names]) => `The versions of ${names} are from ${age}.`),
@@ -107,12 +109,14 @@ function closingLines(rows: readonly OutdatedRow[], written: readonly WrittenVer
     const shared = joinByKey(
       written.flatMap(({ file, sharedWith }) => sharedWith.map((other) => [file, other] as const)),
     );
+
     return [
       ...files.map(([file, versions]) => `Wrote ${versions} to ${file}.`),
       ...shared.map(([file, others]) => `${file} is also used by ${others}.`),
       'Next: `ichor plan`',
     ];
   }
+
   const writable = rows.filter(({ notWritable }) => notWritable === undefined);
   if (writable.some(({ isOutdated }) => isOutdated))
     return ['Add --write to use the compatible versions, or --write --patch for the patch releases.'];
@@ -122,5 +126,6 @@ function closingLines(rows: readonly OutdatedRow[], written: readonly WrittenVer
     )
   )
     return ['The file is ahead of the cluster: `ichor plan` shows the upgrade.'];
+
   return rows.some(({ isOutdated }) => isOutdated) ? [] : ['No update is known.'];
 }

@@ -46,12 +46,14 @@ function reasonText(screen: PlanScreen, { node, why, cost, confirm = [] }: NodeD
 function pendingLines(screen: PlanScreen, { node, differences }: NodeDifference): readonly string[] {
   const { cluster, observation, colours, isVerbose } = screen;
   const specs = cluster.nodes.filter(({ name }) => name === node);
+
   // Schematic ids alone do not show which extensions and kernel arguments differ.
   const ofImage = differences.some(isOfImage) ? imageDifferences(cluster, specs, observation) : [];
   if (ofImage.length > 0) return ofImage.flatMap(({ text }) => text);
 
   const acting = differences.filter((one) => actsOn(specs[0], one));
   const written = (acting.length > 0 ? acting : differences).flatMap((one) => asWritten(cluster, node, one));
+
   return settingDiffs(written).map(({ text, differences: [first] }) =>
     isVerbose === true && first?.effect !== undefined
       ? `${text}${colours.dim(` (${effectText(first.effect)})`)}`
@@ -101,6 +103,7 @@ function foundSettings(screen: PlanScreen): readonly string[] {
   const lists = [...groupBy(found, textOf)].map(([text, alike]) => `${namesOf(screen, alike)}:\n${text}`);
   const lead =
     'The nodes have settings that are not in the file. They stay until a node is reinstalled, or until `ichor apply --prune` removes them.';
+
   return found.length === 0 ? [] : [[lead, ...lists].join('\n')];
 }
 

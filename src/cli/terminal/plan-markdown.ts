@@ -14,6 +14,7 @@ export function renderPlanMarkdown(plan: Plan, describe: (step: Step) => string)
   const differences = pendingDifferences(plan);
   const count = counted(steps.length, 'step');
   const title = steps.length === 0 ? 'nothing to run' : `${count}, about ${renderDuration(estimateMs)}`;
+
   return [
     `### Plan for ${code(plan.cluster)}: ${title}`,
     ...(steps.length === 0 ? [] : [stepTable(steps, describe)]),
@@ -54,6 +55,7 @@ function stepTable(steps: readonly Step[], describe: (step: Step) => string): st
     return [String(index + 1), code(describe(step)), impact, after, code(step.reason.fact)];
   });
   const lines = [['#', 'step', 'impact', 'after', 'because'], ['---', '---', '---', '---', '---'], ...rows];
+
   return lines.map((cells) => `| ${cells.join(' | ')} |`).join('\n');
 }
 

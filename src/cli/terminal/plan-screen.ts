@@ -44,6 +44,7 @@ export function renderRisks(screen: PlanScreen): readonly string[] {
     ...factLines('Unavailable:', risks.unavailable),
     ...factLines('Before:', risks.before),
   ];
+
   return [
     ...section(colours.red('Data that will be erased'), withFittingNotes(risks.erased, columns)),
     ...(facts.length === 0 ? [] : [facts.join('\n')]),
@@ -71,14 +72,17 @@ function withFittingNotes(rows: readonly RiskRow[], columns = Infinity): readonl
   const noted = rows.filter(({ note }) => note !== undefined);
   const widest = (part: keyof RiskRow): number => Math.max(0, ...noted.map((row) => row[part]?.length ?? 0));
   if (widest('label') + widest('text') + widest('note') + ROW_SPACING <= columns) return rows;
+
   const moved: RiskRow[] = [];
   let listNote: string | undefined;
+
   for (const [index, { label, text, note }] of rows.entries()) {
     if (label !== '') listNote = note;
     moved.push({ label, text });
     const endsList = rows[index + 1]?.label !== '';
     if (endsList && listNote !== undefined) moved.push({ label: '', text: listNote });
   }
+
   return moved;
 }
 

@@ -11,6 +11,7 @@ import { renderProseTable } from './table.ts';
 export function renderSteps(screen: PlanScreen): readonly string[] {
   const { plan } = screen;
   const charts = chartRows(screen).map(({ text }) => `  ${text}`);
+
   return [
     renderTable(screen),
     ...renderArgumentSection(plan, 'Virtual machines that will be created', 'hardware'),
@@ -32,10 +33,12 @@ function renderTable({ plan, colours, columns }: PlanScreen): string {
   ]);
   const table = renderProseTable(['#', 'NODE', 'STEP', 'IMPACT', 'AFTER', 'BECAUSE'], rows);
   if (columns === undefined || table.split('\n').every((line) => textWidth(line) <= columns)) return table;
+
   const list = rows.flatMap(([number = '', , text = '', impact, after, reason]) => [
     { label: number, text: colours.bold(text) },
     { label: '', text: `impact: ${impact}; ${after === '' ? '' : `after: ${after}; `}because: ${reason}` },
   ]);
+
   return renderRows(list, columns).join('\n');
 }
 

@@ -44,6 +44,7 @@ export function renderPlan(screen: PlanScreen): string {
           ...(note === undefined ? [] : [note]),
           [renderTime(screen), ...checked].join(' '),
         ];
+
   return wrapText(parts.join('\n\n'), columns);
 }
 

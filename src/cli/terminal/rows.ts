@@ -26,6 +26,7 @@ export function renderRows(rows: readonly Row[], columns: number | undefined): r
     columns === undefined
       ? indent + widest(noted.filter((text) => textWidth(text) <= MAX_NOTED_WIDTH)) + GAP
       : Math.min(indent + widest(noted) + GAP, Math.max(indent + MIN_TEXT_WIDTH, columns - noteWidth));
+
   return rows.flatMap(({ label, text, note }) => {
     const room =
       columns === undefined ? Infinity : (note === undefined ? columns : Math.min(columns, noteAt - GAP)) - indent;
@@ -36,6 +37,7 @@ export function renderRows(rows: readonly Row[], columns: number | undefined): r
       pad(isBeside ? label : '', indent) + first,
       ...rest.map((line) => ' '.repeat(indent) + line),
     ];
+
     return (
       note === undefined ? lines : withNote(lines, lines.length - rest.length - 1, { note, noteAt, columns })
     ).map((line) => line.trimEnd());
@@ -75,6 +77,7 @@ export function breakWords(text: string, room: number): readonly string[] {
     if (last !== undefined && textWidth(`${last} ${word}`) <= room) lines[lines.length - 1] = `${last} ${word}`;
     else lines.push(word);
   }
+
   return lines;
 }
 

@@ -19,16 +19,20 @@ export interface EndingView {
 export function renderEnding(result: RunResult, view: EndingView): string {
   const { exit, message, hint, conditions, saved = [] } = result;
   const { colours, nodes } = view;
+
   // Skip a failed condition that the result message already quotes.
   const others = conditions.filter((condition) => isPassedOrSkipped(condition) || !message.includes(condition.message));
   const word =
     exit === 0 ? colours.green('done') : exit === 2 ? colours.yellow('changes pending') : colours.red('not done');
+
   // List causes only if the run did not fail. After a failure, the doctor has already printed them.
   const isEnded = exit === 0 || exit === 2;
   const state = nodes === undefined || !isEnded ? undefined : clusterStateText(nodes);
+
   // A step that refuses gives the whole reason. The health of the unfinished cluster would be a false lead.
   const isRefusedByStep = exit === 4 && result.outcomes.some(({ kind }) => kind === 'failed');
   const undone = undoneText(result.undone);
+
   return [
     ...(isRefusedByStep ? [] : renderConditions(others, colours, isEnded ? result.causes : [])),
     `${word}: ${message}`,
@@ -60,9 +64,11 @@ function suggestNextCommands({ exit, next, hint, outcomes }: RunResult): readonl
 function clusterStateText(nodes: readonly NodeObservation[]): string | undefined {
   const registered = nodes.flatMap(({ facts }) => valueOf(facts.kubernetesNode) ?? []);
   if (registered.length === 0) return undefined;
+
   const versions = (all: readonly string[]): string => [...new Set(all)].join(' and ');
   const talos = versions(nodes.flatMap(({ facts }) => valueOf(facts.talos) ?? []));
   const ready = registered.filter((node) => node.ready).length;
   const count = `${ready} of ${counted(nodes.length, 'node')} Ready`;
+
   return `${count}, Talos ${talos}, Kubernetes ${versions(registered.map(({ kubelet }) => kubelet))}`;
 }

@@ -71,6 +71,7 @@ export class RunLog {
     const text = isWorthShowing(event) ? describeEvent(event, progress, false) : undefined;
     if (text === undefined) return undefined;
     if (event.kind === 'step-done') return this.#resultOf(event, text, progress);
+
     // Each task for the user is a new one, whatever its words.
     if (event.kind !== 'step-progress' || event.manual !== undefined) return text;
 

@@ -23,6 +23,7 @@ function listener(stderr: { readonly isTTY?: boolean; readonly columns?: number;
     readStdin: () => Promise.resolve(''),
     runProgram: () => Promise.resolve(0),
   };
+
   return { context, written };
 }
 
@@ -65,6 +66,7 @@ describe('views of a run', () => {
       view.sink(one);
       await new Promise((resolve) => setImmediate(resolve));
     }
+
     view.close();
 
     expect(written.stderr).toContain('cp-1  send its machine config');

@@ -43,6 +43,7 @@ export function createRunView(
     if (output !== 'json') progress = advance(progress, event);
     renderer.sink(event);
   };
+
   return {
     sink: (event) => (bufferedEvents === undefined ? show(event) : void bufferedEvents.push(event)),
     say: (text) => (isOpen && renderer.say !== undefined ? renderer.say(text) : say(context, text)),
@@ -50,6 +51,7 @@ export function createRunView(
     hold() {
       bufferedEvents = [];
       renderer.pause?.(true);
+
       return () => {
         const events = bufferedEvents ?? [];
         bufferedEvents = undefined;
@@ -97,6 +99,7 @@ function createJsonView(context: IchorContext): RunRenderer {
   const events: RunEvent[] = [];
   const flush = (): void => printJsonLines(context, events.splice(0));
   const flushSoon = oncePerTick(flush);
+
   return {
     sink(event) {
       events.push(event);
@@ -115,6 +118,7 @@ function createPlainView(context: IchorContext, { now, clock, said }: Run, isVer
     if (line !== undefined) say(context, line);
     cancel = clock.setTimer(HEARTBEAT_MS, beat);
   };
+
   return {
     sink(event) {
       const line = log.lineOf(event, now());
@@ -149,12 +153,14 @@ function createLiveView(context: IchorContext, { now, clock, said }: Run): RunRe
     say(context, text);
     draw();
   };
+
   // Redraw in real time, even if a simulation runs faster.
   const ticker = setInterval(draw, 250);
   ticker.unref();
   const drawSoon = oncePerTick(() => {
     if (isOpen) draw();
   });
+
   return {
     sink(event: RunEvent) {
       const line = staysAboveBoard(event) ? log.lineOf(event, now()) : undefined;

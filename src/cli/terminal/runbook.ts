@@ -39,6 +39,7 @@ function machineRows(node: NodeSpec): readonly Row[] {
     static: 'static; in maintenance mode it may have another one',
     reserved: 'reserved at the DHCP server',
   };
+
   return [
     ['Machine', optionalText(notes.description)],
     ['Location', optionalText(notes.location)],
@@ -62,6 +63,7 @@ function accessRows({ power = DEFAULT_POWER, proxmox, notes }: NodeSpec): readon
     ...(power.command === undefined ? [] : ['your own command']),
     ...(proxmox?.api === undefined ? [] : ['Proxmox VE']),
   ];
+
   return [
     // Strip any credentials from the console URL.
     [
@@ -85,6 +87,7 @@ function firmwareSection({ boot, image, notes, power }: NodeSpec): readonly stri
       ? ['Power on when the power returns (often called "Restore on AC power loss")']
       : []),
   ];
+
   return ['## Firmware settings', list([...settings, ...(notes?.firmware ?? []).map(text)])];
 }
 
@@ -93,6 +96,7 @@ function bootMediaSection(cluster: Cluster, node: NodeSpec): readonly string[] {
   const before = isHaltRemoved(image.kernelArgs)
     ? "If the USB drive comes first, it runs its own Talos with the disk's config, which undoes upgrades."
     : 'If the USB drive comes first, an installed machine halts at every boot.';
+
   return [
     '## Boot media',
     list([
@@ -115,6 +119,7 @@ function machineSteps(cluster: Cluster, node: NodeSpec): readonly string[] {
   ];
   const cycle = isRemote ? `${commandSnippet('power cycle', node)}. By hand:` : 'By hand:';
   const menu = bootMenu === undefined ? "the firmware's boot menu" : `the boot menu (${text(bootMenu)})`;
+
   return [
     `**Is it on?** ${commandSnippet('status --node', node)} distinguishes "powered off" from "unreachable" if Ichor can read the power state; otherwise check the machine. ${isRemote ? `${commandSnippet('power on', node)} starts it.` : 'If it is off, switch it on.'}`,
     `**Look at its console.**\n${list(symptoms(node))}`,
@@ -154,10 +159,12 @@ function waysToWipe(cluster: Cluster, node: NodeSpec, menu: string): readonly st
     return [
       `${rebuild} gives the VM a new system disk. If the VM does not answer, the command prints the consent to add.`,
     ];
+
   const { power = DEFAULT_POWER, boot } = node;
   const entry = `choose ${ISO_RESET_ENTRY}, which wipes the whole system disk`;
   const canNetboot = mediaOf(boot, power.netboot).some((medium) => isNetwork(medium));
   const iso = shellWord(mediaImageOf(cluster, node).urls.iso);
+
   return [
     `If its Talos API answers: ${rebuild}.`,
     `If its disk boots: in Talos' boot menu choose ${DISK_RESET_ENTRY}.`,
@@ -188,6 +195,7 @@ function newBoardSection(cluster: Cluster, node: NodeSpec): readonly string[] {
   const ids = (['uuid', 'serial'] as const).flatMap((key) => (node.identity[key] === undefined ? [] : `\`${key}\``));
   const bound = (configOf(cluster, node)?.host.encrypted ?? []).filter((volume) => !volume.keys.includes('static'));
   const afterwards = `write only NEW as its \`mac\`${ids.length === 0 ? '' : `, correct ${ids.join(' and ')}`}`;
+
   return [
     '## A new mainboard or network card',
     'The node keeps its disk and its data. NEW stands for the MAC address of the new card, in lower case; its label or the firmware shows it.',

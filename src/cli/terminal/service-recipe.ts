@@ -29,6 +29,7 @@ export function renderUnits(recipe: UnitRecipe): string {
     'ichor-netboot.socket': otherSockets(recipe),
     'ichor-netboot.service': service(recipe),
   };
+
   return [
     '# Writes three units of systemd and starts them: read it, then pipe it into `sudo sh`.',
     'set -e',
@@ -112,6 +113,7 @@ export interface WatchUnitOptions extends Pick<ServiceRecipe, 'command' | 'folde
 export function renderWatchUnit({ command, folder, user, variables }: WatchUnitOptions): string {
   for (const text of [...command, folder, user, ...variables]) refuseLineBreak(text);
   const quoted = (text: string): string => `"${escapeSpecifiers(text).replaceAll(/["\\]/g, String.raw`\$&`)}"`;
+
   return `# Save as /etc/systemd/system/ichor-watch.service, then: systemctl enable --now ichor-watch
 # Secrets, such as SOPS_AGE_KEY, go into /etc/ichor/watch.env, with mode 0600.
 [Unit]
@@ -180,6 +182,7 @@ export function renderContainer({ command, folder, home, uid, gid, ageKeyFile, s
     ...readOnly.map((path) => `${path}:${path}:ro`),
     ...[folder, ...kept].map((path) => `${path}:${path}`),
   ];
+
   return [
     // Docker would create missing folders with root as their owner.
     `mkdir -p -m 700 ${kept.map(shellWord).join(' ')} &&`,

@@ -33,6 +33,7 @@ export function renderStatusScreen(screen: StatusScreen): string {
     renderApplications(screen),
   ].flatMap((table) => table ?? []);
   const parts = [[renderStatus(screen), ...lines].join('\n'), ...tables];
+
   return [...parts, ...notesWithoutFile(screen, parts)].join('\n\n');
 }
 
@@ -49,10 +50,12 @@ function notesWithoutFile(
 /** A URL stays on one line, so that it can be copied. */
 function renderApplications({ applications = [], columns }: StatusScreen): string | undefined {
   if (applications.length === 0) return undefined;
+
   const width = Math.max(...applications.map(({ name }) => name.length));
   const lines = applications.flatMap(({ name, url = '-', unready }) => [
     `  ${name.padEnd(width)}  ${url}`,
     ...(unready === undefined ? [] : [wrapText(`    ${unready}`, columns)]),
   ]);
+
   return ['Applications', ...lines].join('\n');
 }

@@ -58,6 +58,7 @@ function renderNodes(view: StatusView, nodes: readonly NodeObservation[]): strin
       rows.map((row) => row.slice(0, count)),
     );
   const fits = (table: string): boolean => table.split('\n').every((line) => textWidth(line) <= columns);
+
   return [HEADER.length, HEADER.length - 1].map(tableOf).find(fits) ?? tableOf(MIN_COLUMNS);
 }
 
@@ -75,6 +76,7 @@ function renderCauses(view: StatusView): string {
     ]);
     return [...renderCauseLines(causes, colours), ...all].join('\n');
   }
+
   return renderConditions(conditions, colours, causes).join('\n');
 }
 
@@ -85,6 +87,7 @@ export function renderEvidence(evidence: readonly string[], nodeCount: number): 
     const [, place = '', text = ''] = /^([^\s:]+): (.*)$/s.exec(line) ?? ['', '', line];
     places.set(text, [...(places.get(text) ?? []), place]);
   }
+
   return [...places].map(([text, names]) => {
     const named = names.filter((name) => name !== '');
     if (named.length === 0) return text;

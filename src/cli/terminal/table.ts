@@ -5,6 +5,7 @@ import { wrapText } from './wrap.ts';
 export function renderTable(header: readonly string[], rows: readonly (readonly string[])[]): string {
   const all = [header, ...rows];
   const widths = header.map((_, column) => Math.max(...all.map((row) => textWidth(row[column] ?? ''))));
+
   return all
     .map((row) =>
       row
@@ -34,6 +35,7 @@ export function renderProseTable(header: readonly string[], rows: readonly (read
     const height = Math.max(...cells.map(({ length }) => length));
     return Array.from({ length: height }, (_, line) => cells.map((cell) => cell[line] ?? ''));
   });
+
   return renderTable(header, lines);
 }
 

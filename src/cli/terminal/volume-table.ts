@@ -19,6 +19,7 @@ export function renderVolumes(nodes: readonly NodeObservation[], view: VolumeVie
   const rows = nodes.flatMap(({ node, facts }) => {
     const volumes = valueOf(facts.volumes) ?? [];
     const own = volumes.filter(({ id }) => !isVolumeOf(id, 'system'));
+
     return [...volumes.filter(({ id }) => id === 'EPHEMERAL'), ...own].flatMap((volume) => {
       const { id, phase, sizeBytes, location = '-', mountedAt, error } = volume;
       const full = fullVolumes.find((one) => one.node === node && one.volume === id);
@@ -28,6 +29,7 @@ export function renderVolumes(nodes: readonly NodeObservation[], view: VolumeVie
       return [[node, id, stateText(volume, full, colours), size, location, mountedAt ?? error ?? '-']];
     });
   });
+
   return rows.length === 0 ? undefined : renderTable(['NODE', 'VOLUME', 'STATE', 'SIZE', 'DEVICE', 'MOUNTED AT'], rows);
 }
 

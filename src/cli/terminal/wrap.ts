@@ -19,12 +19,14 @@ function wrapLine(line: string, columns: number): string {
   const indent = ' '.repeat(hangingIndent(line, columns));
   const lines: string[] = [];
   let current = '';
+
   for (const [word] of line.matchAll(/\s*(?:`[^`]*`|[^\s`])+/g)) {
     if (current.trim() !== '' && textWidth(current + word) > columns) {
       lines.push(current);
       current = indent + word.trimStart();
     } else current += word;
   }
+
   return [...lines, current].join('\n');
 }
 

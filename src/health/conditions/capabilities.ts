@@ -17,6 +17,7 @@ import { capabilityCheck, type ClusterFacts, type ExpectedCapability } from './p
 export function capabilityChecks(input: HealthInput): readonly HealthCheck[] {
   const nodes = createNodeReaders(input.signal);
   const cluster = clusterFacts(input);
+
   return [
     imageContent(nodes),
     extensionServices(nodes),
@@ -32,8 +33,10 @@ function expectedHardware({ nodes }: Cluster): readonly ExpectedCapability[] {
   return names.flatMap((name) => {
     const lookup = findHardware(name);
     if (lookup.kind === 'unknown') return [];
+
     const own = nodes.filter(({ hardware }) => hardware.includes(name));
     const expected = own.map((spec) => ({ spec, probes: probesOfHardware(lookup.profile, spec.talos) }));
+
     return expected.some(({ probes }) => probes.length > 0)
       ? [{ kind: 'hardware', name, nodes: expected } as const]
       : [];
@@ -52,6 +55,7 @@ function expectedFeatures(cluster: Cluster): readonly ExpectedCapability[] {
       })),
   );
   const names = [...new Set(perNode.map(({ name }) => name))];
+
   return names.map((name) => {
     const nodes = perNode.filter((node) => node.name === name);
     const installation = nodes[0]?.installation;
@@ -79,14 +83,17 @@ function clusterFacts({ kubernetes, signal }: HealthInput): ClusterFacts {
       return messageOf(reason);
     }
   };
+
   return {
     async nodeOf(node) {
       const nodes = await (listed ??= list());
       if (typeof nodes === 'string') return nodes;
+
       const address = node.kind === 'open' ? node.address : undefined;
       const found = nodes.find(
         ({ name, internalIps }) => name === node.spec.name || (address !== undefined && internalIps.includes(address)),
       );
+
       return found ?? 'Kubernetes has no such node';
     },
     async configMap(place) {

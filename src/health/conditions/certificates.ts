@@ -23,6 +23,7 @@ export const certificates: HealthCheck = {
       });
       if (unsigned.length + issued.length === 0)
         return skipped('no kubelet is waiting for a certificate, and cert-manager is not installed');
+
       const evidence = [
         ...unsigned.map((node) => `system:node:${node} waits for a serving certificate`),
         ...unreadyCertificates,
@@ -32,9 +33,11 @@ export const certificates: HealthCheck = {
           `nothing has approved the serving certificate of ${unsigned.join(', ')}: logs and exec fail there; \`features: {metrics-server: {install: true}}\` installs an approver`,
           evidence,
         );
+
       const [first] = unreadyCertificates;
       if (first !== undefined)
         return waiting(`${first} (\`kubectl describe certificates -A\` shows details)`, evidence);
+
       return succeeded(`${issued.length} of ${issued.length} are ready`, evidence);
     }),
 };

@@ -34,6 +34,7 @@ export const controlPlaneComponents: HealthCheck = {
       const silent = unreachableNames(controlPlaneNodes(input));
       if (short !== undefined && counts.every(({ ready }) => ready <= wanted && ready >= wanted - silent.length))
         return undecided(silent, wanted, evidence);
+
       return short === undefined
         ? succeeded(`${wanted} of each`, evidence)
         : failed(`${short.component}: ${short.ready} of ${wanted} ready`, evidence);

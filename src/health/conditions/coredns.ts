@@ -17,11 +17,13 @@ export const coreDns: HealthCheck = {
         session.deployments({ namespace: 'kube-system', labelSelector: 'k8s-app=kube-dns' }, { signal: input.signal }),
         isOwnService(input.dns) ? readDnsServers(session.objects, input.dns, input.signal) : undefined,
       ]);
+
       // This is no failure, because the user may install a DNS server after the run.
       if (own?.unserved !== undefined)
         return waiting(
           `the cluster has no DNS server at ${own.unserved}, the kubelet's \`clusterDNS\`, so pods resolve no names: ${dns === undefined ? 'turn CoreDNS on' : 'correct that address'}, or install your own`,
         );
+
       if (own !== undefined && !own.servers.some(({ metadata }) => metadata.name === dns?.name))
         return skipped(OWN_SERVER);
       if (dns === undefined) {
@@ -30,13 +32,17 @@ export const coreDns: HealthCheck = {
           ? skipped(OWN_SERVER)
           : waiting('the cluster has no DNS server, so pods resolve no names: turn CoreDNS on, or install your own');
       }
+
       if (dns.desired === 0)
         return waiting(`it has 0 replicas: \`kubectl scale -n kube-system deployment ${dns.name} --replicas=2\``);
+
       const text = `${dns.ready} of ${dns.desired} ready`;
       if (dns.ready === dns.desired) return succeeded(text);
+
       const open = dns.ready === 0 ? undefined : undecidedIfUnreachable(input, dns.desired - dns.ready);
       if (open !== undefined) return open;
       if (input.cluster.network.cni.kind !== 'none') return failed(text);
+
       const nodes = await session.nodes({ signal: input.signal });
       return nodes.some((node) => isTrue(node.conditions, 'Ready'))
         ? failed(text)

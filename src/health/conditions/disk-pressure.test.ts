@@ -33,6 +33,7 @@ async function judge(events: readonly KubernetesEvent[]): Promise<Verdict> {
   };
   const { signal } = new AbortController();
   const cluster = await loadSound(SOUND);
+
   return diskPressure.check({ cluster, nodes: [], images: new Map(), kubernetes: { kind: 'open', session }, signal });
 }
 

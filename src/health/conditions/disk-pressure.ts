@@ -26,6 +26,7 @@ export const diskPressure: HealthCheck = {
         (node) => hasDiskPressure(node) || evictions.some(({ object }) => object.name === node.name),
       );
       if (full.length === 0) return succeeded(`${nodes.length} of ${nodes.length} nodes`);
+
       const pulls = await session.events({ reason: 'Pulling' }, options);
       const pulled = await session.events({ reason: 'Pulled' }, options);
       const longhorn = await session.longhornNodes(options);
@@ -46,12 +47,14 @@ export const diskPressure: HealthCheck = {
       const current = cases.filter((one) => isCurrent(one, input.now));
       if (current.length === 0)
         return succeeded(`${nodes.length} of ${nodes.length} nodes`, cases.flatMap(describeEventChain));
+
       const worst = current.toSorted(
         (left, right) => Number(hasDiskPressure(right.node)) - Number(hasDiskPressure(left.node)),
       );
       const evidence = worst.flatMap(describeEventChain);
       const [first = ''] = worst.map(describeDiskPressure);
       const message = withMore(first, worst.length);
+
       return worst.some(({ node }) => hasDiskPressure(node)) ? failed(message, evidence) : waiting(message, evidence);
     }),
 };
@@ -107,6 +110,7 @@ async function readEphemeral(input: HealthInput, node: KubernetesNode): Promise<
       candidate.kind === 'open' && (candidate.spec.name === node.name || node.internalIps.includes(candidate.address)),
   );
   if (spec?.kind !== 'open') return undefined;
+
   const options = { signal: input.signal };
   const volume = await readOne(spec.session, volumeStatusKind, 'EPHEMERAL', options).catch(() => undefined);
   return volume === undefined || volume.sizeBytes === 0 ? undefined : BigInt(volume.sizeBytes);
@@ -128,6 +132,7 @@ function remedyOf({ pull, ephemeralBytes }: LowDiskNode): string {
         : `; EPHEMERAL has ${decimalAndBinarySize(ephemeralBytes)}, enough for an image of ${decimalAndBinarySize(imageRoom(ephemeralBytes).largestImageBytes)}`;
     return `an image is stored twice until it is unpacked${room}. Give the node a larger disk, or enlarge EPHEMERAL`;
   }
+
   const thresholds = Object.entries(EARLY_IMAGE_CLEARING).map(([key, value]) => `${key}: ${value}`);
   return `make the kubelet remove unused images earlier (${thresholds.join(', ')}), and check what else fills /var`;
 }
@@ -143,6 +148,7 @@ function describeEventChain({ node, evictions, pull, longhorn }: LowDiskNode): r
       .map(({ reason, message }) => `Longhorn: ${reason}: ${message}`),
     ...unreadyDisks(longhorn).map((path) => `Longhorn: its disk ${path} is not Ready`),
   ];
+
   return lines.map((line) => `${node.name}: ${line}`);
 }
 

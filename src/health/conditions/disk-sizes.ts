@@ -16,9 +16,11 @@ export const diskSizes: HealthCheck = {
   check: (input) =>
     checkEveryNode(input, input.nodes, async (node) => {
       if (node.spec.platform === 'container') return undefined;
+
       const volume = await readOne(node.session, volumeStatusKind, 'EPHEMERAL', { signal: input.signal });
       const size = volume?.sizeBytes ?? 0;
       if (size === 0) return 'EPHEMERAL has no size yet';
+
       return size >= EPHEMERAL_MIN_BYTES
         ? undefined
         : `EPHEMERAL has ${Math.round(size / MIB)} MiB, but needs ${EPHEMERAL_MIN_BYTES / MIB} MiB`;

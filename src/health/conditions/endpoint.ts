@@ -21,6 +21,7 @@ export const endpoint: HealthCheck = {
       if (input.openEndpoint === undefined) return skipped('not asked');
       if (own.target.host === host && own.target.port === port)
         return succeeded(`${host} is itself a control plane, and answers`);
+
       const isVip = host === input.cluster.network.vip;
       const holders = isVip ? await findAddressHolders(host, input) : [];
       const evidence = holders.map((name) => `${name}: has the address ${host}`);
@@ -29,13 +30,16 @@ export const endpoint: HealthCheck = {
           `no control plane has the VIP ${host}: the VIP depends on ${hasKubeVip(input.cluster) ? 'kube-vip' : 'etcd'}, and moves within a minute`,
           evidence,
         );
+
       if (holders.length > 1)
         return waiting(
           `${holders.join(' and ')} both have the VIP ${host}: clients may reach either of them`,
           evidence,
         );
+
       const session = input.openEndpoint();
       const holderClause = holders[0] === undefined ? '' : `, held by ${holders[0]},`;
+
       try {
         await session.ready({ signal: input.signal });
         const balancer = await readBalancerIfThorough(input);
@@ -44,6 +48,7 @@ export const endpoint: HealthCheck = {
           return waiting(`${host} answers on ${port}, and ${problems.join('; ')}. ${BALANCER_HINT}`, evidence);
         if (balancer !== undefined)
           return succeeded(`${host} answers on ${port}, and forwards to ${balancer.reached.join(', ')}`, evidence);
+
         return succeeded(`${host}${holderClause} answers on ${port}`, evidence);
       } catch (reason) {
         input.signal.throwIfAborted();
@@ -53,6 +58,7 @@ export const endpoint: HealthCheck = {
           : `; check that ${outside ?? 'the machine at that address'} forwards to the control planes`;
         const message = `${host}${holderClause} does not answer on ${port}: ${messageOf(reason)}; ${directAnswerText}${hint}`;
         const isWrongPort = isVip && port !== own.target.port;
+
         return { ...(isWrongPort ? failed : waiting)(message, evidence), failure: classifyClientFailure(reason) };
       } finally {
         session.close();

@@ -31,10 +31,13 @@ export const etcdMembers: HealthCheck = {
 async function check(input: HealthInput): Promise<Verdict> {
   const planes = controlPlaneNodes(input);
   const nodes = planes.filter(({ kind }) => kind === 'open');
+
   // Members cannot be listed without quorum.
   if (nodes.length < majorityOf(planes.length)) return notChecked(TALOS_API_CONDITION_TITLE);
+
   const answers = await askEach(input, nodes, (node) => membersOn(node, input.signal));
   const lists: (readonly EtcdMember[])[] = [];
+
   for (const answer of answers) {
     const { name } = answer.node.spec;
     if (answer.kind === 'unasked') return failed(`${name}: ${answer.why}`);
@@ -42,6 +45,7 @@ async function check(input: HealthInput): Promise<Verdict> {
       return failed(`${name} is still a learner: it becomes a voter by itself, and then the next one joins`);
     lists.push(answer.value);
   }
+
   const [first = []] = lists;
   const evidence = first.map(
     (member) =>
@@ -53,8 +57,10 @@ async function check(input: HealthInput): Promise<Verdict> {
       `${answers[0]?.node.spec.name} and ${answers[separateIndex]?.node.spec.name} belong to separate etcd clusters; \`ichor plan\` says which one to keep`,
       evidence,
     );
+
   if (lists.some((list) => memberListKey(list) !== memberListKey(first)))
     return failed('the control planes disagree about who is a member', evidence);
+
   const staying = first.filter(({ hostname }) => input.pending?.removedNodes.includes(hostname) !== true);
   return compareMembersWithSpec(input, staying, evidence);
 }
@@ -79,6 +85,7 @@ function compareMembersWithSpec(
   const planes = controlPlaneNodes(input);
   const learner = members.find((member) => member.isLearner);
   if (learner) return failed(`${learner.hostname || 'a member that has not started'} is a learner`, evidence);
+
   const addresses = new Set(planes.flatMap((node) => (node.kind === 'open' ? [node.address] : [])));
   const names = new Set(planes.map((node) => node.spec.name));
   const unlisted = members.find(
@@ -89,10 +96,12 @@ function compareMembersWithSpec(
       `member ${unlisted.hostname || unlisted.peerUrls.join(', ')} is not a control plane in the cluster file`,
       evidence,
     );
+
   const silent = unreachableNames(planes);
   if (silent.length > 0 && members.length <= planes.length) return undecided(silent, planes.length, evidence);
   if (members.length !== planes.length)
     return failed(`etcd has ${members.length} members, but the file has ${planes.length} control planes`, evidence);
+
   return succeeded(counted(members.length, 'voter'), evidence);
 }
 

@@ -26,6 +26,7 @@ export function extensionServices(nodes: NodeReaders): HealthCheck {
         const problems = services
           .filter(({ id, state }) => id.startsWith('ext-') && state !== 'Running' && state !== 'Finished')
           .map((service) => problemOf(service, owners.get(service.id)));
+
         return problems.length === 0 ? undefined : problems.join('; ');
       });
       return combineNodeAnswers(answers);
@@ -46,7 +47,9 @@ function problemOf({ id, state, message }: ServiceInfo, owner: string | undefine
     const document = config?.document ?? name;
     return `extension ${name} is installed but not configured: the boot cannot finish without the ExtensionServiceConfig ${document}`;
   }
+
   if (message.includes('org.qemu.guest_agent'))
     return `extension ${name} is installed, but the VM has no guest agent device: enable the guest agent in the VM settings`;
+
   return `${id} is ${state}: ${message}`;
 }

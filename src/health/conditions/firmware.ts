@@ -17,6 +17,7 @@ export function firmware(nodes: NodeReaders): HealthCheck {
     async check(input) {
       const machines = input.nodes.filter(({ spec }) => !isContainer(spec));
       if (machines.length === 0) return skipped('containers use the kernel of their host');
+
       const answers = await askEach(input, machines, async (node) =>
         findMissingFirmware(await nodes.readerOf(node).kernelLog()),
       );
@@ -30,6 +31,7 @@ export function firmware(nodes: NodeReaders): HealthCheck {
       );
       const [first] = missing;
       if (first === undefined || verdict.state === 'failed') return verdict;
+
       return waiting(withMore(first, missing.length), missing);
     },
   };

@@ -40,6 +40,7 @@ export const gitOps: HealthCheck = {
       const listed = new Set(unsynced.map(({ object }) => object));
       const inSync = synced.map((live) => objectText(referenceOf(live))).filter((name) => !listed.has(name));
       if (unsynced.length + inSync.length === 0) return skipped('neither Argo CD nor Flux syncs anything here');
+
       return { ...verdictOn(unsynced, inSync), ...(unsynced.length > 0 && { unsynced }) };
     }),
 };
@@ -52,9 +53,11 @@ function verdictOn(unsynced: readonly UnsyncedObject[], inSync: readonly string[
   const count = `${inSync.length} of ${total} in sync${suspended}`;
   const [first] = late;
   if (first === undefined) return succeeded(count, evidence);
+
   const unmet = late.map(lineOf);
   if (first.state === 'failed')
     return { ...waiting(`${late.length} of ${total} not in sync: ${lineOf(first)}`, evidence), unmet };
+
   const tool = first.object.startsWith('Application ') ? 'Argo CD' : 'Flux';
   const work = late.some(({ isNew }) => isNew) ? 'installing' : 'syncing';
   return { ...waiting(`${tool} is still ${work}: ${count}`, evidence), unmet, isInProgress: true };

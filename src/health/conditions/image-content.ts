@@ -18,6 +18,7 @@ export function imageContent(nodes: NodeReaders): HealthCheck {
     async check(input) {
       const machines = input.nodes.filter(({ spec }) => !isContainer(spec));
       if (machines.length === 0) return skipped('containers have no extensions');
+
       const booted = await askEach(input, machines, (node) => nodes.readerOf(node).image());
       const problems = booted.map((answer) =>
         answer.kind === 'unasked'
@@ -34,6 +35,7 @@ export function imageContent(nodes: NodeReaders): HealthCheck {
       const seen = booted.flatMap((answer) =>
         answer.kind === 'asked' ? [`${answer.node.spec.name}: ${contentText(answer.value)}`] : [],
       );
+
       return combineNodeAnswers(problems, seen);
     },
   };
@@ -53,6 +55,7 @@ function problemOf(
     if (!isFactoryImage(wanted) || schematic === undefined || ids.includes(schematic.id)) return undefined;
     return `runs schematic ${schematic.id.slice(0, 12)}…, not ${wanted.schematicId.slice(0, 12)}…`;
   }
+
   const drift = extensionDrift(
     extensions.map(({ name }) => name),
     wanted,
@@ -63,6 +66,7 @@ function problemOf(
     ...(added.length === 0 ? [] : [`the image does not have ${added.join(', ')}`]),
     ...(removed.length === 0 ? [] : [`it has ${removed.join(', ')}, which the cluster file does not list`]),
   ];
+
   return parts.length === 0 ? undefined : parts.join('; ');
 }
 

@@ -26,10 +26,12 @@ export const ingress: HealthCheck = {
       ]);
       const balanced = services.filter((service) => text(map(service, 'spec'), 'type') === 'LoadBalancer');
       if (balanced.length + gateways.length === 0) return skipped('no LoadBalancer service and no Gateway');
+
       const seen = [...balanced.map(serviceState), ...gateways.map(gatewayState)];
       const evidence = seen.map(({ line }) => line);
       const trouble = seen.find(({ isPending }) => isPending);
       if (trouble === undefined) return succeeded(`${seen.length} of ${seen.length} have an address`, evidence);
+
       return waiting(`${trouble.line} (\`kubectl get services,gateways -A\` shows them)`, evidence);
     }),
 };
@@ -50,9 +52,11 @@ function serviceState(service: LiveObject): AddressReport {
     ...ADDRESS_PIN_ANNOTATIONS.map((key) => annotations[key]),
   ].flatMap((value) => value?.split(',').map((part) => part.trim()) ?? []);
   if (addresses.length === 0) return { line: `${name} has no address`, isPending: true };
+
   const missing = pinned.filter((address) => !addresses.includes(address));
   if (missing.length > 0)
     return { line: `${name} has ${addresses.join(', ')} but should have ${missing.join(', ')}`, isPending: true };
+
   return { line: `${name} has ${addresses.join(', ')}`, isPending: false };
 }
 

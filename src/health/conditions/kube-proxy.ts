@@ -14,6 +14,7 @@ export const kubeProxy: HealthCheck = {
         { signal: input.signal },
       );
       if (proxy === undefined) return skipped('there is no kube-proxy');
+
       const text = `${proxy.ready} of ${proxy.desired} ready`;
       return proxy.ready === proxy.desired && proxy.desired > 0
         ? succeeded(text)

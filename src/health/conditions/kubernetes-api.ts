@@ -9,6 +9,7 @@ export const kubernetesApi: HealthCheck = {
   isPrerequisite: true,
   async check(input) {
     if (input.kubernetes.kind === 'closed') return failed(input.kubernetes.why);
+
     const { session } = input.kubernetes;
     try {
       await session.ready({ signal: input.signal });

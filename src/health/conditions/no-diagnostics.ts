@@ -35,9 +35,11 @@ export const noDiagnostics: HealthCheck = {
       found.find(({ problem }) => problem.refused !== undefined) ??
       found.find(({ problem }) => problem.kind !== 'label');
     if (worst === undefined && unasked[0] !== undefined) return { ...failed(unasked[0], evidence), nodes };
+
     const first = worst ?? found[0];
     const silent = unreachableNames(input.nodes);
     if (first === undefined && silent.length > 0) return undecided(silent, answers.length, evidence);
+
     return first === undefined
       ? succeeded(
           `${answers.length} of ${answers.length} nodes`,
@@ -51,11 +53,13 @@ async function problemsOf({ session }: OpenNode, input: HealthInput): Promise<re
   const options = { signal: input.signal };
   const problems = await readNodeProblems(session, options);
   if (!problems.some(({ kind }) => kind === 'etcd-majority')) return problems;
+
   const views = await Promise.all(
     controlPlaneNodes(input).map((plane) =>
       readMemberView(plane.spec.name, plane.kind === 'open' ? plane.session : undefined, options),
     ),
   );
+
   return problems.map((one) => (one.kind === 'etcd-majority' ? { ...one, ...explainMissingLeader(views) } : one));
 }
 
@@ -74,6 +78,7 @@ function verdictOf(
   const nodes = alike.length > 3 ? `${node} and ${alike.length - 1} other nodes` : alike.join(', ');
   const more = all.length === alike.length ? '' : ` (and ${all.length - alike.length} more)`;
   const verdict = problem.kind === 'label' ? waiting : problem.kind === 'etcd-alarm' ? failedPermanently : failed;
+
   return {
     ...verdict(`${nodes}: ${problem.message}${more}`, evidence),
     hint: hintFor(node, problem),

@@ -27,8 +27,10 @@ export const nodeEdited: HealthCheck = {
         answer.kind === 'unasked' && answer.node.kind === 'open' ? [`${answer.node.spec.name}: ${answer.why}`] : [],
       );
       if (unasked[0] !== undefined) return failed(unasked[0], unasked);
+
       const texts = answers.flatMap((answer) => (answer.kind === 'asked' ? answer.value : []));
       const [first] = texts;
+
       // A manual edit breaks nothing, so it fails no run.
       if (first !== undefined)
         return {
@@ -38,8 +40,10 @@ export const nodeEdited: HealthCheck = {
           ),
           nodes: [...new Set(texts.map(({ node }) => node))],
         };
+
       const silent = unreachableNames(input.nodes);
       if (silent.length > 0) return undecided(silent, input.nodes.length, []);
+
       return succeeded(counted(nodes.length, 'node'));
     }),
 };

@@ -24,10 +24,12 @@ export const nodesReady: HealthCheck = {
         return nodes.length === 0
           ? failed('there are no Nodes')
           : succeeded(`${nodes.length} of ${nodes.length} Ready`, evidence);
+
       const { cni } = input.cluster.network;
       const details = { evidence, nodes: all.map(({ name }) => name) };
       if (cni.kind !== 'none' || !unready.every(waitsForCni))
         return { ...failed(`${first.name}: ${notReadyReason(first)}`), ...details };
+
       const count = `${unready.length} of ${nodes.length} nodes`;
       return leavesCniToUser(input.cluster)
         ? {

@@ -20,14 +20,17 @@ export const nodesRegistered: HealthCheck = {
       const silent = unreachableNames(input.nodes);
       const unregisteredNames = missing.filter((name) => !silent.includes(name));
       if (unregisteredNames.length > 0) return failed(`not registered: ${unregisteredNames.join(', ')}`);
+
       const unlisted = nodes
         .filter((node) => !input.cluster.nodes.some(matchesNode(node.name, node.internalIps)))
         .map((node) => node.name)
         .filter((name) => input.pending?.removedNodes.includes(name) !== true);
+
       // Without a file, every Talos machine is listed, so the others run another system.
       if (unlisted.length > 0 && input.cluster.running === undefined)
         return failedPermanently(`not in the file: ${unlisted.join(', ')}`, unlisted);
       if (missing.length > 0) return undecided(silent, input.nodes.length, []);
+
       return succeeded(
         counted(nodes.length, 'node'),
         nodes.map((node) => `${node.name}: ${node.internalIps.join(', ')}`),

@@ -21,6 +21,7 @@ async function judge(check: HealthCheck, found: readonly LiveObject[]): Promise<
   const session = { ...EMPTY_KUBERNETES, kubeletHealthy, objects: { ...EMPTY_KUBERNETES.objects, list } };
   const { signal } = new AbortController();
   const cluster = await loadSound(SOUND);
+
   return check.check({ cluster, nodes: [], images: new Map(), kubernetes: { kind: 'open', session }, signal });
 }
 

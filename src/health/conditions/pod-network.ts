@@ -28,12 +28,15 @@ export const podNetwork: HealthCheck = {
       const evidence = agents.map(({ object, why }) => `${object}: ${why ?? 'ready'}`);
       const [first] = agents;
       if (first === undefined) return skipped('no known network plugin is running');
+
       const isFlannel = agents.every(({ product }) => product === 'flannel');
       const outdated = isFlannel ? await outdatedBridges(input, session) : undefined;
       if (outdated !== undefined) return outdated;
+
       const trouble = agents.find(({ isReady }) => !isReady);
       if (trouble === undefined)
         return succeeded(`${agents.map(({ product }) => product).join(', ')} is ready`, evidence);
+
       return (
         undecidedIfUnreachable(input, trouble.unreadyPods ?? 0) ??
         waiting(
@@ -54,6 +57,7 @@ async function outdatedBridges(input: HealthInput, kubernetes: KubernetesSession
     one.kind === 'asked' && one.value !== undefined ? { node: one.node, bridge: one.value } : [],
   );
   if (bridges.length === 0) return undefined;
+
   const registered = await kubernetes.nodes(options);
   const found = bridges.flatMap(({ node, bridge }) => {
     const { name } = node.spec;
@@ -64,8 +68,10 @@ async function outdatedBridges(input: HealthInput, kubernetes: KubernetesSession
     return mismatch === undefined ? [] : { name, mismatch };
   });
   if (found.length === 0) return undefined;
+
   const nodes = found.map(({ name }) => name);
   const commands = nodes.map((name) => `\`ichor reboot ${shellWord(name)}\``);
+
   return {
     ...failedPermanently(
       `pods on ${nodes.join(', ')} have no network: the Node has a new pod range, and flannel keeps the old one until a reboot (${commands.join(', ')})`,

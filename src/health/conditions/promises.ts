@@ -65,6 +65,7 @@ export function capabilityCheck(
       const asked = await Promise.all(probesPerNode.map((node) => runNodeProbes(node, input, { nodes, cluster })));
       const perNode = asked.flatMap(withoutPendingAnswers);
       if (perNode.length === 0) return skipped(NOT_APPLIED);
+
       const shared = probesPerNode[0]?.probes.filter(isClusterProbe) ?? [];
       const ofCluster = await Promise.all(
         shared.map(async (probe): Promise<LocatedAnswer> => ({
@@ -82,6 +83,7 @@ export function capabilityCheck(
       ]);
       if (verdict.state === 'waiting' && input.pending?.newAddons.includes(capability.name))
         return skipped(NOT_APPLIED);
+
       const isAbsent = ofCluster.length > 0 && ofCluster.every(({ answer }) => answer.kind === 'waits');
       return verdict.state === 'waiting' && isAbsent && capability.installation !== undefined
         ? { ...verdict, message: `not installed in the cluster: ${capability.installation}` }
@@ -123,13 +125,16 @@ async function runNodeProbes(
     isDirect: ['extension', 'kernel-argument', 'sysctl'].includes(probe.kind),
     isPending: answer.kind !== 'holds' && isProbePending(pendingOn(input.pending, spec.name), probe),
   });
+
   // A separate condition reports an unreachable node.
   if (node === undefined || node.kind === 'closed') return [];
+
   const probeTarget = {
     reader: nodes.readerOf(node),
     kubernetesNode: () => cluster.nodeOf(node),
     configMap: cluster.configMap,
   };
+
   return Promise.all(
     own.map(async (probe) =>
       answered(
@@ -164,14 +169,18 @@ function verdictOf(answers: readonly LocatedAnswer[], nodeCount: number, silent:
   const lasting = answers.find(({ answer }) => answer.kind === 'fails' && answer.isLasting === true);
   if (lasting !== undefined)
     return failedPermanently(withMore(`${lasting.place}: ${lasting.answer.text}`, failures.length), evidence);
+
   const [first] = failures;
   if (first !== undefined) return failed(withMore(first, failures.length), evidence);
   if (silent.length > 0) return undecided(silent, nodeCount, evidence);
+
   const [later] = pending;
   if (later !== undefined) return waiting(withMore(later, pending.length), evidence);
+
   const whole = `${nodeCount} of ${nodeCount} nodes`;
   // Probes that Ichor cannot verify are reported, but do not count as passed.
   if (linesOfKind('holds').length === 0)
     return waiting('Ichor cannot see whether its hardware or features work: check that yourself', evidence);
+
   return succeeded(unverifiable.length === 0 ? whole : `${whole}; Ichor cannot verify every requirement`, evidence);
 }

@@ -19,9 +19,11 @@ export const staticPods: HealthCheck = {
         return pod === undefined ? `no ${component}` : pod.isReady ? [] : `${component} is not ready`;
       });
       if (problems.length > 0) return problems.join(', ');
+
       // Ask the API server directly, since its pod may have no readiness probe.
       const why = await input.whyApiServerIsDown?.(node.address);
       if (why?.includes('ECONNREFUSED') === true) return 'kube-apiserver is running but not listening';
+
       return why === undefined ? undefined : `kube-apiserver is running but not ready: ${why}`;
     }),
 };

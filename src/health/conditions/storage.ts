@@ -22,6 +22,7 @@ export const storage: HealthCheck = {
         objects.list({ apiVersion: 'v1', plural: 'persistentvolumeclaims' }, { signal }),
       ]);
       if (classes.length === 0 && claims.length === 0) return skipped('the cluster has no StorageClass');
+
       const defaults = classes.filter(({ metadata }) => metadata.annotations?.[DEFAULT] === 'true').map(nameOf);
       const open = claims.filter((claim) => text(map(claim, 'status'), 'phase') !== 'Bound');
       const unbound = open.filter((claim) => !awaitsPod(claim, classes));
@@ -42,16 +43,19 @@ export const storage: HealthCheck = {
               ? NO_CLASS_HINT
               : `Set the claim's \`storageClassName\` to ${classes.map(nameOf).join(' or ')}.`,
         };
+
       if (first !== undefined)
         return waiting(
           `${unbound.length} of ${claims.length} claims have no volume: ${namespacedName(first)} (\`kubectl describe pvc -A\` says why)`,
           evidence,
         );
+
       if (defaults.length > 1)
         return waiting(
           `${defaults.join(' and ')} are both the default: claims without a class use the newest default class`,
           evidence,
         );
+
       return succeeded(
         `${classes.map(nameOf).join(', ') || 'no class'}; ${claims.length - open.length} claims are bound`,
         evidence,
@@ -68,10 +72,12 @@ function whyNoClass(
   const spec = map(claim, 'spec');
   const wanted = text(spec, 'storageClassName');
   if (spec['storageClassName'] === '' || text(spec, 'volumeName') !== undefined) return undefined;
+
   const name = namespacedName(claim);
   if (classes.length === 0) return `${name} needs a StorageClass, and the cluster has none`;
   if (wanted === undefined)
     return defaults.length === 0 ? `${name} names no StorageClass, and none is the default` : undefined;
+
   return classes.map(nameOf).includes(wanted) ? undefined : `the StorageClass ${wanted} of ${name} does not exist`;
 }
 

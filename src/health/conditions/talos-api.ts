@@ -20,6 +20,7 @@ export const talosApi: HealthCheck = {
     );
     const nodes = answers.filter(({ kind }) => kind === 'unasked').map(({ node }) => node.spec.name);
     if (problems[0] !== undefined) return { ...failed(withMore(problems[0], problems.length), problems), nodes };
+
     return succeeded(
       `${answers.length} of ${answers.length} nodes`,
       answers.map(({ node }) => `${node.spec.name}: OK`),

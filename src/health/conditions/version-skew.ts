@@ -20,6 +20,7 @@ export const versionSkew: HealthCheck = {
         return why === undefined ? [] : [`${node.name}: ${why}`];
       });
       const [first] = problems;
+
       // Not a failure, or it would block the run that upgrades the node.
       return first === undefined
         ? succeeded(`the API server runs ${gitVersion}`)
@@ -33,6 +34,7 @@ function problemOf({ kubeletVersion, osImage = '' }: KubernetesNode, server: str
   if (own.minor > api.minor) return `its kubelet ${kubeletVersion} is newer than the API server (${server})`;
   if (api.minor - own.minor > KUBELET_SKEW)
     return `its kubelet ${kubeletVersion} is more than ${KUBELET_SKEW} minors older than the API server (${server})`;
+
   const talos = /^Talos \((v[\d.]+)/.exec(osImage)?.[1];
   const findings = talos === undefined ? [] : lintKubernetes(talos, kubeletVersion);
   return findings.find(({ severity }) => severity === 'error')?.message;

@@ -25,6 +25,7 @@ async function problemOf(node: OpenNode, { pending, signal }: HealthInput): Prom
   ]);
   const known = new Map(statuses.map((status) => [status.id, status]));
   const mounted = new Set(mounts.map(({ volume }) => volume));
+
   // Check the volumes in the spec, and those added by patches.
   const ids = new Set([
     ...declaredIds(node.spec).filter((id) => !isVolumePending(pendingOn(pending, node.spec.name), id)),
@@ -38,6 +39,7 @@ async function problemOf(node: OpenNode, { pending, signal }: HealthInput): Prom
     const isMounted = !id.startsWith('u-') || mounted.has(id) || type === 'directory';
     return isMounted ? [] : [`${id} is not mounted`];
   });
+
   return problems.length === 0 ? undefined : problems.join('; ');
 }
 

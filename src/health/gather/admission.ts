@@ -34,6 +34,7 @@ export async function readRefusals(source: KubernetesSource): Promise<Partial<Ob
       failures.findLast((event) => event.object === object)?.message;
     return message === undefined ? [] : [{ object, message, by: 'controller' }];
   });
+
   // Skip StatefulSets, whose pod templates are invalid without their volume claims.
   const candidates = workloads.filter(
     (one) => one.kind !== 'StatefulSet' && !reported.some(({ object }) => object === titleOf(one)),
@@ -47,6 +48,7 @@ export async function readRefusals(source: KubernetesSource): Promise<Partial<Ob
     ...SAMPLES.map((sample) => dryRun(source, sample, { object: `a new ${sample.kind}`, by: 'sample' })),
   ]);
   const ended = await ofDeletedWebhooks(source, reported);
+
   return {
     refusals: [...reported.filter((one) => !ended.includes(one)), ...answers.flat()],
     ...(ended.length > 0 && { endedRefusals: ended }),
@@ -82,6 +84,7 @@ function dryRunPodFor({
     namespace,
     ownerReferences,
   };
+
   return { apiVersion: 'v1', kind: 'Pod', metadata, spec: mapAt(spec, 'template', 'spec') };
 }
 
@@ -94,6 +97,7 @@ async function dryRun(
 ): Promise<readonly Refusal[]> {
   const { name, namespace = 'default' } = manifest.metadata;
   const place = { apiVersion: 'v1', plural: `${manifest.kind.toLowerCase()}s`, namespace, name };
+
   try {
     await session.objects.apply(
       place,
@@ -106,6 +110,7 @@ async function dryRun(
     if (BY_ADMISSION.test(message)) return [{ ...about, message }];
     onUnread(`a dry run for ${about.object}`, reason);
   }
+
   return [];
 }
 
@@ -149,6 +154,7 @@ export async function readDenials({ list, session, signal }: KubernetesSource): 
     for (const need of needs) if (!(await session.isAllowed(accessQueryFor(user, need), { signal }))) denied.push(need);
     return denied.length === 0 ? [] : [`${user} may not ${denied.join(', ')}`];
   });
+
   return { denials: (await Promise.all(answers)).flat() };
 }
 
@@ -156,6 +162,7 @@ function accessQueryFor(user: string, need: string): AccessQuery {
   const [, verb = '', resource = '', group = '', subresource = ''] =
     /^(\w+) (\w+)(?:\.([^/]+))?(?:\/(\w+))?$/.exec(need) ?? [];
   const groups = user.startsWith(ACCOUNT) ? ['system:serviceaccounts', 'system:serviceaccounts:kube-system'] : [];
+
   return {
     user,
     groups: ['system:authenticated', ...groups],

@@ -72,9 +72,11 @@ export async function gatherBasics(
     const { spec } = node;
     const { seen, conflict } = bindings.get(spec.name) ?? {};
     if (seen === undefined) return [];
+
     const methods = powerMethodReports(seen).filter(({ method }) => method !== 'proxmox');
     const miswired = whyMiswired({ spec, specs: cluster.nodes, observation }, methods)?.message;
     const state = await readNode(node, readingOf(spec.name), { isSampled: sampled.includes(node), checksFileSystems });
+
     return [
       {
         ...baseNodeEvidence(spec, seen, input.images.get(spec.name)),
@@ -89,6 +91,7 @@ export async function gatherBasics(
   if (observation.missingObjects?.kind === 'unread') unread.push(`Talos' manifests: ${observation.missingObjects.why}`);
   const reading = Promise.all(nodes).then((read) => withOtherNameServers(input, read.flat(), readingOf));
   const kubernetes = await readKubernetes(input, observation, reading, onUnread('Kubernetes'));
+
   return {
     v: 1,
     cluster: cluster.name,
@@ -135,6 +138,7 @@ async function readNode(
   { isSampled, checksFileSystems }: Readonly<Record<'isSampled' | 'checksFileSystems', boolean>>,
 ): Promise<Partial<NodeReadings>> {
   if (node.kind !== 'open') return {};
+
   const source = { ...reading, session: node.session };
   const [own, shutdowns] = await Promise.all([
     readNodeState(source),
@@ -142,6 +146,7 @@ async function readNode(
   ]);
   const state = { ...own, ...shutdowns };
   if (!isSampled) return state;
+
   return { ...state, ...(await readSpotChecks({ ...source, mirrors: state.config?.mirrors ?? [] })) };
 }
 
@@ -167,6 +172,7 @@ async function readKubernetes(
   const [{ kubernetes, signal }, { at }] = [input, observation];
   const [nodes, found] = await Promise.all([reading, readCluster(input, observation, onUnread)]);
   if (kubernetes.kind !== 'open' || nodes.every((node) => sinceApiRestart(node, at) === undefined)) return found;
+
   const leaderless = await readLeaderless(kubernetes.session, at, signal).catch(
     (reason: unknown) => void onUnread('Leases', reason),
   );
@@ -207,6 +213,7 @@ function keepsBootMedium({ boot, proxmox }: NodeSpec): boolean {
 /** Describes which facts in the `ichor status` table the node failed to report. */
 function describeUnreportedFacts({ reached, facts }: NodeObservation): readonly string[] {
   if (reached.kind !== 'secure') return [];
+
   const shown = {
     'the stage': facts.stage,
     'the Talos version': facts.talos,
@@ -216,6 +223,7 @@ function describeUnreportedFacts({ reached, facts }: NodeObservation): readonly 
   const missing = Object.entries(shown).flatMap(([what, fact]) =>
     fact.kind === 'unread' && fact.why !== NO_ETCD_HERE ? [{ what, why: fact.why }] : [],
   );
+
   return [...groupBy(missing, ({ why }) => why)].map(
     ([why, all]) => `${all.map(({ what }) => what).join(', ')} (${why})`,
   );
@@ -239,6 +247,7 @@ function changedAddonObjects({ platform }: Observation): Evidence['changedObject
       ...editedObjects.map((object) => ({ object, addon, editedBy: 'somebody' })),
     ];
   });
+
   return changed.length === 0 ? undefined : changed;
 }
 

@@ -36,6 +36,7 @@ async function watch({ rises = {}, socket, silent, lacks }: Kernel) {
         arp: `IP\n${silent === undefined ? '' : `${silent} 0x1 0x0\n`}`,
       };
       if (name === lacks || files[name] === undefined) throw new Error('no such file');
+
       return Buffer.from(files[name]);
     },
   };
@@ -47,6 +48,7 @@ async function watch({ rises = {}, socket, silent, lacks }: Kernel) {
   const clock = { now: () => now, setTimer };
   const source = { session, clock, options: {}, mirrors: [], clusterIps: new Set(['10.5.0.12']), onUnread() {} };
   const readings = await readNode({ ...source, silentIps: new Set(['10.5.0.13']) } as never);
+
   return { readings, samples: reads.get('tcp'), arpReads: reads.get('arp') };
 }
 

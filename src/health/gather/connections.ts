@@ -44,6 +44,7 @@ export async function readConnections(
   const awaitsGateway = !isSuspect && (await Promise.all(silentNeighbours(early[1]).map(isGateway))).includes(true);
   if (awaitsGateway) await sleep(source.clock, NEIGHBOUR_MS - INITIAL_SAMPLING.gapMs, source.options.signal);
   const [after, arp] = isSuspect || awaitsGateway ? await readEnd() : early;
+
   return {
     dnsError,
     silentNeighbours: silentNeighbours(arp),
@@ -87,6 +88,7 @@ async function readCounters(source: Source): Promise<string> {
 async function sample(source: Source, { count, gapMs }: typeof INITIAL_SAMPLING): Promise<readonly string[]> {
   const tables: string[] = [];
   const until = monotonic(source.clock) + 2 * count * gapMs;
+
   while (tables.length < count && monotonic(source.clock) < until) {
     if (tables.length > 0) await sleep(source.clock, gapMs, source.options.signal);
     // A node without IPv6 has no tcp6.
@@ -94,6 +96,7 @@ async function sample(source: Source, { count, gapMs }: typeof INITIAL_SAMPLING)
       (await Promise.all([readProc(source, 'net/tcp'), readProc(source, 'net/tcp6').catch(() => '')])).join(''),
     );
   }
+
   return tables;
 }
 

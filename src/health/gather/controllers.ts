@@ -21,6 +21,7 @@ export async function readLeases({ list, now }: KubernetesSource): Promise<Parti
       .flatMap((pod) => listAt(pod, 'spec', 'containers'))
       .flatMap((one) => [...textsAt(one, 'command'), ...textsAt(one, 'args')]);
   const renewedAt = (lease: LiveObject): number => writtenAt(lease) || timeAt(lease, 'spec', 'renewTime');
+
   // Measure ages against the newest Lease, renewed every few seconds, so that a wrong local clock does not make Leases look stale.
   const newest = Math.min(now, Math.max(0, ...all.map(renewedAt)));
   return {
@@ -57,12 +58,14 @@ export async function readBacklog({ list, now }: KubernetesSource): Promise<Part
       metadata['deletionTimestamp'] === undefined &&
       Number(metadata['generation']) > Number(valueAt(status, 'observedGeneration') ?? 0),
   );
+
   return { backlog: [...waiting('kube-scheduler', unscheduled), ...waiting('kube-controller-manager', unseen)] };
 }
 
 export async function readDeletions({ list, now }: KubernetesSource): Promise<Partial<ObjectReadings>> {
   const objects = await list('namespaces', 'nodes', 'services', 'deployments', 'daemonsets', 'statefulsets', 'pods');
   const dueAt = ({ metadata }: LiveObject): number => timeAt(metadata, 'deletionTimestamp');
+
   // Ignore other deletions in a namespace while a pod there is in its grace period, since owners and namespaces wait for their pods.
   const waitsForPods = new Set(objects.filter((one) => dueAt(one) > now).map(({ metadata }) => metadata.namespace));
   const deletions = objects
@@ -75,6 +78,7 @@ export async function readDeletions({ list, now }: KubernetesSource): Promise<Pa
       why: whyStillTerminating(one),
       node: textAt(one, 'spec', 'nodeName'),
     }));
+
   return { deletions: deletions.slice(0, MAX_OBJECTS) };
 }
 
@@ -86,12 +90,14 @@ function whyStillTerminating(object: LiveObject): string {
       name === 'kubernetes' ? [] : `it has the finalizer ${name}`,
     ),
   ];
+
   return reasons.join('; ') || `its ${object.kind === 'Pod' ? 'kubelet' : 'controller'} has not removed it`;
 }
 
 export async function readPlacements({ list, now }: KubernetesSource): Promise<Partial<ObjectReadings>> {
   const [nodes, pods] = await Promise.all([list('nodes'), list('pods')]);
   const byNode = groupBy(pods.filter(isActive), (pod) => textAt(pod, 'spec', 'nodeName'));
+
   return {
     placements: nodes.map(({ metadata, spec }) => {
       const own = byNode.get(metadata.name) ?? [];
@@ -134,6 +140,7 @@ export async function readKubelets({
       ),
   );
   const kubeletErrors = (await Promise.all(answers)).flat();
+
   // If the API server has gone down meanwhile, the errors say nothing about the kubelets.
   if (kubeletErrors.length > 0) await session.ready({ signal });
   return { kubeletErrors };

@@ -19,11 +19,13 @@ export async function readCorefileEdit(
   const editors = live === undefined ? [] : editorsOf(live);
   const plane = editors.length === 0 ? undefined : await openPlane();
   if (plane === undefined) return undefined;
+
   const own = [...(await readBuiltInManifests(plane, options)).values()]
     .flat()
     .find((one) => textAt(one, 'kind') === 'ConfigMap' && textAt(one, 'metadata', 'name') === PLACE.name);
   const [original, edited = ''] = [own, live].map((one) => textAt(one, 'data', 'Corefile'));
   const lines = original === undefined ? [] : changedLines(original, edited);
+
   return lines.length === 0 ? undefined : { editedBy: editors.join(', '), lines, hidesServices: hidesServices(edited) };
 }
 

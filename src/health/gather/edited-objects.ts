@@ -21,17 +21,20 @@ export async function readEditedObjects(
     const editors = live === undefined ? [] : editorsOf(live);
     return editors.length === 0 ? [] : [{ object: objectText(reference), editedBy: editors.join(', ') }];
   });
+
   return (await Promise.all(answers)).flat();
 }
 
 /** Empty for an object that GitOps or Helm has taken over, since Talos' version is then not the one to return to. */
 export function editorsOf(live: LiveObject): readonly string[] {
   if (ownerOf(live, { isMarkEnough: true }).kind !== 'talos') return [];
+
   const edits = listAt(live.metadata, 'managedFields').filter(
     (entry) =>
       !/^(talos|talosctl|ichor|kube-(apiserver|controller-manager))$/.test(textAt(entry, 'manager') ?? '') &&
       fieldPaths(mapAt(entry, 'fieldsV1')).some((path) => !HARMLESS.test(path)),
   );
+
   return [...new Set(edits.flatMap((entry) => textAt(entry, 'manager') ?? []))];
 }
 

@@ -30,6 +30,7 @@ export function failingControllers(lines: readonly LogLine[]): readonly FailingC
     else if (event === 'starting' && known !== undefined) series.set(name, { ...known, retriedAt: at });
     else series.delete(name);
   }
+
   // One that used to fail at once, and has not, works again.
   return [...series.values()].filter(({ retriedAt, attemptMs }) => retriedAt === undefined || attemptMs > 1_000);
 }

@@ -73,6 +73,7 @@ export async function gatherEvidence(
     },
   };
   const limit = createLimiter(PARALLEL);
+
   // Read both concurrently, so that the nodes' TCP tables show the API server's calls to the kubelets.
   const [nodes, kubernetes] = await Promise.all([
     Promise.all(basics.nodes.map((known) => limit.run(() => gatherNode(known, gathering)))),
@@ -81,6 +82,7 @@ export async function gatherEvidence(
   const probe = await gatherProbe(gathering);
   const sources = probe === undefined ? DOCTOR_SOURCES : [...DOCTOR_SOURCES, 'probe' as const];
   const findings = [...basics.findings, ...gatherOptions.findings];
+
   return {
     ...basics,
     sources,
@@ -109,11 +111,13 @@ async function gatherNode(
   const isInMaintenance = known.reached.kind === 'maintenance';
   const session = isUp(known) || isInMaintenance ? await sessionOf(known.name) : undefined;
   if (session === undefined) return known;
+
   const options = { signal, timeoutMs: CALL_MS };
   const { isContainer, name, config } = known;
   const source = { session, options, clock, isInMaintenance, isContainer, mirrors: config?.mirrors ?? [] };
   const reading = { ...source, clusterIps, silentIps, onSecrets, onUnread: onUnread(name) };
   const node = { ...known, ...(await readNode(reading)) };
+
   return isInMaintenance ? node : { ...node, ...(await readLargestFolders(node, reading, signal)) };
 }
 
@@ -127,6 +131,7 @@ async function gatherKubernetes({
 }: GatherContext): Promise<KubernetesEvidence | undefined> {
   const session = sessions.kubernetes();
   if (basics.kubernetes === undefined || session === undefined) return undefined;
+
   const options = { signal, timeoutMs: CALL_MS };
   const limit = createLimiter(PARALLEL);
   const logs = new Map<string, ReturnType<typeof readPodLog>>();
@@ -154,6 +159,7 @@ async function gatherKubernetes({
       (reason: unknown) => void source.onUnread('edits of the Corefile', reason),
     ),
   ]);
+
   return { ...basics.kubernetes, ...pods, ...objects, ...optional('corefileEdit', edit) };
 }
 
@@ -167,6 +173,7 @@ async function gatherProbe({
 }: GatherContext): Promise<Evidence['probe']> {
   const server = sessions.kubernetes()?.objects;
   if (probe === undefined || server === undefined) return undefined;
+
   const nodes = basics.nodes.flatMap((node) => {
     // Check the kubelet too, since a Node stays Ready for a while after its kubelet stops.
     const hasKubelet = serviceOf(node, 'kubelet')?.health === 'healthy';
@@ -174,5 +181,6 @@ async function gatherProbe({
     onUnread(node.name)('probe', 'the node is not ready');
     return [];
   });
+
   return nodes.length === 0 ? undefined : runProbe({ ...probe, server, nodes, clock, signal });
 }

@@ -24,6 +24,7 @@ export async function readHeldPods(
     return (all ?? []).filter(isHeld).map((pod) => ({ node, name: nameOf(pod) }));
   };
   const heldPods = (await Promise.all(dead.filter(({ name }) => !outOfService.includes(name)).map(read))).flat();
+
   return { ...(heldPods.length > 0 && { heldPods }), ...(outOfService.length > 0 && { outOfService }) };
 }
 

@@ -26,6 +26,7 @@ export async function readKubernetes(
   const [pods, events, budgets] = await Promise.all([list('pods'), list('events'), list('poddisruptionbudgets')]);
   const warnings = events.flatMap((event) => warningOf(event, now) ?? []);
   const troubled = pods.flatMap((pod) => toTroubledPod(pod, warnings, now) ?? []).slice(0, MAX_PODS);
+
   return {
     pods: await Promise.all(troubled.map((pod) => withLog(pod, source))),
     events: warnings,
@@ -37,6 +38,7 @@ export function warningOf(event: LiveObject, now: number): WarningEvent | undefi
   const time =
     textAt(event, 'series', 'lastObservedTime') ?? textAt(event, 'lastTimestamp') ?? textAt(event, 'eventTime');
   if (textAt(event, 'type') !== 'Warning' || now - Date.parse(time ?? '') > RECENT_MS) return undefined;
+
   const [kind, namespace, name] = ['kind', 'namespace', 'name'].map((key) => textAt(event, 'involvedObject', key));
   return {
     object: `${kind} ${namespace ? `${namespace}/` : ''}${name}`,
@@ -58,6 +60,7 @@ export function toTroubledPod(
   const unmet = conditions.filter((condition) => textAt(condition, 'status') === 'False');
   const hasEnded = phase === 'Succeeded' || phase === 'Failed' || pod.metadata['deletionTimestamp'] !== undefined;
   if (hasEnded || (phase === 'Running' && unmet.length === 0)) return undefined;
+
   const containers = ['initContainerStatuses', 'containerStatuses'].flatMap((key) => listAt(pod, 'status', key));
   const stopped = containers.filter((container) => valueAt(container, 'ready') !== true);
   const states = [
@@ -76,8 +79,10 @@ export function toTroubledPod(
     .map(({ message }) => message);
   const isNew = now - Date.parse(textAt(pod.metadata, 'creationTimestamp') ?? '') < STARTING_MS;
   if (isNew && STARTING.test(reason) && (phase === 'Running' || events.length === 0)) return undefined;
+
   const messages = [...new Set([...states.flatMap((state) => textAt(state, 'message') ?? []), ...events])];
   const since = Math.max(timeAt(conditionOf(pod, 'Ready'), 'lastTransitionTime'), startedAt(pod));
+
   return {
     name,
     ...(since > 0 && { unreadyMs: now - since }),

@@ -32,6 +32,7 @@ async function examine(availableBytes: number, imageBytes: number) {
   };
   const known = evidenceWith(node({ mounts })).nodes[3];
   const read = await readLargestFolders(known, { session, clock } as never, new AbortController().signal);
+
   return { read, cause: diagnose(evidenceWith(node({ mounts, ...read })))[0] };
 }
 

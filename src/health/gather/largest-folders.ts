@@ -21,6 +21,7 @@ export async function readLargestFolders(
   const roots = new Set(fullMounts(node).map(({ mountedOn }) => mountedOn));
   if (node.facts.kubernetesNode?.hasDiskPressure === true) roots.add('/var');
   if (roots.size === 0) return {};
+
   const mounted = new Set(node.mounts?.map(({ mountedOn }) => mountedOn));
   const deadline = withDeadline(clock, MEASURING_MS, signal);
   const options = { signal: deadline.signal, timeoutMs: MEASURING_MS };
@@ -35,6 +36,7 @@ export async function readLargestFolders(
     path,
     sizeBytes: isFolder ? await session.diskUsage?.(path, options).catch(() => undefined) : sizeBytes,
   });
+
   try {
     const entries = (await Promise.all([...roots].map(entriesOf))).flat();
     const all = await Promise.all(entries.map((entry) => limit.run(() => measure(entry))));
@@ -43,6 +45,7 @@ export async function readLargestFolders(
       .filter(({ sizeBytes }) => sizeBytes !== undefined)
       .toSorted((left, right) => (right.sizeBytes ?? 0) - (left.sizeBytes ?? 0));
     const unmeasured = all.filter(({ sizeBytes }) => sizeBytes === undefined);
+
     return { largestFolders: [...measured.slice(0, KEPT), ...unmeasured.slice(0, KEPT)] };
   } catch (reason) {
     onUnread('the largest folders', reason);

@@ -52,6 +52,7 @@ export function createLists(objects: ObjectServer, options: KubernetesCallOption
     known.set(plural, list);
     return list;
   };
+
   return async (...plurals) =>
     (await Promise.all(plurals.map(listOne))).flat().filter(({ metadata }) => !metadata.labels?.[RECORDS.probe.name]);
 }

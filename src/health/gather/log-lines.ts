@@ -49,6 +49,7 @@ export function withoutRecovered(lines: readonly LogLine[], now = 0): readonly L
     const [, event, name] = CONTROLLER.exec(text) ?? [];
     if (name !== undefined) isRecovered.set(name, event === 'starting' && now - at > RETRY_MS);
   }
+
   return lines.filter(
     ({ text }) =>
       isRecovered.get(CONTROLLER.exec(text)?.[2] ?? '') !== true ||

@@ -56,11 +56,13 @@ export function readNodeState(source: NodeReading): Promise<Partial<NodeReadings
 async function readProblems({ session, options }: NodeReading): Promise<Partial<NodeReadings>> {
   const problems = await readNodeProblems(session, options);
   if (problems.every(({ refused }) => refused === undefined)) return { problems };
+
   const running = (await readActiveMachineConfig(session, options))?.text ?? '';
   // Talos starts the kubelet afresh with each change, so its crash is current even if the error names no flag.
   const isStillSet = (one: NodeProblem): boolean =>
     isRefusedIn([running], one) ||
     (one.service === 'kubelet' && one.refused !== undefined && one.refused.flag === undefined);
+
   return { problems: problems.map((one) => (isStillSet(one) ? { ...one, isStillSet: true } : one)) };
 }
 
@@ -108,6 +110,7 @@ export async function readLinks({ session, options }: NodeReading): Promise<Part
     .flatMap((port) =>
       bonds.filter(({ index }) => index === port.masterIndex).map(({ name }) => `${port.name} of ${name}`),
     );
+
   return {
     ...(bondPortsDown.length > 0 && { bondPortsDown }),
     ...(hasKubeSpan && { kubeSpanPeers: await readKubeSpanPeers({ session, options }) }),

@@ -61,9 +61,11 @@ const TAIL_LINES = 2_000;
 async function readLogs({ session, options, isContainer }: NodeSource): Promise<Partial<NodeReadings>> {
   const ids = (await session.logIds(options)).filter((id) => LOGS.test(id));
   const streams = ids.map((id) => [id, session.logs({ id, tailLines: TAIL_LINES }, options)] as const);
+
   // Skip the kernel log for a container, which has no kernel of its own.
   const all = isContainer ? streams : [...streams, ['kernel', session.dmesg({}, options)] as const];
   const logs = await Promise.all(all.map(async ([id, stream]) => [id, withTimestamps(await linesOf(stream))] as const));
+
   // Take the node's current time from the last API call in machined's log, which the doctor has just made.
   const now = logs.find(([id]) => id === 'machined')?.[1].findLast((line) => line.text.includes('[/'))?.at;
   const hasWarned = logs.some(([, lines]) => lines.some((line) => line.text.includes('no suitable node IP found')));

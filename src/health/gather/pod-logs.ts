@@ -41,6 +41,7 @@ export async function readContainerLogs(
   const logs = await Promise.all(
     containers.map(({ id }) => readLog(source, { id, namespace: 'k8s.io', tailLines: TAIL_LINES })),
   );
+
   // Strip the timestamp and stream name that the container runtime puts before each line.
   return logs
     .flatMap(withTimestamps)

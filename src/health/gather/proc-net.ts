@@ -38,6 +38,7 @@ function socketHistories(tables: readonly string[]): readonly (readonly [Socket,
   const sockets = tables.flatMap(rowsOf).flatMap((row) => {
     const [, local = '', remote = '', state, queues = '', , count = '0', , probes = '0'] = row;
     if (!remote.includes(':') || state === LISTEN) return [];
+
     // If a packet is dropped before it leaves the machine, the kernel counts probes instead of retransmits.
     const retransmits = Math.max(Number.parseInt(count, 16), Number(probes));
     return {

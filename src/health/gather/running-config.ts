@@ -20,6 +20,7 @@ export function runningConfig(text: string): RunningConfig {
   const mirrorsWithoutApi = registries.mirrors.flatMap(({ registry, withoutApi = [] }) =>
     withoutApi.map((url) => ({ registry, url })),
   );
+
   return {
     links: links
       .filter(({ isVirtual }) => !isVirtual)

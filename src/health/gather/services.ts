@@ -29,6 +29,7 @@ export async function readServices({ list, now }: KubernetesSource): Promise<Par
     ...webhooks.map(({ service }) => service),
     ...apis.map((api) => serviceIn(api['spec'])),
   ]);
+
   return {
     webhooks,
     services: services
@@ -68,6 +69,7 @@ function serviceOf(
     .flatMap((pod) => listAt(pod, 'spec', 'containers'))
     .flatMap((container) => listAt(container, 'ports'))
     .flatMap((port) => [valueAt(port, 'name'), valueAt(port, 'containerPort')]);
+
   return {
     name: nameOf(service),
     clusterIps: textsAt(service, 'spec', 'clusterIPs').filter((ip) => ip !== 'None'),
@@ -111,6 +113,7 @@ export async function readDnsPolicies({ list }: KubernetesSource): Promise<Parti
     );
     return isolating.some(({ spec }) => listAt(spec, type.toLowerCase()).some(opens)) ? [] : isolating.map(nameOf);
   };
+
   return { dnsPolicies: [...new Set([...closing('Ingress', admitsQueries), ...closing('Egress', () => true)])] };
 }
 
@@ -148,8 +151,10 @@ function admitsQueries(rule: unknown): boolean {
 export async function readDnsZones({ session, signal }: KubernetesSource): Promise<Partial<ObjectReadings>> {
   const map = await session.configMap({ namespace: 'kube-system', name: 'coredns' }, { signal });
   const corefile = map?.data['Corefile']?.replaceAll(/#.*/g, '');
+
   // Give up if the zones cannot be determined: the `kubernetes` plugin may be imported, or get its zones from a variable or its server block.
   if (corefile === undefined || /\bimport\s|\{\$|\bkubernetes[ \t]*[{\n]/.test(corefile)) return {};
+
   const zones = [...corefile.matchAll(/(?:^|\{)\s*kubernetes ([^{}\n]+)/gm)].flatMap(([, all = '']) =>
     all.trim().split(/\s+/),
   );

@@ -42,6 +42,7 @@ export function withOtherNameServers(
   const untested = [...groupBy(configured, ({ config }) => String(config?.nameServers)).values()]
     .filter((group) => !group.some(({ name }) => checked.has(name)))
     .flatMap((group) => group.slice(0, SPOT_CHECKED_NODES));
+
   return Promise.all(
     nodes.map(async (node) => {
       const open = untested.includes(node) ? input.nodes.find(({ spec }) => spec.name === node.name) : undefined;
@@ -97,5 +98,6 @@ async function readRefusedPods({ session, options }: Source): Promise<Partial<No
     const lines = await readContainerLogs({ session, options }, containers, pod);
     return { pod, lines: lines.filter((line) => UNAUTHORIZED.test(line.text)) };
   });
+
   return { refusedPods: (await Promise.all(pods)).filter(({ lines }) => lines.length > 0) };
 }

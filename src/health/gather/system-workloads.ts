@@ -66,6 +66,7 @@ export async function readSystemWorkloads(
   const cilium = daemonSets?.some(({ name }) => name === 'cilium')
     ? await session.configMap({ namespace, name: 'cilium-config' }, { signal }).catch(() => undefined)
     : undefined;
+
   return {
     nodes: nodes.map(({ name, internalIps, conditions, allocatable, kubeletVersion }) => ({
       name,

@@ -63,6 +63,7 @@ export async function readVolumeBackups(
     readJobs(input, session.objects),
     listLocalPathClaims(session.objects, { signal }),
   ]);
+
   // Before the feature is installed, its password and its repository need not exist.
   if (listed.kind === 'unread') return { whyUnread: jobs.length > 0 ? listed.why : undefined, claims: [], jobs };
 
@@ -129,11 +130,13 @@ async function readClaim(
   const mark = folder?.kind === 'files' ? parseHistoryMark(folder.mark) : undefined;
   const histories = historiesOf(backups, claim);
   const backedUpAt = (folder === undefined ? histories[0]?.newest : presentBackup(backups, claim, mark))?.takenAt;
+
   // A node that has left the file has taken its folders with it.
   const lost = folder !== undefined || node === undefined ? unrestoredHistory(histories, mark)?.newest : undefined;
 
   const job = jobs.find((one) => one.node === name);
   const lastChance = Math.max(backedUpAt ?? 0, mark?.since ?? 0, bound.createdAt, job?.installedAt ?? 0);
+
   // A folder that was empty at the last run has had no chance since then.
   const since =
     mark === undefined && job?.state?.kind === 'succeeded' ? Math.max(lastChance, job.startedAt ?? 0) : lastChance;

@@ -25,6 +25,7 @@ export async function readWorkloads(
     objects.list(DNS_SLICES, { signal }),
   ]);
   const { workloads, servers, service } = found;
+
   return {
     servers,
     unreadyWorkloads: workloads
@@ -42,6 +43,7 @@ function stateOf(workload: LiveObject): UnreadyWorkload {
   const desired = isDaemon ? (valueAt(status, 'desiredNumberScheduled') ?? 0) : (valueAt(spec, 'replicas') ?? 1);
   const ready = valueAt(status, isDaemon ? 'numberReady' : 'readyReplicas') ?? 0;
   const refusal = textAt(conditionOf(workload, 'ReplicaFailure'), 'message');
+
   return {
     kind,
     name: nameOf(workload),
@@ -57,15 +59,19 @@ function whyNoDns(
   talosSlices: readonly LiveObject[],
 ): string | undefined {
   if (unserved !== undefined) return `no DNS server has a Service at ${unserved}, the kubelet's \`clusterDNS\``;
+
   const servers = all.map(stateOf);
   // The endpoints of a Service may be written by hand, or be pods without a workload.
   if (service !== undefined && servers.length === 0) return undefined;
+
   const slices = service === undefined || nameOf(service) === DNS_SERVICE ? talosSlices : [];
   const endpoints = slices.flatMap((slice) => listAt(slice, 'endpoints'));
   if (endpoints.some((endpoint) => valueAt(endpoint, 'conditions', 'ready') !== false)) return undefined;
   if (servers.length === 0) return 'no DNS server is installed';
+
   const serving = servers.filter(({ ready }) => ready > 0);
   if (serving.length === 0) return `${servers[0]?.name} has no ready pod`;
+
   // The user's own server may have another Service.
   const needsService = slices.length > 0 && serving.every(({ name }) => name === 'kube-system/coredns');
   return needsService ? `the Service ${DNS_SERVICE} has no ready endpoint` : undefined;

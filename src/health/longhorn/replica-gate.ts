@@ -43,6 +43,7 @@ export class ReplicaGate {
     const { isWiped, signal } = question;
     const longhorn = await this.#read(signal);
     const { disks, volumes } = longhorn;
+
     // A volume that this step has unmounted already matches no disk, and must come back.
     if (![...disks, ...volumes.flatMap(({ replicas }) => replicas)].some(isWiped)) return undefined;
 

@@ -11,6 +11,7 @@ export function isMessageOf(rule: Rule, message: string): boolean {
   const usable = Object.values(rule.texts ?? {})
     .flat()
     .filter((text) => unmet.every(({ texts }) => texts?.includes(text) === false));
+
   return matcherOf({ ...rule, texts: { other: usable } })(message);
 }
 

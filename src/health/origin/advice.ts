@@ -49,6 +49,7 @@ export function adviseByOrigin(
       edited: others.flatMap(({ drifted, written, isQuoted }) => (drifted.length === 0 && isQuoted ? written : [])),
     };
     const own = traces.get(problem);
+
     return own === undefined
       ? remedy
       : advise([remedy].flat(), { ...own, problem, evidence, findPlan, elsewhere, isBrief });
@@ -59,16 +60,19 @@ function advise(remedy: Parts, traced: Traced): Parts {
   const { problem, drifted, written, objects, manifests } = traced;
   const afterwards = [problem[0].rule.afterwards ?? []].flat();
   const hasFile = traced.evidence.accessFlags === undefined;
+
   // The rule knows the cure already.
   if (remedy.some((part) => typeof part !== 'string' && part.role === 'cure'))
     return hasFile ? withFlags(remedy, traced) : remedy;
   if (drifted.length > 0) return [...forDrift(traced), ...afterwards];
+
   const missing = objects.filter(({ editedBy }) => editedBy === undefined);
   if (missing.length > 0) {
     const undo = undoOf(traced.elsewhere, traced.evidence, traced.findPlan);
     const names = listed(missing.map(({ object }) => object));
     return [`The cluster lacks ${names}. Run `, undo.command, ' to restore that.', ...sideEffects(undo, traced)];
   }
+
   const forSettings = hasFile ? (written.length > 0 ? forFile : forNoSetting) : forNodeConfig;
   const general = [...forSettings(remedy, traced), ...afterwards];
   if (objects.length > 0)
@@ -78,11 +82,13 @@ function advise(remedy: Parts, traced: Traced): Parts {
       ' To keep the edit instead: ',
       ...general,
     ];
+
   if (manifests.length > 0 && !hasFile)
     return [
       ...general,
       ` An inline manifest in the machine config of ${listed(manifests)} defines that object: correct it there too.`,
     ];
+
   if (manifests.length > 0)
     return [
       ...general,
@@ -90,6 +96,7 @@ function advise(remedy: Parts, traced: Traced): Parts {
       { ...conditional('ichor apply'), confirm: ['sync:manifests'] },
       '. No run deletes the object.',
     ];
+
   return [...(hasFile ? withUnknownOrigin(general, remedy, traced) : general), ...otherGuesses(traced)];
 }
 
@@ -121,6 +128,7 @@ function forDrift(traced: Traced): Parts {
       inspect('ichor plan'),
       ` shows both values, and what it takes.${rest}`,
     ];
+
   const undo = undoOf(
     { ...elsewhere, drifted: [...drifted.filter(canUndo), ...elsewhere.drifted] },
     evidence,
@@ -130,12 +138,14 @@ function forDrift(traced: Traced): Parts {
   const run = undo.isProven
     ? [`${lead} Run `, undo.command, `, which ${verb}s it.`]
     : [`${lead} To ${verb} it, run `, undo.command, '.'];
+
   return [...run, ...sideEffects(undo, traced), rest];
 }
 
 function forFile(remedy: Parts, traced: Traced): Parts {
   const run = remedy.some(isApply) ? [] : [' After an edit of the file, run ', conditional('ichor apply'), '.'];
   const places = placesText(traced.written);
+
   return withFlags(
     traced.isQuoted
       ? [`The cluster file sets ${places}. `, ...remedy, ...run]
@@ -154,6 +164,7 @@ function withFlags(remedy: Parts, traced: Traced): Parts {
   const { problem, written, elsewhere, evidence } = traced;
   const [{ rule, settings = rule.settings ?? [] }] = problem;
   if (!remedy.some(isApply) || (settings.length === 0 && rule.objects === undefined)) return remedy;
+
   const { nodes: names } = questionOf(problem, evidence);
   // If the file has no such setting yet, the rule's first one is what the user adds.
   const added = settings
@@ -168,6 +179,7 @@ function withFlags(remedy: Parts, traced: Traced): Parts {
     );
   const edited = [...(written.length > 0 ? written : added), ...elsewhere.edited];
   const undo = undoOf({ drifted: elsewhere.drifted, edited }, evidence, traced.findPlan);
+
   return [
     ...remedy.map((part) =>
       isApply(part) ? { ...part, ...undo.command, role: part.role === 'cure' ? undo.command.role : part.role } : part,
@@ -183,6 +195,7 @@ function forEditedObjects(objects: readonly ChangedObject[], hasOwnRestart: bool
     .join('; ');
   const confirm = [...new Set(objects.flatMap(({ addon }) => (addon ? `overwrite:addon/${addon.name}` : [])))];
   const ofTalos = objects.flatMap(({ addon, object }) => (addon === undefined ? object : []));
+
   // Only CoreDNS reloads its ConfigMap, and that may take minutes.
   const reader = /^ConfigMap kube-system\/(kube-flannel|kube-proxy|coredns)/m.exec(ofTalos.join('\n'))?.[1];
   const copies = ofTalos.flatMap((object) => {
@@ -190,6 +203,7 @@ function forEditedObjects(objects: readonly ChangedObject[], hasOwnRestart: bool
     const command = inspect('kubectl -n', namespace, 'get', `configmap/${name}`, '-o', 'yaml');
     return name === undefined ? [] : [' Save the output of ', command, ' as a copy of the edit.'];
   });
+
   // A rollback keeps the pods that still work. It goes back one revision, which may be an edited one too.
   const rollbacks = ofTalos.flatMap((object) => {
     const [, kind, namespace = '', name = ''] = /^(Deployment|DaemonSet) ([^/]+)\/(.*)$/.exec(object) ?? [];
@@ -197,6 +211,7 @@ function forEditedObjects(objects: readonly ChangedObject[], hasOwnRestart: bool
       ? []
       : [conditional('kubectl -n', namespace, 'rollout', 'undo', `${kind.toLowerCase()}/${name}`)];
   });
+
   return [
     `${lead}.`,
     ...copies,
@@ -232,6 +247,7 @@ function withUnknownOrigin(general: Parts, remedy: Parts, traced: Traced): Parts
     return written.length > 0
       ? general
       : [...general, ' If the setting was made on the node by hand, run ', conditional('ichor apply --prune'), '.'];
+
   if (isQuoted || !problem.some(isError) || evidence.run !== undefined) return general;
 
   const suspects = suspectedEdits(traced);
@@ -317,6 +333,7 @@ function placesText(written: readonly Written[]): string {
     ...written.filter((setting) => !isNamed(setting)),
     ...firsts(written.filter(isNamed), ({ document }) => document),
   ];
+
   return listed(
     firsts(places, ({ where }) => where).map((setting) => `\`${settingName(setting)}\` (${setting.where})`),
   );

@@ -12,6 +12,7 @@ const MAX_LINES = 8;
 /** A changed name or address comes first, and what the file has gained since the last run comes last. */
 export function differencesBeside(problem: Problem, evidence: Evidence): readonly string[] {
   if (!problem.some(isError)) return [];
+
   const names = new Set(problem.flatMap(({ node, involves = [] }) => [node, ...involves]));
   const rankOf = (one: Drift): number =>
     isPending(one, evidence) ? 2 : Number(!/hostname|addresses/i.test(settingName(one)));
@@ -23,6 +24,7 @@ export function differencesBeside(problem: Problem, evidence: Evidence): readonl
   const lines = [
     ...groupBy(drifted, (one) => `${textOf(one)}${isPending(one, evidence) ? ' (not applied yet)' : ''}`),
   ].map(([text, alike]) => `${nodeNames([...new Set(alike.map(({ node }) => node))])}: ${text}`);
+
   return lines.length <= MAX_LINES
     ? lines
     : [...lines.slice(0, MAX_LINES - 1), `and ${lines.length - MAX_LINES + 1} more, which \`ichor plan\` lists`];

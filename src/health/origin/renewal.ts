@@ -30,6 +30,7 @@ export function renewalOf(problem: Problem, evidence: Evidence): Parts {
   if (service === undefined || node === undefined) return [];
   if (evidence.sources?.includes('logs') === false)
     return [' ', inspect('ichor doctor'), ` lists the ways to renew ${service}, with their costs.`];
+
   const renewal = { service, node, standing: standingOf(node, evidence), isOnlyNode: evidence.nodes.length === 1 };
   const isDamaged = hasImage(service) && lines.some((line) => DAMAGED.test(line));
   const ways = [
@@ -37,6 +38,7 @@ export function renewalOf(problem: Problem, evidence: Evidence): Parts {
     pullAgain(renewal, isDamaged),
     wipe(renewal),
   ];
+
   return [
     isDamaged ? ' Its image is damaged, or is for another processor.' : '',
     problem.some((one) => one.node !== name) ? ' It fails on several nodes, so a shared cause is likely.' : '',
@@ -47,12 +49,15 @@ export function renewalOf(problem: Problem, evidence: Evidence): Parts {
 
 function standingOf(node: NodeEvidence, evidence: Evidence): Standing {
   if (!node.isControlPlane) return 'worker';
+
   const planes = controlPlaneEvidence(evidence);
   if (planes.length === 1) return 'alone';
+
   const voters = membersOf(evidence).filter(({ learner }) => !learner);
   const others = planes.filter(
     ({ name, facts: { etcd } }) => name !== node.name && etcd?.kind === 'member' && etcd.healthy && !etcd.self.learner,
   );
+
   return others.length >= majorityOf(voters.length) ? 'spare' : 'needed';
 }
 
@@ -95,6 +100,7 @@ function reboot(renewal: Renewal): Parts {
 function pullAgain(renewal: Renewal, isFirstReboot: boolean): Parts {
   const { service, node } = renewal;
   if (!hasImage(service) || isNewer('v1.13.0', node.facts.talos ?? node.wanted.talos)) return [];
+
   const namespace = ['--namespace', service.startsWith('kube-') ? 'cri' : 'system'];
   return [
     'Pull its image again: run ',
@@ -115,6 +121,7 @@ function wipe({ service, node, standing }: Renewal): Parts {
       conditional('ichor restore FILE'),
       ', which loses all changes since that backup.',
     ];
+
   if (standing === 'alone')
     return [
       'Wipe EPHEMERAL only with a backup, since it has the only copy of etcd: run ',
@@ -125,6 +132,7 @@ function wipe({ service, node, standing }: Renewal): Parts {
       conditional('ichor restore FILE'),
       `. ${lossOf(node)}`,
     ];
+
   // A drain needs the kubelet and containerd, and only a running member can leave etcd.
   const flags = /^(kubelet|cri|etcd)$/.test(service) ? ['--no-graceful'] : [];
   return [

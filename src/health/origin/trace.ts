@@ -61,10 +61,12 @@ export function questionOf(problem: Problem, evidence: Evidence): Question {
   const text = problem.flatMap((one) => one.evidence).join('\n');
   const shared = partsOf(problem).flatMap(({ settings }) => settings);
   const readsManifests = problem.some(({ culprits = [] }) => culprits.length > 0);
+
   // Only the control planes have the settings of manifests.
   const hasPlanes = shared.length > 0 || readsManifests;
   const isOfCluster = problem.some(({ node }) => node === undefined);
   const named = new Set(problem.flatMap(({ node, involves = [] }) => [node, ...involves]));
+
   return {
     nodes: evidence.nodes
       .filter((node) => isUp(node) && (isOfCluster || named.has(node.name) || (hasPlanes && node.isControlPlane)))
@@ -98,12 +100,14 @@ export function trace(problem: Problem, evidence: Evidence): Trace {
   const nodes = evidence.nodes.filter(({ name }) => names.includes(name));
   const isQuoted = (place: SettingName, value = ''): boolean =>
     quotesKey(text, place) || (!isHidden(value) && quotedPart(text, value) !== undefined);
+
   // An image differs from the file before each upgrade, so it counts only if it is quoted.
   const isSuspect = (place: SettingName, mayBeQuoted: boolean): boolean =>
     patterns.some(
       (pattern) =>
         overlapsSetting(place, pathOf(pattern)) && (mayBeQuoted || (typeof pattern === 'string' && !isImage(place))),
     );
+
   // The evidence cannot clear a value that Ichor does not show.
   const drifted = nodes
     .flatMap(driftOn)
@@ -117,6 +121,7 @@ export function trace(problem: Problem, evidence: Evidence): Trace {
     ),
     written: written.filter((one) => isQuoted(one, one.value)),
   };
+
   // Only the doctor reads the file's settings. Without them, nothing says that an unquoted difference is the best suspect.
   const isComplete = nodes.every(({ wanted }) => wanted.settings !== undefined);
   // A setting from before the first apply has not changed lately.
@@ -124,6 +129,7 @@ export function trace(problem: Problem, evidence: Evidence): Trace {
     ({ wasFound, from }) => isComplete && wasFound !== true && (quoted.written.length === 0 || isHidden(from)),
   );
   const culprits = problem.flatMap((one) => one.culprits ?? []);
+
   return {
     drifted: quoted.drifted.length > 0 ? withCopies(quoted.drifted, evidence) : unquoted,
     written: quoted.written.length > 0 || quoted.drifted.length > 0 ? quoted.written : written,
@@ -144,6 +150,7 @@ function withCopies(atFault: readonly Drift[], { nodes }: Evidence): readonly Dr
     .filter((node) => isUp(node) && !atFault.some((one) => one.node === node.name))
     .flatMap(driftOn)
     .filter((one) => needsPrune(one) && one.wasFound !== true && !isHidden(one.from) && isCopy(one));
+
   return [...atFault, ...copies];
 }
 
@@ -201,10 +208,12 @@ function writtenOn(node: NodeEvidence): readonly Written[] {
 function changedObjects(problem: Problem, { changedObjects: all = [] }: Evidence): readonly ChangedObject[] {
   const [{ rule, objects = rule.objects }] = problem;
   if (objects === undefined) return [];
+
   const belongs = ({ object, addon }: ChangedObject): boolean => {
     if (addon === undefined) return partsOf(problem).some(({ names }) => names.test(object));
     return objects.of === undefined ? wordsOf(problem).includes(addon.product) : objects.of === addon.name;
   };
+
   return all.filter(
     (one) => belongs(one) && (one.editedBy === undefined || objects.kinds.includes(one.object.replace(/ .*/, ''))),
   );

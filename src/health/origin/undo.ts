@@ -44,6 +44,7 @@ export function canUndo(difference: Drift): boolean {
       !isKubernetesImage(difference) &&
       (!isWholeDocument(difference) || MANIFESTS.has(difference))
     );
+
   return !['never', 'reset', 'installer', 'unknown'].includes(effect?.kind ?? '');
 }
 
@@ -78,6 +79,7 @@ function plannedUndo({ flags, obstacle, also, later, needsDecision }: PlannedCur
     hasOthers && needsDecision ? ' To leave such a change out, first make the file say what runs now.' : '',
   ].join('');
   const command = (needsDecision ? conditional : cure)('ichor apply', ...flagWords(flags));
+
   return {
     command: { ...command, ...(confirm.length > 0 && { confirm }) },
     isProven: obstacle === undefined,
@@ -93,11 +95,13 @@ function flagWords({ prunes, nodes }: ApplyFlags): readonly string[] {
 function firstFlags({ drifted, edited }: Work, evidence: Evidence): ApplyFlags {
   const changed = [...new Set([...drifted, ...edited].map(({ node }) => node))];
   const others = nodesWithOtherEdits(drifted, evidence);
+
   // A run does not overwrite a config that somebody has staged.
   const prunes =
     drifted.some(needsPrune) ||
     evidence.nodes.some((node) => changed.includes(node.name) && hasForeignStaging(node)) ||
     (edited.some((one) => isOfUnknownOrigin(one, evidence)) && others.length === 0);
+
   // The other nodes are left out if the run would wait for one, or prune it. An edit of the file may concern them all.
   const isScoped =
     edited.length === 0 &&
@@ -105,6 +109,7 @@ function firstFlags({ drifted, edited }: Work, evidence: Evidence): ApplyFlags {
     evidence.nodes.some(
       (node) => !changed.includes(node.name) && (!isUp(node) || (prunes && others.includes(node.name))),
     );
+
   return { prunes, nodes: isScoped ? changed : undefined, confirm: [] };
 }
 
@@ -119,6 +124,7 @@ function isOfUnknownOrigin({ node, where }: Work['edited'][number], evidence: Ev
 export function patchBack(difference: Drift): RemedyCommand | undefined {
   const { node, document, to } = difference;
   if (!isKubernetesImage(difference) || to === undefined || to === SECRET) return undefined;
+
   const head = isLegacyField(difference) ? {} : { apiVersion: 'v1alpha1', kind: document };
   return cure(
     'ichor talosctl',

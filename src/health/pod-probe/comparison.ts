@@ -39,15 +39,18 @@ export function probeFaults(before: readonly ProbeResult[], after: readonly Prob
 function historyOf(test: string, node: string, all: readonly ProbeResult[]): ProbeFault['history'] {
   const before = all.filter((result) => result.kind === 'tested');
   if (before.length === 0) return 'unknown';
+
   const [kind = '', peer] = test.split(':');
   const own = before.find((earlier) => earlier.node === node);
   const kindsOf = (tests: readonly string[]) => tests.map((one) => one.split(':')[0]);
   const everywhere = before.flatMap(({ failed }) => failed);
   if (BALANCED.has(kind) && kindsOf(everywhere).includes('pod')) return 'old';
+
   // A new or renamed node, or a path that was not sampled, must do what all others did.
   const wasTested = own !== undefined && (peer === undefined || own.peers.includes(peer));
   const failures = kindsOf(wasTested ? own.failed.filter((one) => one.split(':')[1] === peer) : everywhere);
   if (failures.includes(kind) || failures.includes(PREREQUISITES[kind])) return 'old';
+
   // A node that could not pull the image may have had this fault all along.
   return all.some((one) => one.kind === 'untested' && [node, peer].includes(one.node)) ? 'unknown' : 'broke';
 }

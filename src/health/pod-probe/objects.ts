@@ -48,6 +48,7 @@ export class ProbeObjects {
       ),
     );
     if (answer.kind !== 'applied') throw new Error(`${manifest.kind} ${name} belongs to another manager`);
+
     this.#owner ??= answer.object;
     return answer.object;
   }

@@ -24,6 +24,7 @@ export interface PeerProbe extends ProbeSetting {
 export function runPeerProbe(probe: PeerProbe): Promise<readonly ProbeResult[]> {
   const { target, peers } = probe;
   const nodes = peers.map(({ node }) => node);
+
   return withProbeObjects(probe, nodes, async (objects) => {
     const [server] = await runPods(probe, objects, [serverPod(probe, target, 0)], isServing);
     if (server === undefined) return [];
@@ -31,6 +32,7 @@ export function runPeerProbe(probe: PeerProbe): Promise<readonly ProbeResult[]> 
       const result = notRunResult(server, await objects.events());
       return nodes.map((node) => ({ ...result, node }));
     }
+
     const manifests = peers.map(({ node, ports }, index) =>
       node === target
         ? portClientPod(probe, { nodeName: node, hostNetwork: false }, index, ports)
@@ -38,6 +40,7 @@ export function runPeerProbe(probe: PeerProbe): Promise<readonly ProbeResult[]> 
     );
     const clients = await runPods(probe, objects, manifests, hasVerdict);
     const events = clients.every(hasVerdict) ? [] : await objects.events();
+
     return clients.map((pod) =>
       hasVerdict(pod)
         ? { kind: 'tested', node: nodeOf(pod), peers: [target], failed: failuresOf(pod) }

@@ -50,11 +50,13 @@ export async function runPods(
   await Promise.allSettled(creations);
   let pods = await Promise.all(creations);
   const until = monotonic(clock) + ROUND_MS;
+
   while (!pods.every((pod) => isDone(pod) || hasPodFailed(pod)) && monotonic(clock) < until) {
     await sleep(clock, POLL_MS, signal);
     const live = new Map((await objects.pods()).map((pod) => [pod.metadata.name, pod]));
     pods = pods.map((pod) => live.get(pod.metadata.name) ?? pod);
   }
+
   return pods;
 }
 
@@ -99,6 +101,7 @@ export function notRunResult(pod: LiveObject, events: readonly LiveObject[]): Pr
     textAt(part, 'message'),
   );
   const isIgnored = listAt(pod, 'status', 'containerStatuses').length === 0;
+
   return {
     kind: !hasPodFailed(pod) && (warning !== undefined || isIgnored) ? 'stuck' : 'untested',
     node: nodeOf(pod),

@@ -22,6 +22,7 @@ async function probeWith(statusOf: (object: Manifest) => object, { signal } = ne
       metadata: { ...object.metadata, uid, resourceVersion: '1', creationTimestamp: new Date(at).toISOString() },
     };
     stored.set(uid, live);
+
     return live;
   };
   for (const [name, at] of Object.entries({ expired: 0, running: now }))
@@ -44,6 +45,7 @@ async function probeWith(statusOf: (object: Manifest) => object, { signal } = ne
     signal,
     onLeftover() {},
   }).catch(() => 'stopped');
+
   return { results, left: [...stored.keys()] };
 }
 

@@ -52,6 +52,7 @@ async function runNetworkTests(probe: Probe, objects: ProbeObjects): Promise<rea
     hasVerdict,
   );
   const events = await objects.events();
+
   return [
     ...servers.filter((pod) => !isServing(pod)).map((pod) => notRunResult(pod, events)),
     ...clients.map((pod, index): ProbeResult =>

@@ -9,6 +9,7 @@ import { counted } from '../../base/plural.ts';
 export async function askCluster(probe: ClusterProbe, input: HealthInput): Promise<ProbeAnswer> {
   const { kubernetes, signal } = input;
   if (kubernetes.kind === 'closed') return fails(`${describeProbe(probe)}: could not be checked: ${kubernetes.why}`);
+
   try {
     return await askClusterProbe(probe, kubernetes.session, signal);
   } catch (reason) {
@@ -55,11 +56,13 @@ async function askPods(
     const labelled = (namespace: string): Promise<readonly KubernetesPod[]> =>
       session.pods({ namespace, labelSelector }, { signal });
     let [namespace, pods] = [usual, await labelled(usual)];
+
     if (pods.length === 0) {
       const [other] = await session.objects.list({ apiVersion: 'v1', plural: 'pods', labelSelector }, { signal });
       if (other?.metadata.namespace === undefined) continue;
       [namespace, pods] = [other.metadata.namespace, await labelled(other.metadata.namespace)];
     }
+
     const ready = pods.filter(({ conditions }) => isTrue(conditions, 'Ready')).length;
     const text = `${ready} of ${pods.length} pods ${labelSelector} in ${namespace} are Ready`;
     return ready > 0 && ready === pods.length ? holds(text) : waits(text);
@@ -71,18 +74,22 @@ async function askPods(
 function judgeLonghorn(all: readonly LonghornNode[]): ProbeAnswer {
   const nodes = all.filter(({ conditions }) => conditions.every(({ reason }) => reason !== 'KubernetesNodeGone'));
   if (nodes.length === 0) return waits('Longhorn has no nodes yet');
+
   for (const { name, conditions, disks } of nodes) {
     const notReady = conditions.find(({ type, status }) => type === 'Ready' && status !== 'True');
     if (notReady !== undefined) return waits(`Longhorn does not use ${name}: ${notReady.message || notReady.reason}`);
+
     const broken = disks
       .flatMap((disk) => disk.conditions)
       .find(({ type, status }) => type === 'Ready' && status !== 'True');
     if (broken?.message) return waits(`Longhorn cannot use a disk of ${name}: "${broken.message.trim()}"`);
+
     const full = disks.find((disk) => !isTrue(disk.conditions, 'Schedulable'));
     const why = full?.conditions.find(({ type }) => type === 'Schedulable')?.message.trim();
     if (full !== undefined)
       return waits(`Longhorn does not schedule volumes on ${full.path} of ${name}${why ? `: "${why}"` : ''}`);
   }
+
   const disks = nodes.flatMap((node) => node.disks).length;
   return disks === 0
     ? waits('Longhorn has no disk on any node')

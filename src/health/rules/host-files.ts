@@ -17,6 +17,7 @@ export function removeHostFile(nodeName: string, path: string, image = 'busybox'
     containers: [container],
     volumes: [{ name: 'host', hostPath: { path: '/' } }],
   };
+
   return conditional(
     'kubectl -n kube-system run rm --rm --attach --restart=Never --image',
     image,

@@ -14,8 +14,10 @@ export function blameNodes<T extends Path>(paths: readonly T[], describe: (path:
   const ends = groupBy([...paths.map(({ to }) => to), ...paths.map(({ from }) => from)], String);
   const [node] = [...ends.values()].toSorted((left, right) => right.length - left.length)[0] ?? [];
   if (node === undefined) return [];
+
   const touches = ({ from, to }: T): boolean => from === node || to === node;
   const own = paths.filter(touches);
+
   return [
     { node, involves: own.flatMap(({ from, to }) => [from, to]), evidence: own.map(describe) },
     ...blameNodes(

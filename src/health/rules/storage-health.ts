@@ -31,6 +31,7 @@ export function byStorage(
   return [...groupBy(troubles, ({ gate }) => gate)].map(([gate, own]) => {
     const [lines, { namespace, name }] = [own.map(lineOf), own[0]];
     const look = inspect('kubectl -n', namespace, 'describe', RESOURCES[gate] ?? gate, name);
+
     return {
       subject: gate,
       involves: namesOf(nodes),
@@ -52,6 +53,7 @@ export function inCures(kind: LonghornCure['kind']): (evidence: Evidence) => rea
     curesOfKind(evidence, kind).map(({ node = '', why, steps }, index, all) => {
       const name = nodeNamed(evidence, node);
       const earlier = all.slice(0, index).filter((other) => other.node === node).length;
+
       return {
         ...(evidence.nodes.some((one) => one.name === name) && { node: name }),
         subject: earlier === 0 ? node : `${node}/${earlier + 1}`,

@@ -18,19 +18,23 @@ export function asUnreachable(
   usual: Remedy,
 ): Pick<Detection, 'summary' | 'subject' | 'remedy' | 'normalDuring'> {
   if (node.reached.kind !== 'unreachable') return {};
+
   const { ports = [], why, hint } = node.reached;
   const [first] = ports;
   const power = powerOf(node);
   const isOn = power?.state === 'on';
   const areAllSilent = evidence.nodes.every(({ reached }) => reached.kind === 'unreachable');
+
   // The machines may just as well be dead, so this only adds to the rule's remedy.
   const permission =
     first !== undefined && mayLackPermission(first.state) && areAllSilent ? ` ${LOCAL_NETWORK_HINT}` : '';
   const note = `${isOn ? ` ${node.name} is powered on (${power.device}), but Talos does not answer: it is booting or hung.` : ''}${quorumNote(node, evidence)}${permission}`;
+
   // These port states suggest a problem on this computer, so override the rule's remedy, which assumes a fault on the node.
   const isBarred = first !== undefined && (first.state === 'no-route' || first.state === 'barred');
   const onNode = isOn ? ['If it hangs, run ', conditional('ichor power cycle NODE'), '.'] : usual;
   const isSealed = evidence.sealedNodes?.includes(node.name) === true;
+
   return {
     ...(isOn && { subject: node.name }),
     summary: (nodes, isPlural) =>

@@ -31,8 +31,10 @@ export function forNodeConfig(own: Parts, traced: Traced): Parts {
   const { problem, evidence, written, isQuoted, isComplete } = traced;
   const [{ rule, node, withoutSetting = rule.withoutSetting }] = problem;
   if (written.length === 0 && isComplete && withoutSetting !== undefined) return [withoutSetting].flat();
+
   const { nodes, patterns } = questionOf(problem, evidence);
   if (patterns.length === 0 && !ALSO_EDITS.has(rule.id)) return own;
+
   const holders = written.map((one) => one.node);
   // `NODE` repeats the command for each node with the fault.
   const place =
@@ -40,6 +42,7 @@ export function forNodeConfig(own: Parts, traced: Traced): Parts {
   const edit = conditional('ichor talosctl', place ?? 'NODE', '--', 'edit', 'machineconfig');
   const remedy = asEditOfNode(own, edit);
   if (written.length === 0) return remedy;
+
   const how = remedy.includes(edit) ? [] : [' To edit it, run ', edit, '.'];
   return isQuoted
     ? [`${settingsText(written)}. `, ...remedy, ...how]
@@ -75,5 +78,6 @@ function settingsText(written: readonly Written[]): string {
   const clauses = [...groupBy(ofNodes, ({ names }) => names)].map(
     ([names, alike]) => `${nodeNames(alike.map(({ node }) => node))} has ${names}`,
   );
+
   return `The machine config of ${clauses.join('; that of ')}`;
 }

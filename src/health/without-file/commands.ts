@@ -10,6 +10,7 @@ const READERS = ['doctor', 'status'];
 export function withAccess(remedy: Remedy, node: string | undefined, evidence: Evidence): Remedy {
   const { accessFlags: flags } = evidence;
   if (flags === undefined) return remedy;
+
   const addressOf = (word: string): string => {
     const found = evidence.nodes.find(({ name }) => name === (word === 'NODE' ? node : word));
     return found?.reached.kind === 'secure' ? found.reached.address : (found?.wanted.address ?? word);
@@ -27,10 +28,12 @@ export function withAccess(remedy: Remedy, node: string | undefined, evidence: E
     if (READERS.includes(verb)) return name === 'MESSAGE' ? argv : [...argv, ...flags];
     if (verb === 'talosctl') return talosctl(name, ...rest.filter((word) => word !== '--'));
     if (verb === 'services') return talosctl(name, 'service');
+
     // Only Ichor finds a pod's log by the name of its component.
     return verb === 'logs' && rest.length === 1 && SERVICE.test(rest[0] ?? '') ? talosctl(name, 'logs', ...rest) : argv;
   };
   const parts = [remedy].flat();
+
   return parts.flatMap((part, index): readonly (string | RemedyCommand)[] => {
     // A runbook is made of the file's entry for the machine.
     if (isRunbook(part)) return [];

@@ -39,6 +39,7 @@ const findFormerNode: Finder = onNodes((node, { kubernetes }) => {
   const running = here.find(({ name }) => name.split('.')[0] === label)?.name;
   const left = here.find(({ name, conditions }) => name !== running && !isTrue(conditions, 'Ready'));
   if (running === undefined || left === undefined) return false;
+
   return {
     summary: (nodes) => `${nodes} has the address of the Node ${left.name}, which is not Ready`,
     evidence: [`the Node ${left.name} is not Ready, and has the address ${left.internalIps?.join(', ')} of ${running}`],
@@ -60,6 +61,7 @@ const findFormerAddress: Finder = onNodes((node, evidence) => {
   const { etcd } = node.facts;
   if (node.addresses === undefined || (etcd?.kind === 'member' && etcd.healthy)) return false;
   if (listed.length === 0 || listed.some((ip) => ipsOf(node).includes(ip))) return false;
+
   return {
     subject: node.name,
     evidence: [`it runs at ${node.wanted.address}, and etcd still has ${listed.join(', ')} for its member`],

@@ -183,13 +183,16 @@ test('an anonymous token is sent to a registry that requires it, but not to a re
       seen.push(String(token));
       return factory.app.request(url.replace('store.test', 'factory.test'), init);
     }
+
     if (token !== 'Bearer repository:x:pull')
       return new Response('', {
         status: 401,
         headers: { 'www-authenticate': 'Bearer realm="http://auth.test/token",service="r",scope="repository:x:pull"' },
       });
+
     if (url.includes('/blobs/'))
       return new Response(null, { status: 307, headers: { location: url.replace('factory.test', 'store.test') } });
+
     return factory.app.request(url, init);
   };
 
@@ -208,11 +211,13 @@ test('a token that expires during a layer download is renewed', async () => {
       valid.add(`Bearer ${token}`);
       return Response.json({ token });
     }
+
     if (!valid.has(new Headers(init?.headers).get('authorization') ?? ''))
       return new Response('', {
         status: 401,
         headers: { 'www-authenticate': 'Bearer realm="http://auth.test/token"' },
       });
+
     if (url.includes('/blobs/')) valid.clear();
     return factory.app.request(url, init);
   };

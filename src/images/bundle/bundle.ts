@@ -74,14 +74,17 @@ export async function verifyBundle(folder: string): Promise<readonly BundleProbl
   const { assets, images } = await readBundle(folder);
   const expected = new Map<string, { readonly sizeBytes: number; readonly of: string }>();
   for (const { sha256: sha, sizeBytes, file } of assets) expected.set(sha, { sizeBytes, of: file });
+
   for (const { reference, manifests, blobs } of images) {
     for (const { sha256: sha, sizeBytes } of [...manifests, ...blobs]) expected.set(sha, { sizeBytes, of: reference });
   }
+
   const problems: BundleProblem[] = [];
   for (const [sha, { sizeBytes, of }] of expected) {
     const why = await blobProblem(blobPath(folder, sha), sha, sizeBytes);
     if (why !== undefined) problems.push({ sha256: sha, of, why });
   }
+
   return problems;
 }
 

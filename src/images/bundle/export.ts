@@ -54,6 +54,7 @@ export async function exportBundle(deps: BundleDependencies, request: BundleRequ
   const images = await collectImages(deps, request);
   const bundle: Bundle = { v: 1, assets: [...assets], schematics: [...schematics], images: [...images] };
   await writeBundle(request.folder, bundle);
+
   return bundle;
 }
 
@@ -64,15 +65,18 @@ async function collectSchematics(
   const found = new Map<string, string>();
   for (const plan of [...plans, ...media, ...firstBoot]) {
     if (found.has(plan.schematicId)) continue;
+
     onStep?.(`schematic ${plan.schematicId.slice(0, 12)}`);
     if (plan.schematic === undefined) {
       found.set(plan.schematicId, (await factory.read(plan.schematicId, signal)) ?? '');
       continue;
     }
+
     const { id } = await factory.submit(plan.schematic, signal);
     const identity = schematicId(plan.schematic);
     found.set(id, id === identity.id ? identity.canonical : (identity.canonicalOlder ?? identity.canonical));
   }
+
   return [...found].map(([id, canonical]) => ({ id, canonical }));
 }
 
@@ -86,11 +90,13 @@ async function collectAssets(
     ...firstBoot.map((plan) => ({ plan, names: assets.filter((name) => name === 'uki' || name === 'diskImage') })),
     ...plans.map((plan) => ({ plan, names: assets })),
   ];
+
   for (const { plan, names } of wanted) {
     const { urls, schematicId: id, talos } = plan;
     for (const name of names) {
       const url = urls[name];
       if (found.has(url)) continue;
+
       const file = new URL(url).pathname.split('/').at(-1) ?? '';
       onStep?.(`${file} of ${id.slice(0, 12)}`);
       const checksum = await readPublishedChecksum(fetch, url, signal);
@@ -106,6 +112,7 @@ async function collectAssets(
       found.set(url, { schematicId: id, talos, file, sha256: asset.sha256, sizeBytes: asset.sizeBytes });
     }
   }
+
   return [...found.values()];
 }
 
@@ -116,9 +123,11 @@ async function collectImages(
   const architectures = [...new Set(plans.map(({ arch }) => arch))];
   const references = new Set([...plans.map(({ urls }) => urls.installer), ...images]);
   const found: BundledImage[] = [];
+
   for (const reference of references) {
     onStep?.(`image ${reference}`);
     found.push(await pullImage(reference, { ...deps, folder, architectures, signal }));
   }
+
   return found;
 }

@@ -13,6 +13,7 @@ export interface ImageReference {
 export function parseImageReference(text: string): ImageReference {
   const match = /^(?:([^/@]+)\/)?([^@]+?)(?::([\w][\w.-]{0,127}))?(?:@(sha256:[0-9a-f]{64}))?$/.exec(text);
   if (match === null) throw new IchorError('invalid-input', `${JSON.stringify(text)} is not an image reference`);
+
   const [, first = '', rest = '', tag, digest] = match;
   const isHost = /[.:]/.test(first) || first === 'localhost';
   const path = isHost || first === '' ? rest : `${first}/${rest}`;
@@ -20,7 +21,9 @@ export function parseImageReference(text: string): ImageReference {
   const repository = host === 'docker.io' && !path.includes('/') ? `library/${path}` : path;
   if (!/^[a-z0-9][a-z0-9._/-]*$/.test(repository))
     throw new IchorError('invalid-input', `${JSON.stringify(text)} is not an image reference`);
+
   const name = { host, repository };
   if (digest !== undefined) return tag === undefined ? { ...name, digest } : { ...name, tag, digest };
+
   return { ...name, tag: tag ?? 'latest' };
 }

@@ -54,18 +54,22 @@ export async function pullImage(text: string, options: PullOptions): Promise<Bun
   const registry = openRegistry(reference, options);
   const root = await readManifest(registry, reference.digest ?? reference.tag ?? 'latest', options);
   const inner: ReadManifest[] = [];
+
   for (const wanted of root.content.manifests ?? []) {
     const { architecture = '', os = '' } = wanted.platform ?? {};
     if (os === 'linux' && options.architectures.some((arch) => arch === architecture))
       inner.push(await readManifest(registry, wanted.digest, options));
   }
+
   if (root.content.manifests !== undefined && inner.length === 0) {
     throw new IchorError('not-found', `${text} is not available for ${options.architectures.join(' or ')}`);
   }
+
   const blobs = new Map<string, Descriptor>();
   for (const { content } of [root, ...inner])
     for (const wanted of [...(content.config === undefined ? [] : [content.config]), ...(content.layers ?? [])])
       blobs.set(wanted.digest, wanted);
+
   for (const wanted of blobs.values()) await fetchBlob(registry, wanted, options);
   return {
     reference: text,
@@ -101,13 +105,16 @@ async function readManifest(registry: Registry, reference: string, options: Pull
     ...(options.signal === undefined ? {} : { signal: options.signal }),
   });
   if (response.status !== 200) throw await responseError(response, url);
+
   const bytes = Buffer.from(await response.arrayBuffer());
   const sha256 = createHash('sha256').update(bytes).digest('hex');
   if (reference.startsWith('sha256:') && reference !== `sha256:${sha256}`)
     throw new IchorError('failed', `${url} returned content with the wrong digest, sha256:${sha256}`);
+
   const content = document.parse(JSON.parse(bytes.toString('utf8')));
   await mkdir(join(options.folder, 'blobs'), { recursive: true });
   await writeFile(blobPath(options.folder, sha256), bytes);
+
   return {
     content,
     sha256,
@@ -120,9 +127,11 @@ async function readManifest(registry: Registry, reference: string, options: Pull
 async function fetchBlob(registry: Registry, { digest, size }: Descriptor, options: PullOptions): Promise<void> {
   const sha256 = digest.slice('sha256:'.length);
   const path = blobPath(options.folder, sha256);
+
   // Rehash existing blobs, so that a rerun repairs the damage that `ichor image bundle verify` reports.
   const present = (await stat(path).catch(() => undefined))?.size;
   if (present === size && (await hashFile(path, 'sha256')) === sha256) return;
+
   const url = `${registry.base}/v2/${registry.repository}/blobs/${digest}`;
   const partial = `${path}.partial`;
   await download(url, partial, { fetch: registry.fetch, clock: options.clock, signal: options.signal });
@@ -133,6 +142,7 @@ async function fetchBlob(registry: Registry, { digest, size }: Descriptor, optio
       hint: 'The download was discarded.',
     });
   }
+
   await rename(partial, path);
   await discardPartial(partial);
 }
@@ -148,6 +158,7 @@ export function openRegistry(
     if (token !== undefined) headers.set('authorization', `Bearer ${token}`);
     return { ...init, headers };
   };
+
   return {
     base,
     repository,
@@ -168,13 +179,16 @@ async function readToken(fetch: Fetch, challenge: string): Promise<string | unde
   );
   const realm = fields['realm'];
   if (!challenge.startsWith('Bearer ') || realm === undefined || !URL.canParse(realm)) return undefined;
+
   const url = new URL(realm);
   for (const key of ['service', 'scope']) {
     const value = fields[key];
     if (value !== undefined) url.searchParams.set(key, value);
   }
+
   const response = await request(fetch, url.href);
   if (response.status !== 200) throw await responseError(response, url.href);
+
   const answer = z
     .object({ token: z.string().optional(), access_token: z.string().optional() })
     .parse(await response.json());

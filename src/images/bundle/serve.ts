@@ -20,6 +20,7 @@ export async function createBundleServer(folder: string): Promise<Hono> {
   app.on(['GET', 'HEAD'], '/image/:schematic/:version/:file', (context) => serveAsset(folder, bundle, context));
   app.get('/v2/', (context) => context.json({}));
   app.on(['GET', 'HEAD'], '/v2/*', (context) => serveRegistry(folder, bundle, context));
+
   return app;
 }
 
@@ -49,6 +50,7 @@ function serveAsset(folder: string, bundle: Bundle, context: Context): Response 
 function serveRegistry(folder: string, bundle: Bundle, context: Context): Response {
   const match = /^\/v2\/(.+)\/(manifests|blobs)\/([^/]+)$/.exec(new URL(context.req.url).pathname);
   if (match === null) return context.json({ errors: [{ code: 'UNSUPPORTED' }] }, 404);
+
   const [, repository = '', kind = '', reference = ''] = match;
   const namespace = context.req.query('ns');
   const images = bundle.images.filter(
@@ -57,6 +59,7 @@ function serveRegistry(folder: string, bundle: Bundle, context: Context): Respon
   const found = kind === 'manifests' ? findManifest(images, reference) : findBlob(images, reference);
   if (found === undefined)
     return context.json({ errors: [{ code: kind === 'manifests' ? 'MANIFEST_UNKNOWN' : 'BLOB_UNKNOWN' }] }, 404);
+
   return sendBlob(folder, context, found);
 }
 
@@ -88,12 +91,14 @@ function sendBlob(folder: string, context: Context, { sha256, sizeBytes, type }:
   const start = range !== null && (condition === undefined || condition === etag) ? Number(range[1]) : 0;
   if (start >= sizeBytes)
     return new Response(null, { status: 416, headers: { 'content-range': `bytes */${sizeBytes}` } });
+
   const partial = start > 0 ? { 'content-range': `bytes ${start}-${sizeBytes - 1}/${sizeBytes}` } : {};
   const answer = {
     status: start > 0 ? 206 : 200,
     headers: { ...headers, ...partial, 'content-length': String(sizeBytes - start) },
   };
   if (context.req.method === 'HEAD') return new Response(null, answer);
+
   return new Response(streamOf(blobPath(folder, sha256), start), answer);
 }
 

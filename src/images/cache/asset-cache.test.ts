@@ -56,6 +56,7 @@ test('kernel, initramfs and ISO are downloaded once, verified and cached by cont
     expect(first.sha256).toBe(createHash('sha256').update(content).digest('hex'));
     expect(identifyAsset(content)).toMatchObject({ schematicId: VANILLA_SCHEMATIC_ID, talos: 'v1.13.9' });
   }
+
   expect(requestCount()).toBe(3);
   expect((await cache.list()).map(({ kind }) => kind).toSorted()).toEqual(['initramfs', 'iso', 'kernel']);
 });
@@ -136,6 +137,7 @@ test('the next run resumes an interrupted download and requests only the remaini
     onProgress: () => stop.abort(),
   });
   await expect(stopped).rejects.toMatchObject({ code: 'interrupted' });
+
   const seen: DownloadProgress[] = [];
 
   await cache.get({ url: KERNEL, onProgress: (progress) => void seen.push(progress) });
@@ -154,6 +156,7 @@ test('a partial download restarts if the file has changed on the server', async 
       onProgress: () => stop.abort(),
     }),
   ).rejects.toThrow();
+
   const [partial = ''] = (await readdir(join(folder, 'partial'))).filter((name) => name.endsWith('.validator'));
   await writeFile(join(folder, 'partial', partial), '"another"');
 
@@ -227,6 +230,7 @@ test('the lock of a process that died is taken over', async () => {
 test('the next download deletes partial downloads that are more than a week old', async () => {
   const partial = join(folder, 'partial');
   await mkdir(partial);
+
   for (const [name, days] of [
     ['old', 8],
     ['new', 1],
@@ -261,6 +265,7 @@ test('a file that is being served is not evicted, however long ago it was reques
   const server = new AbortController();
   const kept = keepInUse(clock, () => [kernel], server.signal);
   await expect.poll(async () => (await small.list())[0]?.url).toBe(KERNEL);
+
   server.abort();
   await kept;
 

@@ -86,6 +86,7 @@ export function createAssetCache(options: AssetCacheOptions): AssetCache {
 async function get(options: AssetCacheOptions, request: AssetRequest): Promise<CachedAsset> {
   const present = await findMatching(options, request);
   if (present !== undefined) return present;
+
   const release = await lockAsset(options, request);
   try {
     // Another process may have downloaded the file while we waited for the lock.
@@ -108,10 +109,12 @@ async function lockAsset(
   await mkdir(locks, { recursive: true });
   const owner = { pid: process.pid, host: hostname(), since: clock.now(), command: 'ichor' };
   let progress = { size: 0, at: monotonic(clock) };
+
   for (;;) {
     const isGone = ({ pid }: LockOwner, isReused: boolean): boolean => isReused || !isProcessAlive(pid);
     const lock = await tryFileLock(join(locks, keyOf(url)), owner, isGone);
     if (lock.kind === 'held') return lock.release;
+
     const size = (await stat(join(folder, 'partial', keyOf(url))).catch(() => undefined))?.size ?? 0;
     if (size !== progress.size) progress = { size, at: monotonic(clock) };
     if (monotonic(clock) - progress.at >= LOCK_STALL_MS)
@@ -122,6 +125,7 @@ async function lockAsset(
           hint: 'Stop that process, and run the command again.',
         },
       );
+
     await sleep(clock, LOCK_POLL_MS, signal);
   }
 }
@@ -131,8 +135,10 @@ async function findMatching(options: AssetCacheOptions, request: AssetRequest): 
   const found = await find(options, request.url);
   if (found === undefined) return undefined;
   if (request.sizeBytes !== undefined && request.sizeBytes !== found.sizeBytes) return undefined;
+
   const { checksum } = request;
   if (checksum === undefined) return found;
+
   const hex = checksum.algorithm === 'sha256' ? found.sha256 : await hashFile(found.path, checksum.algorithm);
   return hex === checksum.hex.toLowerCase() ? found : undefined;
 }
@@ -140,10 +146,13 @@ async function findMatching(options: AssetCacheOptions, request: AssetRequest): 
 async function find(options: AssetCacheOptions, url: string): Promise<CachedAsset | undefined> {
   const known = await readEntry(entryPath(options, url));
   if (known === undefined) return undefined;
+
   const path = blobPath(options, known.sha256);
   const size = (await stat(path).catch(() => undefined))?.size;
+
   // Rehash on every use: the file may be months old, and machines will boot from it.
   if (size !== known.sizeBytes || (await hashFile(path, 'sha256')) !== known.sha256) return undefined;
+
   await touch(entryPath(options, url), options.clock);
   return { ...known, path, wasCached: true };
 }
@@ -167,10 +176,12 @@ async function fetchAsset(options: AssetCacheOptions, request: AssetRequest): Pr
       hint: 'The download was discarded. Open the URL in a browser to see whether the factory reports an error.',
     });
   }
+
   const sha256 = await hashFile(partial, 'sha256');
   await storeAsset(options, partial, { url, sha256, sizeBytes, kind });
   await evict(options, url);
   await removeStalePartials(options);
+
   return { url, path: blobPath(options, sha256), sha256, sizeBytes, kind, wasCached: false };
 }
 
@@ -182,10 +193,13 @@ async function downloadProblem(
 ): Promise<string | undefined> {
   if (request.sizeBytes !== undefined && request.sizeBytes !== sizeBytes)
     return `has ${sizeBytes} bytes, but should have ${request.sizeBytes}`;
+
   const problem = await contentProblem(path, kind);
   if (problem !== undefined || request.checksum === undefined) return problem;
+
   const { algorithm, hex } = request.checksum;
   const actual = await hashFile(path, algorithm);
+
   return actual === hex.toLowerCase()
     ? undefined
     : `has the ${algorithm} ${actual}, but the published checksum is ${hex.toLowerCase()}`;
@@ -218,15 +232,18 @@ async function evict(options: AssetCacheOptions, keep: string): Promise<void> {
   const retained = new Map<string, number>();
   const evicted: CachedAsset[] = [];
   let total = 0;
+
   for (const asset of await list(options)) {
     const added = retained.has(asset.sha256) ? 0 : asset.sizeBytes;
     if (total + added > limit && asset.url !== keep) {
       evicted.push(asset);
       continue;
     }
+
     total += added;
     retained.set(asset.sha256, asset.sizeBytes);
   }
+
   for (const { url, sha256, path } of evicted) {
     await rm(entryPath(options, url), { force: true });
     if (!retained.has(sha256)) await rm(path, { force: true });
@@ -237,21 +254,25 @@ async function list(options: AssetCacheOptions): Promise<readonly CachedAsset[]>
   const folder = join(options.folder, 'entries');
   const names = (await readdir(folder).catch(() => [])).filter((name) => !name.endsWith('.new'));
   const found: { readonly asset: CachedAsset; readonly usedAt: number }[] = [];
+
   for (const name of names) {
     const known = await readEntry(join(folder, name));
     const foundAt = await modifiedAt(join(folder, name));
     if (known === undefined || foundAt === undefined) continue;
+
     const path = blobPath(options, known.sha256);
     // A running server refreshes the mtime of the blobs that it serves (`in-use.ts`).
     const usedAt = Math.max(foundAt, (await modifiedAt(path)) ?? 0);
     found.push({ asset: { ...known, path, wasCached: true }, usedAt });
   }
+
   return found.toSorted((left, right) => right.usedAt - left.usedAt).map(({ asset }) => asset);
 }
 
 async function readEntry(path: string): Promise<Entry | undefined> {
   const text = await readFile(path, 'utf8').catch(() => undefined);
   if (text === undefined) return undefined;
+
   try {
     return entry.parse(JSON.parse(text));
   } catch {

@@ -36,6 +36,7 @@ interface PartialDownload {
 export async function download(url: string, path: string, options: DownloadOptions): Promise<number> {
   const partial = { path, validatorPath: `${path}.validator` };
   const maxAttempts = options.attempts ?? 5;
+
   for (let attemptsWithoutProgress = 0; ;) {
     const before = await sizeOf(path);
     try {
@@ -68,6 +69,7 @@ async function attempt(url: string, partial: PartialDownload, options: DownloadO
   const headers =
     resumeOffset === undefined ? {} : { range: `bytes=${resumeOffset.size}-`, 'if-range': resumeOffset.validator };
   const watch = createResettableDeadline(options);
+
   try {
     const headersTimeoutMs = options.firstByteTimeoutMs ?? 30 * 60_000;
     watch.expect(headersTimeoutMs);
@@ -77,6 +79,7 @@ async function attempt(url: string, partial: PartialDownload, options: DownloadO
       isRetried: false,
       signal: watch.signal,
     });
+
     return await receive(response, { url, partial, resumeOffset: resumeOffset?.size ?? 0, watch }, options);
   } catch (reason) {
     throw transportError(reason, url, watch.signal);
@@ -99,7 +102,9 @@ async function receive(response: Response, receiveContext: ReceiveContext, optio
     await discardPartial(partial.path);
     throw new IchorError('unreachable', `${url}: the file changed on the server since the download began`);
   }
+
   if (response.status !== 200 && !isContinued) throw await responseError(response, url);
+
   const start = isContinued ? resumeOffset : 0;
   if (!isContinued) await truncate(partial.path, 0).catch(() => undefined);
   await rememberValidator(response, partial);
@@ -118,6 +123,7 @@ async function receive(response: Response, receiveContext: ReceiveContext, optio
   });
   if (total !== undefined && size !== total)
     throw new IchorError('unreachable', `${url}: the connection ended after ${size} of ${total} bytes`);
+
   return size;
 }
 
@@ -133,17 +139,20 @@ async function append(response: Response, { partial, start, watch, meter, stallM
   const reader = response.body?.getReader();
   const file: FileHandle = await open(partial.path, start === 0 ? 'w' : 'r+');
   let position = start;
+
   try {
     for (;;) {
       watch.expect(stallMs);
       const piece = await Promise.race([reader?.read(), watch.aborted]);
       if (piece === undefined || piece.done) break;
+
       await file.write(piece.value, 0, piece.value.length, position).catch((reason: unknown) => {
         throw cacheWriteError(partial.path, reason);
       });
       position += piece.value.length;
       meter.add(piece.value.length);
     }
+
     await file.sync();
     meter.end();
     return position;
@@ -185,6 +194,7 @@ function createResettableDeadline({ clock, signal }: DownloadOptions): Resettabl
     current.dispose();
     signal?.removeEventListener('abort', onParent);
   };
+
   return {
     signal: controller.signal,
     aborted,

@@ -37,6 +37,7 @@ export function createMeter(
     reportedAt = now;
     report?.({ ...progressOf(samples, sizes.totalBytes), isDone });
   };
+
   return {
     add(bytes) {
       received += bytes;
@@ -56,6 +57,7 @@ function progressOf(
   const bytesPerSecond = seconds > 0 ? (last.bytes - first.bytes) / seconds : 0;
   const progress = { receivedBytes: last.bytes, bytesPerSecond };
   if (totalBytes === undefined) return progress;
+
   const known = { ...progress, totalBytes };
   return bytesPerSecond > 0 ? { ...known, remainingMs: ((totalBytes - last.bytes) / bytesPerSecond) * 1000 } : known;
 }

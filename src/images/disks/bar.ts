@@ -20,14 +20,17 @@ export function renderDiskBar(budget: DiskBudget, width: number): DiskBar {
   const total = Number(budget.diskSizeBytes + budget.overByBytes);
   let bar = '';
   let before = 0n;
+
   for (const segment of segments) {
     before += segment.sizeBytes;
     const end = Math.max(bar.length + (segment.sizeBytes > 0n ? 1 : 0), Math.round((Number(before) / total) * cells));
     bar += segment.glyph.repeat(Math.max(0, Math.min(end, cells) - bar.length));
   }
+
   const isOverBudget = budget.overByBytes > 0n;
   const rest = isOverBudget ? '!' : FREE;
   bar = isOverBudget && bar.length >= cells ? bar.slice(0, cells - 1) : bar;
+
   return {
     bar: `${bar}${rest.repeat(Math.max(0, cells - bar.length))}`.slice(0, cells),
     legend: legendOf(budget, segments),
@@ -45,6 +48,7 @@ export function renderPartitionBar(stretches: readonly Stretch[], width: number)
   const total = stretches.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   const sums = new Map<string, number>();
   let [bar, before, volumes] = ['', 0, 0];
+
   for (const [index, stretch] of stretches.entries()) {
     const label = 'isFree' in stretch ? 'free' : (stretch.label ?? 'other');
     const glyph = { free: FREE, other: SYSTEM, EPHEMERAL }[label] ?? VOLUMES[volumes++ % VOLUMES.length] ?? '█';
@@ -53,6 +57,7 @@ export function renderPartitionBar(stretches: readonly Stretch[], width: number)
     bar += glyph.repeat(Math.max(bar.endsWith(glyph) ? 0 : 1, end - bar.length));
     sums.set(`${glyph} ${label}`, (sums.get(`${glyph} ${label}`) ?? 0) + stretch.sizeBytes);
   }
+
   return { bar, legend: [...sums].map(([name, bytes]) => `${name} ${decimalAndBinarySize(BigInt(bytes))}`) };
 }
 
@@ -71,6 +76,7 @@ function budgetSegments(budget: DiskBudget): readonly Segment[] {
     const glyph = partition.kind === 'ephemeral' ? EPHEMERAL : (VOLUMES[volume++ % VOLUMES.length] ?? '█');
     return { glyph, label: partition.label, sizeBytes: displayedBytes(partition) };
   });
+
   return [
     ...(system.length === 0
       ? []

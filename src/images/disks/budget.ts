@@ -76,6 +76,7 @@ export function planDiskBudget(request: BudgetRequest): DiskBudget {
   const needed = wants.reduce((sum, { neededBytes }) => sum + neededBytes, overheadBytes);
   const partitions: BudgetPartition[] = [];
   let left = request.diskSizeBytes - overheadBytes;
+
   for (const want of wants) {
     const available = left > 0n ? left : 0n;
     const { wanted = available } = want;
@@ -84,6 +85,7 @@ export function planDiskBudget(request: BudgetRequest): DiskBudget {
     partitions.push({ label: want.label, kind: want.kind, neededBytes: want.neededBytes, sizeBytes: size });
     left -= size;
   }
+
   const total = needed > request.diskSizeBytes ? needed - request.diskSizeBytes : 0n;
   const starved = partitions.filter(({ sizeBytes, neededBytes }) => sizeBytes < neededBytes);
   const fits = total === 0n && starved.length === 0;
@@ -97,6 +99,7 @@ export function planDiskBudget(request: BudgetRequest): DiskBudget {
     fits,
     overByBytes,
   };
+
   return { ...budget, findings: findingsOf(request, { ...budget, findings: [] }, wants) };
 }
 
@@ -111,8 +114,10 @@ interface PartitionRequest {
 
 function systemPartitionRequests({ system }: BudgetRequest): readonly PartitionRequest[] {
   if (system === undefined) return [];
+
   const { talos, layout, ephemeral = {} } = system;
   const minimum = ephemeral.minSizeBytes ?? EPHEMERAL_MIN_BYTES;
+
   return [
     ...systemPartitions(talos, layout).map(({ label, sizeBytes }): PartitionRequest => ({
       label,
@@ -148,12 +153,14 @@ function largest(minimum: bigint, maximum: bigint | undefined): bigint {
 
 function inTalosOrder(left: BudgetVolume, right: BudgetVolume): number {
   if ((left.grow === true) !== (right.grow === true)) return left.grow === true ? 1 : -1;
+
   const a = left.maxSizeBytes;
   const b = right.maxSizeBytes;
   if (a !== b) {
     if (a === undefined || b === undefined) return a === undefined ? 1 : -1;
     return a < b ? -1 : 1;
   }
+
   return left.name < right.name ? -1 : 1;
 }
 
@@ -165,6 +172,7 @@ function findingsOf(
   const findings: BudgetFinding[] = [];
   const openEphemeral =
     wants.some(({ kind, wanted }) => kind === 'ephemeral' && wanted === undefined) && request.volumes.length > 0;
+
   if (openEphemeral) {
     findings.push({
       ...byRule('ephemeral-takes-all'),
@@ -182,6 +190,7 @@ function findingsOf(
       hint: shrinkHint(budget),
     });
   }
+
   // A small minimum does no harm where the disk has room. A volume below its minimum is not created at all.
   for (const [index, { label, kind, sizeBytes }] of budget.partitions.entries()) {
     if (kind !== 'volume' || sizeBytes >= XFS_MIN_BYTES || sizeBytes < (wants[index]?.minBytes ?? 0n)) continue;
@@ -191,6 +200,7 @@ function findingsOf(
       hint: 'Give the volume more room.',
     });
   }
+
   const inverted = [
     ...request.volumes,
     ...(request.system?.ephemeral === undefined ? [] : [{ ...request.system.ephemeral, name: 'EPHEMERAL' }]),
@@ -198,11 +208,13 @@ function findingsOf(
     ({ minSizeBytes, maxSizeBytes }) =>
       minSizeBytes !== undefined && maxSizeBytes !== undefined && minSizeBytes > maxSizeBytes,
   );
+
   for (const { name } of inverted)
     findings.push({
       ...byRule('volume-sizes-inverted'),
       message: `${name} has a minSize above its maxSize`,
     });
+
   return findings;
 }
 

@@ -56,11 +56,14 @@ function evaluateStrictly(expr: Expr, context: EvaluationContext): boolean {
     const sides = [evaluateStrictly(left, context), evaluateStrictly(right, context)];
     return sides.every(Boolean);
   }
+
   if (call?.function === '_||_' && left !== undefined && right !== undefined) {
     const sides = [evaluateStrictly(left, context), evaluateStrictly(right, context)];
     return sides.some(Boolean);
   }
+
   if (call?.function === '!_' && left !== undefined) return !evaluateStrictly(left, context);
+
   return evaluate(expr, context);
 }
 

@@ -33,6 +33,7 @@ export function foreignContent(
     if (ownership.isOwn && (kind === 'talos' || isOwnVolume(volume, ownership))) continue;
     found.push({ kind, devPath: volume.devPath, text: `${CONTENT_NAMES[kind]} on ${volume.devPath}${nameOf(volume)}` });
   }
+
   return collapseTalosPartitions(found);
 }
 
@@ -59,6 +60,7 @@ export function summarizeContents(texts: readonly string[]): readonly string[] {
     text.startsWith(CONTENT_NAMES.unknown) && text.endsWith('(Basic data partition)');
   const disks = new Set(texts.filter(isWindows).map(diskOf));
   const listed = new Set<string>();
+
   return texts.flatMap((text) => {
     const disk = diskOf(text);
     if (disk === undefined || !disks.has(disk) || !(isWindows(text) || isData(text))) return text;
@@ -87,14 +89,18 @@ function kindOf(volume: DiscoveredVolume): ForeignKind | undefined {
   const label = volume.partitionLabel ?? '';
   const isTalos = content === 'talosmeta' || TALOS_LABELS.has(label) || isProvisioned(label);
   const byContent = kindOfContent(content);
+
   // Talos encrypts its own volumes, too.
   if (byContent !== undefined) return byContent === 'luks' && isTalos ? 'talos' : byContent;
+
   const byType = TYPES[(volume.partitionType ?? '').toLowerCase()];
   if (byType !== undefined) return byType;
   if (isTalos) return 'talos';
   if (['xfs', 'ext4', 'ext3', 'ext2', 'extfs', 'btrfs', 'swap', 'squashfs', 'f2fs'].includes(content)) return 'linux';
+
   // Ignore the partition table itself, and the FAT boot partitions that every system has.
   if (volume.kind === 'disk' || content === 'vfat') return undefined;
+
   return label === 'EFI' || isTiny(volume) ? undefined : 'unknown';
 }
 

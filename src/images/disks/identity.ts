@@ -16,10 +16,12 @@ export type DiskIdentity = string | { readonly serial: string } | { readonly wwi
 export function diskIdentity(disk: DiskFacts, disks: readonly DiskFacts[]): DiskIdentity | undefined {
   const others = disks.filter(({ devPath }) => devPath !== disk.devPath);
   const { serial = '', wwid = '', transport = '' } = disk;
+
   // Talos' field selectors skip a disk without a transport, and read `*` as a wildcard. Padded values do not survive copying.
   const isSelectable = (value: string): boolean => transport !== '' && /^[^\s*]+$/.test(value);
   // When two disks claim one link, as in cheap USB enclosures, udev gives it to either of them.
   const hasTwin = others.some((other) => other.model === disk.model && linksIn(other, 'by-id').length === 0);
+
   return [
     ...(isSelectable(serial) ? [{ serial }] : []),
     ...(isSelectable(wwid) ? [{ wwid }] : []),

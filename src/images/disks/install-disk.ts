@@ -36,6 +36,7 @@ export function lintInstallDiskSize(use: InstallDiskUse): readonly CatalogFindin
       },
     ];
   }
+
   if (size < INSTALL_DISK_DOCUMENTED_BYTES) {
     return [
       {
@@ -44,14 +45,17 @@ export function lintInstallDiskSize(use: InstallDiskUse): readonly CatalogFindin
       },
     ];
   }
+
   return [...lintImages(use), ...lintStorage(use)].slice(0, 1);
 }
 
 function lintImages({ disk, hasWorkloads, ephemeralBytes }: InstallDiskUse): readonly CatalogFinding[] {
   const wanted = hasWorkloads ? RECOMMENDED_BYTES.workloads : RECOMMENDED_BYTES.controlPlane;
   if (ephemeralBytes >= wanted - SYSTEM_BYTES) return [];
+
   const { evictionBytes, largestImageBytes } = imageRoom(ephemeralBytes);
   const isCapped = BigInt(disk.sizeBytes) >= wanted;
+
   return [
     {
       ...byRule('install-disk-tight'),
@@ -67,6 +71,7 @@ function lintImages({ disk, hasWorkloads, ephemeralBytes }: InstallDiskUse): rea
 
 function lintStorage({ disk, holdsStorage, clearsImages }: InstallDiskUse): readonly CatalogFinding[] {
   if (holdsStorage !== true || clearsImages === true || BigInt(disk.sizeBytes) >= RECOMMENDED_BYTES.storage) return [];
+
   const thresholds = Object.entries(EARLY_IMAGE_CLEARING).map(([key, value]) => `${key}: ${value}`);
   return [
     {

@@ -29,16 +29,19 @@ export function observedBudgets(
 ): readonly NodeDiskBudget[] {
   const volumes = partitionsOf(node);
   if (volumes.length === 0) return [];
+
   const placed = new Map<string, Volume[]>();
   for (const volume of volumes) {
     const resolved = resolveDiskSelector(volume.disk, { disks, systemDisk });
     if (resolved.kind !== 'one') continue;
     placed.set(resolved.disk.devPath, [...(placed.get(resolved.disk.devPath) ?? []), volume]);
   }
+
   const onlySystemDisk = { disks: disks.filter(({ devPath }) => devPath === systemDisk), systemDisk };
   const selector = ephemeralOf(node)?.disk ?? {};
   const isEphemeralElsewhere =
     Object.keys(selector).length > 0 && resolveDiskSelector(selector, onlySystemDisk).kind === 'none';
+
   return disks.flatMap(({ devPath, sizeBytes }) => {
     const own = placed.get(devPath) ?? [];
     const isSystem = devPath === systemDisk;
@@ -77,9 +80,11 @@ export function declaredSizeFindings(cluster: Cluster): readonly Finding[] {
   return cluster.nodes.flatMap((node) => {
     const { diskBytes: sizeBytes } = node.proxmox ?? {};
     if (sizeBytes === undefined) return [];
+
     const facts = { devPath: `the disk of \`${node.name}\``, sizeBytes, readonly: false, cdrom: false };
     const where =
       cluster.originOf(['nodes', node.name, 'proxmox'])?.where ?? cluster.originOf(['nodes', node.name])?.where;
+
     return lintInstallDiskSize({ disk: facts, ...installDiskUse(cluster, node, sizeBytes) }).map(
       ({ severity, rule, message, hint }) => ({
         severity,

@@ -41,6 +41,7 @@ export function resolveDiskSelector(selector: DiskSelector | string, context: Di
         kind: 'none',
         why: `no disk matches ${describeSelector(selector)}; there ${availableDisksText(usable)}`,
       };
+
     return taken.length === 1 ? { kind: 'one', disk: first } : { kind: 'many', disks: taken };
   } catch (reason) {
     if (reason instanceof IchorError && reason.code === 'invalid-input')
@@ -56,6 +57,7 @@ function matchesFields(selector: DiskSelector, disk: DiskFacts): boolean {
   if (selector.name !== undefined && ![disk.devPath, ...(disk.symlinks ?? [])].includes(selector.name)) return false;
   if (selector.type !== undefined && !isOfType(selector.type, disk)) return false;
   if (selector.size !== undefined && !matchesSize(selector.size, BigInt(disk.sizeBytes))) return false;
+
   const texts = [
     [selector.serial, disk.serial],
     [selector.wwid, disk.wwid],
@@ -64,6 +66,7 @@ function matchesFields(selector: DiskSelector, disk: DiskFacts): boolean {
     [selector.uuid, disk.uuid],
     [selector.busPath, disk.busPath],
   ] as const;
+
   return texts.every(([pattern, value]) => pattern === undefined || matchesGlob(pattern, value ?? ''));
 }
 
@@ -89,6 +92,7 @@ function matchesSize(text: string, sizeBytes: bigint): boolean {
     throw new IchorError('invalid-input', `${JSON.stringify(text)} is not a valid size condition`, {
       hint: 'Use a condition such as ">= 100GB".',
     });
+
   switch (match?.[1]) {
     case '>=':
       return sizeBytes >= wanted;

@@ -67,8 +67,10 @@ export function planVolumeChanges(
     const change = now === undefined ? planCreation(want) : planVolumeChange(now, want, node);
     if (change !== undefined) changes.push(change);
   }
+
   const wantedIds = new Set(wanted.map(({ id }) => id));
   const leftOver = present.filter(({ id }) => isProvisioned(id) && !wantedIds.has(id));
+
   return [
     ...changes,
     ...leftOver.map(({ id }): VolumeChange => ({
@@ -102,15 +104,18 @@ function planVolumeChange(now: PresentVolume, want: WantedVolume, node: VolumeOw
       ...(reasons.length === 1 && reasons[0] === whyTooSmall(now, want) && { isTooSmall: true }),
       procedure: recreateProcedure(now.id, node),
     };
+
   const target = want.maxSizeBytes;
   if (!want.grow || now.sizeBytes === undefined || (target !== undefined && target <= now.sizeBytes)) return undefined;
   if (now.freeBehindBytes === undefined && isClearlyAbove(want.minSizeBytes ?? 0n, now.sizeBytes)) {
     const text = `${now.id} is below its minimum size, and grows at the next boot if there is free space directly after it. If it does not, \`ichor wipe NODE VOLUME\` recreates it`;
     return { kind: 'grow', id: now.id, text };
   }
+
   const free = now.freeBehindBytes ?? 0n;
   const reached = target !== undefined && target < now.sizeBytes + free ? target : now.sizeBytes + free;
   if (reached - now.sizeBytes <= MIN_GROWTH_BYTES) return undefined;
+
   return {
     kind: 'grow',
     id: now.id,
@@ -127,6 +132,7 @@ function reasonsToRecreate(now: PresentVolume, want: WantedVolume): readonly str
   if (isKnownToDiffer(now.type, want.type))
     return [`it changes from a ${now.type} to a ${want.type}, and Talos moves no data`];
   if (now.type === 'directory') return [];
+
   return [
     whyWrongSize(now, want),
     isKnownToDiffer(now.isEncrypted, want.isEncrypted) &&
@@ -169,6 +175,7 @@ export function recreateProcedure(id: string, node: VolumeOwner): readonly strin
       'talosctl -n NODE wipe disk PARTITION --drop-partition',
       'ichor apply: Talos recreates the volume',
     ];
+
   if (node.isAlone === true && resetDropsPartitions(node.talos)) return THROUGH_BACKUP;
 
   const begin = node.isAlone === true ? ['talosctl -n NODE etcd snapshot db.snapshot'] : stepsBeforeReset(node);

@@ -49,9 +49,11 @@ function volumeOf(document: Tree): readonly DeclaredVolume[] {
   const [kind, own] = [kindOfDocument(document['kind']), textAt(document, 'name')];
   if (kind === undefined || kind === 'external' || own === undefined) return [];
   if (kind === 'system' && own !== 'EPHEMERAL') return [];
+
   const provisioning = treeAt(document, 'provisioning');
   const match = textAt(treeAt(provisioning, 'diskSelector'), 'match');
   const filesystem = textAt(treeAt(document, 'filesystem'), 'type');
+
   return [
     {
       id: `${VOLUME_KINDS[kind].prefix}${own}`,

@@ -35,6 +35,7 @@ const overlayList = z.array(z.object({ name: z.string(), image: z.string(), ref:
 export function createFactoryClient(options: FactoryClientOptions): ImageFactory {
   const base = options.base.replace(/\/+$/, '');
   const call: Call = (path, init, signal) => callOnce({ ...options, base }, { path, init }, signal);
+
   return {
     base,
     find: (schematic, signal) => find(call, schematic, signal),
@@ -63,6 +64,7 @@ async function callOnce(
 ): Promise<FactoryResponse> {
   const url = options.base + path;
   const deadline = withDeadline(options.clock, options.timeoutMs ?? 100_000, signal);
+
   try {
     // A schematic is stored under its hash, so even the POST can be repeated.
     const response = await request(options.fetch, url, { ...init, isRetried: true, signal: deadline.signal });
@@ -91,6 +93,7 @@ async function buildInstaller(options: FactoryClientOptions, reference: string, 
   const url = `${options.base}/v2/${repository}/manifests/${tag}`;
   const deadline = withDeadline(options.clock, NETWORK_LIMITS_MS.build, signal);
   let subject = url;
+
   try {
     // No need to follow the redirect: the factory only redirects to its registry once the image exists.
     const init = {
@@ -100,13 +103,16 @@ async function buildInstaller(options: FactoryClientOptions, reference: string, 
       signal: deadline.signal,
     } as const;
     let response = await options.fetch(url, init);
+
     while (GATEWAY_TIMEOUTS.includes(response.status)) {
       subject = `${url} (its gateway answers ${response.status})`;
       await response.body?.cancel();
       await sleep(options.clock, BUILD_PAUSE_MS, deadline.signal);
       response = await options.fetch(url, init);
     }
+
     if (response.status >= 400) throw await responseError(response, reference);
+
     await response.body?.cancel();
   } catch (reason) {
     throw transportError(reason, subject, deadline.signal);
@@ -118,6 +124,7 @@ async function buildInstaller(options: FactoryClientOptions, reference: string, 
 async function submit(call: Call, schematic: Schematic | string, signal?: AbortSignal): Promise<SubmittedSchematic> {
   const known = await find(call, schematic, signal);
   if (known !== undefined) return { id: known, wasKnown: true };
+
   const { id, idOlder, canonical } = schematicId(schematic);
   const { response, text } = await call(
     '/schematics',
@@ -126,12 +133,14 @@ async function submit(call: Call, schematic: Schematic | string, signal?: AbortS
   );
   if (response.status !== 201 && response.status !== 200)
     throw await factoryError(response, text, 'the factory rejected the schematic');
+
   const answer = parse(submitted, text, 'POST /schematics');
   if (answer.id !== id && answer.id !== idOlder) {
     throw new IchorError('failed', `the factory returned the schematic id ${answer.id} instead of ${id}`, {
       hint: 'The factory parses the schematic differently. Compare `ichor image schematic` with what the factory returns for that id.',
     });
   }
+
   return { id: answer.id, wasKnown: false };
 }
 

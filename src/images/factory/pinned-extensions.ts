@@ -18,9 +18,11 @@ export async function verifyPins(
 ): Promise<void> {
   const { host } = new URL(factory.base);
   const offered = await factory.extensions(talos, signal);
+
   for (const [name, digest] of Object.entries(digests)) {
     const found = offered.find((extension) => shortName(extension.name) === name)?.digest;
     if (found === digest) continue;
+
     const has = found === undefined ? 'no such extension' : visibleText(found);
     throw new IchorError(
       'refused',

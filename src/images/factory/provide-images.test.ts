@@ -89,6 +89,7 @@ test('sending addresses to the public factory needs consent once, and a self-hos
     'kept',
   );
   expect(scene.posts()).toBe(0);
+
   scene.mayPublish = true;
   await scene.provide(wish('w-1', { kernelArgs }));
   await scene.provide(wish('w-1', { kernelArgs }));

@@ -62,6 +62,7 @@ export async function provideImages(
       await verifyPins(deps.open(factory), { node, talos, digests }, signal);
     verified.add(key);
   }
+
   const groups = groupsOf(wanted);
   for (const factory of new Set(groups.map((group) => group.factory)))
     await provideFromFactory(
@@ -95,9 +96,11 @@ function groupsOf(wanted: readonly RequiredImage[]): readonly ImageGroup[] {
       installer.schematicId !== schematicId ||
       installer.host !== hostOf(requiredImage.factory);
     if (requiredImage.installs && isNamed) continue;
+
     const key = [requiredImage.factory, schematicId, requiredImage.installs ? urls.installer : talos].join(' ');
     groups.set(key, { ...requiredImage, nodes: [...(groups.get(key)?.nodes ?? []), node] });
   }
+
   return [...groups.values()];
 }
 
@@ -108,8 +111,10 @@ async function provideFromFactory(
 ): Promise<void> {
   const [first] = groups;
   if (first === undefined) return;
+
   const host = hostOf(first.factory);
   const factory = deps.open(first.factory);
+
   try {
     await submitNew(deps, factory, { groups, host }, signal);
   } catch (reason) {
@@ -117,6 +122,7 @@ async function provideFromFactory(
     handleUnreachableFactory(deps, groups, reason);
     return;
   }
+
   const installers = groups.filter(({ installs }) => installs);
   for (let start = 0; start < installers.length; start += MAX_PARALLEL_BUILDS)
     await Promise.all(
@@ -157,7 +163,9 @@ async function isKnown(factory: ImageFactory, group: ImageGroup, signal: AbortSi
     if (id !== undefined) checkId(group, id);
     return id !== undefined;
   }
+
   if ((await factory.read(schematicId, signal)) !== undefined) return true;
+
   throw new IchorError(
     'not-found',
     `${hostOf(group.factory)} does not know the schematic ${schematicId}, which ${group.nodes.join(', ')} references by id`,
@@ -189,6 +197,7 @@ async function build(
   report(
     `waiting for ${host} to provide the installer of ${names} (Talos ${image.talos}); building a new installer takes a minute or more`,
   );
+
   try {
     await factory.buildInstaller(image.urls.installer, signal);
   } catch (reason) {
@@ -207,6 +216,7 @@ function handleUnreachableFactory(
   reason: IchorError,
 ): void {
   if (elsewhere === undefined) throw reason;
+
   const [{ factory } = { factory: '' }] = groups;
   const host = hostOf(factory);
   const open = groups.filter(({ image }) => image.schematic !== undefined && !isAlwaysKnown(image, factory));
@@ -216,6 +226,7 @@ function handleUnreachableFactory(
     );
     return;
   }
+
   const nodes = open.flatMap((group) => group.nodes);
   throw new IchorError(
     reason.code,

@@ -15,7 +15,9 @@ export async function readPublishedChecksum(
     // Some servers answer every request with a web page. The image download reports that problem.
     return LINE.test(list) ? checksumFor(list, new URL(url).pathname.split('/').at(-1) ?? '') : undefined;
   }
+
   if (!NO_CHECKSUM_STATUSES.has(response.status)) throw await responseError(response, `the checksum of ${url}`);
+
   await response.body?.cancel();
   return undefined;
 }

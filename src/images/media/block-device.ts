@@ -127,6 +127,7 @@ export function mediaRefusals(device: BlockDevice, rules: MediaRules): readonly 
     reasons.push(`it is a ${device.type === 'part' ? 'partition' : device.type}, not a whole disk`);
   if (!device.isRemovable && !isLoop) reasons.push('it is not removable');
   if (device.isReadonly) reasons.push('it is write-protected');
+
   for (const { path, mountpoints } of withDescendants(device)) {
     for (const mountpoint of mountpoints)
       reasons.push(
@@ -135,14 +136,17 @@ export function mediaRefusals(device: BlockDevice, rules: MediaRules): readonly 
           : `${path} is mounted on ${mountpoint}${isSystem(mountpoint) ? ', which the running system uses' : ''}`,
       );
   }
+
   for (const child of withDescendants(device).slice(1)) {
     if (child.type !== 'part') reasons.push(`${child.path} (${child.type}) is built on it`);
   }
+
   if (device.sizeBytes === 0) reasons.push('it has no medium inserted');
   else if (device.sizeBytes < rules.imageBytes)
     reasons.push(
       `it has ${decimalAndBinarySize(BigInt(device.sizeBytes))}, and the image needs ${decimalAndBinarySize(BigInt(rules.imageBytes))}`,
     );
+
   const largest = rules.largestBytes ?? 256 * 2 ** 30;
   if (device.sizeBytes > largest)
     reasons.push(`it has ${decimalAndBinarySize(BigInt(device.sizeBytes))}, which is unusually large for a USB drive`);
@@ -156,8 +160,10 @@ export function mediaCure(device: BlockDevice, rules: MediaRules): string {
   if (isOfSystem || device.type !== 'disk' || !device.isRemovable) return 'Use another drive.';
   if (device.sizeBytes === 0) return 'Insert a card. If you have ejected the drive, plug it in again.';
   if (device.isReadonly) return 'Turn its write protection off, or use another drive.';
+
   // Each mount is one refusal.
   if (mediaRefusals(device, rules).length > mounts.length) return 'Use another drive.';
+
   return `Unmount it, but do not eject it: \`sudo umount ${mounts.map(({ path }) => shellWord(path)).join(' ')}\`.`;
 }
 
@@ -181,6 +187,7 @@ export function describeBlockDevice(device: BlockDevice): string {
   const contents = withDescendants(device).flatMap(({ filesystem, label }) =>
     filesystem === undefined ? [] : [[filesystem, label].filter(Boolean).join(' ')],
   );
+
   return `${device.path}: ${parts.join(', ')}${contents.length === 0 ? '' : `, with ${contents.join(', ')}`}`;
 }
 

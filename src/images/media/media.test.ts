@@ -153,6 +153,7 @@ test('an invalid or compressed image is refused', async () => {
   await expect(writeMedia(machine, { imagePath, device: stick, confirmation: 'stick' })).rejects.toThrow(
     /has 9 bytes, too few for a valid ISO image/,
   );
+
   await writeFile(
     imagePath,
     assetContent({ file: 'metal-amd64.raw.xz', talos: 'v1.13.9', schematicId: 'a'.repeat(64) }),

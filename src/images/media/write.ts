@@ -53,6 +53,7 @@ export async function writeMedia(deps: MediaDependencies, request: WriteMediaReq
       hint: 'The USB drive is faulty, or smaller than it reports: use another one.',
     });
   }
+
   return { device: device.path, sizeBytes: size, sha256: read, wasReadFromDevice };
 }
 
@@ -63,11 +64,13 @@ async function checkImage(path: string): Promise<void> {
     /\.(?:xz|zst|gz|zip)$/.test(path) || /^(?:fd377a585a00|28b52ffd|1f8b)/.test(head.toString('hex'));
   if (isCompressed)
     throw new IchorError('invalid-input', `${path} is compressed`, { hint: 'Unpack it first, or write the ISO.' });
+
   // These formats are for hypervisors. Firmware cannot boot them from a USB drive.
   if (head.toString('latin1', 0, 4) === 'QFI\xFB' || head.toString('latin1', 257, 262) === 'ustar')
     throw new IchorError('invalid-input', `${path} is an image for virtual machines (QCOW2 or OVA)`, {
       hint: 'A USB stick needs an ISO or a raw disk image.',
     });
+
   if (iso !== undefined && disk !== undefined)
     throw new IchorError('invalid-input', `${path} ${iso}`, {
       hint: 'A USB stick needs an ISO or an unpacked disk image.',
@@ -103,11 +106,13 @@ async function checkDevice(
   const now = (await readBlockDevices(run)).find(({ path }) => path === device.path);
   if (now === undefined)
     throw new IchorError('world-moved', `${device.path} is gone`, { hint: 'List the devices again.' });
+
   const isSame = now.serial === device.serial && now.model === device.model && now.sizeBytes === device.sizeBytes;
   if (!isSame)
     throw new IchorError('world-moved', `${device.path} is now a different device: ${describeBlockDevice(now)}`, {
       hint: 'List the devices again.',
     });
+
   refuseUnfitMedia(now, { ...rules, imageBytes });
 }
 
@@ -119,17 +124,20 @@ async function copy(
   const source = await open(imagePath, 'r');
   // O_EXCL without O_CREAT: the kernel refuses a block device that is mounted or otherwise claimed (open(2)).
   const target = await openDevice(device.path, constants.O_WRONLY | constants.O_EXCL);
+
   try {
     const meter = createMeter(clock, { startBytes: 0, totalBytes: size }, (progress) =>
       onProgress?.('write', progress),
     );
     const hash = createHash('sha256');
     const stop = { signal, why: 'stopped while writing: the USB drive is not usable now' };
+
     for await (const { chunk, position } of chunks(source, size, stop)) {
       hash.update(chunk);
       await writeAll(target, chunk, position);
       meter.add(chunk.length);
     }
+
     await target.sync();
     meter.end();
     return hash.digest('hex');
@@ -151,10 +159,12 @@ async function hashDevice(
     );
     const hash = createHash('sha256');
     const stop = { signal, why: 'stopped while reading back: the USB drive has not been verified' };
+
     for await (const { chunk } of chunks(source, size, stop)) {
       hash.update(chunk);
       meter.add(chunk.length);
     }
+
     meter.end();
     return hash.digest('hex');
   } finally {
@@ -169,6 +179,7 @@ async function* chunks(
 ): AsyncGenerator<{ readonly chunk: Buffer; readonly position: number }> {
   const buffer = Buffer.alloc(CHUNK_BYTES);
   let position = 0;
+
   while (position < size) {
     if (signal?.aborted === true) throw new IchorError('interrupted', why, { hint: 'Write the image again.' });
     const { bytesRead } = await file.read(buffer, 0, Math.min(CHUNK_BYTES, size - position), position);
@@ -204,11 +215,13 @@ async function openDevice(path: string, flags: number): Promise<FileHandle> {
         cause: reason,
         hint: 'Unmount all partitions of the device first.',
       });
+
     if (isDenied(reason))
       throw new IchorError('permission-denied', `you do not have permission to open ${path}`, {
         cause: reason,
         hint: 'Run the command as root, or write the ISO by other means.',
       });
+
     throw new IchorError('failed', `${path} cannot be opened: ${messageOf(reason)}`, { cause: reason });
   }
 }

@@ -32,6 +32,7 @@ export async function readApplications(
     const noPod = `no pod is ready; \`kubectl -n ${namespace} get pods\` shows why`;
     return { name, ...(isUnserved && { unready: noPod }), ...address };
   };
+
   return Promise.all([
     ...services.map((one) => withPods(one, { service: one.metadata.name, ...addressOf(one, nodes) })),
     ...ingresses.map((one) => withPods(one, routeOf(one))),
@@ -58,6 +59,7 @@ async function lacksPods(
     return slices
       .flatMap((slice) => objects(slice['endpoints']))
       .every((endpoint) => map(endpoint, 'conditions')['ready'] === false);
+
   // An alias of a host outside the cluster has no endpoints.
   const all = await server.list({ apiVersion: 'v1', plural: 'services', namespace }, { signal });
   return !all.some((one) => one.metadata.name === service && text(map(one, 'spec'), 'type') === 'ExternalName');
@@ -69,11 +71,13 @@ function routeOf(ingress: LiveObject): Route {
   const rule = objects(spec['rules']).find((one) => /^[a-z\d.-]+$/.test(text(one, 'host') ?? '')) ?? {};
   const host = text(rule, 'host');
   if (host === undefined || !URL.canParse(`http://${host}`)) return { unready: 'its Ingress names no single host' };
+
   const names: readonly unknown[] = [host, host.replace(/^[^.]+/, '*')];
   const hasTls = objects(spec['tls']).some(
     ({ hosts }) => !Array.isArray(hosts) || hosts.some((name) => names.includes(name)),
   );
   const [first] = objects(map(rule, 'http')['paths']);
+
   // Some controllers take a regular expression. Only its literal start is a path.
   const [path = '/'] = /^\/(?:[\w/~%-]|\.(?![*+]))*/.exec(text(first ?? {}, 'path') ?? '') ?? [];
   const backend = first === undefined ? map(spec, 'defaultBackend') : map(first, 'backend');
@@ -92,7 +96,9 @@ function addressOf(service: LiveObject, nodes: readonly Node[]): Pick<Applicatio
     const host = text(ingress, 'ip') ?? text(ingress, 'hostname');
     return host === undefined ? { unready: 'its load balancer has no address' } : at(host, 'port');
   }
+
   if (number(port, 'nodePort') === undefined) return { unready: 'its Service is no NodePort and no LoadBalancer' };
+
   // kube-proxy serves NodePorts only at a Node's own address, and not at the VIP.
   const [host] = nodes.find(({ ready }) => ready)?.internalIps ?? [];
   return host === undefined ? { unready: 'no node is Ready' } : at(host, 'nodePort');

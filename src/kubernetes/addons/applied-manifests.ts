@@ -39,6 +39,7 @@ export async function writeAppliedManifests(
     if (present !== undefined) await server.remove(address, present.metadata.uid, options);
     return;
   }
+
   const metadata = { name: address.name, namespace: RECORD_NAMESPACE };
   const secret = { apiVersion: 'v1', kind: 'Secret', metadata, data: { manifests: packed.toString('base64') } };
   await server.apply(address, secret, { manager: FIELD_MANAGER, force: true }, options);

@@ -96,6 +96,7 @@ export async function applyAddon(server: ObjectServer, addon: Addon, options: Ap
   await writeInventory(server, addon.name, { ...common, ...begun }, { signal });
   const leftAlone = await applyStages(run);
   if (typeof leftAlone === 'string') return { kind: 'waiting', waitingFor: leftAlone };
+
   const kept = await prune(
     run,
     former.filter((object) => !retains(object)),
@@ -106,6 +107,7 @@ export async function applyAddon(server: ObjectServer, addon: Addon, options: Ap
   const foreignKeys = new Set(foreign.map(objectKey));
   const objects = [...wanted.filter((object) => !foreignKeys.has(objectKey(object))), ...former.filter(retains)];
   await writeInventory(server, addon.name, { ...common, digest, objects, releases, foreign }, { signal });
+
   return { kind: 'applied', leftAlone, kept };
 }
 
@@ -113,6 +115,7 @@ export async function applyAddon(server: ObjectServer, addon: Addon, options: Ap
 async function applyStages(run: Run): Promise<readonly ForeignObject[] | string> {
   const { addon } = run;
   const leftAlone: ForeignObject[] = [];
+
   for (const stage of STAGES) {
     const objects = addon.objects.filter((object) => stageOf(object) === stage);
     if (stage === 'workloads' && addon.installRelease !== undefined) {
@@ -120,16 +123,19 @@ async function applyStages(run: Run): Promise<readonly ForeignObject[] | string>
       if (unserved !== undefined) return unserved;
       await addon.installRelease();
     }
+
     // A webhook or an aggregated API without a backend blocks writes in the whole cluster.
     const backend =
       stage === 'webhooks' && objects.length > 0 ? await firstUnready(run, (kind) => WORKLOADS.has(kind)) : undefined;
     if (backend !== undefined) return backend;
+
     for (const object of objects) {
       const outcome = await applyObject(run, object);
       if (typeof outcome === 'string') return outcome;
       if (outcome !== undefined) leftAlone.push({ object: referenceOf(object), owner: outcome });
     }
   }
+
   return leftAlone;
 }
 
@@ -151,15 +157,18 @@ async function applyObject(run: Run, object: Manifest, dryRun = false): Promise<
   const reference = referenceOf(object);
   const address = await kinds.addressOf(reference, { signal });
   if (address === undefined) return `the kind ${object.kind} (${object.apiVersion}) to be served`;
+
   const call = { signal, timeoutMs: CALL_TIMEOUT_MS };
   const live = await server.get(address, call);
   if (live !== undefined && addon.onlyMissing === true) return undefined;
   if (dryRun && (live === undefined || !hasOtherWriters(live))) return undefined;
+
   const owner = live === undefined ? undefined : ownerOf(live);
   if (live !== undefined && !(owner?.kind === 'ichor' && owner.addon === addon.name)) {
     if (dryRun || addon.takes?.(live) !== true) return owner;
     await claimObject(server, { address, live }, { addon: addon.name }, signal);
   }
+
   const mark = addon.onlyMissing === true ? {} : { [ADDON_ANNOTATION]: addon.name };
   const annotations = { ...object.metadata.annotations, ...mark };
   const { namespace } = address;
@@ -168,8 +177,10 @@ async function applyObject(run: Run, object: Manifest, dryRun = false): Promise<
     server.apply(address, { ...object, metadata }, { manager: FIELD_MANAGER, force: isForced, dryRun }, call);
   const answer = await send(force);
   if (answer.kind !== 'conflict') return undefined;
+
   const edits = answer.fields.filter((conflict) => !isDefault(conflict, addon.defaultedBy, { object, live }));
   if (edits.length > 0) throw conflictError(addon.name, reference, edits);
+
   await send(true);
   return undefined;
 }
@@ -187,11 +198,14 @@ async function prune(run: Run, former: readonly ObjectReference[]): Promise<read
     const address = await run.kinds.addressOf(object, { signal: run.signal });
     const live = address === undefined ? undefined : await run.server.get(address, { signal: run.signal });
     if (address === undefined || live === undefined) continue;
+
     const owner = ownerOf(live);
     if (owner.kind !== 'ichor' || owner.addon !== run.addon.name) continue;
+
     if (NEVER_PRUNED.has(object.kind)) kept.push(object);
     else await run.server.remove(address, live.metadata.uid, { signal: run.signal });
   }
+
   return kept;
 }
 

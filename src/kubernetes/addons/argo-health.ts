@@ -42,6 +42,7 @@ export function withResourceHealth(
     lists.set(parts.join('/'), listed);
     return (await listed).find(({ metadata }) => metadata.name === resource['name']);
   };
+
   return Promise.all(all.map((live) => explained(live, find, [])));
 }
 
@@ -52,6 +53,7 @@ async function explained(application: LiveObject, find: FindResource, parents: r
   const health = healthOf(application);
   const isUnhealthy = application.kind === 'Application' && (health === 'Degraded' || health === 'Progressing');
   if (!isUnhealthy || listed.some((one) => 'health' in one)) return application;
+
   const path = [...parents, application.metadata.uid];
   const found = (await Promise.all(listed.map((one) => find(one)))).map((live) =>
     live !== undefined && !path.includes(live.metadata.uid) && isResourceOf(application, live) ? live : undefined,
@@ -61,6 +63,7 @@ async function explained(application: LiveObject, find: FindResource, parents: r
     live?.kind === 'Application' && healthOf(live) === health
       ? { ...unhealthy(await explained(live, find, path)), status: health }
       : undefined;
+
   // A child Application passes its health on only if Argo CD is configured so, and is therefore the last suspect.
   const causes = own.some(Boolean) ? own : await Promise.all(found.map((live) => ofChild(live)));
   const resources = listed.map((one, index) => ({ ...one, health: causes[index] }));

@@ -18,11 +18,14 @@ export function retriedSync(application: LiveObject): RetriedSync | undefined {
   const operation = map(status, 'operationState');
   const attempts = number(operation, 'retryCount') ?? 0;
   if (operation['phase'] !== 'Running' || attempts < FAILED_ATTEMPTS) return undefined;
+
   // Argo CD 3.1 blames a timeout for every retry.
   const retry = /^(.*?)(?: due to application controller sync timeout)?\.? Retrying attempt #/s;
   const cause = failedResource(operation) ?? retry.exec(text(operation, 'message') ?? '')?.[1];
+
   // The present attempt has got past the failure.
   if (cause === undefined) return undefined;
+
   const older = olderRevision(map(operation, 'syncResult'), map(status, 'sync'));
   return older === undefined
     ? { why: `the sync has failed, and is retried: ${cause}`, isOutdated: false }
@@ -32,6 +35,7 @@ export function retriedSync(application: LiveObject): RetriedSync | undefined {
 function olderRevision(tried: Fields, compared: Fields): string | undefined {
   // A failed comparison records the branch's name, or nothing.
   if (compared['status'] === 'Unknown') return undefined;
+
   const newest = revisionsOf(compared);
   for (const [index, old] of revisionsOf(tried).entries()) {
     const fresh = newest[index];
@@ -40,6 +44,7 @@ function olderRevision(tried: Fields, compared: Fields): string | undefined {
       ? `the older commit ${old.slice(0, 7)} instead of ${fresh.slice(0, 7)}`
       : `the older revision ${old} instead of ${fresh}`;
   }
+
   return undefined;
 }
 
@@ -67,15 +72,19 @@ export function resourceCause(status: Fields): string | undefined {
   const failed = failedResource(operation);
   const isApplied = operation['phase'] === 'Succeeded';
   if (!isApplied && map(status, 'sync')['status'] !== 'Synced') return failed;
+
   const [unhealthy] = ['Degraded', 'Missing', 'Progressing'].flatMap((state) => resourcesWithHealth(status, state));
   if (unhealthy !== undefined) {
     const own = map(unhealthy, 'health');
     return `${resourceName(unhealthy)}: ${text(own, 'message') ?? text(own, 'status')}`;
   }
+
   if (!isApplied || failed !== undefined) return failed;
+
   const differing = objects(status['resources']).find((one) => one['status'] === 'OutOfSync');
   if (differing === undefined)
     return text(map(status, 'health'), 'message') ?? "its resources are applied, and Argo CD's UI shows their health";
+
   const why = differing['requiresPruning'] === true ? 'it has left Git, and is not pruned' : 'it differs from Git';
   return `${resourceName(differing)}: ${why}`;
 }

@@ -11,6 +11,7 @@ const GITOPS_MANAGER = /^(?:helm|kustomize|argocd|argocd-application)-controller
 export function withHelmMarks(object: Manifest, release: NamespacedName): Manifest {
   const { metadata } = object;
   const marks = { 'meta.helm.sh/release-name': release.name, 'meta.helm.sh/release-namespace': release.namespace };
+
   return {
     ...object,
     metadata: {

@@ -45,13 +45,16 @@ function contentOf(manifest: Manifest): Fields {
 function editsAt(wanted: unknown, live: unknown, field: Field): readonly FieldConflict[] {
   const { path, owners } = field;
   const isSetting = path.startsWith('.data.') && wanted !== null;
+
   // An empty value, such as `caBundle`, is a placeholder that a controller fills in.
   if (isEmpty(wanted) && !isSetting) return [];
   if (live === undefined && path !== '.data')
     return (isSetting && wanted !== '') || path.endsWith(']') ? [{ field: path, manager: UNKNOWN_EDITOR }] : [];
+
   const editor = owners.find(({ isEditor, tree }) => isEditor && isEmpty(tree));
   if (editor !== undefined) return isContained(wanted, live) ? [] : [{ field: path, manager: editor.manager }];
   if (Array.isArray(wanted)) return editedItems(objects(wanted), objects(live), field);
+
   return Object.entries(fieldsOf(wanted)).flatMap(([key, value]) =>
     editsAt(value, fieldsOf(live)[key], { path: `${path}.${key}`, owners: ownersOfField(owners, `f:${key}`) }),
   );
@@ -61,10 +64,12 @@ function editsAt(wanted: unknown, live: unknown, field: Field): readonly FieldCo
 function editedItems(wanted: readonly Fields[], live: readonly Fields[], field: Field): readonly FieldConflict[] {
   const names = field.owners.flatMap(({ tree }) => Object.keys(tree).filter((name) => name.startsWith('k:')));
   const keys = Object.keys(parse(names[0]?.slice(2) ?? '{}'));
+
   return wanted.flatMap((item) => {
     const given = keys.filter((key) => !isEmpty(item[key]));
     const isSame = (other: Fields): boolean => given.every((key) => other[key] === item[key]);
     if (given.length === 0) return [];
+
     return editsAt(item, live.find(isSame), {
       path: `${field.path}[${given.map((key) => `${key}=${JSON.stringify(item[key])}`).join(',')}]`,
       owners: ownersOfField(field.owners, names.find((name) => isSame(parse(name.slice(2)))) ?? ''),
@@ -81,6 +86,7 @@ function isContained(wanted: unknown, live: unknown): boolean {
   if (live === undefined || live === null) return isEmpty(wanted) || wanted === false || wanted === 0;
   if (isRecord(wanted)) return Object.entries(wanted).every(([key, value]) => isContained(value, fieldsOf(live)[key]));
   if (!Array.isArray(wanted)) return wanted === live || JSON.stringify(wanted) === live;
+
   return (
     Array.isArray(live) && live.length === wanted.length && wanted.every((item, at) => isContained(item, live[at]))
   );

@@ -32,8 +32,10 @@ export function fetchFailureOf(live: LiveObject): FetchFailure | undefined {
     const [url, ...others] = new Set(generatorRepositories(spec));
     return url === undefined || others.length > 0 ? undefined : { cause, url };
   }
+
   // Argo CD reports the refusal of a chart's server, or of a remote base, in the same condition.
   if (live.kind !== 'Application' || !/list refs|git fetch origin|to a commit SHA/.test(error)) return undefined;
+
   const index = Number(/for source (\d+) of/.exec(error)?.[1] ?? 1) - 1;
   return { cause, url: text(objects(spec['sources'])[index] ?? map(spec, 'source'), 'repoURL') ?? '' };
 }

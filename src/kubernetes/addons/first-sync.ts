@@ -45,12 +45,14 @@ type FailedSource = FoundObject & { readonly live: LiveObject };
 export async function readFailedSources(server: ObjectServer, signal: AbortSignal): Promise<readonly FailedSource[]> {
   const found: FailedSource[] = [];
   const kinds = [...KINDS.filter(({ kind }) => /Repository|Application/.test(kind)), APPLICATION_SETS];
+
   for (const { apiVersion, plural } of kinds)
     for (const live of await server.list({ apiVersion, plural }, { signal })) {
       const { name, namespace = 'default' } = live.metadata;
       const address = { apiVersion, plural, namespace, name };
       if (sourceError(live) !== undefined) found.push({ live, address, reference: referenceOf(live) });
     }
+
   return found;
 }
 
@@ -58,6 +60,7 @@ export function firstSyncOf(all: readonly LiveObject[], sets: readonly LiveObjec
   const hasSynced = all.filter(appliesRepository).some(hasApplied);
   const roots = rootsAmong(all, sets);
   const isInSync = roots.filter(appliesRepository).some((root) => stateOf(root).kind === 'current');
+
   // A new FluxInstance has no status, and so looks ready before its operator has made the Kustomization.
   const starting = hasSynced ? [] : roots.filter(startsSync);
   return {
@@ -117,6 +120,7 @@ function rootsAmong(all: readonly LiveObject[], sets: readonly LiveObject[]): re
     (one) =>
       !synced.some(({ metadata }) => metadata.name === setNameOf(one) && metadata.namespace === one.metadata.namespace),
   );
+
   // An ApplicationSet at the top may be managed by one of its own Applications.
   return roots.some(appliesRepository) ? roots : unmarked;
 }

@@ -18,12 +18,15 @@ export async function handOver(
 ): Promise<readonly ObjectReference[]> {
   const inventory = await readInventory(server, addon, { signal });
   if (inventory === undefined) return [];
+
   const kinds = new KindResolver(server);
   const given: ObjectReference[] = [];
+
   for (const object of inventory.objects) {
     const address = await kinds.addressOf(object, { signal });
     const live = address === undefined ? undefined : await server.get(address, { signal });
     if (address === undefined || live === undefined || isOwn(live)) continue;
+
     given.push(object);
     const { annotations = {}, managedFields, resourceVersion } = live.metadata;
     const others = objects(managedFields).filter((entry) => text(entry, 'manager') !== FIELD_MANAGER);
@@ -39,8 +42,10 @@ export async function handOver(
       { signal },
     );
   }
+
   const gone = new Set(given.map(objectKey));
   const left = inventory.objects.filter((object) => !gone.has(objectKey(object)));
+
   if (given.length > 0)
     await writeInventory(
       server,
@@ -48,5 +53,6 @@ export async function handOver(
       { ...inventory, objects: left, foreign: [...(inventory.foreign ?? []), ...given] },
       { signal },
     );
+
   return given;
 }

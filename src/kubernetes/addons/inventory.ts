@@ -91,6 +91,7 @@ function inventoryOf({ metadata, data }: LiveObject): Inventory {
   const listed = lines.flatMap((line) => (typeof line === 'string' ? (parseInventoryLine(line) ?? []) : []));
   const linesOf = (key: string): readonly string[] => annotations[key]?.split('\n') ?? [];
   const releases = linesOf(RECORD_FIELDS.releases).map((line) => line.split('/'));
+
   return {
     title: annotations[TITLE] ?? '',
     objects: listed.filter((object) => listedRelease(object).length === 0),

@@ -13,6 +13,7 @@ export async function servedApis(server: ObjectServer, options?: KubernetesCallO
     const kinds = await (isBuiltIn(version) ? kindsRequest : catchCodes(['unreachable', 'deadline'], kindsRequest, []));
     for (const name of [version, ...kinds.map(({ kind }) => `${version}/${kind}`)]) names.add(name);
   }
+
   return [...names];
 }
 
@@ -39,6 +40,7 @@ export class KindResolver {
       this.#known.delete(object.apiVersion);
       return undefined;
     }
+
     const { apiVersion, name, namespace = 'default' } = object;
     return { apiVersion, plural: kind.plural, name, ...(kind.isNamespaced ? { namespace } : {}) };
   }
@@ -53,8 +55,10 @@ export class KindResolver {
   #kindsOf({ apiVersion }: ObjectReference, options?: KubernetesCallOptions): Promise<readonly ObjectKind[]> {
     const known = this.#known.get(apiVersion);
     if (known !== undefined) return known;
+
     const kindsRequest = this.#server.kinds(apiVersion, options);
     this.#known.set(apiVersion, kindsRequest);
+
     // Do not cache a failed request.
     kindsRequest.catch(() => this.#known.delete(apiVersion));
     return kindsRequest;

@@ -24,6 +24,7 @@ export function readManifests(text: string, source: string): readonly Manifest[]
         'invalid-input',
         `${source}: not YAML (line ${error.linePos?.[0].line ?? '?'}: ${error.code})`,
       );
+
     return manifestsIn(document.toJS({ maxAliasCount: 1_000 }), `${source}, document ${index + 1}`);
   });
 }
@@ -31,6 +32,7 @@ export function readManifests(text: string, source: string): readonly Manifest[]
 export function manifestsIn(value: unknown, place: string): readonly Manifest[] {
   if (value === null || value === undefined) return [];
   if (!isRecord(value)) throw new IchorError('invalid-input', `${place}: expected a Kubernetes object`);
+
   const { items, kind, apiVersion, metadata } = value;
   if (typeof kind === 'string' && kind.endsWith('List') && Array.isArray(items))
     return items.flatMap((item) => manifestsIn(item, place));
@@ -38,6 +40,7 @@ export function manifestsIn(value: unknown, place: string): readonly Manifest[] 
     throw new IchorError('invalid-input', `${place}: a Kubernetes object needs apiVersion and kind`);
   if (!isRecord(metadata) || typeof metadata['name'] !== 'string')
     throw new IchorError('invalid-input', `${place}: this ${kind} has no metadata.name`);
+
   const object = { ...value, apiVersion, kind, metadata: metadataOf(metadata, metadata['name']) };
   return [kind === 'Secret' ? withoutStringData(object) : object];
 }
@@ -125,10 +128,12 @@ export function isCrd({ kind }: Pick<Manifest, 'kind'>): boolean {
 /** Each `group/version` and `group/version/Kind` that a CRD serves. Empty for other objects. */
 export function definedApis(object: Manifest): readonly string[] {
   if (!isCrd(object)) return [];
+
   const spec = fieldsOf(object['spec']);
   const versions = listField(spec, 'versions')
     .filter(isRecord)
     .filter(({ served }) => served !== false);
+
   return versions
     .map((version) => `${textField(spec, 'group')}/${textField(version, 'name')}`)
     .flatMap((api) => [api, `${api}/${textField(fieldsOf(spec['names']), 'kind')}`]);

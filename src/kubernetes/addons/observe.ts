@@ -196,6 +196,7 @@ function runningProduct(product: string, live: LiveObject, owner: Owner): Runnin
   const isNowhere = number(map(live, 'status'), 'desiredNumberScheduled') === 0;
   const state = isNowhere ? ({ kind: 'progressing', why: 'no node can run its pods' } as const) : stateOf(live);
   const { name, namespace } = live.metadata;
+
   return {
     product,
     object: objectText({ ...live, name, ...(namespace === undefined ? {} : { namespace }) }),

@@ -15,6 +15,7 @@ function clusterWith(
   const never = (): never => {
     throw new Error('not called');
   };
+
   return {
     pods,
     apiVersions: never,
@@ -81,6 +82,7 @@ test('the test waits for a pending pod and reports why, and recreates its pods i
     kind: 'waiting',
     waitingFor: 'Pod write-0 (no such image)',
   });
+
   isStuck = false;
   expect(await proved(server)).toEqual({ kind: 'proved' });
 });

@@ -38,12 +38,14 @@ const DIGEST = RECORD_FIELDS.digest;
 export async function runProof(server: ObjectServer, proof: Proof, signal: AbortSignal): Promise<ProofOutcome> {
   const kinds = new KindResolver(server);
   const { lists } = proof;
+
   if (lists !== undefined) {
     const listed = new Set((await server.list(lists, { signal })).map(({ metadata }) => metadata.name));
     const absent = lists.names.filter((name) => !listed.has(name));
     if (absent.length > 0)
       return { kind: 'waiting', waitingFor: `${lists.plural} of ${lists.apiVersion} for ${absent.join(', ')}` };
   }
+
   const createdObjects: LiveObject[] = [];
   for (const round of proof.rounds) {
     const own: LiveObject[] = [];
@@ -51,21 +53,27 @@ export async function runProof(server: ObjectServer, proof: Proof, signal: Abort
       const object = withProofMetadata(manifest, proof.name);
       const address = await kinds.addressOf(referenceOf(object), { signal });
       if (address === undefined) return { kind: 'waiting', waitingFor: `the kind ${object.kind} to be served` };
+
       const live = await ensureTestObject(server, address, object, signal);
       if (live === undefined)
         return { kind: 'waiting', waitingFor: `an earlier ${objectText(referenceOf(object))} to be gone` };
+
       own.push(live);
     }
+
     const states = own.map(testObjectState);
     const failure = states.find(({ kind }) => kind === 'failed');
     if (failure?.kind === 'failed') {
       await removeProof(server, proof.name, signal, proof.namespace);
       return failure;
     }
+
     const firstWaiting = states.find(({ kind }) => kind === 'waiting');
     if (firstWaiting?.kind === 'waiting') return firstWaiting;
+
     createdObjects.push(...own);
   }
+
   await proof.beforeRemoval?.();
   await removeProof(server, proof.name, signal, proof.namespace);
   return { kind: 'proved' };
@@ -105,15 +113,19 @@ async function ensureTestObject(
     await server.remove(address, live.metadata.uid, { signal });
     return undefined;
   }
+
   if (live !== undefined) return live;
+
   const answer = await server.apply(address, object, { manager: FIELD_MANAGER, force: true }, { signal });
   if (answer.kind === 'applied') return answer.object;
+
   throw new Error(`${objectText(referenceOf(object))} belongs to another manager`);
 }
 
 function withProofMetadata(object: Manifest, proof: string): Manifest {
   const digest = createHash('sha256').update(JSON.stringify(object)).digest('hex').slice(0, 16);
   const { labels, annotations } = object.metadata;
+
   return {
     ...object,
     metadata: {
@@ -128,6 +140,7 @@ type TestObjectState = { readonly kind: 'done' } | Exclude<ProofOutcome, { reado
 
 function testObjectState(object: LiveObject): TestObjectState {
   if (object.kind !== 'Pod') return { kind: 'done' };
+
   const name = `Pod ${object.metadata.name}`;
   const state = podStateOf(object);
   if (state.kind === 'succeeded') return { kind: 'done' };

@@ -53,14 +53,17 @@ export async function removeAddon(
 ): Promise<RemovalOutcome> {
   const inventory = await readInventory(server, addon, { signal });
   if (inventory === undefined) return { kind: 'removed', kept: [] };
+
   const { objects } = inventory;
   const removal: Removal = { ...wants, server, kinds: new KindResolver(server), addon, objects, signal };
   const user = await findDependentClaim(removal);
   if (user !== undefined)
     return { kind: 'waiting', waitingFor: `${user} to be deleted first: its volume needs this add-on` };
+
   const kept: ObjectReference[] = [];
   const released = new Set(wants.released?.map(objectKey));
   const plain = objects.filter((object) => !released.has(objectKey(object)));
+
   for (const stage of STAGES.toReversed()) {
     for (const place of stage === 'workloads' ? (inventory.releases ?? []) : [])
       kept.push(...((await wants.uninstall?.(place, () => confirmRemoval(removal))) ?? []));
@@ -70,6 +73,7 @@ export async function removeAddon(
       if (outcome === 'going') return { kind: 'waiting', waitingFor: `${objectText(object)} to be gone` };
     }
   }
+
   await writeAppliedManifests(server, addon, [], { signal });
   await deleteInventory(server, addon, { signal });
   return { kind: 'removed', kept };
@@ -93,6 +97,7 @@ async function findDependentClaim({
     .map(({ metadata }) => metadata.name);
   const classes = new Set([...own, ...made]);
   if (classes.size === 0) return undefined;
+
   const claims = await server.list({ apiVersion: 'v1', plural: 'persistentvolumeclaims' }, { signal });
   const used = claims.find((claim) => classes.has(text(map(claim, 'spec'), 'storageClassName') ?? ''));
   return used === undefined ? undefined : objectText({ ...used, ...nameAndNamespace(used) });
@@ -115,9 +120,11 @@ async function removeObject(
 ): Promise<'gone' | 'kept' | 'going'> {
   const { address, live } = await kinds.find(object, { signal });
   if (address === undefined || live === undefined) return 'gone';
+
   const owner = ownerOf(live);
   if (owner.kind !== 'ichor' || owner.addon !== addon) return 'gone';
   if (NEVER_PRUNED.has(object.kind)) return 'kept';
+
   if (live.metadata['deletionTimestamp'] === undefined) await server.remove(address, live.metadata.uid, { signal });
   // Wait for a custom resource to disappear: its controller must finish cleaning up before being removed itself.
   return stageOf(object) === 'custom' && (await server.get(address, { signal })) !== undefined ? 'going' : 'gone';

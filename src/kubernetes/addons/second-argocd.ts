@@ -32,9 +32,11 @@ export function findSecondArgoCds(workloads: readonly LiveObject[]): readonly Se
     (one) => productOf(one) === 'argocd' && map(one, 'spec')['replicas'] !== 0 && !one.metadata['deletionTimestamp'],
   );
   const rivals = running.filter((one) => running.some((other) => areRivals(one, other)));
+
   return [...new Set(rivals.map(({ metadata }) => metadata.namespace ?? 'default'))].map((namespace) => {
     const isHere = ({ metadata }: LiveObject): boolean => metadata.namespace === namespace;
     const controllers = rivals.filter(isHere);
+
     return {
       namespace,
       controllers: controllers.map((one) => ({ object: objectText(referenceOf(one)), owner: ownerName(one) })),
@@ -63,12 +65,15 @@ function leftoverOf(controllers: readonly LiveObject[], neighbours: readonly Liv
   const [kept, old] = [controllers.find(isInGit), controllers.find((one) => !isInGit(one))];
   if (controllers.length !== 2 || kept === undefined || old === undefined) return undefined;
   if (workloadsOf(kept, neighbours).some((one) => stateOf(one).kind !== 'current')) return undefined;
+
   const [name, releaseInGit] = [releaseNameOf(old), releaseNameOf(kept)];
   // The chart writes its Redis and repo server into argocd-cmd-params-cm. The plain manifests read those keys, and do not overwrite them.
   if (name !== undefined && releaseInGit === undefined) return undefined;
+
   const release = name === releaseInGit ? undefined : name;
   // With tracking by label, the objects from Git have their Application's name as the instance.
   const isSelectable = release !== undefined && release !== kept.metadata.labels?.[INSTANCE];
+
   return {
     workloads: workloadsOf(old, neighbours)
       .filter((one) => !isInGit(one))

@@ -21,11 +21,13 @@ type Digest = (text: string) => string;
 export function configReaders(live: readonly LiveObject[]): readonly ConfigReader[] {
   return live.flatMap((workload) => {
     if (!['DaemonSet', 'Deployment', 'StatefulSet'].includes(workload.kind)) return [];
+
     const names = new Set(configNames(map(templateOf(workload), 'spec')));
     const configs = live.filter(
       ({ kind, metadata }) =>
         metadata.namespace === workload.metadata.namespace && names.has(`${kind}/${metadata.name}`),
     );
+
     return configs.length === 0 ? [] : { name: objectText(referenceOf(workload)), workload, configs };
   });
 }
@@ -93,10 +95,12 @@ export async function hasOlderPods(
     .filter((entry) => /^(?:ichor|helm)$/.test(text(entry, 'manager') ?? '') && 'f:data' in map(entry, 'fieldsV1'));
   const changedAt = Math.max(...writes.map((entry) => timeAt(entry, 'time')));
   if (changedAt <= timeAt(workload.metadata, 'creationTimestamp') || stateOf(workload).kind !== 'current') return false;
+
   const { name, namespace = 'default' } = workload.metadata;
   const labels = Object.entries(texts(map(map(workload, 'spec'), 'selector'), 'matchLabels'));
   const labelSelector = labels.map((label) => label.join('=')).join();
   const pods = await server.list({ apiVersion: 'v1', plural: 'pods', namespace, labelSelector }, options);
+
   return pods.some((pod) => controllerName(pod) === name && podStartTime(pod) < changedAt);
 }
 
@@ -110,10 +114,12 @@ function controllerName({ metadata }: LiveObject): string | undefined {
 function podStartTime(pod: LiveObject): number {
   const status = map(pod, 'status');
   if (status['phase'] !== 'Running' || pod.metadata['deletionTimestamp'] !== undefined) return Infinity;
+
   const starts = [...objects(status['initContainerStatuses']), ...objects(status['containerStatuses'])]
     .flatMap((container) => objects(Object.values(map(container, 'state'))))
     .map((state) => timeAt(state, 'startedAt'))
     .filter(Number.isFinite);
+
   return Math.max(timeAt(pod.metadata, 'creationTimestamp'), starts.length === 0 ? 0 : Math.min(...starts));
 }
 

@@ -57,17 +57,21 @@ function reportedState(object: LiveObject): ObjectState {
   const isFailing = ready?.status === 'False';
   if (object.metadata['deletionTimestamp'] !== undefined)
     return progressing(`it is being deleted${isFailing ? `: ${ready.text}` : ''}`);
+
   const stalled = conditionOf(status, 'Stalled');
   const cause = releaseFailure(object);
   if (cause !== undefined) return { kind: stalled?.status === 'True' ? 'failed' : 'progressing', why: cause };
+
   const [generation, observed] = [number(map(object, 'metadata'), 'generation'), number(status, 'observedGeneration')];
   // A failing Flux object keeps an old `observedGeneration` and Reconciling=True, and gives its reason only in Ready.
   const isSeen = isFailing || (ready?.status === 'Unknown' && ready.generation !== undefined);
   if (observed !== undefined && generation !== undefined && observed !== generation)
     return progressing(isSeen ? ready.text : 'its controller has not seen the latest change yet');
   if (stalled?.status === 'True') return { kind: 'failed', why: stalled.text };
+
   const reconciling = conditionOf(status, 'Reconciling');
   if (reconciling?.status === 'True') return progressing((isFailing ? ready : reconciling).text);
+
   return (BY_KIND[object.kind] ?? byReadyCondition)(object, status);
 }
 
@@ -96,11 +100,13 @@ const BY_KIND: Readonly<Record<string, (object: LiveObject, status: Json) => Obj
 function daemonSet(_: LiveObject, status: Json): ObjectState {
   const desired = number(status, 'desiredNumberScheduled');
   if (number(status, 'observedGeneration') === undefined || desired === undefined) return progressing('no pods yet');
+
   const [updated, ready, available] = ['updatedNumberScheduled', 'numberReady', 'numberAvailable'].map(
     (name) => number(status, name) ?? 0,
   );
   const least = Math.min(updated ?? 0, ready ?? 0, available ?? 0);
   if (least >= desired) return CURRENT;
+
   return { kind: 'progressing', why: `ready on ${least} of ${desired} nodes`, unreadyPods: desired - least };
 }
 
@@ -110,11 +116,14 @@ function application(object: LiveObject, status: Json): ObjectState {
   // After a revert the Application is in sync and healthy, but the retries of the bad commit still block every later one.
   const retried = retriedSync(object);
   if (retried !== undefined) return { kind: 'failed', why: argoError(object) ?? retried.why };
+
   // Suspended is the health of a CronJob or Deployment that Git has paused.
   if (sync === 'Synced' && (health === 'Healthy' || health === 'Suspended')) return CURRENT;
+
   const operation = map(status, 'operationState');
   const why = argoError(object) ?? resourceCause(status) ?? text(operation, 'message') ?? 'no sync has finished yet';
   if (['Error', 'Failed'].includes(text(operation, 'phase') ?? '')) return { kind: 'failed', why };
+
   return progressing(`sync ${sync ?? 'Unknown'}, health ${health ?? 'Unknown'}: ${why}`);
 }
 
@@ -123,6 +132,7 @@ function deployment(object: LiveObject, status: Json): ObjectState {
 
   const progress = conditionOf(status, 'Progressing');
   if (progress?.reason === 'ProgressDeadlineExceeded') return { kind: 'failed', why: progress.text };
+
   const wanted = number(map(object, 'spec'), 'replicas') ?? 1;
   return replicas(
     status,
@@ -175,6 +185,7 @@ interface Condition {
 function conditionOf(status: Json, type: string): Condition | undefined {
   const found = objects(status['conditions']).find((condition) => text(condition, 'type') === type);
   if (found === undefined) return undefined;
+
   const reason = text(found, 'reason') ?? '';
   return {
     status: text(found, 'status') ?? 'Unknown',

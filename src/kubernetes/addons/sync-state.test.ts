@@ -18,6 +18,7 @@ function live(named: string, status: object, spec: object = {}, more: object = {
     generation: 1,
     creationTimestamp: ago(1440),
   };
+
   return { apiVersion: 'any.toolkit.fluxcd.io/v1', kind, metadata: { ...metadata, ...more }, spec, status };
 }
 

@@ -38,6 +38,7 @@ export function unsyncedObjects(all: readonly LiveObject[], now = Infinity): rea
   const byName = new Map(all.map((object) => [nameOf(object), object]));
   const own = new Map(all.flatMap((object) => judge(object, byName, now) ?? []).map((one) => [one.object, one]));
   const awaited = new Map<string, ReadonlySet<string>>();
+
   for (const name of own.keys()) {
     const found = new Set([name]);
     for (const next of found)
@@ -46,17 +47,21 @@ export function unsyncedObjects(all: readonly LiveObject[], now = Infinity): rea
           found.add(need);
     awaited.set(name, found);
   }
+
   // An object at the end of a chain of waits, or in a cycle, answers for itself.
   const isOrigin = (name: string): boolean =>
     [...(awaited.get(name) ?? [])].every((other) => awaited.get(other)?.has(name));
+
   return [...own.values()]
     .map((one): UnsyncedObject => {
       const live = byName.get(one.object);
       if (live === undefined || isOrigin(one.object)) return one;
+
       const waiting = { ...one, why: whyOf(live) };
       const blockedBy = [...(awaited.get(one.object) ?? [])].find(
         (other) => own.get(other)?.state === 'failed' && isOrigin(other),
       );
+
       return blockedBy === undefined
         ? { ...waiting, state: 'progressing' }
         : { ...waiting, state: 'blocked', blockedBy };
@@ -71,12 +76,15 @@ function judge(live: LiveObject, all: ReadonlyMap<string, LiveObject>, now: numb
     const error = applicationSetError(live);
     return error === undefined ? undefined : { object, state: 'failed', why: error };
   }
+
   if (stateOf(live).kind === 'current') return undefined;
+
   const why = whyOf(live);
   const failure = live.kind === 'Application' ? argoFailure(live) : fluxFailure(live);
   const outdated = retriedSync(live)?.isOutdated === true && { retriesOlderRevision: true as const };
   if (failure !== undefined) return { object, state: 'failed', why: failure, ...outdated };
   if (awaitsManualSync(live)) return { object, state: 'suspended', why: 'its automatic sync is off' };
+
   const isNew = !hasApplied(live) && { isNew: true as const };
   return now - workingSince(live, all) < PATIENCE_MINUTES * 60_000
     ? { object, state: 'progressing', why, ...isNew }
@@ -87,6 +95,7 @@ function fluxFailure(live: LiveObject): string | undefined {
   const ready = currentCondition(live, 'Ready');
   const hasFailed = stateOf(live).kind === 'failed' || releaseFailure(live) !== undefined;
   if (hasFailed || (ready?.status === 'False' && !isWaiting(live))) return whyOf(live);
+
   // A retry resets the conditions. From Flux 2.7 on, the history of a Kustomization keeps the last result.
   const [last = {}] = objects(map(live, 'status')['history']);
   const result = text(last, 'lastReconciledStatus');
@@ -96,13 +105,16 @@ function fluxFailure(live: LiveObject): string | undefined {
 
 function argoFailure(live: LiveObject): string | undefined {
   if (stateOf(live).kind === 'failed' || argoError(live) !== undefined) return whyOf(live);
+
   const status = map(live, 'status');
   if (text(map(status, 'health'), 'status') === 'Degraded') return whyOf(live);
+
   // Self-healing repeats a sync that never ends the difference, so its start time shows no stall.
   const [sync, operation] = [map(status, 'sync'), map(status, 'operationState')];
   const result = map(operation, 'syncResult');
   const isSameRevision = ['revision', 'revisions'].every((key) => String(sync[key]) === String(result[key]));
   const isFutile = text(sync, 'status') === 'OutOfSync' && text(operation, 'phase') === 'Succeeded' && isSameRevision;
+
   return isFutile && !awaitsManualSync(live) ? whyOf(live) : undefined;
 }
 
@@ -125,10 +137,12 @@ function isWaiting(live: LiveObject): boolean {
 function awaitedBy(live: LiveObject | undefined): readonly string[] {
   if (live?.kind === 'Application') return degradedChildren(live);
   if (live === undefined || !isWaiting(live) || releaseFailure(live) !== undefined) return [];
+
   const dependencies = objects(map(live, 'spec')['dependsOn']).map((one) =>
     referredTo(live, { ...one, kind: live.kind }),
   );
   const chart = text(map(live, 'status'), 'helmChart');
+
   return [...dependencies, ...sourcesOf(live), ...(chart === undefined ? [] : [`HelmChart ${chart}`])];
 }
 
@@ -154,6 +168,7 @@ function workingSince(live: LiveObject, all: ReadonlyMap<string, LiveObject>): n
   const status = map(live, 'status');
   const { creationTimestamp, deletionTimestamp, managedFields } = live.metadata;
   const times = [creationTimestamp, deletionTimestamp];
+
   if (live.kind === 'Application')
     times.push(map(status, 'health')['lastTransitionTime'], map(status, 'operationState')['startedAt']);
   else {
@@ -166,6 +181,7 @@ function workingSince(live: LiveObject, all: ReadonlyMap<string, LiveObject>): n
         : objects(status['conditions']).map(({ lastTransitionTime }) => lastTransitionTime)),
     );
   }
+
   return Math.max(...times.map((time) => Date.parse(String(time)) || 0));
 }
 

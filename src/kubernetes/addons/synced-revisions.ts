@@ -36,10 +36,12 @@ export function syncedRevisionsOf(roots: readonly LiveObject[], all: readonly Li
 function ofKustomization(root: LiveObject, all: readonly LiveObject[]): readonly SyncedRevision[] {
   const revision = text(map(root, 'status'), 'lastAppliedRevision');
   if (revision === undefined) return [];
+
   const { kind, name, namespace = root.metadata.namespace } = map(map(root, 'spec'), 'sourceRef');
   const source: Fields =
     all.find((one) => one.kind === kind && one.metadata.name === name && one.metadata.namespace === namespace) ?? {};
   const fetched = text(map(map(source, 'status'), 'artifact'), 'revision');
+
   return [
     {
       tool: 'flux',
@@ -58,10 +60,12 @@ function ofApplication(root: LiveObject): readonly SyncedRevision[] {
   const sync = map(status, 'sync');
   const applied = text(sync, 'status') === 'Synced' ? sync : (objects(status['history']).at(-1) ?? {});
   const sources = sourcesIn(applied) ?? sourcesIn(spec) ?? [];
+
   return sources.flatMap((source, index): readonly SyncedRevision[] => {
     const revision = revisionAt(applied, index);
     // The revision of a chart is its version.
     if (!revision || text(source, 'chart') !== undefined) return [];
+
     const target = text(source, 'targetRevision');
     return [
       {

@@ -34,6 +34,7 @@ export function budgetOf(object: LiveObject): Budget {
     : condition?.['reason'] === 'SyncFailed'
       ? (text(condition, 'message') ?? 'its controller cannot count its pods')
       : undefined;
+
   return {
     namespace: object.metadata.namespace ?? 'default',
     name: object.metadata.name,
@@ -67,6 +68,7 @@ function isMet(expression: Readonly<Record<string, unknown>>, labels: Readonly<R
   const value = labels[text(expression, 'key') ?? ''];
   const { values } = expression;
   const isListed = value !== undefined && Array.isArray(values) && values.includes(value);
+
   switch (text(expression, 'operator')) {
     case 'In':
       return isListed;

@@ -40,6 +40,7 @@ export async function uncordonNode(
   const annotations = (await objects.get(nodeAddress(name), options))?.metadata.annotations ?? {};
   const isOwn = CORDONED_BY in annotations || (wasLeftToTalos && CORDONED_BY_TALOS in annotations);
   if (!isOwn) return;
+
   const patch = isOff
     ? { metadata: { annotations: { [CORDONED_BY]: null, [CORDONED_BY_TALOS]: 'true' } } }
     : { metadata: { annotations: { [CORDONED_BY]: null, [CORDONED_BY_TALOS]: null } }, spec: { unschedulable: null } };

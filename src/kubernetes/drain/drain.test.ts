@@ -35,8 +35,10 @@ function bench(...wishes: readonly PodWish[]): Bench {
     wishes.flatMap(({ name, stopsAfterMs = 2_000, serverBehindMs = 0, metadata }) => {
       const since = evicted.get(name);
       if (since !== undefined && clock.now() - since >= stopsAfterMs) return [];
+
       const endsBy = (since ?? 0) + 30_000 - serverBehindMs;
       const deletion = since === undefined ? {} : { deletionTimestamp: new Date(endsBy).toISOString() };
+
       return {
         apiVersion: 'v1',
         kind: 'Pod',
@@ -65,6 +67,7 @@ function bench(...wishes: readonly PodWish[]): Bench {
   };
   const { signal } = new AbortController();
   const report = (message: string): void => void told.push(message);
+
   return {
     clock,
     told,
@@ -156,6 +159,7 @@ function holding(spec: Readonly<Record<string, unknown>>): { readonly objects: O
     list: async () => [object],
     merge: async (_, part) => (object = merged(object, part) as LiveObject),
   };
+
   return { objects, now: () => object };
 }
 

@@ -46,11 +46,14 @@ export async function drainNode(node: string, context: DrainContext): Promise<nu
   let left = '';
   let lastReported = '';
   let movedAt = monotonic(clock);
+
   for (;;) {
     const pods = await podsOn(node, context);
     const now = monotonic(clock);
+
     if (pods.kind === 'read') {
       if (pods.leaving.length === 0) return seen.size;
+
       for (const { uid } of pods.leaving) seen.add(uid);
       const state = pods.leaving.map(({ uid, endsBy }) => `${uid} ${endsBy ?? ''}`).join();
       if (state !== left) movedAt = now;
@@ -58,14 +61,17 @@ export async function drainNode(node: string, context: DrainContext): Promise<nu
       await Promise.all(pods.leaving.map((pod) => evict(pod, attempts, context)));
       if (context.isNotReady === true && pods.leaving.every((pod) => onlyLacksKubelet(pod, attempts, now)))
         return seen.size;
+
       throwIfStuck(node, pods.leaving, attempts, now);
       const text = progressText(node, pods.leaving, attempts);
       const isBlocked = firstBlocked(pods.leaving, attempts) !== undefined;
       if (text !== lastReported) context.report(text, isBlocked ? undefined : 'detail');
       lastReported = text;
     }
+
     if (now - movedAt >= DRAIN_STALL_TIMEOUT_MS + maxGracePeriodMs(pods))
       throw stuckError(node, obstaclesOf(pods, attempts), blockedEvictionHint(pods));
+
     await sleep(clock, POLL_MS, signal);
   }
 }
@@ -78,6 +84,7 @@ type PodListing =
 async function podsOn(node: string, { objects, only, signal }: DrainContext): Promise<PodListing> {
   const server = objects();
   if (server === undefined) return { kind: 'unread', why: 'no API server answers' };
+
   try {
     const selection = { apiVersion: 'v1', plural: 'pods', fieldSelector: `spec.nodeName=${node}` };
     const pods = await server.list(selection, { signal, timeoutMs: 30_000 });
@@ -99,7 +106,9 @@ async function evict(
     attempts.set(pod.uid, { retryAt: 0, terminatingSince: monotonic(clock), ...last });
     return;
   }
+
   if (last !== undefined && (last.isFinal === true || monotonic(clock) < last.retryAt)) return;
+
   try {
     const answer = await objects()?.evict(pod, { signal });
     const retryAt = monotonic(clock) + (answer?.kind === 'held' ? (answer.retryAfterMs ?? RETRY_MS) : RETRY_MS);

@@ -32,6 +32,7 @@ export async function readLoad(
     list('longhorn.io/v1beta2', 'replicas'),
     list('longhorn.io/v1beta2', 'nodes'),
   ]);
+
   return loadOf(nodes, { pods, budgets, volumes, longhorn, replicas, longhornNodes });
 }
 
@@ -72,6 +73,7 @@ export function loadOf(
   const local = volumes.flatMap((volume) => localClaim(volume) ?? []);
   const disks = longhornDisks(longhornNodes, replicas);
   const replicated = replicatedVolumes(longhorn, replicas, disks);
+
   return {
     pods: pods.map(placedPod),
     budgets: budgets.map(budgetOf),
@@ -110,6 +112,7 @@ export function localClaim(volume: LiveObject): LocalClaim | undefined {
     name === undefined
   )
     return undefined;
+
   return { claim: `${namespace}/${name}`, ...pin };
 }
 
@@ -122,6 +125,7 @@ export function claimPaths(volumes: readonly LiveObject[]): ReadonlyMap<string, 
     const path = text(map(spec, 'local'), 'path') ?? text(map(spec, 'hostPath'), 'path');
     if (name !== undefined && path !== undefined) paths.set(`${text(claim, 'namespace')}/${name}`, cleanPath(path));
   }
+
   return paths;
 }
 

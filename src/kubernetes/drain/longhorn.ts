@@ -63,6 +63,7 @@ export function replicatedVolumes(
     const { name } = volume.metadata;
     const user = map(map(volume, 'status'), 'kubernetesStatus');
     const claim = text(user, 'pvcName') ?? '';
+
     return {
       name: claim === '' ? name : `${name} (claim ${text(user, 'namespace') ?? ''}/${claim})`,
       id: name,
@@ -98,6 +99,7 @@ export function longhornDisks(nodes: readonly LiveObject[], replicas: readonly L
     const { name: node, namespace = 'longhorn-system' } = object.metadata;
     const [specs, status] = [map(map(object, 'spec'), 'disks'), map(object, 'status')];
     const isNodeGone = whyNotReady(status)?.reason === 'KubernetesNodeGone';
+
     return Object.keys(specs).map((name) => {
       const [spec, own] = [map(specs, name), map(map(status, 'diskStatus'), name)];
       const place = { node, path: cleanPath(text(spec, 'path') ?? ''), uuid: text(own, 'diskUUID') ?? '' };
@@ -106,6 +108,7 @@ export function longhornDisks(nodes: readonly LiveObject[], replicas: readonly L
         .filter((replica) => liesOn(map(replica, 'spec'), place))
         .map((replica) => ({ name: replica.metadata.name, volume: text(map(replica, 'spec'), 'volumeName') ?? '' }));
       const state = { isNodeGone, ...(notReady && { notReady }), ...optional('whyFull', whyFull(own)) };
+
       return { ...place, name, namespace, spec, replicas: held, ...state };
     });
   });
@@ -159,5 +162,6 @@ export function replicaPlaces(
   const places = [...open, ...volumes.flatMap(({ replicas }) => replicas)]
     .map(({ node, path }) => ({ node, path: cleanPath(path) }))
     .filter(({ path }) => path !== '');
+
   return [...new Map(places.map((place) => [`${place.node} ${place.path}`, place])).values()];
 }

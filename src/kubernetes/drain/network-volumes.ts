@@ -39,16 +39,19 @@ export async function readVolumeUse(
     const [node = '', name] = [text(spec, 'nodeName'), text(map(spec, 'source'), 'persistentVolumeName')];
     return name !== undefined && nodes.includes(node) ? { node, claim: byName.get(name)?.claim ?? name } : [];
   });
+
   // A volume that is bound to one node counts if it is attached, as Longhorn's strict-local ones are.
   const remote = [...byName.values()].filter(({ isLocal }) => !isLocal);
   const claims = new Set([...remote, ...attachments].map(({ claim }) => claim));
   if (claims.size === 0) return { pods: [], attached: [] };
+
   const selection = nodes.length === 1 ? { fieldSelector: `spec.nodeName=${nodes[0]}` } : {};
   const users = (await server.list({ apiVersion: 'v1', plural: 'pods', ...selection }, options))
     .map(withFullClaims)
     .filter(({ node = '', phase }) => nodes.includes(node) && phase !== 'Succeeded' && phase !== 'Failed')
     .filter((pod) => pod.claims.some((claim) => claims.has(claim)));
   const staying = users.filter((pod) => !leaves(pod));
+
   return {
     pods: users.filter(leaves),
     attached: attachments
@@ -83,12 +86,14 @@ export async function releaseVolumes(release: Release, context: DrainContext): P
   const { clock, report, signal } = context;
   const until = monotonic(clock) + release.withinMs;
   let reported = '';
+
   for (;;) {
     const left = await advanceRelease(release, context).catch(messageOf);
     signal.throwIfAborted();
     if (left === undefined) return undefined;
     if (monotonic(clock) >= until)
       return `going on, although network volumes were not released within ${renderDuration(release.withinMs)}: ${left}`;
+
     if (left !== reported) report(`waiting for network volumes to be released: ${left}`);
     reported = left;
     await sleep(clock, POLL_MS, signal);
@@ -102,6 +107,7 @@ async function advanceRelease(
 ): Promise<string | undefined> {
   const server = objects();
   if (server === undefined) return 'no API server answers';
+
   // A replacement that tolerates the cordon stays, or it would be deleted again and again.
   const use = await readVolumeUse(server, nodes, { signal }, ({ uid }) => pods.some((pod) => pod.uid === uid));
   await Promise.all(
@@ -116,5 +122,6 @@ async function advanceRelease(
     ...use.attached.map((claim) => `${claim} is still attached`),
   ];
   const more = left.length > 3 ? ` and ${left.length - 3} more` : '';
+
   return left.length === 0 ? undefined : `${left.slice(0, 3).join(', ')}${more}`;
 }

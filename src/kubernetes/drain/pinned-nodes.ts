@@ -10,11 +10,14 @@ export function pinnedNodes(pod: LiveObject, controllerKind: string | undefined)
   const spec = map(pod, 'spec');
   const selected = text(map(spec, 'nodeSelector'), HOSTNAME);
   if (selected !== undefined) return [selected];
+
   // A DaemonSet gives each of its pods an affinity to one Node, and makes a new pod for a new Node.
   if (controllerKind === 'DaemonSet') return undefined;
+
   const nodeName = text(spec, 'nodeName');
   const hasTemplate = controllerKind === 'ReplicaSet' || controllerKind === 'StatefulSet';
   if (nodeName !== undefined && hasTemplate && wasCreatedWithNodeName(pod)) return [nodeName];
+
   const required = map(map(map(spec, 'affinity'), 'nodeAffinity'), 'requiredDuringSchedulingIgnoredDuringExecution');
   const alternatives = objects(required['nodeSelectorTerms']).map(namesInTerm);
   return alternatives.length > 0 && alternatives.every((names) => names.length > 0) ? alternatives.flat() : undefined;

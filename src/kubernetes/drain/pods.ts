@@ -65,6 +65,7 @@ export function placedPod(pod: LiveObject): PlacedPod {
     const [claim, folders] = [text(map(volume, 'persistentVolumeClaim'), 'claimName'), foldersOf(volume)];
     return claim === undefined || folders.includes('') ? [] : [[claim, folders] as const];
   });
+
   return {
     namespace: metadata.namespace ?? 'default',
     name: metadata.name,

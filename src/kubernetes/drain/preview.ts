@@ -83,12 +83,14 @@ export function previewDrain(
 /** The node's pods that cannot return to it under its new name: by a local volume, or by a pin that their workload has not moved yet. */
 function strandedByRename(from: string, to: string | undefined, load: ClusterLoad): readonly PlacedPod[] {
   if (to === undefined) return [];
+
   const claims = claimsOn(from, load);
   const remaining = new Set([to, ...load.nodes.flatMap(({ name }) => (name === from ? [] : name))]);
   const workloadOf = ({ namespace, name, controller }: PlacedPod): string => `${namespace}/${controller?.name ?? name}`;
   const repinned = new Set(load.pods.filter(({ pinnedTo }) => pinnedTo?.includes(to)).map(workloadOf));
   const isPinned = (pod: PlacedPod): boolean =>
     pod.pinnedTo?.some((name) => remaining.has(name)) === false && !repinned.has(workloadOf(pod));
+
   return load.pods.filter(
     (pod) =>
       pod.node === from &&
@@ -107,6 +109,7 @@ function overlappingBudgetRemarks(leaving: readonly PlacedPod[], budgets: readon
   return leaving.flatMap((pod) => {
     const own = budgets.filter((budget) => budgetSelectsPod(budget, pod));
     if (own.length < 2 || !own.some((budget) => budgetApplies(budget, pod))) return [];
+
     return {
       kind: 'budget',
       blocks: true,
@@ -127,10 +130,12 @@ function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], scope: Evic
   const { unplaceable, load } = scope;
   const covered = leaving.filter((pod) => budgetSelectsPod(budget, pod) && budgetApplies(budget, pod));
   if (covered.length === 0) return undefined;
+
   const name = budgetName(budget);
   const operator = operatorOf(budget.selector?.labels);
   if (operator !== undefined)
     return covered.length <= budget.allowed ? undefined : operatorRemark(name, operator, covered, scope);
+
   const blocking = (message: string, hint: string): DrainRemark => ({ kind: 'budget', blocks: true, message, hint });
   const suspend = `\`--confirm suspend:budget/${name}\` suspends the budget while the node is down`;
   if (budget.unknown !== undefined)
@@ -143,6 +148,7 @@ function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], scope: Evic
       ),
       isFinal: covered.some((pod) => holdsForGood(budget, pod)),
     };
+
   if (budget.allowed === 0) {
     const unready = load.pods.filter((pod) => budgetSelectsPod(budget, pod) && !pod.isReady);
     return blocking(
@@ -150,6 +156,7 @@ function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], scope: Evic
       `The drain waits up to ten minutes for the pods to become ready. ${suspend}.`,
     );
   }
+
   const stranded = covered.filter((pod) => unplaceable.includes(pod));
   return covered.length <= budget.allowed || stranded.length === 0
     ? undefined
@@ -170,6 +177,7 @@ function operatorRemark(
   const why = operator.whyNever?.({ node, leaving, elsewhere, replicated });
   if (why === undefined)
     return remark('budget', `the drain waits for the budget ${name}: ${operator.name} ${operator.howItLifts}`);
+
   return {
     kind: 'budget',
     blocks: true,
@@ -188,6 +196,7 @@ function suspendedOperatorBudgetRemarks(
     const [name, operator] = [budgetName(budget), operatorOf(budget.selector?.labels)];
     if (operator === undefined || !without.has(name) || !leaving.some((pod) => budgetSelectsPod(budget, pod)))
       return [];
+
     return {
       kind: 'budget',
       blocks: true,
@@ -207,6 +216,7 @@ function barrierRemarks(
   const barriers = barriersOf({ unschedulable: isCordoned, taints });
   const barred = unplaceable.filter((pod) => barrierFor(pod, barriers) !== undefined);
   const barrier = barred[0] && barrierFor(barred[0], barriers);
+
   return barrier === undefined
     ? []
     : [remark('no-room', `${barrierText(barrier)} stays, and keeps ${namesOf(barred)} Pending after the node is back`)];
@@ -235,6 +245,7 @@ function placementRemarks(
   const pinned = leaving.filter(isPinned);
   const others = unplaceable.filter((pod) => !isPinned(pod));
   const waits = `${plural(pinned.length, 'waits', 'wait')} until the node is back`;
+
   return [
     ...(pinned.length === 0
       ? []
@@ -267,6 +278,7 @@ function replicaRemarks(
       !pods.some((pod) => pod.controller?.uid === controller.uid && pod.isReady && pod.node !== node),
   );
   const names = [...new Set(alone.map(({ namespace, controller }) => `${namespace}/${controller?.name ?? ''}`))];
+
   return names.length === 0
     ? []
     : [
@@ -301,6 +313,7 @@ function outageRemarks(
 
 function unmanagedRemarks(unmanaged: readonly PlacedPod[]): readonly DrainRemark[] {
   if (unmanaged.length === 0) return [];
+
   const verb = plural(unmanaged.length, 'is', 'are');
   return [
     remark(
@@ -318,6 +331,7 @@ function dataRemarks(leaving: readonly PlacedPod[]): readonly DrainRemark[] {
 function hostPathRemarks(leaving: readonly PlacedPod[]): readonly DrainRemark[] {
   const users = leaving.filter(({ hostPaths }) => hostPaths.length > 0);
   if (users.length === 0) return [];
+
   const paths = listText([...new Set(users.flatMap(({ hostPaths }) => hostPaths))]);
   return [
     remark(

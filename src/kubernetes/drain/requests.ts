@@ -42,6 +42,7 @@ export function requestsOf(podSpec: Readonly<Record<string, unknown>>): Requests
       (sum, container) => sum + asked(container),
       0,
     );
+
     return Math.max(running, ...inits.map(asked)) + quantity(text(map(podSpec, 'overhead'), resource));
   };
   return { cpu: sumOf('cpu'), memory: sumOf('memory') };

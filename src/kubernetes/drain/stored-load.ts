@@ -53,6 +53,7 @@ export const STORED_LOAD = {
   read(key: string, value: Buffer): string | undefined {
     const start = value.toString('latin1', 0, PROTOBUF_MAGIC.length);
     if (start !== PROTOBUF_MAGIC) return start.startsWith('{') ? value.toString() : undefined;
+
     const envelope = { 2: { of: key.startsWith(PREFIXES.pods) ? POD : VOLUME } };
     try {
       return JSON.stringify(decode(value.subarray(PROTOBUF_MAGIC.length), envelope));
@@ -65,8 +66,10 @@ export const STORED_LOAD = {
 /** Where pods keep their data; nothing about scheduling. Undefined if an entry could not be read, since the result would be incomplete. */
 export function storedLoad(entries: ReadonlyMap<string, string | undefined>): ClusterLoad | undefined {
   if ([...entries.values()].includes(undefined)) return undefined;
+
   const under = (prefix: string): readonly LiveObject[] =>
     [...entries].filter(([key]) => key.startsWith(prefix)).map(([, json = '']) => JSON.parse(json));
+
   return loadOf([], {
     pods: under(PREFIXES.pods),
     budgets: [],
@@ -80,6 +83,7 @@ export function storedLoad(entries: ReadonlyMap<string, string | undefined>): Cl
 function decode(bytes: Uint8Array, message: Message): Fields {
   const reader = new BinaryReader(bytes);
   const fields: Record<string, unknown> = {};
+
   while (reader.pos < reader.len) {
     const [number, wireType] = reader.tag();
     const field = message[number];
@@ -87,9 +91,11 @@ function decode(bytes: Uint8Array, message: Message): Fields {
       reader.skip(wireType);
       continue;
     }
+
     const value = field.of === undefined ? reader.string() : decode(reader.bytes(), field.of);
     if (field.name === undefined) Object.assign(fields, fieldsOf(value));
     else fields[field.name] = field.isList ? [fields[field.name] ?? [], value].flat() : value;
   }
+
   return fields;
 }

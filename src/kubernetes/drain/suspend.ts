@@ -37,8 +37,10 @@ export async function suspendBudget(
 ): Promise<void> {
   const suspended = (budget: LiveObject): ObjectChange | undefined => {
     if (savedLimits(budget) !== undefined) return undefined;
+
     const spec = map(budget, 'spec');
     const terms = Object.fromEntries(TERMS.map((name) => [name, spec[name] ?? null]));
+
     return {
       annotations: { [SUSPENDED]: JSON.stringify(terms), [SUSPENDED_BY]: holder },
       spec: { minAvailable: 0, maxUnavailable: null, unhealthyPodEvictionPolicy: 'AlwaysAllow' },
@@ -56,12 +58,14 @@ export async function resumeBudget(
   const resumed = (budget: LiveObject): ObjectChange | undefined => {
     const terms = savedLimits(budget);
     if (terms === undefined) return undefined;
+
     const { minAvailable, maxUnavailable, unhealthyPodEvictionPolicy } = terms;
     const now = map(budget, 'spec');
     const spec = {
       ...(now['minAvailable'] === 0 && { minAvailable, maxUnavailable }),
       ...(now['unhealthyPodEvictionPolicy'] === 'AlwaysAllow' && { unhealthyPodEvictionPolicy }),
     };
+
     return { annotations: { [SUSPENDED]: null, [SUSPENDED_BY]: null }, spec };
   };
   await changeObject(objects, budgetAddress(place), resumed, options);
@@ -87,6 +91,7 @@ export async function suspendedBudgets(
 function savedLimits({ metadata }: LiveObject): Readonly<Record<string, unknown>> | undefined {
   const saved = text(metadata.annotations ?? {}, SUSPENDED);
   if (saved === undefined) return undefined;
+
   try {
     const terms: unknown = JSON.parse(saved);
     return isRecord(terms) ? Object.fromEntries(TERMS.map((name) => [name, terms[name] ?? null])) : undefined;

@@ -112,6 +112,7 @@ async function stillBarred(
 ): Promise<ReadonlyMap<string, BarredPods>> {
   const lasting = [...barred].filter(([, { by }]) => barriers.some(({ key }) => key === by.key));
   const unplaced = lasting.length === 0 ? [] : await listPods(objects, { fieldSelector: 'spec.nodeName=' }, options);
+
   return new Map(
     lasting.flatMap(([name, { count, by }]) => {
       const waiting = unplaced.filter((pod) => podOwnerName(pod) === name).length;
@@ -132,6 +133,7 @@ function otherPods(pods: readonly PlacedPod[]): ReadonlyMap<string, number> {
     const name = podOwnerName(pod);
     ready.set(name, (ready.get(name) ?? 0) + Number(pod.isReady));
   }
+
   return ready;
 }
 
@@ -177,9 +179,11 @@ export function describeRegression(before: WorkloadSnapshot, now: WorkloadSnapsh
     const found = now.devices.get(name) ?? 0;
     if (found < count) return `${name}: ${found} of ${count} as before`;
   }
+
   for (const [name, problem] of now.attachments)
     if (problem !== undefined && before.attachments.has(name) && before.attachments.get(name) === undefined)
       return `volume ${name} (${problem})`;
+
   const barred = (name: string): number => now.barred?.get(name)?.count ?? 0;
   const pods = [...before.others].flatMap(([name, ready]) => {
     const readyNow = now.others.get(name);
@@ -191,5 +195,6 @@ export function describeRegression(before: WorkloadSnapshot, now: WorkloadSnapsh
   });
   const worse = [...workloads, ...pods];
   const more = worse.length > 3 ? ` and ${worse.length - 3} more` : '';
+
   return worse.length === 0 ? undefined : `${worse.slice(0, 3).join(', ')}${more}`;
 }

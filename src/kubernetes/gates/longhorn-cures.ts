@@ -30,6 +30,7 @@ export interface LonghornCure {
 export function longhornCures(longhorn: Longhorn): readonly LonghornCure[] {
   const { disks } = longhorn;
   const gone = new Set(disks.filter(({ isNodeGone }) => isNodeGone).map(({ node }) => node));
+
   return [
     ...disks.filter((disk) => isBroken(disk) && !disk.isNodeGone).map((disk) => brokenDiskCure(disk, longhorn)),
     ...[...gone].map((node) => goneNodeCure(node, longhorn)),
@@ -84,6 +85,7 @@ export function goneNodeCure(node: string, longhorn: Longhorn, when = `If ${node
     ...deleteReplicas(own),
     [...kubectl(own[0]), 'delete', 'nodes.longhorn.io', node, '--ignore-not-found'],
   ];
+
   return {
     kind: 'gone-node',
     node,
@@ -106,8 +108,10 @@ export function replicaCountCures(
       (isIdle !== true || staying.length < disks.length),
   );
   if (short.length === 0 || nodes.size === 0) return [];
+
   const ids = short.map(({ name, id = name }) => id);
   const lead = 'Give Longhorn a disk on another node, or lower the count:';
+
   return [
     {
       kind: 'too-few-nodes',
@@ -141,6 +145,7 @@ function keepSteps(
     ({ id = '', replicas }) => held.has(id) && replicas.every(({ isInDoubt }) => isInDoubt),
   );
   if (stranded.length === 0) return undefined;
+
   const lead = `Delete no replica ${place}: no other Ready disk has one of ${namesOf(stranded)}. Bring back a disk with that data. If there is none, replace the volume from a backup; \`ichor doctor\` then gives the commands.`;
   return [{ lead, commands: [] }];
 }

@@ -36,9 +36,11 @@ export function areAllBroken(disks: readonly LonghornDisk[]): boolean {
 export function whyWipeWaits(longhorn: Longhorn, isWiped: (place: ReplicaPlace) => boolean): LonghornWait | undefined {
   const { disks, volumes } = longhorn;
   if (areAllBroken(disks.filter(isWiped))) return undefined;
+
   const other = whyDiskNotReady({ volumes, disks: disks.filter((disk) => !isWiped(disk)) });
   const last = losingLastReplica(volumes, isWiped);
   if (other !== undefined || last.length === 0) return other;
+
   const idle = last.filter(({ isIdle }) => isIdle);
   return {
     why: `the wipe would take the last complete replica of ${last.map(({ name }) => name).join(', ')}`,

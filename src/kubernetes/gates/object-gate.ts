@@ -27,11 +27,13 @@ export async function checkObjects(
 ): Promise<ClosedGate | undefined> {
   const served = (await server.kinds(apiVersion, options)).find((one) => one.kind === kind);
   if (served === undefined) return { why: `the cluster has no kind ${kind} in ${apiVersion}`, isMissing: true };
+
   const place = served.isNamespaced && namespace !== undefined ? { namespace } : {};
   const selected = (await server.list({ apiVersion, plural: served.plural, ...place }, options))
     .filter(({ metadata }) => name === undefined || metadata.name === name)
     .filter(({ metadata }) => Object.entries(labels).every(([key, value]) => metadata.labels?.[key] === value));
   if (name !== undefined && selected.length === 0) return { why: `there is no ${kind} ${name}`, isMissing: true };
+
   const unmet = selected.flatMap((object) => whyUnmet(object, condition) ?? []);
   const more = unmet.length > 3 ? ` and ${unmet.length - 3} more` : '';
   return unmet.length === 0 ? undefined : { why: visibleText(`${kind} ${unmet.slice(0, 3).join(', ')}${more}`) };
@@ -43,6 +45,7 @@ function whyUnmet(object: LiveObject, condition: string): string | undefined {
   const found = subject.startsWith('status.') ? fieldOf(object, subject) : conditionOf(object, subject);
   const isEqual = found?.toLowerCase() === wanted.toLowerCase();
   if (isEqual === (operator === '=')) return undefined;
+
   const { namespace, name } = object.metadata;
   const state = found === undefined ? `no ${subject}` : `${subject}=${found}`;
   return `${namespace === undefined ? '' : `${namespace}/`}${name} has ${state}`;

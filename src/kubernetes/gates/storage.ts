@@ -67,6 +67,7 @@ export async function readStorage(server: ObjectServer, { now, ...options }: Sto
     readTroubles(server, gates, { now, ...options }),
     served.includes(LONGHORN_API) ? readLonghorn(server, options) : undefined,
   ]);
+
   return { troubles, ...(longhorn && { longhorn }) };
 }
 
@@ -128,6 +129,7 @@ function judgeLonghorn(volume: LiveObject): Verdict | undefined {
       quotes,
       isOutage: false,
     };
+
   return robustness === 'degraded' || robustness === 'faulted'
     ? { text: `the Longhorn volume ${name} is ${robustness}`, quotes, isOutage: robustness === 'faulted' }
     : undefined;
@@ -139,13 +141,16 @@ function judgePostgres(cluster: LiveObject): Verdict | undefined {
   const isHibernated = cluster.metadata.annotations?.['cnpg.io/hibernation'] === 'on';
   const [wanted, ready] = [number(spec, 'instances') ?? 1, number(status, 'readyInstances') ?? 0];
   if (isHibernated) return undefined;
+
   const name = `the PostgreSQL cluster ${cluster.metadata.namespace ?? ''}/${cluster.metadata.name}`;
   const [current, target] = [text(status, 'currentPrimary'), text(status, 'targetPrimary')];
   if (ready >= wanted)
     return current === target ? undefined : { text: `${name} is switching its primary`, quotes: [], isOutage: false };
+
   const [message] = messagesOfUnmet(cluster, 'Ready');
   const phase = text(status, 'phase') ?? '';
   const isNew = Object.keys(status).length === 0 || phase === 'Setting up primary';
+
   return {
     text: `${ready} of ${wanted} instances of ${name} are ready${message === undefined ? '' : ` (${message})`}`,
     quotes: [phase].filter(Boolean),

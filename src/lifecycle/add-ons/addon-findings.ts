@@ -14,8 +14,10 @@ export function unresolvedAddonFindings(
   { installed, foreign, isLeftToGit }: AddonState,
 ): readonly Finding[] {
   if (isLeftToGit === true) return [];
+
   const { addon, title, adopts, overwrites } = wanted;
   const { edits = [], notCompared = [], foreignSecrets = [], staleUntilDeleted = [] } = installed ?? {};
+
   return [
     ...(foreign === undefined || adopts ? [] : [ownerFinding(title, foreign)]),
     ...(overwrites ? [] : edits).map((message): Finding => ({
@@ -48,6 +50,7 @@ function ownerFinding(title: string, { name, owner, version, ignored }: ForeignA
   const first = /^(?:Flux|Argo)/.test(owner)
     ? ' First remove the add-on from Git, without pruning or uninstalling it.'
     : '';
+
   return {
     severity: 'notice',
     rule: ignored.length === 0 ? 'addon-other-owner' : 'addon-not-in-effect',
@@ -71,12 +74,14 @@ export function updateFindings(
         hint: `Set \`version\` to the newest ${next} release and run \`ichor apply\`. Then go on to the next minor.`,
       },
     ];
+
   const notes = newMinorFindings(product, change);
   if (preview?.failure === undefined)
     return [
       ...notes,
       ...(preview?.immutable ?? []).map((one) => ({ ...byRule('addon-immutable'), ...immutableText(one) })),
     ];
+
   return [
     ...notes,
     {

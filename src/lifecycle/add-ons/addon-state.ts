@@ -51,9 +51,11 @@ export function addonState(name: string, { platform }: Observation): AddonState 
     leftToGit = [],
   } = (platform && valueOf(platform)) ?? {};
   const installed = addons.find((addon) => addon.name === name);
+
   // Fall back to the running products: in observation files from earlier Ichor releases, only they show that an add-on has another owner.
   const [product] = (installed === undefined && { cni: networkAgents, gitops: gitOpsTools }[name]) || [];
   const foreign = foreignAddons.find((addon) => addon.name === name);
+
   return {
     installed,
     ...(leftToGit.includes(name) && { isLeftToGit: true }),
@@ -68,6 +70,7 @@ export function needsUpdate(wanted: WantedAddon, { installed, foreign, isLeftToG
   if (foreign !== undefined) return wanted.adopts === true;
   if (installed?.digest === undefined) return true;
   if (wanted.isOnce === true) return false;
+
   // An add-on without recorded objects was installed before Ichor managed the cluster.
   return installed.digest !== wanted.digest || (installed.size > 0 && installed.changes !== undefined);
 }
@@ -77,9 +80,11 @@ export function neededRepairs(wanted: WantedAddon, { installed, foreign, isLeftT
   if (isLeftToGit === true) return [];
   if (wanted.goesToGit === true && foreign !== undefined && installed === undefined)
     return ['record that it is installed'];
+
   const { missing = [], extraChanges = [], edits = [], foreignSecrets = [] } = installed ?? {};
   // Observations from Ichor 0.3 have only the sentences, which begin with the object.
   const { editedObjects = edits, foreignSecretObjects = foreignSecrets } = installed ?? {};
+
   return [
     ...extraChanges,
     ...(installed?.digest === undefined ? [] : missing.map((object) => `restore ${object}`)),

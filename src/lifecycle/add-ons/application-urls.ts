@@ -32,15 +32,18 @@ export async function withConnectionTest(
   if (url === undefined || unready !== undefined) return application;
   if (network === undefined) return { ...application, unready: 'a simulated cluster serves no pages' };
   if (!URL.canParse(url)) return { ...application, unready: 'its address is not valid' };
+
   const { hostname, port: written, protocol } = new URL(url);
   const address = hostname.replaceAll(/[[\]]/g, '');
   const port = Number(written || (protocol === 'https:' ? 443 : 80));
   const state = await network.portState(address, port, signal);
   if (state === 'open') return application;
+
   const isName = isIP(address) === 0;
   // The probe does not tell an unknown name from silence.
   const what =
     isName && state === 'filtered' ? 'this computer gets no connection' : describePort({ address, port, state });
   const check = isName ? `${address} resolves to the gateway` : 'a node has or announces the address';
+
   return { ...application, unready: `${what}. Check that ${check}, and that no firewall blocks port ${port}.` };
 }

@@ -8,9 +8,11 @@ import { byRule } from '../../reference/rules/rules.ts';
 export function releaseNameFindings(recipe: Recipe, { adopts }: WantedAddon, seen: Observation): readonly Finding[] {
   const wanted = recipe.name === 'gitops' ? recipe.written?.release : undefined;
   if (wanted === undefined) return [];
+
   const { recorded, namespace, names } = runningReleases(recipe, seen);
   const [running] = names;
   if (running === undefined) return [];
+
   const adopted = recorded?.name ?? wanted;
   if (adopts === true && !names.includes(adopted))
     return [
@@ -23,7 +25,9 @@ export function releaseNameFindings(recipe: Recipe, { adopts }: WantedAddon, see
             : `Remove Helm's outdated record with \`kubectl -n ${namespace} delete secret -l owner=helm,name=${adopted}\`.`,
       },
     ];
+
   if (names.includes(wanted)) return [];
+
   return [
     {
       severity: 'notice',
@@ -38,10 +42,13 @@ export function releaseNameFindings(recipe: Recipe, { adopts }: WantedAddon, see
 export function rebuiltReleaseFindings(recipe: Recipe, old: Observation): readonly Finding[] {
   const { name, product, source, written, onlySyncs } = recipe;
   if (name !== 'gitops' || product !== 'argocd' || source.kind !== 'chart' || onlySyncs === true) return [];
+
   const { names } = runningReleases(recipe, old);
   const other = names.find((one) => one !== source.release);
+
   // If two run and the file names one of them, the other is the leftover.
   if (other === undefined || names.includes(written?.release ?? '')) return [];
+
   return [
     {
       ...byRule('rebuild-other-release'),
@@ -59,5 +66,6 @@ function runningReleases(recipe: Recipe, seen: Observation) {
   const names = ((seen.platform && valueOf(seen.platform))?.gitOpsTools ?? [])
     .filter(({ product, object }) => product === 'argocd' && object.includes(` ${namespace}/`))
     .map(({ release }) => release ?? recorded?.name ?? 'argocd');
+
   return { recorded, namespace, names };
 }

@@ -17,6 +17,7 @@ export function ciliumFindings(
   forecast: Forecast,
 ): readonly Finding[] {
   if (item === undefined || source.kind !== 'chart' || !/^(oci:.*\/)?cilium$/.test(source.chart)) return [];
+
   const rendered = JSON.stringify(objects);
   if (loadsModules(source.values) && rendered.includes('"SYS_MODULE"'))
     return [
@@ -27,6 +28,7 @@ export function ciliumFindings(
         hint: 'Set `securityContext.capabilities` without it, or use `cni: cilium`.',
       },
     ];
+
   const needing = valueLackingBpfRouting(source.values, version);
   // The chart may choose the routing by itself, as with `upgradeCompatibility`.
   if (needing !== undefined && !rendered.includes('"enable-host-legacy-routing":"false"'))
@@ -37,7 +39,9 @@ export function ciliumFindings(
         hint: 'Set `bpf.hostLegacyRouting: false` in its values.',
       },
     ];
+
   if (forecast.mayHaveKubeProxy || API_ADDRESS.test(JSON.stringify(source.values) + rendered)) return [];
+
   return [
     {
       ...byRule('bootstrap-fails'),

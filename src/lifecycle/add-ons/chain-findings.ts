@@ -15,16 +15,19 @@ export function chainFindings({ input, steps }: Draft, recipes: readonly Recipe[
   // A plan that starts a cluster gets this warning from the file's findings.
   if (input.cluster.bootstrap?.unreadable && input.observation.kubernetes.kind === 'read')
     return unreadableChainFindings(input.cluster);
+
   const predicted = (input.chainFindings ?? []).flatMap((finding) => {
     const own = steps.filter(({ id }) => id === `install-addon/${finding.addon}`);
     // An item that waits for the user's CNI has no step yet, but a new cluster still depends on it.
     const affected = own.length > 0 ? own : steps.filter((step) => traitsOf(step).startsEtcd === 'empty');
     if (affected.length === 0) return [];
+
     const recipe = recipes.find(({ name }) => name === finding.addon);
     const path = recipe === undefined ? ['bootstrap'] : keyPathOf(recipe);
     const isCertain = premiseOf(finding, affected, input.observation) === 'seen';
     return { ...findingAt(input.cluster, finding, path), ...(isCertain && { stops: affected.map(({ id }) => id) }) };
   });
+
   return [...predicted, ...leftToGitFindings(input, recipes)];
 }
 
@@ -39,6 +42,7 @@ export function withoutRepeatedFailures(findings: readonly Finding[]): readonly 
   );
   const isRepeated = ({ addon, rule }: Finding): boolean =>
     ofFile.some((one) => one.addon === addon && (one.certain !== undefined || rule === 'bootstrap-without-dns'));
+
   return findings.filter((one) => !isRendered(one) || !isRepeated(one));
 }
 
@@ -52,10 +56,12 @@ function leftToGitFindings(
     return isLeftToGit === true && installed?.digest !== digest(recipeText(recipe));
   });
   if (waiting.length === 0) return [];
+
   const problem = {
     ...byRule('bootstrap-left-to-git'),
     message: `the cluster syncs from Git, so these items of \`bootstrap\` take effect at the next rebuild: ${waiting.map(({ title }) => title).join(', ')}`,
     hint: 'Change the running cluster in Git. `ichor rebuild --dry-run` checks the chain.',
   };
+
   return [findingAt(cluster, problem, ['bootstrap'])];
 }

@@ -39,9 +39,11 @@ export async function readChainSources(
     const recipe = await completeFromGit(deps, written, signal).catch(() => undefined);
     signal.throwIfAborted();
     if (recipe === undefined) continue;
+
     const { name, source } = recipe;
     const version = wantedVersion(recipe, platform?.addons.find((addon) => addon.name === name)?.version);
     if (source.kind !== 'chart' && version === undefined) continue;
+
     const isFromGit = recipe !== written;
     // The path of a chart in the checkout depends on the working directory.
     const content = source.kind === 'chart' && [isLocalChart(source) || source.chart, source.repository, source.values];
@@ -52,6 +54,7 @@ export async function readChainSources(
       ...(isFromGit && { digest: deps.tools.digest(JSON.stringify([version, content])) }),
     });
   }
+
   return found;
 }
 
@@ -67,8 +70,10 @@ function gitOrigin({ cluster, tools, gitHistory }: RunDeps): string {
     const commit = tools.addons?.sources.fetchedCommit?.();
     return commit === undefined ? 'the repository' : `commit ${shortCommit(commit)} of the repository`;
   }
+
   const head = gitHistory?.(checkout).head();
   if (head?.kind !== 'known') return `the folder ${folderText(checkout)}`;
+
   const { commit, isDirty } = head.value;
   return `commit ${shortCommit(commit)} in ${folderText(checkout)}${isDirty ? ', with uncommitted changes' : ''}`;
 }

@@ -40,9 +40,11 @@ export async function checkChain(recipes: readonly Recipe[], check: ChainCheck):
   const sync = recipes.find(({ onlySyncs }) => onlySyncs);
   let toolNamespace = sync?.source.namespace;
   let dnsOwner: Recipe | undefined;
+
   for (const written of recipes) {
     const found: Finding[] = [];
     let recipe = written;
+
     try {
       recipe = await check.complete(written);
       if (recipe.item?.role === sync?.product) toolNamespace = recipe.source.namespace;
@@ -54,10 +56,12 @@ export async function checkChain(recipes: readonly Recipe[], check: ChainCheck):
       check.forecast.mayHaveOtherCrds ||= recipe.item?.role !== 'secrets';
       check.forecast.mayHaveOtherWorkloads ||= recipe.needsNoNetwork !== true && recipe.name !== 'gitops';
     }
+
     if (recipe.name === 'gitops') found.push(...syncFindings(recipe, toolNamespace, check.forecast));
     findings.push(...found.map((finding) => ({ ...finding, addon: written.name })));
     dnsOwner ??= check.forecast.dnsService && recipe;
   }
+
   return [...findings, ...missingDnsFindings(recipes, dnsOwner, check.forecast)];
 }
 
@@ -74,10 +78,13 @@ async function render(
       objects.push(...readManifests(await sources.readFile(place, signal), place));
     return { crds: objects.filter(isCrd), objects: objects.filter((object) => !isCrd(object)) };
   }
+
   const { template, chartLogin } = sources;
   if (template === undefined) throw new IchorError('failed', 'no Helm is available without a cluster');
+
   const helm = async (command: HelmCommand): Promise<string> =>
     template(chartLogin === undefined ? command : await withLogin(command, chartLogin), signal);
+
   // A release's hooks may create CRDs for later ones.
   const target = { kubernetes, apis: [...forecast.apis], hasHooks: installsRelease(recipe) };
   return renderChart(helm, { ...source, version }, target).catch(async (reason: unknown) => {
@@ -98,6 +105,7 @@ function addToForecast(recipe: Recipe, { crds, objects }: Rendered, forecast: Fo
       ? []
       : [{ ...byRule('bootstrap-needs-crds'), message: `${recipe.title} is empty`, hint }];
   }
+
   // Helm resolves every kind before it creates anything, so only `crds/` helps the chart itself. Plain manifests wait for their operator.
   forecast.add(installsRelease(recipe) ? crds : [...crds, ...objects], recipe.source.namespace);
   const installed = objects.filter(({ metadata }) => metadata.annotations?.['helm.sh/hook'] === undefined);
@@ -108,6 +116,7 @@ function addToForecast(recipe: Recipe, { crds, objects }: Rendered, forecast: Fo
   ];
   forecast.add(recipe.item?.role === 'namespaces' ? recipe.objects : objects, recipe.source.namespace);
   if (recipe.name === 'cni') forecast.privilegedNamespaces?.add(recipe.source.namespace);
+
   return [
     ...findings,
     ...podSecurityFindings(recipe, installed, forecast),
@@ -123,9 +132,11 @@ function podSecurityFindings(
 ): readonly Finding[] {
   const { privilegedNamespaces, mayHaveOtherWorkloads, hasSync } = forecast;
   if (item === undefined || privilegedNamespaces === undefined) return [];
+
   const namespaceOf = ({ metadata }: Manifest): string => metadata.namespace ?? source.namespace;
   const refused = objects.filter(needsPrivileges).find((one) => !privilegedNamespaces.has(namespaceOf(one)));
   if (refused === undefined) return [];
+
   const namespace = namespaceOf(refused);
   return [
     {
@@ -150,6 +161,7 @@ function secondDnsFindings(
     .map(({ kind, metadata }) => `${kind} ${metadata.name}`)
     .find((name) => TALOS_DNS.includes(name));
   if (!forecast.hasTalosDns || source.kind !== 'chart' || taken === undefined) return [];
+
   const message = `${title} has the ${taken}, which belongs to Talos' own CoreDNS`;
   return [
     {
@@ -167,8 +179,10 @@ function serviceRangeFindings({ title }: Recipe, objects: readonly Manifest[], f
     const ip =
       service.kind === 'Service' ? clusterIpsOf(service).find((one) => !isInServiceRange(one, dns)) : undefined;
     if (ip === undefined || hasOtherRanges) return [];
+
     const asked = isDnsService(service) ? dns.addresses.find((one) => isInServiceRange(one, dns)) : undefined;
     const advice = asked === undefined ? 'an address of that range' : `${asked} if it is the cluster's DNS`;
+
     return [
       {
         ...FAILS,
@@ -190,9 +204,11 @@ function missingDnsFindings(
   const sync = hasSync ? recipes.find(({ name }) => name === 'gitops') : undefined;
   const affected = sync ?? owner;
   if (affected === undefined || hasDns || mayHaveOtherWorkloads) return [];
+
   const own = dnsService === undefined ? [] : clusterIpsOf(dnsService);
   // The finding about the Service's range says it all, and stops a new cluster.
   if (!hasOtherRanges && own.some((ip) => !isInServiceRange(ip, dns))) return [];
+
   const [asked] = dns.addresses;
   const lead = sync === undefined ? 'pods will resolve no names' : `${sync.title} needs the cluster's DNS`;
   const base = {
@@ -208,6 +224,7 @@ function missingDnsFindings(
         hint: `Add your DNS chart to \`bootstrap.releases\` after the CNI, or ${hasTalosDns ? 'remove `clusterDNS`' : 'leave CoreDNS on'}.`,
       },
     ];
+
   return [
     {
       ...base,
@@ -225,6 +242,7 @@ function syncStartFindings({ title, onlySyncs }: Recipe, forecast: Forecast): re
     const message = `${title} will not start: neither a release nor \`gitops\` names a repository`;
     return [{ ...byRule('bootstrap-fails'), message, hint: 'Set `repo` under `gitops`.' }];
   }
+
   return [...logins]
     .filter((login) => !secrets.has(login))
     .map((login) => ({
@@ -239,6 +257,7 @@ function syncStartFindings({ title, onlySyncs }: Recipe, forecast: Forecast): re
 function crdFindings({ title }: Recipe, objects: readonly Manifest[], forecast: Forecast): readonly Finding[] {
   const missing = forecast.missingKinds(objects);
   if (missing.length === 0) return [];
+
   const doubt = forecast.mayHaveOtherCrds ? ', unless an operator or a manifest that Ichor has not read does' : '';
   return [
     {
@@ -253,11 +272,13 @@ function crdFindings({ title }: Recipe, objects: readonly Manifest[], forecast: 
 function podFindings({ title, needsNoNetwork, item }: Recipe, objects: readonly Manifest[]): readonly Finding[] {
   const stuck = needsNoNetwork === true ? objects.find(needsPodNetwork) : undefined;
   if (stuck === undefined) return [];
+
   const message = `${title} comes before the CNI, but ${objectText(referenceOf(stuck))} needs the pod network`;
   const advice =
     item?.helmfile === undefined
       ? 'Move it after the CNI.'
       : `Ichor waits for each release, also with \`wait: false\`. Move it after the CNI in ${item.helmfile}, and out of the CNI's \`needs\`.`;
+
   return [
     {
       ...FAILS,
@@ -277,6 +298,7 @@ function needsPodNetwork(object: Manifest): boolean {
 function syncFindings(recipe: Recipe, toolNamespace: string | undefined, forecast: Forecast): readonly Finding[] {
   const { objects, source, product, onlySyncs } = recipe;
   const findings: Finding[] = [];
+
   // Argo CD reads Applications only in its own namespace.
   if (
     onlySyncs &&
@@ -291,12 +313,14 @@ function syncFindings(recipe: Recipe, toolNamespace: string | undefined, forecas
       message: `Git installs Argo CD in ${toolNamespace}, but its first Application would be in ${source.namespace}`,
       hint: `Give its item in \`bootstrap.releases\` the key \`namespace: ${toolNamespace}\`.`,
     });
+
   forecast.add(
     [...objects, ...(recipe.secrets ?? []).map((secret) => secretManifest(secret))].filter(
       (one) => !forecast.hasSync || one.kind === 'Secret',
     ),
   );
   findings.push(...syncStartFindings(recipe, forecast));
+
   return findings;
 }
 
@@ -313,6 +337,7 @@ function renderFailure({ title, source, item, follows }: Recipe, reason: unknown
   const { code, hint } = reason instanceof IchorError ? reason : { code: undefined, hint: undefined };
   const lacksHelm = source.kind === 'chart' && code === 'not-found';
   const isLocalFile = source.kind === 'files' && source.places.length > 0 && !source.places.join().includes('://');
+
   // Outside `bootstrap`, only a rebuild checks an add-on, and no consent guards one that is unchecked.
   const isPlain = follows === undefined;
   if (isPlain && NOT_SERVED.test(why))
@@ -322,6 +347,7 @@ function renderFailure({ title, source, item, follows }: Recipe, reason: unknown
       message: `${title} cannot be installed: ${why}`,
       hint: 'Correct its version or its source. The login for a chart goes under `chartLogins`.',
     };
+
   const isCertain =
     isLocalFile ||
     code === 'invalid-input' ||
@@ -336,6 +362,7 @@ function renderFailure({ title, source, item, follows }: Recipe, reason: unknown
     const listed = item?.helmfile === undefined ? '' : `, which ${item.helmfile} lists,`;
     return { ...FAILS, message: `${title}${listed} cannot be installed: ${why}`, hint: advice };
   }
+
   return {
     ...byRule(isPlain ? 'rebuild-source-unchecked' : 'bootstrap-not-rendered'),
     message: `${isPlain ? `${title} could not be` : 'the bootstrap chain is not fully'} checked: ${lacksHelm ? 'there is no `helm` on the PATH' : why}`,

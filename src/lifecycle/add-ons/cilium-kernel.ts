@@ -23,8 +23,10 @@ export function ciliumBeforeKernel({ input, steps }: Draft): readonly Step[] {
   const isUpgrade = (step: Step): boolean => traitsOf(step).upgrades !== undefined && nodes.includes(step.node ?? '');
   const first = steps.findIndex(isUpgrade);
   if (first < 0 || versionStep(steps) === undefined) return steps;
+
   const updates = steps.filter(({ id }) => id === 'install-addon/cni' || id === 'restart-addon/cni');
   const ids = updates.map(({ id }) => id);
+
   return steps
     .filter((step) => !updates.includes(step))
     .map((step) => (isUpgrade(step) ? { ...step, waitsFor: [...step.waitsFor, ...ids] } : step))
@@ -36,6 +38,7 @@ export function ciliumKernelFindings({ input, steps }: Draft): readonly Finding[
   const { version, owner } = (change === undefined ? runningCilium(input) : plannedCilium(input, change)) ?? {};
   const nodes = nodesThatCrash(input.cluster, version);
   if (version === undefined || nodes[0] === undefined) return [];
+
   const getsKernel = (step: Step): boolean => {
     const seen = nodeIn(input.observation, step.node ?? '');
     if (seen === undefined || !nodes.some(({ name }) => name === step.node)) return false;
@@ -45,6 +48,7 @@ export function ciliumKernelFindings({ input, steps }: Draft): readonly Finding[
   };
   const stops = steps.filter((step) => step === change || getsKernel(step)).map(({ id }) => id);
   if (stops.length === 0) return [];
+
   // A cluster that could not be read may run another version.
   const isSeen = change?.args.isUnseen !== true;
   return [
@@ -73,8 +77,10 @@ export function runningCilium({ cluster, observation }: PlanInput): Cilium | und
   const platform = observation.platform && valueOf(observation.platform);
   const agent = platform?.networkAgents.find(({ product }) => product === 'cilium');
   if (agent === undefined) return undefined;
+
   const { installed, foreign } = addonState('cni', observation);
   const version = agent.version ?? (foreign ?? installed)?.version;
   if (!agent.isIchors) return { version, owner: agent.owner };
+
   return { version, owner: isManagedByGitOps(cluster, installed?.digest) ? 'Git' : undefined };
 }

@@ -21,8 +21,10 @@ const ACCEPTANCE = { tries: 24, pauseMs: 5_000 };
 
 export function newMinorFindings(product: string, change: VersionChange | undefined): readonly Finding[] {
   if (product !== 'cilium' || change === undefined || isDowngrade(change)) return [];
+
   const [from, to] = [minorOf(change.from), minorOf(change.to)];
   if (from === to) return [];
+
   return [
     {
       ...byRule('addon-upgrade-notes'),
@@ -60,6 +62,7 @@ export async function requireAccepted(
       throw new IchorError('failed', `Cilium no longer accepts the GatewayClass ${lost} since its update`, {
         hint: `\`kubectl describe gatewayclass ${lost}\` and the log of cilium-operator say why. Fix that and restart the operator, or undo the update. The next run does not check this again.`,
       });
+
     await sleep(clock, ACCEPTANCE.pauseMs, signal);
   }
 }
@@ -71,6 +74,7 @@ export async function requireAccepted(
 export async function pullAgentImages(images: readonly string[], context: StepContext): Promise<ActionOutcome> {
   const { cluster, observation, report } = context;
   const nodes = cluster.nodes.filter(({ name }) => registeredNode(name, observation) && !isNotReady(name, observation));
+
   for (const image of images) {
     report(`the nodes pull ${image}`, 'detail');
     const pulls = nodes.map(({ name }) =>
@@ -79,5 +83,6 @@ export async function pullAgentImages(images: readonly string[], context: StepCo
     const retry = (await Promise.all(pulls)).find(({ kind }) => kind === 'retry');
     if (retry !== undefined) return retry;
   }
+
   return { kind: 'accepted' };
 }

@@ -43,6 +43,7 @@ export function gitFindings(recipe: Recipe, step: Step, { cluster, observation }
 function crdFindings(cluster: Cluster, { cniInGit }: Observation): readonly Finding[] {
   const { place, needsCrds } = (cniInGit && valueOf(cniInGit)) ?? {};
   if (needsCrds === undefined || mayBringCrdsBeforeCni(cluster)) return [];
+
   const manifests = controlPlanes(cluster).flatMap((node) => configOf(cluster, node)?.kubernetes.manifests ?? []);
   return missingCrdProblems(needsCrds, manifests).map(({ value, message, ...problem }) =>
     findingAt(
@@ -67,6 +68,7 @@ function chartFindings({ title }: Recipe, cluster: Cluster, { cniInGit }: Observ
         ...where,
       },
     ];
+
   const { place = '', differences = [], missing = [], loadsModules } = cniInGit.value ?? {};
   return [
     ...(differences.length === 0

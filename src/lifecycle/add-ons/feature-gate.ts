@@ -24,8 +24,10 @@ export async function findUnmetPrerequisite(
     const own = featuresOf(cluster, spec).find(({ definition }) => definition.name === feature);
     const probes = own === undefined ? [] : probesOfFeature(own.definition, own.use).filter(isNodePrerequisite);
     if (probes.length === 0) continue;
+
     const connection = await reach.reach(spec.name, 'quick', signal);
     if (connection.kind === 'closed' || connection.reached.kind !== 'secure') return `${spec.name} to answer`;
+
     const { address } = connection.reached;
     const node =
       registered.find(({ name }) => name === spec.name) ??
@@ -41,9 +43,11 @@ export async function findUnmetPrerequisite(
       throw new IchorError('failed', `the feature ${feature} cannot work on ${spec.name}: ${lasting.text}`, {
         hint: MISSING_HARDWARE_HINT,
       });
+
     const missing = answers.find(({ kind }) => kind === 'fails' || kind === 'waits');
     if (missing !== undefined) return `${spec.name}: ${missing.text}`;
   }
+
   return undefined;
 }
 
@@ -60,6 +64,7 @@ export async function runsAlready(
   const probes = use === undefined ? [] : probesOfFeature(use.definition, use.use);
   const pods = probes.filter((probe) => probe.kind === 'pods');
   if (pods.length === 0) return (await areDevicesAllocatable(probes, session, signal)) === true;
+
   const answers = await Promise.all(pods.map((probe) => askClusterProbe(probe, session, signal)));
   return answers.every(({ kind }) => kind === 'holds');
 }

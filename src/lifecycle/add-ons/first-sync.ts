@@ -42,8 +42,10 @@ export async function findFirstSyncProblems(
   const { cluster, tools } = deps;
   const repository = repositoryToRead(cluster);
   if (repository === undefined || tools.addons?.sources.isSimulated === true || !steps.some(installsGitOps)) return [];
+
   // A cluster whose add-ons cannot be read for a moment may have the tool already.
   if (observation.platform?.kind === 'unread' && observation.nodes.some(hasEtcd)) return [];
+
   const problems = [...placeholderProblems(await readLocalContent(deps, signal)), ...pushProblems(deps, repository)];
   return problems.map((problem) => findingAt(cluster, { ...problem, addon: 'gitops' }, ['gitops']));
 }
@@ -60,12 +62,14 @@ function placeholderProblems(content: GitContent | undefined): readonly Finding[
   const ofFiles = [...(content?.deployed ?? [])].filter(([, yaml]) => EXAMPLE_URL.test(yaml));
   const places = [...ofSecrets, ...ofFiles.map(([file]) => `the URL in ${file}`)];
   if (places.length === 0) return [];
+
   const message = `the first sync will fail on the example's placeholders: ${places.join(', ')}`;
   return [{ ...byRule('gitops-placeholder'), message, hint: 'Enter your own values.' }];
 }
 
 function pushProblems({ gitHistory }: RunDeps, { checkout, revision, path }: RepositoryWants): readonly Finding[] {
   if (checkout === undefined) return [];
+
   // The synced folder refers to its neighbours, while the cluster file beside them may have edits of its own.
   const folder = path?.replace(/^\.?\/+/, '').split('/')[0];
   const state = gitHistory?.(checkout).pushState({
@@ -73,6 +77,7 @@ function pushProblems({ gitHistory }: RunDeps, { checkout, revision, path }: Rep
     folder: folder === '.' ? undefined : folder || undefined,
   });
   if (state?.kind !== 'known' || state.value === 'pushed') return [];
+
   const push = `\`git push -u origin ${revision ?? 'HEAD'}\``;
   const problems: Readonly<Record<Exclude<PushState, 'pushed'>, readonly [what: string, hint: string]>> = {
     'no-repository': ['is not a Git repository', 'Run `git init` there, commit the files, and push them.'],
@@ -84,6 +89,7 @@ function pushProblems({ gitHistory }: RunDeps, { checkout, revision, path }: Rep
   };
   const [what, hint] = problems[state.value];
   const message = `the checkout ${folderText(checkout)} ${what}, and the cluster syncs only what the Git server has`;
+
   return [{ ...byRule('gitops-not-pushed'), message, hint }];
 }
 
@@ -101,6 +107,7 @@ export async function awaitApplications(run: Run): Promise<readonly Application[
   const server = deps.tools.kubernetes?.()?.objects;
   const nodes = valueOf(input.observation.kubernetes)?.nodes;
   if (repositoryToRead(deps.cluster) === undefined || server === undefined || nodes === undefined) return [];
+
   const isFirst = progress.outcomes.some(({ kind, step }) => kind === 'done' && installsGitOps(step));
   const expected = isFirst ? applicationsIn(await readLocalContent(deps, signal)) : [];
   const isSimulated = deps.tools.addons?.sources.isSimulated === true;
@@ -108,6 +115,7 @@ export async function awaitApplications(run: Run): Promise<readonly Application[
     ? 'a simulated cluster deploys nothing from Git'
     : 'it is not deployed; `ichor status` shows the sync';
   const deadline = monotonic(deps.clock) + APPLICATION_TIMEOUT_MS;
+
   for (let round = 0; ; round += 1) {
     const found = await readApplications(server, nodes, signal).catch(() => undefined);
     signal.throwIfAborted();
@@ -117,6 +125,7 @@ export async function awaitApplications(run: Run): Promise<readonly Application[
     const awaited = all.filter((one) => one.unready !== undefined && expected.includes(one.name));
     if (awaited.length === 0 || isSimulated || monotonic(deps.clock) >= deadline)
       return awaitConnections(run, all, isSimulated ? [] : expected);
+
     if (round === 0) request.onNote?.(`Waiting up to 3 minutes for ${awaited.map(({ name }) => name).join(', ')} …`);
     await sleep(deps.clock, POLL_MS, signal);
   }
@@ -136,6 +145,7 @@ async function awaitConnections(
     await sleep(clock, POLL_MS, signal);
     return connect(one);
   };
+
   return Promise.all(all.map((one) => connect(one)));
 }
 

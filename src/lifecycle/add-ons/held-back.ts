@@ -20,8 +20,10 @@ export function heldBackFindings(input: PlanInput, stages: readonly Stage[], run
 function ciliumFindings(input: PlanInput, stages: readonly Stage[]): readonly Finding[] {
   const { version, owner } = runningCilium(input) ?? {};
   if (version === undefined) return [];
+
   const first = stages.find((one) => one.part === 'kubernetes' && ciliumNeededFor(one.version, version) !== undefined);
   if (first === undefined) return [];
+
   const place = owner === undefined ? '' : ` Cilium’s version is set by ${owner}.`;
   return [
     {
@@ -41,6 +43,7 @@ function editsInOrder(stages: readonly Stage[], cilium: string): readonly string
     open.clear();
   };
   let { minor } = parseVersion(cilium);
+
   for (const { part, version } of stages) {
     while (part === 'kubernetes' && ciliumNeededFor(version, `1.${minor}.0`) !== undefined) {
       close();
@@ -49,6 +52,7 @@ function editsInOrder(stages: readonly Stage[], cilium: string): readonly string
     }
     open.set(part, version);
   }
+
   close();
   return edits;
 }
@@ -56,12 +60,14 @@ function editsInOrder(stages: readonly Stage[], cilium: string): readonly string
 function chartFindings({ observation: { platform } }: PlanInput, stages: readonly Stage[]): readonly Finding[] {
   const { addons = [], foreignAddons = [] } = (platform && valueOf(platform)) ?? {};
   const versions = stages.flatMap(({ part, version }) => (part === 'kubernetes' ? version : []));
+
   return [...addons, ...foreignAddons].flatMap(({ name, version = '', kubeVersion, release }) => {
     const chart = release?.chart ?? name;
     const obstacle = (kubernetes: string): string | undefined =>
       rangeObstacle(chart, { version, kubeVersion }, kubernetes);
     const first = versions.find((one) => obstacle(one) !== undefined);
     if (first === undefined) return [];
+
     return {
       ...byRule('kubernetes-held-back'),
       message: `${obstacle(first)}, and the upgrade goes to ${first}`,

@@ -10,6 +10,7 @@ import { KUBE_PROXY_DISABLED, KUBE_PROXY_ENABLED } from '../../talos/settings/ro
 export function cniDelayFinding({ input: { cluster, observation } }: Draft): Finding | undefined {
   const differences = observation.nodes.flatMap(({ facts }) => valueOf(facts.config)?.differences ?? []);
   if (!cluster.network.kubeProxy || !differences.some(switchesProxyOn)) return undefined;
+
   return {
     ...byRule('cni-waits-for-kube-proxy'),
     message: 'the CNI is not changed until kube-proxy runs, because the CNI still routes Service traffic',

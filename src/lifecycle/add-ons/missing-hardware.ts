@@ -20,10 +20,13 @@ export function missingHardwareFindings({ input, steps, barred }: Draft, node: N
   const { cluster, observation } = input;
   const facts = nodeIn(observation, node.name)?.facts;
   const devices = (facts?.pciDevices && valueOf(facts.pciDevices)) ?? [];
+
   // Every machine with a PCI bus has a bridge, so an empty list proves nothing.
   if (facts === undefined || devices.length === 0 || barred.has(node.name)) return [];
+
   const machine = valueOf(facts.virtualMachine);
   if (machine?.kind === 'there' && machine.differences.some(({ key }) => key.startsWith('hostpci'))) return [];
+
   const running = valueOf(facts.extensions) ?? [];
   const brings = ({ key, name, extensions }: NeededDevice, step: Step): boolean => {
     const { addon, enrollsMachine, pulls } = traitsOf(step);
@@ -31,6 +34,7 @@ export function missingHardwareFindings({ input, steps, barred }: Draft, node: N
     if (step.node !== node.name) return false;
     return enrollsMachine === true || (pulls === 'installer' && extensions.some((one) => !running.includes(one)));
   };
+
   return neededDevices(cluster, node).flatMap((need) => {
     const problem = missingDevice(node, need, devices) ?? unsupportedCard(node, need, devices);
     if (problem === undefined) return [];
@@ -57,6 +61,7 @@ function unsupportedCard(node: NodeSpec, need: NeededDevice, pci: readonly PciDe
   );
   const cards = new Set(suggestHardware({ pci }).map(({ name }) => name));
   if (driver === undefined || !cards.has('nvidia-legacy') || cards.has('nvidia-production')) return undefined;
+
   return {
     ...byRule('nvidia-card-too-old'),
     message: `the NVIDIA card of \`${node.name}\` is older than Turing: it needs the proprietary LTS driver, not ${driver}`,

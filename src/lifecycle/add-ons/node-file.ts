@@ -20,5 +20,6 @@ export async function readNodeFile(
     throw new IchorError('unreachable', `${path} of ${node} cannot be read: its Talos API does not answer`, {
       hint: 'With Helm 3.14 or later on the PATH, Ichor does not need to read this file from a node.',
     });
+
   return Buffer.from(await connection.session.readFile(path, { signal })).toString('utf8');
 }

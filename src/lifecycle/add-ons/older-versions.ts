@@ -23,11 +23,13 @@ export async function olderVersionFindings(
     const running = foreign ?? installed;
     const version = recipe && wantedVersion(recipe, undefined);
     if (recipe === undefined || version === undefined || running?.version === undefined) continue;
+
     const { name, release } = running;
     // Flux appends the digest of an OCI chart to its version.
     const runs = running.version.replace(/\+.*/, '');
     const change = versionChange({ ...recipe, version }, { name, version: runs, ...optional('release', release) });
     if (change === undefined || !isDowngrade(change)) continue;
+
     findings.push({
       ...byRule('rebuild-older-version'),
       addon: name,
@@ -35,6 +37,7 @@ export async function olderVersionFindings(
       hint: `To start with the running version, set ${runs} in ${recipe === written ? (recipe.item?.helmfile ?? 'the cluster file') : 'Git, or update the checkout'}.`,
     });
   }
+
   return findings;
 }
 

@@ -63,6 +63,7 @@ export async function checkCheckout(
   const { cluster, gitHistory } = deps;
   const { checkout } = repositoryToRead(cluster) ?? {};
   if (checkout === undefined || gitHistory === undefined || !(await installsFromCheckout(deps, signal))) return {};
+
   const seen = platform && valueOf(platform);
   const state: CheckoutState =
     seen === undefined
@@ -75,6 +76,7 @@ export async function checkCheckout(
       'The new cluster gets the versions in that folder. Run `git pull` there, or make sure in another way that they are current.';
     return { finding: { ...byRule('checkout-not-compared'), message, hint } };
   }
+
   const lack = lackText(checkout, state);
   const differences = await readDifferences(deps, signal);
   if (differences.length === 0)
@@ -85,6 +87,7 @@ export async function checkCheckout(
         message: `${lack}, but no item of its chain is seen to differ from what runs`,
       },
     };
+
   const message = `${lack}, and its chain differs from what runs: ${differences.join('; ')}`;
   return { finding: { ...BEHIND, severity: 'warning', message }, consent: OUTDATED_CHAIN };
 }
@@ -110,8 +113,10 @@ async function readDifferences(deps: RunDeps, signal: AbortSignal): Promise<read
   const { cluster, tools } = deps;
   const [server, sources] = [tools.kubernetes?.()?.objects, tools.addons?.sources];
   const differences: string[] = [];
+
   try {
     if (server === undefined || sources === undefined) throw new Error('no API server answers');
+
     const running = { server, sources, signal, workloads: await listWorkloads(server, { signal }) };
     for (const written of recipesOf(cluster).filter(({ name, item }) => item !== undefined || name === 'cni')) {
       const recipe = await completeFromGit(deps, written, signal).catch(() => undefined);
@@ -123,5 +128,6 @@ async function readDifferences(deps: RunDeps, signal: AbortSignal): Promise<read
     signal.throwIfAborted();
     differences.push(`not all of it could be compared (${messageOf(reason)})`);
   }
+
   return differences;
 }

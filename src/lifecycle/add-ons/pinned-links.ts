@@ -38,14 +38,17 @@ export async function missingLinks({
   const { cni } = cluster.network;
   const wants = ofChain ?? (cni.kind === 'none' ? cni.install : undefined);
   const all = wants === undefined ? [] : pinnedLinks(values === undefined ? wants : { ...wants, values });
+
   // The simulator makes up the names of its network cards. Those of bonds and other virtual links come from the config.
   const isSimulated = addons?.sources.isSimulated === true;
   const pinned = all.filter(({ names }) => !isSimulated || !names.some((name) => CARD_NAME.test(name)));
   if (pinned.length === 0) return undefined;
+
   for (const node of cluster.nodes) {
     const { name } = node;
     const connection = await reach.reach(name, 'quick', signal);
     if (connection.kind === 'closed' || connection.reached.kind !== 'secure') continue;
+
     const found = await createNodeReader(connection.session, signal).links();
     // The veth links of pods are short-lived. A container's own links are veth links too.
     const links = found
@@ -56,6 +59,7 @@ export async function missingLinks({
     if (missing !== undefined)
       return `\`${missing.setting}\` names ${missing.names.join(', ')}, and ${name} has ${links.join(', ') || 'no link'}`;
   }
+
   return undefined;
 }
 
@@ -68,10 +72,12 @@ export async function readChainLinkFindings(
   // The check of the chain reports an item that cannot be read.
   const recipe = written && (await tools.addons?.gitItems.complete(written, cluster, signal).catch(() => undefined));
   if (recipe?.source.kind !== 'chart') return [];
+
   const ofChain = { product: 'cilium', values: recipe.source.values } as const;
   // A broken node must stay rebuildable.
   const missing = await missingLinks({ ...tools, cluster, signal, ofChain }).catch(() => undefined);
   if (missing === undefined) return [];
+
   const message = `${recipe.title} may find no network interface to use: in its values, ${missing}`;
   const hint = 'Unless the rebuild creates that link, specify one that every node has.';
   return [{ ...byRule('bootstrap-fails'), addon: 'cni', message, hint }];
@@ -85,14 +91,18 @@ export function pinnedLinks({ product, values = {} }: CniWants): readonly Pinned
       : typeof devices === 'string'
         ? devices.split(/[\s,]+/)
         : [];
+
     // With an exclusion, such as `!eth1`, Cilium's choice depends on its version.
     if (names.some((name) => name.startsWith('!'))) return [];
+
     // `eth+` matches all names that begin with `eth`.
     const matches = (link: string): boolean =>
       names.some((name) => (name.endsWith('+') ? link.startsWith(name.slice(0, -1)) : link === name));
     return omitIfEmpty({ setting: 'devices', names: names.filter((name) => name !== ''), matches });
   }
+
   if (product !== 'calico') return [];
+
   const found = fieldsOf(fieldsOf(values['calicoNetwork'])['nodeAddressAutodetectionV4'])['interface'];
   const names = typeof found === 'string' ? found.split(',') : [];
   const matches = (link: string): boolean => names.some((name) => matchesInGo(name.trim(), link));

@@ -46,10 +46,12 @@ export function planAddons(draft: Draft): readonly Finding[] {
     ({ follows }) => !follows || !cluster.bootstrap?.unreadable,
   );
   const findings: Finding[] = [];
+
   for (const recipe of recipes) {
     findings.push(...planAddon(draft, recipe));
     planAddonTest(draft, recipe);
   }
+
   return [...findings, ...chainFindings(draft, recipes)];
 }
 
@@ -58,11 +60,14 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
   const isCni = recipe.name === 'cni';
   const isClusterStarting = draft.steps.some(({ kind }) => kind === 'kubernetes-api' || kind === 'node-ready');
   if (observation.kubernetes.kind === 'unread' && !isClusterStarting) return [];
+
   const needsNetwork = !isCni && recipe.onlyMissing !== true && recipe.needsNoNetwork !== true;
   if (needsNetwork && lacksNetwork(draft)) return [missingCniFinding(draft, recipe)];
+
   const state = addonState(recipe.name, observation);
   // A new node still waits for the CNI's agent.
   if (state.isLeftToGit === true && !isCni) return [];
+
   const wanted = wantedAddon(draft, recipe, state);
   const path = keyPathOf(recipe);
   const platform = observation.platform && valueOf(observation.platform);
@@ -71,6 +76,7 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
     const rule = isCni ? 'other-cni' : 'other-gitops';
     return [findingAt(cluster, { severity: 'error', rule, ...other }, path)];
   }
+
   const update = planUpdate(draft, recipe, wanted, state);
   const findings = [
     ...unresolvedAddonFindings(wanted, state),
@@ -78,9 +84,11 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
     ...update.findings,
   ].map((one) => findingAt(cluster, one, path));
   if (findings.some(({ severity }) => severity === 'error')) return findings;
+
   const step = installStep(draft, recipe, { ...wanted, ...update.args }, state);
   const delayFinding = step && addonDelayFinding(draft, recipe, state);
   if (delayFinding !== undefined) return [...findings, delayFinding];
+
   if (step !== undefined) draft.steps.push(step);
   planRestart(draft, recipe, step, state);
   return [...findings, ...(isCni && step !== undefined ? gitFindings(recipe, step, draft.input) : [])];
@@ -103,6 +111,7 @@ function wantedAddon(draft: Draft, recipe: Recipe, { installed, foreign }: Addon
   const overwrites = adopts || confirmed?.has(`overwrite:addon/${name}`) === true;
   const isHeld = name === 'cni' && observation.cniInGit?.kind === 'read' && observation.cniInGit.value !== null;
   const isOnce = recipe.onlyMissing === true || isHeld || (!adopts && isManagedByGitOps(cluster, installed?.digest));
+
   return {
     addon: name,
     title,
@@ -127,22 +136,27 @@ function planUpdate(draft: Draft, recipe: Recipe, wanted: WantedAddon, state: Ad
   const running =
     foreign ?? (installed?.digest !== undefined || installed?.release !== undefined ? installed : undefined);
   if (running === undefined || isApplied(wanted, state)) return { args: {}, findings: [] };
+
   const repairs = [
     ...neededRepairs(wanted, state),
     ...(installed?.handedOver.length && !wanted.adopts ? ['stop managing objects that have another owner'] : []),
   ];
   if (!needsUpdate(wanted, state)) return { args: { isUpdate: true, changes: repairs }, findings: [] };
+
   // The consent is unnecessary if the file now has the edited values, but that is not known until the add-on is rendered.
   if (installed?.edits !== undefined && wanted.adopts !== true) {
     const loss = `the update of ${recipe.title} undoes other people's edits; without this consent, the update stops if it finds such an edit`;
     requestConsent(draft, { action: 'overwrite', subject: `addon/${recipe.name}`, loss, need: 'optional' });
   }
+
   const change = versionChange(recipe, running);
   const findings = updateFindings(recipe, change, running.preview);
+
   if (change !== undefined && isDowngrade(change) && findings.every(({ severity }) => severity !== 'error')) {
     const loss = `${recipe.title} is downgraded from ${change.from} to ${change.to}, which may be unable to read the newer version's data`;
     requestConsent(draft, { action: 'downgrade', subject: `addon/${recipe.name}`, loss, need: 'required' });
   }
+
   const changes = [
     ...(foreign === undefined ? [] : [`take it over from ${foreign.owner}`]),
     ...(running.changes ?? []),
@@ -155,6 +169,7 @@ function planUpdate(draft: Draft, recipe: Recipe, wanted: WantedAddon, state: Ad
     ...(disruptsPods(recipe) && { disruptsPods: true }),
     wayBack: rollbackHint(running, change),
   };
+
   return { args, findings };
 }
 
@@ -171,6 +186,7 @@ function installStep(
   const isUnseen = observation.platform?.kind === 'unread' && mayClusterExist(draft);
   const joining = isCni && isAlreadyApplied ? joiningNodes(draft) : [];
   if (isCni && isAlreadyApplied && joining.length === 0 && isOthersRollout(state, observation)) return undefined;
+
   const { version, origin, digest } = draft.input.chainSources?.find(({ addon }) => addon === recipe.name) ?? {};
   const step = installAddon.make(draft, {
     item: recipe.name,
@@ -207,6 +223,7 @@ function installStep(
       : `${recipe.title} to ${runsNoPods(recipe) ? 'be applied' : 'run'}`,
     estimateMs: runsNoPods(recipe) ? ESTIMATES_MS.applyObjects : ESTIMATES_MS.installAddon,
   });
+
   return joining.length === 0 && installAddon.judge(step, observation).kind === 'done' ? undefined : step;
 }
 
@@ -232,6 +249,7 @@ function planRestart(draft: Draft, recipe: Recipe, install: InstallStep | undefi
   const hasReaders = foreign === undefined ? installed?.readers !== undefined : install?.args.adopts === true;
   const followsUpdate = install !== undefined && hasReaders && needsWrite(install.args, state);
   if (!followsUpdate && installed?.stale === undefined) return;
+
   restartAddon.add(draft, {
     item: recipe.name,
     args: {
@@ -280,9 +298,11 @@ function installText(
 function earlierSteps(draft: Draft, { name, proof, onlyMissing, needsNoNetwork, follows }: Recipe): readonly string[] {
   if (follows !== undefined)
     return [...follows.flatMap(stepsOfAddon), ...(name === 'cni' || needsNoNetwork === true ? [] : apiOutages(draft))];
+
   // The add-on must not announce an address until the control planes have released it.
   if (needsNoNetwork === true) return draft.steps.flatMap(({ id, kind }) => (CHANGE_CONFIGS.has(kind) ? [id] : []));
   if (name === 'cni' || onlyMissing === true) return [];
+
   const network = [
     'install-addon/cni',
     'restart-addon/cni',
@@ -291,6 +311,7 @@ function earlierSteps(draft: Draft, { name, proof, onlyMissing, needsNoNetwork, 
     ...apiOutages(draft),
   ];
   if (name === 'gitops') return network;
+
   const ofNodes = draft.steps.filter(({ node }) => node !== undefined && proof?.nodes?.includes(node) === true);
   const chain = recipesOf(draft.input.cluster).flatMap((one) => (one.item === undefined ? [] : stepsOfAddon(one.name)));
   return [...new Set([...network, ...chain]), 'install-addon/gitops', ...ofNodes.map(({ id }) => id)];

@@ -19,10 +19,13 @@ export async function testPodNetwork(context: StepContext, nodes: readonly strin
 async function probeOnce(context: StepContext, nodes: readonly string[]): Promise<ProofOutcome> {
   const setting = probeSetting(context);
   if (setting === undefined) return { kind: 'waiting', waitingFor: 'the Kubernetes API to answer' };
+
   const results = await runProbe({ ...setting, nodes, isOnlyForPods: true });
   const faults = probeFaults([], results);
   if (faults.length > 0) return { kind: 'failed', why: faultsText(faults) };
+
   const notRun = results.find((result) => result.kind !== 'tested');
   if (notRun === undefined) return { kind: 'proved' };
+
   return { kind: 'waiting', waitingFor: `a test pod to run on ${notRun.node} (${notRun.why})` };
 }

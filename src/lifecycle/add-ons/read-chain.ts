@@ -34,6 +34,7 @@ export async function readChainBeforeWipe(deps: RunDeps, old: Observation, signa
       ? recipesOf(deps.cluster).filter(({ name }) => name === 'cni' || name === 'gitops')
       : chainOf(deps);
   const { chainSources, chainFindings = [] } = await readChain(deps, undefined, signal, chain);
+
   return {
     chainSources,
     chainFindings: [
@@ -75,10 +76,12 @@ export async function readChainFindings(
   const { cluster, tools } = deps;
   const { addons } = tools;
   if (addons === undefined) return [];
+
   const due = chain.filter((recipe) => isDue(recipe, platform));
   // Also those that are not due: a plan may restore a deleted Secret.
   const inClear = await clearSecretFindings(chain, addons.sources, signal);
   if (due.length === 0) return inClear;
+
   const complete = (recipe: Recipe): Promise<Recipe> => completeFromGit(deps, recipe, signal);
   const forecast = await startForecast(deps, platform, signal);
   const { sources } = addons;
@@ -87,6 +90,7 @@ export async function readChainFindings(
     ...(await checkChain(due, { sources, kubernetes: cluster.kubernetes, forecast, complete, signal })),
     ...(platform === undefined ? await ageKeyFindings(deps, forecast, signal) : []),
   ];
+
   return findings.filter((one, index) => findings.findIndex(({ message }) => message === one.message) === index);
 }
 
@@ -101,6 +105,7 @@ async function clearSecretFindings(
       const finding = await checkSecretFile?.(file, signal);
       if (finding !== undefined) findings.push({ ...finding, addon: name, certain: 'always' });
     }
+
   return findings;
 }
 
@@ -112,13 +117,16 @@ async function ageKeyFindings(
 ): Promise<readonly Finding[]> {
   const { flux } = gitOpsOf(cluster);
   if (flux === undefined || flux.ageKey !== undefined) return [];
+
   // The items that need Git or a Secret report why they cannot be read.
   const git = await tools.addons?.gitItems.content(cluster, signal).catch(() => undefined);
   const created = forecast.secrets && [...forecast.secrets].map((secret) => secret.replace(/.*\//, ''));
   const missing = git && created && missingKeyProblem(cluster, git, created);
   if (missing !== undefined) return [{ ...byRule('bootstrap-fails'), addon: 'gitops', ...missing }];
+
   const locked = git && (await findSecretIfAllLocked(git));
   if (locked === undefined) return [];
+
   return [
     {
       ...byRule('bootstrap-fails'),
@@ -156,11 +164,13 @@ async function startForecast(
   if (platform === undefined) forecast.secrets = cluster.keep === undefined ? new Set() : undefined;
   const manifests = configs.flatMap(({ cni, manifests: own }) => [...own, ...(cni.kind === 'custom' ? cni.urls : [])]);
   for (const manifest of new Set(manifests)) forecast.addTalosManifest(manifest);
+
   // An operator that is still starting has yet to create its CRDs.
   if (platform !== undefined)
     forecast.mayHaveOtherCrds ||= served === undefined || platform.addons.some(({ unready }) => unready.length > 0);
   // Users who bring the CNI may bring more.
   else if (leavesCniToUser(cluster)) forecast.mayHaveOtherCrds = forecast.mayHaveOtherWorkloads = true;
+
   return forecast;
 }
 

@@ -23,20 +23,24 @@ export function refetchWhileWaiting(tools: StepTools, report: Report): WhileWait
   let askedAt = -Infinity;
   let hint: string | undefined;
   const printed = new Set<string>();
+
   return async (observation, signal) => {
     const roots = addonState('gitops', observation).installed?.unsynced;
     if (roots === undefined) return undefined;
+
     if (monotonic(tools.clock) - askedAt >= RETRY_INTERVAL_MS) {
       askedAt = monotonic(tools.clock);
       const earlier = hint;
       hint = await refetchRoots(roots, tools, signal).catch(() => earlier);
       signal.throwIfAborted();
+
       // The first error may be an old one, so only one that has outlasted a retry is printed.
       if (hint !== undefined && hint === earlier && !printed.has(hint)) {
         printed.add(hint);
         report(`warning: the repository cannot be fetched, and this run keeps trying; hint: ${hint}`, 'notice');
       }
     }
+
     return hint === undefined ? undefined : { hint };
   };
 }
@@ -49,11 +53,13 @@ async function refetchRoots(
 ): Promise<string | undefined> {
   const server = kubernetes?.()?.objects;
   if (server === undefined) return undefined;
+
   const failed = (await readFailedSources(server, signal)).filter(({ reference }) =>
     roots.some((line) => line.startsWith(`${objectText(reference)}:`)),
   );
   await requestSync(server, failed, new Date(clock.now()).toISOString(), signal);
   const [advice] = failed.flatMap(({ live }) => fetchAdvice(cluster, live) ?? []);
+
   return advice && `${remedyText(fetchRemedy(advice))} A changed file or secret needs a new \`ichor apply\`.`;
 }
 
@@ -63,6 +69,7 @@ export async function refetchBeforeChecks({ parts: { tools, clock }, input, sign
   const hasTool = tools.cluster.gitops !== undefined || Boolean((platform && valueOf(platform))?.gitOpsTools?.length);
   const server = hasTool ? tools.kubernetes?.()?.objects : undefined;
   if (server === undefined) return;
+
   const limit = withDeadline(clock, RETRY_INTERVAL_MS, signal);
   try {
     const refused = (await readFailedSources(server, limit.signal)).filter(({ live }) => fetchFailureOf(live));

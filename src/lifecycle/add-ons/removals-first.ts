@@ -10,9 +10,11 @@ import { withoutSteps } from '../core/plan/plan.ts';
 
 export function removalsFirst({ input, steps }: Draft): readonly Step[] {
   if (undecidedFeatures(input).length > 0) return withoutSteps(steps, (step) => !traitsOf(step).mayBreakAddons);
+
   const removals = steps.filter(({ kind }) => kind === 'remove-addon');
   const others = steps.filter(({ kind }) => kind !== 'remove-addon');
   const ids = removals.map(({ id }) => id);
+
   return [
     ...removals,
     ...others.map((step) =>

@@ -21,25 +21,31 @@ export async function readLoginFindings(
   const recipe = recipesOf(cluster).find(({ name }) => name === 'gitops');
   const sources = tools.addons?.sources;
   if (recipe === undefined || sources === undefined) return [];
+
   const unread = await findUnreadSecret(recipe, sources);
   signal.throwIfAborted();
   if (unread !== undefined) {
     const mayBeSupplied = cluster.keep !== undefined || (cluster.bootstrap?.secrets.length ?? 0) > 0;
     return [mayBeSupplied ? unchecked(unread) : fails(unread, 'Make that secret available on this computer.')];
   }
+
   const repository = repositoryToRead(cluster);
   const login = repository?.credentials?.password ?? repository?.credentials?.sshKey;
+
   // A chain may bring the login in a Secret of its own.
   if (repository?.repo === undefined || (login === undefined && cluster.bootstrap !== undefined)) return [];
   if (login?.isEphemeral === true) return [unchecked('its reference is ephemeral, and a trial could use it up')];
+
   const why = await sources.tryRepository?.(repository, signal).then(() => undefined, messageOf);
   signal.throwIfAborted();
   if (why === undefined) return [];
+
   // Argo CD also takes ranges and short commits, and a chain's own root may follow another branch.
   if (why.includes("couldn't find remote ref"))
     return recipe.product === 'flux' && !recipe.onlySyncs
       ? [fails(why, 'Push the branch, or correct `revision`.')]
       : [];
+
   // Without a login in the file, Helm values or a kept Secret may have one.
   const refusal = login && (isLoginRefusal(why) ? why : refusalInCluster(old));
   return [refusal === undefined ? unchecked(why) : fails(refusal, LOGIN_HINT)];

@@ -16,6 +16,7 @@ export async function recordRootSync(run: Run, outcomes: readonly StepOutcome[] 
       : own.every(({ id }) => outcomes.some(({ kind, step }) => kind === 'done' && step.id === id));
   const server = isSeen ? parts.tools.kubernetes?.()?.objects : undefined;
   if (server === undefined) return;
+
   try {
     const inventory = await readInventory(server, 'gitops', { signal });
     if (inventory?.isSyncDue === true && inventory.digest !== undefined)
@@ -29,11 +30,13 @@ export async function recordRootSync(run: Run, outcomes: readonly StepOutcome[] 
 /** The health check names only its first failure, which need not be the root. */
 export function withUnsyncedRoot({ input, progress }: Run, ending: Ending): Ending {
   if (ending.exit !== 0 && ending.exit !== ERROR_CODES['changes-pending'].exit) return ending;
+
   const lines = addonState('gitops', input.observation).installed?.unsynced ?? [];
   const root = progress.conditions
     .flatMap(({ unsynced = [] }) => unsynced)
     .find(({ object }) => lines.some((line) => line.startsWith(`${object}:`)));
   if (root === undefined || ending.message.includes(`${root.object}:`)) return ending;
+
   const state = root.state === 'progressing' ? 'is still syncing' : 'is not in sync';
   return { ...ending, message: `${ending.message}; ${root.object} ${state}: ${root.why}` };
 }

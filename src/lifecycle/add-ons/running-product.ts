@@ -24,11 +24,13 @@ export function findProductConflict(
 ): { readonly message: string; readonly hint: string } | undefined {
   const { addon, product, title } = step.args;
   if (platform.leftToGit?.includes(addon) === true) return undefined;
+
   // The user's own chart may run a well-known agent under another release name.
   const isInstalled = platform.addons.some((one) => one.name === addon && productInTitle(one.title) === product);
   const all = runningProductsFor(step, platform).filter(
     ({ isIchors }) => !(isCniStep(step) && isInstalled && isIchors),
   );
+
   // The file's GitOps tool may have installed the other tool from Git.
   const isShared = !isCniStep(step) && all.some((candidate) => candidate.product === product);
   const running = isShared ? undefined : all.find((candidate) => candidate.product !== product);
@@ -36,8 +38,10 @@ export function findProductConflict(
     (candidate) => candidate.name === addon && productInTitle(candidate.title) !== product,
   );
   if (running === undefined && installed === undefined) return undefined;
+
   const present =
     running === undefined ? installed?.title : `${running.product} (${running.object}, of ${running.owner})`;
+
   return isCniStep(step)
     ? {
         message: `the cluster runs ${present ?? 'another CNI'}, and the file asks for ${title}`,

@@ -54,6 +54,7 @@ function findingsOf({ edit, isFeature, isPast }: NodeEdit, nodes: string): Findi
   const forOneRun = `For one \`ichor apply\`, set ${isFeature ? '`authOnce: false`' : 'TS_AUTH_ONCE=false'} and add`;
   const withoutKey = isFeature ? '`environment: { TS_AUTHKEY: "" }`' : 'no TS_AUTHKEY';
   const findings: Finding[] = [];
+
   if (ignored.length > 0)
     findings.push({
       ...byRule('ts-edit-ignored'),
@@ -64,16 +65,19 @@ function findingsOf({ edit, isFeature, isPast }: NodeEdit, nodes: string): Findi
         ? `${forOneRun} ${adding('--reset', '--force-reauth')}. That logs in once more, so the auth key must be valid. Then take these back, and apply again.`
         : `${forOneRun} ${adding('--reset')}, with ${withoutKey}, so that the node does not log in again. Then take these back, and apply again.`,
     });
+
   if (refused.length > 0)
     findings.push({
       ...byRule('ts-edit-refused'),
       message: `Tailscale on ${nodes} will not start after the change of ${names(refused)}: \`tailscale up\` refuses it`,
       hint: `Add ${refused.includes('--login-server') ? adding('--reset', '--force-reauth') : adding('--reset')} for this run.`,
     });
+
   if (hasUnusedKey && ignored.length === 0)
     findings.push({
       ...byRule('ts-key-unused'),
       message: `Tailscale on ${nodes} stays logged in, and uses the new auth key only if it has to log in again`,
     });
+
   return findings;
 }

@@ -16,5 +16,6 @@ export async function findUnusableCredentials({ cluster, tools }: RunDeps): Prom
     const problem = { message: `${error.message}, so the GitOps tool does not get it`, hint: error.hint ?? '' };
     findings.push(findingAt(cluster, { ...byRule('gitops-credential'), ...problem, addon: 'gitops' }, ['gitops']));
   }
+
   return findings;
 }

@@ -41,6 +41,7 @@ async function compared(talos: string): Promise<ConfigObservation> {
     {},
   );
   if (config === undefined) throw new Error('there is a config');
+
   return config;
 }
 
@@ -66,6 +67,7 @@ test.each(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'])('Talos %s', async (talo
     'machine.kubelet.extraArgs.v = 4',
     'machine.sysctls.net.core.somaxconn = 4096',
   ]);
+
   const left = differences.flatMap((one) => one.differences.map(({ change, path }) => `${change} ${path}`));
   expect(left.toSorted()).toEqual([
     'added machine.env.A',

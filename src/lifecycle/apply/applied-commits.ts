@@ -71,9 +71,11 @@ export async function findUndoneCommits(
   // One pull brings all commits, so one warning says it all.
   const [newest] = conflicts;
   if (newest === undefined) return [];
+
   const { entry, isReversal } = newest;
   const when = `${new Date(entry.at).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
   const others = conflicts.some((one) => one.entry !== entry) ? ', and earlier changes' : '';
+
   return [
     {
       ...byRule('file-behind'),
@@ -89,6 +91,7 @@ export async function findUndoneCommits(
 /** Notes what the round is about to undo. Call it before the first step, so that a run that fails reports it too. */
 export async function noteUndoing(run: Run): Promise<void> {
   if (!run.plan.findings.some(({ rule }) => rule === 'file-behind')) return;
+
   const { undone = [] } = run.progress;
   const added = (await readConflicts(run))
     .filter((change) => !hasSetting(undone, change))
@@ -119,10 +122,12 @@ function hasSetting(changes: readonly Setting[], { subject, setting }: Setting):
 async function readConflicts(round: Pick<Run, 'parts' | 'input' | 'steps' | 'signal'>): Promise<readonly Conflict[]> {
   const { parts: deps, input, steps, signal } = round;
   const changes = fileChanges(input, steps);
+
   // Also settles the commit that a run will record, before a prompt leaves time to change it.
   const checkout = changes.length + createdSubjects(steps).length === 0 ? undefined : checkoutOf(deps);
   const server = deps.tools.kubernetes?.()?.objects;
   if (checkout === undefined || server === undefined || changes.length === 0) return [];
+
   const entries = await readEntries(server, signal).catch((): readonly Entry[] => []);
   signal.throwIfAborted();
   const verdicts = new Map<Entry, boolean>();
@@ -134,13 +139,16 @@ async function readConflicts(round: Pick<Run, 'parts' | 'input' | 'steps' | 'sig
     const reversal = markFor(deps, [change.subject, change.setting, change.to]);
     const [subject, running] = [markFor(deps, [change.subject]), valueMark(deps, change, 'from')];
     const opposed = entries.filter((one) => one.reversals.includes(reversal) || one.created.includes(subject));
+
     // A setting belongs to the last run that has set it. A checkout that has that run's commit may change it freely.
     const entry = entries.findLast((one) => opposed.includes(one) || one.results?.includes(running) === true);
     if (entry === undefined || !lacks(entry)) return [];
+
     const isReversal = entry.reversals.includes(reversal) || entry.results?.includes(running) === true;
     return [{ ...change, entry, isReversal }];
   });
   const reversals = conflicts.filter(({ isReversal }) => isReversal);
+
   return (reversals.length > 0 ? reversals : conflicts).toSorted(
     (left, right) => entries.indexOf(right.entry) - entries.indexOf(left.entry),
   );
@@ -157,8 +165,10 @@ export async function recordCommit({ parts: deps, input, steps, signal }: Run): 
   const created = createdSubjects(steps).map((subject) => markFor(deps, [subject]));
   const checkout = reversals.length + created.length === 0 ? undefined : checkoutOf(deps);
   if (checkout === undefined) return true;
+
   const server = deps.tools.kubernetes?.()?.objects;
   if (server === undefined) return false;
+
   const { commit, isDirty, clone } = checkout;
   try {
     const entries = await readEntries(server, signal);
@@ -177,12 +187,14 @@ export async function recordCommit({ parts: deps, input, steps, signal }: Run): 
       fingerprint: ownFingerprint(checkout),
       ancestors: entries.filter((one) => hasCommit(one, entries, checkout) === true).map((one) => one.commit),
     };
+
     // The user has gone on without such a commit. If it was dropped, every later change of its nodes would get a warning.
     const earlier = entries
       .filter((one) => one !== same)
       .map((one) => (one.created.length > 0 && isMissing(one, entries, checkout) ? { ...one, created: [] } : one));
     const data = { [KEY]: JSON.stringify([...earlier, entry].slice(-MAX_ENTRIES)) };
     await putRecord(server, RECORDS.commits, { data }, { signal, timeoutMs: TIMEOUT_MS });
+
     return true;
   } catch {
     return false;
@@ -221,10 +233,12 @@ function ownFingerprint({ history, files, mark }: Checkout): Fingerprint | undef
 function checkoutOf({ cluster, gitHistory, tools }: RunDeps): Checkout | undefined {
   const history = gitHistory?.(dirname(cluster.file));
   const read = [cluster.file, ...(cluster.filesRead?.() ?? []), ...Object.keys(cluster.addonFiles ?? {})];
+
   // Ichor itself rewrites the saved Secrets.
   const files = read.filter((file) => file !== cluster.keep?.file);
   const answer = history?.lastChange(files);
   if (history === undefined || answer?.kind !== 'known') return undefined;
+
   const mark = (text: string): string => markOf(tools.digest, text);
   return { ...answer.value, history, files, mark, clone: mark(history.id) };
 }

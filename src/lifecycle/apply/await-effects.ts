@@ -11,6 +11,7 @@ const PAUSE_MS = 2_000;
 export async function awaitEffects({ parts, plan, progress, signal }: Run): Promise<Plan> {
   let ineffectiveSettings = plan.differences.filter(({ isNotInEffect }) => isNotInEffect);
   if (ineffectiveSettings.length === 0 || progress.outcomes.length === 0) return plan;
+
   const deadline = monotonic(parts.clock) + TIMEOUT_MS;
   while (ineffectiveSettings.length > 0 && monotonic(parts.clock) < deadline) {
     await sleep(parts.clock, PAUSE_MS, signal);
@@ -22,6 +23,7 @@ export async function awaitEffects({ parts, plan, progress, signal }: Run): Prom
         : before.filter(({ node }) => node === seen.node),
     );
   }
+
   return {
     ...plan,
     differences: [...plan.differences.filter(({ isNotInEffect }) => !isNotInEffect), ...ineffectiveSettings],

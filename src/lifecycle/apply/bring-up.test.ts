@@ -68,6 +68,7 @@ describe('bring-up', () => {
     const waits = on.events.filter((event) => event.kind === 'step-waiting');
     expect(waits.length).toBeGreaterThan(5);
     expect(waits.every((event) => event.what !== '' && event.time - event.sinceMs === event.since)).toBe(true);
+
     const started = on.events.filter((event) => event.kind === 'step-started').map((event) => event.step);
     const done = on.events
       .filter((event) => event.kind === 'step-done' && event.evidence !== '')
@@ -217,6 +218,7 @@ function faultyRuns(): fc.Arbitrary<{
       maxLength: 3,
     }),
   });
+
   return fc.record({
     controlPlanes: fc.constantFrom(1, 3, 5),
     workers: fc.nat(3),

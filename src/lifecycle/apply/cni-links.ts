@@ -13,13 +13,17 @@ export function cniLinkFindings({ input: { cluster, observation }, steps }: Draf
   const source = recipesOf(cluster).find(({ product }) => product === 'cilium')?.source;
   const isNewCluster = steps.some((step) => traitsOf(step).startsEtcd === 'empty');
   if (source?.kind !== 'chart' || !isNewCluster) return [];
+
   // Values from Git replace the file's, and are checked when Cilium is installed.
   if (observation.cniInGit && valueOf(observation.cniInGit)) return [];
+
   const { values } = source;
   const [pinned] = pinnedLinks({ product: 'cilium', values });
   if (pinned === undefined) return [];
+
   const installs = steps.filter((step) => traitsOf(step).enrollsMachine === true);
   if (installs.length === 0) return [];
+
   return cluster.nodes.flatMap((node) => {
     const facts = nodeIn(observation, node.name)?.facts;
     const links = (facts && valueOf(facts.links)) ?? [];
@@ -27,6 +31,7 @@ export function cniLinkFindings({ input: { cluster, observation }, steps }: Draf
     const configured = configOf(cluster, node)?.links ?? [];
     const names = [...links.map(({ name }) => name), ...configured.flatMap(({ names }) => names)];
     if (physical.length === 0 || names.some((name) => pinned.matches(name))) return [];
+
     const hasFinalNames = facts && valueOf(facts.kernelArgs)?.commandLine.includes('net.ifnames=0') === false;
     const mayAppear = (pattern: string): boolean => {
       if (/^(?:bond|br)|\./.test(pattern)) return configured.some(({ isVirtual }) => isVirtual);
@@ -34,6 +39,7 @@ export function cniLinkFindings({ input: { cluster, observation }, steps }: Draf
       return !pattern.startsWith('en') || (!hasFinalNames && mayGetName(node, pattern, physical));
     };
     if (pinned.names.some(mayAppear)) return [];
+
     return {
       ...byRule('cni-link-missing'),
       node: node.name,

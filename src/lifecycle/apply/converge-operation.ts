@@ -94,6 +94,7 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
     endsAfter: powersClusterOff,
     async end(run) {
       if (powersClusterOff(run.plan)) return endBeforeTransport(run);
+
       await refetchBeforeChecks(run);
       // Comes first, so that the health checks do not see a sync that has only begun.
       const applications = await awaitApplications(run);
@@ -104,11 +105,13 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
         ),
         ...(applications.length > 0 && { applications }),
       };
+
       if ([0, ERROR_CODES['changes-pending'].exit].includes(ending.exit)) {
         // The run that finishes a new cluster may have had no step that tells the runner to do this.
         if (!mayHaveGatheredDns(run) && (await isNewCluster(run))) await spreadDns(run);
         await endRebuild(run, { nodes, rebuilds });
       }
+
       return withKubeconfigHint(run, withCheckoutBehind(run, withRebootForGrowth(run, withFailedProbe(run, ending))));
     },
   };
@@ -160,6 +163,7 @@ async function endRebuild({ parts: deps, input, signal }: Run, { nodes, rebuilds
       isWhole ? rebuildMarkOn(seen) !== undefined : rebuildMarkOn(seen) === 'node' && nodes.has(seen.node),
     )
     .map(({ node }) => node);
+
   // The plan may have been empty, and the rebuild may still be running on another computer.
   if (marked.length > 0) await deps.lease?.acquire(input.observation, signal);
   if (marked.length > 0 && rebuilds !== undefined)
@@ -172,24 +176,29 @@ async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promis
   const { parts: deps, input, steps, request, signal } = run;
   await validateOnNodes(run);
   noteSentSettings(run);
+
   // Record which settings come from the file before sending any, in case the run is killed.
   await deps.recordApplied?.('begun', input.observation, signal, steps);
   await recordInstallers(run);
   await noteUndoing(run);
   const isCommitRecorded = await recordCommit(run);
   await noteNewCluster(run);
+
   // Like `ichor shutdown`, a move to another place does not wait for a window.
   if (powersClusterOff(run.plan)) return runSteps(run.engine, steps, signal);
+
   // Check the window again for each step: it may close while the run prepares or waits.
   const isInTime: Engine['isInTime'] = (step, observation) =>
     stepWindowState(step, { ...input, begun, observation, now: deps.clock.now() }).kind === 'open';
   const round = { steps, observation: input.observation };
   const { outcomes, refusal } = await runStepsWatched({ ...run.engine, isInTime }, round, request.askToWait, signal);
   if (signal.aborted) return outcomes;
+
   // Kubernetes, which stores the record, may have come up during this round.
   if (!isCommitRecorded) await recordCommit(run);
   await recordRootSync(run, outcomes);
   if (refusal !== undefined) throw refusal;
+
   return outcomes;
 }
 
@@ -229,6 +238,7 @@ async function finishRun(run: Run, work: ConvergeWork, wasHealthy = true): Promi
   const [barring] = barringFindings(plan);
   // An interrupted rename leaves a duplicate NotReady Node, which remains while the step waits for its window.
   const holdsSecondNode = plan.held !== undefined && hasSecondNode(observation);
+
   // When a part of the cluster was left out, its health is reported but not waited for.
   const isWhole = barring === undefined && work.nodes === undefined && !holdsSecondNode && wasHealthy;
   const partialTimeoutMs = work.rebuilds !== undefined && barring === undefined ? REBUILT_TIMEOUT_MS : 0;
@@ -332,6 +342,7 @@ function healthWaitPolicy(run: Run, checksMs: number): AssessTimeouts {
   const { progress } = run;
   const isStarting = ({ name, state }: Condition): boolean =>
     name === 'pod-network' ? state === 'waiting' : checksMs === 0 && state === 'failed' && POD_CHECKS.has(name);
+
   return {
     checksMs,
     causesMs: SETTLE_MS,
@@ -353,6 +364,7 @@ function unhealthyEnding(check: Condition | undefined, causes: readonly Cause[],
       ? 'Every step is done, but the cluster'
       : `This run left out ${left === '' ? 'steps that have to wait' : `a part of the file (${left})`}. The cluster`;
   const hint = `${state} is not healthy; \`ichor status --watch\` follows it.${advice}`;
+
   return message === undefined ? undefined : { exit: ERROR_CODES.failed.exit, message, hint };
 }
 
@@ -360,6 +372,7 @@ function unhealthyEnding(check: Condition | undefined, causes: readonly Cause[],
 function withOpenConsents(ending: Ending, { consents = [] }: Plan): Ending {
   const open = consents.filter(({ need, givenAs }) => need === 'optional' && givenAs === undefined);
   if (open.length === 0) return ending;
+
   const command = confirmText(consentTokens(open), 'ichor apply');
   return {
     ...ending,
@@ -379,6 +392,7 @@ function pendingEnding(plan: Plan, cluster: Cluster): Ending | undefined {
       hint: 'Run this again during the window, or add `--confirm skip:window` to proceed now.',
     };
   }
+
   const differences = pendingDifferences(plan);
   if (differences.length > 0) {
     const names = [...new Set(differences.map((difference) => difference.node))];
@@ -386,6 +400,7 @@ function pendingEnding(plan: Plan, cluster: Cluster): Ending | undefined {
       own.differences.flatMap((difference) => asWritten(cluster, own.node, difference)),
     );
     const settings = new Set(differences.flatMap((group) => group.differences.map(notInEffectText)));
+
     return {
       exit: ERROR_CODES['changes-pending'].exit,
       message: differences.every(({ isNotInEffect }) => isNotInEffect)
@@ -394,6 +409,7 @@ function pendingEnding(plan: Plan, cluster: Cluster): Ending | undefined {
       hint: pendingHint(plan),
     };
   }
+
   return undefined;
 }
 
@@ -402,6 +418,7 @@ function pendingHint(plan: Plan): string {
   const reasons = [...groupBy(pendingDifferences(plan), ({ why }) => why)];
   const tokens = openConsentTokens(plan);
   if (reasons.length === 1 && !lacksSeveralConsents(plan)) return reasons.map(([why]) => why).join('');
+
   const others = reasons.filter(([, alike]) => alike[0].confirm === undefined);
   return [
     ...others.map(([why, alike]) => `${settingsText(alike.flatMap(({ differences }) => differences))}: ${why}`),

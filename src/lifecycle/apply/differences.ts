@@ -59,12 +59,14 @@ export function differencesOf(
     const node = draft.input.cluster.nodes.find(({ name }) => name === observed.node);
     // The `role-changed` error is enough: most of the config differs between roles.
     if (draft.inventory.bindings.find(({ seen }) => seen === observed)?.conflict?.rule === 'role-changed') return [];
+
     return unappliedDifferences(draft, node, observed, {
       isLater: isKubernetesNext ? isKubernetesImage : () => false,
       whyCarried: (difference) => whyCarriedLater(draft, observed, difference, lastTalos),
       endpoint,
     });
   });
+
   return mergeConfirmFlags([...draft.differences, ...all]);
 }
 
@@ -80,9 +82,11 @@ function whyCarriedLater(
     return (
       whyNothingChanges(draft, observed.node) ?? untilAccepted([`remove:addon/${feature}`], `it removes ${feature}`)
     );
+
   const component = upgradeAwaitedBy(draft, observed, difference);
   if (component !== undefined)
     return `the change is applied when ${component} is upgraded to ${tagOf(draft.input.cluster.kubernetes)}`;
+
   return changesWithReboot(observed).includes(difference) && waitsForUpgradeReboot(draft, observed, lastTalos)
     ? 'the change is applied by the reboot of the Talos upgrade'
     : undefined;
@@ -93,6 +97,7 @@ function mergeConfirmFlags(differences: readonly NodeDifference[]): readonly Nod
   const withFlag = ({ why, confirm = [] }: NodeDifference, flag: string): string =>
     why.replace(confirmText(confirm), () => flag);
   const alike = groupBy(differences, (difference) => withFlag(difference, ''));
+
   return differences.map((difference) => {
     if (difference.confirm === undefined) return difference;
     const confirm = [...new Set(alike.get(withFlag(difference, ''))?.flatMap((other) => other.confirm ?? []))];
@@ -134,6 +139,7 @@ function unappliedDifferences(
     const why = whyInert(inert, (difference) => isRegistrationOnlyTaint(node?.role, difference), node);
     groups.push({ node: observed.node, differences: inert, why, isInert: true });
   }
+
   if (found.length > 0) groups.push({ node: observed.node, differences: found, why: WHY_PREEXISTING, wasFound: true });
 
   return groups;
@@ -365,6 +371,7 @@ function whyInert(
   const isPatched = node === undefined || patchesMention(node, /taints/i);
   const isManifest = differences.some(isInlineManifestChange);
   const isInstall = differences.some((difference) => !isInlineManifestChange(difference) && !isOfTaints(difference));
+
   return [
     ...(differences.some(isOfTaints) ? [isPatched ? WHY_TAINTS_UNCHANGED : TAINTS_IN_EFFECT] : []),
     ...(isInstall ? [INSTALL_ONLY] : []),

@@ -35,9 +35,11 @@ export function fileChanges(
   const ofNodes = cluster.nodes.flatMap((node) => {
     const seen = nodeIn(observation, node.name);
     if (seen?.reached.kind !== 'secure') return [];
+
     const settings = (valueOf(seen.facts.config)?.differences ?? [])
       .filter(isOfFile)
       .map((one) => settingChange(one, asWritten(cluster, node.name, one)));
+
     return [...versionChanges(node, seen.facts, images), ...settings].map((change) => ({
       ...change,
       subject: `node/${node.name}`,
@@ -48,6 +50,7 @@ export function fileChanges(
     const isChanged = isUpdate === true && from !== undefined && from !== digest;
     return isChanged ? { subject: `addon/${addon}`, setting: 'recipe', from, to: digest, title } : [];
   });
+
   return [...ofNodes, ...ofAddons];
 }
 
@@ -71,12 +74,14 @@ function settingChange(difference: ConfigDifference, written: readonly ConfigDif
     changed: { from: `=${from}`, to: `=${to}` },
   };
   const title = written.map((setting) => settingLabel(setting)).join(', ');
+
   return { setting: place, ...sides[change], ...(!isWholeDocument(difference) && { value: `=${from ?? to}` }), title };
 }
 
 function versionChanges(node: NodeSpec, facts: NodeFacts, images: PlanInput['images']): readonly NodeChange[] {
   const { schematicId, schematicIdOlder } = images?.get(node.name) ?? {};
   const schematic = valueOf(facts.schematic);
+
   return [
     { title: 'the Talos version', from: valueOf(facts.talos), to: node.talos },
     { title: 'the Kubernetes version', from: valueOf(facts.kubernetesNode)?.kubelet, to: node.kubernetes },

@@ -9,8 +9,10 @@ export function withRebootForGrowth(run: Run, ending: Ending): Ending {
   const nodes = [...new Set([...seen, ...enlargedUnseen(run)])];
   const [first] = nodes;
   if (ending.exit !== 0 || first === undefined) return ending;
+
   const subject =
     seen.length === 1 && nodes.length === 1 ? `a volume on ${first} grows` : `volumes on ${nodes.join(', ')} grow`;
+
   return {
     ...ending,
     message: `${ending.message}; ${subject} at the next boot`,

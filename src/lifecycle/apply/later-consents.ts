@@ -10,16 +10,19 @@ export function withLaterConsents(input: PlanInput, planWith: (input: PlanInput)
   const plan = planWith(input);
   const removals = undecidedFeatures(input).map((name) => `remove:addon/${name}`);
   if (removals.length === 0) return plan;
+
   const { cluster, observation, confirmed: given = [] } = input;
   const confirmed = new Set([...given, ...removals]);
   const { steps, consents = [] } = planWith({ ...input, confirmed });
   const later = [...consents, ...steps.flatMap((step) => consentsOf(step, { cluster, observation, confirmed }))];
   const isMissing = (one: Consent): boolean => one.need !== 'override' && !confirmed.has(consentToken(one));
   const tokens = new Set(later.map(consentToken));
+
   // A change that the removal covers, or that shares one of its reboots, needs no consent of its own.
   const own = (plan.consents ?? []).filter((one) => one.need !== 'optional' || tokens.has(consentToken(one)));
   const known = new Set(own.map(consentToken));
   const added = later.filter((one) => isMissing(one) && !known.has(consentToken(one)));
   const first = own.toSorted((one, other) => Number(other.action === 'remove') - Number(one.action === 'remove'));
+
   return { ...plan, consents: [...first, ...added.map((one): Consent => ({ ...one, need: 'optional' }))] };
 }

@@ -18,13 +18,16 @@ export function planHouseMove(draft: Draft): Plan | undefined {
     findings.unshift(...planPreparedNodes(draft));
     return planOf(draft);
   }
+
   const blockers = planOfflineMove(draft);
   findings.unshift(...blockers);
   if (blockers.length > 0 || barred.size > 0) return planOf({ ...draft, steps: [] });
+
   const preparations = steps.map(({ id }) => id);
   const shutdown = planShutdownAll(input, true);
   steps.push(...shutdown.steps.map((step) => ({ ...step, waitsFor: [...preparations, ...step.waitsFor] })));
   findings.push(...shutdown.findings);
+
   return planOf(draft);
 }
 
@@ -50,6 +53,7 @@ export function refusePartialMove(): never {
 export function endBeforeTransport({ input: { cluster }, plan }: Run): Ending {
   const others = cluster.nodes.flatMap(({ name }) => (plan.steps.some(({ node }) => node === name) ? [] : name));
   const unseen = others.length === 0 ? '' : `; ${others.join(', ')} did not answer, and may be off already`;
+
   return {
     exit: 0,
     message: `${cluster.name} is prepared for its new network, and off${unseen}`,

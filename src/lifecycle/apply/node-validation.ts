@@ -21,6 +21,7 @@ export async function validateOnNodes(run: Run): Promise<void> {
   const doubted = [...findings, ...accepted].flatMap(({ rule, node }) =>
     rule === 'newer-than-ichor' ? (node ?? []) : [],
   );
+
   for (const name of new Set(doubted)) {
     const verdict = await verdictOf(run.signal, () => validateOn(name, run));
     if (verdict.kind === 'refused')
@@ -67,8 +68,10 @@ async function validateOn(name: string, run: Run): Promise<boolean> {
     const install = applyConfig.among(steps).find(({ node }) => node === name);
     return install !== undefined && validateInstall(install, parts.tools, signal);
   }
+
   if (seen === undefined || valueOf(seen.facts.talos) !== comparableVersion(specOf(parts.tools, name).talos))
     return false;
+
   const wanted = renderedConfig(parts.tools, name);
   return dryRunOn(seen, run, async (node) =>
     wantedForm(inWantedFormat(wanted, await readRunningConfig(node)), wanted, valueOf(seen.facts.links) ?? []),

@@ -121,6 +121,7 @@ describe('planCluster', () => {
         step.id,
       ).toBe(true);
       expect(step.reason.fact, step.id).not.toBe('');
+
       if (step.node !== undefined) expect(step.reason.spec, step.id).toMatch(/^cluster\.yaml:\d+:\d+$/);
       expect(JSON.parse(JSON.stringify(step))).toEqual(structuredClone(step));
     }
@@ -329,5 +330,6 @@ async function upAndRunning(cluster: Cluster): Promise<Observation> {
   await clock.advance(SMALL_TIMES.etcdStart);
   await observeAll(world, cluster);
   await clock.advance(SMALL_TIMES.join + SMALL_TIMES.promote + SMALL_TIMES.api);
+
   return observeAll(world, cluster);
 }

@@ -205,11 +205,14 @@ function planWith(given: PlanInput, rebooted: readonly string[]): Plan {
     ...bootMediaFindings(cluster, observation, rendered),
     ...emptyEndpointFindings(input),
   );
+
   // With two separate etcd clusters, plan nothing: it is unknown which one a joining or upgraded node should belong to.
   if (separateEtcds(observation).length > 0) return planOf(draft);
+
   for (const name of barredNodes(draft.findings)) draft.barred.add(name);
   const move = planHouseMove(draft);
   if (move !== undefined) return move;
+
   const versions = planVersions(input, draft.barred);
   for (const pass of PASSES) draft.findings.push(...(pass(draft, { ...versions, rebooted }) ?? []));
   const found = rebooted.length === 0 ? rebootedAnyway(draft) : [];
@@ -243,6 +246,7 @@ function planKubernetesStage(draft: Draft, { kubernetes, lastTalos }: PlannedVer
     lastTalos,
   });
   draft.differences.splice(0, Infinity, ...differences);
+
   return findings;
 }
 
@@ -261,6 +265,7 @@ function deferStepsDuringTryMode({ steps, input }: Draft): readonly Step[] {
   const temporary = input.observation.nodes.filter((seen) => triesConfig(seen) || handoverOf(seen) !== undefined);
   const trying = new Set(temporary.map(({ node }) => node));
   if (trying.size === 0) return steps;
+
   return withoutSteps(
     steps,
     ({ kind, node }) =>

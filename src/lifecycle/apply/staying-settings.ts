@@ -20,5 +20,6 @@ export function withStayingSettings({ progress, input }: Run, ending: Ending): E
   const clauses = [...groupBy(byText, ({ until }) => until)].map(
     ([until, all]) => `until ${until}, ${all.map(({ text }) => text).join('; ')}`,
   );
+
   return { ...ending, message: [ending.message, ...clauses].join('; ') };
 }

@@ -84,11 +84,13 @@ test.each(ways)('from Talos %s to %s every pair on the way is one that Talos sup
   for (const [old, next] of changes) {
     const { stages, stuck } = versionPath(versions([start, end], [`v1.${old}.0`, `v1.${next}.0`]));
     let pair = { talos: start, kubernetes: `v1.${old}.0` };
+
     for (const { part, version } of stages) {
       expect(parseVersion(version).minor - parseVersion(pair[part]).minor).toBeLessThanOrEqual(1);
       pair = { ...pair, [part]: version };
       expect(minorsOf(pair.talos)).toContain(parseVersion(pair.kubernetes).minor);
     }
+
     expect({ pair, stuck }).toEqual({ pair: { talos: end, kubernetes: `v1.${next}.0` }, stuck: undefined });
   }
 });

@@ -43,6 +43,7 @@ export interface VersionPath {
 export function versionPath(versions: ClusterVersions): VersionPath {
   const stages: VersionStage[] = [];
   let { talos, kubernetes } = versions;
+
   for (;;) {
     const hop = nextTalos(talos);
     if (hop !== undefined && (kubernetes === undefined || supportsKubernetes(hop.version, kubernetes.runs))) {
@@ -50,6 +51,7 @@ export function versionPath(versions: ClusterVersions): VersionPath {
       talos = talos.map((node) => (hop.nodes.includes(node.node) ? { ...node, runs: hop.version } : node));
       continue;
     }
+
     if (kubernetes === undefined || compareVersions(kubernetes.runs, kubernetes.wants) === 0)
       return hop === undefined || kubernetes === undefined
         ? { stages }
@@ -58,6 +60,7 @@ export function versionPath(versions: ClusterVersions): VersionPath {
             'talos',
             `Talos ${hop.version} does not support Kubernetes ${kubernetes.runs}, which the file still specifies`,
           );
+
     const version = nextKubernetes(kubernetes.runs, kubernetes.wants);
     if (version === undefined)
       return stuckAt(
@@ -65,12 +68,14 @@ export function versionPath(versions: ClusterVersions): VersionPath {
         'kubernetes',
         `Kubernetes cannot be downgraded from ${kubernetes.runs} to ${kubernetes.wants}`,
       );
+
     // Finish a minor that a killed run or closed window left incomplete. Otherwise a node would skip minors or exceed the supported skew.
     const stage =
       kubernetes.isUnfinished === true && minorOf(version) !== minorOf(kubernetes.runs) ? kubernetes.runs : version;
     const unfit = talos.find((node) => !supportsKubernetes(node.runs, lowerVersion(stage, node.kubelet)));
     if (unfit !== undefined)
       return stuckAt(stages, 'kubernetes', `Talos ${unfit.runs} on ${unfit.node} does not support Kubernetes ${stage}`);
+
     stages.push({ part: 'kubernetes', version: stage, nodes: [] });
     kubernetes = { runs: stage, wants: kubernetes.wants };
   }
@@ -92,6 +97,7 @@ function nextTalos(nodes: readonly NodeVersions[]): Pick<VersionStage, 'version'
   });
   const [first] = hops.toSorted((left, right) => compareVersions(left.version, right.version));
   if (first === undefined) return undefined;
+
   return {
     version: first.version,
     nodes: hops.filter(({ version }) => version === first.version).map(({ node }) => node),

@@ -36,14 +36,17 @@ export function planVersions(input: PlanInput, barred: ReadonlySet<string>): Pla
   const path = versionPath(versions);
   const [stage] = path.stages;
   const kubernetes = tagOf(cluster.kubernetes);
+
   // Start no stage if the last one is unreachable, because some stages cannot be undone.
   if (path.stuck?.part === 'kubernetes')
     return {
       images: stage === undefined ? images : imagesAtCurrentVersion(input, images),
       findings: [stuckFinding(path.stuck.why, lowestControlPlane(input))],
     };
+
   // Return the Kubernetes version even if no stage is left, since kubelets may still be older than the control planes.
   if (stage === undefined) return { images, kubernetes, findings: [] };
+
   const several = path.stages.length < 2 ? {} : { path: path.stages.map(({ part, version }) => ({ part, version })) };
   const lastTalos = new Map(path.stages.flatMap(({ nodes, version }) => nodes.map((name) => [name, version] as const)));
   const findings = [
@@ -67,6 +70,7 @@ export function planVersions(input: PlanInput, barred: ReadonlySet<string>): Pla
   };
   if (stage.part === 'kubernetes')
     return { images: imagesAtCurrentVersion(input, images), kubernetes: stage.version, ...rest };
+
   return { images: imagesAt(input, images, stage), ...rest };
 }
 
@@ -81,6 +85,7 @@ function versionsIn(input: PlanInput): ClusterVersions {
   const runs =
     lowestControlPlane({ cluster, observation }) ?? (kubernetes.kind === 'read' ? kubernetes.value.version : undefined);
   if (runs === undefined) return { talos };
+
   const isUnfinished = laggingVersions(input).some((version) => !isAtLeastMinor(version, minorOf(runs)));
   return { talos, kubernetes: { runs, wants: tagOf(cluster.kubernetes), isUnfinished } };
 }
@@ -97,6 +102,7 @@ function laggingVersions({ cluster, observation, rendered }: PlanInput): readonl
   const proxies = ((observation.manifests && valueOf(observation.manifests)) ?? [])
     .filter(({ object, state }) => state === 'behind' && object.endsWith('/kube-proxy'))
     .map(({ image = '', wantedImage: wanted = '' }) => ({ runs: imageVersion(image), wants: imageVersion(wanted) }));
+
   return [...kubelets, ...proxies].flatMap(({ runs, wants }) =>
     runs !== undefined && wants !== undefined && compareVersions(runs, wants) < 0 ? runs : [],
   );

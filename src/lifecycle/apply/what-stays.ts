@@ -32,6 +32,7 @@ export function planWhatStays(draft: Draft): readonly Finding[] {
     return remainders.length === 0 ? step : { ...step, args: { ...step.args, stays: remainders.map(sentenceOf) } };
   });
   draft.steps.splice(0, Infinity, ...steps);
+
   return [...all.values()].map(({ rule, ...texts }) => ({ ...byRule(rule), ...texts }));
 }
 
@@ -56,6 +57,7 @@ function remaindersOf(draft: Draft, step: Step): readonly Remainder[] {
       message: `after the removal of ${name}, ${text}`,
     })),
   );
+
   return [...features, ...objectsLeftBy(step, config)];
 }
 
@@ -65,6 +67,7 @@ function removedFeatures({ input }: Draft, step: Step, config: ConfigObservation
   const leftovers = step.kind === 'match-image' ? [step.args['leftovers']].flat() : [];
   const addon = step.kind === 'remove-addon' ? step.args['addon'] : undefined;
   if (addon === undefined && leftovers.length + manifests.length === 0) return [];
+
   return FEATURES.filter(
     ({ name, serviceConfigs = [] }) =>
       serviceConfigs.some((service) => leftovers.includes(`ExtensionServiceConfig/${service}`)) ||
@@ -84,10 +87,12 @@ function objectsLeftBy(step: Step, config: ConfigObservation | undefined): reado
   const { leftObjects = [], differences = [] } = config ?? {};
   if (leftObjects.length === 0 || !differences.some((one) => isInlineManifestChange(one) && sends(step, one)))
     return [];
+
   const commands = [...groupBy(leftObjects, ({ namespace }) => namespace)].map(([namespace, objects]) => {
     const words = [...(namespace === undefined ? [] : ['-n', namespace]), 'delete', ...objects.map(({ name }) => name)];
     return `\`ichor kubectl -- ${words.map(shellWord).join(' ')}\``;
   });
+
   return [
     {
       rule: 'manifest-stays',

@@ -27,8 +27,10 @@ import { configFor } from './older-install.ts';
 export function planArrival(draft: Draft, node: NodeSpec): void {
   const observed = nodeIn(draft.input.observation, node.name);
   if (observed === undefined || draft.barred.has(node.name)) return;
+
   const isVirtual = node.proxmox !== undefined;
   planMachine(draft, node, observed);
+
   if (observed.reached.kind === 'unreachable') {
     // `binding` would refuse a silent node whose Node is still Ready, and `apply` only waits for that one.
     const vm = draft.inventory.bindings.find(({ spec }) => spec.name === node.name)?.vm;
@@ -52,10 +54,12 @@ export function planArrival(draft: Draft, node: NodeSpec): void {
       estimateMs: isVirtual ? ESTIMATES_MS.reachVirtual : ESTIMATES_MS.reachMetal,
     });
   }
+
   if (observed.reached.kind !== 'secure') {
     planTakeover(draft, node);
     planApply(draft, node, observed);
   }
+
   if (!isConfigured(observed)) {
     waitConfigured.add(draft, {
       node: node.name,
@@ -178,6 +182,7 @@ function configuredArgs(draft: Draft, node: NodeSpec, observed: NodeObservation)
   const chosen = disks === undefined ? undefined : resolveInstallDisk(configOf(draft, node.name), disks);
   const disk = chosen?.kind === 'found' ? chosen.disk : undefined;
   const identity = disk && diskIdentity(disk, disks ?? []);
+
   return {
     installs: installsToDisk(node),
     ...(disk === undefined ? {} : { disk: disk.devPath }),

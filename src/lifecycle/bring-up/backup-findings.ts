@@ -17,16 +17,19 @@ export async function findUnusedBackup(
   observation: Observation,
 ): Promise<readonly Finding[]> {
   if (listBackups === undefined || !plan.steps.some((step) => traitsOf(step).startsEtcd === 'empty')) return [];
+
   const risk = 'Unless a control plane still has etcd data, `ichor apply` creates a new, empty cluster';
   try {
     const backups = await listBackups(signal);
     const newest = goodBackups(backups)[0] ?? backups[0];
     if (newest === undefined) return [];
+
     const message = `${cluster.name} has a backup from ${timeText(newest.takenAt)}. ${risk}`;
     const caveat = newest.isMissingKey
       ? ' That backup holds an outdated bundle, so pull the current bundle first.'
       : '';
     const hint = `If the data is lost, run \`ichor restore ${shellWord(newest.location)}\` instead.${caveat} \`ichor backup list\` shows the backups in the usual places, and with \`--from\` those elsewhere.`;
+
     // Workers that outlived their control planes show that this is no new cluster, so the question before the run names the backup too.
     const hasWorkers = cluster.nodes.some(
       ({ name, role }) => role === 'worker' && nodeIn(observation, name)?.reached.kind === 'secure',

@@ -22,13 +22,16 @@ export function bootMediaFindings(
     const seen = nodeIn(observation, node.name);
     const talos = seen?.reached.kind === 'maintenance' ? valueOf(seen.facts.talos) : undefined;
     if (seen === undefined || talos === undefined) return [];
+
     const wanted = rendered.get(node.name);
     if (valueOf(seen.facts.systemDisk) == null) {
       const arrival = { node, wanted, kubernetes: joiningVersion({ cluster, observation }) };
       const route = routeFrom(talos, arrival);
       if (route.kind === 'none') return [oldMediaFinding(node, talos, route.why, oldestMedium(arrival))];
+
       const disks = route.kind === 'install-first' ? valueOf(seen.facts.disks) : undefined;
       const isUnjudged = disks !== undefined && resolveInstallDisk(wanted?.config ?? '', disks).kind === 'unjudged';
+
       return isUnjudged
         ? [
             oldMediaFinding(
@@ -40,7 +43,9 @@ export function bootMediaFindings(
           ]
         : [];
     }
+
     if (unknownKinds(wanted?.config ?? '', talos).length === 0) return [];
+
     const why = whyNotStartedWith(talos, node, { cluster, observation, wanted });
     return why === undefined ? [] : [oldInstallFinding(node, talos, why)];
   });
@@ -80,6 +85,7 @@ function oldInstallFinding(node: NodeSpec, talos: string, why: string): Finding 
 export function resetMediaFindings(node: NodeSpec, seen: NodeObservation, config: string): readonly Finding[] {
   const talos = valueOf(seen.facts.talos);
   if (talos === undefined || unknownKinds(config, talos).length === 0) return [];
+
   return [
     findingAboutNode(node, {
       severity: 'warning',

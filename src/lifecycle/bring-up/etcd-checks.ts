@@ -28,6 +28,7 @@ function alarmFindings(observation: Observation): readonly Finding[] {
 function memberFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
   const clusters = separateEtcds(observation);
   if (clusters.length > 0) return [separateClustersFinding(cluster, clusters, observation)];
+
   const planes = controlPlanes(cluster).flatMap((node): readonly ObservedControlPlane[] => {
     const seen = nodeIn(observation, node.name);
     return seen === undefined ? [] : [{ node, seen }];
@@ -35,14 +36,17 @@ function memberFindings(cluster: Cluster, observation: Observation): readonly Fi
   const kindsOf = (plane: ObservedControlPlane): string | undefined => valueOf(plane.seen.facts.etcd)?.kind;
   const silent = planes.filter((plane) => kindsOf(plane) === 'silent');
   const empty = planes.filter((plane) => kindsOf(plane) === 'none');
+
   // If any etcd member answers, the other control planes join it.
   if (planes.some((plane) => kindsOf(plane) === 'member'))
     return areAllMembersSeen(planes, silent)
       ? silent.filter(({ seen }) => hasStopped(seen)).map(removedMemberFinding)
       : [];
+
   // No advice is needed if a majority has its data and is still starting.
   if (planes.length - empty.length < majorityOf(planes.length))
     return silent.map((plane) => loneSurvivorFinding(cluster, plane, empty));
+
   const running = silent.filter(({ seen }) => valueOf(seen.facts.etcd)?.service === 'Running');
   const hint = lostQuorumHint(running.length, planes.length);
   return silent.filter(({ seen }) => hasLostLeader(seen)).map((plane) => leaderlessFinding(plane, hint));
@@ -58,6 +62,7 @@ function areAllMembersSeen(planes: readonly ObservedControlPlane[], silent: read
     return etcd?.kind === 'member' ? [etcd] : [];
   });
   if (members.length <= silent.length) return false;
+
   const ids = new Set(members.map(({ self }) => self.id));
   return members.every(({ healthy, members: listed }) => healthy && listed.every(({ id }) => ids.has(id)));
 }
@@ -131,6 +136,7 @@ function separateClustersFinding(file: Cluster, clusters: readonly SeparateEtcd[
     inUse === undefined
       ? `Ichor cannot tell which one is in use: inspect each with \`kubectl --server https://ADDRESS:6443 get nodes,pods -A\`, and reset all but that one. ${others.map((cluster) => `To give up the cluster of ${cluster.nodes.join(', ')}: ${commandsFor(cluster)}`).join('. ')}.`
       : `The cluster of ${inUse.nodes.join(', ')} is the one in use. Reset ${others.flatMap(({ nodes }) => nodes).join(', ')}: ${others.map(commandsFor).join(', ')}. This erases all data written to the other cluster.`;
+
   return {
     ...byRule('separate-etcds'),
     message: `the control planes belong to ${clusters.length} separate etcd clusters: ${clusters.map(describeCluster).join('; ')}`,

@@ -7,8 +7,10 @@ import { wasPlanned, type Draft } from '../core/step/draft.ts';
 export function mayClusterExist(draft: Draft): boolean {
   const { cluster, observation, hasNewSecrets } = draft.input;
   if (hasNewSecrets === true) return false;
+
   const planes = controlPlanes(cluster).flatMap(({ name }) => nodeIn(observation, name) ?? []);
   if (planes.some(({ facts }) => valueOf(facts.etcd)?.kind === 'member')) return true;
+
   return !planes.some(
     ({ node, reached, facts }) =>
       reached.kind === 'maintenance' || valueOf(facts.etcd)?.kind === 'none' || wasPlanned(draft, `create-vm/${node}`),

@@ -38,6 +38,7 @@ export function routeFrom(medium: string, { node, wanted, kubernetes = node.kube
   const kinds = unknownKinds(config, medium);
   const isBehind = installsToDisk(node) && !isAtLeastMinor(medium, minorOf(node.talos));
   if (!isBehind && kinds.length === 0) return { kind: 'direct' };
+
   const more = kinds.length > 3 ? ` and ${kinds.length - 3} more` : '';
   const ignorance = kinds.length === 0 ? undefined : `it does not know ${kinds.slice(0, 3).join(', ')}${more}`;
   if (!installsToDisk(node) || compareVersions(medium, node.talos) >= 0) return { kind: 'none', why: ignorance ?? '' };
@@ -45,12 +46,14 @@ export function routeFrom(medium: string, { node, wanted, kubernetes = node.kube
     const why = whyNotInstalledFirst(medium, node, config);
     return why === undefined ? { kind: 'install-first' } : { kind: 'none', why };
   }
+
   const hasTables = isAtLeastMinor(medium, OLDEST.minor);
   const why = ignorance ?? (hasTables ? unknownSetting(config, medium) : undefined);
   const hasForm = why !== undefined && hasTables && configFor(medium, wanted) !== undefined;
   if (why !== undefined && !hasForm) return { kind: 'none', why };
   if (!supportsKubernetes(medium, kubernetes))
     return { kind: 'none', why: `it does not support Kubernetes ${kubernetes}` };
+
   return { kind: hasForm ? 'old-form' : 'direct' };
 }
 
@@ -66,9 +69,11 @@ export function oldestMedium(arrival: Arrival): string {
 function whyNotInstalledFirst(medium: string, { platform }: NodeSpec, config: string): string | undefined {
   const { active } = installerConfigs(config, medium, '/dev/sda');
   const [error] = validateConfig(active, { talos: medium, mode: validationModeFor(platform) }).errors;
+
   // A later patch release may know what the tables lack, and a dry run asks it before the install.
   const unknown =
     isAtLeastMinor(medium, NEWEST.minor) && isBeyondTables(medium) ? undefined : unknownSetting(active, medium);
+
   return (
     unknown ?? (error && `it refuses a setting that the install needs: ${error.message}`) ?? whyLinksAreLost(config)
   );
@@ -83,9 +88,11 @@ function unknownSetting(config: string, talos: string): string | undefined {
 /** The kinds of the config's documents that this Talos does not know. Each document has `kind:` at the start of a line. */
 export function unknownKinds(config: string, talos: string): readonly string[] {
   if (isNewerThanCatalogue(talos)) return [];
+
   const written = [...config.matchAll(/^kind: (\w+)$/gm)].flatMap(([, kind]) => kind ?? []);
   // For a Talos older than the catalogue, use the oldest table: a kind missing there is missing in older versions too.
   const { kinds } = documentTable((isAtLeastMinor(talos, OLDEST.minor) ? releaseWithTables(talos) : OLDEST).minor);
+
   // A newer Talos patch release may know kinds that the table lacks, but not kinds that a later minor version introduced.
   const mayBeNew = (kind: string): boolean => isBeyondTables(talos) && !documentTable(NEWEST.minor).kinds.has(kind);
   return [...new Set(written)].filter((kind) => !kinds.has(kind) && !mayBeNew(kind));

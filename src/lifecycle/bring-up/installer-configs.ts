@@ -52,6 +52,7 @@ export function installerConfigs(
     wipe: mapAt(named('UnattendedInstallConfig'), 'provisioning')['wipe'],
     image: installerIn(config),
   };
+
   return {
     // Talos refuses an empty config.
     stored: textOf(stored.length > 0 ? stored : [talosDocument('NetworkDefaultActionConfig', { ingress: 'accept' })]),
@@ -71,6 +72,7 @@ function workerWithoutCluster(machine: Fields, install: Fields, disk: string): F
   const { env, registries, time, install: own = install } = machine;
   const { state } = mapAt(machine, 'systemDiskEncryption');
   const { diskSelector: _, ...settings } = fieldsOf(own);
+
   return {
     version: 'v1alpha1',
     machine: {

@@ -33,6 +33,7 @@ export function isKept(draft: Draft, node: NodeSpec, observed: NodeObservation):
 export function newClusterFindings({ steps, input }: Draft): readonly Finding[] {
   const kept = steps.flatMap(({ kind, node }) => (kind === 'reboot' ? (node ?? []) : []));
   if (kept.length === 0 || !steps.some(({ kind }) => kind === 'bootstrap-etcd')) return [];
+
   const away = controlPlanes(input.cluster).flatMap(({ name }) =>
     nodeIn(input.observation, name)?.reached.kind === 'unreachable' ? name : [],
   );
@@ -45,11 +46,13 @@ export function newClusterFindings({ steps, input }: Draft): readonly Finding[] 
       `${away.join(', ')} ${plural(away.length, 'does', 'do')} not answer. ${unless}`,
       'Switch the control planes on: with their data, the cluster comes back by itself. If their data is lost, run `ichor restore FILE` instead.',
     );
+
   if (hiding.length > 0)
     return warning(
       `${hiddenEtcdText(hiding)}. ${unless}`,
       'Ichor does not bootstrap while etcd data exists. If too few members remain for a quorum, `ichor backup` saves what is left, and `ichor restore FILE` starts etcd from it.',
     );
+
   return warning(
     `no control plane has etcd data: ${result}`,
     'To get the old cluster back from a snapshot, run `ichor restore FILE` instead.',
@@ -61,6 +64,7 @@ export function planReboot(draft: Draft, node: NodeSpec): void {
   const { cluster, observation } = draft.input;
   const observed = nodeIn(observation, node.name);
   if (observed === undefined) return;
+
   const planes = cluster.nodes.filter(({ role }) => role === 'controlplane');
   reboot.add(draft, {
     node: node.name,

@@ -89,6 +89,7 @@ export function observationFindings(
 
 function reachFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
   if (observed.reached.kind !== 'unreachable' || isOff(observed)) return [];
+
   const { ports = [], why, hint } = observed.reached;
   const [first] = ports;
   if (node.address.kind === 'dhcp' && first === undefined && node.dnsName === undefined && !hasIdentity(node))
@@ -100,6 +101,7 @@ function reachFindings(node: NodeSpec, observed: NodeObservation): readonly Find
         hint: `Set its \`mac\`, \`uuid\` or \`serial\` (\`ichor discover\` lists the machines); a running node can be reached with \`--at ${node.name}=ADDRESS\`.`,
       }),
     ];
+
   const isSilent = first !== undefined && hint === undefined;
   return [
     findingAboutNode(node, {
@@ -120,6 +122,7 @@ function identityFindings(node: NodeSpec, { reached }: NodeObservation): readonl
 function containerFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
   const runs = valueOf(observed.facts.talos);
   if (!isContainer(node) || runs === undefined || runs === comparableVersion(node.talos)) return [];
+
   return [
     findingAboutNode(node, {
       ...byRule('container-upgrade'),
@@ -158,6 +161,7 @@ export function diskFindings(cluster: Cluster, installing: InstallingNode): read
 
 export function installDiskFindings(cluster: Cluster, { node, observed, config }: InstallingNode): readonly Finding[] {
   if (observed.reached.kind !== 'maintenance' || observed.facts.disks.kind === 'unread' || isContainer(node)) return [];
+
   const chosen = resolveInstallDisk(config, observed.facts.disks.value);
   const patch = patchThatSets(node, configOf(cluster, node), INSTALL_DISK_VALUE);
   const about = (remark: Parameters<typeof findingAboutNode>[1]): Finding => ({
@@ -201,6 +205,7 @@ function absentCardFindings(node: NodeSpec, { reached, facts }: NodeObservation)
   const absent = macs.filter((mac) => !present.includes(mac));
   if (reached.kind !== 'secure' || own === undefined || others.length > 0 || absent.length === 0) return [];
   if (!isSelectedByOwnMac(node)) return [];
+
   const keys = eitherCardKeys(node, [own, ...absent])?.map((line) => `\`${line}\``);
   return [
     findingAboutNode(node, {
@@ -219,14 +224,18 @@ function linkFindings(cluster: Cluster, node: NodeSpec, observed: NodeObservatio
   if (links === undefined) return [];
   if (observed.reached.kind === 'maintenance')
     return checkLinks(cluster, node, links).map((remark) => findingAboutNode(node, remark));
+
   const config = valueOf(observed.facts.config);
   if (config === undefined) return [];
+
   // Talos silently accepts settings for a missing link. A missing MAC is an error only when the network is about to change.
   const isChanging = config.differences.some(
     ({ effect, change }) => effect?.kind === 'network' && change !== 'removed',
   );
+
   // Skip the check if possible, because it renders the node's config again.
   if (!isChanging && node.links.length === 0) return [];
+
   const ofMeta = isChanging ? metaLinkFindings(cluster, node, observed) : [];
   const missing = checkLinks(cluster, node, links)
     .filter(({ rule, severity }) => rule === 'link-missing' && severity === 'error')
@@ -240,12 +249,14 @@ function linkFindings(cluster: Cluster, node: NodeSpec, observed: NodeObservatio
             : 'These settings have no effect. Correct the MAC or the name.',
       }),
     );
+
   return [...missing, ...ofMeta.map((remark) => findingAboutNode(node, remark))];
 }
 
 function configFindings(node: NodeSpec, observed: NodeObservation): readonly Finding[] {
   if (observed.reached.kind !== 'secure') return [];
   if (observed.facts.config.kind === 'read') return rewriteFindings(node, observed.facts.config.value);
+
   return [
     findingAboutNode(node, {
       ...byRule('config-unread'),
@@ -277,6 +288,7 @@ function rewriteFindings(node: NodeSpec, { isRewritten, differences }: ConfigObs
 function proxyFindings({ manifests, areManifestsDue }: Observation): readonly Finding[] {
   const proxy = (manifests && valueOf(manifests))?.find(({ object }) => object === 'DaemonSet kube-system/kube-proxy');
   if (proxy?.state !== 'behind' || proxy.image !== proxy.wantedImage || areManifestsDue === true) return [];
+
   return [
     {
       ...byRule('manifest-behind'),
@@ -289,6 +301,7 @@ function proxyFindings({ manifests, areManifestsDue }: Observation): readonly Fi
 /** Talos announces the VIP without checking that it is free, so requests could reach either of two machines. */
 function vipFindings(cluster: Cluster, { vipTaken }: Observation): readonly Finding[] {
   if (vipTaken === undefined) return [];
+
   const where = cluster.originOf(['network', 'vip'])?.where;
   return [
     {
@@ -303,6 +316,7 @@ function vipFindings(cluster: Cluster, { vipTaken }: Observation): readonly Find
 function balancerFindings(cluster: Cluster, { balancer }: Observation): readonly Finding[] {
   const where = cluster.originOf(['endpoint'])?.where;
   const { host, outside = '' } = cluster.endpoint;
+
   return (balancer === undefined ? [] : balancerProblems(balancer)).map((problem) => ({
     ...byRule('balancer-backends'),
     message: `the load balancer at ${host} (${outside}): ${problem}`,

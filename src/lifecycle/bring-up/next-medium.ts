@@ -78,6 +78,7 @@ export function outdatedMediaFindings(input: PlanInput, lastTalos: ReadonlyMap<s
     const [seen, end] = [nodeIn(input.observation, node.name), lastTalos.get(node.name)];
     const runs = seen && valueOf(seen.facts.talos);
     if (runs === undefined || end === undefined || isAtLeastMinor(runs, minorOf(end))) return [];
+
     const drive = attachedVersion(input, node) ?? node.boot.media?.talos;
     return declaredMedia(node).flatMap((name) => {
       const medium = (name === BOOT_SERVER ? undefined : drive) ?? runs;

@@ -35,8 +35,10 @@ export function noTimeFindings({ input, steps }: Draft, node: NodeSpec): readonl
   const fact = nodeIn(input.observation, node.name)?.facts.missingTime;
   const missing = fact && valueOf(fact);
   if (missing?.isOverdue !== true) return [];
+
   const source = timeSourceOf(node, input.rendered.get(node.name)?.config ?? '', missing);
   if (source === undefined || source.isUntried || source.hasOtherLookup) return [];
+
   const installs = steps.filter((step) => step.node === node.name && traitsOf(step).enrollsMachine === true);
   return [{ ...noTime(node, source), certain: 'always', stops: installs.map(({ id }) => id) }];
 }
@@ -50,10 +52,12 @@ export async function assertTime(context: StepContext, open: OpenNode, config: s
   const missing = isContainer(node) ? undefined : await readMissingTime(open.session, open.options);
   const source = missing && timeSourceOf(node, config, missing);
   if (missing === undefined || source === undefined) return undefined;
+
   const finding = noTime(node, source);
   if (markAccepted(context.cluster, [finding]).some(isAccepted)) return undefined;
   if (await mayAnswer(open, source)) return undefined;
   if (!missing.isOverdue) return `${node.name} to get its time from ${source.servers.join(' or ')}`;
+
   throw new IchorError('refused', finding.message, {
     hint: `Nothing was sent to the machine. ${finding.hint} ${acceptanceHint([finding])}`,
   });
@@ -72,8 +76,10 @@ function timeSourceOf({ talos }: NodeSpec, config: string, missing: MissingTime)
   const effective = effectiveConfig(configValues(config) ?? []);
   const { host, timeservers, nameservers, links } = effective;
   if (!host.asksTimeServers || host.hasTimeSyncTimeout === true || changesNetwork(effective, missing)) return undefined;
+
   // A server that starts with a slash is a PTP device.
   if (timeservers.some((server) => server.startsWith('/'))) return undefined;
+
   const keepsLease = links.length === 0 || links.some(({ dhcp }) => dhcp);
   const inherited = keepsLease ? missing.servers : [DEFAULT_TIME_SERVER];
   const servers = timeservers.length > 0 ? timeservers : inherited;
@@ -81,6 +87,7 @@ function timeSourceOf({ talos }: NodeSpec, config: string, missing: MissingTime)
   const hasOtherResolver =
     nameservers.length === 0 ? !keepsLease : nameservers.some((one) => !missing.nameservers.includes(one));
   const hasHostEntries = /extraHostEntries|StaticHostConfig/.test(config);
+
   return {
     servers,
     usesNts,

@@ -31,12 +31,15 @@ export function whyNotStartedWith(
   if (!supportsKubernetes(installed, node.kubernetes)) return `it cannot run Kubernetes ${node.kubernetes}`;
   if (configFor(installed, wanted) === undefined) return 'the file has settings that this version does not support';
   if (node.role === 'worker') return undefined;
+
   const planes = etcdStarters(cluster, knownIpsIn(observation)).flatMap(({ name }) => nodeIn(observation, name) ?? []);
   const running = planes.filter(({ reached }) => reached.kind === 'secure');
+
   // An etcd cluster runs at the version of its oldest member. A new cluster gets the version of the control plane that starts it.
   const isJoinable = (running.length > 0 ? running : planes.slice(0, 1)).some(
     ({ facts }) =>
       valueOf(facts.systemDisk) != null && isAtLeastMinor(installed, minorOf(valueOf(facts.talos) ?? node.talos)),
   );
+
   return isJoinable ? undefined : 'its etcd may be too old to join the other control planes';
 }

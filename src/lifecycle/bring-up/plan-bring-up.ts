@@ -52,6 +52,7 @@ function planEtcd(draft: Draft): void {
   const planes = controlPlanes(cluster);
   const first = starterOf(draft);
   if (first === undefined) return;
+
   if (draft.inventory.etcd.existenceEvidence === undefined) planBootstrap(draft, first, planes);
   for (const node of planes) {
     const observed = nodeIn(observation, node.name);
@@ -62,6 +63,7 @@ function planEtcd(draft: Draft): void {
       (node === first && wasPlanned(draft, `bootstrap-etcd/${node.name}`))
     )
       continue;
+
     const etcd = valueOf(observed.facts.etcd);
     const isStuckLearner = etcd !== undefined && isAbandonedLearner(etcd, observation.at);
     if (isStuckLearner) planLearnerRemoval(draft, node, observed);
@@ -121,6 +123,7 @@ function planBootstrap(draft: Draft, first: NodeSpec, planes: readonly NodeSpec[
   const { observation } = draft.input;
   const observed = nodeIn(observation, first.name);
   if (observed === undefined || draft.barred.has(first.name)) return;
+
   const names = planes.map((node) => node.name);
   bootstrapEtcd.add(draft, {
     node: first.name,
@@ -149,6 +152,7 @@ function isGoneForGood(draft: Draft, node: string): boolean {
 function planKubernetes(draft: Draft): void {
   const { cluster, observation } = draft.input;
   const first = starterOf(draft);
+
   if (observation.kubernetes.kind === 'unread') {
     kubernetesApi.add(draft, {
       because: observation.kubernetes.why,
@@ -160,6 +164,7 @@ function planKubernetes(draft: Draft): void {
       estimateMs: ESTIMATES_MS.kubernetesApi,
     });
   }
+
   const kept = cluster.nodes.filter((node) => {
     const observed = nodeIn(observation, node.name);
     return observed !== undefined && !draft.barred.has(node.name) && isKept(draft, node, observed);
@@ -172,6 +177,7 @@ function planReady(draft: Draft, node: NodeSpec): void {
   const { cluster, observation } = draft.input;
   const observed = nodeIn(observation, node.name);
   if (observed === undefined || draft.barred.has(node.name)) return;
+
   const step = nodeReady.make(draft, {
     node: node.name,
     args: { cni: cluster.network.cni.kind, role: node.role },
@@ -190,6 +196,7 @@ function planReady(draft: Draft, node: NodeSpec): void {
         : `Node ${node.name} to be Ready`,
     estimateMs: ESTIMATES_MS.nodeReady,
   });
+
   // Omit the step if it is already done. Use the step's own `judge`, so that the planner and the engine never disagree.
   if (step.waitsFor.length > 0 || nodeReady.judge(step, observation).kind !== 'done') draft.steps.push(step);
 }

@@ -51,11 +51,13 @@ function signatureFindings(node: NodeSpec, installer: string | undefined): reado
         hint: "The machine starts again only if its firmware trusts the key of that installer's image.",
       }),
     ];
+
   // The key has no effect on an installer that the file or a patch names.
   const cure =
     node.image.installer === undefined && !node.image.secureboot
       ? `Write \`image: { secureboot: true }\` for ${node.name}; an installer that a patch names must be a signed one too`
       : `Replace ${installer} with a signed installer (\`…-installer-secureboot\`)`;
+
   return [
     findingAboutNode(node, {
       ...byRule('installer-unsigned'),

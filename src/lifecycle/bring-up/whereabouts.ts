@@ -29,6 +29,7 @@ export function pendingReturn(node: string, observed: NodeObservation | undefine
       `${node} to open its API with its config`,
       hint ?? 'A worker opens its Talos API only once a control plane runs.',
     );
+
   switch (place) {
     case 'installing':
       return waitFor(
@@ -81,12 +82,15 @@ export function pendingFirstAnswer(
       ...waitFor(`${node} to answer (${describeBarrier(last.barrier)})`, portHint(last.barrier)),
       patienceMs: SILENCE_MS,
     };
+
   if (hint === undefined && last?.isUp === true)
     return waitFor(
       `${node} to open its API (it is up, and its API is closed: it is starting, is still installing, or has halted)`,
       `Talos 1.12 and earlier does not answer while it installs, which can take 20 minutes. The ISO halts on a machine whose disk has Talos, and the console says so. To keep that Talos, remove the USB drive or ISO and reboot. ${WIPE_OLD_TALOS}`,
     );
+
   if (hint === undefined && inferBootPhase(away, now) === 'rebooting') return pendingReturn(node, observed, now);
+
   return {
     ...waitFor(
       `${node} to answer (${why})`,
@@ -105,10 +109,12 @@ function inferBootPhase(away: readonly AwayPhase[], now: number): InferredBootPh
   if (last === undefined) return 'unknown';
   if (!last.isUp && now - last.since < REBOOT_MS) return 'unknown';
   if (!last.isUp) return away.length === 1 ? 'unseen' : 'rebooting';
+
   const hasRebooted = away.some(
     (phase, index) => index > 0 && !phase.isUp && (away[index + 1]?.since ?? now) - phase.since >= REBOOT_MS,
   );
   if (!hasRebooted) return 'installing';
+
   return now - last.since < START_MS ? 'unknown' : 'halted';
 }
 

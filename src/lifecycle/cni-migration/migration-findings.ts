@@ -9,6 +9,7 @@ import type { Migration } from './migration.ts';
 
 export function migrationFindings({ flannel: { users, hasAgent }, title, reboots }: Migration): readonly Finding[] {
   if (reboots.length === 0) return [];
+
   const { policies = [], stateful = [], webhooks = [] } = users ?? {};
   const findings: Finding[] = [
     {
@@ -17,24 +18,28 @@ export function migrationFindings({ flannel: { users, hasAgent }, title, reboots
       hint: `The nodes reboot without a drain. Budgets and the gates' commands do not apply, and gates are checked only before the outage.${users === undefined ? ' A plan against the cluster lists the affected workloads and NetworkPolicies.' : ''}`,
     },
   ];
+
   if (policies.length > 0)
     findings.push({
       ...byRule('cni-enforces-policies'),
       message: `${title} will enforce these NetworkPolicies, which flannel ignores by default: ${policies.join(', ')}`,
       hint: 'Check that they allow the traffic that your applications need, including DNS.',
     });
+
   if (stateful.length > 0)
     findings.push({
       ...byRule('cni-interrupts-stateful'),
       message: `these stateful workloads lose their peers and network volumes while they run: ${stateful.join(', ')}`,
       hint: `Stop them ${hasAgent ? 'first' : 'now'}, and start them again after the run. Suspend GitOps, or it starts them again. The etcd backup does not hold their data.`,
     });
+
   if (webhooks.length > 0)
     findings.push({
       ...byRule('cni-blocked-by-webhooks'),
       message: `these admission webhooks cannot answer during the outage, and may block the pods of ${title}: ${webhooks.join(', ')}`,
       hint: 'Check that they leave out kube-system, or set `failurePolicy: Ignore` until the run has ended.',
     });
+
   return findings;
 }
 
@@ -43,12 +48,15 @@ export function whyMigrationWaits(draft: Draft, { flannel, installer, agent }: M
   const { cluster, observation } = draft.input;
   const absent = observation.nodes.find(({ node, reached }) => reached.kind !== 'secure' || draft.barred.has(node));
   if (absent !== undefined) return `it needs every node, and ${absent.node} cannot be changed now`;
+
   const unready = whyClusterNotReady(cluster, observation);
   if (unready !== undefined) return unready;
   if (installer === 'user' && flannel.hasAgent && agent?.isReady === false) return `${agent.object} is not ready`;
   if (!flannel.hasAgent) return undefined;
+
   const error = draft.findings.find(({ severity }) => severity === 'error');
   if (error !== undefined) return `the plan reports an error (${error.rule})`;
+
   // The change may be the firewall rule for the new CNI.
   const unsent = observation.nodes.find((seen) =>
     networkChanges(seen).some((one) => !isPlannedChange(draft, seen.node, one)),

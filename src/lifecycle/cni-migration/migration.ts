@@ -37,17 +37,21 @@ export function cniChangeOf(draft: Draft): CniChange | undefined {
   const agents = (observation.platform && valueOf(observation.platform))?.networkAgents;
   if (flannel?.begun === undefined && isFlannelFirstCni(draft.input)) return { kind: 'settings' };
   if (flannel === undefined || agents === undefined || cluster.network.cni.kind === 'custom') return undefined;
+
   const others = agents.filter(({ object }) => object !== FLANNEL_AGENT || !flannel.hasAgent);
   const wanted = effectiveConfig(configValues(configOf(draft, controlPlanes(cluster)[0]?.name ?? '')) ?? []).kubernetes;
   if (wanted.cni.kind === 'flannel') return flannel.begun && others.length === 0 ? { kind: 'cancellation' } : undefined;
+
   const agent = successorAmong(others, flannel, draft.input);
   // The user's own flannel has the same roles, files and links as Talos'.
   const hasOwnFlannel = others.some(({ product }) => product === 'flannel' || product === 'canal');
   if (hasOwnFlannel || (agent === undefined && !wantsCilium(cluster)))
     return flannel.hasAgent ? undefined : { kind: 'settings' };
+
   const installer = agent === undefined ? 'ichor' : (flannel.begun ?? 'user');
   const reboots = cluster.nodes.map(({ name }) => name).filter((name) => needsReboot(flannel.nodes[name], installer));
   if (flannel.begun === undefined && !flannel.hasAgent && reboots.length === 0) return { kind: 'settings' };
+
   const title = agent === undefined || agent.product === 'cilium' ? 'Cilium' : agent.product;
   const removesProxy = installer === 'ichor' && !wanted.kubeProxy;
   return { kind: 'migration', flannel, installer, title, agent, removesProxy, reboots };

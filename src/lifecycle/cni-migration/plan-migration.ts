@@ -31,6 +31,7 @@ export function planCniSettings(draft: Draft): void {
   const { cluster, observation } = draft.input;
   const kind = cniChangeOf(draft)?.kind;
   if (kind === undefined || kind === 'migration' || whyClusterNotReady(cluster, observation) !== undefined) return;
+
   const isCancelled = kind === 'cancellation';
   const steps = settingSketches(draft, isCancelled).map((sketch) =>
     changeConfig.make(draft, { ...sketch, item: 'cni' }),
@@ -42,6 +43,7 @@ export function planCniSettings(draft: Draft): void {
 export function planCniMigration(draft: Draft): readonly Finding[] {
   const migration = cniChangeOf(draft);
   if (migration?.kind !== 'migration') return [];
+
   const later = stepsAfter(draft, migration);
   const earlier = draft.steps.filter((step) => !later.includes(step));
   const installs = later.filter(({ id }) => id === 'install-addon/cni' || id === 'restart-addon/cni');
@@ -51,6 +53,7 @@ export function planCniMigration(draft: Draft): readonly Finding[] {
     draft.steps.splice(0, Infinity, ...earlier);
     return [waitFinding(migration, why, earlier.length > 0)];
   }
+
   const tests = later.filter((step) => traitsOf(step).cni === 'test');
   const own = inSequence([
     ...removalSteps(draft, migration).map((step) => [step]),
@@ -63,6 +66,7 @@ export function planCniMigration(draft: Draft): readonly Finding[] {
   const rest = later.filter((step) => !installs.includes(step) && !tests.includes(step));
   draft.steps.splice(0, Infinity, ...inSequence([earlier, beginSteps(draft, migration, own), own, rest]));
   requestOutageConsent(draft, migration);
+
   return migrationFindings(migration);
 }
 
@@ -75,6 +79,7 @@ function stepsAfter({ steps, input }: Draft, { flannel }: Migration): readonly S
     const isDrain = drains === true && repairs !== true && isDisruption(step, input.observation);
     if (isAddon || (isDrain && !flannel.hasAgent) || step.waitsFor.some((id) => ids.has(id))) ids.add(step.id);
   }
+
   return steps.filter(({ id }) => ids.has(id));
 }
 
@@ -94,6 +99,7 @@ function isResumed({ flannel }: Migration): boolean {
 
 function beginSteps(draft: Draft, migration: Migration, own: readonly Step[]): readonly Step[] {
   if (isResumed(migration)) return [];
+
   const { installer, title, reboots } = migration;
   const step = beginMigration.make(draft, {
     args: { title, installer, outageMs: criticalPathMs(own), reboots },
@@ -103,12 +109,14 @@ function beginSteps(draft: Draft, migration: Migration, own: readonly Step[]): r
     waitingFor: `the move to ${title} to be prepared`,
     estimateMs: installer === 'ichor' ? ESTIMATES_MS.pullKubernetes : ESTIMATES_MS.apply,
   });
+
   return [step];
 }
 
 function removalSteps(draft: Draft, { flannel, removesProxy }: Migration): readonly Step[] {
   const settings = settingSketches(draft, removesProxy).map((sketch) => disableFlannel.make(draft, sketch));
   if (settings.length === 0 && !flannel.hasObjects && !(removesProxy && flannel.hasProxy)) return [];
+
   const removal = removeFlannel.make(draft, {
     args: { removesProxy },
     because: 'Talos deletes nothing that leaves its config',
@@ -117,6 +125,7 @@ function removalSteps(draft: Draft, { flannel, removesProxy }: Migration): reado
     waitingFor: "flannel's pods to end",
     estimateMs: ESTIMATES_MS.removeAddon,
   });
+
   return [...settings, removal];
 }
 
@@ -128,6 +137,7 @@ function settingSketches(draft: Draft, withProxy: boolean): readonly ReturnType<
       (one) => isCniSetting(one) || (withProxy && isProxySwitch(one)),
     );
     if (node === undefined || differences.length === 0 || draft.barred.has(node.name)) return [];
+
     const sketch = configChangeSketch(draft, { node, observed, differences, after: [] });
     // The user has not consented to a sync of Talos' other manifests.
     return [{ ...sketch, args: { ...sketch.args, changesManifests: undefined } }];
@@ -153,6 +163,7 @@ function rebootSteps(draft: Draft, { flannel, installer, title, reboots }: Migra
     // Flannel may still start on a node until its DaemonSet is deleted.
     const mayNeedIt = reboots.includes(node.name) || (flannel.hasAgent && installer === 'ichor');
     if (observed === undefined || !mayNeedIt) return [];
+
     return rebootForCni.make(draft, {
       node: node.name,
       args: { ...recoveryArguments(cluster, node, observed), cni: 'runs', installer, title },
@@ -163,6 +174,7 @@ function rebootSteps(draft: Draft, { flannel, installer, title, reboots }: Migra
       estimateMs: rebootMs(node),
     });
   });
+
   return orderDisruptions(steps, cluster, {
     isDisruptive: () => true,
     nodes,

@@ -27,9 +27,11 @@ export async function recordAftereffects(step: Step, context: StepContext): Prom
   const seen = nodeIn(context.observation, step.node ?? '');
   const sent = seen === undefined ? [] : transitionsAt(seen, traitsOf(step).sends ?? []);
   if (seen === undefined || sent.length === 0) return;
+
   const added = aftereffectsAt(seen, traitsOf(step).sends ?? []).filter(({ kind }) => kind !== 'needs-registration');
   const isReplaced = (entry: Aftereffect): boolean => sent.some((one) => isSameSubject(one, entry));
   if (added.length === 0 && !aftereffectsOn(seen).some(isReplaced)) return;
+
   const why = await changeRecord(context, seen, (all) => [...all.filter((one) => !isReplaced(one)), ...added]);
   if (why !== undefined && added.length > 0)
     context.report(`what this edit leaves on ${seen.node} is not recorded, so only this run knows it: ${why}`);
@@ -55,6 +57,7 @@ async function changeRecord(
 ): Promise<string | undefined> {
   const [objects, name, bootId] = [kubernetes?.()?.objects, valueOf(facts.kubernetesNode)?.name, valueOf(facts.bootId)];
   if (objects === undefined || name === undefined || bootId === undefined) return 'its Node could not be read';
+
   try {
     await updateAftereffects({ objects, name, bootId, digest, redact: redactRecord }, change, {});
     expireNodes?.();

@@ -35,6 +35,7 @@ export function withClusterDefaults(observation: Observation): Observation {
     if (differences.length === config.value.differences.length) return seen;
     return { ...seen, facts: { ...seen.facts, config: read({ ...config.value, differences }, config.source) } };
   });
+
   return nodes.every((seen, index) => seen === observation.nodes[index]) ? observation : { ...observation, nodes };
 }
 
@@ -49,6 +50,7 @@ export function inconsistentDefaultsFindings({ input }: Draft): readonly Finding
     return names.length === 0 ? [] : { node: seen.node, names };
   });
   if (unlike.length === 0) return [];
+
   const names = [...new Set(unlike.flatMap((one) => one.names))];
   return [
     {
@@ -68,6 +70,7 @@ function defaultsMissingOnPeers({ nodes }: Observation): (node: string) => reado
   );
   const counts = new Map<string, number>();
   for (const name of [...lacks.values()].flat()) counts.set(name, (counts.get(name) ?? 0) + 1);
+
   return (node) => {
     const own = lacks.get(node);
     const others = lacks.size - Number(own !== undefined);

@@ -31,13 +31,16 @@ export function upgradeAwaitedBy(
 ): ImageComponent | undefined {
   const config = valueOf(observed.facts.config);
   if (config === undefined || !isSendable(difference, config)) return undefined;
+
   const component =
     componentConfiguredBy(difference, config.differences) ?? readerOfFile(difference, config.differences);
   if (component === undefined || !changesVersion(draft, observed, component) || isDown(observed, component))
     return undefined;
   if (component === 'kube-proxy' && draft.input.confirmed?.has(SYNC_MANIFESTS) !== true) return undefined;
+
   // These changes have an order of their own, and every version accepts them.
   if (isIssuerChange(difference) || isRegistrationOnlyTaint('controlplane', difference)) return undefined;
+
   return isReviewedEarlier(draft, observed.node, difference) ? undefined : component;
 }
 
@@ -56,6 +59,7 @@ function changesVersion(draft: Draft, observed: NodeObservation, component: Imag
   const differences = valueOf(config)?.differences ?? [];
   if (!differences.some((one) => isImageOf(component, one)) && !changesForm(component, differences)) return false;
   if (kubernetesParts.kind === 'unread') return true;
+
   // A worker's config may have the settings of components that it does not run.
   const runs = versionOf(observed, component);
   const wants = imageVersion(kubernetesImages(configOf(draft, observed.node)).get(component) ?? '');
@@ -79,6 +83,7 @@ function isDown(observed: NodeObservation, component: ImageComponent): boolean {
       !failing.includes('kube-apiserver') &&
       versionOf(observed, component) === versionOf(observed, 'kube-apiserver')
     );
+
   const service = valueOf(observed.facts.services)?.find(({ id }) => id === 'kubelet');
   const isBooting = valueOf(observed.facts.stage)?.stage === 'booting' && !isBootStuck(observed);
   return failing.includes(component) || (service !== undefined && service.health !== 'healthy' && !isBooting);
@@ -106,8 +111,10 @@ export function missingFiles(draft: Draft, observed: NodeObservation): readonly 
     (difference) => difference.change !== 'removed' && MACHINE_FILES.has(difference),
   );
   if (config === undefined || changes.length === 0) return [];
+
   const components = new Set(config.differences.flatMap((one) => upgradeAwaitedBy(draft, observed, one) ?? []));
   const read = [...components].flatMap((component) => filesReadBy(configOf(draft, observed.node), component));
+
   return changes.filter((difference) => {
     const index = entryIndex(difference);
     return index === undefined ? read.length > 0 : read.includes(index);

@@ -11,9 +11,11 @@ import { NODE_TAINTS, REGISTRATION_TAINTS } from '../../talos/settings/rows/kube
 export function changeText(difference: ConfigDifference): string {
   const { change, from, to } = withContentShown(difference);
   const name = shownName(difference);
+
   // Show the value of a removed list entry, since its index alone is meaningless.
   if (change === 'removed')
     return name.endsWith(']') && from !== undefined ? `without ${name} (${from})` : `without ${name}`;
+
   // Add "new", or the document's name would seem to continue a preceding "without".
   return `${isWholeDocument(difference) ? 'new ' : ''}${name}${to === undefined ? '' : ` = ${to}`}`;
 }
@@ -27,6 +29,7 @@ export function isSendable(difference: ConfigDifference, config: ConfigObservati
     isImageRelated(config, difference)
   )
     return false;
+
   // Keep settings that were made directly on the node or that predate the cluster file.
   return difference.change !== 'removed' || difference.mayGo === true;
 }

@@ -32,17 +32,20 @@ export function isSafeBesideDeadNode({ facts }: NodeObservation, difference: Con
 export function deadNodeFindings({ input, steps, barred }: Draft): readonly Finding[] {
   const { cluster, observation } = input;
   const dead = deadNodes(observation);
+
   // A wait that follows another step is for a machine that this plan starts.
   const awaited = dead.find((name) =>
     steps.some((step) => step.node === name && traitsOf(step).milestone === 'answers' && step.waitsFor.length === 0),
   );
   if (awaited === undefined || deadNodesLeftOut(input).length > 0) return [];
   if (whyClusterNotReady(cluster, observation, dead) !== undefined) return [];
+
   const living = observation.nodes
     .filter(hasSafeChange)
     .map(({ node }) => node)
     .filter((node) => !barred.has(node) && whyChangeMustWait(cluster, observation, node) === undefined);
   if (living.length === 0) return [];
+
   return [
     {
       ...byRule('waits-for-dead-node'),

@@ -12,6 +12,7 @@ export async function deleteKubeVipPod({ objects: server }: KubernetesSession, n
     throw new IchorError('refused', `${node} has the VIP, and no pod of kube-vip runs there`, {
       hint: `\`kubectl get pods -n kube-system -o wide\` shows where kube-vip runs. ${NOTHING_CHANGED}`,
     });
+
   await server.remove({ ...place, name: pod.metadata.name }, pod.metadata.uid, { signal });
 }
 

@@ -23,9 +23,11 @@ export function kubeVipDelayFinding(draft: Draft): Finding | undefined {
         VIP_SETTINGS.test(`${difference.document} ${difference.path}`) &&
         !isPlannedChange(draft, name, difference),
     );
+
     return isHeld ? [name] : [];
   });
   if (names.length === 0) return undefined;
+
   const where = cluster.originOf(['features', 'kube-vip'])?.where;
   return {
     ...byRule('vip-held'),

@@ -18,12 +18,15 @@ const RESERVATIONS = [
 export async function reservationObstacles(step: Step, context: ObstacleContext): Promise<readonly Obstacle[]> {
   const spec = context.cluster.nodes.find(({ name }) => name === step.node);
   if (spec === undefined || !configuresKubelet(step, context)) return [];
+
   const kubelet = configOf(context.cluster, spec)?.kubernetes.parts.kubelet;
   const reserved = kubelet === undefined ? [] : reservationsOf(kubelet);
   if (reserved.length === 0) return [];
+
   // The same run may give a VM more memory.
   const totalBytes = Math.max(Number(spec.proxmox?.memoryBytes ?? 0), await readMemory(spec.name, context));
   if (totalBytes === 0 || reserved.reduce((sum, { value }) => sum + quantity(value), 0) <= totalBytes) return [];
+
   const settings = reserved.map(({ name, value }) => `${value} in \`${name}\``).join(' and ');
   return [
     {

@@ -37,6 +37,7 @@ export function repairsApart(
   const absent = [absentControlPlanes, absentWorkers].flatMap<unknown>((find) =>
     find(fleet, input.observation, observed.node),
   );
+
   return absent.length > 0 && others.some(({ effect }) => effect?.kind === 'restart') ? [] : repairs;
 }
 

@@ -30,6 +30,7 @@ export async function moveVipAway(node: OpenNode, context: StepContext): Promise
   const { vip } = cluster.network;
   const others = controlPlanes(cluster).filter(({ name }) => name !== node.name && hasReadyServer(context, name));
   if (vip === undefined || others.length === 0 || !(await hasAddress(node, vip))) return;
+
   const isReleaseRequested = await releaseVip(node, context, vip);
   for (
     const until = monotonic(clock) + MOVE_MS;
@@ -40,6 +41,7 @@ export async function moveVipAway(node: OpenNode, context: StepContext): Promise
       const other = await openNode(name, context);
       if (other !== undefined && (await hasAddress(other, vip))) return report(`the VIP ${vip} has moved to ${name}`);
     }
+
   report(
     `the VIP ${vip} did not move: it stays on ${node.name}, and is unreachable while the API server there restarts`,
   );
@@ -62,6 +64,7 @@ async function releaseVip(node: OpenNode, context: StepContext, vip: string): Pr
       )
     );
   }
+
   const released = withReleasedVip(await readRunningConfig(node), vip);
   if (released !== undefined) await tryConfig(node, released, RELEASE_MS);
   return released !== undefined;

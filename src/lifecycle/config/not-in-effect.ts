@@ -23,6 +23,7 @@ export function planReadBacks({ input, steps, differences }: Draft): readonly Fi
   return input.cluster.nodes.flatMap((node) => {
     const seen = nodeIn(input.observation, node.name);
     if (seen === undefined || changing.has(node.name) || valueOf(seen.facts.stage)?.stage !== 'running') return [];
+
     differences.push(...notInEffectOn(seen));
     return [
       ...unreadFindings(node, seen),
@@ -53,6 +54,7 @@ export function firecrackerFindings({
           message: `${node.name}: kata-fc is not in effect, because ${config.heldBackBy}`,
         });
       }
+
       return findingAboutNode(node, {
         ...byRule('not-in-effect'),
         message: `${node.name}: kata-fc is not in effect until the node's installer includes Firecracker, and no official extension provides it`,
@@ -127,6 +129,7 @@ function vmFindings(node: NodeSpec, { facts }: NodeObservation): readonly Findin
               `the ${to} of \`proxmox.${key}\` are not in effect until the VM is created again: the disk has ${from}, and Proxmox VE cannot shrink it`,
           ),
         ];
+
   return texts.map((text) => findingAboutNode(node, { ...byRule('not-in-effect'), message: `${node.name}: ${text}` }));
 }
 
@@ -135,9 +138,11 @@ function reservationFindings(node: NodeSpec, seen: NodeObservation): readonly Fi
   const { address } = node;
   const assignedAddresses = addressesOf(seen);
   if (address.kind !== 'reserved' || assignedAddresses === undefined) return [];
+
   // Behind NAT a node answers at an address that it does not have.
   if (assignedAddresses.includes(address.ip) || (seen.reached.kind === 'secure' && seen.reached.address === address.ip))
     return [];
+
   const addressSource = node.hasUnmanagedLinks === true ? 'its platform or a patch' : 'the DHCP server';
   const message = `${node.name}: the address ${address.ip} is not in effect until ${addressSource} assigns it: the node has ${assignedAddresses.join(', ')}`;
   return [findingAboutNode(node, { ...byRule('not-in-effect'), message })];
@@ -147,9 +152,11 @@ function reservationFindings(node: NodeSpec, seen: NodeObservation): readonly Fi
 function bootMediumFindings(node: NodeSpec, { facts }: NodeObservation): readonly Finding[] {
   const medium = valueOf(facts.bootMedium);
   if (medium === undefined || isContainer(node)) return [];
+
   const missing = (node.meta ?? []).filter(
     (entry) => entry.key !== NETWORK_KEY && !medium.meta.includes(metaHash(entry)),
   );
+
   return [
     ...(medium.arch === node.image.arch
       ? []

@@ -17,6 +17,7 @@ export function oneConfigAtATime(given: Draft): readonly Step[] {
   const draft = { ...given, steps: [...given.steps] };
   for (const [first] of sendersByNode(draft.steps).values()) if (first !== undefined) planUnstagingBefore(draft, first);
   const senders = sendersByNode(draft.steps);
+
   return draft.steps.map((step) => {
     const own = senders.get(step.node) ?? [];
     // Volume steps are already ordered relative to each other.
@@ -30,6 +31,7 @@ export function oneConfigAtATime(given: Draft): readonly Step[] {
             .slice(0, Math.max(0, own.indexOf(step)))
             .filter((other) => sendPhaseOf(step) === 'other' || sendPhaseOf(other) !== 'volumes');
     const waitsFor = [...new Set([...step.waitsFor, ...before.map(({ id }) => id)])];
+
     return before.length === 0 ? step : { ...step, waitsFor };
   });
 }

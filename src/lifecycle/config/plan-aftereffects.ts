@@ -25,14 +25,17 @@ export function planAftereffects(draft: Draft): readonly Finding[] {
     const seen = nodeIn(observation, node.name);
     if (seen === undefined || draft.barred.has(node.name)) return [];
     if (whyChangeMustWait(cluster, observation, node.name) !== undefined) return [];
+
     const edits = draft.steps
       .filter((step) => step.node === node.name && !rebootsNode(step))
       .map((step) => ({ step, effects: aftereffectsAt(seen, traitsOf(step).sends ?? []) }));
     const isRebooted = draft.steps.some((step) => step.node === node.name && rebootsNode(step));
+
     // A reboot ends only what the edits before it have left.
     const effects = edits.flatMap((edit) =>
       edit.effects.filter(({ kind }) => kind !== 'stays' || !isRebooted || followsReboot(edit.step, draft.steps)),
     );
+
     return [
       ...(['restart-dns', 'restart-kubelet'] as const).flatMap((kind) =>
         planRestart(draft, kind, { node, seen, edits }),
@@ -53,8 +56,10 @@ function planRestart(draft: Draft, kind: Restart, { node, seen, edits }: NodeEdi
   const causing = edits.filter(({ effects }) => effects.some((one) => one.kind === kind));
   const all = [...aftereffectsOn(seen), ...causing.flatMap(({ effects }) => effects)];
   const settings = [...new Set(all.flatMap((one) => (one.kind === kind ? one.text : [])))];
+
   // A node without a Node has started no pod yet.
   if (settings.length === 0 || valueOf(seen.facts.kubernetesNode) === null) return [];
+
   const sketch = {
     node: node.name,
     args: { settings },
@@ -68,8 +73,10 @@ function planRestart(draft: Draft, kind: Restart, { node, seen, edits }: NodeEdi
       : restartService.make(draft, { ...sketch, item: 'kubelet', impact: 'restart', waitingFor: 'the new kubelet' });
   const isPossible =
     clusterAcceptsWrites(observation) && (kind === 'restart-dns' || !whyClusterNotReady(cluster, observation));
+
   // A plan that an earlier release has saved lacks the step. The record keeps it for the next run.
   if (!isPossible || reviewedSteps?.has(step.id) === false) return [postponedFinding(node, kind, settings)];
+
   draft.steps.splice(0, Infinity, ...withStepAfter(draft.steps, step, causing.at(-1)?.step));
   return [];
 }
@@ -99,6 +106,7 @@ function postponedFinding(node: NodeSpec, kind: Restart, settings: readonly stri
 function noticesOf(node: NodeSpec, effects: readonly Aftereffect[]): readonly Finding[] {
   return [...groupBy(effects, ({ text }) => text).values()].flatMap(([effect]) => {
     if (effect?.kind !== 'stays' && effect?.kind !== 'needs-registration') return [];
+
     const end = effect.kind === 'stays' ? ' until a reboot' : '';
     return findingAboutNode(node, {
       ...byRule('setting-stays'),

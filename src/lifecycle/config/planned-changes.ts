@@ -43,6 +43,7 @@ export async function sendPlannedChanges(
   const links = await readLinks(node.session, node.options);
   const config = edit(withPlannedChanges(running, step, { wanted, talos, digest: context.digest, links }), talos);
   if (config === running) return;
+
   await refuseSilentTimeServers(node, running, timeServersIn(config));
   await sendConfig(node, config, 'no-reboot', async () => {
     await recordAftereffects(step, context);
@@ -67,10 +68,12 @@ export function withPlannedChanges(
 ): string {
   const places = new Set(traitsOf(step).sends);
   if (places.size === 0) return config;
+
   const running = inWantedFormat(wanted, config);
   const whole = fullVariant(wanted);
   const named = (form: WantedConfig): number =>
     settingDifferences(running, form.config, form.ephemeral).filter(({ place }) => places.has(digest(place))).length;
+
   // Use the complete config if it has more of the step's settings, since `wanted` omits those that a feature holds back.
   const form = whole !== undefined && named(whole) > named(wanted) ? whole : wanted;
   const target = wantedForm(running, form, links);
@@ -79,5 +82,6 @@ export function withPlannedChanges(
     ephemeral: wanted.ephemeral ?? [],
     takes: ({ place }) => places.has(digest(place)),
   });
+
   return withRoutesWithdrawn(withKubeletMoved(changed, { running, wanted: target, talos }), running, talos);
 }

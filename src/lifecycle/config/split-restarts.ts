@@ -22,8 +22,10 @@ export function splitRestarts(differences: readonly ConfigDifference[], observed
   const isRewritten = valueOf(observed.facts.config)?.isRewritten === true;
   const restartsKubelet = others.some(({ effect }) => isRewritten || effect?.services?.includes('kubelet'));
   if (ofRuntime.length === 0 || !restartsKubelet) return { early: [], item: 'cri', late: differences };
+
   const repairs = (some: readonly ConfigDifference[]): boolean => some.some((one) => mayRepair(observed, one));
   const isKubeletFirst = repairs(others) === repairs(ofRuntime) ? isRewritten : repairs(others);
+
   return isKubeletFirst
     ? { early: others, item: 'kubelet', late: ofRuntime }
     : { early: ofRuntime, item: 'cri', late: others };

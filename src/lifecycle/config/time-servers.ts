@@ -20,8 +20,10 @@ export async function refuseSilentTimeServers(
 ): Promise<void> {
   if (servers.length === 0 || servers.join() === timeServersIn(running).join()) return;
   if ((await readOne(node.session, timeStatusKind, undefined, node.options))?.isOff !== false) return;
+
   const why = await whyNoTimeServer(node, servers);
   if (why === undefined) return;
+
   throw new IchorError('failed', `${node.name} cannot reach any of its new time servers (${why})`, {
     hint: `${NOTHING_CHANGED} Correct the time servers in the file, and run this again.`,
   });

@@ -22,6 +22,7 @@ export function consentedUnknownChanges(
 ): readonly ConfigDifference[] {
   const config = valueOf(observed.facts.config);
   if (config === undefined || !acceptsConfigChanges(observed)) return [];
+
   return config.differences.filter(({ awaitsUpgrade, ...difference }) => {
     if (difference.effect?.kind !== 'unknown' || !isSendable(difference, config)) return false;
     const isAllowed = requestConsent(draft, unknownChangeConsent(difference));

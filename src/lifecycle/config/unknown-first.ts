@@ -17,6 +17,7 @@ export function unknownOnOneNodeFirst({ steps, input }: Draft): readonly Step[] 
         firstSenders.set(place, first);
         return first.node === step.node ? [] : [first.id, ...volumeChecksAfter(first, steps)];
       });
+
     return firsts.length === 0 ? step : { ...step, waitsFor: [...new Set([...step.waitsFor, ...firsts])] };
   });
 }

@@ -27,15 +27,18 @@ export async function watchDrill(deps: NodeDrillDeps, node: string, signal: Abor
     pendingPods(deps, combinedSignal),
   ]);
   let begunAt: number | undefined;
+
   /** Each probe has its own loop, so that an unresponsive server does not delay the other probes. */
   const follow = async (spans: Spans, poll: () => Promise<readonly string[] | undefined>): Promise<void> => {
     while (!combinedSignal.aborted) {
       const at = monotonic(clock);
       const found = await poll();
+
       if (begunAt !== undefined && !combinedSignal.aborted) {
         if (found !== undefined) spans.note(found, Math.max(at, begunAt));
         if (spans === unready) unwatched.note(found === undefined ? ['api'] : [], Math.max(at, begunAt));
       }
+
       await sleep(clock, PAUSE_MS, combinedSignal).catch(() => undefined);
     }
   };
@@ -44,6 +47,7 @@ export async function watchDrill(deps: NodeDrillDeps, node: string, signal: Abor
     follow(unready, () => unreadyNode(deps, node, combinedSignal)),
     follow(pending, async () => (await pendingPods(deps, combinedSignal))?.filter((pod) => !wasPending?.includes(pod))),
   ]);
+
   return {
     begin: () => void (begunAt ??= monotonic(clock)),
     async end() {
@@ -51,6 +55,7 @@ export async function watchDrill(deps: NodeDrillDeps, node: string, signal: Abor
       stop.abort();
       await loops;
       const [longest, gap] = [pending.longest(now), unwatched.longest(now)];
+
       return {
         ...(!wasSilent && { endpointSilentMs: silence.longest(now)?.ms ?? 0 }),
         notReadyMs: unready.longest(now)?.ms ?? 0,

@@ -32,6 +32,7 @@ async function watchReboot({ parts, input, steps, signal }: Run, node: string): 
   const name = registeredNode(node, input.observation)?.name ?? node;
   const watch = await watchDrill(parts.tools, name, signal);
   const [boot] = restartNode.among(steps);
+
   return {
     onCalled: (step) => step === boot && watch.begin(),
     async end(outcomes) {
@@ -59,17 +60,20 @@ export function drillVip(): Operation<VipHolder> {
         waitingFor: `another control plane to take over ${address}`,
         estimateMs: 10_000,
       });
+
       return planOf(draft);
     },
     note: (_, { address, owner, others }) =>
       `${owner} has the VIP ${address}; ${others.join(' and ')} can take it over. Connections through it break; no API server is stopped.`,
     end({ progress: { vipDrill } }) {
       if (vipDrill === undefined) throw new IchorError('internal', 'the drill has ended without a result');
+
       const { address, from, to, silentMs } = vipDrill;
       const silence =
         silentMs === 0
           ? 'no connection to port 6443 has failed'
           : `port 6443 did not answer for ${(silentMs / 1_000).toFixed(1)} s`;
+
       return { exit: 0, message: `${address} went from ${from} to ${to}; ${silence}` };
     },
   };

@@ -27,12 +27,14 @@ export function clearAlarms(): Operation<readonly MemberReport[]> {
       const draft = draftOf(input);
       if (members.length === 0)
         throw new IchorError('unreachable', 'no member of etcd answers', { hint: '`ichor status` shows the members.' });
+
       const alarms = [
         ...etcdAlarms(input.observation),
         ...members.flatMap((one) => one.alarms.map(({ alarm }) => alarm)),
       ];
       if (alarms.length === 0) return planOf(draft);
       if (alarms.includes('CORRUPT')) throw corruptAlarmError(members);
+
       refuseWithoutRoom(members);
       const sketch = (waitingFor: string) => ({
         because: 'etcd has the alarm NOSPACE, and rejects writes',
@@ -45,6 +47,7 @@ export function clearAlarms(): Operation<readonly MemberReport[]> {
       planDefragmentation(draft, members);
       disarmAlarm.add(draft, sketch('the alarm to be cleared'));
       testWrite.add(draft, { ...sketch('a write to succeed'), args: { secrets: [] } });
+
       return planOf(draft);
     },
     end: () => ({ exit: 0, message: 'etcd has no alarm, and accepts writes again' }),
@@ -57,6 +60,7 @@ function corruptAlarmError(members: readonly MemberReport[]): IchorError {
     alarms.flatMap(({ alarm, member }) => (alarm === 'CORRUPT' ? member : [])),
   );
   const names = [...new Set(ids)].map((id) => members.find((one) => one.id === id)?.node ?? `member ${id}`);
+
   return new IchorError(
     'refused',
     `etcd has the alarm CORRUPT, raised for ${names.join(', ')}: disarming would let it serve wrong data`,
@@ -73,6 +77,7 @@ function corruptAlarmError(members: readonly MemberReport[]): IchorError {
 function refuseWithoutRoom(members: readonly MemberReport[]): void {
   const full = members.find(({ usedBytes, quotaBytes }) => !hasRoom(usedBytes, quotaBytes));
   if (full === undefined) return;
+
   const larger = 2 ** Math.ceil(Math.log2(2 * full.usedBytes));
   throw new IchorError(
     'refused',
@@ -97,11 +102,13 @@ export const testWrite = defineTask({
       throw new IchorError('failed', `etcd has raised the alarm ${alarm} again`, {
         hint: '`ichor etcd status` shows the sizes.',
       });
+
     const metadata = { namespace: RECORD_NAMESPACE, name: RECORDS.writeTest.name };
     const place = { apiVersion: 'v1', plural: 'configmaps', ...metadata };
     const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata, data: { at: String(clock.now()) } };
     const answer = await objects.apply(place, object, { manager: 'ichor', force: true }, { signal });
     if (answer.kind !== 'applied') return 'a write to succeed';
+
     return objects.remove(place, answer.object.metadata.uid, { signal });
   },
 });

@@ -29,6 +29,7 @@ export function defrag(): Operation<readonly MemberReport[]> {
     end({ input }) {
       const message = 'every member of etcd is defragmented';
       if (!etcdAlarms(input.observation).includes('NOSPACE')) return { exit: 0, message };
+
       return {
         exit: 0,
         message: `${message}, but etcd rejects writes until its alarm NOSPACE is cleared`,
@@ -42,11 +43,13 @@ export function defrag(): Operation<readonly MemberReport[]> {
 export function planDefragmentation(draft: Draft, members: readonly MemberReport[]): void {
   const leader = members.find(({ role }) => role === 'leader')?.node;
   const { voters, size } = draft.inventory.etcd;
+
   // All members must be healthy, because a member is unavailable while it is defragmented.
   if (size === 0 || voters.filter(({ healthy }) => healthy).length < size)
     throw new IchorError('refused', 'not every member of etcd answers and is healthy', {
       hint: `${NOTHING_CHANGED} \`ichor status\` shows the members.`,
     });
+
   for (const { node } of voters.toSorted((one, other) => Number(one.node === leader) - Number(other.node === leader)))
     defragmentEtcd.add(draft, {
       node: draft.inventory.target(node).spec.name,

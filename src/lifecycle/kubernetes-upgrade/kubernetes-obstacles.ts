@@ -33,6 +33,7 @@ export function leavingArguments(
       (setting) =>
         (setting.change !== 'added' && keysOfSetting(setting).includes(name)) || KUBELET_DOCUMENT.is(setting),
     );
+
   return [...new Set(names)].filter(isChanged);
 }
 
@@ -47,6 +48,7 @@ export function obstaclesTo(input: PlanInput, due: readonly UpgradingComponent[]
     ({ name, kubelet }) =>
       !moving.has(name) && parseVersion(version).minor - parseVersion(kubelet).minor > KUBELET_SKEW,
   );
+
   return [
     ...removedApiFindings(observation, version),
     ...absentNodes(input, version),
@@ -61,6 +63,7 @@ export function obstaclesTo(input: PlanInput, due: readonly UpgradingComponent[]
         .filter(({ names }) => !names.some((one) => leaving.includes(one)))
         .map(({ text }) => text);
       if (removed.length === 0) return [];
+
       return [
         obstacle(
           `${name} on ${node.name} is started with ${removed.join(', ')}, which Kubernetes ${version} does not know: it would not start`,
@@ -84,6 +87,7 @@ function oldKubeProxyFindings({ manifests }: Observation, version: string): read
     const runs =
       object.endsWith('/kube-proxy') && (state === 'foreign' || state === 'edited') ? imageVersion(image) : undefined;
     if (runs === undefined || parseVersion(version).minor - parseVersion(runs).minor <= KUBELET_SKEW) return [];
+
     return obstacle(
       `${object} runs ${runs}, too old for Kubernetes ${version}, and Ichor leaves it as it is: ${why ?? 'Talos does not manage it'}`,
       'Update this workload to the current version of the API servers, with the tool that manages it. Then run this again.',
@@ -113,6 +117,7 @@ function removedApiFindings({ removedObjects: found }: Observation, version: str
         'Run it again when the Kubernetes API answers.',
       ),
     ];
+
   return found.value
     .filter(({ successor, minor }) => successor === undefined && isAtLeastMinor(version, minor))
     .map(({ resource, names, minor }) =>

@@ -44,28 +44,35 @@ import { changesOf, COMPONENT_ORDER, type Change } from './upgrade-order.ts';
 export function planKubernetesUpgrade(draft: Draft, version: string): readonly Finding[] {
   const { cluster, observation } = draft.input;
   if (whyClusterNotReady(cluster, observation) !== undefined) return [];
+
   const due = componentsToUpgrade(draft, version);
   // Postpone the whole upgrade: a partial one could leave API servers on two versions for days.
   if (due.some(({ node }) => whyChangeMustWait(cluster, observation, node.name) !== undefined)) return [];
+
   const manifests = observation.manifests === undefined ? [] : (valueOf(observation.manifests) ?? []);
   const isSynced = manifests.every(
     ({ state, image = '', wantedImage = '' }) => state !== 'behind' || image === wantedImage,
   );
   if (due.length === 0 && isSynced) return [];
+
   const obstacles = obstaclesTo(draft.input, due, version);
   // A planned config change may remove the obstacles, so check again in the next round.
   if (obstacles.length > 0)
     return draft.steps.some(({ kind }) => kind === 'change-config') ? [upgradeFollows(version, obstacles)] : obstacles;
+
   const unwritten = due.filter((component) => component.isLast && lacksFiles(draft, component));
   if (unwritten.length > 0) return [waitsForFiles(version, unwritten)];
+
   const before = draft.steps.filter(({ node }) => node === undefined || isReached(draft, node)).map(({ id }) => id);
   const pulls = planPulls(draft, { due, version, before });
   let last = pulls;
+
   for (const change of changesOf(due, draft.input.reviewedSteps)) {
     const step = changeStep(draft, { change, version, after: last });
     draft.steps.push(step);
     last = [step.id];
   }
+
   planManifests(draft, version, last.length === 0 ? before : last);
   return [...updatedObjectFindings(manifests, version), ...skippedObjectFindings(draft, manifests)];
 }
@@ -75,12 +82,15 @@ export function laterKubernetesFindings(draft: Draft, version: string | undefine
   const { cluster, observation } = draft.input;
   const last = tagOf(cluster.kubernetes);
   const outdated = outdatedManifests(observation);
+
   // A planned config change may remove an unsupported argument.
   if (version === last || draft.steps.some(({ kind }) => kind === 'change-config')) return outdated;
+
   const isRefusedNow =
     version !== undefined && obstaclesTo(draft.input, componentsToUpgrade(draft, version), version).length > 0;
   const due = isRefusedNow ? [] : componentsToUpgrade(draft, last);
   const later = due.length === 0 ? [] : obstaclesTo(draft.input, due, last);
+
   return [
     ...later.map((finding): Finding => ({
       ...finding,
@@ -99,6 +109,7 @@ function lacksFiles(draft: Draft, { node, observed, settings }: ComponentUpgrade
 function waitsForFiles(version: string, components: readonly ComponentUpgrade[]): Finding {
   const nodes = [...new Set(components.map(({ node }) => node.name))];
   const names = [...new Set(components.map(({ name }) => name))].join(', ');
+
   return {
     ...byRule('kubernetes-waits-for-file'),
     message: `the upgrade to Kubernetes ${version} waits: the new settings of ${names} name a file of \`machine.files\`, which Talos writes only at a boot`,
@@ -139,17 +150,21 @@ export function planManifestSync(draft: Draft): readonly Finding[] {
     whyClusterNotReady(cluster, observation) !== undefined
   )
     return [];
+
   if (draft.steps.some(({ kind }) => kind === 'sync-manifests')) return [];
+
   const statuses = observation.manifests === undefined ? [] : (valueOf(observation.manifests) ?? []);
   const changes = changeConfig.among(draft.steps);
   const isBehind = statuses.some(({ state, isCreated }) => state === 'behind' || isCreated === true);
   if (!isDue && !isBehind && !changes.some(({ args }) => args.changesManifests === true)) return [];
+
   requestManifestSyncConsent(draft);
   planManifests(
     draft,
     '',
     changes.map(({ id }) => id),
   );
+
   return [
     ...updatedObjectFindings(statuses),
     ...skippedObjectFindings(draft, statuses),
@@ -213,6 +228,7 @@ function planManifests(draft: Draft, version: string, after: readonly string[]):
 function skippedObjectFindings({ input }: Draft, manifests: readonly ManifestStatus[]): readonly Finding[] {
   const { missingObjects } = input.observation;
   const builtIn = new Set((missingObjects && valueOf(missingObjects))?.map(({ object }) => object));
+
   return manifests
     .filter(({ object }) => !builtIn.has(object))
     .filter(({ state }) => state === 'foreign' || state === 'edited' || state === 'absent')
@@ -256,22 +272,27 @@ function componentsToUpgrade(draft: Draft, version: string): readonly ComponentU
       const seen = observed && valueOf(observed.facts.kubernetesParts)?.find((component) => component.name === name);
       const last = wanted.get(node.name)?.get(name);
       if (observed === undefined || seen === undefined || last === undefined || draft.barred.has(node.name)) return [];
+
       const image = stageImage(last, version);
       const running = runningVersion(seen, observed);
       const from = running ?? imageVersion(seen.wantedImage) ?? seen.wantedImage;
       if (seen.wantedImage === image && running !== undefined && running === imageVersion(image)) return [];
+
       // An earlier run may have upgraded the component beyond this stage.
       if (image !== last && isNewer(from, version)) return [];
+
       const settings = settingsWithImage(draft, observed, name);
       return [{ name, node, observed, image, from, seen, settings, isLast: image === last }];
     }),
   );
+
   // A restarting static pod briefly reports no image, and an unregistered kubelet reports no version. An upgrade waits for these components, but
   // is not started just for them.
   const isStarting = ({ seen, image, observed }: ComponentUpgrade): boolean =>
     (seen.name === 'kubelet'
       ? runningVersion(seen, observed) === undefined
       : seen.isReady === false && seen.runningImage === undefined) && seen.wantedImage === image;
+
   return due.every(isStarting) ? [] : due;
 }
 
@@ -307,6 +328,7 @@ function planPulls(draft: Draft, { due, version, before }: PullStepsInput): read
     const own = due.filter((component) => component.node === node && component.name !== 'kube-proxy');
     const [first] = own;
     if (first === undefined) return [];
+
     pullKubernetes.add(draft, {
       node: node.name,
       args: {
@@ -320,6 +342,7 @@ function planPulls(draft: Draft, { due, version, before }: PullStepsInput): read
       waitingFor: `${node.name} to have the images`,
       estimateMs: ESTIMATES_MS.pullKubernetes,
     });
+
     return [`pull-kubernetes/${node.name}`];
   });
 }
@@ -336,6 +359,7 @@ function changeStep(draft: Draft, { change, version, after }: ChangeStepInput): 
   const others = change.filter((component) => component !== lead);
   const running = change.map((component) => component.name).filter((part) => part !== 'kube-proxy');
   const all = valueOf(observed.facts.config)?.differences ?? [];
+
   // In a stage on the way, an image stays at its present place in the config, with the component's other settings.
   const stays = (component: ComponentUpgrade): boolean =>
     !component.isLast && component.settings.length > 0 && changesForm(component.name, all);
@@ -346,6 +370,7 @@ function changeStep(draft: Draft, { change, version, after }: ChangeStepInput): 
   const drops = change.flatMap((component) =>
     component.isLast ? [] : leavingArguments(component, version).map((argument) => `${component.name} ${argument}`),
   );
+
   return upgradeKubernetes.make(draft, {
     node: node.name,
     item: others.length === 0 ? name : 'components',

@@ -52,6 +52,7 @@ export function planTakeover(draft: Draft, node: NodeSpec): void {
   const binding = draft.inventory.bindings.find(({ spec }) => spec === node);
   const member = binding && formerMember(draft, binding);
   if (member !== undefined) addMemberRemoval(draft, node, member);
+
   // A Node that has the same address but a different name is left to `ichor remove`.
   const name = binding?.replaces === true ? binding.registered?.name : undefined;
   if (name !== undefined && [node.name, member?.hostname].includes(name)) addNodeRemoval(draft, node, name);
@@ -93,10 +94,12 @@ export function takeoverFindings(draft: Draft): readonly Finding[] {
     const binding = draft.inventory.bindings.find(({ spec }) => spec === node);
     const former = binding && binding.conflict === undefined && formerMember(draft, binding)?.hostname;
     if (!former || former === node.name || (binding.registered?.name === former && !binding.replaces)) return [];
+
     const message = `${node.name} would get the address of ${former}, which is a member of etcd and not in the file`;
     const loss = `${former} is removed from etcd and Kubernetes, since ${node.name} gets its address`;
     if (requestConsent(draft, { action: 'forget', subject: former, node: node.name, loss, need: 'optional' }))
       return [];
+
     return findingAboutNode(node, {
       ...byRule('address-of-a-member'),
       message,
@@ -110,6 +113,7 @@ export function planFormerRoles(draft: Draft): readonly Finding[] {
   return draft.inventory.bindings.flatMap(({ spec, seen, member }): readonly Finding[] => {
     const { name } = spec;
     if (spec.role !== 'worker' || member?.hostname !== name || draft.barred.has(name)) return [];
+
     const isRunning = runningMachineOf(member, draft.input.observation) !== undefined;
     const isReachable = seen.reached.kind === 'secure' || seen.reached.kind === 'maintenance';
     const loss = `the member ${name} is removed from etcd, since a worker now has that name`;
@@ -118,6 +122,7 @@ export function planFormerRoles(draft: Draft): readonly Finding[] {
       addMemberRemoval(draft, spec, member);
       return [];
     }
+
     return [
       {
         ...byRule('etcd-member-unnamed'),
@@ -142,6 +147,7 @@ export function blockedJoinFindings({ input, inventory, steps }: Draft): readonl
   const missing = inventory.etcd.missing.filter(({ id, hostname }) => !leaving.has(id) && !joining.includes(hostname));
   const [first] = missing;
   if (joining.length === 0 || first === undefined) return [];
+
   return [
     {
       ...byRule('etcd-member-missing'),

@@ -31,6 +31,7 @@ function rulesFor(pods: readonly PlacedPod[], ...confirmed: string[]): readonly 
     room: { cpu: 1, memory: 1 },
   }));
   const load = { pods, nodes, budgets: [], localClaims: new Map<string, string>() };
+
   return boundToName({ from: 'old', to: 'new' }, load, new Set(confirmed)).map(({ rule }) => rule);
 }
 

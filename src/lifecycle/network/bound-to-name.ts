@@ -15,12 +15,14 @@ export function boundToName({ from, to }: Rename, load: ClusterLoad, confirmed: 
   const findings: Finding[] = [];
   // A volume's node affinity is immutable, so its pods would wait forever.
   const claims = claimsOn(from, load);
+
   if (claims.length > 0 && !confirmed.has(`orphan:${to}/volumes`))
     findings.push({
       ...byRule('volumes-bound'),
       message: `volumes are bound to the name ${from}, and their pods would lose them: ${claims.join(', ')}`,
       hint: `The node is not renamed. Move the data off these volumes first, or abandon them with ${confirmText([`rename:${to}`, `orphan:${to}/volumes`])}.`,
     });
+
   const workloads = pinnedWorkloads({ from, to }, load);
   if (workloads.length > 0 && !confirmed.has(`orphan:${to}/pods`))
     findings.push({
@@ -28,6 +30,7 @@ export function boundToName({ from, to }: Rename, load: ClusterLoad, confirmed: 
       message: `pods are pinned to the name ${from}, and could not run after the rename: ${workloads.join(', ')}`,
       hint: `The node is not renamed. Pin them to ${to} first: they start there once it exists. With ${confirmText([`rename:${to}`, `orphan:${to}/pods`])}, the run renames the node, and then waits for you to do that.`,
     });
+
   return findings;
 }
 
@@ -36,11 +39,13 @@ function pinnedWorkloads({ from, to }: Rename, { pods, nodes }: ClusterLoad): re
   const live = pods.filter(
     ({ phase, endsBy, isMirror }) => !isMirror && endsBy === undefined && phase !== 'Succeeded' && phase !== 'Failed',
   );
+
   // A rolling update keeps the old pod until the one for the new name runs.
   const repinned = new Set(live.filter(({ pinnedTo }) => pinnedTo?.includes(to)).map(workloadName));
   const stranded = live.filter(
     ({ pinnedTo = [] }) => pinnedTo.includes(from) && !pinnedTo.some((name) => remaining.has(name)),
   );
+
   return [...new Set(stranded.map(workloadName))].filter((name) => !repinned.has(name));
 }
 

@@ -35,9 +35,11 @@ export function renumberingFindings(
   }));
   if (isOffline) return [...tokens, ...outside];
   if (moves.length === 0) return [...reserved, ...tokens, ...outside];
+
   const missingConsents = moves
     .filter(({ node }) => !confirmed.has(`move:${node.name}`))
     .map(({ node }): ConsentToken => `move:${node.name}`);
+
   return [
     ...moves.flatMap((move) => moveBlocker(move, { cluster, observation, moves, missingConsents, confirmed }) ?? []),
     ...nodesPossiblyAtOldAddress(cluster, observation).map((node) =>
@@ -78,6 +80,7 @@ function moveBlocker(
         : `Set a free address in the cluster file. To swap the addresses of two nodes, first move one of them to a temporary address.`,
     });
   }
+
   const whyBlocked = whyDisruptionMustWait(cluster, observation, node.name);
   if (whyBlocked !== undefined)
     return findingAboutNode(node, {
@@ -85,9 +88,12 @@ function moveBlocker(
       message: where,
       hint: `Nothing is planned for this node: ${whyBlocked}.`,
     });
+
   if (confirmed.has(`move:${node.name}`)) return undefined;
+
   const [first] = missingConsents;
   const reboots = missingReboots(observation, moves, confirmed);
+
   return findingAboutNode(node, {
     ...byRule('renumbered'),
     message: where,
@@ -115,6 +121,7 @@ function missingReboots(
         (one.change !== 'removed' || one.mayGo === true) &&
         !(isMoving && SUBNETS.has(one)),
     );
+
     return needsReboot === true && !confirmed.has(`reboot:${node}`) ? [`reboot:${node}` as const] : [];
   });
 }
@@ -138,12 +145,14 @@ function tokenFindings(cluster: Cluster, observation: Observation): readonly Fin
     const differences = valueOf(facts.config)?.differences ?? [];
     const changes = differences.filter(isIssuerChange);
     const next = changes.find(({ to }) => to !== undefined);
+
     // An argument that is removed has overridden the document's issuer until now.
     const running = changes.find(({ change }) => change === 'removed') ?? next;
     const issuer = running?.from ?? differences.find(isEndpointChange)?.from ?? cluster.endpoint.url;
     return next?.to?.includes(issuer) === false ? issuer : [];
   });
   if (former === undefined) return [];
+
   return [
     {
       ...byRule('issuer-changes'),
@@ -166,9 +175,12 @@ function reservationFindings(cluster: Cluster, observation: Observation): readon
         message: `${node.name} has ${observed.reached.address} from your DHCP server, and the file says ${node.address.ip}: it would join the cluster at the wrong address`,
         hint: 'Give the reservation to this machine first (`ichor export reservations`), and restart it.',
       });
+
     if (observed?.reached.kind !== 'secure') return [];
+
     const isAsking = config?.differences.some(({ effect }) => effect?.kind === 'network') === false;
     if (!isAsking || addresses === undefined || addresses.includes(node.address.ip)) return [];
+
     return findingAboutNode(node, {
       ...byRule('reservation-differs'),
       message: `${node.name} has ${observed.reached.address} from your DHCP server, and the file says ${node.address.ip}`,
@@ -185,6 +197,7 @@ function routingNotices({ name, network: { subnet } }: Cluster, moves: readonly 
     subnet !== undefined &&
     moves.some(({ from, to }) => to !== undefined && isInside(to, subnet) && !isInside(from, subnet));
   if (!isElsewhere) return [];
+
   return [
     `the old network and ${subnet} must be routed to each other until the last node has moved, or the first node goes back to its old address. If they never exist side by side, ${confirmText([offlineMoveToken(name)])} stores the new network for the next boot, and powers off the cluster`,
   ];
@@ -201,6 +214,7 @@ function externalChanges(cluster: Cluster, { nodes }: Observation, moves: readon
     .filter(({ node }) => node.address.kind === 'reserved')
     .map(({ node, to }) => `${node.name} ${to}`);
   const fixed = moves.filter(({ node }) => node.address.kind === 'static').flatMap(({ to }) => to ?? []);
+
   return [
     ...(reserved.length > 0 ? [`your DHCP server must have these reservations first: ${reserved.join(', ')}`] : []),
     ...(fixed.length > 0 ? [`no DHCP server may hand out ${fixed.join(', ')}`] : []),

@@ -10,6 +10,7 @@ import { POD_SUBNETS, SERVICE_SUBNETS, DNS_DOMAIN } from '../../talos/settings/r
 
 export function rangeFindings(cluster: Cluster, observation: Observation): readonly Finding[] {
   if (observation.kubernetes.kind === 'unread') return [];
+
   const changes = controlPlanes(cluster).flatMap(({ name }) => {
     const seen = nodeIn(observation, name);
     const config = seen && valueOf(seen.facts.config);
@@ -17,6 +18,7 @@ export function rangeFindings(cluster: Cluster, observation: Observation): reado
   });
   const [change] = changes;
   if (change === undefined || changes.includes(undefined)) return [];
+
   return cluster.nodes
     .filter(({ name }) => nodeIn(observation, name)?.reached.kind === 'maintenance')
     .map((node) =>

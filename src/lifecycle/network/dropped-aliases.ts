@@ -40,6 +40,7 @@ export async function leaveAliases(step: Step, context: StepContext, node: OpenN
 export async function returnToAliases(step: NodeStep, tools: StepTools, isDone: boolean): Promise<readonly string[]> {
   const configs = sent.get(step);
   if (isDone || configs === undefined) return [];
+
   try {
     const node = await openNode(step.node, { ...tools, signal: timeoutSignal(RETURN_MS) });
     if (node !== undefined && settingDifferences(await readRunningConfig(node), configs.after).length === 0) {
@@ -49,6 +50,7 @@ export async function returnToAliases(step: NodeStep, tools: StepTools, isDone: 
   } catch {
     // The warning says what is left.
   }
+
   return [
     `if ${step.node} goes back to its old network, it keeps a LinkConfig under its card's own name: the next change of its network then needs \`--prune\``,
   ];
@@ -65,6 +67,7 @@ export function withoutAliases(
   const dropped = links.filter(({ alias }) => alias !== '' && aliasFor(alias, kept) === undefined);
   const isJoining = ['BondConfig', 'BridgeConfig'].some((kind) => namesOf(wanted, kind).length > 0);
   let changes = 0;
+
   for (const document of isJoining ? documents : []) {
     const key = LINK_KEYS[String(document.get('kind'))];
     const card = key && dropped.find(({ alias }) => alias === document.get(key));
@@ -73,6 +76,7 @@ export function withoutAliases(
     document.set(key, card.altNames.find((name) => name.startsWith('enx')) ?? card.name);
     changes += 1;
   }
+
   return changes === 0 ? undefined : documents.map((document) => document.toString({ lineWidth: 0 })).join('');
 }
 

@@ -20,8 +20,10 @@ export function etcdOpenings({ input }: Draft, node: NodeSpec, seen: NodeObserva
   const config = valueOf(seen.facts.config);
   // A rewritten config also restarts the control plane.
   if (node.role !== 'controlplane' || config?.firewall === undefined || config.isRewritten === true) return [];
+
   const wanted = configOf(input.cluster, node)?.firewall;
   if (wanted === undefined || !input.observation.nodes.some(hasFailingEtcd)) return [];
+
   const sendable = networkChanges(seen);
   return rulesOpeningEtcd(config.firewall, wanted).flatMap((name) => {
     const own = config.differences.filter((one) => FIREWALL_RULES.has(one) && nameOfDocument(one) === name);

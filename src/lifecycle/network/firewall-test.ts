@@ -44,6 +44,7 @@ export async function testFirewall(name: string, context: StepContext): Promise<
   const tolerated = toleratedTests(name, context);
   const fatal = faults.filter(({ test }) => !tolerated.includes(test));
   if (fatal.length > 0) return { kind: 'failed', error: closedError(name, fatal) };
+
   const missing = before?.find(
     ({ kind, node }) => kind === 'tested' && !results.some((one) => one.node === node && one.kind === kind),
   );
@@ -53,6 +54,7 @@ export async function testFirewall(name: string, context: StepContext): Promise<
       kind: 'retry',
       why: `test pods on ${missing.node} to check the new firewall of ${name}${notRun ? ` (${notRun.why})` : ''}`,
     };
+
   if (notRun !== undefined) {
     const client =
       notRun.node === readyNodes(context.observation).find(({ machine }) => machine === name)?.name
@@ -60,6 +62,7 @@ export async function testFirewall(name: string, context: StepContext): Promise<
         : notRun.node;
     context.report(`not tested: whether ${client} reaches ${name}: ${notRun.why}`);
   }
+
   if (faults.length > 0) context.report(`with the new firewall of ${name}, ${faultsText(faults)}`, 'notice');
   return { kind: 'passed' };
 }
@@ -90,6 +93,7 @@ async function probePeers(name: string, context: StepContext): Promise<readonly 
   const ready = readyPeers(context);
   const target = ready.find(({ spec }) => spec.name === name);
   const others = ready.filter((node) => node !== target);
+
   // Workers without a fixed address come first, since the file cannot show that a rule admits them.
   const workers = others
     .filter(({ spec }) => spec.role === 'worker')
@@ -101,6 +105,7 @@ async function probePeers(name: string, context: StepContext): Promise<readonly 
       node: one.name,
       why: `Kubernetes does not show ${name} as Ready`,
     }));
+
   const needs = testedPorts(name, context);
   const peers = [...clients, target].map((client) => ({
     node: client.name,
@@ -110,6 +115,7 @@ async function probePeers(name: string, context: StepContext): Promise<readonly 
       return { name: portId(need), host, port: need.port };
     }),
   }));
+
   return runPeerProbe({ ...setting, target: target.name, peers });
 }
 
@@ -135,6 +141,7 @@ function newFaults(
 ): readonly Fault[] {
   return results.flatMap((result) => {
     if (result.kind !== 'tested') return [];
+
     const earlier = before?.find(({ node }) => node === result.node);
     return result.failed
       .map((test) => ({ node: result.node, test, need: needs.find((need) => portId(need) === test) }))
@@ -155,6 +162,7 @@ function toleratedTests(name: string, context: StepContext): readonly string[] {
     ({ service, mayBeUnused }) => mayBeUnused === true || (accepts && (service === 'Talos API' || service === 'CNI')),
   );
   const known = closedPorts(configured(context), specOf(context, name)).map(({ need }) => need);
+
   return [...optional, ...known].map((need) => (need.protocol === 'tcp' ? portId(need) : 'pod'));
 }
 

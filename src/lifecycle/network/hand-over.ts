@@ -42,6 +42,7 @@ export async function nextBootConfig(step: Step, node: OpenNode, context: StepCo
     readLinks(session, options),
   ]);
   if (stored === undefined) throw new IchorError('failed', `${name} has no stored config`);
+
   const wanted = renderedConfig(context, name);
   return withPlannedChanges(stored.text, step, { wanted, talos, digest: context.digest, links });
 }
@@ -61,9 +62,11 @@ export async function handoverConfig(
 ): Promise<string> {
   const talos = await readTalosVersion(session, options);
   if (!hasEtcdPeers(seen)) return withHandoverMark(base, handover, talos);
+
   const { from, to, isOffline } = handover;
   const old = (await readAll(session, addressKind, options)).find(({ address }) => address.startsWith(`${from}/`));
   if (old === undefined) throw new IchorError('world-moved', `${name} no longer has the address ${from}`);
+
   const { address } = specOf(context, name);
   const { subnet = '0.0.0.0/0', vip } = context.cluster.network;
   const next = address.kind === 'static' ? `${to}/${address.prefix}` : hostSubnet(to);
@@ -74,5 +77,6 @@ export async function handoverConfig(
     advertisedSubnets: [hostSubnet(from), ...(to === '' ? anyLease : [hostSubnet(to)])],
     nodeIps: valueOf(seen.facts.kubernetesNode)?.internalIps ?? [from],
   };
+
   return withHandoverMark(withSecondAddress(base, second, talos), handover, talos);
 }

@@ -51,6 +51,7 @@ export function checkLinks(
           physical,
         ),
   );
+
   return [
     ...findings,
     ...missingAliases(cluster, node, physical),
@@ -73,10 +74,12 @@ function missingAliases(cluster: Cluster, node: NodeSpec, physical: readonly Obs
   const primary = primaryLink(node, links);
   const mayLeaseElsewhere =
     primary?.addresses.length === 0 && links.some((link) => link.dhcp && !link.isVirtual && !missing.includes(link));
+
   return missing.map((link) => {
     const [name = ''] = link.names;
     const hasAddress = (link === primary || primary?.parent === name) && !mayLeaseElsewhere;
     const severity = hasAddress || link.vips.includes(cluster.endpoint.host) ? 'error' : 'warning';
+
     return {
       ...missingLinkFinding(node, { ...link, selector: { kind: 'name', name } }, physical, severity),
       hint: `No card would get the alias ${name}. Correct its selector, or use another link.`,
@@ -118,6 +121,7 @@ function missingPorts(
   return links.flatMap(({ portMacs = [], names: [name = ''], bond }) => {
     const missing = portMacs.filter((mac) => findLinkByMac(mac, physical) === undefined);
     const hasPort = missing.length < portMacs.length;
+
     return missing
       .filter((mac) => !isChecked(mac) && !(hasPort && isShared(mac, cluster, node)))
       .map((mac): LinkFinding => ({
@@ -142,6 +146,7 @@ function missingNamedPorts(
     !links.some(({ isVirtual, names }) => isVirtual && names.includes(port)) &&
     !mayGetName(node, port, physical);
   const primary = primaryLink(node, links);
+
   return links.flatMap((link): readonly LinkFinding[] => {
     const {
       portNames = [],
@@ -151,6 +156,7 @@ function missingNamedPorts(
     const hasPort = !portNames.every(isMissing);
     const missing = portNames.filter((port) => isMissing(port) && !(hasPort && isShared(port, cluster, node)));
     if (missing.length === 0) return [];
+
     const hasAddress = (link === primary || primary?.parent === name) && primary.addresses.length > 0;
     return [
       {
@@ -182,6 +188,7 @@ function findLinkByMac(mac: string, physical: readonly ObservedLink[]): Observed
 function checkLink(owner: LinkOwner, link: EffectiveLink, physical: readonly ObservedLink[]): readonly LinkFinding[] {
   const { node } = owner;
   const selector = link.selector;
+
   switch (selector.kind) {
     case 'mac': {
       const found = findLinkByMac(selector.mac, physical);
@@ -191,17 +198,21 @@ function checkLink(owner: LinkOwner, link: EffectiveLink, physical: readonly Obs
       if (selector.name === LOOPBACK) return [];
       if (selector.name === PRIMARY_ALIAS)
         return [{ ...missingLinkFinding(node, link, physical, 'error'), hint: PRIMARY_LINK_DELETED_HINT }];
+
       const found = physical.find((candidate) => namesOf(candidate).includes(selector.name));
       if (found !== undefined) return linkDownFindings(owner, found);
+
       const isCertain = !mayGetName(node, selector.name, physical);
       if (isCertain && owner.hasEndpoint && !owner.isPrimary)
         return [{ ...missingLinkFinding(node, link, physical, 'error'), hint: ENDPOINT_HINT }];
+
       const isLost = owner.isPrimary && isCertain;
       return [missingLinkFinding(node, link, physical, isLost ? 'error' : 'warning')];
     }
     case 'physical': {
       if (physical.length === 0) return [missingLinkFinding(node, link, physical, 'error')];
       if (physical.length === 1 || link.addresses.length === 0) return [];
+
       return [
         {
           ...byRule('link-ambiguous'),
@@ -254,6 +265,7 @@ function missingLinkFinding(
           : 'its settings';
   const linksText =
     physical.length === 0 ? 'it has no physical links' : `its physical links are ${physical.map(describe).join(', ')}`;
+
   return {
     severity,
     rule: 'link-missing',

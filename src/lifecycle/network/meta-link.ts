@@ -16,6 +16,7 @@ export function metaLinkFindings(cluster: Cluster, node: NodeSpec, { facts }: No
   const [held, present, wanted] = [valueOf(facts.metaNetwork), valueOf(facts.links), metaNetworkText(node)];
   if (held == null || present === undefined || (wanted !== undefined && summaryOf(wanted).hash === held.hash))
     return [];
+
   return (configOf(cluster, node)?.links ?? [])
     .filter(({ isVirtual, names }) => isVirtual && !present.some(({ name }) => names.includes(name)))
     .flatMap(({ addresses, names }) => addresses.map(ipOf).map((ip) => ({ ip, link: names[0] })))

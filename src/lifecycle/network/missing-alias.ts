@@ -15,8 +15,10 @@ export function isAliasMissing(
   const names = aliases.map((one) => textAt(one, 'name') ?? '');
   const alias = aliasFor(name, names);
   if (alias === undefined) return false;
+
   const match = textAt(aliases[names.indexOf(alias)], 'selector', 'match');
   if (match === undefined) return false;
+
   const index = alias === name ? 0 : Number(name.slice(alias.indexOf('%d')));
   return cards.filter((card) => mayMatch(match, card)).length <= index;
 }
@@ -34,6 +36,7 @@ const ENVIRONMENT = celEnv({
 function mayMatch(match: string, { mac, permanentMac }: ObservedLink): boolean {
   // `has` would take an unknown field for an unset one.
   if (/\bhas\s*\(/.test(match)) return true;
+
   // A card takes its permanent address back when it leaves a bond, and a virtual card may have none.
   const cases: readonly (readonly [string, string])[] =
     permanentMac === undefined
@@ -45,6 +48,7 @@ function mayMatch(match: string, { mac, permanentMac }: ObservedLink): boolean {
           [mac, permanentMac],
           [permanentMac, permanentMac],
         ];
+
   try {
     const evaluate = plan(ENVIRONMENT, parse(match));
     return cases.some(([current, permanent]) => {

@@ -22,6 +22,7 @@ export async function missingAddressesAndRoutes(
     .filter(({ link, text }) => !before.some((old) => old.link === link && old.text === text))
     .map(({ text }) => text);
   if (added.length === 0) return [];
+
   const [addresses, routes] = await Promise.all([
     readAll(session, addressKind, options),
     readAll(session, routeKind, options),
@@ -30,6 +31,7 @@ export async function missingAddressesAndRoutes(
     ...addresses.map(({ address }) => addressText(address)),
     ...routes.map(({ destination, gateway }) => routeText(destination, gateway)),
   ]);
+
   return added.filter((part) => !present.has(part));
 }
 

@@ -44,13 +44,16 @@ export function planOfflineMove(draft: Draft): readonly Finding[] {
     return blocker === undefined ? [] : findingAboutNode(node, { ...byRule('move-blocked'), ...blocker });
   });
   if (blockers.length > 0) return blockers;
+
   // Workers go first, since a second address restarts a control plane's API server.
   for (const node of cluster.nodes.toSorted((one, other) => other.role.localeCompare(one.role))) {
     const seen = nodeIn(observation, node.name);
     if (seen?.reached.kind !== 'secure') continue;
+
     const from = handoverOf(seen)?.from ?? seen.reached.address;
     const changes = changesForBoot(node, seen);
     if (isPrepared(seen) && changes.places.length === 0 && platformAddressSource(seen, from) === undefined) continue;
+
     prepareMove.add(draft, {
       node: node.name,
       args: { ...changes, from, to: wantedIp(node) ?? '', role: node.role, isResumed },
@@ -63,6 +66,7 @@ export function planOfflineMove(draft: Draft): readonly Finding[] {
       estimateMs: ESTIMATES_MS.restart,
     });
   }
+
   return [];
 }
 
@@ -79,28 +83,33 @@ function whyNodeStays(
       message: `${name} does not answer with its config, so it cannot be prepared for the new network`,
       hint: 'Start the node, or pass its address with `--at`. Remove a dead node first, and add a new one after the move.',
     };
+
   const handover = handoverOf(seen);
   if (handover?.isKept === true && handover.to !== (wantedIp(node) ?? ''))
     return {
       message: `${name} is already prepared for another address, ${handover.to || 'from DHCP'}`,
       hint: 'Restore the old network in the cluster file, and run `ichor apply` to cancel that move first.',
     };
+
   const entries = otherNextBoot(seen);
   if (entries !== undefined)
     return {
       message: `${name} may not boot at the new place: ${nextBootText(entries)}`,
       hint: 'Finish or roll back that upgrade first, with the old network in the cluster file.',
     };
+
   if (hasEtcdPeers(seen) && wantedIp(node) === undefined)
     return {
       message: `the file has no address for ${name}, so the other members of etcd would not find it`,
       hint: 'Give each control plane a static or reserved address in the new network.',
     };
+
   if (platformAddressSource(seen, seen.reached.address) === 'cloud-init')
     return {
       message: `${name} would get its old address and gateway from its cloud-init drive again`,
       hint: "Set the new ones in the VM's `ipconfig0` in Proxmox VE, without a restart. Then run this again.",
     };
+
   const why = isResumed || node.role === 'worker' ? undefined : whyClusterNotReady(cluster, observation);
   return why === undefined
     ? undefined
@@ -140,6 +149,7 @@ export function planPreparedNodes(draft: Draft): readonly Finding[] {
         hint: `${confirmText([offlineMoveToken(cluster.name)], 'ichor apply')} continues that move. To cancel it, restore the old network in the cluster file, and run \`ichor apply\`.`,
       }),
     );
+
   for (const { node, seen } of prepared.filter((one) => !draft.barred.has(one.node.name)))
     cancelMove.add(draft, {
       node: node.name,
@@ -151,6 +161,7 @@ export function planPreparedNodes(draft: Draft): readonly Finding[] {
       waitingFor: `${node.name} to cancel its move`,
       estimateMs: ESTIMATES_MS.apply,
     });
+
   return [];
 }
 
@@ -164,5 +175,6 @@ function changesForBoot({ role }: NodeSpec, { facts }: NodeObservation): ConfigC
         !isRegistrationOnlyTaint(role, one) &&
         (['network', 'live', 'restart'].includes(one.effect?.kind ?? '') || SUBNETS.has(one)),
     ) ?? [];
+
   return { changes: differences.map(changeText), places: differences.flatMap(({ place }) => place ?? []) };
 }

@@ -14,8 +14,10 @@ import { findingAboutNode } from '../core/step/node-finding.ts';
 export function outdatedSubnetFindings(node: NodeSpec, observed: NodeObservation, config: string): readonly Finding[] {
   const to = wantedIp(node);
   if (observed.reached.kind !== 'secure' || to === undefined) return [];
+
   const from = handoverOf(observed)?.from ?? observed.reached.address;
   if (from === to) return [];
+
   const effective = effectiveConfig(configValues(config) ?? []);
   const future = [
     to,
@@ -26,6 +28,7 @@ export function outdatedSubnetFindings(node: NodeSpec, observed: NodeObservation
     listenSubnets: textsAt(parseConfig(config).get('v1alpha1'), 'cluster', 'etcd', 'listenSubnets'),
   };
   const filters = { validSubnets: effective.nodeSubnets, ...(node.role === 'controlplane' && ofEtcd) };
+
   return Object.entries(filters)
     .filter(([, subnets]) => passesSubnetFilter(from, subnets) && !future.some((ip) => passesSubnetFilter(ip, subnets)))
     .map(([key, subnets]) =>

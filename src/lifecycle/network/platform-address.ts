@@ -25,9 +25,11 @@ export async function dropPlatformAddress(
     throw new IchorError('failed', `${node.name} has the address ${to}, but does not answer there`, {
       hint: `The node also keeps the address ${from}. Fix the route to ${to}, or restore ${from} in the cluster file.`,
     });
+
   const machine = valueOf(seen.facts.virtualMachine);
   if (platformAddressSource(seen, from) === 'cloud-init' && machine?.kind === 'there')
     return restartWithChanges(node.name, { ...plannedVm(machine), keys: ['address'] }, context);
+
   await moveMetaAddress(from, node, context);
   return { kind: 'accepted' };
 }
@@ -55,14 +57,18 @@ async function movedMetaNetworkText(
   const spec = specOf(context, name);
   const wanted = metaNetworkText(spec);
   if (wanted !== undefined && !summaryOf(wanted).addresses.includes(from)) return wanted;
+
   const { address, gateway = context.cluster.network.gateway } = spec;
   if (address.kind !== 'static') return undefined;
+
   const storedNetwork = metaDocument.parse(parse((await readMetaNetwork(session, options)) ?? '{}'));
   const moved = storedNetwork.addresses?.find((entry) => String(entry['address']).startsWith(`${from}/`));
   if (moved !== undefined) moved['address'] = `${address.ip}/${address.prefix}`;
+
   for (const route of storedNetwork.routes ?? []) {
     const isDefault = (route['dst'] ?? '') === '' && route['family'] === moved?.['family'];
     if (isDefault && gateway !== undefined) route['gateway'] = gateway;
   }
+
   return stringify(storedNetwork);
 }

@@ -23,10 +23,12 @@ export async function withGatewaysPreferred(
   );
   const added = wanted.filter((gateway) => !before.includes(gateway));
   if (added.length === 0) return undefined;
+
   const foreign = (await readAll(session, routeKind, options)).filter(
     ({ destination, gateway, metric }) => destination === '' && metric === DEFAULT_METRIC && !wanted.includes(gateway),
   );
   const shadowed = added.filter((one) => foreign.some(({ gateway }) => isIP(gateway) === isIP(one)));
+
   return shadowed.length === 0 ? undefined : withBetterMetric(active.text, shadowed);
 }
 
@@ -35,6 +37,7 @@ function withBetterMetric(config: string, gateways: readonly string[]): string |
   // This schema keeps every value as it is written.
   const documents = parseAllDocuments(config, { schema: 'failsafe' });
   let changes = 0;
+
   for (const document of documents)
     visit(document, {
       Pair(_, { key, value }) {
@@ -48,5 +51,6 @@ function withBetterMetric(config: string, gateways: readonly string[]): string |
         }
       },
     });
+
   return changes === 0 ? undefined : documents.map((document) => document.toString({ lineWidth: 0 })).join('');
 }

@@ -18,10 +18,12 @@ export function withSharedReboots({ steps, input: { reviewedSteps } }: Draft): r
     const host = rebootingStepOf(steps, node);
     // A plan that an earlier release has saved runs as it was reviewed. New subnets of etcd need that step's own wait.
     if (host === undefined || reviewedSteps?.has(id) === true || args.peerSubnets !== undefined) continue;
+
     const taken: BootChanges = { bootChanges: args.changes, bootPlaces: args.places };
     shared = withoutSteps(shared, (step) => step.id !== id).map((step) =>
       step.id === host.id ? { ...step, args: { ...step.args, ...taken } } : step,
     );
   }
+
   return shared;
 }

@@ -42,19 +42,23 @@ export async function keepTriedConfig(
 ): Promise<ActionOutcome> {
   const trial = await openTrial(name, context);
   if (trial === undefined) return { kind: 'retry', why: `${name} to accept a new connection` };
+
   const { node, configs } = trial;
   if (configs === undefined || !isInTryMode(configs))
     return { kind: 'retry', why: `${name} to show which config it runs` };
+
   const mode = nextBoot === undefined ? 'no-reboot' : 'staged';
   const goal: Goal = { config: nextBoot ?? configs.active.text, mode, nodeName, staysInPlace };
   const preferred = await withGatewaysPreferred(node, configs);
   if (preferred === undefined) return keepIfWorking(node, configs, goal, context);
+
   context.report(
     `${name} also gets its old gateway from its platform, so it tries the new gateway with a lower route metric`,
   );
   await node.session
     .applyConfiguration({ config: configs.persistent?.text ?? '', mode: 'no-reboot' }, node.options)
     .catch(ignoreConnectionLoss);
+
   return tryInstead(name, preferred, goal, context);
 }
 
@@ -82,6 +86,7 @@ const PAUSE_MS = 3_000;
 async function tryInstead(name: string, variant: string, goal: Goal, context: StepContext): Promise<ActionOutcome> {
   const { clock, signal } = context;
   let [why, isSent] = [`${name} to answer through its new gateway`, false];
+
   for (const end = monotonic(clock) + 2 * TRY_MS; monotonic(clock) < end; await sleep(clock, PAUSE_MS, signal)) {
     const { node, configs } = (await openTrial(name, context).catch(ignoreConnectionLoss)) ?? {};
     if (node === undefined || configs === undefined) continue;
@@ -91,11 +96,15 @@ async function tryInstead(name: string, variant: string, goal: Goal, context: St
       await tryConfig(node, variant).catch(ignoreConnectionLoss);
       continue;
     }
+
     if (!isInTryMode(configs)) break;
+
     const outcome = await keepIfWorking(node, configs, goal, context);
     if (outcome.kind !== 'retry') return outcome;
+
     why = outcome.why;
   }
+
   throw new IchorError('failed', `${name} has not kept its new network. It last waited for: ${why}`, {
     hint: `Correct the gateway of ${name} in the file, and run this again. ${LATER_NODES_UNCHANGED}`,
   });
@@ -120,23 +129,28 @@ async function keepIfWorking(
       kind: 'retry',
       why: `${name} to get ${lost} from DHCP (\`ichor export reservations\` writes the reservation)`,
     };
+
   const missing = await missingAddressesAndRoutes(node, configs);
   if (missing.length > 0)
     return {
       kind: 'retry',
       why: `${name} to have ${missing.join(' and ')} (does the link exist, and is the gateway in its network?)`,
     };
+
   const results = await testOutboundNetwork(node, configs, context.clock.now());
   for (const result of results) if (result.kind === 'failed') return { kind: 'retry', why: result.waitingFor };
   if (await closesApiServer(name, configs, context))
     return { kind: 'retry', why: `the firewall of ${name} to allow a new connection to port ${KUBERNETES_API_PORT}` };
   if (nodeName !== undefined && !(await hasKubeletRenewedLease(nodeName, configs.active.updatedMs, context)))
     return { kind: 'retry', why: `the kubelet of ${name} to reach the Kubernetes API` };
+
   const unproven = staysInPlace && nodeName !== undefined && (await whyFirewallUnproven(node, configs, context));
   if (typeof unproven === 'string') return { kind: 'retry', why: unproven };
+
   // The node may have reverted during the tests. If so, do not reapply the config.
   if ((await readActiveAndStoredConfigs(session, options))?.active.version !== configs.active.version)
     return { kind: 'retry', why: `${name} to show which config it runs` };
+
   for (const result of results) if (result.kind === 'untested') context.report(`not tested: ${result.why}`);
   await session.applyConfiguration({ config, mode }, options);
   return { kind: 'accepted' };
@@ -165,8 +179,10 @@ async function whyFirewallUnproven(
   context: StepContext,
 ): Promise<string | undefined> {
   if (!changesFirewall(configs) || configs.persistent === undefined) return undefined;
+
   const verdict = await testFirewall(name, context);
   if (verdict.kind !== 'failed') return verdict.kind === 'retry' ? verdict.why : undefined;
+
   await session
     .applyConfiguration({ config: configs.persistent.text, mode: 'no-reboot' }, options)
     .catch(ignoreConnectionLoss);

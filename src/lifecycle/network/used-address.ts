@@ -15,6 +15,7 @@ export function usedAddressFindings(cluster: Cluster, node: NodeSpec, observed: 
   const own = wantedIp(node);
   const present = (valueOf(facts.addresses) ?? []).map(ipOf);
   if (own === undefined || !present.includes(own)) return [];
+
   const etcd = valueOf(facts.etcd);
   // A node that is moving uses its old address until it reboots.
   const leaving = handoverOf(observed)?.from;
@@ -22,13 +23,16 @@ export function usedAddressFindings(cluster: Cluster, node: NodeSpec, observed: 
     used.filter((ip) => ip !== own && ip !== leaving && present.includes(ip));
   const byNode = others(valueOf(facts.kubernetesNode)?.internalIps.slice(0, 1) ?? []);
   const byEtcd = others(etcd?.kind === 'member' ? etcd.self.peerUrls.map(hostOfUrl) : []);
+
   // Call `configOf` only if needed, because it renders the node's config again.
   const config = byNode.length + byEtcd.length === 0 ? undefined : configOf(cluster, node);
   if (config === undefined) return [];
+
   const isUnwritten = (ip: string): boolean => !staticAddresses(config).includes(ip);
   const problem = otherAddressProblem(node, config, {
     kubelet: byNode.filter(isUnwritten),
     etcd: byEtcd.filter(isUnwritten),
   });
+
   return problem === undefined ? [] : [findingAboutNode(node, problem)];
 }

@@ -46,6 +46,7 @@ export function planPowerOn(draft: Draft, name: string, because = 'you requested
   const machine = switchableMachine(draft, name);
   const { seen, methods } = machine;
   if (isAnswering(seen) || reportedPower(seen) === 'on') return;
+
   const plug = methods.find(({ reading }) => reading?.isCut === true);
   const args =
     plug === undefined
@@ -70,6 +71,7 @@ export function planPowerOff(
 ): readonly Finding[] {
   const machine = switchableMachine(draft, name);
   if (reportedPower(machine.seen) === 'off') return [];
+
   const methodArgs = powerMethodArguments(machine, soft ? 'press its power button' : 'cut its power', ({ can }) =>
     can.includes(soft ? 'shutDown' : 'off'),
   );
@@ -80,6 +82,7 @@ export function planPowerOff(
     waitingFor: `${name} to be off`,
     estimateMs: ESTIMATES_MS.shutdown,
   });
+
   return findings;
 }
 
@@ -102,6 +105,7 @@ export function planPowerCycle(
   if (isTarget(machine)) refuseStagedHostname(seen);
   if (isTarget(machine) && !force && choice === undefined) refuseRiskyBoot(seen);
   const { args, findings } = preparePowerCut(draft, machine, { action: 'reboot', force });
+
   // A hung node may not report its boot id.
   const place = isTarget(machine) && valueOf(seen.facts.bootId) !== undefined ? captureBootState(draft, machine) : {};
   powerCycleStep.add(draft, {
@@ -111,6 +115,7 @@ export function planPowerCycle(
     waitingFor: `${name} to restart`,
     estimateMs: rebootMs(node),
   });
+
   return [...findings, ...(choice === undefined ? [] : checkHalt(draft, machine, choice))];
 }
 
@@ -123,10 +128,12 @@ function checkHalt(draft: Draft, machine: SwitchableMachine, { source }: BootCho
     valueOf(seen.facts.systemDisk) === null
   )
     return [];
+
   const name = shellWord(node.name);
   const message = `${node.name} halts if it boots Talos' ISO while Talos is on its disk (${HALT_ARGUMENT}), and then stays down`;
   const hint = `Use the medium's boot menu at the console. \`ichor power cycle ${name}\` restarts a halted machine, and \`ichor rebuild --node ${name}\` reinstalls a node.`;
   if (!isTarget(machine)) return [{ ...byRule('medium-halts'), message, hint, node: node.name }];
+
   requestConsent(draft, { action: 'stop', subject: node.name, node: node.name, loss: message, hint, need: 'required' });
   return [];
 }
@@ -151,6 +158,7 @@ export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http'
   const machine = switchableMachine(draft, name);
   const { seen, node, registered } = machine;
   if (seen.reached.kind === 'maintenance') return;
+
   const refuse = (why: string, hint: string): IchorError =>
     new IchorError('refused', `${name} is not wiped from the network: ${why}`, {
       hint: `${NOTHING_CHANGED} ${hint}`,
@@ -162,8 +170,10 @@ export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http'
       'Kubernetes reports it Ready',
       `If the node has just failed, wait a minute. Otherwise try \`ichor power cycle ${shellWord(name)}\` first.`,
     );
+
   const why = whyBootServerCannotWipe(node);
   if (why !== undefined) throw refuse(why, WIPE_OLD_TALOS);
+
   const isPlane = node.role === 'controlplane' || machine.member !== undefined;
   if (
     isPlane &&
@@ -174,6 +184,7 @@ export function planNetworkWipe(draft: Draft, name: string, from: 'pxe' | 'http'
       'etcd has no quorum without this node, so its disk may have the last copy of the etcd data',
       'Bring the other control planes back first, or see `ichor restore FILE`.',
     );
+
   const cutBy = powerMethodArguments(machine, 'cut its power', ({ can }) => can.includes('off')).by;
   const methodArgs = bootMethodArguments(machine, { source: from });
   const cut = { was: 'silent', cutBy, isPlane, force: true, repairs: true } as const;
@@ -209,6 +220,7 @@ function switchableMachine({ inventory, input: { cluster, observation } }: Draft
     throw new IchorError('refused', `${name} is a container, which has no power of its own`, {
       hint: 'Start and stop the container with its container runtime.',
     });
+
   const methods = powerMethodReports(seen);
   refuseMiswired({ spec: node, specs: inventory.bindings.map(({ spec }) => spec), observation }, methods);
   const wrong = whyContradicted(seen);
@@ -222,6 +234,7 @@ function switchableMachine({ inventory, input: { cluster, observation } }: Draft
         hint: 'Nothing was switched. Correct its `address` or `mac` in the file.',
       },
     );
+
   return { ...binding, node, methods };
 }
 
@@ -240,6 +253,7 @@ function powerMethodArguments(
     throw new IchorError('unsupported', `no power method of ${machine.node.name} can ${work}`, {
       hint: 'Add one under `power`, or remove `manual: false` to be prompted to do it by hand.',
     });
+
   return toPowerArguments(machine, usable);
 }
 
@@ -292,9 +306,11 @@ function preparePowerCut(
       findings: force ? [] : planUnstaging(draft, name),
     };
   }
+
   const why = isPlane ? whyQuorumMayNeed(seen, observation) : undefined;
   if (why !== undefined)
     throw new IchorError('refused', why, { hint: 'Nothing was switched. Bring the other control planes back first.' });
+
   const mayServe = seen.reached.kind !== 'maintenance' && reportedPower(seen) !== 'off';
   const risk =
     seen.reached.kind === 'foreign'
@@ -304,5 +320,6 @@ function preparePowerCut(
         : 'does not answer, and neither does the Kubernetes API';
   const loss = `${name} ${risk}: whatever runs on it loses its power without a drain`;
   if (mayServe && risk !== false) requestConsent(draft, { action, subject: name, node: name, loss, need: 'required' });
+
   return { args: { was: isAnswering(seen) ? 'other' : 'silent', isPlane, force, repairs: true }, findings: [] };
 }

@@ -58,6 +58,7 @@ export function planRebootAll(input: PlanInput): Plan {
     nodes,
     groupOf: rolloutGroupsOf(cluster, observation),
   });
+
   return planOf({ ...draft, steps: [...steps] });
 }
 
@@ -70,13 +71,16 @@ export function planRollback(
 ): readonly Finding[] {
   // An interrupted rollback may have succeeded, and a second one would undo it.
   if (isHolderOf(command, draft.inventory.binding(name).registered?.cordonedBy)) return [];
+
   const target = draft.inventory.target(name);
   if (isContainer(target.spec))
     throw new IchorError('refused', `${name} is a container, which has no previous image to boot`, {
       hint: `${NOTHING_CHANGED} Recreate the container from the earlier image with the same volumes, and set that version as \`talos:\`.`,
     });
+
   const etcd = planEtcdRollback(draft, target.seen);
   const into = grubRollbackTarget(target.seen) ?? rollbackTarget(target.seen);
+
   return [
     ...addBoot(draft, rollBack, target, { ...optional('into', into), ...etcd.args }),
     ...etcd.findings,
@@ -104,12 +108,14 @@ export function planShutdownAll(input: PlanInput, releasesVolumes = false): Plan
   );
   if (releasesVolumes) addVolumeRelease(draft, answering);
   const isPlane = ({ spec, seen }: Target): boolean => spec.role === 'controlplane' || hasEtcd(seen);
+
   for (const target of answering.filter((one) => !isPlane(one)))
     addShutdown(draft, target, {
       force: true,
       isWhole: true,
       waitsFor: plannedStepIds(draft, [releaseAllVolumes.kind]),
     });
+
   const waitsFor = draft.steps.map(({ id }) => id);
   for (const target of answering.filter(isPlane))
     addShutdown(draft, target, { force: true, isWhole: true, isLast: true, waitsFor });
@@ -120,6 +126,7 @@ function addVolumeRelease(draft: Draft, stopped: readonly Target[]): void {
   const registered = stopped.flatMap(({ seen }) => valueOf(seen.facts.kubernetesNode) ?? []);
   const nodes = registered.filter(({ ready }) => ready).map(({ name }) => name);
   if (nodes.length === 0) return;
+
   releaseAllVolumes.add(draft, {
     args: { nodes },
     because: 'a volume that is mounted when its storage stops can hang the shutdown',
@@ -141,6 +148,7 @@ function staysOnFindings({ input, inventory }: Draft, stopped: readonly Target[]
     'the Kubernetes API does not answer: Ichor cannot tell whether any running nodes are missing from the cluster file';
   if (names.size === 0)
     return input.observation.kubernetes.kind === 'read' ? [] : [{ ...byRule('may-stay-on'), message }];
+
   return [
     {
       ...byRule('stays-on'),
@@ -156,6 +164,7 @@ function staysOnFindings({ input, inventory }: Draft, stopped: readonly Target[]
  */
 export function requestConsentIfApiIsDown(draft: Draft, action: 'reboot' | 'stop', node: string): void {
   if (draft.input.observation.kubernetes.kind === 'read') return;
+
   const hasPlane = draft.inventory.bindings.some((one) => one.spec.role === 'controlplane' && isTarget(one));
   const loss =
     action === 'stop' || hasPlane
@@ -194,6 +203,7 @@ function addBoot(
     waitingFor: `${spec.name} to come back`,
     estimateMs: rebootMs(spec),
   });
+
   return findings;
 }
 
@@ -214,6 +224,7 @@ export function refuseRiskyBoot(seen: NodeObservation): void {
 function refusePreparedMove({ node, facts }: NodeObservation): void {
   const handover = valueOf(facts.config)?.handover;
   if (handover?.isOffline !== true || !handover.isKept) return;
+
   throw new IchorError(
     'refused',
     `${node} would boot with the network of another place: an earlier run has prepared its move`,
@@ -262,5 +273,6 @@ export function restartInstructions(cluster: Cluster): string {
     planes.length === 1
       ? `Begin with ${planes[0]?.name ?? 'the control plane'}: etcd and Kubernetes come back with it.`
       : `Begin with the control planes: etcd and Kubernetes come back by themselves once ${needed} of ${planes.length} run.`;
+
   return `${power} ${etcd} The workers and all pods follow. \`ichor status --watch\` shows the progress.`;
 }

@@ -68,17 +68,20 @@ export function powerBoot({ node, from = 'pxe', url, wipe = false, force = false
     throw new IchorError('invalid-input', `only a network boot can wipe the disk, not a boot from ${from}`, {
       hint: 'Use `--from pxe`.',
     });
+
   if (url !== undefined && ((from !== 'cd' && from !== 'http') || wipe || !/^https?:\/\/[^\s/@]+\/\S+$/.test(url)))
     throw new IchorError(
       'invalid-input',
       '--url takes an http or https URL without credentials, for `--from cd` or `--from http`',
     );
+
   const choiceOf = ({ input: { cluster } }: Draft): BootChoice => {
     const spec = cluster.nodes.find(({ name }) => name === node);
     return { source: from, url: url ?? (from === 'cd' && spec ? mediaImageOf(cluster, spec).urls.iso : undefined) };
   };
   const add = (draft: Draft): readonly Finding[] | void =>
     wipe ? planNetworkWipe(draft, node, network) : planPowerCycle(draft, node, { choice: choiceOf(draft), force });
+
   return {
     ...basePowerOperation('boot', node, add),
     idle: `${node} waits in maintenance: there is nothing to wipe`,

@@ -74,8 +74,10 @@ async function endRollback({ parts: { cluster, observer }, plan, signal }: Run, 
       message: `an earlier rollback of ${node} was killed, and this run only cleaned up after it; the node runs ${runs ?? 'an unknown version'} now`,
       hint: 'Run this again only if the node still runs the image that you want to roll back: each rollback switches between the two installed images.',
     };
+
   const wants = cluster.nodes.find(({ name }) => name === node)?.talos;
   const isOther = runs !== undefined && wants !== undefined && compareVersions(runs, wants) !== 0;
+
   return {
     exit: 0,
     message: `${node} has booted its other image${runs === undefined ? '' : `, Talos ${runs}`}`,
@@ -113,9 +115,11 @@ export function shutdownAll({ force = false }: { readonly force?: boolean } = {}
         throw new IchorError('unreachable', 'no configured node answers', {
           hint: 'An earlier run may have switched the nodes off. Otherwise check that they are reachable: `ichor status`.',
         });
+
       const on = findings.find(({ rule }) => rule === 'stays-on');
       if (on !== undefined)
         return { exit: 2, message: `the nodes that answered are off; ${on.message}`, ...optional('hint', on.hint) };
+
       const others = cluster.nodes.flatMap(({ name }) => (steps.some(({ node }) => node === name) ? [] : name));
       const left = others.length === 0 ? '' : `; ${others.join(', ')} did not answer, and got no shutdown request`;
       return { exit: 0, message: `${cluster.name} is off${left}`, hint: restartInstructions(cluster) };

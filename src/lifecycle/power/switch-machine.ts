@@ -29,11 +29,13 @@ export async function switchMachine(
   const { powerOf, cluster, observation, signal } = context;
   const spec = specOf(context, node);
   if (powerOf === undefined) throw new IchorError('internal', `no power control for ${node}`);
+
   const call: PowerCall = {
     signal,
     report: (message) => context.report(message),
     verify: (methods) => refuseMiswired({ spec, specs: cluster.nodes, observation }, methods),
   };
+
   try {
     return (await task({ ...powerOf(spec), spec, call })) ?? { kind: 'accepted' };
   } catch (cause) {
@@ -60,6 +62,7 @@ const MENU_ENTRIES: Readonly<Record<BootSource, string>> = {
 export function askPerson(spec: NodeSpec, work: ManualWork | undefined, from?: BootSource): ActionOutcome {
   const { name, power: { manual, offMs } = DEFAULT_POWER } = spec;
   if (manual === false) throw needsPerson(name, work, from);
+
   const on = manual.on ?? 'press its power button';
   const off = manual.off ?? 'hold its power button until it is off';
   const texts: Readonly<Record<ManualWork, string>> = {
@@ -70,6 +73,7 @@ export function askPerson(spec: NodeSpec, work: ManualWork | undefined, from?: B
   };
   const key = manual.bootMenu === undefined ? '' : ` (${manual.bootMenu})`;
   const menu = from && `choose ${MENU_ENTRIES[from]} in the boot menu of ${name}${key}`;
+
   return {
     kind: 'manual',
     task: { action: work === 'off' || work === 'shutDown' ? 'stop' : 'restart', wipe: [] },

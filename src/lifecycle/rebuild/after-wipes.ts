@@ -46,6 +46,7 @@ export function planAfterWipes(input: PlanInput, wipes: readonly Step[], only: s
 export function withoutAddonUpdates(plan: Plan): Plan {
   const updated = plan.steps.map(traitsOf).flatMap(({ addon }) => (addon?.isUpdate === true ? addon.name : []));
   if (updated.length === 0) return plan;
+
   return {
     ...plan,
     steps: withoutSteps(plan.steps, ({ args }) => !updated.some((name) => args['addon'] === name)),
@@ -61,6 +62,7 @@ export function announceBuild(draft: Draft, only: string | undefined): readonly 
   const { input, steps } = draft;
   const plan = planAfterWipes(input, steps, only);
   const ofInstalls = input.cluster.nodes.flatMap((node) => nextInstallFindings(draft, node));
+
   // These come from the running node, so they know more than the plan for a predicted one.
   const isToldAlready = (one: Finding): boolean =>
     ofInstalls.some(({ rule, node }) => rule === one.rule && node === one.node);
@@ -102,6 +104,7 @@ export function announceBuild(draft: Draft, only: string | undefined): readonly 
     ),
   ].filter(({ stops }) => stops === undefined || plan.steps.some(({ id }) => stops.includes(id)));
   const warnings = input.cluster.bootstrap === undefined ? withoutRepeatedFailures(found) : found;
+
   return [
     // A failure of the build stops the wipes.
     ...warnings.map((one) => (one.stops === undefined ? one : { ...one, stops: steps.map(({ id }) => id) })),
@@ -146,17 +149,21 @@ function unfitVolumes({ input, steps }: Draft, node: NodeSpec): readonly Pick<Fi
   const lostDisks = reset?.lostDisks ?? replaceSystemDisk.among(steps).find(isOwn)?.args.lostDisks;
   const seen = nodeIn(input.observation, node.name);
   if (seen === undefined || lostDisks === undefined) return [];
+
   const declared = declaredVolumes(input.rendered.get(node.name)?.config ?? '');
   const unfit = volumeNeeds(node, seen, declared).flatMap(({ volume: { id }, present, change }) => {
     const isLost = lostDisks.includes(present?.disk ?? '') || reset?.lostVolumes.includes(id) === true;
     if (!isLost && present !== undefined && isLocked(present)) return lockedFinding(node, present);
+
     // A directory is erased with EPHEMERAL.
     if (isLost || present?.type === 'directory' || change?.kind !== 'destroys') return [];
+
     return {
       message: `${node.name} keeps the volume ${id}, which differs from the file (${change.reasons.join('; ')})`,
       hint: 'Run `ichor apply` first, which recreates the volume, or declare the volume as it is.',
     };
   });
+
   return [...unfit, ...volumesWithoutRoom(node, seen, declared, lostDisks)];
 }
 
@@ -173,9 +180,11 @@ function observationAfterWipes(
     if (node !== undefined && reset !== undefined)
       return inMaintenance(node, seen, reset.args, nextMedium({ observation }, node));
     if (only !== undefined) return seen;
+
     return { ...seen, facts: { ...seen.facts, kubernetesNode: unread<never>(WIPED) } };
   });
   if (only !== undefined) return { ...observation, nodes };
+
   return { v: 1, at: observation.at, nodes, kubernetes: unread(WIPED), ...optional('cniInGit', observation.cniInGit) };
 }
 
@@ -188,10 +197,12 @@ function withNewDisk(
   const machine = valueOf(seen.facts.virtualMachine);
   if (lostDisks.length > 0 && machine?.kind === 'there' && machine.differences.length === 0)
     return inMaintenance(node, seen, { lostDisks, lostVolumes: [], systemDisk: true });
+
   const facts = {
     ...withAllFactsUnread(seen.facts),
     virtualMachine: read({ kind: 'absent', host, vmid } as const, WIPED),
   };
+
   return { node: node.name, reached: { kind: 'unreachable', tried: [], code: 'unreachable', why: WIPED }, facts };
 }
 
@@ -214,6 +225,7 @@ function inMaintenance(
   const booted = args.systemDisk
     ? { talos: read(medium ?? node.talos, WIPED), systemDisk: read(null, WIPED) }
     : { talos, schematic, extensions, kernelArgs, systemDisk };
+
   return {
     node: node.name,
     reached: { kind: 'maintenance', address: 'address' in reached ? reached.address : '' },

@@ -25,6 +25,7 @@ export function gainedDefaultFindings(
   return NEW_DEFAULTS.flatMap(({ name, document, off }) => {
     const nodes = gains.flatMap((one) => (one.name === name ? one.node : []));
     if (nodes.length === 0) return [];
+
     return {
       ...byRule('rebuild-new-default'),
       message: `the rebuild turns on ${name} for ${nodesText(nodes)}, as Talos does in new clusters`,

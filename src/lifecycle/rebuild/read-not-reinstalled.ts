@@ -57,5 +57,6 @@ export async function readNotReinstalled(
       message: 'the workloads could not be read from Kubernetes, so the plan cannot list those that will not come back',
     },
   ];
+
   return findings.filter((finding) => finding !== false);
 }

@@ -81,11 +81,13 @@ export function rebuildAll({
     const draft = draftOf(input);
     planClusterTeardown(draft, teardown);
     if (draft.steps.length === 0) return planOf(draft);
+
     draft.findings.push(...outliving, ...(finding === undefined ? [] : [finding]), ...announceBuild(draft, undefined));
     draft.findings.push(...input.observation.nodes.flatMap(oldOsdFindings));
     if (consent !== undefined) requestConsent(draft, consent);
     if (input.chainFindings?.some(({ rule }) => rule === 'bootstrap-not-rendered'))
       requestConsent(draft, UNCHECKED_CHAIN);
+
     return planOf(draft);
   });
 }
@@ -113,6 +115,7 @@ function createRebuildOperation(
   const scope: RebuildScope = node === undefined ? 'cluster' : 'node';
   const rebuildStateOf = memoizeByObject(newRebuildState);
   const building = (input: PlanInput): Operation => converge({ nodes: nodesToBuild(input, node), rebuilds: scope });
+
   return {
     command: 'ichor rebuild',
     goal: node === undefined ? 'rebuild the cluster' : `rebuild ${node}`,
@@ -134,11 +137,13 @@ function createRebuildOperation(
       if (!memory.isBuilding && !again && (await hasUnfinishedRebuild(deps, input, node)))
         memory.isBuilding = memory.isResumed = true;
       if (memory.isBuilding || node !== undefined) return { ...memory, outliving: [] };
+
       const outliving = [
         ...(await readNotReinstalled(deps, input, signal)),
         ...(await readOutliving(deps, input, signal)),
       ];
       const { chainFindings = [], chainSources } = await readChainBeforeWipe(deps, input.observation, signal);
+
       return {
         ...memory,
         outliving,
@@ -155,6 +160,7 @@ function createRebuildOperation(
         ? undefined
         : planWipes({ ...input, observation, chainFindings, chainSources }, facts);
       if (wipes !== undefined && isWiping(wipes)) return wipes;
+
       const whole = building(input).plan(withSavedSecrets(input, facts), undefined);
       const plan = withMarks(node === undefined ? whole : withoutAddonUpdates(whole), scope);
       const notWipedFindings = wipes?.findings.filter(({ rule }) => rule === 'not-wiped') ?? [];
@@ -207,12 +213,14 @@ function nodesToBuild(
   node: string | undefined,
 ): ReadonlySet<string> | undefined {
   if (node !== undefined) return new Set([node]);
+
   const isMetal = (name: string): boolean => specOf({ cluster }, name).proxmox?.api === undefined;
   const gone = observation.nodes.filter(
     (seen) =>
       seen.reached.kind === 'unreachable' && isMetal(seen.node) && confirmed?.has(`forget:${seen.node}`) === true,
   );
   if (gone.length === 0) return undefined;
+
   return new Set(cluster.nodes.map(({ name }) => name).filter((name) => !gone.some((seen) => seen.node === name)));
 }
 
@@ -248,23 +256,28 @@ async function perform(
       (await building.perform?.({ ...run, engine: { ...engine, tools: withSavedSecrets(engine.tools, memory) } })) ?? []
     );
   }
+
   const build = planAfterWipes(input, steps, node).steps;
   await validateBeforeWipe(run, build);
   await noteUndoing(run);
   await assertNotesWritable(run.parts.notes);
+
   // The installers and ISOs must exist before the first wipe.
   await request.prepare?.(build, signal);
   const outcomes = await runSteps(engine, steps, signal);
   memory.isBuilding = outcomes.some(({ kind, step }) => kind === 'replanned' && step.kind === buildAnew.kind);
   memory.hasSavedSecrets = progress.saved?.some(({ what }) => what === KEPT_SECRETS) === true;
+
   return outcomes;
 }
 
 function endingOf(ending: Ending, { input: { cluster }, facts }: Run<Facts>, node: string | undefined): Ending {
   if (ending.exit !== 0) return ending;
+
   const done = facts.isResumed
     ? `the interrupted rebuild of ${node ?? cluster.name} is finished`
     : `${node ?? cluster.name} is rebuilt`;
+
   // A cluster that is rebuilt is up, unless the ending has more to say.
   const isPlain = ending.message === upMessage(cluster);
 

@@ -17,6 +17,7 @@ export function volumesWithoutRoom(
   const machine = valueOf(seen.facts.virtualMachine);
   // A data disk that is about to be enlarged or added may bring the room.
   if (machine?.kind === 'there' && machine.differences.some(({ key }) => key.startsWith('disks.'))) return [];
+
   const volumes = valueOf(seen.facts.volumes) ?? [];
   const kept = volumes.filter(
     ({ id, disk }) => !isVolumeOf(id, 'system', 'external') && disk !== undefined && !lostDisks.includes(disk),
@@ -32,6 +33,7 @@ export function volumesWithoutRoom(
   const missing = volumeNeeds(node, wiped, declared).filter(
     ({ present, disk }) => present?.location === undefined && kept.some((one) => one.disk === disk),
   );
+
   return [...placeVolumes({ space: new DiskSpace(wiped) }, missing)].map(([need, why]) =>
     noRoomFinding({ node }, need, why),
   );

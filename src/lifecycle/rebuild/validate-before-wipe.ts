@@ -35,6 +35,7 @@ async function askTalos(run: Run, install: Install): Promise<readonly string[] |
   const node = specOf(tools, install.node);
   const talos = comparableVersion(install.args.form ?? node.talos);
   const candidates = input.observation.nodes.filter(({ facts }) => valueOf(facts.talos) === talos);
+
   // The config of a control plane has keys that no worker may see.
   const mayJudge = (name: string): boolean =>
     input.cluster.nodes.some(
@@ -44,6 +45,7 @@ async function askTalos(run: Run, install: Install): Promise<readonly string[] |
   const peers = candidates.filter(
     (seen) => seen.node !== node.name && seen.reached.kind === 'secure' && mayJudge(seen.node),
   );
+
   for (const seen of [...candidates.filter((one) => one.node === node.name), ...peers.slice(0, MAX_PEERS)]) {
     const verdict = await verdictOf(signal, () =>
       seen.reached.kind === 'maintenance'
@@ -56,6 +58,7 @@ async function askTalos(run: Run, install: Install): Promise<readonly string[] |
         (one) => !ENDS_WITH_WIPE.test(one) && (seen.node === node.name || !OF_OWN_HARDWARE.test(one)),
       );
   }
+
   return undefined;
 }
 
@@ -74,6 +77,7 @@ function checkByTables({ parts: { tools }, plan }: Run, install: Install): void 
   const { name, talos, platform } = specOf(tools, install.node);
   const doubts = plan.findings.filter(({ rule, node }) => rule === 'newer-than-ichor' && node === name);
   if (doubts.length === 0 && plan.accepted?.some(({ rule }) => rule === 'newer-than-ichor') === true) return;
+
   const options = { talos: install.args.form ?? talos, mode: validationModeFor(platform) };
   const problems = errorsByKnownRules(configToInstall(install, tools), options).map(
     ({ document, path, message }) => `${[document?.kind, pathText(path)].filter(Boolean).join(' ')}: ${message}`,

@@ -36,11 +36,13 @@ export function checkBackupFits(backup: BackupFacts, planes: readonly ControlPla
       `${backup.path} was taken while etcd had the alarm CORRUPT`,
       'Restore a backup from before the alarm.',
     );
+
   for (const plane of planes) {
     const values = configValues(plane.config) ?? [];
     checkOwner(backup, plane, values);
     checkEtcd(backup, plane, values);
   }
+
   return planes.flatMap((plane) => checkKubernetes(backup, plane)).slice(0, 1);
 }
 
@@ -49,6 +51,7 @@ function checkOwner({ path, contents }: BackupFacts, { node }: ControlPlaneSetup
   const { kubernetesCa, secretKeys } = contents;
   if (kubernetesCa === undefined && secretKeys.length === 0)
     throw refusal(`${path} is an etcd database, but not of a Kubernetes cluster`, 'Specify another backup.');
+
   const keys = secretsKeysIn(values);
   const fits = secretKeys.map((used) => ({ ...used, fit: tryDecryptionKeys(used, keys) }));
   const hasCa = kubernetesCa !== undefined && certificatesIn(values).includes(kubernetesCa.replaceAll(/\s/g, ''));
@@ -59,8 +62,10 @@ function checkOwner({ path, contents }: BackupFacts, { node }: ControlPlaneSetup
       `${path} is not a backup of this cluster: ${node} has neither the backup's Kubernetes CA nor the key that encrypts its Secrets`,
       `The backup is from another cluster, or both secrets were replaced since. ${ownBundle}`,
     );
+
   const lost = fits.find(({ fit }) => fit === 'missing' || fit === 'differs');
   if (lost === undefined) return;
+
   throw refusal(
     `the Secrets in ${path} are encrypted with the ${lost.provider} key ${lost.name}, and ${node} has ${lost.fit === 'missing' ? 'no key of that name' : 'another key under that name'}`,
     `No Secret could be read after the restore. Put the key back into the config of the control planes. ${ownBundle}`,
@@ -80,6 +85,7 @@ function checkEtcd({ path, contents }: BackupFacts, plane: ControlPlaneSetup, va
   const runs = etcdVersion(plane.talos, effectiveConfig(values).etcd.image);
   const ahead = minorsAhead(runs, contents.etcd);
   if (runs === undefined || contents.etcd === undefined || ahead === 0 || ahead === 1) return;
+
   throw refusal(
     `${path} holds data of etcd ${minorOf(contents.etcd)}, and etcd ${minorOf(runs)} on ${plane.node} (Talos ${plane.talos}) cannot start on it`,
     'Restore the backup on the Talos version that it was taken with, which `ichor backup verify` shows.',
@@ -89,10 +95,13 @@ function checkEtcd({ path, contents }: BackupFacts, plane: ControlPlaneSetup, va
 function checkKubernetes({ path, contents }: BackupFacts, { node, config }: ControlPlaneSetup): readonly Finding[] {
   const runs = imageVersion(kubernetesImages(config).get('kube-apiserver') ?? '');
   const ahead = minorsAhead(runs, contents.kubernetes);
+
   // Accept either version for a backup taken during a Kubernetes upgrade, since both versions have served its data.
   if (ahead === 0 || minorsAhead(runs, contents.olderKubernetes ?? contents.kubernetes) === 0) return [];
+
   const message = `${path} holds data of Kubernetes ${contents.kubernetes}, and ${node} has ${runs}`;
   if (ahead === 1) return [{ ...byRule('restore-upgrades'), message: `${message}: the restore upgrades the data` }];
+
   throw refusal(
     `${message}, which ${ahead < 0 ? 'may be unable to read it' : 'skips a minor version'}`,
     `Restore the backup on ${contents.kubernetes}: set that version as \`kubernetes:\`, and ${ahead < 0 ? 'upgrade with `ichor apply` or ' : ''}reset the machines first.`,

@@ -75,6 +75,7 @@ interface Roles {
 export function planRestore(input: PlanInput, backup: RestoreSource): Plan {
   const draft = draftOf(input);
   refuseOtherEtcd(draft, controlPlanesOf(draft));
+
   // `ichor recover` skips this refusal, and asks for the `forget:NODE` consent instead.
   if (!backup.isRecovery) refuseHiddenEtcd(draft);
 
@@ -174,6 +175,7 @@ function firstControlPlane(draft: Draft, { choice }: RestoreSource, others: read
   const candidates = [...members.filter((one) => nameOf(one) === chosen), ...fittestOf(members), ...fittestOf(others)];
   const first = candidates.find((one) => reviewedSteps?.has(`recover-etcd/${nameOf(one)}`)) ?? candidates[0];
   if (first !== undefined) return first;
+
   throw new IchorError('unreachable', 'no control plane answers', {
     hint: `${NOTHING_CHANGED} \`ichor discover\` lists the machines that answer; set any new MACs or addresses in the cluster file.`,
   });
@@ -268,6 +270,7 @@ function askForConsents(draft: Draft, { from, controlPlanes }: RestoreSource, go
     const loss = `The running cluster is rolled back to the data ${from}: everything that Kubernetes has stored since is lost`;
     requestConsent(draft, { action: 'overwrite', subject: 'etcd', loss, need: 'required' });
   }
+
   for (const node of gone) askToForget(draft, node);
   const members = unlisted.flatMap(({ name, member }) => (member === undefined ? [] : name));
   for (const name of new Set([...members, ...membersOnlyIn(controlPlanes, draft)]))
@@ -290,6 +293,7 @@ function emptyControlPlanes(draft: Draft, running: readonly ObservedNode[], firs
   const members = runningMembers(draft);
   const leaving = canMembersLeave(draft) ? members.filter(({ node }) => node !== first.node) : [];
   const left: string[] = [];
+
   for (const { node } of leaving) {
     emptyEtcd.add(draft, {
       node: node.name,
@@ -301,8 +305,10 @@ function emptyControlPlanes(draft: Draft, running: readonly ObservedNode[], firs
     });
     left.push(`empty-etcd/${node.name}`);
   }
+
   const wiped = members.filter((one) => !includesNode(leaving, one));
   for (const { node, seen } of wiped) addReset(draft, node, seen, left);
+
   // Reboot only after the old etcd is gone, because a rebooted node joins any member that still runs.
   const resets = wiped.map((one) => `reset-etcd/${nameOf(one)}`);
   for (const one of running) if (!includesNode(wiped, one)) addReboot(draft, one.node, resets);
@@ -320,12 +326,14 @@ function addRepairs(draft: Draft, { hasAlarm, oldTokens, oldExtensionCas }: Rest
       waitingFor: 'the alarm to be cleared',
       estimateMs: ESTIMATES_MS.restart,
     });
+
   kubernetesApi.add(draft, {
     because: 'etcd starts from the restored data',
     waitsFor: plannedStepIds(draft, [...restored, `clear-restored-alarm/${first.name}`]),
     waitingFor: 'the Kubernetes API to answer on a control plane',
     estimateMs: ESTIMATES_MS.kubernetesApi,
   });
+
   if (oldTokens.length > 0)
     revokeOldTokens.add(draft, {
       args: { ids: oldTokens },
@@ -335,6 +343,7 @@ function addRepairs(draft: Draft, { hasAlarm, oldTokens, oldExtensionCas }: Rest
       waitingFor: 'the old token to be deleted',
       estimateMs: ESTIMATES_MS.apply,
     });
+
   if (oldExtensionCas.length > 0)
     revokeOldCas.add(draft, {
       args: { ids: oldExtensionCas },
@@ -362,6 +371,7 @@ function addReadyWithNewCa(draft: Draft, first: ObservedNode, started: readonly 
   });
   const early = started.filter((one) => wasPlanned(draft, `reboot-watchers/${nameOf(one)}`));
   let waitsFor = plannedStepIds(draft, ['await-root-ca', ...started.map((one) => `join-etcd/${nameOf(one)}`)]);
+
   for (const { node } of early) {
     rebootWatchers.add(draft, {
       node: node.name,
@@ -376,6 +386,7 @@ function addReadyWithNewCa(draft: Draft, first: ObservedNode, started: readonly 
     addReady(draft, node);
     waitsFor = [`node-rejoined/${node.name}`];
   }
+
   for (const one of started) if (!includesNode(early, one)) addReady(draft, one.node);
 }
 
@@ -400,6 +411,7 @@ function rebootWorkers(draft: Draft, workers: readonly ObservedNode[]): void {
     const earlier = workers[index - draft.input.cluster.limits.maxUnavailable];
     const turn =
       earlier === undefined ? plannedStepIds(draft, ['await-root-ca']) : [`node-rejoined/${nameOf(earlier)}`];
+
     if (turn.length > 0)
       refreshKubelet.add(draft, {
         node: node.name,
@@ -409,6 +421,7 @@ function rebootWorkers(draft: Draft, workers: readonly ObservedNode[]): void {
         waitingFor: `the kubelet of ${node.name} to restart`,
         estimateMs: ESTIMATES_MS.restart,
       });
+
     addReboot(draft, node, ['await-endpoint', ...plannedStepIds(draft, [`refresh-kubelet/${node.name}`]), ...turn]);
     addReady(draft, node);
   }
@@ -474,6 +487,7 @@ function skippedNodeFinding({ node: { name, role }, seen }: ObservedNode): Findi
       message: `${name} is not rebooted, since it might not come back before the cluster is complete`,
       hint: `Run ${reboot} after \`ichor apply\`: its kubelet and pods still cache data from before the restore.`,
     };
+
   const isNew = seen.reached.kind === 'maintenance' || role === 'controlplane';
   return {
     ...finding,

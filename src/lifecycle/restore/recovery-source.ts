@@ -28,13 +28,16 @@ export async function readRecoverySource(
     throw new IchorError('invalid-input', `${file.path} ${database.why}`, {
       hint: `${NOTHING_CHANGED} Specify another snapshot. To use the database that a control plane still has, specify a file that does not exist.`,
     });
+
   const nodes = survivorsIn(observation);
   if (nodes.length === 0) throw noDataError(file.path, observation);
+
   const problems: string[] = [];
   const [newest] = await inspectDatabases({ ...access, nodes }, ({ node, why }) =>
     problems.push(`the etcd database of ${node} could not be saved (${why})`),
   );
   if (newest !== undefined) return { look: { ...newest.database, takenAt: now, modifiedAt: now }, isUnsaved: true };
+
   throw new IchorError('failed', problems.join('; '), {
     hint: `${NOTHING_CHANGED} Run this again, or specify an existing snapshot with \`--snapshot\`.`,
   });
@@ -45,6 +48,7 @@ export function recoveryNote(path: string, { look, isUnsaved }: RecoverySource, 
   const survivors = survivorsIn(observation);
   const present = `The ${survivors.length === 1 ? '' : 'newest '}database of ${survivors.join(', ')}`;
   if (isUnsaved) return `${present} is saved as ${path} first.`;
+
   const age =
     look.takenAt === undefined
       ? `last modified on ${timeText(look.modifiedAt)} (the snapshot in it may be older)`
@@ -53,6 +57,7 @@ export function recoveryNote(path: string, { look, isUnsaved }: RecoverySource, 
     survivors.length === 0
       ? ''
       : ` ${present} is saved on this computer first; to recover from that one, specify a file that does not exist.`;
+
   return `The data comes from ${path}, ${age}: later writes are lost.${others}`;
 }
 
@@ -75,10 +80,12 @@ function noDataError(path: string, { nodes }: Observation): IchorError {
     return new IchorError('not-found', `${path} does not exist, and ${hiddenEtcdText(hiding)}`, {
       hint: `Send the machine config with \`ichor apply --node ${hiding.join(',')}\`, and interrupt that command when it waits for etcd. Then run this again.`,
     });
+
   if (nodes.every(({ facts }) => facts.etcd.kind === 'unread'))
     return new IchorError('unreachable', 'no control plane answers', {
       hint: `${NOTHING_CHANGED} \`ichor status\` shows the state of each control plane.`,
     });
+
   return new IchorError('not-found', `${path} does not exist, and no control plane has etcd data to save`, {
     hint: 'Specify an existing snapshot. Without one you can only start an empty cluster: `ichor apply`.',
   });

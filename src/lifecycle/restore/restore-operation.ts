@@ -118,6 +118,7 @@ function planWith(
   const configs = planes.map(({ config }) => config).filter((config) => config !== '');
   const isCurrent = (id: string): boolean => configs.some((config) => config.includes(`${id}.`));
   const backup = { path: isUnsaved ? 'the surviving database' : path, contents };
+
   return planRestore(input, {
     path,
     isRecovery,
@@ -153,9 +154,11 @@ async function end({ parts: deps, input, plan, facts, progress, signal }: Run<Re
       message: `${message}, but without ${[...new Set(open)].join(', ')}`,
       hint: '`ichor apply` brings the rest back.',
     };
+
   const absent = deps.cluster.nodes
     .map(({ name }) => name)
     .filter((name) => !plan.steps.some(({ node }) => node === name));
+
   // The file may have gained nodes or add-ons since the backup, so a failing check is shown and does not fail the restore.
   progress.conditions = await deps.verify(PODS_TIMEOUT_MS, signal, absent);
 
@@ -170,6 +173,7 @@ async function end({ parts: deps, input, plan, facts, progress, signal }: Run<Re
   const hint =
     'Keep the backup until your workloads run. `ichor apply` brings back what was added to the file since the backup.';
   if (absent.length === 0) return { exit: 0, message, hint, next: 'ichor apply' };
+
   return {
     exit: 0,
     message: `${message}, without ${absent.join(', ')}`,
@@ -189,14 +193,17 @@ async function readControlPlanes(
   const setups = planes.map(async ({ name, talos }) => {
     const isRunning = observation.nodes.some(({ node, reached }) => node === name && reached.kind === 'secure');
     if (!isRunning) return { node: name, talos, config: rendered.get(name)?.config ?? '' };
+
     const node = await openNode(name, { reach, signal });
     const config = node && (await readActiveMachineConfig(node.session, node.options))?.text;
     if (node === undefined || config === undefined)
       throw new IchorError('unreachable', `the config of ${name} cannot be read`, {
         hint: `${NOTHING_CHANGED} Run this again.`,
       });
+
     return { node: name, talos: (await node.session.version(node.options)).tag, config };
   });
+
   return Promise.all(setups);
 }
 
@@ -222,6 +229,7 @@ function nodeFindings({ cluster }: PlanInput, { contents, archive }: WholeDataba
   const former = contents.nodes.filter((name) => !names.includes(name));
   const newer = names.filter((name) => !contents.nodes.includes(name));
   const named = archive?.manifest.cluster ?? cluster.name;
+
   return [
     named !== cluster.name &&
       `the backup is of a cluster named ${named}, which has the same secrets as ${cluster.name}`,

@@ -34,12 +34,14 @@ export async function readMemberChoice(
 ): Promise<MemberChoice | undefined> {
   const members = observation.nodes.filter(hasEtcd);
   if (members.length < 2) return undefined;
+
   const session = kubernetes?.();
   const live = await (session && readLoad(session, { signal }).catch(() => undefined));
   const load = live ?? (await readStoredLoad(observation, { reach, signal }));
   const known = await Promise.all(members.map((one) => knowsAll(one, members, { reach, signal })));
   signal.throwIfAborted();
   const losses = load && members.map(({ node }) => [node, dataOnEphemeral(node, load, observation).length] as const);
+
   return { losses: Object.fromEntries(losses ?? []), isDiscovered: known.every(Boolean) };
 }
 
@@ -66,6 +68,7 @@ export function chooseWipedMember(
   const leastOf = (some: readonly NodeObservation[]): string | undefined =>
     some.map(({ node }) => node).toSorted((one, other) => (losses[one] ?? 0) - (losses[other] ?? 0))[0];
   const { host } = cluster.endpoint;
+
   // Without discovery, the others find the restored etcd only at the endpoint. A name may lead to a single control plane.
   const holder = controlPlaneAtEndpoint(cluster, knownIpsIn(observation));
   const atEndpoint = isIP(host) === 0 ? members.slice(0, 1) : members.filter(({ node }) => node === holder?.name);
@@ -76,6 +79,7 @@ export function chooseWipedMember(
   );
   const least = leastOf(members) ?? '';
   if (node === undefined || (losses[least] ?? 0) >= (losses[node] ?? 0)) return { node, note: undefined };
+
   const note = possible.some((one) => one.node === least)
     ? `${least} would lose less than ${node}: \`--confirm erase:${least}\` erases it instead.`
     : `${least} would lose less than ${node}, but without the discovery service the others may find the restored etcd only at the endpoint, ${host}.`;

@@ -38,16 +38,19 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
     plan(input, rotation) {
       const draft = draftOf(input);
       if (rotation.changes.length === 0) return planOf(draft);
+
       const nodes = nodesOfRotation(draft, rotation.isResumed);
       const changes = rotation.changes.filter((change) => {
         const obstacle = obstacleOf(change, nodes, rotation);
         if (obstacle === undefined) return true;
         if (secret !== 'all' || (rotation.isResumed && !isUnsent(change, nodes)))
           throw new IchorError('refused', obstacle.message, { hint: `${NOTHING_CHANGED} ${obstacle.hint}` });
+
         const message = `the ${SECRET_TITLES[change.name]} is not rotated: ${obstacle.message}`;
         draft.findings.push({ severity: 'warning', rule: NOT_ROTATED, message, hint: obstacle.hint });
         return false;
       });
+
       for (const name of rotation.skipped) {
         const message = `the ${SECRET_TITLES[name]} is not rotated: the run that began this rotation left it out`;
         draft.findings.push({
@@ -57,6 +60,7 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
           hint: `\`ichor rotate ${name}\` says why.`,
         });
       }
+
       planStrayCas(draft, changes, !rotation.isResumed && !dropsOld);
       for (const loss of interruptionsOf(changes, nodes))
         requestConsent(draft, { action: 'interrupt', subject: secret, loss, need: 'required' });
@@ -64,6 +68,7 @@ export function rotate({ secret, dropsOld = false }: RotateOptions): Operation<R
       const isStored = dropsOld || (rotation.isResumed && changes.length === rotation.changes.length);
       planRotation({ draft, nodes, last: [] }, changes, isStored);
       draft.findings.push(...endpointGapFindings(draft, restartWorkloads.among(draft.steps).length === 0));
+
       return planOf(draft);
     },
     note: (_, { file, isResumed }) =>
@@ -85,6 +90,7 @@ function addBundleWarningsAndConsents(
       message: `${file} will be the only copy of the new secrets: a second, encrypted copy needs an age recipient, and none is set`,
       hint: `Run \`ichor secrets encrypt ${file}\` first, or set \`backup.recipients\`.`,
     });
+
   if (isSimulated)
     requestConsent(draft, {
       action: 'overwrite',
@@ -93,6 +99,7 @@ function addBundleWarningsAndConsents(
       hint: 'If a real cluster uses this bundle, you would lose access to that cluster.',
       need: 'required',
     });
+
   for (const { id } of dropped)
     requestConsent(draft, {
       action: 'forget',
@@ -108,6 +115,7 @@ function endingOf({ input, plan, facts: { changes, file, copy } }: Run<Rotation>
     .filter(({ id }) => ids.includes(id))
     .map(({ id, name }) => (id === name ? SECRET_TITLES[name] : id));
   const isDrop = changes.some(({ id, name }) => id !== name);
+
   // With `all`, always suggest both commands: an interrupted run may have rotated these CAs without printing the commands.
   const configs = [
     ...(isAll || ids.includes('talos-ca') ? ['ichor talosconfig --replace'] : []),
@@ -133,6 +141,7 @@ function endingOf({ input, plan, facts: { changes, file, copy } }: Run<Rotation>
       ? [`The password of the volume backups in ${volumePasswordOf(input.cluster)?.path} stays the same.`]
       : []),
   ];
+
   return {
     exit: 0,
     message: `${isDrop ? 'dropped the Secrets key' : 'rotated:'} ${titles.join(', ') || 'no further secret'}`,

@@ -25,6 +25,7 @@ export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean)
         hint: `${NOTHING_CHANGED} Add the node to the cluster file, or remove it with \`ichor remove ${shellWord(unlisted.name)}\`.`,
       },
     );
+
   // A machine in maintenance has no secrets, and gets the new ones with its config.
   const nodes = input.cluster.nodes
     .map(({ name }) => inventory.binding(name))
@@ -32,6 +33,7 @@ export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean)
   for (const { spec, seen } of nodes)
     if (seen.reached.kind === 'foreign') throw bundleRefusal(unknownTalosCaMessage(spec.name, seen.reached));
   if (isResumed) return nodes;
+
   for (const { spec, seen } of nodes) {
     const { rotation } = seen.facts;
     if (rotation.kind === 'unread')
@@ -42,13 +44,16 @@ export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean)
           hint: `${NOTHING_CHANGED} Bring the node back, or remove it with \`ichor remove ${shellWord(spec.name)}\`.`,
         },
       );
+
     if (rotation.value.hasStaged)
       throw new IchorError('refused', `${spec.name} runs a config that differs from the one for its next boot`, {
         hint: `${NOTHING_CHANGED} \`ichor apply\` finishes an interrupted change; \`ichor reboot ${shellWord(spec.name)}\` applies a staged config.`,
       });
   }
+
   const whyUnhealthy = whyClusterNotReady(input.cluster, input.observation);
   if (whyUnhealthy === undefined) return nodes;
+
   throw new IchorError('refused', `a rotation needs a healthy control plane: ${whyUnhealthy}`, {
     hint: `${NOTHING_CHANGED} \`ichor status\` shows what is wrong.`,
   });
@@ -93,6 +98,7 @@ export function obstacleOf(
       message: `the ${title} of ${foreign} is not the one in ${rotation.file}`,
       hint: 'If somebody has rotated this secret, get their version of the bundle. `ichor secrets import` reads the current secrets from a control plane.',
     };
+
   if (change.name === 'secrets-key' && !canHoldOldAndNew({ nodes }, change)) {
     const isOld = nodes.some((node) => !isAtLeastMinor(valueOf(node.seen.facts.talos) ?? 'v1.14.0', '1.14'));
     return {
@@ -102,6 +108,7 @@ export function obstacleOf(
         : 'The control plane config is still in the format of Talos 1.13. Any change by `ichor apply`, such as a label, rewrites it; then run `ichor rotate secrets-key`.',
     };
   }
+
   const planes = controlPlanesIn({ nodes });
   const mustReboot = (node: Binding): boolean =>
     rebootsForToken(node) && secretStateOn(node, change.id)?.running !== 'new';
@@ -110,6 +117,7 @@ export function obstacleOf(
       message: 'before Talos 1.14 each control plane must reboot, and a two-member etcd would lose quorum',
       hint: 'Add a third control plane, then run `ichor rotate trustd-token`.',
     };
+
   const pinned = named(({ spec }) => {
     const stage = stageOf(rotation.finalConfig(spec.name) ?? '', change);
     return stage !== undefined && stage !== (change.id === 'secrets-key' ? 'swapped' : 'new');
@@ -119,7 +127,9 @@ export function obstacleOf(
       message: `a patch in the file sets the ${title} of ${pinned}, so new configs would not get the new one`,
       hint: 'Remove that setting from the patch: Ichor takes the secret from the bundle.',
     };
+
   if (change.name !== 'cluster-secret') return undefined;
+
   // The discovery service keeps KubeSpan endpoints for 30 minutes, encrypted with the old secret. Talos' client panics when it decrypts
   // them with the new one, and up to Talos 1.13 it runs in PID 1.
   const meshed = named(
@@ -131,12 +141,14 @@ export function obstacleOf(
       message: `KubeSpan is enabled for ${meshed}, and a new cluster secret would crash the discovery client of Talos`,
       hint: 'Ichor cannot rotate this secret with KubeSpan. If the cluster works without KubeSpan: disable it, run `ichor apply`, and wait 30 minutes for the discovery service to forget the endpoints.',
     };
+
   const indirect = named(({ seen }) => seen.reached.kind === 'secure' && seen.reached.via !== undefined);
   if (indirect !== '')
     return {
       message: `${indirect} can only be reached through a control plane, and nodes cannot discover each other while the cluster secret changes`,
       hint: 'Run the rotation from a network that reaches every node directly.',
     };
+
   return undefined;
 }
 
@@ -161,6 +173,7 @@ function effectsOf(change: SecretChange, nodes: readonly Binding[]): readonly st
     controlPlanesIn({ nodes }).length === 1
       ? 'the Kubernetes API pauses while the only control plane restarts it'
       : undefined;
+
   return {
     'talos-ca': ['every existing talosconfig stops working'],
     'trustd-token': [nodes.some(rebootsForToken) ? 'every node reboots, one at a time' : undefined],

@@ -66,6 +66,7 @@ export function planRotation(plan: RotationDraft, changes: readonly SecretChange
     [changes.filter(({ name }) => KUBERNETES_SECRETS.has(name)), planPhases],
     [only('cluster-secret'), planPhases],
   ] as const;
+
   for (const [group, planGroup] of groups) {
     if (group.length === 0) continue;
     planGroup(plan, group);
@@ -73,6 +74,7 @@ export function planRotation(plan: RotationDraft, changes: readonly SecretChange
     if (tried.length > 0) addTask(plan, tryOldSecrets, tried);
     addTask(plan, finishSecrets, group);
   }
+
   // Take a final backup, since no earlier one has the new secrets. That is unnecessary if only retired keys are dropped.
   if (changes.some(({ id, name }) => id === name)) addBackup(plan, true);
 }
@@ -105,6 +107,7 @@ function stageAfter(plan: RotationDraft, change: SecretChange, phase: Phase): St
   if (change.name === 'secrets-key' && change.id !== change.name) return phase === 'drop' ? 'new' : 'old';
   if (!canHoldOldAndNew(plan, change)) return phase === 'accept' ? 'old' : 'new';
   if (phase === 'accept') return 'accepted';
+
   // Backups still need the old Secrets key.
   return phase === 'swap' || change.name === 'secrets-key' ? 'swapped' : 'new';
 }
@@ -134,6 +137,7 @@ function planPhases(plan: RotationDraft, group: readonly SecretChange[]): void {
     if (phase === 'accept') addTask(plan, removeOldToken, changesWithIds('bootstrap-token'));
     if (phase === 'swap' && !isPast) planAfterSwap(plan, group);
   }
+
   addTask(plan, awaitKubelets, changesWithIds('kubernetes-ca'), 15_000);
   addTask(plan, dropExtensionTrust, changesWithIds('kubernetes-ca', 'aggregator-ca'));
 }
@@ -147,10 +151,12 @@ function planAfterSwap(plan: RotationDraft, group: readonly SecretChange[]): voi
     group.filter(({ id }) => id === 'secrets-key'),
     ESTIMATES_MS.restart,
   );
+
   // A Kubernetes CA swap has already restarted every kubelet, but a control plane's kubelet may have restarted before its API server.
   const restarted = group.some(({ id }) => id === 'kubernetes-ca')
     ? [controlPlanesIn(plan)]
     : [controlPlanesIn(plan), workersOf(plan)];
+
   for (const nodes of signing.length === 0 ? [] : restarted)
     addOnEach(plan, nodes, (node, waitsFor) =>
       renewTokens.add(plan.draft, {
@@ -162,6 +168,7 @@ function planAfterSwap(plan: RotationDraft, group: readonly SecretChange[]): voi
         estimateMs: ESTIMATES_MS.apply,
       }),
     );
+
   const breaking = group.filter(
     (one) => one.id === 'kubernetes-ca' || (signing.includes(one) && !canHoldOldAndNew(plan, one)),
   );
@@ -181,6 +188,7 @@ function planAfterSwap(plan: RotationDraft, group: readonly SecretChange[]): voi
 function planTrustdToken(plan: RotationDraft, group: readonly SecretChange[]): void {
   const moves = group.map((change) => ({ change, stage: 'new' as const }));
   const hasBegun = controlPlanesIn(plan).some((node) => secretStateOn(node, 'trustd-token')?.stored === 'new');
+
   // When resuming, skip unreachable workers: a worker that rebooted with the new token cannot answer until the control planes have that token
   // too.
   const staging = workersOf(plan).filter(({ seen }) => !hasBegun || seen.reached.kind === 'secure');
@@ -188,6 +196,7 @@ function planTrustdToken(plan: RotationDraft, group: readonly SecretChange[]): v
   const hasAll = staging.every((node) => isWaiting(node) || secretStateOn(node, 'trustd-token')?.stored === 'new');
   addSends(plan, hasAll ? [] : staging, { moves, item: 'stage', isStaged: true });
   addSends(plan, controlPlanesIn(plan), { moves, item: 'stage', isStaged: true });
+
   for (const nodes of [controlPlanesIn(plan), workersOf(plan)]) {
     addSends(
       plan,
@@ -208,6 +217,7 @@ function planTrustdToken(plan: RotationDraft, group: readonly SecretChange[]): v
         estimateMs: rebootMs(spec),
       }),
     );
+
     if (plan.draft.input.observation.kubernetes.kind === 'unread')
       planUncordons(
         plan,
@@ -239,6 +249,7 @@ function planEtcdCa(plan: RotationDraft, group: readonly SecretChange[]): void {
   if (planes.every((node) => secretStateOn(node, 'etcd-ca')?.stored === 'old')) addBackup(plan);
   addSends(plan, planes, { moves: group.map((change) => ({ change, stage: 'new' })), item: 'stage', isStaged: true });
   const [waitsFor, from] = [plan.last, plan.draft.steps.length];
+
   for (const { spec } of planes.filter((node) => secretStateOn(node, 'etcd-ca')?.running !== 'new'))
     rebootForEtcdCa.add(plan.draft, {
       node: spec.name,
@@ -248,6 +259,7 @@ function planEtcdCa(plan: RotationDraft, group: readonly SecretChange[]): void {
       waitingFor: `${spec.name} to come back with the new etcd CA`,
       estimateMs: rebootMs(spec),
     });
+
   waitForAdded(plan, from);
   addTask(plan, awaitControlPlanes, group, ESTIMATES_MS.kubernetesApi);
 }
@@ -354,6 +366,7 @@ function addTask(
 ): void {
   const { draft } = plan;
   if (changes.length === 0 && kind !== storeSecrets) return;
+
   const earlier = kind.among(draft.steps).length;
   kind.add(draft, {
     ...(earlier > 0 && { item: String(earlier + 1) }),

@@ -85,6 +85,7 @@ async function tryTalos(
   });
   const credentials = { caPem: toPemPair(next).crt, certPem: crt, keyPem: key };
   const session = rotation.talos.secure({ node: host, host, port: TALOS_API_PORT }, credentials);
+
   try {
     await readOne(session, machineStatusKind, undefined, { signal: context.signal, timeoutMs: 10_000 });
     return { kind: 'accepted' };
@@ -101,6 +102,7 @@ async function tryTalos(
 async function tryTrustd(host: string, { key }: SecretValue, context: StepContext): Promise<Trial> {
   const { talos, talosCredentials } = rotationOf(context);
   const session = talos.trustd({ node: host, host, port: TRUSTD_PORT }, talosCredentials);
+
   try {
     return { kind: (await session.acceptsToken(key, { signal: context.signal })) ? 'accepted' : 'refused' };
   } catch (reason) {
@@ -143,11 +145,13 @@ async function tryEtcd(
   const credentials = { caPem: toPemPair(next).crt, ...(await issueClientCredentials(secret, context, 'ichor')) };
   const isRefusal = (reason: unknown): boolean => /alert|ECONNRESET|EPIPE|socket hang up/.test(messageOf(reason));
   let trial: Trial = { kind: 'unknown', why: '' };
+
   for (const port of ETCD_HTTP_PORTS) {
     const session = rotationOf(context).kubernetes.connect({ host, port }, credentials);
     trial = await classifyResponse(session, session.ready({ signal: context.signal }), isRefusal);
     if (trial.kind !== 'unknown') break;
   }
+
   return trial;
 }
 
@@ -183,5 +187,6 @@ async function serviceAccountToken({ key }: SecretValue, context: StepContext): 
   };
   const head = { alg: signer.asymmetricKeyType === 'rsa' ? 'RS256' : 'ES256', typ: 'JWT' };
   const signed = [head, claims].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
+
   return `${signed}.${sign('sha256', Buffer.from(signed), { key: signer, dsaEncoding: 'ieee-p1363' }).toString('base64url')}`;
 }

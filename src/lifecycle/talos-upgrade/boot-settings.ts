@@ -29,6 +29,7 @@ export function bootSettings(
 ): BootSettings {
   const config = valueOf(observed.facts.config);
   if (config === undefined || !acceptsConfigChanges(observed)) return { changes: [], needed: [], late: [], held: [] };
+
   const changesExtensions = added.length + removed.length > 0;
   const guards = overlayGuards(draft, observed, added);
   const needed = config.differences.filter(
@@ -39,6 +40,7 @@ export function bootSettings(
   );
   const due = changesWithReboot(observed);
   const isShared = takesRebootChanges(draft, observed);
+
   return {
     changes: [...withoutReviewedElsewhere(draft, observed.node, needed), ...(isShared ? due : [])],
     needed: [...needed, ...(isShared && changesExtensions ? due.filter(configuresExtensions) : [])],

@@ -23,6 +23,7 @@ export function etcdObstacles(draft: Draft, observed: NodeObservation, talos: st
   const { node, facts } = observed;
   const [running, runs] = [valueOf(facts.configKinds)?.etcd, valueOf(facts.talos)];
   if (running === undefined || runs === undefined) return [];
+
   const due = changesWithReboot(observed);
   const changed = (field: string): boolean =>
     due.some((one) => isWithinSetting(nameOfSpelling(`cluster.etcd.${field}`), one));
@@ -34,17 +35,20 @@ export function etcdObstacles(draft: Draft, observed: NodeObservation, talos: st
     ],
     image: changed('image') ? wanted.image : running.image,
   };
+
   // Ignore problems that also apply to the current version, since etcd starts despite them.
   const known = new Set(etcdProblems(running, runs).map(({ text }) => text));
   const problemsOf = (settings: EtcdSettings): readonly string[] =>
     etcdProblems(settings, talos).flatMap(({ text, isCertain }) => (isCertain && !known.has(text) ? text : []));
   const [now, afterwards] = [problemsOf(running), problemsOf(afterChanges)];
   if (now.length + afterwards.length === 0) return [];
+
   const isChanged = takesRebootChanges(draft, observed);
   const hint =
     afterwards.length === 0
       ? `${confirmText([`reboot:${node}`])} changes its config with the same reboot.`
       : 'Correct that setting before you change `talos:`. If it was never in the file, `ichor apply --prune` removes it.';
+
   return (isChanged ? afterwards : now).map((text) => ({
     severity: 'error',
     rule: ETCD_OBSTACLE,
@@ -64,10 +68,13 @@ export function olderMemberFindings(draft: Draft): readonly Finding[] {
     return [seen && talos && etcdVersion(talos, valueOf(seen.facts.configKinds)?.etcd?.image)];
   });
   if (running.length === 0) return [];
+
   return planes.flatMap(({ node, seen }) => {
     if (seen?.reached.kind !== 'maintenance') return [];
+
     const own = etcdVersion(node.talos, effectiveConfig(configValues(configOf(draft, node.name)) ?? []).etcd.image);
     if (own === undefined || !running.every((other) => other && !isAtLeastMinor(own, minorOf(other)))) return [];
+
     return findingAboutNode(node, {
       ...byRule('etcd-too-old'),
       message: `${node.name} would get etcd ${minorOf(own)} with Talos ${node.talos}, which cannot join the newer etcd of the other control planes`,

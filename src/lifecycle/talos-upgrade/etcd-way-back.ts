@@ -29,10 +29,13 @@ export function etcdRollbackFindings(
     return { now, afterwards: lastTalos.get(name) ?? step?.args.talos ?? now };
   });
   if (controlPlanes(cluster).some(({ name }) => keepsOlderEtcd(rendered.get(name)?.config ?? ''))) return [];
+
   const isNewer = (version: string | undefined): boolean => version !== undefined && isAtLeastMinor(version, NEWER);
   if (planes.every(({ now }) => isNewer(now)) || !planes.every(({ afterwards }) => isNewer(afterwards))) return [];
+
   const isAlone = planes.length === 1;
   const reopen = `\`ichor talosctl ${shellWord(controlPlanes(cluster)[0]?.name ?? 'NODE')} -- etcd downgrade enable 3.6\``;
+
   return [
     {
       ...byRule('etcd-no-way-back'),

@@ -32,18 +32,22 @@ export function planInstaller(
 ): NodeImageDrift {
   const [{ node }, { installer, talos }] = [seen, wanted];
   if (isContainer(spec)) return { kind: 'same' };
+
   const lacked = lackedExtensions(seen, wanted).map(
     (to) => ({ document: 'image', path: 'extensions', change: 'added', to }) as const,
   );
+
   if (lacked.length > 0)
     draft.differences.push({
       node,
       differences: lacked,
       why: 'the file pins an image without these extensions: they are not in effect until `image.schematic` or `image.installer` is changed or removed',
     });
+
   const state = installerState(seen, installer);
   if (state?.verdict === 'same') reportLackedArguments(draft, seen, wanted);
   if (state === undefined || state.verdict === 'same') return { kind: 'same' };
+
   const drift = installerDrift(state.from, installer);
   const loss = `${node} is recorded as already installed from ${installer}, so it is not upgraded to that image`;
   if (requestConsent(draft, { action: 'adopt', subject: `${node}/installer`, node, loss, need: 'override' })) {
@@ -57,17 +61,20 @@ export function planInstaller(
     });
     return { kind: 'same' };
   }
+
   if (
     state.verdict === 'differs' ||
     offerConsent(draft, 'install', node, `${node} reboots into ${installer}, which it may already be running`)
   )
     return { kind: 'differs', drift };
+
   draft.differences.push({
     node,
     differences: driftDifferences(drift),
     confirm: [`install:${node}`],
     why: `Ichor cannot tell whether this installer is the one that was installed. ${confirmText([`install:${node}`])} installs it, with a reboot; \`--confirm adopt:NODE/installer\` records it as already installed`,
   });
+
   return { kind: 'same' };
 }
 
@@ -75,6 +82,7 @@ export function planInstaller(
 function reportLackedArguments(draft: Draft, seen: NodeObservation, wanted: WantedImage): void {
   const lacked = isCustomInstaller(wanted.installer) ? lackedArguments(seen, wanted) : [];
   if (lacked.length === 0) return;
+
   draft.differences.push({
     node: seen.node,
     differences: lacked.map((to) => ({ document: 'image', path: 'kernelArgs', change: 'added', to })),
@@ -86,6 +94,7 @@ function reportLackedArguments(draft: Draft, seen: NodeObservation, wanted: Want
 export function installerArgumentFindings(node: NodeSpec, { installer, listed }: WantedImage): readonly Finding[] {
   const needed = listed?.kernelArgs ?? [];
   if (!isCustomInstaller(installer) || needed.length === 0) return [];
+
   return [
     findingAboutNode(node, {
       ...byRule('installer-arguments'),
@@ -102,6 +111,7 @@ export function installerKindFindings(
 ): readonly Finding[] {
   const to = parseInstallerImage(installer);
   if (to.kind !== 'factory') return [];
+
   const medium = valueOf(facts.bootMedium);
   const from = parseInstallerImage(valueOf(facts.config)?.differences.find(isInstallerImageChange)?.from ?? installer);
   const wasSigned = enforcesSecureBoot({ facts }) || (from.kind === 'factory' && from.secureboot);
@@ -121,6 +131,7 @@ export function installerKindFindings(
         key: '`platform`',
       },
   ];
+
   return changes
     .filter((change) => change !== false)
     .map(({ what, key }) =>
@@ -141,10 +152,13 @@ export function staleInstaller(
   const { node } = seen;
   const record = installerRecord(seen);
   if (record === undefined || record.talos === talos || !isCustomInstaller(installer)) return [];
+
   const hasDigests = [installer, record.image].every((reference) => reference?.includes('@') === true);
   if (!hasDigests || installerState(seen, installer)?.verdict !== 'same') return [];
+
   const loss = `${node} reboots into ${installer}, which is recorded as Talos ${record.talos}`;
   if (requestConsent(draft, { action: 'install', subject: node, node, loss, need: 'override' })) return [];
+
   return [
     {
       ...byRule('installer-stale'),

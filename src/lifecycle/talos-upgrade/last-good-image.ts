@@ -33,11 +33,14 @@ export function findBadDefault(observed: NodeObservation, upgradeTo: WantedImage
     const isUnfinishedUpgrade = entries.installer !== undefined && upgradeTo !== undefined;
     return isUnfinishedUpgrade ? undefined : { because: nextBootText(entries), keeps: entries.booted };
   }
+
   const { talos, mayFallBack, unbootedImage } = observed.facts;
   if (upgradeTo === undefined || talos.kind !== 'read' || valueOf(unbootedImage) != null) return undefined;
+
   // A minor below the file's is an intermediate stage, not an abandoned image.
   const isGivenUp = isAtLeastMinor(talos.value, minorOf(upgradeTo.talos));
   if (!isGivenUp || !isBootStuck(observed) || valueOf(mayFallBack) !== true) return undefined;
+
   return { because: 'its first boot of this image does not finish, and the file asks for another' };
 }
 
@@ -71,16 +74,20 @@ export function planRevert(
     });
     if (keeps === undefined) return etcd.findings;
   }
+
   if (keeps === undefined) return [];
+
   if (heldBecause !== undefined) {
     const from = otherNextBoot(observed)?.next ?? '';
     const difference = { document: 'image', path: 'next boot', change: 'changed', from, to: keeps } as const;
     draft.differences.push({ node: node.name, differences: [difference], why: heldBecause });
   }
+
   const hint =
     heldBecause === undefined
       ? '`ichor apply` makes the running image the default again, with one reboot.'
       : 'Do not reboot the node until `ichor apply` has made the running image the default again.';
+
   return [findingAboutNode(node, { ...byRule('other-next-boot'), message: `${node.name}: ${because}`, hint })];
 }
 

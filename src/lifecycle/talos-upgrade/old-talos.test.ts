@@ -17,18 +17,21 @@ const observed = once(async () => {
     return planCluster(input);
   };
   await world.using((opened) => opened.run({ ...converge(), plan }, {}, new AbortController().signal));
+
   return inputs[0] ?? expect.unreachable();
 });
 
 /** A state is a Talos version, optionally with a pinned etcd version, or `blank`. */
 function inState(seen: NodeObservation, state: string): NodeObservation {
   if (state === 'blank') return { ...seen, reached: { kind: 'maintenance', address: '10.0.4.13' } };
+
   const [talos = '', etcd] = state.split(' ');
   const kinds = valueOf(seen.facts.configKinds) ?? expect.unreachable();
   const configKinds = read(
     { ...kinds, etcd: { args: [], ...(etcd && { image: `registry.k8s.io/etcd:${etcd}` }) } },
     'test',
   );
+
   return { ...seen, facts: { ...seen.facts, talos: read(talos, 'test'), configKinds } };
 }
 
@@ -37,6 +40,7 @@ async function planWith(others: string, third: string) {
   const nodes = input.observation.nodes.map((seen) => inState(seen, seen.node === 'cp-3' ? third : others));
   const { steps, findings } = planCluster({ ...input, observation: { ...input.observation, nodes } });
   const upgrades = steps.filter(({ id }) => id.startsWith('upgrade/cp'));
+
   return {
     upgrades: upgrades.map(({ node, args }) => `${node} ${String(args['talos'])}`).toSorted(),
     errors: findings.filter(({ rule }) => rule.endsWith('-too-old')),

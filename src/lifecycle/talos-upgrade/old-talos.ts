@@ -22,7 +22,9 @@ export function oldTalosFindings(input: PlanInput): readonly Finding[] {
       const obstacles = seen?.reached.kind === 'maintenance' ? etcd36Obstacles(input, node, node.talos) : [];
       return obstacles.map((obstacle) => findingAboutNode(node, { ...obstacle, hint }));
     }
+
     if (upgradeKeepsData(runs)) return [];
+
     return findingAboutNode(node, {
       ...byRule('talos-too-old'),
       message: `${node.name} runs Talos ${runs}, and Ichor upgrades only 1.8 and later: an older Talos erases EPHEMERAL unless it is upgraded with --preserve`,
@@ -40,8 +42,10 @@ export function etcd36Obstacles(
   const runs = runningTalos(nodeIn(observation, node.name));
   const isCrossing = isAtLeastMinor(talos, '1.11') && (runs === undefined || !isAtLeastMinor(runs, '1.11'));
   if (node.role !== 'controlplane' || !isCrossing) return [];
+
   const behind = controlPlanes(cluster).flatMap(({ name }) => whyBehind(nodeIn(observation, name)) ?? []);
   if (behind.length === 0) return [];
+
   return [
     {
       ...byRule('etcd-too-old'),

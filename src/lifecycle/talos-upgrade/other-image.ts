@@ -20,21 +20,27 @@ export interface OtherImage {
 export function otherImageOf(seen: NodeObservation): OtherImage | undefined {
   const { facts } = seen;
   const [talos, entries] = [valueOf(facts.talos), bootEntriesOf(seen)];
+
   // A rollback drops an image that is installed but not booted.
   if (talos === undefined || valueOf(facts.unbootedImage) != null || entries?.next !== entries?.booted)
     return undefined;
+
   // Whichever is GRUB's default, the rollback leads to the running image or to that of the upgrade from it.
   if (hasUnknownDefault(seen)) return undefined;
+
   const { booted = '', menu = [] } = entries ?? {};
   const other = menu.includes(booted) ? menu.find((entry) => entry !== booted) : undefined;
   if (other !== undefined) return { talos: versionOfEntry(other), isKnown: true };
+
   const earlier = valueOf(facts.kubernetesNode)?.upgradedFrom;
   // The node has left a newer minor, so whatever was installed since, the other image is of the running minor at least.
   if (earlier !== undefined && !isAtLeastMinor(talos, minorOf(earlier.talos))) return undefined;
+
   const recorded = earlier !== undefined && isLeftBehind(earlier, seen, talos) ? earlier.talos : undefined;
   // Only Ichor's upgrades keep these two true.
   const isByIchor = valueOf(facts.configKinds)?.installedWith === talos || recordedInstaller(seen) !== undefined;
   if (recorded !== undefined && isByIchor) return { talos: recorded, isKnown: true };
+
   const { major, minor } = parseVersion(talos);
   const bounds = [
     `v${major}.${minor - 1}.0`,
@@ -43,6 +49,7 @@ export function otherImageOf(seen: NodeObservation): OtherImage | undefined {
     // The installer numbers an image whose version is on the disk already.
     booted.includes('~') && configNamesEarlierImage(seen) ? `v${major}.${minor}.0` : undefined,
   ];
+
   return { talos: bounds.filter((one) => one !== undefined).reduce(newerOf), isKnown: false };
 }
 
@@ -61,6 +68,7 @@ export function configNamesEarlierImage(seen: NodeObservation): boolean {
   if (talos === undefined || named === undefined || valueOf(facts.kubernetesNode)?.upgradedFrom !== undefined)
     return false;
   if (!named.startsWith(`v${minorOf(talos)}.`)) return false;
+
   return named !== talos || config?.installerSchematic !== (valueOf(facts.schematic) ?? config?.installerSchematic);
 }
 

@@ -11,6 +11,7 @@ export function overlayFindings(node: NodeSpec, { facts }: NodeObservation, want
   const [running, next] = [valueOf(facts.kernelArgs)?.overlay, overlayOf(node)?.name];
   // Skip pinned images, whose content is unknown.
   if (running === undefined || running === next || wanted.contentId === undefined) return [];
+
   return [
     findingAboutNode(node, {
       ...byRule('overlay-changes'),

@@ -47,10 +47,12 @@ import { secureBootFindings } from '../bring-up/index.ts';
 export function planUpgrades(draft: Draft): readonly Finding[] {
   const { cluster, observation, images } = draft.input;
   const findings: Finding[] = [];
+
   for (const node of cluster.nodes) {
     const observed = nodeIn(observation, node.name);
     const wanted = images?.get(node.name);
     if (observed === undefined || wanted === undefined || draft.barred.has(node.name)) continue;
+
     findings.push(...planUpgradeAfterBoot(draft, node, observed, wanted));
     const reported = nodeImageDrift(observed, wanted);
     const installed = reported.kind === 'same' ? planInstaller(draft, node, observed, wanted) : reported;
@@ -60,9 +62,11 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
       found.kind === 'unknown' ? undefined : findBadDefault(observed, found.kind === 'same' ? undefined : wanted);
     if (bad !== undefined)
       findings.push(...planRevert(draft, { node, observed, ...bad }, whyRebootMustWait(draft, node)));
+
     // The previous image may be the one in the file, so the next round decides.
     if (bad?.keeps === undefined && wasPlanned(draft, `revert-boot/${node.name}`)) continue;
     if (found.kind !== 'differs' || mayRollBackAutomatically(draft, observed, wanted)) continue;
+
     const removal = { node: node.name, drift: found.drift, wanted, config: configOf(draft, node.name) };
     findings.push(
       ...lostExtensions(removal).map((finding) => toNodeFinding(node, finding)),
@@ -84,6 +88,7 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
     ];
     findings.push(...refusals.map((finding) => toNodeFinding(node, finding)));
     const why = refusals.length > 0 ? refusalText(refusals) : whyRebootMustWait(draft, node);
+
     if (why === undefined) {
       planUpgrade(draft, { node, observed, wanted, drift: found.drift });
       findings.push(
@@ -94,6 +99,7 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
       );
     } else draft.differences.push({ node: node.name, differences: driftDifferences(found.drift), why });
   }
+
   // Bar these nodes from all steps, since their configs are rendered for a Talos version that they will not run.
   for (const name of barredNodes(
     findings.filter(({ rule }) =>
@@ -101,6 +107,7 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
     ),
   ))
     draft.barred.add(name);
+
   findings.push(...cluster.nodes.flatMap((node) => unknownDefaultFindings(draft, node)));
   return [...findings, ...onlyVoterFindings(draft)];
 }
@@ -128,11 +135,14 @@ function planUpgradeAfterBoot(
   const installed = valueOf(observed.facts.systemDisk) == null ? undefined : valueOf(observed.facts.talos);
   if (observed.reached.kind !== 'maintenance' || !wasPlanned(draft, `node-ready/${node.name}`)) return [];
   if (installed === undefined || compareVersions(installed, wanted.talos) > 0) return [];
+
   const isOlder = compareVersions(installed, wanted.talos) < 0;
   const drift = isOlder ? undefined : installedDrift(observed, wanted);
   if (!isOlder && drift === undefined) return [];
+
   const signature = secureBootFindings(node, observed, wanted.installer);
   if (signature.some(({ severity }) => severity === 'error')) return signature;
+
   upgrade.add(draft, {
     node: node.name,
     args: { ...upgradeArgs(draft, { node, observed, wanted, drift: drift ?? NO_DRIFT }), isAfterBoot: true },
@@ -143,6 +153,7 @@ function planUpgradeAfterBoot(
     waitingFor: `${node.name} to boot ${wanted.talos} and to be Ready`,
     estimateMs: node.proxmox === undefined ? ESTIMATES_MS.upgradeMetal : ESTIMATES_MS.upgradeVirtual,
   });
+
   return signature;
 }
 
@@ -213,6 +224,7 @@ function upgradeArgs(
   const { changes, needed, late, held } = bootSettings(draft, observed, drift.extensions);
   const settings = changesForInstaller(observed);
   const placesOf = (all: typeof changes): Texts => all.flatMap(({ place }) => place ?? []);
+
   return {
     installer: wanted.installer,
     talos: wanted.talos,
@@ -269,6 +281,7 @@ function versionIncompatibilities(
   const running = valueOf(observed.facts.talos);
   const kubernetes = draft.input.observation.kubernetes;
   if (running === undefined) return [];
+
   const skew = lintUpgrade(running, wanted.talos)
     .filter(({ severity, rule }) => severity === 'error' || rule === 'talos-downgrade')
     .map((finding) =>
@@ -279,11 +292,13 @@ function versionIncompatibilities(
           }
         : finding,
     );
+
   // The new Talos must support the Kubernetes version that the cluster runs.
   const range =
     kubernetes.kind === 'read'
       ? lintKubernetes(wanted.talos, kubernetes.value.version).filter(({ severity }) => severity === 'error')
       : [];
+
   return [...skew, ...range].map((finding) => ({ ...finding, severity: 'error' as const }));
 }
 
@@ -325,9 +340,12 @@ function imageFindings(node: NodeSpec, observed: NodeObservation, wanted: Wanted
       }),
     ];
   }
+
   if (!isFactoryImage(wanted)) return [];
+
   const cure = `${confirmText([`install:${node.name}`], 'ichor apply')} installs the image again with its kernel arguments, and reboots the node.`;
   const hint = curableArguments(node, observed, wanted).length > 0 && { hint: cure };
+
   return contentGaps(observed, wanted).map((gap) =>
     toNodeFinding(node, { ...byRule('image-content'), message: `${node.name}: ${gap}`, ...hint }),
   );
@@ -339,6 +357,7 @@ function toNodeFinding(
 ): Finding {
   const where = node.origin.where;
   const { severity, rule, message, hint } = remark;
+
   return {
     severity,
     rule,

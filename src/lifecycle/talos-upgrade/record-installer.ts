@@ -19,6 +19,7 @@ export async function recordInstaller(
   const node = seen && valueOf(seen.facts.kubernetesNode);
   const objects = context.kubernetes?.()?.objects;
   if (node == null || objects === undefined) return;
+
   await writeInstallerRecord(
     objects,
     node.name,
@@ -59,6 +60,7 @@ export async function withInstallerRecorded<T>(
   const before = facts && valueOf(facts.kubernetesNode)?.installer;
   if (facts === undefined || (before === undefined && (next.image === undefined || !isCustomInstaller(next.image))))
     return call();
+
   await recordInstaller(context, name, next);
   try {
     return await call();

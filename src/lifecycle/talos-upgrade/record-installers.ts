@@ -51,8 +51,10 @@ function firstRecord(seen: NodeObservation, wanted: WantedImage): InstallerRecor
   const talos = valueOf(seen.facts.talos);
   if (talos === undefined || installerRecord(seen) !== undefined || !isCustomInstaller(wanted.installer))
     return undefined;
+
   const state = installerState(seen, wanted.installer);
   if (state?.verdict === 'differs') return { image: state.from, talos };
+
   const runsIt = state?.verdict === 'same' && nodeImageDrift(seen, wanted).kind === 'same';
   return runsIt ? { image: wanted.installer, talos } : undefined;
 }

@@ -31,6 +31,7 @@ export function lostExtensions({
 }: Removal): readonly (CatalogFinding & { readonly subject?: string })[] {
   const { removed } = drift.extensions;
   if (removed.length === 0) return [];
+
   const [gone, kept] = [removed.map(shortName), (wanted.extensions ?? []).map(shortName)];
   const orphans = leftoversIn(config, '')
     .filter(({ extensions }) => extensions.some((name) => gone.includes(name)))
@@ -38,6 +39,7 @@ export function lostExtensions({
     .map(({ name }) => name);
   const them = plural(removed.length, 'it', 'them');
   const orphansText = orphans.length === 0 ? '' : `. The file still has config for ${them}: ${orphans.join(', ')}`;
+
   return [
     {
       ...byRule('extensions-removed'),
@@ -59,6 +61,7 @@ export function lostDefaultRuntime({ drift, wanted, config }: Removal): readonly
   const provides = (name: string): boolean => prefix !== undefined && shortName(name).startsWith(prefix);
   const lost = drift.extensions.removed.find(provides);
   if (lost === undefined || wanted.extensions?.some(provides) === true) return [];
+
   return [
     {
       ...byRule('default-runtime-removed'),

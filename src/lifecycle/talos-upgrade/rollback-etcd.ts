@@ -33,6 +33,7 @@ export function planEtcdRollback(
   const [other, runs] = [otherImageOf(seen), valueOf(facts.talos)];
   const isPlane = draft.input.cluster.nodes.some(({ name, role }) => name === node && role === 'controlplane');
   if (other === undefined || runs === undefined || !(isPlane || hasEtcd(seen))) return { args: {}, findings: [] };
+
   const settings = valueOf(facts.configKinds)?.etcd ?? { args: [] };
   const named = other.isKnown ? `Talos ${other.talos}` : `Talos ${minorOf(other.talos)}`;
   const onOther = other.isKnown ? `${node} goes back to ${named}, where` : `if ${node} ran ${named} before,`;
@@ -46,20 +47,25 @@ export function planEtcdRollback(
       need: 'required',
       hint,
     });
+
     return { args, findings: [{ ...byRule('etcd-no-way-back'), message, node }] };
   };
   const known = new Set(etcdProblems(settings, runs).map(({ text }) => text));
   const problem = etcdProblems(settings, other.talos).find(({ text, isCertain }) => isCertain && !known.has(text));
   if (problem !== undefined) return ask(`etcd does not start with ${problem.text}`, problem.hint);
+
   const [now, then] = [etcdVersion(runs, settings.image), etcdVersion(other.talos, settings.image)];
   if (now === undefined || then === undefined || isAtLeastMinor(then, minorOf(now))) return { args: {}, findings: [] };
+
   const [older, storage] = [minorOf(then), storageIn(draft.input.observation, node)];
   if (storage === undefined)
     return ask(
       `etcd ${older} may not start: no member reports whether the data has moved to ${minorOf(now)}`,
       `The rollback is safe if some control plane has never run etcd ${minorOf(now)}.`,
     );
+
   if (isAtLeastMinor(then, storage)) return { args: { olderEtcd: older }, findings: [] };
+
   return ask(`etcd ${older} does not start: the data has moved to ${storage}`, downgradeHint(node, older), {
     lostStorage: storage,
   });
@@ -72,11 +78,13 @@ export async function assertEtcdStarts(
   observation: Observation,
 ): Promise<void> {
   if (olderEtcd === undefined) return;
+
   const own = await session
     .etcdStatus({ ...options, timeoutMs: ETCD_ANSWER_MS })
     .then(storageVersionOf, () => void options.signal.throwIfAborted());
   const storage = own ?? storageIn(observation, name);
   if (storage === undefined || isAtLeastMinor(olderEtcd, storage)) return;
+
   throw new IchorError(
     'refused',
     `${name} was not rolled back: etcd's data has moved to ${storage} meanwhile, and etcd ${olderEtcd} does not start on it`,
@@ -89,6 +97,7 @@ export function checkLostEtcd({ lostStorage }: EtcdArguments, { node, facts }: N
   const talos = valueOf(facts.talos);
   const etcd = talos && etcdVersion(talos);
   if (lostStorage === undefined || etcd === undefined || isAtLeastMinor(etcd, lostStorage)) return undefined;
+
   return {
     kind: 'failed',
     code: 'failed',

@@ -33,9 +33,11 @@ export async function readRefusedSettings(
   const seen = nodeIn(observation, node);
   const [other, runs] = [seen && olderImageOf(seen), seen && valueOf(seen.facts.talos)];
   if (other === undefined || runs === undefined) return NOTHING_REFUSED;
+
   const open = await openNode(node, { reach, signal });
   const configs = open && (await readActiveAndStoredConfigs(open.session, open.options));
   if (configs === undefined) return undefined;
+
   const isListed = isAtLeastMinor(other.talos, OLDEST.minor);
   const talos =
     other.isKnown && isListed ? other.talos : `v${(isListed ? releaseWithTables(other.talos) : OLDEST).patch}`;
@@ -45,6 +47,7 @@ export async function readRefusedSettings(
     return refusedBy(talos, text).filter((name) => !accepted.includes(name));
   };
   const { active, persistent = active } = configs;
+
   return { active: newlyRefused(active.text), stored: newlyRefused(persistent.text) };
 }
 
@@ -64,11 +67,14 @@ export function rollbackFindings(
 export function rollbackTarget(seen: NodeObservation): string | undefined {
   const { booted = '', next = '', menu = [] } = bootEntriesOf(seen) ?? {};
   if (next !== booted) return `the running image, which replaces ${next} as the default`;
+
   const entry = menu.includes(booted) ? menu.find((one) => one !== booted) : undefined;
   if (entry !== undefined) return `the previous image (${entry})`;
+
   const [other, runs] = [otherImageOf(seen), valueOf(seen.facts.talos)];
   if (other === undefined || runs === undefined) return undefined;
   if (other.isKnown) return `the previous image of Talos ${other.talos}`;
+
   return isOlderMinor(other, runs) ? undefined : `the previous image of Talos ${minorOf(runs)}`;
 }
 
@@ -83,16 +89,19 @@ function olderImageOf(seen: NodeObservation): OtherImage | undefined {
 /** Talos loads and validates the config on its disk, and starts no API if that fails (controllers/config/acquire.go, loadConfigFromDisk). */
 function refusedBy(talos: string, text: string): readonly string[] {
   if (!isAtLeastMinor(talos, OLDEST.minor)) return [];
+
   // At boot, Talos asks for no install section, as in a cloud.
   const { load, errors } = validateConfig(text, { talos, mode: 'cloud' });
   const settings = [...load, ...errors].map(({ document, path }) =>
     document === undefined ? 'its documents together' : `${document.kind} ${pathText(path)}`.trim(),
   );
+
   // Up to 1.13, Talos checks the Kubernetes versions only in a config that is sent to it.
   const images = [...(isAtLeastMinor(talos, '1.14') ? kubernetesImages(text) : [])].flatMap(([component, image]) => {
     const version = imageVersion(image);
     return version === undefined || supportsKubernetes(talos, version) ? [] : `${component} ${version}`;
   });
+
   return [...new Set([...settings, ...images])];
 }
 
@@ -103,6 +112,7 @@ function configFindings(
   refused: readonly string[] | undefined,
 ): readonly Finding[] {
   if (refused?.length === 0) return [];
+
   const more = refused !== undefined && refused.length > 3 ? ` and ${refused.length - 3} more` : '';
   const why =
     refused === undefined
@@ -121,12 +131,14 @@ function configFindings(
     need: 'required',
     hint,
   });
+
   return [{ ...byRule('config-no-way-back'), message, node }];
 }
 
 function unsupportedKubernetes({ node, facts }: NodeObservation, other: OtherImage): readonly Finding[] {
   const kubelet = valueOf(facts.kubernetesNode)?.kubelet;
   if (kubelet === undefined || supportsKubernetes(other.talos, kubelet)) return [];
+
   return [
     {
       severity: 'warning',

@@ -34,8 +34,10 @@ export async function isInstalledForNextBoot(node: OpenNode, image: string): Pro
         hint: `Another upgrade now would overwrite the running version. Run \`ichor rollback ${shellWord(node.name)}\`, then this again.`,
       },
     );
+
   if (last?.isWritten !== true) return false;
   if (last.image === image) return true;
+
   const { message, hint } = otherImageInstalled(node.name, last.image);
   throw new IchorError('refused', message, { hint });
 }
@@ -49,6 +51,7 @@ export function otherImageObstacles(
   const seen = nodeIn(observation, step.node);
   const image = seen && valueOf(seen.facts.unbootedImage);
   if (image == null || followsReboot(step, steps)) return [];
+
   const [installed, wanted] = [image, installer].map((name) => /[^/]+:[^/]+$/.exec(name.replace(/@.*/, ''))?.[0]);
   return installed === undefined || wanted === undefined || installed === wanted
     ? []
@@ -69,12 +72,14 @@ function otherImageInstalled(node: string, image: string): { readonly message: s
 export async function runInstaller({ name, session, options }: OpenNode, image: string): Promise<void> {
   let output = '';
   let code: number | undefined;
+
   // Read the stream to its end, since Talos removes the installer's container after sending the exit code.
   for await (const progress of session.lifecycleUpgrade({ image, store: INSTALLER_STORE }, options)) {
     // Messages are pieces of the output, not lines.
     if (progress.kind === 'message') output = (output + progress.text).slice(-KEPT_OUTPUT);
     else code = progress.code;
   }
+
   if (code === undefined) throw new IchorError('unreachable', `the installer on ${name} sent no exit code`);
   if (code !== 0)
     throw new IchorError('failed', `the installer on ${name} failed with exit code ${code}${lastLines(output)}`, {
@@ -99,6 +104,7 @@ export async function assertRollbackPossible(node: OpenNode): Promise<void> {
   const last = await readEndedInstaller(node);
   // With the failed image as the default, the other one is the running image.
   if (last?.isWritten !== false || last.isDefault === true) return;
+
   throw new IchorError(
     'refused',
     `${node.name} may have nothing to roll back to: the installer of ${last.image} failed, and an installer deletes the previous image before it writes the new one`,

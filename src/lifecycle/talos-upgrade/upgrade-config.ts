@@ -28,6 +28,7 @@ export async function sendInstallerSettings(
 ): Promise<void> {
   const { installerPlaces: places } = step.args;
   if (places === undefined) return;
+
   const running = await readRunningConfig(node);
   const config = withPlannedChanges(
     running,
@@ -40,6 +41,7 @@ export async function sendInstallerSettings(
     },
   );
   if (config === running) return;
+
   await refuseIfOthersStaged(node);
   await sendConfig(node, config, 'no-reboot');
 }
@@ -57,6 +59,7 @@ export async function storeForNextBoot(
   const wanted = rendered.get(name);
   const { places = [], neededPlaces = [], latePlaces = [] } = step.args;
   if (wanted === undefined || (wanted.imageNeeds === undefined && places.length + neededPlaces.length === 0)) return;
+
   const stored = (await readStoredMachineConfig(session, options))?.text ?? (await readRunningConfig(node));
   const talos = await readTalosVersion(session, options);
   const links = await readLinks(session, options);
@@ -66,6 +69,7 @@ export async function storeForNextBoot(
     const changed = withPlannedChanges(needed, sending, { wanted, talos, digest, links });
     if (changed !== stored) await sendConfig(node, changed, 'staged');
   };
+
   try {
     await stage([...places, ...neededPlaces]);
   } catch (reason) {

@@ -30,6 +30,7 @@ async function notes(way: string, edits: readonly Edit[], extensions: readonly s
     digest: (text: string) => text,
   };
   const findings = upgradeNoteFindings(input, new Map(cluster.nodes.map(({ name }) => [name, to])));
+
   return findings.map(({ severity, message }) => `${severity} ${message}\n`).join('');
 }
 

@@ -26,15 +26,18 @@ export function upgradeNoteFindings(
 ): readonly Finding[] {
   const { cluster, observation, rendered, images } = input;
   const byMessage = new Map<string, { readonly finding: Finding; readonly nodes: string[] }>();
+
   for (const node of cluster.nodes) {
     const facts = nodeIn(observation, node.name)?.facts;
     const [runs, end] = [facts && valueOf(facts.talos), lastTalos.get(node.name)];
     if (facts === undefined || runs === undefined || end === undefined) continue;
+
     const config = effectiveConfig(configValues(rendered.get(node.name)?.config ?? '') ?? []);
     // An extension's notes apply only if the node has it both before and after the upgrade.
     const kept = images?.get(node.name)?.extensions?.map(shortName);
     const extensions = (valueOf(facts.extensions) ?? []).filter((name) => kept?.includes(name) !== false);
     const has = (subject: NodeTrait): boolean => SUBJECTS[subject]({ cluster, node, config, extensions });
+
     for (const { version, severity, text, before } of upgradeNotes(runs, end, {
       extensions,
       hardware: node.hardware,
@@ -50,6 +53,7 @@ export function upgradeNoteFindings(
       byMessage.set(message, known);
     }
   }
+
   return [...byMessage.values()].map(({ finding, nodes }) =>
     nodes.length === cluster.nodes.length
       ? finding
@@ -65,6 +69,7 @@ export function newerReleaseFindings({ cluster, observation }: PlanInput): reado
   const runsAlready = (talos: string): boolean =>
     observation.nodes.some(({ reached, facts }) => reached.kind === 'secure' && valueOf(facts.talos) === talos);
   const versions = [...new Set(cluster.nodes.map(({ talos }) => talos))];
+
   return versions
     .filter((talos) => isBeyondTables(talos) && !runsAlready(talos))
     .flatMap((talos) => {

@@ -153,15 +153,18 @@ describe('with any fault', () => {
         const on = bench(smallCluster({ controlPlanes: 3, workers: 3, maxUnavailable: 2 }));
         const seen = watch(on);
         on.world.trouble = (_, n) => faults.trouble.find((trouble) => trouble.n === n)?.what;
+
         for (const { node, atMs, forMs } of faults.silences) {
           on.clock.setTimer(atMs, () => (on.world.machine(node).isSilent = true));
           on.clock.setTimer(atMs + forMs, () => (on.world.machine(node).isSilent = false));
         }
+
         for (const { atMs } of faults.kills) {
           const kill = new AbortController();
           on.clock.setTimer(atMs, () => kill.abort());
           await run(on, {}, kill.signal);
         }
+
         for (let again = 0; again < 4; again += 1) if ((await run(on)).exit === 0) break;
         const last = await run(on);
 
@@ -169,6 +172,7 @@ describe('with any fault', () => {
         expect(on.world.summary().every((line) => line.endsWith('runs v1.13.9 b'))).toBe(true);
         expect(on.world.doubled).toEqual([]);
         expect(on.world.births).toEqual(['cp-1']);
+
         const { mostPlanes, mostWorkers, fewestVoters } = seen();
         expect(mostPlanes).toBe(1);
         expect(mostWorkers).toBeLessThanOrEqual(2);
@@ -200,5 +204,6 @@ function watch(on: Bench): () => Most {
     const left = on.world.healthyVoters().filter((name) => name !== node).length;
     most.fewestVoters = Math.min(most.fewestVoters, left);
   };
+
   return () => most;
 }

@@ -49,6 +49,7 @@ export function destroyAll({ off = false, wipeDisk = false }: DestroyWork = {}):
       const first = off ? 'Once the machines are powered on, ' : '';
       if (left.length === 0)
         return { exit: 0, message: done, hint: `${first}\`ichor apply\` creates a new cluster from the same file.` };
+
       return {
         exit: 0,
         message: `${done}; ${left.join(', ')} did not answer, and this run did not wipe ${plural(left.length, 'it', 'them')}`,

@@ -21,10 +21,12 @@ export function nextInstallFindings(draft: Draft, node: NodeSpec): readonly Find
   const reset = resetNode.among(draft.steps).find((step) => isOwn(step) && step.args.systemDisk);
   const wipe = reset ?? replaceSystemDisk.among(draft.steps).find(isOwn);
   if (wipe === undefined) return [];
+
   const { seen } = draft.inventory.binding(node.name);
   const config = configOf(draft, node.name);
   const wiped = { node, config, observed: afterWipe(seen, wipe.args.lostDisks ?? []) };
   const lostLink = lostLinkFindings(wiped, seen);
+
   // A machine that is powered off, or a VM, may get other disks before its install.
   const keepsDisks = reset !== undefined && reset.args.end !== 'off';
   return [
@@ -50,20 +52,24 @@ function afterWipe(seen: NodeObservation, lostDisks: readonly string[]): NodeObs
       : disk,
   );
   const facts = { ...seen.facts, systemDisk: read(null, source), ...(disks && { disks: read(disks, source) }) };
+
   return { ...seen, reached: { kind: 'maintenance', address: '' }, facts };
 }
 
 function lostLinkFindings({ node, config, observed }: InstallingNode, running: NodeObservation): readonly Finding[] {
   const [link, disks] = [contentLinkOf(config), valueOf(observed.facts.disks)];
   if (link === undefined || disks === undefined) return [];
+
   // The node has long listed its links, so `unread` means that its disks have none left.
   if (!['missing', 'unread'].includes(resolveInstallDisk(config, disks).kind)) return [];
+
   const system = disks.find(({ devPath }) => devPath === valueOf(running.facts.systemDisk)?.devPath);
   const selector = system && renderIdentity(diskIdentity(system, disks) ?? system.devPath);
   const cure =
     selector === undefined
       ? `Select the disk of ${node.name} by its serial number or WWID`
       : `Write \`install: { disk: ${selector} }\` for ${node.name}, which selects the disk that it runs from`;
+
   return [
     findingAboutNode(node, {
       ...byRule('install-disk-missing'),
@@ -79,10 +85,12 @@ export function checkNextInstall(draft: Draft, name: string): readonly Finding[]
   const findings = node === undefined ? [] : nextInstallFindings(draft, node);
   const errors = findings.filter(({ severity }) => severity === 'error');
   if (errors.length === 0) return findings;
+
   const subject = `way-back/${name}`;
   const loss = `${name} cannot be installed again until the file or the machine is changed`;
   if (requestConsent(draft, { action: 'skip', subject, node: name, loss, need: 'override' }))
     return findings.map((one) => (one.severity === 'error' ? { ...one, severity: 'warning' } : one));
+
   throw new IchorError(
     'refused',
     `the install after the wipe would fail: ${errors.map(({ message }) => message).join('; ')}`,

@@ -31,5 +31,6 @@ export function outlivingFindings(
       message: `the Secrets ${keep.secrets.join(', ')} outlive the cluster in ${keep.file}; all other Secrets are destroyed with it`,
     },
   ];
+
   return findings.filter((finding) => finding !== false);
 }

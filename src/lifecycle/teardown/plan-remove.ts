@@ -18,8 +18,10 @@ import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export function planRemove(draft: Draft, name: string, keepsDisk: boolean, deletesVm = false): readonly Finding[] {
   if (!deletesVm) return planLeaving(draft, name, { keepsDisk });
+
   const prepared = planVmPreparation(draft, name, 'delete');
   const binding = draft.inventory.binding(name);
+
   // Stop the VM of an unreachable node first, since it may still be running and could register its Node again.
   const stopped =
     prepared === undefined || isTarget(binding) ? undefined : planVmStop(draft, name, { waitsFor: [prepared] });
@@ -27,10 +29,12 @@ export function planRemove(draft: Draft, name: string, keepsDisk: boolean, delet
   const isStopped = managedVm(binding)?.isRunning === false;
   const findings = planLeaving(draft, name, { keepsDisk, isStopped });
   if (prepared === undefined) return findings;
+
   const leaving = draft.steps
     .splice(first)
     .map((step) => ({ ...step, waitsFor: [...step.waitsFor, stopped ?? prepared] }));
   draft.steps.push(...leaving);
+
   // Delete the VM last, so that after a killed run the stopped VM still proves that the node is off.
   planVmDeletion(draft, name, { waitsFor: [stopped ?? prepared, ...leaving.map(({ id }) => id)], hasLeft: true });
   return [];
@@ -51,21 +55,25 @@ export function planLeaving(
     throw new IchorError('unreachable', `${name} cannot be removed from the cluster: etcd has no quorum`, {
       hint: `${NOTHING_CHANGED} Bring the control planes back first.`,
     });
+
   const isThere = isTarget(binding);
   const isUnseen = !isThere && seen.reached.kind !== 'maintenance' && (member ?? registered) !== undefined;
   if (hasOpenPort(seen) && registered?.ready === true)
     throw new IchorError('refused', `${name} still runs, but its Talos API does not answer`, {
       hint: `${NOTHING_CHANGED} Restart the node so that it can leave the cluster by itself, or switch it off for good. Then run this again.`,
     });
+
   const loss = `${name} does not answer, so it cannot leave by itself: if it boots from its old disk again, it will disturb the cluster`;
   const hint = 'Switch the node on, unless it is gone for good.';
   if (isUnseen && !isStopped)
     requestConsent(draft, { action: 'forget', subject: name, node: name, loss, need: 'required', hint });
   if (isThere && keepsDisk) addShutdown(draft, node, seen);
   else if (isThere) planReset(draft, { node: name, what: [], graceful: true, off: true, isForGood: true, ...wipe });
+
   // Remove the member only if there is no graceful reset, during which the node leaves etcd by itself.
   if (member !== undefined && (!isThere || keepsDisk)) addMemberRemoval(draft, node, member);
   if (registered !== undefined) addNodeRemoval(draft, node, registered.name);
+
   // Do not advise wiping a machine that now serves as another node.
   return (isUnseen || binding.replaces) && !binding.isReused ? [notWipedFinding(name)] : [];
 }
@@ -74,6 +82,7 @@ export function planLeaving(
 export function toleranceFindings({ inventory }: Draft, name: string): readonly Finding[] {
   const { member } = inventory.binding(name);
   if (member === undefined || member.learner || inventory.etcd.voters.length !== 3) return [];
+
   return [
     {
       ...byRule('etcd-two-left'),
@@ -96,6 +105,7 @@ function notWipedFinding(node: string): Finding {
 export function externalCleanupHint(cluster: Cluster, name: string): string | undefined {
   const node = cluster.nodes.find((spec) => spec.name === name);
   if (node === undefined) return undefined;
+
   const isPlane = node.role === 'controlplane';
   const names = cluster.certSANs.filter((san) => san === wantedIp(node) || san.split('.')[0] === name);
   const left = [
@@ -104,6 +114,7 @@ export function externalCleanupHint(cluster: Cluster, name: string): string | un
     ...(node.address.kind === 'reserved' ? ['DHCP reservations (`ichor export reservations`)'] : []),
     ...(names.length > 0 ? [`\`certSANs\` (${names.join(', ')})`] : []),
   ];
+
   return left.length === 0 ? undefined : `With the node out of the cluster file, update ${left.join(', ')}.`;
 }
 
@@ -118,6 +129,7 @@ function addShutdown(draft: Draft, node: MachineSpec, seen: NodeObservation): vo
             ? `${NOTHING_CHANGED} Add another control plane first.`
             : `${NOTHING_CHANGED} Without \`--keep-disk\` the node leaves etcd by itself before it is wiped.`,
     });
+
   shutDown.add(draft, {
     node: node.name,
     args: { force: false },

@@ -153,6 +153,7 @@ function isResetAlready({ inventory }: Draft, { node: name, what, off }: ResetWo
   if (present.reached.kind !== 'maintenance' || off) return false;
   if (what.length === 0 ? !keepsEphemeral(present) : what.every((targetName) => isWiped(present, targetName)))
     return true;
+
   throw new IchorError(
     'refused',
     `${name} is in maintenance mode and cannot be reset: ${what.join(', ') || 'EPHEMERAL'} stays as it is`,
@@ -225,17 +226,21 @@ function refuseStuckMember(draft: Draft, seen: NodeObservation, isForGood: boole
     throw new IchorError('refused', `${seen.node} cannot leave etcd, which has no quorum`, {
       hint: `${NOTHING_CHANGED} Bring the other control planes back first. If they are gone for good, \`ichor backup\` saves what is left, and \`ichor restore FILE\` starts etcd from it. ${GIVE_UP_HINT}`,
     });
+
   if (etcd?.kind !== 'member' || etcd.self.learner) return;
+
   const voters = draft.inventory.etcd.votersWith(seen.node);
   const force = `\`${isForGood ? `ichor reset ${seen.node} ` : ''}--no-graceful\` wipes it anyway`;
   if (voters === 1)
     throw new IchorError('refused', `${seen.node} is the only member of etcd, so it cannot leave`, {
       hint: `${NOTHING_CHANGED} ${force}, which deletes all Kubernetes data. Ichor takes a backup first, for \`ichor restore\`. ${GIVE_UP_HINT}`,
     });
+
   const planes = controlPlanes(input.cluster);
   const up = input.observation.nodes.filter((other) => other.node !== seen.node && isVoter(other)).length;
   const needed = majorityOf(voters - 1);
   if (up >= needed) return;
+
   const away = [
     ...planes.map(({ name }) => name),
     ...draft.inventory.unlisted.flatMap(({ name, member }) => (member === undefined ? [] : name)),
@@ -265,6 +270,7 @@ function resetReason(
   const node = isForGood || valueOf(seen.facts.kubernetesNode) == null ? '' : `; its Node stays in Kubernetes`;
   if (!graceful)
     return `you requested it; its pods are stopped without a drain${isPlane && members > 1 && !comesBack ? ', and etcd keeps it as a dead member until it joins again' : ''}${node}`;
+
   const leaves = isPlane && members > 0 ? ` and leaves etcd (${members - 1} of ${members} members stay)` : '';
   const joins = leaves !== '' && comesBack ? ', which it joins again' : '';
   const drain = input.observation.kubernetes.kind === 'read' ? 'it is drained' : 'it stops its pods';

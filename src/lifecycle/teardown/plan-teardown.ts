@@ -44,6 +44,7 @@ export function classifyMachine(draft: Draft, node: NodeSpec, { isRebuilt }: Tea
     const { message, hint } = wrongMachineMessage(node.name, reached);
     throw new IchorError('refused', message, { hint });
   }
+
   const machine = ownVm(draft, node);
   if (reached.kind === 'unreachable' && vm.kind === 'absent') return 'empty';
   if (machine !== undefined && (!isRebuilt || isHalfReplaced(machine))) return 'used';
@@ -52,6 +53,7 @@ export function classifyMachine(draft: Draft, node: NodeSpec, { isRebuilt }: Tea
   if (machine !== undefined && !hasNewDisk(node, seen)) return 'used';
   if (hasSystemVolumesLeft(draft, seen)) return 'half-wiped';
   if (machine !== undefined || !keepsEphemeral(seen)) return 'empty';
+
   throw new IchorError('refused', `${node.name} waits in maintenance and still has its EPHEMERAL partition`, {
     hint: `A machine in maintenance mode cannot be reset. Give it a config with \`ichor apply --node ${shellWord(node.name)}\`, then run this again.`,
   });
@@ -70,6 +72,7 @@ export function wipeTargets(node: NodeSpec, { facts }: NodeObservation, { wholeD
 export function checkReachableAfterWipe(draft: Draft, node: NodeSpec, { off, wholeDisk, isRebuilt }: Teardown): void {
   const isVm = ownVm(draft, node) !== undefined;
   if (isVm ? !isRebuilt : off) return;
+
   const { seen } = draft.inventory.binding(node.name);
   const findings = reachabilityAfterWipeFindings({
     cluster: draft.input.cluster,
@@ -90,6 +93,7 @@ export function checkReachableAfterWipe(draft: Draft, node: NodeSpec, { off, who
     throw new IchorError('refused', obstacles.map(({ message }) => message).join('; '), {
       hint: `${NOTHING_CHANGED} ${obstacles.map(({ hint }) => hint).join(' ')} If you can bring the machine back yourself, add ${confirmText([`skip:${subject}`])}.`,
     });
+
   draft.findings.push(...findings.map((finding) => ({ ...finding, severity: 'warning' as const })));
 }
 
@@ -125,6 +129,7 @@ export function planUnreachableMachine(draft: Draft, node: NodeSpec, work: Teard
     estimateMs: rebootMs(node),
   });
   const loss = dataLoss(name, 'its config and data, unless it is already wiped');
+
   // Do not ask yet for a whole-disk wipe on bare metal: that consent names the disk, which is still unknown.
   if (machine !== undefined || !wholeDisk)
     requestConsent(draft, { action: 'erase', subject: name, ...loss, need: 'required' });
@@ -146,6 +151,7 @@ export function planDeadOrSilent(draft: Draft, node: NodeSpec, work: Teardown): 
 export function addAfterExistingSteps(draft: Draft, add: () => void, args: StepArguments = {}): void {
   const before = draft.steps.map(({ id }) => id);
   add();
+
   for (const step of draft.steps.splice(before.length))
     draft.steps.push({
       ...step,

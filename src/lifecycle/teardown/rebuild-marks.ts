@@ -65,6 +65,7 @@ export function rebuildMarkOn({ facts }: NodeObservation): RebuildScope | undefi
 /** Resolves when no node has a mark. Ignores Ctrl-C, because the user would be told to rerun the command, which would start a new rebuild. */
 export async function removeMarks(tools: Tools, nodes: readonly string[]): Promise<void> {
   if (nodes.length === 0) return;
+
   const deadline = withDeadline(tools.clock, DEADLINE_MS);
   try {
     await Promise.all(nodes.map((node) => removeMark(tools, node, deadline.signal)));
@@ -83,6 +84,7 @@ async function removeMark(tools: Tools, name: string, signal: AbortSignal): Prom
     }
     await sleep(tools.clock, PAUSE_MS, signal).catch(() => undefined);
   }
+
   throw new IchorError('unreachable', `${name} may still have the mark of an unfinished rebuild: ${why}`, {
     hint: 'Run `ichor apply`: it removes the mark, and wipes nothing.',
   });
@@ -93,8 +95,10 @@ async function checkOrRemoveMark({ reach }: Tools, name: string, signal: AbortSi
   const node = await openNode(name, { reach, signal });
   const configs = node && (await readActiveAndStoredConfigs(node.session, node.options));
   if (node === undefined || configs === undefined) throw new IchorError('unreachable', 'it does not answer');
+
   const [active, stored] = [configs.active.text, configs.persistent?.text ?? configs.active.text];
   if ((rebuildScopeIn(active) ?? rebuildScopeIn(stored)) === undefined) return true;
+
   await sendConfig(node, withoutRebuildMark(active), 'no-reboot');
   if (stored !== active) await sendConfig(node, withoutRebuildMark(stored), 'staged');
   return false;

@@ -52,6 +52,7 @@ export function reset(
       const ending = { exit: 0, message: `${node} is wiped as requested${off ? ', and powered off' : ''}` } as const;
       const [step] = resetNode.among(plan.steps);
       if (step?.args.end === 'back' && step.args.endsEtcd !== true) return ending;
+
       const hint =
         step?.args.endsEtcd === true
           ? '`ichor apply` starts a new, empty cluster. `ichor restore FILE` brings this one back from a backup.'
@@ -59,6 +60,7 @@ export function reset(
               input.cluster.nodes.find(({ name }) => name === node),
               step?.args,
             )}`;
+
       return { ...ending, hint };
     },
   };
@@ -75,7 +77,9 @@ export function setUpText(
     return wipe.systemDisk && node.proxmox.source === 'qcow2'
       ? `its VM has nothing to boot, and \`ichor rebuild --node ${shellWord(node.name)}\` gives it a new disk.`
       : apply;
+
   if (wipe.systemDisk) return `once it has booted Talos from a USB drive, an ISO or the network, ${apply}`;
+
   return wipe.end === 'off' && node.power === undefined ? `once you have powered it on, ${apply}` : apply;
 }
 

@@ -40,6 +40,7 @@ export function findTarget(seen: NodeObservation, what: readonly string[]): Targ
     throw new IchorError('invalid-input', `${volumes.join(', ')} and system-disk cannot be reset together`, {
       hint: 'The system disk is wiped completely. To wipe a volume on another disk too, specify that disk.',
     });
+
   const disks = [...new Set(found.flatMap((target) => target.disk ?? []))];
   const systemPath = systemDisk ? valueOf(seen.facts.systemDisk)?.devPath : undefined;
   const alsoWiped = systemPath === undefined ? [] : disksWipedWithSystemDisk(seen, [systemPath, ...disks]);
@@ -48,6 +49,7 @@ export function findTarget(seen: NodeObservation, what: readonly string[]): Targ
   const onDisks = lostDisks.length === 0 ? [] : volumesOf(seen).filter(({ disk = '' }) => lostDisks.includes(disk));
   const lostVolumes = [...new Set([...volumes, ...onDisks.map(({ id }) => id)])];
   const directories = lostVolumes.includes('EPHEMERAL') ? directoryVolumes(volumesOf(seen)) : [];
+
   return {
     volumes,
     disks,
@@ -66,6 +68,7 @@ export function findTarget(seen: NodeObservation, what: readonly string[]): Targ
 function disksWipedWithSystemDisk(seen: NodeObservation, named: readonly string[]): readonly ResolvedTarget[] {
   const volumes = volumesOf(seen).filter(({ id, phase }) => SYSTEM_VOLUMES.includes(id) && phase !== 'undeclared');
   const paths = new Set(volumes.flatMap(({ disk }) => (disk === undefined || named.includes(disk) ? [] : disk)));
+
   return [...paths].map((path) => {
     const found = resolveTargetName(seen, path);
     const ids = volumes.filter(({ disk }) => disk === path).map(({ id }) => id);
@@ -107,13 +110,16 @@ function resolveTargetName(seen: NodeObservation, name: string): ResolvedTarget 
       hint: `${NOTHING_CHANGED} To wipe the system disk, specify \`system-disk\`.`,
     });
   }
+
   const volume = (valueOf(seen.facts.volumes) ?? []).find(
     ({ id }) => [name, `u-${name}`, `r-${name}`, `s-${name}`].includes(id) && id !== 'META',
   );
+
   // A reset cannot target a partition that no config document declares.
   const isOfContainer = volume?.type === 'directory' && (volume.id === 'STATE' || volume.id === 'EPHEMERAL');
   if (isOfContainer || (volume?.location !== undefined && volume.phase !== 'undeclared'))
     return { volume: volume.id, loss: volumeLoss(seen.node, volume.id), confirm: consentSubject(seen.node, volume.id) };
+
   requireFact(seen.facts.disks, `the disks of ${seen.node}`);
   const volumes = requireFact(seen.facts.volumes, `the volumes of ${seen.node}`).flatMap(({ id, location }) =>
     location === undefined || id === 'META' ? [] : id,

@@ -44,6 +44,7 @@ export function planClusterTeardown(draft: Draft, work: ClusterTeardown): void {
   const nodes = cluster.nodes.filter(({ name }) => !work.keep.includes(name));
   const states = new Map(nodes.map((node) => [node, classifyMachine(draft, node, work)]));
   const unseen = nodes.filter((node) => states.get(node) === 'unseen');
+
   // A worker does not open its API while no control plane runs, so waiting would not help.
   const hasPlanes = nodes.some((node) => node.role === 'controlplane' && states.get(node) !== 'empty');
   const left = unseen.filter(
@@ -56,17 +57,21 @@ export function planClusterTeardown(draft: Draft, work: ClusterTeardown): void {
     planUnreachableMachine(draft, node, work, skipMachineHint(node, work));
   const used = nodes.filter((node) => states.get(node) === 'used');
   const halfWiped = nodes.filter((node) => states.get(node) === 'half-wiped');
+
   if (draft.steps.length + used.length + halfWiped.length > 0) {
     refuseUnlisted(draft);
     requestConsent(draft, destroyConsent(cluster.name));
   }
+
   for (const node of used)
     if (ownVm(draft, node) !== undefined) planVmPreparation(draft, node.name, work.isRebuilt ? 'replace' : 'delete');
   if (used.length > 0) planUnmarking(draft);
+
   for (const [index, wave] of wavesOf(used).entries()) {
     const args = { givesUpQuorum: true, ...(index === 2 && { isLast: true }) };
     addAfterExistingSteps(draft, () => wave.forEach((node) => planWipe(draft, node, work)), args);
   }
+
   addAfterExistingSteps(draft, () => halfWiped.forEach(({ name }) => planSystemVolumeWipe(draft, name)));
 }
 
@@ -75,6 +80,7 @@ function planUnmarking(draft: Draft): void {
     valueOf(facts.config)?.rebuiltFor ? node : [],
   );
   if (nodes.length === 0) return;
+
   removeRebuildMarks.add(draft, {
     args: { nodes },
     because: 'an earlier rebuild has not finished',
@@ -108,6 +114,7 @@ function planWipe(draft: Draft, node: NodeSpec, work: Teardown): void {
   checkReachableAfterWipe(draft, node, work);
   const machine = ownVm(draft, node);
   if (machine !== undefined) return planVm(draft, node, machine, work);
+
   const { seen } = draft.inventory.target(node.name);
   planReset(draft, {
     node: node.name,
@@ -125,6 +132,7 @@ function planVm(draft: Draft, node: NodeSpec, machine: FoundMachine, work: Teard
   const { name } = node;
   const binding = draft.inventory.binding(name);
   if (!isTarget(binding) || !enablesKubeSpan(configOf(draft, name))) return planVmWipe(draft, node, machine, work);
+
   const what = wipeTargets(node, binding.seen, { ...work, wholeDisk: false });
   // Do not power off a VM under Proxmox HA, which would start it again.
   planReset(draft, {
@@ -158,6 +166,7 @@ function refuseUnlisted(draft: Draft): void {
         hint: `${NOTHING_CHANGED} Add each of these nodes to the cluster file, or remove it with \`ichor remove NODE\`.`,
       },
     );
+
   for (const { name } of inventory.unlisted.filter(({ member }) => member !== undefined)) {
     const loss = `${name} is an etcd member that is not in the file, and is not wiped: it must never start with its old disk again`;
     requestConsent(draft, { action: 'forget', subject: name, loss, need: 'required' });
@@ -179,6 +188,7 @@ function keptVolumes({ inventory }: Draft, node: NodeSpec, { wholeDisk }: Teardo
     isVolumeOf(id, 'user', 'raw', 'existing') && disk !== undefined && !(wholeDisk && disk === system) ? id : [],
   );
   if (ids.length === 0) return [];
+
   const message = `${node.name} keeps the data of its volumes ${ids.join(', ')}`;
   return [{ ...byRule('volumes-stay'), message, node: node.name }];
 }

@@ -36,9 +36,11 @@ export function planNodeTeardown(draft: Draft, node: NodeSpec, work: Teardown): 
 function planNodeRebuild(draft: Draft, node: NodeSpec, work: Teardown): void {
   const state = classifyMachine(draft, node, work);
   if (state === 'empty') return;
+
   refuseLastCopy(draft, node, 'rebuild');
   if (state === 'half-wiped') return planSystemVolumeWipe(draft, node.name);
   if (state === 'unseen') return planDeadOrSilent(draft, node, work);
+
   checkReachableAfterWipe(draft, node, work);
   if (ownVm(draft, node) === undefined) planGracefulReset(draft, node, work);
   else planVm(draft, node, work);
@@ -50,6 +52,7 @@ function planNodeDestroy(draft: Draft, node: NodeSpec, work: Teardown): void {
   const [state, machine] = [classifyMachine(draft, node, work), ownVm(draft, node)];
   if (state !== 'empty') refuseLastCopy(draft, node, 'destroy');
   const isSilent = seen.reached.kind === 'unreachable';
+
   // Wait for a running VM to answer, since it may have pods to drain.
   const mayAnswer =
     machine === undefined ? state === 'unseen' && !(work.off && isSilent) : machine.isRunning && !isSettled(seen);
@@ -60,10 +63,12 @@ function planNodeDestroy(draft: Draft, node: NodeSpec, work: Teardown): void {
       work,
       `If the machine is gone for good, add ${confirmText([`forget:${name}`])}.`,
     );
+
   if (machine !== undefined) {
     draft.findings.push(...keptDisks(name, machine, false), ...planRemove(draft, name, false, true));
     return;
   }
+
   if (state === 'half-wiped') planSystemVolumeWipe(draft, name);
   if (state === 'used') checkReachableAfterWipe(draft, node, work);
   const wipe = { what: wipeTargets(node, seen, work), off: work.off, mustAnswer: true } as const;
@@ -78,6 +83,7 @@ function planVm(draft: Draft, node: NodeSpec, work: Teardown): void {
     throw new IchorError('refused', `${node.name} still runs pods, but its Talos API does not answer`, {
       hint: `${NOTHING_CHANGED} Drain the node with kubectl and stop its VM, then run this again.`,
     });
+
   planVmPreparation(draft, node.name, 'replace');
   if (isTarget(binding))
     addAfterExistingSteps(draft, () => planGracefulReset(draft, node, { ...work, off: true, wholeDisk: false }));
@@ -93,6 +99,7 @@ function planGracefulReset(draft: Draft, node: NodeSpec, work: Teardown): void {
 
 function refuseLastCopy({ input: { cluster }, inventory }: Draft, { name, role }: NodeSpec, verb: string): void {
   if (role === 'worker' || inventory.etcd.voters.some(({ node, healthy }) => healthy && node !== name)) return;
+
   const isOnly = controlPlanes(cluster).length === 1;
   const reinstall = `To reinstall it and keep the cluster, run \`ichor backup\`, \`ichor reset ${shellWord(name)} --no-graceful\` and \`ichor restore FILE\`. `;
   const alone = verb === 'rebuild' ? reinstall : '';

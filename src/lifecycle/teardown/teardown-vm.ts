@@ -68,6 +68,7 @@ export function planVmWipe(
   );
   draft.findings.push(...keptDisks(name, machine, isRebuilt));
   if (!isRebuilt) return void planVmDeletion(draft, name, { lostDisks, hasLeft, waitsFor });
+
   const replaced = planSystemDiskReplacement(draft, name, { lostDisks, hasLeft, waitsFor });
   reachNode.add(draft, {
     node: name,
@@ -77,6 +78,7 @@ export function planVmWipe(
     estimateMs: ESTIMATES_MS.reachVirtual,
   });
   if (hasLeft) return;
+
   planSystemVolumeWipe(draft, name, [`reach-node/${name}`]);
   draft.findings.push(...stalePeerFindings(node, configOf(draft, name)));
 }

@@ -47,6 +47,7 @@ export function reachabilityAfterWipeFindings(wiping: WipeContext): readonly Fin
   const errors = checks
     .flatMap((check) => check(wiping) ?? [])
     .map(({ why, hint }) => findingAboutNode(node, { ...byRule('no-way-back'), message: `${node.name} ${why}`, hint }));
+
   return wiping.isVm ? errors : [...errors, ...unseenFindings(node, checkBootMedium(wiping))];
 }
 
@@ -77,6 +78,7 @@ function checkDiscoverable({ cluster, node, seen }: WipeContext): Obstacle {
     (ip !== undefined && node.platform !== 'metal') ||
     kernelArgsOf(seen).some((argument) => argument.startsWith(`ip=${ip}:`));
   if (holdsAddress) return undefined;
+
   const identity = valueOf(seen.facts.identity) ?? node.identity;
   const lead = 'gets a DHCP address in maintenance mode, and Ichor would be unable to find it';
   if (compareIdentity(node, identity).kind !== 'same')
@@ -84,7 +86,9 @@ function checkDiscoverable({ cluster, node, seen }: WipeContext): Obstacle {
       why: `${lead}: the file does not identify it`,
       hint: `Add \`mac: "${identity.macs[0] ?? '…'}"\` to its entry.`,
     };
+
   if (nearRanges(cluster).length > 0) return undefined;
+
   return { why: `${lead}: the file has no subnet to search`, hint: 'Write `network.subnet`.' };
 }
 
@@ -111,6 +115,7 @@ function newerTalos({ node, seen, wholeDisk, isRebuilt }: WipeContext): Obstacle
   const runs = valueOf(seen.facts.talos);
   if (!isRebuilt || wholeDisk || isContainer(node) || runs === undefined || compareVersions(runs, node.talos) <= 0)
     return undefined;
+
   return {
     why: `has Talos ${runs} on its disk, and would boot that instead of the file's ${node.talos}`,
     hint: `Write \`talos: ${runs}\`, or add \`--wipe-disk\`.`,
@@ -121,6 +126,7 @@ function checkBootMedium({ node, wholeDisk, hasBootServer }: WipeContext): Obsta
   const media = otherMedia(node);
   if (media.length === 0 || !(wholeDisk || node.boot.persistent === true)) return undefined;
   if (needsSharedBootServer(node) && hasBootServer) return undefined;
+
   return (
     checkBootServer(node, hasBootServer) ?? {
       why: `must boot by ${media.join(' or ')} after its wipe, and Ichor cannot see its boot order`,
@@ -131,8 +137,10 @@ function checkBootMedium({ node, wholeDisk, hasBootServer }: WipeContext): Obsta
 
 function checkBootServer(node: NodeSpec, hasBootServer: boolean): Obstacle {
   if (needsSharedBootServer(node)) return hasBootServer ? undefined : NO_BOOT_SERVER;
+
   const media = otherMedia(node);
   if (node.boot.persistent === true || !media.some((medium) => isNetwork(medium))) return undefined;
+
   const drive = media.includes('usb') ? 'the USB drive is plugged in, or that ' : '';
   return {
     why: `must boot by ${media.join(' or ')} after its wipe, and Ichor cannot see its boot order`,

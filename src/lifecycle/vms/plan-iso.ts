@@ -11,14 +11,17 @@ export function planIsoEjection(draft: Draft, { name, proxmox }: NodeSpec): void
   if (proxmox?.api === undefined || proxmox.vmid === undefined || draft.barred.has(name)) return;
   // Plans that earlier releases saved lack this step.
   if (draft.input.reviewedSteps?.has(`eject-iso/${name}`) === false) return;
+
   const binding = draft.inventory.bindings.find(({ spec }) => spec.name === name);
   if (binding === undefined) return;
+
   const { vm, seen } = binding;
   const hasIso = wasPlanned(draft, `create-vm/${name}`)
     ? proxmox.source !== 'qcow2'
     : vm.kind === 'managed' && vm.machine.hasInstallIso === true;
   const install = plannedStepIds(draft, [`wait-configured/${name}`]);
   if (!hasIso || (install.length === 0 && !runsFromDisk(seen))) return;
+
   const changes = draft.steps.filter(({ node, impact }) => node === name && impact !== 'none');
   ejectIso.add(draft, {
     node: name,
@@ -36,8 +39,10 @@ export function planIsoInsertion(draft: Draft, name: string): readonly string[] 
   const binding = draft.inventory.binding(name);
   const isKnownElsewhere = binding.vm.kind !== 'managed' && binding.vm.kind !== 'unread';
   if (isKnownElsewhere || binding.spec.proxmox?.source === 'qcow2') return [];
+
   const machine = managedVm(binding);
   if (machine?.hasEmptyDrive !== true) return [];
+
   insertIso.add(draft, {
     node: name,
     args: vmStepArguments(machine),
@@ -46,5 +51,6 @@ export function planIsoInsertion(draft: Draft, name: string): readonly string[] 
     waitingFor: `the drive of VM ${machine.vmid} to have the ISO`,
     estimateMs: ESTIMATES_MS.startVm,
   });
+
   return [`insert-iso/${name}`];
 }

@@ -12,6 +12,7 @@ export function planMachine(draft: Draft, node: NodeSpec, observed: NodeObservat
   const fact = observed.facts.virtualMachine;
   if (proxmox?.api === undefined || observed.reached.kind !== 'unreachable') return;
   if (fact.kind === 'read' && fact.value === null) return;
+
   const found = valueOf(fact);
   const common = {
     node: node.name,
@@ -21,6 +22,7 @@ export function planMachine(draft: Draft, node: NodeSpec, observed: NodeObservat
   if (found?.kind === 'there') {
     const isAdopted = wasPlanned(draft, `adopt-vm/${node.name}`);
     if (!(found.isOurs || isAdopted) || found.isRunning) return;
+
     const edits =
       found.isCopy === true && !isAdopted ? [] : found.differences.filter(({ change }) => change !== 'replace');
     const changes = edits.map(({ key, from, to }) => `${key}: ${from} -> ${to}`);
@@ -30,8 +32,10 @@ export function planMachine(draft: Draft, node: NodeSpec, observed: NodeObservat
       because: `the virtual machine ${found.vmid} exists, but is stopped`,
       estimateMs: ESTIMATES_MS.startVm,
     });
+
     return;
   }
+
   createVm.add(draft, {
     ...common,
     args: { vmid: proxmox.vmid ?? 0, host: proxmox.host ?? '', hardware: describeVm(node, proxmox) },

@@ -32,16 +32,20 @@ interface NodeWithVm {
 export function planVmChanges(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
   if (cluster.nodes.every(({ proxmox }) => proxmox?.api === undefined)) return [];
+
   const bindings = new Map(draft.inventory.bindings.map((binding) => [binding.spec.name, binding]));
   return nodesInRolloutOrder(cluster, observation).flatMap((node) => {
     const binding = bindings.get(node.name);
     if (binding === undefined || !('machine' in binding.vm) || binding.conflict !== undefined) return [];
+
     const { vm, seen } = binding;
     const subject = { node, seen, machine: vm.machine };
     if (vm.kind === 'adoptable') return planAdoption(draft, subject);
     if (vm.kind === 'managed') return planHardware(draft, subject);
+
     // An unreachable node is covered by the `foreign-vm` finding instead.
     if (vm.kind !== 'other' || !['secure', 'maintenance'].includes(seen.reached.kind)) return [];
+
     const message = `${node.name}: VM ${vm.machine.vmid} ${vm.why}, so Ichor does not change it`;
     return findingAboutNode(node, { ...byRule('vm-not-the-node'), message, hint: 'Check `proxmox.vmid`.' });
   });
@@ -62,8 +66,10 @@ function planAdoption(draft: Draft, subject: NodeWithVm): readonly Finding[] {
       waitingFor,
       estimateMs: ESTIMATES_MS.apply,
     });
+
     return planHardware(draft, subject);
   }
+
   const confirm = confirmText([`adopt:${node.name}`]);
   reportUnchanged(
     draft,
@@ -72,6 +78,7 @@ function planAdoption(draft: Draft, subject: NodeWithVm): readonly Finding[] {
     untilConfirmed([`adopt:${node.name}`], (flag) => `Ichor changes only VMs that it has created or adopted: ${flag}`),
   );
   const hint = `To let Ichor manage the VM, remove it from Terraform's state and apply with ${confirm}.`;
+
   return [
     findingAboutNode(node, {
       ...byRule('vm-not-adopted'),
@@ -86,6 +93,7 @@ function planHardware(draft: Draft, subject: NodeWithVm): readonly Finding[] {
   const isMoving =
     machine.differences.length > 0 &&
     movesOf(draft.input.cluster, draft.input.observation).some((move) => move.node === node);
+
   // A change to the cloud-init drive cannot be rolled back. So the move step writes a new address, and a new gateway must first pass its trial.
   const isUntried = isMoving || networkChanges(seen).length > 0 || triesConfig(seen);
   const differences = machine.differences.filter(({ key }) => key !== 'address' || !isUntried);
@@ -97,20 +105,24 @@ function planHardware(draft: Draft, subject: NodeWithVm): readonly Finding[] {
     of('replace'),
     `this change requires a new VM: \`ichor remove ${node.name} --delete-vm\`, then \`ichor apply\``,
   );
+
   // A stopped VM gets its changes from the step that starts it.
   if (!machine.isRunning) return [];
+
   if (of('live').length > 0)
     changeVm.add(draft, {
       ...vmChangeSketch(draft, subject, of('live')),
       impact: 'live',
       estimateMs: ESTIMATES_MS.apply,
     });
+
   if (isMoving && of('network').length > 0) {
     draft.barred.add(node.name);
     const message = `${node.name} would change its address and its bridge or VLAN at once, so neither change could be tested alone`;
     const hint = `Apply one change after the other, or run \`ichor rebuild --node ${node.name}\`.`;
     return [findingAboutNode(node, { ...byRule('vm-network-and-address'), message, hint })];
   }
+
   planNetwork(draft, subject, of('network'));
   planResize(draft, subject, of('cold'));
   return [];
@@ -119,11 +131,13 @@ function planHardware(draft: Draft, subject: NodeWithVm): readonly Finding[] {
 /** An unreachable node is changed at once, since a killed trial may have left its card on the wrong network. */
 function planNetwork(draft: Draft, subject: NodeWithVm, differences: readonly HardwareDifference[]): void {
   if (differences.length === 0) return;
+
   const { cluster, observation } = draft.input;
   const { node, seen } = subject;
   const isServing = seen.reached.kind === 'secure';
   const whyDelayed = isServing ? whyDisruptionMustWait(cluster, observation, node.name) : undefined;
   if (whyDelayed !== undefined) return reportUnchanged(draft, node, differences, whyDelayed);
+
   const loss = `${node.name} tries another network: if the new settings are wrong, the only control plane is unreachable for 2 minutes`;
   if (isServing && isOnlyControlPlane(cluster, node) && !offerConsent(draft, 'interrupt', node.name, loss))
     return reportUnchanged(
@@ -132,6 +146,7 @@ function planNetwork(draft: Draft, subject: NodeWithVm, differences: readonly Ha
       differences,
       untilConfirmed([`interrupt:${node.name}`], (flag) => `it may cut off the only control plane: ${flag}`),
     );
+
   const sketch = vmChangeSketch(draft, subject, differences);
   const args = { ...sketch.args, ...recoveryArguments(cluster, node, seen), isServing };
   changeVmNetwork.add(draft, {
@@ -144,6 +159,7 @@ function planNetwork(draft: Draft, subject: NodeWithVm, differences: readonly Ha
 
 function planResize(draft: Draft, subject: NodeWithVm, differences: readonly HardwareDifference[]): void {
   if (differences.length === 0) return;
+
   const { cluster, observation } = draft.input;
   const { node, seen } = subject;
   const isServing = seen.reached.kind !== 'maintenance';
@@ -154,6 +170,7 @@ function planResize(draft: Draft, subject: NodeWithVm, differences: readonly Har
       : undefined) ??
     (isServing ? whyDisruptionMustWait(cluster, observation, node.name) : undefined);
   if (whyDelayed !== undefined) return reportUnchanged(draft, node, differences, whyDelayed);
+
   const sketch = vmChangeSketch(draft, subject, differences);
   if (
     isServing &&
@@ -170,6 +187,7 @@ function planResize(draft: Draft, subject: NodeWithVm, differences: readonly Har
       differences,
       untilConfirmed([`reboot:${node.name}`], (flag) => `the VM must be stopped and started: ${flag}`),
     );
+
   const args = { ...sketch.args, ...recoveryArguments(cluster, node, seen), isServing };
   resizeVm.add(draft, {
     ...sketch,

@@ -38,6 +38,7 @@ export function planVmPreparation(
 ): string | undefined {
   const machine = vmOf(draft, node, purpose === 'delete' ? 'vm' : 'disk');
   if (machine === undefined) return undefined;
+
   prepareVm.add(draft, {
     ...vmStepSketch(
       node,
@@ -46,17 +47,20 @@ export function planVmPreparation(
     ),
     args: { ...vmStepArguments(machine, {}), purpose },
   });
+
   return `prepare-vm/${node}`;
 }
 
 export function planVmStop(draft: Draft, node: string, work: VmWork = {}): string | undefined {
   const machine = vmOf(draft, node);
   if (machine?.isRunning !== true) return undefined;
+
   stopVm.add(draft, {
     ...vmStepSketch(node, work, `VM ${machine.vmid} to stop`),
     args: vmStepArguments(machine, work),
     impact: 'reboot',
   });
+
   return `stop-vm/${node}`;
 }
 
@@ -64,11 +68,13 @@ export function planVmStop(draft: Draft, node: string, work: VmWork = {}): strin
 export function planVmDeletion(draft: Draft, node: string, work: VmWork = {}): string | undefined {
   const machine = vmOf(draft, node, 'vm');
   if (machine === undefined) return undefined;
+
   for (const disk of machine.disks.filter(({ role }) => role === 'data')) {
     const loss = dataLoss(node, `the data disk ${disk.key} (${diskText(disk)})`);
     const hint = 'To keep a disk, reassign it to another VM in Proxmox first.';
     requestConsent(draft, { action: 'erase', subject: `${node}/${disk.key}`, ...loss, hint, need: 'required' });
   }
+
   deleteVm.add(draft, {
     ...vmStepSketch(node, work, `VM ${machine.vmid} to be deleted`),
     args: {
@@ -79,6 +85,7 @@ export function planVmDeletion(draft: Draft, node: string, work: VmWork = {}): s
     },
     impact: 'destroys',
   });
+
   return `delete-vm/${node}`;
 }
 
@@ -86,11 +93,13 @@ export function planVmDeletion(draft: Draft, node: string, work: VmWork = {}): s
 export function planSystemDiskReplacement(draft: Draft, node: string, work: VmWork = {}): string | undefined {
   const machine = vmOf(draft, node, 'disk');
   if (machine === undefined) return undefined;
+
   const system = machine.disks.find(({ role }) => role === 'system');
   if (system === undefined)
     throw new IchorError('refused', `VM ${machine.vmid} of ${node} does not boot from a disk that it owns`, {
       hint: `${NOTHING_CHANGED} Check the boot order of the VM in Proxmox.`,
     });
+
   refuseUnclearInstall(draft, node, machine, system);
   replaceSystemDisk.add(draft, {
     ...vmStepSketch(node, work, `VM ${machine.vmid} to run with a new system disk`),
@@ -103,6 +112,7 @@ export function planSystemDiskReplacement(draft: Draft, node: string, work: VmWo
     },
     impact: 'destroys',
   });
+
   return `replace-system-disk/${node}`;
 }
 
@@ -121,6 +131,7 @@ function refuseUnclearInstall({ input }: Draft, node: string, { vmid, disks }: F
   const others = disks.filter((disk) => disk !== system && /^(scsi|virtio)/.test(disk.key) && !isCsiVolume(disk));
   const isAny = isDeepStrictEqual(install?.disk, { type: 'virtio' }) && others.length > 0;
   if (!isAny && (install?.device !== SYSTEM_DISK_LINK || system.key === 'scsi0')) return;
+
   throw new IchorError(
     'refused',
     `\`install.disk\` of ${node} does not distinguish the system disk of VM ${vmid} from its other disks`,

@@ -18,7 +18,9 @@ export function machineFindings(node: NodeSpec, observed: NodeObservation): read
         hint: 'The VM is not changed. Choose another `proxmox.vmid`; or, if it is the right one, set its MAC address as `mac` and adopt it.',
       }),
     ];
+
   if (machine.snapshot === undefined || node.role !== 'controlplane') return [];
+
   return [
     findingAboutNode(node, {
       ...byRule('vm-snapshot'),
@@ -36,6 +38,7 @@ export function unseenMachines(cluster: Cluster, observation: Observation): read
     if (proxmox?.api === undefined || fact === undefined || fact.kind === 'read') continue;
     names.set(fact.why, [...(names.get(fact.why) ?? []), name]);
   }
+
   return [...names].map(([why, nodes]) => {
     const where = cluster.originOf(['nodes', nodes[0] ?? '', 'proxmox'])?.where;
     return {

@@ -42,6 +42,7 @@ function shortage({ node, host, load }: MemoryDemand, claims: readonly MemoryDem
   const total = used.reduce((sum, bytes) => sum + bytes, 0);
   const reserve = Number(node.proxmox?.hostReserveBytes ?? DEFAULT_RESERVE);
   if (total + reserve <= load.memoryBytes) return undefined;
+
   const [all, given, kept] = [load.memoryBytes, total, reserve].map(binarySize);
   return `${host} has ${all} of memory: its guests would get ${given}, and the host needs ${kept}`;
 }
@@ -51,6 +52,7 @@ export function whyNoRoom(cluster: Cluster, observation: Observation, node: Node
   const claims = memoryDemands(cluster, observation);
   const own = claims.find((claim) => claim.node === node && claim.moreBytes > 0);
   if (own === undefined) return undefined;
+
   const finalShortage = shortage(own, claims);
   if (finalShortage !== undefined) return node.proxmox?.hostReserveBytes === undefined ? undefined : finalShortage;
   if (
@@ -60,6 +62,7 @@ export function whyNoRoom(cluster: Cluster, observation: Observation, node: Node
     ) === undefined
   )
     return undefined;
+
   const shrinking = claims.flatMap((claim) => (claim.host === own.host && claim.moreBytes < 0 ? claim.node.name : []));
   return waitingReason(`until ${shrinking.join(', ')} has given memory back to ${own.host}`);
 }
@@ -80,6 +83,7 @@ export function hostFindings(cluster: Cluster, observation: Observation): readon
         hint: 'Lower `proxmox.memory`, use another host, or change `proxmox.hostReserve`. A host that runs out of memory kills a VM.',
       }),
     );
+
   return [...findings, ...migratedVmFindings(cluster, observation)];
 }
 
@@ -92,6 +96,7 @@ function migratedVmFindings(cluster: Cluster, observation: Observation): readonl
   const crowded = describeQuorumRiskHost(cluster, hostOf);
   const moved = cluster.nodes.filter((node) => hostOf(node) !== node.proxmox?.host);
   const firstPlane = moved.find(({ role }) => role === 'controlplane');
+
   return moved.map((node) =>
     findingAboutNode(
       node,

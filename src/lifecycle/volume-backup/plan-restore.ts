@@ -175,6 +175,7 @@ function addSteps(draft: Draft, restored: readonly Restored[], workloads: Texts)
   const byNode = [...groupBy(restored, ({ node }) => node)];
   const nodes = byNode.map(([node]) => node);
   const claimsOf = (some: readonly Restored[]): Texts => some.map(({ claim }) => claim);
+
   /** The steps of one phase wait for all earlier ones. */
   const nextPhase = (estimateMs: number) => ({
     because: 'you requested the restore',

@@ -68,6 +68,7 @@ async function end(run: Run<VolumeRestoreFacts>): Promise<Ending> {
     };
 
   if (saveReplaced.among(steps).length === 0) return { exit: 0, message };
+
   return { exit: 0, message, hint: 'The replaced files are a history of their own in `ichor backup list`.' };
 }
 

@@ -25,6 +25,7 @@ export function newDirectoryFindings({ steps }: Draft): readonly Finding[] {
     ...remakeVolume.among(steps),
   ];
   const directories = created.filter(({ args }) => args.type === 'directory');
+
   return [...groupBy(directories, ({ args }) => args.volume)].map(([id, alike]) => ({
     ...byRule('volume-on-ephemeral'),
     message: `the data in ${mountPathOf(id)} of ${nodeNames(alike.map(({ node }) => node))} will be stored on EPHEMERAL, which a restore, reset or rebuild erases`,
@@ -37,8 +38,10 @@ export function displacedVolumeFindings({ cluster, observation }: PlanInput): re
   return cluster.nodes.flatMap((node): readonly Finding[] => {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || !isConfigured(observed)) return [];
+
     const old = valueOf(observed.facts.volumes)?.find(holdsLocalPathData);
     if (old === undefined || !hasDefaultDirectory(cluster, node)) return [];
+
     const wipe = ` \`ichor wipe ${shellWord(node.name)} ${old.id}\` erases it, and creates the directory.`;
     return [
       findingAboutNode(node, {

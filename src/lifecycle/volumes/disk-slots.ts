@@ -14,14 +14,17 @@ export function diskSlotFindings(node: NodeSpec, { facts }: NodeObservation, rec
   const machine = valueOf(facts.virtualMachine);
   const wanted = node.proxmox?.disks;
   if (machine?.kind !== 'there' || wanted === undefined) return [];
+
   const attached = matchDataDisks(wanted, machine.disks);
   const disks = valueOf(facts.disks);
   const existing = (valueOf(facts.volumes) ?? []).flatMap(({ id, location }) =>
     location === undefined || id === recreated ? [] : volumeNameOf(id),
   );
+
   return wanted.flatMap(({ name }, index) => {
     const [slot, match, own] = [dataDiskSlot(index), dataDiskExpression(name, index), attached[index]];
     if (own?.key === slot) return [];
+
     const other = machine.disks.find(({ key, wwn }) => key === slot && wwn === undefined);
     const takesOther =
       other !== undefined && disks?.some((disk) => hasIdentity(disk, qemuDiskLink(`drive-${slot}`))) !== false;
@@ -31,6 +34,7 @@ export function diskSlotFindings(node: NodeSpec, { facts }: NodeObservation, rec
       disks !== undefined &&
       resolveDiskSelector(match, { disks }).kind === 'none';
     if (!takesOther && !takesNone) return [];
+
     const why = takesOther ? `that slot holds ${other.serial ?? other.volume}` : `the disk is attached as ${own?.key}`;
     return node.volumes
       .filter(({ disk }) => disk.match === match)

@@ -38,6 +38,7 @@ export function keyRisks(observed: NodeObservation, wanted: string): readonly Ke
     if (valueOf(observed.facts.configTrial)?.changes !== 1) return [{ document, kind: 'not-booted' }];
     return volumeOf(document, volumes)?.lacksKeys === true ? [{ document, kind: 'not-written' }] : [];
   });
+
   return [...risks, ...lostEncryption(differences, volumes)];
 }
 
@@ -64,9 +65,11 @@ function lostEncryption(
 /** The system volumes that `wanted` encrypts and that exist unencrypted. EPHEMERAL is left out: `apply` can recreate it. */
 export function unencryptedSystemVolumes(observed: NodeObservation, wanted: string): readonly string[] {
   if (!wanted.includes('luks2')) return [];
+
   const plain = (valueOf(observed.facts.volumes) ?? []).filter(
     ({ id, isEncrypted }) => isEncrypted === false && id !== 'EPHEMERAL',
   );
+
   return effectiveHost(documentsOf(configValues(wanted) ?? []))
     .encrypted.filter(
       ({ kind = 'VolumeConfig', name }) => kind === 'VolumeConfig' && plain.some(({ id }) => id === name),
@@ -85,6 +88,7 @@ export function unencryptedFinding(node: NodeSpec, id: string, isAlone: boolean)
   const way = isAlone
     ? `Run \`ichor backup\`, \`ichor reset ${targets} --no-graceful\` and \`ichor restore FILE\`. That keeps the cluster and the user volumes, and erases EPHEMERAL`
     : `\`${command}\` recreates it, and also erases EPHEMERAL`;
+
   return findingAboutNode(node, {
     ...byRule('volume-not-encrypted'),
     message: `${id} on ${node.name} is not encrypted: Talos encrypts a volume only when it creates it`,
@@ -101,6 +105,7 @@ export function keyFinding(node: NodeSpec, { document, kind }: KeyRisk): Finding
   const name = shellWord(node.name);
   const error = (rule: RuleId, message: string, hint: string): Finding =>
     findingAboutNode(node, { severity: 'error', rule, message: `${node.name}: ${message}`, hint });
+
   switch (kind) {
     case 'no-keys':
       return error(
@@ -133,9 +138,11 @@ export function keyFinding(node: NodeSpec, { document, kind }: KeyRisk): Finding
 export function nodeIdFindings(node: NodeSpec, { facts }: NodeObservation, config: string): readonly Finding[] {
   const identity = valueOf(facts.identity);
   if (identity?.uuid === undefined || isUuidFitForKey(identity.uuid)) return [];
+
   const { encrypted } = effectiveHost(documentsOf(configValues(config) ?? []));
   const names = encrypted.filter(({ keys }) => keys.includes('nodeID')).map(({ name }) => name);
   if (names.length === 0) return [];
+
   const message = `${node.name}: Talos refuses to derive a \`nodeID\` key for ${names.join(', ')} from this machine's UUID: it is too easy to guess`;
   const hint = 'Use another kind of key, or give the machine a UUID in its firmware.';
   return [findingAboutNode(node, { severity: 'error', rule: 'disk-key', message, hint })];

@@ -34,6 +34,7 @@ export function waitingForGrowth(needs: readonly VolumeNeed[]): ReadonlyMap<Volu
 export function waitingFinding({ node, observed }: VolumeWork, { volume }: VolumeNeed, first: string): Finding {
   const isSent = valueOf(observed.facts.config)?.growing?.some((document) => volumeIdOf(document) === first);
   const reboot = `\`ichor reboot ${shellWord(node.name)}\``;
+
   return findingAboutNode(node, {
     ...byRule('volume-waits-for-growth'),
     message: `${node.name}: ${volume.id} cannot be created until ${first} has grown, because Talos could put it into the free space after ${first}`,
@@ -75,6 +76,7 @@ function cannotGrowFinding(
   const { sizeBytes, freeBehindBytes: free } = present ?? {};
   const { id, minSizeBytes: least = 0n } = volume;
   if (change?.kind !== 'destroys' || change.isTooSmall !== true) return undefined;
+
   const start = `${node.name}: ${id} cannot grow to ${decimalAndBinarySize(least)}`;
   if (sizeBytes === undefined || free === undefined || least <= sizeBytes + free)
     return findingAboutNode(node, {
@@ -82,6 +84,7 @@ function cannotGrowFinding(
       message: `${start}: it has neither an exact size nor \`grow\``,
       hint: 'To keep its data, write `size` in place of the limits, or add `grow: true`.',
     });
+
   return findingAboutNode(node, {
     ...byRule('volume-cannot-grow'),
     message: `${start}: ${obstacleText(observed, present, free)}`,
@@ -100,6 +103,7 @@ function obstacleText({ facts }: NodeObservation, present: ObservedVolume | unde
   const limit = next && (valueOf(facts.volumes)?.find((one) => one.location === next.devPath)?.id ?? next.devPath);
   if (free === 0 && own && next && next.offsetBytes - own.offsetBytes - own.sizeBytes > 2 * MIB)
     return `Talos cannot use the space of a deleted partition, since ${limit} follows it`;
+
   const room = free > MIB ? `only ${decimalAndBinarySize(BigInt(free))} are` : 'nothing is';
   return `${room} free between it and ${limit ?? `the end of ${present?.disk}`}, and Talos moves no partition`;
 }
@@ -110,6 +114,7 @@ function keepsSizeFinding(
 ): Finding | undefined {
   const { sizeBytes, freeBehindBytes: free } = present ?? {};
   if (change !== undefined || volume.type !== 'partition' || sizeBytes === undefined) return undefined;
+
   const isEdited = valueOf(observed.facts.config)?.differences.some(
     (one) => one.document === volume.document && VOLUME_MAX_SIZE.is(one),
   );
@@ -121,8 +126,10 @@ function keepsSizeFinding(
       message: `${start}: ${obstacleText(observed, present, free)}`,
       hint: 'The new maximum counts only when the volume is created again, with free space around it.',
     });
+
   const isMissed = (isBelow && (free ?? 0) > MIB) || (isEdited === true && (isBelow || volume.hasRelativeMax === true));
   if (volume.grow || !isMissed) return undefined;
+
   return findingAboutNode(node, {
     ...byRule('volume-keeps-size'),
     message: `${start}: without \`grow\`, Talos reads \`maxSize\` only when it creates a volume`,

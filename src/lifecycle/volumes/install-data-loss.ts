@@ -21,12 +21,15 @@ export interface InstallLosses {
 export function installLosses(node: NodeSpec, observed: NodeObservation, config: string): InstallLosses {
   const disks = valueOf(observed.facts.disks);
   if (disks === undefined || !willInstall(node, observed)) return { losses: [], names: [], unread: [] };
+
   const chosen = resolveInstallDisk(config, disks);
   if (chosen.kind === 'unread') return { losses: [], names: [], unread: [chosen.why] };
+
   const overwritten = overwrittenDisks(chosen, disks);
   const names = overwritten
     .filter((disk) => lossesOf(disk).length > 0 || disk.isUnread === true)
     .map((disk) => (disk.foreign === undefined ? node.name : `${node.name}/${disk.name}`));
+
   return {
     losses: overwritten.flatMap(lossesOf),
     names: [...new Set(names)],
@@ -39,11 +42,13 @@ export function volumesAfterInstall(node: NodeSpec, observed: NodeObservation, c
   const disks = valueOf(observed.facts.disks)?.filter(({ cdrom, readonly }) => !cdrom && !readonly);
   if (observed.reached.kind !== 'maintenance' || !installsToDisk(node)) return undefined;
   if (disks === undefined || disks.some(({ isUnread }) => isUnread)) return undefined;
+
   const overwritten = willInstall(node, observed) ? overwrittenDisks(resolveInstallDisk(config, disks), disks) : [];
   const kept = disks.filter((disk) => !overwritten.includes(disk)).flatMap(({ contents }) => contents);
   const fates = declaredVolumes(config)
     .filter(({ kind, type }) => (kind === 'user' || kind === 'raw') && type === 'partition')
     .map(({ id }) => `${id} ${kept.includes(id) ? 'is found again' : 'starts empty'}`);
+
   return fates.length === 0 ? undefined : `On ${node.name}, ${fates.join(', ')}.`;
 }
 

@@ -47,10 +47,12 @@ export function contentLinkOf(config: string): string | undefined {
 export function installDiskText(config: string, disks: readonly ObservedDisk[]): string | undefined {
   const chosen = resolveInstallDisk(config, disks);
   if (chosen.kind !== 'found') return undefined;
+
   const { contents, isUnread, transport, model = 'disk' } = chosen.disk;
   // The boot medium is easily taken for the disk, since it often is /dev/sda.
   const shown = transport === 'usb' ? { ...chosen.disk, model: `${model} on USB` } : chosen.disk;
   const known = contents.length === 0 ? 'no known content; it will be overwritten' : `holds ${contents.join(', ')}`;
+
   return `${describeDisk(shown)}; ${isUnread === true ? 'Talos has not read its contents yet' : known}`;
 }
 
@@ -59,9 +61,11 @@ function resolveSelector(selector: DiskSelector | string, disks: readonly Observ
   const resolved = resolveDiskSelector(selector, { disks, systemDisk: '' });
   if (resolved.kind === 'none') return { kind: 'missing', why: resolved.why };
   if (resolved.kind === 'unknown') return { kind: 'unjudged', why: resolved.why };
+
   const taken = resolved.kind === 'one' ? [resolved.disk] : resolved.disks;
   const found = disks.filter(({ devPath }) => taken.some((disk) => disk.devPath === devPath));
   const [first] = found;
+
   return found.length === 1 && first !== undefined
     ? { kind: 'found', disk: first }
     : { kind: 'ambiguous', disks: found };
@@ -75,6 +79,7 @@ function resolvePath(path: string, disks: readonly ObservedDisk[]): InstallDisk 
   if (disk) return { kind: 'found', disk };
   if (path.startsWith(LINKS) && disks.every(({ symlinks = [] }) => symlinks.length === 0))
     return { kind: 'unread', why: `the links of its disks, of which ${path} must be one` };
+
   const folder = path.startsWith(LINKS) ? path.slice(0, path.lastIndexOf('/') + 1) : undefined;
   return {
     kind: 'missing',

@@ -25,14 +25,17 @@ export function withoutDisk({ draft, node, observed }: VolumeWork, needs: readon
   );
   const mayGainDisk =
     draft.steps.some((step) => step.node === node.name) || pending.some(({ document }) => !isVolumeDocument(document));
+
   // Talos reports a hot-plugged disk a moment after Proxmox has attached it.
   const ofVm = (node.proxmox?.disks ?? []).map(({ name }, index) => dataDiskExpression(name, index));
   const obstacles = new Map<VolumeNeed, string>();
+
   for (const need of mayGainDisk ? [] : needs) {
     const { match, kind, document } = need.volume;
     if (match === undefined || kind === 'existing' || ofVm.includes(match)) continue;
     if (!pending.some((one) => one.document === document) || matchingDisks(need.volume, observed)?.length !== 0)
       continue;
+
     // The message quotes the selector as the user wrote it.
     const written = node.volumes.find(
       ({ disk }) => Object.keys(disk).length > 0 && diskExpression(disk) === match,
@@ -43,6 +46,7 @@ export function withoutDisk({ draft, node, observed }: VolumeWork, needs: readon
     });
     if (resolved.kind === 'none') obstacles.set(need, resolved.why);
   }
+
   return obstacles;
 }
 
@@ -83,6 +87,7 @@ export function placeVolumes({ space }: Pick<VolumeWork, 'space'>, needs: readon
     if (why === undefined) space.create(need);
     else obstacles.set(need, why);
   }
+
   return obstacles;
 }
 

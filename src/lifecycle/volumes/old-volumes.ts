@@ -35,6 +35,7 @@ export function oldVolumes(
   const arriving = differences
     .filter((one) => (isWholeDocument(one) ? one.change === 'added' : VOLUME_SOURCE.has(one)))
     .map(({ document }) => document);
+
   return documents.flatMap((document): readonly OldVolume[] => {
     const present = valueOf(observed.facts.volumes)?.find(({ id }) => id === volumeIdOf(document));
     const isRemoved = differences.some(
@@ -46,11 +47,13 @@ export function oldVolumes(
       !(isRemoved || arriving.includes(document))
     )
       return [];
+
     const path = mountPathOf(present.id);
     const atPath = arriving.find((other) => path !== undefined && mountPathOf(volumeIdOf(other) ?? '') === path);
     const onDevice = needs.find((need) => arriving.includes(need.volume.document) && findsDataOf(present, need))?.volume
       .document;
     const leaves = atPath === undefined ? 'nothing' : atPath === onDevice ? 'same-data' : 'other-data';
+
     return [{ document, present, successor: atPath ?? onDevice, leaves }];
   });
 }
@@ -68,6 +71,7 @@ function findsDataOf(old: ObservedVolume, { volume, present, disk, change }: Vol
 export function replacementArguments({ node }: VolumeWork, old: readonly OldVolume[]): ReplacementArguments {
   const replaced = old.filter(({ successor }) => successor !== undefined);
   if (replaced.length === 0) return {};
+
   const hidden = replaced.filter(({ leaves }) => leaves === 'other-data').map(({ present }) => present);
   return {
     replaced: replaced.map(({ document }) => document),
@@ -82,6 +86,7 @@ export function replacementArguments({ node }: VolumeWork, old: readonly OldVolu
 export function keptFinding({ node }: VolumeWork, { present }: OldVolume): Finding {
   const hasPartition = isProvisioned(present.id) && present.partition !== undefined;
   const wipe = ` \`ichor wipe ${shellWord(node.name)} ${shellWord(present.id)}\` erases the volume and frees its space.`;
+
   return findingAboutNode(node, {
     ...byRule('volume-kept'),
     message: `${node.name}: ${present.id} stays in use, because a new volume is refused`,

@@ -51,9 +51,11 @@ export function planVolumes(draft: Draft): readonly Finding[] {
   return cluster.nodes.flatMap((node) => {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || draft.barred.has(node.name)) return [];
+
     const declared = declaredVolumes(rendered.get(node.name)?.config ?? '');
     const work = volumeWork(draft, node, observed);
     if (!isConfigured(observed) || observed.facts.volumes.kind !== 'read') return planNewNodeVolumes(work, declared);
+
     // A node that must wait still gets its findings, but its steps are discarded.
     const isHeld = whyChangeMustWait(cluster, observation, node.name) !== undefined;
     const plan = isContainer(node) ? planContainerVolumes : planRunningNodeVolumes;
@@ -81,6 +83,7 @@ function planContainerVolumes(work: VolumeWork, declared: readonly DeclaredVolum
   const differing = [...new Set(differences.map(({ document }) => document))];
   const sent = except(differing, withheld).filter((document) => ids.includes(volumeIdOf(document) ?? ''));
   planDocuments(work, sent);
+
   return planWaits(work, volumeNeeds(node, observed, wanted), sent);
 }
 
@@ -202,6 +205,7 @@ function planRemovals(work: VolumeWork, old: readonly OldVolume[], isIncomplete:
     removed.map(({ document }) => document),
     { isLast: true },
   );
+
   return except(old, removed);
 }
 
@@ -218,6 +222,7 @@ function riskyDocuments(
     ({ document }) => !withheld.includes(document) && !notCreated.includes(document),
   );
   const unencrypted = unencryptedSystemVolumes(observed, wanted);
+
   return {
     documents: [
       ...keys.map(({ document }) => document),
@@ -261,6 +266,7 @@ function planWaits(work: VolumeWork, needs: readonly VolumeNeed[], sent: readonl
       locked.push(lockedFinding(work.node, present));
     else planReady(work, need);
   }
+
   return locked;
 }
 
@@ -283,6 +289,7 @@ export function planDocuments(
   { old = [], grows = [], isLast }: DocumentOptions = {},
 ): void {
   if (documents.length === 0) return;
+
   const { draft, node, observed } = work;
   const checks = isLast ? volumeReady.among(draft.steps).filter((step) => step.node === node.name) : [];
   const removed = (valueOf(observed.facts.config)?.differences ?? []).flatMap((difference) =>
@@ -377,6 +384,7 @@ function otherDiskFindings(
         hint: `\`ichor reboot ${shellWord(node.name)}\` creates it empty on the selected disk. To keep its data, put the old disk back first.`,
       }),
     ];
+
   return [
     findingAboutNode(node, {
       ...byRule('volume-on-other-disk'),

@@ -37,6 +37,7 @@ export function findWipeTarget(input: PlanInput, node: NodeSpec, name: string): 
   const { volumes } = observed.facts;
   if (volumes.kind === 'unread')
     throw new IchorError('failed', `the volumes of ${node.name} could not be read: ${volumes.why}`);
+
   const declared = declaredVolumes(input.rendered.get(node.name)?.config ?? '');
   const ids = [...declared, ...volumes.value]
     .map(({ id }) => id)
@@ -46,10 +47,12 @@ export function findWipeTarget(input: PlanInput, node: NodeSpec, name: string): 
     throw new IchorError('not-found', `${node.name} has no volume ${name} that could be wiped`, {
       hint: ids.length === 0 ? 'It has none.' : `It has ${[...new Set(ids)].join(', ')}.`,
     });
+
   const present = volumes.value.find((volume) => volume.id === id);
   const own =
     declared.find((volume) => volume.id === id) ??
     (id === 'EPHEMERAL' ? defaultEphemeral(present?.isEncrypted === true) : undefined);
+
   return {
     node,
     observed,
@@ -78,6 +81,7 @@ function addSteps(work: VolumeWork, { id, declared, present, observed, node }: W
     throw new IchorError('refused', `${id} on ${node.name} is a directory, which Talos cannot wipe`, {
       hint: `${NOTHING_CHANGED} Delete its claims, or delete its files from a pod that mounts it.`,
     });
+
   if (present === undefined || (present.partition === undefined && !isRetyped)) {
     // The volume was never created, or an interrupted run has already dropped the partition.
     const why = present?.location === undefined ? makeRoom(work, need) : undefined;
@@ -85,10 +89,12 @@ function addSteps(work: VolumeWork, { id, declared, present, observed, node }: W
       throw new IchorError('refused', `${id} cannot be created on ${node.name}: ${why}`, {
         hint: `${NOTHING_CHANGED} Correct its size or its \`disk\` in the cluster file.`,
       });
+
     if (differing.includes(volume.document)) planDocuments(work, [volume.document]);
     planReady(work, { volume, ...(present === undefined ? {} : { present }) });
     return;
   }
+
   const reasons = [
     `${volumeText(present)} is to be wiped`,
     ...(need.change?.kind === 'destroys' ? need.change.reasons : []),

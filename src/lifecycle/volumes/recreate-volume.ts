@@ -134,6 +134,7 @@ function typeChangeArguments(
 ): Pick<RemakeStep['args'], 'formerType' | 'movesTo' | 'wipesDisk'> {
   const formerType = formerTypeOf(need);
   if (formerType === undefined) return {};
+
   const takesOwnDisk = formerType === 'partition' && need.volume.type === 'disk' && need.disk === need.present?.disk;
   return {
     formerType,
@@ -160,9 +161,11 @@ function whyOnlyByHand(
     return `a reset by Talos ${talos} keeps the partition, so Ichor could not verify the wipe`;
   if (!resetDropsPartitions(talos))
     return `Talos ${talos} keeps the size of a partition that it resets, so the partition must be dropped in maintenance`;
+
   const reasons = need.change?.kind === 'destroys' ? need.change.reasons.join('; ') : '';
   if (ownerOf(work, talos).isAlone === true)
     return `${reasons}, but ${work.node.name} is the only control plane, so no other node has a copy of etcd`;
+
   const { cluster, observation } = work.draft.input;
   return whyClusterNotReady(cluster, observation);
 }

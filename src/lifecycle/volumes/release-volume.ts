@@ -26,11 +26,14 @@ export async function releaseVolume(node: OpenNode, clock: Clock, release: Relea
   const before = await removeVolumeDocument(node, release.document);
   const until = monotonic(clock) + RELEASE_MS;
   let obstacle = await tryRelease(node, release);
+
   while (obstacle !== undefined && monotonic(clock) < until) {
     await sleep(clock, POLL_MS, node.options.signal);
     obstacle = await tryRelease(node, release);
   }
+
   if (obstacle === undefined) return;
+
   if (before !== undefined) await sendConfig(node, before, 'no-reboot');
   throw new IchorError(
     'refused',
@@ -50,6 +53,7 @@ async function tryRelease(node: OpenNode, { id, erases }: Release): Promise<stri
   const volume = await findVolume(node, id);
   if (volume !== undefined && volume.phase !== 'undeclared') return `it stays ${volume.phase}`;
   if (erases === undefined || (erases.dropPartition && volume?.location !== erases.path)) return undefined;
+
   const { path, dropPartition } = erases;
   try {
     await node.session.blockDeviceWipe({ device: path.replace(/^\/dev\//, ''), dropPartition }, node.options);

@@ -31,9 +31,11 @@ export function planDiskErasure(work: VolumeWork, need: VolumeNeed): string | un
   if (first === undefined || (hasAlternative && !used.some(hasOnlyUnknownPartitions))) return undefined;
   if (second !== undefined || hasAlternative)
     return `its selector matches ${paths.join(', ')}, with other data: ${used.flatMap(dataOn).join(', ')}`;
+
   const workload = workloadOn(work, first);
   if (workload !== undefined)
     return `its selector matches ${first.devPath}, which is the persistent volume ${workload}`;
+
   addErasure(work, first, need);
   return undefined;
 }
@@ -51,6 +53,7 @@ function addErasure(work: VolumeWork, disk: ObservedDisk, { volume }: VolumeNeed
   const isHeld = disk.heldBy !== undefined;
   const kind = isHeld ? eraseHeldDisk : eraseDisk;
   if (kind.among(draft.steps).some((step) => step.node === node.name && step.args.disk === disk.devPath)) return;
+
   const identity = diskIdentity(disk, valueOf(observed.facts.disks) ?? []);
   const holders = isHeld ? `; only a reboot stops ${disk.heldBy.join(', ')} on top of it` : '';
   const doubt = doubtAbout(work, disk);

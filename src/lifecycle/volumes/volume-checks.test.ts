@@ -43,6 +43,7 @@ function remarksOf(
   const cluster = smallCluster({ controlPlanes: 1, workers: 1, nodes });
   const node = cluster.nodes.find(({ name }) => name === 'w-1');
   if (node === undefined) throw new Error('no worker');
+
   const observed: NodeObservation = {
     node: 'w-1',
     reached: { kind: seen.kind ?? 'maintenance', address: '10.0.4.151' },
@@ -56,6 +57,7 @@ function remarksOf(
   const documents = [...volumeSettings(node).flatMap(({ fragments }) => fragments), ...(seen.documents ?? [])];
   const install = parse(installConfig(node));
   const config = [{ machine: { ...install.machine, disks: seen.userDisks } }, ...documents];
+
   return volumeFindings(cluster, { node, observed, config: config.map((one) => stringify(one)).join('---\n') });
 }
 

@@ -36,8 +36,10 @@ export function volumeFindings(cluster: Cluster, installing: InstallingNode): re
   if (disks === undefined || node.platform === 'container') return [];
   if (observed.reached.kind === 'secure') return installDiskMoved(installing);
   if (observed.reached.kind !== 'maintenance') return [];
+
   const target = installTarget(config, observed, disks);
   const { address } = observed.reached;
+
   return [
     ...existingInstallFindings(node, observed, target),
     ...(target === undefined ? [] : sizeFindings(cluster, node, target)),
@@ -64,8 +66,10 @@ export function installDiskMoved({ node, observed, config }: InstallingNode): re
   const disks = valueOf(observed.facts.disks);
   const system = valueOf(observed.facts.systemDisk);
   if (disks === undefined || node.platform === 'container') return [];
+
   const chosen = resolveInstallDisk(config, disks);
   if (system == null || chosen.kind !== 'found' || chosen.disk.devPath === system.devPath) return [];
+
   return [
     {
       ...byRule('install-disk-is-another'),
@@ -94,6 +98,7 @@ function existingInstallFindings(
 ): readonly VolumeFinding[] {
   const system = valueOf(observed.facts.systemDisk);
   if (system == null) return [];
+
   const talos = valueOf(observed.facts.talos);
   const isElsewhere = target !== undefined && target.devPath !== system.devPath;
 
@@ -116,9 +121,11 @@ function reinstallHint(node: NodeSpec, system: string, other: ObservedDisk | und
   const isCard = system.startsWith('/dev/mmcblk');
   if (overlayOf(node) === undefined && !(isCard && node.image.arch === 'arm64'))
     return `To reinstall the machine instead, start the ISO and choose ${ISO_RESET_ENTRY} in its boot menu.`;
+
   const image = `the disk image from \`ichor image urls --node ${shellWord(node.name)}\``;
   if (other === undefined)
     return `A board runs the image that was written to its disk. To start afresh, write ${image} to that disk.`;
+
   return `Keep ${system} as \`install.disk\`${isCard ? ' (`sd`)' : ''}, and give \`volumes.EPHEMERAL.disk\` the selector of ${other.devPath}. Or, if the board can boot from ${other.devPath}, write ${image} to that disk and remove ${isCard ? 'the card' : system}.`;
 }
 
@@ -163,8 +170,10 @@ function selectorFindings(
 ): readonly VolumeFinding[] {
   const { kind, match, document } = volume;
   if (kind === 'system' || match === undefined) return [];
+
   const name = nameOfDocument({ document }) ?? '';
   const isWholeDisk = volume.type === 'disk';
+
   // A message quotes the selector as the user wrote it.
   const written = node.volumes.find((one) => one.name === name && diskExpression(one.disk) === match)?.disk;
   const resolved = resolveDiskSelector(written ?? match, {
@@ -172,6 +181,7 @@ function selectorFindings(
     ...(target === undefined ? {} : { systemDisk: target.devPath }),
   });
   const what = `${node.name}: volume \`${name}\``;
+
   switch (resolved.kind) {
     case 'none':
       return [
@@ -226,8 +236,10 @@ function chosenDiskFindings(
         hint: 'Select another disk, or remove `volumeType: disk`. `ichor discover` shows a selector for each disk.',
       },
     ];
+
   if (taken?.foreign === undefined || taken.devPath === target?.devPath) return [];
   if (isWholeDisk && !hasWrongFormat(taken, { volume })) return [];
+
   return [
     {
       ...byRule('volume-disk-foreign'),

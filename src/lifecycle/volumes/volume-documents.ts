@@ -34,6 +34,7 @@ export async function sendVolumeDocuments(
     ...readDocuments(withGrow(wanted, grows)).filter(({ name }) => documents.includes(name)),
   ]);
   if (diffConfigs(running, config).length === 0) return;
+
   await refuseIfOthersStaged(node);
   await sendConfig(node, config, 'no-reboot');
 }
@@ -44,6 +45,7 @@ export async function removeVolumeDocument(node: OpenNode, document: string): Pr
   const running = readDocuments(before);
   const kept = running.filter(({ name }) => name !== document);
   if (kept.length === running.length) return undefined;
+
   await refuseIfOthersStaged(node);
   await sendConfig(node, writeDocuments(kept), 'no-reboot');
   return before;

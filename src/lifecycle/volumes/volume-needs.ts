@@ -37,6 +37,7 @@ export function volumeNeeds(
     const disks = matchingDisks(volume, observed);
     const [disk] = disks?.length === 1 ? disks : [];
     const change = present === undefined ? undefined : requiredChange(present, toWantedVolume(volume), node);
+
     return {
       volume,
       ...(present === undefined ? {} : { present }),
@@ -140,10 +141,12 @@ export function matchingDisks(
   if (kind === 'system' && match === undefined) return system == null ? undefined : [system.devPath];
   if (match === undefined || disks === undefined) return undefined;
   if (system === undefined && match.includes('system_disk')) return undefined;
+
   const resolved = resolveDiskSelector(match, {
     disks,
     ...(system === undefined ? {} : { systemDisk: system?.devPath ?? null }),
   });
+
   switch (resolved.kind) {
     case 'one':
       return [resolved.disk.devPath];

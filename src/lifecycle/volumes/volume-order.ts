@@ -11,6 +11,7 @@ import { withOrder } from '../core/plan/disruption-order.ts';
 export function volumesAroundReboots({ steps, input }: Draft): readonly Step[] {
   const reboots = steps.filter(({ impact }) => impact === 'reboot' || impact === 'upgrade');
   let ordered: readonly Step[] = steps;
+
   for (const ready of volumeReady.among(steps)) {
     const facts = nodeIn(input.observation, ready.node)?.facts;
     const phase = (facts && valueOf(facts.volumes))?.find(({ id }) => id === ready.args.volume)?.phase ?? '';
@@ -18,6 +19,7 @@ export function volumesAroundReboots({ steps, input }: Draft): readonly Step[] {
     for (const reboot of reboots.filter(({ node }) => node === ready.node))
       ordered = isStuck ? withOrder(ordered, reboot.id, ready.id) : withOrder(ordered, ready.id, reboot.id);
   }
+
   return ordered;
 }
 
@@ -25,17 +27,20 @@ export function volumesAroundReboots({ steps, input }: Draft): readonly Step[] {
 export function volumesBeforeAddons({ steps, input }: Draft): readonly Step[] {
   const waits = volumeReady.among(steps);
   if (waits.length === 0) return steps;
+
   const features = installedFeatures(input.cluster);
   return steps.map((step) => {
     const { addon } = traitsOf(step);
     const feature = addon?.isUpdate === false ? features.find(({ name }) => name === addon.name) : undefined;
     if (feature === undefined) return step;
+
     const needed = feature.uses.flatMap((use) => {
       const ids = (feature.definition.checks?.(use) ?? []).flatMap((probe) =>
         probe.kind === 'volume' ? probe.id : [],
       );
       return waits.filter(({ node, args }) => node === use.node.name && ids.includes(args.volume));
     });
+
     return { ...step, waitsFor: [...step.waitsFor, ...needed.map(({ id }) => id)] };
   });
 }

@@ -27,17 +27,22 @@ export class DiskSpace {
   whyNoRoom(need: VolumeNeed): string | undefined {
     const { volume, present } = need;
     if (volume.type === 'disk') return this.#whyNotWhole(need);
+
     const disk = this.#targetOf(need);
     if (disk === undefined) return undefined;
+
     const others = this.#volumes.filter((one) => one.disk === disk.devPath && one.id !== volume.id);
     const owner = others.find((one) => storedType(one) === 'disk');
     if (owner !== undefined) return `${owner.id} takes all of ${disk.devPath}`;
+
     const isInPlace = disk.devPath === present?.disk;
     const sizes = gapsOf(withoutVolume(disk, need))?.map(({ bytes }) => bytes);
+
     // Observations that Ichor 0.3 saved have only the largest gaps.
     const reported = isInPlace ? present.roomBytes : disk.freeBytes;
     const room = sizes === undefined ? (reported ?? unusedBytes(disk, others)) : Math.max(0, ...sizes);
     if (neededBytes(need) <= room) return undefined;
+
     const without = isInPlace ? ` without ${volume.id}` : '';
     return `it needs at least ${decimalAndBinarySize(BigInt(neededBytes(need)))}, and ${disk.devPath} has ${decimalAndBinarySize(BigInt(room))} of contiguous free space${without}`;
   }
@@ -56,10 +61,12 @@ export class DiskSpace {
     for (const [path, disk] of this.#disks) this.#disks.set(path, withoutVolume(disk, need));
     const disk = this.#targetOf(need);
     if (disk?.partitions === undefined) return;
+
     const gaps = gapsBetween(disk.partitions, disk.sizeBytes).toSorted((left, right) => left.bytes - right.bytes);
     const wanted = expectedBytes(need);
     const gap = gaps.find(({ bytes }) => bytes >= wanted) ?? gaps.at(-1);
     if (gap === undefined) return;
+
     const partition = { devPath: need.volume.id, offsetBytes: gap.from, sizeBytes: Math.min(wanted, gap.bytes) };
     this.#disks.set(disk.devPath, { ...disk, partitions: [...disk.partitions, partition] });
   }
@@ -67,8 +74,10 @@ export class DiskSpace {
   #whyNotWhole(need: VolumeNeed): string | undefined {
     const { volume, disk = '' } = need;
     const partitions = this.#volumes.filter((one) => one.disk === disk && one.location !== disk);
+
     // A disk without a partition of Talos can be erased with its own consent.
     if (partitions.length === 0) return undefined;
+
     const freed = formerTypeOf(need) === 'partition' ? volume.id : undefined;
     const others = (this.#disks.get(disk)?.contents ?? []).filter((content) => content !== freed);
     return others.length === 0 ? undefined : `it takes a whole disk, and ${disk} holds ${others.join(', ')}`;

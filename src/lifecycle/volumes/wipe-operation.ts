@@ -54,10 +54,12 @@ async function endingOf(deps: RunDeps, { node, id }: WipeTarget, signal: AbortSi
   const seen = nodeIn(await deps.observer.observe(request, signal), node.name);
   const volume = (seen === undefined ? undefined : valueOf(seen.facts.volumes))?.find((found) => found.id === id);
   if (volume === undefined) return { exit: 0, message: `${id} on ${node.name} is gone` };
+
   const files = id === 'EPHEMERAL' ? undefined : await filesOn(deps, node.name, volume, signal);
   const place = volume.location === undefined ? '' : `, on ${volume.location}`;
   if (files === undefined) return { exit: 0, message: `${id} on ${node.name} is new${place}` };
   if (files.length === 0) return { exit: 0, message: `${id} on ${node.name} is new and empty${place}` };
+
   return {
     exit: 0,
     message: `${id} on ${node.name} is new${place}; ${plural(files.length, 'one entry has', `${files.length} entries have`)} been written to it since`,

@@ -27,6 +27,7 @@ export function doubtAbout(work: VolumeWork, { devPath }: ObservedDisk): Finding
   const attached = attachedTo(work);
   const claims = (valueOf(attached) ?? []).flatMap(({ disk, claim }) => (disk === undefined ? claim : [])).toSorted();
   if (attached.kind === 'read' && claims.length === 0) return undefined;
+
   const more = claims.length > MAX_NAMED_CLAIMS ? ` and ${claims.length - MAX_NAMED_CLAIMS} more` : '';
   return {
     ...byRule('volumes-lost'),

@@ -138,6 +138,7 @@ describe('the boot decider', () => {
     expect(served.scriptFor({ mac }).text).toContain(
       `kernel ${SERVER}/old initrd=initramfs.xz talos.platform=metal ||`,
     );
+
     isHere = false;
     expect(served.scriptFor({ mac })).toMatchObject({
       gives: 'hold',
@@ -168,6 +169,7 @@ describe('the boot decider', () => {
     expect(node.text).toContain('kernel /assets/k a=1 talos.config=https://10.0.4.2:8443/config ||');
     expect(stranger).toMatchObject({ gives: 'talos', why: 'it matches groups/g.json in the matchbox folder' });
     expect(stranger.text).not.toContain('talos.config');
+
     installed.add('cp-1');
     expect(served.scriptFor({ mac: '00:23:24:00:00:01' }, new Map([['mac', 'x']])).gives).toBe('disk');
   });
@@ -188,6 +190,7 @@ describe('the boot decider', () => {
     expect(served.scriptFor({ mac })).toMatchObject({ gives: 'hold', why: 'the image of cp-1 is not downloaded yet' });
     wiped.add('cp-1');
     expect(byOtherCard().gives).toBe('hold');
+
     fetched = target('cp-1');
     expect(byOtherCard().gives).toBe('wipe');
   });
@@ -216,6 +219,7 @@ describe('the boot decider', () => {
     expect(asked.scriptFor(stranger).gives).toBe('hold');
     now = 9 * MINUTE;
     expect(asked.scriptFor(stranger).gives).toBe('hold');
+
     now = 10 * MINUTE;
     expect(asked.scriptFor(stranger).gives).toBe('disk');
     expect(desk({ unknown: 'ignore' }).planFor(client(stranger))).toMatchObject({ kind: 'ignore' });
@@ -253,6 +257,7 @@ describe('the disk state store', () => {
     await first.set('w-1', 'wipe');
     await second.refresh();
     expect(second.stateOf('w-1')).toBe('wipe');
+
     await first.setStart('w-1', '10.0.4.61');
     await first.setImages('cp-1', { current: { talos: 'v1.13.9', schematic: 'a' } });
     await second.refresh();

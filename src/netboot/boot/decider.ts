@@ -109,6 +109,7 @@ function dhcpPlanFor(options: BootDeciderOptions, client: BootClient): BootPlan 
   const order: BootInstruction =
     found.kind === 'node' ? bootInstructionFor(options, found.node) : { gives: 'hold', why: found.why };
   const { gives, why } = order;
+
   // A keyless server leaves such a machine to a server that knows its disk. Without any answer, the firmware boots the disk too.
   if (gives === 'disk') return { kind: options.standalone === 'keyless' ? 'ignore' : 'disk', why };
 
@@ -163,12 +164,14 @@ function bootInstructionFor(options: BootDeciderOptions, node: BootNode): BootIn
     return { gives: 'talos', target, args: options.configArguments(name), why: `it is ${name}` };
   if (options.standalone !== undefined && !isNetworkFirst && !isPersistent)
     return { gives: 'talos', target, args: [], why: DISK_IS_TRIED_FIRST, triesDisk: true };
+
   // The server refuses such a node at its start, but a reloaded file may add one.
   if (options.standalone === 'keyless' && isPersistent)
     return { gives: 'disk', why: `${name} has boot.persistent, and needs a server with the age key` };
   if (options.standalone === 'keyless')
     return { gives: 'disk', why: `${name} tries the network first, and this server cannot know what its disk holds` };
   if (!isPersistent) return { gives: 'disk', why: `${name} is installed` };
+
   // No config arguments are needed: Talos reads the config from the disk first.
   const own = options.diskTarget(node);
   return own === undefined
@@ -230,14 +233,17 @@ function createScriptWriter(server: string): ScriptWriter {
   const written = new WeakMap<BootTarget, Map<string, string>>();
   return (order, profile) => {
     if (!('target' in order)) return order.gives === 'disk' ? diskScript(order.why) : holdScript(order.why, server);
+
     const { gives, target, args, isInstalled = false } = order;
     // A wipe never boots the matchbox profile, because the server tracks a wipe by the downloads of Ichor's own image files.
     if (profile !== undefined && gives !== 'wipe' && !isInstalled) return profileScript(profile, args, server);
+
     const scripts = written.get(target) ?? new Map<string, string>();
     const key = `${isInstalled} ${args.join(' ')}`;
     const text =
       scripts.get(key) ?? machineScript(withConfigArguments(target, args), server, { madeBy: SERVED_BY, isInstalled });
     written.set(target, scripts.set(key, text));
+
     return text;
   };
 }

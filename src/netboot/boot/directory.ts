@@ -39,6 +39,7 @@ export function createBootDirectory(nodes: readonly BootNode[], file: string): B
   const byMac = indexBy(nodes, ({ macs }) => macs.filter((mac) => whyMacIsShared(mac) === undefined).map(lower));
   const byUuid = indexBy(nodes, ({ uuid }) => (uuid === undefined || whyUuidIsShared(uuid) ? [] : [lower(uuid)]));
   const bySerial = indexBy(nodes, ({ serial }) => (serial === undefined || whySerialIsShared(serial) ? [] : [serial]));
+
   return {
     nodes,
     find({ mac, otherMacs = [], uuid, serial }) {
@@ -47,6 +48,7 @@ export function createBootDirectory(nodes: readonly BootNode[], file: string): B
       if (otherNode !== undefined)
         return { kind: 'unknown', why: `it has NICs of both ${node?.name} and ${otherNode.name}` };
       if (node === undefined) return { kind: 'unknown', why: `it is not in ${file}` };
+
       const mismatch = findIdentityMismatch(node, { uuid, serial });
       return mismatch === undefined ? { kind: 'node', node } : { kind: 'unknown', why: mismatch };
     },

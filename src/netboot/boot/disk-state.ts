@@ -199,26 +199,31 @@ class JournalDiskStateStore implements DiskStateStore {
     const number = (this.#reads += 1);
     const records = await journal.read(cluster.name, RUN_ID);
     if (number < this.#newestRead) return;
+
     this.#newestRead = number;
     this.#seq = Math.max(this.#seq, records.length);
     this.#nodes = new Map();
+
     for (const found of records) {
       const { success, data } = record.safeParse(found);
       if (success && data.cluster === cluster.id) this.#applyRecord(data);
       if (this.#unconfirmedRecords.size > 0) this.#unconfirmedRecords.delete(JSON.stringify(found));
     }
+
     for (const own of this.#unconfirmedRecords.values()) this.#applyRecord(own);
   }
 
   async #appendRecord(node: string, fact: RecordPayload): Promise<void> {
     const { journal, cluster, now } = this.#options;
     const kept = { ...fact, node, cluster: cluster.id, time: Math.round(now()) };
+
     // Apply the record before writing it, so that a machine that asks meanwhile gets the new answer.
     this.#applyRecord(kept);
     this.#seq += 1;
     const whole = { v: 1, runId: RUN_ID, seq: this.#seq, ...kept };
     this.#unconfirmedRecords.set(JSON.stringify(whole), kept);
     const readsBefore = await journal.append(cluster.name, whole).then(() => this.#reads);
+
     // Only a read that is still in flight can miss the record.
     if (readsBefore === this.#newestRead) this.#unconfirmedRecords.delete(JSON.stringify(whole));
   }

@@ -28,10 +28,12 @@ const TEXTS: Partial<Record<BootStep, string>> = {
 export function lastAnswer(node: string, timeline: Timeline | undefined, since: number): BootAnswer | undefined {
   const last = timeline?.steps.at(-1);
   if (last === undefined || last.time < since) return undefined;
+
   const text = last.detail === NOT_ANSWERED ? 'the boot server did not answer its last request' : TEXTS[last.step];
   const hint =
     last.step === 'told-disk'
       ? `If its disk is empty, type \`boot ${shellWord(node)}\` in the terminal of \`ichor serve netboot\`, and restart the machine.`
       : '`ichor serve netboot` prints each request with the reason for its answer, and `ichor doctor netboot` checks the network.';
+
   return text === undefined ? undefined : { text, hint };
 }

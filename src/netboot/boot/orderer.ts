@@ -11,6 +11,7 @@ const PICKUP_TIMEOUT_MS = 15_000;
 export function createBootOrderer(options: Omit<DiskStateStoreOptions, 'now'>, clock: Clock, node: string) {
   const open = (): Promise<DiskStateStore> => openDiskStateStore({ ...options, now: () => clock.now() });
   const withdraw = async (): Promise<void> => (await open()).endSingleBoot(node);
+
   return {
     withdraw,
     /** Returns false and withdraws the order if no server picks it up. */
@@ -21,12 +22,14 @@ export function createBootOrderer(options: Omit<DiskStateStoreOptions, 'now'>, c
         STATES[boot],
         Math.round((options.sharedNow?.() ?? start) + PICKUP_TIMEOUT_MS + forMs),
       );
+
       while (monotonic(clock) - start < PICKUP_TIMEOUT_MS) {
         await sleep(clock, 1_000, signal);
         await diskStates.refresh();
         // If the order is already gone, a server has served it.
         if (diskStates.singleBootOf(node)?.isTaken !== false) return true;
       }
+
       await withdraw();
       return false;
     },

@@ -37,9 +37,11 @@ export class Reporter {
       // Ignore the leases of other devices, such as phones and printers.
       return who.node === undefined ? undefined : this.#report({ kind: 'address', ...who, by });
     }
+
     const { answer, port } = event;
     const { client, why } = answer;
     const mac = answer.kind === 'silent' ? answer.mac : answer.client.mac;
+
     return this.#report({
       kind: 'asked',
       ...this.#subject({ ...client, ...(mac !== undefined && { mac }) }),
@@ -54,6 +56,7 @@ export class Reporter {
     const { node } = this.#subject(boot);
     const { protocol } = boot;
     if (node === undefined || !this.#shouldReport(`${node} ${protocol} over IPv6`)) return;
+
     this.#report({
       kind: 'problem',
       why: `${node} tries its boot entry "${protocol} over IPv6", which gets no answer and delays the boot by up to a minute. In its firmware setup, switch off "IPv6 ${protocol} Support" (often under Network Stack), or move that entry after the disk.`,
@@ -71,10 +74,12 @@ export class Reporter {
 
   http(event: BootListenerEvent): void {
     if (event.kind === 'script') return this.#script(event);
+
     const file = sanitizeClientText(event.file);
     const who = this.#machineAt(event.address);
     if (event.kind === 'file')
       return this.#report({ kind: 'fetched', ...who, file, sizeBytes: event.sentBytes, ms: Math.round(event.ms) });
+
     const why = event.kind === 'broken' ? event.why : 'there is no such file';
     return this.#report({ kind: 'not-fetched', ...who, file, why });
   }

@@ -88,6 +88,7 @@ export async function startBootServer(deps: BootServerOptions): Promise<RunningB
   const close = (): void => {
     for (const one of opened.splice(0)) one.close();
   };
+
   try {
     // Open the ports in sequence, so that a failure can close the ones already open.
     opened.push(await listenHttp(deps, { decider, findFile, scripts, emit: (event) => reporter.http(event) }));
@@ -106,6 +107,7 @@ export async function startBootServer(deps: BootServerOptions): Promise<RunningB
     });
     opened.push(dhcp);
     opened.push(await listenForIpv6Boots(server.address, (boot) => reporter.ipv6(boot)));
+
     return { hearsBroadcasts: dhcp.hearsBroadcasts, close };
   } catch (reason) {
     close();
@@ -145,6 +147,7 @@ async function listenHttp(
     ...(catchUp !== undefined && { wipes: { catchUp, holdScript: (why) => holdScript(why, server.http) } }),
     emit(event) {
       if (event.kind === 'script' && !scripts.isNew(event, monotonic(clock))) return;
+
       emit(event);
       const { address } = event;
       if (event.kind === 'script') {
@@ -154,14 +157,17 @@ async function listenHttp(
         if (node !== undefined && gives === 'wipe') wiping.set(address, node);
         return;
       }
+
       // The initramfs is fetched last. Until then the wipe stays pending and is served again.
       const node = event.kind === 'file' && event.file.endsWith('/initramfs.xz') ? wiping.get(address) : undefined;
       if (node === undefined) return;
+
       wiping.delete(address);
       onWipe(node);
     },
   });
   const port = Number(new URL(server.http).port || 80);
+
   try {
     if (sockets?.http === undefined) listener.server.listen(port, server.address);
     else listener.server.listen({ fd: sockets.http });
@@ -169,6 +175,7 @@ async function listenHttp(
   } catch (reason) {
     throw portProblem(reason, { protocol: 'TCP', address: server.address, port });
   }
+
   const opened = listener.server.address();
   if (opened !== null && typeof opened === 'object' && opened.port !== port) {
     listener.close();
@@ -180,6 +187,7 @@ async function listenHttp(
       },
     );
   }
+
   return listener;
 }
 

@@ -33,15 +33,18 @@ export async function readTimelines(journal: Journal, cluster: string): Promise<
 export async function openTimelines(journal: Journal, cluster: string, isKeyless = false): Promise<TimelineJournal> {
   const timelines = await readTimelines(journal, cluster);
   let seq = 0;
+
   return {
     timelines: () => timelines,
     async take(event) {
       const made = recordOf(timelines, event);
       if (made === undefined) return undefined;
+
       const record = isKeyless ? asUnfollowed(made) : made;
       addRecord(timelines, record);
       seq += 1;
       await journal.append(cluster, { v: 1, runId: RUN_ID, seq, ...record });
+
       return record;
     },
   };

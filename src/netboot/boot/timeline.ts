@@ -72,6 +72,7 @@ export function addRecord(timelines: Map<string, Timeline>, record: BootRecord):
   const { node, mac } = about;
   const key = node ?? mac;
   if (key === undefined) return;
+
   // Merge steps recorded under the MAC before the node was identified, either by an edit to the cluster file or by details from iPXE.
   const earlier = { ...timelines.get(key), ...timelines.get(mac ?? '') };
   if (node !== undefined && mac !== undefined) timelines.delete(mac);
@@ -83,6 +84,7 @@ export function addRecord(timelines: Map<string, Timeline>, record: BootRecord):
     steps: isFirst ? [entry] : [...(earlier.steps ?? []), entry],
   });
   if (node !== undefined) return;
+
   const unknown = [...timelines].filter(([, one]) => one.node === undefined);
   if (unknown.length > MAX_UNKNOWN_MACHINES) timelines.delete(unknown[0]?.[0] ?? '');
 }
@@ -103,18 +105,24 @@ const SAME_START_MS = 60_000;
 export function recordOf(timelines: Timelines, event: TimelineEvent): BootRecord | undefined {
   const made = stepOf(event);
   if (made === undefined) return undefined;
+
   const { step, detail } = made;
   const about = { ...subjectOf(event), ...(event.kind === 'script' && event.machine) };
+
   // Ignore downloads by clients that are not booting machines.
   if (about.node === undefined && about.mac === undefined) return undefined;
+
   const before = timelines.get(about.mac ?? '') ?? timelines.get(about.node ?? '');
   const last = before?.steps.at(-1);
+
   // A lease alone is not progress: machines also get one when booting from disk, and running systems renew theirs.
   if (step === 'has-address' && (last?.step !== 'asked' || last.detail === NOT_ANSWERED)) return undefined;
+
   const isFirst = before === undefined || last === undefined || isNewStart(event, step, last);
   const isKnown =
     !isFirst && before.steps.some((one) => one.step === step && [detail, NOT_FOLLOWED].includes(one.detail));
   if (isKnown) return undefined;
+
   return { kind: 'boot-step', time: event.time, step, isFirst, ...(detail !== undefined && { detail }), ...about };
 }
 
@@ -156,6 +164,7 @@ function isNewStart(event: TimelineEvent, step: BootStep, last: Timeline['steps'
 function subjectOf(event: TimelineEvent): Pick<BootRecord, 'node' | 'mac' | 'address'> {
   if (event.kind === 'problem') return {};
   if (event.kind === 'config') return { node: event.node };
+
   const { node, mac, address } = event;
   return {
     ...(node !== undefined && { node }),

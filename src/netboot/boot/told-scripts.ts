@@ -29,9 +29,11 @@ export class ServedScripts {
   isNew(event: ScriptEvent, now: number): boolean {
     const { address, machine, script } = event;
     if (machine.mac === undefined) return true;
+
     const previous = this.#last.get(machine.mac, 0);
     const last = previous !== undefined && now < previous.until ? previous.event : undefined;
     if (last?.address === address && last.script.gives === script.gives && last.script.why === script.why) return false;
+
     this.#last.set(machine.mac, { event, until: now + SAME_START_MS }, 0);
     return true;
   }

@@ -106,6 +106,7 @@ describe('the reply to a boot request', () => {
   it('offers another file during a boot loop, and finally falls back to the disk', () => {
     const pastReplies: PastReply[] = [];
     const files: string[] = [];
+
     for (let xid = 1; xid <= 8; xid += 1) {
       const answer = ask({ ...sent('ipxe-rom-bios'), xid }, { pastReplies, now: xid * 1000 });
       if (answer.kind !== 'reply') throw new Error('silent');
@@ -113,6 +114,7 @@ describe('the reply to a boot request', () => {
       // Each request is sent twice, as firmware does when it gets no reply.
       for (let times = 0; times < 2; times += 1) pastReplies.push({ file: answer.file, xid, time: xid * 1000 });
     }
+
     const binary = 'tftp://10.0.4.2/chain/undionly.kpxe';
 
     expect(files).toEqual([SCRIPT, SCRIPT, SCRIPT, binary, SCRIPT, binary, binary, '']);

@@ -72,19 +72,24 @@ export const BOOT_LOOP_WINDOW_MS = 60_000;
 export function answerDhcp(query: DhcpQuery): Answer {
   const { message, port, planFor } = query;
   if (message.op !== 1) return { kind: 'ordinary' };
+
   const reading = readBootClient(message);
   if (reading.kind === 'ordinary') return reading;
   if (reading.kind === 'foreign') return { kind: 'silent', mac: reading.mac, why: reading.why };
+
   const { client } = reading;
   const type = messageTypeOf(message);
+
   // A DHCPREQUEST on port 67 is meant for the server that offered the address, so a proxy ignores it.
   const needsBootReply =
     type === MESSAGE_TYPE.discover ||
     (query.givesAddresses === true && type === MESSAGE_TYPE.request) ||
     (port === 4011 && (type === MESSAGE_TYPE.request || type === MESSAGE_TYPE.inform));
   if (!needsBootReply) return { kind: 'ordinary' };
+
   const plan = planFor(client);
   if (plan.kind === 'ignore') return { kind: 'silent', mac: client.mac, client, why: plan.why };
+
   const { file, note } = chooseFile(query, client, plan);
   return {
     kind: 'reply',
@@ -106,23 +111,28 @@ interface BootFileChoice {
 function chooseFile(query: DhcpQuery, client: BootClient, plan: BootPlan): BootFileChoice {
   const { message, port, givesAddresses, server, pastReplies, now } = query;
   if (plan.kind === 'disk') return { file: localBootFile(server, client) };
+
   const recent = pastReplies.filter(({ time }) => now - time < BOOT_LOOP_WINDOW_MS);
   // A follow-up request in the same boot gets the same answer as the first.
   const last = recent.at(-1);
   const isFollowUp = port === 4011 || (givesAddresses === true && messageTypeOf(message) === MESSAGE_TYPE.request);
   if (isFollowUp && last !== undefined) return { file: last.file };
+
   const files = plan.kind === 'image' ? [imageAt(server, client, plan.path)] : filesFor(server, client);
   const times = (file: string): number => new Set(recent.filter((one) => one.file === file).map(({ xid }) => xid)).size;
+
   // This request comes from our freshly loaded iPXE. Offer the script again, since the earlier failures were in a different iPXE build.
   const before = recent.findLast(({ xid }) => xid !== message.xid);
   const [script = '', binary] = files;
   if (binary !== undefined && before?.file === binary && times(binary) === 1) return { file: script };
+
   const file = files.find((one) => times(one) < MAX_BOOT_ATTEMPTS);
   if (file === undefined)
     return {
       file: localBootFile(server, client),
       note: `it has repeated its boot request ${MAX_BOOT_ATTEMPTS} times within a minute after being offered ${files.join(' and ')}, so network boot seems to fail on this machine`,
     };
+
   return file === files[0]
     ? { file }
     : { file, note: `it keeps repeating its boot request after being offered ${files[0]}` };
@@ -136,6 +146,7 @@ function filesFor(server: BootServer, { firmware, protocol, ipxe }: BootClient):
     const binary = `tftp://${server.address}/${BINARY_FOLDER}${firmware.file}`;
     return ipxe.hasHttp ? [script, binary] : [binary];
   }
+
   return [protocol === 'http' ? `${server.http}/ipxe/${firmware.file}` : firmware.file];
 }
 
@@ -166,13 +177,16 @@ function reply(query: DhcpQuery, client: BootClient, file: string): DhcpMessage 
   if (uuid !== undefined) options.set(OPTION.uuid, uuid);
   if (isPxe) options.set(OPTION.vendorSpecific, file === '' ? localBootMenu(server.address) : DOWNLOAD_THE_FILE);
   if (client.ipxe !== undefined) options.set(OPTION.ipxe, IPXE_PRIORITY_OPTION);
+
   if (file !== '') {
     // Some ROMs read only these two options.
     if (isPxe) options.set(OPTION.tftpServer, latin1(server.address));
     options.set(OPTION.bootFile, latin1(isPxe ? `${file}\0` : file));
   }
+
   const relay = message.options.get(OPTION.relayAgent);
   if (relay !== undefined) options.set(OPTION.relayAgent, relay);
+
   return {
     ...message,
     op: 2,

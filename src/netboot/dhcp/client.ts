@@ -32,18 +32,23 @@ export function readBootClient(message: DhcpMessage): ClientReading {
   const vendorClass = decodeTextOption(options.get(OPTION.vendorClass));
   const protocol = vendorClass.startsWith('PXEClient') ? 'pxe' : vendorClass.startsWith('HTTPClient') ? 'http' : '';
   if (protocol === '') return { kind: 'ordinary' };
+
   const mac = macOf(message);
   if (mac === undefined) return { kind: 'foreign', mac, why: 'its network card is not Ethernet' };
+
   // Read the architecture from its own option: after a chain load, iPXE's vendor class is just `PXEClient`.
   const type = options.get(OPTION.architecture);
   if (type === undefined || type.length < 2)
     return { kind: 'foreign', mac, why: 'it does not report its firmware type' };
+
   const number = ((type[0] ?? 0) << 8) | (type[1] ?? 0);
   const firmware = firmwareOf(number);
   if (firmware === undefined)
     return { kind: 'foreign', mac, why: `${nameOfType(number)}: Talos does not support this firmware` };
+
   const uuid = parseUuidOption(options.get(OPTION.uuid));
   const ipxe = detectIpxe(message);
+
   return {
     kind: 'client',
     client: { mac, firmware, protocol, ...(uuid !== undefined && { uuid }), ...(ipxe !== undefined && { ipxe }) },
@@ -74,8 +79,10 @@ function subOptions(bytes: Uint8Array = new Uint8Array()): ReadonlySet<number> {
  */
 export function parseUuidOption(bytes: Uint8Array | undefined): string | undefined {
   if (bytes?.length !== 17 || bytes[0] !== 0) return undefined;
+
   const raw = Buffer.from(bytes.subarray(1));
   if (raw.every((byte) => byte === 0) || raw.every((byte) => byte === 0xff)) return undefined;
+
   raw.subarray(0, 4).reverse();
   raw.subarray(4, 6).reverse();
   raw.subarray(6, 8).reverse();

@@ -78,6 +78,7 @@ function send(
     },
     ...where,
   };
+
   return answerLeaseRequest(question);
 }
 
@@ -85,6 +86,7 @@ function send(
 function heard(answer: LeaseAnswer): Readonly<Record<string, unknown>> {
   const message = answer.kind === 'reply' ? parseDhcpMessage(serializeDhcpMessage(answer.message)) : undefined;
   if (answer.kind === 'silent' || message === undefined) return { kind: 'silent' };
+
   const { options, yiaddr } = message;
   return {
     type: options.get(OPTION.messageType)?.[0],
@@ -116,6 +118,7 @@ describe('the full DHCP server', () => {
     expect(given.slice(0, 2).toSorted()).toEqual(['10.0.4.50', '10.0.4.52']);
     expect(send(machines[2] ?? '', discover)).toMatchObject({ problem: expect.stringContaining('no address is left') });
     expect(heard(send(PHONE, discover))['yiaddr']).toBe(given[0]);
+
     now = 60_000;
     expect(heard(send(machines[2] ?? '', discover))['type']).toBe(offer);
   });
@@ -141,6 +144,7 @@ describe('the full DHCP server', () => {
       problem: expect.stringContaining('10.0.4.50'),
     });
     expect(heard(send(PHONE, discover))['yiaddr']).toBe('10.0.4.52');
+
     send(PHONE, release);
     expect(heard(send('02:00:00:00:00:ab', discover))['yiaddr']).toBe('10.0.4.52');
     expect(heard(send(PHONE, inform, { ciaddr: '10.0.4.77' }))).toMatchObject({ type: ack, yiaddr: NO_ADDRESS });

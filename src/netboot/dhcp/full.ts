@@ -72,6 +72,7 @@ export function answerLeaseRequest(query: LeaseQuery): LeaseAnswer {
   const { message, book } = query;
   const mac = macOf(message);
   if (message.op !== 1 || mac === undefined) return SILENT;
+
   const requestedIp = addressText(message.options.get(OPTION.requestedAddress));
   switch (messageTypeOf(message)) {
     case MESSAGE_TYPE.discover: {
@@ -105,16 +106,20 @@ function answerRequest(query: LeaseQuery, mac: string, requestedIp: string | und
     book.forget(mac);
     return SILENT;
   }
+
   const isRenewal = message.ciaddr !== NO_ADDRESS;
   const address = isRenewal ? message.ciaddr : requestedIp;
   if (address === undefined) return SILENT;
+
   // Ignore a direct renewal from another subnet whose gateway is unknown: a reply would remove the client's default gateway. The client retries
   // through the DHCP relay before the lease ends.
   if (isRenewal && gatewayFor(message, network) === undefined && !isInside(server.address, network.subnet))
     return SILENT;
+
   // Ignore an unknown client that requests its previous address: it may have leased that address from another server.
   if (chosenServerIp === undefined && !isRenewal && !book.isKnown(mac)) return SILENT;
   if (!book.take(mac, address)) return refuse(query);
+
   return { ...reply(query, MESSAGE_TYPE.ack, address), leased: { mac, address } };
 }
 
@@ -139,6 +144,7 @@ function reply(query: LeaseQuery, type: number, address: string | undefined): Le
     ...(name === undefined ? [] : ([[OPTION.hostName, Buffer.from(name)]] as const)),
   ]);
   for (const [code, value] of boot?.options ?? []) if (!options.has(code)) options.set(code, value);
+
   // Stop iPXE from waiting seconds for a proxyDHCP server (sub-option 176, `no-pxedhcp`).
   if (message.options.has(OPTION.ipxe)) options.set(OPTION.ipxe, Uint8Array.of(176, 1, 1));
   return {
@@ -164,6 +170,7 @@ function refuse({ message, server }: LeaseQuery): LeaseAnswer {
     [OPTION.serverIdentifier, addressBytes(server.address)],
   ]);
   const { giaddr } = message;
+
   return {
     kind: 'reply',
     to: giaddr === NO_ADDRESS ? { address: BROADCAST_ADDRESS, port: 68 } : { address: giaddr, port: 67 },

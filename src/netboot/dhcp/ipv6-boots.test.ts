@@ -5,6 +5,7 @@ import { readIpv6Boot } from './ipv6-boots.ts';
 function solicit(duid: string, vendor: string, user = ''): Buffer {
   const option = (code: number, value: Buffer) => Buffer.concat([Buffer.of(0, code, 0, value.length), value]);
   const vendorClass = Buffer.concat([Buffer.of(0, 0, 1, 87, 0, vendor.length), Buffer.from(vendor)]);
+
   return Buffer.concat([
     Buffer.of(1, 7, 7, 7),
     option(1, Buffer.from(duid, 'hex')),

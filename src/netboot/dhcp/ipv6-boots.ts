@@ -28,6 +28,7 @@ export async function listenForIpv6Boots(address: string, emit: (boot: Ipv6Boot)
     const boot = readIpv6Boot(bytes, from.address);
     if (boot !== undefined) emit(boot);
   });
+
   try {
     // Bind to the multicast group, so as not to steal packets from a DHCPv6 server on this computer.
     await once(socket.bind(547, `${ALL_SERVERS}%${name}`), 'listening');
@@ -42,19 +43,24 @@ export async function listenForIpv6Boots(address: string, emit: (boot: Ipv6Boot)
 /** Parses a firmware boot request. Returns undefined for any other message, and never throws. */
 export function readIpv6Boot(bytes: Buffer, sender: string): Ipv6Boot | undefined {
   if (bytes[0] !== SOLICIT) return undefined;
+
   const options = new Map<number, Buffer>();
   for (let at = 4; at + 4 <= bytes.length; at += 4 + bytes.readUInt16BE(at + 2))
     options.set(bytes.readUInt16BE(at), bytes.subarray(at + 4, at + 4 + bytes.readUInt16BE(at + 2)));
+
   // Skip the enterprise number and the length field.
   const vendor = options.get(OPTION.vendorClass)?.toString('latin1', 6) ?? '';
   const protocol = (['PXE', 'HTTP'] as const).find((name) => vendor.startsWith(`${name}Client`));
+
   // iPXE asks on both protocols at once, and names itself in the user class.
   if (protocol === undefined || bytes.includes('iPXE')) return undefined;
+
   const id = options.get(OPTION.clientId) ?? Buffer.alloc(0);
   // A DUID of type 4 is the UUID; those of types 1 and 3 end with the MAC.
   const uuid = id[1] === 4 ? parseUuidOption(Buffer.concat([Buffer.of(0), id.subarray(2)])) : undefined;
   const mac =
     macIn(sender) ?? ((id[1] === 1 || id[1] === 3) && id.length >= 10 ? macText([...id.subarray(-6)]) : undefined);
+
   return { protocol, ...(mac !== undefined && { mac }), ...(uuid !== undefined && { uuid }) };
 }
 

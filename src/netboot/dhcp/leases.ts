@@ -85,6 +85,7 @@ export class LeaseBook {
     const { from, to, reserved, taken } = this.#options.plan();
     const own = reserved.get(mac)?.address;
     if (own !== undefined) return own;
+
     const now = this.#options.now();
     const others = new Set([...reserved.values()].map(({ address }) => address));
     for (const [holder, { address, until }] of this.#leases) if (holder !== mac && until > now) others.add(address);
@@ -94,12 +95,14 @@ export class LeaseBook {
     for (const address of [this.#leases.get(mac)?.address, wanted])
       if (address !== undefined && isInRange(address) && isFree(address)) return address;
     const size = to - from + 1;
+
     // Start at a hash of the MAC, so that two servers with the same cluster file offer the same address.
     const start = [...mac].reduce((sum, character) => (sum * 31 + character.charCodeAt(0)) % 1_000_003, 7) % size;
     for (let step = 0; step < size; step += 1) {
       const address = numberToIpv4(from + ((start + step) % size));
       if (isFree(address)) return address;
     }
+
     return undefined;
   }
 }

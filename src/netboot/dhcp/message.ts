@@ -78,8 +78,10 @@ export function parseDhcpMessage(bytes: Uint8Array): DhcpMessage | undefined {
   const buffer = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   if (buffer.length < OPTIONS_AT || buffer.length > MAX_MESSAGE_BYTES || buffer.readUInt32BE(236) !== MAGIC)
     return undefined;
+
   const options = new Map<number, Uint8Array>();
   readOptions(buffer.subarray(OPTIONS_AT), options);
+
   // The two text fields may hold further options (RFC 2132 §9.3).
   const overload = options.get(OPTION.overload)?.[0] ?? 0;
   const isFileTaken = (overload & 1) !== 0;
@@ -87,6 +89,7 @@ export function parseDhcpMessage(bytes: Uint8Array): DhcpMessage | undefined {
   if (isFileTaken) readOptions(buffer.subarray(108, 236), options);
   if (isNameTaken) readOptions(buffer.subarray(44, 108), options);
   options.delete(OPTION.overload);
+
   return {
     op: buffer.readUInt8(0),
     hardwareType: buffer.readUInt8(1),
@@ -114,6 +117,7 @@ export function serializeDhcpMessage(message: DhcpMessage): Uint8Array {
   head.writeUInt32BE(message.xid, 4);
   head.writeUInt16BE(message.secs, 8);
   head.writeUInt16BE(message.flags, 10);
+
   for (const [at, address] of [
     [12, message.ciaddr],
     [16, message.yiaddr],
@@ -121,6 +125,7 @@ export function serializeDhcpMessage(message: DhcpMessage): Uint8Array {
     [24, message.giaddr],
   ] as const)
     head.set(addressBytes(address), at);
+
   head.set(message.chaddr, 28);
   // Leave one byte in each field for the terminating zero.
   head.write(message.sname.slice(0, 63), 44, 'latin1');
@@ -128,6 +133,7 @@ export function serializeDhcpMessage(message: DhcpMessage): Uint8Array {
   head.writeUInt32BE(MAGIC, 236);
   const options = [...message.options].flatMap(([code, value]) => writeOption(code, value));
   const length = OPTIONS_AT + options.reduce((sum, part) => sum + part.length, 0) + 1;
+
   return Buffer.concat([head, ...options, Buffer.of(END), Buffer.alloc(Math.max(0, MIN_MESSAGE_BYTES - length))]);
 }
 
@@ -166,8 +172,10 @@ function readOptions(area: Uint8Array, into: Map<number, Uint8Array>): void {
       at += 1;
       continue;
     }
+
     const length = area[at + 1];
     if (length === undefined || at + 2 + length > area.length) return;
+
     const value = area.subarray(at + 2, at + 2 + length);
     const before = into.get(code);
     into.set(code, new Uint8Array(before === undefined ? value : Buffer.concat([before, value])));

@@ -59,6 +59,7 @@ export async function findDhcpServers(options: ProbeOptions): Promise<readonly F
   const sockets: Socket[] = [];
   const xids = new Map([BIOS, UEFI].map((type) => [Buffer.from(random.bytes(4)).readUInt32BE(0), type]));
   const found = new Map<string, FoundDhcpServer>();
+
   try {
     const listener = await open(sockets, undefined);
     listener.on('message', (bytes) => {
@@ -67,15 +68,19 @@ export async function findDhcpServers(options: ProbeOptions): Promise<readonly F
     });
     const sender = await open(sockets, address);
     sender.setBroadcast(true);
+
     for (let ms = 0, isOffered = false; ms < (isOffered ? MIN_PROBE_MS : MAX_PROBE_MS); ms += POLL_MS) {
       // Check before sleeping, so that the server has time to send a second reply.
       isOffered = [...found.values()].some((one) => one.givesAddresses && one.address !== besides);
       if (!isOffered && ms === MIN_PROBE_MS) options.onSilence?.();
+
       if (!isOffered && ms % MIN_PROBE_MS === 0)
         for (const [xid, type] of xids)
           sender.send(serializeDhcpMessage(discoverMessage(mac, xid, type)), 67, '255.255.255.255');
+
       await sleep(clock, POLL_MS, signal);
     }
+
     return [...found.values()];
   } catch (reason) {
     if (signal?.aborted) throw reason;
@@ -123,11 +128,13 @@ function serverFromReply(
   xids: ReadonlyMap<number, number>,
 ): FoundDhcpServer | undefined {
   if (message?.op !== 2 || !xids.has(message.xid) || messageTypeOf(message) !== MESSAGE_TYPE.offer) return undefined;
+
   const { options, file, siaddr, yiaddr } = message;
   const address = addressText(options.get(OPTION.serverIdentifier)) ?? siaddr;
   const isBootServer = decodeTextOption(options.get(OPTION.vendorClass)) === 'PXEClient';
   const bootFile =
     visibleText(decodeTextOption(options.get(OPTION.bootFile)) || file) || (isBootServer ? 'a boot menu' : '');
+
   return {
     address,
     givesAddresses: yiaddr !== NO_ADDRESS,

@@ -76,6 +76,7 @@ export async function startDhcpServer(options: DhcpServerOptions): Promise<DhcpS
     core.close();
     throw reason;
   }
+
   return core;
 }
 
@@ -101,6 +102,7 @@ class DhcpCore implements DhcpServer {
       this.#broadcastReply = (reply) => socket.send(reply, 68, BROADCAST_ADDRESS);
       return;
     }
+
     // Only a socket bound to all addresses receives broadcasts.
     this.hearsBroadcasts = await this.#listen(67, { isShared: true }).then(
       () => true,
@@ -110,6 +112,7 @@ class DhcpCore implements DhcpServer {
       },
     );
     if (!this.hearsBroadcasts) return;
+
     const sender = await this.#openBroadcastSocket(address);
     this.#broadcastReply = (reply) => sender.send(reply);
   }
@@ -134,6 +137,7 @@ class DhcpCore implements DhcpServer {
       if (from.port !== 0) this.#receive(socket, port, bytes, from);
     });
     socket.on('error', (reason) => this.#options.emit({ kind: 'problem', why: messageOf(reason) }));
+
     return socket;
   }
 
@@ -149,12 +153,14 @@ class DhcpCore implements DhcpServer {
     socket.setBroadcast(true);
     socket.connect(68, BROADCAST_ADDRESS);
     await once(socket, 'connect');
+
     return socket;
   }
 
   #receive(socket: Socket, port: 67 | 4011, bytes: Uint8Array, from: RemoteInfo): void {
     const message = parseDhcpMessage(bytes);
     if (message === undefined) return;
+
     const { server, clock, planFor, emit } = this.#options;
     const mac = macOf(message) ?? '';
     const now = monotonic(clock);
@@ -164,10 +170,12 @@ class DhcpCore implements DhcpServer {
     const givesAddresses = leased !== undefined;
     const answer = answerDhcp({ message, port, givesAddresses, server, planFor, pastReplies, now });
     const isRequest = messageTypeOf(message) === MESSAGE_TYPE.request;
+
     if (answer.kind === 'reply') {
       const one = { file: answer.file, xid: message.xid, time: now };
       if (port === 67 && !isRequest) this.#pastReplies.set(mac, [...pastReplies, one].slice(-MAX_PAST_REPLIES), now);
     }
+
     if (givesAddresses) {
       if (isRequest) this.#warnOfSecondServer(message, now);
       this.#answerLeaseRequest(socket, leased, message, answer);
@@ -175,13 +183,16 @@ class DhcpCore implements DhcpServer {
       if (answer.kind !== 'ordinary' && !isRequest) emit({ kind: 'answer', port, answer });
       return;
     }
+
     if (answer.kind === 'ordinary') return this.#learnAddress(message, mac);
+
     if (answer.kind === 'reply') {
       const reply = serializeDhcpMessage(answer.message);
       if (answer.to === 'everybody') this.#broadcastReply?.(reply);
       else if (answer.to === 'relay') socket.send(reply, 67, message.giaddr);
       else socket.send(reply, from.port, from.address);
     }
+
     emit({ kind: 'answer', port, answer });
   }
 
@@ -193,6 +204,7 @@ class DhcpCore implements DhcpServer {
       if (answer.problem !== undefined) emit({ kind: 'problem', why: answer.problem });
       return;
     }
+
     const { to, leased } = answer;
     const reply = serializeDhcpMessage(answer.message);
     if (to.address === BROADCAST_ADDRESS) this.#broadcastReply?.(reply);
@@ -208,6 +220,7 @@ class DhcpCore implements DhcpServer {
     const { server, emit } = this.#options;
     const other = chosenServer(request);
     if (other === undefined || other === server.address || this.#secondServers.get(other, now) === true) return;
+
     this.#secondServers.set(other, true, now);
     emit({
       kind: 'problem',
@@ -260,6 +273,7 @@ export function portProblem(reason: unknown, { protocol, address, port }: Listen
     EADDRINUSE: `Another program uses the port. Find it with \`ss -lnp 'sport = :${port}'\`.`,
     EADDRNOTAVAIL: 'This computer does not have that address.',
   };
+
   return new IchorError(
     'failed',
     `cannot listen at ${address}, ${protocol} port ${port}: ${code || messageOf(reason)}`,

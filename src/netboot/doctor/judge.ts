@@ -91,6 +91,7 @@ function judgeServer({ server, address, taken, problems }: NetbootEvidence): rea
       { state: 'right', message: `A boot server runs at ${address}` },
       ...problems.map((message) => ({ state: 'wrong', message }) as const),
     ];
+
   const blocked = taken.filter(({ isShared }) => !isShared);
   const checks = blocked.map(({ name, owner }): NetbootCheck => ({
     state: 'wrong',
@@ -98,6 +99,7 @@ function judgeServer({ server, address, taken, problems }: NetbootEvidence): rea
     hint: 'Stop that program, or serve from another computer. To change the HTTP port, use `--listen IP:PORT`.',
   }));
   if (checks.length > 0) return checks;
+
   return [
     {
       state: 'wrong',
@@ -117,9 +119,11 @@ function judgeOffers(evidence: NetbootEvidence): readonly NetbootCheck[] {
         hint: 'Run this check as root, or while no DHCP client renews its address.',
       },
     ];
+
   const checks = [...judgeAddresses(evidence, offers)];
   for (const other of offers) {
     if (other.bootFile === undefined || other.address === address) continue;
+
     const problem = problemOfOffer(other, address, http);
     checks.push(
       problem === undefined
@@ -127,6 +131,7 @@ function judgeOffers(evidence: NetbootEvidence): readonly NetbootCheck[] {
         : { state: 'wrong', ...problem },
     );
   }
+
   if (server === 'running' && !offers.some((one) => one.address === address))
     checks.push({
       state: 'unknown',
@@ -134,6 +139,7 @@ function judgeOffers(evidence: NetbootEvidence): readonly NetbootCheck[] {
       hint: 'This is expected with `--unknown ignore`. Otherwise UDP port 67 is blocked, or another program uses it.',
       symptom: 'PXE-1',
     });
+
   return checks;
 }
 
@@ -151,9 +157,11 @@ function judgeAddresses(
         hint: 'Switch one of the DHCP servers off. `ichor serve netboot` assigns addresses only with --addresses.',
       },
     ];
+
   if (leasingServers.length > 0) return [{ state: 'right', message }];
   // Nodes behind a relay get their addresses in their own network.
   if (!hasLocalNodes) return [];
+
   return [
     {
       state: 'wrong',
@@ -170,6 +178,7 @@ function judgeRemote({ remote, timelines, address }: NetbootEvidence): readonly 
     const seenNode = one.nodes.find((node) => timelines.has(node));
     const where = `${describeRemote(one)}, outside this server’s network`;
     if (seenNode !== undefined) return { state: 'right', message: `${where}; ${seenNode} has reached the server` };
+
     return {
       state: 'unknown',
       message: `${where}, and no machine from there has reached the server yet`,
@@ -194,8 +203,10 @@ function judgeMachines({ timelines, now }: NetbootEvidence): readonly NetbootChe
           hint: '`ichor add` lists such machines, and can add them to the cluster file.',
         },
       ];
+
     const stuck = stuckMachine(timeline, now);
     if (stuck === undefined) return [];
+
     const { why, symptom } = stuck;
     return [{ state: 'unknown', message: `${name} has stopped: ${why}`, ...(symptom !== undefined && { symptom }) }];
   });
@@ -207,6 +218,7 @@ function judgeFirewall({ closed, isRoot }: NetbootEvidence): readonly NetbootChe
     : 'Reading the firewall rules requires root.';
   if (closed === undefined) return [{ state: 'unknown', message: 'The firewall was not checked', hint }];
   if (closed.length === 0) return [{ state: 'right', message: 'The firewall allows network boot traffic' }];
+
   return [
     {
       state: 'wrong',
@@ -220,6 +232,7 @@ function judgeFirewall({ closed, isRoot }: NetbootEvidence): readonly NetbootChe
 function judgeFetched({ fetched }: NetbootEvidence): readonly NetbootCheck[] {
   const broken = fetched.flatMap(({ url, problem }) => (problem === undefined ? [] : [{ url, problem }]));
   const successCount = fetched.length - broken.length;
+
   return [
     ...broken.map(({ url, problem }): NetbootCheck => ({
       state: 'wrong',

@@ -16,8 +16,10 @@ const HINT =
 export function problemOfOffer(offer: FoundDhcpServer, address: string, http: string): OfferProblem | undefined {
   const { bootFile, biosFile } = offer;
   const from = offer.nextServer ?? offer.address;
+
   for (const file of new Set([bootFile, biosFile])) {
     if (file === undefined || file.startsWith(`${http}/`)) continue;
+
     const isUrl = file.includes('://');
     if (isUrl || from !== address)
       return {
@@ -25,6 +27,7 @@ export function problemOfOffer(offer: FoundDhcpServer, address: string, http: st
         hint: HINT,
         symptom: from === offer.address ? 'PXE-2' : 'PXE-4',
       };
+
     const firmware = FIRMWARE.find((one) => one.file === servedPath(file)?.replace(/^ipxe\//, ''));
     const sends = `${offer.address} directs machines to this server to fetch ${file}`;
     if (firmware === undefined)
@@ -33,6 +36,7 @@ export function problemOfOffer(offer: FoundDhcpServer, address: string, http: st
         hint: HINT,
         symptom: 'PXE-5',
       };
+
     // A UEFI client that requests the BIOS binary gets the right one (`tftp/boot-file.ts`). The reverse mistake cannot be detected from a
     // request.
     if (file === biosFile && firmware.name !== 'bios')
@@ -42,5 +46,6 @@ export function problemOfOffer(offer: FoundDhcpServer, address: string, http: st
         symptom: 'PXE-6',
       };
   }
+
   return undefined;
 }

@@ -23,6 +23,7 @@ export function remoteNetworks({ nodes, network }: Cluster, own: Link): readonly
     if (where === undefined || isInside(own.address, where) || isInside(where.split('/')[0] ?? '', own.cidr)) continue;
     found.set(where, [...(found.get(where) ?? []), node.name]);
   }
+
   return [...found].map(([where, names]) => ({ network: where, nodes: names }));
 }
 

@@ -65,6 +65,7 @@ function machines({ targets }: DhcpRequest, withAddresses: boolean): readonly st
       return `dhcp-host=${mac},set:talos${address},${node}`;
     }),
   );
+
   return [...missing, ...hosts];
 }
 

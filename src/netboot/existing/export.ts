@@ -11,6 +11,7 @@ import { firstScript, type DhcpRequest, type NetbootRequest } from './request.ts
 export function netbootFiles(request: NetbootRequest): ReadonlyMap<string, string> {
   const { targets, server, kind } = request;
   const script = firstScript(request);
+
   return new Map([
     ...(kind === 'matchbox' ? matchboxFiles(targets, server) : scripts(targets, server)),
     ['tftp/autoexec.ipxe', autoexecScript(script)],

@@ -28,6 +28,7 @@ function dhcp4(request: DhcpRequest): unknown {
 function classesOf(request: DhcpRequest): readonly unknown[] {
   const { script, server, tftp } = request;
   const isIpxe = "substring(option[77].hex,0,4) == 'iPXE' or option[175].exists";
+
   return [
     {
       name: 'talos-ipxe',

@@ -83,6 +83,7 @@ function* unpack(content: Buffer): Generator<Buffer> {
   yield content;
   if (content.toString('hex', 0, 2) === '1f8b') yield inflateStart(gunzipSync, content);
   if (!content.subarray(0, 4).equals(ZIP_ENTRY)) return;
+
   for (let at = 0, count = 0; at >= 0 && at + 30 < content.length && count < MAX_ZIP_ENTRIES; count += 1) {
     const start = at + 30 + content.readUInt16LE(at + 26) + content.readUInt16LE(at + 28);
     yield inflateStart(inflateRawSync, content.subarray(start));

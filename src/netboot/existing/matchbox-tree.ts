@@ -33,6 +33,7 @@ export function readMatchboxTree(files: ReadonlyMap<string, string>): MatchboxTr
   const problems: string[] = [];
   const groups: Group[] = [];
   const profiles = new Map<string, Omit<MatchboxBoot, 'group'>>();
+
   for (const [path, text] of files) {
     const [folder = '', name = ''] = path.split('/');
     const value = parseJsonObject(text);
@@ -41,11 +42,13 @@ export function readMatchboxTree(files: ReadonlyMap<string, string>): MatchboxTr
     else if (folder === 'groups') groups.push(parseGroup(id, value));
     else if (folder === 'profiles') profiles.set(id, parseProfile(path, value, problems));
   }
+
   // Groups with more selectors come first. Ties are sorted by selector text, descending.
   const sorted = groups.toSorted(
     (one, other) => other.selector.length - one.selector.length || (selectorText(one) < selectorText(other) ? 1 : -1),
   );
   problems.push(...findGroupProblems(sorted, profiles));
+
   return {
     problems,
     find(labels) {
@@ -64,6 +67,7 @@ function parseGroup(id: string, value: Readonly<Record<string, unknown>>): Group
   const pairs = selector.map(
     ([key, wanted]) => [key, key === 'mac' ? (parseMac(scalar(wanted)) ?? scalar(wanted)) : scalar(wanted)] as const,
   );
+
   return {
     id,
     profile: scalar(value['profile'] ?? ''),
@@ -86,13 +90,16 @@ function parseProfile(
     );
     return { kernel: '', initrd: [], args: [] };
   }
+
   // matchbox joins the entries with spaces, so any of them, even the kernel's, may hold several arguments.
   const [file = '', ...args] = [kernel.trim(), ...entries].join(' ').trimEnd().split(/\s+/);
   const isConfig = (argument: string): boolean => /^"?talos\.config(?:[.=]|$)/.test(argument);
+
   if (args.some(isConfig))
     problems.push(
       `${path} sets talos.config, which is ignored: machines use the protected config server instead (--arm), or wait in maintenance`,
     );
+
   return { kernel: file, initrd, args: args.filter((argument) => !isConfig(argument)) };
 }
 
@@ -104,16 +111,19 @@ function findGroupProblems(groups: readonly Group[], profiles: ReadonlyMap<strin
   return groups.flatMap((group) => {
     const place = `groups/${group.id}.json`;
     const problems: string[] = [];
+
     if (!profiles.has(group.profile))
       problems.push(
         `${place} refers to the profile ${JSON.stringify(group.profile)}, which does not exist: its machines get nothing`,
       );
+
     for (const [key, value] of group.selector) {
       if (key === 'mac' && parseMac(value) === undefined)
         problems.push(`${place} matches no machine: ${JSON.stringify(value)} is not a MAC address`);
       else if (!LABELS.has(key) && LABELS.has(key.toLowerCase()))
         problems.push(`${place} matches no machine: its selector must use ${key.toLowerCase()}, not ${key}`);
     }
+
     const before = seen.get(selectorText(group));
     if (before === undefined) seen.set(selectorText(group), group.id);
     else problems.push(`${place} is never chosen: groups/${before}.json matches the same machines`);

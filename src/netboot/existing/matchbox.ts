@@ -10,15 +10,18 @@ import { MADE_BY } from '../ipxe/script.ts';
 export function matchboxFiles(targets: readonly BootTarget[], server: string): ReadonlyMap<string, string> {
   const profiles = profileIds(imagesOf(targets));
   const files = new Map<string, string>();
+
   for (const { image } of targets) {
     const id = profiles.get(profileKey(image)) ?? image.id;
     files.set(`profiles/${id}.json`, json(profileOf(id, image, server)));
   }
+
   for (const target of targets) {
     const profile = profiles.get(profileKey(target.image)) ?? target.image.id;
     for (const { id, selector } of selectorsOf(target))
       files.set(`groups/${id}.json`, json({ id, name: `${target.node}; ${MADE_BY}`, profile, selector }));
   }
+
   return files;
 }
 

@@ -49,16 +49,20 @@ export class PublicFolder {
     const real = realpathSync(join(this.#folder, path));
     const parts = relative(realpathSync(this.#folder), real).split(sep);
     if (parts[0] === '..') return { kind: 'link', path, why: 'is a link that leads out of the folder' };
+
     // The history in `.git` is compressed, and may hold keys that were deleted since.
     if (parts.some((part) => part.startsWith('.'))) return { kind: 'hidden', path, why: 'is hidden' };
+
     const stats = statSync(real);
     if (!stats.isFile()) return { kind: 'missing' };
+
     const { ino, size, mtimeMs, ctimeMs } = stats;
     const stamp = `${ino} ${size} ${mtimeMs} ${ctimeMs}`;
     const before = this.#scanResults.get(real);
     const found = before?.stamp === stamp ? before.found : findKeyMaterial(readStart(real, size));
     this.#scanResults.set(real, { stamp, found });
     if (found !== undefined) return { kind: 'keys', path, why: `looks like ${found}` };
+
     return { kind: 'file', file: { path: real, sizeBytes: size, tag: `${size}-${Math.round(mtimeMs)}` } };
   }
 }
@@ -74,6 +78,7 @@ function entriesOf(folder: string): readonly Dirent[] {
 function readStart(path: string, sizeBytes: number): Buffer {
   const start = Buffer.alloc(Math.min(sizeBytes, SEARCHED_BYTES));
   const file = openSync(path, 'r');
+
   try {
     return start.subarray(0, readSync(file, start));
   } finally {

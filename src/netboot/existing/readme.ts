@@ -14,6 +14,7 @@ export function netbootReadme(request: NetbootRequest): string {
       ? `Serve this folder with matchbox: \`matchbox -address 0.0.0.0:PORT -data-path . -assets-path ./assets\`, so it answers at ${server}.`
       : `Serve this folder as the document root of any HTTP server, so it answers at ${server}.`;
   const firmware = firmwareFor({ ...request, script: firstScript(request) });
+
   return `# Network boot of ${cluster}
 
 Made by \`ichor export netboot\`; regenerate it when the cluster file changes. Nothing here is secret, and nothing secret belongs here: a

@@ -22,12 +22,14 @@ export interface FixedLeases {
 export function fixedLeases({ nodes }: Cluster): FixedLeases {
   const leases: FixedLease[] = [];
   const left: string[] = [];
+
   for (const node of nodes) {
     const [mac] = node.identity.macs;
     const address = wantedIp(node);
     if (mac === undefined || address === undefined) left.push(node.name);
     else leases.push({ name: node.name, mac, address });
   }
+
   return { leases, left };
 }
 

@@ -30,7 +30,9 @@ function selectorsIn(text: string): readonly string[] {
   } catch {
     return [];
   }
+
   if (!isRecord(group) || !isRecord(group['selector'])) return [];
+
   const { mac, uuid, serial } = group['selector'];
   return [
     // Talos and matchbox write MACs with different separators.

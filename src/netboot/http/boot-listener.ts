@@ -60,6 +60,7 @@ export function createBootListener(options: BootListenerOptions): BootListener {
     });
   });
   server.keepAliveTimeout = KEEP_ALIVE_MS;
+
   return {
     server,
     close() {
@@ -81,20 +82,24 @@ async function answer(options: ListenerContext, request: IncomingMessage, respon
     response.writeHead(405, { allow: 'GET, HEAD', 'content-length': 0 }).end();
     return;
   }
+
   const address = addressOf(request);
   const isAutoexec = path.endsWith('/autoexec.ipxe');
   if (isAutoexec || LEAD_SCRIPTS.has(path)) return sendText(request, response, decider.leadScript(isAutoexec));
   if (path === '/ipxe') return sendText(request, response, await scriptFor(options, query, address));
   if (path === '/') return sendText(request, response, 'ichor serve netboot\n');
+
   // Used by `ichor doctor netboot`. Only local clients may ask, because the response contains file paths.
   if (path === '/problems' && request.socket.remoteAddress === request.socket.localAddress)
     return sendText(request, response, (options.problems?.() ?? []).map((line) => `${visibleText(line)}\n`).join(''));
+
   const name = decodePath(path);
   const file = name === undefined ? undefined : options.findFile(name);
   if (file === undefined) {
     options.emit({ kind: 'missing', address, file: shortPath(request) });
     return sendText(request, response, 'There is no such file.\n', 404);
   }
+
   const start = monotonic(wallClock);
   sendFile(request, response, file, options.fileCache).then(
     (sentBytes) => {
@@ -149,13 +154,16 @@ async function scriptFor(
 ): Promise<string> {
   const fields = new URLSearchParams(query);
   const machine = parseSelfReport(fields);
+
   // If a label is repeated, the first value wins, as in matchbox.
   const ask = (): BootScript => decider.scriptFor(machine, new Map([...fields].toReversed()));
   let script = ask();
+
   if (script.gives === 'wipe' && wipes !== undefined) {
     const why = 'the store does not answer, and another server may have wiped its disk already';
     script = (await wipes.catchUp()) ? ask() : { ...script, gives: 'hold', why, text: wipes.holdScript(why) };
   }
+
   // Do not report the test requests of `ichor doctor netboot`.
   if (!fields.has('check')) emit({ kind: 'script', address, machine, script });
   return script.text;
@@ -174,6 +182,7 @@ function parseSelfReport(fields: URLSearchParams): MachineSelfReport {
   const mac = parseMac(fields.get('mac') ?? '');
   const cards = (fields.get('macs') ?? '').split(',', MAX_NICS).flatMap((text) => parseMac(text) ?? []);
   const otherMacs = cards.filter((one) => one !== mac);
+
   return {
     ...(mac !== undefined && { mac }),
     ...(otherMacs.length > 0 && { otherMacs }),

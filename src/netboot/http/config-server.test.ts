@@ -124,6 +124,7 @@ describe('the config server', () => {
     const second = await start('installs', true);
     expect(await given(second, { ...W_1, address: '10.0.4.66' })).toBeUndefined();
     expect(await given(second, W_1)).toBe('config of w-1');
+
     await second.installed('w-1');
 
     expect(await given(second, W_1)).toBeUndefined();
@@ -146,6 +147,7 @@ describe('the config server', () => {
     expect(await has({ ...seen, address: '10.0.4.251' })).toBe(true);
     // Another machine now has the old address, and claims the same identity.
     expect(await has({ ...seen, neighbour: '02:00:00:00:00:66' })).toBe(false);
+
     // A request through a router, so ARP shows no MAC.
     expect(await has({ ...W_1, address: '10.0.4.252' })).toBe(false);
     expect(await has({ ...seen, address: '10.0.4.252' })).toBe(true);
@@ -190,6 +192,7 @@ describe('the config server', () => {
     await server.arm('w-1', 30 * MINUTE);
     const foreign = { ...W_1, neighbour: '02:00:00:00:00:66' };
     expect(await machine(server, foreign).token()).toBeUndefined();
+
     await clock.advance(30 * MINUTE);
     expect(await machine(server, W_1).token()).toBeUndefined();
 
@@ -260,6 +263,7 @@ describe('the config server', () => {
     const before = await start('restart');
     await before.arm('w-1', 30 * MINUTE);
     await before.arm('cp-1', 30 * MINUTE);
+
     // The server is killed while sending, so it is unknown whether w-1 got its config.
     await machine(before, W_1).fetch(await machine(before, W_1).token());
 
@@ -281,6 +285,7 @@ describe('the config server', () => {
       expect(await machine(other, thief).token()).toBeUndefined();
       const again = await machine(other, W_1).token();
       expect(await machine(other, W_1).fetch(again)).toMatchObject({ status: 200 });
+
       await clock.advance(MINUTE);
       const late = await machine(other, W_1).token();
       await one.installed('w-1');

@@ -139,6 +139,7 @@ class ConfigServerCore {
   #begin(httpRequest: ConfigRequest): Answer {
     const request = this.#requests.begin(machineFrom(httpRequest), this.#now());
     if (request === undefined) return textAnswer(503, 'Too many concurrent requests.\n');
+
     return jsonAnswer(200, {
       device_code: request.deviceCode,
       user_code: request.userCode,
@@ -151,31 +152,37 @@ class ConfigServerCore {
   async #poll({ form }: ConfigRequest): Promise<Answer> {
     const request = this.#requests.find(form.get('device_code') ?? '', this.#now());
     if (request === undefined) return jsonAnswer(400, { error: 'expired_token' });
+
     const decision = await this.#decide(request);
     if ('why' in decision) {
       await this.#reportWaiting(request, decision);
       return jsonAnswer(400, { error: 'authorization_pending' });
     }
+
     this.#requests.end(request);
     const { machine, node, by } = decision;
     const token = this.#grants.issueToken(decision, this.#now());
     await this.#emit(
       node === undefined ? { kind: 'to-maintenance', machine } : { kind: 'approved', machine, node, by },
     );
+
     return jsonAnswer(200, { access_token: token, token_type: 'Bearer' });
   }
 
   async #decide({ machine, verdict }: DeviceRequest): Promise<Grant | WaitReason> {
     if (verdict === 'maintenance') return { machine, config: this.#options.maintenance, by: 'code' };
+
     const { source } = this.#options;
     try {
       const found = await source.find(machine);
       if (found.kind === 'none') return { why: found.why };
+
       const { node } = found;
       // Throttle refreshes, since many machines poll every few seconds.
       if (this.#now() - this.#refreshedAt >= REFRESH_MS) await this.refresh();
       const approvalReason = verdict === 'config' ? undefined : this.#whyNeedsApproval(machine, found);
       if (approvalReason !== undefined) return { node, why: approvalReason };
+
       return { machine, node, config: await source.render(node), by: verdict === undefined ? 'window' : 'code' };
     } catch (reason) {
       // The cluster file may be invalid while it is being edited. The machine will retry.
@@ -195,6 +202,7 @@ class ConfigServerCore {
       return `Ichor cannot check that the request comes from a NIC of ${node}, because this computer's ARP table cannot be read (${neighbourError})`;
     if (neighbour !== undefined && macs.length > 0 && !macs.includes(neighbour))
       return `its request comes from the MAC ${neighbour}, but ${node} has ${macs.join(', ')}`;
+
     return undefined;
   }
 
@@ -214,10 +222,12 @@ class ConfigServerCore {
       await this.#emit({ kind: 'turned-away', address, why: 'its kernel has no talos.config.oauth arguments' });
       return textAnswer(401, 'talos.config.oauth.* is missing\n');
     }
+
     const grant = this.#grants.take(bearer, this.#now());
     if (!(await this.refresh()) && grant !== undefined) return this.#postpone(bearer, grant);
     if (grant === undefined || this.#isGrantVoid(grant))
       return this.#reject(address, 'its token is already used, has expired, or was issued by an earlier server');
+
     return this.#send(bearer, grant);
   }
 
@@ -249,16 +259,20 @@ class ConfigServerCore {
     const { machine, node, config, by } = grant;
     const answer = { status: 200, type: 'application/yaml', body: config } as const;
     if (node === undefined) return answer;
+
     const isFirst = this.#deliveries.get(node)?.servedAt === undefined;
     await this.#emit({ kind: 'sending', machine, node, by });
+
     // Another server may be sending this config to another machine right now. The first stored record wins.
     if (!(await this.refresh())) {
       if (isFirst) await this.#emit({ kind: 'not-delivered', machine, node });
       return this.#postpone(token, grant);
     }
+
     const delivery = this.#deliveries.get(node);
     if (by === 'window' && delivery !== undefined && !isGivenTo(delivery, machine))
       return this.#reject(machine.address, `another machine has already claimed the config of ${node}`);
+
     return {
       ...answer,
       settled: async (isSent) => {

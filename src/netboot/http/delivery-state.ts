@@ -32,9 +32,11 @@ export interface DeliveryEvent {
 export function applyDeliveryEvent(before: DeliveryStates, event: DeliveryEvent): DeliveryStates {
   const { kind, time, node, until, machine, by } = event;
   if (node === undefined) return before;
+
   const { servedTo } = before.get(node) ?? {};
   // If two machines claim the same node, the first gets the config, whichever servers they asked.
   const isOther = servedTo !== undefined && machine !== undefined && !isSameMachine(servedTo, machine);
+
   switch (kind) {
     case 'armed':
       return new Map(before).set(node, until === undefined ? {} : { until });

@@ -59,6 +59,7 @@ test('a file is evicted a minute after its last download, and never during a dow
   await clock.advance(59_000);
   const third = held.take(file());
   expect((await read(third, 0, 9)).equals(old)).toBe(true);
+
   third?.release();
   await clock.advance(60_000);
   expect((await read(held.take(file()), 0, 9)).equals(old)).toBe(false);
@@ -74,6 +75,7 @@ test('a failed open is retried, even while other downloads still hold the file',
   renameSync(path, moved);
   const first = held.take(file());
   await expect(read(first, 0, 9)).rejects.toThrow('ENOENT');
+
   renameSync(moved, path);
 
   expect(await read(held.take(file()), 0, 9)).toHaveLength(10);

@@ -33,10 +33,12 @@ export class FileCache {
     const known = this.#files.get(key);
     const cachedBytes = [...this.#files.values()].reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
     if (known === undefined && cachedBytes + file.sizeBytes > MAX_CACHE_BYTES) return undefined;
+
     const taken = known ?? new CachedFile(file);
     this.#files.set(key, taken);
     taken.users += 1;
     taken.cancelEviction?.();
+
     return {
       read: (from, to) => taken.read(from, to),
       release: () => {
@@ -95,6 +97,7 @@ class CachedFile {
       (piece) => (this.#pieces[index] = piece),
       () => delete this.#pieces[index],
     );
+
     return loaded;
   }
 
@@ -110,11 +113,13 @@ class CachedFile {
   async #readPiece(from: number, length: number): Promise<Buffer> {
     const handle = await this.#open();
     const piece = Buffer.allocUnsafeSlow(length);
+
     for (let has = 0; has < length;) {
       const { bytesRead } = await handle.read(piece, has, length - has, from + has);
       if (bytesRead === 0) throw new Error(`${this.#path} was truncated`);
       has += bytesRead;
     }
+
     return piece;
   }
 }

@@ -13,6 +13,7 @@ it('an `armed` event whose first write failed does not rearm a node that has sin
   const machine = { mac: '00:23:24:00:00:11', address: '10.0.4.250' };
   writeFileSync(join(folder, 'home'), 'a file where a folder should be');
   await expect(journal.keep({ v: 1, time: 1, kind: 'armed', node: 'w-1', until: 9_999 })).rejects.toThrow();
+
   rmSync(join(folder, 'home'));
 
   await journal.keep({ v: 1, time: 2, kind: 'sending', node: 'w-1', machine, by: 'window' });

@@ -51,25 +51,31 @@ export async function openServerJournal(
   /** Events that are still being written, which a concurrent `latest` could miss. */
   const pendingEvents = new Set<ConfigServerEvent>();
   let seq = 0;
+
   async function latest(): Promise<DeliveryStates> {
     const records = await journal.read(cluster.name, RUN_ID);
     seq = Math.max(seq, records.length);
     let deliveries: DeliveryStates = new Map();
+
     for (const found of records) {
       const { success, data } = record.safeParse(found);
       if (success && data.cluster === cluster.id) deliveries = applyDeliveryEvent(deliveries, data);
     }
+
     for (const event of pendingEvents) deliveries = applyDeliveryEvent(deliveries, event);
     return deliveries;
   }
+
   return {
     deliveries: await latest(),
     latest,
     async keep(event) {
       if (!STORED_EVENT_KINDS.some((kind) => kind === event.kind)) return;
+
       pendingEvents.add(event);
       seq += 1;
       const kept = { ...event, runId: RUN_ID, seq, cluster: cluster.id };
+
       try {
         await journal.append(cluster.name, kept);
       } finally {

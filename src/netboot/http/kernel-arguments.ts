@@ -46,6 +46,7 @@ function zstandardFrame(content: Uint8Array): Uint8Array {
   const header = Buffer.from([0x28, 0xb5, 0x2f, 0xfd, 0xa0, 0, 0, 0, 0]);
   header.writeUInt32LE(content.length, 5);
   const parts: Uint8Array[] = [header];
+
   for (let from = 0; from === 0 || from < content.length; from += MAX_BLOCK_BYTES) {
     const block = content.subarray(from, from + MAX_BLOCK_BYTES);
     const isLast = from + MAX_BLOCK_BYTES >= content.length;
@@ -53,5 +54,6 @@ function zstandardFrame(content: Uint8Array): Uint8Array {
     head.writeUIntLE((block.length << 3) | (isLast ? 1 : 0), 0, 3);
     parts.push(head, block);
   }
+
   return Buffer.concat(parts);
 }

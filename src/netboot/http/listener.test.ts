@@ -20,6 +20,7 @@ async function open(
   listener.listen(0, '127.0.0.1');
   await once(listener, 'listening');
   const address = listener.address();
+
   return address !== null && typeof address === 'object' ? address.port : 0;
 }
 

@@ -41,6 +41,7 @@ async function handleRequest(
     response.writeHead(413, { connection: 'close' }).end();
     return;
   }
+
   // Strip the IPv6 prefix that a dual-stack socket adds to IPv4 clients.
   const address = (request.socket.remoteAddress ?? '').replace(/^::ffff:/, '');
   const path = (request.url ?? '').split('?')[0] ?? '';
@@ -72,11 +73,13 @@ async function lookUpNeighbour(
 async function readForm(request: IncomingMessage): Promise<URLSearchParams | undefined> {
   const chunks: Buffer[] = [];
   let length = 0;
+
   for await (const chunk of request) {
     length += chunk.length;
     if (length > MAX_FORM_BYTES) return undefined;
     chunks.push(Buffer.from(chunk));
   }
+
   return new URLSearchParams(Buffer.concat(chunks).toString('utf8'));
 }
 

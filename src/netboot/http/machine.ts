@@ -28,6 +28,7 @@ export function machineFrom({ form, address, neighbour, neighbourError }: Config
   const uuid = field('uuid')?.toLowerCase();
   const mac = field('mac')?.toLowerCase();
   const serial = field('serial');
+
   return {
     ...(uuid !== undefined && { uuid }),
     ...(mac !== undefined && { mac }),

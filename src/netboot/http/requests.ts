@@ -37,6 +37,7 @@ export class DeviceRequests {
     for (const request of this.#open.values())
       if (request.expiresAt <= now || isSameMachine(request.machine, machine)) this.#open.delete(request.deviceCode);
     if (this.#open.size >= MAX_OPEN_REQUESTS) return undefined;
+
     const request: DeviceRequest = {
       deviceCode: secretText(this.#random),
       userCode: this.#newUserCode(),
@@ -44,6 +45,7 @@ export class DeviceRequests {
       expiresAt: now + REQUEST_LIFETIME_MS,
     };
     this.#open.set(request.deviceCode, request);
+
     return request;
   }
 

@@ -37,6 +37,7 @@ export async function sendFile(
     response.writeHead(416, { 'content-range': `bytes */${sizeBytes}`, 'content-length': 0 }).end();
     return 0;
   }
+
   const { from, to } = range ?? { from: 0, to: sizeBytes - 1 };
   const length = to - from + 1;
   response.writeHead(range === undefined ? 200 : 206, {
@@ -48,8 +49,10 @@ export async function sendFile(
     response.end();
     return 0;
   }
+
   const counted = to === sizeBytes - 1 ? length : 0;
   const cacheHandle = fileCache.take(file);
+
   try {
     const content =
       cacheHandle?.read(from, to) ?? createReadStream(path, { start: from, end: to, highWaterMark: CHUNK_BYTES });
@@ -69,9 +72,11 @@ export function parseRange(header: string | undefined, sizeBytes: number): Range
     const length = Math.min(Number(last), sizeBytes);
     return length === 0 ? 'outside' : { from: sizeBytes - length, to: sizeBytes - 1 };
   }
+
   const from = Number(first);
   const to = last === '' ? sizeBytes - 1 : Math.min(Number(last), sizeBytes - 1);
   if (last !== '' && Number(last) < from) return undefined;
+
   return from >= sizeBytes ? 'outside' : { from, to };
 }
 

@@ -47,6 +47,7 @@ interface Outage extends Partial<IpxeMachine> {
 function start(scripts: Scripts, { at, forMs = Infinity, ...machine }: Outage): Promise<IpxeOutcome> {
   let now = 0;
   let backAt: number | undefined;
+
   return runIpxe(`${SERVER}/ipxe/boot.ipxe`, {
     settings: { 'netX/mac': MAC },
     wait: async (ms) => void (now += ms),

@@ -33,6 +33,7 @@ export function machineScript(
 ): string {
   const { files, title } = image;
   const args = image.args.join(' ');
+
   return lines([
     '#!ipxe',
     `# ${node}: ${title}; ${madeBy}.`,

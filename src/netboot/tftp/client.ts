@@ -26,25 +26,30 @@ export async function fetchByTftp({ server, port = 69, file, from, clock, signal
   let wakeUp = new AbortController();
   socket.on('message', (packet, sender) => {
     if (packet.length < 4) return;
+
     const opcode = packet.readUInt16BE(0);
     if (opcode === 5) problem = packet.toString('latin1', 4).replace(/\0.*$/s, '');
+
     if (opcode === 3) {
       const isNext = packet.readUInt16BE(2) === ((blocks + 1) & 0xff_ff);
       if (isNext) blocks += 1;
       socket.send(Buffer.of(0, 4, (blocks >> 8) & 255, blocks & 255), sender.port, sender.address);
       if (isNext && packet.length < 4 + BLOCK_BYTES) size = (blocks - 1) * BLOCK_BYTES + packet.length - 4;
     }
+
     wakeUp.abort();
   });
   socket.on('error', (reason) => {
     problem = reason.message;
     wakeUp.abort();
   });
+
   try {
     const listening = once(socket, 'listening');
     socket.bind(0, from);
     await listening;
     socket.send(Buffer.concat([Buffer.of(0, 1), Buffer.from(`${file}\0octet\0`, 'latin1')]), port, server);
+
     while (size === undefined && problem === undefined) {
       wakeUp = new AbortController();
       const isAnswered = await sleep(clock, TIMEOUT_MS, AbortSignal.any([signal, wakeUp.signal])).then(
@@ -54,7 +59,9 @@ export async function fetchByTftp({ server, port = 69, file, from, clock, signal
       signal.throwIfAborted();
       if (!isAnswered) throw new Error(blocks === 0 ? 'nobody answers' : `it ended after ${blocks} blocks`);
     }
+
     if (size === undefined) throw new Error(problem);
+
     return size;
   } finally {
     // Defer the close, so that the last ACK is sent first.

@@ -45,10 +45,12 @@ export function fileContent(path: string): TftpContent {
       close: () => closeSync(file),
     };
   }
+
   const key = `${path} ${ino} ${mtimeMs} ${size}`;
   const shared = inMemory.get(key) ?? { bytes: readFileSync(path), users: 0 };
   inMemory.set(key, shared);
   shared.users += 1;
+
   return {
     sizeBytes: shared.bytes.length,
     read(target, offset, from, length) {

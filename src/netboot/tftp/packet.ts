@@ -24,6 +24,7 @@ const MAX_REQUEST_BYTES = 1_024;
 export function parseTftpPacket(bytes: Uint8Array): TftpPacket | undefined {
   const buffer = Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
   if (buffer.length < 4) return undefined;
+
   switch (buffer.readUInt16BE(0)) {
     case OPCODE.read:
       return parseRead(buffer);
@@ -50,9 +51,11 @@ export function acknowledgedBlock(bytes: Uint8Array): number | undefined {
 
 function parseRead(buffer: Buffer): TftpPacket | undefined {
   if (buffer.length > MAX_REQUEST_BYTES) return undefined;
+
   const words = buffer.toString('latin1', 2).split('\0');
   const [file = '', mode] = words;
   if (file === '' || mode === undefined) return undefined;
+
   const options = new Map<string, string>();
   // Ignore unterminated text after the last zero byte.
   for (let at = 2; at + 2 < words.length; at += 2) options.set((words[at] ?? '').toLowerCase(), words[at + 1] ?? '');

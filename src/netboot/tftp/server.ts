@@ -62,6 +62,7 @@ export async function startTftpServer(options: TftpServerOptions): Promise<TftpS
     // Ignore packets from source port 0, because Node.js would throw when replying to that port.
     if (from.port !== 0) core.receive(socket, bytes, from);
   });
+
   // Subscribe first: with a descriptor, the event fires synchronously inside `bind`.
   const listening = once(socket, 'listening');
   try {
@@ -72,6 +73,7 @@ export async function startTftpServer(options: TftpServerOptions): Promise<TftpS
     socket.close();
     throw reason;
   }
+
   socket.on('error', () => undefined);
   return {
     port: socket.address().port,
@@ -96,6 +98,7 @@ class TftpCore {
   receive(socket: Socket, bytes: Uint8Array, from: RemoteInfo): void {
     const packet = parseTftpPacket(bytes);
     if (packet === undefined || packet.kind === 'ack' || packet.kind === 'error') return;
+
     const file = packet.kind === 'read' ? packet.file : '';
     /** `clientMessage` is sent to the client instead of a `why` that would reveal local paths. */
     const refuse = (code: number, why: string, clientMessage = why): void => {
@@ -106,9 +109,11 @@ class TftpCore {
     if (packet.kind === 'write') return refuse(TFTP_ERROR.denied, 'this TFTP server is read-only');
     if (packet.mode !== 'octet')
       return refuse(TFTP_ERROR.illegal, `transfer mode ${packet.mode} is not supported; use octet`);
+
     const key = `${from.address}:${from.port}`;
     if (this.#running.has(key)) return;
     if (this.#running.size >= MAX_TRANSFERS) return refuse(TFTP_ERROR.undefined, 'too many transfers at once');
+
     this.#running.set(key, undefined);
     void this.#open(key, packet, from).then(
       (isFound) => {
@@ -138,6 +143,7 @@ class TftpCore {
     const path = servedPath(file);
     const content = path === undefined ? undefined : await find(path, requestedOptions);
     if (content === undefined) return false;
+
     const socket = createSocket('udp4');
     try {
       await connect(socket, address, from);
@@ -147,6 +153,7 @@ class TftpCore {
       content.close();
       throw reason;
     }
+
     const now = monotonic(clock);
     const negotiatedOptions = negotiate(requestedOptions, content.sizeBytes);
     const transfer = new Transfer(negotiatedOptions, content.sizeBytes, now);
@@ -163,6 +170,7 @@ class TftpCore {
     socket.on('error', (reason) => this.#abortTransfer(key, running, messageOf(reason)));
     this.#send(key, running, transfer.start());
     this.#keepTicking();
+
     return true;
   }
 
@@ -173,10 +181,12 @@ class TftpCore {
       if (packet?.kind === 'error') this.#abortTransfer(key, running, packet.message || `error ${packet.code}`, true);
       return;
     }
+
     const { transfer, file, address, content, startedAt } = running;
     const now = monotonic(this.#options.clock);
     this.#send(key, running, transfer.acknowledge(block, now));
     if (transfer.state !== 'done') return;
+
     this.#end(key, running);
     this.#options.emit({ kind: 'sent', address, file, sizeBytes: content.sizeBytes, ms: now - startedAt });
   }
@@ -213,11 +223,13 @@ class TftpCore {
     this.#cancelTick = this.#options.clock.setTimer(TICK_MS, () => {
       this.#cancelTick = undefined;
       const now = monotonic(this.#options.clock);
+
       for (const [key, running] of this.#running) {
         if (running === undefined) continue;
         this.#send(key, running, running.transfer.tick(now));
         if (running.transfer.state === 'silent') this.#abortTransfer(key, running, 'the client stopped responding');
       }
+
       if (this.#running.size > 0) this.#keepTicking();
     });
   }
@@ -228,6 +240,7 @@ function readBlock({ content, transfer }: ActiveTransfer, block: number): Buffer
   const { blockSize } = transfer.options;
   const from = (block - 1) * blockSize;
   const length = Math.min(blockSize, content.sizeBytes - from);
+
   // Uninitialized memory is safe here: `read` fills the buffer or throws.
   const packet = Buffer.allocUnsafe(DATA_HEADER + length);
   writeDataHeader(packet, block);

@@ -49,16 +49,20 @@ describe('a transfer', () => {
         if (!isLost()) receive(transfer.acknowledge(0, time));
         return;
       }
+
       for (let block = what.from; block <= what.to; block += 1) {
         if (!isLost() && block === has + 1) has = block;
       }
+
       if (!isLost()) receive(transfer.acknowledge(has & 0xff_ff, time));
     };
     receive(transfer.start());
+
     while (transfer.state === 'open') {
       time += 1_000;
       receive(transfer.tick(time));
     }
+
     return transfer.state === 'done' ? has : -1;
   }
 
@@ -151,12 +155,14 @@ describe('the server', () => {
     const socket = createSocket('udp4');
     let text = '';
     socket.send(Buffer.from(request, 'latin1'), port, '127.0.0.1');
+
     for (;;) {
       const [bytes, from]: [Buffer, { readonly port: number }] = await nextMessage(socket);
       if (bytes[1] === 5) {
         socket.close();
         return `error ${bytes[3]}`;
       }
+
       text += bytes.toString('latin1', 4);
       socket.send(Buffer.of(0, 4, bytes[2] ?? 0, bytes[3] ?? 0), from.port, '127.0.0.1');
       if (bytes.length < 516) {

@@ -36,6 +36,7 @@ export function negotiate(requestedOptions: ReadonlyMap<string, string>, sizeByt
   const windowSize = negotiateOption('windowsize', 1, 65_535, MAX_WINDOW_BLOCKS) ?? 1;
   const timeoutMs = (negotiateOption('timeout', 1, 255) ?? 1) * 1_000;
   if (requestedOptions.has('tsize')) accepted.set('tsize', String(sizeBytes));
+
   return { blockSize, windowSize, timeoutMs, accepted };
 }
 
@@ -76,12 +77,15 @@ export class Transfer {
       if (wire !== 0) return undefined;
       return this.#proceed(0, now);
     }
+
     const block = this.#acked + ((wire - this.#acked) & 0xff_ff);
     if (block > this.#sent) return undefined;
     if (block > this.#acked) return this.#proceed(block, now);
+
     // In lock-step mode, answering a duplicate ACK would double every later packet. With a window, a duplicate means that the window was lost,
     // so resend it once.
     if (this.options.windowSize === 1 || this.#repeated) return undefined;
+
     this.#repeated = true;
     return this.#window();
   }
@@ -89,11 +93,13 @@ export class Transfer {
   /** Retransmits after a timeout. */
   tick(now: number): PacketsToSend | undefined {
     if (this.state !== 'open' || now < this.#deadline) return undefined;
+
     this.#tries += 1;
     if (this.#tries >= MAX_ATTEMPTS) {
       this.state = 'silent';
       return undefined;
     }
+
     this.#deadline = now + this.options.timeoutMs;
     return this.start();
   }
@@ -104,6 +110,7 @@ export class Transfer {
     this.#repeated = false;
     this.#deadline = now + this.options.timeoutMs;
     if (block < this.lastBlock) return this.#window();
+
     this.state = 'done';
     return undefined;
   }

@@ -11,11 +11,13 @@ export class AbsenceLog {
   /** Records the port states at all addresses tried for the node. */
   note(node: string, ports: readonly PortState[], now: number): void {
     if (ports.length === 0) return;
+
     const isUp = ports.includes('refused');
     const barrier = barrierOf(ports);
     const phases = this.#phases.get(node) ?? [];
     const last = phases.at(-1);
     if (last !== undefined && last.isUp === isUp && last.barrier === barrier) return;
+
     this.#phases.set(node, [...phases, { isUp, ...(barrier === undefined ? {} : { barrier }), since: now }]);
   }
 

@@ -38,6 +38,7 @@ test('tryEnter never waits for a slot, and an aborted waiter leaves the queue', 
   const patient = limiter.enter();
   stop.abort(new Error('enough'));
   await expect(impatient).rejects.toThrow('enough');
+
   place?.();
 
   (await patient)();

@@ -21,6 +21,7 @@ export function createLimiter(limit: number): Limiter {
       free += 1;
       return;
     }
+
     waiting.delete(next);
     next();
   }
@@ -34,6 +35,7 @@ export function createLimiter(limit: number): Limiter {
   function enter(signal?: AbortSignal): Promise<ReleaseSlot> {
     const place = tryEnter();
     if (place !== undefined) return Promise.resolve(place);
+
     return new Promise((resolve, reject) => {
       const come = (): void => {
         signal?.removeEventListener('abort', giveUp);

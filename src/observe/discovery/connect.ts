@@ -61,6 +61,7 @@ export async function connectToMachine(request: ConnectRequest, signal: AbortSig
   const { connector, credentials, fingerprint, name, address } = request;
   const target: TalosTarget = { node: name, host: address, port: TALOS_API_PORT };
   const firstAnswerMs = FIRST_ANSWER_MS * (request.isScanned === true ? 2 : 1);
+
   return unlessSilent(request, request.isPatient === true ? 'patiently' : `within ${firstAnswerMs}`, () => {
     const session = connector.either(target, credentials, fingerprint === undefined ? {} : { fingerprint });
     return identifyOrClose(request.isPatient === true ? withLongerTimeouts(session) : session, signal, firstAnswerMs);
@@ -109,6 +110,7 @@ async function identifyOrClose(
 async function identifyMachine(session: TalosNodeSession, options: CallOptions): Promise<ConnectResult> {
   const resources = createResourceCache();
   const caching = withResourceCache(session, resources);
+
   // Check with one call that the machine answers, before making the other calls.
   const status = await readOne(caching, machineStatusKind, undefined, options);
   const [links, system, version] = await Promise.all([
@@ -116,6 +118,7 @@ async function identifyMachine(session: TalosNodeSession, options: CallOptions):
     readSystem(caching, options),
     readOne(caching, talosVersionKind, undefined, options),
   ]);
+
   return {
     kind: 'met',
     mode: session.mode() ?? 'secure',
@@ -134,10 +137,12 @@ function classifyConnectFailure(address: string, reason: unknown): FailedContact
   if (isTalosError(reason, 'wrong-ca', 'certificate-required', 'certificate-refused'))
     return { kind: 'foreign', address, why: messageOf(reason) };
   if (isTalosError(reason, 'fingerprint-mismatch')) return { kind: 'mistaken', address, why: messageOf(reason) };
+
   // If the machine answers but the session fails, keep the error's hint: the port state would not show the cause.
   const code = reason instanceof IchorError ? reason.code : 'failed';
   const isSilent = code === 'unreachable' || code === 'deadline';
   const hint = reason instanceof IchorError && !isSilent ? reason.hint : routeHint(reason);
+
   return {
     kind: 'unreachable',
     tried: [address],
@@ -162,10 +167,12 @@ export const CLOCKS_APART = "its clock differs from this computer's";
 export function shortErrorText(reason: unknown): string {
   if (isTalosError(reason, 'deadline')) return 'no answer';
   if (isTalosError(reason, 'unreachable')) return 'not reachable';
+
   // apid answers, and machined behind it does not.
   if (isTalosError(reason, 'not-available-yet')) return 'Talos is starting or stopping';
   if (isTalosError(reason, 'cancelled')) return 'the connection was closed';
   if (isTalosError(reason, 'certificate-expired')) return CLOCKS_APART;
   if (isTalosError(reason, 'wrong-name')) return 'its certificate is not for this address';
+
   return messageOf(reason);
 }

@@ -60,6 +60,7 @@ async function examine(request: DiscoverRequest, address: string, signal: AbortS
   );
   if (connection.kind === 'closed')
     return { kind: connection.reached.kind === 'foreign' ? 'foreign' : 'silent', address, why: connection.reached.why };
+
   const { session, mode, identity } = connection;
   try {
     const options = { signal };
@@ -78,6 +79,7 @@ async function examine(request: DiscoverRequest, address: string, signal: AbortS
         (candidate) => wantedIp(candidate) === address && compareIdentity(candidate, identity).kind === 'unknown',
       );
     const fingerprint = session.peerFingerprint();
+
     return {
       kind: mode,
       address,

@@ -109,6 +109,7 @@ export class Search {
       { probe, connect, reached: reached(), ranges: this.#ranges, hints, ...(vip === undefined ? {} : { vip }) },
       signal,
     );
+
     // For a machine with two addresses, prefer the one with an authenticated session.
     adopt(connections.toSorted((left, right) => Number(isSecure(right)) - Number(isSecure(left))));
     return connections.flatMap((connection) =>

@@ -43,6 +43,7 @@ export async function scanForMachines(
     (address) => !places.includes(address) && !reached.includes(address) && address !== vip,
   );
   const others = await Promise.all(further.map((address) => request.connect(address, signal)));
+
   return withoutVips([...connected, ...others], signal);
 }
 
@@ -62,17 +63,21 @@ async function withoutVips(
   for (const connection of connections.filter(isConnectedSecurely))
     byMachine.set(machineKey(connection), [...(byMachine.get(machineKey(connection)) ?? []), connection]);
   const dropped = new Set<ConnectResult>();
+
   for (const same of byMachine.values()) {
     const [first] = same;
     if (first === undefined || same.length === 1) continue;
+
     const own = await readOwnAddresses(first.session, signal);
     if (!same.some(({ address }) => own.includes(address))) continue;
+
     for (const connection of same) {
       if (own.includes(connection.address)) continue;
       connection.session.close();
       dropped.add(connection);
     }
   }
+
   return connections.filter((connection) => !dropped.has(connection));
 }
 

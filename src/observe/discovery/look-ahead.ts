@@ -36,6 +36,7 @@ export class LookAhead {
   reach(name: string, effort: Effort, signal: AbortSignal): Promise<NodeConnection> {
     const connection = this.#sessions.reach(name, effort, signal);
     if (this.#options.silences === undefined || effort === 'quick') return connection;
+
     let isOver = false;
     const cancel = this.#options.clock.setTimer(HEAD_START_MS, () => {
       const wait = { name, signal: AbortSignal.any([signal, this.#closed.signal]), isOver: () => isOver };
@@ -43,6 +44,7 @@ export class LookAhead {
       // These attempts reject only on abort.
       void Promise.allSettled(this.#sessions.placesOf(name).map((address) => this.#tryAddress(address, wait)));
     });
+
     return connection.finally(() => {
       isOver = true;
       cancel();
@@ -60,6 +62,7 @@ export class LookAhead {
     const isOpen = (await Promise.race([port, sleep(clock, HEAD_START_MS, signal)])) === 'open';
     if (isOpen) await sleep(clock, FIRST_ANSWER_MS - HEAD_START_MS, signal);
     if (wait.isOver()) return;
+
     await Promise.all([
       isOpen ? this.#contact(address, signal, true) : probe.look(address, TALOS_API_PORT, signal),
       this.#tryThroughPeer(address, wait),
@@ -80,6 +83,7 @@ export class LookAhead {
   async #tryElsewhere(signal: AbortSignal): Promise<void> {
     const { cluster, probe, silences, hints = [] } = this.#options;
     if (silences === undefined || silences.hasLateNode) return;
+
     silences.hasLateNode = true;
     silences.onLateNode?.();
     const scan = async (): Promise<void> => {

@@ -116,6 +116,7 @@ export class NodeSessions {
   async reach(name: string, effort: Effort, signal: AbortSignal): Promise<NodeConnection> {
     const node = this.#node(name);
     const kept = this.#keptSessions.get(name);
+
     // A thorough attempt drops a connection that goes through a control plane, to retry the direct route.
     if (kept?.via !== undefined && effort === 'thorough') this.release(name);
     else if (kept) {
@@ -123,21 +124,26 @@ export class NodeSessions {
       if (connection) return connection;
       this.release(name);
     }
+
     const candidates = this.#candidates(node);
     const connections = await this.#tryAll(node, candidates, signal);
     const best = bestConnection(connections);
     if (best?.kind === 'open') return best;
+
     const elsewhere = await this.#findElsewhere(node, effort, signal);
     const all = [...connections, ...elsewhere];
+
     // Ignore another machine at an address that this node has not moved to yet.
     const isOther = ({ reached }: NodeConnection): boolean =>
       reached.kind === 'mistaken' && this.#ranConfig.has(name) && reached.address !== this.#lastAddress.get(name);
     const found = bestConnection(all.filter((one) => !isOther(one))) ?? closedConnection(NOWHERE);
     if (found.kind === 'open') return found;
+
     const ports = candidates.flatMap((address) => this.#ports.get(address) ?? []);
     // Silence at an address that the node never had does not show that it is off.
     const last = this.#lastAddress.get(name);
     if (last === undefined || this.#ports.has(last)) this.#absences.note(name, ports, monotonic(this.#options.clock));
+
     return this.#withAbsence(name, this.#withUnmatchedMachineHint(node, found));
   }
 
@@ -155,6 +161,7 @@ export class NodeSessions {
         this.#keep(name, this.#open(attempt, attempt.status));
         return true;
       }
+
       attempt.session.close();
     }
     return false;
@@ -198,6 +205,7 @@ export class NodeSessions {
   #withUnmatchedMachineHint(wanted: MachineSpec, connection: ClosedConnection): ClosedConnection {
     const { reached } = connection;
     if (reached.kind !== 'unreachable' || reached.hint !== undefined) return connection;
+
     const { nodes } = this.#options.cluster;
     const unclaimed = this.#search
       .known()
@@ -206,6 +214,7 @@ export class NodeSessions {
           !isSecure && nodes.every((node) => compareIdentity(node, identity).kind === 'other'),
       );
     if (unclaimed.length === 0) return connection;
+
     const near = unclaimed.find(({ identity }) =>
       wanted.identity.macs.some((mac) => identity.macs.includes(mac.toLowerCase())),
     );
@@ -215,6 +224,7 @@ export class NodeSessions {
         ...reached,
         hint: `The machine in maintenance at ${near?.address} has this node's MAC, but ${verdict.why}. Correct that in the file.`,
       });
+
     const listed = unclaimed.map(({ address, identity: { macs } }) => `${address} (MAC ${macs.join(', ')})`);
     return closedConnection({
       ...reached,
@@ -230,12 +240,14 @@ export class NodeSessions {
     const node = this.#node(name);
     const address = this.#lastAddress.get(name) ?? wantedIp(node);
     if (address === undefined) return undefined;
+
     const attempt = await this.#connectThroughPeer(name, address, signal);
     if (attempt?.kind !== 'met') return undefined;
     if (this.#verifyIdentity(node, 'secure', address, attempt.identity).kind === 'other') {
       attempt.session.close();
       return undefined;
     }
+
     this.#keptSessions.set(name, attempt);
     return this.#open(attempt, attempt.status, attempt.links);
   }
@@ -257,6 +269,7 @@ export class NodeSessions {
       ({ address, identity, isSecure }) =>
         isSecure && !own.has(address) && !nodes.some((node) => compareIdentity(node, identity).kind === 'same'),
     );
+
     return Promise.all(others.map(({ address }) => this.#connectToMachine(address, address, signal)));
   }
 
@@ -332,6 +345,7 @@ export class NodeSessions {
     this.#recentContacts.delete(name);
     if (contact !== undefined && monotonic(this.#options.clock) - contact.at < RECENT_CONTACT_MS)
       return this.#open(kept, contact.status, contact.links);
+
     try {
       const options = { signal, timeoutMs: FIRST_ANSWER_MS };
       const status = await readOne(kept.session, machineStatusKind, undefined, options);
@@ -349,9 +363,11 @@ export class NodeSessions {
   ): Promise<readonly NodeConnection[]> {
     const connections = await Promise.all(addresses.map((address) => this.#tryAddress(node, address, signal)));
     const best = bestConnection(connections);
+
     for (const connection of connections) {
       if (connection.kind === 'open' && connection !== best) connection.session.close();
     }
+
     if (best?.kind === 'open') this.#keep(node.name, best);
     return connections;
   }
@@ -376,6 +392,7 @@ export class NodeSessions {
   #adopt(attempts: readonly ConnectResult[]): void {
     for (const attempt of attempts) {
       if (attempt.kind === 'closed') continue;
+
       const node = this.#options.cluster.nodes.find((spec) => compareIdentity(spec, attempt.identity).kind === 'same');
       if (node !== undefined && this.#mayAdopt(node.name)) {
         this.#keep(node.name, this.#open(attempt, attempt.status));
@@ -401,14 +418,18 @@ export class NodeSessions {
       // An error from when the port was still open is stale.
       if (state !== 'open') return isSilence(before) ? before : closedConnection({ ...PORT_CLOSED, tried: [address] });
     }
+
     const attempt = await this.#connectToMachine(node.name, address, signal, { isPatient });
     if (attempt.kind === 'closed' && attempt.reached.kind === 'unreachable')
       this.#unreachableAddresses.set(address, attempt);
     else this.#unreachableAddresses.delete(address);
+
     if (attempt.kind === 'closed') return attempt;
+
     const verdict = this.#verifyIdentity(node, attempt.mode, address, attempt.identity);
     if (verdict.kind !== 'other')
       return { ...this.#open(attempt, attempt.status, attempt.links), resources: attempt.resources };
+
     attempt.session.close();
     return closedConnection({ kind: 'mistaken', address, why: verdict.why });
   }
@@ -439,6 +460,7 @@ export class NodeSessions {
       this.#options.fingerprints?.has(node.name)
     )
       return verdict;
+
     return {
       kind: 'other',
       why: `the file has no unique MAC, UUID or serial number for ${node.name}, so Ichor cannot tell this machine from others`,
@@ -454,6 +476,7 @@ export class NodeSessions {
       ...(kept.via === undefined ? {} : { via: kept.via }),
       ...(fingerprint === undefined ? {} : { fingerprint }),
     };
+
     return { kind: 'open', reached, session, identity, talos, status, ...(links === undefined ? {} : { links }) };
   }
 
@@ -461,13 +484,16 @@ export class NodeSessions {
     const isAwaited = effort === 'quick' && this.#mayComeBack(node.name);
     const scanResults = isAwaited ? this.#search.known() : await this.#search.scan(effort, signal);
     const adopted = this.#keptSessions.get(node.name);
+
     if (adopted !== undefined) {
       const connection = await this.#probe(node.name, adopted, signal);
       if (connection !== undefined) return [connection];
       this.release(node.name);
     }
+
     const tried = new Set(this.#candidates(node));
     const fitting = scanResults.filter((scanned) => !tried.has(scanned.address) && isMachineOf(node, scanned));
+
     return this.#tryAll(
       node,
       fitting.map((scanned) => scanned.address),

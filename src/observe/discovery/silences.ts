@@ -28,6 +28,7 @@ class Failures<Failure> {
     const earlier = this.#known.get(key);
     const failure = earlier === undefined ? undefined : await earlier;
     if (failure !== undefined) return failure;
+
     const startedAt = monotonic(this.#clock);
     const result = run();
     this.#known.set(
@@ -37,6 +38,7 @@ class Failures<Failure> {
         () => undefined,
       ),
     );
+
     return result;
   }
 

@@ -54,17 +54,21 @@ export function knownAddresses({ nodes, network, endpoint }: Cluster): readonly 
 export function searchRanges(subnet: string | undefined, known: readonly string[]): readonly string[] {
   if (subnet === undefined || !ipaddr.IPv4.isValidCIDR(subnet)) return [];
   if (isScannable(subnet)) return [subnet];
+
   const first = ipv4ToNumber(ipaddr.IPv4.networkAddressFromCIDR(subnet));
   const count = 2 ** (32 - ipaddr.IPv4.parseCIDR(subnet)[1]) / MAX_SCANNED_ADDRESSES;
   const inside = known
     .filter((ip) => isInside(ip, subnet))
     .map((ip) => Math.floor((ipv4ToNumber(ipaddr.IPv4.parse(ip)) - first) / MAX_SCANNED_ADDRESSES));
+
   // Without a known address, any choice of blocks would be a guess.
   if (inside.length === 0 && count > MAX_BLOCKS) return [];
+
   const starts = inside.length > 0 ? [...new Set(inside)] : [0];
   const outwards = Array.from({ length: MAX_BLOCKS }, (_, distance) =>
     starts.flatMap((start) => [start + distance, start - distance]),
   );
+
   return [...new Set(outwards.flat())]
     .filter((block) => block >= 0 && block < count)
     .slice(0, MAX_BLOCKS)
@@ -76,6 +80,7 @@ export function hostsOf(subnet: string): readonly string[] {
     throw new IchorError('invalid-input', `${subnet} is not an IPv4 network that can be searched`, {
       hint: 'Write it as 192.168.1.0/24, or specify the addresses with `--at NODE=IP`.',
     });
+
   if (!isScannable(subnet)) {
     throw new IchorError(
       'invalid-input',
@@ -83,10 +88,12 @@ export function hostsOf(subnet: string): readonly string[] {
       { hint: 'Specify the addresses with `--at NODE=IP`.' },
     );
   }
+
   const [address, prefix] = ipaddr.IPv4.parseCIDR(subnet);
   const size = 2 ** (32 - prefix);
   const first = ipv4ToNumber(ipaddr.IPv4.networkAddressFromCIDR(`${address.toString()}/${prefix}`));
   if (size <= 2) return Array.from({ length: size }, (_, index) => numberToIpv4(first + index));
+
   return Array.from({ length: size - 2 }, (_, index) => numberToIpv4(first + 1 + index));
 }
 

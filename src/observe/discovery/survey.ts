@@ -122,9 +122,11 @@ async function surveyNetwork(session: TalosNodeSession, ip: string, options: Cal
   const [cidr, link] = [parseCidr(own?.address ?? ''), links.find(({ name }) => name === own?.linkName)];
   if (cidr === undefined || link === undefined)
     throw new IchorError('failed', 'the machine does not have this address itself, so a router forwards the port');
+
   const subnet = networkOf(cidr);
   const route = routes.find(({ destination, gateway }) => destination === '' && isInside(gateway, subnet));
   const { name, kind, speedMbit, mtu, permanentAddress, hardwareAddress } = link;
+
   return {
     subnet,
     link: {
@@ -153,6 +155,7 @@ async function surveyHardware(session: TalosNodeSession, options: CallOptions) {
   ]);
   const sum = (numbers: readonly number[]): number => numbers.reduce((total, one) => total + one, 0);
   const first = sockets.find(({ cores }) => cores > 0);
+
   // Suggest `qemu` only if the VM has the agent device. Without it, the guest agent blocks the boot from finishing.
   const hasAgent = devices.some(({ vendorId, productId }) => AGENT_DEVICES.includes(`${vendorId}:${productId}`));
   return {

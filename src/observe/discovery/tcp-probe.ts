@@ -35,6 +35,7 @@ async function routedState(proxies: ProxyRoutes, address: SocketAddress, signal:
       const secure = connectTls({ socket, rejectUnauthorized: false }).on('error', () => undefined);
       await once(secure, 'secureConnect', { signal }).finally(() => secure.destroy());
     }
+
     socket.destroy();
     return 'open';
   } catch (reason) {

@@ -30,17 +30,21 @@ export const bootEntriesFact: FactReaders<'bootEntries'> = {
   async bootEntries(source) {
     const { node, session, mode, options } = source;
     if (mode !== 'secure' || (node !== undefined && isContainer(node))) return unread('it has not booted from a disk');
+
     const [booted] = entriesAmong(await readAll(session, bootedEntryKind, options));
     if (booted === undefined) return unread(NOT_SYSTEMD_BOOT);
+
     const [talos, [next = booted], menu] = await Promise.all([
       readTalosVersion(session, options),
       readEntries(source, 'LoaderEntryDefault'),
       readEntries(source, 'LoaderEntries'),
     ]);
     if (versionOfEntry(booted) !== talos) return unread(`it runs ${talos}, but reports the boot entry ${booted}`);
+
     const last = next === booted ? undefined : await readLastInstaller(source);
     const from = 'BootedEntries, EFI variables';
     if (last?.isWritten === true) return read({ booted, next, menu, installer: last.image }, from);
+
     // The firmware can remember a default of an earlier installation, which systemd-boot ignores.
     return read({ booted, next: menu.includes(next) ? next : booted, menu }, from);
   },

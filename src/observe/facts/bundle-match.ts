@@ -39,12 +39,14 @@ export function matchBundle(
     // A secret that is set by a patch does not come from the bundle, so it is not evidence about the bundle.
     else if (uses.includes(false) && wanted !== undefined && usesBundle(wanted, name, bundle)) different.push(name);
   }
+
   const strays = same.flatMap((secret) =>
     strayIssuers(configs[0] ?? '', secret, { known: acceptedValues(bundle, secret), wanted }).map((pem) => ({
       secret,
       sha256: fingerprint(pem),
     })),
   );
+
   return { same, different, strays };
 }
 

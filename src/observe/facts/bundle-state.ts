@@ -52,8 +52,10 @@ export function judgeBundle(
     );
     if (differsOn.length > 0) return { name, state: 'outdated', differsOn };
     if (rotation?.next[name] !== undefined) return { name, state: 'in-rotation', differsOn };
+
     return { name, state: holders.length > 0 ? 'current' : 'unknown', differsOn };
   });
+
   return { file, secrets, ...optional('rotation', rotation?.request) };
 }
 

@@ -14,6 +14,7 @@ export const configKindsFact: FactReaders<'configKinds'> = {
   async configKinds({ session, mode, options }) {
     const config = mode === 'maintenance' ? undefined : await readActiveMachineConfig(session, options);
     if (config === undefined) return unread('it has no config');
+
     const documents = configValues(config.text) ?? [];
     const kinds = [...new Set(documents.flatMap((document) => textField(fieldsOf(document), 'kind') ?? []))];
     const [installer = ''] = documents.flatMap(
@@ -27,6 +28,7 @@ export const configKindsFact: FactReaders<'configKinds'> = {
     const etcd = etcdOf(documentsOf(documents));
     const own = etcd.args.length === 0 && etcd.image === undefined ? {} : { etcd };
     const lacks = lackedDefaults(config.text);
+
     return read({ kinds, ...installed, lacks, ...own }, 'MachineConfigs');
   },
 };

@@ -106,14 +106,17 @@ export async function readConfig(
       ...(await compareNodeConfigs(session, { active: nodeConfigs.persistent }, reading, options)),
       handover: { ...handover, isKept: !isInTryMode(nodeConfigs) },
     };
+
   const rebuiltFor = rebuildScopeIn(nodeConfigs.active.text);
   if (rebuiltFor === undefined) return compareNodeConfigs(session, nodeConfigs, reading, options);
+
   // The rebuild mark is not a setting, so leave it out of the comparison.
   const active = { ...nodeConfigs.active, text: withoutRebuildMark(nodeConfigs.active.text) };
   const persistent = nodeConfigs.persistent && {
     ...nodeConfigs.persistent,
     text: withoutRebuildMark(nodeConfigs.persistent.text),
   };
+
   return {
     ...(await compareNodeConfigs(session, { active, ...(persistent && { persistent }) }, reading, options)),
     rebuiltFor,
@@ -256,11 +259,13 @@ async function compareStagedConfig(
 ): Promise<Pick<ConfigObservation, 'unwantedStored' | 'wantedStored' | 'isStagedByIchor'>> {
   const { active, persistent } = nodeConfigs;
   if (persistent === undefined || persistent.text === active.text || isInTryMode(nodeConfigs)) return {};
+
   const stored = inWantedFormat(wanted, persistent.text);
   const form = wantedForm(stored, wanted, (await links?.()) ?? []);
   const unwanted = unwantedStored({ running, stored, wanted: form, ephemeral: wanted.ephemeral ?? [] });
   const changes = unwanted.length > 0 ? unwanted : settingDifferences(running, stored, wanted.ephemeral, BOTH_OF_NODE);
   if (changes.length === 0) return {};
+
   const all = annotateDifferences(changes, {
     talos: await talos(),
     digest,
@@ -269,6 +274,7 @@ async function compareStagedConfig(
     wantedTalos: undefined,
   });
   if (unwanted.length === 0) return { wantedStored: all };
+
   return { unwantedStored: all, ...(isStagedByOthers(nodeConfigs) ? {} : { isStagedByIchor: true }) };
 }
 
@@ -299,6 +305,7 @@ function annotateDifferences(
   const { talos, digest, isDefault, configs, wantedTalos = talos } = context;
   const last = lastAnnotated.get(differences);
   if (last?.talos === talos && last.digest === digest && last.isDefault === isDefault) return last.named;
+
   // Talos creates a new manifest's objects itself, so only changed manifests need a sync.
   const manifests = differences.filter(isInlineManifestChange);
   const areNew = manifests.every(
@@ -326,6 +333,7 @@ function annotateDifferences(
         : difference,
     );
   lastAnnotated.set(differences, { ...context, named: all });
+
   return all;
 }
 
@@ -362,11 +370,13 @@ function configDigests(wanted: WantedConfig, of: DigestInputs): Digests {
   const { running, config, digest } = of;
   const last = lastDigests.get(wanted);
   if (last?.of.running === running && last.of.config === config && last.of.digest === digest) return last.digests;
+
   const wantedDigest = digest(canonicalConfig(config));
   const except = { wanted: config, ephemeral: wanted.ephemeral ?? [] };
   const own = running === config ? wantedDigest : digest(canonicalConfig(running, except));
   const digests = { digest: own, wantedDigest };
   lastDigests.set(wanted, { of, digests });
+
   return digests;
 }
 
@@ -408,6 +418,7 @@ function compareForms(
       (difference) => !isAddedGrow(difference, growing),
     );
     const differences = withoutSameMeaning(all, running, form);
+
     return {
       config: form,
       growing,
@@ -416,16 +427,19 @@ function compareForms(
   };
   let nearest = compare(config);
   if (differenceScore(nearest) === 0) return nearest;
+
   // Pick the format that shares the most setting paths with the node's config. Edits to the cluster file do not skew this count, since neither a
   // removed nor an added path is on both sides.
   const places = new Set(settingIdsIn(running));
   const shared = ({ config: form }: Comparison): number =>
     settingIdsIn(form).filter((place) => places.has(place)).length;
+
   for (const form of older?.(running) ?? []) {
     const other = compare(form);
     if (differenceScore(other) === 0) return other;
     if ((shared(other) - shared(nearest) || differenceScore(nearest) - differenceScore(other)) > 0) nearest = other;
   }
+
   return nearest;
 }
 

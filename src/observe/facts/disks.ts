@@ -27,6 +27,7 @@ export async function readDisks(session: TalosNodeSession, options: CallOptions)
   const disks = all.filter(({ name }) => !NOT_A_DISK.test(name));
   const hasGpt = (disk: Disk): boolean => volumes.some(({ name, content }) => name === disk.name && content === 'gpt');
   const devices = disks.every(hasGpt) ? [] : await readAll(session, blockDeviceKind, options);
+
   return disks.map((disk) => {
     const heldBy = all.filter(({ secondaryDisks }) => secondaryDisks.includes(disk.name)).map(({ name }) => name);
     return {
@@ -73,10 +74,12 @@ function toObservedDisk(
   const { name, sizeBytes, symlinks } = disk;
   const devPath = disk.devPath || `/dev/${name}`;
   const free = largestGapBytes(devPath, { partitions: volumes, diskSizes: new Map([[devPath, sizeBytes]]) });
+
   // Partitions show that a disk has Talos, but not to which cluster it belongs.
   const rows = [...volumes.map(toContentRow), ...unknown];
   const foreign = foreignContent(devPath, rows, { isOwn: false }).filter(({ kind }) => kind !== 'talos');
   const iso = volumes.find((volume) => volume.content === 'iso9660' && [volume.name, volume.parent].includes(name));
+
   return {
     name,
     devPath,

@@ -7,6 +7,7 @@ export function etcdClusters(nodes: readonly NodeObservation[]): readonly (reado
   for (const node of nodes) {
     const ids = membersOf(valueOf(node.facts.etcd));
     if (ids.length === 0) continue;
+
     const known = clusters.find((cluster) => ids.some((id) => cluster.ids.has(id)));
     if (known === undefined) clusters.push({ nodes: [node], ids: new Set(ids) });
     else {
@@ -14,6 +15,7 @@ export function etcdClusters(nodes: readonly NodeObservation[]): readonly (reado
       for (const id of ids) known.ids.add(id);
     }
   }
+
   return clusters.map((cluster) => cluster.nodes);
 }
 

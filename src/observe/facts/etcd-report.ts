@@ -38,6 +38,7 @@ export async function readMemberReport(
       member: formatEtcdMemberId(BigInt(/memberID:\s*(\d+)/.exec(error)?.[1] ?? 0)),
     })),
   );
+
   return {
     node,
     id: formatEtcdMemberId(status.memberId),

@@ -59,6 +59,7 @@ async function askMember(
         isLeaderless: true,
         ...storage,
       };
+
     // Ask the local member, or a member of another cluster with the same secrets could answer. A learner cannot answer locally.
     const members = await session.etcdMemberList({ local: !status.isLearner }, short);
     const own = members.find((member) => member.id === status.memberId);
@@ -77,6 +78,7 @@ async function askMember(
     const healthy = service.health === 'healthy' && status.leaderId !== 0n && status.errors.every(isAlarm);
     const alarms = alarmsIn(status);
     const since = service.events.find((event) => event.state === 'Running')?.atMs;
+
     return {
       kind: 'member',
       service: service.state,
@@ -116,10 +118,13 @@ async function checkForData(
         { kind: 'silent', service: service.state, why: `there is etcd data, the service is ${stateText(service)}` },
         ETCD_DATA,
       );
+
     if (!isTalosError(reason, 'not-found'))
       return unread(`Ichor cannot tell whether there is etcd data: ${messageOf(reason)}`);
+
     // "Not found" proves nothing until the data volume is mounted.
     if (hasVolumes(service)) return read(noDataObservation(service), `service etcd, ${ETCD_DATA}`);
+
     return unread(`its etcd service is ${service.state}, so its data cannot be seen yet`);
   }
   return read({ kind: 'silent', service: service.state, why: `there is something at ${ETCD_DATA}` }, ETCD_DATA);
@@ -133,6 +138,7 @@ function stateText({ state, events }: ServiceInfo): string {
 function noDataObservation({ state, events }: ServiceInfo): EtcdObservation {
   const hasRun = events.some((event) => event.state === 'Running');
   const problem = state === 'Failed' ? events.at(-1)?.message : undefined;
+
   return {
     kind: 'none',
     service: state,

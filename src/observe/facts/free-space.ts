@@ -20,11 +20,13 @@ export function freeBytesAfter(location: string, table: PartitionTable): number 
   const own = table.partitions.find(({ devPath }) => devPath === location);
   const pieces = own === undefined || own.parentDevPath === '' ? undefined : freeGaps(own.parentDevPath, table);
   if (own?.offsetBytes === undefined || pieces === undefined) return undefined;
+
   const end = own.offsetBytes + own.sizeBytes;
   const later = table.partitions.filter(
     ({ parentDevPath, offsetBytes = 0 }) => parentDevPath === own.parentDevPath && offsetBytes >= end,
   );
   if (later.length > 0 && later.every(({ partitionIndex }) => partitionIndex > own.partitionIndex + 1)) return 0;
+
   return pieces.find(({ from }) => from === end)?.bytes ?? 0;
 }
 
@@ -67,12 +69,14 @@ function freeGaps(
 export function gapsBetween(taken: readonly PartitionExtent[], diskBytes: number): readonly Gap[] {
   const pieces: Gap[] = [];
   let at = EDGE_BYTES;
+
   for (const { offsetBytes: from, sizeBytes } of taken.toSorted(
     (left, right) => left.offsetBytes - right.offsetBytes,
   )) {
     if (from > at) pieces.push({ from: at, bytes: from - at });
     at = Math.max(at, from + sizeBytes);
   }
+
   const end = diskBytes - EDGE_BYTES;
   return end > at ? [...pieces, { from: at, bytes: end - at }] : pieces;
 }

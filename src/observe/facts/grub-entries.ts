@@ -56,11 +56,13 @@ export function grubFallbackOf(seen: Seen): GrubFallback | undefined {
 export function abandonedUpgrade(seen: Seen): GrubFallback | undefined {
   const [record, bootId, slot] = [grubFallbackOf(seen), valueOf(seen.facts.bootId), bootedSlot(seen)];
   if (record?.image === undefined || bootId === undefined || bootId === record.bootId) return undefined;
+
   const started = valueOf(seen.facts.kernelArgs)?.commandLine ?? [];
   const isSame =
     record.image === imageSignature(seen) &&
     (slot === undefined || slot === (record.slot ?? slot)) &&
     (record.lacks ?? []).every((argument) => !started.includes(argument));
+
   return isSame ? record : undefined;
 }
 
@@ -72,6 +74,7 @@ export async function readGrubEntries(
 ): Promise<Fact<BootEntries> | undefined> {
   const [record, bootId, slot] = [grubFallbackOf(seen), valueOf(seen.facts.bootId), bootedSlot(seen)];
   if (record === undefined) return undefined;
+
   const booted = `Talos ${valueOf(seen.facts.talos) ?? ''}${slot === undefined ? '' : ` in GRUB's slot ${slot}`}`;
   const entries = { booted, next: record.installer, menu: [], loader: 'grub' } as const;
   const from = 'the record on its Node, the log of machined';
@@ -83,11 +86,14 @@ export async function readGrubEntries(
       ? read({ ...entries, next: last.image }, from)
       : undefined;
   }
+
   const isRolledBack = (record.rolledBackIn ?? bootId) !== bootId;
   if (isRolledBack || abandonedUpgrade(seen) === undefined) return undefined;
   if (slot === undefined) return seen.facts.kernelArgs.kind === 'read' ? undefined : unread(UNKNOWN_DEFAULT);
+
   const isPassedOver = await readIsStillDefault(record, session, signal).catch(() => signal.throwIfAborted());
   if (isPassedOver === undefined) return unread(UNKNOWN_DEFAULT);
+
   return isPassedOver ? read(entries, from) : undefined;
 }
 
@@ -118,8 +124,10 @@ async function readStoredUpgrade(session: TalosNodeSession, signal: AbortSignal)
       if (isTalosError(reason) && reason.message.includes('no such file')) return undefined;
       throw reason;
     }
+
     const logged = lastUpgradeIn(text.split('\n'));
     if (logged !== undefined) return logged;
   }
+
   return undefined;
 }

@@ -45,14 +45,17 @@ export function lacksOnlyKubernetes(cluster: Cluster, observation: Observation):
 function whyEtcdNotReady(cluster: Cluster, observation: Observation, without: readonly string[]): string | undefined {
   for (const { name } of controlPlanes(cluster)) {
     if (without.includes(name)) continue;
+
     const observed = nodeIn(observation, name);
     if (observed?.reached.kind !== 'secure') return waitingReason(`until ${name} is back`);
     if (!isVoter(observed)) return waitingReason(`until all members of etcd are healthy: ${etcdText(observed)}`);
+
     const etcd = valueOf(observed.facts.etcd);
     // A control plane that is missing from the file would miss every change.
     if (etcd?.kind === 'member' && etcd.members.length > controlPlanes(cluster).length)
       return waitingReason('until every member of etcd is in the file, or removed');
   }
+
   const [alarm] = etcdAlarms(observation);
 
   return alarm === undefined ? undefined : waitingReason(`until the etcd alarm ${alarm} is cleared`);

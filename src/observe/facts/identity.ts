@@ -75,11 +75,13 @@ export type IdentityVerdict =
 export function compareIdentity(node: MachineSpec, machine: MachineIdentity): IdentityVerdict {
   // A container has no hardware identity, whatever the file says.
   if (isContainer(node) && machine.macs.length === 0) return { kind: 'unknown' };
+
   const { macs, uuid, serial } = node.identity;
   if (uuid !== undefined && machine.uuid !== uuid.toLowerCase())
     return { kind: 'other', why: `its UUID is ${machine.uuid ?? 'unknown'}, the file says ${uuid}` };
   if (serial !== undefined && machine.serial !== serial)
     return { kind: 'other', why: `its serial number is ${machine.serial ?? 'unknown'}, the file says ${serial}` };
+
   const wanted = macs.map((mac) => mac.toLowerCase());
   if (wanted.length > 0 && !wanted.some((mac) => machine.macs.includes(mac))) {
     const has =
@@ -88,9 +90,11 @@ export function compareIdentity(node: MachineSpec, machine: MachineIdentity): Id
         : `its hardware addresses are ${machine.macs.join(', ')}`;
     return { kind: 'other', why: `${has}, the file says ${wanted.join(', ')}` };
   }
+
   const isProven =
     wanted.some((mac) => machine.macs.includes(mac) && whyMacIsShared(mac) === undefined) ||
     (uuid !== undefined && whyUuidIsShared(uuid) === undefined) ||
     (serial !== undefined && whySerialIsShared(serial) === undefined);
+
   return { kind: isProven ? 'same' : 'unknown' };
 }

@@ -21,6 +21,7 @@ export const ineffectiveFact: FactReaders<'ineffective' | 'bootMedium'> = {
     const { session, mode, options, wantedConfig } = source;
     const active = mode === 'maintenance' ? undefined : await readActiveMachineConfig(session, options);
     if (active === undefined || wantedConfig === undefined) return unread('it has no config to compare');
+
     const last = remaining.get(wantedConfig);
     const isSame = last?.version === active.version && last.updatedMs === active.updatedMs && last.text === active.text;
     const comparisons = isSame
@@ -33,10 +34,12 @@ export const ineffectiveFact: FactReaders<'ineffective' | 'bootMedium'> = {
         ({ name, readBack }) => readBack.isKernelState ?? found.some((setting) => setting.readBack === name),
       ),
     });
+
     return read(found, 'MachineConfigs, and the resources that Talos derives from them');
   },
   async bootMedium({ session, mode, options, wantedConfig }) {
     if (mode === 'maintenance') return unread('it is not installed yet');
+
     const [{ arch, platform }, keys] = await Promise.all([
       session.version(options),
       readAll(session, metaKeyKind, options),
@@ -45,6 +48,7 @@ export const ineffectiveFact: FactReaders<'ineffective' | 'bootMedium'> = {
       wantedConfig?.config.includes('installer-secureboot') === true
         ? await readOne(session, securityKind, undefined, options)
         : undefined;
+
     return read({ ...security, arch, platform, meta: keys.map(metaHash) }, 'Version, MetaKeys, SecurityStates');
   },
 };
@@ -66,6 +70,7 @@ async function readLive({ session, options }: FactSource, comparisons: readonly 
       id === undefined
         ? await session.listResources(kind, options)
         : [await session.getResource({ ...kind, id }, options)].filter((resource) => resource !== undefined);
+
     return [name, found] as const;
   });
   return new Map(await Promise.all(lists));

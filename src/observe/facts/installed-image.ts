@@ -9,13 +9,16 @@ export const unbootedImageFact: FactReaders<'unbootedImage'> = {
   async unbootedImage({ node, session, mode, options, wantedConfig }) {
     if (mode !== 'secure' || wantedConfig === undefined || (node !== undefined && isContainer(node)))
       return unread('no upgrade is due');
+
     const [talos, { schematic = '' }] = await Promise.all([
       readTalosVersion(session, options),
       readExtensions(session, options),
     ]);
+
     // The log is long, so read it only if the running image differs from the image in the config.
     if ([`:${talos}`, schematic].every((part) => wantedConfig.config.includes(part)))
       return unread('no upgrade is due');
+
     const last = await readLastInstaller({ session, options });
     return read(last?.isWritten === true ? last.image : null, 'the log of machined');
   },
@@ -36,6 +39,7 @@ export async function readLastInstaller({
 }: Pick<FactSource, 'session' | 'options'>): Promise<LastInstaller | undefined> {
   let last: LastInstaller | undefined;
   let earlier: LastInstaller | undefined;
+
   for await (const line of session.logs({ id: 'machined' }, options)) {
     const event = parseInstallerEvent(line);
     if (event?.kind === 'writing') [earlier, last] = [last, { image: event.installer, isWritten: false }];
@@ -45,5 +49,6 @@ export async function readLastInstaller({
     else if (event?.kind === 'failed') last &&= { ...last, hasFailed: true };
     else if (event?.kind === 'reverted') last = undefined;
   }
+
   return last;
 }

@@ -18,11 +18,14 @@ export interface InstallerState {
  */
 export function installerState(seen: NodeObservation, wanted: string): InstallerState | undefined {
   if (valueOf(seen.facts.kubernetesNode) == null) return undefined;
+
   const record = installerRecord(seen);
   if (record === undefined) return installerStateFromConfig(seen, wanted);
+
   const from = recordedInstaller(seen);
   if (from !== undefined) return { verdict: compareInstallers(from, wanted), from };
   if (record.image === wanted && record.writtenIn === valueOf(seen.facts.bootId)) return { verdict: 'differs' };
+
   // An Image Factory's image needs no record, since the node reports its schematic.
   const isReported = !isCustomInstaller(wanted) && valueOf(seen.facts.schematic) !== undefined;
   return { verdict: isReported ? 'same' : 'unknown' };
@@ -47,15 +50,20 @@ export function installerRecord({ facts }: NodeObservation): InstallerRecord | u
 /** By itself the config proves only a match, since an upgrade by talosctl or a rollback leaves it as it is. */
 function installerStateFromConfig({ facts }: NodeObservation, wanted: string): InstallerState | undefined {
   if (!isCustomInstaller(wanted)) return { verdict: 'same' };
+
   const [config, talos] = [valueOf(facts.config), valueOf(facts.talos)];
   if (config === undefined || talos === undefined) return undefined;
+
   const difference = config.differences.find(INSTALLER_IMAGE.is);
   if (difference === undefined) return { verdict: 'same' };
+
   const { from } = difference;
   if (from === undefined) return { verdict: 'unknown' };
+
   const named = parseInstallerImage(from);
   if (named.kind === 'factory' && named.schematicId === valueOf(facts.schematic) && named.talos === talos)
     return { verdict: compareInstallers(from, wanted), from };
+
   // If the tag is a plain version, the node may have been upgraded since, so compare at the running version.
   const isOlderTag = /^v\d+\.\d+\.\d+$/.test(named.talos ?? '') && !from.includes('@');
   const isSame = compareInstallers(isOlderTag ? retagImage(from, talos) : from, wanted) === 'same';

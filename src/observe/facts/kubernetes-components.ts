@@ -25,6 +25,7 @@ export const kubernetesPartsFact: FactReaders<'kubernetesParts'> = {
   async kubernetesParts(source) {
     const { session, mode, options } = source;
     if (mode === 'maintenance') return unread('in maintenance there is no Kubernetes');
+
     const statics = readStaticPodStates(source);
     const components = await Promise.all([
       statics,
@@ -32,6 +33,7 @@ export const kubernetesPartsFact: FactReaders<'kubernetesParts'> = {
       // Only control planes have the kube-proxy config.
       statics.then((found) => (found.length === 0 ? [] : readKubeProxyState(session, options))),
     ]);
+
     return read(components.flat(), 'StaticPods, StaticPodStatuses, KubeletSpecs, BootstrapManifestsConfigs');
   },
 };
@@ -46,6 +48,7 @@ async function readStaticPodStates(source: FactSource): Promise<readonly Kuberne
   return (await readStaticPods(source)).map(({ name, wanted, status }) => {
     const container = fieldsOf(listField(fieldsOf(fieldsOf(wanted.spec)['spec']), 'containers')[0]);
     const why = status?.waiting[0];
+
     return {
       name,
       wantedImage: textField(container, 'image') ?? '',
@@ -67,6 +70,7 @@ async function readKubeletState(
   const spec = fieldsOf((await session.getResource(KUBELET_SPEC, options))?.spec);
   const wantedImage = textField(spec, 'image');
   if (wantedImage === undefined) return [];
+
   const config: Fields = fieldsOf(spec['config']);
   const flags = parseComponentFlags('kubelet', listField(spec, 'args'));
   const gates = [...flags.gates, ...Object.keys(fieldsOf(config['featureGates']))];
@@ -97,6 +101,7 @@ function parseComponentFlags(component: ComponentFlags['component'], command: re
   const listed = (name: string): readonly string[] =>
     args.filter((arg) => arg.name === name).flatMap(({ value }) => value.split(','));
   const apiVersions = listed('runtime-config').flatMap(runtimeConfigVersions);
+
   return {
     component,
     flags: [...new Set(args.map(({ name }) => name))],

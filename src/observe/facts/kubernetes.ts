@@ -70,6 +70,7 @@ export class KubernetesReader {
     const order = addresses.toSorted(
       (left, right) => Number(right === this.#preferred) - Number(left === this.#preferred),
     );
+
     for (const address of order) {
       try {
         const value = await this.#ask(address, signal);
@@ -80,6 +81,7 @@ export class KubernetesReader {
         problems.push(messageOf(reason));
       }
     }
+
     return unread(problems[0] ?? 'no configured control plane answers');
   }
 
@@ -140,6 +142,7 @@ export class KubernetesReader {
         this.#connector.connect({ host: address, port: KUBERNETES_API_PORT }, this.#credentials),
       );
     this.#sessions.set(address, session);
+
     return session;
   }
 
@@ -163,6 +166,7 @@ export function kubernetesNodeOf(
   bootId?: string,
 ): Fact<KubernetesNodeObservation | null> {
   if (observed.kind === 'unread') return observed;
+
   const nodes = observed.value.nodes;
   const at = (ip: string | undefined): KubernetesNodeObservation | undefined =>
     ip === undefined ? undefined : nodes.find(({ internalIps }) => internalIps.includes(ip));
@@ -170,12 +174,15 @@ export function kubernetesNodeOf(
   const ofBoot = nodes.filter(
     (node) => bootId !== undefined && hasReportedInBoot(node, bootId) && node.internalIps.includes(reachedAt ?? ''),
   );
+
   // A hostname that was changed without a reboot leaves two Nodes of this boot.
   const twin = named?.ready === false ? ofBoot.find(({ ready }) => ready) : undefined;
   const current = bootId !== undefined && hasReportedInBoot(named, bootId) ? twin : ofBoot[0];
   if (current !== undefined) return read(current, observed.source);
+
   const there = at(reachedAt);
   const isNamed = there?.ready !== true || named?.internalIps.includes(reachedAt ?? '') === true;
+
   // The address where the machine was reached takes precedence over its configured address.
   const node = (isNamed ? named : there) ?? there ?? at(wantedIp(spec));
   return read(node ?? null, observed.source);
@@ -196,6 +203,7 @@ export function observationOf(node: KubernetesNode): KubernetesNodeObservation {
   const formerPlace = parsePreviousAddress(node.annotations);
   const cordonedAt = node.writers['unschedulable']?.at;
   const why = condition === undefined ? 'it has no Ready condition yet' : condition.message || condition.reason;
+
   return {
     name: node.name,
     internalIps: node.internalIps,

@@ -56,6 +56,7 @@ export async function readStage(
 async function readPendingReboot(session: TalosNodeSession, options: CallOptions): Promise<MachineStage['unmet']> {
   const install = await readIfKnown(session, unattendedInstallKind, options);
   if (install === undefined || install.phase === 'installed') return [];
+
   const reboot = await readIfKnown(session, rebootRequestKind, options);
   return [
     { name: 'install', reason: install.error === '' ? install.phase : `${install.phase}: ${install.error}` },
@@ -91,6 +92,7 @@ export async function readKernelArgs(
     readExtensions(session, options),
   ]);
   if (found === undefined || found.cmdline === '') return undefined;
+
   return {
     commandLine: found.cmdline.split(/\s+/).filter(Boolean).map(shownArgument),
     ...(schematicText !== undefined && knownArguments(schematicText, () => schematicArguments(schematicText))),
@@ -102,6 +104,7 @@ function schematicArguments(schematicText: string): Omit<KernelArguments, 'comma
   try {
     const schematic = parseSchematic(schematicText);
     const ofSchematic = (schematic.customization?.extraKernelArgs ?? []).map(shownArgument);
+
     return {
       ofSchematic,
       contentId: contentId(schematic),

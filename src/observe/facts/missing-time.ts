@@ -25,6 +25,7 @@ export async function readMissingTime(
 ): Promise<MissingTime | undefined> {
   const status = await readIfKnown(session, timeStatusKind, options);
   if (status === undefined || status.isSynced) return undefined;
+
   const [waitedMs, servers = [], usesNts = false, nameservers = [], addresses, routes] = await Promise.all([
     readStatusAgeMs(session, options),
     readOne(session, timeServersKind, undefined, options),
@@ -34,6 +35,7 @@ export async function readMissingTime(
     readAll(session, routeKind, options),
   ]);
   if (waitedMs === undefined) return undefined;
+
   return {
     isOverdue: waitedMs >= FIRST_SYNC_MS,
     servers,
@@ -50,11 +52,13 @@ export async function readMissingTime(
 async function readStatusAgeMs(session: TalosNodeSession, options: CallOptions): Promise<number | undefined> {
   const { namespace, type } = timeStatusKind;
   let since: number | undefined;
+
   for await (const event of session.watchResources({ namespace, type }, { timeoutMs: 10_000, ...options })) {
     if (event.kind === 'created') since = event.resource.metadata.updatedMs;
     if (event.kind === 'bootstrapped')
       return since === undefined || event.atMs === undefined ? undefined : event.atMs - since;
   }
+
   return undefined;
 }
 

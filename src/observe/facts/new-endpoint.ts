@@ -33,6 +33,7 @@ export function missingEndpoint(cluster: Cluster, observation: Observation): Mis
   };
   if (!observation.nodes.some(({ facts }) => valueOf(facts.config)?.differences.some(isEndpointChange)))
     return undefined;
+
   const planes = controlPlanes(cluster);
   if (host === cluster.network.vip) {
     // kube-vip gets the VIP once every control plane excludes the VIP from its own addresses, within the same round.
@@ -45,9 +46,11 @@ export function missingEndpoint(cluster: Cluster, observation: Observation): Mis
       ? undefined
       : { why: `the change is applied once a control plane has the VIP ${host}`, holds: dependsOnNewEndpoint };
   }
+
   const owner = planes.find((node) => wantedIp(node) === host);
   const seen = owner && nodeIn(observation, owner.name);
   if (seen === undefined || addressesOf(seen)?.includes(host) === true) return undefined;
+
   return {
     why: `the change is applied once ${seen.node} has the address ${host}, the new endpoint`,
     holds: (difference) =>

@@ -14,6 +14,7 @@ export async function readNodeDrift(
 ): Promise<Fact<readonly NodeDrift[]>> {
   if (session === undefined) return unread('it is only reached through another node');
   if (node === undefined) return unread('Kubernetes does not answer any more');
+
   try {
     return read(
       compareNodeKeys(spec, await readNodeKeys(session, { signal }, config), node),

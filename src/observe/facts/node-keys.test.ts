@@ -98,6 +98,7 @@ test('a manually set key is reported, unless the config cannot set it or the fil
 
 test('values of annotations, which may hold anything, are never shown', () => {
   if (worker === undefined) throw new Error('no worker');
+
   const seen = node({
     annotations: { token: 's3cret' },
     writers: { 'annotations/token': { manager: 'kubectl-edit' } },

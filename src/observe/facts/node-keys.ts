@@ -56,6 +56,7 @@ export async function readNodeKeys(
     readAll(session, nodeAnnotationKind, options),
     active.then((found) => (mayHaveTaints(found?.text) ? readAll(session, nodeTaintKind, options) : [])),
   ]);
+
   return {
     labels: Object.fromEntries(labels.map(({ key, value }) => [key, value])),
     annotations: Object.fromEntries(annotations.map(({ key, value }) => [key, value])),
@@ -91,6 +92,7 @@ function unappliedTaints({ taints }: NodeSpec, registered: Keys, node: Kubernete
   const left = Object.keys(present).filter(
     (key) => !(key in wanted) && (own.has(key) || present[key] === registered[key]),
   );
+
   return [...missing, ...left].map((key) => ({
     kind: 'not-brought',
     what: 'taint',
@@ -124,6 +126,7 @@ export function driftAfterEdit(seen: readonly NodeDrift[], before: Keys, spec: N
     const values = { ...optional('wanted', wanted), ...optional('present', present) };
     return [{ kind: 'not-brought', what: 'taint', key, ...values, ...(wanted === undefined && { isOwn: true }) }];
   });
+
   return [...seen.filter((drift) => !outdated.includes(drift)), ...fresh];
 }
 
@@ -135,6 +138,7 @@ export function compareNodeKeys(spec: NodeSpec, wanted: NodeKeys, node: Kubernet
       const isOwn = (key: string): boolean => key in spec.taints || own.some((drift) => drift.key === key);
       return [...own, ...compareKeys(kind, present).filter(({ key }) => !isOwn(key))];
     }
+
     // Talos removes a control plane's own taints itself, but not those of its kubelet.
     const dropped = Object.entries(kind === 'taints' ? (wanted.registered ?? {}) : {})
       .filter(([key, value]) => present[key] === value && wanted.taints[key] === undefined)
@@ -168,6 +172,7 @@ export function compareNodeKeys(spec: NodeSpec, wanted: NodeKeys, node: Kubernet
         isByHand(writerOf(key)) &&
         isConfigurableKey(spec, kind, key),
     );
+
     return [...differing, ...strange.map((key) => drift('by-hand', key))];
   }
 }

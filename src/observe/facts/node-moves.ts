@@ -24,6 +24,7 @@ export function movesOf(cluster: Cluster, observation: Observation): readonly No
     const to = wantedIp(node);
     const addresses = observed === undefined ? undefined : addressesOf(observed);
     if (observed?.reached.kind !== 'secure' || addresses === undefined) return [];
+
     const handover = handoverOf(observed);
     if (handover !== undefined) {
       const { from, isKept, isOffline } = handover;
@@ -31,21 +32,25 @@ export function movesOf(cluster: Cluster, observation: Observation): readonly No
       if (isOffline || (!isKept && handover.to !== (to ?? ''))) return [];
       return [{ node, observed, from, ...(handover.to !== '' && { to: handover.to }), isBegun: isKept }];
     }
+
     const former = formerAddress(observed, to);
     if (to === undefined) {
       const from = observed.reached.address;
       if (former !== undefined) return [{ node, observed, from: former, isBegun: true }];
       return removesAddress(observed, from) ? [{ node, observed, from, isBegun: false }] : [];
     }
+
     if (addresses.includes(to)) {
       const noted = valueOf(observed.facts.kubernetesNode)?.formerPlace?.address;
       const from =
         former ?? (noted !== undefined && noted !== to && platformAddressSource(observed, noted) ? noted : undefined);
       return from === undefined ? [] : [{ node, observed, from, to, isBegun: true }];
     }
+
     const config = valueOf(observed.facts.config);
     // If a node runs the wanted config but lacks its address, it is not moving: it is still booting, or DHCP gave it a different address.
     if (config === undefined || !config.differences.some(({ effect }) => effect?.kind === 'network')) return [];
+
     return [{ node, observed, from: observed.reached.address, to, isBegun: false }];
   });
 }
@@ -81,11 +86,14 @@ export function handoverOf({ facts }: NodeObservation): ConfigObservation['hando
 export function formerAddress(observed: NodeObservation, to?: string): string | undefined {
   const handover = handoverOf(observed);
   if (handover?.isKept === true) return handover.from;
+
   const former = valueOf(observed.facts.kubernetesNode)?.formerPlace;
   const bootId = valueOf(observed.facts.bootId);
   if (former === undefined || bootId === undefined || former.bootId !== bootId) return undefined;
+
   const addresses = addressesOf(observed);
   if (addresses === undefined) return undefined;
+
   const hasNew = to !== undefined && to !== former.address && addresses.includes(to);
   return hasNew || !addresses.includes(former.address) ? former.address : undefined;
 }

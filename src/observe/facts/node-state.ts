@@ -101,9 +101,11 @@ export function etcdText(observed: NodeObservation): string {
     return etcd.value.self.learner
       ? `etcd on ${observed.node} is a learner`
       : `etcd on ${observed.node} is not healthy`;
+
   if (etcd.value.kind === 'silent')
     return `Ichor cannot tell whether etcd on ${observed.node} is a member: ${etcd.value.why}`;
   if (etcd.value.hasLeft) return `etcd on ${observed.node} has left its cluster`;
+
   return `etcd on ${observed.node} is not a member yet`;
 }
 

@@ -18,6 +18,7 @@ export function nodesInRolloutOrder(cluster: Cluster, observation: Observation):
     return name === owner ? 2 : 1;
   };
   const groupOf = rolloutGroupsOf(cluster, observation);
+
   return cluster.nodes.toSorted(
     (one, other) => groupOf(one.name) - groupOf(other.name) || placeOf(one) - placeOf(other),
   );
@@ -35,8 +36,10 @@ export function rolloutGroupsOf(cluster: Cluster, observation: Observation): (no
   const workers = cluster.nodes.flatMap(({ name, role }) => (role === 'worker' ? name : []));
   const broken = new Set(workers.filter((name) => isFailingWorker(name, observation)));
   if (broken.size < maxUnavailable) return usual;
+
   const firstWaiting = Math.min(...workers.flatMap((name) => (broken.has(name) ? [] : usual(name))));
   if (![...broken].some((name) => usual(name) > firstWaiting)) return usual;
+
   return (name) => (!broken.has(name) ? usual(name) : name === canary ? CANARY_TO_REPAIR : TO_REPAIR);
 }
 

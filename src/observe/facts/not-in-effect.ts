@@ -38,6 +38,7 @@ export const notInEffectFact: FactReaders<'notInEffect' | 'starts' | 'apiServer'
   async notInEffect(source) {
     const { session, mode, options } = source;
     if (mode === 'maintenance') return unread('in maintenance there is no config to follow');
+
     const services = await session.serviceList(options);
     const lagging = await Promise.all([
       laggingKernelParameters(session, options),
@@ -45,6 +46,7 @@ export const notInEffectFact: FactReaders<'notInEffect' | 'starts' | 'apiServer'
       servicesAwaitingRestart(session, services, options),
       laggingStaticPods(source, services),
     ]);
+
     return read(
       lagging.flat(),
       'KernelParamStatuses, KubeletSpecs, StaticPods, ExtensionServiceConfigStatuses, ServiceList',
@@ -53,11 +55,13 @@ export const notInEffectFact: FactReaders<'notInEffect' | 'starts' | 'apiServer'
   async starts(source) {
     const { session, mode, options } = source;
     if (mode === 'maintenance') return unread('in maintenance there is no config to follow');
+
     const services = (await session.serviceList(options)).map(
       (service) => [service.id, serviceStartTime(service)] as const,
     );
     const pods = (await readStaticPods(source)).map(({ name, status }) => [name, status?.startedMs] as const);
     const running = [...services, ...pods].flatMap(([id, at]) => (at === undefined ? [] : [[id, at] as const]));
+
     return read(Object.fromEntries(running), 'ServiceList, StaticPodStatuses');
   },
   async apiServer({ node, session, mode, options, askApiServer }) {
@@ -77,6 +81,7 @@ async function laggingKernelParameters(
   const config = await configText(session, options);
   const wanted = kernelValues(configValues(config) ?? []);
   if (wanted.size === 0) return [];
+
   const present = new Map((await readAll(session, kernelParamKind, options)).map((param) => [param.id, param]));
   const unappliedParameters = [...wanted].flatMap(([id, value]) => {
     const param = present.get(id);
@@ -88,10 +93,12 @@ async function laggingKernelParameters(
     const named = { part: `sysctl ${parameter}`, parameter, paths };
     if (param?.isUnsupported === true) return [{ ...named, why: 'this kernel does not support it' }];
     if (param === undefined) return [{ ...named, why: 'the kernel has not applied it' }];
+
     return param.current === value
       ? []
       : [{ ...named, why: `it is ${shownKernelValue(id, param.current)}, not ${shownKernelValue(id, value)}` }];
   });
+
   return [...unappliedParameters, ...overriddenParameters(config, wanted)].map((part) => ({
     ...part,
     isRefused: true,
@@ -140,11 +147,13 @@ async function laggingKubeletSettings(
     const settings = Object.entries(fieldsOf(own['extraConfig'] ?? (own === document ? own['config'] : undefined)))
       .filter(([, value]) => !isZero(value))
       .map(([name]) => name);
+
     return [
       ...names.filter((name) => !args.some((text) => text === `--${name}` || text.startsWith(`--${name}=`))),
       ...settings.filter((name) => !(name in fieldsOf(spec['config']))),
     ];
   });
+
   return missing.length === 0
     ? []
     : [{ part: 'kubelet', why: `Talos has not applied ${missing.join(', ')}`, isRefused: true }];
@@ -169,15 +178,19 @@ async function servicesAwaitingRestart(
     ...(kubelet === undefined ? [] : [{ id: 'kubelet', at: kubelet.metadata.updatedMs }]),
     ...extensions.map(({ metadata }) => ({ id: `ext-${metadata.id}`, at: metadata.updatedMs })),
   ];
+
   return changes.flatMap(({ id, at }) => {
     const service = services.find((candidate) => candidate.id === id);
     // An extension's config document may exist before the extension is installed.
     if (service === undefined) return [];
+
     const startedAt = serviceStartTime(service);
     if (startedAt === undefined) return [{ part: id, why: `it is ${service.state}` }];
     if (startedAt < at) return [{ part: id, why: 'it has not restarted since the change' }];
+
     // Services of extensions have no health check.
     if (service.health === 'healthy' || (service.health === 'unknown' && id !== 'kubelet')) return [];
+
     return [
       { part: id, why: service.health === 'unhealthy' ? `not healthy: ${service.message}` : 'it has just started' },
     ];

@@ -16,6 +16,7 @@ export function pendingType({ facts }: NodeObservation, declared: DeclaredVolume
   const from = present?.phase === 'ready' ? storedType(present) : undefined;
   const differences = valueOf(facts.config)?.differences.filter(({ document }) => document === declared.document);
   if (from === undefined || differences === undefined || differences.some(isWholeDocument)) return undefined;
+
   const edit = differences.find(VOLUME_TYPE.is);
   const to = edit === undefined ? declared.type : (edit.from ?? 'partition');
   return from === to ? undefined : { from, to };

@@ -11,8 +11,10 @@ import { hasKubeSpan } from '../../talos/effective/effective-config.ts';
 export const rotationFact: FactReaders<'rotation'> = {
   async rotation({ session, mode, options, secretChanges, wantedConfig }) {
     if (secretChanges === undefined) return unread('this run rotates no secret');
+
     const nodeConfigs = mode === 'maintenance' ? undefined : await readActiveAndStoredConfigs(session, options);
     if (nodeConfigs === undefined) return unread('it has no config');
+
     const [active, persistent] = [nodeConfigs.active.text, (nodeConfigs.persistent ?? nodeConfigs.active).text];
     const secrets = secretChanges.flatMap((change) => {
       const running: Stage | 'other' | undefined = stageOf(active, change, wantedConfig?.config);
@@ -22,6 +24,7 @@ export const rotationFact: FactReaders<'rotation'> = {
         : [[change.id, { running, stored, hasOverlap: hasOverlap(active, change.name) }] as const];
     });
     const hasStaged = persistent !== active && canonicalConfig(persistent) !== canonicalConfig(active);
+
     return read(
       { secrets: Object.fromEntries(secrets), hasStaged, hasKubeSpan: [active, persistent].some(enablesKubeSpan) },
       'MachineConfigs',

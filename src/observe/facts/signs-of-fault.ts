@@ -7,6 +7,7 @@ import { valueOf, type NodeObservation, type Observation } from './observation.t
 export function hasSignOfFault(observation: Observation): boolean {
   const { nodes, kubernetes, missingObjects } = observation;
   if (!nodes.some(({ reached }) => reached.kind === 'secure')) return false;
+
   return (
     kubernetes.kind === 'unread' ||
     etcdAlarms(observation).length > 0 ||

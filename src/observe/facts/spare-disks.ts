@@ -5,8 +5,10 @@ import { valueOf, type NodeObservation, type ObservedDisk } from './observation.
 export function usedSpareDisks({ facts }: NodeObservation): readonly ObservedDisk[] {
   const system = valueOf(facts.systemDisk)?.devPath;
   const inUse = (valueOf(facts.volumes) ?? []).flatMap((volume) => [volume.disk, volume.location]);
+
   // A list without the system's own volumes is incomplete, and does not prove that no volume uses a disk.
   if (system === undefined || !inUse.includes(system)) return [];
+
   return (valueOf(facts.disks) ?? []).filter((disk) => {
     const devices = [disk.devPath, ...(disk.heldBy ?? []).map((name) => `/dev/${name}`)];
     const isWritable = !disk.readonly && !disk.cdrom && !isNetworkDisk(disk);
@@ -34,5 +36,6 @@ export function diskNamedIn(texts: readonly string[], disks: readonly ObservedDi
       .map(plain)
       .some((id) => id.length >= MIN_ID_LENGTH && texts.some((text) => plain(text).includes(id))),
   );
+
   return second === undefined ? first : undefined;
 }

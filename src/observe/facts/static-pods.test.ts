@@ -36,6 +36,7 @@ async function judge({ talos, pod, podOn = 'cp-1', kubelet = 'Running' }: Row): 
     },
     readMirrorPods: async () => (pod === undefined ? [] : [{ apiVersion: 'v1', kind: 'Pod', metadata, status: pod }]),
   });
+
   return pods.map((one) => whyPodLags(one) ?? 'up')[0];
 }
 

@@ -33,9 +33,11 @@ export async function readStaticPods(source: Source): Promise<readonly StaticPod
   const { node, session, options } = source;
   const manifests = node?.role === 'worker' ? [] : await session.listResources(STATIC_PODS, options);
   if (manifests.length === 0) return [];
+
   const { namespace, type } = staticPodStatusKind;
   const reports = await session.listResources({ namespace, type }, options);
   const pods: StaticPod[] = [];
+
   for (const name of STATIC_POD_COMPONENTS) {
     const wanted = manifests.find(({ metadata }) => metadata.id === name);
     if (wanted === undefined) continue;
@@ -43,6 +45,7 @@ export async function readStaticPods(source: Source): Promise<readonly StaticPod
     const pod = { name, wanted, status: report && staticPodStatusKind.decode(report) };
     pods.push(whyPodLags(pod) === undefined ? pod : await withLaterStatus(pod, report, source));
   }
+
   return pods;
 }
 
@@ -64,13 +67,16 @@ async function withLaterStatus(pod: StaticPod, report: Resource | undefined, sou
   const kubelet = (await session.serviceList(options)).find(({ id }) => id === 'kubelet');
   const kubeletStartedMs = kubelet && serviceStartTime(kubelet);
   if (readMirrorPods === undefined || kubeletStartedMs === undefined) return pod;
+
   const nodeName = textField(fieldsOf((await session.getResource(KUBELET_SPEC, options))?.spec), 'expectedNodename');
   const mirror = (await readMirrorPods()).find(({ metadata }) => metadata.name === `${pod.name}-${nodeName}`);
   if (mirror === undefined) return pod;
+
   const status = staticPodStatusKind.decode({ ...pod.wanted, spec: fieldsOf(mirror['status']) });
   // Talos drops its reports when the kubelet stops.
   const reportedMs = report?.metadata.updatedMs ?? kubeletStartedMs;
   const isLater = Math.max(status.startedMs ?? 0, readySince(mirror)) > reportedMs;
+
   return isLater && whyPodLags({ ...pod, status }) === undefined ? { ...pod, status } : pod;
 }
 

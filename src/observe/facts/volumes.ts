@@ -29,6 +29,7 @@ export async function readVolumes(session: TalosNodeSession, options: CallOption
     diskSizes: new Map(disks.map(({ devPath, sizeBytes }) => [devPath, sizeBytes])),
     mountedAt: new Map(mounts.map(({ volume, target }) => [volume, target])),
   };
+
   // Skip Talos' internal directories, overlays and links, whose ids are paths.
   const declared = statuses.filter(({ id }) => !id.startsWith('/')).map((status) => toObservedVolume(status, table));
   const known = new Set(declared.map(({ id }) => id));
@@ -50,6 +51,7 @@ function toObservedVolume(status: VolumeStatus, table: Table): ObservedVolume {
   const isDirectory =
     status.id.startsWith('u-') && status.phase === 'ready' && status.location === '' && status.sizeBytes === 0;
   const content = table.partitions.find(({ devPath }) => devPath === location)?.content;
+
   return {
     id: status.id,
     phase: status.phase,
@@ -78,6 +80,7 @@ export function storedType(volume: ObservedVolume): DeclaredVolume['type'] | und
   if (type === 'directory') return 'directory';
   if (location === undefined) return undefined;
   if (location !== disk) return 'partition';
+
   // Talos also locates a whole-disk volume on a disk with other data, and then fails it.
   return phase === 'ready' || isLocked(volume) ? 'disk' : undefined;
 }
@@ -120,8 +123,10 @@ function undeclaredVolume(
 ): readonly ObservedVolume[] {
   const { partitionLabel: label, content, sizeBytes } = partition;
   if (!isProvisioned(label) || known.has(label)) return [];
+
   const location = partition.devPath || undefined;
   const disk = partition.parentDevPath || undefined;
+
   return [
     {
       id: label,

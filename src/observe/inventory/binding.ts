@@ -61,10 +61,12 @@ export function bind(evidence: Evidence): Binding {
   const member = isMember && !belongsToOtherNode(listed.hostname, evidence) ? listed : undefined;
   const registered = known !== undefined && !belongsToOtherNode(known.name, evidence) ? known : undefined;
   const isSecure = seen.reached.kind === 'secure';
+
   // A new machine must not get the address of a running node, even one that is about to move.
   const rival = isSecure
     ? undefined
     : findRival(evidence, seen.reached.kind === 'maintenance' ? known : registered, member);
+
   return {
     spec,
     seen,
@@ -84,6 +86,7 @@ export function bind(evidence: Evidence): Binding {
 function findMember({ spec, seen, observation }: Evidence): EtcdMember | undefined {
   const own = valueOf(seen.facts.etcd);
   if (own?.kind === 'member') return own.self;
+
   const [members, ip] = [listedMembers(observation), wantedIp(spec)];
   return (
     members.find(({ hostname }) => hostname === spec.name) ??
@@ -122,13 +125,16 @@ function findRival(
     (member && runningMachineOf(member, observation)) ??
     observation.others?.find(({ placeOf }) => placeOf === spec.name);
   if (answers !== undefined) return { name: answers.hostname ?? spec.name, address: answers.address };
+
   const namesake = observation.nodes.find((one) => hostnameOf(one) === spec.name)?.reached;
   if (seen.reached.kind === 'maintenance' && namesake?.kind === 'secure')
     return { name: spec.name, address: namesake.address };
+
   const ofMember = valueOf(observation.kubernetes)?.nodes.find(({ name }) => name === member?.hostname);
   const isOtherMember = ofMember !== undefined && ofMember.name !== spec.name && seen.reached.kind === 'maintenance';
   const node = isOtherMember ? ofMember : registered;
   if (node?.ready !== true || !(isOtherMember || runsOnOtherMachine(seen, node))) return undefined;
+
   return { name: node.name, address: node.internalIps[0] ?? '?' };
 }
 
@@ -156,6 +162,7 @@ function rivalConflict({ spec: { name }, seen }: Evidence, rival: Rival, member?
       message: `${name} would get the address of ${rival.name}, which is a member of etcd and still runs`,
       hint: `Give ${name} another address, or take ${rival.name} out first: \`ichor remove ${shellWord(rival.name)}\`.`,
     };
+
   return {
     rule: 'node-still-runs',
     message: `a new machine waits to become ${name}, and the old one still runs ${rival.name === name ? 'under that name' : `at its address, as ${rival.name}`}`,
@@ -171,14 +178,18 @@ function nameConflict({ spec: { name }, seen, specs, observation }: Evidence): C
   const own = valueOf(seen.facts.kubernetesNode) ?? undefined;
   const runsAs = own?.name ?? hostnameOf(seen);
   if (runsAs === undefined || runsAs === name || !('address' in seen.reached)) return undefined;
+
   const other = own && valueOf(observation.kubernetes)?.nodes.find((node) => node.name === name);
   const isGone = other?.ready === false;
+
   // The other Node is this machine's own, from before a rename.
   if (isGone && own !== undefined && belongToSameMachine(own, other)) return undefined;
+
   const isTaken = other !== undefined || observation.nodes.some((one) => one !== seen && hostnameOf(one) === name);
   // While Kubernetes is down, a swap with a powered-off machine cannot be ruled out.
   const mayBeSwapped = valueOf(observation.kubernetes) === undefined && specs.some((one) => one.name === runsAs);
   if (!isTaken && !mayBeSwapped) return undefined;
+
   return {
     rule: 'name-taken',
     message: `the machine at ${seen.reached.address} is ${name} in the cluster file, but runs as ${runsAs}; another machine ${isTaken ? 'has' : 'may have'} the name ${name}`,
@@ -192,9 +203,11 @@ function nameConflict({ spec: { name }, seen, specs, observation }: Evidence): C
 function roleConflict({ name, role }: MachineSpec, { facts }: NodeObservation): Conflict | undefined {
   const type = valueOf(facts.config)?.differences.find(MACHINE_TYPE.is);
   if (type?.from === undefined) return undefined;
+
   // `init` and `join` are the old names for `controlplane` and `worker`.
   const runs = /controlplane|init/.test(type.from) ? 'controlplane' : 'worker';
   if (runs === role) return undefined;
+
   return {
     rule: 'role-changed',
     message: `${name} runs as ${runs}, but the file says ${role}: changing a role requires a reset`,

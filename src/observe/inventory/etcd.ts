@@ -38,6 +38,7 @@ export function etcdOf(observation: Observation): EtcdInventory {
   const listOf = (name: string): readonly EtcdMember[] => members.find(({ node }) => node === name)?.members ?? [];
   const isSeen = (member: EtcdMember): boolean =>
     members.some(({ self }) => self.id === member.id) || runningMachineOf(member, observation) !== undefined;
+
   return {
     size: Math.max(voters.length, ...members.map((one) => one.members.filter(({ learner }) => !learner).length)),
     voters: voters.map(({ node, healthy }) => ({ node, healthy })),
@@ -88,6 +89,7 @@ export interface SeparateEtcd {
 export function separateEtcds({ nodes, served = [] }: Observation): readonly SeparateEtcd[] {
   const clusters = etcdClusters(nodes).map((own) => own.map(({ node }) => node));
   if (clusters.length < 2) return [];
+
   return clusters.map((names) => {
     const own = served.find(({ by }) => by !== undefined && names.includes(by));
     if (own === undefined) return { nodes: names, isBehindEndpoint: false };

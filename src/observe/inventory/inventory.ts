@@ -59,6 +59,7 @@ export function identify(
     ...unlisted.flatMap(({ name, isRunning }) => (isRunning ? name : [])),
     ...(observation.others ?? []).map(({ hostname, address }) => hostname ?? address),
   ];
+
   return {
     bindings,
     unlisted,
@@ -76,11 +77,13 @@ export function isTarget(binding: Binding): binding is Target {
 
 function requireAnswer(binding: Binding): Target {
   if (isTarget(binding)) return binding;
+
   const { node, reached } = binding.seen;
   if (reached.kind === 'maintenance')
     throw new IchorError('refused', `${node} is in maintenance: it has no config, and does not accept this call`, {
       hint: `${NOTHING_CHANGED} Use its power button, or give it a config with \`ichor apply\` first.`,
     });
+
   const why = 'why' in reached ? `: ${reached.why}` : '';
   throw new IchorError('unreachable', `${node} does not answer with its config${why}`, {
     hint: `${RUN_CHANGED_NOTHING} An earlier one may have switched the node off: \`ichor status\` shows its state.`,

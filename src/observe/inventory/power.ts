@@ -40,6 +40,7 @@ export function whyMiswired(evidence: PowerEvidence, methods: readonly MethodRep
   for (const { method, reading } of methods) {
     const why = reading?.machine && whyOtherMachine(evidence, reading.machine);
     if (why === undefined) continue;
+
     const pin = method === 'ipmi' ? ' If this BMC has a GUID of its own, set it as `power.ipmi.system`.' : '';
     return {
       message: `${METHOD_TITLES[method]} of ${evidence.spec.name} controls another machine: ${why}`,
@@ -98,16 +99,20 @@ function whyOtherMachine({ spec, specs, observation }: PowerEvidence, machine: C
   const other = specs.find((one) => one.name !== spec.name && (uuidsMatch(uuid, knownUuid(one)) || hasCard(one)));
   if (other !== undefined) return `that of ${other.name}`;
   if (machine.isPinned === true) return undefined;
+
   const differs = (known: string): string | undefined =>
     uuidsMatch(uuid, known) ? undefined : `its UUID is ${uuid}, but ${spec.name} has ${known}`;
   const own = knownUuid(spec);
   if (uuid !== undefined && own !== undefined) return differs(own);
+
   const [serial, wanted] = [uniqueIdentifier(machine.serial, whySerialIsShared), spec.identity.serial];
   if (hasCard(spec) || (serial !== undefined && serial === wanted)) return undefined;
+
   const registered = ofNode(spec);
   if (uuid !== undefined && registered !== undefined) return differs(registered);
   if (serial !== undefined && wanted !== undefined)
     return `its serial number is ${serial}, but ${spec.name} has ${wanted}`;
+
   const owner = valueOf(observation.kubernetes)?.nodes.find(({ systemUuid }) => uuidsMatch(uuid, systemUuid));
   return owner?.ready === true ? `that of the Node ${owner.name}` : undefined;
 }

@@ -17,6 +17,7 @@ export function toPublished(observation: Observation): PublishedObservation {
   const elsewhere = others.flatMap(({ etcd, memberId, placeOf }) =>
     etcd === undefined || etcd.kind === 'none' || (memberId ?? placeOf) !== undefined ? [] : etcd,
   );
+
   return {
     ...observation,
     nodes: nodes.map((seen) => {
@@ -43,6 +44,7 @@ export function fromPublished(stored: PublishedObservation): Observation {
     clusters.flatMap(({ nodes: [by = ''], kubernetes, isBehindEndpoint }) =>
       kubernetes === undefined ? [] : [{ ...kubernetes, by }, ...(isBehindEndpoint ? [kubernetes] : [])],
     );
+
   return { ...observation, ...optional('others', unlessEmpty(others)), ...optional('served', unlessEmpty(served)) };
 }
 

@@ -34,6 +34,7 @@ export function unlistedMachines(cluster: Nodes, observation: Observation): read
     (node) => !isNamed(node.name, node.internalIps) || isReplaced(node, cluster, observation),
   );
   const names = new Set([...members.map(({ hostname }) => hostname), ...nodes.map(({ name }) => name)]);
+
   return [...names].flatMap((name) => machineNamed(name, cluster, observation) ?? []);
 }
 
@@ -50,9 +51,11 @@ export function machineNamed(name: string, cluster: Nodes, observation: Observat
   const member = listedMembers(observation).find(({ hostname }) => hostname === name);
   const registered = valueOf(observation.kubernetes)?.nodes.find((node) => node.name === name);
   if (member === undefined && registered === undefined) return undefined;
+
   const address = registered?.internalIps[0] ?? member?.peerUrls.map(hostOfUrl)[0];
   const answers = member !== undefined && runningMachineOf(member, observation) !== undefined;
   const isTaken = cluster.nodes.some((node) => reachedAddress(observation, node) === address);
+
   return {
     name,
     member,

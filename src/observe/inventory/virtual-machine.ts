@@ -18,10 +18,13 @@ export function classifyVm(spec: MachineSpec, seen: NodeObservation): VmOwnershi
   const fact = seen.facts.virtualMachine;
   if (spec.proxmox?.api === undefined) return { kind: 'none' };
   if (fact.kind === 'unread') return { kind: 'unread', why: fact.why };
+
   const machine = fact.value;
   if (machine?.kind !== 'there') return { kind: machine === null ? 'none' : 'absent' };
+
   const why = whyVmIsForeign(spec, seen, machine);
   if (why !== undefined) return { kind: 'other', machine, why };
+
   return { kind: machine.isOurs && machine.isCopy !== true ? 'managed' : 'adoptable', machine };
 }
 
@@ -32,8 +35,10 @@ function whyVmIsForeign(
 ): string | undefined {
   if (machine.host === undefined) return 'is not visible to the API token';
   if (machine.ofCluster !== undefined) return `is marked as belonging to the cluster ${machine.ofCluster}`;
+
   // Two clusters with the same name have the same marks and UUIDs.
   if (reached.kind === 'foreign' && machine.isRunning) return `may belong to another cluster: ${reached.why}`;
+
   const answers = reached.kind === 'secure' || reached.kind === 'maintenance';
   const uuid = answers ? valueOf(facts.identity)?.uuid?.toLowerCase() : undefined;
   if (uuid !== undefined && uuid !== machine.uuid)
@@ -42,6 +47,7 @@ function whyVmIsForeign(
   if (machine.isOurs && machine.isCopy !== true) return undefined;
   if (machine.uuid === (uuid ?? identity.uuid) || machine.macs.some((mac) => identity.macs.includes(mac)))
     return undefined;
+
   return machine.isOurs
     ? "is a copy: it has Ichor's marker, but a different UUID"
     : `has neither the UUID nor the MAC address of ${name}`;
@@ -58,6 +64,7 @@ export function managedVm({
   const { name } = spec;
   const refusal = (message: string, hint: string, code: 'refused' | 'unreachable' = 'refused'): IchorError =>
     new IchorError(code, message, { hint: `${NOTHING_CHANGED} ${hint}` });
+
   switch (vm.kind) {
     case 'managed':
       return vm.machine;

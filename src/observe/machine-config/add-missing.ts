@@ -11,6 +11,7 @@ import { canonicalJson } from './digest.ts';
 /** Missing parts are copied from `wanted`, the rendered config, if it has them, so that they include the user's patches. */
 export function withAdditions(running: string, wanted: string, fragments: readonly Fields[]): string {
   if (fragments.length === 0) return running;
+
   const documents: NamedDocument[] = [...readDocuments(running)];
   // Parse lazily: parsing is expensive, and usually nothing is missing.
   let goals: readonly NamedDocument[] | undefined;
@@ -19,9 +20,11 @@ export function withAdditions(running: string, wanted: string, fragments: readon
     return goals.find((goal) => goal.name === name)?.document.toJS();
   };
   let isChanged = false;
+
   for (const fragment of fragments) {
     const name = documentName(fragment);
     const present = documents.find((candidate) => candidate.name === name);
+
     if (present === undefined) {
       documents.push(newDocument(goalOf(name) ?? fragment));
       isChanged = true;
@@ -30,6 +33,7 @@ export function withAdditions(running: string, wanted: string, fragments: readon
       isChanged = fill({ document: present.document, path: [] }, fragment, () => goalOf(name)) || isChanged;
     }
   }
+
   return isChanged ? writeDocuments(documents) : running;
 }
 
@@ -47,12 +51,14 @@ function fill({ document, path }: DocumentPath, fragment: Fields, goal: ReadWant
     const place = { document, path: [...path, key] };
     const wanted: ReadWantedValue = () => fieldsOf(goal())[key];
     const present = document.getIn(place.path, true);
+
     if (isAbsent(present)) {
       document.setIn(place.path, document.createNode(withWantedValues(value, wanted())));
       isChanged = true;
     } else if (isRecord(value)) isChanged = fill(place, value, wanted) || isChanged;
     else if (Array.isArray(value)) isChanged = extend(place, value, wanted) || isChanged;
   }
+
   return isChanged;
 }
 

@@ -17,14 +17,17 @@ function grownBytes({ maxSizeBytes = 0n, isEncrypted }: DeclaredVolume): bigint 
 /** The config in which the volumes of these documents grow to their size at the next boot. */
 export function withGrow(config: string, names: readonly string[]): string {
   if (names.length === 0) return config;
+
   const volumes = declaredVolumes(config).filter((one) => names.includes(one.document) && hasFixedSize(one));
   const documents = readDocuments(config);
+
   for (const volume of volumes) {
     const { document } = documents.find(({ name }) => name === volume.document) ?? {};
     document?.setIn(['provisioning', 'grow'], true);
     if (grownBytes(volume) === volume.maxSizeBytes) continue;
     for (const key of ['minSize', 'maxSize']) document?.setIn(['provisioning', key], `${grownBytes(volume)}B`);
   }
+
   return writeDocuments(documents);
 }
 
@@ -32,6 +35,7 @@ export function withGrow(config: string, names: readonly string[]): string {
 export function growingDocuments(running: string, wanted: string): readonly string[] {
   const fixed = declaredVolumes(wanted).filter(hasFixedSize);
   const growing = fixed.length === 0 ? [] : declaredVolumes(running).filter(({ grow }) => grow);
+
   return fixed.flatMap((volume) => {
     const own = growing.find(({ document }) => document === volume.document);
     const size = grownBytes(volume);

@@ -105,6 +105,7 @@ function serializeSettings(settings: AppliedSettings, keys: Keys): Readonly<Reco
     `${keys.node}${node}`,
     joinMarks([...marks].filter((mark) => !shared.has(mark))),
   ]);
+
   return Object.fromEntries([[keys.all, joinMarks(common)], ...own]);
 }
 

@@ -31,10 +31,12 @@ import { CERTIFICATE_NAMES } from '../../talos/settings/rows/control-plane.ts';
 export function asWritten(cluster: Cluster, node: string, difference: ConfigDifference): readonly ConfigDifference[] {
   const spec = cluster.nodes.find(({ name }) => name === node);
   if (spec === undefined) return [difference];
+
   const { content, ...shown } = withContentShown(difference);
   const parts = content?.settings?.map((setting) => ({ ...shown, ...setting })) ?? [];
   const kept = { ...optional('lines', content?.lines), ...optional('variable', content?.variable) };
   const whole = Object.keys(kept).length === 0 ? shown : { ...shown, content: kept };
+
   return (parts.length === 0 ? [whole] : parts).map((part) => renamed(cluster, spec, part));
 }
 
@@ -42,6 +44,7 @@ function renamed(cluster: Cluster, node: NodeSpec, difference: ConfigDifference)
   const { document, change, from, to } = difference;
   const older = olderFormOf(difference);
   if (older === undefined || isPatched(cluster, node, difference)) return difference;
+
   const unwrapped = (text: string | undefined): string | undefined =>
     older.item === undefined ? text : text?.replaceAll(new RegExp(`\\{${older.item}: ([^,{}]*)\\}`, 'g'), '$1');
   const named = (name: string): ConfigDifference => ({
@@ -52,12 +55,15 @@ function renamed(cluster: Cluster, node: NodeSpec, difference: ConfigDifference)
     path: name,
   });
   if (isPatched(cluster, node, legacyField(older.path))) return named(older.path);
+
   const own = ownKeyOf(cluster, node, legacyField(older.path));
   if (own?.isSet === true) return named(own.name);
   if (change !== 'removed' || isLegacyField(difference)) return difference;
+
   // The file no longer has the setting. Its neighbours may tell the form that it had; otherwise both names are given.
   if (isPatched(cluster, node, wholeDocument(document))) return difference;
   if (isPatched(cluster, node, legacyField(older.field))) return named(older.path);
+
   return named(`${own?.name ?? older.path} (${parseDocument(document).kind})`);
 }
 
@@ -86,6 +92,7 @@ function ownKeyOf(
       name: `certSANs${CERTIFICATE_NAMES.isEntry(setting) ? `[${entryIndex(setting) ?? 0}]` : ''}`,
       isSet: true,
     };
+
   const servers = (key: 'nameservers' | 'timeservers'): readonly [string, boolean] => [
     node[key].join() === network[key].join() ? `network.${key}` : key,
     node[key].length > 0,
@@ -101,8 +108,10 @@ function ownKeyOf(
     'machine.nodeTaints': ['taints', Object.hasOwn(node.taints, entry)],
     'cluster.controlPlane.endpoint': ['endpoint', true],
   };
+
   for (const [field, [key, isSet]] of Object.entries(keys))
     if (isWithinSetting(setting, legacyField(field)))
       return { name: `${key}${pathBelow(setting, legacyField(field))}`, isSet };
+
   return undefined;
 }

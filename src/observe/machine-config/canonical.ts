@@ -49,6 +49,7 @@ function replaceEphemerals(running: unknown, wanted: unknown, values: readonly s
   if (Array.isArray(running) && Array.isArray(wanted))
     return running.map((item, index) => replaceEphemerals(item, wanted[index], values));
   if (!isRecord(running) || !isRecord(wanted)) return running;
+
   return Object.fromEntries(
     Object.entries(running).map(([key, inner]) => [key, replaceEphemerals(inner, wanted[key], values)]),
   );
@@ -58,12 +59,14 @@ function replaceEphemerals(running: unknown, wanted: unknown, values: readonly s
 function differsOnlyIn(value: string, running: string, wanted: string): boolean {
   const parts = wanted.split(value);
   if (parts.length < 2) return false;
+
   let rest = running;
   for (const [index, part] of parts.entries()) {
     const at = index === 0 ? (rest.startsWith(part) ? 0 : -1) : nextPart(rest, part, index === parts.length - 1);
     if (at < 0) return false;
     rest = rest.slice(at + part.length);
   }
+
   return rest === '';
 }
 

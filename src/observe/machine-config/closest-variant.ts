@@ -17,6 +17,7 @@ export function closestVariant(running: string, wanted: WantedConfig): WantedCon
 export function fullVariant(wanted: WantedConfig): WantedConfig | undefined {
   const { released, gates = [], older } = wanted;
   if (released === undefined) return undefined;
+
   const isWhole = (form: string): boolean => gates.every(({ part }) => form.includes(part));
   return {
     ...wanted,

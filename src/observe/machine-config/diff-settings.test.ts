@@ -25,6 +25,7 @@ function configOf({ sysctls = {}, sans = [], mounts = {}, maxPods, servers }: Wi
   const machine = { type: 'worker', certSANs: sans, kubelet, ...(Object.keys(sysctls).length > 0 ? { sysctls } : {}) };
   const time = { apiVersion: 'v1alpha1', kind: 'TimeSyncConfig', ntp: { servers: servers ?? [] } };
   const documents = [{ version: 'v1alpha1', machine }, ...(servers === undefined ? [] : [time])];
+
   return encodeDocumentsFor(documents.map(documentOf), TALOS);
 }
 
@@ -98,6 +99,7 @@ describe('applying selected settings', () => {
           canonicalConfig(wanted),
         );
         expect(withSettings(running, wanted, { talos: TALOS, takes: () => false })).toBe(running);
+
         const next = withSettings(running, wanted, {
           talos: TALOS,
           takes: ({ place, change }) => chosen.has(`${place} ${change}`),

@@ -122,12 +122,14 @@ export function diffConfigs(
 export function withSettings(running: string, wanted: string, { takes, ephemeral = [], talos }: SettingChoice): string {
   const changed = walkConfigs({ running, wanted, ephemeral, origins: NODE_TO_FILE }, takes);
   if (changed.size === 0) return running;
+
   const texts = textsOf(convertedEtcd(running, etcdAsFields, talos));
   const names = [...new Set([...texts.keys(), ...changed.keys()])];
   const isReordered = [...changed.keys()].some((name) => name.startsWith(ORDERED) && !texts.has(name));
   const result = (isReordered ? inOrderOf(wanted, names) : names)
     .flatMap((name) => (changed.has(name) ? textOf(changed.get(name), talos) : (texts.get(name) ?? [])))
     .join('---\n');
+
   // Keep etcd's settings in the node's current form (fields or documents), unless a new setting requires the documents.
   const hasDocuments = [running, result].some((config) => configValues(config)?.some(isEtcdDocument));
   return hasDocuments ? convertedEtcd(result, etcdAsDocuments, talos) : result;
@@ -179,8 +181,10 @@ export function settingIdsIn(config: string): readonly string[] {
 function settingIdsUnder(document: string, steps: readonly string[], value: unknown): readonly string[] {
   if (isRecord(value) && !isEmptySetting(value))
     return Object.entries(value).flatMap(([key, inner]) => settingIdsUnder(document, [...steps, key], inner));
+
   const entries = keyedEntries(value);
   if (entries === undefined) return [settingId(document, steps)];
+
   return entries.flatMap(([key, entry]) => {
     const inner = [...steps, `[${key}]`];
     return [settingId(document, inner), ...(isRecord(entry) ? settingIdsUnder(document, inner, entry) : [])];
@@ -195,11 +199,13 @@ export function settingValuesIn(config: string): ReadonlyMap<string, unknown> {
       for (const [key, inner] of Object.entries(value)) add(document, [...steps, key], inner);
       return;
     }
+
     const entries = keyedEntries(value);
     values.set(settingId(document, steps), entries?.map(([key]) => key) ?? value);
     for (const [key, entry] of entries ?? []) add(document, [...steps, `[${key}]`], entry);
   };
   for (const [document, value] of parseConfig(config)) add(document, [], withoutEmpty(value));
+
   return values;
 }
 
@@ -236,6 +242,7 @@ function walkConfigs(
   const before = withWantedEphemerals(parseConfig(running), { wanted, ephemeral });
   const after = parseConfig(wanted);
   const changed = new Map<string, unknown>();
+
   for (const document of new Set([...before.keys(), ...after.keys()])) {
     const place = settingId(document, []);
     if (!after.has(document)) {
@@ -251,6 +258,7 @@ function walkConfigs(
       if (next !== one) changed.set(document, next);
     }
   }
+
   const order = orderDifference(before, after);
   if (order !== undefined && take(order)) changed.set(ORDERED, undefined);
   return changed;
@@ -272,12 +280,15 @@ type Sides = readonly [running: unknown, wanted: unknown];
 /** Returns the resulting value, which is `running` itself if no difference was accepted. */
 function walk(place: SettingPath, [running, wanted]: Sides, take: AcceptDifference): unknown {
   if (isSameValue(running, wanted)) return running;
+
   const isWhole = isEmptySetting(running) || isEmptySetting(wanted);
   if (!isWhole && mayBeMap(running) && mayBeMap(wanted)) return walkMap(place, [running, wanted], take);
+
   if (!isWhole && Array.isArray(running) && (Array.isArray(wanted) || isEmpty(wanted))) {
     const next = walkList(place, running, Array.isArray(wanted) ? wanted : [], take);
     if (next !== undefined) return next;
   }
+
   const change = isEmpty(running) ? 'added' : isEmpty(wanted) ? 'removed' : 'changed';
   return take(difference(place, change, [running, wanted])) ? wanted : running;
 }
@@ -286,16 +297,19 @@ function walkMap(place: SettingPath, sides: Sides, take: AcceptDifference): unkn
   const [running, wanted] = [fieldsOf(sides[0]), fieldsOf(sides[1])];
   const entries = new Map(Object.entries(running));
   let isChanged = false;
+
   for (const key of new Set([...Object.keys(running), ...Object.keys(wanted)])) {
     const { path, keys, steps } = place;
     const inner = { ...place, path: [...path, key], keys: [...keys, key], steps: [...steps, key] };
     const before = running[key];
     const next = walk(inner, [before, wanted[key]], take);
     if (next === before) continue;
+
     isChanged = true;
     if (isEmpty(next)) entries.delete(key);
     else entries.set(key, next);
   }
+
   return isChanged ? Object.fromEntries(entries) : sides[0];
 }
 
@@ -309,6 +323,7 @@ function walkList(
   const before = running.map(entryKey);
   const after = wanted.map(entryKey);
   if (new Set(before).size < before.length || new Set(after).size < after.length) return undefined;
+
   let isChanged = false;
   const at = (index: number, key: string): SettingPath => ({
     ...place,
@@ -323,7 +338,9 @@ function walkList(
       isChanged ||= next !== present;
       return [next];
     }
+
     if (!take(difference(at(index, key), 'added', [undefined, entry]))) return [];
+
     isChanged = true;
     return [entry];
   });
@@ -338,6 +355,7 @@ function walkList(
     canonicalJson(keys.filter((key) => others.includes(key)));
   if (common(before, after) !== common(after, before))
     isChanged = take(difference(place, 'changed', [running, wanted])) || isChanged;
+
   return isChanged ? [...taken, ...left] : running;
 }
 

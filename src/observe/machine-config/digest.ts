@@ -27,6 +27,7 @@ export function canonicalJson(value: unknown): string {
 function sorted(value: unknown): unknown {
   if (Array.isArray(value)) return value.map(sorted);
   if (typeof value !== 'object' || value === null) return typeof value === 'bigint' ? String(value) : value;
+
   return Object.fromEntries(
     Object.entries(value)
       .filter(([, inner]) => inner !== undefined)

@@ -26,6 +26,7 @@ export function withoutRefused(config: string, { component, names, version, talo
   const { path, kind } = IMAGE_LOCATIONS[component];
   const program = PROGRAMS[component];
   if (program === undefined) return config;
+
   return editConfig(config, talos, (documents) => {
     const sections = [[documents.get('v1alpha1'), path] as const, [documents.get(kind), []] as const];
     for (const [document, at] of sections) {
@@ -36,6 +37,7 @@ export function withoutRefused(config: string, { component, names, version, talo
         if (kept.length === 0) document?.deleteIn([...at, 'extraArgs', name]);
         else document?.setIn([...at, 'extraArgs', name], Array.isArray(value) ? kept : kept[0]);
       }
+
       for (const key of names.includes(KUBELET_GATES) ? ['extraConfig', 'config'] : [])
         for (const gate of Object.keys(fieldsOf(fieldsOf(section[key])[KUBELET_GATES])))
           if (gateRemovedIn(gate, version) !== undefined) document?.deleteIn([...at, key, KUBELET_GATES, gate]);

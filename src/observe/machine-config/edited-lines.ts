@@ -27,6 +27,7 @@ export function linesOfSetting(
 ): readonly string[] {
   const spec = cluster.nodes.find(({ name }) => name === node);
   if (spec === undefined || change === 'removed') return [];
+
   const traces = tracesOf(cluster);
   for (const talos of [spec.talos, OLDER_FORMAT]) {
     const key = `${node} ${talos}`;
@@ -36,6 +37,7 @@ export function linesOfSetting(
     const own = lines.filter((line) => isNestedWith(line, { document, path }));
     if (own.length > 0) return [...new Set(own.map(({ where }) => lineText(where)))];
   }
+
   return [];
 }
 

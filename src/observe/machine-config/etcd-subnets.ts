@@ -19,14 +19,17 @@ export async function withEtcdEffects(
   { running, wanted, addresses }: SubnetChange,
 ): Promise<readonly ConfigDifference[]> {
   if (addresses === undefined || !differences.some(isEtcdSubnetChange)) return differences;
+
   const [before = [], after = []] = [running, wanted].map(
     (text) => effectiveConfig(configValues(text) ?? []).etcdSubnets,
   );
+
   // A /32 or /128 address is a VIP, which moves between nodes.
   const own = (await addresses()).filter((cidr) => !/\/(32|128)$/.test(cidr)).map((cidr) => cidr.replace(/\/\d+$/, ''));
   const advertised = own.filter((ip) => after.length === 0 || passesSubnetFilter(ip, after));
   if (advertised.length === 0 || !advertised.every((ip) => before.length === 0 || passesSubnetFilter(ip, before)))
     return differences;
+
   return differences.map((one) => (isEtcdSubnetChange(one) ? { ...one, effect: { kind: 'network' } } : one));
 }
 

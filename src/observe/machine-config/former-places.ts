@@ -12,6 +12,7 @@ export type FormerPlaces = (difference: Pick<ConfigDifference, 'document' | 'pat
 export function formerPlacesIn(running: string): FormerPlaces {
   const { changes } = migrateConfig(running, TO_DOCUMENTS);
   const places = settingIdsIn(running).map((place) => ({ place, steps: splitSettingId(place) }));
+
   return (difference) => {
     const { kind, name = kind } = parseSetting(difference);
     const title = name === kind ? kind : `${kind} ${name}`;
@@ -21,6 +22,7 @@ export function formerPlacesIn(running: string): FormerPlaces {
     const named = matchingOrAll(moved, ({ steps }) =>
       steps.some((step) => step === name || step.endsWith(`="${name}"]`)),
     );
+
     return matchingOrAll(named, ({ steps }) => endsWithKey(outermostList(difference), lastKey(steps))).map(
       ({ place }) => place,
     );

@@ -77,11 +77,13 @@ function addAddress(documents: EditableDocuments, { cidr, beside, link }: Second
     ...interfaces.flatMap((device) => [device, ...mapsIn(device.get('vlans'))]),
   ];
   if (links.some((one) => hasAddress(one, cidr))) return;
+
   const leased = [...documents.keys()].flatMap((name) => /^DHCPv4Config\/(.+)/.exec(name)?.[1] ?? []);
   const name = leased.find((one) => one === link || one === 'primary') ?? leased[0];
   const owner =
     links.find((one) => hasAddress(one, `${beside}/`)) ??
     links.find((one) => one.get('dhcp') === true || (one.get('name') ?? one.get('interface')) === (name ?? link));
+
   if (owner !== undefined) {
     const entry = owner.has('kind') ? { address: cidr } : cidr;
     if (owner.has('addresses')) owner.addIn(['addresses'], entry);

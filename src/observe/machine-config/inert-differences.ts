@@ -94,6 +94,7 @@ export function objectsIn(config: string): ReadonlyMap<string, Fields> | undefin
     if (values === undefined) return undefined;
     for (const object of values.map(fieldsOf).flatMap(itemsOf)) objects.set(nameOf(object), object);
   }
+
   return objects;
 }
 

@@ -58,6 +58,7 @@ export function extraArgsIn(config: string, component: string): Fields {
   };
   const place = places[component];
   const sections = place === undefined ? [] : sectionsAt((configValues(config) ?? []).map(fieldsOf), place);
+
   return Object.fromEntries(sections.flatMap((section) => Object.entries(fieldsOf(section['extraArgs']))));
 }
 
@@ -130,6 +131,7 @@ export function changesForm(component: ImageComponent, differences: readonly Con
 export function filesReadBy(config: string, component: ImageComponent): readonly number[] {
   const documents = (configValues(config) ?? []).map(fieldsOf);
   const paths = JSON.stringify(sectionsAt(documents, IMAGE_LOCATIONS[component])).match(/(?<=["=,])\/[^",]+/g) ?? [];
+
   return documents
     .flatMap((document) => listField(fieldsOf(document['machine']), 'files'))
     .flatMap((file, index) => {
@@ -173,20 +175,24 @@ export function disablesFlannel(difference: ConfigDifference): boolean {
 /** Caps the config's Kubernetes images at `version`. An empty version changes nothing. */
 export function withKubernetesAtMost(config: string, version: string): string {
   if (version === '') return config;
+
   let text = config;
   for (const image of kubernetesImages(config).values()) {
     const own = imageVersion(image);
     if (own !== undefined && compareVersions(own, version) > 0)
       text = text.replaceAll(image, retagImage(image, version));
   }
+
   return text;
 }
 
 /** Replaces one image in the wanted config, for an intermediate upgrade version. */
 export function withImage(wanted: WantedConfig, from: string, to: string): WantedConfig {
   if (from === to) return wanted;
+
   const exchange = (text: string): string => text.replaceAll(from, to);
   const { config, released, older } = wanted;
+
   return {
     ...wanted,
     config: exchange(config),

@@ -16,6 +16,7 @@ test.each([
   const { cluster } = await importProject('newest-talos');
   const node = cluster?.nodes.find((one) => one.name === name);
   if (cluster === undefined || node === undefined) throw new Error('the import has the node');
+
   const config = renderAll(cluster, { bundle, features: [] }).get(name)?.config ?? '';
 
   const seen = await readConfig(

@@ -39,6 +39,7 @@ export function unaskedDefaults({ config, defaults }: WantedConfig): readonly st
 /** Removes the named defaults, and any document that is empty afterwards. */
 export function withoutDefaults(config: string, names: readonly string[], talos: string): string {
   if (names.length === 0) return config;
+
   const going = NEW_DEFAULTS.filter(({ name }) => names.includes(name));
   const left = (configValues(config) ?? []).flatMap((value) => {
     const one = going.find(({ document }) => document === documentName(value));
@@ -47,6 +48,7 @@ export function withoutDefaults(config: string, names: readonly string[], talos:
     return Object.keys(rest).every((key) => ['apiVersion', 'kind', 'name'].includes(key)) ? [] : [rest];
   });
   const wanted = left.map((value) => `${JSON.stringify(value)}\n`).join('---\n');
+
   return withSettings(config, wanted, {
     talos,
     takes: ({ document }) => going.some((one) => one.document === document),

@@ -47,6 +47,7 @@ export function splitNewerDocuments(all: readonly Patch[], older: TalosMinor): S
     if (others.length === documents.length) return patch;
     return others.length === 0 ? [] : { text: others.join('---\n'), origin: patch.origin };
   });
+
   return { patches, newerKinds };
 }
 

@@ -12,10 +12,12 @@ const PATH = ['mount', 'secure'];
 export function withKeptPlainVar(form: string, running: string, { keepsPlainVar, defaults }: WantedConfig): string {
   if (keepsPlainVar !== true || secureIn(running) !== false) return form;
   if (secureIn(form) !== undefined && defaults?.(form)(settingId(DOCUMENT, PATH)) !== true) return form;
+
   const documents = [...readDocuments(form)];
   if (!documents.some(({ name }) => name === DOCUMENT))
     documents.push(newDocument({ apiVersion: 'v1alpha1', kind: 'VolumeConfig', name: 'EPHEMERAL' }));
   documents.find(({ name }) => name === DOCUMENT)?.document.setIn(PATH, false);
+
   return writeDocuments(documents);
 }
 

@@ -117,6 +117,7 @@ export function redactedPaths(
     };
     walk([], document);
   }
+
   return [...places];
 }
 
@@ -153,9 +154,11 @@ function fillHidden(saved: unknown, candidates: readonly unknown[]): unknown {
       return fillHidden(item, [...sameIndex.filter((candidate) => open.includes(candidate)), ...open]);
     });
   }
+
   if (isRecord(saved)) {
     const maps = candidates.filter(isRecord);
     const openKeys = maps.flatMap(Object.keys).filter((key) => !Object.hasOwn(saved, key));
+
     return Object.fromEntries(
       Object.entries(saved).map(([savedKey, value]) => {
         const key = String(fillHidden(savedKey, openKeys));
@@ -169,7 +172,9 @@ function fillHidden(saved: unknown, candidates: readonly unknown[]): unknown {
       }),
     );
   }
+
   if (typeof saved !== 'string' || !saved.includes(REDACTED)) return saved;
+
   const pattern = patternOfRedacted(saved);
   const scalars = candidates.filter((candidate) => candidate !== undefined && typeof candidate !== 'object');
   return scalars.find((candidate) => candidate === SECRET || pattern.test(String(candidate))) ?? saved;

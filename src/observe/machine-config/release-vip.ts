@@ -30,6 +30,7 @@ function releaseDocument(document: Document, vip: string): boolean {
 function releaseInterface(document: Document, vip: string): boolean {
   const interfaces = document.getIn(['machine', 'network', 'interfaces']);
   if (!isSeq(interfaces)) return false;
+
   const devices = interfaces.items.filter((item) => isMap(item));
   const vlans = devices.flatMap((device) => {
     const found = device.get('vlans');
@@ -37,6 +38,7 @@ function releaseInterface(document: Document, vip: string): boolean {
   });
   const holder = [...devices, ...vlans].find((item) => hasPlainVip(item, vip));
   if (holder === undefined) return false;
+
   holder.delete('vip');
   interfaces.add(document.createNode({ interface: NO_LINK, vip: { ip: vip } }));
   return true;

@@ -16,6 +16,7 @@ export function leftObjects(running: string, wanted: string): readonly LeftObjec
   const [present, kept] = [objectsIn(running), objectsIn(wanted)];
   const left = [...(present ?? [])].flatMap(([key, object]): LeftObject[] => {
     if (kept?.has(key) !== false) return [];
+
     const metadata = fieldsOf(object['metadata']);
     const group = /^(.+)\//.exec(textField(object, 'apiVersion') ?? '')?.[1];
     const [kind, name, namespace] = [
@@ -24,10 +25,12 @@ export function leftObjects(running: string, wanted: string): readonly LeftObjec
       textField(metadata, 'namespace'),
     ];
     if (kind === undefined || name === undefined) return [];
+
     return [
       { name: `${[kind.toLowerCase(), group ?? []].flat().join('.')}/${name}`, ...optional('namespace', namespace) },
     ];
   });
+
   return left.length === 0 ? undefined : left;
 }
 

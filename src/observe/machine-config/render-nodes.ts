@@ -63,6 +63,7 @@ export function createNodeRenderer(cluster: Cluster, secrets: OpenedSecrets): (n
 export function createOlderForms(cluster: Cluster, secrets: OpenedSecrets): (node: NodeSpec) => OlderForms {
   const renderer = createRenderer({ cluster, ...secrets });
   const planOf = createImagePlanner(cluster);
+
   return (node) => {
     const formInputs = (): FormInputs => ({
       renderer,
@@ -70,17 +71,21 @@ export function createOlderForms(cluster: Cluster, secrets: OpenedSecrets): (nod
       image: nodeImageOf(planOf(node)),
       hasDirectory: hasDefaultDirectory(cluster, node),
     });
+
     // Lazy and cached: few nodes need these formats, but those ask on every poll.
     const earlier = once(() => earlierForms(formInputs()));
     const byRunning = new Map<string, readonly string[]>();
     const byFields = new Map<string, readonly string[]>();
+
     return (running) => {
       if (running === undefined) return [...byRunning.values(), earlier(), ...byFields.values()].flat();
+
       const own = byRunning.get(running) ?? runningForms(formInputs(), running);
       byRunning.set(running, own);
       const fields = legacyFieldsIn(configValues(running) ?? []);
       const mixed = byFields.get(fields.join()) ?? formsWithFields(formInputs(), fields);
       byFields.set(fields.join(), mixed);
+
       return [...own, ...earlier(), ...mixed];
     };
   };
@@ -107,6 +112,7 @@ function earlierForms(
       );
       const lacksDirectory = hasDirectory && !isAtLeastMinor(talos, '1.12');
       if (newerKinds.size === 0 && !lacksDirectory) return forms;
+
       const { config } = renderer.render(node, image);
       return forms
         .map((form) => withDocumentsOf(form, config, newerKinds))
@@ -134,6 +140,7 @@ function formsWithFields(formInputs: FormInputs, legacyFields: readonly LegacyFi
 function runningForms({ renderer, node, image }: FormInputs, running: string): readonly string[] {
   const asDocument = node.patches.length === 0 ? undefined : formsIn(running);
   if (asDocument === undefined) return [];
+
   return unlessRefused(() => {
     const legacyFields = legacyFieldsIn(configValues(running) ?? []);
     const rendered = renderer.render(node, image, { asDocument, legacyFields });

@@ -22,6 +22,7 @@ export function replacedEntries(
 ): readonly ConfigDifference[] {
   const entries = differences.filter(({ effect }) => effect?.kind === 'network');
   const added = entries.filter(({ change }) => change === 'added');
+
   return entries.filter(
     (old) =>
       old.change === 'removed' &&

@@ -11,6 +11,7 @@ export function formsIn(running: string): FormChoice | undefined {
   const documents = (configValues(running) ?? []).map(fieldsOf);
   const present = new Set(documents.map((document) => textField(document, 'kind')));
   if (!present.has('KubeClusterConfig')) return undefined;
+
   const fields = documents.find((document) => document['kind'] === undefined);
   return ({ path, kinds }) => {
     if (path.split('.').reduce<unknown>((value, key) => fieldsOf(value)[key], fields) !== undefined) return false;

@@ -21,9 +21,11 @@ export function withoutSameMeaning(
   wanted: string,
 ): readonly SettingDifference[] {
   if (differences.length === 0) return differences;
+
   const same = configDifferences('', documentsIn(running), documentsIn(wanted)).filter(
     (one) => one.isSameMeaning && !(CERTIFICATE_NAMES.is(one) && hasNewName(one.is ?? '[]', running)),
   );
+
   return differences
     .filter((difference) => !addsOnlyDefaultSize(difference, running))
     .filter((difference) => !isWithdrawnRoutes(difference, running, wanted))

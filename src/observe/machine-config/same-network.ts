@@ -36,12 +36,15 @@ export function withoutSameNetwork<T extends DifferencePath>(
 ): readonly T[] {
   const isOfNetwork = differences.some(isLinkChange);
   if (!isOfNetwork && !differences.some(isHostnameChange)) return differences;
+
   const [running, wanted] = [configValues(compared.running), configValues(compared.wanted)];
   if (running === undefined || wanted === undefined) return differences;
+
   const name = hostnameOf(running);
   const hasSameName = name !== undefined && name === hostnameOf(wanted);
   const seen = isOfNetwork ? networkOf(running, compared.links) : undefined;
   const hasSameLinks = seen !== undefined && seen === networkOf(wanted, compared.links);
+
   return differences.filter(
     (difference) => !(hasSameName && isHostnameChange(difference)) && !(hasSameLinks && isLinkChange(difference)),
   );
@@ -78,14 +81,17 @@ const ROUTE = ['network', 'destination', 'gateway', 'metric'];
 function networkOf(values: readonly unknown[], links: readonly MachineLink[]): string | undefined {
   const documents = values.map(fieldsOf);
   if (!documents.every(isKnown)) return undefined;
+
   const { links: wanted, defaultDhcp } = effectiveConfig(values);
   const found = new Map<string, unknown>();
+
   for (const link of wanted) {
     const machine = machineLinkOf(link, links);
     // Give up on two entries for one link, since only Talos knows which wins.
     if (machine === undefined || found.has(machine.mac)) return undefined;
     found.set(machine.mac, settingsOf(link));
   }
+
   for (const { mac, physical, up } of links)
     if (physical && up && !found.has(mac)) found.set(mac, defaultDhcp ? DEFAULT_DHCP : undefined);
   return canonicalJson([...found].toSorted(([one], [other]) => (one < other ? -1 : 1)));

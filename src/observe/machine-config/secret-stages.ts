@@ -53,9 +53,11 @@ export function stageOf(
 ): Stage | 'other' | undefined {
   const found = slotIn(config, name);
   if (found === undefined) return undefined;
+
   const { slot, document } = found;
   if (slot.uses(document, old) === true) return slot.accepts?.(document, next) === true ? 'accepted' : 'old';
   if (slot.uses(document, next) !== true) return 'other';
+
   const hasStrays = strayIssuers(config, name, { known: [old, next], wanted }).length > 0;
   return hasStrays || slot.accepts?.(document, old) === true ? 'swapped' : 'new';
 }
@@ -77,10 +79,12 @@ export function strayIssuers(
 ): readonly string[] {
   const trusted = trustedIn(config, name);
   if (wanted === undefined || trusted.length === 0) return [];
+
   const named = [
     ...known.map(name === 'service-account-key' ? publicKeyOf : certificateOf),
     ...trustedIn(wanted, name),
   ];
+
   return trusted.filter((pem) => !named.some((other) => isSamePem(pem, other)));
 }
 
@@ -101,6 +105,7 @@ export function hasOverlap(config: string, name: SecretName): boolean {
 export function withStage(config: string, { name, old, next }: SecretChange, stage: Stage, wanted?: string): string {
   const found = slotIn(config, name);
   if (found === undefined) return config;
+
   const [used, other] = isAtLeast(stage, 'swapped') ? [next, old] : [old, next];
   const edits = found.slot.edits(found.document, {
     used,
@@ -112,11 +117,13 @@ export function withStage(config: string, { name, old, next }: SecretChange, sta
   const target = documents.find(
     (one) => one.get('kind') === found.slot.kind && (one.has('kind') || one.has('machine')),
   );
+
   for (const [path, value] of edits) {
     if (value !== undefined && !(Array.isArray(value) && value.length === 0))
       target?.setIn(path, target.createNode(value));
     else if (target?.hasIn(path) === true) target.deleteIn(path);
   }
+
   return documents
     .map((document, index) => {
       document.directives.docStart = index === 0 ? null : true;
@@ -261,6 +268,7 @@ const SERVICE_ACCOUNT: Slot = {
     const { publicKeys: _, ...rest } = fieldsOf(valueAt(document, 'accepted'));
     const publicKeys = acceptedList(textsAt(document, 'accepted', 'publicKeys'), roles, PUBLIC_KEY);
     const accepted = { ...rest, ...(publicKeys.length > 0 && { publicKeys }) };
+
     return [
       [['issuer', 'privateKey'], decodePem(roles.used.key)],
       [['accepted'], Object.keys(accepted).length === 0 ? undefined : accepted],
@@ -286,6 +294,7 @@ const ENCRYPTION: Slot = {
   edits(document, roles) {
     const [first, ...resources] = listAt(document, 'config', 'resources');
     const providers = [PROVIDER.of(roles.used), ...acceptedList(providersOf(document), roles, PROVIDER)];
+
     return [
       [
         ['config', 'resources'],

@@ -7,6 +7,7 @@ import { entryKey, IDENTIFYING, splitSettingId } from './diff.ts';
 export function patchesFor(config: string, places: readonly string[]): readonly Fields[] {
   const documents = parseConfig(config);
   const patches = new Map<string, unknown>();
+
   for (const place of places) {
     const [document = '', ...steps] = splitSettingId(place);
     const value = documents.get(document);
@@ -16,6 +17,7 @@ export function patchesFor(config: string, places: readonly string[]): readonly 
         : { ...pick(value, ['apiVersion', 'kind', 'name']), ...fieldsOf(pruneToPath(value, steps)) };
     patches.set(document, deepMerge(patches.get(document), part));
   }
+
   return [...patches.values()].map(fieldsOf);
 }
 
@@ -34,6 +36,7 @@ function pick(value: unknown, keys: readonly string[]): Fields {
 function deepMerge(one: unknown, other: unknown): unknown {
   if (Array.isArray(one) && Array.isArray(other)) return [...one, ...other];
   if (!isRecord(one) || !isRecord(other)) return other;
+
   const keys = new Set([...Object.keys(one), ...Object.keys(other)]);
   return Object.fromEntries(
     [...keys].map((key) => [

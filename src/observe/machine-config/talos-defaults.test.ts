@@ -19,6 +19,7 @@ test.each(['v1.11.6', 'v1.13.9'])("the defaults of Talos %s are distinguished fr
   const cluster = smallCluster({ controlPlanes: 1, nodes: { 'cp-1': { talos } } });
   const [node] = cluster.nodes;
   if (node === undefined) throw new Error('there is a node');
+
   const edit = (config: string): string =>
     config
       .replace('10.244.0.0/16', '10.42.0.0/16')
@@ -39,6 +40,7 @@ test.each([
   const cluster = smallCluster({ controlPlanes: 1 });
   const [first] = cluster.nodes;
   if (first === undefined) throw new Error('there is a node');
+
   const text = `machine: { kubelet: ${kubelet} }`;
   const node = { ...first, patches: [{ text, origin: { layer: { kind: 'cluster' } } }] } as const;
   const edit = (config: string): string =>

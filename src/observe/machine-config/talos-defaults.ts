@@ -18,6 +18,7 @@ export type IsDefault = (place: string) => boolean;
 export function defaultsOf(node: NodeSpec): (wanted: string) => IsDefault {
   let configs: readonly string[] | undefined;
   let last: { readonly of: string; readonly isDefault: IsDefault } | undefined;
+
   return (wanted) => {
     configs ??= plainConfigs(node);
     // Cached, since every observation of a differing node needs the result.
@@ -32,6 +33,7 @@ function compareWith(node: NodeSpec, configs: readonly string[], wanted: string)
     .map(splitSettingId)
     .filter((steps) => steps.length > 1);
   const own = configs.map((plain) => settingDifferences(plain, wanted).map(({ place }) => splitSettingId(place)));
+
   return (place) => {
     const steps = splitSettingId(place);
     const touches = (other: readonly string[]): boolean => isWithin(steps, other) || isWithin(other, steps);

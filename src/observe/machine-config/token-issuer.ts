@@ -53,6 +53,7 @@ export function withKeptIssuer(
   kept: KeptIssuer | undefined,
 ): ReadonlyMap<string, WantedConfig> {
   if (kept === undefined) return rendered;
+
   const all = new Map(rendered);
   for (const { name, talos } of controlPlanes(cluster)) {
     const wanted = rendered.get(name);
@@ -62,6 +63,7 @@ export function withKeptIssuer(
         mapForms(wanted, (form) => withIssuer(form, kept, talos)),
       );
   }
+
   return all;
 }
 
@@ -116,6 +118,7 @@ function mapForms(wanted: WantedConfig, change: (form: string) => string): Wante
     cache.set(form, result);
     return result;
   };
+
   return {
     ...wanted,
     config: changed(config),

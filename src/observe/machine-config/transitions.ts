@@ -46,6 +46,7 @@ export async function readTransitions(
   const modules = once(() => readAll(session, loadedKernelModuleKind, options).catch(() => undefined));
   const relevant = differences.filter((difference) => memoryOf(difference) !== undefined);
   if (relevant.length === 0) return [];
+
   const id = pair.digest(JSON.stringify([pair.running, pair.wanted, relevant.map(({ place }) => place)]));
   return Promise.all(
     known(id, () => pendingTransitions(relevant, pair)).map(async (one): Promise<PendingTransition> => {
@@ -55,6 +56,7 @@ export async function readTransitions(
       }
 
       if (one.memory !== 'module' || (one.from === undefined && one.to === '')) return one;
+
       return (await modules())?.some(({ name }) => name === one.key) === false ? { ...one, isUnloaded: true } : one;
     }),
   );
@@ -65,12 +67,14 @@ function pendingTransitions(differences: readonly SettingDifference[], pair: Con
   return MEMORIES.flatMap((memory) => {
     const own = differences.filter((difference) => memoryOf(difference) === memory);
     if (own.length === 0) return [];
+
     // Ichor sends only some differences, since it keeps what was set on the node.
     const causes = (difference: SettingDifference, transition: Transition): boolean => {
       const alone = withOnly(difference, pair);
       if (alone === undefined) return true;
       return transitionsOf(memory, [before(), parse(alone)], pair.digest).some((one) => isSameSubject(one, transition));
     };
+
     return transitionsOf(memory, [before(), after()], pair.digest).map((transition): PendingTransition => {
       const name = transition.key.replace(/^(proc\.)?sys\./, '');
       const named = memory === 'kernel' ? own.filter((difference) => endsWithKey(difference, name)) : [];

@@ -32,6 +32,7 @@ export function unknownSettings(config: string, talos: string): readonly Unknown
 export function markUnknown(difference: ConfigDifference, settings: readonly UnknownSetting[]): ConfigDifference {
   const setting = settings.find((unknown) => overlapsSetting(difference, unknown));
   if (setting === undefined) return difference;
+
   const { content: _, ...summary } = difference;
   return {
     ...summary,

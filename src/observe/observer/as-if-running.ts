@@ -37,6 +37,7 @@ export function asIfRunning(cluster: Cluster, { images, configs, at }: RunningFi
   );
   const [server = ''] = controlPlanes(cluster).flatMap((node) => wantedIp(node) ?? []);
   const kubernetes = { version: cluster.kubernetes, server, nodes: cluster.nodes.map(nodeOf) };
+
   return { v: 1, at, nodes: seen, kubernetes: read(kubernetes, SOURCE), platform: addonsAsIfRunning(cluster, SOURCE) };
 }
 
@@ -49,6 +50,7 @@ interface SyntheticNodeInput {
 function runningNodeObservation(node: NodeSpec, { members, image, config }: SyntheticNodeInput): NodeObservation {
   const address = wantedIp(node) ?? '';
   const self = members.find(({ hostname }) => hostname === node.name);
+
   return {
     node: node.name,
     reached: { kind: 'secure', address },
@@ -80,6 +82,7 @@ function componentStates({ role }: NodeSpec, config: string): readonly Kubernete
   const images = kubernetesImages(config);
   const names =
     role === 'worker' ? (['kubelet'] as const) : ([...STATIC_POD_COMPONENTS, 'kubelet', 'kube-proxy'] as const);
+
   return names.flatMap((name) => {
     const image = images.get(name);
     return image === undefined ? [] : { name, wantedImage: image, runningImage: image, isReady: true };

@@ -10,14 +10,17 @@ import { isFullObservation, type ObservationPass } from './passes.ts';
 export function attachedVolumesPass(): ObservationPass {
   return async (seen, { observer, request, signal }) => {
     if (!isFullObservation(request) || seen.nodes.every((node) => usedSpareDisks(node).length === 0)) return seen;
+
     const server = observer.kubernetes.session()?.objects;
     if (server === undefined || seen.kubernetes.kind === 'unread')
       return { ...seen, attachedVolumes: unread('no API server answers') };
+
     const findDisk = (name: string, records: readonly string[]): string | undefined => {
       const owner = seen.nodes.find(({ node }) => registeredNode(node, seen)?.name === name);
       return diskNamedIn(records, (owner && valueOf(owner.facts.disks)) ?? [])?.devPath;
     };
     const list = () => readAttachedVolumes(server, findDisk, { signal });
+
     try {
       return { ...seen, attachedVolumes: read(await list().catch(list), 'VolumeAttachments') };
     } catch (reason) {

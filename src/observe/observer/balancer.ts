@@ -17,11 +17,13 @@ export async function readBalancer(
 ): Promise<BalancerReport | undefined> {
   const { endpoint } = cluster;
   if (endpoint.outside === undefined || inspectServer === undefined) return undefined;
+
   const planes = controlPlanes(cluster).flatMap(({ name }) => {
     const address = addresses.get(name);
     return address === undefined ? [] : [{ name, address }];
   });
   const report = await inspectBalancer({ endpoint, controlPlanes: planes, inspect: inspectServer }, signal);
+
   // Only a file tells a balancer with one backend from the DNS name of a VIP or a node.
   return cluster.running !== undefined && report?.reached.length === 1 ? undefined : report;
 }

@@ -18,11 +18,13 @@ export function manifestsObservationPass(cluster: Cluster, isSyncConfirmed: () =
     const session = observer.kubernetes.session();
     if (session === undefined || seen.kubernetes.kind === 'unread') return seen;
     if (request.manifests !== true && !isFullObservation(request)) return seen;
+
     const isDue = await areManifestsDue(session.objects, { signal }).catch(rethrowIfNewerFormat);
     signal.throwIfAborted();
     const isAsked = request.manifests === true || isSyncConfirmed() || isDue === true;
     const behind = isAsked ? 'all' : await whatIsBehind(session, seen, cluster, signal);
     if (behind === undefined) return seen;
+
     const manifests = await readManifestStatus(observer, cluster, session, signal);
     return {
       ...seen,
@@ -39,14 +41,17 @@ export function manifestsObservationPass(cluster: Cluster, isSyncConfirmed: () =
 export function missingObjectsPass(cluster: Cluster): ObservationPass {
   return async (seen, { observer, request, signal }) => {
     if (seen.kubernetes.kind === 'unread' || !isFullObservation(request)) return seen;
+
     const objects = observer.kubernetes.session()?.objects;
     const [plane] = controlPlanes(cluster).flatMap(({ name }) => observer.reach.secureSessionOf(name) ?? []);
     if (objects === undefined || plane === undefined) return seen;
+
     try {
       const manifests = await readBuiltInManifests(plane, { signal });
       const missing = await findMissing(objects, manifests, { signal });
       const proxy =
         manifests.size === 0 || manifests.has('10-kube-proxy') ? undefined : await objects.get(KUBE_PROXY, { signal });
+
       return {
         ...seen,
         ...(missing.length > 0 && { missingObjects: read(missing, 'Manifests, Kubernetes API') }),
@@ -77,12 +82,14 @@ async function whatIsBehind(
   signal: AbortSignal,
 ): Promise<'all' | 'kube-proxy' | undefined> {
   if (compareVersions(valueOf(seen.kubernetes)?.version ?? kubernetes, kubernetes) !== 0) return 'all';
+
   const proxy = await session.objects.get(KUBE_PROXY, { signal }).catch(() => undefined);
   signal.throwIfAborted();
   const spec = JSON.stringify(proxy?.['spec'] ?? {});
   const image = /"image":"([^"]*kube-proxy[^"]*)"/.exec(spec)?.[1] ?? '';
   const running = imageVersion(image);
   if (running !== undefined && compareVersions(running, kubernetes) !== 0) return 'all';
+
   const hasDocument = seen.nodes.some(({ facts }) => valueOf(facts.configKinds)?.kinds.includes('KubeProxyConfig'));
   return proxy !== undefined && hasDocument && !spec.includes('--config=') ? 'kube-proxy' : undefined;
 }
@@ -101,6 +108,7 @@ async function readManifestStatus(
 ): Promise<Fact<readonly ManifestStatus[]>> {
   const [plane] = controlPlanes(cluster).flatMap(({ name }) => reach.secureSessionOf(name) ?? []);
   if (plane === undefined) return unread('no control plane is reached directly');
+
   try {
     const manifests = await readBootstrapManifests(plane, { signal });
     // Some manifests cannot be disabled, so an empty list means that Talos has not generated them yet.

@@ -40,5 +40,6 @@ export async function readBundleState(
     match: valueOf(facts.bundleMatch),
   }));
   const state = judgeBundle(cluster.secrets, bundle, nodeEvidence);
+
   return outdatedSecrets(state).length === 0 ? state : { ...state, ...optional('copy', await findBundleCopy?.()) };
 }

@@ -20,5 +20,6 @@ export function withReadCache(
     containers: (options) => (containers ??= session.containers(options)),
     version: (options) => (version ??= session.version(options)),
   };
+
   return { ...withResourceCache(session, resources), ...reads };
 }

@@ -12,6 +12,7 @@ export async function withOwnSignal<T>(parent: AbortSignal, run: (signal: AbortS
   const onParent = (): void => controller.abort(parent.reason);
   if (parent.aborted) onParent();
   parent.addEventListener('abort', onParent, { once: true });
+
   try {
     return await run(controller.signal);
   } finally {

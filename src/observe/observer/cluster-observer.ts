@@ -91,6 +91,7 @@ export function createObserver(deps: ObserverDeps): LiveObserver {
   const sequences = new SequenceWatch((node) => watch.emit(node));
   const ahead = new LookAhead(deps, reach);
   const reader: Reader = { deps, reach, ahead, kubernetes, kubelets, recentReads, sequences };
+
   return {
     reach,
     kubernetes,
@@ -112,6 +113,7 @@ type Unreachable = Reached & { readonly kind: 'unreachable' };
 function follow(reach: NodeSessions, watch: NodeWatch, nodes: readonly string[]): NodeEventFeed {
   const specs = reach.machines().filter((node) => nodes.includes(node.name));
   const streaming = specs.map((node) => watch.follow(node));
+
   return {
     isComplete: streaming.every(Boolean),
     onSign(listener) {
@@ -159,6 +161,7 @@ async function observe(reader: Reader, request: ObserveRequest, signal: AbortSig
     }),
   );
   reader.recentReads.endRun(startedAt);
+
   return { v: 1, at: clock.now(), monotonicAt: monotonic(clock), nodes: whole, kubernetes };
 }
 
@@ -175,15 +178,18 @@ async function withNode(
   { seen, kubernetes, startedAt }: PartialObservation,
 ): Promise<NodeObservation> {
   if (!request.facts.includes('kubernetesNode')) return seen;
+
   const reachedAt = seen.reached.kind === 'secure' ? seen.reached.address : undefined;
   const kubernetesNode = kubernetesNodeOf(spec, kubernetes, reachedAt, valueOf(seen.facts.bootId));
   const facts = { ...seen.facts, kubernetesNode };
   if (seen.reached.kind !== 'secure') return { ...seen, facts };
+
   const known = valueOf(kubernetesNode);
   if (known == null)
     return request.facts.includes('kubelet')
       ? { ...seen, facts: { ...facts, kubelet: await reader.kubelets.read(spec.name, signal) } }
       : { ...seen, facts };
+
   if (known.installer?.writtenIn !== undefined && request.facts.includes('isUpgradeBoot'))
     facts.isUpgradeBoot = await readIsUpgradeBoot(reader.recentReads.since(startedAt, spec.name)?.session, signal);
   const recent = reader.recentReads.since(startedAt, spec.name)?.session;
@@ -191,11 +197,13 @@ async function withNode(
   if (entries !== undefined) facts.bootEntries = entries;
   const wanted = request.facts.includes('nodeDrift') ? listedSpec(reader, spec) : undefined;
   if (wanted === undefined) return { ...seen, facts };
+
   const own = reader.reach.secureSessionOf(spec.name);
   const session = own && (reader.recentReads.since(startedAt, spec.name)?.session ?? own);
   const node = reader.kubernetes.nodeNamed(known.name);
   const config = reader.deps.rendered.get(spec.name)?.config;
   const nodeDrift = await readNodeDrift({ spec: wanted, config }, session, node, signal);
+
   return { ...seen, facts: { ...facts, nodeDrift } };
 }
 
@@ -213,8 +221,10 @@ async function observeKubernetes(
   });
   const leaderless = observed.filter(hasLostLeader).length;
   if (leaderless > 0 && leaderless === addresses.length) return NO_QUORUM_FACT;
+
   const first = await reader.kubernetes.read(addresses, signal);
   if (first.kind === 'read' || !observed.some(({ facts }) => valueOf(facts.apiServer)?.isReady === true)) return first;
+
   // An API server has just passed `/readyz`, so the failure was transient. Retry once.
   reader.kubernetes.expire();
   return reader.kubernetes.read(addresses, signal);
@@ -241,6 +251,7 @@ async function observeWithBootEvents(visit: NodeReadContext): Promise<NodeObserv
   const failure = reader.sequences.failureOf(spec.name, 'boot');
   const bootFailure = failure === undefined ? seen.facts.bootFailure : read(failure, 'Events');
   const whole = { ...seen, facts: { ...seen.facts, bootFailure } };
+
   return request.facts.includes('install') ? withInstall(visit, whole) : whole;
 }
 
@@ -256,16 +267,20 @@ async function withInstall({ reader, spec, signal }: NodeReadContext, seen: Node
       : await readInstallerPull(session, { signal }).catch(() => undefined);
   signal.throwIfAborted();
   const install = { ...optional('pull', pull), ...optional('failure', failure) };
+
   return { ...seen, facts: { ...seen.facts, install: read(install, 'Events, log of machined') } };
 }
 
 async function observeNode(visit: NodeReadContext): Promise<NodeObservation> {
   const { reader, spec, request, signal } = visit;
   const recent = request.recentWillDo === true ? reader.recentReads.recent(spec.name) : undefined;
+
   // Reuse the recent connection only if its session is still open.
   if (recent !== undefined && reader.reach.secureSessionOf(spec.name) !== undefined) return readThrough(visit, recent);
+
   const connection = await reader.ahead.reach(spec.name, request.effort ?? 'quick', signal);
   if (connection.kind === 'open') return readAndCache(visit, connection);
+
   return { node: spec.name, reached: connection.reached, facts: factsUnread(connection.reached.why) };
 }
 
@@ -277,8 +292,10 @@ async function observeMachine({
 }: NodeReadContext): Promise<NodeFacts['virtualMachine']> {
   const { machines } = reader.deps;
   if (!request.facts.includes('virtualMachine')) return unread(NOT_ASKED);
+
   const node = spec.proxmox?.api === undefined ? undefined : listedSpec(reader, spec);
   if (machines === undefined || node === undefined) return read(null, 'the spec');
+
   try {
     return read(await machines.look(node, signal), 'Proxmox API');
   } catch (reason) {
@@ -291,14 +308,17 @@ async function observeMachine({
 async function retryUnreachable(visit: NodeReadContext, seen: NodeObservation | undefined): Promise<NodeObservation> {
   if (seen === undefined) return observeNode(visit);
   if (seen.reached.kind !== 'unreachable') return seen;
+
   const { effort, probesPorts = false } = visit.request;
   if (effort !== 'thorough') return probesPorts ? probePorts(visit, seen, seen.reached) : seen;
+
   const [connection, silent] = await Promise.all([
     // Going through a control plane would hide a wrong clock, which is a fault of the node and not of the network.
     seen.reached.why === CLOCKS_APART ? undefined : visit.reader.reach.reachThrough(visit.spec.name, visit.signal),
     probePorts(visit, seen, seen.reached),
   ]);
   const found = connection ?? (await retrySlow(visit, silent.reached));
+
   return found?.kind === 'open' ? readAndCache(visit, found) : silent;
 }
 
@@ -328,6 +348,7 @@ async function probePorts(
     })),
   );
   signal.throwIfAborted();
+
   return ports.length === 0 ? seen : { ...seen, reached: { ...reached, ports } };
 }
 
@@ -337,11 +358,13 @@ async function readAndCache(visit: NodeReadContext, connection: OpenConnection):
   const seen = await readThrough(visit, remembering);
   visit.reader.deps.onNode?.(seen);
   const { facts } = visit.request;
+
   if (connection.reached.kind === 'secure')
     visit.reader.recentReads.keep(visit.spec.name, {
       connection: remembering,
       isFullRead: facts.length === ALL_FACTS.length,
     });
+
   return seen;
 }
 
@@ -376,5 +399,6 @@ async function readThrough(visit: NodeReadContext, connection: OpenConnection): 
     ]),
   );
   signal.throwIfAborted();
+
   return { node: spec.name, reached: connection.reached, facts };
 }

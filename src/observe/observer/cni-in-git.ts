@@ -21,6 +21,7 @@ export function createCniReader(
     const files = both === undefined ? undefined : await sources?.readRepository(both.repository, signal);
     return files === undefined ? undefined : findCni(cluster, files);
   };
+
   return (signal) => (known ??= readCni(signal));
 }
 
@@ -51,6 +52,7 @@ export async function readCniFact(
 function hasCni({ platform }: Observation): boolean {
   const found = platform === undefined ? undefined : valueOf(platform);
   if (found === undefined) return false;
+
   // Talos' flannel does not count: the file's CNI is to replace it.
   return (
     found.networkAgents.some(({ object }) => object !== FLANNEL_AGENT) ||

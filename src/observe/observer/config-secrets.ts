@@ -43,6 +43,7 @@ export class ConfigSecrets {
 
     const key = [...configs.held, configs.wanted].join('\0');
     if (this.#examined.get(node) === key) return;
+
     this.#examined.set(node, key);
 
     const ofFile = leavesOfConfig(configs.wanted ?? '');

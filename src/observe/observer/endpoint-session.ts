@@ -11,6 +11,7 @@ export function openEndpoint({
 }: ObserverDeps): KubernetesSession {
   const session = kubernetes.connect(cluster.endpoint, kubernetesCredentials);
   if (silences?.hasLateNode !== true || cluster.endpoint.host === cluster.network.vip) return session;
+
   return {
     ...session,
     async ready(options) {
@@ -35,6 +36,7 @@ export async function askingEndpointAhead<T>(
 ): Promise<T> {
   const { silences, cluster } = deps;
   if (silences === undefined || cluster.endpoint.host === cluster.network.vip) return task();
+
   const ended = new AbortController();
   silences.onLateNode = () => {
     const session = openEndpoint(deps);
@@ -44,6 +46,7 @@ export async function askingEndpointAhead<T>(
       // The endpoint's health check reports the failure.
       .catch(() => undefined);
   };
+
   try {
     return await task();
   } finally {

@@ -35,11 +35,13 @@ function isWithoutEtcd({ nodes, kubernetes }: Observation): boolean {
 async function observeEndpoint(deps: EndpointDeps, seen: Observation, signal: AbortSignal): Promise<Observation> {
   const { cluster, probe } = deps;
   const { host, port } = cluster.endpoint;
+
   // Probe the port first, which is enough for a VIP that does not exist yet.
   const state = await probe.look(host, port, signal);
   signal.throwIfAborted();
   const answer = state === 'open' ? await askCluster(deps, signal) : undefined;
   if (answer !== undefined) return withKubernetes(cluster, seen, answer);
+
   // Talos announces a VIP only once etcd exists, so an answer means that another machine has the address. Do not report that if the nodes
   // belong to another cluster, which then owns the VIP too.
   const isForeign = seen.nodes.some(({ reached }) => reached.kind === 'foreign');
@@ -58,6 +60,7 @@ function refusesAll({ nodes }: Observation): boolean {
 async function askCluster(deps: EndpointDeps, signal: AbortSignal): Promise<KubernetesObservation | undefined> {
   const { host, port } = deps.cluster.endpoint;
   const session = deps.kubernetes.connect({ host, port }, deps.kubernetesCredentials);
+
   try {
     return await ask(session, signal);
   } catch {
@@ -82,5 +85,6 @@ function withKubernetes(cluster: Cluster, seen: Observation, answer: KubernetesO
       ? node
       : { ...node, facts: { ...node.facts, kubernetesNode: kubernetesNodeOf(spec, kubernetes) } };
   });
+
   return { ...seen, nodes, kubernetes };
 }

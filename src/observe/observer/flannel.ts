@@ -22,12 +22,14 @@ export function flannelPass(cluster: Cluster): ObservationPass {
   return async (seen, call) => {
     const server = call.observer.kubernetes.session()?.objects;
     if (seen.platform?.kind !== 'read' || server === undefined) return seen;
+
     const observe = async (): Promise<Observation> => {
       const begun = await readMigration(server, { signal: call.signal });
       if (begun === undefined && !leavesFlannel(cluster, seen)) return seen;
       const flannel = { ...optional('begun', begun), ...(await readFlannel(server, seen, call)) };
       return { ...seen, flannel: read(flannel, 'Kubernetes API, /run/flannel, /sys/class/net/cni0') };
     };
+
     try {
       return await observe().catch(observe);
     } catch (reason) {
@@ -68,6 +70,7 @@ async function readFlannel(
     Promise.all(onNodes),
   ]);
   const names = objects.map(({ address }) => address.name);
+
   return {
     hasAgent: names.includes('kube-flannel'),
     hasObjects: pods > 0 || names.some((name) => name !== 'kube-proxy'),

@@ -20,6 +20,7 @@ export function formerSettingsPass(prunes: boolean, notes?: Notes): ObservationP
   return async (observation, { observer, signal }) => {
     const seen = { ...observation, nodes: observation.nodes.map((node) => markStagedChanges(node, prunes)) };
     if (!seen.nodes.some(hasExtraSettings)) return seen;
+
     const session = observer.kubernetes.session();
     const known = await (session && readRecord(session, signal).then((record) => ({ record }), rethrowIfNewerFormat));
     signal.throwIfAborted();
@@ -30,11 +31,13 @@ export function formerSettingsPass(prunes: boolean, notes?: Notes): ObservationP
       const wasSent = ({ place, isDefault }: PlacedDifference): boolean =>
         isDefault !== true && !isRecorded(node) && sent.has(sentSettingKey(node.node, place.slice(0, MARK_DIGITS)));
       if (known === undefined && !prunes) return markUndecidedSettings(node, wasSent);
+
       const recorded = settingProvenance(node, known?.record);
       const history = (difference: PlacedDifference): SettingProvenance =>
         wasSent(difference) ? REMOVABLE : recorded(difference);
       return withMarks(node, prunes ? (difference) => (history(difference) === FOUND ? PRUNED : REMOVABLE) : history);
     });
+
     return { ...seen, nodes };
   };
 }
@@ -54,6 +57,7 @@ function markUndecidedSettings(
 ): NodeObservation {
   const { config } = node.facts;
   if (config.kind === 'unread') return node;
+
   const differences = config.value.differences.map((one) =>
     !isUnrequestedChange(one)
       ? one
@@ -61,6 +65,7 @@ function markUndecidedSettings(
         ? withProvenance(one, REMOVABLE)
         : { ...one, isUndecided: true as const },
   );
+
   return { ...node, facts: { ...node.facts, config: read({ ...config.value, differences }, config.source) } };
 }
 
@@ -88,14 +93,17 @@ export function settingProvenance(
   const applied = record?.applied.get(name);
   const ofFile = applied ?? record?.departed?.get(seen.node);
   const found = record?.found.get(name);
+
   return ({ place, isDefault, formerPlaces = [] }) => {
     const mark = place.slice(0, MARK_DIGITS);
     const former = formerPlaces.map((one) => one.slice(0, MARK_DIGITS));
     if ([mark, ...former].some((one) => found?.has(one) === true)) return FOUND;
+
     // Records of earlier Ichor releases have no `found` list.
     if (isDefault === true) return applied === undefined ? FOUND : ADDED_ON_NODE;
     if (ofFile?.has(mark) === true) return REMOVABLE;
     if (former.length > 0 && former.every((one) => ofFile?.has(one) === true)) return REMOVABLE;
+
     return found === undefined ? FOUND : ADDED_ON_NODE;
   };
 }
@@ -139,6 +147,7 @@ function withMarks(
 ): NodeObservation {
   const { config } = seen.facts;
   if (config.kind === 'unread') return seen;
+
   const replaced = replacedEntries(
     config.value.differences,
     config.value.handover?.from ?? ('address' in seen.reached ? seen.reached.address : undefined),
@@ -148,5 +157,6 @@ function withMarks(
       ? withProvenance(difference, replaced.includes(difference) ? REMOVABLE : history(difference))
       : difference,
   );
+
   return { ...seen, facts: { ...seen.facts, config: read({ ...config.value, differences }, config.source) } };
 }

@@ -23,16 +23,20 @@ export function createIssuerKeeper(cluster: Cluster, ofFile: ReadonlyMap<string,
     const asksAll = request.others === undefined && planes.every((name) => request.nodes.includes(name));
     const configured = seen.nodes.filter(({ node, facts }) => planes.includes(node) && facts.config.kind === 'read');
     if (!asksAll || !configured.some(differsInTokens)) return seen;
+
     const running = await readRunningConfigs(configured, observer, signal);
     const kept = issuerToKeep(cluster, ofFile, running);
+
     // Without all answers, a plan could change the issuer by mistake.
     if (kept === undefined && running.size < configured.length)
       return { ...seen, nodes: seen.nodes.map((node) => (configured.includes(node) ? withoutConfig(node) : node)) };
     if (JSON.stringify(kept) === JSON.stringify(current)) return seen;
+
     current = kept;
     for (const [name, wanted] of withKeptIssuer(cluster, ofFile, kept)) rendered.set(name, wanted);
     return observer.observe(request, signal);
   };
+
   return { rendered, pass };
 }
 
@@ -59,5 +63,6 @@ async function readRunningConfigs(
     }),
   );
   signal.throwIfAborted();
+
   return new Map(entries.flat());
 }

@@ -52,8 +52,10 @@ export class KubeletReader {
       const connection = await reach.reach(node, 'quick', signal);
       if (connection.kind === 'closed' || connection.reached.kind !== 'secure')
         return unread('it does not run its config');
+
       const kubelet = await askKubelet(connection.session, { signal });
       if (kubelet === undefined) return unread('its kubelet does not run');
+
       const clusterBornAt = await kubernetes.bornAt(signal);
       return read(
         { ...kubelet, ...(clusterBornAt === undefined ? {} : { clusterBornAt }) },
@@ -70,9 +72,11 @@ async function askKubelet(session: TalosNodeSession, options: CallOptions): Prom
   const service = (await session.serviceList(options)).find(({ id }) => id === 'kubelet');
   const startedAt = service === undefined ? undefined : serviceStartTime(service);
   if (startedAt === undefined) return undefined;
+
   const files = (await session.listFiles(PKI, options)) ?? [];
   const signed = files.filter(({ path }) => CLIENT_CERTIFICATE.test(path)).map(({ modifiedMs }) => modifiedMs);
   if (signed.length === 0) return { startedAt, joinedAt: null };
+
   return {
     startedAt,
     joinedAt: Math.min(...signed),

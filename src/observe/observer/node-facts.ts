@@ -186,6 +186,7 @@ async function configFact(reading: FactsRequest): Promise<NodeFacts['config']> {
   const { connection, wantedConfig, digest, options } = reading;
   if (connection.reached.kind === 'maintenance') return unread('it is in maintenance and has no config');
   if (wantedConfig === undefined) return unread('its config was not rendered');
+
   const talos = (): Promise<string> => readTalosVersion(connection.session, options);
   const links = async (): Promise<readonly ObservedLink[]> =>
     connection.links ?? (await readLinks(connection.session, options));
@@ -205,6 +206,7 @@ async function configFact(reading: FactsRequest): Promise<NodeFacts['config']> {
     },
     options,
   );
+
   return factIfDefined(config, 'MachineConfigs', 'it has no active config');
 }
 
@@ -213,9 +215,11 @@ async function etcdFact(reading: FactsRequest): Promise<NodeFacts['etcd']> {
   const isPlane = node.role === 'controlplane';
   if (connection.reached.kind === 'maintenance')
     return isPlane ? readEtcdInMaintenance(connection.session, options) : unread(NO_ETCD_HERE);
+
   // A machine that the file calls a worker may run as a control plane.
   const services = await connection.session.serviceList(options);
   if (!isPlane && !services.some(({ id }) => id === 'etcd')) return unread(NO_ETCD_HERE);
+
   return readEtcd(connection.session, services, options);
 }
 

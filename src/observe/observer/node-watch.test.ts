@@ -30,6 +30,7 @@ function createNode(): {
       async *watch(request: WatchRequest) {
         watched.push(request.type);
         const { namespace, type, id = '' } = request;
+
         for (;;) {
           const metadata = { namespace, type, id, version: '1', phase: 'running' };
           yield { event: [{ eventType: EventType.CREATED, resource: { metadata, spec: { yamlSpec: 'a: 1' } } }] };
@@ -41,6 +42,7 @@ function createNode(): {
       },
     }),
   );
+
   return {
     session,
     watched,
@@ -64,6 +66,7 @@ describe('NodeWatch', () => {
     const node = createNode();
     const watch = new NodeWatch({ clock, sessionOf: () => node.session });
     expect(watch.follow(worker)).toBe(false);
+
     await nextSign(watch, worker.name);
     expect(watch.follow(worker)).toBe(true);
 
@@ -103,6 +106,7 @@ describe('NodeWatch', () => {
     expect(after.watched).toEqual([]);
     await clock.advance(5_000);
     expect(watch.follow(worker)).toBe(false);
+
     await nextSign(watch, worker.name);
     expect(watch.follow(worker)).toBe(true);
     expect(after.watched).toHaveLength(1);

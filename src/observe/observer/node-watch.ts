@@ -55,10 +55,12 @@ export class NodeWatch {
     const session = this.#isClosed ? undefined : this.#deps.sessionOf(node.name);
     const before = this.#streamsByNode.get(node.name);
     if (before?.session === session && before !== undefined) return before.isStreaming;
+
     before?.stop.abort(REPLACED);
     this.#streamsByNode.delete(node.name);
     const startedAt = monotonic(this.#deps.clock);
     if (session === undefined || startedAt < (this.#notBefore.get(node.name) ?? 0)) return false;
+
     const followed: NodeStreams = { session, startedAt, stop: new AbortController(), isStreaming: false };
     this.#streamsByNode.set(node.name, followed);
     void this.#listen(node, followed);
@@ -86,11 +88,13 @@ export class NodeWatch {
       followed.isStreaming = silent === 0;
     };
     await Promise.race(what.map((resource) => this.#read(node.name, followed, resource, onFirst)));
+
     // When one stream ends, stop the others too. The waiting steps then poll, and the watch is restarted.
     followed.stop.abort(REPLACED);
     if (this.#streamsByNode.get(node.name) === followed) this.#streamsByNode.delete(node.name);
     const retryAt = followed.startedAt + SHORT_LIVED_MS;
     this.#notBefore.set(node.name, retryAt);
+
     // Notify only if the streams were ever open.
     if (followed.isStreaming) this.emit(node.name);
   }

@@ -23,6 +23,7 @@ export function nodeWith(config: string): Pick<ResourceCalls, 'getResource' | 'l
     spec: config,
     specYaml: config,
   });
+
   return {
     getResource: async ({ id }) => resource(id),
     listResources: async () => ['persistent', 'v1alpha1'].map(resource),

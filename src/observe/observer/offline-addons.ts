@@ -23,6 +23,7 @@ export function seenAddons(cluster: Cluster, { platform }: Observation, digest: 
     recipeDigests(cluster, digest, installed),
     recipeDigests(cluster, offlineDigest(), installed),
   ];
+
   return Object.fromEntries(
     Object.entries(offline).filter(([name]) =>
       installed.some((one) => one.name === name && one.digest === keyed[name]),
@@ -41,12 +42,14 @@ export function withOfflineAddons(
 ): { readonly observation: Observation; readonly notCompared: readonly string[] } {
   const { platform } = observation;
   if (platform?.kind !== 'read') return { observation, notCompared: [] };
+
   const digests = seen ?? recipeDigests(cluster, offlineDigest(), platform.value.addons);
   const addons = platform.value.addons.map((addon) => {
     const digest = digests[addon.name];
     const stays = digest === undefined || addon.digest === undefined || addon.digest.startsWith(FROM_GIT);
     return stays ? addon : { ...addon, digest };
   });
+
   return {
     observation: { ...observation, platform: { ...platform, value: { ...platform.value, addons } } },
     notCompared: seen === undefined ? addons.map(({ name }) => `addon/${name}`) : [],
@@ -70,5 +73,6 @@ export function addonsAsIfRunning(cluster: Cluster, source: string): Fact<Platfo
     ...optional('version', written?.version),
     digest: digests[name] ?? '',
   }));
+
   return read({ addons, networkAgents: running('cni'), gitOpsTools: running('gitops') }, source);
 }

@@ -34,6 +34,7 @@ export function withNodesOf(
         return config === undefined || identityMatches(spec, seen).includes(false) ? [] : [[spec.name, config]];
       }),
     );
+
   return {
     observation: {
       ...observation,
@@ -57,7 +58,9 @@ function observationOf(spec: NodeSpec, seen: NodeObservation | undefined): NodeO
     const why = 'it is new in the file';
     return { node, reached: { kind: 'unreachable', tried: [], code: 'not-found', why }, facts: factsUnread(why) };
   }
+
   if (!('address' in seen.reached) || !identityMatches(spec, seen).includes(false)) return { ...seen, node };
+
   const why = 'the file gives this node another MAC, UUID or serial number now';
   return { node, reached: { kind: 'mistaken', address: seen.reached.address, why }, facts: factsUnread(why) };
 }
@@ -72,6 +75,7 @@ function isSameMachine(spec: NodeSpec, seen: NodeObservation): boolean {
 function identityMatches({ identity: wanted }: NodeSpec, seen: NodeObservation | undefined): readonly boolean[] {
   const machine = seen && valueOf(seen.facts.identity);
   if (machine === undefined) return [];
+
   const macs = new Set(machine.macs.map((mac) => mac.toLowerCase()));
   return [
     ...(wanted.macs.length > 0 && macs.size > 0 ? [wanted.macs.some((mac) => macs.has(mac.toLowerCase()))] : []),

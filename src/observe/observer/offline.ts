@@ -49,6 +49,7 @@ export async function readRedactedConfigs(
     [...rendered].map(async ([name, wanted]) => {
       const connection = await reach.reach(name, 'quick', signal);
       if (connection.kind === 'closed' || connection.reached.kind !== 'secure') return [];
+
       const running = (await readActiveMachineConfig(connection.session, { signal }))?.text;
       if (running === undefined) return [];
 
@@ -58,6 +59,7 @@ export async function readRedactedConfigs(
     }),
   );
   const found = nodes.flat();
+
   return {
     configs: Object.fromEntries(found.map(({ name, running }) => [name, running])),
     rewritten: Object.fromEntries(found.flatMap(({ name, newer }) => (newer === undefined ? [] : [[name, newer]]))),

@@ -31,6 +31,7 @@ interface Search extends NodeSessionsOptions, Pick<EndpointDeps, 'secretsMade'> 
 export function otherMachinesPass(deps: Omit<Search, 'reach' | 'signal'>): ObservationPass {
   return async (seen, { observer, request, signal }) => {
     if (!isFullObservation(request)) return seen;
+
     const search = { ...deps, reach: observer.reach, signal };
     const others = [
       ...(await findUnobservedMembers(seen, search)),
@@ -39,6 +40,7 @@ export function otherMachinesPass(deps: Omit<Search, 'reach' | 'signal'>): Obser
       ...(seen.kubernetes.kind === 'read' ? [] : await Promise.all(seen.nodes.map((one) => occupantOf(one, search)))),
     ].flat();
     if (others.length === 0) return seen;
+
     // Drop `vipTaken`, on the assumption that one of these machines holds the VIP.
     const { vipTaken: _, ...rest } = seen;
     return { ...rest, others };
@@ -51,6 +53,7 @@ async function findUnobservedMembers({ nodes }: Observation, search: Search): Pr
   const voter = nodes.find(isVoter);
   const etcd = voter && valueOf(voter.facts.etcd);
   if (voter?.reached.kind !== 'secure' || etcd?.kind !== 'member') return [];
+
   const via = { node: voter.node, host: voter.reached.address, port: TALOS_API_PORT };
   const find = async ({ id, hostname: name, peerUrls }: EtcdMember): Promise<readonly OtherMachine[]> => {
     for (const address of peerUrls.map(hostOfUrl)) {
@@ -63,6 +66,7 @@ async function findUnobservedMembers({ nodes }: Observation, search: Search): Pr
     return [];
   };
   const unasked = etcd.members.filter((member) => !nodes.some((node) => wasContactedAsNode(member, node)));
+
   return (await Promise.all(unasked.map(find))).flat();
 }
 
@@ -78,6 +82,7 @@ async function etcdHolders({ nodes, kubernetes }: Observation, search: Search): 
   const isWorking = kubernetes.kind === 'read' || nodes.some(({ facts }) => valueOf(facts.etcd)?.kind === 'member');
   // No machine can be using secrets that are still being generated.
   if (isWorking || search.secretsMade !== undefined) return [];
+
   const found = await Promise.all(
     (await search.reach.strangers(search.signal)).map(async (attempt) => {
       if (attempt.kind === 'met') return readOtherMachine(attempt, search.signal);
@@ -87,6 +92,7 @@ async function etcdHolders({ nodes, kubernetes }: Observation, search: Search): 
       return { address, etcd: unresponsiveEtcd(why) };
     }),
   );
+
   return found.filter(({ etcd }) => etcd?.kind !== 'none');
 }
 
@@ -96,13 +102,16 @@ async function occupantOf({ node: name, reached }: NodeObservation, search: Sear
   const spec = search.cluster.nodes.find((node) => node.name === name);
   const address = spec && wantedIp(spec);
   if (spec === undefined || address === undefined) return [];
+
   // Connect only if there is a reason: a new cluster's addresses are all unused, and each attempt would take seconds.
   const isSuspect = search.at?.has(name) === true || search.reach.hasSeenConfigAt(address);
   if (reached.kind !== 'mistaken' && !(reached.kind === 'maintenance' && isSuspect)) return [];
+
   const attempt = await connectToMachine({ connector, credentials, name, address }, signal);
   if (attempt.kind === 'closed') return [];
   if (attempt.mode === 'secure' && compareIdentity(spec, attempt.identity).kind === 'other')
     return [{ ...(await readOtherMachine(attempt, signal)), placeOf: name }];
+
   attempt.session.close();
   return [];
 }

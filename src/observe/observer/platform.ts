@@ -39,9 +39,11 @@ export function platformPass(deps: PlatformDeps): ObservationPass {
   return async (seen, { observer, request, signal }) => {
     if (request.platform !== true && !isFullObservation(request)) return seen;
     if (seen.kubernetes.kind === 'unread') return { ...seen, platform: unread(seen.kubernetes.why) };
+
     const observePlatform = async (): Promise<Fact<PlatformObservation>> => {
       const session = observer.kubernetes.session();
       if (session === undefined) return unread('no API server has answered yet');
+
       try {
         return read(
           await readPlatform(deps, session, isFullObservation(request), signal),
@@ -54,6 +56,7 @@ export function platformPass(deps: PlatformDeps): ObservationPass {
       }
     };
     const first = await observePlatform();
+
     // Retry once, so that a transient failure does not put installed add-ons into the plan.
     return {
       ...seen,
@@ -186,10 +189,12 @@ async function compareAddon(
   const own = await observeAddon(addon, recipe, { server: session.objects, sources: addons?.sources, digest, signal });
   const foreign = foreignAddon(addon, recipe);
   if (!call.previews || !written || !recipe || !addons || recipe.onlyMissing === true) return { own, foreign };
+
   const isChangedInFile =
     own !== undefined && own.digest?.startsWith(FROM_GIT) !== true && own.digest !== digest(recipeText(written));
   const isChanged = isChangedInFile || (recipe !== written && own?.changes !== undefined);
   if (foreign === undefined ? !isChanged : !call.isAdopted(addon.name)) return { own, foreign };
+
   const preview = await addons.preview(recipe, addon, session, signal);
   return { own: own && { ...own, preview }, foreign: foreign && { ...foreign, preview } };
 }

@@ -18,6 +18,7 @@ export function powerObservationPass({
 }): ObservationPass {
   return async (observation, { request: { facts, others }, signal }) => {
     if (powerOf === undefined || !facts.includes('power')) return observation;
+
     const withPower = async (seen: NodeObservation): Promise<NodeObservation> => {
       const spec = cluster.nodes.find(({ name }) => name === seen.node);
       const isAsked =
@@ -25,6 +26,7 @@ export function powerObservationPass({
           ? seen.reached.kind === 'unreachable' && spec?.power !== undefined
           : (others?.than ?? seen.node) === seen.node;
       if (spec === undefined || !isAsked) return seen;
+
       const power = await powerOf(spec)
         .read(signal)
         .then(
@@ -32,8 +34,10 @@ export function powerObservationPass({
           (reason: unknown) => unread<never>(messageOf(reason)),
         );
       signal.throwIfAborted();
+
       return { ...seen, facts: { ...seen.facts, power } };
     };
+
     return { ...observation, nodes: await Promise.all(observation.nodes.map(withPower)) };
   };
 }

@@ -24,6 +24,7 @@ test('any caller can reuse an observation for half a second', async () => {
     connection,
     undefined,
   ]);
+
   await clock.advance(500);
   expect(looks.recent('cp-1')).toBeUndefined();
 });

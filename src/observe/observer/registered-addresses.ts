@@ -8,6 +8,7 @@ import { isFullObservation, type ObservationPass } from './passes.ts';
 export function registeredAddressesPass(cluster: Cluster): ObservationPass {
   return async (seen, { observer, request, signal }) => {
     if (!isFullObservation(request)) return seen;
+
     const found = await Promise.all(
       cluster.nodes.map(async (node) => {
         const wanted = wantedIp(node);
@@ -16,6 +17,7 @@ export function registeredAddressesPass(cluster: Cluster): ObservationPass {
         return !known.includes(wanted) && observer.reach.findAt(node.name, known, signal);
       }),
     );
+
     return found.includes(true) ? observer.observe(request, signal) : seen;
   };
 }
@@ -27,5 +29,6 @@ function registeredAddresses(name: string, seen: Observation): readonly string[]
     return etcd?.kind === 'member' ? etcd.members : [];
   });
   const member = members.find(({ hostname }) => hostname === name);
+
   return node?.internalIps ?? member?.peerUrls.map(hostOfUrl) ?? [];
 }

@@ -34,6 +34,7 @@ export async function readRemovedObjects(
         const objects = await session.objects.list({ apiVersion, plural }, { signal });
         const names =
           successor === undefined ? objects.map(nameOf) : objects.flatMap((one) => writtenIn(apiVersion, one));
+
         return names.length === 0
           ? []
           : [{ resource: `${plural}.${apiVersion}`, names, minor, ...optional('successor', successor) }];

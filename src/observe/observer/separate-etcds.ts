@@ -16,11 +16,13 @@ export function separateEtcdsPass(deps: EndpointDeps): ObservationPass {
   return async (seen, { request, signal }) => {
     const clusters = isFullObservation(request) ? etcdClusters(seen.nodes) : [];
     if (clusters.length < 2) return seen;
+
     const { host, port } = deps.cluster.endpoint;
     const served = await Promise.all([
       ...Array.from({ length: ENDPOINT_SAMPLES }, () => readServedCluster(deps, { host, port }, signal)),
       ...clusters.map((nodes) => servedBy(deps, nodes, signal)),
     ]);
+
     return { ...seen, served: served.filter((one) => one !== undefined) };
   };
 }

@@ -45,20 +45,24 @@ export class SequenceWatch {
   async #listen(node: string, followed: EventSubscription): Promise<void> {
     const { session, stop } = followed;
     const states = new Map<string, string>();
+
     try {
       for await (const event of session.events({ tailEvents: -1 }, { signal: stop.signal })) {
         const { payload } = event;
         if (payload.kind === 'service') states.set(payload.service, `${payload.state}: ${payload.message}`);
         if (payload.kind !== 'sequence' || !isWatched(payload.sequence)) continue;
+
         const key = `${node} ${payload.sequence}`;
         if (payload.error === undefined) this.#failures.delete(key);
         if (payload.error?.code !== 'fatal') continue;
+
         this.#failures.set(key, reasonOf(payload.error.message, states));
         this.#onEvent(node);
       }
     } catch {
       // The node is rebooting, or the session was closed. Recorded failures are kept.
     }
+
     // A boot may outlast a connection, so let the next observation subscribe again.
     if (this.#subscriptions.get(node) === followed) this.#subscriptions.delete(node);
   }
@@ -79,6 +83,7 @@ function reasonOf(message: string, states: ReadonlyMap<string, string>): string 
       )
     : [];
   if (pendingServices.length > 0) return pendingServices.join('; ');
+
   return /: task \d+\/\d+: failed, (?<reason>[\s\S]+)$/.exec(message)?.groups?.['reason'] ?? message;
 }
 

@@ -58,6 +58,7 @@ async function clusterWithoutBudget() {
   const { observe } = withPasses(observer, [suspendedBudgetsPass()]);
   const { signal } = new AbortController();
   await suspendBudget(objects, { namespace: 'shop', name: 'web' }, 'run 1', {});
+
   return {
     observe: (effort?: 'thorough') =>
       observe({ nodes: [], facts: [], kubernetes: true, ...(effort && { effort }) }, signal),

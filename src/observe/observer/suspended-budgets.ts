@@ -14,20 +14,24 @@ export function suspendedBudgetsPass(): ObservationPass {
   let lastLeftovers: Leftovers = {};
   /** Set by a full observation, and cleared only once a read succeeds, since the API server may not answer at first. */
   let isReadDue = false;
+
   return async (seen, { observer, request, signal }) => {
     const session = observer.kubernetes.session();
     isReadDue ||= isFullObservation(request);
     const shouldRead = isReadDue || Object.keys(lastLeftovers).length > 0;
     if (seen.kubernetes.kind === 'unread' || session === undefined || !shouldRead) return seen;
+
     const found = await Promise.all([
       suspendedBudgets(session.objects, { signal }),
       pausedGitOps(session.objects, { signal }),
     ]).catch(() => undefined);
     signal.throwIfAborted();
+
     if (found !== undefined) {
       lastLeftovers = leftoversOf(...found);
       isReadDue = false;
     }
+
     return { ...seen, ...lastLeftovers };
   };
 }

@@ -6,10 +6,12 @@ import { isFullObservation, type ObservationPass } from './passes.ts';
 export function versionOwnersPass(): ObservationPass {
   let owners: readonly VersionOwner[] = [];
   let isReadDue = false;
+
   return async (seen, { observer, request, signal }) => {
     const server = observer.kubernetes.session()?.objects;
     isReadDue ||= isFullObservation(request) || owners.length > 0;
     const isApiDown = request.kubernetes && seen.kubernetes.kind === 'unread';
+
     if (isReadDue && !isApiDown && server !== undefined) {
       const read = (): Promise<readonly VersionOwner[]> => readVersionOwners(server, { signal });
       const found = await read()
@@ -19,6 +21,7 @@ export function versionOwnersPass(): ObservationPass {
       isReadDue = found === undefined;
       owners = found ?? owners;
     }
+
     return owners.length === 0 ? seen : { ...seen, versionOwners: owners };
   };
 }

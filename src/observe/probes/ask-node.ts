@@ -78,9 +78,11 @@ async function askImage(probe: ProbeOfKind<'extension' | 'service'>, reader: Nod
       ? fails(`the extension ${probe.name} is not on the node`)
       : holds(`the extension ${probe.name} is on the node, version ${found.version}`);
   }
+
   const service = (await reader.services()).find(({ id }) => id === probe.id);
   if (service === undefined) return fails(`there is no service ${probe.id}`);
   if (service.state !== 'Running') return fails(`${probe.id} is ${service.state}: ${service.message}`);
+
   return service.health === 'unhealthy'
     ? fails(`${probe.id} is unhealthy: ${service.message}`)
     : holds(describeProbe(probe));
@@ -106,6 +108,7 @@ async function askKernel(
     case 'sysctl': {
       const found = (await reader.params()).find(({ id }) => sameSysctl(id, probe.key));
       if (found === undefined) return fails(`sysctl ${probe.key} is not set`);
+
       return passOrFail(
         probe,
         found.current === probe.value,
@@ -128,15 +131,18 @@ async function askPci(probe: ProbeOfKind<'pci-driver'>, reader: NodeReader): Pro
   const all = await reader.pciDevices();
   const devices = all.filter((device) => matchesPciProbe(probe, device));
   const [first] = devices;
+
   // An empty list may be one that Talos has not filled yet.
   if (first === undefined)
     return { kind: 'fails', text: `there is ${missingDeviceText(probe)}`, ...(all.length > 0 && { isLasting: true }) };
   if (probe.driver === undefined || devices.some(({ driver }) => driver === probe.driver))
     return holds(describeProbe(probe));
+
   const bound =
     first.driver === ''
       ? `has no driver; it needs ${probe.driver}`
       : `is bound to ${first.driver}, not to ${probe.driver}`;
+
   return fails(`the PCI device ${first.address} ${bound}`);
 }
 
@@ -148,8 +154,10 @@ function sameSysctl(id: string, key: string): boolean {
 async function askFile(probe: ProbeOfKind<'file' | 'file-content'>, reader: NodeReader): Promise<ProbeAnswer> {
   if ((await reader.file(probe.path)) === undefined) return fails(`${probe.path} does not exist`);
   if (probe.kind === 'file') return holds(describeProbe(probe));
+
   const bytes = await reader.session.readFile(probe.path, reader.options);
   const content = new TextDecoder().decode(bytes).trim();
+
   return passOrFail(
     probe,
     content === probe.content,
@@ -167,10 +175,12 @@ async function askWatchdog({ device, timeout }: ProbeOfKind<'watchdog'>, reader:
   const state = await read('state');
   if (state === undefined) return fails(`there is no watchdog ${device}: specify its kernel module under \`driver\``);
   if (state !== 'active') return fails(`${device} is ${state}: nothing resets the machine when Talos hangs`);
+
   const wanted = Number((parseDuration(timeout) ?? 0n) / 1_000_000_000n);
   const [running, left] = [Number(await read('timeout')), await read('timeleft')];
   const text = `${device} is active, and resets the machine after ${running} s without Talos`;
   if (!(running >= wanted && running < 2 * wanted)) return fails(`${text}; the file says ${timeout}`);
+
   return holds(left === undefined ? text : `${text} (${left} s are left)`);
 }
 
@@ -180,10 +190,12 @@ async function askLink(probe: ProbeOfKind<'link' | 'link-address'>, reader: Node
     if (link === undefined) return fails(`there is no link ${probe.prefix}…`);
     return passOrFail(probe, link.operationalState !== 'down', `the link ${link.name} is ${link.operationalState}`);
   }
+
   const { prefix, range } = probe;
   const addresses = (await reader.addresses()).filter(({ linkName }) => linkName.startsWith(prefix));
   const found = addresses.find(({ address }) => range === undefined || isInside(address.split('/')[0] ?? '', range));
   if (found !== undefined) return holds(`the link ${found.linkName} has the address ${found.address}`);
+
   const has = addresses.length === 0 ? 'no address' : `${addresses.map(({ address }) => address).join(', ')} only`;
   return fails(`the link ${prefix}… has ${has}${range === undefined ? '' : `, none in ${range}`}`);
 }
@@ -194,6 +206,7 @@ async function askResource(probe: ProbeOfKind<'resource' | 'volume'>, reader: No
     if (volume === undefined) return fails(`there is no volume ${probe.id}`);
     return passOrFail(probe, volume.phase === 'ready', `the volume ${probe.id} is ${volume.phase}`);
   }
+
   const { namespace, type, id } = probe;
   const found = await reader.session.getResource({ namespace, type, id }, reader.options);
   return passOrFail(probe, found !== undefined, `${type.split('.')[0] ?? type} ${id} does not exist`);

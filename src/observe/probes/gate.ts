@@ -30,6 +30,7 @@ export async function askGate(gate: FeatureGate, reader: NodeReader): Promise<Pr
     return isThere
       ? holds(`${gate.what} is on the node, and its prerequisites are met`)
       : waits(`${gate.what} can be applied now that its prerequisites are met: run \`ichor apply\``);
+
   return isThere
     ? fails(`${gate.what} is on the node, but a prerequisite is missing: ${why}`)
     : waits(`${gate.what} is held back: ${why}`);

@@ -44,6 +44,7 @@ export async function testOutboundNetwork(
   ];
   const results: TestResult[] = [];
   for (const test of tests) if (results.at(-1)?.kind !== 'failed') results.push(await test());
+
   return results;
 }
 
@@ -59,12 +60,14 @@ export function gatewaysAndResolvers(config: string): Readonly<Record<'gateways'
 async function testGateway(node: TestedNode, gateway: string): Promise<TestResult> {
   if (isIP(gateway) !== 4)
     return { kind: 'untested', why: `the gateway ${gateway}: Talos does not report IPv6 neighbours` };
+
   const isKnown = async (): Promise<boolean> => {
     const table = new TextDecoder().decode(await node.session.readFile('/proc/net/arp', node.options));
     const rows = table.split('\n').map((line) => line.split(/\s+/));
     return rows.some(([address, , flags]) => address === gateway && (Number(flags) & ARP_COMPLETE) !== 0);
   };
   if (await isKnown()) return PASSED;
+
   await timeQueryError(node, gateway);
   return (await isKnown()) ? PASSED : { kind: 'failed', waitingFor: `the gateway ${gateway} to answer ${node.name}` };
 }
@@ -102,8 +105,10 @@ async function testTime(node: TestedNode): Promise<TestResult> {
   const status = await readOne(session, timeStatusKind, undefined, options);
   if (status === undefined || status.isOff || !status.isSynced)
     return { kind: 'untested', why: `outbound connectivity: ${node.name} has no time server to ask` };
+
   const why = await whyNoTimeServer(node, (await readOne(session, timeServersKind, undefined, options)) ?? []);
   if (why === undefined) return PASSED;
+
   return {
     kind: 'failed',
     waitingFor: `${node.name} to reach a time server (${why}), as a test of outbound connectivity`,
@@ -118,6 +123,7 @@ export async function whyNoTimeServer(node: TestedNode, servers: readonly string
     if (silence === undefined) return undefined;
     why = `${server}: ${silence}`;
   }
+
   return why;
 }
 

@@ -40,6 +40,7 @@ export function createNodeReader(session: TalosNodeSession, signal: AbortSignal)
   const folders = new Map<string, Promise<readonly FileEntry[] | undefined>>();
   const folder = (path: string): Promise<readonly FileEntry[] | undefined> =>
     onceFor(folders, path, () => session.listFiles(path, options));
+
   return {
     session,
     options,

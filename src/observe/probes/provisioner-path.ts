@@ -26,14 +26,17 @@ export function judgeProvisionerPath(probe: ProvisionerPath, facts: PathFacts): 
   const { configMap, volume } = probe;
   const { config, mountedAt, nodeName } = facts;
   if (config === undefined) return waits(`there is no ConfigMap ${configMap} in any namespace`);
+
   const folders = foldersOf(config, nodeName);
   if (folders === undefined) return fails(`the config.json of ConfigMap ${configMap} cannot be read`);
   if (folders.length === 0)
     return fails(
       `local-path-provisioner refuses volumes here: its nodePathMap names neither ${nodeName} nor a default`,
     );
+
   if (mountedAt === undefined)
     return fails(`${volume} is not mounted, but the provisioner already uses ${folders.join(', ')}`);
+
   const stray = folders.find((folder) => folder !== mountedAt && !folder.startsWith(`${mountedAt}/`));
   return stray === undefined
     ? holds(`local-path-provisioner creates volumes in ${folders.join(', ')}, where ${volume} is mounted`)
@@ -44,6 +47,7 @@ export function judgeProvisionerPath(probe: ProvisionerPath, facts: PathFacts): 
 function foldersOf({ data }: ConfigMap, nodeName: string): readonly string[] | undefined {
   const parsed = schema.safeParse(parseJson(data['config.json']));
   if (!parsed.success) return undefined;
+
   const { storageClassConfigs = {}, ...plain } = parsed.data;
   return [plain, ...Object.values(storageClassConfigs)].flatMap(({ nodePathMap = [] }) => {
     const entry =

@@ -84,6 +84,7 @@ export interface IneffectiveSetting {
 export function comparisonsOf(active: string, rendered: string): readonly Comparison[] {
   const own = comparisonsIn(active);
   if (active === rendered) return own;
+
   // The two configs may select a link in different ways.
   const keyOf = ({ name, setting, wanted }: Comparison): string =>
     `${name} ${name === 'address' ? '' : setting} ${wanted}`;
@@ -103,6 +104,7 @@ export function ineffectiveSettings(
       ...optional('wanted', shownLive(name, setting, wanted)),
       ...optional('running', shownLive(name, setting, found)),
     };
+
     return { readBack: name, setting, ...values, until: readBack.until ?? UNTIL_APPLIED };
   });
   return [...new Map(all.map((one) => [JSON.stringify(one), one])).values()];
@@ -135,6 +137,7 @@ function comparisonsIn(text: string): readonly Comparison[] {
   const documents = documentsOf(values);
   const isControlPlane = textAt(documents.legacy, 'machine', 'type') !== 'worker';
   const config = { ...documents, effective: effectiveConfig(values), isControlPlane };
+
   return Object.keys(READ_BACKS)
     .filter((name): name is ReadBackName => name in READ_BACKS)
     .flatMap((name) => {

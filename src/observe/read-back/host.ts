@@ -54,6 +54,7 @@ export const certificateNames: ReadBack = {
       { id: 'api', title: 'Talos', names: textsAt(legacy, 'machine', 'certSANs') },
       { id: 'k8s', title: 'Kubernetes', names: isControlPlane ? ofKubernetes : [] },
     ];
+
     return certificates.flatMap(({ id, title, names }) =>
       expectAmong(`name in the certificate of the ${title} API`, names.map(canonicalName), (live) =>
         ['ips', 'dnsNames'].flatMap((field) => textsAt(specOf(live, 'CertSANs', id), field)).map(canonicalName),

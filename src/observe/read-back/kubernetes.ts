@@ -133,6 +133,7 @@ export const taints: ReadBack = {
       ...mapAt(one('KubeNodeConfig'), 'taints'),
     };
     const isTainted = effective.kubernetes.taintsControlPlane || listed !== undefined;
+
     return [
       ...expectSwitch(
         'scheduling on the control plane',

@@ -130,6 +130,7 @@ function findLink({ selector, addresses, parent }: EffectiveLink, live: LiveStat
   const held = specsOf(live, 'AddressStatuses').find((spec) =>
     own.includes(canonicalCidr(textAt(spec, 'address') ?? '')),
   );
+
   // Talos names a VLAN of `machine.network` after the real name of its parent, and shortens a long name.
   const tag = parent === undefined ? undefined : /\.\d+$/.exec(describeSelector(selector))?.[0];
   return (

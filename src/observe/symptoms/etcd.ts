@@ -18,6 +18,7 @@ export async function readEtcdProblems(source: ProblemSource): Promise<readonly 
         hint: '`ichor etcd status` shows whether the other members have one.',
       },
     ];
+
   return alarmsIn(status).map((alarm) => ({ kind: 'etcd-alarm', service: 'etcd', id: alarm, ...describeAlarm(alarm) }));
 }
 

@@ -39,10 +39,12 @@ const TIME_ERROR = /time query error(?: with server |.*"server": ?)"([^"]+)".*"e
 export async function readTimeProblems(source: ProblemSource): Promise<readonly NodeProblem[]> {
   const status = await readOne(source.session, machineStatusKind, undefined, source.options);
   if (status?.unmet.some(({ name }) => name === 'time') !== true) return [];
+
   // If several time servers fail, report only the first, so that the message stays the same between polls.
   const [, server, why = ''] =
     (await readLog(source, CONTROLLERS)).map((line) => TIME_ERROR.exec(line)).find(Boolean) ?? [];
   const reason = server === undefined ? '' : ` (time server ${server}: ${condenseMessage(removeEscapes(why))})`;
+
   return [
     {
       kind: 'time',
@@ -67,11 +69,14 @@ const LABEL_ERROR = /NodeApplyController.*is not allowed to modify labels: ([\w.
 export async function readLabelProblems(source: ProblemSource): Promise<readonly NodeProblem[]> {
   const { session, options, services } = source;
   if (services.some(({ id }) => id === 'etcd')) return [];
+
   const wanted = (await readAll(session, nodeLabelKind, options)).map(({ key }) => key).filter(isRefusedToKubelets);
   if (wanted.length === 0) return [];
+
   const named = (await readLog(source, CONTROLLERS)).flatMap((line) => LABEL_ERROR.exec(line)?.[1]?.split(', ') ?? []);
   const refused = wanted.filter((key) => named.includes(key));
   if (refused.length === 0) return [];
+
   return [
     {
       kind: 'label',

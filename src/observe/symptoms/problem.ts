@@ -47,6 +47,7 @@ export async function readLog({ session, options }: ProblemSource, request: Logs
   } catch {
     options.signal?.throwIfAborted();
   }
+
   return lines;
 }
 
@@ -65,6 +66,7 @@ export function condenseMessage(text: string): string {
     .replaceAll(/\s+/g, ' ')
     .trim();
   if (line.length <= MAX_QUOTE_LENGTH) return line;
+
   // The cut may remove the words by which the redactor would recognise a secret.
   const cause = replaceQuotedSecrets(causeInJson(line), '(secret)');
   return cause.length <= MAX_QUOTE_LENGTH ? cause : `…${cause.slice(-MAX_QUOTE_LENGTH)}`;

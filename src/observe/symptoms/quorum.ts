@@ -25,9 +25,11 @@ export async function readMemberView(
   const services = (await session?.serviceList(options).catch(() => [])) ?? [];
   const isRunning = services.some(({ id, state }) => id === 'etcd' && state === 'Running');
   if (session === undefined || !isRunning) return { node, state: 'absent' };
+
   const status = await readEtcdStatus({ session, options, services });
   if (status === undefined) return { node, state: 'unknown' };
   if (status.isLearner) return { node, state: 'absent' };
+
   return { node, state: status.leaderId === 0n ? 'no-leader' : 'has-leader' };
 }
 
@@ -42,6 +44,7 @@ export function explainMissingLeader(views: readonly MemberView[]): Pick<NodePro
   if (nodesIn('no-leader').length === 0) return undefined;
   if (led.length > 0) return { message: `its etcd member is cut off; ${quorumText(led)}`, hint: PEER_CHECK_HINT };
   if (nodesIn('unknown').length >= majorityOf(views.length)) return undefined;
+
   return {
     message: 'etcd has lost quorum, so Kubernetes does not work',
     hint: lostQuorumHint(views.length - nodesIn('absent').length, views.length),

@@ -11,6 +11,7 @@ const CANCELLED = 'context canceled';
 export async function readPullProblems(source: ProblemSource): Promise<readonly NodeProblem[]> {
   const pulling = source.services.filter(({ events }) => events.at(-1)?.message === 'Running pre state');
   if (pulling.length === 0) return [];
+
   // Read the whole log: machined also logs every API call, so the error is soon thousands of lines back.
   const log = await readLog(source, { id: 'machined' });
   return pulling.flatMap(({ id }) => {
@@ -33,6 +34,7 @@ export function failedPull(log: readonly string[], service: string): string | un
     if (image.includes(service)) failure = why.includes(CANCELLED) ? undefined : { image, why };
     else if (failure !== undefined && supersedesPullError(line, service, failure.image)) failure = undefined;
   }
+
   return failure && `${failure.image} cannot be pulled: ${condenseMessage(failure.why)}`;
 }
 
@@ -73,12 +75,14 @@ const USAGE_LINES = 50;
 async function withCauseFromLog(source: ProblemSource, problem: NodeProblem): Promise<NodeProblem> {
   const { kind, service: id = '' } = problem;
   if (kind !== 'crash' || problem.refused !== undefined) return problem;
+
   const log = await readLog(source, { id, tailLines: CRASH_LOG_LINES });
   // Stop at a JSON line: etcd logs JSON only after accepting its flags, so earlier errors are obsolete.
   const usage = id === 'etcd' ? log.slice(-USAGE_LINES) : [];
   const line = usage.findLast((text) => text.startsWith('{') || parseRefusal(text) !== undefined) ?? '';
   const refused = parseRefusal(line);
   if (refused !== undefined) return { ...problem, message: `${id} keeps crashing: ${condenseMessage(line)}`, refused };
+
   return withFatalLine(problem, log);
 }
 
@@ -103,13 +107,17 @@ export function serviceProblem(service: ServiceInfo): NodeProblem | undefined {
   const last = events.at(-1)?.message ?? '';
   if (state === 'Failed' && !last.includes(CANCELLED))
     return { kind: 'service-failed', service: id, message: `${id} has failed: ${condenseMessage(last)}`, hint };
+
   const crashes = currentCrashes(service);
   const [, exit, lastLog] = CRASH.exec(crashes.at(-1) ?? '') ?? [];
   if (exit === undefined) return undefined;
+
   const why = condenseMessage(removeEscapes(lastLog ?? '')) || condenseMessage(exit);
   const refused = parseRefusal(removeEscapes(lastLog ?? ''));
+
   // A single failed start is no loop, unless the next one gets the same refused setting.
   if (crashes.length === 1 && refused === undefined) return undefined;
+
   return { kind: 'crash', service: id, message: `${id} keeps crashing: ${why}`, hint, ...(refused && { refused }) };
 }
 

@@ -15,6 +15,7 @@ function sourceWith(
     containers: async () => [{ id: `${pod}:a`, name, pod, isRunning: false }],
     logs: () => `${line}\n`.split('\n').map((text) => `2026-01-01T00:00:00Z stderr F ${text}`),
   };
+
   return Object.assign(Object.create(null), { session, options: {}, services: [{ id: 'etcd' }] });
 }
 
@@ -124,6 +125,7 @@ test.each<
   expect(found.map(({ message }) => message)).toEqual(
     Array.from({ length: problems }, () => `kube-apiserver keeps crashing: ${line}`),
   );
+
   // The image tells whether the config's version is the one that refused the flag.
   if (statuses.length === 0 && line !== IN_USE && problems > 0) expect(found[0]?.refused?.image).toBe('api:v1.36.1');
 });

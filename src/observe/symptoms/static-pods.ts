@@ -33,6 +33,7 @@ const podKind = defineKind({
 export async function readPodProblems(source: ProblemSource): Promise<readonly NodeProblem[]> {
   const { session, options, services } = source;
   if (!services.some(({ id }) => id === 'etcd')) return [];
+
   const pods = await readAll(session, podKind, options);
   const problems = (await Promise.all(pods.map((pod) => podProblem(source, pod)))).flatMap((problem) => problem ?? []);
   const isKnown =
@@ -40,6 +41,7 @@ export async function readPodProblems(source: ProblemSource): Promise<readonly N
     pods.some(({ id, ready }) => id.includes(API_SERVER) && ready === true);
   const logged = isKnown ? undefined : await apiServerInBackOff(source);
   const crash = logged && (await podProblem(source, logged));
+
   return crash === undefined ? problems : [crash, ...problems];
 }
 
@@ -60,10 +62,12 @@ async function apiServerInBackOff(source: ProblemSource): Promise<Pod | undefine
   const [, delay, name] = BACK_OFF.exec(line?.text ?? '') ?? [];
   const latest = Math.max(...log.map(({ atMs = 0 }) => atMs));
   if (name === undefined || latest - (line?.atMs ?? -Infinity) > BACK_OFF_FRESH_MS) return undefined;
+
   const id = `kube-system/${name}`;
   const containers = await source.session.containers(source.options).catch(() => []);
   const own = containers.filter((one) => one.pod === id && one.name === API_SERVER);
   if (own.length === 0 || own.some(({ isRunning }) => isRunning)) return undefined;
+
   const restartCount = delay === '5m0s' ? HANDOVER_RESTARTS : 1;
   return {
     id,
@@ -90,17 +94,21 @@ async function podProblem(source: ProblemSource, pod: Pod): Promise<NodeProblem 
     const message = `${pod.image || service} cannot be pulled${why === '' ? '' : `: ${why}`}`;
     return { kind: 'pull', service, message, hint: PULL_HINT };
   }
+
   // After each crash the kubelet reports the container as terminated for a few seconds before CrashLoopBackOff.
   const hasEndedAgain = (terminated?.exitCode ?? 0) !== 0 && (pod.restartCount ?? 0) > 0;
   if (waiting?.reason !== 'CrashLoopBackOff' && !hasEndedAgain) return undefined;
   if (await isGoingDown(source)) return undefined;
+
   const log = await lastLines(source, pod.id);
   const refused = parseRefusal(log.at(-1) ?? '');
   const handover = refused === undefined ? log.findLast((text) => HANDOVER.test(text)) : undefined;
+
   // The controllers also restart in a healthy bootstrap. Without their log, only the count tells that from a crash loop.
   const mayBeHandover =
     log.length === 0 ? /^kube-(controller-manager|scheduler)$/.test(service) : handover !== undefined;
   if (mayBeHandover && (pod.restartCount ?? 0) < HANDOVER_RESTARTS) return undefined;
+
   const line = handover ?? (refused === undefined ? fatalLine(log) : undefined) ?? log.at(-1) ?? '';
   return {
     kind: 'crash',
@@ -123,6 +131,7 @@ async function lastLines(source: ProblemSource, pod: string): Promise<readonly s
   const containers = await source.session.containers(source.options).catch(() => []);
   const ended = containers.filter((container) => container.pod === pod && !container.isRunning);
   const logs = await Promise.all(ended.map(({ id }) => readLog(source, { id, namespace: 'k8s.io', tailLines: 300 })));
+
   // A kubelet without an API server leaves the pod's earlier version in place.
   const [lines = []] = logs.toSorted((a, b) => endOf(b) - endOf(a));
   // Strip the timestamp and stream name that the container runtime puts before each line.

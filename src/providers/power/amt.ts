@@ -27,6 +27,7 @@ export function createAmt(spec: Device, access: DeviceAccess): PowerMethod {
     const reply = await device.send({ method: 'POST', path: '/wsman', headers, body }, signal);
     const code = elementOf(reply.body, 'ReturnValue') ?? '0';
     if (reply.status === 200 && code === '0') return reply.body;
+
     const why =
       reply.status === 200 ? `return value ${code}` : (elementOf(reply.body, 'Text') ?? `status ${reply.status}`);
     throw device.error(
@@ -41,9 +42,11 @@ export function createAmt(spec: Device, access: DeviceAccess): PowerMethod {
     await send(({ cim }) => cim.BootConfigSetting.ChangeBootOrder(), signal);
     const settings = settingsIn(await send(({ amt }) => amt.BootSettingData.Get(), signal));
     const wanted = { ...settings, BIOSPause: false, BIOSSetup: source === 'bios', BootMediaIndex: 0 } as const;
+
     // The other settings vary by AMT version, and are sent back unchanged as strings.
     await send(({ amt }) => amt.BootSettingData.Put(wanted as Wsman.AMT.Models.BootSettingData), signal);
     if (source === undefined) return;
+
     await send(
       ({ cim }) => cim.BootService.SetBootConfigRole('Intel(r) AMT: Boot Configuration 0', NEXT_SINGLE_USE),
       signal,
@@ -51,6 +54,7 @@ export function createAmt(spec: Device, access: DeviceAccess): PowerMethod {
     if (source === 'pxe' || source === 'disk')
       await send(({ cim }) => cim.BootConfigSetting.ChangeBootOrder(FORCED[source]), signal);
   };
+
   return {
     name: 'amt',
     async read(signal) {
@@ -62,6 +66,7 @@ export function createAmt(spec: Device, access: DeviceAccess): PowerMethod {
       const guid = elementOf(await send(({ cim }) => cim.ComputerSystemPackage.Get(), signal), 'PlatformGUID');
       const uuid = guid?.toLowerCase().replace(/^(\w{8})(\w{4})(\w{4})(\w{4})(\w{12})$/, '$1-$2-$3-$4-$5');
       const word = state === ON ? 'on' : Number.isNaN(state) ? 'unknown' : 'off';
+
       return { state: word, ...([3, 4, 7].includes(state) && { detail: 'asleep' }), machine: optional('uuid', uuid) };
     },
     on: power(ON),

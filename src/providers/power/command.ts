@@ -28,6 +28,7 @@ export function createCommands(
       return sanitizeDeviceText(safe.trim().split('\n').at(-1) ?? '');
     };
     if (code === 0) return lastLine(stdout);
+
     throw new IchorError('failed', `${label} ended with ${code}: ${lastLine(`${stdout}\n${stderr}`) || 'no output'}`, {
       hint: 'Run that command by hand in the folder of the cluster file.',
     });
@@ -40,6 +41,7 @@ export function createCommands(
   };
   const set = async ({ source, url = '' }: BootChoice, signal: AbortSignal): Promise<void> =>
     void (await run('boot', signal, { ICHOR_BOOT: source, ICHOR_BOOT_URL: url }));
+
   return {
     name: 'command',
     ...(commands.status && { read }),

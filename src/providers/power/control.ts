@@ -64,12 +64,15 @@ export class PowerControl {
   async on(call: PowerCall): Promise<boolean> {
     let all = await this.survey(call);
     if (stateOf(all) === 'on') return true;
+
     const switchedOffOutlets = all.filter(({ seen }) => seen.reading?.isCut === true);
     for (const { method } of switchedOffOutlets) {
       call.report(`switching the outlet on by ${METHOD_TITLES[method.name]}`);
       await this.perform(method, call, { send: method.outlet?.restore, isDone: ({ isCut }) => isCut !== true });
     }
+
     if (switchedOffOutlets.some(({ method }) => method.on !== undefined)) return true;
+
     if (switchedOffOutlets.length > 0) all = await this.#awaitDevices(call);
     const able = all.filter(({ seen }) => seen.can.includes('on'));
     const untried = able.filter(({ method }) => !this.#triedPowerOnMethods.has(method));
@@ -80,6 +83,7 @@ export class PowerControl {
       else await this.#cycleOutlet(method, call);
     });
     if (by !== undefined) this.#triedPowerOnMethods.add(by);
+
     return by !== undefined;
   }
 
@@ -109,8 +113,10 @@ export class PowerControl {
       );
       if (by === undefined) return 'cycle';
       if (by.outlet !== undefined && by.on !== undefined) return undefined;
+
       if (by.outlet !== undefined) await this.#awaitDevices(call);
     }
+
     await whileOff?.();
     this.#triedPowerOnMethods.clear();
     return (await this.on(call)) ? undefined : 'on';
@@ -144,7 +150,9 @@ export class PowerControl {
         if (one !== able.at(-1)) call.report(`${messageOf(reason)}; trying the next method`);
       }
     }
+
     if (failures.length > 0) throw failures[0];
+
     return undefined;
   }
 
@@ -156,12 +164,14 @@ export class PowerControl {
   ): Promise<void> {
     const { read } = method;
     if (read === undefined) return send?.(signal);
+
     const failure: unknown = await send?.(signal).catch((reason: unknown) => reason);
     signal.throwIfAborted();
     const mayHaveArrived = failure === undefined || (failure instanceof IchorError && failure.code === 'unreachable');
     const hasTakenEffect = (): Promise<boolean> => read(signal).then(isDone, () => false);
     if (await pollUntilTrue(this.#clock, mayHaveArrived ? ms : 0, signal, hasTakenEffect)) return undefined;
     if (failure !== undefined) throw failure;
+
     throw new IchorError(
       'failed',
       `${METHOD_TITLES[method.name]} accepted the command, but shows no change after ${ms / 1000} s`,
@@ -200,6 +210,7 @@ export class PowerControl {
     const able = { method: method.name, can, boots: method.boot?.sources ?? [] };
     const refused = this.#refusedLogins.get(method);
     if (refused !== undefined || method.read === undefined) return refused ?? able;
+
     try {
       const { boots = able.boots, ...reading } = await method.read(signal);
       // A plug starts a machine by cycling its power, which is safe only if the machine is known to be off.

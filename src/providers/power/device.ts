@@ -58,6 +58,7 @@ export async function callWithDeadline<T>(
     signal.throwIfAborted();
     if (cause instanceof IchorError)
       throw new IchorError(cause.code, `${label}: ${cause.message}`, optional('hint', cause.hint));
+
     const code = fieldsOf(cause)['code'];
     const why = deadline.signal.aborted
       ? `nothing within ${ms / 1000} s`
@@ -85,6 +86,7 @@ export async function pollUntilTrue(
     if (spent >= ms) return false;
     await sleep(clock, spent < 15_000 ? 1_000 : 5_000, signal);
   }
+
   return true;
 }
 
@@ -121,17 +123,21 @@ export function createHttpDevice(
     if (reply.status === 401 && scheme === 'challenge' && user !== undefined)
       reply = await attempt(answerChallenge(reply.headers['www-authenticate'] ?? '', user, `${method}:${path}`, path));
     if (reply.status === 401) throw loginRefusedError(kind, label);
+
     return reply;
   };
+
   return {
     send,
     error,
     async json(call, signal) {
       const { status, body } = await send(call, signal);
       if (status === 403) throw loginRefusedError(kind, label);
+
       // The error omits the path and the body: Tasmota's query contains the password, and error pages repeat it.
       const fields = status < 300 ? parseJson(body) : undefined;
       if (fields !== undefined) return fields;
+
       const what = status < 300 ? 'no JSON' : `the status ${status}`;
       throw error('failed', `it answered with ${what}`, `Check that \`power.${kind}\` describes this device.`);
     },
@@ -145,6 +151,7 @@ function basicAuthHeader({ username, password }: Login): string {
 /** RFC 7616: Intel AMT asks for MD5, and Shelly for SHA-256. */
 function answerChallenge(challenge: string, user: Login, call: string, uri: string): string {
   if (!/^digest/i.test(challenge)) return basicAuthHeader(user);
+
   const field = (name: string): string | undefined => {
     const [, inQuotes, bare] = new RegExp(String.raw`\b${name}=(?:"([^"]*)"|([^\s,]*))`, 'i').exec(challenge) ?? [];
     return inQuotes ?? bare;
@@ -165,5 +172,6 @@ function answerChallenge(challenge: string, user: Login, call: string, uri: stri
     response,
     ...optional('opaque', opaque),
   });
+
   return `Digest ${texts.map(([name, value]) => `${name}="${value}"`).join(', ')}, qop=auth, nc=00000001, algorithm=${algorithm}`;
 }

@@ -32,6 +32,7 @@ export function createIpmi(device: Device, access: DeviceAccess): PowerMethod {
   const bootdev = async (words: readonly string[], signal: AbortSignal): Promise<void> =>
     void (await tool.expect(['chassis', 'bootdev', ...words], /^Set Boot Device to/m, signal));
   let machine: ControlledMachine | undefined;
+
   return {
     name: 'ipmi',
     async read(signal): Promise<PowerReading> {
@@ -39,6 +40,7 @@ export function createIpmi(device: Device, access: DeviceAccess): PowerMethod {
       machine ??= await readMachine(tool, device, signal);
       const { stdout } = await tool.run(['chassis', 'bootparam', 'get', '5'], signal);
       const [, first = '0', second = '0'] = /Boot parameter data: (\w\w)(\w\w)/.exec(stdout) ?? [];
+
       // The firmware clears the highest bit once it has used the boot override. Some BMCs keep no flags at all.
       const selector =
         first === '00' || Number.parseInt(first, 16) >= 0x80 ? (Number.parseInt(second, 16) >> 2) & 15 : 0;
@@ -58,6 +60,7 @@ export function createIpmi(device: Device, access: DeviceAccess): PowerMethod {
           await tool.run(SUPERMICRO_UEFI_DISK, signal);
           return;
         }
+
         // Without `efiboot`, ipmitool requests a legacy boot, which UEFI-only boards ignore.
         await bootdev([DEVICES.find(([one]) => one === source)?.[1] ?? 'none', 'options=efiboot'], signal);
       },
@@ -100,6 +103,7 @@ class Ipmitool {
     const { stdout, stderr } = await this.run(words, signal);
     const found = line.exec(stdout);
     if (found !== null) return found;
+
     const why = sanitizeDeviceText(stderr.trim().split('\n').at(-1) ?? '');
     throw new IchorError('failed', `${this.#label}: \`${words.join(' ')}\` failed (${why})`, {
       hint: 'The event log of the BMC may say more.',
@@ -115,13 +119,16 @@ class Ipmitool {
         this.#sessions = [...new Set([session, ...this.#sessions])];
         return result;
       }
+
       // Some BMCs report `invalid role` for a wrong cipher suite, so the error does not show which option is wrong.
       if (/algorithm|cipher suite|Privilege Level|\brole\b/i.test(stderr)) continue;
       if (stderr.includes('RAKP')) throw loginRefusedError('ipmi', this.#label);
+
       throw new IchorError('unreachable', `${this.#label}: it does not answer`, {
         hint: 'Check the address of the BMC, that IPMI over LAN is enabled, and that this computer has a route to its network (UDP).',
       });
     }
+
     const suites = this.#device.cipherSuite ?? '17 or 3';
     throw new IchorError(
       'permission-denied',
@@ -147,10 +154,12 @@ class Ipmitool {
     const { wire, clock, login } = this.#access;
     const { username = '', password = '' } = (await login()) ?? {};
     const { host, port } = this.#device;
+
     // -v is needed to distinguish a wrong password from no response. -E reads the password from the environment.
     const session = ['-v', '-I', 'lanplus', '-H', host, '-p', String(port), '-U', username, '-E'];
     const command = ['ipmitool', ...session, '-L', level, '-C', String(suite), '-N', '2', '-R', '2', ...words];
     const env = { IPMITOOL_PASSWORD: password, LC_ALL: 'C' };
+
     return callWithDeadline({ clock, label: this.#label, ms: COMMAND_TIMEOUT_MS }, signal, (own) =>
       wire.run(command, env, own).catch((cause: unknown) => {
         if (!(cause instanceof IchorError) || cause.code !== 'unsupported') throw cause;

@@ -54,6 +54,7 @@ function machinePower(deps: PowerDependencies, node: NodeSpec): MachinePower {
   const { offMs, bootMs } = node.power ?? DEFAULT_POWER;
   const server = deps.bootServer(node.name);
   const control = new PowerControl(createPowerMethods(deps, node, server), { clock: deps.clock, offMs });
+
   return {
     control,
     nextBoot: new NextBoot({ control, server, forMs: offMs + bootMs }),
@@ -70,6 +71,7 @@ function createPowerMethods(deps: PowerDependencies, node: NodeSpec, server: Boo
     Object.fromEntries(
       await Promise.all(Object.entries(command?.env ?? {}).map(async ([name, one]) => [name, await secret(one)])),
     );
+
   return [
     node.proxmox?.api && machines && createProxmoxPower(node, machines),
     redfish && createRedfish(redfish, access('redfish', redfish)),
@@ -103,15 +105,19 @@ function createDeviceAccess(
         throw new IchorError('invalid-input', `\`power.${kind}.address\` is not a valid address`, {
           hint: 'Use HOST, HOST:PORT or a URL.',
         });
+
       if (sampleLogin !== undefined || login === undefined) return sampleLogin;
+
       const text = parseCredential(
         'password',
         await secret(login.secret),
         `the secret of \`power.${kind}.credentials\``,
       );
       if (login.username !== undefined) return { username: login.username, password: text };
+
       const colon = text.indexOf(':');
       if (colon >= 0) return { username: text.slice(0, colon), password: text.slice(colon + 1) };
+
       throw new IchorError('secret-unavailable', `the secret of \`power.${kind}.credentials\` is not USER:PASSWORD`, {
         hint: 'Put the user name and a colon before the password, or write `credentials: {username: …, password: …}`.',
       });

@@ -25,6 +25,7 @@ export function createNetboot(server: BootServer): PowerMethod {
     async read() {
       const { order } = await server.read();
       if (order === undefined) return { state: 'unknown' };
+
       return {
         state: 'unknown',
         nextBoot: order === 'disk' ? 'disk' : 'pxe',
@@ -51,6 +52,7 @@ export class NextBoot {
     const { source } = choice;
     const isNetwork = source === 'pxe' || source === 'http';
     if (!isNetwork && by?.name !== 'netboot') return by;
+
     // Place a boot order, or the boot server would send an installed machine to its disk. With a BMC, another boot server may be in use, so
     // the order need not be picked up.
     this.#isOrdered = true;
@@ -60,6 +62,7 @@ export class NextBoot {
       call.signal,
     );
     if (isAcknowledged || !(wipes || by?.name === 'netboot')) return by;
+
     throw new IchorError('refused', '`ichor serve netboot` is not running for this cluster on this computer', {
       hint: 'The power state was not changed. Start the boot server as the same user, without --standalone, and run this command again.',
     });
@@ -70,6 +73,7 @@ export class NextBoot {
     const { control } = this.#options;
     const { source, url } = choice;
     const capableMethods = (await control.survey(call)).filter(({ seen }) => seen.boots.includes(source));
+
     return control.first(capableMethods, call, async ({ method }) => {
       const { insert, set, isReadBack } = method.boot ?? {};
       if (source === 'cd' && url !== undefined && insert !== undefined && !this.#methodsWithMedia.has(method)) {
@@ -78,11 +82,14 @@ export class NextBoot {
         this.#methodsWithMedia.add(method);
         await insert(url, call.signal);
       }
+
       if (set === undefined) return;
+
       if (!this.#methodsWithOverride.has(method))
         call.report(`setting the next boot to ${source} by ${METHOD_TITLES[method.name]}`);
       this.#methodsWithOverride.add(method);
       const send = (signal: AbortSignal): Promise<void> => set(choice, signal);
+
       if (isReadBack === true)
         await control.perform(method, call, { send, isDone: ({ nextBoot }) => nextBoot === source, ms: READ_BACK_MS });
       else await send(call.signal);
@@ -103,6 +110,7 @@ export class NextBoot {
     this.#isOrdered = false;
     this.#methodsWithOverride.clear();
     this.#methodsWithMedia.clear();
+
     return problems;
   }
 

@@ -30,10 +30,12 @@ export function createPikvm(spec: Device, access: DeviceAccess): PowerMethod {
     const image = `ichor-${createHash('sha256').update(url).digest('hex').slice(0, 12)}.iso`;
     await connect(false, signal);
     const stored = fieldsOf(fieldsOf((await get('msd', signal))['storage'])['images'])[image];
+
     if (fieldsOf(stored)['complete'] !== true) {
       if (stored !== undefined) await post(`msd/remove?image=${image}`, signal);
       const path = `/api/msd/write_remote?url=${encodeURIComponent(url)}&image=${image}`;
       const { status, body } = await device.send({ method: 'POST', path, timeoutMs: DOWNLOAD_MS }, signal);
+
       // PiKVM streams progress lines; the last one reports success or failure.
       if (status >= 300 || parseJson(body.trim().split('\n').at(-1) ?? '')?.['ok'] !== true)
         throw device.error(
@@ -42,9 +44,11 @@ export function createPikvm(spec: Device, access: DeviceAccess): PowerMethod {
           'Check that the PiKVM reaches the URL and has free space.',
         );
     }
+
     await post(`msd/set_params?image=${image}&cdrom=1`, signal);
     await connect(true, signal);
   };
+
   return {
     name: 'pikvm',
     async read(signal) {
@@ -55,6 +59,7 @@ export function createPikvm(spec: Device, access: DeviceAccess): PowerMethod {
           'it has no ATX board',
           'Without an ATX board, a PiKVM can only be used as `power.console`.',
         );
+
       return { state: fieldsOf(leds)['power'] === true ? 'on' : 'off' };
     },
     on: press('on'),

@@ -15,6 +15,7 @@ export function createShelly(plug: Plug, access: DeviceAccess, offMs: number): P
   const device = createHttpDevice('shelly', plug, access, 'challenge');
   const get = (path: string, signal: AbortSignal): Promise<Fields> => device.json({ path }, signal);
   const { outlet: id } = plug;
+
   return createPlugMethod(
     { name: 'shelly', plug, device, offMs },
     {
@@ -24,6 +25,7 @@ export function createShelly(plug: Plug, access: DeviceAccess, offMs: number): P
           const { output, apower } = await get(`/rpc/Switch.GetStatus?id=${id}`, signal);
           return { isOn: output, watts: apower, mac };
         }
+
         const { ison } = await get(`/relay/${id}`, signal);
         return { isOn: ison, mac, watts: plug.minWatts && (await get(`/meter/${id}`, signal))['power'] };
       },
@@ -66,8 +68,10 @@ export function createTasmota(plug: Plug, access: DeviceAccess, offMs: number): 
     const answer = await device.json({ path: `/cm?${query.join('&')}` }, signal);
     if (textField(answer, 'WARNING')?.includes('password') === true)
       throw loginRefusedError('tasmota', deviceLabel('tasmota', plug));
+
     return answer;
   };
+
   return createPlugMethod(
     { name: 'tasmota', plug, device, offMs },
     {
@@ -77,6 +81,7 @@ export function createTasmota(plug: Plug, access: DeviceAccess, offMs: number): 
         const network = plug.id === undefined ? {} : fieldsOf((await ask('Status 5', signal))['StatusNET']);
         const sensors = plug.minWatts === undefined ? {} : fieldsOf((await ask('Status 10', signal))['StatusSNS']);
         const watts = fieldsOf(sensors['ENERGY'])['Power'];
+
         return {
           isOn: state === 'ON' || (state === 'OFF' ? false : undefined),
           watts: Array.isArray(watts) ? watts[plug.outlet - 1] : watts,
@@ -111,13 +116,16 @@ function createPlugMethod({ name, plug, device, offMs }: PlugOptions, outlet: Ou
         `its MAC address is ${sanitizeDeviceText(own)}, but \`power.${name}.id\` is ${plug.id}`,
         'Another plug has this address now. That plug was not switched.',
       );
+
     if (typeof isOn !== 'boolean')
       throw device.error('failed', `it has no outlet ${plug.outlet}`, `Check \`power.${name}.outlet\`.`);
     if (!isOn) return { state: 'off', isCut: true, detail: 'outlet off' };
     if (typeof watts !== 'number') return { state: 'unknown', detail: 'outlet on' };
+
     const state = plug.minWatts === undefined ? 'unknown' : watts >= plug.minWatts ? 'on' : 'off';
     return { state, detail: `outlet on, ${watts} W` };
   };
+
   // Use at least one second, because the plug treats a delay of zero as "no timer".
   const cycle = (ms: number, signal: AbortSignal): Promise<void> => outlet.set(false, signal, Math.max(1_000, ms));
   return {

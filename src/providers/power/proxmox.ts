@@ -19,6 +19,7 @@ export function createProxmoxPower(node: NodeSpec, machines: NodeMachines): Powe
         throw new IchorError('not-found', `Proxmox shows no VM ${vm.vmid} for ${node.name}`, {
           hint: vm.kind === 'there' ? 'The token lacks permission to see the VM.' : '`ichor apply` creates the VM.',
         });
+
       return {
         state: vm.isRunning ? 'on' : 'off',
         detail: `VM ${vm.vmid} on ${vm.host}`,

@@ -49,6 +49,7 @@ export class RedfishClient {
         `${sanitizeDeviceText(path)} is not JSON`,
         'Check that this address is a BMC with Redfish.',
       );
+
     return { path, fields, etag: reply.headers['etag'] ?? textField(fields, '@odata.etag') };
   }
 
@@ -80,6 +81,7 @@ export class RedfishClient {
       (one) => textField(fieldsOf(one), 'Message') ?? [],
     );
     const why = sanitizeDeviceText(details.join(' ') || (textField(error, 'message') ?? body));
+
     return this.error(
       status === 403 ? 'permission-denied' : 'failed',
       `it refused ${what} (${[status, why].filter(Boolean).join(': ')})`,
@@ -102,6 +104,7 @@ export class RedfishClient {
     });
     const monitor = reply.status === 202 ? reply.headers['location'] : undefined;
     if (monitor === undefined) return reply;
+
     const hasEnded = await pollUntilTrue(clock, TASK_TIMEOUT_MS, signal, async () => {
       reply = await this.#send('GET', monitor, signal);
       const state = textField(parseJson(reply.body) ?? {}, 'TaskState') ?? '';
@@ -110,6 +113,7 @@ export class RedfishClient {
       if (/Exception|Killed|Cancelled/.test(state)) reply = { ...reply, status: 500 };
       return reply.status !== 202 && !/New|Starting|Running|Pending/.test(state);
     });
+
     return hasEnded ? reply : { ...reply, status: 504, body: 'its task did not finish' };
   }
 
@@ -131,6 +135,7 @@ export class RedfishClient {
     const reply = await attempt(link);
     const { location } = reply.headers;
     if ([301, 302, 307, 308].includes(reply.status) && location !== undefined) return attempt(location);
+
     return method === 'GET' && reply.status >= 500 ? attempt(link) : reply;
   }
 }

@@ -23,18 +23,21 @@ export async function insertMedia(context: VirtualMediaContext, url: string): Pr
     TransferMethod: { TransferMethod: 'Stream' },
     UserName: { UserName: 'none', Password: 'none' },
   };
+
   // Supermicro rejects `Inserted` and `WriteProtected` in the insert action. Lenovo has no insert action, and needs both fields in a PATCH.
   const send = async (body: Fields): Promise<HttpReply> => {
     const reply = await (action === undefined
       ? client.patch(drive, { ...body, ...protocol, Inserted: true, WriteProtected: true }, signal)
       : client.post(action, body, signal));
     const requiredField = Object.keys(optionalFields).find((name) => !(name in body) && reply.body.includes(name));
+
     return isAccepted(reply) || requiredField === undefined
       ? reply
       : send({ ...body, ...optionalFields[requiredField] });
   };
   const reply = await send({ Image: url });
   if (!isAccepted(reply)) throw client.refusal('to insert the image', reply);
+
   await awaitDrive(context, drive, true);
 }
 
@@ -46,11 +49,13 @@ export async function ejectMedia(context: VirtualMediaContext): Promise<void> {
 async function eject(context: VirtualMediaContext, drive: Resource): Promise<Resource> {
   const { client, signal } = context;
   if (drive.fields['Inserted'] !== true) return drive;
+
   const action = actionOf(drive, 'EjectMedia');
   // Ignore the response: iLO reports an error but still ejects.
   await (action === undefined
     ? client.patch(drive, { Image: null, Inserted: false }, signal)
     : client.post(action, {}, signal));
+
   return awaitDrive(context, drive, false);
 }
 
@@ -65,6 +70,7 @@ async function awaitDrive(
     return (now.fields['Inserted'] === true) === isInserted;
   };
   if (await pollUntilTrue(clock, COMMAND_TIMEOUT_MS, signal, hasTakenEffect)) return now;
+
   throw client.error(
     'failed',
     isInserted ? 'its virtual drive stays empty' : 'its virtual drive does not eject the image',
@@ -85,6 +91,7 @@ async function findDrive({ client, system, signal }: VirtualMediaContext): Promi
     const drive = drives.find((one) => actionOf(one, 'InsertMedia') !== undefined) ?? drives[0];
     if (drive !== undefined) return drive;
   }
+
   throw client.error(
     'unsupported',
     'it has no virtual CD drive',

@@ -65,6 +65,7 @@ class RedfishSystem {
     const word = textField(fields, 'PowerState') ?? '';
     const progress = textField(fieldsOf(fields['BootProgress']), 'LastState');
     const detail = word.startsWith('Powering') ? word : word === 'On' && progress !== 'None' ? progress : undefined;
+
     return {
       state: STATES[word] ?? 'unknown',
       ...optional('detail', detail && sanitizeDeviceText(detail)),
@@ -90,6 +91,7 @@ class RedfishSystem {
     const type = types.find((one) => allowed.length === 0 || allowed.includes(one));
     if (type === undefined)
       throw this.#client.error('unsupported', `it supports none of the reset types ${types.join(', ')}`);
+
     const target = textField(action, 'target') ?? `${path}/Actions/ComputerSystem.Reset`;
     const reply = await this.#client.post(target, { ResetType: type }, signal);
     if (!isAccepted(reply)) throw this.#client.refusal(type, reply);
@@ -105,11 +107,13 @@ class RedfishSystem {
         `it cannot boot from ${source}`,
         `The BMC offers ${sanitizeDeviceText(allowedTargets(system.fields).join(', '))}.`,
       );
+
     const wanted = {
       BootSourceOverrideTarget: target,
       BootSourceOverrideEnabled: 'Once',
       ...(source === 'http' && optional('HttpBootUri', url)),
     };
+
     // Supermicro and AMI forget the boot mode unless it is sent again, but iLO rejects that field.
     const mode = textField(boot, 'BootSourceOverrideMode');
     const forms = mode === undefined ? [wanted] : [{ ...wanted, BootSourceOverrideMode: mode }, wanted];
@@ -140,17 +144,20 @@ class RedfishSystem {
       return isAccepted(reply);
     };
     const settings = linkOf(fieldsOf(system.fields['@Redfish.Settings'])['SettingsObject']);
+
     for (const form of forms) {
       if (await isTaken(system, form)) return;
       const copy = refusals.at(-1)?.body.includes('FutureStateURI') === true ? `${system.path}/SD` : settings;
       if (copy !== undefined && (await isTaken(await this.#client.get(copy, signal), form))) return;
     }
+
     throw this.#client.refusal(what, refusals[0] ?? { status: 0, headers: {}, body: '' });
   }
 
   /** Finds the system resource. Throws if several match, since the first may be another blade. */
   async #system(signal: AbortSignal): Promise<Resource> {
     if (this.#path !== undefined) return this.#client.get(this.#path, signal);
+
     const { fields: root } = await this.#client.get('/redfish/v1/', signal);
     const systems = await this.#client.members(linkOf(root['Systems']), signal);
     const wanted = this.#device.system?.toLowerCase();
@@ -165,6 +172,7 @@ class RedfishSystem {
         system === undefined ? `it has no system${wanted === undefined ? '' : ` ${wanted}`}` : 'it has several systems',
         `Set \`power.redfish.system\` to one of these: ${sanitizeDeviceText(systems.map(({ fields }) => textField(fields, 'Id')).join(', '))}.`,
       );
+
     this.#path = system.path;
     return system;
   }

@@ -13,6 +13,7 @@ export function createWakeOnLan(
 ): PowerMethod {
   const packets = macs.map((mac) => Buffer.from('ff'.repeat(6) + mac.replaceAll(/[:-]/g, '').repeat(16), 'hex'));
   const send = (): Promise<unknown> => Promise.all(packets.map((packet) => wire.broadcast(packet, broadcast)));
+
   return {
     name: 'wol',
     async on(signal) {

@@ -30,9 +30,11 @@ export async function provideImage(
     (await session.volumes(host, storage, content, { signal })).find(({ id }) => id.endsWith(`/${fileName}`));
   const present = await find();
   if (present !== undefined) return requireCompleteImage(present, MIN_IMAGE_BYTES);
+
   report(`${host} downloads ${url}`);
   const task = await session.download(host, { storage, content, url, fileName }, { signal });
   let failure: unknown;
+
   try {
     await followTask(
       { session, clock, what: `the download of ${url} to ${host}`, deadlineMs: DOWNLOAD_MS },
@@ -44,9 +46,11 @@ export async function provideImage(
     // Not fatal yet: another host may have downloaded the image to a shared storage.
     failure = reason;
   }
+
   const loaded = await find();
   if (loaded === undefined)
     throw failure ?? new IchorError('failed', `Proxmox: ${fileName} was downloaded, but is not on ${storage}`);
+
   // Still enforce the minimum size, since the size that the factory reports may itself be that of a bad response.
   return requireCompleteImage(loaded, Math.max(MIN_IMAGE_BYTES, await expectedImageSize(deps, request, signal)));
 }

@@ -22,12 +22,14 @@ export async function awaitVmTask(
 export async function start(work: VmContext, host: string): Promise<void> {
   const { session, vmid, signal } = work;
   work.report(`starting VM ${vmid} on ${host}`);
+
   try {
     await awaitVmTask(work, `starting VM ${vmid} on ${host}`, await session.start(host, vmid, { signal }));
   } catch (reason) {
     // The VM was started by another client, or by an earlier call whose response was lost.
     if (!messageOf(reason).includes('already running')) throw reason;
   }
+
   await awaitPower(work, host, true);
 }
 
@@ -49,6 +51,7 @@ export async function stop(work: VmContext, host: string, isGraceful = false): P
 export async function awaitPower(work: VmContext, host: string, isRunning: boolean): Promise<void> {
   const { clock, vmid, signal } = work;
   const end = monotonic(clock) + TASK_TIMEOUT_MS;
+
   while ((await requireVm(work)).machine.isRunning !== isRunning) {
     if (monotonic(clock) >= end)
       throw new IchorError(
@@ -92,6 +95,7 @@ export async function edit(
   const { session, vmid, signal } = work;
   const edits = reading.edits.filter((one) => one.change !== 'replace' && isChosen(one));
   if (edits.length === 0) return reading;
+
   work.report(`VM ${vmid}: ${edits.map(({ key, from, to }) => `${key} ${from} -> ${to}`).join(', ')}`);
   // Do not allocate a volume again if it is among the VM's pending changes: it already exists, and the next start attaches it.
   const isWaiting = ({ action, change, key }: HardwareEdit): boolean =>
@@ -99,6 +103,7 @@ export async function edit(
   const of = (...actions: readonly HardwareEdit['action'][]): readonly HardwareEdit[] =>
     edits.filter((one) => actions.includes(one.action) && !isWaiting(one));
   let latest = reading;
+
   if (of('set', 'allocate', 'delete', 'revert').length > 0) {
     await update(work, reading, {
       set: editedOptions(of('set', 'allocate'), reading.config),
@@ -107,6 +112,7 @@ export async function edit(
     });
     latest = await requireVm(work);
   }
+
   for (const { option: disk, value } of of('grow')) {
     const task = await session.grow(
       latest.host,
@@ -117,5 +123,6 @@ export async function edit(
     await awaitVmTask(work, `growing ${disk} of VM ${vmid}`, task);
     latest = await requireVm(work);
   }
+
   return latest;
 }

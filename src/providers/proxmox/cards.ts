@@ -32,6 +32,7 @@ export function matchCards({ nics }: VirtualMachine, nodeMacs: readonly string[]
   const further = (nics ?? []).map(
     ({ isMacDerived }, index) => byMac[index] ?? (isMacDerived ? unlisted.shift() : undefined),
   );
+
   return { first, further, unlisted };
 }
 
@@ -42,6 +43,7 @@ export async function checkBridges(
   signal: AbortSignal,
 ): Promise<void> {
   if (cardsOf(vm).every(({ mtu = 1 }) => mtu === 1)) return;
+
   const limits = await session.interfaceMtus(host, { signal });
   for (const { bridge = DEFAULTS.bridge, mtu = 1 } of cardsOf(vm)) {
     const limit = limits.get(bridge) ?? Infinity;

@@ -39,6 +39,7 @@ export async function changeNetwork(
   const before = await readVerifiedVm(work, planned);
   const locked = retryIfLocked(before);
   if (locked !== undefined) return locked;
+
   const edits = before.edits.filter(({ change }) => change === 'network');
   const undo = (): Promise<void> =>
     restore(
@@ -46,6 +47,7 @@ export async function changeNetwork(
       before,
       edits.map(({ option }) => option),
     );
+
   try {
     await edit(work, before, (one) => edits.includes(one));
   } catch (reason) {
@@ -53,7 +55,9 @@ export async function changeNetwork(
     if (reason instanceof IchorError && reason.code === 'failed') await undo();
     throw reason;
   }
+
   if (await isReachable()) return ACCEPTED;
+
   await undo();
   const tried = edits.map(({ key, to }) => `${key} ${to}`).join(', ');
   throw new IchorError(
@@ -80,6 +84,7 @@ export async function changeCold(work: VmContext, planned: PlannedChange, guest:
     await checkDevices(work, first);
     const why = retryIfLocked(first) ?? (await guest.clear());
     if (why !== undefined) return typeof why === 'string' ? { kind: 'retry', why } : why;
+
     const { machine, host } = await requireVm(work);
     // An earlier step may have added data disks from the cluster file.
     const added = machine.disks.filter(({ serial }) => work.vm.disks?.some(({ name }) => name === serial));
@@ -87,10 +92,12 @@ export async function changeCold(work: VmContext, planned: PlannedChange, guest:
       work,
       whyNotPlanned(machine, { ...planned, volumes: [...planned.volumes, ...ownedVolumes(added)] }),
     );
+
     // HA would restart a VM that powers itself off.
     if (machine.isHaManaged === true) await stop(work, host, true);
     else await ((await guest.shutDown()) ? awaitPower(work, host, false) : stop(work, host));
   }
+
   const stopped = await readVerifiedVm(work, planned);
   const locked = retryIfLocked(stopped);
   if (locked === undefined) await editAndStart(work, stopped, ({ key }) => planned.keys.includes(key));
@@ -110,6 +117,7 @@ export async function ejectIso(work: VmContext): Promise<VmOutcome> {
   const [drive, locked] = [installDriveOf(config), retryIfLocked(reading)];
   if (drive !== undefined && locked === undefined)
     await update(work, reading, { set: isoOptions(config['description'], drive, undefined) });
+
   return locked ?? ACCEPTED;
 }
 
@@ -119,6 +127,7 @@ export async function insertIso(work: VmContext, planned: VmIdentity): Promise<V
   const iso = await work.provideImage(host);
   const reading = await readVerifiedVm(work, planned);
   if (reading.host !== host) return { kind: 'retry', why: `the ISO to be on ${reading.host}, where the VM is now` };
+
   const [drive, locked] = [emptyDriveOf(reading.config), retryIfLocked(reading)];
   if (drive !== undefined && locked === undefined)
     await update(work, reading, { set: isoOptions(reading.config['description'], drive, iso) });
@@ -133,6 +142,7 @@ export async function adopt(work: VmContext, { uuid }: VmIdentity): Promise<VmOu
   refuseIfChanged(work, machine.ofCluster && `it is marked as belonging to the cluster ${machine.ofCluster}`);
   const locked = retryIfLocked(reading);
   if (locked !== undefined) return locked;
+
   const owner = { cluster: work.cluster.name, node: work.node.name };
   await update(work, reading, { set: { description: withMark(config['description'], owner, uuid) } });
   return ACCEPTED;

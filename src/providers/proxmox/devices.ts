@@ -27,6 +27,7 @@ export async function checkMappings(
       'it does not exist, or the token lacks Mapping.Use',
     ];
     if (faults.length === 0) continue;
+
     const names = known.length === 0 ? '' : ` The token can see ${known.map((mapping) => mapping.id).join(', ')}.`;
     throw new IchorError(
       'failed',

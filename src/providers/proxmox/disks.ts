@@ -32,6 +32,7 @@ export function disksOf(vmid: number, config: VmOptions, pending: PendingOptions
   const order = [...bootOrderOf(config), 'scsi0', 'virtio0', 'sata0'];
   const system = order.flatMap((key) => drives.find((drive) => drive.key === key) ?? [])[0];
   const replaced = notesOf(config['description'], 'replaced');
+
   return drives.map((drive) => {
     const { key, volume, keys } = drive;
     const [, amount, unit = ''] = /^([\d.]+)([KMGT]?)$/.exec(keys['size'] ?? '') ?? [];
@@ -41,6 +42,7 @@ export function disksOf(vmid: number, config: VmOptions, pending: PendingOptions
       /^(efidisk|tpmstate)/.test(key) && 'firmware',
       key.startsWith('unused') && replaced.includes(volume) && 'replaced',
     ] as const;
+
     return {
       key,
       volume,

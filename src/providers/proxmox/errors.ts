@@ -18,9 +18,11 @@ interface ErrorClassification {
 
 export function proxmoxErrorFrom(reason: unknown, { server, call, signal }: ProxmoxCall): IchorError {
   if (reason instanceof IchorError) return reason;
+
   const fail = (code: IchorErrorCode, why: string): IchorError =>
     new IchorError(code, `Proxmox API at ${server}: ${call} failed: ${why}`, { cause: reason });
   if (!signal.aborted) return fail('unreachable', messageOf(reason));
+
   return signal.reason instanceof DeadlineExceeded
     ? fail('deadline', signal.reason.message)
     : fail('interrupted', 'stopped by the caller');
@@ -100,6 +102,7 @@ function classifyReply(reply: ProxmoxReply): ErrorClassification {
 function fieldsOf(value: unknown): Readonly<Record<string, unknown>> {
   if (typeof value === 'object' && value !== null) return { ...value };
   if (typeof value !== 'string') return {};
+
   try {
     const parsed: unknown = JSON.parse(value);
     return typeof parsed === 'object' ? fieldsOf(parsed ?? undefined) : {};

@@ -63,6 +63,7 @@ export function findDeletionBlocker(machine: FoundMachine, node: string, loses: 
 
 function whyInSnapshots({ vmid, systemSnapshots = [] }: FoundMachine, node: string): IchorError | undefined {
   if (systemSnapshots.length === 0) return undefined;
+
   const snapshots = `${plural(systemSnapshots.length, 'snapshot', 'snapshots')} ${systemSnapshots.join(', ')}`;
   return new IchorError(
     'refused',

@@ -57,6 +57,7 @@ export function hardwareEdits(
     // If the desired value is already pending, Proxmox could not hot-plug it, so the VM needs a power cycle.
     return waits ? { ...edit, change: 'cold' } : edit;
   });
+
   // Revert pending values that contradict the file; they would take effect at the next power cycle.
   const stray = later
     .filter(({ option }) => option in pending && !now.some((edit) => edit.option === option))
@@ -95,6 +96,7 @@ function editIfDifferent(
 function processorEdits({ vm }: DesiredHardware, config: VmOptions): readonly HardwareEdit[] {
   const cpu = parseProperties(optionText(config, 'cpu', 'kvm64'));
   const { first, keys } = parseProperties(optionText(config, 'memory', '512'));
+
   // The memory option looks like `8192`, or like `current=8192` since Proxmox VE 8.1.
   const memory = keys['current'] ?? first ?? '';
   const size = (key: string, from: string, bytes: bigint | undefined): readonly HardwareEdit[] =>
@@ -103,6 +105,7 @@ function processorEdits({ vm }: DesiredHardware, config: VmOptions): readonly Ha
       : editIfDifferent(key, [`${from} MiB`, `${mebibytes(bytes)} MiB`], 'cold', { value: String(mebibytes(bytes)) });
   const flags = cpu.keys['flags'] === undefined ? '' : `,flags=${cpu.keys['flags']}`;
   const model = vm.cpu?.includes(',') === true ? vm.cpu : `${vm.cpu}${flags}`;
+
   return [
     ...editIfDifferent('cores', [optionText(config, 'cores', '1'), vm.cores], 'cold'),
     ...editIfDifferent('sockets', [optionText(config, 'sockets', '1'), vm.sockets], 'cold'),
@@ -122,11 +125,13 @@ function cardEdits({ vm, macs = [] }: DesiredHardware, config: VmOptions): reado
     const [key, found] = [`nics[${index}]`, further[index]];
     // An entry describes its card in full: a card that moves up in the list must not inherit another one's VLAN.
     if (found !== undefined) return cardSettingEdits(`${key}.`, { vlan: 0, mtu: 0, ...nic }, found, config);
+
     const option = unlisted.shift() ?? freeKey('net', taken, 1);
     taken.push(option);
     const change = [optionText(config, option, 'none'), `${nic.mac} on ${describeCard(nic)}`] as const;
     return editIfDifferent(key, change, 'network', { option, value: networkCard(nic.mac, nic) });
   });
+
   return [
     ...(config[first] === undefined ? [] : cardSettingEdits('', vm, first, config)),
     ...listed,
@@ -144,6 +149,7 @@ function cardSettingEdits(
 ): readonly HardwareEdit[] {
   const { keys } = parseProperties(optionText(config, option));
   const edit = (property: string, value: OptionValue) => ({ option, property, value: String(value ?? '') });
+
   // Proxmox would unplug the card of a running VM, and Linux would delete the VLANs and VXLAN links on it.
   const resized = editIfDifferent(
     `${prefix}mtu`,
@@ -151,6 +157,7 @@ function cardSettingEdits(
     'cold',
     edit('mtu', mtu || ''),
   );
+
   // If the MTU also changes, edit an additional card while the VM is off, since the old MTU may not fit the new bridge. The first card carries
   // the node's address, so it is always changed live and tested.
   const change = prefix !== '' && resized.length > 0 ? 'cold' : 'network';
@@ -180,6 +187,7 @@ export function editedOptions(edits: readonly HardwareEdit[], config: VmOptions)
       property === undefined
         ? value
         : withProperties(options[option] ?? optionText(config, option), { [property]: value || undefined });
+
   return options;
 }
 
@@ -193,6 +201,7 @@ function settingEdits({ vm, hasGuestAgent, address }: DesiredHardware, config: V
   const lacking = vm.tags.filter((tag) => !tags.some((held) => held.toLowerCase() === tag.toLowerCase()));
   const hasTpm = config['tpmstate0'] !== undefined;
   const fixed = /ip6?=[\da-f:.]+\//.test(optionText(config, 'ipconfig0')) && address !== undefined;
+
   return [
     ...editIfDifferent('bios', [optionText(config, 'bios', 'seabios'), vm.bios], 'replace'),
     ...editIfDifferent(
@@ -257,15 +266,18 @@ function diskEdits(vm: VirtualMachine, config: VmOptions, taken: readonly string
     const key = `disks.${disk.name}`;
     const found = attached[index];
     if (found !== undefined) return diskGrowthEdits(key, found, disk.sizeBytes);
+
     const isSlotFree = !taken.includes(dataDiskSlot(index));
     const option = isSlotFree ? dataDiskSlot(index) : freeKey('scsi', keys, 1);
     keys.push(option);
+
     return editIfDifferent(key, ['none', `${gibibytes(disk.sizeBytes)} GiB`], 'live', {
       option,
       action: 'allocate',
       value: dataDisk(vm, disk, isSlotFree ? undefined : dataDiskWwn(disk.name)),
     });
   });
+
   return [
     ...diskGrowthEdits(
       'disk',
@@ -282,6 +294,7 @@ export function unappliedDiskSettings({ vmid = 0, disks = [] }: VirtualMachine, 
   return disks.flatMap(({ name, storage, backup }, index) => {
     const found = attached[index];
     if (found === undefined) return [];
+
     const isBackedUp = isOn(parseProperties(optionText(config, found.key)).keys['backup'] ?? '1');
     return [
       ...(storage === undefined || found.volume.startsWith(`${storage}:`) ? [] : [`\`storage: ${storage}\``]),
@@ -296,6 +309,7 @@ export type LargerDisk = Omit<HardwareDifference, 'change'>;
 export function largerDisks(vm: VirtualMachine, config: VmOptions): readonly LargerDisk[] {
   const disks = disksOf(vm.vmid ?? 0, config);
   const attached = matchDataDisks(vm.disks ?? [], disks);
+
   return [
     { key: 'disk', bytes: vm.diskBytes, found: disks.find(({ role }) => role === 'system') },
     ...(vm.disks ?? []).map(({ name, sizeBytes }, index) => ({
@@ -325,6 +339,7 @@ function deviceEdits(
   config: VmOptions,
 ): readonly HardwareEdit[] {
   if (wanted === undefined) return [];
+
   const change = key === 'usb' ? 'live' : 'cold';
   const mappingOf = (value: string): string | undefined => parseProperties(value).keys['mapping'];
   const keys = Object.keys(config).filter((option) => new RegExp(`^${key}\\d+$`).test(option));
@@ -333,11 +348,13 @@ function deviceEdits(
     const at = left.findIndex((option) => mappingOf(optionText(config, option)) === mappingOf(value));
     const [held] = at < 0 ? [] : left.splice(at, 1);
     if (held !== undefined && hasProperties(optionText(config, held), value)) return [];
+
     const option = held ?? freeKey(key, keys);
     keys.push(option);
     const whole = held === undefined ? value : withProperties(optionText(config, held), parseProperties(value).keys);
     return editIfDifferent(key, [optionText(config, option, 'none'), whole], change, { option });
   });
+
   return [
     ...set,
     ...left.flatMap((option) =>

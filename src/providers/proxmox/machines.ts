@@ -81,9 +81,11 @@ export function createNodeMachines(options: NodeMachinesOptions): NodeMachines {
   const workOn = async (node: NodeSpec, caller: Caller): Promise<VmContext> => {
     const { cluster, clock } = options;
     const { proxmox: vm } = node;
+
     // Validation has already checked that these fields are set.
     if (vm?.api === undefined || vm.host === undefined || vm.vmid === undefined)
       throw new IchorError('internal', `the virtual machine of ${node.name} is not managed by Ichor`);
+
     const { api, isoStorage: storage = DEFAULTS.isoStorage } = vm;
     const session = await cacheUnlessFailed(sessions, JSON.stringify(api), () => options.open(api));
     const { iso: url, hasGuestAgent } = options.imageOf(node);
@@ -94,6 +96,7 @@ export function createNodeMachines(options: NodeMachinesOptions): NodeMachines {
       cacheUnlessFailed(images, JSON.stringify([api, host, storage, url]), () =>
         provideImage({ session, clock, report }, { host, storage, content, url }, signal),
       );
+
     return {
       cluster,
       clock,
@@ -108,6 +111,7 @@ export function createNodeMachines(options: NodeMachinesOptions): NodeMachines {
       provideImage: provide,
     };
   };
+
   return {
     look: async (node, signal) => observeVm(await workOn(node, { signal, report: () => undefined })),
     make: async (node, caller) => ensureVmRunning(await workOn(node, caller)),
@@ -129,6 +133,7 @@ export function createNodeMachines(options: NodeMachinesOptions): NodeMachines {
 async function prepareFor(work: VmContext, purpose: 'replace' | 'delete'): Promise<VmOutcome> {
   const reading = await requireVm(work);
   const { host } = reading;
+
   // Someone may have taken a snapshot while the plan awaited confirmation.
   requireDeletable(work, reading, purpose === 'delete' ? 'vm' : 'disk');
   if (purpose === 'replace') await prepare(work, host);
@@ -149,6 +154,7 @@ async function power(work: VmContext, action: PowerAction): Promise<void> {
         hint: 'The VM was not touched. Check `proxmox.vmid` and `mac` in the cluster file.',
       },
     );
+
   if (!machine.isRunning) await (action === 'on' || action === 'reset' ? start(work, host) : undefined);
   else if (action === 'reset')
     await awaitVmTask(work, `resetting VM ${vmid} on ${host}`, await session.reset(host, vmid, { signal }));

@@ -23,9 +23,12 @@ export async function ensureVmRunning(work: VmContext): Promise<VmOutcome> {
       `the virtual machine ${work.vmid} (${found === 'hidden' ? 'which the token cannot see' : found.machine.name}) was not created by Ichor for ${work.node.name}`,
       { hint: 'The VM was not touched. Choose another `proxmox.vmid`.' },
     );
+
   if (found.machine.isRunning) return ACCEPTED;
+
   const locked = retryIfLocked(found);
   if (locked !== undefined) return locked;
+
   // A killed run may have stopped the VM for a change, or not yet grown its imported disk.
   await editAndStart(work, found, () => found.machine.isCopy !== true);
   return ACCEPTED;
@@ -43,6 +46,7 @@ export async function prepare(work: VmContext, host: string): Promise<string> {
   await checkStorages(session, place, signal);
   await checkMappings(session, place, signal);
   await checkBridges(session, place, signal);
+
   return work.provideImage(host);
 }
 
@@ -54,12 +58,14 @@ export async function editAndStart(
 ): Promise<void> {
   const edits = before.edits.filter((one) => one.change !== 'replace' && isChosen(one));
   const undoable = edits.filter(({ action }) => action === 'set' || action === 'delete');
+
   try {
     await edit(work, before, isChosen);
     await start(work, before.host);
   } catch (reason) {
     const isRefusal = reason instanceof IchorError && ['failed', 'permission-denied'].includes(reason.code);
     if (!isRefusal || edits.length === 0) throw reason;
+
     await restore(
       work,
       before,
@@ -79,6 +85,7 @@ export async function restore(work: VmContext, before: VmReading, options: reado
   const changed = [...new Set(options)].filter((option) => now.config[option] !== before.config[option]);
   const revert = [...new Set(options)].filter((option) => option in now.pending && !changed.includes(option));
   if (changed.length + revert.length === 0) return;
+
   await update(work, now, {
     set: Object.fromEntries(Object.entries(before.config).filter(([option]) => changed.includes(option))),
     delete: changed.filter((option) => before.config[option] === undefined),
@@ -94,12 +101,15 @@ async function create(work: VmContext): Promise<VmOutcome> {
   const { tags = '', ...wanted } = vmOptions({ ...work, iso, hasGuestAgent, uuid });
   work.report(`creating VM ${vmid} on ${host}`);
   const creation = await session.create(host, vmid, wanted, { signal });
+
   // The next poll shows who owns the id.
   if (creation.kind === 'taken') return { kind: 'retry', why: `Proxmox to show who owns VM ${vmid}: ${creation.why}` };
+
   await awaitVmTask(work, `creating VM ${vmid} on ${host}`, creation.task);
   await setTags(work, tags);
   await edit(work, await requireVm(work), ({ action }) => action === 'grow');
   await start(work, host);
+
   return ACCEPTED;
 }
 

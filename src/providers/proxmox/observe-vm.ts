@@ -103,6 +103,7 @@ export async function observeVm(work: VmContext): Promise<VmObservation> {
   if (found === 'hidden')
     return { kind: 'there', vmid, isOurs: false, isRunning: false, macs: [], disks: [], differences: [] };
   if (found !== 'absent' && !found.edits.some(({ key }) => key === 'memory')) return found.machine;
+
   const load = await session.load(found === 'absent' ? host : found.host, { signal, timeoutMs: READ_TIMEOUT_MS });
   return { ...(found === 'absent' ? { kind: 'absent', host, vmid } : found.machine), ...optional('load', load) };
 }
@@ -150,6 +151,7 @@ async function readAt(work: VmContext, host: string): Promise<VmReading | undefi
   const { cluster, node, vm, vmid, session, signal, hasGuestAgent } = work;
   const config = await readConfigIfPermitted(work, host);
   if (config === undefined) return undefined;
+
   const options = { signal, timeoutMs: READ_TIMEOUT_MS };
   const [status, pending, snapshots, replicationJobs] = await Promise.all([
     session.status(host, vmid, options),
@@ -186,6 +188,7 @@ async function readAt(work: VmContext, host: string): Promise<VmReading | undefi
     ...optional('snapshot', config['parent']?.toString()),
     differences: edits.map(({ key, from, to, change }) => ({ key, from, to, change })),
   };
+
   return { machine, host, config, pending, digest: String(config['digest'] ?? ''), edits };
 }
 
@@ -198,6 +201,7 @@ function ownerOf(
   const isOurs = isOwnedBy({ cluster: cluster.name, node: node.name }, description);
   const known = [derivedUuid(cluster.name, vmid), node.identity.uuid, ...notesOf(description, 'uuid')];
   const marked = markedCluster(description);
+
   return {
     isOurs,
     ...(isOurs && (uuid === undefined || !known.includes(uuid)) && { isCopy: true }),

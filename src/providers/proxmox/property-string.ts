@@ -12,11 +12,13 @@ export interface Properties {
 export function parseProperties(text: string): Properties {
   const keys: Record<string, string> = {};
   let first: string | undefined;
+
   for (const word of text.split(',')) {
     const equals = word.indexOf('=');
     if (equals > 0) keys[word.slice(0, equals)] = word.slice(equals + 1);
     else first ??= word;
   }
+
   return { keys, ...(first === undefined ? {} : { first }) };
 }
 

@@ -42,7 +42,9 @@ export async function checkRights(
     report(`the token's privileges could not be read (${messageOf(reason)}); skipping this check`);
     return;
   }
+
   if (missing.length === 0) return;
+
   throw new IchorError('permission-denied', `Proxmox: the token lacks ${missing.join(', ')}`, {
     hint: 'Grant these privileges to the user, and also to the token if it has privilege separation: docs/guide/proxmox.md has the commands.',
   });
@@ -55,6 +57,7 @@ async function missingRights(
 ): Promise<readonly string[]> {
   if (purpose === 'delete')
     return missingPathPrivileges(session, [{ path: `/vms/${vmid}`, rights: ['VM.Allocate', 'VM.PowerMgmt'] }], signal);
+
   const disks = new Set([vm.storage ?? DEFAULTS.storage, ...(vm.disks ?? []).flatMap(({ storage }) => storage ?? [])]);
   const isoStorage = `/storage/${vm.isoStorage ?? DEFAULTS.isoStorage}`;
   const needed = [
@@ -72,6 +75,7 @@ async function missingRights(
     ...cardsOf(vm).map((card) => missingBridgePrivileges(session, card, signal)),
     missingDownloadPrivileges(session, host, signal),
   ]);
+
   return lacks.flat();
 }
 

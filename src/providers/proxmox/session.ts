@@ -154,6 +154,7 @@ function machineCalls(
             name,
             await caller.get(`${vm(host, vmid)}/config?snapshot=${encodeSegment(name)}`, vmOptions, options),
           );
+
       return saved;
     },
     async replicationJobs(vmid, options) {
@@ -282,8 +283,10 @@ class Caller {
   /** The `data` of a successful answer. */
   read<T>(reply: ProxmoxReply, request: ProxmoxRequest, shape: z.ZodType<T>): T {
     if (reply.status !== 200) throw errorOfReply(reply, this.#callOf(request, new AbortController().signal));
+
     const parsed = z.object({ data: shape }).safeParse(jsonOf(reply.body));
     if (parsed.success) return parsed.data.data;
+
     throw new IchorError(
       'unsupported',
       `Proxmox API at ${this.#server}: the answer to ${describeRequest(request)} has an unexpected format: ${z.prettifyError(parsed.error)}`,

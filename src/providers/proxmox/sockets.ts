@@ -26,11 +26,13 @@ export function createSocketProxmoxConnector({ clock, dialer }: SocketConnectorO
         authorization: `PVEAPIToken=${token}`,
         ...(form !== undefined && { 'content-type': 'application/x-www-form-urlencoded' }),
       };
+
       // Proxmox takes no chunked bodies (pve-http-server AnyEvent.pm), so the body must stay a string.
       const { status, reason, body } = await client.send(
         { method, path: `/api2/json${path}`, headers, body: form },
         signal,
       );
+
       return { status, reason, body: body.toString() };
     },
   }));
@@ -39,12 +41,14 @@ export function createSocketProxmoxConnector({ clock, dialer }: SocketConnectorO
 async function connect({ host, port, trust }: ProxmoxTarget, dialer: Dialer, signal: AbortSignal): Promise<Socket> {
   const [address, server] = [dialer.dial(host, port), `Proxmox API at ${socketKey(host, port)}`];
   if (address === undefined) throw new IchorError('unreachable', `${server}: nothing is there`);
+
   const refusal = (shown: string, why = 'its certificate does not match `proxmox.fingerprint`'): Error =>
     new IchorError('identity-mismatch', `${server}: ${why}; the token was not sent`, {
       hint: `The certificate has the fingerprint ${shown}. If \`pvenode cert info\` on that host shows the same, set \`proxmox.fingerprint\` to that value, or set \`proxmox.ca\` to the host's CA.`,
     });
   const socket = await (dialer.proxies?.connect(address, signal) ?? connectDirectly(address, signal));
   const fingerprint = trust.kind === 'fingerprint' ? trust.sha256 : undefined;
+
   return startTls(
     socket,
     { host, options: trust.kind === 'authority' ? { ca: trust.pem } : {}, trust: { fingerprint, refusal } },

@@ -20,12 +20,14 @@ export async function checkStorages(
     ...(vm.disks ?? []).flatMap(({ storage: name }) => (name === undefined ? [] : { key: 'disks', name, ...DISKS })),
     { key: 'isoStorage', name: vm.isoStorage ?? DEFAULTS.isoStorage, ...source },
   ];
+
   for (const { key, name, content, what } of needs) {
     const problem = findStorageProblem(
       storages.find((storage) => storage.name === name),
       content,
     );
     if (problem === undefined) continue;
+
     const fit = storages.filter((storage) => findStorageProblem(storage, content) === undefined);
     const others =
       fit.length === 0
@@ -59,5 +61,6 @@ function findStorageProblem(
       why: 'does not accept',
       fixedContent: [...storage.content.filter((known) => known !== ''), content].join(','),
     };
+
   return storage.isActive ? undefined : { why: 'is not active, but is needed for' };
 }

@@ -23,6 +23,7 @@ export interface TaskWait {
 export async function followTask(following: TaskWait, task: TaskId, signal: AbortSignal): Promise<void> {
   const { clock, what, deadlineMs } = following;
   const deadline = withDeadline(clock, deadlineMs, signal);
+
   try {
     const state = await untilEnded(following, task, deadline.signal);
     if (state.kind === 'failed')

@@ -31,14 +31,17 @@ export async function deletePlanned(work: VmContext, planned: PlannedVm): Promis
   requireDeletable(work, await readPlanned(work, planned), 'vm');
   const stopped = await stopPlanned(work, planned);
   if (stopped.kind === 'retry') return stopped;
+
   // The destroy call takes no digest, so verify the VM again immediately before it.
   const reading = await readPlanned(work, planned);
   const locked = retryIfLocked(reading);
   if (locked !== undefined) return locked;
+
   const { host } = reading;
   work.report(`${host} deletes VM ${vmid}`);
   await awaitVmTask(work, `deleting VM ${vmid} on ${host}`, await session.destroy(host, vmid, { signal }));
   await refuseLeftovers(work, host, planned.volumes);
+
   return ACCEPTED;
 }
 
@@ -52,6 +55,7 @@ async function refuseLeftovers(
   const listed = await Promise.all(storages.map((storage) => session.volumes(host, storage, 'images', { signal })));
   const left = listed.flat().flatMap(({ id }) => (volumes.includes(id) ? id : []));
   if (left.length === 0) return;
+
   throw new IchorError('failed', `VM ${vmid} is deleted, but Proxmox could not delete ${left.join(', ')}`, {
     hint: `Run \`pvesm free ${left[0]}\` on ${host}${left.length > 1 ? ', and the same for the others' : ''}. Then run the command again.`,
   });
@@ -64,23 +68,28 @@ async function refuseLeftovers(
 export async function replaceSystemDisk(work: VmContext, planned: PlannedVm & { system: string }): Promise<VmOutcome> {
   let reading = await requireVm(work);
   refuseIfChanged(work, whyNotSame(reading.machine, planned));
+
   if (reading.machine.disks.some(({ role, volume }) => role === 'system' && volume === planned.system)) {
     refuseIfChanged(work, whyNotPlanned(reading.machine, planned));
     requireDeletable(work, reading, 'disk');
     const source = await prepare(work, reading.host);
     const stopped = await stopPlanned(work, planned);
     if (stopped.kind === 'retry') return stopped;
+
     reading = await readPlanned(work, planned);
     const locked = retryIfLocked(reading);
     if (locked !== undefined) return locked;
+
     work.report(`creating a new system disk for VM ${work.vmid}`);
     // Detach CSI volumes, so that Talos cannot select one as its install disk. The CSI driver reattaches them when pods need them.
     const detached = reading.machine.disks.filter(isCsiVolume).map(({ key }) => key);
     await update(work, reading, { set: newSystemDiskOptions(work, reading, source), delete: detached });
     reading = await requireVm(work);
   }
+
   reading = await deleteReplaced(work, reading, planned);
   if (reading.machine.isRunning) return ACCEPTED;
+
   await edit(work, reading, () => true);
   await start(work, reading.host);
   return ACCEPTED;
@@ -92,11 +101,13 @@ function newSystemDiskOptions({ vm }: VmContext, { config, machine: { disks } }:
   const old = ownedVolumes(disks.filter(({ role }) => role === 'system' || role === 'replaced'));
   const disk = { description: withNotes(config['description'], 'replaced', old), [key]: systemDisk(vm, source, key) };
   if (vm.source === 'qcow2') return disk;
+
   const keys = Object.keys(config);
   const drive =
     cdDrivesOf(config)[0]?.key ?? ['ide0', 'ide2'].find((name) => !keys.includes(name)) ?? freeKey('sata', keys);
   const others = bootOrderOf(config).filter((name) => name !== key && name !== drive);
   const boot = `order=${[key, drive, ...others].join(';')}`;
+
   return { ...disk, ...isoOptions(disk.description, drive, source), boot };
 }
 
@@ -110,8 +121,10 @@ async function deleteReplaced(
     throw new IchorError('failed', `VM ${work.vmid} still has its old system disk ${system}`, {
       hint: 'Check the tasks and pending changes of the VM in Proxmox, then run the command again.',
     });
+
   const old = disks.filter(({ role, volume }) => role === 'replaced' && volumes.includes(volume));
   if (old.length === 0) return reading;
+
   const description = withNotes(reading.config['description'], 'replaced', []);
   await update(work, reading, { set: { description }, delete: old.map(({ key }) => key) });
   return requireVm(work);

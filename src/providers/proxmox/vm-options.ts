@@ -39,6 +39,7 @@ export function vmOptions(desired: DesiredVm): VmOptions {
   const storage = vm.storage ?? DEFAULTS.storage;
   const address = firstAddress(cluster, node);
   const description = ownedVmDescription({ cluster: cluster.name, node: node.name });
+
   return {
     name: node.name,
     description,
@@ -111,6 +112,7 @@ export function tpmState({ storage = DEFAULTS.storage }: VirtualMachine): string
 export function describeVm({ identity }: NodeSpec, vm: VirtualMachine): string {
   const cores = (vm.cores ?? DEFAULTS.cores) * (vm.sockets ?? DEFAULTS.sockets);
   const memory = mebibytes(vm.memoryBytes ?? 0n);
+
   return [
     counted(cores, 'core'),
     memory % 1024 === 0 ? `${memory / 1024} GiB` : `${memory} MiB`,
@@ -136,10 +138,12 @@ function firmware(vm: VirtualMachine, storage: string): VmOptions {
  */
 export function firstAddress(cluster: Cluster, node: NodeSpec): VmOptions {
   if (node.platform !== 'nocloud' || node.address.kind !== 'static') return {};
+
   const { ip, prefix } = node.address;
   const gateway = node.gateway ?? cluster.network.gateway;
   const nameservers = node.nameservers.length > 0 ? node.nameservers : cluster.network.nameservers;
   const six = ip.includes(':') ? '6' : '';
+
   return {
     ipconfig0: renderProperties(`ip${six}=${ip}/${prefix}`, { [`gw${six}`]: gateway }),
     // If no nameservers are set, Proxmox uses the host's nameservers.

@@ -20,6 +20,7 @@ function legacyInterface(link: DesiredLink): Fragment {
       ? { interface: type === 'physical' ? link.name : requireLinkName(link) }
       : { deviceSelector: found };
   if (link.isIgnored) return { ...linkIdentity, ignore: true };
+
   return compact({
     ...linkIdentity,
     ...addressingFields(link),
@@ -44,6 +45,7 @@ function addressingFields(holder: Addressing): Fragment {
         hint: 'Leave `vip` out of `links`.',
       },
     );
+
   return {
     addresses: addresses.length > 0 ? addresses : undefined,
     routes: routes.length > 0 ? routes.map(legacyRoute) : undefined,
@@ -79,12 +81,14 @@ function bondFields(link: DesiredLink): Fragment {
         hint: 'Select all of the bond’s links by MAC.',
       },
     );
+
   return selectors.length > 0 ? { deviceSelectors: selectors, ...options } : { interfaces: names, ...options };
 }
 
 function bridgeFields(link: DesiredLink): Fragment {
   const { vlan } = link.options;
   const names = link.ports.filter(({ choice }) => choice.kind === 'name').map(({ name }) => name);
+
   return {
     ...(names.length > 0 && { interfaces: names }),
     ...link.options,

@@ -38,6 +38,7 @@ function mainDocument(link: DesiredLink): Fragment {
   const { name, type } = link;
   const body = { up: true, ...addressingFields(link) };
   const ports = link.ports.map((port) => port.name);
+
   switch (type) {
     case 'physical':
       return talosDocument('LinkConfig', { name, ...body });
@@ -80,9 +81,11 @@ function routeFields({ destination, gateway, rest }: DesiredRoute): Fragment {
 
 function dhcpDocuments(name: string, { dhcp, dhcpOptions }: Addressing): readonly Fragment[] {
   if (dhcp !== true) return [];
+
   const { ipv4, ipv6, duidv6, routeMetric: metric, ...others } = dhcpOptions;
   const routeMetric = typeof metric === 'number' && metric > 0 ? metric : undefined;
   const duid = typeof duidv6 === 'string' && duidv6 !== '' ? { clientIdentifier: 'duid', duidRaw: duidv6 } : {};
+
   return [
     ...(ipv4 === false ? [] : [talosDocument('DHCPv4Config', compact({ name, routeMetric, ...others }))]),
     ...(ipv6 === true ? [talosDocument('DHCPv6Config', compact({ name, routeMetric, ...others, ...duid }))] : []),
@@ -96,6 +99,7 @@ function vipDocuments(link: string, { vips }: Addressing): readonly Fragment[] {
       throw new IchorError('invalid-input', `the VIP ${ip} uses Equinix Metal, for which Talos has no document`, {
         hint: 'Talos 1.11 was the last version to support Equinix Metal VIPs.',
       });
+
     return isRecord(hcloud)
       ? talosDocument('HCloudVIPConfig', compact({ name: ip, link, apiToken: hcloud['apiToken'] }))
       : talosDocument('Layer2VIPConfig', { name: ip, link });

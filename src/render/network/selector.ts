@@ -20,11 +20,13 @@ export function deviceSelector(choice: LinkChoice, isShared: boolean): Fragment 
   if (choice.kind === 'mac') {
     return isShared ? { permanentAddr: choice.mac } : { hardwareAddr: choice.mac };
   }
+
   if (choice.selector['match'] !== undefined) {
     throw new IchorError('invalid-input', 'a link is selected by an expression, which needs Talos 1.12 or later', {
       hint: 'Use mac, or a selector with busPath, driver, pciID or physical.',
     });
   }
+
   return choice.selector;
 }
 

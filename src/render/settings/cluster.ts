@@ -18,6 +18,7 @@ function cniSetting(cluster: Cluster, minor: TalosMinor): Setting {
     // Since Talos 1.14, deleting this document turns off the built-in CNI.
     const remove: Fragment = talosDocument('KubeFlannelCNIConfig', { $patch: 'delete' });
     const urls = cni.kind === 'custom' ? cni.urls : [];
+
     return {
       from,
       fragments: [
@@ -31,6 +32,7 @@ function cniSetting(cluster: Cluster, minor: TalosMinor): Setting {
       ],
     };
   }
+
   const body = cni.kind === 'none' ? { name: 'none' } : { name: 'custom', urls: cni.urls };
   return { from, fragments: [{ cluster: { network: { cni: body } } }] };
 }
@@ -38,6 +40,7 @@ function cniSetting(cluster: Cluster, minor: TalosMinor): Setting {
 function kubeProxySetting(cluster: Cluster, minor: TalosMinor): Setting {
   const from = ['network', 'kubeProxy'];
   if (cluster.network.kubeProxy) return { from, fragments: [] };
+
   return {
     from,
     fragments: [

@@ -23,6 +23,7 @@ async function render(
   const cluster = await loadSound(`${text}features:\n${features}${extra}`);
   const node = cluster.nodes.find((candidate) => candidate.name === name);
   if (node === undefined) throw new Error(`no node ${name}`);
+
   const image = { installer: `factory.example/metal-installer/x:${talos}`, modules: [], sysctls: {} };
   const resolved = withSecrets(cluster, ({ path }) => `secret-${path.join('-')}`);
   return renderNode({ cluster, node, bundle: BUNDLE, image, features: resolved, hasHeldBack });

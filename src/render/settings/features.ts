@@ -30,6 +30,7 @@ export function featureSettings(
   const configured = ordered.map(({ feature, definition, use }) => {
     const config = definition.config?.(use) ?? {};
     const isHeldBack = !hasHeldBack && definition.gate?.(use) !== undefined;
+
     return {
       from: ['features', feature.name],
       documents: config.documents ?? [],
@@ -41,8 +42,10 @@ export function featureSettings(
   );
   let tables: Fragment = {};
   const from: string[] = ['features'];
+
   for (const { from: source, containerd } of configured) {
     if (containerd === undefined) continue;
+
     tables = mergeTables(tables, containerd, (path) => {
       throw new IchorError(
         'invalid-input',
@@ -51,6 +54,7 @@ export function featureSettings(
     });
     from.push(source.at(-1) ?? '');
   }
+
   if (from.length > 1)
     settings.push({ from: from.slice(0, 2), fragments: [containerdFragment(renderToml(tables), minor)] });
   return node.role === 'controlplane' ? [...settings, ...manifestSettings(cluster, minor)] : settings;

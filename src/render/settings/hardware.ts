@@ -19,6 +19,7 @@ export function hardwareSettings(node: NodeSpec, image: NodeImage, minor: TalosM
   const from = ['nodes', node.name, 'hardware'];
   const isDocumented = isAtLeastMinor(minor, '1.14');
   const settings: Setting[] = [];
+
   if (image.modules.length > 0) {
     const modules = image.modules.map(({ name, parameters }) => compact({ name, parameters }));
     const fragments = isDocumented
@@ -26,10 +27,12 @@ export function hardwareSettings(node: NodeSpec, image: NodeImage, minor: TalosM
       : [{ machine: { kernel: { modules } } }];
     settings.push({ from, fragments });
   }
+
   const sysctls = (params: NodeImage['sysctls']) => [
     isDocumented ? talosDocument('SysctlConfig', { params }) : { machine: { sysctls: params } },
   ];
   if (Object.keys(image.sysctls).length > 0) settings.push({ from, fragments: sysctls(image.sysctls) });
+
   // Disable kexec, because Talos' install, rollback and reset calls take no reboot mode. Skip containers, where the sysctl would affect the
   // host.
   if (node.rebootMode === 'powercycle' && !isContainer(node))
@@ -37,5 +40,6 @@ export function hardwareSettings(node: NodeSpec, image: NodeImage, minor: TalosM
       from: ['nodes', node.name, 'rebootMode'],
       fragments: sysctls({ 'kernel.kexec_load_disabled': '1' }),
     });
+
   return settings;
 }

@@ -24,6 +24,7 @@ export function installSetting(
   if (isContainer(node)) return { from, fragments: [] };
   if (isAtLeastMinor(minor, '1.14'))
     return { from, fragments: [...installDocument(node, installer), ...keptLegacyInstall(node, installer)] };
+
   const { wipe } = node.install;
   return {
     from,
@@ -55,6 +56,7 @@ function installDocument(node: NodeSpec, image: string): readonly Fragment[] {
 function keptLegacyInstall(node: NodeSpec, image: string): readonly Fragment[] {
   const isReplaced = deletedKinds(node).includes('UnattendedInstallConfig') && hasPatchedDisk(node);
   if (!isReplaced) return [];
+
   // GRUB takes the image's kernel arguments only with this key, which Talos refuses beside `extraKernelArgs`.
   const hasOwnArguments = createPatchReader()(node).documents.some(
     ({ value }) => 'extraKernelArgs' in mapAt(value, 'machine', 'install'),
@@ -64,6 +66,7 @@ function keptLegacyInstall(node: NodeSpec, image: string): readonly Fragment[] {
     wipe: node.install.wipe || undefined,
     grubUseUKICmdline: hasOwnArguments ? undefined : true,
   };
+
   return [{ machine: { install: compact(install) } }];
 }
 
@@ -83,8 +86,10 @@ function legacyInstallDisk(node: NodeSpec): Fragment {
   if (device !== undefined) return { disk: device };
   if (disk === undefined) return {};
   if (disk.name !== undefined) return installDiskByName(node.name, disk);
+
   const diskSelector = installDiskSelector(disk);
   if (diskSelector !== undefined) return { diskSelector };
+
   // The legacy selector has no virtio type. Such VMs have one virtio disk, so match it by bus path.
   const { type, ...others } = disk;
   return type === 'virtio' ? { diskSelector: { ...others, busPath: others.busPath ?? '/pci*/virtio*' } } : {};
@@ -94,6 +99,7 @@ function legacyInstallDisk(node: NodeSpec): Fragment {
 function installDiskByName(node: string, { name, ...others }: DiskSelector): Fragment {
   const [other] = Object.keys(others);
   if (other === undefined) return { disk: name };
+
   throw new IchorError(
     'invalid-input',
     `the install disk of ${node} has both \`name\` and \`${other}\`: Talos before 1.14 accepts only one of the two`,

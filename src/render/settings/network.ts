@@ -22,19 +22,23 @@ export function hostnameSetting(node: NodeSpec, minor: TalosMinor): Setting {
 export function linkSetting(cluster: Cluster, node: NodeSpec, minor: TalosMinor): Setting {
   const vip = node.role === 'controlplane' ? vipOfTalos(cluster) : undefined;
   if (node.hasUnmanagedLinks === true) return vipSetting(node, vip, minor);
+
   const links = desiredLinks(node, vip);
   const setting = (fragments: readonly Fragment[]): Setting => ({
     from: ['nodes', node.name, 'address'],
     ...(node.address.kind === 'static' && { isOwn: true }),
     fragments,
   });
+
   // Talos runs DHCP on all links by default, unless a link document turns that off.
   if (isTalosDefault(links) && !patchesDisableDefaultDhcp(node)) return setting([]);
   if (!isAtLeastMinor(minor, '1.12')) return setting([interfacesFragment(links)]);
+
   const documents = linkDocuments(links.filter(({ isAnyPhysical }) => !isAnyPhysical));
   // A VM that gets its MAC at creation has no known MAC or link name. It needs the physical-link selector, which only v1alpha1 has on every
   // minor. Ignored links also go in v1alpha1 if no document turns off default DHCP.
   const legacy = links.filter(({ isAnyPhysical, isIgnored }) => isAnyPhysical || (isIgnored && documents.length === 0));
+
   return setting(legacy.length > 0 ? [interfacesFragment(legacy), ...documents] : documents);
 }
 
@@ -70,10 +74,12 @@ export function resolverSetting(cluster: Cluster, node: NodeSpec, minor: TalosMi
     });
     return { from, fragments: [talosDocument('ResolverConfig', body)] };
   }
+
   const network = compact({
     nameservers: nameservers.length > 0 ? nameservers : undefined,
     searchDomains: searchDomains.length > 0 ? searchDomains : undefined,
   });
+
   return { from, fragments: [{ machine: { network } }] };
 }
 

@@ -10,6 +10,7 @@ import { talosDocument, type Setting } from '../setting.ts';
 export function nodeMaskSetting(cluster: Cluster, node: NodeSpec, minor: TalosMinor): Setting {
   const from = ['network', 'pods'];
   if (!isAtLeastMinor(minor, '1.14')) return { from, fragments: [] };
+
   const plane = node.role === 'controlplane' ? node : cluster.nodes.find(({ role }) => role === 'controlplane');
   const args = patchedValues(plane ?? node).flatMap(({ keys, text }) =>
     keys.at(-2) === 'extraArgs' ? [[keys.at(-1), text]] : [],
@@ -18,5 +19,6 @@ export function nodeMaskSetting(cluster: Cluster, node: NodeSpec, minor: TalosMi
     .map((patch) => patchedValues({ patches: [patch] }).filter(({ keys }) => keys.at(-1) === 'podSubnets'))
     .findLast(({ length }) => length > 0);
   const masks = neededNodeMasks(patched?.map(({ text }) => text) ?? cluster.network.pods, Object.fromEntries(args));
+
   return { from, fragments: Object.keys(masks).length === 0 ? [] : [talosDocument('KubeNetworkConfig', masks)] };
 }

@@ -18,6 +18,7 @@ export function registrationSetting(node: NodeSpec, minor: TalosMinor): Setting 
       fragments: isEmpty ? [] : [talosDocument('KubeNodeConfig', compact({ labels, annotations, taints }))],
     };
   }
+
   const isWorker = node.role === 'worker';
   // A worker may not change its taints after registration, and a rejected update also blocks its labels and cordon. So workers get their
   // taints through the kubelet's `registerWithTaints`.
@@ -26,6 +27,7 @@ export function registrationSetting(node: NodeSpec, minor: TalosMinor): Setting 
     nodeAnnotations: annotations,
     ...(isWorker ? { kubelet: kubeletTaintConfig(node) } : { nodeTaints: taints }),
   });
+
   // Use a single fragment: a patch may contain only one v1alpha1 document.
   return { from, fragments: Object.keys(machine).length > 0 ? [{ machine }] : [] };
 }

@@ -33,6 +33,7 @@ function volumeDocument(volume: Volume): Fragment {
     const match = volume.disk.match ?? `volume.partition_label == ${JSON.stringify(name)}`;
     return talosDocument(KINDS.existing, { name, discovery: { volumeSelector: { match } } });
   }
+
   const hasSelector = Object.keys(volume.disk).length > 0;
   const provisioning = compact({
     diskSelector: hasSelector ? { match: diskExpression(volume.disk) } : undefined,
@@ -40,6 +41,7 @@ function volumeDocument(volume: Volume): Fragment {
     maxSize: volume.relativeMaxSize ?? sizeText(volume.maxSizeBytes),
     grow: volume.grow ? true : undefined,
   });
+
   return talosDocument(
     KINDS[volume.kind],
     compact({

@@ -16,11 +16,13 @@ export function isEncryptedText(text: string): boolean {
 /** An empty text stays empty, as SOPS leaves it. */
 export function encryptText(value: Decrypted, key: Uint8Array, place: string, random: Random): string {
   if (value.text === '') return '';
+
   const iv = Buffer.from(random.bytes(32));
   const cipher = createCipheriv('aes-256-gcm', key, iv);
   cipher.setAAD(Buffer.from(place, 'utf8'));
   const data = Buffer.concat([cipher.update(value.text, 'utf8'), cipher.final()]);
   const tag = cipher.getAuthTag();
+
   return `ENC[AES256_GCM,data:${data.toString('base64')},iv:${iv.toString('base64')},tag:${tag.toString('base64')},type:${value.type}]`;
 }
 
@@ -28,6 +30,7 @@ export function encryptText(value: Decrypted, key: Uint8Array, place: string, ra
 export function decryptText(text: string, key: Uint8Array, place: string): Decrypted | undefined {
   const match = ENCRYPTED.exec(text);
   if (match === null) return undefined;
+
   const [, data = '', iv = '', tag = '', type = ''] = match;
   try {
     const decipher = createDecipheriv('aes-256-gcm', key, Buffer.from(iv, 'base64'), { authTagLength: 16 });

@@ -30,10 +30,12 @@ export async function findCreationRule(path: string, readFile: ReadFile): Promis
   const file = await findRulesFile(path, readFile);
   const found = file && matchingRule(file, resolve(path));
   if (file === undefined || found === undefined) return undefined;
+
   const { rule, name, where } = found;
   const names = keyNames(rule);
   if (names.length === 0)
     throw new IchorError('invalid-input', `${name} has no key`, { where, hint: 'Add `age: age1…`.' });
+
   const isAllAge = names.every(isAgeName) && listField(rule, 'key_groups').length <= 1;
   return {
     recipients: names.filter(isAgeName),
@@ -66,6 +68,7 @@ export async function findRulesFile(path: string, readFile: ReadFile): Promise<R
     if (dirname(folder) === folder) return undefined;
     folder = dirname(folder);
   }
+
   return undefined;
 }
 
@@ -75,6 +78,7 @@ function matchingRule({ config, text }: RulesFile, path: string) {
   const value: unknown = source.document.toJS();
   const rules: unknown = isRecord(value) ? value['creation_rules'] : undefined;
   if (!Array.isArray(rules)) return undefined;
+
   const local = relative(dirname(config), path);
   for (const [index, rule] of rules.entries()) {
     if (!isRecord(rule)) continue;
@@ -82,6 +86,7 @@ function matchingRule({ config, text }: RulesFile, path: string) {
     if (typeof pattern === 'string' && pattern !== '' && !goRegExp(pattern).test(local)) continue;
     return { rule, name: `${config}: the rule for ${local}`, where: positionOf(source, ['creation_rules', index]) };
   }
+
   throw new IchorError('invalid-input', `${config} has no creation rule that matches ${local}`, {
     hint: 'Add a rule whose path_regex matches the file; sops refuses to encrypt the file as well.',
   });
@@ -95,6 +100,7 @@ export function checkCreationRules(text: string, config: string): readonly Findi
   const where = { file: config, line: 1, column: 1 };
   if (!Array.isArray(rules) || rules.length === 0)
     return [{ severity: 'error', rule: 'sops-rules', message: `${config} has no creation_rules`, where }];
+
   return rules.flatMap((rule: unknown, index): readonly Finding[] => {
     const place = positionOf(source, ['creation_rules', index]);
     const finding = (severity: Finding['severity'], message: string, hint?: string): Finding => ({
@@ -105,6 +111,7 @@ export function checkCreationRules(text: string, config: string): readonly Findi
       ...(hint !== undefined && { hint }),
     });
     if (!isRecord(rule)) return [finding('error', 'it is not a YAML map')];
+
     try {
       const pattern = rule['path_regex'];
       if (typeof pattern === 'string') goRegExp(pattern);
@@ -114,6 +121,7 @@ export function checkCreationRules(text: string, config: string): readonly Findi
         return [
           finding('error', 'it contains a private key', 'Generate a new key, and list only its public key (age1…).'),
         ];
+
       return recipients.length > 0 ? [] : [finding('warning', 'it has no key, so no file can be encrypted for it')];
     } catch (reason) {
       return [finding('error', messageOf(reason))];

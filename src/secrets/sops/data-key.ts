@@ -31,11 +31,13 @@ export async function wrapKey(
       hint: 'Specify at least one age recipient (age1…), or write a .sops.yaml.',
     });
   }
+
   const entries: AgeEntry[] = [];
   for (const recipient of wanted) {
     const file = await encryptAge(dataKey, { recipients: [recipient], armor: true });
     entries.push({ recipient, enc: `${new TextDecoder().decode(file).trimEnd()}\n` });
   }
+
   return entries;
 }
 
@@ -63,8 +65,10 @@ export async function newDataKey(wanted: SopsRecipients, context: KeyContext, pu
     const dataKey = context.random.bytes(32);
     return { dataKey, keys: keysOfAge(await wrapKey(dataKey, wanted.recipients)) };
   }
+
   const identities = await context.identities?.();
   let stage = 'cannot be encrypted';
+
   try {
     const sops = requireSops(identities);
     const made = await sops.newKey(wanted, purpose);
@@ -72,6 +76,7 @@ export async function newDataKey(wanted: SopsRecipients, context: KeyContext, pu
     const back = (await openOwnKey(made.keys, identities?.keys ?? [])).dataKey ?? (await sops.unwrap(made.keys));
     if (Buffer.compare(back, made.dataKey) !== 0)
       throw new IchorError('secret-unavailable', 'sops has returned another data key');
+
     return made;
   } catch (cause) {
     if (!isFailureOfSops(cause)) throw cause;
@@ -99,6 +104,7 @@ export function isFailureOfSops(reason: unknown): reason is IchorError {
 export async function unwrapKey(keys: SopsKeys, file: string, identities: Identities): Promise<Uint8Array> {
   const { dataKey, shares } = await openOwnKey(keys, identities.keys);
   if (dataKey !== undefined) return dataKey;
+
   const { keyGroups, otherKeys } = keys;
   const { recipients } = recipientsOf(keys);
   const isForSops = otherKeys.length > 0 || identities.hasKeysOfSops === true || (await needsSops({ recipients }));
@@ -108,6 +114,7 @@ export async function unwrapKey(keys: SopsKeys, file: string, identities: Identi
       : `${file} needs keys from ${keyGroups.threshold} of its ${keyGroups.groups.length} key groups, but keys were found for only ${shares}`;
   const message = `${need}; it is encrypted for ${namesOf(recipientsOf(keys)).join(', ')}`;
   if (!isForSops) throw new IchorError('secret-unavailable', message, { hint: missingKeyHint(identities) });
+
   try {
     return await requireSops(identities).unwrap(keys);
   } catch (cause) {

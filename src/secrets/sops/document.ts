@@ -73,11 +73,13 @@ export function readSopsDocument(text: string, file: string): SopsDocument {
   if (root === null) return { text, leaves: [], comments: [], collections: [], metadata: undefined };
   if (!isMap(root))
     throw new IchorError('invalid-input', `${file} is not a map at the top level; SOPS encrypts maps only`);
+
   const walk: Walk = { file, text, leaves: [], collections: [] };
   const sops = root.items.find((pair) => keyOf(walk, pair) === METADATA_KEY);
   walkMap(walk, root, [], sops);
   const metadata = sops === undefined ? undefined : metadataOf(text, sops, root.flow === true);
   const comments = commentsOf(walk, metadata);
+
   return { text, leaves: walk.leaves, comments, collections: walk.collections, metadata };
 }
 
@@ -120,6 +122,7 @@ function leafOf(walk: Walk, node: Scalar, path: readonly string[], parent: YAMLM
   const [start, end] = node.range ?? [0, 0];
   const value = scalarValue(node, `${walk.file}: ${path.join('.')}`);
   if (value.type === 'null' && start === end) return undefined;
+
   return {
     path,
     value,
@@ -135,6 +138,7 @@ function scalarValue(node: Scalar, where: string): SopsValue {
   const text = String(node.value ?? '');
   const isPlain = node.type === 'PLAIN';
   if (node.tag === undefined) return isPlain ? resolvePlain(text) : { type: 'str', text };
+
   switch (node.tag) {
     case 'tag:yaml.org,2002:str':
       return { type: 'str', text };
@@ -149,12 +153,14 @@ function keyOf(walk: Walk, pair: Pair): string {
   const { key } = pair;
   if (!isScalar(key))
     throw new IchorError('invalid-input', `${walk.file} has a key that is not a string; SOPS allows string keys only`);
+
   const text = String(key.value ?? '');
   if (key.type === 'PLAIN' && resolvePlain(text).type !== 'str') {
     throw new IchorError('invalid-input', `${walk.file} has the key ${text}, which SOPS does not read as a string`, {
       hint: `Write the key in quotes: "${text}".`,
     });
   }
+
   return text;
 }
 
@@ -166,6 +172,7 @@ function collectionOf(walk: Walk, node: YAMLMap | YAMLSeq, path: readonly string
 function metadataOf(text: string, pair: Pair, isFlow: boolean): SopsDocument['metadata'] {
   const { key } = pair;
   const keyStart = isScalar(key) ? (key.range?.[0] ?? 0) : 0;
+
   // In JSON, the range includes the preceding comma so that both are removed together.
   const start = isFlow ? text.slice(0, keyStart).replace(/,\s*$/, '').length : keyStart;
   const value: unknown = nodeOf(pair.value)?.toJSON();
@@ -180,11 +187,13 @@ function nodeOf(value: unknown): Node | undefined {
 function commentsOf(walk: Walk, metadata: SopsDocument['metadata']): Comment[] {
   const comments: Comment[] = [];
   const tokens = commentTokens(walk.text);
+
   for (const [index, [start, source]] of tokens.entries()) {
     if (metadata !== undefined && start >= metadata.start && start < metadata.end) continue;
     const owner = findCommentOwner(walk, start, contentBefore(walk.text, tokens.slice(0, index)));
     comments.push({ path: owner.path, start, end: start + source.length, text: source.slice(1) });
   }
+
   return comments;
 }
 
@@ -193,6 +202,7 @@ export function commentTokens(text: string): readonly (readonly [number, string]
   const found: [number, string][] = [];
   let offset = 0;
   let isScalarNext = false;
+
   for (const source of new Lexer().lex(text)) {
     const kind = CST.tokenType(source);
     // The lexer emits control characters to mark a scalar or the rest of a document. They are not in the text, so they do not advance the
@@ -202,6 +212,7 @@ export function commentTokens(text: string): readonly (readonly [number, string]
     isScalarNext = kind === 'scalar' && !isScalarNext;
     if (!isMark) offset += source.length;
   }
+
   return found;
 }
 
@@ -230,24 +241,29 @@ function findCommentOwner(walk: Walk, offset: number, lastContentBefore: (offset
     // A comment after `{…}` is moved into the braces.
     return open(text.slice(0, offset).trimEnd().length - 1).at(-1) ?? rootOf(walk);
   }
+
   const column = offset - lineStart;
   const next = /\n[ \t]*(?=[^\s#])/.exec(text.slice(offset));
   const at = next === null ? undefined : offset + next.index + next[0].length;
   const nextOwner = at === undefined || columnOf(text, at) !== column ? undefined : innermost(open(at), column);
   if (nextOwner !== undefined && !hasBlankLine(text.slice(offset, at))) return nextOwner;
+
   const previous = lastContentBefore(lineStart);
   const around = collections.filter(({ start, end, isFlow }) => !isFlow && start <= previous && previous <= end);
+
   // A list at the same indentation as its key owns a comment in that column only if the comment directly follows the list.
   const isBesideKey = ({ kind, indent }: Collection, index: number): boolean =>
     kind === 'list' && indent === around[index - 1]?.indent;
   const last = around.at(-1);
   const isIndented = column > (at === undefined ? 0 : columnOf(text, at));
   const isBeside = last !== undefined && isBesideKey(last, around.length - 1) && column >= last.indent;
+
   // A comment between content and a less indented line, with no blank line, belongs to the preceding content at any depth.
   const isFootBefore = isIndented && !/^[^\n]*\n[ \t]*\r?\n/.test(text.slice(offset));
   const mayBeItems = isFootBefore || isBeside;
   if (last !== undefined && mayBeItems && isRightBehind(text.slice(previous + 1, offset), column)) return last;
   if (nextOwner !== undefined) return nextOwner;
+
   return (
     innermost(
       around.filter((collection, index) => !isBesideKey(collection, index)),

@@ -37,11 +37,13 @@ export function setSopsValue(
   const [top] = path;
   if (top === undefined || top === 'sops')
     throw new IchorError('invalid-input', `${opened.file}: "${path.join('.')}" cannot be set`);
+
   const wanted = valueOf(value);
   const isEncrypted = requireMatcher(opened.metadata.rule, opened.file)(path);
   const at = opened.values.findIndex(({ leaf }) => isSamePath(leaf.path, path) && !leaf.isListItem);
   const leaf = opened.values[at]?.leaf;
   if (leaf === undefined) return insert(opened, path, { value: wanted, isEncrypted }, context);
+
   const text = renderLeaf(opened, leaf, { value: wanted, isEncrypted }, context);
   const leaves: readonly MacLeaf[] = macLeaves(opened).toSpliced(at, 1, { value: wanted, isEncrypted });
   return resealSops(opened, [keepLineEnd(opened.text, { start: leaf.start, end: leaf.end, text })], leaves, context);
@@ -61,6 +63,7 @@ export function replaceSopsContent(opened: OpenedSops, plain: string, context: S
   );
   const { start = 0, end = 0 } = opened.document.metadata ?? {};
   const after = { start: end, end: opened.text.length, text: '' };
+
   return resealSops(
     opened,
     [{ start: 0, end: start, text: body }, ...(end < after.end ? [after] : [])],
@@ -76,6 +79,7 @@ export function changeRule(opened: OpenedSops, rule: EncryptionRule, context: So
     throw new IchorError('invalid-input', `${file} is JSON, which Ichor can read but not write`, {
       hint: `${NOTHING_CHANGED} Decrypt it with sops, and encrypt it again without encrypted_regex or a similar option.`,
     });
+
   const isEncrypted = requireMatcher(rule, file);
   const plain = readSopsDocument(plainText(opened), file);
   const block = opened.text
@@ -87,6 +91,7 @@ export function changeRule(opened: OpenedSops, rule: EncryptionRule, context: So
     );
   const text = encryptValues(plain, isEncrypted, dataKey, context) + block;
   const leaves = plain.leaves.map(({ value, path }) => ({ value, isEncrypted: isEncrypted(path) }));
+
   return resealSops({ ...opened, text, document: readSopsDocument(text, file) }, [], leaves, context);
 }
 
@@ -127,6 +132,7 @@ function insert(opened: OpenedSops, path: readonly string[], wanted: MacLeaf, co
       },
     );
   }
+
   const missing = path.slice(parent.path.length);
   const isRoot = parent.path.length === 0;
   const offset = isRoot ? (document.metadata?.start ?? text.length) : lineEndAfter(text, lastContent(opened, parent));
@@ -137,6 +143,7 @@ function insert(opened: OpenedSops, path: readonly string[], wanted: MacLeaf, co
     end: offset,
     text: `${lines.join('\n')} ${renderLeaf(opened, leaf, wanted, context)}\n`,
   };
+
   // The MAC covers leaves in document order, so find the new leaf's index.
   const before = document.leaves.filter((existing) => existing.start < offset).length;
   return resealSops(opened, [splice], macLeaves(opened).toSpliced(before, 0, wanted), context);
@@ -160,6 +167,7 @@ function lastContent(opened: OpenedSops, collection: Collection): number {
       'invalid-input',
       `${opened.file}: ${collection.path.join('.')} is empty; give it a value by hand first`,
     );
+
   const comments = opened.document.comments.filter(
     ({ path, start }) => start > last.end && isSamePath(path, collection.path),
   );

@@ -187,6 +187,7 @@ describe('editing in place', () => {
       .filter((line, index) => line !== before[index])
       .map((line) => line.replace(/:.*/, '').trim());
     expect(different).toEqual(['admin', 'lastmodified', 'mac']);
+
     const opened = await openSops(changed, 'k', alice.identities);
     expect(readSopsValue(opened, ['argocd', 'admin'])).toBe('new');
   });

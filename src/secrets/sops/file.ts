@@ -58,11 +58,13 @@ export async function encryptSops(text: string, encryption: SopsEncryption, cont
       hint: 'Use `ichor secrets recipients FILE` or `ichor secrets rotate FILE` to change its keys.',
     });
   }
+
   if (document.collections[0]?.isFlow !== false) {
     throw new IchorError('invalid-input', `${context.file} must be a YAML map in block form to be encrypted`, {
       hint: 'Write the map without the outer braces.',
     });
   }
+
   const rule = encryption.rule ?? DEFAULT_RULE;
   const isEncrypted = requireMatcher(rule, context.file);
   const { dataKey, keys } = await newDataKey(encryption, context).catch(async (reason: unknown) => {
@@ -129,10 +131,12 @@ export function encryptValues(
     if (isEncrypted(leaf.path) && !isEmpty(leaf.value))
       splices.push(encryptLeaf(leaf, leaf.value, dataKey, context.random));
   }
+
   for (const comment of document.comments) {
     if (isEncrypted(comment.path) && comment.text !== '')
       splices.push(encryptComment(comment, dataKey, context.random));
   }
+
   const body = applySplices(document.text, splices);
   return body.endsWith('\n') ? body : `${body}\n`;
 }
@@ -152,10 +156,12 @@ async function openDocuments(
 ): Promise<readonly OpenedSops[]> {
   let key: { readonly metadata: SopsMetadata; readonly dataKey: Uint8Array } | undefined;
   const opened: OpenedSops[] = [];
+
   for (const text of texts) {
     const document = readSopsDocument(text, file);
     if (document.metadata === undefined)
       throw new IchorError('invalid-input', `${file} is not encrypted with SOPS: it has no sops block`);
+
     const metadata = readMetadata(document.metadata.value, file);
     key ??= { metadata, dataKey: await unwrap(metadata.keys) };
     const { dataKey } = key;
@@ -163,7 +169,9 @@ async function openDocuments(
     const values = document.leaves.map((leaf) => openLeaf(leaf, isEncrypted(leaf.path), dataKey, file));
     opened.push({ text, file, document, metadata, dataKey, values });
   }
+
   if (key === undefined) return [];
+
   const { metadata, dataKey } = key;
   const mac = decryptText(metadata.mac, dataKey, goTime(metadata.lastModified));
   const values = opened.flatMap((one) => one.values);
@@ -172,6 +180,7 @@ async function openDocuments(
       hint: 'Restore the last good version from Git. Ichor does not use values from a modified file.',
     });
   }
+
   return opened;
 }
 
@@ -179,6 +188,7 @@ async function openDocuments(
 export function plainText(opened: OpenedSops): string {
   const { document, dataKey, text } = opened;
   const splices: Splice[] = [];
+
   for (const { leaf, value, isEncrypted } of opened.values) {
     if (value.type === 'comment') splices.push(commentItem(text, leaf, value.text));
     else if (isEncrypted && !isEmpty(value)) {
@@ -187,10 +197,12 @@ export function plainText(opened: OpenedSops): string {
       splices.push({ start: leaf.start, end: leaf.end, text: plainScalar(value, { ...leaf, isFollowed }) });
     }
   }
+
   for (const comment of document.comments) {
     const plain = openComment(comment, document, dataKey);
     if (plain !== undefined) splices.push({ start: comment.start, end: comment.end, text: `#${plain.text}` });
   }
+
   if (document.metadata !== undefined)
     splices.push({ start: document.metadata.start, end: document.metadata.end, text: '' });
   return applySplices(text, splices);
@@ -222,6 +234,7 @@ export function resealSops(
 ): string {
   const { document, metadata } = opened;
   if (document.metadata === undefined) throw new IchorError('internal', 'the SOPS file has no sops block');
+
   const { mac, lastModified } = encryptMac(computeMac(leaves, metadata.macOnlyEncrypted), opened.dataKey, context);
   const block = opened.text.slice(document.metadata.start, document.metadata.end);
   const renewed = block
@@ -229,6 +242,7 @@ export function resealSops(
     .replace(/^( +)mac: .*$/m, (_, indent: string) => `${indent}mac: ${mac}`);
   if (!renewed.includes(mac))
     throw new IchorError('invalid-input', `${opened.file}: its sops block is not in the form that sops writes`);
+
   return applySplices(opened.text, [
     ...splices,
     { start: document.metadata.start, end: document.metadata.end, text: renewed },
@@ -247,6 +261,7 @@ export function encryptLeaf(
   random: Random,
 ): Splice {
   if (value.type === 'null') return { start: leaf.start, end: leaf.end, text: 'null' };
+
   const encrypted = encryptText(value, dataKey, additionalDataFor(leaf.path), random);
   return {
     start: leaf.start,
@@ -258,6 +273,7 @@ export function encryptLeaf(
 export function requireMatcher(rule: EncryptionRule, file: string): (path: readonly string[]) => boolean {
   const matcher = ruleMatcher(rule);
   if (matcher !== undefined) return matcher;
+
   throw new IchorError(
     'invalid-input',
     `${file}: ${rule.key} is a comment-based rule, which Ichor can read but not write`,
@@ -282,6 +298,7 @@ function openLeaf(leaf: Leaf, isEncryptedByRule: boolean | undefined, dataKey: U
   const isEncrypted = isEncryptedByRule ?? (value.type === 'str' && isEncryptedText(value.text));
   if (!isEncrypted || value.type === 'null' || (value.type === 'str' && value.text === ''))
     return { leaf, value, isEncrypted };
+
   const plain = value.type === 'str' ? decryptText(value.text, dataKey, additionalDataFor(leaf.path)) : undefined;
   if (plain === undefined) {
     throw new IchorError('invalid-input', `${file}: ${leaf.path.join('.')} cannot be decrypted`, {
@@ -291,6 +308,7 @@ function openLeaf(leaf: Leaf, isEncryptedByRule: boolean | undefined, dataKey: U
           : handEditHint(file),
     });
   }
+
   return { leaf, value: typedValue(plain.type, plain.text, `${file}: ${leaf.path.join('.')}`), isEncrypted };
 }
 
@@ -334,11 +352,13 @@ export function openComment(
   dataKey: Uint8Array,
 ): (Decrypted & { readonly place: string }) | undefined {
   if (!isEncryptedText(comment.text)) return undefined;
+
   const places = new Set([comment.path, ...document.collections.map(({ path }) => path)].map(additionalDataFor));
   for (const place of places) {
     const plain = decryptText(comment.text, dataKey, place);
     if (plain !== undefined) return { ...plain, place };
   }
+
   return undefined;
 }
 

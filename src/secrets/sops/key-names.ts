@@ -61,6 +61,7 @@ export function keysOfFile(text: string): FileKeys | undefined {
       keys: keyNames(fieldsOf(block.toJSON())),
       needsSops: documents.length > 1 || listField(fieldsOf(block.toJSON()), 'key_groups').length > 0,
     };
+
   return isFlatSopsText(text) ? { keys: flattenedKeys(text), needsSops: true } : undefined;
 }
 

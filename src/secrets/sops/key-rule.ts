@@ -23,9 +23,11 @@ export function onlyFor(recipients: readonly string[], settings: SopsEncryption 
 export function alsoFor(added: readonly string[], { recipients, allKeys }: SopsRecipients): SopsRecipients {
   const all = [...new Set([...recipients, ...added])];
   if (allKeys === undefined) return { recipients: all };
+
   const groups = listField(allKeys, 'key_groups').map(fieldsOf);
   if (groups.length === 0)
     return { recipients: all, allKeys: { ...allKeys, ...(all.length > 0 && { age: all.join(',') }) } };
+
   const withAdded = groups.map((group) => ({ ...group, age: [...new Set([...listField(group, 'age'), ...added])] }));
   return { recipients: all, allKeys: { ...allKeys, key_groups: withAdded } };
 }
@@ -60,6 +62,7 @@ const RULE_FORMS: Readonly<Record<string, readonly [name: string, write: (entry:
 export function keysOfBlock(block: Fields): Fields {
   const groups = listField(block, 'key_groups').map(fieldsOf);
   const threshold = Number(block['shamir_threshold']);
+
   return {
     key_groups: (groups.length > 0 ? groups : [block]).map((group) =>
       Object.fromEntries(

@@ -52,6 +52,7 @@ export function isSopsText(text: string): boolean {
 export function readMetadata(value: Readonly<Record<string, unknown>>, file: string): SopsMetadata {
   const text = (key: string): string => (typeof value[key] === 'string' ? value[key] : '');
   if (text('lastmodified') === '') throw new IchorError('invalid-input', `${file}: the sops block has no lastmodified`);
+
   return {
     keys: readKeys(value),
     rule: ruleOf(value, file),
@@ -111,6 +112,7 @@ export function renderMetadata(metadata: SopsMetadata): string {
   // YAML 1.1 quotes times, which sops must read as text.
   if (otherKeys.length > 0 || keyGroups !== undefined)
     return stringify({ sops: blockOf(metadata) }, { indent: 4, lineWidth: 0, sortMapEntries: true, version: '1.1' });
+
   const lines = ['sops:', ...(age.length > 0 ? ['    age:'] : [])];
   for (const { recipient, enc } of age.toSorted((a, b) => (a.recipient < b.recipient ? -1 : 1))) {
     lines.push(
@@ -122,6 +124,7 @@ export function renderMetadata(metadata: SopsMetadata): string {
       `          recipient: ${recipient}`,
     );
   }
+
   const { rule } = metadata;
   const fields: readonly [string, string][] = [
     ['lastmodified', `"${metadata.lastModified}"`],
@@ -131,6 +134,7 @@ export function renderMetadata(metadata: SopsMetadata): string {
     ['version', metadata.version],
   ];
   for (const [key, value] of fields.toSorted(([a], [b]) => (a < b ? -1 : 1))) lines.push(`    ${key}: ${value}`);
+
   return `${lines.join('\n')}\n`;
 }
 

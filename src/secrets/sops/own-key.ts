@@ -14,6 +14,7 @@ export async function openOwnKey(
   );
   const [first] = shares;
   if (first === undefined || shares.length < threshold) return { shares: shares.length };
+
   return { dataKey: keyGroups === undefined ? first : combineShares(shares), shares: shares.length };
 }
 

@@ -41,6 +41,7 @@ export async function newKeyFromSops(run: RunSops, wanted: SopsRecipients): Prom
   const [names, expected] = [keyNames(keys.fields), keyNames(asKeyRule(wanted))];
   if (names.length !== expected.length || !expected.every((name) => names.includes(name)))
     throw new IchorError('secret-unavailable', `sops has encrypted for ${names.join(', ') || 'no key'} instead`);
+
   return { dataKey: await requireKey(readKeys(block), identity), keys };
 }
 

@@ -68,6 +68,7 @@ export async function changeRecipients(
     return readBack(text, { dataKey: opened.dataKey, keys }, opened.file);
   };
   if (isAllAge && !isRemoval && !(await needsSops({ ...wanted, recipients: added }))) return { text: await add() };
+
   try {
     return { text: await encryptAgain(opened, wanted, context) };
   } catch (reason) {
@@ -93,6 +94,7 @@ export function sopsRekeyCommand(file: string): string {
 function reencrypt(opened: OpenedSops, { dataKey, keys }: DataKey, context: SopsContext): OpenedSops {
   const { random } = context;
   const splices: Splice[] = [];
+
   for (const { leaf, isEncrypted } of opened.values) {
     const place = additionalDataFor(leaf.path);
     const plain = isEncrypted && leaf.value.type === 'str' && decryptText(leaf.value.text, opened.dataKey, place);
@@ -100,14 +102,17 @@ function reencrypt(opened: OpenedSops, { dataKey, keys }: DataKey, context: Sops
     const text = encryptText(plain, dataKey, place, random);
     splices.push({ ...leaf, text: leaf.isFlow ? JSON.stringify(text) : text });
   }
+
   for (const comment of opened.document.comments) {
     const plain = openComment(comment, opened.document, opened.dataKey);
     if (plain) splices.push({ ...comment, text: `#${encryptText(plain, dataKey, plain.place, random)}` });
   }
+
   const metadata = { ...opened.metadata, keys, ...encryptMac(macOf(opened), dataKey, context) };
   const text = applySplices(opened.text, [...splices, metadataSplice(opened, metadata)]);
   const document = readSopsDocument(text, opened.file);
   const values = opened.values.map((one, index) => ({ ...one, leaf: document.leaves[index] ?? one.leaf }));
+
   return { file: opened.file, text, document, metadata, dataKey, values };
 }
 
@@ -122,6 +127,7 @@ function metadataSplice({ document }: OpenedSops, metadata: SopsMetadata): Splic
 export function refuseOtherKeys({ file, metadata }: OpenedSops): void {
   const { keyGroups, otherKeys } = metadata.keys;
   if (keyGroups === undefined && otherKeys.length === 0) return;
+
   const why =
     keyGroups === undefined
       ? `is also encrypted for ${otherKeys.join(', ')} keys, which --age cannot name`

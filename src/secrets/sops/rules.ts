@@ -58,6 +58,7 @@ export function ruleOf(record: Readonly<Record<string, unknown>>, what: string):
       `${what} has ${given.map(({ key }) => key).join(' and ')}; SOPS allows one of them`,
     );
   }
+
   return given[0] ?? DEFAULT_RULE;
 }
 
@@ -67,6 +68,7 @@ export function goRegExp(pattern: string): RegExp {
   const body = withoutCaseFlags(flags === null ? pattern : pattern.slice(flags[0].length))
     .replaceAll('\\A', '^')
     .replaceAll('\\z', '$');
+
   try {
     return new RegExp(body, `u${flags?.[1] ?? ''}`);
   } catch (cause) {
@@ -80,9 +82,11 @@ export function goRegExp(pattern: string): RegExp {
 /** JavaScript has no inline flags, so each letter under `(?i)` is expanded to both cases. */
 function withoutCaseFlags(pattern: string): string {
   if (!/\(\?i[:)]/.test(pattern)) return pattern;
+
   const outer: boolean[] = [];
   let ignoresCase = false;
   let isClass = false;
+
   return pattern.replaceAll(/\\.|\(\?i\)|\(\?i:|\(\?:|[()[\]]|[A-Za-z]/gs, (part) => {
     if (part.startsWith('\\')) return part;
     if (/^[A-Za-z]$/.test(part)) {
@@ -90,6 +94,7 @@ function withoutCaseFlags(pattern: string): string {
       const both = `${part.toLowerCase()}${part.toUpperCase()}`;
       return isClass ? both : `[${both}]`;
     }
+
     if (part === '[') isClass = true;
     if (part === ']') isClass = false;
     if (isClass || part === ']') return part;
@@ -97,12 +102,15 @@ function withoutCaseFlags(pattern: string): string {
       ignoresCase = outer.pop() ?? false;
       return part;
     }
+
     if (part === '(?i)') {
       ignoresCase = true;
       return '';
     }
+
     outer.push(ignoresCase);
     if (part !== '(?i:') return part;
+
     ignoresCase = true;
     return '(?:';
   });

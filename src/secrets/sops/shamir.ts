@@ -13,6 +13,7 @@ export function combineShares(shares: readonly Uint8Array[]): Uint8Array {
       1,
     ),
   );
+
   return Uint8Array.from({ length }, (_, at) =>
     shares.reduce((sum, share, index) => sum ^ gfMultiply(share[at] ?? 0, weights[index] ?? 0), 0),
   );

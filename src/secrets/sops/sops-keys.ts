@@ -41,11 +41,13 @@ export function createSopsProgram(run: RunSops, memory: SopsMemory, now: () => n
         const [known, refusal] = [memory.unwrapped.get(id), memory.refused.get(names)];
         if (known !== undefined) return known;
         if (refusal !== undefined && now() < refusal.until) throw refusal.reason;
+
         const dataKey = await unwrapWithSops(run, keys).catch((reason: unknown) => {
           memory.refused.set(names, { reason, until: now() + REFUSAL_MS });
           throw reason;
         });
         memory.unwrapped.set(id, dataKey);
+
         return dataKey;
       }),
     newKey(recipients, purpose) {

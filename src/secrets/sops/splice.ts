@@ -15,19 +15,24 @@ export function applySplices(text: string, splices: readonly Splice[]): string {
   let result = '';
   let at = 0;
   let behind = '';
+
   for (const splice of splices.toSorted((a, b) => a.start - b.start || a.end - b.end)) {
     if (splice.start < at) {
       behind += ` ${splice.text}`;
       continue;
     }
+
     result += prependDeferred(text.slice(at, splice.start), behind) + splice.text;
     behind = '';
+
     // A block scalar's range includes its trailing newline.
     if (text.slice(splice.start, splice.end).endsWith('\n') && splice.text !== '' && !splice.text.endsWith('\n')) {
       behind = '\n';
     }
+
     at = splice.end;
   }
+
   return result + prependDeferred(text.slice(at), behind);
 }
 
@@ -83,6 +88,7 @@ function stringScalar(text: string, place: ScalarContext): string {
       .map((line) => (line === '' ? '' : indent + line));
     return `${text.endsWith('\n') ? '|' : '|-'}\n${body.join('\n')}`;
   }
+
   const isQuoted = place.isFlow || /[\p{Cc}\p{Cf}\p{Zl}\p{Zp}]/u.test(text) || resolvePlain(text).type !== 'str';
   return isQuoted ? quoted(text) : stringify(text, { compat: 'yaml-1.1', lineWidth: 0 }).trimEnd();
 }

@@ -24,6 +24,7 @@ export function resolvePlain(text: string): SopsValue {
   if (/^[-+]?\.(?:inf|Inf|INF)$/.test(text)) return { type: 'float', text: text.startsWith('-') ? '-Inf' : '+Inf' };
   if (/^\.(?:nan|NaN|NAN)$/.test(text)) return { type: 'float', text: 'NaN' };
   if (!/^[-+.0-9]/.test(text)) return { type: 'str', text };
+
   return timeOf(text) ?? numberOf(text.replaceAll('_', '')) ?? { type: 'str', text };
 }
 
@@ -50,7 +51,9 @@ function numberOf(text: string): SopsValue | undefined {
       hint: 'Write the number as a string, in quotes.',
     });
   }
+
   if (!FLOAT.test(text)) return undefined;
+
   const number = Number(text);
   return Number.isFinite(number) ? { type: 'float', text: decimalText(number) } : undefined;
 }
@@ -59,10 +62,12 @@ function numberOf(text: string): SopsValue | undefined {
 function integerOf(text: string): bigint | undefined {
   const match = /^([-+]?)(?:(0[xX][0-9a-fA-F]+)|(0[oO]?[0-7]+)|(0[bB][01]+)|(0|[1-9][0-9]*))$/.exec(text);
   if (match === null) return undefined;
+
   const [, sign = '', hex, octal, binary, decimal] = match;
   const digits =
     hex ?? (octal === undefined ? undefined : `0o${octal.replace(/^0[oO]?/, '')}`) ?? binary ?? decimal ?? '0';
   const magnitude = BigInt(digits.toLowerCase());
+
   return sign === '-' ? -magnitude : magnitude;
 }
 
@@ -70,10 +75,12 @@ function integerOf(text: string): bigint | undefined {
 function decimalText(value: number): string {
   const [mantissa = '0', exponent] = String(value).split('e');
   if (exponent === undefined) return mantissa;
+
   const [, sign = '', whole = '', fraction = ''] = /^(-?)(\d+)(?:\.(\d+))?$/.exec(mantissa) ?? [];
   const point = whole.length + Number(exponent);
   const digits = whole + fraction;
   if (point <= 0) return `${sign}0.${'0'.repeat(-point)}${digits}`;
+
   return point >= digits.length
     ? `${sign}${digits.padEnd(point, '0')}`
     : `${sign}${digits.slice(0, point)}.${digits.slice(point)}`;
@@ -85,15 +92,19 @@ const TIME = /^(\d{4})-(\d{1,2})-(\d{1,2})(?:[Tt ](\d{1,2}):(\d{1,2}):(\d{1,2})(
 function timeOf(text: string): SopsValue | undefined {
   const match = TIME.exec(text);
   if (match === null) return undefined;
+
   const [, year = '', month = '', day = '', hour, minute = '', second = '', fraction = '', zone] = match;
   const hasTime = hour !== undefined;
+
   // yaml.v3 requires a zone if `T` separates date and time, and allows none if a space does.
   if (hasTime && text.includes(' ') === (zone !== undefined)) return undefined;
+
   const pad = (part: string): string => part.padStart(2, '0');
   const date = `${year}-${pad(month)}-${pad(day)}`;
   const time = hasTime ? `${pad(hour)}:${pad(minute)}:${pad(second)}` : '00:00:00';
   const instant = new Date(`${date}T${time}Z`);
   if (Number.isNaN(instant.getTime()) || instant.toISOString().slice(0, 10) !== date) return undefined;
+
   const shortest = fraction.replace(/0+$/, '');
   const offset = zone === undefined || /^[-+]00:00$/.test(zone) ? 'Z' : zone;
   return { type: 'time', text: `${date}T${time}${shortest === '' ? '' : `.${shortest}`}${offset}` };

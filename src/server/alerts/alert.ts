@@ -38,6 +38,7 @@ export function nextAlertState(before: AlertState, { state, problems, now, after
   const firing = new Map(
     [...before.firing].filter(([key, alert]) => present.has(key) || !canResolveProblem(state, alert)),
   );
+
   for (const [key, { isPlanned, ...problem }] of present) {
     if (firing.has(key) || isPlanned === true) continue;
     const since = before.pending.get(key)?.since ?? Math.floor(now);
@@ -45,6 +46,7 @@ export function nextAlertState(before: AlertState, { state, problems, now, after
     // A failed run does not pass by itself, so there is nothing to wait for.
     (now - since >= afterMs || problem.name === 'ApplyFailed' ? firing : pending).set(key, alert);
   }
+
   return { pending, firing };
 }
 

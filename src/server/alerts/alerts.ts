@@ -17,10 +17,12 @@ export function raiseAlerts(watch: AlertSource, options: AlertOptions): () => Pr
     alertsByCluster.set(name, alerts);
     running.set(alerts, name);
     void alerts.ended.then(() => running.delete(alerts));
+
     return alerts;
   };
   const unsubscribe = watch.subscribe((event) => {
     if (event.kind === 'note' || event.kind === 'source') return;
+
     const { state } = event;
     const known = alertsByCluster.get(state.name);
     if (event.kind !== 'removed' && state.isMine) {
@@ -28,10 +30,12 @@ export function raiseAlerts(watch: AlertSource, options: AlertOptions): () => Pr
       const problems = options.redactor.redactForStorage([...problemsOf(state), ...sourceProblems(watch, state)]);
       return (known ?? open(state.name)).update(state, problems);
     }
+
     alertsByCluster.delete(state.name);
     if (event.kind === 'removed') known?.remove();
     else known?.stop();
   });
+
   return async () => {
     unsubscribe();
     for (const alerts of running.keys()) alerts.stop();

@@ -59,6 +59,7 @@ export class ClusterAlerts {
     if (apply?.hasRun === true && this.#apply?.hasRun !== true)
       for (const webhook of this.#options.webhooks.filter(({ kind }) => kind !== 'alertmanager'))
         this.#applied.set(webhook, { revision: apply.revision, summary: apply.message });
+
     this.#apply = apply;
     const input = { state, problems, now: this.#options.clock.now(), afterMs: this.#options.afterMs };
     void this.#loaded.then(() => this.#setAlertState(nextAlertState(this.#alertState, input)));
@@ -93,6 +94,7 @@ export class ClusterAlerts {
     const [sleeper, cluster, { signal }] = [new InterruptibleSleep(), this.#cluster, this.#stop];
     this.#sleepers.push(sleeper);
     let [delivered, sentAt, failures] = [first, -Infinity, 0];
+
     while (!signal.aborted) {
       const [{ firing }, isRemoved] = [this.#alertState, this.#isRemoved];
       const [started, resolved] = [without(firing, delivered), without(delivered, firing)];
@@ -106,6 +108,7 @@ export class ClusterAlerts {
         await sleeper.wait(clock, Math.min(resendInMs, MAX_RETRY_MS), signal);
         continue;
       }
+
       const refusal = await webhook.send({
         cluster,
         started,
@@ -123,6 +126,7 @@ export class ClusterAlerts {
         if (isRemoved) return;
         continue;
       }
+
       const maxDelayMs = webhook.kind === 'alertmanager' ? RESEND_MS : MAX_RETRY_MS;
       const requestedDelayMs = Math.min(refusal.retryAfterMs ?? 0, 3_600_000);
       const retryInMs = Math.max(Math.min(FIRST_RETRY_MS * 2 ** failures, maxDelayMs), requestedDelayMs);

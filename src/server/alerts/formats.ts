@@ -46,6 +46,7 @@ function json({ cluster, started, resolved, applied, isRemoved, now }: Change): 
     ...started.map((alert) => ({ status: 'firing', alert })),
     ...resolved.map((alert) => ({ status: isRemoved === true ? 'unwatched' : 'resolved', alert })),
   ];
+
   // The id is stable across retries, so that receivers can detect duplicates.
   const named = changes.map(({ status, alert }) => [status, keyOf(alert), alert.since]);
   const id = createHash('sha256')
@@ -60,6 +61,7 @@ function json({ cluster, started, resolved, applied, isRemoved, now }: Change): 
     .digest('hex')
     .slice(0, 32);
   const alerts = changes.map(({ status, alert }) => ({ status, ...alert, since: isoTime(alert.since) }));
+
   return {
     body: JSON.stringify({ v: 1, id, time: isoTime(now), cluster, alerts, applied, removed: isRemoved || undefined }),
     headers: { ...JSON_TYPE, 'idempotency-key': id },
@@ -75,6 +77,7 @@ function slack(all: Change): Message {
     .replaceAll('<', '&lt;')
     .replaceAll('>', '&gt;')
     .replaceAll(/(?<!\w)@(?=\w)/g, '@\u200B');
+
   return { body: JSON.stringify({ text, mrkdwn: false, unfurl_links: false }), headers: JSON_TYPE };
 }
 
@@ -89,6 +92,7 @@ function ntfy(all: Change): Message {
         : ['default', 'warning'];
   const title = titleOf(change).replaceAll(/[^ -~]/g, '?');
   const headers = { 'content-type': 'text/plain; charset=utf-8', title, 'x-priority': priority, tags };
+
   return { body: linesOf(change).join('\n'), headers };
 }
 
@@ -100,6 +104,7 @@ function alertmanager({ cluster, firing, resolved, now }: Change): Message {
     endsAt: isoTime(endsAt),
   });
   const alerts = [...firing.map((one) => postable(one, now + VALID_MS)), ...resolved.map((one) => postable(one, now))];
+
   return { body: JSON.stringify(alerts), headers: JSON_TYPE };
 }
 
@@ -114,6 +119,7 @@ const MAX_DIFFERENCES = 3;
 export function mergeDriftAlerts(alerts: readonly Alert[]): readonly Alert[] {
   const drift = alerts.filter(({ name }) => name === 'Drift');
   if (drift[0] === undefined || drift.length === 1) return alerts;
+
   const names = [
     nodeNames(drift.flatMap(({ node }) => node ?? [])),
     ...drift.flatMap(({ node }) => (node ? [] : 'the cluster')),
@@ -121,6 +127,7 @@ export function mergeDriftAlerts(alerts: readonly Alert[]): readonly Alert[] {
   const differences = [...new Set(drift.map(({ summary }) => summary.replace(/^.*?: /, '')))];
   const more = differences.length > MAX_DIFFERENCES ? '; and more' : '';
   const summary = `${names.join(' and ')} differ from the file: ${differences.slice(0, MAX_DIFFERENCES).join('; ')}${more}`;
+
   return [...alerts.filter(({ name }) => name !== 'Drift'), { ...drift[0], node: undefined, summary }];
 }
 
@@ -144,6 +151,7 @@ function linesOf({ started, resolved, applied, isRemoved }: Change): readonly st
   ].map((line) => visibleText(line.replaceAll('\n', ' ')));
   let bytes = 0;
   const shown = all.filter((line) => (bytes += Buffer.byteLength(line) + 1) <= TEXT_BYTES);
+
   return shown.length === all.length ? shown : [...shown, `and ${all.length - shown.length} more`];
 }
 

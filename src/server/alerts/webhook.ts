@@ -31,12 +31,15 @@ const HINT = `Write --webhook KIND=env:NAME or KIND=file:PATH, where the variabl
 export function openWebhooks(host: Host, words: readonly string[]): readonly Webhook[] {
   const fetch = webFetch(host);
   const kinds: WebhookKind[] = [];
+
   return [...new Set(words)].map((word) => {
     const [, kind = 'json', place = ''] = /^(?:([a-z]+)=)?(.*)$/s.exec(word) ?? [];
     if (!isKind(kind)) throw new IchorError('invalid-input', `unknown --webhook kind ${kind}`, { hint: HINT });
+
     const count = kinds.filter((other) => other === kind).length + 1;
     kinds.push(kind);
     resolveWebhookUrl(host, kind, place);
+
     return {
       kind,
       name: count === 1 ? kind : `${kind}-${count}`,
@@ -48,6 +51,7 @@ export function openWebhooks(host: Host, words: readonly string[]): readonly Web
         } catch (reason) {
           return { why: reason instanceof IchorError ? reason.message : 'its URL is not valid' };
         }
+
         const { body, headers } = FORMATS[kind](host.redactor.redactForStorage(change));
         const request = {
           method: 'POST',
@@ -55,6 +59,7 @@ export function openWebhooks(host: Host, words: readonly string[]): readonly Web
           headers: { ...headers, ...target.headers },
           redirect: 'manual',
         } as const;
+
         return fetch(target.url, { ...request, signal: timeoutSignal(REQUEST_TIMEOUT_MS) }).then(
           failureFromResponse,
           failureFromError,
@@ -73,14 +78,17 @@ function resolveWebhookUrl(host: Host, kind: WebhookKind, place: string): URL {
   const text = source === undefined ? place : source === 'env' ? host.env[name] : readUrl(host, name);
   const what = source === undefined ? `the ${kind} webhook` : `${source}:${name} of the ${kind} webhook`;
   if (!text) throw new IchorError('secret-unavailable', `${what} is empty`, { hint: HINT });
+
   const url = URL.canParse(text.trim()) ? new URL(text.trim()) : undefined;
   if (url === undefined || !/^https?:$/.test(url.protocol))
     throw new IchorError('invalid-input', `${what} is not an http or https URL`, { hint: HINT });
+
   const isSecret = kind === 'slack' || kind === 'ntfy' || `${url.username}${url.password}${url.search}` !== '';
   if (source === undefined && isSecret)
     throw new IchorError('invalid-input', `the URL of ${what} is a secret, and other users can read a command line`, {
       hint: HINT,
     });
+
   if (isSecret) host.redactor.add([text, url.href]);
   return url;
 }
@@ -104,6 +112,7 @@ function targetOf(kind: WebhookKind, url: URL): { readonly url: string; readonly
   const user = decodeURIComponent(`${url.username}:${url.password}`);
   [url.username, url.password] = ['', ''];
   if (kind === 'alertmanager') url.pathname = url.pathname.replace(/(\/api\/v2\/alerts)?\/?$/, '/api/v2/alerts');
+
   return {
     url: url.href,
     headers: user === ':' ? {} : { authorization: `Basic ${Buffer.from(user).toString('base64')}` },

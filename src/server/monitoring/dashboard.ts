@@ -110,6 +110,7 @@ export function dashboard() {
     allValue: '.+',
     current: { text: 'All', value: '$__all' },
   };
+
   return {
     uid: 'ichor',
     title: 'Ichor',
@@ -133,12 +134,15 @@ function panelOf({ type, title, query, legend = '{{cluster}}', unit, good }: Pan
   const mappings = [
     { type: 'value', options: { 0: { text: 'unhealthy', color: low }, 1: { text: 'healthy', color: high } } },
   ];
+
   // A state timeline ignores its value mappings in the colour mode `thresholds`.
   const color = type === 'state-timeline' ? { mode: 'fixed', fixedColor: 'text' } : { mode: 'thresholds' };
   const colours = type === 'timeseries' ? {} : { color, thresholds: { mode: 'absolute', steps } };
+
   // A table without a unit only lists labels, so its Value column is hidden.
   const hidden = { id: 'organize', options: { excludeByName: { Time: true, Value: unit === undefined } } };
   const format = type === 'table' ? 'table' : 'time_series';
+
   return {
     type,
     title,

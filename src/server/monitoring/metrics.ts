@@ -50,6 +50,7 @@ export function createMetrics(
     ['cluster'],
     () => watch.states().map(({ name, isMine }) => [isMine, { cluster: name }]),
   );
+
   for (const [name, { help, labels = [], samples }] of Object.entries(CLUSTER_METRICS))
     add(name, help, ['cluster', ...labels], () =>
       watch
@@ -57,6 +58,7 @@ export function createMetrics(
         .filter(({ isMine }) => isMine)
         .flatMap((state) => samples(state).map(([value, more]): Sample => [value, { cluster: state.name, ...more }])),
     );
+
   const attempts = new Counter({
     name: 'ichor_webhook_requests_total',
     help: 'Requests to webhooks; the result is `delivered` or `failed`.',
@@ -64,6 +66,7 @@ export function createMetrics(
     registers: [registry],
   });
   for (const webhook of webhooks) for (const result of ['delivered', 'failed']) attempts.inc({ webhook, result }, 0);
+
   return {
     registry,
     onAttempt: (webhook, isDelivered) => attempts.inc({ webhook, result: isDelivered ? 'delivered' : 'failed' }),

@@ -36,6 +36,7 @@ function clusterRules(): readonly Rule[] {
       description: `${SUBJECT_TEMPLATE}: {{ $labels.problem }}. The log of ichor watch says why.`,
     },
   };
+
   return [...known, ofTasks];
 }
 

@@ -95,6 +95,7 @@ export class ViewApi {
     );
     const notes =
       watch.sourceError === undefined ? [] : [errorNote(watch.sourceError, 'The files may be out of date: ')];
+
     return { version, isSimulated: environment.simulated !== undefined, clusters: await Promise.all(clusters), notes };
   }
 
@@ -122,6 +123,7 @@ export class ViewApi {
         readLoads(host, opened, poll.observation, nodesToQueryForLoad(poll)),
       ),
     );
+
     return usageView(poll, loads);
   }
 
@@ -161,11 +163,13 @@ export class ViewApi {
     const unreachableNodes = poll.observation.nodes.flatMap(({ node, reached }) =>
       reached.kind === 'secure' ? [] : node,
     );
+
     return this.#diagnoses.get([name, failing, unreachableNodes], DOCTOR_CACHE_MS, async () => {
       const { diagnose, examine } = await import('../../app/diagnosis/doctor.ts');
       const evidence = await this.#withRequestTimeout(opened, `examining ${name}`, (host) =>
         examine(host, opened, opened.bundle),
       );
+
       return doctorView(opened.environment.clock.now(), poll, diagnose(evidence), [
         ...evidence.unread,
         ...notExamined(evidence.sources),
@@ -186,6 +190,7 @@ export class ViewApi {
           .catch((reason: unknown) => ({ unread: [messageOf(reason)] }))
       : { unread: [] };
     const view = nodeView(poll, seen, details);
+
     return { ...view, notes: this.#history.withStartTimes(name, view.notes) };
   }
 
@@ -193,11 +198,13 @@ export class ViewApi {
     const { opened, poll } = await this.#requirePoll(name);
     const seen = requireObservedNode(poll, node);
     if (!isReachable(seen)) throw new IchorError('unreachable', `${node} does not answer, so its logs cannot be read`);
+
     const tail = await this.#logs.get([name, node, log], NODE_CACHE_MS, () =>
       this.#withRequestTimeout(opened, `reading the log of ${node}`, (host) =>
         readLogTail(host, pinToObservedAddress(opened, seen), node, log),
       ),
     );
+
     return logView(tail);
   }
 
@@ -206,6 +213,7 @@ export class ViewApi {
     const { facts } = requireObservedNode(poll, node);
     const [known, spec] = [this.#configs(poll.spec), poll.spec.nodes.find((one) => one.name === node)];
     if (spec !== undefined && !known.has(node)) known.set(node, shownConfig(opened.host, poll.spec, spec));
+
     return {
       lines: ((await known.get(node)) ?? []).map(({ text, origin }) => ({ text, origin })),
       differences: (valueOf(facts.config)?.differences ?? [])
@@ -274,6 +282,7 @@ export class ViewApi {
     const { poll, error, fileError } = state;
     const opened = this.#sources.watch.opened(name);
     if (poll !== undefined && opened !== undefined) return { state, poll, opened };
+
     const { code, message, ...more } = error ?? fileError ?? troubleOf(`${name} has not been observed yet`);
     throw new IchorError(code, message, more);
   }

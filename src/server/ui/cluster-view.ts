@@ -40,6 +40,7 @@ function healthViewInput({ spec, observation, conditions, causes }: PollResult):
 const observedNodes = memoizeByObject((result: PollResult): readonly NodeSummary[] => {
   const specs = new Map(result.spec.nodes.map((one) => [one.name, one]));
   const seen = new Map(result.observation.nodes.map((one) => [one.node, one]));
+
   return nodeRows(healthViewInput(result), result.observation.nodes).map(
     ({ node, role, state, tone, marks, talos, kubernetes, etcd }) => ({
       cluster: result.spec.name,
@@ -67,6 +68,7 @@ function addressAndMacs(spec: NodeSpec | undefined, seen?: NodeObservation): Pic
 /** Lists the observed nodes, or the file's nodes if there is no observation. */
 export function nodesOf({ name: cluster, spec, poll: result }: ClusterState): readonly NodeSummary[] {
   if (result !== undefined) return observedNodes(result);
+
   const unknown = {
     word: 'not observed',
     tone: 'idle',
@@ -75,6 +77,7 @@ export function nodesOf({ name: cluster, spec, poll: result }: ClusterState): re
     kubernetes: '-',
     etcd: '-',
   } as const;
+
   return (spec?.nodes ?? []).map((node) => ({
     cluster,
     name: node.name,
@@ -180,6 +183,7 @@ export function clusterSummary(state: ClusterState, run: RunSummary | undefined)
     errorBadge(state) ??
     health ??
     (isMine ? { word: 'observing', tone: 'busy' } : { word: 'on another replica', tone: 'idle' });
+
   return {
     name,
     file,
@@ -234,6 +238,7 @@ export function clusterView(state: ClusterState, result: PollResult, updates: re
   const vip = vipOf(spec);
   const endpoint = conditions.find(({ name }) => name === 'endpoint');
   const answers = observation.kubernetes.kind === 'read';
+
   return {
     nodes,
     endpoint: spec.endpoint.url,
@@ -289,12 +294,14 @@ function etcdView({ inventory: { etcd }, observation }: PollResult): ClusterView
     return etcd.existenceEvidence === undefined
       ? { word: 'not seen', tone: 'idle', detail: 'no node reports a member' }
       : { word: 'no answer', tone: 'bad', detail: etcd.existenceEvidence };
+
   const healthy = etcd.voters.filter((voter) => voter.healthy).length;
   const spare = healthy - majorityOf(etcd.size);
   const alarms = etcdAlarms(observation);
   const word = `${healthy} of ${etcd.size} healthy`;
   if (spare < 0) return { word, tone: 'bad', detail: 'no quorum' };
   if (alarms.length > 0) return { word, tone: 'bad', detail: `alarm: ${alarms.join(', ')}` };
+
   const detail = spare === 0 ? 'quorum; cannot lose a member' : `quorum; can lose ${counted(spare, 'member')}`;
   return { word, tone: healthy < etcd.size ? 'warning' : 'good', detail };
 }
@@ -317,6 +324,7 @@ export function protectionView(result: PollResult): ProtectionView {
   const { backups, certificates, causes, observation } = result;
   const { tone, text, hint } = scheduleOf(result);
   const away = observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? [] : node));
+
   return {
     place: backups.kind === 'read' ? backups.source : undefined,
     backups: (valueOf(backups) ?? []).map(({ takenAt, sizeBytes, source, location, isMissingKey }) => ({

@@ -51,10 +51,12 @@ export function guardRequests(access: Access): MiddlewareHandler {
     const { host = '', origin } = context.req.header();
     if (!isOwnHost(access, host))
       return refuse(context, 403, 'The Host header does not match this server.', 'Start Ichor with --allow-host NAME.');
+
     // Ignore the scheme, since a proxy may terminate TLS.
     if (origin !== undefined && origin.replace(/^https?:\/\//, '') !== host.toLowerCase())
       return refuse(context, 403, 'Pages of another origin may not read this view.');
     if (context.req.method === 'GET' || context.req.method === 'HEAD') return next();
+
     context.header('allow', 'GET, HEAD');
     return refuse(context, 405, 'The web view is read-only.', 'Change the cluster file, and run `ichor apply`.');
   };
@@ -64,6 +66,7 @@ export function guardRequests(access: Access): MiddlewareHandler {
 export function requireToken({ token }: Access): MiddlewareHandler {
   const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
   const wanted = digest(token);
+
   return async (context, next) => {
     const given = /^Bearer +(\S+)$/i.exec(context.req.header('authorization') ?? '')?.[1] ?? '';
     if (timingSafeEqual(digest(given), wanted)) return next();
@@ -78,6 +81,7 @@ function isOwnHost({ address, hasName }: Access, host: string): boolean {
   const name = (v6 ?? other)?.toLowerCase();
   if (name === undefined) return false;
   if (name === 'localhost' || isLoopback(name) || hasName(name)) return true;
+
   return (
     isIP(name) !== 0 && (isEveryAddress(address) || String(ipaddr.process(name)) === String(ipaddr.process(address)))
   );

@@ -55,6 +55,7 @@ export class ViewHistory {
     });
     const active = [...firing.values(), ...pending.values()].toReversed();
     const groups = [active, ...groupBy(ended, ({ endedAt }) => endedAt).values()];
+
     return { watchedSince, alerts: groups.flatMap(mergeDriftAlerts).map(viewOf) };
   }
 
@@ -62,6 +63,7 @@ export class ViewHistory {
   withStartTimes(cluster: string, notes: readonly Note[]): readonly Note[] {
     const { watchedSince, firing, pending, causes } = this.#historyFor(cluster);
     const byRule = groupBy([...firing.values(), ...pending.values()], (alert) => causes.get(keyOf(alert)));
+
     return notes.map((note) => {
       const { cause } = note;
       const alerts =

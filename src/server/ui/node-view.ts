@@ -15,6 +15,7 @@ import { nodeUsage } from './usage-view.ts';
 export function nodeView(result: PollResult, seen: NodeObservation, details: MachineDetails): NodeView {
   const { facts } = seen;
   const { memory } = details;
+
   return {
     hardware: hardwareOf(facts, details),
     software: softwareOf(facts, details),
@@ -46,11 +47,13 @@ function nonEmptyFacts(facts: Readonly<Record<string, string | undefined>>): Fac
 function hardwareOf(facts: NodeFacts, { system, processors = [], version }: MachineDetails): Facts {
   const identity = valueOf(facts.identity);
   const { manufacturer: maker = '', productName: product = '' } = system ?? {};
+
   // SMBIOS lists empty sockets too.
   const models = groupBy(
     processors.filter(({ cores }) => cores > 0),
     ({ model, cores, threads }) => `${model}, ${cores} cores${threads > cores ? `, ${threads} threads` : ''}`,
   );
+
   return nonEmptyFacts({
     Model: product.startsWith(maker) ? product : `${maker} ${product}`.trim(),
     'Serial number': identity?.serial,
@@ -83,10 +86,12 @@ const SYSTEM_PARTITION_LABEL = /^(EFI|BIOS|BOOT|META|STATE|IMAGECACHE)$/;
 function disksOf(facts: NodeFacts, { partitions = [], mounts = [] }: MachineDetails): readonly DiskView[] {
   const volumes = valueOf(facts.volumes) ?? [];
   const disks = (valueOf(facts.disks) ?? []).filter(({ name, sizeBytes }) => sizeBytes > 0 && !/^loop\d/.test(name));
+
   return disks.map(({ name, devPath, sizeBytes, model, serial, transport }) => {
     const own = partitions
       .filter(({ parent }) => parent === name)
       .toSorted((left, right) => left.partitionIndex - right.partitionIndex);
+
     // A file system or a storage system may occupy the whole disk, without a partition table.
     const whole = partitions.filter((one) => one.name === name && one.content !== '' && one.content !== 'gpt');
     return {
@@ -101,6 +106,7 @@ function disksOf(facts: NodeFacts, { partitions = [], mounts = [] }: MachineDeta
         const mount = mounts.find(
           ({ filesystem, mountedOn }) => filesystem === partition.devPath || mountedOn === volume?.mountedAt,
         );
+
         return {
           label,
           kind:

@@ -51,6 +51,7 @@ export class PlanEdits {
       const edits = [...this.#versions(seen), ...this.#image(seen.node, steps), ...this.#sent(seen.node, steps)];
       return { node: seen.node, why: undefined, edits };
     });
+
     // A difference without effect is no news on a node that changes, or waits for a change.
     const changing = new Set([...this.#steps.keys(), ...pendingDifferences(plan).map(({ node }) => node)]);
     const left = plan.differences
@@ -58,6 +59,7 @@ export class PlanEdits {
       .map(({ node, why, differences }) => {
         const drift = differences.some(isOfImage) ? this.#imageDrift(node) : undefined;
         const ofImage = drift === undefined ? [] : this.#imageEdits(node, drift);
+
         // The image's extensions and arguments take the place of its schematic id, which says nothing to a reader.
         const isNamed = (one: ConfigDifference): boolean =>
           ofImage.length > 0 && !isOfTalosVersion(one) && (isOfImage(one) || INSTALLER_IMAGE.is(one));
@@ -69,6 +71,7 @@ export class PlanEdits {
     const all = [...changed, ...left].filter(({ edits }) => edits.length > 0);
     const groups = groupBy(all, ({ why, edits }) => JSON.stringify([why, edits.map(({ shown }) => shown)]));
     const addons = this.#components.flatMap((one) => (one.nodes === undefined ? this.#addonVersion(one) : []));
+
     return [
       ...[...groups.values()].map((alike) => ({
         nodes: listed(
@@ -106,19 +109,23 @@ export class PlanEdits {
       ...(isNewVersion ? linesOfKey(cluster, ['nodes', node, version.product.toLowerCase()]) : []),
       ...[...this.#image(node, [step]), ...this.#sent(node, [step])].flatMap(({ lines }) => lines),
     ]);
+
     return where === undefined ? reason.fact : `${reason.fact} (${where})`;
   }
 
   #versions({ node, reached, facts }: NodeObservation): readonly Edit[] {
     const { cluster, plan } = this.#input;
     const spec = cluster.nodes.find(({ name }) => name === node);
+
     // A version that the plan leaves alone is listed with its reason.
     const isLeft = plan.differences.some((one) => one.node === node && one.differences.some(isOfImage));
     if (spec === undefined || reached.kind !== 'secure' || !this.#steps.has(node)) return [];
+
     const running = {
       talos: isLeft ? undefined : valueOf(facts.talos),
       kubernetes: valueOf(facts.kubernetesNode)?.kubelet,
     };
+
     return (['talos', 'kubernetes'] as const).flatMap((key) =>
       versionEdit(key, running[key], spec[key], linesOfKey(cluster, ['nodes', node, key])),
     );

@@ -56,6 +56,7 @@ export function planBadge(result: PollResult): Badge {
       word: `${counted(new Set(pendingDifferences(plan).map(({ node }) => node)).size, 'node')} to update`,
       tone: 'warning',
     };
+
   const isUnread = observation.nodes.some(({ facts }) => facts.config.kind === 'unread');
   return isUnread || barringFindings(plan).length > 0
     ? { word: 'not fully compared', tone: 'idle' }
@@ -80,6 +81,7 @@ function buildPlanView(result: PollResult, bundle: Bundle): PlanView {
   const hasSteps = plan.steps.length > 0;
   const [{ tone }, silent] = [planBadge(result), silentNodes(plan)];
   const tones = { error: 'bad', warning: 'warning', notice: 'idle' } as const;
+
   return {
     headline: hasSteps && neededSteps(result).length === 0 ? silentHeadline(silent, plan) : headlineOf(input),
     tone,

@@ -15,10 +15,12 @@ export class ExpiringCache<T> {
     const id = JSON.stringify(key);
     const known = this.#kept.get(id);
     if (known !== undefined) return known.answer;
+
     const entry = { answer: fetch(), until: Infinity };
     const keep = (): void => void (entry.until = monotonic(this.#clock) + keepMs);
     entry.answer.then(keep, keep);
     this.#kept.set(id, entry);
+
     return entry.answer;
   }
 }

@@ -58,6 +58,7 @@ export function runTitle(events: readonly RunEvent[]): string | undefined {
   const approved = plans.at(-1);
   if (approved !== undefined && approved.plan.steps.length > 0)
     return approved.title?.replace(/^./, (first) => first.toUpperCase());
+
   const isDone = events.some((event) => event.kind === 'run-finished' && event.exit === 0);
   return plans.length > 0 && isDone ? 'No changes' : undefined;
 }
@@ -71,6 +72,7 @@ export function runChanges(events: readonly RunEvent[]): string | undefined {
   );
   const done = events.flatMap((event) => (event.kind === 'step-done' ? [planned.get(event.step ?? '')] : []));
   if (done.includes(undefined)) return undefined;
+
   const steps = done.flatMap((step) => (step !== undefined && makesChange(step) ? step : []));
   const subjects = [...groupBy(steps, (step) => (outcomeOf(step).isOfCluster ? undefined : step.node))];
   const parts = [
@@ -83,6 +85,7 @@ export function runChanges(events: readonly RunEvent[]): string | undefined {
     verb === undefined ? [] : `${verb} ${listed(nodeNames(alike.map(([node = '']) => node)))}`,
   );
   if (parts.length > 0) return `The run ${parts.join(', and ')}.`;
+
   return steps.length > 0 ? 'The run changed objects in the cluster, and no node.' : 'The run changed nothing.';
 }
 
@@ -114,8 +117,10 @@ export function runSummary(
       endedAt: finished.time + shiftMs,
       message: resultText(finished, changes),
     };
+
   if (isNewest && now - lastActivityAt < SILENCE_MS)
     return { ...head, ...(title !== undefined && beganAt === undefined ? WAITING : RUNNING), endedAt: undefined };
+
   const message = isNewest ? 'The run was killed, or is waiting for an answer at its terminal.' : 'The run was killed.';
   return { ...head, word: 'no end recorded', tone: 'idle', endedAt: last.time + shiftMs, message };
 }
@@ -139,10 +144,12 @@ export class RunViewBuilder {
   addEvents(events: readonly RunEvent[]): void {
     for (const event of events) {
       if (event.seq <= this.#seq) continue;
+
       this.#seq = event.seq;
       this.#progress = advance(this.#progress, event);
       const text = isWorthShowing(event) ? describeEvent(event, this.#progress, false) : undefined;
       const tone = event.kind === 'step-failed' ? 'bad' : 'idle';
+
       if (text !== undefined)
         this.#lines.push({
           at: event.time,
@@ -168,6 +175,7 @@ export class RunViewBuilder {
       from: state === 'waiting' ? undefined : shifted(since),
       to: state === 'working' && !isOver ? undefined : shifted(until),
     });
+
     return {
       ...summary,
       hint,
@@ -201,6 +209,7 @@ export function bootsView(timelines: Timelines, now: number, cluster?: Cluster):
     const { steps } = timeline;
     const last = steps.at(-1);
     if (last === undefined) return [];
+
     const stuck = stuckMachine(timeline, now);
     // A next step is expected only if the current one can time out. An unanswered boot request, for example, cannot.
     const expectsNextStep = stuckMachine(timeline, Infinity) !== undefined;
@@ -215,6 +224,7 @@ export function bootsView(timelines: Timelines, now: number, cluster?: Cluster):
       from: time,
       to: steps[index + 1]?.time ?? (badge.tone === 'busy' ? undefined : time),
     }));
+
     return [
       {
         name: nameOfMachine(timeline),
@@ -225,5 +235,6 @@ export function bootsView(timelines: Timelines, now: number, cluster?: Cluster):
     ];
   });
   const isInFile = cluster !== undefined && bootsFromNetwork(cluster);
+
   return { isInFile, lanes: lanes.toReversed() };
 }

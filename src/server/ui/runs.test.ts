@@ -18,6 +18,7 @@ function journaled({ isSimulated = false, behindMs = 0 } = {}) {
     await journal.append('home', { v: 1, runId, seq: (seq += 1), time: clock.now() - behindMs, kind, ...more });
   };
   const words = async () => (await reader.list('home')).runs.map(({ id, word }) => `${id} ${word}`);
+
   return { clock, reader, reads, write, words };
 }
 
@@ -75,10 +76,12 @@ test.each([
 ])("a run's title, for %s", async (_, plans, exit, title) => {
   const { reader, write } = journaled();
   await write('a', 'run-started', { command: 'ichor apply' });
+
   for (const one of plans) {
     await write('a', 'plan', one);
     if (one.plan.steps.length > 0) await write('a', 'step-skipped', { step: STEP.id });
   }
+
   await write('a', 'run-finished', { exit });
 
   expect((await reader.list('home')).runs).toMatchObject([{ command: 'ichor apply', title }]);

@@ -51,6 +51,7 @@ export class RunReader {
       runs.push(runSummary(ends, this.#clock.now(), runs.length === 0));
       if (most === 1) break;
     }
+
     return { runs, hasOlder: false };
   }
 
@@ -60,16 +61,19 @@ export class RunReader {
       ? await this.#boundsOf(cluster, id, newest?.id === id)
       : null;
     if (ends === null) throw new IchorError('not-found', `the journal of ${cluster} has no run ${id}`);
+
     const key = `${cluster} ${id}`;
     const kept = this.#builders.get(key) ?? { builder: new RunViewBuilder(), isComplete: false };
     this.#builders.delete(key);
     this.#builders.set(key, kept);
     if (this.#builders.size > MAX_BUILDERS) this.#builders.delete(this.#builders.keys().next().value ?? '');
+
     if (!kept.isComplete) {
       const events = await this.#read(cluster, id);
       kept.builder.addEvents(events);
       kept.isComplete = events.some(({ kind }) => kind === 'run-finished');
     }
+
     return kept.builder.view(runSummary(ends, this.#clock.now(), newest?.id === id), ends.finished?.hint);
   }
 
@@ -88,12 +92,15 @@ export class RunReader {
     this.#bounds.set(cluster, known);
     const before = known.get(id);
     if (before === null || before?.finished !== undefined) return before;
+
     const isSilent = before !== undefined && runSummary(before, this.#clock.now(), isNewest).endedAt !== undefined;
     const read = (): Promise<readonly RunEvent[]> => this.#read(cluster, id);
     const events = await (isSilent ? this.#idleRunEvents.get([cluster, id], IDLE_RUN_CACHE_MS, read) : read());
     const [first, last] = [events[0], events.at(-1)];
+
     // The run's first record is not written yet.
     if (first === undefined || last === undefined) return null;
+
     const finished = events.findLast((event) => event.kind === 'run-finished');
     const beganAt = events.find(({ step }) => step !== undefined)?.time;
     const ends =
@@ -108,6 +115,7 @@ export class RunReader {
           }
         : null;
     known.set(id, ends);
+
     return ends;
   }
 
@@ -122,7 +130,9 @@ export class RunReader {
       return this.#isSimulated && isOpen
         ? { last, lastActivityAt: now, shiftMs: now - time }
         : { last, lastActivityAt: time, shiftMs: 0 };
+
     if (seq <= before.last.seq) return { last, lastActivityAt: before.lastActivityAt, shiftMs: before.shiftMs };
+
     return { last, lastActivityAt: now, shiftMs: this.#isSimulated ? Math.min(before.shiftMs, now - time) : 0 };
   }
 

@@ -17,9 +17,11 @@ export function updatesView(
     const { patch, compatible, heldBack, isNewMajor, notTested } = findUpdate(component, all);
     const newer = ifNewer(component, compatible);
     if (newer === undefined && heldBack === undefined) return [];
+
     const isShared = all.some((other) => other !== component && other.name === name);
     // A patch release is no less tested than what runs.
     const untested = newer === undefined || newer === patch ? [] : notTested;
+
     return {
       name,
       nodes: isShared && nodes !== undefined ? nodeNames(nodes.map((node) => node.name)) : undefined,

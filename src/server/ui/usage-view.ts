@@ -19,6 +19,7 @@ export function nodesToQueryForLoad({ evidence }: PollResult): readonly string[]
 export function usageView(result: PollResult, loads: ReadonlyMap<string, NodeLoad | undefined>): UsageView {
   const { nodes } = result.evidence;
   const text = `Load and disk space are read from at most ${MAX_LOAD_QUERIES} nodes. For any other node, open its page.`;
+
   return {
     nodes: nodes
       .filter(({ reached }) => reached.kind === 'secure')
@@ -30,6 +31,7 @@ export function usageView(result: PollResult, loads: ReadonlyMap<string, NodeLoa
 export function nodeUsage({ evidence, observation }: PollResult, name: string, load: NodeLoad | undefined): NodeUsage {
   const { memory, etcd, config, facts } = evidence.nodes.find((node) => node.name === name) ?? {};
   const cpu = evidence.kubernetes?.nodes.find((node) => node.name === facts?.kubernetesNode?.name)?.allocatable['cpu'];
+
   return {
     name,
     load: load?.load,

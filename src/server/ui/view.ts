@@ -58,10 +58,12 @@ export function mountView(app: Hono, access: Access, sources: ViewSources): void
     const etag = `"${createHash('sha256').update(body).digest('base64url')}"`;
     const headers = { etag, 'ichor-time': String(Math.round(sources.environment.clock.now())) };
     if (status === 200 && context.req.header('if-none-match')?.endsWith(etag)) return context.body(null, 304, headers);
+
     return context.body(body, status, { ...headers, 'content-type': 'application/json' });
   };
   app.use(guardRequests(access));
   app.use('/api/*', requireToken(access));
+
   for (const [path, route] of Object.entries(ROUTES))
     app.get(`/api/${path}`, (context) => {
       const names = { cluster: '', id: '', ...context.req.param() };
@@ -69,12 +71,14 @@ export function mountView(app: Hono, access: Access, sources: ViewSources): void
       const file = /\/(logs|config)$/.test(path) ? undefined : sources.watch.state(names.cluster)?.file;
       return send(context, () => route(answers, names, context.req.query()), file);
     });
+
   for (const [path, [name, type]] of Object.entries(FILES))
     app.get(path, async (context) => {
       const text =
         embeddedFile(`ui/${name}`)?.toString() ??
         (await readFile(new URL(`ui/${name}`, import.meta.url), 'utf8').catch(() => undefined));
       if (text !== undefined) return context.body(text, 200, { 'content-type': `${type}; charset=utf-8` });
+
       return send(context, () =>
         Promise.reject(new IchorError('not-found', 'the web view is not built', { hint: 'Run `npm run build`.' })),
       );

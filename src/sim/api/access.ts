@@ -75,6 +75,7 @@ export function checkAccess(view: RunningView, caller: Caller, name: MethodName)
   if (!hasLifecycleService(version) && NEWER_SERVICES.includes(name.service))
     return refuse('Unimplemented', `unknown service ${name.service}`);
   if (api.kind === 'maintenance') return checkMaintenance(view, name);
+
   const roles = effectiveRoles(caller, version);
   const allowed =
     ROLES_BY_METHOD[`${name.service.replace('machine.', '')}/${name.method}`] ?? ROLES_BY_METHOD[name.method] ?? READER;
@@ -92,10 +93,12 @@ function checkMaintenance({ run: { version } }: RunningView, { service, method }
     const isOpen = OPEN_IN_MAINTENANCE.includes(method) || allowed.includes('os:reader') || method === 'Verify';
     return isOpen ? undefined : refuse('PermissionDenied', 'not authorized');
   }
+
   if (LEGACY_MAINTENANCE_METHODS[service] === undefined) return refuse('Unimplemented', `unknown service ${service}`);
   if (LEGACY_MAINTENANCE_METHODS[service].includes(method)) return undefined;
   if (method === 'GenerateClientConfiguration')
     return refuse('Unimplemented', "client configuration (talosconfig) can't be generated in the maintenance mode");
+
   return refuse(
     'Unimplemented',
     LEGACY_MAINTENANCE_ADMIN_METHODS.includes(method)

@@ -104,6 +104,7 @@ export function unary<Q, M extends object>(
       );
       return { messages: [element] };
     }
+
     const messages = await Promise.all(
       targets.machines.map((target) =>
         runOnFanOutTarget({ served, context, name, machine: target.machine }, target.address, (call) =>
@@ -111,6 +112,7 @@ export function unary<Q, M extends object>(
         ),
       ),
     );
+
     return { messages };
   };
 }
@@ -128,6 +130,7 @@ export function singleNodeUnary<Q, M>(
         `one-2-many proxying is not supported for method /${name.service}/${name.method}`,
         Code.InvalidArgument,
       );
+
     return runWithFaults({ served, context, name, machine: targets.machine }, (call) => handler(call, request));
   };
 }
@@ -141,6 +144,7 @@ export function streaming<Q, M extends object>(
   return async function* stream(request, context) {
     const targets = resolveTargets(served, context, name);
     const machines = targets.kind === 'one' ? [targets.machine] : targets.machines.map((target) => target.machine);
+
     for (const machine of machines)
       yield* streamWithFaults(
         { served, context, name, machine },
@@ -194,6 +198,7 @@ async function* streamWithFaults<M extends object>(
   const isMaintenance = call.view().run.api.kind === 'maintenance';
   if (isMaintenance && machine !== undefined) served.streams.opened(machine);
   let count = 0;
+
   try {
     for await (const message of run(call)) {
       if (call.simulation.view(call.machine).machine.isSilent) await hang(context.signal);
@@ -221,14 +226,17 @@ async function beginCall(
   const { served, context, name, machine } = invocation;
   const { simulation } = served;
   if (machine === undefined) throw dialError('no such node');
+
   const fault = simulation.faults.next(machine, name.method);
   if (fault?.kind === 'silent' || simulation.view(machine).machine.isSilent) await hang(context.signal);
   await sleep(simulation.clock, fault?.kind === 'slow' ? fault.ms : simulation.latencies.call, context.signal);
   if (fault?.kind === 'broken') breakConnection(peerOf(served, context));
   if (fault?.kind === 'refused') throw new ConnectError(fault.message, CODES[fault.code]);
+
   const call = createCall(invocation, machine);
   const refusal = checkAccess(call.view(), call.caller, name);
   if (refusal !== undefined) throw refusalToError(refusal);
+
   return { call, fault };
 }
 
@@ -248,8 +256,10 @@ function createCall({ served, context, name }: Invocation, machine: string): Cal
       (found.run.api.kind === 'down' && found.run.stage === 'booting' && found.run.config === undefined)
     )
       throw dialError('connection refused');
+
     return found;
   };
+
   return {
     served,
     simulation,
@@ -336,6 +346,7 @@ const FAN_OUT_SERVICES = [
 function resolveTargets(served: ServedNode, context: HandlerContext, name: MethodName): Targets {
   const own = served.simulation.view(served.machine);
   if (own.run === undefined || own.run.api.kind === 'maintenance') return { kind: 'one', machine: served.machine };
+
   const nodes = context.requestHeader.get('nodes');
   const node = context.requestHeader.get('node');
   if (nodes !== null) {
@@ -349,11 +360,13 @@ function resolveTargets(served: ServedNode, context: HandlerContext, name: Metho
           : `method /${name.service}/${name.method}`;
       throw new ConnectError(`one-2-many proxying is not supported for ${what}`, Code.InvalidArgument);
     }
+
     return {
       kind: 'many',
       machines: addresses.map((address) => ({ address, machine: fanOutTarget(served, address) })),
     };
   }
+
   if (node === null) return { kind: 'one', machine: served.machine };
   if (node.includes(', ')) throw new ConnectError('node metadata must be single-valued', Code.InvalidArgument);
   if (node === '' || /^[^:]+:\d+$/.test(node)) throw new ConnectError(`invalid target "${node}"`, Code.Internal);
@@ -364,6 +377,7 @@ function resolveTargets(served: ServedNode, context: HandlerContext, name: Metho
       Code.Unavailable,
     );
   }
+
   return { kind: 'one', machine: findMachineByAddress(served, node) };
 }
 
@@ -386,8 +400,10 @@ function isOwnAddress(served: ServedNode, address: string): boolean {
 /** Finds the node of this cluster whose secured API answers at the address, if any. */
 function findMachineByAddress(served: ServedNode, address: string): string | undefined {
   if (isOwnAddress(served, address)) return served.machine;
+
   const own = served.simulation.view(served.machine);
   if (own.run?.config?.facts.role === 'worker') throw new ConnectError('no request forwarding', Code.PermissionDenied);
+
   return served.simulation
     .views()
     .find(

@@ -34,12 +34,14 @@ export function verifyClientCertificate(
   { authorities, nowMs, certificateCache }: TrustContext,
 ): CertificateVerdict {
   if (pem === undefined) return { kind: 'refused', alert: 'certificate required' };
+
   const certificate = certificateCache.read(pem);
   const isKnown = authorities.some((authority) => certificateCache.isIssuedBy(pem, authority));
   if (!isKnown) return { kind: 'refused', alert: 'unknown certificate authority' };
   if (nowMs > Date.parse(certificate.validTo) || nowMs < Date.parse(certificate.validFrom) - 1_000)
     return { kind: 'refused', alert: 'expired certificate' };
   if (!hasOnlyClientAuth(certificate)) return { kind: 'refused', alert: 'bad certificate' };
+
   return { kind: 'accepted', roles: rolesOf(certificate) };
 }
 

@@ -16,10 +16,12 @@ export class CertificateCache {
   read(pem: string): X509Certificate {
     const known = this.#parsedByPem.get(pem);
     if (known !== undefined) return known;
+
     const certificate = new X509Certificate(pem);
     if (this.#parsedByPem.size >= MAX_CERTIFICATES)
       for (const cache of [this.#parsedByPem, this.#issued, this.#contained]) cache.clear();
     this.#parsedByPem.set(pem, certificate);
+
     return certificate;
   }
 
@@ -29,10 +31,12 @@ export class CertificateCache {
       const chain = (pem.match(BLOCK) ?? []).map((block) => this.read(block));
       const signs = (issuer: X509Certificate | undefined, certificate: X509Certificate): boolean =>
         issuer !== undefined && certificate.checkIssued(issuer) && certificate.verify(issuer.publicKey);
+
       for (const [index, certificate] of chain.entries()) {
         if (signs(this.read(authority), certificate)) return true;
         if (chain[index + 1]?.ca !== true || !signs(chain[index + 1], certificate)) break;
       }
+
       return false;
     });
   }

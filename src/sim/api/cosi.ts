@@ -28,6 +28,7 @@ export function stateService(served: ServedNode): ServiceImpl<typeof State> {
     const isPlainRefusal = !lacksWriteAccess(call);
     throw new ConnectError(isPlainRefusal ? 'write access is not allowed' : 'not authorized', Code.PermissionDenied);
   };
+
   return {
     get: singleNodeUnary(served, name('Get'), (call, request) => {
       const found = readableResources(call, request.namespace, request.type).find(
@@ -38,6 +39,7 @@ export function stateService(served: ServedNode): ServiceImpl<typeof State> {
           `resource ${request.type}(${request.namespace}/${request.id}@undefined) doesn't exist`,
           Code.NotFound,
         );
+
       return getReply(found);
     }),
     list: streaming(served, name('List'), async function* list(call, request) {
@@ -70,11 +72,13 @@ function readableResources(call: Call, namespace: string, type: string): readonl
   const store = call.store();
   if (!store.namespaces.has(namespace))
     throw new ConnectError(`namespace "${namespace}" is not supported`, Code.PermissionDenied);
+
   const definition = store.typeOf(type);
   if (definition === undefined)
     throw new ConnectError(`resource type "${type}" is not supported`, Code.PermissionDenied);
   if (definition.isSensitive && !isAdmin(view, call.caller))
     throw new ConnectError('not authorized', Code.PermissionDenied);
+
   return store.list(view, namespace, type);
 }
 
@@ -85,6 +89,7 @@ async function* watch(call: Call, request: WatchRequest): AsyncGenerator<Message
   const opened = call.view().run;
   if (options === undefined && !watchWorksWithoutOptions(opened.version))
     throw new ConnectError('runtime error: invalid memory address or nil pointer dereference', Code.Internal);
+
   checkWatch(request);
   const idQuery = compileRegexp(options?.idQuery?.regexp);
   const queries = options?.labelQuery ?? [];
@@ -98,6 +103,7 @@ async function* watch(call: Call, request: WatchRequest): AsyncGenerator<Message
   let bookmark = 0;
   yield { event: [] };
   const first: EventInit[] = [];
+
   if (request.id !== undefined) {
     const current = known.get(request.id);
     first.push(
@@ -111,9 +117,11 @@ async function* watch(call: Call, request: WatchRequest): AsyncGenerator<Message
   } else if (options?.bootstrapBookmark === true) {
     first.push(watchControlEvent(call, request, { eventType: EventType.NOOP, bookmark }));
   }
+
   if (options?.aggregated === true && first.length > 0) yield { event: first };
   else for (const event of first) yield { event: [event] };
   const scope = dependsOnOthers(request.type) ? undefined : call.machine;
+
   for (;;) {
     endWatchIfApiStopped(call, opened);
     const next = new Map(
@@ -125,12 +133,15 @@ async function* watch(call: Call, request: WatchRequest): AsyncGenerator<Message
     );
     const events = [...changeEvents(known, next)];
     known = next;
+
     for (const event of events) {
       bookmark += 1;
       yield { event: [{ ...event, bookmark: bookmarkBytes(bookmark) }] };
     }
+
     // Changes that happened while events were being sent are handled before the next wait.
     if (events.length > 0) continue;
+
     await call.simulation.nextChange(call.signal, scope);
     if (call.signal.aborted) await hang(call.signal);
   }
@@ -185,6 +196,7 @@ function watchControlEvent(
 ): EventInit {
   const now = timestampFromMs(call.view().now);
   const { namespace, type } = request;
+
   return {
     eventType,
     resource: {

@@ -17,6 +17,7 @@ export async function kubeconfigArchive(call: Call): Promise<Uint8Array> {
   const ca = facts?.kubernetesCa;
   if (facts === undefined || ca?.key === undefined)
     throw new ConnectError('kubeconfig is not available', Code.FailedPrecondition);
+
   const pair = await issueKubernetesClientCertificate(
     { crt: ca.crt, key: ca.key },
     { now: certificateTime(call), random: systemRandom },
@@ -34,6 +35,7 @@ export async function kubeconfigArchive(call: Call): Promise<Uint8Array> {
     'current-context': user,
   });
   const entry = tarEntry('kubeconfig', Buffer.from(text));
+
   return new Uint8Array(gzipSync(entry));
 }
 
@@ -50,6 +52,7 @@ export async function generateClientConfiguration(
     throw new ConnectError('at least one role is required to generate a Talos API certificate', Code.Unknown);
   if (facts === undefined || ca?.key === undefined)
     throw new ConnectError('certificate authority is not available', Code.FailedPrecondition);
+
   const roles = request.roles.length === 0 ? [''] : request.roles;
   const pair = await issueTalosClientCertificate(
     { crt: ca.crt, key: ca.key },
@@ -66,6 +69,7 @@ export async function generateClientConfiguration(
     contexts: { [context]: { endpoints: [], ca: encode(ca.crt), crt: encode(pair.crt), key: encode(pair.key) } },
   });
   const bytes = (text: string): Uint8Array => new Uint8Array(Buffer.from(text));
+
   return { ca: bytes(ca.crt), crt: bytes(pair.crt), key: bytes(pair.key), talosconfig: bytes(talosconfig) };
 }
 

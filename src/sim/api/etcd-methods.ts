@@ -41,12 +41,14 @@ export async function listMembers(call: Call, isLocal: boolean): Promise<Message
   const hasLocalMember = run.etcd === 'running' && member !== undefined;
   if (hasLocalMember && isLocal && member.isLearner)
     throw new ConnectError('etcdserver: rpc not supported for learner', Code.Unknown);
+
   const queriedCluster = isLocal ? (hasLocalMember ? cluster : undefined) : findRunningEtcd(call);
   if (queriedCluster === undefined) return hang(call.signal);
   if (isLocal ? !canServeRequests(queriedCluster.etcd, call.machine) : !hasQuorum(queriedCluster.etcd)) {
     await sleep(call.simulation.clock, NO_LEADER_MS, call.signal);
     throw new ConnectError('etcdserver: no leader', Code.Unknown);
   }
+
   const members = listedMembers(queriedCluster.etcd);
   return { legacyMembers: members.map((other) => other.name), members: members.map(encodeMember) };
 }
@@ -82,6 +84,7 @@ function encodeMember(member: EtcdMember): {
 export async function memberStatus(call: Call): Promise<MessageInitShape<typeof EtcdStatusSchema>> {
   const { member, cluster } = await requireEtcd(call, 'etcd status');
   const { etcd } = cluster;
+
   return {
     memberStatus: {
       protocolVersion: call.view().run.version.minor >= 14 ? '3.7.1' : '3.6.12',
@@ -148,6 +151,7 @@ function changeEtcd(call: Call, change: (etcd: EtcdCluster) => EtcdCluster): voi
 export async function leaveCluster(call: Call): Promise<Record<string, never>> {
   await requireEtcd(call, 'etcd leave');
   const since = call.simulation.clock.now();
+
   for (;;) {
     const { member, cluster } = localEtcd(call) ?? (await hang(call.signal));
     const why = memberRemovalError(cluster.etcd, member.id);
@@ -156,6 +160,7 @@ export async function leaveCluster(call: Call): Promise<Record<string, never>> {
       throw new ConnectError(`failed to leave cluster: ${removalErrorText(member.id, why)}`, Code.Unknown);
     await sleep(call.simulation.clock, LEAVE_PERIOD_MS, call.signal);
   }
+
   call.act(leaveEtcdCluster);
   return {};
 }
@@ -169,8 +174,10 @@ export async function removeMemberById(call: Call, id: bigint): Promise<Record<s
   const hex = id.toString(16).padStart(16, '0');
   const found = cluster.etcd.members.find((member) => member.id === hex);
   if (found === undefined) throw new ConnectError(removalErrorText(hex, 'etcdserver: member not found'), Code.NotFound);
+
   const why = memberRemovalError(cluster.etcd, hex);
   if (why !== undefined) throw new ConnectError(`failed to remove member: ${removalErrorText(hex, why)}`, Code.Unknown);
+
   changeEtcd(call, (etcd) => removeMember(etcd, hex));
   return {};
 }
@@ -183,8 +190,10 @@ export async function forfeitLeadership(call: Call): Promise<{ member?: string }
   if (cluster.etcd.leader !== member.id || next === undefined) return {};
   if (next.isLearner)
     throw new ConnectError('failed to forfeit leadership: etcdserver: bad leader transferee', Code.Unknown);
+
   // etcd waits for the transfer until the caller gives up.
   if (!next.isUp) return hang(call.signal);
+
   changeEtcd(call, (etcd) => moveLeadership(etcd, next.id));
   return next.name === '' ? {} : { member: next.name };
 }
@@ -205,10 +214,12 @@ export async function recover(
   requireControlPlane(call, 'etcd recover');
   if (call.view().machine.installation === undefined)
     throw new ConnectError('etcd service is not ready for recovery yet', Code.FailedPrecondition);
+
   const parts: Uint8Array[] = [];
   for await (const data of request) parts.push(data.bytes);
   const recovery = readDatabase(Buffer.concat(parts));
   call.act((turn) => updateRun(turn, { recovery }));
+
   return { messages: [{}] };
 }
 

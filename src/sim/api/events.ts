@@ -30,22 +30,27 @@ export async function* streamEvents(call: Call, request: EventsRequest): AsyncGe
   yield { id: latestEventId(call), data: { typeUrl: '', value: new Uint8Array() } };
   if (request.tailId !== '' && !/^[0-9a-v]{20}$/.test(request.tailId))
     throw new ConnectError('error parsing tail_id: xid: invalid ID', Code.Unknown);
+
   let last = startAfterEventId(call, request);
   for (;;) {
     const { run } = call.simulation.view(call.machine);
     if (run === undefined || run.bootId !== bootId) return;
+
     for (const event of run.events) {
       if (event.id <= last) continue;
       last = event.id;
       if (request.withActorId !== '' && event.actor !== request.withActorId) continue;
       yield encodeEvent(event);
     }
+
     // When the node goes down, the stream sends the event that announces this and then ends without an error.
     if (run.api.kind === 'down' && run.stage !== 'booting' && run.stage !== 'installing') return;
     // A stream opened on the maintenance API ends when that API stops.
     if (openedOn.kind === 'maintenance' && run.api.kind === 'secure') throw gracefulStopError();
+
     // If more events arrived while this batch was being sent, send them without waiting.
     if (call.simulation.view(call.machine).run !== run) continue;
+
     await call.simulation.nextChange(call.signal, call.machine);
     if (call.signal.aborted) await hang(call.signal);
   }
@@ -64,8 +69,10 @@ function startAfterEventId(call: Call, request: EventsRequest): string {
     const since = call.view().now - request.tailSeconds * 1000;
     return events.findLast((event) => event.at < since)?.id ?? '';
   }
+
   if (request.tailEvents < 0) return '';
   if (request.tailEvents === 0) return newest;
+
   return events.at(-request.tailEvents - 1)?.id ?? '';
 }
 

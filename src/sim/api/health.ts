@@ -42,16 +42,19 @@ async function* runCheck(
 ): AsyncGenerator<{ message: string }> {
   let shown = '...';
   yield { message: `waiting for ${check.name}: ...` };
+
   for (;;) {
     const problem = check.problem(nodesToCheck(call, nodes));
     if (problem === undefined) {
       yield { message: `waiting for ${check.name}: OK` };
       return;
     }
+
     if (problem !== shown) {
       shown = problem;
       yield { message: `waiting for ${check.name}: ${problem}` };
     }
+
     try {
       await sleep(call.simulation.clock, 5_000, signal);
     } catch {

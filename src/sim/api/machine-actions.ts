@@ -63,6 +63,7 @@ export async function apply(
     );
   });
   if (reply.kind === 'refused') throw refusalToError(reply);
+
   return { mode: encodeMode(reply.mode, request.mode), modeDetails: reply.details, warnings: [...reply.warnings] };
 }
 
@@ -117,12 +118,14 @@ export function reset(call: Call, request: ResetRequest): { actorId: string } {
       Code.Unknown,
     );
   }
+
   if (request.mode === ResetRequest_WipeMode.USER_DISKS && request.systemPartitionsToWipe.length > 0) {
     throw new ConnectError(
       "reset failed: invalid input, wipe mode USER_DISKS doesn't support SystemPartitionsToWipe parameter",
       Code.Unknown,
     );
   }
+
   for (const disk of request.userDisksToWipe) {
     const found = presentDisks(view.machine).find((candidate) => `/dev/${candidate.name}` === disk);
     if (found === undefined)
@@ -132,6 +135,7 @@ export function reset(call: Call, request: ResetRequest): { actorId: string } {
     if (view.machine.installation?.disk === found.name)
       throw new ConnectError(`reset user disk failed: device ${disk} is the system disk`, Code.Unknown);
   }
+
   for (const { label } of request.systemPartitionsToWipe) {
     const volume = volumes.find(({ id }) => id === label);
     if (volume === undefined)
@@ -139,9 +143,11 @@ export function reset(call: Call, request: ResetRequest): { actorId: string } {
         `failed to get volume status with label "${label}": resource VolumeStatuses.block.talos.dev(runtime/${label}@undefined) doesn't exist`,
         Code.Unknown,
       );
+
     if (volume.disk === undefined)
       throw new ConnectError(`failed to reset: volume "${label}" is not located`, Code.Unknown);
   }
+
   const wholeDisk = request.systemPartitionsToWipe.length === 0 && request.mode !== ResetRequest_WipeMode.USER_DISKS;
   return {
     actorId: call.act((turn) =>
@@ -163,12 +169,14 @@ export function rollback(call: Call): Record<string, never> {
   const { installation } = call.view().machine;
   if (installation?.previous === undefined)
     throw new ConnectError('failed to revert bootloader: cannot rollback to "", label does not exist', Code.Unknown);
+
   const { previous, current } = installation;
   call.act((turn) => {
     updateMachine(turn, { installation: { ...installation, current: previous, previous: current } });
     logLine(turn, 'rollback via API received');
     startSequence(turn, 'reboot', { takesOver: true });
   });
+
   return {};
 }
 
@@ -176,6 +184,7 @@ export function rollback(call: Call): Record<string, never> {
 export async function upgrade(call: Call, request: UpgradeRequest): Promise<{ ack: string; actorId: string }> {
   refuseInContainer(call);
   call.act((turn) => logLine(turn, `validating "${request.image}"`));
+
   // Always pull, since this call uses the in-memory image store and ignores the node's other stores.
   await pullImage(call, request.image, (why) => invalidInstallerError(request.image, why));
   const { run } = call.view();
@@ -188,6 +197,7 @@ export async function upgrade(call: Call, request: UpgradeRequest): Promise<{ ac
       powerCycle: request.rebootMode === UpgradeRequest_RebootMode.POWERCYCLE,
     }),
   );
+
   return { ack: 'Upgrade request received', actorId };
 }
 
@@ -203,13 +213,16 @@ async function checkEtcdMembers(call: Call): Promise<void> {
     new ConnectError(`error validating etcd for upgrade: ${why}`, Code.Unknown);
   const etcd = call.view().cluster?.etcd;
   if (etcd === undefined || !hasQuorum(etcd)) return hang(call.signal);
+
   const { members } = etcd;
   if (members.length === 2)
     throw refusal('etcd member count(2) is insufficient to maintain quorum if upgrade commences');
+
   for (const { id, name, isUp } of members) {
     if (name === '')
       throw refusal(`etcd member ${id} is not started, all members must be running to perform an upgrade`);
     if (isUp) continue;
+
     await sleep(call.simulation.clock, MEMBER_TIMEOUT_MS, call.signal);
     throw refusal(
       `etcd member ${id} is not healthy; all members must be healthy to perform an upgrade: context deadline exceeded`,
@@ -220,10 +233,12 @@ async function checkEtcdMembers(call: Call): Promise<void> {
 /** Looks up an image's content on its first pull, and caches it. */
 export async function cacheImageContent(call: Call, reference: string | undefined): Promise<void> {
   if (reference === undefined || call.simulation.world().images[reference] !== undefined) return;
+
   const contentByName = await call.simulation.imageSource(reference);
   const pulled = call.simulation.pull(reference);
   const content = pulled.kind === 'there' ? (pulled.content ?? contentByName) : undefined;
   if (content === undefined) return;
+
   call.act((turn) => {
     turn.world = { ...turn.world, images: { ...turn.world.images, [reference]: content } };
   });
@@ -236,6 +251,7 @@ export function startService(call: Call, id: string): { resp: string } {
       throw new ConnectError(`service "${id}" doesn't support start operation via API`, Code.Unknown);
     restart(call, id);
   }
+
   return { resp: `Service "${id}" started` };
 }
 
@@ -246,6 +262,7 @@ export function stopService(call: Call, id: string): { resp: string } {
       throw new ConnectError(`service "${id}" doesn't support stop operation via API`, Code.Unknown);
     call.act((turn) => setService(turn, id, 'Finished', 'Service finished successfully'));
   }
+
   return { resp: `Service "${id}" stopped` };
 }
 
@@ -261,6 +278,7 @@ function restart(call: Call, id: string): void {
   call.act((turn) => {
     setService(turn, id, 'Stopping', `Sending SIGTERM to task ${id}`);
     setService(turn, id, 'Running', `Started task ${id} (PID 2077) for container ${id}`);
+
     if (id === 'kubelet') {
       updateRun(turn, { kubelet: 'running', hasRegistered: false });
       recordStart(turn, 'kubelet');
@@ -287,11 +305,13 @@ function isControllable(id: string, includesKubelet: boolean): boolean {
 export function writeMeta(call: Call, request: MetaWriteRequest): Record<string, never> {
   refuseInContainer(call);
   if (request.key > 255) throw new ConnectError('key must be a uint8', Code.InvalidArgument);
+
   call.act((turn) =>
     updateMachine(turn, {
       meta: { ...machineOf(turn).meta, [metaId(request.key)]: Buffer.from(request.value).toString('utf8') },
     }),
   );
+
   return {};
 }
 
@@ -316,21 +336,26 @@ export async function pullImage(
 ): Promise<string> {
   if (!/^[a-z0-9][a-zA-Z0-9._/:@-]*$/.test(reference))
     throw new ConnectError(`failed to parse image reference "${reference}": invalid reference format`, Code.Unknown);
+
   const cri = call.view().run.services['cri'];
   if (cri?.state !== 'Running' || cri.healthy !== true) return hang(call.signal);
+
   await sleep(call.simulation.clock, call.simulation.latencies.imagePull, call.signal);
   const problem = pullProblem(reference, call.view().machine.missingImages, []);
   if (problem !== undefined) throw refusal(problem);
+
   await cacheImageContent(call, reference);
   const pulled = call.simulation.pull(reference);
   if (pulled.kind === 'missing') {
     const why = pullError(reference, pulled.why);
     throw refusal(listsPullErrors(call.view().run.version) ? `1 error(s) occurred:\n\t${why}` : why);
   }
+
   call.act((turn) => {
     storePulledImage(turn, reference);
     runOf(turn);
   });
+
   return reference;
 }
 

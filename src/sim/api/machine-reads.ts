@@ -34,6 +34,7 @@ export function version(call: Call): MessageInitShape<typeof VersionSchema> {
   const { run, machine } = call.view();
   const { platform, arch } = machine.definition;
   const mode = platform === 'metal' || platform === 'container' ? platform : 'cloud';
+
   return {
     version: { tag: run.version.text, sha: 'simulated', built: '', goVersion: 'go1.26.8', os: 'linux', arch },
     platform: { name: platform, mode },
@@ -44,10 +45,12 @@ export function version(call: Call): MessageInitShape<typeof VersionSchema> {
 export function serviceList(call: Call): MessageInitShape<typeof ServiceListSchema> {
   const { services } = call.view().run;
   const ids = Object.keys(services).sort();
+
   return {
     services: ids.flatMap((id) => {
       const service = services[id];
       if (service === undefined) return [];
+
       return [
         {
           id,
@@ -86,6 +89,7 @@ export function mounts(call: Call): MessageInitShape<typeof MountsSchema> {
     if (volume.phase !== 'ready' || filesystem === undefined || volume.target?.startsWith('/var') !== true) return [];
     return { filesystem, size, available: (size * 9n) / 10n, mountedOn: volume.target };
   });
+
   return { stats: [root, ...volumes] };
 }
 
@@ -120,6 +124,7 @@ export async function* copy(
     yield { metadata: { error: message } };
     return;
   }
+
   yield* chunks(gzipSync(Buffer.concat([tarEntry(path.slice(1), content), Buffer.alloc(1024)])));
 }
 
@@ -144,14 +149,17 @@ export async function* list(call: Call, root: string): AsyncGenerator<FileRow> {
     yield { name: base, relativeName, size: BigInt(text.length), mode: 0o644, isDir: false, modified };
     return;
   }
+
   const known = foldersOf(view);
   if (!known.includes(base)) throw new ConnectError(`lstat ${root}: no such file or directory`, Code.Unknown);
+
   const directory = { size: 4096n, mode: 0x80000000 + 0o755, isDir: true, modified };
   yield { name: base, relativeName: '.', ...directory };
   const prefix = base === '/' ? '/' : `${base}/`;
   const isWithin = (name: string): boolean =>
     name !== '/' && name.startsWith(prefix) && !name.slice(prefix.length).includes('/');
   for (const name of known.filter(isWithin)) yield { name, relativeName: name.slice(prefix.length), ...directory };
+
   for (const [name, content] of all) {
     const file = { size: BigInt(content.length), mode: 0o644, isDir: false, modified: modifiedOf(name) };
     if (isWithin(name)) yield { name, relativeName: name.slice(prefix.length), ...file };
@@ -186,6 +194,7 @@ export function runningPods(view: RunningView): readonly PodContainer[] {
     const pod = `${one.metadata.namespace}/${one.metadata.name}`;
     return crash ? [{ name: crash.container, pod, problem: crash.line, id: `${pod}:${crash.container}:0` }] : [];
   });
+
   return [...staticContainers(view), ...crashing];
 }
 
@@ -199,6 +208,7 @@ function staticContainers(view: RunningView): readonly PodContainer[] {
       const podComponent = COMPONENTS.find((component) => component === name);
       const problem =
         state === 'crashing' && podComponent && run.config ? startProblem(run.config.facts, podComponent) : undefined;
+
       // Each start of a crash loop is a new container.
       const { startedAt = 0 } = run.following[name] ?? {};
       const crash = `${startedAt}/${podCrashCount(view.now + view.machine.clockSkewMs - startedAt)}`;
@@ -220,6 +230,7 @@ export async function* logs(call: Call, request: LogsRequest): AsyncGenerator<{ 
       throw new ConnectError("namespace can't be empty", Code.InvalidArgument);
     throw new ConnectError('namespace is required: failed precondition', Code.Unknown);
   }
+
   if (request.namespace === 'k8s.io' && request.driver === ContainerDriver.CRI) requireCri(view, 'ListContainers');
   if (request.namespace === 'k8s.io' && request.id !== 'kubelet') {
     const pod = runningPods(view).find((container) => matchesContainerId(container, request.id));
@@ -229,12 +240,15 @@ export async function* logs(call: Call, request: LogsRequest): AsyncGenerator<{ 
     );
     return;
   }
+
   if (!logIds(call).ids.includes(request.id))
     throw new ConnectError(`log "${request.id}" was not registered`, Code.Unknown);
+
   const lines = logLines(view, request.id);
   const tail = request.tailLines < 0 ? lines : lines.slice(lines.length - Math.min(lines.length, request.tailLines));
   yield* chunks(Buffer.from(tail.join('')));
   let sent = lines.length;
+
   while (request.follow) {
     await call.simulation.nextChange(call.signal, call.machine);
     if (call.signal.aborted) await hang(call.signal);
@@ -269,8 +283,10 @@ function logLines(view: RunningView, id: string): readonly string[] {
       ...service.notes.map((note) => `${stamp(note.at)} ${id}: ${note.message}\n`),
       ...(id === 'kubelet' ? nodeNotFoundLogLines(view) : []),
     ];
+
   const events = view.run.events.map(({ at, data }) => [at, `[talos] ${eventText(data)}`] as const);
   const lines = view.run.log.map(({ at, text }) => [at, `[talos] ${text}`] as const);
+
   return [...events, ...lines, ...pullLines(view)]
     .toSorted(([left], [right]) => left - right)
     .map(([at, line]) => `${stamp(at)} ${line}\n`);
@@ -289,13 +305,16 @@ const INSTALLER_MIB = 120;
 /** machined logs an image pull when it starts, and then every 15 s. */
 function pullLines({ now, latencies, run: { pull } }: RunningView): readonly (readonly [number, string])[] {
   if (pull === undefined) return [];
+
   const { image, since } = pull;
   const lines: [number, string][] = [[since, `pulling image ${image}: starting...`]];
+
   for (let at = since + PULL_REPORT_MS; at <= Math.min(now, since + latencies.installerPull); at += PULL_REPORT_MS) {
     const share = (at - since) / latencies.installerPull;
     const sizes = `${Math.round(share * INSTALLER_MIB)} MiB/${INSTALLER_MIB} MiB`;
     lines.push([at, `pulling image ${image}: downloading 6 layers (${sizes}) (${(share * 100).toFixed(2)}%)...`]);
   }
+
   return lines;
 }
 
@@ -303,13 +322,16 @@ function pullLines({ now, latencies, run: { pull } }: RunningView): readonly (re
 export async function* dmesg(call: Call, request: DmesgRequest): AsyncGenerator<{ bytes: Uint8Array }> {
   const { bootId } = call.view().run;
   let sent = request.tail ? kernelLines(call.view()).length : 0;
+
   for (;;) {
     const { run } = call.simulation.view(call.machine);
     if (run === undefined || run.bootId !== bootId || run.api.kind === 'down') return;
+
     const lines = kernelLines(call.view());
     for (const line of lines.slice(sent)) yield { bytes: Buffer.from(`${line}\n`) };
     sent = lines.length;
     if (!request.follow) return;
+
     await call.simulation.nextChange(call.signal, call.machine);
     if (call.signal.aborted) await hang(call.signal);
   }
@@ -347,5 +369,6 @@ export function tarEntry(name: string, content: Buffer): Buffer {
   let sum = 0;
   for (const byte of header) sum += byte;
   header.write(`${sum.toString(8).padStart(6, '0')}\0 `, 148);
+
   return Buffer.concat([header, content, Buffer.alloc((512 - (content.length % 512)) % 512)]);
 }

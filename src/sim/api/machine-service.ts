@@ -199,6 +199,7 @@ function etcdMethods(served: ServedNode): Pick<ServiceImpl<typeof MachineService
       if (isEnabled && request.version === '3.6') call.act(enableDowngrade);
       return { clusterDowngrade: { clusterVersion: '3.6' } };
     };
+
   return {
     etcdMemberList: unary(served, name('EtcdMemberList'), (call, request) => listMembers(call, request.queryLocal)),
     etcdStatus: unary(served, name('EtcdStatus'), memberStatus),
@@ -237,6 +238,7 @@ function containers(call: Call, namespace: string, driver: ContainerDriver): { c
   const { run } = view;
   if (driver === ContainerDriver.CRI && namespace !== 'k8s.io')
     throw new ConnectError('CRI inspector is supported only for K8s namespace', Code.Unknown);
+
   if (driver === ContainerDriver.CRI) requireCri(view, 'ListPodSandbox');
   if (namespace !== 'k8s.io') {
     const ids = ['apid', 'trustd', 'kubelet', 'etcd'].filter((id) => run.services[id]?.state === 'Running');
@@ -253,6 +255,7 @@ function containers(call: Call, namespace: string, driver: ContainerDriver): { c
       })),
     };
   }
+
   const row = { namespace, pid: 2000 };
   return {
     // Each pod's sandbox is listed before its containers, under the pod's name.
@@ -285,6 +288,7 @@ async function* imageList(
 export async function* storedImages(call: Call): AsyncGenerator<{ name: string; digest: string; size: bigint }> {
   const { run, machine } = call.view();
   if (run.services['cri']?.state !== 'Running') await hang(call.signal);
+
   for (const name of machine.installation?.images ?? [])
     yield {
       name,

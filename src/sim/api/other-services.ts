@@ -83,9 +83,11 @@ function wipeDevice(call: Call, request: BlockDeviceWipeDescriptor): void {
     throw new ConnectError(`blockdevice "${device}" is read-only`, Code.FailedPrecondition);
   if (target.disk.cdrom === true)
     throw new ConnectError(`blockdevice "${device}" is a CD-ROM`, Code.FailedPrecondition);
+
   const holder = mappedDevices(machine).find(({ disk }) => disk.name === device);
   if (holder !== undefined && !request.skipSecondaryCheck)
     throw new ConnectError(`blockdevice "${device}" is in use by disk "${holder.name}"`, Code.FailedPrecondition);
+
   // In maintenance mode, Talos knows only the STATE and META volumes (GetEphemeralVolumeTransformer).
   const known = volumeViews(machine).filter(
     ({ id }) => machine.run?.stage !== 'maintenance' || id === 'STATE' || id === 'META',
@@ -100,6 +102,7 @@ function wipeDevice(call: Call, request: BlockDeviceWipeDescriptor): void {
     throw new ConnectError(`blockdevice "${device}" is in use by volume "${user.id}"`, Code.FailedPrecondition);
   if (holder !== undefined || (user?.phase === 'ready' && user.target !== undefined))
     throw new ConnectError(`block device "${device}" is mounted or in use`, Code.FailedPrecondition);
+
   call.act((turn) => {
     if (target.partition === undefined) wipeDisk(turn, device);
     else wipePartition(turn, { disk: target.disk, partition: target.partition }, request.dropPartition);
@@ -166,9 +169,11 @@ export function lifecycleService(served: ServedNode): ServiceImpl<typeof Lifecyc
         const { machine } = call.view();
         if (machine.installation !== undefined)
           throw new ConnectError('machine is already installed', Code.AlreadyExists);
+
         const name = (request.destination?.disk ?? '').replace('/dev/', '');
         if (!presentDisks(machine).some((disk) => disk.name === name))
           throw new ConnectError(`invalid disk path "${request.destination?.disk ?? ''}"`, Code.InvalidArgument);
+
         await cacheImageContent(call, request.source?.imageName);
         yield* runInstaller(call, { reference: request.source?.imageName ?? '', disk: name });
       },
@@ -192,6 +197,7 @@ export function lifecycleService(served: ServedNode): ServiceImpl<typeof Lifecyc
           call.act((turn) => logUnstartedInstaller(turn, image, error));
           throw new ConnectError(error, Code.Internal);
         }
+
         yield* runInstaller(call, { reference: image });
       },
     ),
@@ -210,6 +216,7 @@ async function* runInstaller(call: Call, order: InstallerRequest): AsyncGenerato
   yield { progress: { response: { case: 'message', value: 'running Talos installer\n' } } };
   await sleep(call.simulation.clock, call.simulation.latencies.upgrade, call.signal);
   const last = error === undefined ? 'installation of the boot entry is done\n' : `Error: ${error}\n`;
+
   // Talos forwards raw pipe output, so a line can be split across messages.
   for (const value of [last.slice(0, 10), last.slice(10)]) yield { progress: { response: { case: 'message', value } } };
   yield { progress: { response: { case: 'exitCode', value: exitCode } } };
@@ -247,11 +254,13 @@ export function imageService(served: ServedNode): ServiceImpl<typeof ImageServic
       const { installation } = call.view().machine;
       if (installation?.images.includes(request.imageRef) !== true)
         throw new ConnectError(`image ${request.imageRef} not found`, Code.NotFound);
+
       call.act((turn) =>
         updateMachine(turn, {
           installation: { ...installation, images: installation.images.filter((image) => image !== request.imageRef) },
         }),
       );
+
       return {};
     }),
     verify: singleNodeUnary(served, { service, method: 'Verify' }, () => ({

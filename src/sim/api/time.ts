@@ -30,6 +30,7 @@ async function queryTimeServer(call: Call, server: string): Promise<MessageInitS
     if (!why.endsWith('no such host')) await sleep(call.simulation.clock, TIMEOUT_MS, call.signal);
     throw new ConnectError(`error querying NTP server "${server}": ${why}`, Code.Unknown);
   }
+
   const { now, machine } = call.view();
   return { server, localtime: timestampFromMs(now + machine.clockSkewMs), remotetime: timestampFromMs(now) };
 }
@@ -42,7 +43,9 @@ function whyUnanswered({ network, machine }: MachineView, server: string): strin
   if (isIP(server) === 0 && !(hasResolver && hasWayOut)) {
     return `lookup ${server} on 127.0.0.53:53: server misbehaving`;
   }
+
   if (server.endsWith('.invalid.')) return `lookup ${server} on 127.0.0.53:53: no such host`;
+
   const isInLocalSubnet = own !== undefined && isInside(server, `${own.ip}/${own.prefix}`);
   const isSilent = machine.silentTimeServers?.includes(server) === true;
   return (hasWayOut || isInLocalSubnet) && !isSilent ? undefined : `${from}->${server}:123: i/o timeout`;

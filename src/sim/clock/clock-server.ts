@@ -35,6 +35,7 @@ export async function openClockServer(clock: PacedClock): Promise<ClockServer> {
   server.listen(0, HOST);
   await once(server, 'listening');
   const address = server.address();
+
   return {
     socket: { host: HOST, port: typeof address === 'object' && address !== null ? address.port : 0 },
     close() {
@@ -60,6 +61,7 @@ function createSocketFollower(socket: Socket, clock: PacedClock): { readonly fol
     if ('wake' in message) clock.wake();
     else settle({ wasBusy: message['wasBusy'] === true, ...parseNextTimer(message['next']) });
   });
+
   return {
     end: () => settle(IDLE_STATE),
     follower: {

@@ -16,6 +16,7 @@ export interface EventLoopWatch {
 export function watchEventLoop(maxRequestWaitMs = MAX_REQUEST_WAIT_MS): EventLoopWatch {
   let seen = countEvents();
   let ignoredEvents = 0;
+
   /** The number of I/O requests that have been open for too long and are no longer waited for. */
   let ignoredRequests = 0;
 
@@ -34,6 +35,7 @@ export function watchEventLoop(maxRequestWaitMs = MAX_REQUEST_WAIT_MS): EventLoo
     let open = countRequests();
     ignoredRequests = Math.min(ignoredRequests, open);
     if (open === ignoredRequests) return false;
+
     while (open > ignoredRequests) {
       if (monotonic(wallClock) - startedAt > maxRequestWaitMs) ignoredRequests = open;
       else {
@@ -41,6 +43,7 @@ export function watchEventLoop(maxRequestWaitMs = MAX_REQUEST_WAIT_MS): EventLoo
         open = countRequests();
       }
     }
+
     return true;
   };
 
@@ -56,6 +59,7 @@ export function watchEventLoop(maxRequestWaitMs = MAX_REQUEST_WAIT_MS): EventLoo
         hadNewEvents = true;
         quiet = -1;
       }
+
       return hadNewEvents;
     },
   };

@@ -34,16 +34,19 @@ export function shareClockInProcess(address: SocketAddress, simulated: Clock, sp
       };
       const timer = { at: clock.now() + ms, callback: fire, cancel: clock.setTimer(ms, fire) };
       pending.add(timer);
+
       return () => {
         pending.delete(timer);
         timer.cancel();
       };
     },
   });
+
   return () => {
     clocksBySimulation.delete(key);
     // A run that outlives the simulation must still reach its deadlines.
     clock = createScaledClock(speed, clock.now());
+
     for (const timer of pending) {
       timer.cancel();
       timer.cancel = clock.setTimer(Math.max(0, timer.at - clock.now()), timer.callback);
@@ -95,6 +98,7 @@ class FollowingTime implements Clock {
 
   setTimer(ms: number, callback: () => void): () => void {
     if (this.#fallbackClock !== undefined) return this.#fallbackClock.setTimer(ms, callback);
+
     const waiting: PendingTimer = { ms: Math.ceil(Math.max(0, ms)), callback, cancel: () => undefined };
     if (this.#isHandlingPoll) this.#schedule(waiting);
     else {
@@ -102,6 +106,7 @@ class FollowingTime implements Clock {
       this.#unscheduled.add(waiting);
       waiting.cancel = () => this.#unscheduled.delete(waiting);
     }
+
     this.#keepAlive();
     return () => {
       waiting.cancel();

@@ -35,12 +35,14 @@ async function slowServer(): Promise<number> {
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
   ends.push(() => server.close());
+
   return (server.address() as AddressInfo).port;
 }
 
 async function ask(port: number, clock: Clock, deadlineMs: number): Promise<string> {
   const deadline = withDeadline(clock, deadlineMs);
   const socket = connect(port, '127.0.0.1');
+
   try {
     socket.write('who?');
     const [answer] = await once(socket, 'data', { signal: deadline.signal });

@@ -75,6 +75,7 @@ class PacedTime implements PacedClock {
     this.#followers.add(follower);
     this.wake();
     this.#startLoop();
+
     return () => {
       this.#followers.delete(follower);
       this.wake();
@@ -112,6 +113,7 @@ class PacedTime implements PacedClock {
         await this.#sleepUntil(next ?? Number.POSITIVE_INFINITY, waitMs);
         continue;
       }
+
       this.#now = Math.max(this.#now, next);
       this.#timers.fireDue(this.#now);
     }
@@ -122,9 +124,11 @@ class PacedTime implements PacedClock {
     for (;;) {
       await this.watch.settle();
       const states = await Promise.all([...this.#followers].map((follower) => follower.ask(this.#now)));
+
       // Check again for activity, because a follower's work may have caused new work in this process, or the reverse.
       const wasBusy = states.length > 0 && (await this.watch.settle());
       if (wasBusy || states.some((state) => state.wasBusy)) continue;
+
       const due = [this.#timers.next()?.at, ...states.map(({ next }) => next)].filter((at) => at !== undefined);
       return due.length === 0 ? undefined : Math.min(...due);
     }

@@ -55,11 +55,14 @@ export function answerKubernetes(simulation: Simulation, machine: string, reques
   const { cluster } = simulation.view(machine);
   const url = new URL(request.path, 'https://kubernetes');
   if (cluster === undefined) return status(503, 'ServiceUnavailable', 'the server is starting');
+
   const health = answerHealth(url, hasQuorum(cluster.etcd));
   if (health !== undefined) return health;
+
   const organizations =
     request.clientCertificate === undefined ? [] : certificateOrganizations(request.clientCertificate);
   if (url.pathname === '/version') return json(200, versionOf(simulation, machine));
+
   const hasOtherCredentials = isAuthenticated(simulation.view(machine), request);
   if (organizations.length === 0 && !hasOtherCredentials) return status(401, 'Unauthorized', 'Unauthorized');
   if (!organizations.includes('system:masters') && !(hasOtherCredentials && /^\/apis?$/.test(url.pathname)))
@@ -72,13 +75,16 @@ export function answerKubernetes(simulation: Simulation, machine: string, reques
       'InternalError',
       'Internal error occurred: no matching key was found for the provided Secretbox transformer',
     );
+
   if (url.pathname.endsWith('/subjectaccessreviews')) return json(201, { status: { allowed: true } });
   if (!acceptsWrites(cluster.etcd) && needsEtcdSpace(request.method, url))
     return status(500, '', 'etcdserver: mvcc: database space exceeded');
+
   runControllers(simulation, machine, url.pathname);
   const snapshot = currentClusterView(simulation, machine);
   if (snapshot === undefined) return status(503, 'ServiceUnavailable', 'the server is starting');
   if (request.method === 'GET') return answerRead(snapshot, url);
+
   return webhookRefusal(snapshot, request, url) ?? answerWrite(simulation, machine, request, url);
 }
 
@@ -111,6 +117,7 @@ function currentClusterView(simulation: Simulation, machine: string): ClusterSna
 function answerHealth(url: URL, isEtcdUp: boolean): ApiReply | undefined {
   const path = url.pathname;
   if (!['/readyz', '/livez', '/healthz'].includes(path)) return undefined;
+
   const checks = [
     'ping',
     'log',
@@ -122,6 +129,7 @@ function answerHealth(url: URL, isEtcdUp: boolean): ApiReply | undefined {
   const isOk = checks.every(passes);
   if (isOk && !url.searchParams.has('verbose'))
     return { status: 200, contentType: 'text/plain; charset=utf-8', body: 'ok' };
+
   const lines = checks.map((check) => (passes(check) ? `[+]${check} ok` : `[-]${check} failed: reason withheld`));
   return {
     status: isOk ? 200 : 500,
@@ -133,6 +141,7 @@ function answerHealth(url: URL, isEtcdUp: boolean): ApiReply | undefined {
 function versionOf(simulation: Simulation, machine: string): Readonly<Record<string, string>> {
   const gitVersion = versionOfImage(simulation.view(machine).run?.following['kube-apiserver']?.image ?? '');
   const [major = '', minor = ''] = gitVersion.slice(1).split('.');
+
   return {
     major,
     minor,
@@ -185,13 +194,16 @@ function answerRead(snapshot: ClusterSnapshot, url: URL): ApiReply {
     kinds.filter((kind) => !isAbsent(kind)),
   );
   if (discovery !== undefined) return json(200, discovery);
+
   const log = answerKubeletRequest(snapshot, url.pathname);
   if (log !== undefined)
     return 'text' in log ? { status: 200, contentType: 'text/plain', body: log.text } : status(500, '', log.failure);
+
   const path = parseObjectPath(decodeURIComponent(url.pathname), kinds);
   const found = path === undefined ? undefined : listObjects(snapshot, path.kind);
   if (path === undefined || found === undefined)
     return status(404, 'NotFound', 'the server could not find the requested resource');
+
   const { kind, namespace, name } = path;
   const selector = parseSelector(url.searchParams.get('labelSelector') ?? '');
   const fields = parseFieldSelector(url.searchParams.get('fieldSelector') ?? '');
@@ -202,6 +214,7 @@ function answerRead(snapshot: ClusterSnapshot, url: URL): ApiReply {
       fields(object),
   );
   if (name === undefined) return answerList(snapshot, kind, all, url.searchParams);
+
   const object = all.find((candidate) => candidate.metadata.name === name);
   return object === undefined ? status(404, 'NotFound', `${kind.plural} "${name}" not found`) : json(200, object);
 }
@@ -216,8 +229,10 @@ function answerList(
   const needsCache = !query.has('limit') || query.has('labelSelector') || query.has('fieldSelector');
   if (needsCache && isCacheCold(snapshot.cluster, kind, snapshot.now))
     return { ...status(429, 'TooManyRequests', 'storage is (re)initializing'), retryAfterMs: 1_000 };
+
   const page = pageOf(all, query, snapshot.now);
   if (page.kind === 'refused') return status(page.code, page.reason, page.message);
+
   const metadata = { resourceVersion: String(snapshot.cluster.kubernetes.resourceVersion), continue: page.next };
   return json(200, { kind: `${kind.kind}List`, apiVersion: kind.apiVersion, metadata, items: page.items });
 }
@@ -256,15 +271,18 @@ function parseSelector(text: string): (labels: Readonly<Record<string, string>>)
       const wanted = values.split(',').map((value) => value.trim());
       return (labels) => (operator === 'in') === (labels[key] !== undefined && wanted.includes(labels[key]));
     }
+
     const equal = /^([^=!\s]+)\s*(==|=|!=)\s*(\S*)$/.exec(term);
     if (equal !== null) {
       const [, key = '', operator, value = ''] = equal;
       return (labels) => (operator === '!=') !== (labels[key] === value);
     }
+
     return term.startsWith('!')
       ? (labels) => labels[term.slice(1)] === undefined
       : (labels) => labels[term] !== undefined;
   });
+
   return (labels) => tests.every((test) => test(labels));
 }
 
@@ -276,9 +294,11 @@ function answerWrite(simulation: Simulation, machine: string, request: ApiReques
   const pathname = decodeURIComponent(url.pathname);
   if (pathname.endsWith('/eviction')) return evict(simulation, machine, pathname, body);
   if (pathname.startsWith(`/apis/${HELM_COMMANDS.apiVersion}/`)) return answerHelm(simulation, machine, body);
+
   const path = parseObjectPath(pathname.replace(/\/status$/, ''), kinds);
   if (path === undefined) return status(404, 'NotFound', 'the server could not find the requested resource');
   if (path.kind.kind === 'Node' && path.kind.apiVersion === 'v1') return writeNode(simulation, machine, request, url);
+
   const conflict = checkPreconditions(simulation, machine, { method, path, body });
   if (conflict !== undefined) return conflict;
   if (method === 'DELETE' && path.kind.kind === 'Pod') {
@@ -292,15 +312,19 @@ function answerWrite(simulation: Simulation, machine: string, request: ApiReques
       if (pod !== undefined) restartKubeVip(turn, pod);
       if (pod !== undefined) restartKubeProxy(turn, pod);
     });
+
     return json(200, { kind: 'Status', apiVersion: 'v1', status: 'Success' });
   }
+
   if (method === 'DELETE')
     return simulation.act(machine, (turn) => deleteObject(turn, path))
       ? json(200, { kind: 'Status', apiVersion: 'v1', status: 'Success' })
       : status(404, 'NotFound', `${path.kind.plural} "${path.name ?? ''}" not found`);
+
   const how = writeMode(request);
   if (how === undefined) return status(415, 'UnsupportedMediaType', 'the body of the request was in an unknown format');
   if (exceedsDataLimit(path, body)) return status(422, 'Invalid', 'data: Too long: may not be more than 1048576 bytes');
+
   const isDryRun = url.searchParams.get('dryRun') === 'All';
   const answer = simulation.act(machine, (turn) => {
     const before = turn.world;
@@ -313,18 +337,21 @@ function answerWrite(simulation: Simulation, machine: string, request: ApiReques
     if (written.kind === 'written') fillCalicoDefaults(turn, path, written.object);
     if (written.kind === 'written') runHelmPod(turn, path, written.object);
     if (isDryRun) turn.world = before;
+
     return written;
   });
   if (answer.kind === 'written' && how !== 'merge' && !isDryRun) runVolumePod(simulation, machine, path, answer.object);
   if (answer.kind === 'refused')
     return status(how === 'json-patch' || answer.why.includes(' is invalid: ') ? 422 : 400, 'Invalid', answer.why);
   if (answer.kind === 'written') return json(method === 'POST' ? 201 : 200, answer.object);
+
   const causes = answer.conflicts.map(({ field, manager }) => ({
     reason: 'FieldManagerConflict',
     message: `conflict with "${manager}"`,
     field,
   }));
   const message = `Apply failed with ${causes.length} conflict${causes.length === 1 ? '' : 's'}`;
+
   return json(409, { kind: 'Status', status: 'Failure', reason: 'Conflict', code: 409, message, details: { causes } });
 }
 
@@ -342,14 +369,17 @@ function evict(simulation: Simulation, machine: string, pathname: string, body: 
   const pods = snapshot === undefined ? [] : [...podObjects(snapshot), ...workloadPods(snapshot)];
   const pod = pods.find(({ metadata }) => metadata.name === name && metadata.namespace === namespace);
   if (snapshot === undefined || pod === undefined) return status(404, 'NotFound', `pods "${name}" not found`);
+
   const uid = textAt(parseBody(body), 'deleteOptions', 'preconditions', 'uid');
   if (uid !== undefined && uid !== pod.metadata['uid'])
     return status(409, 'Conflict', `pods "${name}": the UID in the precondition does not match the UID in record`);
+
   const refusal = evictionRefusal(snapshot, pod);
   if (refusal === undefined) {
     simulation.act(machine, (turn) => deletePod(turn, namespace, name));
     return json(201, { kind: 'Status', apiVersion: 'v1', status: 'Success', code: 201 });
   }
+
   const { code, reason, message, cause } = refusal;
   const details = cause === undefined ? {} : { details: { causes: [{ reason: 'DisruptionBudget', message: cause }] } };
   return json(code, { kind: 'Status', apiVersion: 'v1', status: 'Failure', reason, code, message, ...details });
@@ -358,6 +388,7 @@ function evict(simulation: Simulation, machine: string, pathname: string, body: 
 function writeMode({ method, contentType = '' }: ApiRequest): ObjectWrite['how'] | undefined {
   if (method === 'POST') return 'create';
   if (method === 'PUT') return 'replace';
+
   switch (contentType.split(';')[0]) {
     case 'application/apply-patch+yaml':
       return 'apply';
@@ -384,11 +415,13 @@ function checkPreconditions(simulation: Simulation, machine: string, writeReques
   const sent = body === '' ? undefined : parseBody(body);
   const hasResourceVersion = textAt(sent, 'metadata', 'resourceVersion') !== undefined;
   if (cluster === undefined || (method === 'PATCH' && !hasResourceVersion)) return undefined;
+
   const name = path.name ?? textAt(sent, 'metadata', 'name') ?? '';
   const present = writtenObject(cluster, { ...path, name });
   const what = `${path.kind.plural} "${name}"`;
   if (method === 'POST')
     return present === undefined ? undefined : status(409, 'AlreadyExists', `${what} already exists`);
+
   const place = method === 'DELETE' ? 'preconditions' : 'metadata';
   const wanted = textAt(sent, place, 'resourceVersion');
   const uid = method === 'DELETE' ? textAt(sent, place, 'uid') : undefined;
@@ -396,17 +429,20 @@ function checkPreconditions(simulation: Simulation, machine: string, writeReques
     return status(409, 'Conflict', `${what}: the UID in the precondition does not match the UID in record`);
   if (present === undefined || wanted === undefined || wanted === textAt(present, 'metadata', 'resourceVersion'))
     return present === undefined && wanted !== undefined ? status(404, 'NotFound', `${what} not found`) : undefined;
+
   return status(409, 'Conflict', `Operation cannot be fulfilled on ${what}: the object has been modified`);
 }
 
 function writeNode(simulation: Simulation, machine: string, { method, body = '' }: ApiRequest, url: URL): ApiReply {
   if (method === 'PATCH') return patchNode(simulation, machine, url, body);
   if (method !== 'DELETE') return status(405, 'MethodNotAllowed', 'the simulated API server does not write this');
+
   const name = url.pathname.slice(url.pathname.lastIndexOf('/') + 1);
   const answer = simulation.act(machine, (turn) =>
     removeNode(turn, name, textAt(parseBody(body), 'preconditions', 'uid')),
   );
   if (answer === 'removed') return json(200, { kind: 'Status', apiVersion: 'v1', status: 'Success' });
+
   return answer === 'absent'
     ? status(404, 'NotFound', `nodes "${name}" not found`)
     : status(409, 'Conflict', `nodes "${name}": the UID in the precondition does not match the UID in record`);
@@ -417,10 +453,13 @@ function patchNode(simulation: Simulation, machine: string, url: URL, body: stri
   const name = /^\/api\/v1\/nodes\/([^/]+)$/.exec(url.pathname)?.[1] ?? '';
   const patch = nodePatch.safeParse(JSON.parse(body));
   if (!patch.success) return status(422, 'Invalid', 'the simulated API server does not write this');
+
   const manager = url.searchParams.get('fieldManager') ?? 'unknown';
   if (!editNode(simulation, name, patch.data, manager)) return status(404, 'NotFound', `nodes "${name}" not found`);
+
   const { cluster } = simulation.view(machine);
   if (cluster === undefined) return status(503, 'ServiceUnavailable', 'the server is starting');
+
   const snapshot = { world: simulation.world(), now: simulation.clock.now(), latencies: simulation.latencies };
   return json(
     200,

@@ -26,6 +26,7 @@ export interface Fetch {
 
 export function applicationStatus(application: KubernetesObject, snapshot: ClusterSnapshot, fetch: Fetch): Tree {
   if (ageMs(application, snapshot) < FIRST_REFRESH_MS) return {};
+
   const project = textAt(application, 'spec', 'project') ?? 'default';
   if (project !== 'default' && !storedObjects(snapshot, 'AppProject').some(({ metadata }) => metadata.name === project))
     return {
@@ -35,9 +36,12 @@ export function applicationStatus(application: KubernetesObject, snapshot: Clust
         { type: 'InvalidSpecError', message: `Application referencing project ${project} which does not exist` },
       ],
     };
+
   if (!fetch.isSynced) return { sync: { status: 'OutOfSync' }, health: { status: 'Missing' } };
+
   const synced = syncedStatus(application, snapshot, fetch.commit);
   if (!fetch.isRefused) return { ...synced, ...failedSync(application, fetch.commit) };
+
   return {
     ...(fetch.hasNeverLoggedIn ? { health: { status: 'Healthy' } } : synced),
     sync: { status: 'Unknown' },
@@ -58,6 +62,7 @@ export function applicationSetStatus(set: KubernetesObject): Tree {
 function syncedStatus(application: KubernetesObject, snapshot: ClusterSnapshot, commit: string): Tree {
   const created = textAt(application, 'metadata', 'creationTimestamp');
   const leftover = annotation(application, LEFT_GIT);
+
   // A removal starts no operation.
   const applied = revisions(application, leftover === undefined ? commit : 'earlier');
   const tracked = ['Deployment', 'ApplicationSet']
@@ -69,6 +74,7 @@ function syncedStatus(application: KubernetesObject, snapshot: ClusterSnapshot, 
     const { name, namespace } = one.metadata;
     return { group, version, kind: textAt(one, 'kind'), namespace, name, status: 'Synced' };
   });
+
   return {
     sync: { status: leftover === undefined ? 'Synced' : 'OutOfSync', ...revisions(application, commit) },
     health: { status: health ?? 'Healthy', lastTransitionTime: created },
@@ -96,12 +102,14 @@ function failedSync(application: KubernetesObject, commit: string): Tree {
   const message = kind === undefined ? annotation(application, FAILURE) : `The Kubernetes API could not find ${kind}`;
   const isReplaced = older !== undefined && textAt(application, 'status', 'operationState', 'phase') === 'Terminating';
   if (message === undefined || isReplaced) return {};
+
   const summary =
     kind === undefined
       ? `one or more objects failed to apply, reason: ${message}`
       : 'one or more synchronization tasks are not valid';
   const { name } = application.metadata;
   const resources = [{ kind: kind ?? 'Deployment', namespace: 'default', name, status: 'SyncFailed', message }];
+
   return {
     sync: { status: 'OutOfSync', ...revisions(application, commit) },
     health: { status: kind === undefined ? 'Missing' : 'Healthy' },

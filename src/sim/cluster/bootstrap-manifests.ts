@@ -91,6 +91,7 @@ function coreDnsObjects({ dnsDomain }: ConfigFacts, version: string): readonly T
   const taints = ['node-role.kubernetes.io/control-plane', 'node.cloudprovider.kubernetes.io/uninitialized'];
   const tolerations = taints.map((key) => ({ key, operator: 'Exists', effect: 'NoSchedule' }));
   const container = { name: 'coredns', image: `registry.k8s.io/coredns/coredns:${version}` };
+
   return [
     configMap('coredns', { Corefile: `.:53 {\n    kubernetes ${dnsDomain} in-addr.arpa ip6.arpa\n}\n` }),
     {
@@ -116,6 +117,7 @@ interface DaemonSetOptions {
 function daemonSet(name: string, app: string, { image, command, volumes, sidecars = [] }: DaemonSetOptions): Tree {
   const labels = { 'k8s-app': app, tier: 'node' };
   const container = { name, image, ...(command === undefined ? {} : { command }) };
+
   return {
     apiVersion: 'apps/v1',
     kind: 'DaemonSet',

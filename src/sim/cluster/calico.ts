@@ -10,6 +10,7 @@ const DEFAULTS = { allowedUses: ['Workload', 'Tunnel'], blockSize: 26, nodeSelec
 export function fillCalicoDefaults(turn: Turn, path: ObjectPath, written: Tree): void {
   const pools = path.kind.kind === 'Installation' ? listAt(written, 'spec', 'calicoNetwork', 'ipPools') : [];
   if (pools.length === 0) return;
+
   const ipPools = pools.map((pool) => ({ ...DEFAULTS, ...treeAt(pool) }));
   write(turn, path, {
     how: 'merge',

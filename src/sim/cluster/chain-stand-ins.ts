@@ -32,10 +32,12 @@ export function chainStandIn({ role, release, chart, namespace, values }: ChainC
       namespace,
       values,
     );
+
   if (role === 'argocd') return argoCdStandIn(release, namespace, values);
   if (role === 'flux')
     return documents([controller('flux', 'kustomize-controller', namespace), ...fluxSync(namespace, values)]);
   if (role === 'crds') return documents([definition(`${release}.simulated/v1`, 'StandIn'), ...knownDefinitions(name)]);
+
   const labels = /(?<!external-)dns/.test(name) ? { 'k8s-app': 'kube-dns' } : undefined;
   return documents([
     ...knownDefinitions(name),
@@ -76,9 +78,11 @@ function fluxSync(namespace: string, values: Tree): readonly unknown[] {
   const sync = at(values, 'instance', 'sync');
   const url = textAt(sync, 'url');
   if (url === undefined) return [];
+
   const metadata = { name: namespace, namespace };
   const secretRef = { name: textAt(sync, 'pullSecret') };
   const spec = { path: textAt(sync, 'path'), sourceRef: { kind: 'GitRepository', name: namespace } };
+
   return [
     {
       apiVersion: 'source.toolkit.fluxcd.io/v1',

@@ -17,8 +17,10 @@ export function ciliumChartError(turn: Turn, values: Tree): string | undefined {
   if (isOn(values, 'hubble.ui.enabled') && !hasRelay && !isOn(values, 'hubble.ui.standalone.enabled'))
     return 'Hubble UI requires .Values.hubble.relay.enabled=true';
   if (hasRelay && !isOn(values, 'hubble.enabled', true)) return 'Hubble Relay requires .Values.hubble.enabled=true';
+
   const cluster = clusterOf(turn);
   if (cluster === undefined || remoteManifests(turn.world).some(hasUnknownContent)) return undefined;
+
   const served = servedKinds(cluster, turn.now).map(({ kind }) => kind);
   const missing = customKinds(values).find((kind) => !served.includes(kind));
   return missing && `no matches for kind "${missing}": ensure CRDs are installed first`;
@@ -41,6 +43,7 @@ export function customKinds(values: Tree): readonly string[] {
   const isIssued = servers.some(
     ([part, runs]) => runs && textAt(values, ...part.split('.'), 'tls', 'auto', 'method') === 'certmanager',
   );
+
   return [...(isMonitored ? ['ServiceMonitor'] : []), ...(isIssued ? ['Certificate'] : [])];
 }
 
@@ -55,6 +58,7 @@ export function ciliumAnnotations(version: string | undefined, values: Tree): Tr
     isOn(values, 'enableIPv4BIGTCP') ||
     isOn(values, 'enableIPv6BIGTCP') ||
     (textAt(values, 'bpf', 'datapathMode') ?? '').startsWith('netkit');
+
   // Legacy host routing is the default from 1.21 on (cilium/cilium#47631).
   const isLegacyByDefault = Number(/^v?1\.(\d+)/.exec(version ?? '')?.[1]) >= 21;
   const lacksBpfRouting = needsBpfRouting && isOn(values, 'bpf.hostLegacyRouting', isLegacyByDefault);

@@ -44,6 +44,7 @@ function kindsDefinedByCrd(definition: Tree): readonly ObjectKind[] {
     textAt(spec, 'names', 'plural'),
     textAt(spec, 'names', 'kind'),
   ];
+
   return listAt(spec, 'versions').flatMap((version) => {
     const name = textAt(version, 'name');
     if (name === undefined || flagAt(version, 'served') === false) return [];

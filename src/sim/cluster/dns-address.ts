@@ -19,6 +19,7 @@ export function podDnsOf({ machines }: World, machine = ''): PodDns {
   const range = parseCidr(serviceCidrs[0] ?? '');
   const standard = (range && addressAt(range, 10)) ?? '';
   const [address = standard] = documents.flatMap(writtenServers).map(String);
+
   return {
     address,
     isOfService: serviceCidrs.some((cidr) => isInside(address, cidr)),

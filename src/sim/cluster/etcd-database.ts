@@ -57,6 +57,7 @@ function encodePages({ cluster: { kubernetes, etcd }, facts }: DatabaseSource): 
     [Buffer.from('meta'), inlineBucket([])],
   ]);
   const pageCount = KEYS_PAGE + keys.length / PAGE;
+
   return Buffer.concat([metaPage(0, pageCount), metaPage(1, pageCount), root, keys]);
 }
 
@@ -74,11 +75,13 @@ function inlineBucket(entries: readonly Entry[]): Buffer {
 export function metaPage(id: number, pageCount: number): Buffer {
   const page = Buffer.alloc(PAGE);
   writeWords(page, { 0: id, 8: META, 16: MAGIC, 20: 2, 24: PAGE, 32: ROOT_PAGE, 56: pageCount, 64: 2 - id });
+
   // No list of free pages is stored.
   page.fill(0xff, 48, 56);
   let hash = 0xcb_f2_9c_e4_84_22_23_25n;
   for (const byte of page.subarray(16, 72)) hash = ((hash ^ BigInt(byte)) * 0x1_00_00_00_01_b3n) % 2n ** 64n;
   page.writeBigUInt64LE(hash, 72);
+
   return page;
 }
 
@@ -89,6 +92,7 @@ export function leafPage(id: number, entries: readonly Entry[]): Buffer {
   const page = Buffer.alloc(Math.ceil((at + data.length) / PAGE) * PAGE);
   writeWords(page, { 0: id, 8: LEAF + (entries.length << 16), 12: page.length / PAGE - 1 });
   data.copy(page, at);
+
   for (const [index, [key, value]] of entries.entries()) {
     const element = 16 + 16 * index;
     writeWords(page.subarray(element), {
@@ -99,6 +103,7 @@ export function leafPage(id: number, entries: readonly Entry[]): Buffer {
     });
     at += key.length + value.length;
   }
+
   return page;
 }
 
@@ -123,6 +128,7 @@ export function readDatabase(bytes: Buffer): UploadedDatabase {
   if (pages.readUInt32LE(16) !== MAGIC) return { kind: 'broken', why: 'invalid database' };
   if (pages.length < pages.readUInt32LE(56) * pages.readUInt32LE(24))
     return { kind: 'broken', why: 'snapshot file integrity check failed. 1 errors found.' };
+
   const checksumMatches = createHash('sha256').update(pages).digest().equals(bytes.subarray(-CHECKSUM));
   return {
     kind: 'readable',
@@ -135,8 +141,10 @@ export function readDatabase(bytes: Buffer): UploadedDatabase {
 function objectsIn(pages: Buffer): KubernetesCluster {
   const head = pages.indexOf(VALUE_HEAD);
   if (head < 0) return withoutObjects(NO_KUBERNETES);
+
   const rest = pages.subarray(head + VALUE_HEAD.length);
   const content = rest.subarray(rest.findIndex((byte) => byte < 0x80) + 1);
+
   try {
     return { ...NO_KUBERNETES, ...JSON.parse(content.subarray(0, content.lastIndexOf('}') + 1).toString()) };
   } catch {

@@ -17,6 +17,7 @@ const STORED_WHOLE = /^(pods|persistentvolumes|longhorn\.io)\//;
 /** Lists the Kubernetes objects as etcd stores them. `facts` is the config of the control plane that serves the database. */
 export function storedObjects(kubernetes: KubernetesCluster, facts: ConfigFacts | undefined): readonly StoredObject[] {
   if (facts === undefined || kubernetes.manifestsAppliedAt === undefined) return [];
+
   const nodes = Object.values(kubernetes.nodes);
   const [, token = 'abcdef'] = /"(?:bootstrapToken|token)":"(\w{6})\./.exec(clusterText(facts)) ?? [];
   const objects: Readonly<Record<string, unknown>> = {
@@ -46,6 +47,7 @@ export function storedObjects(kubernetes: KubernetesCluster, facts: ConfigFacts 
     ];
   });
   const authority = Buffer.from(`k8s\0${facts.kubernetesCa?.crt ?? ''}`);
+
   return [
     ...stored,
     ['/registry/configmaps/kube-system/kube-root-ca.crt', authority],
@@ -76,6 +78,7 @@ function findEncryptionKey(facts: ConfigFacts, used = ''): SecretsKey | undefine
 
 function encrypt(plain: Buffer, key: SecretsKey | undefined): Buffer {
   if (key?.secret === undefined) return plain;
+
   const secret = Buffer.from(key.secret, 'base64');
   // Derive the nonce from the content, so that the same state gives the same file.
   const nonce = createHash('sha256').update(plain).digest();
@@ -86,6 +89,7 @@ function encrypt(plain: Buffer, key: SecretsKey | undefined): Buffer {
       nonce.subarray(0, 24),
       xsalsa20poly1305(secret, nonce.subarray(0, 24)).encrypt(plain),
     ]);
+
   const cipher = createCipheriv(`aes-${secret.length * 8}-cbc`, secret, nonce.subarray(0, 16));
   return Buffer.concat([prefix, nonce.subarray(0, 16), cipher.update(plain), cipher.final()]);
 }

@@ -84,11 +84,13 @@ export const LEAVE_TIMEOUT_MS = 5 * 60_000;
  */
 export function memberRemovalError(etcd: EtcdCluster, id: string): string | undefined {
   if (!hasQuorum(etcd)) return 'etcdserver: no leader';
+
   const voters = votersOf(etcd);
   const member = voters.find((voter) => voter.id === id);
   if (member === undefined) return undefined;
   if (voters.length === 1) return 'etcdserver: re-configuration failed due to not enough started members';
   if (!member.isUp) return undefined;
+
   const left = voters.filter((voter) => voter.isUp).length - 1;
   return left < 1 + Math.floor((voters.length - 1) / 2) ? UNHEALTHY : undefined;
 }
@@ -149,9 +151,11 @@ function electLeader(etcd: EtcdCluster): EtcdCluster {
     const { leader: _, ...rest } = etcd;
     return rest;
   }
+
   const isLeaderUp = votersOf(etcd).some((member) => member.id === etcd.leader && member.isUp);
   const elected = votersOf(etcd).find((member) => member.isUp);
   if (isLeaderUp || elected === undefined) return etcd;
+
   return { ...etcd, leader: elected.id, raftTerm: etcd.raftTerm + 1 };
 }
 
@@ -176,5 +180,6 @@ export function raiseAlarms(etcd: EtcdCluster): EtcdCluster {
       !noSpace.includes(member.id) &&
       databaseSizes(etcd, member).file > (member.quota?.bytes ?? Infinity),
   );
+
   return over.length === 0 || !hasQuorum(etcd) ? etcd : { ...etcd, noSpace: [...noSpace, ...over.map(({ id }) => id)] };
 }

@@ -15,11 +15,13 @@ function eventsOf(node: KubernetesNode, snapshot: ClusterSnapshot): readonly Kub
   const machine = snapshot.world.machines[node.machine];
   const load = machine?.imageLoad;
   if (machine === undefined || load === undefined) return [];
+
   const hasDiskPressure = isUnderPressure(node, snapshot);
   const { sizeBytes, usedBytes } = imageSpace(machine);
   const used = `${Math.round((usedBytes / sizeBytes) * 100)}% of ${(sizeBytes / 2 ** 30).toFixed(1)} GiB used`;
   const about = { kind: 'Node', name: node.name };
   const event = eventMaker(snapshot, node, load.since);
+
   return [
     ...(load.pulling === undefined
       ? []

@@ -14,6 +14,7 @@ import { markTerminating, isDeleting, scaleOf, workloadPods } from './workloads.
 export function budgetObjects(snapshot: ClusterSnapshot): readonly KubernetesObject[] {
   const pods = [...podObjects(snapshot), ...workloadPods(snapshot)];
   const ready = pods.filter((pod) => isReadyPod(pod) && !isDeleting(pod));
+
   return storedObjects(snapshot, 'PodDisruptionBudget')
     .filter(
       (budget) =>
@@ -50,8 +51,10 @@ function statusOf(snapshot: ClusterSnapshot, budget: KubernetesObject, all: read
       disruptionsAllowed: 0,
       conditions: condition('SyncFailed', expected),
     };
+
   const desiredHealthy = desiredHealthyPods(budget, expected);
   const disruptionsAllowed = expected === 0 ? 0 : Math.max(0, currentHealthy - desiredHealthy);
+
   return {
     observedGeneration,
     currentHealthy,
@@ -69,16 +72,20 @@ function expectedPods(
   pods: readonly KubernetesObject[],
 ): number | string {
   if (numberAt(budget, 'spec', 'minAvailable') !== undefined) return pods.length;
+
   const scales = new Map<string, number>();
   for (const pod of pods) {
     const [owner] = listAt(pod, 'metadata', 'ownerReferences');
     const uid = textAt(owner, 'uid');
     if (uid === undefined) continue;
+
     const scale = scaleOf(snapshot, owner);
     if (scale === undefined)
       return `${(textAt(owner, 'kind') ?? '').toLowerCase()}s.apps does not implement the scale subresource`;
+
     scales.set(uid, scale);
   }
+
   return [...scales.values()].reduce((sum, scale) => sum + scale, 0);
 }
 
@@ -95,12 +102,14 @@ function desiredHealthyPods(budget: KubernetesObject, expected: number): number 
 function budgetSelectsPod(budget: KubernetesObject, pod: KubernetesObject): boolean {
   const spec = treeAt(budget, 'spec');
   if (budget.metadata.namespace !== pod.metadata.namespace || spec['selector'] === undefined) return false;
+
   const labels = pod.metadata.labels ?? {};
   return (
     Object.entries(textMapAt(spec, 'selector', 'matchLabels')).every(([key, value]) => labels[key] === value) &&
     listAt(spec, 'selector', 'matchExpressions').every((expression) => {
       const value = labels[textAt(expression, 'key') ?? ''];
       const isIn = value !== undefined && listAt(expression, 'values').includes(value);
+
       switch (textAt(expression, 'operator')) {
         case 'In':
           return isIn;
@@ -133,6 +142,7 @@ export interface Refusal {
 export function evictionRefusal(snapshot: ClusterSnapshot, pod: KubernetesObject): Refusal | undefined {
   if (isDeleting(pod) || ['Succeeded', 'Failed', 'Pending'].includes(textAt(pod, 'status', 'phase') ?? ''))
     return undefined;
+
   const budgets = budgetObjects(snapshot).filter((budget) => budgetSelectsPod(budget, pod));
   if (budgets.length > 1)
     return {
@@ -140,8 +150,10 @@ export function evictionRefusal(snapshot: ClusterSnapshot, pod: KubernetesObject
       reason: 'InternalError',
       message: 'This pod has more than one PodDisruptionBudget, which the eviction subresource does not support.',
     };
+
   const [budget] = budgets;
   if (budget === undefined) return undefined;
+
   const [current = 0, desired = 0] = [
     numberAt(budget, 'status', 'currentHealthy'),
     numberAt(budget, 'status', 'desiredHealthy'),
@@ -150,8 +162,10 @@ export function evictionRefusal(snapshot: ClusterSnapshot, pod: KubernetesObject
     textAt(budget, 'spec', 'unhealthyPodEvictionPolicy') === 'AlwaysAllow' || (current >= desired && desired > 0);
   if ((!isReadyPod(pod) && bypassesBudget) || (numberAt(budget, 'status', 'disruptionsAllowed') ?? 0) > 0)
     return undefined;
+
   const [condition] = listAt(budget, 'status', 'conditions');
   const { name } = budget.metadata;
+
   return {
     code: 429,
     reason: 'TooManyRequests',
@@ -169,6 +183,7 @@ export function deletePod(turn: Turn, namespace: string, name: string): void {
   const key = `v1 pods ${namespace} ${name}`;
   const pod = cluster?.kubernetes.written[key];
   if (cluster === undefined || pod === undefined) return;
+
   const { kubernetes } = cluster;
   const { [key]: _, ...others } = kubernetes.written;
   const isBound = textAt(pod, 'spec', 'nodeName') !== undefined || listAt(pod, 'metadata', 'finalizers').length > 0;

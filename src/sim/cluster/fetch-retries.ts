@@ -17,6 +17,7 @@ const ARGO_PAUSES = { firstMs: 3 * 60_000, maxMs: 3 * 60_000 };
 export function withRetryState(before: Tree | undefined, after: Tree, now: number): Tree {
   const isArgo = after['kind'] === 'Application';
   if (!isArgo && after['kind'] !== 'GitRepository') return after;
+
   const written = treeAt(after, 'metadata', 'annotations');
   const { [FAILING_SINCE]: _, [RETRY_AT]: retryAt, [ARGO_REQUEST]: refresh, ...others } = written;
   const since = refusedSince(before, now);
@@ -25,12 +26,15 @@ export function withRetryState(before: Tree | undefined, after: Tree, now: numbe
     others[FLUX_REQUEST] !== annotation(before, FLUX_REQUEST) ||
     !isDeepStrictEqual(before?.['spec'], after['spec']);
   const annotations: Record<string, unknown> = { ...others };
+
   if (REVOKED in others) annotations[FAILING_SINCE] = String(since ?? now);
   else if (since !== undefined && !isAsked) {
     annotations[FAILING_SINCE] = String(since);
     annotations[RETRY_AT] = retryAt ?? String(nextAttempt(since, now, isArgo ? ARGO_PAUSES : FLUX_PAUSES));
   }
+
   if (isDeepStrictEqual(annotations, written)) return after;
+
   return { ...after, metadata: { ...treeAt(after, 'metadata'), annotations } };
 }
 

@@ -43,8 +43,10 @@ function leafPaths(value: unknown, path: readonly string[]): readonly FieldPath[
     if (entries.length === 0) return path.length === 0 ? [] : [JSON.stringify(path)];
     return entries.flatMap(([key, item]) => leafPaths(item, [...path, `f:${key}`]));
   }
+
   const keys = Array.isArray(value) ? mergeKeysOf(path.at(-1) ?? '', value) : undefined;
   if (!Array.isArray(value) || keys === undefined) return [JSON.stringify(path)];
+
   return value.flatMap((item) => leafPaths(item, [...path, itemKey(item, keys)]));
 }
 
@@ -87,13 +89,17 @@ export function mergeFields(base: unknown, over: unknown, field = ''): unknown {
         Object.entries(over).map(([key, value]) => [key, mergeFields(base[key], value, key)] as const),
       ),
     };
+
   if (!Array.isArray(base) || !Array.isArray(over)) return over;
+
   const keys = mergeKeysOf(field, over);
   if (keys === undefined || mergeKeysOf(field, base) !== keys) return over;
+
   const known = new Set(base.map((item) => itemKey(item, keys)));
   const merged = base.map((item) =>
     mergeFields(item, over.find((other) => itemKey(other, keys) === itemKey(item, keys)) ?? {}),
   );
+
   return [...merged, ...over.filter((item) => !known.has(itemKey(item, keys)))];
 }
 
@@ -105,8 +111,10 @@ export function withoutField(object: Tree, field: FieldPath): Tree {
 
 function without(value: unknown, [segment, ...rest]: readonly string[]): unknown {
   if (segment === undefined) return undefined;
+
   const below = child(value, segment);
   if (below === undefined) return value;
+
   const left = without(below, rest);
   const isGone = left === undefined || (isRecord(left) && Object.keys(left).length === 0);
   if (Array.isArray(value)) {
@@ -116,7 +124,9 @@ function without(value: unknown, [segment, ...rest]: readonly string[]): unknown
     );
     return items.length === 0 ? undefined : items;
   }
+
   if (!isRecord(value)) return value;
+
   const { [segment.slice(2)]: _, ...others } = value;
   return isGone ? others : { ...value, [segment.slice(2)]: left };
 }

@@ -21,6 +21,7 @@ const NO_DNS = 'no DNS server answers';
 export function withSyncStatus(object: KubernetesObject, snapshot: ClusterSnapshot): KubernetesObject {
   const kind = textAt(object, 'kind') ?? '';
   const isSynced = snapshot.now - Date.parse(textAt(object, 'metadata', 'creationTimestamp') ?? '') >= SYNC_MS;
+
   // Argo CD and Flux both handle a sync request immediately.
   const { 'argocd.argoproj.io/refresh': _, ...annotations } = treeAt(object, 'metadata', 'annotations');
   const lastHandledReconcileAt = annotations['reconcile.fluxcd.io/requestedAt'];
@@ -29,6 +30,7 @@ export function withSyncStatus(object: KubernetesObject, snapshot: ClusterSnapsh
     const status = { sync: { status: 'Unknown' }, health: { status: 'Unknown' }, conditions };
     return { ...object, metadata: { ...object.metadata, annotations }, status };
   }
+
   if (kind === 'Application')
     return {
       ...object,
@@ -40,10 +42,12 @@ export function withSyncStatus(object: KubernetesObject, snapshot: ClusterSnapsh
         hasNeverLoggedIn: hasNeverLoggedIn(object, snapshot.now),
       }),
     };
+
   if (kind === 'ApplicationSet') return { ...object, status: applicationSetStatus(object) };
   if (kind !== 'GitRepository' && kind !== 'Kustomization' && (kind !== 'HelmRelease' || 'status' in object))
     return object;
   if (isNeverSeen(object)) return { ...object, status: { observedGeneration: -1 } };
+
   return { ...object, status: { lastHandledReconcileAt, ...fluxStatus(object, snapshot, isSynced) } };
 }
 
@@ -69,8 +73,10 @@ function fluxStatus(object: KubernetesObject, snapshot: ClusterSnapshot, isSynce
       condition('Released', 'False', `Helm upgrade failed for release ${release}: ${applyError}`, 'UpgradeFailed'),
       condition('Remediated', 'True', rollback, 'RollbackSucceeded'),
     ];
+
     return { observedGeneration, failures: 3, upgradeFailures: 3, conditions };
   }
+
   // The source keeps its artifact, so its Kustomization stays ready.
   if (refusedSince(object, snapshot.now) !== undefined && !hasNeverLoggedIn(object, snapshot.now)) {
     const refusal = refusalText(object, 'list remote for');
@@ -79,8 +85,10 @@ function fluxStatus(object: KubernetesObject, snapshot: ClusterSnapshot, isSynce
       condition('Ready', 'False', refusal, 'GitOperationFailed'),
       condition('FetchFailed', 'True', refusal, 'GitOperationFailed'),
     ];
+
     return { observedGeneration, artifact: { revision: revisionOf(object) }, conditions };
   }
+
   const dependency = unreadyDependency(object, snapshot);
   const failure = dependency ?? (kind === 'GitRepository' ? fetchFailure : sourceFailure)(object, snapshot);
   if (isSynced && failure === undefined)
@@ -90,10 +98,12 @@ function fluxStatus(object: KubernetesObject, snapshot: ClusterSnapshot, isSynce
       ...(kind === 'GitRepository' && { artifact: { revision: revisionOf(object) } }),
       conditions: [condition('Ready', 'True', 'in sync')],
     };
+
   const ready =
     failure === undefined
       ? condition('Ready', 'Unknown', 'in progress')
       : condition('Ready', 'False', failure, dependency && 'DependencyNotReady');
+
   // Flux reports no observed generation until its first success.
   return { observedGeneration: -1, conditions: [condition('Reconciling', 'True', 'in progress'), ready] };
 }
@@ -116,6 +126,7 @@ function unreadyDependency(
     const hasFailed = textAt(other, 'metadata', 'annotations', FAILURE) !== undefined;
     return hasFailed || unreadyDependency(other, snapshot, [...path, name]) !== undefined;
   });
+
   return unready && `dependency '${object.metadata.namespace}/${unready}' is not ready`;
 }
 
@@ -128,8 +139,10 @@ function fetchFailure(repository: KubernetesObject, snapshot: ClusterSnapshot): 
   if (lacking !== undefined) return `invalid 'ssh' auth option: '${lacking}' is required`;
   if (!hasDns(snapshot)) return `failed to checkout and determine revision: ${NO_DNS}`;
   if (hasNeverLoggedIn(repository, snapshot.now)) return refusalText(repository, 'clone');
+
   const branch = textAt(repository, 'spec', 'ref', 'branch') ?? '';
   if (/^(HEAD|refs\/.*|[0-9a-f]{40})$/.test(branch)) return `couldn't find remote ref "refs/heads/${branch}"`;
+
   const [, host] = /^\w+:\/\/([^/]+\.invalid)(?:[:/]|$)/.exec(url) ?? [];
   return host && `failed to checkout and determine revision: lookup ${host}: no such host`;
 }

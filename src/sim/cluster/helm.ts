@@ -29,6 +29,7 @@ function flag(args: Args, name: string): string | undefined {
 export function helmOutput(args: Args, values: Tree): string {
   const [verb, release = '', chart = ''] = args;
   if (verb === 'show') return `version: ${flag(args, 'version') ?? '0.0.0'}\n`;
+
   const [role, namespace = 'default'] = [flag(args, ROLE_FLAG), flag(args, 'namespace')];
   const manifest = [
     args.includes('--include-crds') ? chainCrds(role) : '',
@@ -37,6 +38,7 @@ export function helmOutput(args: Args, values: Tree): string {
       : chainStandIn({ role, release, chart, namespace, values }),
     verb === 'template' && CILIUM_CHART.test(chart) ? customObjects(customKinds(values), release) : '',
   ].join('');
+
   return manifest.replaceAll(/^---\n/gm, `---\n# Source: ${release}/templates/stand-in.yaml\n`);
 }
 
@@ -50,6 +52,7 @@ export function helmArgsOf(pod: Tree): Args | undefined {
 export function runHelmPod(turn: Turn, path: ObjectPath, pod: Tree): void {
   const args = helmArgsOf(pod);
   if (args === undefined || args[0] === 'template') return;
+
   const name = textAt(pod, 'metadata', 'name');
   const [secret, binding] = ['Secret', 'ClusterRoleBinding'].map((kind) => findObject(turn, kind, name));
   const values = treeAt(parse(Buffer.from(textAt(secret, 'data', 'values.yaml') ?? '', 'base64').toString()));
@@ -65,16 +68,20 @@ export function runHelm(turn: Turn, args: Args, values: Tree): string | undefine
   const history = releaseHistory(turn, name, namespace);
   const latest = history.at(-1);
   if (verb === 'uninstall') return uninstall(turn, name, history);
+
   const version = (numberAt(latest, 'version') ?? 0) + 1;
   if (verb === 'rollback') {
     const target = history.find((record) => String(record['version']) === subject);
     return deploy(turn, { ...target, version }, { history, from: latest, description: `Rollback to ${subject}` });
   }
+
   if (textAt(latest, 'info', 'status')?.startsWith('pending') === true)
     return 'UPGRADE FAILED: another operation (install/upgrade/rollback) is in progress';
+
   const isCilium = CILIUM_CHART.test(subject);
   const chartError = isCilium ? ciliumChartError(turn, values) : undefined;
   if (chartError !== undefined) return `${version === 1 ? 'INSTALLATION' : 'UPGRADE'} FAILED: ${chartError}`;
+
   const from = history.findLast((record) => textAt(record, 'info', 'status') === 'deployed') ?? latest;
   const given = flag(args, 'labels')?.split(',') ?? [];
   const record = {
@@ -93,6 +100,7 @@ export function runHelm(turn: Turn, args: Args, values: Tree): string | undefine
     return live !== undefined && textAt(live, 'metadata', 'annotations', 'meta.helm.sh/release-name') !== name;
   });
   if (foreign !== undefined) return `${keyOf(foreign)} exists and cannot be imported into the current release`;
+
   return deploy(turn, record, { history, from, description: version === 1 ? 'Install complete' : 'Upgrade complete' });
 }
 
@@ -115,10 +123,12 @@ function deploy(turn: Turn, record: Tree, { history, from, description }: Deploy
       ...ownershipAnnotations,
       ...(object['kind'] === 'DaemonSet' && treeAt(record, 'simulatedAgent')),
     };
+
     return put(turn, { ...object, metadata: { ...metadata, labels, annotations } }) ?? [];
   });
   put(turn, releaseSecret({ ...record, info: { status: failure === undefined ? 'deployed' : 'failed', description } }));
   if (failure !== undefined) return `UPGRADE FAILED: ${failure}`;
+
   for (const object of without(releaseObjects(from), objects)) if (!isKept(turn, object)) remove(turn, object);
   for (const old of history.filter((other) => textAt(other, 'info', 'status') === 'deployed'))
     put(turn, releaseSecret({ ...old, info: { status: 'superseded' } }));

@@ -90,16 +90,20 @@ export function parseObjectPath(pathname: string, kinds: readonly ObjectKind[] =
   const apiVersion = group === undefined ? version : `${group}/${version}`;
   const kind = kinds.find((candidate) => candidate.apiVersion === apiVersion && candidate.plural === plural);
   if (kind === undefined) return undefined;
+
   return { kind, ...(namespace === undefined ? {} : { namespace }), ...(name === undefined ? {} : { name }) };
 }
 
 /** Serves enough of API discovery for kubectl. Returns undefined for other paths. */
 export function answerDiscovery(pathname: string, kinds: readonly ObjectKind[] = KINDS): unknown {
   if (pathname === '/api') return { kind: 'APIVersions', versions: ['v1'], serverAddressByClientCIDRs: [] };
+
   const versions = [...new Set(kinds.map(({ apiVersion }) => apiVersion))];
   if (pathname === '/apis') return { kind: 'APIGroupList', apiVersion: 'v1', groups: versions.flatMap(groupOf) };
+
   const groupVersion = versions.find((version) => pathname === (version === 'v1' ? '/api/v1' : `/apis/${version}`));
   if (groupVersion === undefined) return undefined;
+
   return {
     kind: 'APIResourceList',
     groupVersion,

@@ -54,6 +54,7 @@ export function releaseSharedAddress(kubernetes: KubernetesCluster, machine: str
 export function reconcileKubeVip(turn: Turn): void {
   const cluster = clusterOf(turn);
   if (cluster === undefined) return;
+
   const { kubernetes } = cluster;
   const ip = announcedAddress(kubernetes);
   const { shared } = kubernetes;
@@ -65,9 +66,11 @@ export function reconcileKubeVip(turn: Turn): void {
     if (shared !== undefined) put(undefined);
     return;
   }
+
   const isServed = runOf(turn).staticPods['kube-apiserver'] === 'running' && hasQuorum(cluster.etcd);
   if (shared?.owner === turn.name && !isServed) return put({ ip, freeAt: turn.now + LEASE_MS });
   if (shared?.owner !== undefined || !isServed || hasJob(turn, 'kube-vip')) return;
+
   const startMs = shared === undefined || shared.isAwayFrom === turn.name ? START_MS : RETRY_MS;
   startJob(turn, 'kube-vip', Math.max(startMs, (shared?.freeAt ?? 0) - turn.now));
 }
@@ -75,11 +78,13 @@ export function reconcileKubeVip(turn: Turn): void {
 export function claimSharedAddress(turn: Turn): void {
   const cluster = clusterOf(turn);
   if (cluster === undefined) return;
+
   const { kubernetes, etcd } = cluster;
   const ip = announcedAddress(kubernetes);
   const isServed = runOf(turn).staticPods['kube-apiserver'] === 'running' && hasQuorum(etcd);
   const { owner, freeAt = 0 } = kubernetes.shared ?? {};
   if (ip === undefined || !isServed || owner !== undefined || freeAt > turn.now) return;
+
   updateCluster(turn, { ...cluster, kubernetes: { ...kubernetes, shared: { ip, owner: turn.name, freeAt: 0 } } });
 }
 
@@ -92,6 +97,7 @@ export function restartKubeVip(turn: Turn, pod: Tree): void {
     (textAt(one, 'image') ?? '').includes('kube-vip'),
   );
   if (cluster === undefined || shared === undefined || !isOwn || shared.owner !== machine) return;
+
   const next = { ip: shared.ip, freeAt: turn.now, ...(machine === undefined ? {} : { isAwayFrom: machine }) };
   updateCluster(turn, { ...cluster, kubernetes: { ...cluster.kubernetes, shared: next } });
 }

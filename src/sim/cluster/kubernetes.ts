@@ -113,6 +113,7 @@ export function updateNode(
 ): KubernetesCluster {
   const node = kubernetes.nodes[name];
   if (node === undefined) return kubernetes;
+
   return {
     ...kubernetes,
     nodes: { ...kubernetes.nodes, [name]: { ...node, ...patch } },

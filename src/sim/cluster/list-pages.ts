@@ -11,18 +11,21 @@ export type ListPage =
 export function pageOf(all: readonly KubernetesObject[], query: URLSearchParams, now: number): ListPage {
   const [limit, token] = [Number(query.get('limit') ?? 0) || Infinity, query.get('continue') ?? ''];
   if (token === '' && all.length <= limit) return { kind: 'page', items: all };
+
   const [, since, after = ''] =
     /^(\d+) (.*)$/.exec(token === '' ? `${Math.floor(now)} ` : Buffer.from(token, 'base64url').toString()) ?? [];
   if (since === undefined)
     return { kind: 'refused', code: 400, reason: 'BadRequest', message: 'invalid continue token' };
   if (now - Number(since) > TOKEN_LIFETIME_MS)
     return { kind: 'refused', code: 410, reason: 'Expired', message: 'The provided continue parameter is too old' };
+
   const rest = all
     .filter((object) => keyOf(object) > after)
     .toSorted((one, other) => (keyOf(one) < keyOf(other) ? -1 : 1));
   const items = rest.slice(0, limit);
   const last = items.at(-1);
   if (last === undefined || rest.length <= limit) return { kind: 'page', items };
+
   return { kind: 'page', items, next: Buffer.from(`${since} ${keyOf(last)}`).toString('base64url') };
 }
 

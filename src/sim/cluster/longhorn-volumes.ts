@@ -31,6 +31,7 @@ export function reconciledVolumes(
     const isAttached = textAt(volume, 'status', 'state') === 'attached';
     const isNew = textAt(volume, 'status', 'robustness') === undefined;
     if (wanted === undefined || !(isNew || isAttached || specOf(volume, 'offlineRebuilding') === 'enabled')) return [];
+
     const sound = own.filter(
       (replica) =>
         !specOf(replica, 'failedAt') && disks.some(({ place }) => place.diskID === specOf(replica, 'diskID')),
@@ -52,6 +53,7 @@ export function reconciledVolumes(
     const count = sound.length + built.length;
     const inUse = count < wanted ? 'degraded' : 'healthy';
     const robustness = count === 0 ? 'faulted' : isAttached ? inUse : 'unknown';
+
     return [{ ...volume, status: { ...treeAt(volume, 'status'), robustness } }, ...failed, ...built];
   });
 }

@@ -32,6 +32,7 @@ export function storageClasses(snapshot: ClusterSnapshot): readonly KubernetesOb
     metadata: { name: 'longhorn', uid: `${own?.metadata.uid ?? ''}-class` },
     provisioner,
   };
+
   return [...storedObjects(snapshot, 'StorageClass'), ...(own === undefined ? [] : [made])];
 }
 
@@ -47,6 +48,7 @@ function managerOf(snapshot: ClusterSnapshot): KubernetesObject | undefined {
 export function reconcileLonghorn(simulation: Simulation, machine: string, snapshot: ClusterSnapshot): void {
   const manager = managerOf(snapshot);
   if (manager === undefined) return;
+
   const { namespace = 'default' } = manager.metadata;
   const known = longhornObjects(snapshot, 'Node');
   const added = Object.keys(snapshot.cluster.kubernetes.nodes)
@@ -69,6 +71,7 @@ export function reconcileLonghorn(simulation: Simulation, machine: string, snaps
   simulation.act(machine, (turn) => {
     const cluster = clusterOf(turn);
     if (cluster === undefined) return;
+
     const others = Object.entries(cluster.kubernetes.written).filter(
       ([key]) => !key.startsWith(`${LONGHORN_API} nodes `),
     );
@@ -91,12 +94,14 @@ export function longhornNodeRefusal(snapshot: ClusterSnapshot, name: string, pat
   const node = longhornObjects(snapshot, 'Node').find(({ metadata }) => metadata.name === name);
   if (node === undefined) return undefined;
   if (patch === undefined) return isRemovable(snapshot, node) ? undefined : `could not delete node ${name}`;
+
   for (const [id, disk] of Object.entries(treeAt(node, 'spec', 'disks'))) {
     const path = textAt(disk, 'path');
     const isUsed = flagAt(disk, 'allowScheduling') === true || replicasOn(snapshot, name, path).length > 0;
     if (treeAt(patch, 'spec', 'disks')[id] === null && isUsed)
       return `Delete Disk on node ${id} error: Please disable the disk ${path} and remove all replicas and backing images first`;
   }
+
   return undefined;
 }
 
@@ -111,6 +116,7 @@ function reconciledNode(simulation: Simulation, snapshot: ClusterSnapshot, objec
         }
       : notReadyReason(snapshot, node);
   const own = Object.entries(treeAt(object, 'spec', 'disks'));
+
   // Only a node without disks gets the default ones (controller/kubernetes_node_controller.go, syncDefaultDisks).
   const disks =
     own.length > 0 || node === undefined
@@ -124,10 +130,12 @@ function reconciledNode(simulation: Simulation, snapshot: ClusterSnapshot, objec
     const title = `${id}(${path}) on node ${name}`;
     if (node !== undefined && trouble === undefined)
       return [id, monitoredDisk(simulation, node.machine, { path, title }, before)];
+
     // Pressure counts too, whichever disk is full (controller/node_controller.go, markAllDisksNotReadyWhenNodeNotReady).
     const waits = { reason: 'NodeNotReady', message: `Waiting for disk ${id} (${path}) on node ${name} to be ready` };
     return [id, { ...before, diskPath: path, nextCheckAt: 0, conditions: diskConditions(waits) }];
   });
+
   return {
     ...object,
     spec: { ...treeAt(object, 'spec'), disks: Object.fromEntries(disks) },
@@ -147,8 +155,10 @@ function monitoredDisk(
 ): Tree {
   const now = simulation.clock.now();
   if (now < (numberAt(before, 'nextCheckAt') ?? 0)) return before;
+
   const file = `${path.replace(/\/$/, '')}/longhorn-disk.cfg`;
   const { machine } = simulation.view(name);
+
   // /var/mnt itself is read-only.
   const isWritable =
     !file.startsWith('/var/mnt/') ||
@@ -166,9 +176,11 @@ function monitoredDisk(
       diskPath: path,
       conditions: diskConditions(notReady('NoDiskInfo', 'failed to get disk config')),
     };
+
   simulation.act(name, (turn) => updateMachine(turn, { writtenFiles: writeFileOn(machineOf(turn), file) }));
   const diskUUID = textAt(before, 'diskUUID') ?? uuid;
   const changed = notReady('DiskFilesystemChanged', "record diskUUID doesn't match the one on the disk ");
+
   return {
     diskPath: path,
     diskUUID,
@@ -191,7 +203,9 @@ function notReadyReason(snapshot: ClusterSnapshot, node: KubernetesNode): Troubl
       reason: 'KubernetesNodePressure',
       message: `Kubernetes node ${node.name} has pressure: KubeletHasDiskPressure, kubelet has disk pressure`,
     };
+
   if (readinessOf(node, snapshot.now, snapshot.latencies.nodeMonitorGrace) === 'True') return undefined;
+
   return { reason: 'KubernetesNodeNotReady', message: `Kubernetes node ${node.name} not ready: NodeStatusUnknown` };
 }
 
@@ -199,9 +213,11 @@ function notReadyReason(snapshot: ClusterSnapshot, node: KubernetesNode): Troubl
 function disksOf({ world }: ClusterSnapshot, node: KubernetesNode): readonly string[] {
   const annotated = node.annotations['node.longhorn.io/default-disks-config'];
   if (annotated !== undefined) return [...annotated.matchAll(/"path":\s*"([^"]+)"/g)].map(([, path = '']) => path);
+
   const machine = world.machines[node.machine];
   const own = (machine === undefined ? [] : volumeViews(machine)).flatMap(({ id, target }) =>
     id.includes('longhorn') && target !== undefined ? [target] : [],
   );
+
   return own.length === 0 ? ['/var/lib/longhorn/'] : own;
 }

@@ -54,6 +54,7 @@ export function serverSideApply(live: Tree | undefined, sent: Tree, writer: Writ
     ),
   );
   if (conflicts.length > 0 && !force) return { conflicts };
+
   const left = others.map((entry) => ({ ...entry, fields: entry.fields.filter((field) => !changed.includes(field)) }));
   // Do not prune a map that was previously applied empty and now has entries.
   const isFilled = (field: FieldPath): boolean =>
@@ -71,6 +72,7 @@ export function serverSideApply(live: Tree | undefined, sent: Tree, writer: Writ
     time: isSame && changed.length === 0 ? own.time : writer.time,
     fields: [...fields],
   };
+
   return { object: withEntries(object, [...left, entry]) };
 }
 
@@ -88,6 +90,7 @@ export function recordUpdateOwnership(before: Tree | undefined, after: Tree, { m
       fields: entry.fields.filter((field) => present.has(field) && !changed.includes(field)),
     }));
   if (changed.length === 0) return withEntries(after, [...others, ...(own === undefined ? [] : [own])]);
+
   const fields = [...new Set([...(own?.fields ?? []).filter((field) => present.has(field)), ...changed])];
   return withEntries(after, [...others, { manager, operation: 'Update', time, fields }]);
 }
@@ -96,6 +99,7 @@ function readManagedFields(object: Tree): readonly Entry[] {
   return listAt(object, 'metadata', 'managedFields').flatMap((entry): readonly Entry[] => {
     const manager = textAt(entry, 'manager');
     if (manager === undefined) return [];
+
     return [
       {
         manager,

@@ -19,24 +19,31 @@ const CONFIG_MAP = KINDS.find(({ kind }) => kind === 'ConfigMap');
 export function applyManifests(turn: Turn): void {
   const { config, version } = runOf(turn);
   if (config === undefined) return;
+
   const hasInventory = existsIn(version, 13);
   const inventoryEntries = hasInventory ? inventoryOf(turn) : {};
   const added: string[] = [];
+
   for (const object of bootstrapManifests(config.facts, version).flatMap(({ objects }) => objects)) {
     const cluster = clusterOf(turn);
     const path = pathOf(object);
     if (cluster === undefined || path === undefined) continue;
+
     const key = inventoryKey(object, path);
     if (key in inventoryEntries) continue;
+
     if (writtenObject(cluster, path) === undefined)
       write(turn, path, {
         how: hasInventory ? 'apply' : 'create',
         manager: 'talos',
         body: JSON.stringify(hasInventory ? withInventoryAnnotation(object) : object),
       });
+
     added.push(key);
   }
+
   if (!hasInventory || added.length === 0 || CONFIG_MAP === undefined) return;
+
   const data = { ...inventoryEntries, ...Object.fromEntries(added.map((key) => [key, ''])) };
   const place = { kind: CONFIG_MAP, name: INVENTORY, namespace: 'kube-system' };
   const map = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: INVENTORY, namespace: 'kube-system' }, data };
@@ -55,6 +62,7 @@ function pathOf(object: Tree): (ObjectPath & { readonly name: string }) | undefi
     (known) => known.kind === textAt(object, 'kind') && known.apiVersion === textAt(object, 'apiVersion'),
   );
   if (name === undefined || kind === undefined) return undefined;
+
   return {
     kind,
     name,
@@ -89,6 +97,7 @@ function manifestToObject(manifest: Tree, name: string): KubernetesObject {
   const metadata = isRecord(manifest['metadata']) ? manifest['metadata'] : {};
   const namespace = textAt(metadata, 'namespace');
   const labels = textMapAt(metadata, 'labels');
+
   return {
     ...manifest,
     metadata: {

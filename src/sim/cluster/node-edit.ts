@@ -37,6 +37,7 @@ export function editNode(
   // Act through any machine of the cluster, since the Node exists even if its own machine is wiped or off.
   const view = simulation.views().find(({ cluster }) => cluster?.kubernetes.nodes[name] !== undefined);
   if (view === undefined) return false;
+
   const patch: NodePatch = {
     ...metadata,
     ...(spec.taints === undefined ? {} : { taints: spec.taints ?? [] }),
@@ -49,6 +50,7 @@ export function editNode(
     const next = patchNodeKeys(node, patch, manager, turn.now);
     updateCluster(turn, { ...cluster, kubernetes: updateNode(cluster.kubernetes, name, next) });
   });
+
   return true;
 }
 
@@ -58,9 +60,11 @@ export function removeNode(turn: Turn, name: string, uid: string | undefined): '
   const node = cluster?.kubernetes.nodes[name];
   if (cluster === undefined || node === undefined) return 'absent';
   if (uid !== undefined && uid !== node.uid) return 'other';
+
   const { [name]: _, ...nodes } = cluster.kubernetes.nodes;
   const resourceVersion = cluster.kubernetes.resourceVersion + 1;
   const deletedNodes = { ...cluster.kubernetes.deletedNodes, [name]: { node, at: turn.now } };
   updateCluster(turn, { ...cluster, kubernetes: { ...cluster.kubernetes, nodes, deletedNodes, resourceVersion } });
+
   return 'removed';
 }

@@ -35,11 +35,13 @@ const TALOS_FIELD_MANAGER = 'machined';
 /** Applies the config's labels, annotations and taints to the Node. Returns the same object if nothing changes. */
 export function applyNodeKeys(node: KubernetesNode, wanted: NodeKeys, now: number): KubernetesNode {
   if (isSettled(node, wanted)) return node;
+
   const labels = merge(node.labels, node.owned.labels, wanted.labels);
   const annotations = merge(node.annotations, node.owned.annotations, wanted.annotations);
   const taints = merge(byKey(node.taints), node.owned.taints, byKey(wanted.taints));
   const owned = { labels: labels.owned, annotations: annotations.owned, taints: taints.owned };
   if ([labels, annotations, taints].every(({ isChanged }) => !isChanged)) return node;
+
   const next = {
     ...node,
     labels: labels.keys,
@@ -47,6 +49,7 @@ export function applyNodeKeys(node: KubernetesNode, wanted: NodeKeys, now: numbe
     taints: Object.values(taints.keys),
     owned,
   };
+
   return { ...next, writers: updateWriters(node, next, TALOS_FIELD_MANAGER, now) };
 }
 
@@ -97,12 +100,14 @@ function merge<T>(
   const kept = Object.entries(present).filter(([key]) => wanted[key] !== undefined || !ownedBefore.includes(key));
   const keys = new Map(kept);
   const owned = new Set(ownedBefore.filter((key) => wanted[key] !== undefined));
+
   for (const [key, value] of Object.entries(wanted)) {
     const isForeign = keys.has(key) && !isSame(keys.get(key), value) && !owned.has(key);
     if (isForeign) continue;
     keys.set(key, value);
     owned.add(key);
   }
+
   const merged = Object.fromEntries(keys);
   const sorted = [...owned].toSorted();
   return { keys: merged, owned: sorted, isChanged: !isSame(merged, present) || !isSame(sorted, ownedBefore) };
@@ -124,6 +129,7 @@ function updateWriters(before: KubernetesNode, after: KubernetesNode, manager: s
       else if (after[kind][key] !== before[kind][key]) writers.set(`${kind}/${key}`, { manager, at });
     }
   }
+
   if (!isSame(before.taints, after.taints)) writers.set('taints', { manager, at });
   if (before.unschedulable !== after.unschedulable) writers.set('unschedulable', { manager, at });
   return Object.fromEntries(writers);

@@ -42,6 +42,7 @@ function nodeObject(node: KubernetesNode, snapshot: ClusterSnapshot): Kubernetes
   };
   const hasDiskPressure = definition !== undefined && isUnderPressure(node, snapshot);
   const taints = taintsOf(node, readiness, hasDiskPressure);
+
   return {
     apiVersion: 'v1',
     kind: 'Node',
@@ -96,6 +97,7 @@ function managedFieldsOf({ writers }: KubernetesNode): readonly Readonly<Record<
       const keys = own.flatMap(([path]) => (path.startsWith(`${kind}/`) ? [path.slice(kind.length + 1)] : []));
       return keys.length === 0 ? {} : { [`f:${kind}`]: Object.fromEntries(keys.map((key) => [`f:${key}`, {}])) };
     };
+
     return {
       manager,
       operation: 'Update',
@@ -142,6 +144,7 @@ function nodeConditions(
     message,
     ...times,
   });
+
   return [
     condition('MemoryPressure', pressure, 'KubeletHasSufficientMemory', 'kubelet has sufficient memory available'),
     hasDiskPressure
@@ -208,6 +211,7 @@ function taintsOf(
           },
         ];
   const pressure = hasDiskPressure ? [{ key: 'node.kubernetes.io/disk-pressure', effect: 'NoSchedule' }] : [];
+
   return [...own, ...cordon, ...unready, ...pressure];
 }
 
@@ -243,6 +247,7 @@ export function podObject(
 ): KubernetesObject {
   const status = options.isReady ? 'True' : 'False';
   const hostIP = node?.addresses[0];
+
   return {
     apiVersion: 'v1',
     kind: 'Pod',

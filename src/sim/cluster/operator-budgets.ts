@@ -21,6 +21,7 @@ export function isBudgetLifted(
   if (!isCordoned(node)) return false;
   if (selector['longhorn.io/component'] === 'instance-manager')
     return !pods.all.some((pod) => nodeOf(pod) === node && hasClaim(pod)) && !hasLastReplica(snapshot, node);
+
   return (
     selector['cnpg.io/instanceRole'] === 'primary' &&
     pods.ready.some(

@@ -23,11 +23,14 @@ export function isAuthenticated(
       secrets.aggregatorCas.some((ca) => proxy.verify(new X509Certificate(ca).publicKey))
     );
   }
+
   const { authorization } = headers;
   const token = typeof authorization === 'string' ? /^Bearer (.+)$/.exec(authorization)?.[1] : undefined;
   if (token === undefined) return false;
+
   const [head, claims, signature] = token.split('.');
   if (signature === undefined) return isBootstrapToken(cluster, token);
+
   const isSigned = secrets.serviceAccountKeys.some((pem) =>
     verify(
       'sha256',
@@ -37,8 +40,10 @@ export function isAuthenticated(
     ),
   );
   if (!isSigned || secrets.tokens === undefined) return false;
+
   const { issuers, audiences } = secrets.tokens;
   const payload: unknown = JSON.parse(Buffer.from(claims ?? '', 'base64url').toString());
+
   return (
     issuers.includes(textAt(payload, 'iss') ?? '') && textsAt(payload, 'aud').some((one) => audiences.includes(one))
   );

@@ -13,6 +13,7 @@ export function answerKubeletRequest(
   const [, namespace, name] = /^\/api\/v1\/namespaces\/([^/]+)\/pods\/([^/]+)\/log$/.exec(pathname) ?? [];
   const [, proxied] = /^\/api\/v1\/nodes\/([^/]+)\/proxy\/healthz$/.exec(pathname) ?? [];
   if (name === undefined && proxied === undefined) return undefined;
+
   const pod = storedObjects(snapshot, 'Pod').find(
     ({ metadata }) => metadata.name === name && metadata.namespace === namespace,
   );
@@ -22,6 +23,7 @@ export function answerKubeletRequest(
     return { failure: `dial tcp ${node.addresses[0]}:10250: connect: connection refused` };
   if (hasServingCertificate(snapshot, node.machine))
     return { text: pod === undefined ? 'ok' : `${podLogLines(pod).join('\n')}\n` };
+
   return {
     failure: `Get "https://${node.addresses[0] ?? name}:10250/containerLogs": remote error: tls: internal error`,
   };
@@ -42,6 +44,7 @@ export function logFile(snapshot: ClusterSnapshot, node: string, path: string): 
     (line.match(CHUNK) ?? ['']).map(
       (chunk, index, all) => `${time} stdout ${index === all.length - 1 ? 'F' : 'P'} ${chunk}\n`,
     );
+
   return pod && podLogLines(pod).flatMap(entries).join('');
 }
 

@@ -32,6 +32,7 @@ function failedPeers(snapshot: ClusterSnapshot, pod: KubernetesObject): readonly
 
 function failedServices(snapshot: ClusterSnapshot, pod: KubernetesObject): readonly string[] {
   if (wordsOf(pod, 'SERVICE').length === 0) return [];
+
   const hasProxy = storedObjects(snapshot, 'DaemonSet').some((set) => /^(kube-proxy|cilium)$/.test(set.metadata.name));
   const hasServer = storedObjects(snapshot, 'Pod').some(
     (one) => textAt(one, 'metadata', 'labels', 'k8s-app') === 'kube-dns',
@@ -39,6 +40,7 @@ function failedServices(snapshot: ClusterSnapshot, pod: KubernetesObject): reado
   const nodes = Object.values(snapshot.cluster.kubernetes.nodes);
   const machine = nodes.find(({ name }) => name === textAt(pod, 'spec', 'nodeName'))?.machine;
   if (snapshot.world.machines[machine ?? '']?.run?.hasPodsWithOldCa) return ['service', 'dns'];
+
   const upstream = storedObjects(snapshot, 'Pod').some((one) => hasLostResolver(snapshot, one)) ? ['upstream'] : [];
   return [
     ...(hasProxy ? [] : ['service']),
@@ -52,14 +54,17 @@ function failedPorts({ cluster, world }: ClusterSnapshot, pod: KubernetesObject)
   const own = nodes.find(({ name }) => name === textAt(pod, 'spec', 'nodeName'));
   const caller = world.machines[own?.machine ?? '']?.run;
   if (own === undefined || caller === undefined) return [];
+
   return wordsOf(pod, 'PORTS').flatMap((word) => {
     const [name = '', host = '', port] = word.split(',');
     const called = world.machines[nodes.find(({ addresses }) => addresses.includes(host))?.machine ?? '']?.run;
     if (name === 'pod' || called === undefined) return [];
+
     const isOpen =
       called === caller && flagAt(pod, 'spec', 'hostNetwork') !== true
         ? acceptsConnections(called.config?.facts.network.firewall, Number(port), [own.podCidr])
         : acceptsPeer(called, Number(port), caller, own.addresses.slice(0, 1));
+
     return isOpen ? [] : name;
   });
 }

@@ -19,6 +19,7 @@ export function schedulePod(snapshot: ClusterSnapshot, pod: Tree, pods: readonly
         (sum, other) => sum + (textAt(listAt(other, 'metadata', 'ownerReferences')[0], 'uid') === owner ? 100 : 1),
         0,
       );
+
   return fitting.toSorted((one, other) => loadOf(one) - loadOf(other) || (one.name < other.name ? -1 : 1))[0];
 }
 
@@ -77,6 +78,7 @@ function hasProvisioners(snapshot: ClusterSnapshot, pod: Tree, node: KubernetesN
       .filter(mounts)
       .map(({ metadata }) => metadata.name),
   );
+
   return claimsOf(snapshot, pod).every((claim) => {
     const name = textAt(claim, 'spec', 'storageClassName');
     return name === undefined || textAt(claim, 'spec', 'volumeName') !== undefined || known.has(name);
@@ -109,6 +111,7 @@ function hasRoom({ world }: ClusterSnapshot, pod: Tree, node: KubernetesNode, po
   const others = pods.filter((other) => other !== pod && textAt(other, 'spec', 'nodeName') === node.name);
   const wanted = (resource: string): number =>
     [pod, ...others].reduce((sum, one) => sum + totalResourceRequest(one, resource), 0);
+
   return (
     wanted('cpu') <= (machine?.cores ?? 4) && wanted('memory') <= (machine?.memoryBytes ?? Number.POSITIVE_INFINITY)
   );

@@ -29,6 +29,7 @@ export function publishSecrets(turn: Turn): void {
   const [cluster, run] = [clusterOf(turn), runOf(turn)];
   const secrets = run.following['kube-apiserver']?.secrets;
   if (cluster === undefined || secrets === undefined) return;
+
   const put = (path: ObjectPath, fields: Tree): void => {
     const object = {
       apiVersion: 'v1',
@@ -41,6 +42,7 @@ export function publishSecrets(turn: Turn): void {
   const { bootstrapToken: token, ca } = secrets;
   const authConfigMapPath = pathOf('ConfigMap', EXTENSION_TRUST);
   const before = writtenObject(cluster, authConfigMapPath);
+
   if (
     token !== undefined &&
     writtenObject(cluster, tokenPath(token)) === undefined &&
@@ -50,6 +52,7 @@ export function publishSecrets(turn: Turn): void {
       type: 'bootstrap.kubernetes.io/token',
       stringData: { 'token-id': token.slice(0, 6), 'token-secret': token.slice(7) },
     });
+
   if (run.publishedToken !== token && token !== undefined) updateRun(turn, { publishedToken: token });
   for (const [key, own] of [
     ['client-ca-file', secrets.acceptedCas],
@@ -59,6 +62,7 @@ export function publishSecrets(turn: Turn): void {
     const missing = own.filter((pem) => !known.includes(pem));
     if (missing.length > 0) put(authConfigMapPath, { data: { [key]: known + missing.join('') } });
   }
+
   // The controller-manager leader publishes its issuing CA. In the simulator, the leader is the control plane whose name sorts first.
   const isLeader = Object.keys(cluster.kubernetes.apiServers).toSorted()[0] === turn.name;
   if (isLeader && ca !== undefined && publishedCa(cluster) !== ca.crt && !publishesRestoredCa(turn))
@@ -102,6 +106,7 @@ export function readsUndecryptableSecret({ run, cluster }: MachineView, pathname
     /^\/api\/v1\/(?:namespaces\/([^/]+)\/)?secrets(?:\/([^/]+))?$/.exec(pathname) ?? [];
   const keys = run?.following['kube-apiserver']?.secrets?.encryptionKeys;
   if (isSecrets === undefined || keys === undefined || cluster === undefined) return false;
+
   return Object.entries(cluster.kubernetes.secretKeys ?? {}).some(([place, key]) => {
     const [, , itsNamespace, itsName] = place.split(' ');
     const isRequested = (namespace ?? itsNamespace) === itsNamespace && (name ?? itsName) === itsName;

@@ -10,6 +10,7 @@ export function endpointSlices(snapshot: ClusterSnapshot): readonly KubernetesOb
     const { name, namespace = 'default' } = service.metadata;
     const selector = Object.entries(textMapAt(service, 'spec', 'selector'));
     if (selector.length === 0) return [];
+
     return {
       apiVersion: 'discovery.k8s.io/v1',
       kind: 'EndpointSlice',
@@ -23,6 +24,7 @@ export function endpointSlices(snapshot: ClusterSnapshot): readonly KubernetesOb
         .map((pod) => ({ addresses: [textAt(pod, 'status', 'podIP')], conditions: { ready: true } })),
     };
   });
+
   return [...derived, ...storedObjects(snapshot, 'EndpointSlice')];
 }
 
@@ -37,6 +39,7 @@ export function apiServices(snapshot: ClusterSnapshot): readonly KubernetesObjec
     const state = isServed
       ? { status: 'True' }
       : { status: 'False', reason: 'ServiceNotFound', message: `service/${name} in "${namespace}" is not present` };
+
     return { ...api, status: { conditions: [{ type: 'Available', ...state }] } };
   });
 }

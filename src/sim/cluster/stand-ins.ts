@@ -11,8 +11,10 @@ export function standInManifests(releaseOrUrl: string, namespace: string, values
   if (releaseOrUrl === 'argocd' || namespace === 'argocd') return argoCdStandIn(releaseOrUrl, namespace, values);
   if (releaseOrUrl.includes('fluxcd')) return documents(flux());
   if (releaseOrUrl === 'cilium') return documents(cilium(namespace, values, version));
+
   const feature = Object.entries(FEATURES).find(([word]) => releaseOrUrl.includes(word));
   if (feature !== undefined) return documents(feature[1](namespace, values));
+
   const name = /([a-z0-9-]+)(?:\.ya?ml)?$/.exec(releaseOrUrl)?.[1] ?? 'agent';
   return documents([agent(name, namespace)]);
 }
@@ -22,6 +24,7 @@ export function argoCdStandIn(release: string, namespace: string, values: Tree):
   const name = textAt(values, 'nameOverride') ?? 'argocd';
   const prefix = textAt(values, 'fullnameOverride') || (release.includes(name) ? release : `${release}-${name}`);
   const labels = { 'app.kubernetes.io/part-of': 'argocd', 'app.kubernetes.io/instance': release };
+
   return documents([
     ...['Application', 'ApplicationSet'].map((kind) => definition('argoproj.io/v1alpha1', kind)),
     { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'argocd-cm', namespace, labels } },
@@ -48,6 +51,7 @@ export function withOperators(objects: readonly Tree[]): readonly unknown[] {
     (object) => object['kind'] === 'Deployment' && textAt(object, 'metadata', 'name') === 'tigera-operator',
   );
   const made = [...kinds.values(), ...(hasTigera ? calico() : [])];
+
   return [...objects, ...made.filter((one) => !defined.has(textAt(one, 'spec', 'names', 'kind') ?? ''))];
 }
 
@@ -95,6 +99,7 @@ function longhorn(namespace: string, values: Tree): readonly unknown[] {
   const placementOf = (valuesKey: string): Tree =>
     placementFromValues({ ...treeAt(values, 'global'), ...treeAt(values, valuesKey) });
   const settings = { metadata: { name: 'longhorn-storageclass', namespace }, data: { 'storageclass.yaml': '' } };
+
   return [
     definition('longhorn.io/v1beta2', 'Setting'),
     daemonSet('longhorn-manager', namespace, placementOf('longhornManager')),
@@ -136,6 +141,7 @@ function flux(): readonly unknown[] {
 function localPath(): readonly unknown[] {
   const namespace = 'local-path-storage';
   const settings = { metadata: { name: 'local-path-config', namespace }, data: { 'config.json': '{}' } };
+
   return [
     namespaceNamed(namespace),
     deployment('local-path-provisioner', namespace),
@@ -214,6 +220,7 @@ function cilium(namespace: string, values: Tree, version: string): readonly unkn
   const data = Object.fromEntries(Object.entries(values).map(([key, value]) => [key, JSON.stringify(value)]));
   const volume = { name: 'config', configMap: { name: metadata.name } };
   const containers = [{ name: 'agent', image: `example.org/cilium:simulated${version}` }];
+
   return [
     { apiVersion: 'v1', kind: 'ConfigMap', metadata, data },
     agent('cilium', namespace, [volume], { containers }),

@@ -34,6 +34,7 @@ export function orphanedPods(snapshot: ClusterSnapshot): readonly KubernetesObje
           annotations: { 'kubernetes.io/config.mirror': `${component}-${node.uid}` },
         }),
       );
+
       return [...mirrors, ...daemonPods(snapshot, node)];
     });
 }
@@ -59,9 +60,11 @@ function staticPods(snapshot: ClusterSnapshot, node: KubernetesNode): readonly K
   const run = snapshot.world.machines[node.machine]?.run;
   const facts = run?.config?.facts;
   if (facts === undefined) return [];
+
   return COMPONENTS.flatMap((component) => {
     const state = run?.staticPods[component];
     if (state === undefined) return [];
+
     return podObject(snapshot, node, {
       name: `${component}-${node.name}`,
       labels: { component, 'k8s-app': component, tier: 'control-plane' },
@@ -86,6 +89,7 @@ function daemonPods(snapshot: ClusterSnapshot, node: KubernetesNode): readonly K
   ).flatMap(([name, app, isReady]) => {
     const workload = systemWorkload(snapshot, name);
     if (workload === undefined) return [];
+
     return podObject(snapshot, node, {
       name: `${name}-${podNameSuffix(node)}`,
       labels: { 'k8s-app': app, tier: 'node' },
@@ -100,11 +104,13 @@ function daemonPods(snapshot: ClusterSnapshot, node: KubernetesNode): readonly K
 export function systemWorkloads(snapshot: ClusterSnapshot): readonly KubernetesObject[] {
   const workloads = storedObjects(snapshot, 'DaemonSet').filter(isSystemWorkload);
   if (workloads.length === 0) return [];
+
   const pods = podObjects(snapshot);
   return workloads.map((workload) => {
     const app = textAt(workload, 'spec', 'template', 'metadata', 'labels', 'k8s-app');
     const own = pods.filter((candidate) => candidate.metadata.labels?.['k8s-app'] === app);
     const observedGeneration = numberAt(workload, 'metadata', 'generation') ?? 1;
+
     return {
       ...workload,
       status: { observedGeneration, ...countsOf('DaemonSet', own.length, own.filter(isReadyPod).length) },

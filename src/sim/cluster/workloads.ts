@@ -35,9 +35,11 @@ export function reconcilePods(simulation: Simulation, machine: string, snapshot:
   const before = podsIn(snapshot.cluster.kubernetes.written);
   const after = reconciledPods(snapshot, before);
   if (after === before) return;
+
   simulation.act(machine, (turn) => {
     const cluster = clusterOf(turn);
     if (cluster === undefined) return;
+
     const { kubernetes } = cluster;
     const others = Object.fromEntries(Object.entries(kubernetes.written).filter(([key]) => !isPodKey(key)));
     updateCluster(turn, {
@@ -69,22 +71,26 @@ function reconciledPods(snapshot: ClusterSnapshot, before: Pods): Pods {
     ...workloads.map(({ owner }) => owner['uid']),
     ...storedObjects(snapshot, 'Job').map(({ metadata }) => metadata['uid']),
   ]);
+
   for (const [key, pod] of pods) {
     const owner = textAt(listAt(pod, 'metadata', 'ownerReferences')[0], 'uid');
     if (hasEnded(snapshot, pod)) put(key, undefined);
     else if (!isDeleting(pod) && ((owner !== undefined && !owners.has(owner)) || isOnUnreachableNode(snapshot, pod)))
       put(key, markTerminating(pod, snapshot.now));
   }
+
   for (const workload of workloads) {
     for (const pod of missingPods(snapshot, workload, [...pods.values()]))
       put(`v1 pods ${textAt(pod, 'metadata', 'namespace') ?? ''} ${textAt(pod, 'metadata', 'name') ?? ''}`, pod);
   }
+
   for (const [key, pod] of pods) {
     if (textAt(pod, 'spec', 'nodeName') !== undefined) continue;
     const node = schedulePod(snapshot, pod, [...pods.values()]);
     if (node !== undefined)
       put(key, withResolver(snapshot, node, { ...pod, spec: { ...treeAt(pod, 'spec'), nodeName: node.name } }));
   }
+
   return isChanged ? Object.fromEntries(pods) : before;
 }
 
@@ -128,12 +134,14 @@ function missingPods(snapshot: ClusterSnapshot, set: PodController, all: readonl
   const activePods = set.isStateful ? own : own.filter((pod) => !isDeleting(pod));
   const surplus = activePods.slice(wanted).filter((pod) => !isDeleting(pod));
   if (surplus.length > 0) return surplus.map((pod) => markTerminating(pod, snapshot.now));
+
   const { name } = set.workload.metadata;
   if (!set.isStateful)
     return Array.from({ length: wanted - activePods.length }, (_, index) => {
       const suffix = seededHex(snapshot.world.seed, `${name}/${snapshot.now}/${own.length + index}`, 3).slice(0, 5);
       return newPod(snapshot, set, `${name}-${set.hash}-${suffix}`);
     });
+
   const names = new Set(own.map((pod) => textAt(pod, 'metadata', 'name')));
   return Array.from({ length: wanted }, (_, index) => `${name}-${index}`)
     .filter((pod) => !names.has(pod))
@@ -143,6 +151,7 @@ function missingPods(snapshot: ClusterSnapshot, set: PodController, all: readonl
 function newPod(snapshot: ClusterSnapshot, { workload, owner, hash }: PodController, name: string): Tree {
   const template = treeAt(workload, 'spec', 'template');
   const { namespace = 'default' } = workload.metadata;
+
   return {
     apiVersion: 'v1',
     kind: 'Pod',
@@ -170,12 +179,14 @@ export function isDeleting(pod: unknown): boolean {
 /** Marks the pod as terminating. The kubelet kills it when its grace period ends. */
 export function markTerminating(pod: Tree, now: number): Tree {
   if (isDeleting(pod)) return pod;
+
   const seconds = numberAt(pod, 'spec', 'terminationGracePeriodSeconds') ?? 30;
   const metadata = {
     ...treeAt(pod, 'metadata'),
     deletionTimestamp: timeText(now + seconds * 1_000),
     deletionGracePeriodSeconds: seconds,
   };
+
   return { ...pod, metadata };
 }
 
@@ -187,6 +198,7 @@ function hasEnded({ cluster, now }: ClusterSnapshot, pod: Tree): boolean {
   if (node?.isKubeletUp === false && node.taints.some(({ key }) => key === OUT_OF_SERVICE)) return true;
   if (!isDeleting(pod) || listAt(pod, 'metadata', 'finalizers').length > 0) return false;
   if (node === undefined) return true;
+
   const graceMs = (numberAt(pod, 'metadata', 'deletionGracePeriodSeconds') ?? 0) * 1_000;
   const deletionRequestedAt = Date.parse(textAt(pod, 'metadata', 'deletionTimestamp') ?? '') - graceMs;
   const stopMs = Number(textMapAt(pod, 'metadata', 'annotations')[STOPS_AFTER_ANNOTATION] ?? STOP_MS / 1_000) * 1_000;
@@ -222,6 +234,7 @@ function withStatus(snapshot: ClusterSnapshot, pod: KubernetesObject): Kubernete
     isRunning && hasCompleted(pod, snapshot.now) ? { ...COMPLETED_STATUS, ...probeStatus(snapshot, pod) } : {};
   const state = { waiting: { reason: 'CrashLoopBackOff', message: 'back-off 40s restarting failed container' } };
   const looping = crash && { containerStatuses: [{ name: crash.container, ready: false, restartCount: 3, state }] };
+
   return { ...pod, status: { ...treeAt(basePod, 'status'), ...over, ...looping, ...treeAt(pod, 'status') } };
 }
 
@@ -262,6 +275,7 @@ function daemonPodsOf(snapshot: ClusterSnapshot, set: KubernetesObject): readonl
   const template = treeAt(set, 'spec', 'template');
   const { name, namespace = 'default' } = set.metadata;
   const needsNoNetwork = flagAt(template, 'spec', 'hostNetwork') === true && !isCniAgent(set);
+
   return Object.values(snapshot.cluster.kubernetes.nodes)
     .filter((node) => matchesPlacement(template, node))
     .toSorted((left, right) => (left.name < right.name ? -1 : 1))
@@ -294,6 +308,7 @@ export function storedWorkloads(
 ): readonly KubernetesObject[] {
   const pods = kind === 'DaemonSet' ? [] : workloadPods(snapshot);
   const workloads = storedObjects(snapshot, kind).filter((workload) => !isSystemWorkload(workload));
+
   return workloads.map((workload) => {
     const own = kind === 'DaemonSet' ? daemonPodsOf(snapshot, workload) : podsOf(snapshot, workload, pods);
     const running = own.filter((pod) => textAt(pod, 'status', 'phase') === 'Running').length;
@@ -314,6 +329,7 @@ function podsOf(
       other.workload.metadata.namespace === namespace &&
       textAt(other.workload, 'kind') === textAt(workload, 'kind'),
   );
+
   return pods.filter(
     (pod) => !isDeleting(pod) && textAt(listAt(pod, 'metadata', 'ownerReferences')[0], 'uid') === set?.owner['uid'],
   );

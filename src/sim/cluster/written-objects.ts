@@ -45,11 +45,13 @@ export function write(turn: Turn, path: ObjectPath, { how, manager, force = fals
   const name = path.name ?? textAt(sent, 'metadata', 'name');
   if (cluster === undefined || name === undefined || (!isRecord(sent) && !Array.isArray(sent)))
     return { kind: 'refused', why: 'the body is not an object with a name' };
+
   const namespace = path.kind.isNamespaced ? (path.namespace ?? 'default') : undefined;
   const key = keyOf(path.kind, namespace, name);
   const before = cluster.kubernetes.written[key];
   const writer = { manager, time: timeText(turn.now) };
   let after: Tree;
+
   if (Array.isArray(sent)) {
     const patched = before === undefined ? undefined : applyJsonPatch(before, sent);
     if (patched === undefined)
@@ -63,23 +65,28 @@ export function write(turn: Turn, path: ObjectPath, { how, manager, force = fals
     const merged = how === 'merge' ? mergeFields(before ?? {}, sent) : preserveManagedFields(before, sent);
     after = recordUpdateOwnership(before, isRecord(merged) ? withoutNulls(merged) : {}, writer);
   }
+
   const immutableError = before && immutableFieldError(path.kind.kind, before, after);
   if (immutableError !== undefined)
     return { kind: 'refused', why: `${path.kind.kind} "${name}" is invalid: ${immutableError}` };
+
   const object = withRetryState(before, withServerMetadata(turn, { path, name, namespace, before, after }), turn.now);
   const [writing] =
     path.kind.kind === 'Secret'
       ? (machineOf(turn).run?.following['kube-apiserver']?.secrets?.encryptionKeys ?? [])
       : [];
   const { secretKeys } = cluster.kubernetes;
+
   // An unchanged Secret is rewritten if it was encrypted with a different key.
   const isStale = writing !== undefined && secretKeys?.[key] !== writing;
   if (before !== undefined && !isStale && JSON.stringify(object) === JSON.stringify(before))
     return { kind: 'written', object: before };
+
   const resourceVersion = String(cluster.kubernetes.resourceVersion + 1);
   const stored = { ...object, metadata: { ...treeAt(object, 'metadata'), resourceVersion } };
   const keyed = isStale ? { ...cluster.kubernetes, secretKeys: { ...secretKeys, [key]: writing } } : cluster.kubernetes;
   store(turn, { ...cluster, kubernetes: keyed }, { ...keyed.written, [key]: stored });
+
   return { kind: 'written', object: stored };
 }
 
@@ -120,6 +127,7 @@ function withServerMetadata(turn: Turn, { path, name, namespace, before, after }
   const place = [path.kind.plural, namespace ?? '', name].join('/');
   const generation = numberAt(old, 'generation') ?? 0;
   const isChanged = before === undefined || JSON.stringify(before['spec']) !== JSON.stringify(after['spec']);
+
   return {
     ...after,
     apiVersion: path.kind.apiVersion,
@@ -144,6 +152,7 @@ function applyJsonPatch(object: Tree, operations: readonly unknown[]): Tree | un
     const keys = path.map((part) => part.replaceAll('~1', '/').replaceAll('~0', '~'));
     const value = isRecord(operation) ? operation['value'] : undefined;
     if (current === undefined) return undefined;
+
     if (textAt(operation, 'op') === 'test') {
       if (
         JSON.stringify(
@@ -153,6 +162,7 @@ function applyJsonPatch(object: Tree, operations: readonly unknown[]): Tree | un
         return undefined;
     } else current = withValue(current, keys, textAt(operation, 'op') === 'remove' ? undefined : value);
   }
+
   return current;
 }
 

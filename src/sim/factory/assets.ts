@@ -49,6 +49,7 @@ function stamp(content: Buffer, { file }: SimAsset): void {
   if (file.endsWith('.gz')) return void Buffer.from([0x1f, 0x8b]).copy(content);
   if (file.endsWith('.qcow2')) return void Buffer.from([0x51, 0x46, 0x49, 0xfb]).copy(content);
   if (file.endsWith('.ova') || file.endsWith('.tar')) return void content.write('ustar', 257, 'latin1');
+
   content.write('EFI PART', 512, 'latin1');
 }
 

@@ -28,6 +28,7 @@ export function createSimFactories(clock: Clock): SimFactories {
     factories.set(host, factory);
     return factory;
   };
+
   return {
     at,
     pull: (reference) => pull(at, reference),
@@ -42,16 +43,20 @@ export function createSimFactories(clock: Clock): SimFactories {
 function pull(at: SimFactories['at'], reference: string): PulledImage {
   const name = installerName(reference);
   if (name === undefined) return { kind: 'there' };
+
   const factory = at(name.host);
   const refusal = factory.whyNone(name.schematicId, name.talos);
+
   // These are containerd's error texts. Only a 404 gives "not found", which Talos soon stops retrying.
   if (refusal !== undefined)
     return refusal.status === 404
       ? { kind: 'missing', why: `${reference}: not found` }
       : { kind: 'missing', why: `unexpected status from GET request to ${name.url}: ${refusal.status} Bad Request` };
+
   const { customization = {}, overlay } = factory.schematic(name.schematicId) ?? {};
   const { systemExtensions, extraKernelArgs = [] } = customization;
   if (overlay === undefined && systemExtensions === undefined && extraKernelArgs.length === 0) return { kind: 'there' };
+
   const extensions = (systemExtensions?.officialExtensions ?? []).map((extension) => builtName(extension, name.talos));
   const content: ImageContent = {
     talos: name.talos,
@@ -59,6 +64,7 @@ function pull(at: SimFactories['at'], reference: string): PulledImage {
     kernelArgs: extraKernelArgs,
     ...(overlay && { overlay }),
   };
+
   return { kind: 'there', content };
 }
 

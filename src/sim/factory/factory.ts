@@ -81,10 +81,12 @@ export function createSimFactory(options: SimFactoryOptions): SimFactory {
     requests.push(`${context.req.method} ${context.req.path}`);
     const fault = state.faults.take(context.req.path);
     if (fault === undefined) return next();
+
     const answer = await applyFault(fault, options.clock, async () => {
       await next();
       return context.res;
     });
+
     // Hono keeps the previous response unless it is cleared first.
     context.res = undefined;
     context.res = answer;
@@ -102,6 +104,7 @@ export function createSimFactory(options: SimFactoryOptions): SimFactory {
   app.on(['GET', 'HEAD'], '/v2/*', (context) => serveInstaller(state, registry, context));
   app.get('/healthz', (context) => context.text(''));
   app.notFound((context) => context.text('404 page not found\n', 404));
+
   return {
     app,
     faults: state.faults,
@@ -154,6 +157,7 @@ function listExtensions(state: State, context: Context): Response {
   const talos = tagOf(context.req.param('version') ?? '');
   const refusal = versionRefusal(talos, state.offer);
   if (refusal !== undefined) return refuse(context, refusal);
+
   const list = extensionsOf(talos).map((extension) => ({
     name: qualifiedName(extension),
     ref: `ghcr.io/siderolabs/${extension.name}:${talos}`,
@@ -161,6 +165,7 @@ function listExtensions(state: State, context: Context): Response {
     author: 'Sidero Labs',
     description: extension.purpose,
   }));
+
   return context.json(list);
 }
 
@@ -168,12 +173,14 @@ function listOverlays(state: State, context: Context): Response {
   const talos = tagOf(context.req.param('version') ?? '');
   const refusal = versionRefusal(talos, state.offer);
   if (refusal !== undefined) return refuse(context, refusal);
+
   const boards = HARDWARE.filter(({ since }) => since === undefined || isAtLeastMinor(talos, since));
   const list = boards.flatMap(({ overlay }) =>
     overlay === undefined
       ? []
       : [{ ...overlay, ref: `ghcr.io/${overlay.image}:${talos}`, digest: digestOf(`${overlay.name} ${talos}`) }],
   );
+
   return context.json(list);
 }
 
@@ -203,13 +210,16 @@ async function serveImage(state: State, context: Context): Promise<Response> {
     return state.options.isEnterprise === true && wanted.file.endsWith('.sha256')
       ? context.text(checksumLine({ ...wanted, file: wanted.file.slice(0, -'.sha256'.length) }))
       : context.text('enterprise license required\n', 402);
+
   if (!IMAGE_FILE.test(wanted.file)) return context.text(`invalid profile: ${wanted.file}\n`, 400);
+
   const key = `${wanted.id}/${wanted.talos}/${wanted.file}`;
   if (!state.built.has(key)) {
     const { clock, coldBuildMs = 0 } = state.options;
     if (coldBuildMs > 0) await new Promise<void>((resolve) => void clock.setTimer(coldBuildMs, resolve));
     state.built.add(key);
   }
+
   return withRange(context, contentOf(wanted));
 }
 
@@ -234,18 +244,21 @@ function checksumLine(wanted: AssetRequest): string {
 function serveInstaller(state: State, registry: InstallerRegistry, context: Context): Response {
   const name = parseInstallerPath(context.req.path);
   if (name === undefined) return context.text('404 page not found\n', 404);
+
   const { schematicId: id, reference } = name;
   const refusal = reference.startsWith('sha256:')
     ? state.schematics.has(id)
       ? undefined
       : unknownSchematic(id)
     : whyNone(state, id, reference);
+
   return refusal === undefined ? registry.answer(name, context) : refuse(context, refusal);
 }
 
 function servePxe(state: State, context: Context): Response {
   const wanted = parseAssetRequest(state, context);
   if (wanted instanceof Response) return wanted;
+
   const arch = wanted.file.includes('arm64') ? 'arm64' : 'amd64';
   const base = `${new URL(context.req.url).origin}/image/${wanted.id}/${wanted.talos}`;
   const script = [
@@ -257,6 +270,7 @@ function servePxe(state: State, context: Context): Response {
     'boot',
     '',
   ];
+
   return context.text(script.join('\n'));
 }
 
@@ -265,6 +279,7 @@ function pxeKernelArgs({ schematic, talos }: AssetRequest, profile: string): rea
   const match = /^(.+)-(amd64|arm64)(-secureboot)?$/.exec(profile);
   const { extraKernelArgs = [], meta = [] } = schematic.customization ?? {};
   const extra = [...metaKernelArgs(meta, talos), ...extraKernelArgs];
+
   return commandLine({
     talos,
     platform: match?.[1] ?? 'metal',
@@ -281,13 +296,16 @@ function withRange(context: Context, content: Buffer): Response {
   const body = new Uint8Array(content);
   if (context.req.method === 'HEAD')
     return new Response(null, { headers: { ...headers, 'content-length': String(body.length) } });
+
   const range = /^bytes=(\d+)-$/.exec(context.req.header('range') ?? '');
   const condition = context.req.header('if-range');
   if (range === null || (condition !== undefined && condition !== etag))
     return new Response(body, { headers: { ...headers, 'content-length': String(body.length) } });
+
   const start = Number(range[1]);
   if (start >= body.length)
     return new Response(null, { status: 416, headers: { 'content-range': `bytes */${body.length}` } });
+
   const rest = body.subarray(start);
   return new Response(rest, {
     status: 206,

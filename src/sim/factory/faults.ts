@@ -91,11 +91,14 @@ async function truncateResponse(
         controller.enqueue(head);
         return undefined;
       }
+
       if (kind === 'stall') return new Promise(() => undefined);
+
       controller.error(new Error('connection reset by the simulated factory'));
       return undefined;
     },
   });
+
   return new Response(body, answer);
 }
 

@@ -32,9 +32,11 @@ export function versionRefusal(talos: string, { versions }: FactoryOffer): Facto
 export function buildRefusal(schematic: Schematic, talos: string, offer: FactoryOffer): FactoryRefusal | undefined {
   const noVersion = versionRefusal(talos, offer);
   if (noVersion !== undefined) return noVersion;
+
   const { embeddedMachineConfiguration, systemExtensions } = schematic.customization ?? {};
   if (embeddedMachineConfiguration !== undefined && !isAtLeastMinor(talos, '1.12'))
     return { status: 400, text: `embedding configuration is not supported for Talos version ${talos}` };
+
   const missing = systemExtensions?.officialExtensions?.find((name) => !hasExtension(name, talos, offer));
   return missing === undefined
     ? undefined

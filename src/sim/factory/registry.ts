@@ -21,6 +21,7 @@ export function parseInstallerPath(
     path,
   );
   if (match === null) return undefined;
+
   const [, platform = 'metal', secureboot, schematicId = '', kind, reference = ''] = match;
   return {
     platform,
@@ -67,6 +68,7 @@ export function createInstallerRegistry(): InstallerRegistry {
         LAYER,
       );
       const config = json({ architecture, os: 'linux', rootfs: { type: 'layers', diff_ids: [layer.digest] } }, CONFIG);
+
       return {
         ...json({ schemaVersion: 2, mediaType: MANIFEST, config, layers: [layer] }, MANIFEST),
         platform: { architecture, os: 'linux' },
@@ -74,16 +76,19 @@ export function createInstallerRegistry(): InstallerRegistry {
     });
     return json({ schemaVersion: 2, mediaType: INDEX, manifests }, INDEX).digest;
   };
+
   return {
     answer(name, context) {
       const digest = name.reference.startsWith('sha256:') ? name.reference : build(name);
       const found = byDigest.get(digest);
       if (found === undefined) return context.json({ errors: [{ code: 'BLOB_UNKNOWN' }] }, 404);
+
       const headers = {
         'content-type': found.type,
         'content-length': String(found.bytes.length),
         'docker-content-digest': digest,
       };
+
       return new Response(context.req.method === 'HEAD' ? null : new Uint8Array(found.bytes), { headers });
     },
   };

@@ -27,16 +27,19 @@ export async function openDhcpPort(address: string): Promise<DhcpPort> {
     if (at === undefined) socket.bind(68);
     else socket.bind(68, at);
     await listening;
+
     return socket;
   };
   const close = (): void => {
     for (const socket of sockets.splice(0)) socket.close();
   };
+
   try {
     // Two sockets are needed: one on all addresses to receive broadcasts, and one on the interface's address to send them.
     await open(undefined);
     const speaker = await open(address);
     speaker.setBroadcast(true);
+
     return {
       send: (message, server) =>
         server === undefined ? speaker.send(message, 67, '255.255.255.255') : speaker.send(message, 4011, server),

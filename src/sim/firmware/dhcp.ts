@@ -39,6 +39,7 @@ export function encodeDhcpRequest({ mac, uuid, arch, xid, accepts, isIpxe }: Dhc
     ...(isIpxe ? ([[175, Buffer.of(0x13, 1, 1, 0x15, 1, 1, 0x24, 1, 1)]] as const) : []),
   ];
   const written = options.map(([code, value]) => Buffer.concat([Buffer.of(code, value.length), value]));
+
   return Buffer.concat([message, ...written, Buffer.of(255)]);
 }
 
@@ -66,10 +67,12 @@ export interface DhcpReply {
 /** Returns undefined for a reply that firmware would ignore. EDK2 requires a message type and a server id. */
 export function readReply(message: Buffer): DhcpReply | undefined {
   if (message.length < 241 || message[0] !== 2 || message.toString('hex', 236, 240) !== '63825363') return undefined;
+
   const options = optionsIn(message.subarray(240));
   const [type] = options.get(53) ?? [];
   const server = options.get(54);
   if (type === undefined || server?.length !== 4) return undefined;
+
   const isPxe = options.get(60)?.toString('latin1').startsWith('PXEClient') === true;
   const vendor = isPxe ? optionsIn(options.get(43) ?? Buffer.alloc(0)) : new Map<number, Buffer>();
   const [control] = vendor.get(6) ?? [];
@@ -78,6 +81,7 @@ export function readReply(message: Buffer): DhcpReply | undefined {
   const next = addressText(message, 20);
   const mask = options.get(1);
   const router = options.get(3);
+
   return {
     type,
     xid: message.readUInt32BE(4),
@@ -108,13 +112,17 @@ export function chooseBoot(offers: readonly DhcpReply[]): BootChoice | undefined
   const proxies = offers.filter(({ address, isPxe }) => address === undefined && isPxe);
   const speaksPxe = leases.find(({ control }) => control !== undefined);
   if (speaksPxe !== undefined) return { kind: 'file', lease: speaksPxe, from: speaksPxe };
+
   const plain = leases.find(({ isPxe }) => !isPxe);
   const proxy = proxies.find(({ control }) => control !== undefined);
   if (plain !== undefined && proxy !== undefined) return { kind: 'file', lease: plain, from: proxy };
+
   const pxeLease = leases.find(({ isPxe }) => isPxe);
   if (pxeLease !== undefined) return { kind: 'ask', lease: pxeLease, from: pxeLease };
+
   const [silent] = proxies;
   if (plain !== undefined && silent !== undefined) return { kind: 'ask', lease: plain, from: silent };
+
   const leaseWithFile = leases.find(({ file }) => file !== '');
   return leaseWithFile === undefined ? undefined : { kind: 'file', lease: leaseWithFile, from: leaseWithFile };
 }
@@ -128,10 +136,12 @@ function optionsIn(area: Buffer): ReadonlyMap<number, Buffer> {
       at += 1;
       continue;
     }
+
     const length = area[at + 1] ?? 0;
     found.set(code, area.subarray(at + 2, at + 2 + length));
     at += 2 + length;
   }
+
   return found;
 }
 

@@ -68,6 +68,7 @@ export async function runIpxe(url: string, machine: IpxeMachine): Promise<IpxeOu
     initrds: {},
   };
   const text = await fetched(run, url);
+
   return text === undefined ? { kind: 'exit', status: 1 } : runScript(run, text.toString(), 0);
 }
 
@@ -87,16 +88,20 @@ async function runLines(
 ): Promise<IpxeOutcome | (Step & { readonly kind: 'replace' })> {
   const lines = text.replaceAll('\\\n', '').split('\n');
   if (lines[0] !== '#!ipxe') throw new Error(`not an iPXE script: ${JSON.stringify(lines[0])}`);
+
   for (let at = 0; at < lines.length; at += 1) {
     const line = (lines[at] ?? '').trim();
     if (line === '' || line.startsWith('#') || line.startsWith(':')) continue;
+
     const step = await runLine(run, line, depth);
     if (step.kind === 'ok') continue;
     if (step.kind === 'failed') return { kind: 'exit', status: 1 };
     if (step.kind !== 'goto') return step;
+
     at = lines.findIndex((candidate) => candidate.trim() === `:${step.label}`);
     if (at < 0) throw new Error(`no label ${step.label}`);
   }
+
   return { kind: 'exit', status: 0 };
 }
 
@@ -107,6 +112,7 @@ async function runLines(
 async function runLine(run: Run, line: string, depth: number): Promise<Step> {
   let step: Step = { kind: 'ok' };
   const parts = line.replace(/\s#.*/, '').split(/(?:^|\s)(&&|\|\||;)(?=\s|$)/);
+
   for (let at = 0; at < parts.length; at += 2) {
     const after = parts[at - 1] ?? ';';
     if (after !== ';' && (after === '&&') !== (step.kind === 'ok')) continue;
@@ -114,6 +120,7 @@ async function runLine(run: Run, line: string, depth: number): Promise<Step> {
     step = words.length === 0 ? { kind: 'ok' } : await runCommand(run, words, depth);
     if (step.kind !== 'ok' && step.kind !== 'failed') return step;
   }
+
   return step;
 }
 
@@ -203,6 +210,7 @@ async function fetched(run: Run, url: string): Promise<Buffer | undefined> {
     await response?.body?.cancel();
     return undefined;
   }
+
   const content = await response.arrayBuffer().catch(() => undefined);
   if (content !== undefined) run.fetched.push(url);
   return content && Buffer.from(content);

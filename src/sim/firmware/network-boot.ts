@@ -50,9 +50,11 @@ export async function bootFromNetwork(
 ): Promise<NetworkBoot> {
   const choice = await requestDhcp(deps, hardware, false, signal);
   if (choice === undefined) return { kind: 'next', why: 'PXE-E16: No valid offer received.' };
+
   const { lease, from } = choice;
   if (from.isLocalBoot) return { kind: 'next', why: 'PXE-E21: Remote boot cancelled.' };
   if (from.file === '') return { kind: 'next', why: 'PXE-E53: No boot filename received.' };
+
   const own = sourceAddress(deps, lease);
   const { clock } = deps;
   const server = from.next === '' ? from.server : from.next;
@@ -60,6 +62,7 @@ export async function bootFromNetwork(
   deps.print(`NBP filename is ${from.file}, ${content.length} bytes`);
   const signed = identifyAsset(content);
   if (signed !== undefined) return { kind: 'image', talos: signed.talos, schematic: signed.schematicId, lease };
+
   // Any other file from this server is iPXE.
   return runLoadedIpxe(deps, hardware, signal);
 }
@@ -71,11 +74,14 @@ async function runLoadedIpxe(
 ): Promise<NetworkBoot> {
   const choice = await requestDhcp(deps, hardware, true, signal);
   if (choice === undefined) return { kind: 'next', why: 'iPXE: No configuration methods succeeded' };
+
   const { lease } = choice;
   const from = preferredByIpxe(choice);
+
   // iPXE accepts a file name only together with a server address (dhcp.c, dhcp_has_pxeopts).
   if (!from.file.startsWith('http://') || from.next === '')
     return { kind: 'next', why: `iPXE: nothing to boot from (${from.file || 'no file'})` };
+
   const own = sourceAddress(deps, lease);
   const { mac, uuid, serial, manufacturer, product } = hardware;
   const outcome = await runIpxe(from.file, {
@@ -91,8 +97,10 @@ async function runLoadedIpxe(
   if (outcome.kind === 'local')
     return { kind: 'next', why: `iPXE: ${outcome.printed.at(-1) ?? 'booting from the disk'}` };
   if (outcome.kind === 'exit') return { kind: 'next', why: `iPXE ended with status ${outcome.status}` };
+
   const image = identifyAsset(outcome.content);
   if (image === undefined) return { kind: 'next', why: `${outcome.kernel} is not a kernel that can be simulated` };
+
   return { kind: 'image', talos: image.talos, schematic: image.schematicId, commandLine: outcome.args, lease };
 }
 
@@ -110,20 +118,24 @@ async function requestDhcp(
   // Retries resend the same packet (Dhcp4Io.c), so a late reply to an earlier attempt still counts.
   const xid = deps.nextXid();
   const message = encodeDhcpRequest({ ...hardware, xid, isIpxe });
+
   for (const ms of DHCP_TIMEOUTS_MS) {
     const offers = await collectReplies(deps, { xid, message, type: 2, ms }, signal);
     const choice = chooseBoot(offers);
     if (choice === undefined) continue;
+
     const { address = '', server } = choice.lease;
     const accepts = { address, server };
     const request = encodeDhcpRequest({ ...hardware, xid, isIpxe, accepts });
     const acks = await collectReplies(deps, { xid, message: request, type: 5, ms }, signal);
     if (acks.length === 0) continue;
     if (choice.kind === 'file') return choice;
+
     const to = choice.from.next === '' ? choice.from.server : choice.from.next;
     const [named] = await collectReplies(deps, { xid, message: request, type: 5, ms, to }, signal);
     return named === undefined ? undefined : { kind: 'file', lease: choice.lease, from: named };
   }
+
   return undefined;
 }
 
@@ -150,6 +162,7 @@ async function collectReplies(
     received.push(reply);
     if (type !== 2 || chooseBoot(received)?.from.control !== undefined) enough.abort();
   });
+
   try {
     port.send(message, to);
     await sleep(clock, ms, AbortSignal.any([signal, enough.signal])).catch(() => undefined);

@@ -37,6 +37,7 @@ async function runReadRequest<T>(
 ): Promise<T> {
   const socket = createSocket('udp4');
   const ending = new AbortController();
+
   try {
     await bindSocket(socket, from);
     const request = [file, 'octet', ...more, 'blksize', String(BLOCK_BYTES), 'windowsize', String(WINDOW)];
@@ -49,6 +50,7 @@ async function runReadRequest<T>(
       }
       throw new Error(`PXE-E18: ${server} does not answer for ${file}`);
     };
+
     return await Promise.race([
       new Promise<T>((resolve, reject) => {
         socket.once('error', reject);
@@ -87,16 +89,20 @@ function probeSize(): PacketHandler<number> {
 function receiveBlocks(): PacketHandler<Buffer> {
   const blocks: Buffer[] = [];
   let { blockBytes, window } = DEFAULT_TRANSFER_OPTIONS;
+
   return (packet, answer) => {
     const opcode = packet.readUInt16BE(0);
     const acknowledge = (): void => answer(Buffer.of(0, 4, (blocks.length >> 8) & 255, blocks.length & 255));
+
     if (opcode === 6) {
       // Options that the server leaves out of its answer do not apply.
       blockBytes = Number(optionIn(packet, 'blksize') ?? DEFAULT_TRANSFER_OPTIONS.blockBytes);
       window = Number(optionIn(packet, 'windowsize') ?? DEFAULT_TRANSFER_OPTIONS.window);
       acknowledge();
     }
+
     if (opcode !== 3 || packet.readUInt16BE(2) !== ((blocks.length + 1) & 0xff_ff)) return undefined;
+
     blocks.push(Buffer.from(packet.subarray(4)));
     const isLast = packet.length < 4 + blockBytes;
     if (isLast || blocks.length % window === 0) acknowledge();

@@ -29,6 +29,7 @@ export function fitAddresses(request: AddressRequest): readonly InitialAddress[]
   const addresses: InitialAddress[] = [
     reliesOnPlatform(request, links) ? { ...first, kind: 'static', isOfPlatform: true } : first,
   ];
+
   for (const link of new Set(links.flatMap(({ name, dhcp }) => (dhcp === true && name !== uplink?.name ? name : [])))) {
     const held = [...addresses.map(({ ip }) => ip), ...links.flatMap((one) => one.addresses.map(ipOf))];
     const unmet = filters.filter((filter) => !held.some((ip) => passesSubnetFilter(ip, filter)));
@@ -36,6 +37,7 @@ export function fitAddresses(request: AddressRequest): readonly InitialAddress[]
     if (subnet === undefined || held.some((ip) => isInside(ip, subnet))) continue;
     addresses.push({ kind: 'dhcp', link, ip: freeAddress(request, subnet), prefix: prefixOf(subnet) });
   }
+
   return [...addresses, ...autoconfiguredAddresses(links, cards)];
 }
 
@@ -75,15 +77,19 @@ function firstAddress(request: AddressRequest, uplink: readonly DesiredLink[]): 
     const kind = uplink.some((link) => link.kind === 'vlan') ? 'dhcp' : 'static';
     return { kind, ip: address.ip, prefix: address.prefix, ...withGateway };
   }
+
   const subnet = cluster.network.subnet ?? impliedSubnet(request, uplink);
   const lease = { kind: 'dhcp', prefix: prefixOf(subnet), ...withGateway } as const;
+
   // Without a subnet to scan, a machine can be found only at its own address.
   if (address.kind === 'reserved' || (address.kind === 'static' && cluster.network.subnet === undefined))
     return { ...lease, ip: address.ip };
+
   // A node that is known only by name must keep its address when a patch makes that static.
   const [patched] =
     address.kind === 'dhcp' && node.dnsName !== undefined ? uplink.flatMap(({ addresses }) => addresses) : [];
   if (patched !== undefined) return { ...lease, ip: ipOf(patched) };
+
   return { ...lease, ip: autoconfiguredIp(subnet, cards[0]?.mac ?? '') ?? freeAddress(request, subnet) };
 }
 
@@ -93,6 +99,7 @@ function impliedSubnet(
   uplink: readonly DesiredLink[],
 ): string {
   if (address.kind === 'static') return `${address.ip}/${address.prefix}`;
+
   const named = filters
     .flat()
     .filter(isLeasable)
@@ -103,6 +110,7 @@ function impliedSubnet(
     const fitting = candidates.find((subnet) => [address.ip, ...gateways].every((ip) => isInside(ip, subnet)));
     return fitting ?? `${address.ip}/24`;
   }
+
   const around = subnetsAround([...gateways, network.vip?.ip ?? '', ...knownIps(cluster), cluster.endpoint.host]);
   return named[0] ?? around[0] ?? '10.0.0.0/24';
 }
@@ -145,6 +153,7 @@ function freeAddress({ cluster, node, network }: AddressRequest, subnet: string)
   const near = known.find((ip) => isInside(ip, subnet)) ?? ipOf(subnet);
   const pool = parseCidr(`${near}/${Math.max(prefixOf(subnet), LEASE_PREFIX)}`);
   if (pool === undefined) return near;
+
   let toSkip = cluster.nodes.indexOf(node);
   for (let offset = 2 ** (32 - pool.prefix) - 6; offset > 0; offset -= 1) {
     const ip = addressAt(pool, offset);
@@ -152,5 +161,6 @@ function freeAddress({ cluster, node, network }: AddressRequest, subnet: string)
     if (toSkip === 0) return ip;
     toSkip -= 1;
   }
+
   return ipOf(subnet);
 }

@@ -39,11 +39,13 @@ export function arrange<Need, Device>(
 ): Arrangement<Need, Device> {
   let layout: Layout<Need, Device> = { groups: [], devices: [], cost: 0 };
   const unmet: Need[] = [];
+
   for (const need of needs) {
     const next = cheapestLayout(layout, need, kind);
     if (next === undefined) unmet.push(need);
     else layout = next;
   }
+
   return { devices: ranked(layout, kind).devices, unmet };
 }
 
@@ -65,11 +67,13 @@ function cheapestLayout<Need, Device>(
     satisfies(kind.fieldsOf(device), [{ match: kind.matchOf(need, position), isTrue: true }]) ? position : [],
   );
   let best: Layout<Need, Device> | undefined;
+
   for (const position of new Set([...matching, devices.length, ...devices.keys()])) {
     const layout = layoutOf(groups.toSpliced(position, 1, [...(groups[position] ?? []), need]), kind);
     if (layout !== undefined && layout.cost < (best?.cost ?? Infinity)) best = layout;
     if (best !== undefined && best.cost <= cost) break;
   }
+
   return best;
 }
 
@@ -79,27 +83,33 @@ function layoutOf<Need, Device>(
 ): Layout<Need, Device> | undefined {
   const devices: Device[] = [];
   let cost = 0;
+
   for (const [position, group] of groups.entries()) {
     const constraints = group.map((need) => ({ match: kind.matchOf(need, position), isTrue: true }));
     const built = kind.build(constraints, group, devices);
     if (built === undefined) return undefined;
+
     const costOf = (one: Device): number => kind.costOfGroup(group, one, position);
     let device: Device = built;
+
     for (const other of groups.toSpliced(position, 1).flat()) {
       const avoidance = { match: kind.matchOf(other, position), isTrue: false };
       const distinct = satisfies(kind.fieldsOf(device), [avoidance])
         ? device
         : kind.build([...constraints, avoidance], group, devices);
       const ambiguity = kind.costOfAmbiguity(other);
+
       if (distinct === undefined || costOf(distinct) > costOf(device) + ambiguity) cost += ambiguity;
       else {
         constraints.push(avoidance);
         device = distinct;
       }
     }
+
     cost += costOf(device);
     devices.push(device);
   }
+
   return { groups, devices, cost };
 }
 

@@ -32,6 +32,7 @@ export function cardNeeds(node: NodeSpec, network: DesiredNetwork): readonly Car
       // A VIP without addresses of its own lies in the node's network.
       const isUplink =
         isSame || (link.kind === 'physical' && link.vip !== undefined && link.addresses.length === 0 && port === 0);
+
       return isUplink
         ? { ...card, isUplink }
         : { ...card, use: card.alias ?? `${card.match} ${link.memberMatches?.length ? `${index}/${port}` : ''}` };
@@ -49,6 +50,7 @@ export function cardNeeds(node: NodeSpec, network: DesiredNetwork): readonly Car
     ...[...ofVips, ...ofMeta].map((card) => ({ ...card, isUplink: true })),
     ...node.identity.macs.map((mac) => ({ match: macSelector(mac), isUplink: true })),
   ];
+
   return [...new Map(needs.map((need) => [JSON.stringify(need), need])).values()];
 }
 
@@ -60,6 +62,7 @@ export function uplinkOf(
   const own = address.kind === 'dhcp' ? undefined : canonicalIp(address.ip);
   const leased = links.filter(({ dhcp }) => dhcp === true);
   const isTagged = ({ name }: DesiredLink): boolean => links.some((link) => link.name === name && link.kind === 'vlan');
+
   return (
     links.find(({ addresses }) => addresses.some((cidr) => canonicalIp(ipOf(cidr)) === own)) ??
     leased.find((link) => link.vip !== undefined || (link.name !== undefined && link.name === vip?.link)) ??
@@ -72,9 +75,11 @@ export function uplinkOf(
 
 function cardsBeneath(link: DesiredLink, network: DesiredNetwork): readonly CardNeed[] {
   if (link.match !== undefined) return [{ match: link.match, isExclusive: link.addresses.length > 0 }];
+
   // Leaving the link out ends the descent if links are stacked in a circle.
   const others = { ...network, links: network.links.filter((one) => one !== link) };
   const names = link.kind === 'physical' ? [link.name] : [link.parent, ...link.members];
+
   return [
     ...names.flatMap((name) => (name === undefined ? [] : cardsNamed(name, others))),
     ...(link.memberMatches ?? []).map((match) => ({ match })),
@@ -87,18 +92,23 @@ function cardsBeneath(link: DesiredLink, network: DesiredNetwork): readonly Card
 function cardsNamed(name: string, network: DesiredNetwork): readonly CardNeed[] {
   const virtual = network.links.find((link) => link.name === name && link.kind !== 'physical');
   if (virtual !== undefined) return cardsBeneath(virtual, network);
+
   const fixed = network.aliases.find((alias) => alias.name === name);
   if (fixed !== undefined) return [{ match: fixed.match, alias: name, isExclusive: true }];
+
   const [, stem, number] = /^(.*\D)(\d{1,2})$/.exec(name) ?? [];
   const numbered = network.aliases.find((alias) => alias.name === `${stem}%d`);
+
   // `net2` exists only if `net0` and `net1` do.
   if (numbered !== undefined)
     return Array.from({ length: Number(number) + 1 }, (_, index) => ({
       match: numbered.match,
       alias: `${stem}${index}`,
     })).toReversed();
+
   const mac = /^enx([\da-f]{12})$/.exec(name)?.[1]?.match(/../g)?.join(':');
   if (mac !== undefined) return [{ match: `${macSelector(mac)} && ${equals('link.name', name)}` }];
+
   return KERNEL_NAME.test(name) ? [{ match: equals('link.name', name) }] : [];
 }
 
@@ -113,6 +123,7 @@ export function cardOfCni({ network: { cni }, bootstrap }: Cluster): string | un
     cni.kind === 'none' ? cni.install : undefined,
   ];
   const devices = charts.flatMap((chart) => chart?.values?.['devices']).filter((names) => typeof names === 'string');
+
   return devices
     .flatMap((names) => names.split(/[\s,]+/))
     .find((name) => /^en\w*\+?$/.test(name))

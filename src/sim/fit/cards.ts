@@ -57,10 +57,12 @@ function buildCard(
     equals('mac(link.permanent_addr)', mac),
   ]);
   const constraints = [...wanted, ...taken.map((match) => ({ match, isTrue: false }))];
+
   for (const changes of witnesses(constraints, linkFields(plain), ALTERNATIVES)) {
     const card = changedCard(plain, changes);
     if (satisfies(linkFields(card), constraints)) return card;
   }
+
   return undefined;
 }
 
@@ -78,6 +80,7 @@ function changedCard(plain: LinkDefinition, changes: SelectorFields): LinkDefini
   const { 'link.speed_megabits': speedMbit, 'link.alt_names': altNames } = changes;
   const ids = [changes['link.vendor_id'], changes['link.product_id']];
   const pciId = ids.map((id = '0x0000') => String(id).slice(2).toUpperCase()).join(':');
+
   return {
     ...plain,
     ...(ids.some((id) => id !== undefined) && { pciId }),

@@ -45,6 +45,7 @@ export function diskNeeds(install: InstallTarget, documents: readonly Tree[]): r
     });
   const volumes = desiredVolumes(documents).filter(({ id, type }) => id !== 'STATE' && type !== 'directory');
   const ids = documents.map((document) => desiredVolumes([document]).map(({ id }) => id));
+
   return [
     // While Talos looks for the install disk, no disk is the system disk.
     { selector, match: withSystemDisk(selector, false), use: 'install', minBytes: SYSTEM_BYTES, wantedBytes: 0 },
@@ -79,10 +80,12 @@ function installExpression(install: InstallTarget): string {
 function volumeNeed({ id, match, type, minBytes, maxSize }: DesiredVolume): DiskNeed {
   const need = { selector: match, match, isEphemeral: id === 'EPHEMERAL' };
   if (maxSize?.kind === 'bytes') return { ...need, use: 'partition', minBytes, wantedBytes: maxSize.bytes };
+
   const bytes = Math.max(minBytes, DEFAULT_VOLUME_BYTES);
   if (maxSize?.kind === 'all-but') return { ...need, use: 'partition', minBytes, wantedBytes: bytes + maxSize.bytes };
   if (maxSize !== undefined && maxSize.percent < 100)
     return { ...need, use: 'partition', minBytes, wantedBytes: (bytes * 100) / Math.max(maxSize.percent, 1) };
+
   return { ...need, use: type === 'disk' ? 'whole' : 'rest', minBytes, wantedBytes: bytes };
 }
 
@@ -106,6 +109,7 @@ function existingNeed({ match: selector }: DesiredVolume): DiskNeed {
     content: 'xfs',
     type: LINUX_FILESYSTEM,
   };
+
   // No selector asks for this disk as it is, so each of its demands shows as a change.
   const base = volumeFields({ name: '', sizeBytes: 0, transport: 'iscsi' }, plain);
   const [changes = {}] = witnesses([{ match: selector, isTrue: true }], base);
@@ -126,5 +130,6 @@ function existingNeed({ match: selector }: DesiredVolume): DiskNeed {
   const match = ['!system_disk', ...terms, ...(parent === undefined ? [] : [equals('disk.dev_path', parent)])].join(
     ' && ',
   );
+
   return { selector, match, use: 'existing', minBytes: partition.size, wantedBytes: partition.size, partition };
 }

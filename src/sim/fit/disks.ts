@@ -43,6 +43,7 @@ export function fitDisks(needs: readonly DiskNeed[], options: DiskOptions): Arra
   });
   const isFound = ({ selector }: DiskNeed): boolean =>
     devices.some((disk) => disk.partitions?.some((partition) => selects(selector, volumeFields(disk, partition))));
+
   return {
     devices,
     unmet: needs.filter((need) => unmet.includes(need) || (need.use === 'existing' && !isFound(need))),
@@ -77,11 +78,13 @@ function buildDisk(wanted: readonly Constraint[], request: DiskRequest): DiskDef
     const plain = plainDisk(transport, request);
     const paths = freeNames(transport, request).map((name) => `/dev/${name}`);
     const pinned = [{ match: equals('disk.transport', transport), isTrue: true }, ...constraints];
+
     for (const changes of witnesses(pinned, diskFields(plain), { 'disk.dev_path': paths })) {
       const disk = changedDisk(plain, changes);
       if (isPlausible(disk) && satisfies(diskFields(disk), constraints)) return disk;
     }
   }
+
   return undefined;
 }
 
@@ -112,6 +115,7 @@ function plainDisk(transport: Transport, request: DiskRequest): DiskDefinition {
   const { hex, group, earlier } = request;
   const number = earlier.length;
   const partitions = existingPartitions(group);
+
   return {
     name: freeNames(transport, request)[0] ?? '',
     transport,
@@ -137,10 +141,12 @@ function wantedSize({ group, earlier, systemBytes }: DiskRequest): number {
 function existingPartitions(group: readonly DiskNeed[]): readonly Partition[] {
   const partitions: Partition[] = [];
   let offset = MIB;
+
   for (const partition of group.flatMap((need) => need.partition ?? [])) {
     partitions.push({ ...partition, offset, index: partition.index || partitions.length + 1 });
     offset += partition.size;
   }
+
   return partitions;
 }
 
@@ -160,10 +166,12 @@ function changedDisk(plain: DiskDefinition, changes: SelectorFields): DiskDefini
     'disk.size': size,
     'disk.pretty_size': prettySize = '',
   } = changes;
+
   // Behind QEMU's SCSI controller, a virtio disk has a SCSI name.
   const isScsi = typeof links === 'object' && links.some((link) => link.includes('/scsi-'));
   const name = isScsi ? plain.name.replace(/^vd/, 'sd') : plain.name;
   const { wwid: _, ...withoutWwid } = plain;
+
   return {
     ...(typeof links === 'object' && isQemuScsi(links) ? withoutWwid : plain),
     ...changedTexts(changes, DISK_TEXTS),

@@ -23,11 +23,13 @@ function overlays(pattern: string, model: string): readonly string[] {
   const shapeOf = (text: string): string => text.replaceAll(/[^:]/g, '0');
   if (!shapeOf(model).startsWith(shapeOf(head))) return [];
   if (rest.length === 0) return head.length === model.length ? [head] : [];
+
   const found: string[] = [];
   for (let end = head.length; end <= model.length; end += 1) {
     const start = head + model.slice(head.length, end);
     found.push(...overlays(rest.join('*'), model.slice(end)).map((tail) => start + tail));
   }
+
   return found;
 }
 
@@ -53,6 +55,7 @@ function readGroup(tokens: string[]): string {
       pieces.push((pieces.pop() ?? '').repeat(Math.min(Number.parseInt(token.slice(1), 10), 256)));
     else if (token !== '+' && !token.startsWith('(?')) pieces.push(textOfToken(token));
   }
+
   return pieces.join('');
 }
 

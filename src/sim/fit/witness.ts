@@ -47,16 +47,19 @@ export function* witnesses(
   ): Generator<SelectorFields> {
     steps += 1;
     if (steps > MAX_STEPS) return;
+
     const fields = { ...base, ...changes };
     if (term === undefined) {
       if (satisfies(fields, constraints)) yield changes;
       return;
     }
+
     const branches = branchesOf(term);
     if (branches !== undefined) {
       for (const branch of branches) yield* search([...branch, ...open], met, changes);
       return;
     }
+
     const change = holds(term, fields) ? {} : changeFor(term, met, { fields, base, alternatives });
     if (change !== undefined) yield* search(open, [...met, term], { ...changes, ...change });
   }
@@ -71,8 +74,10 @@ function holds({ expr, isTrue }: Term, fields: SelectorFields): boolean {
 /** The ways in which a logical operator gets its result. Undefined for any other term. */
 function branchesOf({ expr: { exprKind }, isTrue }: Term): readonly (readonly Term[])[] | undefined {
   if (exprKind.case !== 'callExpr') return undefined;
+
   const operands = exprKind.value.args.map((expr) => ({ expr, isTrue }));
   const [all, any] = [[operands], operands.map((operand) => [operand])];
+
   switch (exprKind.value.function) {
     case '!_':
       return [operands.map(({ expr }) => ({ expr, isTrue: !isTrue }))];
@@ -104,6 +109,7 @@ function changeFor(
   for (const field of fieldsIn(term.expr)) {
     const initial = base[field];
     if (initial === undefined) continue;
+
     const terms = [...met, term].filter(({ expr }) => fieldsIn(expr).includes(field));
     const value = [...(alternatives[field] ?? []), ...suggestions(initial, terms)].find((candidate) =>
       terms.every((one) => holds(one, { ...fields, [field]: candidate })),
@@ -117,9 +123,11 @@ function suggestions(initial: FieldValue, terms: readonly Term[]): readonly Fiel
   if (typeof initial === 'boolean') return [true, false];
   if (typeof initial === 'bigint') return numbersNear(terms);
   if (typeof initial === 'number') return numbersNear(terms).map(Number);
+
   const wanted = terms.filter(({ isTrue }) => isTrue).flatMap(({ expr }) => globsIn(expr));
   if (typeof initial !== 'string')
     return [wanted.map((pattern) => pattern.replaceAll('*', '')), ...textsMatching(wanted, '').map((text) => [text])];
+
   // A term that must be false can still ask for its literal, as in `!(x != "a")`.
   return [
     ...textsMatching(wanted, initial),
@@ -139,6 +147,7 @@ function numbersNear(terms: readonly Term[]): readonly bigint[] {
   });
   const rough = bounds.flatMap((bound) => [(bound * 11n) / 10n, bound, (bound * 9n) / 10n]);
   const close = bounds.flatMap((bound) => [bound + 1n, bound - 1n]);
+
   return [...rough.toSorted((left, right) => Number(right - left)), ...close].filter(
     (one) => one > 0n && one <= Number.MAX_SAFE_INTEGER,
   );
@@ -163,6 +172,7 @@ function globsIn(expr: Expr): readonly string[] {
     const { constantKind } = exprKind.value;
     return constantKind.case === 'stringValue' ? [constantKind.value] : [];
   }
+
   const toGlob = exprKind.case === 'callExpr' ? GLOB_OF_ARGUMENT[exprKind.value.function] : undefined;
   return partsOf(expr)
     .flatMap(globsIn)

@@ -13,6 +13,7 @@ import type { ConfigValidator } from './validate.ts';
 export function acquireConfig(turn: Turn): void {
   const { installation } = machineOf(turn);
   const stored = installation?.config;
+
   if (stored !== undefined && turn.read(stored).isComplete) startJob(turn, 'load-config', turn.latencies.loadConfig);
   else if (stored === undefined && commandLineOf(turn).length > 0) startJob(turn, 'command-line', turn.latencies.dhcp);
   else {
@@ -40,11 +41,13 @@ function configDownloadUrl(turn: Turn): string | undefined {
 /** Handles the response from `talos.config`. Returns the reason if Talos rejects it, after which Talos starts over. */
 export function loadDownloadedConfig(turn: Turn, text: string, validator: ConfigValidator): string | undefined {
   if (text === '') return 'config not found';
+
   const verdict = validator(text, { version: runOf(turn).version, mode: 'metal' });
   if (verdict.kind !== 'valid') {
     emit(turn, { kind: 'config-error', error: verdict.message, phase: 'load' });
     return verdict.message;
   }
+
   updateRun(turn, { isFetchingConfig: false });
   if (!loadConfigText(turn, text)) loadInlineConfigOrWait(turn);
   return undefined;
@@ -91,6 +94,7 @@ function loadConfigText(turn: Turn, text: string): boolean {
     bumpRevision(turn, 'active');
     return false;
   }
+
   storeConfig(turn, text);
   activateConfig(turn, text);
   return true;

@@ -32,6 +32,7 @@ async function configured(talos = 'v1.13.9'): Promise<Bench> {
     );
   apply(configWith('1'), 'auto');
   await clock.advance(150_000);
+
   return {
     clock,
     simulation,

@@ -51,17 +51,21 @@ export function applyConfiguration(
       'FailedPrecondition',
       'configuration was already applied and node is rebooting, cannot apply more configuration changes until next reboot',
     );
+
   // This happens before validation, so even a dry run or a rejected config cancels a pending try-mode rollback.
   if (request.mode !== 'try') endTrial(turn);
   const run = runOf(turn);
   const mode = effectiveMode(request.mode, isMaintenance, run);
   if (typeof mode === 'object') return mode;
+
   const verdict = validator(request.text, { version: run.version, mode: validationMode(turn) });
   const refusal = refusalFor(verdict, run, { isMaintenance, text: request.text });
   if (refusal !== undefined || verdict.kind !== 'valid')
     return refusal ?? refuse('InvalidArgument', 'config not found');
+
   const resolved = isMaintenance ? mode : resolveMode(mode, request.text, run);
   if (typeof resolved === 'object') return resolved;
+
   const how = appliedText(resolved);
   if (request.isDryRun) {
     return {
@@ -71,6 +75,7 @@ export function applyConfiguration(
       warnings: [],
     };
   }
+
   return applyDecision(turn, { request, resolved, how, verdict });
 }
 
@@ -84,6 +89,7 @@ interface Decision {
 function applyDecision(turn: Turn, { request, resolved, how, verdict }: Decision): ApplyReply {
   const { warnings, facts } = verdict;
   const reply = (details: string): ApplyReply => ({ kind: 'applied', mode: resolved, details, warnings });
+
   switch (resolved) {
     case 'staged':
       storeConfig(turn, request.text);
@@ -94,6 +100,7 @@ function applyDecision(turn: Turn, { request, resolved, how, verdict }: Decision
       updateRun(turn, { trial: { previous: runOf(turn).config } });
       activate(turn, { text: request.text, facts });
       startJob(turn, 'end-trial', timeout);
+
       return reply(
         `${how}\nThe config is applied in 'try' mode and will be automatically reverted back in ${goDuration(timeout)}`,
       );
@@ -116,6 +123,7 @@ function activate(turn: Turn, config: ActiveConfig): void {
     activateConfig(turn, config.text);
     return;
   }
+
   const { facts } = (machineOf(turn).ignoresConfig === true ? runOf(turn).config : undefined) ?? config;
   const earlierConfigs = configsOfBoot(runOf(turn));
   updateRun(turn, { config: { ...config, facts }, earlierConfigs, apiGeneration: runOf(turn).apiGeneration + 1 });
@@ -127,6 +135,7 @@ function activate(turn: Turn, config: ActiveConfig): void {
 export function revertTrial(turn: Turn): void {
   const { trial } = runOf(turn);
   if (trial === undefined) return;
+
   const { trial: _, config: __, ...rest } = runOf(turn);
   const previous = trial.previous === undefined ? {} : { config: trial.previous };
   updateMachine(turn, { run: { ...rest, ...previous, apiGeneration: rest.apiGeneration + 1 } });
@@ -154,6 +163,7 @@ function applyOnLegacyMaintenanceServer(
       `apply configuration --mode='${String(request.mode)}' is not supported in maintenance mode`,
     );
   }
+
   const verdict = validator(request.text, { version: run.version, mode: validationMode(turn) });
   const refusal = refusalFor(verdict, run, { isMaintenance: true, text: request.text });
   if (refusal !== undefined || verdict.kind !== 'valid')
@@ -166,6 +176,7 @@ function applyOnLegacyMaintenanceServer(
       warnings: [],
     };
   }
+
   storeConfig(turn, request.text);
   activate(turn, { text: request.text, facts: verdict.facts });
   return { kind: 'applied', mode: 'reboot', details: '', warnings: [] };
@@ -183,17 +194,20 @@ function refusalFor(verdict: Verdict, run: Run, { isMaintenance, text }: ApplyCo
       ? refuse('Unknown', `failed to parse config: ${verdict.message}`)
       : refuse('InvalidArgument', verdict.message);
   }
+
   if (!isMaintenance && !readConfig(text).isComplete) {
     return refuse(
       'InvalidArgument',
       "the applied machine configuration doesn't contain v1alpha1 config, did you mean to patch the machine config instead?",
     );
   }
+
   if (verdict.kind === 'invalid')
     return refuse(
       'InvalidArgument',
       isLegacyMaintenanceServer ? `configuration validation failed: ${verdict.message}` : verdict.message,
     );
+
   return undefined;
 }
 
@@ -203,15 +217,18 @@ function effectiveMode(mode: ApplyMode, isMaintenance: boolean, run: Run): Apply
     return refusesUnknownApplyMode(run.version)
       ? refuse('InvalidArgument', `incorrect mode '${mode}' specified for the apply config call`)
       : mode;
+
   if (isMaintenance && (mode === 'reboot' || mode === 'auto')) return 'no-reboot';
   if (mode === 'reboot' && applyNeverReboots(run.version)) {
     return refuse('Unimplemented', 'the REBOOT mode is not supported, please use AUTO or NO_REBOOT modes instead');
   }
+
   return mode;
 }
 
 function resolveMode(mode: ApplyMode, text: string, run: Run): ApplyMode | Refusal {
   if (applyNeverReboots(run.version)) return mode === 'auto' ? 'no-reboot' : mode;
+
   const changesAtReboot = needsReboot(run.config?.text ?? '', text);
   if (mode === 'auto') return changesAtReboot ? 'reboot' : 'no-reboot';
   if ((mode === 'no-reboot' || mode === 'try') && changesAtReboot) {
@@ -220,6 +237,7 @@ function resolveMode(mode: ApplyMode, text: string, run: Run): ApplyMode | Refus
       `this config change can't be applied in immediate mode\ndiff:\n${configDiff(run, text)}`,
     );
   }
+
   return mode;
 }
 

@@ -68,6 +68,7 @@ export function activateConfig(turn: Turn, text: string): void {
   const isInstalling = machineOf(turn).installation === undefined ? startInstall(turn) : startStagedUpgrade(turn);
   if (!isInstalling || hasApiDuringInstall(run.version)) startJob(turn, 'secure-api', untilApi);
   if (isInstalling) return;
+
   startBootSequence(turn);
 }
 
@@ -95,6 +96,7 @@ export function secureApi(turn: Turn): void {
     startJob(turn, 'secure-api', 1_000);
     return;
   }
+
   updateRun(turn, { api: { kind: 'secure' }, apiGeneration: runOf(turn).apiGeneration + 1 });
   if (runOf(turn).services['apid']?.state !== 'Running')
     setService(turn, 'apid', 'Running', 'Started task apid (PID 60) for container apid');
@@ -114,9 +116,11 @@ const BOOT_PHASES: readonly (readonly [string, readonly string[]])[] = [
 function startBootSequence(turn: Turn): void {
   const { config, version } = runOf(turn);
   if (config === undefined) return;
+
   updateRun(turn, { sequence: { name: 'boot', options: {} } });
   emit(turn, { kind: 'sequence', sequence: 'boot', action: 'start' });
   const { bootError } = machineOf(turn);
+
   for (const [phase, tasks] of BOOT_PHASES) {
     emit(turn, { kind: 'phase', phase, action: 'start' });
     for (const task of tasks) {
@@ -127,11 +131,14 @@ function startBootSequence(turn: Turn): void {
       }
       emit(turn, { kind: 'task', task, action: 'stop' });
     }
+
     emit(turn, { kind: 'phase', phase, action: 'stop' });
   }
+
   const isInstalled = machineOf(turn).installation !== undefined;
   const isContainer = machineOf(turn).definition.platform === 'container';
   if (!isInstalled && !isContainer && hasUnattendedInstall(version)) return;
+
   emit(turn, { kind: 'phase', phase: 'startEverything', action: 'start' });
   emit(turn, { kind: 'task', task: 'startAllServices', action: 'start' });
   startJob(turn, 'boot-timeout', turn.latencies.bootTimeout);
@@ -152,14 +159,17 @@ function startServices(turn: Turn, facts: ConfigFacts): void {
           ['etcd', ETCD_WAITING_MESSAGE],
         ] as const)),
   ];
+
   for (const [id, message] of waits) {
     setService(turn, id, 'Starting', 'Starting service');
     setService(turn, id, 'Waiting', message);
   }
+
   if (facts.role !== 'worker') {
     updateRun(turn, { etcd: 'absent' });
     startJob(turn, 'trustd', turn.latencies.trustd);
   }
+
   for (const { id, missing } of extensionServices(runOf(turn), facts, machineOf(turn).definition))
     setService(turn, id, 'Waiting', `Waiting for ${['service "cri" to be "up"', 'network', ...missing].join(', ')}`);
   startJob(turn, 'cri', turn.latencies.cri);

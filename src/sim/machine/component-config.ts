@@ -9,6 +9,7 @@ export const COMPONENTS: readonly Component[] = ['kube-apiserver', 'kube-control
 export function componentSpec(facts: ConfigFacts, component: Component): Readonly<Record<string, unknown>> {
   const { images, endpoint, podCidrs, serviceCidrs, components } = facts;
   const { extraArgs, rest } = components[component];
+
   switch (component) {
     case 'kube-apiserver':
       return { image: images.apiServer, extraArgs, controlPlaneEndpoint: endpoint, localPort: 6443, ...rest };

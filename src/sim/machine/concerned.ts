@@ -7,6 +7,7 @@ import { memoizeByObject } from '../../base/once.ts';
 export function affectedMachines(before: World['clusters'], { clusters, machines }: World): readonly string[] {
   const owners = new Set<string | undefined>();
   if (Object.values(clusters).every((cluster) => differInLeasesOnly(before[cluster.id], cluster))) return [];
+
   for (const cluster of Object.values(clusters)) {
     const old = before[cluster.id];
     if (old === undefined || !differOnlyIn(['nodes'], old, cluster)) return Object.keys(machines);
@@ -14,6 +15,7 @@ export function affectedMachines(before: World['clusters'], { clusters, machines
     for (const name in was) if (was[name] !== is[name]) owners.add(was[name]?.machine);
     for (const name in is) if (was[name] !== is[name]) owners.add(is[name]?.machine);
   }
+
   return Object.keys(machines).filter(
     (name) => owners.has(name) || machines[name]?.run?.config?.facts.role !== 'worker',
   );

@@ -19,6 +19,7 @@ export function desiredComponents(legacy: Tree | undefined, kind: Kind): Desired
   const cluster = treeAt(legacy, 'cluster');
   const kubePrism = at(legacy, 'machine', 'features', 'kubePrism') ?? kind('KubePrismConfig');
   const endpoint = at(cluster, 'controlPlane', 'endpoint') ?? at(kind('KubeClusterConfig'), 'endpoint');
+
   return {
     kubelet: desiredComponent(treeAt(legacy, 'machine', 'kubelet'), kind('KubeletConfig'), {
       // The kubelet reaches the API server through KubePrism or the endpoint (siderolabs/talos secrets/kubelet.go).

@@ -72,6 +72,7 @@ export function readDesiredNetwork(legacy: Tree | undefined, documents: readonly
   const hostname = textAt(legacy, 'machine', 'network', 'hostname') ?? textAt(hostnameDocument, 'hostname');
   const vip = vipOf(interfaces, ofKind('Layer2VIPConfig')[0]);
   const firewall = desiredFirewall(ofKind('NetworkDefaultActionConfig')[0], ofKind('NetworkRuleConfig'));
+
   return {
     links: [...interfaces.flatMap(fromInterface), ...documentLinks, ...dhcpLinks, ...dhcp6Links],
     ...(hostname === undefined ? {} : { hostname }),
@@ -128,6 +129,7 @@ function fromDocument(document: Tree, kind: DesiredLink['kind']): DesiredLink {
   const mtu = numberAt(document, 'mtu');
   const parent = textAt(document, 'parent');
   const vlanId = numberAt(document, 'vlanID');
+
   return plainLink({
     name: textAt(document, 'name') ?? '',
     kind,
@@ -147,6 +149,7 @@ function fromInterface(item: Tree): readonly DesiredLink[] {
   const selector = at(item, 'deviceSelector');
   const selected = isRecord(selector) ? { selector, match: selectorExpression(selector) } : {};
   if (flagAt(item, 'ignore') === true) return [plainLink({ ...optional('name', name), ...selected })];
+
   const dhcp = flagAt(item, 'dhcp');
   const mtu = numberAt(item, 'mtu');
   const bonds = at(item, 'bond') !== undefined;
@@ -175,6 +178,7 @@ function fromInterface(item: Tree): readonly DesiredLink[] {
   const vlans = listAt(item, 'vlans').map((vlan) => {
     const id = numberAt(vlan, 'vlanId') ?? 0;
     const vlanDhcp = flagAt(vlan, 'dhcp');
+
     return plainLink({
       name: `${name ?? ''}.${id}`,
       kind: 'vlan',
@@ -188,6 +192,7 @@ function fromInterface(item: Tree): readonly DesiredLink[] {
       ...routesOf(vlan, 'network'),
     });
   });
+
   return [link, ...vlans];
 }
 
@@ -210,6 +215,7 @@ function selectorExpression(selector: unknown): string {
   });
   const isPhysical = flagAt(selector, 'physical');
   if (isPhysical !== undefined) terms.push(isPhysical ? 'link.kind == ""' : 'link.kind != ""');
+
   return terms.join(' && ') || 'false';
 }
 
@@ -219,6 +225,7 @@ function routesOf(link: unknown, destinationKey: string): Pick<DesiredLink, 'gat
     gateway: textAt(route, 'gateway') ?? '',
   }));
   const isDefault = ({ destination, gateway }: DesiredRoute): boolean => destination === '' && gateway !== '';
+
   return {
     gateways: all.filter(isDefault).map(({ gateway }) => gateway),
     metrics: Object.fromEntries(
@@ -242,6 +249,7 @@ function vipOf(
     const link = textAt(document, 'link');
     return { ip, ...(link === undefined ? {} : { link }) };
   }
+
   for (const item of interfaces) {
     const own =
       textAt(item, 'vip', 'ip') ??
@@ -251,6 +259,7 @@ function vipOf(
     const link = textAt(item, 'interface');
     if (own !== undefined) return { ip: own, ...(link === undefined ? {} : { link }) };
   }
+
   return undefined;
 }
 

@@ -33,6 +33,7 @@ export function acceptedTokens(documents: readonly Tree[]): NonNullable<Kubernet
   const url = textAt(account, 'issuer', 'issuerURL') ?? textAt(legacy, 'cluster', 'controlPlane', 'endpoint');
   const issuers = at(args, 'service-account-issuer') ?? [url, ...textsAt(account, 'accepted', 'issuers')];
   const audiences = at(args, 'api-audiences') ?? at(account, 'accepted', 'audiences') ?? url;
+
   return { issuers: [issuers].flat().map(String), audiences: [audiences].flat().map(String).join().split(',') };
 }
 
@@ -64,6 +65,7 @@ export function secretFacts(legacy: Tree | undefined, kind: (name: string) => Tr
     ]),
     encryptionKeys: encryptionKeys(cluster, kind('KubeEtcdEncryptionConfig')),
   };
+
   return { trustdToken: textAt(legacy, 'machine', 'token'), kubernetes, kubelet };
 }
 
@@ -79,6 +81,7 @@ function encryptionKeys(cluster: unknown, document: Tree | undefined): readonly 
       ),
     ),
   );
+
   return [...fixed, ...listed];
 }
 

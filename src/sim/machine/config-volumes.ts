@@ -53,12 +53,14 @@ export function desiredVolumes(documents: readonly Tree[]): readonly DesiredVolu
 export function resolveMaxSize(desired: DesiredVolume, available: number): number {
   const { maxSize } = desired;
   if (maxSize === undefined) return available;
+
   const bytes =
     maxSize.kind === 'bytes'
       ? maxSize.bytes
       : maxSize.kind === 'percent'
         ? Math.floor((available * maxSize.percent) / 100)
         : available - maxSize.bytes;
+
   return Math.min(bytes, available);
 }
 
@@ -140,6 +142,7 @@ function volumesFromDocument(document: Tree): readonly DesiredVolume[] {
   const kind = Object.entries(KINDS).find(([name]) => name === at(document, 'kind'))?.[1];
   const name = textAt(document, 'name');
   if (kind === undefined || name === undefined) return [];
+
   const written = textAt(document, 'volumeType');
   const type = written === 'disk' || written === 'directory' ? written : 'partition';
   const isMounted = kind.prefix === 'u' || kind.prefix === 'e';
@@ -147,6 +150,7 @@ function volumesFromDocument(document: Tree): readonly DesiredVolume[] {
     textAt(document, 'provisioning', 'diskSelector', 'match') ??
     textAt(document, 'discovery', 'volumeSelector', 'match') ??
     'false';
+
   return [
     {
       id: `${kind.prefix}-${name}`,
@@ -181,11 +185,14 @@ function bytesAt(document: Tree | undefined, key: string): number | undefined {
 function maxSizeOf(document: Tree | undefined): { readonly maxSize?: MaxSize } {
   const text = textAt(document, 'provisioning', 'maxSize')?.trim();
   if (text === undefined) return {};
+
   const isNegative = text.startsWith('-');
   const share = /^-?(\d+(?:\.\d+)?)%$/.exec(text)?.[1];
   if (share !== undefined)
     return { maxSize: { kind: 'percent', percent: isNegative ? 100 - Number(share) : Number(share) } };
+
   const bytes = parseSize(isNegative ? text.slice(1) : text);
   if (bytes === undefined) return {};
+
   return { maxSize: { kind: isNegative ? 'all-but' : 'bytes', bytes: Number(bytes) } };
 }

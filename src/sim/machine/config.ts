@@ -116,6 +116,7 @@ export function readConfig(text: string): ConfigFacts {
   const talosCa = encodedPair(at(legacy, 'machine', 'ca'));
   const clusterName =
     textAt(legacy, 'cluster', 'clusterName') ?? textAt(kind('KubeClusterConfig'), 'clusterName') ?? '';
+
   return {
     isComplete: legacy !== undefined,
     documents,
@@ -171,6 +172,7 @@ function hostFacts(
   const named = (kind: string): readonly Tree[] => documents.filter((document) => at(document, 'kind') === kind);
   const modules = listAt(legacy, 'machine', 'kernel', 'modules').map((module) => textAt(module, 'name') ?? '');
   const [watchdog] = named('WatchdogTimerConfig');
+
   return {
     kernelModules: [...modules, ...named('KernelModuleConfig').map((document) => textAt(document, 'name') ?? '')],
     sysctls: {
@@ -269,6 +271,7 @@ function kubernetesFacts(
     ...textsAt(legacy, 'cluster', 'network', 'serviceSubnets'),
     ...textsAt(kind('KubeNetworkConfig'), 'serviceSubnets'),
   ];
+
   return {
     images: {
       kubelet: image('kubelet', 'KubeletConfig', ['machine', 'kubelet']),
@@ -342,8 +345,10 @@ function desiredInstall(legacy: Tree | undefined, unattended: Tree | undefined):
       usesUkiCommandLine: true,
     };
   }
+
   const install = at(legacy, 'machine', 'install');
   if (!isRecord(install)) return undefined;
+
   const selector = at(install, 'diskSelector');
   return {
     ...optional('device', textAt(install, 'disk')),

@@ -21,6 +21,7 @@ export function recreateContainer(turn: Turn, { talos, wipe = [] }: ContainerCha
   let { installation } = machine;
   if (!isContainer(machine) || installation === undefined)
     throw new IchorError('invalid-input', `${turn.name} is not a container`);
+
   for (const label of wipe) installation = withoutData(installation, label);
   const current = talos === undefined ? installation.current : { talos };
   updateMachine(turn, {

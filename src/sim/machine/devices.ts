@@ -50,6 +50,7 @@ function listedModules(view: RunningView): readonly string[] {
   const listed = configsOfBoot(view.run).flatMap(({ kernelModules }) =>
     kernelModules.map((name) => name.replaceAll('-', '_')),
   );
+
   return listed.filter((name) => {
     const owner = MODULE_OWNERS[name];
     return owner === undefined || extensions.some((extension) => owner.test(extension));
@@ -60,6 +61,7 @@ function listedModules(view: RunningView): readonly string[] {
 export function deviceLog(view: RunningView): readonly string[] {
   const extensions = runningExtensions(view);
   const devices = view.machine.definition.devices ?? [];
+
   return [
     ...(extensions.includes('intel-ucode') || extensions.includes('amd-ucode')
       ? ['microcode: Current revision: 0x0000012f']

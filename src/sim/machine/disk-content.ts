@@ -57,10 +57,12 @@ function freeRanges(diskSizeBytes: number, content: DiskContent): readonly Range
   const end = alignDown(diskSizeBytes - BACKUP_GPT_BYTES);
   const ranges: Range[] = [];
   let at = GPT_HEAD_BYTES;
+
   for (const partition of content.partitions.toSorted((left, right) => left.offset - right.offset)) {
     if (partition.offset > at) ranges.push({ offset: at, size: alignDown(partition.offset) - at });
     at = Math.max(at, alignUp(partition.offset + partition.size));
   }
+
   if (end > at) ranges.push({ offset: at, size: end - at });
   return ranges.filter((range) => range.size > 0);
 }

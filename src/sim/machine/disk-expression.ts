@@ -61,9 +61,11 @@ export function prettySize(bytes: number): string {
   const units = ['B', 'kB', 'MB', 'GB', 'TB', 'PB'];
   let value = bytes;
   let unit = 0;
+
   while (value >= 1000 && unit < units.length - 1) {
     value /= 1000;
     unit += 1;
   }
+
   return `${value >= 10 || unit === 0 ? Math.round(value) : value.toFixed(1)} ${units[unit] ?? 'B'}`;
 }

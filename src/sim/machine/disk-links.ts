@@ -14,6 +14,7 @@ export function diskLinks(disk: DiskDefinition): readonly string[] {
     links.push(`/dev/disk/by-id/${linkPrefix(disk)}${model === '' ? '' : `${model}_`}${disk.serial}`);
   if (disk.wwid !== undefined) links.push(`/dev/disk/by-id/wwn-${disk.wwid.replace(/^naa\./, '0x')}`);
   if (disk.busPath !== undefined) links.push(`/dev/disk/by-path/${disk.busPath}`);
+
   return links;
 }
 
@@ -25,6 +26,7 @@ export function withoutContentLinks(definition: MachineDefinition, name: string)
       ? { ...disk, links: disk.links.filter((link) => !isOfContent(link)) }
       : disk,
   );
+
   return { ...definition, disks };
 }
 

@@ -25,6 +25,7 @@ export function chooseDisk(machine: Machine, desired: DesiredInstall): DiskChoic
       disks.filter((disk) => evaluateDiskExpression(desired.match ?? '', disk, false)),
       `no disk matches the expression "${desired.match}"`,
     );
+
   if (desired.selector !== undefined) {
     const match = selectorExpression(desired.selector);
     return first(
@@ -32,6 +33,7 @@ export function chooseDisk(machine: Machine, desired: DesiredInstall): DiskChoic
       'no disk found matching provided parameters',
     );
   }
+
   const device = desired.device ?? '';
   const name = device.replace(/^\/dev\//, '');
   const found = disks.filter((disk) => disk.name === name || diskLinks(disk).includes(device));
@@ -69,6 +71,7 @@ export function selectorExpression(selector: Tree): string {
   if (type !== undefined) terms.push(TYPE_TERMS[type] ?? 'false');
   const [, operator = '==', size] = /^\s*(==|>=|<=|>|<)?\s*(.+)$/.exec(textAt(selector, 'size') ?? '') ?? [];
   if (size !== undefined) terms.push(`disk.size ${operator} ${parseSize(size)}u`);
+
   // Talos does not support a selector on the name.
   if (textAt(selector, 'name') !== undefined) terms.push('false');
   return terms.join(' && ') || 'true';

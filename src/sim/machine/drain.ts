@@ -24,6 +24,7 @@ export function cordonForDrain(turn: Turn): Drain | undefined {
   if (node?.unschedulable === true) return { isCordoned: true, takesMs: turn.latencies.drain };
   if (node === undefined || !isApiUp(cluster.kubernetes, cluster.etcd))
     return { isCordoned: false, takesMs: CORDON_MS };
+
   const patch = { annotations: { [CORDONED_BY_TALOS]: 'true' }, unschedulable: true };
   const kubernetes = updateNode(cluster.kubernetes, name, patchNodeKeys(node, patch, 'machined', turn.now));
   updateCluster(turn, { ...cluster, kubernetes });

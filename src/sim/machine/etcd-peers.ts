@@ -16,8 +16,10 @@ export function isLostToPeers(turn: Turn): boolean {
   const member = etcd && memberOf(etcd, turn.name);
   const { etcd: state, etcdStartedWith = [] } = runOf(turn);
   if (etcd === undefined || member === undefined || etcd.members.length === 1 || state !== 'running') return false;
+
   const peers = etcd.members.filter(({ id }) => id !== member.id);
   if (peers.some((peer) => canDial(turn, peer, member))) return false;
+
   const hadAddress = peerUrlsOf(member).some((url) => etcdStartedWith.includes(hostOfUrl(url)));
   return hadAddress || !peers.some((peer) => canDial(turn, member, peer));
 }
@@ -30,6 +32,7 @@ function canDial(turn: Turn, caller: EtcdMember, called: EtcdMember): boolean {
   const shared = sharedAddressOf(clusterOf(turn)?.kubernetes ?? NO_KUBERNETES, called.machine);
   if (shared !== undefined && hosts.includes(shared)) return true;
   if (overlayIps(turn.world, called.machine).some((ip) => hosts.includes(ip))) return true;
+
   return addressesOf(turn, called.machine).some(({ ip, isLost }) => hosts.includes(ip) && (!isLost || isOnLink(ip)));
 }
 

@@ -9,6 +9,7 @@ export function reconcileEtcdQuota(turn: Turn): void {
   const member = cluster === undefined ? undefined : memberOf(cluster.etcd, turn.name);
   const { etcd: phase, bootId, config } = runOf(turn);
   if (cluster === undefined || member === undefined || phase !== 'running') return;
+
   const bytes = Number(config?.facts.etcdArgs['quota-backend-bytes']) || DEFAULT_QUOTA_BYTES;
   const started =
     member.quota?.bootId === bootId

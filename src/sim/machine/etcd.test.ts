@@ -26,6 +26,7 @@ async function configured(count: number, latencies: Partial<Latencies> = {}): Pr
   const simulation = createSimulation({ clock, seed: 'etcd', machines, latencies });
   for (const name of simulation.names) simulation.power(name, 'on');
   await clock.advance(60_000);
+
   for (const [index, name] of simulation.names.entries()) {
     const text = makeConfig(cluster, {
       role: 'controlplane',
@@ -37,6 +38,7 @@ async function configured(count: number, latencies: Partial<Latencies> = {}): Pr
       applyConfiguration(turn, { text, mode: 'auto', isDryRun: false }, simulation.validator),
     );
   }
+
   await clock.advance(100_000);
   return { clock, simulation };
 }
@@ -57,6 +59,7 @@ describe('Bootstrap', () => {
       bootstrapOn(bench, 'm1');
       await bench.clock.advance(60_000);
     }
+
     const asked = voters(bench);
     await bench.clock.advance(20_000);
 

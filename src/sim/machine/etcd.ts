@@ -67,13 +67,16 @@ export function bootstrap(turn: Turn, request: BootstrapRequest): Refusal | { re
       ? refuse('Unimplemented', 'bootstrap is only available on control plane nodes')
       : refuse('FailedPrecondition', 'bootstrap can only be performed on a control plane node');
   }
+
   if (!isHealthy(turn, 'cri') || run.sequence?.name === 'install')
     return refuse('FailedPrecondition', 'bootstrap is not available yet');
   if (run.etcdDirectory) return refuse('AlreadyExists', 'etcd data directory is not empty');
+
   // Bootstrap first stops the service, which cancels a running pull and discards its progress.
   if (hasJob(turn, 'etcd-pull') && !hasImage(turn, etcdImageOf(turn)))
     setService(turn, 'etcd', 'Failed', `${PULL_FAILED} ${quotedEtcdImage(turn)}: context canceled`);
   else setService(turn, 'etcd', 'Finished', 'Service finished successfully');
+
   for (const job of ['etcd-pull', 'etcd-join', 'etcd-start', 'etcd-health', 'etcd-directory']) endJob(turn, job);
   setService(turn, 'etcd', 'Finished', 'Bootstrap requested');
   setService(turn, 'etcd', 'Starting', 'Starting service');
@@ -84,6 +87,7 @@ export function bootstrap(turn: Turn, request: BootstrapRequest): Refusal | { re
     : undefined;
   updateMachine(turn, { run: { ...rest, ...recovery, isBootstrapping: true, etcd: 'starting' } });
   completeBoot(turn);
+
   return { kind: 'accepted' };
 }
 
@@ -107,16 +111,20 @@ export function isEtcdImagePulled(turn: Turn): boolean {
   const image = etcdImageOf(turn);
   const why = pullProblem(image, machineOf(turn).missingImages, runOf(turn).config?.facts.documents ?? []);
   if (why === undefined) return true;
+
   const { log, services } = runOf(turn);
   const text = `retrying error: failed to pull image "${image}": ${why}`;
+
   // The same error is logged once.
   if (!log.some((line) => line.text === text)) updateRun(turn, { log: [...log, { at: machineNow(turn), text }] });
   const since = services['etcd']?.notes.findLast(({ state }) => state === 'Preparing')?.at ?? machineNow(turn);
+
   if (machineNow(turn) - since < PULL_TIMEOUT_MS) startJob(turn, 'etcd-pull', PULL_PERIOD_MS);
   else {
     setService(turn, 'etcd', 'Failed', `${PULL_FAILED} "${image}": 1 error(s) occurred:\n\t${why}`);
     updateRun(turn, { etcd: 'failed' });
   }
+
   return false;
 }
 
@@ -128,6 +136,7 @@ function startEtcdForBootstrap(turn: Turn): void {
     updateRun(turn, { etcd: 'failed' });
     return;
   }
+
   startJob(turn, 'etcd-directory', turn.latencies.etcdDirectory);
   startJob(turn, 'etcd-start', turn.latencies.etcdStart);
 }
@@ -143,6 +152,7 @@ function restore(turn: Turn): string | undefined {
     updateRun(turn, { etcdDirectory: true });
     return `error recovering from the snapshot: ${recovery.checksum === 'none' ? 'snapshot missing hash but --skip-hash-check=false' : 'expected sha256 of the snapshot, got another'}`;
   }
+
   updateMachine(turn, { run: { ...rest, restored: recovery.objects } });
   return undefined;
 }
@@ -154,11 +164,13 @@ export function etcdImagePulled(turn: Turn): void {
     startEtcdForBootstrap(turn);
     return;
   }
+
   const data = machineOf(turn).installation?.etcd;
   if (data === undefined) {
     updateRun(turn, { etcd: 'waiting' });
     return;
   }
+
   updateRun(turn, { etcd: 'starting' });
   startJob(turn, 'etcd-start', turn.latencies.etcdStart);
 }
@@ -172,16 +184,19 @@ export function etcdStarted(turn: Turn): void {
   const cluster = clusterOf(turn);
   const run = runOf(turn);
   if (cluster === undefined) return;
+
   const lastLog = run.config && wrongEtcdValue(run.config.facts);
   if (lastLog !== undefined) {
     updateRun(turn, { etcd: 'failed' });
     return crashService(turn, { id: 'etcd', job: 'etcd-start', lastLog, health: 'context deadline exceeded' });
   }
+
   updateRun(turn, {
     etcdListensOn: listenSubnetsOf(turn),
     etcdStartedWith: addressesOf(turn, turn.name).map(({ ip }) => ip),
   });
   const known = memberOf(cluster.etcd, turn.name);
+
   if (run.isBootstrapping && machineOf(turn).installation?.etcd === undefined) {
     beginCluster(turn, cluster);
   } else if (known === undefined || (cluster.etcd.storage === '3.7' && !runsNewerEtcd(turn))) {
@@ -192,6 +207,7 @@ export function etcdStarted(turn: Turn): void {
         : '1: discovery failed: version "3.7.0" is not supported';
     setService(turn, 'etcd', 'Failed', `Task etcd exited with code ${why}`);
     updateRun(turn, { etcd: 'failed' });
+
     return;
   } else {
     updateCluster(turn, {
@@ -205,6 +221,7 @@ export function etcdStarted(turn: Turn): void {
     });
     persistMembership(turn, cluster.id, known.id);
   }
+
   updateRun(turn, { etcd: 'running', etcdDirectory: true });
   setService(turn, 'etcd', 'Preparing', 'Creating service runner');
   setService(turn, 'etcd', 'Running', 'Started task etcd (PID 1841) for container etcd');
@@ -223,11 +240,13 @@ function beginCluster(turn: Turn, around: ClusterState): void {
       around.etcd.members.some(({ id }) => id === installation.etcd?.memberId),
   );
   const key = runOf(turn).config?.facts.clusterKey ?? around.id;
+
   if (isTaken)
     updateCluster(turn, {
       ...around,
       kubernetes: updateNode(around.kubernetes, nodeNameOf(turn), { isKubeletUp: false, heardAt: turn.now }),
     });
+
   const before = isTaken
     ? {
         id: `${key}/${clustersOf(turn.world, key).length + 1}`,
@@ -257,6 +276,7 @@ export function checkEtcd(turn: Turn): void {
   const cluster = clusterOf(turn);
   const member = cluster === undefined ? undefined : memberOf(cluster.etcd, turn.name);
   if (cluster === undefined || member === undefined || runOf(turn).etcd !== 'running') return;
+
   const message = member.isLearner
     ? 'etcdserver: rpc not supported for learner'
     : canServeRequests(cluster.etcd, turn.name)
@@ -270,6 +290,7 @@ export function checkEtcd(turn: Turn): void {
 export function joinEtcd(turn: Turn): void {
   const cluster = clusterOf(turn);
   if (cluster === undefined || !hasQuorum(cluster.etcd) || runOf(turn).etcd !== 'waiting') return;
+
   // Talos first removes a stale member with the same name. After a rename the old member stays, and etcd refuses a second one at its address.
   const stale = cluster.etcd.members.find(({ name }) => name === nodeNameOf(turn));
   const isStuck = stale !== undefined && memberRemovalError(cluster.etcd, stale.id) !== undefined;
@@ -280,11 +301,13 @@ export function joinEtcd(turn: Turn): void {
     startJob(turn, 'etcd-join', JOIN_PERIOD_MS);
     return;
   }
+
   const member = { ...newEtcdMember(turn, true), name: '', clientUrl: '', isUp: false };
   updateCluster(turn, { ...cluster, etcd: addLearner(others, member) });
   updateRun(turn, { etcd: 'starting' });
   persistMembership(turn, cluster.id, member.id);
   startJob(turn, 'etcd-start', 300);
+
   // Promotion is requested by the process that joined, so a learner that reboots is never promoted.
   startJob(turn, 'etcd-promote', Math.max(0, learnerPromotionMs(runOf(turn).version) - turn.latencies.etcdJoin));
 }
@@ -311,9 +334,11 @@ export function dropMember(turn: Turn): void {
   const cluster = clusterOf(turn);
   const member = cluster === undefined ? undefined : memberOf(cluster.etcd, turn.name);
   if (cluster === undefined || member === undefined) return;
+
   updateCluster(turn, { ...cluster, etcd: removeMember(cluster.etcd, member.id) });
   const { installation } = machineOf(turn);
   if (installation === undefined) return;
+
   const { etcd: _, ...rest } = installation;
   updateMachine(turn, { installation: rest });
 }
@@ -338,10 +363,13 @@ export function leaveEtcdCluster(turn: Turn): void {
 export function completeBoot(turn: Turn): void {
   const run = runOf(turn);
   if (run.stage !== 'booting' || run.sequence?.name !== 'boot' || run.kubelet !== 'healthy') return;
+
   const isControlPlane = run.config?.facts.role === 'controlplane';
   if (isControlPlane && !run.isBootstrapping && run.etcd !== 'running') return;
+
   // The last task of the boot waits for every service, including extension services.
   if (Object.entries(run.services).some(([id, { state }]) => id.startsWith('ext-') && state === 'Waiting')) return;
+
   endJob(turn, 'boot-timeout');
   emit(turn, { kind: 'task', task: 'startAllServices', action: 'stop' });
   emit(turn, { kind: 'phase', phase: 'startEverything', action: 'stop' });
@@ -354,6 +382,7 @@ export function completeBoot(turn: Turn): void {
 function newEtcdMember(turn: Turn, isLearner: boolean): EtcdMember {
   const ip = advertisedIp(turn) ?? '127.0.0.1';
   const host = ip.includes(':') ? `[${ip}]` : ip;
+
   return {
     id: drawHex(turn, 'etcd', 8),
     name: nodeNameOf(turn),

@@ -42,11 +42,13 @@ export function evaluate(expr: Expr, fields: SelectorFields): unknown {
 function variablesOf(fields: SelectorFields): Record<string, CelInput> {
   const variables = { ...UNITS };
   const messages = new Map<string, Map<string, CelInput>>();
+
   for (const [name, value] of Object.entries(fields)) {
     const [variable = '', field] = name.split('.');
     if (field === undefined) variables[variable] = inputOf(value);
     else messages.set(variable, (messages.get(variable) ?? new Map<string, CelInput>()).set(field, inputOf(value)));
   }
+
   return { ...variables, ...Object.fromEntries(messages) };
 }
 

@@ -32,6 +32,7 @@ export function extensionServices(
       isAtLeastMinor(talos, etcFile.since) &&
       !facts.documents.some((document) => documentName(document) === `EtcFileConfig/${etcFile.name}`);
     const isUnconfigured = config?.isRequired === true && !facts.extensionServices.includes(config.document);
+
     return servicesOfExtension(name, talos).map((id) => {
       const file = lacksFile ? `/etc/${etcFile.name}` : missingFile(id, facts, definition);
       return {

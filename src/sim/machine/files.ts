@@ -29,6 +29,7 @@ export function filesOf(view: RunningView): ReadonlyMap<string, string> {
 function readFiles(view: RunningView): ReadonlyMap<string, string> {
   const { run } = view;
   const log = storedLog(view.machine);
+
   return new Map([
     ['/proc/sys/kernel/random/boot_id', `${kernelBootId(view.machine, run)}\n`],
     ['/proc/net/arp', arpTable(view)],
@@ -132,6 +133,7 @@ export function foldersOf(view: RunningView): readonly string[] {
     phase === 'ready' && target !== undefined ? [target] : [],
   );
   const images = isMounted ? ['/var/lib/containerd'] : [];
+
   return [...new Set([...FOLDERS, ...own, ...images, ...ancestors, ...mounted])];
 }
 
@@ -144,6 +146,7 @@ function kubeletCertificates({
 }: RunningView): readonly { readonly path: string; readonly since: number }[] {
   const since = machine.installation?.kubeletJoinedAt;
   if (since === undefined || run.services['cri']?.state !== 'Running') return [];
+
   const time = new Date(since).toISOString().slice(0, 19).replaceAll(/[T:]/g, '-');
   return [`kubelet-client-${time}.pem`, 'kubelet-client-current.pem'].map((name) => ({
     path: `${KUBELET_PKI}/${name}`,
@@ -157,6 +160,7 @@ function kubeletFiles(view: RunningView): readonly (readonly [string, string])[]
     ({ path, since }) => [path, datedCertificate(view, YEAR_MS, 0.8 * YEAR_MS, since)] as const,
   );
   const since = view.run.following['kubelet']?.startedAt;
+
   return since === undefined
     ? signed
     : [...signed, [`${KUBELET_PKI}/kubelet.crt`, datedCertificate(view, YEAR_MS, Infinity, since)]];
@@ -166,6 +170,7 @@ function deviceFiles(view: RunningView): readonly (readonly [string, string])[] 
   const { definition } = view.machine;
   const facts = view.run.config?.facts;
   const watchdog = facts?.watchdog;
+
   return [
     // KVM is built into the kernel, but a VM has /dev/kvm only with nested virtualisation.
     ...(definition.manufacturer === 'QEMU' && definition.hasNestedVirtualization !== true

@@ -54,6 +54,7 @@ function admitsNetwork({ subnets, except }: FirewallRule, network: string): bool
     const other = parseCidr(text);
     return own !== undefined && other !== undefined && test(other, own);
   };
+
   return (
     subnets.some((text) => meets(text, overlaps)) &&
     !except.some((text) =>

@@ -26,6 +26,7 @@ async function running(): Promise<Bench> {
     applyConfiguration(turn, { text: config, mode: 'auto', isDryRun: false }, simulation.validator),
   );
   await clock.advance(150_000);
+
   return { clock, simulation, config, send };
 }
 

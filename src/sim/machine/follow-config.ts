@@ -49,6 +49,7 @@ export function reconcileComponentConfigs(turn: Turn): void {
   if (runOf(turn).kubelet !== 'down')
     for (const componentId of [NODE_IP, CERTIFICATE_NAMES])
       if (runOf(turn).following[componentId]?.started === undefined) recordStart(turn, componentId);
+
   const outdated = outdatedComponents(turn);
   if (outdated.some((componentId) => !isPod(componentId)) && !hasJob(turn, 'follow-config'))
     startJob(turn, 'follow-config', CONTROLLER_DELAY_MS);
@@ -72,9 +73,11 @@ export function replaceChangedPods(turn: Turn): void {
 function recordDesiredVersions(turn: Turn): void {
   const { config, following } = runOf(turn);
   if (config === undefined) return;
+
   const all = { ...desiredVersions(config.facts), ...desiredNodeIdentity(turn, following[CERTIFICATE_NAMES]?.wanted) };
   const changed = Object.entries(all).filter(([componentId, wanted]) => following[componentId]?.wanted !== wanted);
   if (changed.length === 0) return;
+
   const wantedAt = machineNow(turn);
   const updates = changed.map(([componentId, wanted]) => {
     const own = following[componentId];
@@ -88,6 +91,7 @@ export function recordStart(turn: Turn, componentId: string): void {
   const { following, config } = runOf(turn);
   const own = following[componentId];
   if (own === undefined) return;
+
   const image = config === undefined ? undefined : imageOf(config.facts, componentId);
   const started = {
     ...own,
@@ -146,6 +150,7 @@ function restartKubelet(turn: Turn): void {
     recordStart(turn, 'kubelet');
     return failKubelet(turn);
   }
+
   const { following, config, staticPods } = runOf(turn);
   const [was, is] = [following['kubelet']?.image, config?.facts.images.kubelet].map(
     (image) => /:v\d+\.\d+/.exec(image ?? '')?.[0],
@@ -209,6 +214,7 @@ function versionsIn(facts: ConfigFacts): Readonly<Record<string, string>> {
     `ext-${textAt(document, 'name') ?? ''}`,
     seededHex('extension-config', JSON.stringify(document), 4),
   ]);
+
   return Object.fromEntries([
     [
       'kubelet',
@@ -229,6 +235,7 @@ function runtimeSettings(document: unknown): readonly unknown[] {
   const kind = textAt(document, 'kind');
   if (kind === 'RegistryAuthConfig') return [login(at(document, 'name'), document)];
   if (kind === 'CRICustomizationConfig' || kind === 'CRIBaseRuntimeSpecConfig') return [document];
+
   return Object.entries(treeAt(document, 'machine', 'registries', 'config'))
     .filter(([, registry]) => at(registry, 'auth') !== undefined)
     .map(([host, registry]) => login(host, at(registry, 'auth')));

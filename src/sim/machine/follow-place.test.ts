@@ -36,6 +36,7 @@ async function running(place: Place): Promise<Bench> {
   await clock.advance(100_000);
   simulation.act('m1', (turn) => bootstrap(turn, { recoverEtcd: false }));
   await clock.advance(200_000);
+
   return { clock, simulation };
 }
 

@@ -24,6 +24,7 @@ export function desiredNodeIdentity(turn: Turn, before: string | undefined): Rea
   const own = ownAddresses(turn);
   const first = [own.find((ip) => !ip.includes(':')), own.find((ip) => ip.includes(':'))];
   const names = new Set([...(before?.split(' ') ?? []), hostname, ...own]);
+
   return {
     [NODE_IP]: [hostname, ...first.filter((ip) => ip !== undefined)].join(' '),
     [CERTIFICATE_NAMES]: [...names].toSorted().join(' '),
@@ -43,6 +44,7 @@ export function ownAddresses(turn: Turn): readonly string[] {
   const subnets = nodeSubnetsOf(facts);
   const all = sortAddresses(shared === undefined ? own : [...own, shared]);
   const valid = filterBySubnets(all, subnets);
+
   return valid.length === 0 ? sortAddresses(own) : valid;
 }
 
@@ -85,8 +87,10 @@ export function reconcilePeerUrl(turn: Turn): void {
   if (cluster === undefined || member === undefined || url === undefined) return;
   if (peerUrlsOf(member).join() === [url, ...more].join()) return;
   if (runOf(turn).etcd !== 'running' || member.isLearner || !isHealthy(turn, 'etcd')) return;
+
   const isTaken = cluster.etcd.members.some(({ id, peerUrl }) => id !== member.id && peerUrl === url);
   if (!canServeRequests(cluster.etcd, turn.name) || isTaken) return;
+
   updateCluster(turn, {
     ...cluster,
     etcd: updateMember(cluster.etcd, member.id, { peerUrl: url, morePeerUrls: more }),
@@ -117,6 +121,7 @@ function advertisedIps(turn: Turn): readonly string[] {
   const shared = kubernetes === undefined ? undefined : sharedAddressOf(kubernetes, turn.name);
   const all = sortAddresses(shared === undefined ? own : [...own, shared]);
   if (subnets.length === 0) return all.slice(0, 1);
+
   return [...all, ...overlayIps(turn.world, turn.name)].filter((ip) => passesSubnetFilter(ip, subnets));
 }
 

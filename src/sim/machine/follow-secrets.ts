@@ -41,22 +41,28 @@ function runningControlPlanes(turn: Turn, { clusterKey }: ConfigFacts): readonly
 export function requestWorkerCertificate(turn: Turn): boolean {
   const { config, apiCertificate, apiGeneration } = runOf(turn);
   if (config === undefined) return false;
+
   const { facts } = config;
   const asked = certificateRequestKey(facts);
   if (apiCertificate?.asked === asked) return true;
+
   for (const plane of runningControlPlanes(turn, facts)) {
     const { services, config: theirs } = plane;
     const issuer = theirs?.facts.talosCa?.crt;
     if (theirs === undefined || issuer === undefined || services['trustd']?.state !== 'Running') continue;
     if (theirs.facts.secrets.trustdToken !== facts.secrets.trustdToken || !talosCas(facts).includes(issuer)) continue;
+
     const ips = networkOf(machineOf(turn), facts.network, turn.world.seed).addresses.map(({ ip }) => ip);
     if (!acceptsPeer(plane, TRUSTD_PORT, runOf(turn), ips)) continue;
+
     updateRun(turn, {
       apiCertificate: { issuer, clientCas: talosCas(theirs.facts), asked },
       apiGeneration: apiGeneration + 1,
     });
+
     return true;
   }
+
   return false;
 }
 
@@ -85,6 +91,7 @@ function reconcileEtcdCa(turn: Turn, facts: ConfigFacts): void {
   const [cluster, wanted] = [clusterOf(turn), facts.etcdCa?.crt];
   const member = cluster && memberOf(cluster.etcd, turn.name);
   if (cluster === undefined || member === undefined || wanted === undefined || runOf(turn).etcd !== 'running') return;
+
   if (runOf(turn).etcdCa === undefined) updateRun(turn, { etcdCa: wanted });
   const peers = runningControlPlanes(turn, facts).flatMap(({ etcd, etcdCa }) =>
     etcd === 'running' ? (etcdCa ?? []) : [],
@@ -102,12 +109,14 @@ function reconcileEtcdCa(turn: Turn, facts: ConfigFacts): void {
 function reconcileKubeletCa(turn: Turn, facts: ConfigFacts): void {
   const [cluster, { kubeletCa, kubelet }] = [clusterOf(turn), runOf(turn)];
   if (cluster === undefined || kubelet === 'down') return;
+
   const { acceptedCas, bootstrapToken } = facts.secrets.kubelet;
   const servers = runningControlPlanes(turn, facts).flatMap(
     ({ following }) => following['kube-apiserver']?.secrets ?? [],
   );
   const trusted = servers.filter(({ ca }) => ca !== undefined && acceptedCas.includes(ca.crt));
   if (servers.length === 0 || acceptedCas.length === 0) return;
+
   const hasCertificate = typeof kubeletCa === 'string' && acceptedCas.includes(kubeletCa);
   // The simulator does not persist the certificate across boots, so the first request of a boot always succeeds.
   const mayJoin = kubeletCa === undefined || isBootstrapToken(cluster, bootstrapToken);
@@ -116,6 +125,7 @@ function reconcileKubeletCa(turn: Turn, facts: ConfigFacts): void {
     ? (issued ?? null)
     : null;
   if (now !== kubeletCa) updateRun(turn, { kubeletCa: now });
+
   if (now === null && cluster.kubernetes.nodes[nodeNameOf(turn)]?.isKubeletUp === true)
     updateCluster(turn, {
       ...cluster,

@@ -75,11 +75,13 @@ interface PartitionLayout {
 function partitioned(disk: DiskDefinition, seed: Seed, laid: readonly PartitionLayout[]): DiskContent {
   const partitions: Partition[] = [];
   let offset = MIB;
+
   for (const [position, layoutEntry] of laid.entries()) {
     const size = Math.max(MIB, Math.floor(layoutEntry.size / MIB) * MIB);
     const uuid = seededUuid(seed, `foreign/${disk.name}/${disk.serial ?? ''}/${position}`);
     partitions.push({ ...layoutEntry, index: position + 1, offset, size, uuid });
     offset += size;
   }
+
   return { format: 'gpt', partitions };
 }

@@ -34,6 +34,7 @@ export function imageSpace(machine: Machine): ImageSpace {
   const isCleared = high < EVICTION_PERCENT && needed + unusedBytes >= (sizeBytes * high) / 100;
   const kept = isCleared ? Math.max(0, Math.min(unusedBytes, (sizeBytes * low) / 100 - needed)) : unusedBytes;
   const usedBytes = Math.min(sizeBytes, needed + kept);
+
   return { sizeBytes, usedBytes, isUnderPressure: usedBytes > (sizeBytes * EVICTION_PERCENT) / 100 };
 }
 
@@ -46,5 +47,6 @@ function imageThresholds(documents: readonly Tree[]): { readonly high: number; r
   );
   const last = (key: string): number | undefined =>
     configs.map((config) => numberAt(config, key)).findLast((value) => value !== undefined);
+
   return { high: last('imageGCHighThresholdPercent') ?? 85, low: last('imageGCLowThresholdPercent') ?? 80 };
 }

@@ -17,16 +17,19 @@ const SIZE_BYTES = [0, 2, 4, 8];
 /** Decodes a Zstandard frame. Compressed blocks need Node's built-in decoder (22.15 or later). */
 function readFrame(frame: Buffer): Buffer {
   if (frame.length < 6 || frame.readUInt32LE(0) !== MAGIC) throw new Error('it is not compressed with Zstandard');
+
   const descriptor = frame.readUInt8(4);
   const isSingle = (descriptor & 0x20) !== 0;
   const sizeBytes = SIZE_BYTES[descriptor >> 6] ?? 0;
   let place = 5 + (isSingle ? 0 : 1) + (DICTIONARY_BYTES[descriptor & 3] ?? 0) + (sizeBytes || (isSingle ? 1 : 0));
   const blocks: Buffer[] = [];
+
   for (;;) {
     const head = frame.readUIntLE(place, 3);
     const [isLast, kind, size] = [(head & 1) === 1, (head >> 1) & 3, head >> 3];
     place += 3;
     if (kind > 1) return decompress(frame);
+
     const isRepeated = kind === 1;
     blocks.push(
       isRepeated ? Buffer.alloc(size, frame.subarray(place, place + 1)) : frame.subarray(place, place + size),

@@ -34,10 +34,12 @@ export function startInstall(turn: Turn): boolean {
     emit(turn, { kind: 'sequence', sequence: 'install', action: 'stop' });
     return false;
   }
+
   beginInstallPhase(turn, {});
   const choice = chooseDisk(machineOf(turn), desired);
   if (choice.kind === 'missing') failInstall(turn, choice.reason);
   else runInstaller(turn, desired, choice.disk.name);
+
   return true;
 }
 
@@ -66,12 +68,14 @@ export function startStagedUpgrade(turn: Turn): boolean {
     emit(turn, { kind: 'sequence', sequence: 'install', action: 'stop' });
     return false;
   }
+
   const image = pulledImage(turn, reference);
   beginInstallPhase(turn, { upgrade: { image, reference, stage: true } });
   logLine(turn, `performing staged upgrade via "${reference}"`);
   const { imagePull, upgrade } = turn.latencies;
   const error = missingImageError(turn, { image: reference }) ?? whyUpgradeFails(turn, image);
   startJob(turn, error === undefined ? 'install' : 'install-failed', imagePull + upgrade);
+
   return true;
 }
 
@@ -103,6 +107,7 @@ export function leaveFailedUpgrade(turn: Turn, image: BootImage, caller: Install
   const machine = machineOf(turn);
   const { installation, installError } = machine;
   if (installation === undefined || installError === undefined) return;
+
   const { previous: _, ...rest } = installation;
   const entry = entryFor(turn, image, caller);
   const slots = failsInGrubInstall(installError)
@@ -141,6 +146,7 @@ function runInstaller(turn: Turn, desired: DesiredInstall, disk: string): void {
     pull: { image: desired.image ?? 'installer', since: turn.now },
   });
   const { installerPull, install } = turn.latencies;
+
   if (missingImageError(turn, desired) !== undefined) startJob(turn, 'install-failed', MISSING_IMAGE_RETRY_MS);
   else if (machineOf(turn).installError === undefined && installerAccepts(run, image))
     startJob(turn, 'install', installerPull + install);
@@ -199,16 +205,19 @@ function failInstall(turn: Turn, reason: string): void {
 export function finishInstall(turn: Turn): void {
   const run = runOf(turn);
   const { install, upgrade } = run.sequence?.options ?? {};
+
   if (upgrade !== undefined) {
     writeBootEntry(turn, upgrade.image);
     logLine(turn, 'staged upgrade successful');
   } else if (install === undefined) return;
   else writeSystemDisk(turn, install);
+
   if (run.sequence?.name === 'install') {
     emit(turn, { kind: 'task', task: 'install', action: 'stop' });
     emit(turn, { kind: 'phase', phase: 'install', action: 'stop' });
     emit(turn, { kind: 'sequence', sequence: 'install', action: 'stop' });
   }
+
   setStage(turn, 'rebooting');
   startJob(turn, 'api-gone', turn.latencies.apiGone);
   startJob(turn, 'kexec', turn.latencies.apiGone + turn.latencies.kexec);
@@ -234,11 +243,13 @@ export function freshSystemDisk(turn: Turn, disk: string, image: BootImage): Dis
   const definition = presentDisks(machineOf(turn)).find(({ name }) => name === disk);
   const encryptsState = runOf(turn).config?.facts.volumes.some(({ id, isEncrypted }) => id === 'STATE' && isEncrypted);
   let content: DiskContent = BLANK;
+
   for (const layoutEntry of systemLayout(image.talos)) {
     const uuid = seededUuid(turn.world.seed, `${turn.name}/${disk}/${layoutEntry.label}/${machineOf(turn).boots}`);
     const format = layoutEntry.label === 'STATE' && encryptsState === true ? 'luks' : layoutEntry.content;
     content = allocate(definition?.sizeBytes ?? 0, content, { ...layoutEntry, content: format, uuid }) ?? content;
   }
+
   return content;
 }
 
@@ -263,5 +274,6 @@ export function imageOf(reference: string, running: BootImage, images: World['im
   const content = images[reference] ?? images[schematic ?? name] ?? {};
   const isPublished = schematic !== undefined || name === 'ghcr.io/siderolabs/installer';
   const signature = isPublished && { isSigned: name.includes('installer-secureboot/') };
+
   return { talos, ...signature, ...content, ...(schematic === undefined ? {} : { schematic }) };
 }

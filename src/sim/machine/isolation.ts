@@ -29,6 +29,7 @@ export function openAddresses(
     ? addresses.filter(({ isLost }) => isLost !== true)
     : [];
   if (firewall === undefined) return reached.map(({ ip }) => ip);
+
   const neighbours = reached.filter(({ source }) => source !== 'vip').map(({ ip, prefix }) => `${ip}/${prefix}`);
   return acceptsConnections(firewall, port, neighbours) ? reached.map(({ ip }) => ip) : [];
 }
@@ -44,12 +45,15 @@ function isolate(turn: Turn, isolation: Isolation): void {
   if (runOf(turn).isolation !== isolation) updateRun(turn, { isolation });
   const cluster = clusterOf(turn);
   if (cluster === undefined) return;
+
   const member = memberOf(cluster.etcd, turn.name);
   // A single-member cluster is unaffected by isolation.
   if (member !== undefined && votersOf(cluster.etcd).every(({ id }) => id === member.id)) return;
+
   const isKnown = Object.values(cluster.kubernetes.nodes).some(
     (node) => node.machine === turn.name && node.isKubeletUp,
   );
+
   if (isolation === 'all' && (member?.isUp === true || isKnown)) markDownInCluster(turn);
   else if (member?.isUp === true)
     updateCluster(turn, { ...cluster, etcd: updateMember(cluster.etcd, member.id, { isUp: false }) });
@@ -61,6 +65,7 @@ function rejoin(turn: Turn): void {
   updateMachine(turn, { run });
   const cluster = clusterOf(turn);
   if (cluster === undefined) return;
+
   const member = memberOf(cluster.etcd, turn.name);
   const isServing = run.staticPods['kube-apiserver'] === 'running';
   updateCluster(turn, {

@@ -84,11 +84,13 @@ const ACTIONS: Readonly<Record<string, (turn: Turn) => void>> = {
   cri: (turn) => {
     // CRI waits for EPHEMERAL. `reconcile` restarts this job once the volume is ready.
     if (!isEphemeralReady(machineOf(turn))) return;
+
     const { config } = runOf(turn);
     const lastLog = config && wrongRuntimeValue(config.facts);
     recordStart(turn, 'cri');
     if (lastLog !== undefined)
       return crashService(turn, { id: 'cri', job: 'cri', lastLog, health: 'connection refused' });
+
     setService(turn, 'cri', 'Running', 'Process Process(["/bin/containerd"]) started with PID 85');
     setHealth(turn, 'cri', { healthy: true });
   },

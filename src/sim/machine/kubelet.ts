@@ -13,9 +13,11 @@ export function kubeletStarted(turn: Turn): void {
   const { config } = runOf(turn);
   const problem = config && startProblem(config.facts, 'kubelet');
   if (problem !== undefined) return crash(turn, `run.go:72] "command failed" err=${JSON.stringify(problem)}`);
+
   const excess = excessReservation(turn);
   if (excess !== undefined && isHealthy(turn, 'kubelet'))
     return crash(turn, `kubelet.go:1643] "Failed to start ContainerManager" err=${JSON.stringify(excess)}`);
+
   if (excess === undefined) updateRun(turn, { kubelet: 'healthy' });
   else startJob(turn, 'kubelet', CONTAINER_MANAGER_MS);
   setHealth(turn, 'kubelet', { healthy: true });
@@ -48,6 +50,7 @@ function crash(turn: Turn, line: string): void {
 function excessReservation(turn: Turn): string | undefined {
   const settings = runOf(turn).config?.facts.kubelet.rest;
   const { memoryBytes, cores } = machineOf(turn).definition;
+
   for (const [resource, capacity] of [
     ['memory', memoryBytes],
     ['cpu', cores],
@@ -58,6 +61,7 @@ function excessReservation(turn: Turn): string | undefined {
     if (reserved > capacity)
       return `invalid Node Allocatable configuration. Resource "${resource}" has a reservation of ${reserved} but capacity of ${capacity}. Expected capacity >= reservation.`;
   }
+
   return undefined;
 }
 

@@ -22,12 +22,15 @@ export function kubernetesImageErrors({ role, images }: ConfigFacts, talos: stri
 
 function imageError(image: string, talos: string): string | undefined {
   if (image.endsWith(`:${DEFAULT_TAG}`)) return undefined;
+
   const start = image.lastIndexOf(':v');
   if (start === -1)
     return `failed to parse Kubernetes version from image reference "${image}": invalid image reference: "${image}"`;
+
   const tag = image.slice(start + 2).split('@')[0] ?? '';
   if (!/^\d+(\.\d+){0,2}([-+].+)?$/.test(tag))
     return `failed to parse Kubernetes version from image reference "${image}"`;
+
   return rangeError(tag, talos);
 }
 

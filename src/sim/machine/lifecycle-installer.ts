@@ -13,6 +13,7 @@ export function startInstaller(turn: Turn, order: InstallerRequest): string | un
   updateRun(turn, { installer: { ...order, ...(error !== undefined && { error }) } });
   logStart(turn, reference);
   startJob(turn, 'installer', turn.latencies.upgrade);
+
   return error;
 }
 
@@ -28,27 +29,33 @@ export function logUnstartedInstaller(turn: Turn, reference: string, error: stri
 export function finishInstaller(turn: Turn): void {
   const { installer, ...run } = runOf(turn);
   if (installer === undefined) return;
+
   updateMachine(turn, { run });
   const current = imageOf(installer.reference, run.image, turn.world.images);
   const { installation, contents } = machineOf(turn);
+
   if (
     installation !== undefined &&
     hasGrub(machineOf(turn)) &&
     (installer.error === undefined || failsInGrubInstall(installer.error))
   )
     log(turn, ['upgrade progress', 'upgrade progress'], { message: 'writing /boot/grub/grub.cfg to disk' });
+
   if (installer.error !== undefined) {
     log(turn, ['upgrade failed', 'upgrade failed'], { exit_code: installerExitCode(machineOf(turn), installer.error) });
     if (installer.error === machineOf(turn).installError) leaveFailedUpgrade(turn, current, 'lifecycle');
     return;
   }
+
   if (installation !== undefined) {
     writeBootEntry(turn, current, 'lifecycle');
     log(turn, ['upgrade completed successfully', 'upgrade completed'], { exit_code: 0 });
     return;
   }
+
   const { disk } = installer;
   if (disk === undefined) return;
+
   const config = run.stored === undefined ? {} : { config: run.stored };
   updateMachine(turn, {
     installation: { disk, current: entryFor(turn, current, 'lifecycle'), images: [], ...config },

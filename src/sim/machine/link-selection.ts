@@ -59,12 +59,14 @@ export function resolveLinks(desired: DesiredNetwork | undefined, cards: readonl
       const parent = link.parent !== undefined && { parent: kernelName(link.parent) };
       return [{ ...link, ...parent, members, name: kernelName(link.name ?? '') }];
     }
+
     return selectedNames(link.match, cards).map((name) =>
       link.kind === 'vlan' ? { ...link, name: `${name}.${link.vlanId}`, parent: name } : { ...link, members, name },
     );
   });
   const bridgePorts = (name: string): readonly string[] =>
     links.flatMap((port) => (port.bridge === name ? port.name : []));
+
   return {
     links: links.map((link) => ({ ...link, members: [...link.members, ...bridgePorts(link.name)] })),
     aliases,
@@ -83,12 +85,14 @@ function assignAliases(
 ): ReadonlyMap<string, string> {
   const aliases = new Map<string, string>();
   const byMac = cards.toSorted((left, right) => (left.mac < right.mac ? -1 : 1));
+
   for (const { name, match } of wanted.toSorted((left, right) => (left.name < right.name ? -1 : 1))) {
     const selected = selectedNames(match, byMac);
     if (selected.length > 1 && !name.includes('%d')) continue;
     for (const [index, card] of selected.filter((one) => !aliases.has(one)).entries())
       aliases.set(card, name.replace('%d', String(index)));
   }
+
   return aliases;
 }
 

@@ -30,19 +30,23 @@ export function readDocumentsWithLines(text: string): readonly DocumentWithLine[
 
 export function findLoadError(documents: readonly DocumentWithLine[], version: TalosVersion): string | undefined {
   if (documents.length === 0) return 'config not found';
+
   const other = documents.find((document) => document.isNotMap);
   if (other !== undefined)
     return hasNetworkDocuments(version)
       ? `expected a YAML document at line ${other.line}`
       : 'recovered: expected a mapping node';
+
   const problem = documents.find((document) => documentError(document.tree, version) !== undefined);
   if (problem !== undefined) return withDocumentPrefix(problem, documentError(problem.tree, version) ?? '', version);
+
   return duplicateError(documents, version);
 }
 
 /** Rewrites a validation finding as Talos' own error text, if that text is known. */
 export function loadErrorText(text: string, finding: ConfigFinding, version: TalosVersion): string {
   if (!finding.message.includes('has no key') || finding.path.length === 0) return finding.message;
+
   const documents = readDocumentsWithLines(text);
   const kind = finding.document?.kind === 'v1alpha1' ? undefined : finding.document?.kind;
   const found = documents.find(
@@ -50,6 +54,7 @@ export function loadErrorText(text: string, finding: ConfigFinding, version: Tal
       textAt(tree, 'kind') === kind && (kind === undefined || (textAt(tree, 'name') ?? '') === finding.document?.name),
   );
   if (found === undefined) return finding.message;
+
   const value = finding.path.reduce<unknown>((inner, key) => at(inner, String(key)), found.tree);
   const nested = finding.path.reduceRight<unknown>((inner, key) => ({ [String(key)]: inner }), value);
   return withDocumentPrefix(found, unknownKeys(nested), version);
@@ -84,9 +89,11 @@ function documentError(document: Tree, version: TalosVersion): string | undefine
       ? undefined
       : unknownKeys(Object.fromEntries(unknown.map((key) => [key, document[key]])));
   }
+
   const isKnown = isAtLeastMinor(version.text, OLDEST.minor) && !isBeyondTables(version.text);
   // A Talos version newer than Ichor's document tables may have kinds that the tables do not list.
   if (!isKnown || documentTable(releaseWithTables(version.text).minor).kinds.has(kind)) return undefined;
+
   return `"${kind}" "${textAt(document, 'apiVersion') ?? ''}": not registered`;
 }
 
@@ -98,5 +105,6 @@ function duplicateError(documents: readonly DocumentWithLine[], version: TalosVe
       return `duplicate document ${id} is not allowed${hasNetworkDocuments(version) ? ` (line ${line})` : ''}`;
     seen.add(id);
   }
+
   return undefined;
 }

@@ -19,6 +19,7 @@ export function metaOfMedium(values: readonly MetaValue[] = [], commandLine?: re
 export function initialAddresses({ definition, leases, meta }: Machine): readonly InitialAddress[] {
   const network = definition.platform === 'metal' ? metaNetworkOf(meta[NETWORK_ID]) : undefined;
   if (network === undefined) return leases;
+
   const { addresses = [], links = [], routes = [] } = network;
   const first = definition.links[0]?.name;
   const cardOf = (name: string): string | undefined =>
@@ -42,5 +43,6 @@ export function initialAddresses({ definition, leases, meta }: Machine): readonl
         ];
   });
   const listed = new Set(links.map(({ name }) => cardOf(name)));
+
   return [...fixed, ...leases.filter(({ kind, link = first }) => kind !== 'dhcp' || !listed.has(link))];
 }

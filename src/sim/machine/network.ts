@@ -84,6 +84,7 @@ export function networkOf(machine: Machine, desired: DesiredNetwork | undefined,
     before.surroundings === surroundings
   )
     return before.network;
+
   const network = effectiveNetwork(machine, desired, seed);
   networkCache.set(leases, { definition, surroundings, meta, desired, seed, network });
   return network;
@@ -100,6 +101,7 @@ function effectiveNetwork(machine: Machine, desired: DesiredNetwork | undefined,
   const links = [...names].map((name) => effectiveLink(name, { cards, resolved, earlier, hasDefaultDhcp }));
   const addresses: EffectiveAddress[] = [];
   const gateways: DefaultRoute[] = [];
+
   for (const link of links.filter(({ isUp }) => isUp)) {
     addStatic(link.name, entriesOf(link.name), addresses, gateways);
     // A DHCP server does not hand out an address that is in use.
@@ -107,10 +109,12 @@ function effectiveNetwork(machine: Machine, desired: DesiredNetwork | undefined,
     const offered = offeredAddresses(link, machine).filter(({ kind, ip }) => kind !== 'dhcp' || !used.includes(ip));
     if (link.master === undefined) addInitial(link, offered, { addresses, gateways });
   }
+
   addStatic('lo', entriesOf('lo'), addresses, gateways);
   const [hostname = '', ...domain] = hostnameOf(machine, desired, addresses, seed).split('.');
   const nameservers =
     desired === undefined || desired.nameservers.length === 0 ? DEFAULT_NAMESERVERS : desired.nameservers;
+
   return {
     links,
     ...connectivity({ links, addresses, gateways: usedRoutes(acceptedRoutes(gateways)), nameservers }, machine),
@@ -136,6 +140,7 @@ function routesOn(
     ...addresses.flatMap(({ ip, prefix, link }) => (link === name ? `${ip}/${prefix}` : [])),
     ...routes.flatMap(({ destination, gateway }) => (gateway === '' ? destination : [])),
   ];
+
   return routes
     .filter(({ gateway }) => gateway === '' || networks.some((network) => isInside(gateway, network)))
     .map((route) => ({ ...route, link: name }));
@@ -155,6 +160,7 @@ function connectivity(
     isLost(address, links, machine) ? { ...address, isLost: true as const } : address,
   );
   const { surroundings } = machine;
+
   return {
     addresses: placed,
     hasWayOut: hasWayOut(placed, gateways, machine),
@@ -220,12 +226,14 @@ function offeredAddresses({ name, kind, vlan }: EffectiveLink, machine: Machine)
 function addInitial(link: EffectiveLink, leases: readonly InitialAddress[], into: AddressAccumulator): void {
   for (const lease of leases) {
     if (lease.kind === 'dhcp' && !link.runsDhcp) continue;
+
     const { gateway, isOfPlatform = false } = lease;
     const isConfigured = into.addresses.some((address) => address.ip === lease.ip);
     const isNew = !into.gateways.some((route) => route.gateway === gateway);
     if (gateway !== undefined && (!isConfigured || (isOfPlatform && isNew)))
       into.gateways.push({ link: link.name, gateway, isOfPlatform });
     if (isConfigured) continue;
+
     into.addresses.push({
       ip: lease.ip,
       prefix: lease.prefix,
@@ -253,6 +261,7 @@ function effectiveLink(name: string, { cards, resolved, earlier, hasDefaultDhcp 
   const ports = cards.filter((one) => beneath.includes(one.name));
   const wantsDhcp = own.length === 0 ? hasDefaultDhcp && master === undefined : own.some(({ dhcp }) => dhcp === true);
   const vipDocuments = resolved.vipDocuments.filter(({ link }) => link === name);
+
   return {
     name,
     kind: virtual?.kind ?? 'physical',
@@ -283,6 +292,7 @@ function hostnameOf(
     const name = BigInt(`0x${digits}`).toString(36).padStart(6, 'a').slice(-6);
     return `talos-${name.slice(0, 3)}-${name.slice(3)}`;
   }
+
   const ip = addresses[0]?.ip;
   return ip === undefined ? 'talos' : `talos-${ip.replaceAll('.', '-').replaceAll(':', '-')}`;
 }

@@ -31,8 +31,10 @@ function extensionLabels({ image, version }: Run): Readonly<Record<string, strin
 export function mayWriteNode(turn: Turn): boolean {
   const run = runOf(turn);
   if (run.config?.facts.role !== 'worker') return true;
+
   const refused = Object.keys(nodeKeysOf(run).labels).filter(isRefusedToKubelets);
   if (refused.length === 0) return true;
+
   const text = `controller failed {"controller": "k8s.NodeApplyController", "error": "nodes is forbidden: is not allowed to modify labels: ${refused.join(', ')}"}`;
   if (!run.log.some((line) => line.text === text)) logLine(turn, text);
   return false;

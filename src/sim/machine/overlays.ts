@@ -20,10 +20,12 @@ export function overlaysOf(run: Run): typeof OVERLAYS {
 export function overlayIps({ machines }: Turn['world'], name: string): readonly string[] {
   const run = machines[name]?.run;
   if (run === undefined) return [];
+
   const prefixes = [
     ...overlaysOf(run).map(({ address }) => address),
     ...(hasKubeSpan({ run }) ? [KUBESPAN_PREFIX] : []),
   ];
+
   return prefixes.map((prefix) => `${prefix}${Object.keys(machines).indexOf(name) + 1}`);
 }
 

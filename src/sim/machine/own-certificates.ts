@@ -21,11 +21,13 @@ export function datedCertificate(
   const der = Buffer.from(parsePem(run.config?.facts.talosCa?.crt ?? '')[0]?.der ?? []);
   const at = der.indexOf(VALIDITY);
   if (at < 0) return '';
+
   const from = now - ((now - since) % renewMs);
   for (const [offset, time] of [
     [4, from],
     [19, from + lifetimeMs],
   ] as const)
     der.write(new Date(time).toISOString().replaceAll(/\D/g, '').slice(2, 14), at + offset, 'latin1');
+
   return renderPem('CERTIFICATE', der);
 }

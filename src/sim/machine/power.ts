@@ -60,6 +60,7 @@ export function restartMachine(turn: Turn, isKexec: boolean): void {
 export function prepareKexec(turn: Turn): void {
   const { installation } = machineOf(turn);
   if (installation === undefined || !canKexec(turn)) return;
+
   const folder = `/boot/${slotOf(installation.current)}`;
   const kernel = hasGrub(machineOf(turn))
     ? `kernel="${folder}/vmlinuz" initrd="${folder}/initramfs.xz"`
@@ -90,6 +91,7 @@ function goDown(turn: Turn): void {
 export function markDownInCluster(turn: Turn, vipLeaseMs: number = turn.latencies.vipLease): void {
   const cluster = clusterOf(turn);
   if (cluster === undefined) return;
+
   const member = memberOf(cluster.etcd, turn.name);
   const etcd = member === undefined ? cluster.etcd : updateMember(cluster.etcd, member.id, { isUp: false });
   const kubernetes = withoutKubelet(setApiServer(cluster.kubernetes, turn.name, undefined), turn.name, turn.now);
@@ -141,11 +143,13 @@ export interface ServedBoot {
 export function finishNetworkBoot(turn: Turn, served: ServedBoot | undefined): void {
   const { asksNetwork, leases, definition } = machineOf(turn);
   updateMachine(turn, { asksNetwork: undefined });
+
   // Only a signed image has its command line built in. Any other comes by iPXE, which is unsigned.
   if (served === undefined || (definition.hasSecureBoot === true && served.commandLine !== undefined)) {
     bootInOrder(turn, asksNetwork?.otherwise ?? []);
     return;
   }
+
   const { talos, schematic, commandLine, lease } = served;
   updateMachine(turn, { leases: leases.map((one) => (one.kind === 'dhcp' ? { ...one, ...lease } : one)) });
   const image = { talos, schematic, ...turn.world.images[schematic] };
@@ -170,14 +174,17 @@ function bootInOrder(turn: Turn, order: readonly BootSource[]): void {
 
 function boot(turn: Turn, choice: BootChoice): void {
   if (panics(choice.image) || isRefusedByFirmware(machineOf(turn), choice.image)) return;
+
   const { nextLease } = machineOf(turn);
   if (nextLease !== undefined) {
     updateMachine(turn, {
       leases: machineOf(turn).leases.map((lease) => (lease.kind === 'dhcp' ? { ...lease, ip: nextLease } : lease)),
     });
   }
+
   if (machineOf(turn).swapsDiskNames === true) swapDiskNames(turn);
   loadFallback(turn);
+
   // A medium's META values apply only if no disk has a META partition. The installer then persists them.
   const { installation, definition } = machineOf(turn);
   if (installation === undefined)
@@ -221,10 +228,12 @@ function boot(turn: Turn, choice: BootChoice): void {
   emit(turn, { kind: 'phase', phase: 'machined', action: 'stop' });
   emit(turn, { kind: 'phase', phase: 'config', action: 'start' });
   for (const id of ['machined', 'containerd', 'udevd', 'syslogd', 'auditd', 'dashboard']) startBaseService(turn, id);
+
   // The API never starts if Talos halts or the command line requests a wipe.
   if (argumentOf(choice.commandLine ?? [], 'talos.experimental.wipe') === 'system')
     startJob(turn, 'wipe-boot', turn.latencies.wipe);
   else if (!haltsIfInstalled(machine, choice)) acquireConfig(turn);
+
   refreshStatus(turn);
 }
 
@@ -264,6 +273,7 @@ export function wipeAndRestart(turn: Turn): void {
 export function loadStoredConfig(turn: Turn): void {
   const config = machineOf(turn).installation?.config;
   if (config === undefined || isStateLocked(machineOf(turn))) return;
+
   const { version } = runOf(turn);
   // Only an older Talos can refuse what was accepted and stored.
   const isOlder = compareVersions(version.text, machineOf(turn).installation?.previous?.talos ?? version.text) < 0;
@@ -284,6 +294,7 @@ function bootChoice(machine: Machine, order: readonly BootSource[]): BootChoice 
   const isUnplugged = definition.disks.some(
     ({ name, holds }) => holds?.kind === 'iso' && machine.missingDisks.includes(name),
   );
+
   for (const source of order) {
     if (source === 'media' && definition.media !== undefined && !isUnplugged)
       return { source, image: definition.media };
@@ -291,5 +302,6 @@ function bootChoice(machine: Machine, order: readonly BootSource[]): BootChoice 
       installation !== undefined && presentDisks(machine).some((disk) => disk.name === installation.disk);
     if (source === 'disk' && installation !== undefined && isPresent) return { source, image: installation.current };
   }
+
   return undefined;
 }

@@ -8,10 +8,12 @@ export function pullProblem(image: string, missing: readonly string[], documents
     `failed to resolve reference "${image}": failed to do request: Head "${server}/v2/${path.join('/')}/manifests/${image.split(':').at(-1)}"`;
   if (missing.some((name) => image.startsWith(name)))
     return `${request(`https://${registry}`)}: dial tcp: lookup ${registry}: no such host`;
+
   const { endpoints = [], skipsFallback = false } = mirrorOf(documents, registry) ?? mirrorOf(documents, '*') ?? {};
   const [first] = endpoints;
   if (first === undefined || !skipsFallback || !endpoints.every((endpoint) => missing.includes(endpoint)))
     return undefined;
+
   return `${request(first)}: dial tcp ${first.replace(/^\w+:\/\//, '')}: connect: connection refused`;
 }
 
@@ -27,9 +29,11 @@ function mirrorOf(documents: readonly Tree[], name: string): Mirror | undefined 
   const mirror =
     own ?? documents.map((document) => at(document, 'machine', 'registries', 'mirrors', name)).find(Boolean);
   if (mirror === undefined) return undefined;
+
   const endpoints =
     own === undefined
       ? textsAt(mirror, 'endpoints')
       : listAt(own, 'endpoints').flatMap((entry) => textAt(entry, 'url') ?? []);
+
   return { endpoints, skipsFallback: flagAt(mirror, 'skipFallback') === true };
 }

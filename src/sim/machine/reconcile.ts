@@ -60,6 +60,7 @@ export function reconcile(turn: Turn): void {
     if (run !== undefined) refreshStatus(turn);
     return;
   }
+
   reconcileInstall(turn);
   reconcileVolumes(turn);
   if (runOf(turn).services['cri']?.state === 'Waiting' && !hasJob(turn, 'cri') && isEphemeralReady(machineOf(turn)))
@@ -70,6 +71,7 @@ export function reconcile(turn: Turn): void {
   reconcileCertificateTrust(turn);
   reconcileIsolation(turn);
   const cluster = clusterOf(turn);
+
   if (cluster !== undefined) {
     if (run.config.facts.role === 'controlplane') {
       reconcileEtcdQuota(turn);
@@ -78,6 +80,7 @@ export function reconcile(turn: Turn): void {
     }
     reconcileNode(turn);
   }
+
   completeBoot(turn);
   refreshStatus(turn);
 }
@@ -85,6 +88,7 @@ export function reconcile(turn: Turn): void {
 function startContainers(turn: Turn): void {
   const run = runOf(turn);
   const { latencies } = turn;
+
   if (run.services['kubelet']?.state === 'Waiting') {
     setService(turn, 'kubelet', 'Preparing', 'Running pre state');
     startJob(
@@ -93,19 +97,23 @@ function startContainers(turn: Turn): void {
       pullTime(turn, run.config?.facts.images.kubelet ?? 'kubelet', latencies.kubeletPull),
     );
   }
+
   if (run.services['etcd']?.state === 'Waiting') {
     setService(turn, 'etcd', 'Preparing', 'Running pre state');
     startJob(turn, 'etcd-pull', pullTime(turn, etcdImageOf(turn), latencies.etcdPull));
   }
+
   startExtensionServices(turn);
 }
 
 function startExtensionServices(turn: Turn): void {
   const { config } = runOf(turn);
   if (config === undefined) return;
+
   for (const { id, missing } of extensionServices(runOf(turn), config.facts, machineOf(turn).definition)) {
     const service = runOf(turn).services[id];
     if (service?.state !== 'Waiting') continue;
+
     const message = `Waiting for ${missing.join(', ')}`;
     if (missing.length === 0) {
       setService(turn, id, 'Running', `Started task ${id} (PID 2020) for container ${id}`);
@@ -134,31 +142,37 @@ function reconcileControlPlane(turn: Turn, cluster: ClusterState): void {
     !hasJob(turn, 'etcd-join')
   )
     startJob(turn, 'etcd-join', turn.latencies.etcdJoin);
+
   if (
     run.etcd === 'running' &&
     isHealthy(turn, 'etcd') !== canServeRequests(cluster.etcd, turn.name) &&
     !hasJob(turn, 'etcd-health')
   )
     startJob(turn, 'etcd-health', HEALTH_PERIOD_MS);
+
   reconcilePeerUrl(turn);
   // Wait for the local etcd member, which kube-apiserver connects to (siderolabs/talos k8s/control_plane_static_pod.go).
   if (!isHealthy(turn, 'etcd') || run.kubelet !== 'healthy') return;
+
   const pods: readonly (readonly [Component, number])[] = [
     // kube-apiserver has no probe, so its pod is Ready as soon as the process runs.
     ['kube-apiserver', 0],
     ['kube-controller-manager', turn.latencies.controllerManager],
     ['kube-scheduler', turn.latencies.scheduler],
   ];
+
   for (const [pod, startMs] of pods) {
     if (run.staticPods[pod] !== undefined) continue;
     updateRun(turn, { staticPods: { ...runOf(turn).staticPods, [pod]: 'pulling' } });
     const image = run.config === undefined ? pod : componentImage(run.config.facts, pod);
     startJob(turn, pod, pullTime(turn, image, turn.latencies.staticPodPull) + startMs);
   }
+
   if (run.staticPods['kube-apiserver'] === 'running' && isApiUp(cluster.kubernetes, cluster.etcd)) {
     applyManifests(turn);
     publishSecrets(turn);
   }
+
   reconcileVip(turn, clusterOf(turn) ?? cluster);
 }
 
@@ -166,6 +180,7 @@ function reconcileControlPlane(turn: Turn, cluster: ClusterState): void {
 function canDiscoverPeers(turn: Turn, { kubernetes }: ClusterState): boolean {
   const { config } = runOf(turn);
   if (config === undefined) return false;
+
   const { isDiscoveryOn, endpoint = '', network } = config.facts;
   const vip = network.vip?.ip;
   if (isDiscoveryOn) return true;
@@ -186,9 +201,11 @@ export function staticPodStarted(turn: Turn, pod: Component): void {
   const { config, staticPods } = runOf(turn);
   recordStart(turn, pod);
   if (config !== undefined) storePulledImage(turn, componentImage(config.facts, pod));
+
   // The pod crash-loops until its config changes.
   if (config !== undefined && startProblem(config.facts, pod) !== undefined)
     return updateRun(turn, { staticPods: { ...staticPods, [pod]: 'crashing' } });
+
   updateRun(turn, { staticPods: { ...staticPods, [pod]: 'running' } });
   if (pod === 'kube-apiserver') startJob(turn, 'api-ready', turn.latencies.apiServer);
 }
@@ -200,6 +217,7 @@ export function apiServerReady(turn: Turn): void {
   const bound = config?.facts.components['kube-apiserver'].extraArgs['bind-address'] ?? '0.0.0.0';
   if (cluster === undefined || staticPods['kube-apiserver'] !== 'running') return;
   if (!['0.0.0.0', '::', ...ownAddresses(turn)].includes(bound)) return;
+
   const kubernetes = setApiServer(cluster.kubernetes, turn.name, turn.now);
   updateCluster(turn, {
     ...cluster,
@@ -225,8 +243,10 @@ function reconcileVip(turn: Turn, before: ClusterState): void {
   const cluster = withoutOtherVips(turn, before, desiredIp);
   const member = memberOf(cluster.etcd, turn.name);
   if (desiredIp === undefined || member === undefined || member.isLearner || !acceptsWrites(cluster.etcd)) return;
+
   const vip = cluster.kubernetes.vips[desiredIp];
   if (vip?.owner !== undefined || hasJob(turn, 'vip-claim')) return;
+
   startJob(turn, 'vip-claim', Math.max(0, (vip?.freeAt ?? 0) - turn.now) + turn.latencies.vipClaim);
 }
 
@@ -244,9 +264,11 @@ export function claimVip(turn: Turn): void {
   const desiredIp = desiredVip(turn);
   if (cluster === undefined || desiredIp === undefined || !hasQuorum(cluster.etcd) || runOf(turn).etcd !== 'running')
     return;
+
   const { vips } = cluster.kubernetes;
   const vip = vips[desiredIp];
   if (vip?.owner !== undefined || (vip?.freeAt ?? 0) > turn.now) return;
+
   updateCluster(turn, {
     ...cluster,
     kubernetes: { ...cluster.kubernetes, vips: { ...vips, [desiredIp]: { owner: turn.name, freeAt: 0 } } },
@@ -259,12 +281,14 @@ function reconcileNode(turn: Turn): void {
   const run = runOf(turn);
   if (cluster === undefined || run.kubelet !== 'healthy' || !isApiUp(cluster.kubernetes, cluster.etcd)) return;
   if (run.isolation === 'all' || run.kubeletCa === null || !acceptsWrites(cluster.etcd)) return;
+
   const node = cluster.kubernetes.nodes[nodeNameOf(turn)];
   if (node === undefined && run.hasRegistered) return;
   if (node === undefined || node.machine !== turn.name || !node.isKubeletUp) {
     if (!hasJob(turn, 'node-register')) startJob(turn, 'node-register', turn.latencies.nodeRegistration);
     return;
   }
+
   // A kubelet reports a new version or address with its first status.
   const isNodeStatusStale =
     node.kubeletVersion !== kubeletVersionOf(run) || hasNodeIpChanged(node, run.following[NODE_IP]);
@@ -292,6 +316,7 @@ export function nodeRegistered(turn: Turn): void {
   const run = runOf(turn);
   const { config } = run;
   if (cluster === undefined || config === undefined || !isApiUp(cluster.kubernetes, cluster.etcd)) return;
+
   const name = nodeNameOf(turn);
   recordKubeletJoined(turn);
   const before = cluster.kubernetes.nodes[name];
@@ -314,8 +339,10 @@ export function nodeRegistered(turn: Turn): void {
       ...cluster,
       kubernetes: updateNode(cluster.kubernetes, name, { ...live, annotations, unschedulable, proxyAddresses }),
     });
+
     return;
   }
+
   // After a rename the kubelet registers a new Node, and the old Node is left behind.
   const former = Object.values(cluster.kubernetes.nodes).find(({ machine }) => machine === turn.name);
   const others =

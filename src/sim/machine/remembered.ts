@@ -22,6 +22,7 @@ export function kernelValuesOf(run: Run): readonly { id: string; current: string
   ];
   const stuck = (run.earlierConfigs ?? []).flatMap(valuesOf).filter(([id]) => id in CHOICES);
   const all = new Map([...stuck, ...(run.config === undefined ? [] : valuesOf(run.config.facts))]);
+
   return [...all].map(([id, current]) => ({ id, current, original: CHOICES[id] ?? '' }));
 }
 
@@ -43,6 +44,7 @@ export function forwardsDnsToHost({ documents }: ConfigFacts): boolean {
 export function registrationTaints({ kubelet }: ConfigFacts): ConfigFacts['taints'] {
   const listed = ['extraConfig', 'config'].flatMap((field) => listAt(kubelet.rest, field, 'registerWithTaints'));
   const written = kubelet.extraArgs['register-with-taints']?.split(',').map((text) => text.split(/[=:]/));
+
   return [
     ...listed.map((taint) => [textAt(taint, 'key') ?? '', textAt(taint, 'value') ?? '', textAt(taint, 'effect') ?? '']),
     ...(written ?? []),

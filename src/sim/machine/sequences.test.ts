@@ -19,6 +19,7 @@ async function running(count = 1): Promise<Bench> {
   const simulation = createSimulation({ clock, seed: 'sequences', machines });
   for (const name of simulation.names) simulation.power(name, 'on');
   await clock.advance(60_000);
+
   for (const [index, name] of simulation.names.entries()) {
     const text = makeConfig(cluster, {
       role: 'controlplane',
@@ -30,6 +31,7 @@ async function running(count = 1): Promise<Bench> {
       applyConfiguration(turn, { text, mode: 'auto', isDryRun: false }, simulation.validator),
     );
   }
+
   await clock.advance(150_000);
   simulation.act('m1', (turn) => bootstrap(turn, { recoverEtcd: false }));
   await clock.advance(180_000);

@@ -52,6 +52,7 @@ export function startSequence(turn: Turn, name: ActionName, options: SequenceOpt
     });
     return actor;
   }
+
   if (running !== undefined && isAction(running.name)) {
     const message = `sequence failed: error running phase 1 in ${running.name} sequence: task 1/1: failed, context canceled`;
     emit(
@@ -61,6 +62,7 @@ export function startSequence(turn: Turn, name: ActionName, options: SequenceOpt
     );
     for (const job of SEQUENCE_JOBS) endJob(turn, job);
   }
+
   // In a container a reset neither drains nor leaves etcd.
   beginSequence(turn, { name, actor, options: isContainer(machineOf(turn)) ? {} : options });
   return actor;
@@ -69,6 +71,7 @@ export function startSequence(turn: Turn, name: ActionName, options: SequenceOpt
 export function finishSequence(turn: Turn): void {
   const { sequence } = runOf(turn);
   if (sequence === undefined) return;
+
   // In a container, every sequence just stops the container. Nothing is wiped or restarted.
   switch (isContainer(machineOf(turn)) ? 'shutdown' : sequence.name) {
     case 'reboot':
@@ -97,6 +100,7 @@ function upgradeInstallation(turn: Turn, { upgrade }: SequenceOptions): void {
     restartMachine(turn, true);
     return;
   }
+
   if (machineOf(turn).installation !== undefined && upgrade !== undefined) {
     const error = whyUpgradeFails(turn, upgrade.image);
     if (error !== undefined) {
@@ -104,10 +108,12 @@ function upgradeInstallation(turn: Turn, { upgrade }: SequenceOptions): void {
       failSequence(turn, 'exit code 1');
       return;
     }
+
     writeBootEntry(turn, upgrade.image);
     logLine(turn, 'upgrade successful');
     prepareKexec(turn);
   }
+
   startJob(turn, 'kexec', API_AFTER_INSTALL_MS);
 }
 
@@ -144,6 +150,7 @@ const API_AFTER_FAILURE_MS = 4_000;
 function failSequence(turn: Turn, reason: string): void {
   const { sequence } = runOf(turn);
   if (sequence === undefined) return;
+
   const { name, actor } = sequence;
   const message = `sequence failed: error running phase ${countStartedPhases(turn, actor)} in ${name} sequence: task 1/1: failed, ${reason}`;
   emit(turn, { kind: 'sequence', sequence: name, action: 'noop', error: { code: 'fatal', message } }, actor);
@@ -186,6 +193,7 @@ function beginSequence(turn: Turn, sequence: Sequence & { readonly name: ActionN
     stopNode(turn);
     return;
   }
+
   emit(turn, { kind: 'phase', phase: 'drain', action: 'start' }, actor);
   emit(turn, { kind: 'task', task: 'cordonAndDrainNode', action: 'start' }, actor);
   startJob(turn, 'drain', drain.takesMs);
@@ -199,6 +207,7 @@ export function finishDrain(turn: Turn): void {
     failSequence(turn, 'context deadline exceeded');
     return;
   }
+
   emit(turn, { kind: 'task', task: 'cordonAndDrainNode', action: 'stop' }, sequence.actor);
   emit(turn, { kind: 'phase', phase: 'drain', action: 'stop' }, sequence.actor);
   stopNode(turn);
@@ -207,10 +216,12 @@ export function finishDrain(turn: Turn): void {
 function stopNode(turn: Turn): void {
   const { sequence } = runOf(turn);
   if (sequence === undefined) return;
+
   const { name, actor, options } = sequence;
   phase(turn, 'cleanup', name === 'reset' && options.reset?.graceful === true ? 'removeAllPods' : 'stopAllPods', actor);
   if (hasPreShutdownPhase(runOf(turn).version)) phase(turn, 'preShutdown', 'preShutdownServices', actor);
   phase(turn, 'dbus', 'stopDBus', actor);
+
   if (name === 'reset' && options.reset?.graceful === true) {
     const refusal = etcdLeaveError(turn);
     if (refusal !== undefined) {
@@ -219,13 +230,16 @@ function stopNode(turn: Turn): void {
       startJob(turn, 'leave-failed', refusal === UNHEALTHY ? LEAVE_TIMEOUT_MS : 0);
       return;
     }
+
     dropMember(turn);
   }
+
   emit(turn, { kind: 'phase', phase: 'stopEverything', action: 'start' }, actor);
   emit(turn, { kind: 'task', task: 'stopAllServices', action: 'start' }, actor);
   stopServices(turn);
   const runsInstaller = name === 'upgrade' && options.upgrade?.stage !== true;
   if (name === 'reboot' ? options.powerCycle !== true : name === 'upgrade' && !runsInstaller) prepareKexec(turn);
+
   // apid stays up during the install, so that clients can see the installer's result.
   if (runsInstaller) logLine(turn, `performing upgrade via "${options.upgrade?.reference ?? ''}"`);
   else startJob(turn, 'api-gone', turn.latencies.apiGone);
@@ -256,6 +270,7 @@ function phase(turn: Turn, name: string, task: string, actor: string | undefined
 function wipe(turn: Turn, options: SequenceOptions): boolean {
   const reset = options.reset;
   if (reset === undefined) return true;
+
   const { version } = runOf(turn);
   const machine = machineOf(turn);
   const disks = [...(reset.wholeDisk ? disksOfSystemVolumes(turn) : []), ...(reset.userDisks ?? [])];
@@ -263,5 +278,6 @@ function wipe(turn: Turn, options: SequenceOptions): boolean {
   else wipePartitions(turn, reset.labels, dropsWipedPartitions(version));
   const present = disks.filter((disk) => !machine.missingDisks.includes(disk));
   for (const disk of present) wipeDisk(turn, disk);
+
   return present.length === disks.length && reset.labels.every((label) => findPartition(machine, label) !== undefined);
 }

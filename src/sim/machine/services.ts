@@ -32,6 +32,7 @@ export function setService(turn: Turn, id: string, state: ServiceState, message:
 export function setHealth(turn: Turn, id: string, change: HealthChange): void {
   const before = runOf(turn).services[id];
   if (before === undefined) return;
+
   const at = machineNow(turn);
   const message = change.healthy === true ? 'Health check successful' : `Health check failed: ${change.message ?? ''}`;
   const { healthy: _, ...rest } = before;

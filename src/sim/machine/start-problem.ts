@@ -22,20 +22,25 @@ export function startProblem(facts: ConfigFacts, component: Component | 'kubelet
   const { extraArgs } = component === 'kubelet' ? facts.kubelet : facts.components[component];
   const version = versionOfImage(image);
   if (version === DEFAULT_TAG) return undefined;
+
   const argument = Object.keys(extraArgs).find(
     (name) => argumentProblem(NAMES[component], name, version)?.isCertain === true,
   );
   if (argument !== undefined) return `unknown flag: --${argument}`;
+
   const pods = extraArgs['max-pods'] ?? '0';
   if (component === 'kubelet' && !/^-?\d+$/.test(pods))
     return `invalid argument "${pods}" for "--max-pods" flag: strconv.ParseInt: parsing "${pods}": invalid syntax`;
+
   const ttl = extraArgs['event-ttl'] ?? '0';
   if (component === 'kube-apiserver' && !/^(0|([\d.]+([nuµm]?s|m|h))+)$/.test(ttl))
     return `invalid argument "${ttl}" for "--event-ttl" flag: time: invalid duration "${ttl}"`;
+
   const api = runtimeConfigVersions(extraArgs['runtime-config'] ?? '').find(
     (name) => apiRemovedIn(name, version) !== undefined || !isAtLeastMinor(version, FIRST_SERVED[name] ?? '1.0'),
   );
   if (api !== undefined) return `group version ${api} that has not been registered`;
+
   const gates = (extraArgs['feature-gates'] ?? '').split(',').map((text) => text.split('=')[0] ?? '');
   const gate = gates.find((name) => gateRemovedIn(name, version) !== undefined);
   return gate === undefined ? wrongValue(facts, component) : `unrecognized feature gate: ${gate}`;

@@ -395,10 +395,12 @@ export function newMachine(definition: MachineDefinition, seed: Seed): Machine {
 /** The installation that a machine starts with: a Talos already on one of its disks (from any cluster), or a container's diskless volumes. */
 function initialInstallation({ disks, platform, media }: MachineDefinition): Installation | undefined {
   if (platform === 'container' && media !== undefined) return { disk: '', current: media, images: [] };
+
   for (const { name, holds } of disks) {
     if (holds?.kind !== 'talos') continue;
     const { config, talos = 'v1.12.4' } = holds;
     return { disk: name, current: { talos }, images: [], ...(config === undefined ? {} : { config }) };
   }
+
   return undefined;
 }

@@ -21,6 +21,7 @@ export function refreshStatus(turn: Turn): void {
     JSON.stringify(last.unmet) === JSON.stringify(unmet) &&
     last.ready === ready;
   if (isSame) return;
+
   updateRun(turn, { unmet, ready });
   if (run.stage === 'running' && ready) dropFallback(turn);
   emit(turn, { kind: 'machine-status', stage: run.stage, ready, unmet });
@@ -49,6 +50,7 @@ export function nodeNameOf(turn: Turn): string {
 function unmetConditions(turn: Turn, run: Run): readonly UnmetCondition[] {
   const unmet: UnmetCondition[] = [];
   if (run.config === undefined) return [{ name: 'services', reason: 'apid not running' }];
+
   if (run.lacksTime === true) unmet.push({ name: 'time', reason: 'time is not synced' });
   const reasons = requiredServices(run).flatMap((id) => {
     const service = run.services[id];
@@ -57,6 +59,7 @@ function unmetConditions(turn: Turn, run: Run): readonly UnmetCondition[] {
   });
   if (reasons.length > 0) unmet.push({ name: 'services', reason: reasons.join(', ') });
   const { role } = run.config.facts;
+
   if (role === 'controlplane' && run.etcd === 'running') {
     const missing = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'].filter(
       (pod) => run.staticPods[pod] !== 'running',
@@ -64,6 +67,7 @@ function unmetConditions(turn: Turn, run: Run): readonly UnmetCondition[] {
     if (missing.length > 0)
       unmet.push({ name: 'staticPods', reason: missing.map((pod) => `kube-system/${pod} not running`).join(', ') });
   }
+
   const node = nodeCondition(turn);
   return node === undefined ? unmet : [...unmet, node];
 }

@@ -47,6 +47,7 @@ async function configured(): Promise<Bench> {
   };
   change(FIRST, '', 'auto');
   await clock.advance(150_000);
+
   return {
     clock,
     simulation,

@@ -24,13 +24,17 @@ export function getsNoTime(machine: Machine, run: Run, servers: readonly string[
 export function reconcileTimeSync(turn: Turn): void {
   const [machine, run] = [machineOf(turn), runOf(turn)];
   if (run.lacksTime === false) return;
+
   const { timeservers } = networkOf(machine, run.config?.facts.network, turn.world.seed);
   const lacksTime = getsNoTime(machine, run, timeservers);
   if (lacksTime === run.lacksTime) return;
+
   updateRun(turn, { lacksTime });
   if (!lacksTime) return;
+
   for (const id of ['etcd', 'kubelet', 'trustd'])
     if (run.services[id]?.state === 'Waiting') setService(turn, id, 'Waiting', WAITING);
+
   for (const server of timeservers) {
     const [text, field] = isAtLeastMinor(run.image.talos, '1.14')
       ? ['', `"server": "${server}", `]

@@ -115,8 +115,10 @@ export function clusterOfMachine(world: World, machine: Machine): ClusterState |
   const key = machine.run?.config?.facts.clusterKey;
   if (key === undefined) return undefined;
   if (world.clusters[`${key}/2`] === undefined) return world.clusters[key];
+
   const own = machine.installation?.etcd?.cluster;
   const clusters = clustersOf(world, key);
+
   return (
     clusters.find(({ id }) => id === own) ??
     clusters.find(({ etcd }) => etcd.members.some(({ isUp }) => isUp)) ??

@@ -40,15 +40,18 @@ export function storedConfigError(text: string, version: TalosVersion): string |
 function validate(text: string, context: ValidationContext, checksKubernetes: boolean): Verdict {
   const own = validateWithRecordedTexts(text, context);
   if (own.kind === 'unreadable') return own;
+
   const whole = validateConfig(text, { talos: context.version.text, mode: context.mode });
   const [load] = whole.load;
   if (load !== undefined) return { kind: 'unreadable', message: loadErrorText(text, load, context.version) };
   if (own.kind === 'invalid') return own;
+
   const errors = [...whole.errors, ...errorsOfMinor(whole, context.version.text)];
   if (errors.length === 0) {
     const refused = checksKubernetes ? kubernetesImageErrors(own.facts, context.version.text) : [];
     return refused.length === 0 ? own : { kind: 'invalid', message: joinErrors(refused) };
   }
+
   return { kind: 'invalid', message: joinErrors(errors.map((finding) => finding.message)) };
 }
 
@@ -69,8 +72,10 @@ const validateWithRecordedTexts: ConfigValidator = (text, context) => {
   } catch (reason) {
     return { kind: 'unreadable', message: `decode error: yaml: ${messageOf(reason).split('\n')[0] ?? ''}` };
   }
+
   const loadError = findLoadError(documents, context.version);
   if (loadError !== undefined) return { kind: 'unreadable', message: loadError };
+
   const facts = readConfig(text);
   const legacy = documents.find((document) => at(document.tree, 'kind') === undefined)?.tree;
   const own =
@@ -84,6 +89,7 @@ const validateWithRecordedTexts: ConfigValidator = (text, context) => {
     ...etcdDocumentErrors(documents, legacy),
   ];
   if (errors.length === 0) return { kind: 'valid', facts, warnings: warningsOf(legacy, context.version) };
+
   return { kind: 'invalid', message: joinErrors(errors) };
 };
 
@@ -97,11 +103,13 @@ function legacyErrors(legacy: Tree, facts: ConfigFacts, context: ValidationConte
   const { version } = context;
   const type = textAt(legacy, 'machine', 'type') ?? '';
   if (at(legacy, 'machine') === undefined) return ['machine instructions are required'];
+
   const cluster =
     at(legacy, 'cluster') === undefined
       ? ['cluster instructions are required']
       : endpointErrors(facts.endpoint, version);
   const isKnownType = ['controlplane', 'worker', 'init', ''].includes(type);
+
   return [
     ...cluster,
     ...workerErrors(type, legacy, facts),
@@ -119,6 +127,7 @@ function endpointErrors(endpoint: string | undefined, version: TalosVersion): re
 
 function workerErrors(type: string, legacy: Tree, facts: ConfigFacts): readonly string[] {
   if (type !== 'worker') return [];
+
   const errors: string[] = [];
   if (at(legacy, 'cluster', 'etcd') !== undefined) errors.push('etcd config is only allowed on control plane machines');
   if (textAt(legacy, 'cluster', 'ca', 'key') !== undefined)
@@ -127,6 +136,7 @@ function workerErrors(type: string, legacy: Tree, facts: ConfigFacts): readonly 
     errors.push('issuing Talos API CA key is not allowed on non-controlplane nodes (.machine.ca)');
   if (facts.kubernetesCa?.key !== undefined)
     errors.push('issuing Kubernetes API CA key is not allowed on non-controlplane nodes (.cluster.ca)');
+
   // Talos checks only v1alpha1's devices, and accepts a VIP document on a worker.
   if (facts.network.links.some(({ vip }) => vip !== undefined))
     errors.push('virtual (shared) IP is not allowed on non-controlplane nodes');
@@ -140,12 +150,14 @@ function authorityErrors(type: string, facts: ConfigFacts): readonly string[] {
   if (type === 'controlplane' && facts.talosCa?.key === undefined) errors.push('issuing CA is required (.machine.ca)');
   if (type === 'controlplane' && facts.talosCa !== undefined && facts.etcdCa?.key === undefined)
     errors.push('key/cert combination should not be empty (.cluster.etcd.ca)');
+
   return errors;
 }
 
 /** Container mode requires host DNS. Without it, Talos reports up to two v1alpha1 errors before 1.14, and one config-wide error in 1.14. */
 function containerErrors(legacy: Tree, { mode }: ValidationContext): readonly string[] {
   if (mode !== 'container') return [];
+
   const dns = treeAt(legacy, 'machine', 'features', 'hostDNS');
   return [
     ...(flagAt(dns, 'enabled') === true
@@ -183,6 +195,7 @@ function etcdDocumentErrors(documents: readonly DocumentWithLine[], legacy: Tree
   if (kinds.length === 0) return [];
   if (at(legacy, 'cluster', 'etcd') !== undefined)
     return ['etcd config is already set in v1alpha1 config (.cluster.etcd)'];
+
   return textAt(legacy, 'machine', 'type') === 'worker'
     ? [`${kinds.join(', ')}: only allowed on control plane machines`]
     : [];
@@ -196,15 +209,18 @@ function endpointError(endpoint: string): string | undefined {
 
 function installErrors(legacy: Tree, facts: ConfigFacts, context: ValidationContext): readonly string[] {
   if (context.mode !== 'metal') return [];
+
   const install = at(legacy, 'machine', 'install');
   const hasUnattended = facts.install?.isUnattended === true;
   if (install === undefined)
     return installIsOptional(context.version) || hasUnattended
       ? []
       : ['install instructions are required in "metal" mode'];
+
   if (facts.install?.device === undefined && facts.install?.selector === undefined && !hasUnattended) {
     return ['either install disk or diskSelector should be defined'];
   }
+
   return [];
 }
 

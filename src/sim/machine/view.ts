@@ -29,6 +29,7 @@ export function viewOf(name: string, moment: Moment): MachineView | undefined {
   const { world, now, latencies } = moment;
   const machine = world.machines[name];
   if (machine === undefined) return undefined;
+
   const { run } = machine;
   const cluster = clusterOfMachine(world, machine);
   const member = cluster === undefined ? undefined : memberOf(cluster.etcd, name);
@@ -46,6 +47,7 @@ export function viewOf(name: string, moment: Moment): MachineView | undefined {
           ],
         };
   const node = cluster?.kubernetes.nodes[network.hostname];
+
   return {
     name,
     machine,

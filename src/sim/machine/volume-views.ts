@@ -47,10 +47,12 @@ export function volumeViews(machine: Machine): readonly VolumeView[] {
       locateSystemVolume(machine, 'EPHEMERAL', isInstalled ? 'missing' : 'waiting'),
     ];
   }
+
   const { run } = machine;
   const own = (run?.config?.facts.volumes ?? []).flatMap((desired): readonly VolumeView[] => {
     const state = stateOf(machine, desired);
     const place = partitionAndSize(machine, state);
+
     return [
       {
         id: desired.id,
@@ -65,6 +67,7 @@ export function volumeViews(machine: Machine): readonly VolumeView[] {
       },
     ];
   });
+
   return [meta.phase === 'located' ? { ...meta, phase: 'ready' } : meta, ...own];
 }
 
@@ -97,8 +100,10 @@ function userDirectories({ run }: Machine): readonly VolumeView[] {
 function locateSystemVolume(machine: Machine, id: string, otherwise: 'missing' | 'waiting'): VolumeView {
   const found = findPartition(machine, id);
   const common = { id, label: 'system-volume', type: 'partition', isEncrypted: false } as const;
+
   // Without a config, STATE is found only if it is not empty (labelVolumeMatchAndNonEmpty).
   if (found === undefined || (id === 'STATE' && found.partition.content === '')) return { ...common, phase: otherwise };
+
   const { disk, partition } = found;
   return {
     ...common,

@@ -46,6 +46,7 @@ async function running(
     await clock.advance(ms);
   };
   await send(documents, 'auto', 150_000);
+
   return {
     clock,
     simulation,

@@ -59,9 +59,11 @@ export function findPartition(machine: Machine, label: string): FoundPartition |
 export function reconcileVolumes(turn: Turn): void {
   const run = runOf(turn);
   if (!managesVolumes(machineOf(turn))) return;
+
   const { contents, missingDisks } = machineOf(turn);
   const seen = run.volumesSeen;
   if (seen?.config === run.config && seen?.contents === contents && seen.missingDisks === missingDisks) return;
+
   // A volume's status ends with its document, even if another document of that name arrives before the pass.
   const kept = Object.entries(run.volumes).filter(([id]) => run.config?.facts.volumes.some((one) => one.id === id));
   if (kept.length < Object.keys(run.volumes).length) updateRun(turn, { volumes: Object.fromEntries(kept) });
@@ -73,6 +75,7 @@ export function settleVolumes(turn: Turn): void {
   const machine = machineOf(turn);
   const run = runOf(turn);
   if (!managesVolumes(machine)) return;
+
   const settled = runVolumePass(machine, run, turn.world.seed);
   updateMachine(turn, { contents: settled.contents });
   const { config } = run;
@@ -118,6 +121,7 @@ function runVolumePass(
 } {
   const volumePass: VolumePass = { machine, seed, contents: machine.contents, openWave: 0 };
   const volumes: Record<string, VolumeState> = {};
+
   for (const desired of run.config?.facts.volumes ?? []) {
     const before = run.volumes[desired.id];
     const state = reconcileVolume(volumePass, desired, before);
@@ -126,6 +130,7 @@ function runVolumePass(
     const { filesystem, isEncrypted } = desired;
     volumes[desired.id] = { type: before?.type ?? desired.type, filesystem, isEncrypted, ...state };
   }
+
   return { contents: volumePass.contents, volumes };
 }
 
@@ -133,13 +138,16 @@ function reconcileVolume(volumePass: VolumePass, desired: DesiredVolume, before:
   // A volume that is ready does not change until the next boot, even if its document does.
   if (before?.phase === 'ready' && isStillThere(volumePass, desired, before)) return before;
   if (desired.type === 'directory') return { phase: 'ready' };
+
   // Talos looks for a whole-disk volume without `system_disk`, before it considers creating it.
   if (desired.type === 'disk' && /\bsystem_disk\b/.test(desired.match))
     return failedVolumeState('error evaluating disk locator: no such attribute(s): system_disk');
+
   const found = desired.type === 'disk' ? undefined : locate(volumePass, desired);
   if (found !== undefined) return prepareVolume(volumePass, desired, growPartition(volumePass, desired, found));
   if (desired.label === 'existing-volume') return { phase: 'missing' };
   if (desired.wave > volumePass.openWave) return { phase: 'waiting' };
+
   return provision(volumePass, desired);
 }
 
@@ -154,12 +162,14 @@ function isStillThere(volumePass: VolumePass, { id, label }: DesiredVolume, { di
 
 function locate({ machine, contents }: VolumePass, desired: DesiredVolume): FoundPartition | undefined {
   if (desired.label !== 'existing-volume') return findPartition({ ...machine, contents }, desired.id);
+
   for (const disk of presentDisks(machine)) {
     const partition = contentOf({ contents }, disk.name).partitions.find((candidate) =>
       selects(desired.match, volumeFields(disk, candidate)),
     );
     if (partition !== undefined) return { disk, partition };
   }
+
   return undefined;
 }
 
@@ -170,11 +180,13 @@ function growPartition(
   { disk, partition }: FoundPartition,
 ): FoundPartition {
   if (!desired.grow || desired.type !== 'partition') return { disk, partition };
+
   const content = contentOf(volumePass, disk.name);
   const maxBytes = desired.maxSize?.kind === 'bytes' ? desired.maxSize.bytes : Infinity;
   const free = freeBytesAfter(disk.sizeBytes, content, partition);
   const size = Math.min(partition.size + free, Math.max(maxBytes, partition.size));
   if (free <= MIB || size === partition.size) return { disk, partition };
+
   const larger = { ...partition, size };
   setDiskContent(volumePass, disk, replacePartition(content, larger));
   return { disk, partition: larger };
@@ -188,6 +200,7 @@ function prepareVolume(
   const place = { disk: disk.name, index: partition.index };
   // Talos opens STATE before it has read the config, which is stored there.
   if (desired.id === 'STATE' && partition.content !== '') return { phase: 'ready', ...place };
+
   const wanted = desired.isEncrypted ? 'luks' : desired.filesystem === 'none' ? partition.content : desired.filesystem;
   if (partition.content !== '' && partition.content !== wanted)
     return {
@@ -196,11 +209,13 @@ function prepareVolume(
       error: formatMismatchError(desired, partition.content),
       ...place,
     };
+
   const { keys = [] } = desired;
   const lacksKey =
     volumePass.machine.areKeysUnavailable === true || partition.keys?.some((key) => keys.includes(key)) === false;
   if (partition.content === 'luks' && desired.isEncrypted && lacksKey)
     return { phase: 'failed', preFailPhase: 'provisioned', error: LOCKED, ...place };
+
   // Talos adds the config's other encryption keys only after an existing key has unlocked the volume.
   if (partition.content !== wanted || (desired.isEncrypted && keys.join() !== partition.keys?.join()))
     setDiskContent(
@@ -208,6 +223,7 @@ function prepareVolume(
       disk,
       replacePartition(contentOf(volumePass, disk.name), { ...partition, content: wanted, ...keysOf(desired) }),
     );
+
   return { phase: 'ready', ...place };
 }
 
@@ -240,19 +256,24 @@ function provision(volumePass: VolumePass, desired: DesiredVolume): VolumeState 
     return failedVolumeState(
       `multiple disks matched locator for disk volume; matched disks: [${matching.map(({ name }) => `/dev/${name}`).join(' ')}]`,
     );
+
   let full = 0;
   let wrong = 0;
+
   for (const disk of matching) {
     const content = contentOf(volumePass, disk.name);
     // A volume on a whole disk has no label. Talos finds it again by its selector.
     if (desired.type === 'disk' && content.format === formatOf(desired)) return { phase: 'ready', disk: disk.name };
+
     const isUsable = content.format === '' || (content.format === 'gpt' && desired.type === 'partition');
     const available = largestFree(disk.sizeBytes, content)?.size ?? 0;
     const overhead = content.format === '' ? EMPTY_DISK_OVERHEAD : 0;
+
     if (!isUsable) wrong += 1;
     else if (available < desired.minBytes + overhead) full += 1;
     else return createVolumeOn(volumePass, desired, disk);
   }
+
   return failedVolumeState(
     `no disks matched for volume (${matching.length} matched selector): ${full} have not enough space, ${wrong} have wrong format, 0 have other issues`,
   );
@@ -275,6 +296,7 @@ function createVolumeOn(volumePass: VolumePass, desired: DesiredVolume, disk: Di
     setDiskContent(volumePass, disk, { format: fresh, partitions: [], uuid });
     return { phase: 'ready', disk: disk.name };
   }
+
   const made = allocate(disk.sizeBytes, content, {
     label: desired.id,
     size,
@@ -285,6 +307,7 @@ function createVolumeOn(volumePass: VolumePass, desired: DesiredVolume, disk: Di
   });
   const partition = made?.partitions.find(({ label }) => label === desired.id);
   if (made === undefined || partition === undefined) return failedVolumeState('not enough space on disk');
+
   setDiskContent(volumePass, disk, made);
   return { phase: 'ready', disk: disk.name, index: partition.index };
 }

@@ -57,6 +57,7 @@ export function wipePartition(turn: Turn, { disk, partition }: FoundPartition, i
 export function withoutData(installation: Installation, label: string): Installation {
   const { config, etcd, kubeletJoinedAt, log, ...rest } = installation;
   const isEphemeral = label === 'EPHEMERAL';
+
   return {
     ...rest,
     ...(config === undefined || label === 'STATE' ? {} : { config }),

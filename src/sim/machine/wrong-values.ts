@@ -41,6 +41,7 @@ function wrongKubeletValue({ kubelet: { rest } }: ConfigFacts): string | undefin
 
   const reserved = [...entriesOf('systemReserved'), ...entriesOf('kubeReserved')];
   const wrong = reserved.find(([, amount]) => typeof amount === 'string' && !QUANTITY.test(amount));
+
   return (
     wrong && `failed to run Kubelet: failed to parse quantity ${JSON.stringify(wrong[1])} for "${wrong[0]}" resource`
   );

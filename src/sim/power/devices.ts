@@ -35,10 +35,12 @@ export function createPowerDevices(
   );
   const servers = new Map<string, (request: DeviceRequest) => DeviceReply | undefined>();
   const strips = new Map<string, Map<number, Socket>>();
+
   for (const { name, power, board } of wired) {
     // A BMC runs on its machine's standby power.
     const onBoard = (device: HttpDevice) => (request: DeviceRequest) =>
       board.hasMains && simulation.names.includes(name) ? device(request) : undefined;
+
     if (power.redfish)
       servers.set(
         keyOf(power.redfish),
@@ -48,8 +50,10 @@ export function createPowerDevices(
           onBoard(createRedfishBmc(board, options.redfish)),
         ),
       );
+
     if (power.amt) servers.set(keyOf(power.amt), onBoard(createAmtDevice(board)));
     if (power.pikvm) servers.set(keyOf(power.pikvm), createPikvmDevice(board));
+
     for (const plug of [power.shelly, power.tasmota].filter((one) => one !== undefined)) {
       const outlets = strips.get(keyOf(plug)) ?? new Map<number, Socket>();
       strips.set(
@@ -63,6 +67,7 @@ export function createPowerDevices(
       );
     }
   }
+
   const present = (): typeof wired => wired.filter(({ name }) => simulation.names.includes(name));
   return async (call) => {
     if (call.kind === 'http') return servers.get(keyOf(call))?.(call);
@@ -71,13 +76,16 @@ export function createPowerDevices(
       for (const { power, board } of present()) if (power.wol && board.macs.some(wakes)) board.power(true);
       return undefined;
     }
+
     const { command, env } = call;
     const own = present().find(({ name }) => name === env['ICHOR_NODE']);
     if (own !== undefined) return runUserCommand(own.board, env);
+
     const key = keyOf({
       host: command[command.indexOf('-H') + 1] ?? '',
       port: Number(command[command.indexOf('-p') + 1]),
     });
+
     return runIpmitool(
       present().find(({ power }) => power.ipmi && keyOf(power.ipmi) === key)?.board,
       command,
@@ -96,12 +104,14 @@ type Server = (request: DeviceRequest) => DeviceReply | undefined;
 /** Serves the BMC's system under the id from the cluster file, alongside other nodes' systems at the same address. */
 function withSystem(others: Server | undefined, system: string | undefined, own: Server): Server {
   if (system === undefined || (system === '1' && others === undefined)) return own;
+
   const id = encodeURIComponent(system);
   return (request) => {
     const isOwn = new RegExp(`^/redfish/v1/(Systems|Managers)/${id.replaceAll('.', String.raw`\.`)}(?=/|$)`).exec(
       request.path,
     );
     if (isOwn === null && others !== undefined && request.path !== '/redfish/v1/Systems') return others(request);
+
     const reply = own({
       ...request,
       path: isOwn === null ? request.path : `/redfish/v1/${isOwn[1]}/1${request.path.slice(isOwn[0].length)}`,
@@ -111,6 +121,7 @@ function withSystem(others: Server | undefined, system: string | undefined, own:
         .replaceAll(/(Systems|Managers)\/1/g, `$1/${id}`)
         .replace('"Id":"1"', `"Id":${JSON.stringify(system)}`) ?? '';
     const listed = isOwn === null ? /\[(.+)\]/.exec(others?.(request)?.body ?? '')?.[1] : undefined;
+
     return reply && { ...reply, body: listed === undefined ? body : body.replace('[', `[${listed},`) };
   };
 }

@@ -24,6 +24,7 @@ export function withDigestAuth(algorithm: 'MD5' | 'SHA-256', device: HttpDevice)
     );
   };
   const challenge = `Digest qop="auth", realm="sim", nonce="60dc59c6"${algorithm === 'MD5' ? '' : `, algorithm=${algorithm}`}`;
+
   return (request) =>
     isRight(request) ? device(request) : { status: 401, headers: { 'www-authenticate': challenge }, body: '' };
 }

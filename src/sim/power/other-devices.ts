@@ -6,11 +6,13 @@ import { withBasicAuth, withDigestAuth } from './logins.ts';
 export function createPikvmDevice(board: Board): HttpDevice {
   const images: Record<string, { complete: boolean }> = {};
   let chosen: string | undefined;
+
   return withBasicAuth(({ path }) => {
     const { pathname, searchParams: query } = new URL(path, 'https://pikvm');
     const [action, image] = [query.get('action'), query.get('image') ?? ''];
     const isChange = /set_params|write_remote/.test(pathname);
     if (isChange && board.media !== undefined) return json({ ok: false, result: { error: 'MsdConnectedError' } }, 400);
+
     if (action === 'off') board.pressButton();
     else if (action !== null) board.power(action === 'on');
     if (pathname === '/api/msd/write_remote') images[image] = { complete: true };
@@ -19,6 +21,7 @@ export function createPikvmDevice(board: Board): HttpDevice {
     const result = pathname.startsWith('/api/atx')
       ? { enabled: true, leds: { power: board.machine.power } }
       : { drive: { connected: board.media !== undefined }, storage: { images } };
+
     return json({ ok: true, result });
   });
 }
@@ -31,6 +34,7 @@ export function createAmtDevice(board: Board): HttpDevice {
     body: `<a:Envelope><a:Header/><a:Body>${body}</a:Body></a:Envelope>`,
   });
   const returns = (code: number): DeviceReply => soap(`<g:ReturnValue>${code}</g:ReturnValue>`);
+
   return withDigestAuth('MD5', ({ body = '' }) => {
     const { power, definition } = board.machine;
     const action = /<a:Action>[^<]*\/(\w+)</.exec(body)?.[1];
@@ -39,12 +43,14 @@ export function createAmtDevice(board: Board): HttpDevice {
       return soap(
         `<h:AvailableRequestedPowerStates>10</h:AvailableRequestedPowerStates><h:PowerState>${power ? 2 : 8}</h:PowerState>`,
       );
+
     if (body.includes('CIM_ComputerSystemPackage'))
       return soap(`<h:PlatformGUID>${definition.uuid.replaceAll('-', '').toUpperCase()}</h:PlatformGUID>`);
     if (action === 'Get')
       return soap(
         '<g:BIOSSetup>false</g:BIOSSetup><g:BIOSLastStatus>2</g:BIOSLastStatus><g:InstanceID>0</g:InstanceID>',
       );
+
     if (action === 'RequestPowerStateChange') {
       const isOn = body.includes('<h:PowerState>2<');
       if (isOn === power) return returns(2);
@@ -54,6 +60,7 @@ export function createAmtDevice(board: Board): HttpDevice {
       isSetup = body.includes('BIOSSetup>true');
     } else if (action === 'SetBootConfigRole') board.chooseBoot(isSetup ? 'bios' : undefined);
     else board.chooseBoot(body.includes('Force PXE') ? 'pxe' : body.includes('Force Hard-drive') ? 'disk' : undefined);
+
     return returns(0);
   });
 }
@@ -82,12 +89,14 @@ export function runIpmitool(
 ): ProgramReply {
   const fails = (why: string): ProgramReply => ({ code: 1, stdout: '', stderr: `${why}\n${NO_SESSION}` });
   if (board?.hasMains !== true) return fails('Get Auth Capabilities error');
+
   const refuses = (why: string): ProgramReply => fails(`Error in open session response message : ${why}`);
   if (quirks.includes('no-sessions')) return refuses('insufficient resources for session');
   if (args[args.indexOf('-C') + 1] !== '3')
     return refuses(quirks.includes('invalid-role') ? 'invalid role' : 'invalid authentication algorithm');
   if (quirks.includes('operator') && !args.includes('OPERATOR')) return refuses('invalid role');
   if (password !== SIMULATED_LOGIN.password) return fails('> RAKP 2 HMAC is invalid');
+
   const words = args.slice(args.indexOf('-R') + 2);
   return (
     (quirks.includes('supermicro') ? answerAsSupermicro(board, words.join(' ')) : undefined) ?? answerIpmi(board, words)
@@ -104,6 +113,7 @@ function answerAsSupermicro(board: Board, command: string): ProgramReply | undef
   if (command.includes('bootparam') && board.nextBoot === 'disk')
     return successReply('Boot parameter data: a024000000');
   if (!command.startsWith('raw 0x00 0x08 0x05 0xa0 0x24')) return undefined;
+
   board.chooseBoot('disk');
   return successReply('');
 }
@@ -114,12 +124,15 @@ function answerIpmi(board: Board, [first, second, word = '']: readonly string[])
     const flags = Object.values(BOOT_DEVICES).find(([name]) => name === board.nextBoot)?.[1];
     return successReply(`Boot parameter data: ${flags === undefined ? '0000' : `a0${flags}`}000000`);
   }
+
   if (second === 'bootdev') {
     board.chooseBoot(BOOT_DEVICES[word]?.[0]);
     return successReply(`Set Boot Device to ${word}`);
   }
+
   if (second !== 'power') return { code: 1, stdout: '', stderr: 'Unable to send RAW command\n' };
   if (word === 'status') return successReply(`Chassis Power is ${board.machine.power ? 'on' : 'off'}`);
+
   if (word === 'soft') board.pressButton();
   else board.power(word === 'on');
   return successReply(`Chassis Power Control: ${{ on: 'Up/On', off: 'Down/Off' }[word] ?? 'Soft'}`);

@@ -37,15 +37,18 @@ export function createShellyPlug({ mac, outlets }: Strip, generation: 1 | 2 = 2)
     const [, endpoint, index] = pathname.split('/');
     const socket = outlets.get(Number(generation === 1 ? index : query.get('id')));
     if (socket === undefined || (endpoint === 'rpc') !== (generation === 2)) return NOT_FOUND;
+
     const [wanted, timer] =
       generation === 1 ? [query.get('turn'), query.get('timer')] : [query.get('on'), query.get('toggle_after')];
     const isOn = wanted === 'on' || wanted === 'true';
     if (wanted !== null) setOutlet(socket, isOn);
     if (timer !== null) socket.board.simulation.clock.setTimer(Number(timer) * 1000, () => setOutlet(socket, !isOn));
     if (generation === 2) return json({ output: socket.board.hasMains, apower: wattsOf(socket) });
+
     return json(endpoint === 'meter' ? { power: wattsOf(socket) } : { ison: socket.board.hasMains });
   };
   const guarded = generation === 1 ? withBasicAuth(relay) : withDigestAuth('SHA-256', relay);
+
   return (request) =>
     request.path === '/shelly'
       ? json({ mac: mac.toUpperCase(), ...(generation === 2 && { gen: 2 }) })
@@ -67,9 +70,11 @@ export function createTasmotaPlug({ mac, outlets }: Strip): HttpDevice {
     const [, word, index, argument] = /^([a-z]+)(\d*) ?(.*)$/i.exec(command) ?? [];
     const socket = outlets.get(Number(index));
     if (word === 'Power' && socket !== undefined && argument !== '') setOutlet(socket, argument === 'On');
+
     if (later.length > 0) schedule(later, word === 'Delay' ? Number(argument) * 100 : 0);
     // A new command ends the pending delay in Tasmota's Backlog queue early.
     else if (backlog !== undefined) schedule(backlog.commands, 200);
+
     if (command === 'Status 5') return { StatusNET: { Mac: mac.toUpperCase().replaceAll(/..(?!$)/g, '$&:') } };
     if (command === 'Status 10') {
       const all = Array.from({ length: Math.max(...outlets.keys()) }, (_, at) => outlets.get(at + 1)).map((one) =>
@@ -77,9 +82,12 @@ export function createTasmotaPlug({ mac, outlets }: Strip): HttpDevice {
       );
       return { StatusSNS: { ENERGY: { Power: all.length === 1 ? all[0] : all } } };
     }
+
     if (word !== 'Power' || socket === undefined) return { Command: 'Unknown' };
+
     return { [outlets.size === 1 && index === '1' ? 'POWER' : `POWER${index}`]: socket.board.hasMains ? 'ON' : 'OFF' };
   };
+
   return ({ path }) => {
     const { pathname, searchParams: query } = new URL(path, 'http://plug');
     if (pathname !== '/cm') return NOT_FOUND;

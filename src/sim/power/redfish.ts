@@ -62,7 +62,9 @@ class RedfishBmc {
         ? refusal(404, 'ResourceMissingAtURI')
         : json(resource, 200, { etag: this.#quirks.has('weak-etag') ? 'W/"1"' : '"1"' });
     }
+
     if (this.#quirks.has('deaf')) return DONE;
+
     const sent = fieldsOf(JSON.parse(body));
     if (method === 'POST') return this.#runAction(path, sent);
     if (headers['if-match'] !== '"1"')
@@ -71,7 +73,9 @@ class RedfishBmc {
       return this.#quirks.has('xcc')
         ? this.#setVirtualMedia(sent['Inserted'] === true ? sent : {})
         : refusal(405, 'OperationNotAllowed');
+
     if (this.#quirks.has('ami') && path === SYSTEM) return refusal(400, 'OperationSupportedInFutureStateURI');
+
     return this.#setBootOverride(fieldsOf(sent['Boot']));
   }
 
@@ -106,6 +110,7 @@ class RedfishBmc {
         },
       },
     };
+
     return {
       '/redfish/v1/': { Systems: link('/redfish/v1/Systems') },
       '/redfish/v1/Systems': this.#quirks.has('blades') ? members('/redfish/v1/Systems/0', SYSTEM) : members(SYSTEM),
@@ -131,12 +136,15 @@ class RedfishBmc {
     if (path.endsWith('EjectMedia')) return this.#setVirtualMedia({});
     if (path.endsWith('InsertMedia'))
       return this.#board.media === undefined ? this.#setVirtualMedia(sent) : refusal(400, 'ResourceInUse');
+
     const [board, type] = [this.#board, sent['ResetType']];
     if (type === 'On' && board.machine.power) return refusal(409, 'NoOperation', 'Server is already powered on.');
+
     if (type === 'GracefulShutdown') board.pressButton();
     else if (type === 'On' || type === 'ForceOff')
       board.simulation.clock.setTimer(LAG_MS, () => board.power(type === 'On'));
     else return refusal(400, 'ActionParameterNotSupported');
+
     if (type === 'On') this.#startedAt = board.simulation.clock.now();
     return this.#quirks.has('tasks')
       ? json({ TaskState: 'Running' }, 202, { location: '/redfish/v1/TaskService/Tasks/1' })
@@ -157,9 +165,11 @@ class RedfishBmc {
         return refusal(400, 'UnableToModifyDuringSystemPOST');
       if (mode !== undefined || target === 'None') return refusal(400, 'PropertyNotWritable');
     }
+
     const source = this.#targets[String(target)];
     if (enabled !== 'Disabled' && (enabled !== 'Once' || source === undefined))
       return refusal(400, 'PropertyValueNotInList');
+
     const isKept = enabled === 'Once' && (mode !== undefined || !this.#quirks.has('supermicro'));
     this.#board.chooseBoot(isKept ? source : undefined);
     return DONE;

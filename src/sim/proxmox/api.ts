@@ -40,17 +40,20 @@ export function routeOf({ method, path, form = '', authorization }: ApiRequest):
   for (const route of ROUTES) {
     const found = route.method === method ? matchRoute(route.path, place) : undefined;
     if (found === undefined) continue;
+
     const parameters = {
       ...Object.fromEntries(new URLSearchParams(form)),
       ...Object.fromEntries(new URLSearchParams(query)),
       ...found,
     };
+
     return {
       name: route.name,
       answer: (state) =>
         authenticationError(authorization) ?? whyNoNode(state, parameters) ?? route.answer(state, parameters),
     };
   }
+
   return { name: 'unknown', answer: () => refusal(501, `Method '${method} ${place}' not implemented`) };
 }
 
@@ -58,12 +61,14 @@ function matchRoute(pattern: string, path: string): Parameters | undefined {
   const wanted = pattern.split('/');
   const given = path.split('/');
   if (wanted.length !== given.length) return undefined;
+
   const pathParameters: Record<string, string> = {};
   for (const [index, word] of wanted.entries()) {
     const segment = decodeURIComponent(given[index] ?? '');
     if (word.startsWith(':')) pathParameters[word.slice(1)] = segment;
     else if (word !== segment) return undefined;
   }
+
   return pathParameters;
 }
 
@@ -117,6 +122,7 @@ function resources(state: ProxmoxState, { type }: Parameters): ApiReply {
     maxmem: Number(vm.config['memory'] ?? 512) * 2 ** 20,
   }));
   const hosts = nodes.map((node) => ({ id: `node/${node}`, type: 'node', node, status: 'online', maxmem }));
+
   return data(type === 'vm' ? guests : [...guests, ...hosts]);
 }
 
@@ -155,6 +161,7 @@ function content(state: ProxmoxState, { storage = '', content: kind }: Parameter
   const files = [...state.images].flatMap(([volid, { sizeBytes }]) =>
     volid.includes(`:${kind}/`) ? { volid, size: sizeBytes } : [],
   );
+
   return (
     storagePermissionError(state, storage) ??
     data([...volumes, ...files].filter(({ volid }) => volid.startsWith(`${storage}:`)))

@@ -30,6 +30,7 @@ export function simulatedInfrastructure(cluster: Cluster, options: SimulatedClus
   });
   const names = new Set(managedVms.map(({ node }) => node.name));
   const apisByAddress = new Map(managedVms.map((one) => [`${one.api.host} ${one.api.port}`, one.api]));
+
   return {
     machines: definitions.filter(({ name }) => !names.has(name)),
     proxmox: [...apisByAddress.values()].map((api) =>
@@ -63,6 +64,7 @@ function proxmoxAt(
     definitions.flatMap(({ links, addresses }) => links.map(({ mac }) => [mac, addresses[0]] as const)),
   );
   const nodes = [...new Set(managedVms.flatMap(({ vm }) => vm.hosts ?? vm.host ?? []))];
+
   return {
     host,
     port,
@@ -86,6 +88,7 @@ function isoFor(node: NodeSpec, { imageOf, isoOf }: SimulatedClusterOptions): Si
   const { schematicId, extensions, kernelArgs } = imageOf(node);
   // META values change the schematic id, and a node installed from a disk image keeps reporting that id.
   const own = node.meta && { meta: node.meta, schematic: isoOf(node).split('/').at(-3) ?? '' };
+
   return {
     sizeBytes: ISO_BYTES,
     boots: {
@@ -105,8 +108,10 @@ function resolveIsoAddedLater(url: string, { pull }: SimulatedClusterOptions): S
   const [, host, schematic, talos, platform, arch] =
     /\/\/([^/]+)\/image\/(\w{64})\/(v[^/]+)\/([a-z-]+)-(amd64|arm64)\b/.exec(url) ?? [];
   if (schematic === undefined || talos === undefined || platform === undefined) return undefined;
+
   const pulled = pull?.(`${host}/installer/${schematic}:${talos}`);
   if (pulled?.kind !== 'there') return undefined;
+
   return {
     sizeBytes: ISO_BYTES,
     boots: { ...pulled.content, talos, schematic, platform, arch: arch === 'arm64' ? arch : 'amd64' },
@@ -122,10 +127,12 @@ function storagesFor(machines: readonly VirtualMachine[]): readonly SimulatedSto
   const want = (name: string | undefined, content: string): void => {
     if (name !== undefined) storages.set(name, new Set([...(storages.get(name) ?? []), content]));
   };
+
   for (const { storage, isoStorage = 'local', source, disks = [] } of machines) {
     for (const disk of disks) want(disk.storage, 'images');
     want(storage, 'images');
     want(isoStorage, source === 'qcow2' ? 'import' : 'iso');
   }
+
   return [...storages].map(([name, content]) => ({ name, content: [...content] }));
 }

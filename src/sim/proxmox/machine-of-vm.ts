@@ -18,6 +18,7 @@ export interface VmContext extends Pick<ProxmoxDefinition, 'leaseOf' | 'devicesO
 export function diskNames(config: VmConfig, before: ReadonlyMap<string, string>): ReadonlyMap<string, string> {
   const disks = keysLike(config, DISK).map((key) => ({ key, volume: propertyValue(config[key]) ?? '' }));
   const names = new Map([...before].filter(([volume]) => disks.some((disk) => disk.volume === volume)));
+
   for (const { key, volume } of disks) {
     const all = Array.from(
       'abcdefghijklmnopqrstuvwxyz',
@@ -25,6 +26,7 @@ export function diskNames(config: VmConfig, before: ReadonlyMap<string, string>)
     );
     if (!names.has(volume)) names.set(volume, all.find((name) => ![...names.values()].includes(name)) ?? '');
   }
+
   return names;
 }
 
@@ -40,6 +42,7 @@ export function machineOfVm(config: VmConfig, context: VmContext): MachineDefini
     platform === 'nocloud' || image?.kernelArgs?.includes('net.ifnames=0') === true,
     context,
   );
+
   return {
     name: config['name'] ?? '',
     uuid: propertyValue(config['smbios1'], 'uuid') ?? '',
@@ -92,6 +95,7 @@ function disksOf(config: VmConfig, { names, version }: VmContext): readonly Disk
   return keysLike(config, DISK).flatMap((key): readonly DiskDefinition[] => {
     const sizeBytes = sizeOf(config[key]);
     if (sizeBytes === undefined) return [];
+
     const index = key.replace(/\D+/, '');
     return [
       {
@@ -124,6 +128,7 @@ function addressOf(config: VmConfig, platform: string, index: number): InitialAd
   const hasDrive = Object.values(config).some((value) => value.includes('-cloudinit,'));
   const [ip, prefix] = (propertyValue(config[`ipconfig${index}`], 'ip') ?? '').split('/');
   if (platform !== 'nocloud' || !hasDrive || ip === undefined || prefix === undefined) return undefined;
+
   const gateway = propertyValue(config[`ipconfig${index}`], 'gw');
   return {
     kind: 'static',

@@ -30,12 +30,14 @@ export function createSimulatedProxmox(definition: ProxmoxDefinition, simulation
       const fault = simulation.faults.next(NAME, route.name);
       const early = await applyFaultBeforeCall(fault, simulation);
       if (early !== undefined) return early;
+
       const reply = route.answer(state);
       if (fault?.kind === 'reply-lost' || fault?.kind === 'reply-held') {
         simulation.faults.announce({ machine: NAME, method: route.name, fault });
         if (fault.kind === 'reply-lost') throw connectionResetError();
         await simulation.faults.untilReleased(new AbortController().signal);
       }
+
       return reply;
     },
   };

@@ -14,9 +14,11 @@ export function updateHardware(turn: Turn, defined: MachineDefinition, lost: rea
   if (gone.includes(machineOf(turn).installation?.disk ?? '')) wipeSystemDisk(turn);
   for (const disk of gone) wipeDisk(turn, disk);
   const { definition: before, power } = machineOf(turn);
+
   // The cloud-init drive is written when the VM starts.
   const addresses = power ? before.addresses : definition.addresses;
   const isSame = JSON.stringify(addresses) === JSON.stringify(before.addresses);
+
   // The EFI disk keeps its keys, whatever image the VM gets later.
   const firmware = before.hasSecureBoot === true && { hasSecureBoot: true };
   updateMachine(turn, { definition: { ...definition, ...firmware, addresses }, ...(!isSame && { leases: addresses }) });
@@ -29,6 +31,7 @@ export function copyImage(turn: Turn, definedName: string, image: BootImage): vo
   const { definition, contents } = machineOf(turn);
   const disk = definition.disks.find((one) => one.name === name);
   if (disk === undefined) return;
+
   const { format, partitions } = foreignContent(disk, { kind: 'talos', talos: image.talos }, turn.world.seed);
   const copied = partitions
     .filter(({ label }) => label !== 'EPHEMERAL')

@@ -64,6 +64,7 @@ export class ProxmoxState {
     this.definition = definition;
     this.#simulation = simulation;
     this.#takesMs = { ...DEFAULT_TASK_DURATIONS_MS, ...definition.takesMs };
+
     for (const { config, ...vm } of definition.machines ?? [])
       this.#vms.set(vm.vmid, {
         ...vm,
@@ -72,6 +73,7 @@ export class ProxmoxState {
         pending: {},
         disks: new Map(),
       });
+
     this.#timers.add(simulation.onChange(() => this.#wakeHa()));
   }
 
@@ -111,6 +113,7 @@ export class ProxmoxState {
     const config = { smbios1: `uuid=${uuid}`, ...this.#allocate(vmid, form) };
     const vm: Vm = { vmid, node, name: form['name'] ?? '', config, pending: {}, lock: 'create', disks: new Map() };
     this.#vms.set(vmid, vm);
+
     return this.#startTask(vm, 'qmcreate', this.#takesMs.create, () => {
       vm.lock = undefined;
       if (form['tags'] === undefined || this.definition.isPoolToken !== true) return 'OK';
@@ -125,6 +128,7 @@ export class ProxmoxState {
     for (const key of keys.deleted) vm.pending[key] = null;
     const fault = this.isRunning(vm) ? nicAttachError(form, this.definition.bridges) : undefined;
     if (fault === undefined) this.#applyPending(vm);
+
     return this.#startTask(vm, 'qmconfig', this.#takesMs.change, () =>
       fault === undefined ? 'OK' : `hotplug problem - ${fault}`,
     );
@@ -192,6 +196,7 @@ export class ProxmoxState {
       if (image !== undefined) this.#imports.set(propertyValue(value) ?? '', image);
       else if (value !== form[key]) this.#imports.delete(propertyValue(value) ?? '');
     }
+
     return stored;
   }
 
@@ -201,20 +206,24 @@ export class ProxmoxState {
     for (const [key, value] of Object.entries(pending)) {
       const old = config[key];
       if (this.isRunning(vm) && value !== (old ?? null) && !isHotPlugged(key, old, value)) continue;
+
       delete pending[key];
       if (value === null) delete config[key];
       else config[key] = value;
       const [volume] = ownVolumes(vm.vmid, { [key]: old ?? null });
       if (volume === undefined || key.startsWith('unused') || volume === propertyValue(value ?? '')) continue;
+
       let index = 0;
       while (`unused${index}` in config) index += 1;
       config[`unused${index}`] = volume;
     }
+
     this.#updateHardware(vm);
   }
 
   #start(vm: Vm): string {
     if (this.isRunning(vm)) return `VM ${vm.vmid} already running`;
+
     this.#applyPending(vm);
     const { mappings = [], memoryBytes = Infinity } = this.definition;
     const used = Object.entries(vm.config).flatMap(([key, value]) =>
@@ -222,9 +231,11 @@ export class ProxmoxState {
     );
     const absent = used.find((name) => !mappings.some(({ id, nodes }) => id === name && nodes.includes(vm.node)));
     if (absent !== undefined) return `PCI device mapping not found for '${absent}'`;
+
     const cardFault = nicAttachError(vm.config, this.definition.bridges);
     if (cardFault !== undefined) return cardFault;
     if (Number(vm.config['memory']) * 2 ** 20 > memoryBytes) return 'start failed: QEMU exited with code 1';
+
     this.#updateHardware(vm, true);
     this.#simulation.power(vm.name, 'on');
     return 'OK';
@@ -234,6 +245,7 @@ export class ProxmoxState {
   #updateHardware(vm: Vm, isStarting = false): void {
     const isThere = this.#simulation.names.includes(vm.name);
     if (!isThere && !isStarting) return;
+
     const [before, names] = [vm.disks, diskNames(vm.config, vm.disks)];
     vm.disks = names;
     const [copy] = [...names].flatMap(([volume, name]) => (this.#imports.has(volume) ? { volume, name } : []));
@@ -279,6 +291,7 @@ export class ProxmoxState {
     this.#after(takesMs, () => {
       task.exit = end();
     });
+
     return upid;
   }
 

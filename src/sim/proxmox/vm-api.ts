@@ -123,6 +123,7 @@ function create(state: ProxmoxState, { node = '', ...form }: Parameters): ApiRep
   if (optionsError !== undefined) return optionsError;
   if (existing !== undefined)
     return refusal(500, `unable to create VM ${vmid} - VM ${vmid} already exists on node '${existing.node}'`);
+
   return data(state.create(node, vmid, form));
 }
 
@@ -131,11 +132,13 @@ function update(state: ProxmoxState, vm: Vm, form: Parameters): ApiReply {
   const drive = deleted.find((key) => DRIVE.test(key));
   if (drive !== undefined && vm.config['protection'] === '1')
     return refusal(500, `can't remove drive '${drive}' - protection mode enabled`);
+
   const freed = deleted.filter((key) => key.startsWith('unused')).map((key) => propertyValue(vm.config[key]));
   const inUse = Object.values(vm.snapshots ?? {})
     .flatMap((saved) => ownVolumes(vm.vmid, saved))
     .find((volume) => freed.includes(volume));
   if (inUse !== undefined) return refusal(500, `unable to delete '${inUse}' - volume is still in use (snapshot?)`);
+
   return invalidOptionsError(state, form) ?? data(state.update(vm, form, { deleted, reverted }));
 }
 
@@ -161,6 +164,7 @@ function destroy(state: ProxmoxState, vm: Vm, { purge }: Parameters): ApiReply {
       500,
       `There is a replication job '${vm.replicationJob}' for guest '${vm.vmid}' - Please remove that first.`,
     );
+
   return state.isRunning(vm) ? refusal(500, `VM ${vm.vmid} is running - destroy failed`) : data(state.destroy(vm));
 }
 
@@ -169,12 +173,14 @@ function invalidOptionsError(state: ProxmoxState, form: Parameters): ApiReply | 
   const fault = 'property is not defined in schema and the schema does not allow additional properties';
   if (unknown.length > 0)
     return refusal(400, 'Parameter verification failed.', Object.fromEntries(unknown.map((key) => [key, fault])));
+
   const raw = Object.keys(form).find(
     (key) => /^(hostpci|usb)\d/.test(key) && propertyValue(form[key], 'mapping') === undefined,
   );
   if (raw !== undefined) return refusal(500, `only root can set '${raw}' config for non-mapped devices`);
   if (form['startup'] !== undefined && state.definition.lacks?.includes('Sys.Modify') === true)
     return refusal(403, 'Permission check failed (/, Sys.Modify)');
+
   return whyNotOnNetwork(state, form) ?? whyNoImage(state, form);
 }
 
@@ -191,6 +197,7 @@ function whyNoImage(state: ProxmoxState, form: Parameters): ApiReply | undefined
     (value) => propertyValue(value, 'import-from') ?? (value.includes(':iso/') ? (propertyValue(value) ?? []) : []),
   );
   if (volume === undefined) return undefined;
+
   const absent = state.images.has(volume) ? undefined : refusal(500, `volume '${volume}' does not exist`);
   return storagePermissionError(state, volume.split(':')[0] ?? '') ?? absent;
 }

@@ -27,18 +27,22 @@ export function storedOptions(vmid: number, form: VmConfig, taken: readonly stri
     if (/^net\d+$/.test(key) && !/(..:){5}/.test(value))
       return [[key, value.replace(/^(virtio,)?/, `virtio=BC:24:11:00:00:${(vmid % 90) + 10},`)]];
     if (!DRIVE.test(key)) return [[key, value]];
+
     const [volume = '', ...given] = value.split(',');
     const [storage = '', size = ''] = volume.split(':');
     if (size === 'cloudinit') return [[key, `${storage}:vm-${vmid}-cloudinit,media=cdrom`]];
     if (!/^\d+$/.test(size)) return [[key, value]];
+
     const options = given.filter((word) => !word.startsWith('import-from='));
     const bytes = /^(efidisk|tpmstate)/.test(key) ? '4M' : options.length < given.length ? IMAGE_SIZE : `${size}G`;
     let index = 0;
     while (names.includes(`${storage}:vm-${vmid}-disk-${index}`)) index += 1;
     const name = `${storage}:vm-${vmid}-disk-${index}`;
     names.push(name);
+
     return [[key, [name, ...options, `size=${bytes}`].toSorted(volumeFirst).join(',')]];
   });
+
   return Object.fromEntries(stored);
 }
 
@@ -70,12 +74,14 @@ export function nicAttachError(
   bridges: Readonly<Record<string, number>> | undefined,
 ): string | undefined {
   if (bridges === undefined) return undefined;
+
   for (const [key, card] of Object.entries(config).filter(([name]) => /^net\d+$/.test(name))) {
     const [bridge = '', mtu] = [propertyValue(card, 'bridge'), propertyValue(card, 'mtu')];
     const limit = bridges[bridge];
     if (limit === undefined) return `bridge '${bridge}' does not exist`;
     if (Number(mtu) > limit) return `netdev ${key}: MTU '${mtu}' is bigger than the bridge MTU '${limit}'`;
   }
+
   return undefined;
 }
 

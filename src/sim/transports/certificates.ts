@@ -23,6 +23,7 @@ export async function maintenanceIdentity(view: RunningView, now: Date): Promise
     now,
     random: systemRandom,
   });
+
   return { pair };
 }
 
@@ -47,6 +48,7 @@ export async function secureIdentity(view: RunningView, authority: PemPair, now:
     now,
     random: systemRandom,
   });
+
   return {
     pair,
     clientAuthorities: apiTrustOf(view.run).clientCas,
@@ -59,6 +61,7 @@ export async function kubernetesIdentity(view: RunningView, now: Date): Promise<
   const secrets = view.run.following['kube-apiserver']?.secrets;
   const ca = secrets?.ca;
   if (facts === undefined || ca?.key === undefined) return undefined;
+
   const host = /^https:\/\/(\[[^\]]+\]|[^:/]+)/.exec(facts.endpoint ?? '')?.[1]?.replace(/[[\]]/g, '');
   const vip = facts.network.vip?.ip;
   const service = firstAddress(facts.serviceCidrs[0]);
@@ -91,6 +94,7 @@ export async function kubernetesIdentity(view: RunningView, now: Date): Promise<
       ttlMs: 8_760 * 3_600_000,
     },
   );
+
   return { pair, clientAuthorities: secrets?.acceptedCas ?? [] };
 }
 

@@ -29,6 +29,7 @@ export async function fetchConfig(context: ConfigFetchContext): Promise<string> 
   const token = clientId === undefined ? undefined : await authorizeDevice(context, address, clientId);
   const url = populateUrl(address, variables);
   context.print(`fetching machine config from: "${url}"`);
+
   return download(context, url, token);
 }
 
@@ -36,6 +37,7 @@ export async function fetchConfig(context: ConfigFetchContext): Promise<string> 
 async function download(context: ConfigFetchContext, url: string, token: string | undefined): Promise<string> {
   const { clock, signal, trusted, ask, print } = context;
   const end = clock.now() + TIMEOUT_MS;
+
   for (let tries = 1; ; tries += 1) {
     const why = await ask({
       url,
@@ -47,8 +49,10 @@ async function download(context: ConfigFetchContext, url: string, token: string 
       (reason: unknown) => String(reason),
     );
     if (typeof why === 'object') return why.body;
+
     signal.throwIfAborted();
     if (clock.now() > end) throw new Error(`failed to download config: ${why}`);
+
     print(`retrying error: failed to download config from "${url}": ${why}`);
     await sleep(clock, (2 ** tries - 1) * 1000, signal);
   }

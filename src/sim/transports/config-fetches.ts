@@ -26,9 +26,11 @@ export function fetchConfigs({ simulation, isHostAllowed, onConsole }: ConfigFet
       const activeFetch = activeFetches.get(name);
       const bootId = run?.isFetchingConfig === true ? run.bootId : undefined;
       if (activeFetch?.bootId === bootId) continue;
+
       activeFetch?.controller.abort();
       activeFetches.delete(name);
       if (bootId === undefined) continue;
+
       const controller = new AbortController();
       activeFetches.set(name, { bootId, controller });
       void fetchUntilAccepted(simulation, name, {
@@ -46,6 +48,7 @@ export function fetchConfigs({ simulation, isHostAllowed, onConsole }: ConfigFet
   };
   const unsubscribe = simulation.onChange(syncFetches);
   syncFetches();
+
   return () => {
     unsubscribe();
     for (const { controller } of activeFetches.values()) controller.abort();
@@ -80,6 +83,7 @@ async function fetchOnce(simulation: Simulation, name: string, hooks: FetchHooks
     trusted: trustedRootCertificates(view),
   });
   hooks.signal.throwIfAborted();
+
   return simulation.act(name, (turn) => loadDownloadedConfig(turn, text, simulation.validator));
 }
 

@@ -8,12 +8,14 @@ export function populateUrl(address: string, variables: UrlVariables): string {
   const given = [...url.searchParams];
   const isAsked = given.some(([name, value]) => isEmptyUuid(name, value) || /\$\{\w+\}/.test(value));
   if (!isAsked) return address;
+
   const filled = given.map(([name, value]): [string, string] => [
     name,
     isEmptyUuid(name, value)
       ? (variables['uuid'] ?? '')
       : value.replaceAll(/\$\{(\w+)\}/g, (whole, key: string) => variables[key.toLowerCase()] ?? whole),
   ]);
+
   // Go sorts query parameters by key.
   const query = new URLSearchParams(filled.toSorted(([one], [other]) => (one < other ? -1 : one > other ? 1 : 0)));
   url.search = query.toString();

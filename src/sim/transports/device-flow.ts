@@ -21,6 +21,7 @@ export async function authorizeDevice(context: ConfigFetchContext, address: stri
     form.set(name, variables[name] ?? '');
   const begun = await ask({ url: endpoint('device_auth_url', '/device/code'), form, trusted, signal });
   if (begun.status > 299) throw new Error(`failed to get device auth response: ${begun.status}`);
+
   const flow = JSON.parse(begun.body);
   print(`[OAuth] please visit the URL ${flow.verification_uri} and enter the code ${flow.user_code}`);
   const end = clock.now() + flow.expires_in * 1000;
@@ -31,10 +32,12 @@ export async function authorizeDevice(context: ConfigFetchContext, address: stri
   ]);
   const basic = `Basic ${Buffer.from(`${clientId}:`).toString('base64')}`;
   let intervalS = Number(flow.interval) || DEFAULT_INTERVAL_S;
+
   for (;;) {
     await sleep(clock, intervalS * 1000, signal);
     // An expired code restarts the flow.
     if (clock.now() >= end) return authorizeDevice(context, address, clientId);
+
     const tokenRequest = { url: endpoint('token_url', '/token'), form: poll, trusted, signal };
     // Until one client authentication style has worked, Go tries both on every poll (x/oauth2 internal/token.go).
     let reply = await ask({ ...tokenRequest, authorization: basic });
@@ -44,6 +47,7 @@ export async function authorizeDevice(context: ConfigFetchContext, address: stri
       print('[OAuth] device authorized successfully');
       return answer.access_token;
     }
+
     if (answer.error === 'slow_down') intervalS += 5;
     else if (answer.error !== 'authorization_pending')
       throw new Error(`failed to get device access token: ${answer.error}`);

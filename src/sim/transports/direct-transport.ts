@@ -20,11 +20,13 @@ const NO_METADATA = new Headers();
 export function createDirectTransport(routes: (router: ConnectRouter) => void): Transport {
   const methods = methodsOf(routes);
   let router: Transport | undefined;
+
   return {
     async unary(method, signal, ...[, header, input, values = createContextValues()]) {
       const path = `/${method.parent.typeName}/${method.name}`;
       const spec = methods.get(path);
       if (spec?.kind !== 'unary') throw new ConnectError(`unknown method ${path}`, Code.Unimplemented);
+
       const call = new Call(signal);
       try {
         const request = create(spec.method.input, input);
@@ -44,6 +46,7 @@ export function createDirectTransport(routes: (router: ConnectRouter) => void): 
         router ??= createRouterTransport(routes);
         return router.stream(method, signal, ...rest);
       }
+
       const call = new Call(signal);
       const open = async (): Promise<AsyncIterator<MessageInitShape<DescMessage>>> => {
         const request = create(spec.method.input, await firstOf(input));
@@ -56,6 +59,7 @@ export function createDirectTransport(routes: (router: ConnectRouter) => void): 
           const messages = await call.unlessAborted(open);
           // Aborting the signal is a client's only way to end a stream early. A generator suspended between messages must still clean up.
           call.onAbort = () => void messages.return?.().catch(() => undefined);
+
           for (;;) {
             const next = await call.unlessAborted(() => messages.next());
             if (next.done === true) return;
@@ -65,6 +69,7 @@ export function createDirectTransport(routes: (router: ConnectRouter) => void): 
           call.end();
         }
       };
+
       return {
         stream: true,
         service: method.parent,

@@ -22,6 +22,7 @@ export async function openFactoryServer(factories: SimFactories): Promise<Factor
   await once(server, 'listening');
   const address = server.address();
   const port = typeof address === 'object' && address !== null ? address.port : 0;
+
   return {
     socket: { host: '127.0.0.1', port },
     close() {

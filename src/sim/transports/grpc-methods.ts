@@ -20,6 +20,7 @@ export function methodsOf(routes: (router: ConnectRouter) => void): ReadonlyMap<
     rpc: () => router,
   };
   routes(router);
+
   return methods;
 }
 

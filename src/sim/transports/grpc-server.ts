@@ -41,6 +41,7 @@ export function createGrpcHandler({ routes, maxMessageBytes }: GrpcServerOptions
       stream.respond({ ':status': 415 }, { endStream: true });
       return;
     }
+
     const reply = new Reply(stream);
     const spec = methods.get(path);
     if (spec === undefined) {
@@ -50,6 +51,7 @@ export function createGrpcHandler({ routes, maxMessageBytes }: GrpcServerOptions
       reply.end(new ConnectError(why, Code.Unimplemented));
       return;
     }
+
     const lifetime = callLifetime(stream, headers);
     const context = contextOf(spec, {
       path,
@@ -78,6 +80,7 @@ interface Exchange {
 async function answer(spec: MethodImplSpec, exchange: Exchange): Promise<void> {
   const { context, reply } = exchange;
   const { input } = spec.method;
+
   switch (spec.kind) {
     case 'unary':
       return reply.send(spec.method.output, await spec.impl(await readSingleMessage(input, exchange), context));
@@ -117,6 +120,7 @@ async function readSingleMessage(
   const length = lengthOfFrame(request, maxMessageBytes);
   if (length === undefined || request.length !== PREFIX_BYTES + length)
     throw new ConnectError('expected exactly one request message', Code.Internal);
+
   return fromBinary(schema, request.subarray(PREFIX_BYTES));
 }
 
@@ -124,8 +128,10 @@ async function readSingleMessage(
 function lengthOfFrame(bytes: Buffer, maxMessageBytes: number): number | undefined {
   if (bytes.length < PREFIX_BYTES) return undefined;
   if (bytes.readUInt8(0) !== 0) throw new ConnectError('compressed requests are not served', Code.Unimplemented);
+
   const length = bytes.readUInt32BE(1);
   if (length <= maxMessageBytes) return length;
+
   throw new ConnectError(
     `grpc: received message larger than max (${length} vs. ${maxMessageBytes})`,
     Code.ResourceExhausted,
@@ -162,12 +168,14 @@ const frames = new WeakMap<object, Buffer>();
 function frameOf<O extends DescMessage>(schema: O, message: MessageInitShape<O>): Buffer {
   const known = frames.get(message);
   if (known !== undefined) return known;
+
   const bytes = toBinary(schema, create(schema, message));
   const frame = Buffer.allocUnsafe(PREFIX_BYTES + bytes.length);
   frame.writeUInt8(0, 0);
   frame.writeUInt32BE(bytes.length, 1);
   frame.set(bytes, PREFIX_BYTES);
   if (isMessage(message)) frames.set(message, frame);
+
   return frame;
 }
 
@@ -186,6 +194,7 @@ class Reply {
 
   async send<O extends DescMessage>(schema: O, message: MessageInitShape<O>): Promise<void> {
     if (this.#isStreamClosed()) return;
+
     const frame = frameOf(schema, message);
     this.#frames.push(frame);
     this.#waitingBytes += frame.length;
@@ -203,10 +212,12 @@ class Reply {
 
   end(failure: ConnectError | undefined): void {
     if (this.#isStreamClosed()) return;
+
     this.#failure = failure;
     // A response without messages carries just the status, as in gRPC-Go (Trailers-Only).
     if (!this.#hasBegun && this.#frames.length === 0)
       return this.#stream.respond({ ...HEAD, ...this.#trailers() }, { endStream: true });
+
     this.#flush();
     this.#stream.end();
   }
@@ -272,6 +283,7 @@ function callLifetime(stream: ServerHttp2Stream, headers: IncomingHttpHeaders): 
         );
   const leave = (): void => controller.abort(CALL_ENDED_REASON);
   stream.on('close', leave);
+
   return {
     signal: controller.signal,
     end() {

@@ -66,18 +66,23 @@ export function createInProcessNetwork(simulation: Simulation): InProcessNetwork
     const key = `${machine} ${caller.kind === 'anonymous' ? '' : caller.roles.join()}`;
     const found = transports.get(key);
     if (found !== undefined) return found;
+
     const served: ServedNode = { simulation, machine, stores, streams, peer: { caller, break: () => undefined } };
     const made = createDirectTransport(talosRoutes(served));
     transports.set(key, made);
     return made;
   };
+
   return withGetAlias({
     connect(host, port, caller) {
       if (port === TRUSTD_PORT) return connectTrustd({ simulation, certificateCache, host }, caller);
+
       const view = port === TALOS_PORT ? machineAt(simulation, host) : undefined;
       if (view === undefined) return networkError('EHOSTUNREACH', `connect EHOSTUNREACH ${host}:${port}`);
+
       // A silent machine accepts the connection but never finishes the handshake, so every call hangs until the caller aborts.
       if (view.machine.isSilent) return transportFor(view.name, { kind: 'anonymous' });
+
       const handshakeResult =
         connectionError(view, host, port) ?? verifyHandshake({ simulation, certificateCache, view, host }, caller);
       return handshakeResult instanceof Error ? handshakeResult : transportFor(view.name, handshakeResult);
@@ -85,14 +90,17 @@ export function createInProcessNetwork(simulation: Simulation): InProcessNetwork
     fingerprint(host, port) {
       const view = port === TALOS_PORT ? machineAt(simulation, host) : undefined;
       if (view === undefined) return undefined;
+
       // Cached, since the fingerprint is checked before every call.
       const key = `${view.name}/${view.run.bootId}/${view.run.api.kind}`;
       const known = fingerprints.get(key);
       if (known !== undefined) return known;
+
       const made = createHash('sha256')
         .update(seededHex(simulation.world().seed, key, 32))
         .digest('base64');
       fingerprints.set(key, made);
+
       return made;
     },
     send: (request) => send(simulation, certificateCache, request),
@@ -105,6 +113,7 @@ async function send(
   { host, port, path, credentials, method = 'GET', body, contentType }: KubernetesRequest,
 ): ReturnType<InProcessNetwork['send']> {
   if (ETCD_PORTS.includes(port)) return probeEtcd(machineAt(simulation, host), port, credentials, certificateCache);
+
   const view = apiServerAt(simulation, host, port);
   if (view === undefined) {
     const isThere = machineAt(simulation, host) !== undefined;
@@ -112,10 +121,13 @@ async function send(
       ? networkError('ECONNREFUSED', `connect ECONNREFUSED ${host}:${port}`)
       : networkError('EHOSTUNREACH', `connect EHOSTUNREACH ${host}:${port}`);
   }
+
   if (view.machine.isSilent) return new Promise(() => undefined);
+
   const { ca, acceptedCas = [] } = view.run.following['kube-apiserver']?.secrets ?? {};
   if (ca === undefined || !certificateCache.bundleContains(credentials.caPem, ca.crt))
     throw networkError('UNABLE_TO_VERIFY_LEAF_SIGNATURE', 'unable to verify the first certificate');
+
   const isKnown =
     credentials.certPem !== '' && acceptedCas.some((one) => certificateCache.isIssuedBy(credentials.certPem, one));
   const reply = answerKubernetes(simulation, view.name, {
@@ -127,6 +139,7 @@ async function send(
     ...(body === undefined ? {} : { body }),
     ...(contentType === undefined ? {} : { contentType }),
   });
+
   // A real API server sends 504 only after a minute, and no client here waits that long.
   return reply.status === 504 ? new Promise(() => undefined) : reply;
 }
@@ -148,6 +161,7 @@ function probeEtcd(
     throw networkError('UNABLE_TO_VERIFY_LEAF_SIGNATURE', 'unable to verify the first certificate');
   if (!certificateCache.isIssuedBy(certPem, ca))
     throw networkError('ERR_SSL_TLSV1_ALERT_UNKNOWN_CA', 'tlsv1 alert unknown ca');
+
   return { status: 200, body: 'ok\n' };
 }
 
@@ -181,6 +195,7 @@ function connectTrustd(
     !certificateCache.bundleContains(caller.caPem, apiTrustOf(view.run).issuer ?? '')
   )
     return networkError('UNABLE_TO_VERIFY_LEAF_SIGNATURE', 'unable to verify the first certificate');
+
   return connectionError(view, host, TRUSTD_PORT) ?? createDirectTransport(trustdRoutes(simulation, view.name));
 }
 
@@ -193,6 +208,7 @@ function verifyHandshake(
     if (view.run.api.kind === 'maintenance') return { kind: 'anonymous' };
     return networkError('ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED', 'tlsv13 alert certificate required');
   }
+
   const { issuer: authority, clientCas } = apiTrustOf(view.run);
   if (
     view.run.api.kind === 'maintenance' ||
@@ -202,20 +218,24 @@ function verifyHandshake(
   ) {
     return networkError('UNABLE_TO_VERIFY_LEAF_SIGNATURE', 'unable to verify the first certificate');
   }
+
   if (!certificateNames(view).includes(host))
     return networkError(
       'ERR_TLS_CERT_ALTNAME_INVALID',
       `Hostname/IP does not match certificate's altnames: ${host} is not in the cert's list`,
     );
+
   const skew = view.machine.clockSkewMs;
   if (skew > 0) return networkError('CERT_NOT_YET_VALID', 'certificate is not yet valid');
   if (skew < -DAY_MS) return networkError('CERT_HAS_EXPIRED', 'certificate has expired');
+
   const verdict = verifyClientCertificate(caller.certPem, {
     authorities: clientCas,
     nowMs: simulation.clock.now() + skew,
     certificateCache,
   });
   if (verdict.kind === 'accepted') return { kind: 'certificate', roles: verdict.roles };
+
   return networkError(ALERTS[verdict.alert], `tls alert: ${verdict.alert}`);
 }
 
@@ -232,6 +252,7 @@ function certificateNames(view: RunningView): readonly string[] {
   const facts = view.run.config?.facts;
   const vip = view.run.hadVip ? [facts?.network.vip?.ip ?? ''] : [];
   const own = view.network.addresses.filter((address) => address.source !== 'vip').map((address) => address.ip);
+
   return [
     ...own,
     ...vip,

@@ -60,6 +60,7 @@ export function createKubernetesServer({ simulation, machine, identity }: Kubern
   );
   server.on('tlsClientError', () => undefined);
   server.on('error', () => undefined);
+
   return {
     take: (socket) => {
       open.add(socket);

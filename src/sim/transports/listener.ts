@@ -59,6 +59,7 @@ export class Listener {
     this.#isSilent = desired.isSilent;
     if (!desired.isSilent) for (const socket of this.#silencedSockets) socket.destroy();
     if (desired.key === this.#key) return false;
+
     this.#key = desired.key;
     const next = await desired.make?.();
     const previous = this.#generation;
@@ -67,6 +68,7 @@ export class Listener {
     this.#bootId = desired.bootId;
     const isMoved = this.#reached.some((address) => !desired.reached.includes(address));
     this.#reached = desired.reached;
+
     if (!isSameBoot || isMoved || (next === undefined && !desired.keepsOpen)) this.#drop(previous);
     else if (previous === undefined) this.#drop(undefined);
     else {
@@ -74,6 +76,7 @@ export class Listener {
       if (next === undefined) previous.retire();
       this.#retired.push(previous);
     }
+
     if (next === undefined) await this.#closeServers();
     else await this.#listen(desired);
     return true;
@@ -99,11 +102,14 @@ export class Listener {
       ? desired.addresses.map((address) => `${address} ${desired.port}`).join()
       : 'loopback';
     if (wanted === this.#bound && this.#servers.length > 0) return;
+
     await this.#closeServers();
     if (desired.addresses.length === 0) return;
+
     const bindAddresses = this.#bindsNodeAddresses
       ? desired.addresses.map((host) => ({ host, port: desired.port }))
       : [{ host: '127.0.0.1', port: 0 }];
+
     // Open the sockets in sequence, so that those already open can be closed if an address is missing on this host.
     for (const { host, port } of bindAddresses) this.#servers.push(await this.#open(host, port));
     this.#address = addressOf(this.#servers[0]);
@@ -118,11 +124,13 @@ export class Listener {
         socket.on('close', () => this.#silencedSockets.delete(socket));
         return;
       }
+
       if (this.#generation === undefined) socket.destroy();
       else this.#generation.take(socket);
     });
     server.listen(port, host);
     await once(server, 'listening');
+
     return server;
   }
 

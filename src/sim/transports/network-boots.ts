@@ -33,6 +33,7 @@ export async function answerNetworkBoots({ simulation, address, onConsole }: Net
       (reason: unknown): NetworkBoot => ({ kind: 'next', why: messageOf(reason) }),
     );
     if (signal.aborted || simulation.view(name).machine.asksNetwork !== pending) return;
+
     if (boot.kind === 'next') print(boot.why);
     simulation.act(name, (turn) => finishNetworkBoot(turn, toServedBoot(boot)));
   }
@@ -46,9 +47,11 @@ export async function answerNetworkBoots({ simulation, address, onConsole }: Net
       const { asksNetwork } = simulation.view(name).machine;
       const activeBoot = activeBoots.get(name);
       if (activeBoot?.pending === asksNetwork) continue;
+
       activeBoot?.controller.abort();
       activeBoots.delete(name);
       if (asksNetwork === undefined) continue;
+
       const controller = new AbortController();
       activeBoots.set(name, { pending: asksNetwork, controller });
       void run(name, asksNetwork, controller.signal);
@@ -56,6 +59,7 @@ export async function answerNetworkBoots({ simulation, address, onConsole }: Net
   };
   const unsubscribe = simulation.onChange(syncBoots);
   syncBoots();
+
   return () => {
     unsubscribe();
     for (const { controller } of activeBoots.values()) controller.abort();
@@ -65,8 +69,10 @@ export async function answerNetworkBoots({ simulation, address, onConsole }: Net
 
 function toServedBoot(boot: NetworkBoot): ServedBoot | undefined {
   if (boot.kind === 'next') return undefined;
+
   const { talos, schematic, commandLine, lease } = boot;
   const { address: ip = '', prefix = 24, gateway } = lease;
+
   return {
     talos,
     schematic,

@@ -20,11 +20,13 @@ export class OutsideBalancers {
 
   async open(endpoint: string): Promise<void> {
     if (this.#servers.has(endpoint)) return;
+
     const server = createServer({ noDelay: true }, (client) => {
       client.on('error', () => client.destroy());
       const backends = this.#backendsOf(endpoint);
       const backend = backends[this.#nextBackend++ % backends.length];
       if (backend === undefined) return client.destroy();
+
       const upstream = connect({ ...backend, noDelay: true });
       upstream.on('error', () => client.destroy());
       upstream.on('close', () => client.destroy());

@@ -16,6 +16,7 @@ export async function openPowerServer(
   });
   await once(server.listen(0, '127.0.0.1'), 'listening');
   const address = server.address();
+
   return {
     socket: { host: '127.0.0.1', port: typeof address === 'object' ? (address?.port ?? 0) : 0 },
     close: () => server.close().closeAllConnections(),

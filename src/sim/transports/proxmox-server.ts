@@ -58,6 +58,7 @@ export async function openProxmoxServer(proxmox: SimulatedProxmox): Promise<Prox
   server.on('tlsClientError', () => undefined);
   server.listen(0, '127.0.0.1');
   await once(server, 'listening');
+
   return {
     socket: addressOf(server),
     fingerprint: new X509Certificate(pair.crt).fingerprint256.replaceAll(':', '').toLowerCase(),

@@ -27,10 +27,12 @@ const addressIndexes = new WeakMap<World, ReadonlyMap<string, string>>();
 function namesByAddress(simulation: Simulation): ReadonlyMap<string, string> {
   const known = addressIndexes.get(simulation.world());
   if (known !== undefined) return known;
+
   const names = new Map<string, string>();
   for (const { name, network } of simulation.views().filter(isRunningView))
     for (const { ip, isLost } of network.addresses) if (isLost !== true && !names.has(ip)) names.set(ip, name);
   addressIndexes.set(simulation.world(), names);
+
   return names;
 }
 
@@ -110,10 +112,12 @@ export function talosAuthority(simulation: Simulation, view: RunningView): PemPa
   );
   const known = authorities.get(simulation) ?? new Map<string, PemPair>();
   authorities.set(simulation, known);
+
   for (const candidate of candidates) {
     const ca = candidate.run.config?.facts.talosCa;
     if (ca !== undefined && hasKey(ca)) known.set(ca.crt, ca);
   }
+
   return known.get(apiTrustOf(view.run).issuer ?? '');
 }
 

@@ -90,6 +90,7 @@ class SocketTransport {
             ...(options.clock === undefined ? {} : { clock: options.clock }),
             ...(options.factory === undefined ? {} : { factory: options.factory }),
           });
+
     // Write the world file now if there are no machines yet, because nothing else would trigger the write.
     if (options.simulation.names.length === 0) this.#world?.write({});
     this.#unsubscribe = options.simulation.onChange(() => this.#scheduleReconcile());
@@ -114,6 +115,7 @@ class SocketTransport {
         for (const ip of openAddresses(view.run, view.network, port)) sockets[socketKey(ip, port)] = bound;
       }
     }
+
     for (const [endpoint, [first]] of this.#balancerBackends())
       if (first !== undefined) sockets[endpoint] ??= this.#balancers.address(endpoint) ?? first;
     return sockets;
@@ -127,11 +129,14 @@ class SocketTransport {
       const endpoint = endpointOf(view);
       if (bound === undefined || endpoint === undefined) continue;
       if (isFloatingAddress(view, endpoint.host)) continue;
+
       // An endpoint that is a control plane's own address is not load-balanced.
       if (endpoint.port === KUBERNETES_PORT && isMachineAddress(this.#options.simulation, endpoint.host)) continue;
+
       const key = socketKey(endpoint.host, endpoint.port);
       found.set(key, [...(found.get(key) ?? []), bound]);
     }
+
     return found;
   }
 
@@ -146,6 +151,7 @@ class SocketTransport {
 
   #scheduleReconcile(): void {
     if (this.#isDirty || this.#isClosed) return;
+
     this.#isDirty = true;
     this.#work = this.#work
       .then(async () => {
@@ -202,10 +208,12 @@ class SocketTransport {
         isSilent: view.machine.isSilent,
       };
     }
+
     const now = new Date(wallClock.now() + view.machine.clockSkewMs);
     const reached = reachedAddresses(view);
     const addresses = openAddresses(run, view.network, TALOS_PORT);
     const key = JSON.stringify([run.bootId, run.api.kind, run.apiGeneration, reached, addresses]);
+
     return {
       key,
       bootId: run.bootId,
@@ -220,6 +228,7 @@ class SocketTransport {
           run.api.kind === 'maintenance' || authority === undefined
             ? await maintenanceIdentity(view, now)
             : await secureIdentity(view, authority, now);
+
         return createTalosServer({
           routes: talosRoutes({
             simulation: this.#options.simulation,
@@ -238,6 +247,7 @@ class SocketTransport {
     const { simulation } = this.#options;
     const { run, machine, name } = view;
     const addresses = openAddresses(run, view.network, TRUSTD_PORT);
+
     return {
       bootId: run.bootId,
       key: JSON.stringify([run.bootId, run.apiGeneration, addresses]),
@@ -281,8 +291,10 @@ class SocketTransport {
       await listener?.close();
       return;
     }
+
     const current = listener ?? new Listener(this.#options.bindRealAddresses === true);
     this.#listeners.set(id, current);
+
     // Publish each listener as soon as it is up, even if others are still starting.
     if (await current.reconcile(desired)) this.#publish();
   }

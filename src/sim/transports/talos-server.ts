@@ -37,6 +37,7 @@ export function createTalosServer({ routes, identity, version }: TalosServerOpti
     sessions.add(session);
     session.on('close', () => sessions.delete(session));
     session.on('error', () => session.destroy());
+
     // The caller is the same for all streams of a connection.
     const peer: Peer = { caller: callerOf(session.socket), break: () => session.destroy() };
     const values = createContextValues().set(PEER_KEY, peer);
@@ -47,15 +48,18 @@ export function createTalosServer({ routes, identity, version }: TalosServerOpti
       });
     });
   });
+
   if (asksClients) {
     server.prependListener('secureConnection', (socket) => {
       const certificate = socket.getPeerX509Certificate();
       if (certificate === undefined || !hasOnlyClientAuth(certificate)) socket.destroy();
     });
   }
+
   // A failed handshake must not stop the server.
   server.on('tlsClientError', () => undefined);
   server.on('error', () => undefined);
+
   return {
     take: (socket) => {
       server.emit('connection', socket);

@@ -28,6 +28,7 @@ export function createWorldFile({ path, speed, clock, factory, services = [] }: 
   const others = services.map(({ key, socket }) => [key, socket] as const);
   const fingerprints = Object.fromEntries(services.map(({ key, fingerprint }) => [key, fingerprint]));
   let written = '';
+
   return {
     write(sockets, names = {}) {
       const sorted = Object.fromEntries(
@@ -45,6 +46,7 @@ export function createWorldFile({ path, speed, clock, factory, services = [] }: 
       };
       const text = `${JSON.stringify(world, undefined, 2)}\n`;
       if (text === written) return;
+
       const draft = `${path}.${process.pid}.part`;
       writeFileSync(draft, text, { mode: 0o600 });
       renameSync(draft, path);

@@ -45,6 +45,7 @@ export function assembleBootstrap(written: BootstrapInput, context: BootstrapCon
       input,
     ),
   };
+
   return { ...lists, ...(input.unreadable.length > 0 && { unreadable: input.unreadable }) };
 }
 
@@ -61,14 +62,18 @@ function withOverrides(items: readonly BootstrapChart[], input: Assembly): reado
     const { name, helmfile, path } = item;
     const namesakes = items.filter((other) => other.name === name);
     if (helmfile === undefined) return namesakes.some((other) => other.helmfile !== undefined) ? [] : item;
+
     const override = namesakes.find((other) => other.helmfile === undefined);
     if (override !== undefined) return { ...optional('namespace', item.namespace), ...override };
+
     const isCniOfFile = item.provides === 'cni' && cniWants(input.cni) !== undefined;
     if (!isInGit(item) || isCniOfFile || namesRepository(input)) return item;
+
     input.unreadable.push({
       why: `${name} needs a template in ${helmfile}, and \`gitops\` names no repository to look it up in`,
       path,
     });
+
     return [];
   });
 }
@@ -98,11 +103,14 @@ function withRole(release: BootstrapChart, written: ChartInput, cni: Cni): Boots
 
 function chartsOf(written: ChartInput, path: Path, input: Assembly): readonly BootstrapChart[] {
   if (typeof written === 'string') return [{ name: written, path }];
+
   const from = fileAt(path, input);
   if ('helmfile' in written) return helmfileCharts(resolveRelativeToFile(from, written.helmfile), path, input);
+
   const { name, namespace, repository, version, values } = written;
   const chart = written.chart ?? (repository === undefined ? undefined : name);
   const manifests = 'manifests' in written ? written.manifests : undefined;
+
   return [
     {
       name,
@@ -122,6 +130,7 @@ function helmfileCharts(file: string, path: Path, input: Assembly): readonly Boo
   try {
     const releases = readHelmfile(file, input.readThirdPartyFile);
     const hooked = releases.filter(({ hasHooks }) => hasHooks).map(({ name }) => name);
+
     if (hooked.length > 0)
       input.findings.push({
         ...byRule('helmfile-hooks'),
@@ -129,16 +138,19 @@ function helmfileCharts(file: string, path: Path, input: Assembly): readonly Boo
         hint: 'Ichor waits for pods and CRDs by itself. Put the objects that a hook applies into Git, or into a chart.',
         ...where,
       });
+
     return releases.map((listed) => {
       const { hasHooks: _, missingFile, ...release } = listed;
       if (missingFile === undefined) return { ...release, path };
       if (!namesRepository(input)) throw new IchorError('invalid-input', `there is no file ${missingFile}`);
+
       input.findings.push({
         ...byRule('helmfile-values-missing'),
         message: `${release.name} is looked up in Git by name, because ${file} names the missing file ${missingFile}`,
         hint: 'Correct the path, if the helmfile should give its version and values.',
         ...where,
       });
+
       return { ...release, path };
     });
   } catch (reason) {

@@ -49,6 +49,7 @@ export function readHelmfile(file: string, readFile: ReadFile): readonly Helmfil
   if (listed('releases').length === 0) fail(`${file} has no \`releases\``);
   const helmfile = { file, readFile, repositories: listed('repositories') };
   const wanted = listed('releases').filter((release) => release['installed'] !== false);
+
   return inOrderOfNeeds(wanted, file).map((release) => releaseOf(release, helmfile));
 }
 
@@ -67,14 +68,17 @@ function releaseOf(release: Fields, helmfile: Helmfile): HelmfileRelease {
   };
   const location = isLiteral(release) ? locationOf(String(release['chart']), helmfile) : undefined;
   if (location === undefined) return named;
+
   if (typeof release['version'] === 'number') fail(`the version of ${named.name} in ${file} needs quotes`);
   const missingFile = listField(release, 'values')
     .flatMap((entry) => (typeof entry === 'string' ? resolveRelativeToFile(file, entry) : []))
     .find((path) => helmfile.readFile(path) === undefined);
   if (missingFile !== undefined) return { ...named, missingFile };
+
   const values = valuesOf(release, helmfile);
   // helmfile resolves `ref+…` through vals.
   if (/"(secret)?ref\+\w+:\/\//.test(JSON.stringify(values))) return named;
+
   return { ...named, ...location, ...optional('version', textField(release, 'version')), values };
 }
 
@@ -90,6 +94,7 @@ function isLiteral(release: Fields): boolean {
 /** Undefined for `alias/name` with a repository that the helmfile does not spell out. */
 function locationOf(chart: string, { file, repositories, readFile }: Helmfile): ChartLocation | undefined {
   if (chart.includes('://')) return { chart };
+
   const [alias, ...rest] = chart.split('/');
   const repository = repositories.find(({ name }) => name === alias);
   if (repository === undefined) {
@@ -97,9 +102,11 @@ function locationOf(chart: string, { file, repositories, readFile }: Helmfile): 
     const folder = resolveChartPath(file, isPath ? chart : `./${chart}`);
     return isPath || readFile(`${folder}/Chart.yaml`) !== undefined ? { chart: folder } : undefined;
   }
+
   const url = textField(repository, 'url');
   if (url === undefined || url.includes('{{')) return undefined;
   if (repository['oci'] === true) return { chart: ['oci:/', url.replaceAll(/^oci:\/\/|\/+$/g, ''), ...rest].join('/') };
+
   return locateChart({ chart: rest.join('/'), repository: url });
 }
 
@@ -116,12 +123,14 @@ function valuesOf(release: Fields, { file, readFile }: Helmfile): Fields {
 function inOrderOfNeeds(releases: readonly Fields[], file: string): readonly Fields[] {
   const waiting = new Map(releases.map((release) => [release, needsOf(release, releases)]));
   const ordered: Fields[] = [];
+
   while (waiting.size > 0) {
     const [next] = [...waiting].find(([, needed]) => !needed.some((other) => waiting.has(other))) ?? [];
     if (next === undefined) fail(`the \`needs\` of ${file} form a cycle`);
     ordered.push(next);
     waiting.delete(next);
   }
+
   return ordered;
 }
 
@@ -141,6 +150,7 @@ function readMaps(file: string, readFile: ReadFile): readonly Fields[] {
   if (text === undefined) fail(`there is no file ${file}`);
   const { values, mistake } = readYamlValues(text, KUBERNETES_YAML);
   if (mistake === undefined) return values.map(fieldsOf);
+
   // A template in a value is valid YAML, and may stand beside an ordinary mistake.
   const action = text.split('\n').findIndex((line, index) => index <= mistake.line && /^\s*\{\{/.test(line));
   return fail(

@@ -21,6 +21,7 @@ export function importedNetworkKeys(plane: MachineConfig, all: readonly MachineC
   const [network] = documentsOfKind(plane, 'KubeNetworkConfig');
   const domain = asText(valueAt(legacyDocumentOf(plane), 'cluster', 'network', 'dnsDomain') ?? network?.['dnsDomain']);
   const { cni } = kubernetes;
+
   return withoutUnsetKeys({
     pods: nonDefaultRanges(kubernetes.pods, IPV4_RANGES.pods),
     services: nonDefaultRanges(kubernetes.services, IPV4_RANGES.services),
@@ -52,6 +53,7 @@ export function withoutKubeSpanDocument(
 ): readonly DraftPatch[] {
   if (!hasKubeSpanDocument(parseContract(talos))) return [];
   if (valueAt(legacyDocumentOf(config), 'machine', 'network', 'kubespan') === undefined) return [];
+
   return [
     {
       text: patchYaml(document('KubeSpanConfig', { $patch: 'delete' })),

@@ -43,9 +43,11 @@ function tagOf(image: string | undefined): string | undefined {
 
 export function importedInstall(config: MachineConfig): PlainMap | undefined {
   if (config.facts?.platform === 'container') return undefined;
+
   const [unattended] = documentsOfKind(config, 'UnattendedInstallConfig');
   const install = valueAt(legacyDocumentOf(config), 'machine', 'install');
   const disk = config.facts?.installDisk ?? configuredDisk(config);
+
   // `wipe` defaults to true in the document, and to false in the legacy field.
   const provisioning = valueAt(unattended, 'provisioning');
   const wipe = provisioning === undefined ? valueAt(install, 'wipe') === true : valueAt(provisioning, 'wipe') !== false;
@@ -57,9 +59,11 @@ export function configuredDisk(config: Documents): string | PlainMap | undefined
   const [unattended] = documentsOfKind(config, 'UnattendedInstallConfig');
   const match = asText(valueAt(unattended, 'provisioning', 'diskSelector', 'match'));
   if (match !== undefined) return diskPathOf(match) ?? { match };
+
   const install = valueAt(legacyDocumentOf(config), 'machine', 'install');
   const selector = textMap(valueAt(install, 'diskSelector'));
   if (Object.keys(selector).length > 0) return selector;
+
   return asText(valueAt(install, 'disk')) || undefined;
 }
 
@@ -92,6 +96,7 @@ export function importedRegistration(config: MachineConfig): PlainMap {
     const own = Object.entries(all).filter(([name]) => config.role === 'worker' || !TALOS_DEFAULT_KEYS.includes(name));
     return own.length === 0 ? undefined : Object.fromEntries(own);
   };
+
   return withoutUnsetKeys({
     labels: mapOf('labels', 'nodeLabels'),
     annotations: mapOf('annotations', 'nodeAnnotations'),
@@ -102,6 +107,7 @@ export function importedRegistration(config: MachineConfig): PlainMap {
 export function registeredTaints(machine: unknown): PlainMap | undefined {
   const list = valueAt(machine, 'kubelet', 'extraConfig', 'registerWithTaints');
   if (!Array.isArray(list) || list.length === 0) return undefined;
+
   return Object.fromEntries(
     list
       .filter(isRecord)

@@ -24,15 +24,18 @@ export interface Change {
 export function configChanges(from: readonly Document[], to: readonly Document[]): readonly Change[] {
   const [before, after] = [documentsByName(from), documentsByName(to)];
   const changes: Change[] = [];
+
   for (const [name, document] of after) {
     const other = before.get(name);
     const at = { document: name, header: headerOf(document), path: [] };
     if (other === undefined) changes.push({ ...at, kind: 'set', value: document.value });
     else compare(at, other.value, document.value, changes);
   }
+
   for (const [name, document] of before) {
     if (!after.has(name)) changes.push({ document: name, header: headerOf(document), path: [], kind: 'delete' });
   }
+
   return changes;
 }
 
@@ -40,12 +43,14 @@ export function configChanges(from: readonly Document[], to: readonly Document[]
 export function patchesOf(changes: readonly Change[]): readonly PlainMap[] {
   const deletes = new Map<string, Record<string, unknown>>();
   const sets = new Map<string, Record<string, unknown>>();
+
   for (const change of changes) {
     const into = change.kind === 'delete' ? deletes : sets;
     const fragment = into.get(change.document) ?? { ...change.header };
     setAtPath(fragment, change.path, change.kind === 'delete' ? { $patch: 'delete' } : change.value);
     into.set(change.document, fragment);
   }
+
   return [...deletes.values(), ...sets.values()];
 }
 
@@ -55,10 +60,12 @@ function setAtPath(fragment: Record<string, unknown>, path: readonly string[], v
     if (isRecord(value)) Object.assign(fragment, value);
     return;
   }
+
   if (rest.length === 0) {
     fragment[key] = value;
     return;
   }
+
   const inner = fragment[key];
   const child: Record<string, unknown> = isRecord(inner) ? { ...inner } : {};
   setAtPath(child, rest, value);
@@ -86,6 +93,7 @@ type ChangeTarget = Pick<Change, 'document' | 'header' | 'path'>;
 
 function compare(at: ChangeTarget, from: unknown, to: unknown, changes: Change[]): void {
   if (jsonText(from) === jsonText(to)) return;
+
   // In fields that Talos passes through verbatim, an empty list or map is meaningful.
   const isVerbatim = at.path.slice(0, -1).some((key) => VERBATIM_KEYS.test(key));
   const hasKeys = isRecord(to) && Object.keys(to).length > 0;
@@ -93,27 +101,32 @@ function compare(at: ChangeTarget, from: unknown, to: unknown, changes: Change[]
     changes.push({ ...at, kind: 'set', value: to });
     return;
   }
+
   if (hasKeys && (isRecord(from) || isEmpty(from))) {
     const before = isRecord(from) ? from : {};
     for (const key of new Set([...Object.keys(before), ...Object.keys(to)]))
       compare({ ...at, path: [...at.path, key] }, before[key], to[key], changes);
     return;
   }
+
   if (isVerbatim && from === undefined && to !== null) {
     changes.push({ ...at, kind: 'set', value: to });
     return;
   }
+
   if (isEmpty(from) && isEmpty(to)) return;
   if (isEmpty(to)) {
     changes.push({ ...at, kind: 'delete' });
     return;
   }
+
   if (Array.isArray(from) && Array.isArray(to) && from.length > 0) {
     const grown = !isReplacedWhole(at) && jsonText(to.slice(0, from.length)) === jsonText(from);
     if (!grown) changes.push({ ...at, kind: 'delete' });
     changes.push({ ...at, kind: 'set', value: grown ? to.slice(from.length) : to });
     return;
   }
+
   changes.push({ ...at, kind: 'set', value: to });
 }
 

@@ -40,11 +40,13 @@ export function configDifferences(
   const [before, after] = [byName(made), byName(rendered)];
   const found: RawDifference[] = [];
   const configs = { was: before, is: after };
+
   for (const document of new Set([...before.keys(), ...after.keys()])) {
     const at = { node, document, path: '', steps: [], was: before.get(document), is: after.get(document), configs };
     if (at.was === undefined || at.is === undefined) found.push(at);
     else compare(at, found);
   }
+
   return found.map((one) => {
     const known = reasonOf(one);
     return {
@@ -86,7 +88,9 @@ function compare(at: RawDifference, found: RawDifference[]): void {
     }
     return;
   }
+
   if (CERTIFICATE_NAMES.is(at) && sameSet(at.was, at.is)) return;
+
   const isReordered = sameEntries(at.was, at.is);
   if (
     !CERTIFICATE_NAMES.is(at) &&
@@ -101,7 +105,9 @@ function compare(at: RawDifference, found: RawDifference[]): void {
         { ...at, path: `${at.path}[${index}]`, steps: [...at.steps, String(index)], was: item, is: is[index] },
         found,
       );
+
     return;
   }
+
   found.push(at);
 }

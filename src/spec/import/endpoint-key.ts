@@ -21,6 +21,7 @@ export function importedEndpoint(url: string, planes: readonly ImportedPlane[]):
     throw new IchorError('invalid-input', `the endpoint ${JSON.stringify(url)} is not a URL`, {
       hint: 'Write https://HOST:6443 there.',
     });
+
   const own = planes.flatMap(({ name, ip, documents }) => [
     name,
     ip ?? name,
@@ -28,6 +29,7 @@ export function importedEndpoint(url: string, planes: readonly ImportedPlane[]):
   ]);
   if (!own.map(canonicalIp).includes(canonicalIp(hostOfUrl(url))))
     return { url, outside: 'a load balancer or DNS name' };
+
   const [port] = planes.map((plane) => effectiveConfigOf(plane).kubernetes.apiPort);
   return /:\d+\/?$/.test(url) || port === 443 ? url : `${url.replace(/\/$/, '')}:${port}`;
 }

@@ -62,22 +62,26 @@ export function factorOutSharedValues(draft: SpecDraft): FactoredSpec {
   const all = draft.nodes.map(toWorkingNode);
   const roles = (['controlplane', 'worker'] as const).filter((role) => all.some((node) => node.role === role));
   const isForRole = ({ reach }: DraftPatch): boolean => reach !== 'these';
+
   // A patch shared by all control planes may not suit a future worker.
   const isForAll = roles.length > 1 ? isForRole : ({ reach }: DraftPatch): boolean => reach === 'any-role';
   const everywhere = extractSharedValues(all, [...CLUSTER_KEYS, ...NETWORK_KEYS], isForAll);
   const classes: DraftClass[] = [];
   const machines = new Map<string, WorkingNode>();
+
   for (const role of roles) {
     const nodesOfRole = everywhere.rest.filter((node) => node.role === role);
     const common = extractSharedValues(nodesOfRole, CLASS_KEYS, isForRole);
     classes.push({ ...common, name: role, values: { role, ...common.values } });
     for (const node of common.rest) machines.set(node.name, node);
+
     for (const group of groupsIn(common.rest, CLASS_KEYS, [...roles, ...draft.nodes.map(({ name }) => name)])) {
       const shared = extractSharedValues(membersOf(group, common.rest), CLASS_KEYS, () => true);
       classes.push({ ...shared, name: group.name, values: { extends: role, ...shared.values } });
       for (const node of shared.rest) machines.set(node.name, { ...node, className: group.name });
     }
   }
+
   return {
     ...draft,
     values: withSharedValues(draft.values, everywhere.values),
@@ -134,6 +138,7 @@ function extractSharedValues(
         mayLift,
       );
   const isLifted = ({ path: [head] }: Remark): boolean => head !== undefined && head in values;
+
   return {
     values,
     patches: shared.flatMap((key) => mergedPatch(machines, key)),
@@ -165,6 +170,7 @@ function withSharedValues(values: PlainMap, everywhere: PlainMap): PlainMap {
     NETWORK_ORDER.filter((key) => networkValues[key] !== undefined).map((key) => [key, networkValues[key]]),
   );
   const rest = Object.fromEntries(Object.entries(values).filter(([key]) => key !== 'network'));
+
   return { ...rest, ...(Object.keys(network).length > 0 && { network }), ...pick(everywhere, CLUSTER_KEYS) };
 }
 
@@ -176,9 +182,11 @@ function moveRemarkUnderNetwork(remark: Remark): Remark {
 function commonValues(nodes: readonly WorkingNode[], keys: readonly string[]): PlainMap {
   const [first, ...others] = nodes;
   if (first === undefined || others.length === 0) return {};
+
   const isSame = (key: string): boolean => others.every(({ values }) => sameJson(values[key], first.values[key]));
   // Share `link` only together with `links`, or a new node of the class would refer to a link that it lacks.
   const isShared = (key: string): boolean => isSame(key) && (key !== 'link' || isSame('links'));
+
   return Object.fromEntries(
     keys.filter((key) => first.values[key] !== undefined && isShared(key)).map((key) => [key, first.values[key]]),
   );

@@ -19,19 +19,23 @@ export function fieldKind({ document, steps }: Field): 'string' | 'duration' | '
   if (type === undefined || type.kind === 'any') return 'any';
   if (type.kind === 'scalar') return type.name === 'string' || type.name === 'duration' ? type.name : 'other';
   if (type.kind !== 'named') return 'other';
+
   const shape = table.types.get(type.name);
   return shape?.go === 'string' || shape?.ownFormat === true ? 'string' : 'other';
 }
 
 function typeAt(table: DocumentTable, type: TypeRef, steps: readonly string[]): TypeRef | undefined {
   if (type.kind === 'pointer') return typeAt(table, type.of, steps);
+
   const [step, ...rest] = steps;
   if (step === undefined) return type;
   if (type.kind === 'any') return type;
   if (type.kind === 'scalar') return undefined;
   if (type.kind !== 'named') return typeAt(table, type.of, rest);
+
   const shape = table.types.get(type.name);
   if (shape?.element !== undefined) return typeAt(table, shape.element, rest);
+
   const field = shape?.fields.find(({ key }) => key === step);
   return field === undefined ? undefined : typeAt(table, field.type, rest);
 }

@@ -11,6 +11,7 @@ export function withFixComments(text: string, findings: readonly Finding[], file
   // A Renovate comment works only directly above its value.
   const renovateLines = new Map(renovateCommentsIn(text).map(({ targetLine, line }) => [targetLine + 1, line + 1]));
   const comments = new Map<number, Set<string>>();
+
   for (const { message, hint, where } of findings) {
     if (where !== undefined && where.file !== file) continue;
     const place = places(where?.line ?? 1);
@@ -18,6 +19,7 @@ export function withFixComments(text: string, findings: readonly Finding[], file
     const commentText = [message, ...(hint === undefined ? [] : [hint])].map(asSentence).join(' ');
     comments.set(line, (comments.get(line) ?? new Set()).add(commentText));
   }
+
   return text
     .split('\n')
     .flatMap((line, index) => {
@@ -39,6 +41,7 @@ function commentLineFinder(text: string): (line: number) => number {
       blocks.push({ first: lineCounter.linePos(start).line, last: lineCounter.linePos(end).line });
     },
   });
+
   return (line) => blocks.find(({ first, last }) => line > first && line <= last)?.first ?? line;
 }
 
@@ -49,6 +52,7 @@ function asSentence(text: string): string {
 function wrapFixComment(comment: string, margin: string): readonly string[] {
   const lines: string[] = [];
   let line = `${margin}# Fix:`;
+
   for (const word of comment.split(/\s+/)) {
     if (line.length + word.length < WIDTH) {
       line += ` ${word}`;
@@ -57,5 +61,6 @@ function wrapFixComment(comment: string, margin: string): readonly string[] {
     lines.push(line);
     line = `${margin}#   ${word}`;
   }
+
   return [...lines, line];
 }

@@ -10,6 +10,7 @@ function notesOf(images: string): readonly string[] {
 cluster: { clusterName: lab, controlPlane: { endpoint: "https://10.0.4.101:6443" } }
 `;
   const { configs } = classifyFiles([{ file: 'cp-1.yaml', text }]);
+
   return draftFromConfigs(configs, { secrets: 'secrets.yaml', source: 'a test' }).notes.map(({ what }) => what);
 }
 

@@ -62,6 +62,7 @@ export function draftFromConfigs(all: readonly MachineConfig[], options: DraftOp
     throw new IchorError('invalid-input', 'none of these configs is for a control plane', {
       hint: 'A worker’s config lacks the cluster-wide settings.',
     });
+
   const configs = new Map<string, MachineConfig>();
   for (const config of all) configs.set(freeName(config, configs), config);
   const machines = [...configs].map(([name, config]): ImportedNode => ({
@@ -81,6 +82,7 @@ export function draftFromConfigs(all: readonly MachineConfig[], options: DraftOp
     values: Object.fromEntries(Object.entries(node.values).filter(([key]) => !(key in network))),
   }));
   const values = clusterValues(plane, machines, { secrets: options.secrets, network });
+
   return {
     draft: {
       header: [`Imported from ${options.source}.`],
@@ -113,9 +115,11 @@ function freeName(config: MachineConfig, taken: ReadonlyMap<string, unknown>): s
   const isTaken = (name: string): boolean => taken.has(name);
   const originalName = config.hostname ?? config.facts?.name;
   if (originalName !== undefined) return freeNodeName(nodeNameOf(originalName, config.role), isTaken);
+
   const base = nodeNameOf((config.alias ?? config.file).replace(/\.ya?ml$/, ''), config.role);
   const isGeneric = base === 'controlplane' || base === 'worker' || config.address !== undefined;
   if (!isGeneric) return freeNodeName(base, isTaken);
+
   for (let count = 1; ; count += 1) if (!isTaken(`${config.role}-${count}`)) return `${config.role}-${count}`;
 }
 
@@ -143,8 +147,10 @@ function sharedSubnet(configs: readonly MachineConfig[]): string | undefined {
   const places = configs.map(machineAddressing);
   const cidrs = places.flatMap(({ ip, prefix }) => parseCidr(`${ip}/${prefix}`) ?? []);
   const [subnet, ...others] = new Set(cidrs.map(networkOf));
+
   // A host prefix (/32 or /128) says nothing about the subnet.
   if (subnet === undefined || others.length > 0 || /\/(?:32|128)$/.test(subnet)) return undefined;
+
   const known = places.flatMap(({ ip, gateway }) => [ip, gateway]).filter((ip) => ip !== undefined);
   return known.every((ip) => isInside(ip, subnet)) ? subnet : undefined;
 }
@@ -156,6 +162,7 @@ function commonNetwork(nodes: readonly DraftNode[], configs: readonly MachineCon
   const statics = nodes.filter(
     ({ values }) => typeof values['address'] === 'string' && values['address'].includes('/'),
   );
+
   return withoutUnsetKeys({
     gateway: commonValue(
       statics.length > 0
@@ -179,6 +186,7 @@ function nodeDraft(machine: ImportedNode, { plane, vip, options }: DraftContext)
   const { facts = {}, role, kept } = config;
   const [own, common] = [versionsOf(config), versionsOf(plane)];
   const links = linksOf(machine, vip)?.values ?? unmanagedLinkKeys(config, role === 'controlplane' ? vip : undefined);
+
   // Ichor adds these SANs to control planes automatically.
   const implied = role === 'controlplane' ? [vip, hostOfUrl(effectiveConfigOf(plane).kubernetes.endpoint ?? '')] : [];
   const lists = {
@@ -190,6 +198,7 @@ function nodeDraft(machine: ImportedNode, { plane, vip, options }: DraftContext)
     ...Object.fromEntries(Object.entries(lists).filter(([, list]) => list.length > 0)),
     ...importedRegistration(config),
   };
+
   return {
     name,
     role,
@@ -261,6 +270,7 @@ function clusterValues(
       machines.map(({ config }) => config),
     ),
   );
+
   return withoutUnsetKeys({
     ichor: 1,
     name: clusterNameOf(clusterNameIn(plane)),

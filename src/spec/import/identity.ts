@@ -34,13 +34,17 @@ export function withIdentity(node: DraftNode, macs: readonly string[] = []): Dra
   const { address, link, links } = node.values;
   const mac = macs.length > 1 ? macs : macs[0];
   if (mac === undefined) return node;
+
   // Only the first MAC is rendered, so the other members of its bond may follow it.
   if ('mac' in node.values) return node.values['mac'] === macs[0] ? { ...node, values: { ...node.values, mac } } : node;
+
   const isUnmanaged = address === 'unmanaged' || valueAt(address, 'unmanaged') !== undefined;
   const isInLinks = typeof address === 'string' && address.includes('/') && jsonText(links).includes(`"${address}"`);
   if (isUnmanaged || isInLinks || link !== undefined) return { ...node, values: { ...node.values, mac } };
+
   const reserved = valueAt(address, 'reserved');
   if (links !== undefined || (reserved === undefined && address !== 'dhcp')) return node;
+
   // No key configures a link, so patches do.
   return {
     ...node,
@@ -68,6 +72,7 @@ function linkWithAddress(config: Config): EffectiveLink | undefined {
 /** Follows VLANs, bonds and bridges down to their cards. `above` ends a cycle. */
 function macsUnder(config: Config, name: string, above: readonly string[]): readonly string[] {
   if (above.includes(name)) return [UNKNOWN];
+
   const named = (kind: string): readonly PlainMap[] =>
     documentsOfKind(config, kind).filter((one) => one['name'] === name);
   const devices = recordList(valueAt(legacyDocumentOf(config), 'machine', 'network', 'interfaces')).filter((device) =>
@@ -88,6 +93,7 @@ function macsUnder(config: Config, name: string, above: readonly string[]): read
     ),
     ...lower.flatMap((one) => macsUnder(config, one, [...above, name])),
   ];
+
   return macs.length > 0 ? macs : [UNKNOWN];
 }
 

@@ -11,6 +11,7 @@ export function linkEntries(config: MachineConfig): readonly PlainMap[] | undefi
   const devices = recordList(valueAt(legacyDocumentOf(config), 'machine', 'network', 'interfaces'));
   const documented = documentedLinks(config);
   if (devices.length === 0) return documented;
+
   const hasSecret = (device: PlainMap): boolean =>
     device['wireguard'] !== undefined ||
     [device, ...recordList(device['vlans'])].some(({ vip }) => isRecord(vip) && Object.keys(vip).length > 1);
@@ -21,6 +22,7 @@ function entryOfDevice({ interface: name, deviceSelector, ...rest }: PlainMap): 
   const selector = isRecord(deviceSelector) ? deviceSelector : undefined;
   const mac = selector === undefined ? undefined : exactMac(selector);
   const vlans = recordList(rest['vlans']).map(withPlainAddressing);
+
   return withoutUnsetKeys({
     name: asText(name) || undefined,
     mac,
@@ -55,6 +57,7 @@ function documentedLinks(config: MachineConfig): readonly PlainMap[] {
     ...mains.flatMap(({ links }) => textList(links)).filter((port) => aliases.has(port)),
   ]);
   for (const vlan of vlans) names.delete(nameOf(vlan));
+
   return [...names].map((name) => {
     const main = mains.find((document) => nameOf(document) === name) ?? {};
     const {
@@ -69,6 +72,7 @@ function documentedLinks(config: MachineConfig): readonly PlainMap[] {
     } = main;
     const group = GROUPS[String(kind)];
     const own = vlans.filter(({ parent }) => parent === name);
+
     return withoutUnsetKeys({
       name,
       ...choiceOf(aliases.get(name)),

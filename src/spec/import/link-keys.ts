@@ -27,6 +27,7 @@ export function machineAddressing(config: Pick<MachineConfig, 'documents' | 'add
     routes.find(({ network, gateway }) => network === undefined && gateway !== undefined)?.gateway;
   const known = config.address !== undefined && parseIp(config.address) !== undefined ? config.address : undefined;
   const isKnown = (cidr: string): boolean => known !== undefined && canonicalIp(ipOf(cidr)) === canonicalIp(known);
+
   // Prefer the link with a gateway, because another card may be on an unreachable storage network.
   const link =
     known !== undefined
@@ -34,6 +35,7 @@ export function machineAddressing(config: Pick<MachineConfig, 'documents' | 'add
       : (links.find((one) => one.addresses.length > 0 && gatewayOf(one) !== undefined) ??
         (links.some(({ dhcp }) => dhcp) ? undefined : links.find(({ addresses }) => addresses.length > 0)));
   const cidr = link?.addresses.find(isKnown) ?? link?.addresses[0];
+
   return {
     ip: cidr === undefined ? known : ipOf(cidr),
     prefix: parseCidr(cidr ?? '')?.prefix ?? config.facts?.prefix,
@@ -71,8 +73,10 @@ export function importedLinkKeys(config: MachineConfig, vip: string | undefined)
   const { ip } = machineAddressing(config);
   if (entries === undefined) return undefined;
   if (entries.length === 0) return defaultDhcpKeys(config, ip);
+
   const found = findPrimaryLink(entries, ip);
   if (found === undefined) return undefined;
+
   const { entry, holder, cidr } = found;
   const { rest, gateway } = withoutAddress(holder, cidr, vip);
   const own =
@@ -87,12 +91,14 @@ export function importedLinkKeys(config: MachineConfig, vip: string | undefined)
   const links = entries
     .map((one) => (one === entry ? listed : one === port?.entry ? withOwnMac(one) : one))
     .filter((one) => one !== undefined);
+
   // Keep the address in the entry if nothing else identifies the primary link.
   const isFoundByAddress =
     link === undefined &&
     listed !== undefined &&
     cidr !== undefined &&
     (holder !== entry || listed['mac'] === undefined);
+
   return {
     values: withoutUnsetKeys({
       address: cidr ?? (ip === undefined ? 'dhcp' : { reserved: ip }),
@@ -133,6 +139,7 @@ function findPrimaryLink(entries: readonly PlainMap[], ip: string | undefined): 
     })),
   );
   const leased = all.filter(({ holder }) => holder['dhcp'] === true);
+
   return (
     all.find(({ cidr }) => cidr !== undefined) ?? leased.find(({ holder }) => holder['vip'] !== undefined) ?? leased[0]
   );
@@ -159,6 +166,7 @@ function withoutAddress(
     routes: gateway === undefined ? holder['routes'] : routes.length > 0 ? routes : undefined,
     vip: holder['vip'] === vip ? undefined : holder['vip'],
   });
+
   return { rest, ...(gateway !== undefined && { gateway }) };
 }
 
@@ -200,10 +208,13 @@ function primaryLinkKeys(
       ...(!(isBare && isAlone) && { listed: entry }),
     };
   }
+
   if (own !== undefined && isBare && (name ?? PRIMARY_ALIAS) === PRIMARY_ALIAS) return { mac };
   if (name === undefined) return { mac, listed: entry };
+
   const link = vlan === undefined ? name : (asText(vlan['name']) ?? `${name}.${asText(vlan['vlanId'])}`);
   if (isBare && own === undefined && selector === undefined && isAlone) return { mac, link };
+
   return { mac, link, listed: selected === undefined ? entry : withOwnMac(entry) };
 }
 

@@ -29,5 +29,6 @@ export function withPatchesInFiles(
       return { ...patch, reference: `@${path}` };
     }),
   });
+
   return { spec: { ...moved(spec), classes: spec.classes.map(moved), nodes: spec.nodes.map(moved) }, files };
 }

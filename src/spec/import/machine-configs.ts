@@ -89,6 +89,7 @@ export function classifyFiles(files: readonly ConfigFile[]): ClassifiedFiles {
   const patches: ConfigFile[] = [];
   const others: string[] = [];
   const unreadable: ClassifiedFiles['unreadable'][number][] = [];
+
   for (const file of files) {
     try {
       const found = configsIn(file);
@@ -101,6 +102,7 @@ export function classifyFiles(files: readonly ConfigFile[]): ClassifiedFiles {
       unreadable.push({ file: file.file, why: reason.message });
     }
   }
+
   return { configs, patches, others, unreadable };
 }
 
@@ -110,11 +112,13 @@ export function configsIn({ file, text }: ConfigFile): readonly MachineConfig[] 
   const resources = documents.filter(isResource);
   if (resources.length === 0)
     return configOf(file, documents, /(?:^|[^\d.])((?:\d{1,3}\.){3}\d{1,3})\.ya?ml$/.exec(file)?.[1]);
+
   const seen = new Set<string>();
   return resources.flatMap((resource) => {
     const address = asText(resource['node']);
     // Keep one resource per node: `persistent` duplicates the running `v1alpha1` config.
     if (seen.has(address ?? '')) return [];
+
     seen.add(address ?? '');
     const { spec } = resource;
     const inner = typeof spec === 'string' ? recordsIn(spec) : isRecord(spec) ? [spec] : [];
@@ -146,6 +150,7 @@ export function configOf(
       valueAt(document, 'cluster', 'controlPlane', 'endpoint') !== undefined,
   );
   if (type === undefined || !hasEndpoint) return [];
+
   const hostname = documents
     .map((document) =>
       asText(
@@ -155,6 +160,7 @@ export function configOf(
       ),
     )
     .find((name) => name !== undefined && name !== '');
+
   return [
     {
       file,

@@ -30,6 +30,7 @@ export function groupsIn(
     const name = groupName(machines, members, [...taken, ...groups.map((group) => group.name)]);
     groups.push({ name, members });
   }
+
   return groups;
 }
 
@@ -46,6 +47,7 @@ function candidates(machines: readonly GroupedMachine[], keys: readonly string[]
     for (const text of new Set([...settingTexts, ...patches.map(patchKey)]))
       holders.set(text, [...(holders.get(text) ?? []), name]);
   }
+
   const sets = new Map<string, Candidate>();
   for (const [text, members] of holders) {
     if (members.length < 2) continue;
@@ -53,6 +55,7 @@ function candidates(machines: readonly GroupedMachine[], keys: readonly string[]
     const charactersSaved = text.length * (members.length - 1);
     sets.set(key, { members, charactersSaved: (sets.get(key)?.charactersSaved ?? 0) + charactersSaved });
   }
+
   return [...sets.values()]
     .filter(({ charactersSaved }) => charactersSaved >= MIN_CHARACTERS_SAVED)
     .toSorted((left, right) => right.charactersSaved - left.charactersSaved);
@@ -69,6 +72,7 @@ function groupName(machines: readonly GroupedMachine[], members: readonly string
   const wanted = [isOwn ? prefix : undefined, gpu === undefined ? undefined : `${role}-${gpu}`];
   const free = wanted.find((name) => name !== undefined && !taken.includes(name));
   if (free !== undefined) return free;
+
   for (let count = 2; ; count += 1) if (!taken.includes(`${role}-${count}`)) return `${role}-${count}`;
 }
 

@@ -33,6 +33,7 @@ export function machineImage(config: MachineConfig, talos: string): MachineImage
     ...known.filter((one) => !holdsSecret(one)),
   ];
   const installer = config.facts?.installer ?? effectiveConfigOf(config).installer;
+
   return { talos, installer, booted, platform, arch, secureboot, kernelArgs };
 }
 
@@ -46,6 +47,7 @@ export function kernelArgumentNotes(node: string, config: MachineConfig, carried
       ? 'these arguments apply only to nodes that boot with GRUB, and those nodes keep them'
       : 'the running kernel does not have these arguments';
   const reason = `${why}. To apply them to every install, add them to \`image.kernelArgs\`: that upgrades each node that lacks them`;
+
   return droppedArguments.length === 0
     ? []
     : [{ kind: 'lost', place: node, what: `extraKernelArgs ${droppedArguments.join(' ')}`, reason }];

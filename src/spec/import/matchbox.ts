@@ -58,19 +58,23 @@ export function readMatchbox(files: readonly ConfigFile[]): MatchboxData {
       const node = exportedNodeName(asText(value['name'])) ?? id;
       return machineOf({ file, id: node, group: value, profile: profiles.get(name)?.value, profileName: name }, notes);
     });
+
   for (const [id, { file }] of profiles)
     if (!used.has(id))
       notes.push({ kind: 'lost', place: file, what: 'the profile', reason: 'no group uses this profile' });
+
   for (const { file, id, value } of read) {
     const written = asText(value['id']);
     if (written === undefined || written === id) continue;
     const reason = 'matchbox looks a file up by its name, not by the id in it';
     notes.push({ kind: 'changed', place: `${file}: id`, what: JSON.stringify(written), reason });
   }
+
   if (machines.length === 0)
     throw new IchorError('not-found', 'no group in this matchbox folder selects a machine by MAC, UUID or serial', {
       hint: 'Specify matchbox’s -data-path folder, which contains groups/ and profiles/.',
     });
+
   return {
     machines: mergeGroupsByMachine(machines),
     notes,
@@ -128,11 +132,13 @@ export function draftMachines({ machines, notes }: Pick<MatchboxData, 'machines'
 } {
   const talos = machines.find((machine) => machine.talos !== undefined)?.talos ?? tagOf(NEWEST.patch);
   const names = new Map<string, MatchboxMachine>();
+
   for (const machine of machines)
     names.set(
       freeNodeName(nodeNameOf(machine.id.replaceAll('.', '-'), 'node'), (name) => names.has(name)),
       machine,
     );
+
   const nodes = [...names].map(([name, machine]): DraftNode => ({
     name,
     role: /^(cp|control|master)/i.test(machine.id) ? 'controlplane' : 'worker',
@@ -159,6 +165,7 @@ export function draftMachines({ machines, notes }: Pick<MatchboxData, 'machines'
     reason: 'roles are guessed by name, and the rest are typical defaults; review each before `ichor apply`',
   };
   const header = ['Imported from the groups and profiles of a matchbox server.'];
+
   return {
     text: specText(factorOutSharedValues({ header, values, nodes, patches: [], comments: {} })),
     notes: [...notes, guessed],
@@ -168,6 +175,7 @@ export function draftMachines({ machines, notes }: Pick<MatchboxData, 'machines'
 function bootValues({ macs, uuid, serial, kernelArgs, server, arch }: MatchboxMachine): PlainMap {
   const [mac] = macs;
   const image = { ...(kernelArgs.length > 0 && { kernelArgs }), ...(arch === 'arm64' && { arch }) };
+
   return {
     ...(mac !== undefined && { mac: macs.length === 1 ? mac : macs }),
     ...(uuid !== undefined && { uuid }),
@@ -191,6 +199,7 @@ function machineOf({ file, id, group, profile, profileName }: Group, notes: Impo
   };
   const selector = mapAt(group, 'selector');
   const metadata = mapAt(group, 'metadata');
+
   for (const key of Object.keys(metadata))
     note(
       'lost',
@@ -198,6 +207,7 @@ function machineOf({ file, id, group, profile, profileName }: Group, notes: Impo
       JSON.stringify(metadata[key]),
       'only templates use metadata, and the cluster file replaces them',
     );
+
   for (const key of Object.keys(selector))
     if (!['mac', 'uuid', 'serial'].includes(key))
       note(
@@ -206,6 +216,7 @@ function machineOf({ file, id, group, profile, profileName }: Group, notes: Impo
         JSON.stringify(selector[key]),
         'Ichor selects machines only by MAC, UUID or serial',
       );
+
   const mac = macOf(asText(selector['mac']));
   if (selector['mac'] !== undefined && mac === undefined)
     note(
@@ -214,6 +225,7 @@ function machineOf({ file, id, group, profile, profileName }: Group, notes: Impo
       JSON.stringify(selector['mac']),
       'the value is not a MAC address: matchbox uses the default group for this machine',
     );
+
   const [uuid, serial] = [asText(selector['uuid'])?.toLowerCase(), asText(selector['serial'])];
   if (mac === undefined && uuid === undefined && serial === undefined) {
     const reason =
@@ -221,6 +233,7 @@ function machineOf({ file, id, group, profile, profileName }: Group, notes: Impo
     note('lost', file, Object.keys(selector).length === 0 ? 'the default group' : 'the group', reason);
     return [];
   }
+
   if (profile === undefined) {
     note('lost', `${file}: profile`, JSON.stringify(profileName), 'there is no such profile: matchbox answers 404');
     return [
@@ -234,6 +247,7 @@ function machineOf({ file, id, group, profile, profileName }: Group, notes: Impo
       },
     ];
   }
+
   return [
     {
       id,
@@ -255,12 +269,14 @@ function bootOf(
   for (const key of ['ignition_id', 'cloud_id'])
     if (asText(profile[key]) !== undefined)
       note('lost', `${place}: ${key}`, String(profile[key]), 'Talos reads neither Ignition nor cloud-config');
+
   const boot = mapAt(profile, 'boot');
   const kernel = asText(boot['kernel']) ?? '';
   const path = URL.canParse(kernel) ? new URL(kernel).pathname : kernel;
   const version = /v?(\d+\.\d+\.\d+(?:-[a-z]+\.\d+)?)/.exec(path)?.[1];
   const talos = version !== undefined && tryParseVersion(version) !== undefined ? tagOf(version) : undefined;
   if (talos === undefined) note('check', `${place}: boot.kernel`, kernel, 'the kernel path contains no Talos version');
+
   if (!/[0-9a-f]{64}/.test(kernel))
     note(
       'check',
@@ -268,10 +284,12 @@ function bootOf(
       kernel,
       'Talos release assets contain no extensions; list hardware and extensions in the cluster file',
     );
+
   const arch = /arm64|aarch64/.test(kernel) ? 'arm64' : 'amd64';
   const args = textList(boot['args']).flatMap((text) => text.trim().split(/\s+/));
   const config = args.find((argument) => keyOf(argument) === 'talos.config');
   const url = config === undefined ? undefined : configUrl(config.slice('talos.config='.length));
+
   if (config !== undefined)
     note(
       'changed',
@@ -279,6 +297,7 @@ function bootOf(
       config.split('?')[0] ?? config,
       'the machine no longer fetches its config: it waits in maintenance mode, and `ichor apply` sends the config over the encrypted Talos API',
     );
+
   const kernelArgs = nonDefaultArgs(args, talos, arch);
   for (const argument of kernelArgs.filter(holdsSecret))
     note(
@@ -287,6 +306,7 @@ function bootOf(
       keyOf(argument),
       'the argument contains a secret, and matchbox serves it to every machine that asks',
     );
+
   return {
     ...(talos !== undefined && { talos }),
     kernelArgs: kernelArgs.filter((argument) => !holdsSecret(argument)),
@@ -312,6 +332,7 @@ function nonDefaultArgs(
   );
   const consoles = own.filter((argument) => keyOf(argument) === 'console');
   const isUsualConsole = consoles.every((argument) => usual.has(argument));
+
   return own.filter((argument) =>
     keyOf(argument) === 'console' ? !isUsualConsole : !usual.has(normalizeArgument(argument)),
   );
@@ -364,15 +385,18 @@ function parseLenientJson(file: string, text: string, notes: ImportNote[]): Plai
         what: 'comments',
         reason: 'JSON does not allow comments: matchbox skips this file, and its machine gets the default group',
       });
+
       return value;
     } catch (reason) {
       if (!(reason instanceof IchorError)) throw reason;
+
       notes.push({
         kind: 'lost',
         place: file,
         what: 'the file',
         reason: `it is ${reason.message.slice(file.length + 4)} (line ${reason.where?.line}); its machine is left out`,
       });
+
       return undefined;
     }
   }

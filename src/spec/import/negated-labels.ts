@@ -13,9 +13,11 @@ export function withoutNegatedLabel(config: MachineConfig): {
 } {
   const value = String(valueAt(legacyDocumentOf(config), 'machine', 'kubelet', 'extraArgs', 'node-labels'));
   if (config.kept !== undefined || !/^![^,=]+$/.test(value)) return { config, notes: [] };
+
   const patch = 'machine: { kubelet: { extraArgs: { node-labels: { $patch: delete } } } }';
   const { documents } = applyPatches(config.documents, [patch], versionsOf(config).talos ?? FALLBACK_VERSIONS.talos);
   const reason = `the kubelet does not start with this argument. This patch removes the label: \`machine: {nodeLabels: {${value.slice(1)}: {$patch: delete}}}\``;
+
   return {
     config: { ...config, documents },
     notes: [{ kind: 'lost', place: config.file, what: `node-labels ${value}`, reason }],

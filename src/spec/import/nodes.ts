@@ -81,9 +81,11 @@ export function importNodes(text: string, name: string): NodesImport {
   const notes: ImportNote[] = [];
   const note: AddNote = (place, kind, what, reason) =>
     void notes.push({ kind, place: `${name}: ${place}`, what, reason });
+
   for (const key of Object.keys(read))
     if (!FILE_KEYS.includes(key))
       note(key, 'lost', `\`${key}\``, 'the cluster file has no such key; a feature or a patch may replace it');
+
   const machines = [
     ...rows(read['controlplanes'], 'controlplane'),
     ...rows(read['control_planes'], 'controlplane'),
@@ -95,6 +97,7 @@ export function importNodes(text: string, name: string): NodesImport {
     throw new IchorError('invalid-input', `${name} lists no machine`, {
       hint: 'Expected `controlplanes`, `workers` or `nodes`.',
     });
+
   // Ichor searches this subnet for machines.
   const subnet = sharedSubnet(nodes);
   const first = nodes.find(({ role }) => role === 'controlplane');
@@ -135,17 +138,20 @@ export function importNodes(text: string, name: string): NodesImport {
   };
   const drafts = subnet === undefined ? nodes : nodes.map((node) => withoutPrefix(node, subnet));
   const draft = { header: [`Imported from ${name}.`], values, nodes: drafts, patches: [], comments: {} };
+
   return { text: specText(factorOutSharedValues(draft)), notes, secrets: secretsOfDocuments([read]) };
 }
 
 function importedTailscaleFeature(loginServer: unknown, note: AddNote): PlainMap {
   if (typeof loginServer !== 'string') return {};
+
   note(
     'headscale_login_server',
     'check',
     '`features.tailscale`',
     'set TS_AUTHKEY in the environment, or refer to an encrypted file',
   );
+
   return { features: { tailscale: { loginServer, authKey: { env: 'TS_AUTHKEY' } } } };
 }
 
@@ -156,6 +162,7 @@ function parseNodesFile(text: string, name: string): PlainMap {
     throw new IchorError('invalid-input', `${name}: ${problemsText(result.error)}`, {
       hint: 'Expected `controlplanes` and `workers`, each a list of {name, dhcp or address, mac}.',
     });
+
   return result.data;
 }
 
@@ -182,6 +189,7 @@ interface Row {
 function rows(entries: unknown, role: DraftNode['role'] | undefined): readonly Row[] {
   const read = list.safeParse(entries ?? []);
   const key = role === undefined ? 'nodes' : `${role}s`;
+
   return (read.success ? read.data : []).map((entry, index) => ({
     entry,
     role: role ?? (/^(control-?plane|master|cp|server)/i.test(entry.role ?? '') ? 'controlplane' : 'worker'),
@@ -198,6 +206,7 @@ function withName(note: AddNote): (row: Row, index: number) => { readonly row: R
     const { name: originalName = row.entry.hostname ?? `node-${index + 1}` } = row.entry;
     const name = freeNodeName(nodeNameOf(originalName, `node-${index + 1}`), (one) => taken.has(one));
     taken.add(name);
+
     if (name !== originalName)
       note(
         `${row.place}.name`,
@@ -205,6 +214,7 @@ function withName(note: AddNote): (row: Row, index: number) => { readonly row: R
         originalName,
         `the node is renamed to \`${name}\`, because a node name must be a unique host name`,
       );
+
     return { row, name };
   };
 }
@@ -213,11 +223,13 @@ function draftOf({ entry, role, place }: Row, name: string, note: AddNote): Draf
   for (const key of Object.keys(entry))
     if (!MACHINE_KEYS.includes(key))
       note(`${place}.${key}`, 'lost', JSON.stringify(entry[key]), 'the cluster file has no such key for a node');
+
   const fixed = entry.address ?? entry.ip;
   const address =
     fixed ?? (entry.dhcp === undefined || parseIp(entry.dhcp) === undefined ? 'dhcp' : { reserved: entry.dhcp });
   if (entry.dhcp !== undefined && fixed !== undefined)
     note(`${place}.dhcp`, 'lost', entry.dhcp, 'the node has a fixed address');
+
   if (entry.disk === undefined)
     note(
       `${place}`,
@@ -225,6 +237,7 @@ function draftOf({ entry, role, place }: Row, name: string, note: AddNote): Draf
       `${name} has no install disk`,
       'the list does not specify a disk; `ichor discover` lists the disks of a machine',
     );
+
   return {
     name,
     role,

@@ -20,6 +20,7 @@ export function withPatchFiles(
 ): { readonly draft: SpecDraft; readonly notes: readonly ImportNote[] } {
   let draft = made;
   const notes: ImportNote[] = [];
+
   for (const file of files) {
     const target = targetOf(file.name, draft);
     const targetNodes = draft.nodes.filter((node) => target === 'all' || node.role === target || node.name === target);
@@ -33,6 +34,7 @@ export function withPatchFiles(
       notes.push({ kind: isAlreadyApplied ? 'check' : 'lost', place: file.name, what: 'a patch', reason });
       continue;
     }
+
     const patch: DraftPatch = { text: file.text, reference: `@${file.path}` };
     const withPatch = (node: DraftNode): DraftNode =>
       node.name === target
@@ -43,6 +45,7 @@ export function withPatchFiles(
         ? { ...draft, patches: [...draft.patches, patch] }
         : { ...draft, nodes: draft.nodes.map((node) => (targetNodes.includes(node) ? withPatch(node) : node)) };
   }
+
   return { draft, notes };
 }
 
@@ -55,9 +58,11 @@ function targetOf(name: string, { nodes }: SpecDraft): string | undefined {
     (candidate) => base === candidate.name || base === `patch-${candidate.name}` || base === `${candidate.name}-patch`,
   );
   if (node !== undefined) return node.name;
+
   const words = base.split(/[^a-z0-9]+/);
   const has = (...some: readonly string[]): boolean => words.some((word) => some.includes(word));
   if (has('cp', 'controlplane', 'controlplanes', 'control', 'master', 'masters')) return 'controlplane';
   if (has('work', 'worker', 'workers')) return 'worker';
+
   return has('all', 'common', 'global', 'cluster') ? 'all' : undefined;
 }

@@ -18,11 +18,13 @@ export function sharedPatches(
 ): readonly string[] {
   const [first = [], ...others] = lists;
   if (others.length === 0) return [];
+
   const shared: string[] = [];
   for (const patch of first.filter(mayLead)) {
     const key = patchKey(patch);
     if (!shared.includes(key) && lists.every((list) => canMoveToFront(list, patch, shared))) shared.push(key);
   }
+
   return shared;
 }
 
@@ -38,8 +40,10 @@ export function leadingPatches(
 function canMoveToFront(list: readonly DraftPatch[], patch: DraftPatch, leading: readonly string[]): boolean {
   const keys = list.map(patchKey);
   const at = keys.indexOf(patchKey(patch));
+
   // Never move a duplicated patch. The duplicate is either intended, or a mistake that `check` reports.
   if (at < 0 || keys.lastIndexOf(patchKey(patch)) !== at) return false;
+
   const isMoved = ({ index, key }: { readonly index: number; readonly key: string }): boolean =>
     leading.includes(key) ? index > at : index < at;
   return keys.every((key, index) => !isMoved({ index, key }) || areIndependent(list[index], patch));
@@ -60,13 +64,16 @@ function isWithin(path: string, whole: string): boolean {
 /** The paths that a strategic merge patch sets. Undefined for other patches, whose effect depends on the config. */
 function pathsSetByPatch(text: string): readonly string[] | undefined {
   if (text.includes('{{')) return undefined;
+
   let documents: readonly unknown[];
   try {
     documents = plainDocuments(text);
   } catch {
     return undefined;
   }
+
   if (!documents.every(isRecord)) return undefined;
+
   return documents.flatMap((document) => {
     const { apiVersion: _, kind, name, ...rest } = document;
     const header = `${JSON.stringify([kind ?? '', kind === undefined ? '' : (name ?? '')])}/`;

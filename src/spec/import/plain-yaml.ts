@@ -33,6 +33,7 @@ function plainOf(node: YamlNode): unknown {
   const target = resolveAlias(node);
   if (target.kind === 'seq') return target.items.map(plainOf);
   if (target.kind === 'map') return mapOf(target.entries);
+
   const { resolved, text } = target;
   switch (resolved.kind) {
     case 'int':
@@ -53,6 +54,7 @@ function plainOf(node: YamlNode): unknown {
 function mapOf(entries: readonly { readonly key: YamlNode; readonly value: YamlNode }[]): PlainMap {
   const own: Record<string, unknown> = {};
   const merged: Record<string, unknown> = {};
+
   for (const { key, value } of entries) {
     const name = resolveAlias(key);
     if (name.kind !== 'scalar') continue;
@@ -60,11 +62,13 @@ function mapOf(entries: readonly { readonly key: YamlNode; readonly value: YamlN
       own[name.text] = plainOf(value);
       continue;
     }
+
     const mergeSource = plainOf(value);
     for (const map of Array.isArray(mergeSource) ? mergeSource.toReversed() : [mergeSource]) {
       if (isRecord(map)) Object.assign(merged, map);
     }
   }
+
   return { ...merged, ...own };
 }
 

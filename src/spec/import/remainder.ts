@@ -38,6 +38,7 @@ export function remainingChanges({
     const touched = differences.filter((one) => isNestedWith(one, { document, path: own }));
     return touched.length > 0 && touched.every(({ isSameMeaning }) => isSameMeaning);
   };
+
   return configChanges(rendered, original).filter(
     (change) =>
       !meansSame(change) &&
@@ -65,6 +66,7 @@ function withCard(original: readonly Document[], rendered: readonly Document[]):
       ? { ...device, deviceSelector: devicesIn(rendered)[index]?.['deviceSelector'] }
       : device,
   );
+
   return original.map((document) => {
     const { machine } = document.value;
     if (document.kind !== undefined || !isRecord(machine) || !isRecord(machine['network'])) return document;
@@ -83,6 +85,7 @@ export function withPatches(
   for (const node of draft.nodes)
     for (const text of (changes.get(node.name) ?? []).map(jsonText))
       holders.set(text, [...(holders.get(text) ?? []), node]);
+
   const isAlone = draft.nodes.length === 1;
   const nodes = draft.nodes.map((node) => {
     const groups = new Map<string, ChangeGroup>();
@@ -90,6 +93,7 @@ export function withPatches(
       const nodesWithChange = holders.get(jsonText(change)) ?? [];
       const reach = sharingScopeOf(change, { role: node.role, isAlone });
       const isEverywhere = nodesWithChange.length === draft.nodes.length && reach !== 'these';
+
       // If an existing worker has the change, it is known to be valid for workers.
       const own =
         isEverywhere && nodesWithChange.some(({ role }) => role === 'worker')
@@ -108,8 +112,10 @@ export function withPatches(
       const group = groups.get(key) ?? { reach: own, isOfRole, size: nodesWithChange.length, changes: [] };
       groups.set(key, { ...group, changes: [...group.changes, change] });
     }
+
     return withGroups(node, [...groups.values()], origin);
   });
+
   return { ...draft, nodes };
 }
 
@@ -137,11 +143,14 @@ function withGroups(node: DraftNode, groups: readonly ChangeGroup[], origin: Pic
         ...(reach !== undefined && { reach }),
       })),
     );
+
   // The old project's patches come first, because the remaining changes were computed with those patches applied.
   if (node.patches.length > 0) return { ...node, patches: [...node.patches, ...patchesIn(ordered)] };
+
   const isShared = (group: ChangeGroup): boolean =>
     (group.isOfRole || group.size > 1) &&
     !ordered.some((other) => !other.isOfRole && other.size === 1 && replaces(other, group));
+
   return {
     ...node,
     sharedPatches: [...node.sharedPatches, ...patchesIn(ordered.filter(isShared))],

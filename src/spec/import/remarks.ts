@@ -40,6 +40,7 @@ export function withRemarks(lines: readonly string[], written: readonly Remark[]
   const remarks = written.map(asParentRemark);
   const beside = remarks.flatMap((remark) => remark.beside ?? []);
   const indentLines = (list: readonly string[]): readonly string[] => list.map((line) => `${margin}${line}`.trimEnd());
+
   return [
     ...indentLines(remarks.flatMap(({ above }) => above)),
     beside.length === 0 ? first : `${first} ${[...new Set(beside)].join(' ')}`,

@@ -20,19 +20,23 @@ export function withRenovateComments(draft: string, sources: readonly ConfigFile
   const old = sources.flatMap(({ text }) => renovateCommentsIn(text));
   const present = renovateCommentsIn(draft);
   const lines = draft.split('\n');
+
   for (const { key, oldKey, dependency } of VERSIONS) {
     const at = lines.findIndex((line) => line.startsWith(`${key}: `));
     if (at < 0) continue;
+
     const kept = present.find(({ targetLine }) => targetLine === at);
     if (kept !== undefined) {
       lines[kept.line] = lines[kept.line]?.replace(kept.text, () => withLiveSource(kept)) ?? '';
       continue;
     }
+
     const own = old.find(({ target }) => oldKey.test(target)) ?? old.find(({ text }) => dependency.test(text));
     const comment = own === undefined ? RENOVATE_COMMENTS[key] : withLiveSource(own);
     const isBeside = own !== undefined && own.line === own.targetLine;
     lines[at] = isBeside ? `${lines[at]} ${comment}` : `${comment}\n${lines[at]}`;
   }
+
   return lines.join('\n');
 }
 
@@ -58,6 +62,7 @@ export function isMovedComment({ what, kind }: ImportNote): boolean {
 export function renovateNotes(written: string, sources: readonly ConfigFile[]): readonly ImportNote[] {
   const present = renovateCommentsIn(written);
   const referenced = [...written.matchAll(/"@([^"]+)"/g)].map(([, path]) => `/${path}`);
+
   return sources
     .filter(({ file }) => !referenced.some((path) => path.endsWith(`/${file.replace(/^(\.\.?\/)+/, '')}`)))
     .flatMap(({ file, text }) =>
@@ -79,10 +84,12 @@ function outcomeOf(
       kind: 'changed',
       reason: `\`talos\` follows the releases of siderolabs/talos, because the installer image ends before 1.14. ${advice}`,
     };
+
   const version = /\d+(\.\d+)+/.exec(target)?.[0] ?? target.trim();
   const isKept =
     VERSIONS.some(({ oldKey, dependency }) => oldKey.test(target) || dependency.test(text)) ||
     present.some((other) => other.text === text && other.target.includes(version));
+
   return isKept
     ? { kind: 'check', reason: `it moved with its version. ${advice}` }
     : {

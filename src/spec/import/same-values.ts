@@ -81,6 +81,7 @@ export function taintsOf(documents: Documents): readonly string[] {
     (taint: unknown) =>
       `${String(valueAt(taint, 'key'))}=${String(valueAt(taint, 'value') ?? '')}:${String(valueAt(taint, 'effect'))}`,
   );
+
   return [...own, ...others];
 }
 

@@ -68,12 +68,14 @@ export function withReferences(
   const patches = referring('', draft.patches);
   const variables = names.used();
   if (variables.length === 0) return { draft, variables };
+
   const references: PlainMap = Object.fromEntries(
     variables.map(({ name, file, key = name, reference }) => [
       name,
       reference ?? (file === undefined ? { env: name } : { sops: `${file}#${key}` }),
     ]),
   );
+
   return { draft: { ...draft, nodes, patches, values: { ...draft.values, variables: references } }, variables };
 }
 
@@ -156,6 +158,7 @@ function patchWithReferences(patch: DraftPatch, node: string, names: VariableNam
   const { asWritten } = patch;
   if (asWritten !== undefined && sameJson(plainDocuments(text), plainDocuments(asWritten.text)))
     return { ...patch, text: asWritten.text, reference: asWritten.reference };
+
   return text === patch.text ? patch : { ...patch, text };
 }
 
@@ -284,6 +287,7 @@ class VariableNames {
         (file !== undefined || isSecretVariable(name) || !COMMON_VALUE.test(value))
       )
         result = result.replaceAll(wordPattern(value), `\${${name}}`);
+
     return result;
   }
 
@@ -350,6 +354,7 @@ class VariableNames {
       !this.#reservedNames.has(name) &&
       !this.#used.has(name) &&
       !this.#known.some((variable) => variable.name === name);
+
     // The node's name tells apart the values of two nodes, and a number those of one.
     const firstNode = this.#firstNodes.get(wanted) ?? (isFree(wanted) ? node : '');
     this.#firstNodes.set(wanted, firstNode);

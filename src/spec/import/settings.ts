@@ -83,9 +83,11 @@ export function sharingScopeOf(
   const text = settingPathText(place);
   if (isControlledByKey('links', place) || isControlledByKey('hostname', place)) return 'these';
   if (isAlone && (DISK_SETTINGS.test(text) || IMAGE_SETTINGS.test(text))) return 'these';
+
   const isOfRole =
     DISK_SETTINGS.test(text) ||
     CONTROL_PLANE_SETTINGS.test(text) ||
     CONTROL_PLANE_KINDS.includes(text.split('.')[0] ?? '');
+
   return isOfRole || role === 'worker' ? undefined : 'any-role';
 }

@@ -12,14 +12,18 @@ export function sharedSubnet(drafts: readonly DraftNode[]): string | undefined {
     const cidr = parseCidr(values['address']);
     if (cidr !== undefined) networks.add(networkOf(cidr));
   }
+
   const [subnet, ...others] = networks;
   // A host prefix (/32 or /128) says nothing about the subnet.
   if (subnet === undefined || others.length > 0 || /\/(?:32|128)$/.test(subnet)) return undefined;
+
   const gateways = drafts.flatMap(({ values }) => asText(values['gateway']) ?? []);
   if (!gateways.every((gateway) => isInside(gateway, subnet) || isLinkLocal(gateway))) return undefined;
+
   const everyone = drafts.map(({ values }) =>
     isRecord(values['address']) ? asText(values['address']['reserved']) : asText(values['address'])?.split('/')[0],
   );
+
   return everyone.every((ip) => ip !== undefined && parseIp(ip) !== undefined && isInside(ip, subnet))
     ? subnet
     : undefined;

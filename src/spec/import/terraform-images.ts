@@ -35,12 +35,15 @@ export function imagesIn(resources: readonly Resource[]): readonly StateImage[] 
   return resources.flatMap(({ address: resource, type, values }): readonly StateImage[] => {
     if (type === 'talos_image_factory_schematic')
       return idsOf(values).map((schematic) => ({ resource, kind: 'schematic', schematic }));
+
     const isOfTalos = type.startsWith('talos_');
     const match = IMAGE_URL.exec(jsonText(isOfTalos ? valueAt(values, 'urls', 'disk_image') : values));
     if (match === null) return [];
+
     const [, host, schematic = '', version, platform, arch = 'amd64', secureboot = '', format] = match;
     const installer = `${host}/${platform}-installer${secureboot}/${schematic}:v${version}`;
     const kind = isOfTalos ? 'urls' : format === 'iso' ? 'iso' : 'disk';
+
     return [
       { resource, kind, schematic, talos: `v${version}`, volume: asText(values['id']), facts: { installer, arch } },
     ];

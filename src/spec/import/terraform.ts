@@ -55,6 +55,7 @@ const ACTS_ON_TALOS =
 export function readTerraform(text: string, name: string): TerraformState {
   const resources = resourcesIn(mapAt(parseStateJson(text, name), 'values', 'root_module'));
   const applied = resources.filter(({ type }) => /^talos_machine(_configuration_apply)?$/.test(type));
+
   // During a migration, a `talos_machine` and a `talos_machine_configuration_apply` can refer to the same node.
   const machines = [...new Set(applied.flatMap((one) => nodeAddressOf(one) ?? []))].flatMap((address) => {
     const own = applied.filter((one) => nodeAddressOf(one) === address);
@@ -66,6 +67,7 @@ export function readTerraform(text: string, name: string): TerraformState {
     throw new IchorError('not-found', `${name} has no machine config that Terraform has applied`, {
       hint: 'Expected a talos_machine or a talos_machine_configuration_apply of the siderolabs/talos provider. Create the file with `terraform show -json > state.json`, or read the running nodes: `ichor import cluster`.',
     });
+
   return {
     machines,
     images: imagesIn(resources),
@@ -125,6 +127,7 @@ export function terraformConfigs(state: TerraformState): {
     ),
   );
   const used = configs.flatMap((config) => config.facts?.installer ?? effectiveConfigOf(config).installer ?? []);
+
   return { configs, notes: [...state.notes, ...unusedImageNotes(state.images, used)] };
 }
 
@@ -135,6 +138,7 @@ function withFacts(config: MachineConfig, machine: TerraformMachine, state: Terr
     virtualMachines.find(({ name }) => name.toLowerCase() === config.hostname) ??
     virtualMachines.find(({ addresses }) => addresses.some((one) => one.split('/')[0] === ip));
   const prefix = Number(virtual?.addresses.find((one) => one.startsWith(`${ip}/`))?.split('/')[1]);
+
   // If the machine is not a VM in this state, it did not boot from the VMs' disk image.
   const candidates = virtual === undefined && virtualMachines.length > 0 ? [] : images;
   const facts = {
@@ -145,6 +149,7 @@ function withFacts(config: MachineConfig, machine: TerraformMachine, state: Terr
     ...(prefix > 0 && { prefix }),
     values: { proxmox: virtual?.proxmox },
   };
+
   return { ...config, facts };
 }
 
@@ -180,6 +185,7 @@ function virtualMachineOf({ type, values }: Resource): readonly VirtualMachine[]
   const name = asText(values['name']);
   const isBpg = type === 'proxmox_virtual_environment_vm';
   if (name === undefined || !(isBpg || type === 'proxmox_vm_qemu')) return [];
+
   const [card] = recordList(values[isBpg ? 'network_device' : 'network']);
   const mac = asText(card?.[isBpg ? 'mac_address' : 'macaddr']);
   const [memory] = listAt(values, 'memory');
@@ -205,6 +211,7 @@ function virtualMachineOf({ type, values }: Resource): readonly VirtualMachine[]
   const media = textList(drives.flatMap((drive) => [drive['file_id'], drive['import_from']])).filter((id) =>
     /[:/]/.test(id),
   );
+
   return [{ name, media, macs: mac === undefined || mac === '' ? [] : [mac.toLowerCase()], addresses, proxmox }];
 }
 

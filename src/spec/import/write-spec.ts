@@ -34,6 +34,7 @@ export function specText(spec: FactoredSpec): string {
   const heading = (name: string, comment = ''): readonly string[] =>
     withRemarks([`${name}:${comment}`], placedRemarks(remarksWithin(remarks, name), {}).own, '');
   const values: typeof spec.values = { limits: { onFailure: 'revert' }, ...spec.values };
+
   for (const group of ORDER) {
     const keys = group.filter((key) => values[key] !== undefined);
     if (keys.length > 0 && group !== ORDER[0]) lines.push('');
@@ -42,15 +43,18 @@ export function specText(spec: FactoredSpec): string {
       lines.push(...entryLines(key, values[key], entry));
     }
   }
+
   if (spec.classes.length > 0) lines.push('', 'classes:');
   for (const one of spec.classes) {
     const classRemarks = remarksWithin(remarksWithin(remarks, 'classes'), one.name);
     lines.push(...machineLines({ ...one, remarks: [...classRemarks, ...one.remarks] }));
   }
+
   lines.push('', ...heading('nodes', ''));
   for (const { className, ...node } of spec.nodes)
     lines.push(...machineLines({ ...node, values: { class: className, ...node.values } }));
   if (spec.patches.length > 0) lines.push('', ...heading('patches'), ...patchLines(spec.patches, 0));
+
   return `${lines.join('\n')}\n`;
 }
 
@@ -58,10 +62,12 @@ function machineLines({ name, values, patches, remarks }: DraftClass): readonly 
   const { own, inner } = placedRemarks(remarks, values);
   const line = `  ${scalar(name)}: ${flow(values)}`;
   if (patches.length === 0 && inner.length === 0 && line.length <= WIDTH) return withRemarks([line], own, '  ');
+
   const body = Object.entries(values).flatMap(([key, value]) =>
     entryLines(key, value, { indent: 4, remarks: remarksWithin(inner, key) }),
   );
   const patched = patches.length > 0 ? ['    patches:', ...patchLines(patches, 4)] : [];
+
   return withRemarks([`  ${scalar(name)}:`, ...body, ...patched], own, '  ');
 }
 
@@ -79,14 +85,17 @@ function entryLines(key: string, value: unknown, { indent, remarks, comment }: E
   const isLong = line.length > WIDTH || line.includes('\n');
   const isSmall = !isLong && !(indent === 0 && isRecord(value) && Object.keys(value).length > 2);
   if (isSmall && inner.length === 0) return withRemarks([`${line}${remark}`], own, margin);
+
   const within = (part: string): Entry => ({ indent: indent + 2, remarks: remarksWithin(inner, part) });
   const head = `${margin}${scalar(key)}:${remark}`;
   if (isRecord(value)) {
     const body = Object.entries(value).flatMap(([part, item]) => entryLines(part, item, within(part)));
     return withRemarks([head, ...body], own, margin);
   }
+
   if (Array.isArray(value))
     return withRemarks([head, ...value.flatMap((item) => itemLines(item, within(itemName(item))))], own, margin);
+
   return withRemarks(indented(yamlOf({ [key]: value }), margin, ''), own, margin);
 }
 
@@ -111,6 +120,7 @@ function patchLines(patches: readonly DraftPatch[], indent: number): readonly st
     const commentLines = comment === undefined ? [] : [`${margin}# ${comment}`];
     if (reference !== undefined)
       return [...commentLines, ...withRemarks([`${margin}- ${JSON.stringify(reference)}`], remarks, margin)];
+
     // Move an inline comment above the patch, or it would seem to describe only the first line.
     const above = remarks.map(({ beside = [], ...rest }) => ({ ...rest, above: [...rest.above, beside].flat() }));
     const body = documentsOf(text).flatMap((document) => embedPatch(document, margin));
@@ -127,6 +137,7 @@ function documentsOf(text: string): readonly string[] {
   const whole = tryParseDocuments(text);
   const each = parts.map(tryParseDocuments);
   const isSame = whole !== undefined && each.every((part) => part?.length === 1) && sameJson(each.flat(), whole);
+
   return isSame ? parts : [text];
 }
 
@@ -148,6 +159,7 @@ function embedPatch(text: string, margin: string): readonly string[] {
   if (isSame && !hasReferences && !/^\s*["'|>{[]/.test(body)) return lines;
   if (values === undefined || sameJson(tryParseDocuments(`${body}\n`), values))
     return [`${margin}- |`, ...indented(body, `${margin}  `, '')];
+
   return values.flatMap((value) => indented(yamlOf(value), margin, '- '));
 }
 

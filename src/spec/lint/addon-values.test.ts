@@ -148,6 +148,7 @@ test.each([
     ]);
     expect(await messagesOf(text + NO_FORWARDING)).toEqual([]);
   }
+
   expect(await messagesOf(routing(true))).toEqual([expect.stringMatching(`${name}.*agents do not start`)]);
 });
 

@@ -34,6 +34,7 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
   const [plane] = controlPlanes(cluster);
   const kubernetes = plane && cluster.configOf(plane)?.kubernetes;
   if (kubernetes === undefined) return [];
+
   return addonsOf(cluster).flatMap(({ name: addon, title, isLocal, key, values = {}, wrappers, problems }) => {
     const context = { cluster, kubernetes, values };
     const wrapper = wrappers.find((name) => isRecord(values[name]));
@@ -41,6 +42,7 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
       wrapper === undefined
         ? [...(problems?.(context) ?? []), ...clusterDomainProblems(context)]
         : [nestedValuesProblem(wrapper)];
+
     return found.map(({ value, message, certain, ...problem }) =>
       findingAt(
         cluster,
@@ -57,6 +59,7 @@ function addonsOf(cluster: ConfiguredCluster): readonly Addon[] {
   const { cni } = cluster.network;
   const wants = cni.kind === 'none' ? cni.install : undefined;
   const { argocd } = gitOpsOf(cluster);
+
   // Skip the wrapper check for a custom chart, which may itself be an umbrella chart.
   const unlessOwn = (chart: string | undefined, names: readonly string[]) =>
     chart === undefined ? [...names, 'spec'] : [];
@@ -96,6 +99,7 @@ function addonsOf(cluster: ConfiguredCluster): readonly Addon[] {
       problems: (context: ValuesContext) => featureProblems(feature, context),
     })),
   ];
+
   return addons.filter((addon) => addon !== false);
 }
 
@@ -128,6 +132,7 @@ function argoCdProblems({ values, kubernetes }: ValuesContext): readonly ValuesP
     written.get('redis-ha.enabled') === true ||
     values['externalRedis'] !== undefined ||
     written.has('configs.params.redis.server');
+
   return [
     namespace !== 'argocd' &&
       badValueProblem(

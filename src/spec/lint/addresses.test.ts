@@ -203,11 +203,13 @@ describe('ranges', () => {
 
     expect(rules(await lint(without))).toEqual(['warning no-default-route']);
     expect((await lint(without))[0]?.message).toContain('and 3 more');
+
     for (const patch of [
       '{ apiVersion: v1alpha1, kind: LinkConfig, name: primary, routes: [{ gateway: 10.0.4.1 }] }',
       'machine: { network: { interfaces: [{ deviceSelector: { physical: true }, routes: [{ network: 0.0.0.0/0, gateway: 10.0.4.1 }] }] } }',
     ])
       expect((await load(route(patch))).findings).toEqual([]);
+
     expect(await lint(without, ...addressesByDhcp())).toEqual([]);
   });
 });

@@ -47,6 +47,7 @@ function checkAddresses(cluster: ConfiguredCluster): readonly Finding[] {
     gateway: gateway === undefined ? undefined : canonicalIp(gateway),
     vips: [...vips, ...(vip === undefined ? [] : [vip])].map(canonicalIp),
   };
+
   return cluster.nodes.flatMap((node) => checkAddress(cluster, node, taken));
 }
 
@@ -72,6 +73,7 @@ function checkAddress(
   const text = wantedIp(node);
   const ip = text === undefined ? undefined : parseIp(text);
   if (text === undefined || ip === undefined) return [];
+
   const at = (rule: RuleId, message: string, hint?: string): Finding =>
     findingAt(cluster, { severity: 'error', rule, message, node: node.name, ...(hint !== undefined && { hint }) }, [
       'nodes',
@@ -81,6 +83,7 @@ function checkAddress(
   const found: Finding[] = [];
   const gateways = defaultGateways(cluster.configOf(node));
   const hasOwnGateway = gateways.some((one) => one.ip !== gateway);
+
   if (subnet !== undefined && subnet.ip.kind() === ip.kind() && !hasOwnGateway && !contains(subnet, ip)) {
     const isCutOff = gateways.some((one) => one.isCutOff);
     found.push({
@@ -92,8 +95,10 @@ function checkAddress(
       severity: isCutOff ? 'error' : 'warning',
     });
   }
+
   const canonical = ip.toString();
   const hasOwnPrefix = node.address.kind === 'static' && node.address.prefix !== subnet?.prefix;
+
   if (reserved.includes(canonical) && !hasOwnPrefix)
     found.push(
       at(
@@ -101,8 +106,10 @@ function checkAddress(
         `${text} of \`${node.name}\` is the network or broadcast address of ${cluster.network.subnet}`,
       ),
     );
+
   if (canonical === gateway || gateways.some((one) => one.ip === canonical))
     found.push(at('address-is-gateway', `${text} of \`${node.name}\` is the gateway's address`));
+
   if (vips.includes(canonical))
     found.push({
       ...at(
@@ -112,6 +119,7 @@ function checkAddress(
       ),
       severity: isOnlyControlPlane(cluster, node) ? 'warning' : 'error',
     });
+
   return found;
 }
 
@@ -131,11 +139,14 @@ function checkGateway(cluster: ConfiguredCluster): readonly Finding[] {
   const { subnet, gateway } = cluster.network;
   if (subnet === undefined || gateway === undefined || isInside(gateway, subnet)) return [];
   if (isLinkLocal(gateway) && subnet.includes(':')) return [];
+
   const uses = cluster.nodes
     .flatMap((node) => defaultGateways(cluster.configOf(node)))
     .filter(({ ip }) => ip === canonicalIp(gateway));
+
   // Hosting providers use on-link routes to gateways outside the subnet.
   if (uses.length > 0 && uses.every(({ isOnLink }) => isOnLink)) return [];
+
   const isCutOff = uses.some((use) => use.isCutOff);
   const problem = {
     severity: isCutOff ? 'error' : 'warning',
@@ -143,6 +154,7 @@ function checkGateway(cluster: ConfiguredCluster): readonly Finding[] {
     message: `\`network.gateway\` ${gateway} is outside of \`network.subnet\` ${subnet}${isCutOff ? ': no node could reach it' : ''}`,
     hint: 'Correct the gateway or the subnet, or add a route to the gateway itself under `links`.',
   } as const;
+
   return [findingAt(cluster, problem, ['network', 'gateway'])];
 }
 
@@ -150,10 +162,12 @@ function checkVips(cluster: ConfiguredCluster): readonly Finding[] {
   const { subnet, gateway = '', vip: written } = cluster.network;
   const [node] = controlPlanes(cluster);
   if (node === undefined) return [];
+
   const config = cluster.configOf(node);
   const link = primaryLink(node, config?.links ?? []);
   const gateways = [canonicalIp(gateway), ...defaultGateways(config).map(({ ip }) => ip)];
   const networks = [subnet ?? '', ...(config?.links.flatMap(({ addresses }) => addresses) ?? [])];
+
   return [...new Set([written ?? [], link?.vips ?? []].flat().map(canonicalIp))].flatMap((vip) => {
     const isKey = vip === canonicalIp(written ?? '');
     const origin = {
@@ -168,7 +182,9 @@ function checkVips(cluster: ConfiguredCluster): readonly Finding[] {
         { ...byRule('vip-is-gateway'), message: `${subject} is the gateway's address` },
         origin,
       );
+
     if (subnet === undefined || networks.some((network) => isInside(vip, network))) return [];
+
     const message = `${subject} is outside of \`network.subnet\` ${subnet}: a layer-2 VIP answers by ARP, so only machines with a wider subnet find it`;
     return findingIn(cluster, { ...byRule('vip-outside-subnet'), message }, origin);
   });
@@ -185,9 +201,11 @@ interface NodeIdentifier {
 function checkDuplicates(cluster: LintedCluster): readonly Finding[] {
   const first = new Map<string, NodeIdentifier>();
   const found: Finding[] = [];
+
   for (const claim of cluster.nodes.flatMap(uniqueIdentifiers)) {
     const key = `${claim.rule}\0${claim.value}`;
     const other = first.get(key);
+
     if (other === undefined) first.set(key, claim);
     else {
       const who =
@@ -196,6 +214,7 @@ function checkDuplicates(cluster: LintedCluster): readonly Finding[] {
           : `on \`${other.node.name}\` and \`${claim.node.name}\``;
       const isApart = claim.rule === 'duplicate-vmid' && haveDifferentHosts(other.node, claim.node);
       const unless = isApart ? ', which works only if their hosts are not in the same Proxmox VE cluster' : '';
+
       // Cloned machines share a UUID or serial. Their MACs still tell them apart, because a machine must match all of a node's identifiers.
       const areClones =
         ['duplicate-uuid', 'duplicate-serial'].includes(claim.rule) &&
@@ -215,6 +234,7 @@ function checkDuplicates(cluster: LintedCluster): readonly Finding[] {
       );
     }
   }
+
   return found;
 }
 
@@ -228,6 +248,7 @@ function haveDifferentHosts({ proxmox: one }: NodeSpec, { proxmox: other }: Node
 function uniqueIdentifiers(node: NodeSpec): readonly NodeIdentifier[] {
   const ip = wantedIp(node);
   const { macs, uuid, serial, vmid } = node.identity;
+
   return [
     ...(ip === undefined
       ? []

@@ -24,8 +24,10 @@ export function overlayOf({ image, hardware }: NodeSpec): Overlay | undefined {
 function checkNode(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   const overlay = overlayOf(node);
   if (overlay === undefined) return [];
+
   const path = ['nodes', node.name];
   const written = node.image.overlay === undefined ? [] : [...nameProblems(node, overlay), ...optionProblems(overlay)];
+
   return [...written, ...machineProblems(node, overlay)]
     .filter((problem) => problem !== false)
     .map((problem) =>
@@ -56,6 +58,7 @@ function nameProblems(spec: NodeSpec, { name, image: source }: Overlay): Optiona
             : `Did you mean \`${suggestion}\`?`,
       },
     ];
+
   const official = board.overlay?.image ?? '';
   return [
     board.since !== undefined &&
@@ -84,24 +87,29 @@ const PI_OPTIONS = ['configTxt', 'configTxtAppend'];
 function optionProblems({ name, options = {} }: Overlay): OptionalProblems {
   const source = findBoard(name)?.overlay?.image;
   if (source === undefined) return [];
+
   const warn = (message: string, hint: string): Problem => ({
     ...byRule('overlay-option'),
     message,
     hint,
   });
+
   return Object.entries(options).map(([key, value]) => {
     if (!source.endsWith('raspberrypi'))
       return (
         PI_OPTIONS.includes(key) &&
         warn(`\`${key}\` has no effect on \`${name}\`: only a Raspberry Pi has a config.txt`, 'Remove the option.')
       );
+
     if (!PI_OPTIONS.includes(key))
       return warn(
         `the overlay \`${name}\` has no option \`${key}\``,
         'Lines for config.txt belong in `configTxtAppend`.',
       );
+
     if (typeof value !== 'string')
       return warn(`the overlay option \`${key}\` must be a string`, `Write \`${key}: |\` and the lines below it.`);
+
     return (
       key === 'configTxt' &&
       value !== '' &&

@@ -18,6 +18,7 @@ function checkLink(cluster: ConfiguredCluster, node: NodeSpec, link: EffectiveLi
   const { bond } = link;
   // A single port has nothing to fail over to, and `broadcast` sends on all ports anyway.
   if (bond === undefined || bond.isMonitored || !bond.mayHaveSeveralPorts || bond.mode === 'broadcast') return [];
+
   const name = describeSelector(link.selector);
   const entry = [
     'nodes',
@@ -28,6 +29,7 @@ function checkLink(cluster: ConfiguredCluster, node: NodeSpec, link: EffectiveLi
   const inDocument = documentPosition(cluster, node, { kind: 'BondConfig', name }, [[]]);
   const where =
     inDocument ?? firstSourcePosition(cluster, [...entry, 'bond'], entry) ?? linkSourcePosition(cluster, node, link);
+
   // Talos asks an 802.3ad bond for the delays too.
   const lines = bond.mode === '802.3ad' ? '`miimon: 100`, `updelay: 200` and `downdelay: 200`' : '`miimon: 100`';
   return [

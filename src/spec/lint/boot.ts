@@ -47,12 +47,14 @@ const NETWORK_BOOT_METHODS: readonly BootMedium[] = ['pxe', 'http'];
 function checkRebootIntoMedia({ name, boot, image, talos }: NodeSpec): readonly BootProblem[] {
   const { primary, media } = boot;
   if (primary === undefined || !REMOVABLE_MEDIA.includes(primary) || !isHaltRemoved(image.kernelArgs)) return [];
+
   const what = primary === 'usb' ? 'stick' : 'ISO';
   const version = media?.talos ?? talos;
   const skew =
     compareVersions(version, talos) === 0
       ? `after the next upgrade it will boot a different Talos version from the one on the disk`
       : `it boots Talos ${version} although ${talos} is on the disk`;
+
   return [
     {
       key: 'primary',
@@ -67,6 +69,7 @@ function checkRebootIntoMedia({ name, boot, image, talos }: NodeSpec): readonly 
 function checkUsbOrder(node: NodeSpec): readonly BootProblem[] {
   const { name, boot, proxmox } = node;
   if (boot.primary !== 'usb' || proxmox !== undefined || checkRebootIntoMedia(node).length > 0) return [];
+
   return [
     {
       key: 'primary',
@@ -84,6 +87,7 @@ function checkUsbOrder(node: NodeSpec): readonly BootProblem[] {
 function checkPersistent({ name, boot }: NodeSpec): readonly BootProblem[] {
   const { persistent, primary } = boot;
   if (persistent !== true || (primary !== undefined && NETWORK_BOOT_METHODS.includes(primary))) return [];
+
   return [
     {
       key: 'persistent',
@@ -106,8 +110,10 @@ function checkMedia({ name, boot, talos }: NodeSpec): readonly BootProblem[] {
         hint: 'Write `primary` or `backup` as usb or iso.',
       },
     ];
+
   const needed = isAtLeastMinor(talos, INSTALLS_ANY_TALOS) ? INSTALLS_ANY_TALOS : minorOf(talos);
   if (media.talos === undefined || isAtLeastMinor(media.talos, needed)) return [];
+
   return [
     {
       key: 'media',
@@ -121,12 +127,14 @@ function checkMedia({ name, boot, talos }: NodeSpec): readonly BootProblem[] {
 function checkPolicy({ name, boot, power, proxmox }: NodeSpec): readonly BootProblem[] {
   const media = mediaOf(boot);
   const found: BootProblem[] = [];
+
   if (boot.primary !== undefined && boot.primary === boot.backup)
     found.push({
       key: 'backup',
       ...byRule('boot-backup-same'),
       message: `\`${name}\` has ${boot.primary} as both its primary and its backup boot method`,
     });
+
   if (media.includes('redfish') && power?.redfish === undefined)
     found.push({
       key: boot.primary === 'redfish' ? 'primary' : 'backup',
@@ -134,6 +142,7 @@ function checkPolicy({ name, boot, power, proxmox }: NodeSpec): readonly BootPro
       message: `\`${name}\` boots by Redfish, but the address of its BMC is missing`,
       hint: 'Write `power: {redfish: {address: …}}`.',
     });
+
   if (media.includes('usb') && proxmox !== undefined)
     found.push({
       key: boot.primary === 'usb' ? 'primary' : 'backup',
@@ -141,6 +150,7 @@ function checkPolicy({ name, boot, power, proxmox }: NodeSpec): readonly BootPro
       message: `\`${name}\` is a virtual machine, which has no USB stick`,
       hint: 'Use `iso` instead of `usb`.',
     });
+
   if (boot.server === undefined && media.some((medium) => NETWORK_BOOT_METHODS.includes(medium)))
     found.push({
       key: 'primary',
@@ -148,5 +158,6 @@ function checkPolicy({ name, boot, power, proxmox }: NodeSpec): readonly BootPro
       message: `\`${name}\` boots from the network, but no boot server is set`,
       hint: '`ichor serve netboot` needs no such setting. For another boot server, write `boot: {server: "http://…"}`, or run `ichor export netboot --server URL`.',
     });
+
   return found;
 }

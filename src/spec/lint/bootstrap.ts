@@ -23,6 +23,7 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
   for (const [index, one] of secrets.entries()) report(['bootstrap', 'secrets', index], repetition(one, secrets));
   for (const item of crds) report(item.path, repetition(item, crds) ?? sourceMistake(item, cluster));
   for (const item of releases) report(item.path, repetition(item, releases) ?? releaseMistake(item, cluster));
+
   return findings;
 }
 
@@ -48,6 +49,7 @@ function repetition<T extends { readonly name: string }>(item: T, list: readonly
 
 function releaseMistake(item: BootstrapChart, cluster: ConfiguredCluster): Mistake | undefined {
   if (item.provides === undefined) return sourceMistake(item, cluster);
+
   const isCni = item.provides === 'cni';
   const first = isCni ? cniRelease(cluster) : gitOpsRelease(cluster);
   if (first !== item)
@@ -55,6 +57,7 @@ function releaseMistake(item: BootstrapChart, cluster: ConfiguredCluster): Mista
       `both ${first?.name} and ${item.name} provide the ${isCni ? 'CNI' : 'GitOps tool'}`,
       'Remove one of the two, or give it `provides: nothing`.',
     ];
+
   return isCni ? cniMistake(item, cluster) : (toolMistake(item, cluster) ?? sourceMistake(item, cluster));
 }
 
@@ -67,9 +70,11 @@ function sourceMistake(item: BootstrapChart, cluster: Cluster): Mistake | undefi
   if (!isInGit(item)) return undefined;
   if (version !== undefined)
     return [`${name} has a \`version\` but no \`chart\``, 'Add the chart, or remove the version to use that in Git.'];
+
   const { flux, argocd } = gitOpsOf(cluster);
   const { repo, checkout } = flux ?? argocd ?? {};
   if ((repo ?? checkout) !== undefined) return undefined;
+
   return [
     `${name} has no \`chart\`, and \`gitops\` names no repository to look it up in`,
     'Set `repo` or `checkout` under `gitops`, or write the item as `{name: …, chart: …, version: …, values: …}`.',
@@ -81,10 +86,13 @@ function cniMistake(item: BootstrapChart, cluster: ConfiguredCluster): Mistake |
   const ofTalos = (plane && cluster.configOf(plane)?.kubernetes.cni.kind) ?? 'none';
   if (ofTalos !== 'none')
     return [`the release ${item.name} is a CNI, but Talos installs one too`, 'Write `network: {cni: none}`.'];
+
   const wants = cniWants(cluster.network.cni);
   if (wants === undefined) return sourceMistake(item, cluster);
+
   const isSame = [cniProductOf(item), 'chart', 'manifests'].includes(wants.product);
   if (isSame && (item.chart ?? item.version ?? item.values) === undefined) return undefined;
+
   return [
     `both \`network.cni\` and the release ${item.name} define the CNI`,
     'Write `network: {cni: none}`, or list only the name of the CNI here, which sets its place in the order.',
@@ -109,8 +117,10 @@ function toolMistake({ name, provides = 'flux' }: BootstrapChart, { gitops = {} 
       `the release ${name} provides ${provides}, but \`gitops\` names ${other}`,
       'Name the same tool in both, or give the release `provides: nothing`.',
     ];
+
   const key = INSTALL_KEYS.find((one) => valueAt(gitops, provides, one) !== undefined);
   if (key === undefined) return undefined;
+
   return [
     `the release ${name} installs the GitOps tool, so \`gitops.${provides}.${key}\` cannot take effect`,
     'Remove that key, and configure the release instead.',

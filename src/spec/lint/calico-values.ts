@@ -20,6 +20,7 @@ export function calicoProblems(context: ValuesContext): readonly ValuesProblem[]
   const hasRoutes =
     textAt(values, 'calicoNetwork', 'bgp') === 'Enabled' ||
     textAt(values, 'calicoNetwork', 'clusterRoutingMode') === 'Felix';
+
   return [
     ...poolProblems(
       context,

@@ -46,12 +46,14 @@ function writtenNames(cluster: ConfiguredCluster, node: NodeSpec): readonly Writ
         textsAt(document.value, ...path).map((name, index) => ({ name, where: document.place([...path, index]) })),
       ),
     );
+
   return [...ofCluster, ...ofNode, ...patched];
 }
 
 function problemOf(name: string): Problem | undefined {
   // Talos' `CertSANSpec` treats anything that is not an IP address as a DNS name.
   if (parseIp(name) !== undefined || /^(\*\.)?[a-z0-9_]([a-z0-9_.-]*[a-z0-9_])?\.?$/i.test(name)) return undefined;
+
   const hint = hintFor(name);
   if (/[^ -~]/.test(name))
     return {
@@ -60,6 +62,7 @@ function problemOf(name: string): Problem | undefined {
       message: `the certificate name ${JSON.stringify(name)} has characters that certificates do not allow: Talos cannot issue the certificate, and its APIs do not start`,
       hint: hint ?? 'Write the name in Punycode (xn--…).',
     };
+
   return {
     severity: 'warning',
     rule: 'cert-name',

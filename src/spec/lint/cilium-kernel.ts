@@ -32,5 +32,6 @@ export function ciliumKernelFinding(cluster: Cluster, cilium: string, { talos }:
         ? `Set \`network.cni.cilium.version\` to ${fixed} or later. Ichor updates Cilium before Talos.`
         : `First update Cilium to ${fixed} or later, through ${owner}.`,
   };
+
   return findingAt(cluster, problem, ['network', 'cni', 'cilium', 'version'], ['talos']);
 }

@@ -53,6 +53,7 @@ export function valuesNeedingCrds(values: Fields, manifests: readonly string[]):
   ]
     .map((part) => `${part}.tls.auto.method`)
     .filter((name) => valueAtDottedPath(values, name) === 'certmanager');
+
   return [...monitors, ...issued].filter((name) => lacksCrds(name, manifests));
 }
 
@@ -66,6 +67,7 @@ export function missingCrdProblems(needing: readonly string[], manifests: readon
   const names = needing.filter((name) => lacksCrds(name, manifests));
   const [value] = names;
   if (value === undefined) return [];
+
   return [
     {
       ...byRule('cni-needs-crds'),
@@ -111,6 +113,7 @@ function apiAddressProblems(context: ValuesContext): OptionalProblems {
       host !== '' &&
         badValueProblem('k8sServiceHostRef', 'cannot be combined with `k8sServiceHost`', 'Write `k8sServiceHost: ""`.'),
     ];
+
   if (host === 'auto' || (host === '' && namesApiAddress(values))) return [];
 
   if (host === '' || kubernetes.services.some((range) => isInside(host, range))) {
@@ -209,14 +212,17 @@ function hostRoutingProblems({ cluster, kubernetes, values }: ValuesContext): Op
   const needing = valueNeedingBpfRouting(values);
   if (needing !== undefined && isOn(values, legacy))
     return [fatal(badValueProblem(legacy, `cannot be combined with \`${needing}\`, so the agents do not start`))];
+
   const forwards = cluster.nodes.some((node) => cluster.configOf(node)?.kubernetes.forwardsDnsToHost);
   const masquerades = hasLegacyRoutingByDefault(cniWants(cluster.network.cni)?.version)
     ? !isOff(values, 'bpf.masquerade')
     : isOn(values, 'bpf.masquerade');
   if (kubernetes.kubeProxy || !masquerades || !forwards || !kubernetes.coreDns) return [];
+
   const harm = "which is known to cut CoreDNS off from Talos' host DNS";
   if (needing !== undefined)
     return [badValueProblem(needing, `needs eBPF host routing, ${harm}`, `Set ${STOP_FORWARDING}.`)];
+
   return [
     isOff(values, legacy) &&
       badValueProblem(
@@ -232,6 +238,7 @@ function nodePortProblems({ cluster, kubernetes, values }: ValuesContext): Optio
   const addresses = cluster.nodes.flatMap((node) => wantedIp(node) ?? []);
   const outside = addressesOutsideNodePorts(values, addresses);
   if (kubernetes.kubeProxy || outside.length === 0 || outside.length < addresses.length) return [];
+
   return [
     {
       ...byRule('cilium-node-ports'),
@@ -251,6 +258,7 @@ function podRangeProblems(context: ValuesContext): OptionalProblems {
   const { kubernetes, values } = context;
   const mode = String(valueAtDottedPath(values, 'ipam.mode') ?? 'kubernetes');
   if (!['kubernetes', 'cluster-pool'].includes(mode) || isOn(values, 'eni.enabled')) return [];
+
   return FAMILIES.flatMap(({ key, name, mark, pool }): OptionalProblems => {
     const pods = kubernetes.pods.filter((range) => range.includes(mark));
     if (String(valueAtDottedPath(values, `${key}.enabled`) ?? pods.length > 0) !== 'true') return [];
@@ -262,6 +270,7 @@ function podRangeProblems(context: ValuesContext): OptionalProblems {
           'Add the range, or remove the value.',
         ),
       ];
+
     const [poolKey, nativeKey] = [`ipam.operator.clusterPool${name}PodCIDRList`, `${key}NativeRoutingCIDR`];
     const ranges = mode === 'kubernetes' ? pods : [valueAtDottedPath(values, poolKey) ?? pool].flat().map(String);
     const needsRange =
@@ -269,6 +278,7 @@ function podRangeProblems(context: ValuesContext): OptionalProblems {
       !isOff(values, `enable${name}Masquerade`) &&
       !isOn(values, 'ipMasqAgent.enabled') &&
       !isOn(values, 'nativeRoutingCIDRFromClusterPool');
+
     return [
       ...(mode === 'kubernetes' ? [] : poolProblems(context, poolKey, ranges)),
       needsRange &&
@@ -289,6 +299,7 @@ function dependencyProblems({ cluster, kubernetes, values }: ValuesContext): Opt
   const knowsDomain =
     kubernetes.domain === 'cluster.local' ||
     valueAtDottedPath(values, 'hubble.peerService.clusterDomain') !== undefined;
+
   return [
     ...[...proxied, 'l2announcements.enabled'].map((name) => needs(name, '`network.kubeProxy: false`', replacesProxy)),
     ...proxied.map((name) => needs(name, '`l7Proxy: true`', !isOff(values, 'l7Proxy'))),

@@ -54,6 +54,7 @@ function ciliumPorts(values: ConfigRecord): readonly CniPort[] {
       effectIfClosed: 'Hubble Relay does not reach the agent',
     },
   ];
+
   return ports.filter((port) => port !== false);
 }
 
@@ -66,6 +67,7 @@ function calicoPorts(network: ConfigRecord): readonly CniPort[] {
     port: 179,
     effectIfClosed: 'Calico learns no routes to the pods of other nodes',
   };
+
   return [
     ...(hasVxlan ? [tunnelPort(4789)] : []),
     ...(network['bgp'] === 'Enabled' ? [bgp] : []),

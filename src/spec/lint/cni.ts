@@ -15,10 +15,12 @@ function checkCni(cluster: ConfiguredCluster): readonly Finding[] {
     manifests: [],
   };
   const wants = cni.kind === 'none' ? cni.install : undefined;
+
   // Calico's eBPF data plane replaces kube-proxy.
   if (wants?.product === 'calico' && !kubeProxy && textAt(wants.values, 'calicoNetwork', 'linuxDataplane') !== 'BPF') {
     const message = '`cni: calico` with `kubeProxy: false`: nothing would serve Kubernetes services';
     const hint = 'Leave kube-proxy on, or use `cni: cilium`, which can replace it.';
+
     return [
       findingAt(cluster, { severity: missingProxySeverity(manifests), rule: 'no-kube-proxy', message, hint }, [
         'network',
@@ -26,13 +28,16 @@ function checkCni(cluster: ConfiguredCluster): readonly Finding[] {
       ]),
     ];
   }
+
   const replaces = wants?.product === 'cilium' ? wants.values?.['kubeProxyReplacement'] : undefined;
   if (replaces === undefined || String(replaces) === String(!kubeProxy)) return [];
+
   const message = kubeProxy
     ? 'Cilium would replace kube-proxy, but `network.kubeProxy` is true, so both would run'
     : 'neither Cilium nor kube-proxy would serve Kubernetes services';
   const hint = 'Leave `kubeProxyReplacement` out: Ichor sets it to fit `network.kubeProxy`.';
   const place = ['network', 'cni', 'cilium', 'values', 'kubeProxyReplacement'];
+
   return [
     findingAt(
       cluster,

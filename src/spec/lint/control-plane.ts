@@ -46,6 +46,7 @@ function checkEtcd(
         ? []
         : { argument, text: `the argument \`${argument}\`: ${why}`, hint: 'Correct its value.', isCertain: true };
     });
+
   return [...ofNames, ...ofValues].map(({ argument, text, hint, isCertain }) =>
     findingIn(
       cluster,
@@ -69,6 +70,7 @@ function checkEtcd(
 function checkAccess(cluster: ConfiguredCluster, node: NodeSpec, { kubernetes }: EffectiveConfig): readonly Finding[] {
   const { access } = kubernetes;
   if (access === undefined) return [];
+
   // This failure was observed on Talos 1.14.0. Later releases may add a default, so they get only a warning.
   const severity = compareVersions(node.talos, '1.14.0') <= 0 ? 'error' : 'warning';
   const missingDocumentFinding = (
@@ -82,6 +84,7 @@ function checkAccess(cluster: ConfiguredCluster, node: NodeSpec, { kubernetes }:
   };
   const server = `the API server of \`${node.name}\``;
   const findings: Finding[] = [];
+
   if (!access.hasAuthentication) {
     const message = `${server} has no KubeAuthenticationConfig: Talos gives it an empty authentication file, with which it does not start`;
     findings.push(
@@ -92,6 +95,7 @@ function checkAccess(cluster: ConfiguredCluster, node: NodeSpec, { kubernetes }:
       }),
     );
   }
+
   const lacking = ['Node', 'RBAC'].filter((type) => !access.authorizers.includes(type));
   if (access.authorizers.length === 0) {
     const message = `${server} has no KubeAuthorizerConfig, and does not start without an authorizer`;
@@ -106,6 +110,7 @@ function checkAccess(cluster: ConfiguredCluster, node: NodeSpec, { kubernetes }:
     const message = `${server} has no ${lacking.join(' and no ')} authorizer: ${lacking.includes('Node') ? 'kubelets' : 'controllers and service accounts'} are refused, unless another authorizer allows them`;
     findings.push(missingDocumentFinding('KubeAuthorizerConfig', { severity: 'warning', message }));
   }
+
   return findings;
 }
 
@@ -113,12 +118,14 @@ function checkLists(cluster: ConfiguredCluster, node: NodeSpec, config: Effectiv
   return (config.uniqueLists?.() ?? []).flatMap(({ component, title, keys, paths }) => {
     const repeated = [...new Set(keys.filter((key, index) => keys.indexOf(key) < index))].join(', ');
     if (repeated === '') return [];
+
     const problem = {
       ...byRule('list-entry-twice'),
       message: `${title} lists ${repeated} twice after the patches are merged, so ${component} of \`${node.name}\` does not start`,
       hint: `Remove ${repeated} from the patch: it appends to Talos' default list and to earlier patches.`,
       node: node.name,
     };
+
     return findingIn(cluster, problem, { node, config: paths, spec: [['nodes', node.name]] });
   });
 }

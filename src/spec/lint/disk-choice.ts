@@ -34,17 +34,20 @@ export function contentLinkIn({ path, expression }: DiskChoice): string | undefi
 export function neverMatches({ expression }: DiskChoice): { readonly why: string; readonly hint: string } | undefined {
   // Skip expressions with alternatives or negation, since another branch may match.
   if (expression === undefined || /\|\||\?|!\s*\(/.test(expression)) return undefined;
+
   const device = devicePathIn(expression);
   if (device?.startsWith('/dev/disk/') === true)
     return {
       why: `\`disk.dev_path\` is never a symlink such as ${device}`,
       hint: `Write \`'${device}' in disk.symlinks\`.`,
     };
+
   if (/disk\.transport\s*==\s*["']scsi["']/.test(expression))
     return {
       why: 'Talos has no transport named scsi',
       hint: 'A disk on virtio-scsi has the transport virtio. `ichor discover --output json` shows the transport of each disk.',
     };
+
   return undefined;
 }
 

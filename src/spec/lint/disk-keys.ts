@@ -46,6 +46,7 @@ function checkOnlyKey(cluster: ConfiguredCluster, node: NodeSpec): readonly Find
   const volumes = (cluster.configOf(node)?.host.encrypted ?? []).filter(({ needsSameFirmware }) => needsSameFirmware);
   const [first] = volumes;
   if (first === undefined || !canSealKeys(node)) return [];
+
   // Talos keeps the PCRs of a key that exists. v1alpha1 and Talos 1.11 have no such option.
   const hasOption = isAtLeastMinor(node.talos, '1.12') && volumes.every(({ kind }) => kind !== undefined);
   return [
@@ -67,27 +68,32 @@ type KeyProblem = Omit<Problem, 'rule'>;
 function problemsOf(node: NodeSpec, { name, keys }: EncryptedVolume, links: EffectiveConfig['links']): KeyProblem[] {
   const subject = `${name} of \`${node.name}\``;
   const { identity, proxmox } = node;
+
   // Only a warning if there is another key, which can still open an existing volume.
   const severityOf = (kind: string): Problem['severity'] => (keys.every((key) => key === kind) ? 'error' : 'warning');
   const problems: KeyProblem[] = [];
+
   if (keys.includes('tpm') && proxmox?.api !== undefined && proxmox.tpm !== true)
     problems.push({
       severity: 'warning',
       message: `${subject} has a \`tpm\` key, but the virtual machine is created without a TPM: Talos cannot create the volume`,
       hint: 'Write `proxmox: {tpm: true}`, or use a `nodeID` or `kms` key.',
     });
+
   if (keys.includes('tpm') && !canSealKeys(node))
     problems.push({
       severity: severityOf('tpm'),
       message: `${subject} has a \`tpm\` key, but the image is not a Secure Boot image: Talos cannot seal the key without its signed PCR policy`,
       hint: 'Write `image: {secureboot: true}`, or use a `nodeID` or `kms` key.',
     });
+
   if (keys.includes('nodeID') && identity.uuid !== undefined && !isUuidFitForKey(identity.uuid))
     problems.push({
       severity: severityOf('nodeID'),
       message: `${subject} has a \`nodeID\` key, but Talos refuses to derive one from the UUID ${identity.uuid}: it is too easy to guess`,
       hint: 'Use another kind of key.',
     });
+
   const hasNoLease = node.platform === 'metal' && !links.some(({ dhcp }) => dhcp);
   if (name === 'STATE' && keys.every((key) => key === 'kms') && hasNoLease)
     problems.push({
@@ -95,5 +101,6 @@ function problemsOf(node: NodeSpec, { name, keys }: EncryptedVolume, links: Effe
       message: `${subject} can be unlocked only by its KMS, and the node's static network config is stored on that volume: at boot the KMS must be reachable before that network is configured`,
       hint: 'Keep a DHCP server on that network, or set the address with the kernel argument `ip=`.',
     });
+
   return problems;
 }

@@ -46,6 +46,7 @@ function isOwnHost(cluster: ConfiguredCluster): boolean {
 function ownHosts(cluster: ConfiguredCluster): readonly string[] {
   const { vip } = cluster.network;
   const announced = vip !== undefined && hasKubeVip(cluster) ? [vip] : [];
+
   return controlPlanes(cluster).flatMap((node) => {
     const config = cluster.configOf(node);
     const addresses = config?.links.flatMap((link) => [...link.addresses.map(ipOf), ...link.vips]) ?? [];
@@ -58,9 +59,11 @@ function checkPort(cluster: ConfiguredCluster): readonly Finding[] {
   const [plane] = controlPlanes(cluster);
   const listening = plane === undefined ? undefined : cluster.configOf(plane)?.kubernetes.apiPort;
   if (listening === undefined || port === listening || outside !== undefined) return [];
+
   const hasPort = url.endsWith(`:${port}`);
   const isOwn = isOwnHost(cluster);
   if (hasPort && !isOwn) return [];
+
   const problem = {
     severity: isOwn ? 'error' : 'warning',
     ...(hasPort
@@ -74,6 +77,7 @@ function checkPort(cluster: ConfiguredCluster): readonly Finding[] {
         }),
     hint: `Write https://${host.includes(':') ? `[${host}]` : host}:${listening}, or declare what listens on ${port}: {url: …, outside: "haproxy on nuc"}.`,
   } as const;
+
   return [findingAt(cluster, problem, ['endpoint', 'url'], ['endpoint'])];
 }
 
@@ -82,6 +86,7 @@ function checkHost(cluster: ConfiguredCluster): readonly Finding[] {
   // If a config could not be rendered, its addresses are unknown.
   const isKnown = controlPlanes(cluster).every((node) => cluster.configOf(node) !== undefined);
   if (outside !== undefined || !isKnown || isOwnHost(cluster)) return [];
+
   const worker = cluster.nodes.find(
     (node) => node.role === 'worker' && (wantedIp(node) === host || node.name === host),
   );
@@ -93,6 +98,7 @@ function checkHost(cluster: ConfiguredCluster): readonly Finding[] {
     parseIp(host) === undefined
       ? 'If the host is a load balancer or a DNS record, declare it: {url: …, outside: "what it is"}.'
       : `Set \`network.vip: ${host}\`, use a control plane's address, or declare what it is: {url: …, outside: "haproxy on nuc"}.`;
+
   return [
     findingAt(
       cluster,
@@ -116,12 +122,14 @@ function checkEndpointMatches(cluster: ConfiguredCluster, node: NodeSpec): reado
   const { url } = cluster.endpoint;
   const used = cluster.configOf(node)?.kubernetes.endpoint;
   if (used === undefined || normalizedEndpoint(used) === normalizedEndpoint(url)) return [];
+
   const problem = {
     ...byRule('endpoint-differs'),
     message: `\`${node.name}\` uses the endpoint ${used}, but ${keyOfNode(cluster, node, 'endpoint')} is ${url}, which Ichor and kubeconfigs use`,
     hint: 'Set `endpoint` to the URL that all nodes should use, and remove the patch. Ignore this warning if the difference is intended.',
     node: node.name,
   } as const;
+
   return [findingIn(cluster, problem, { node, config: IN_CONFIG, spec: [['endpoint']] })];
 }
 
@@ -138,6 +146,7 @@ function checkVipLink(cluster: ConfiguredCluster, node: NodeSpec): readonly Find
     const tunnel = names.find(isTunnel);
     const [vip] = vips;
     if (tunnel === undefined || vip === undefined) return [];
+
     const problem = {
       ...byRule('vip-without-layer-2'),
       message: `the VIP ${vip} of \`${node.name}\` is on ${tunnel}, a tunnel without layer 2: no client would ever find it`,
@@ -145,6 +154,7 @@ function checkVipLink(cluster: ConfiguredCluster, node: NodeSpec): readonly Find
       node: node.name,
     } as const;
     const config = [['link'], ['machine', 'network', 'interfaces']];
+
     return [
       findingIn(cluster, problem, {
         node,
@@ -167,6 +177,7 @@ function normalizedEndpoint(url: string): string {
 function checkVip(cluster: LintedCluster): readonly Finding[] {
   const { vip } = cluster.network;
   if (vip === undefined || controlPlanes(cluster).length > 0) return [];
+
   return [
     findingAt(
       cluster,
@@ -185,6 +196,7 @@ function checkTailnet(cluster: ConfiguredCluster): readonly Finding[] {
   for (const node of cluster.nodes) {
     const host = hostOfUrl(cluster.configOf(node)?.kubernetes.endpoint ?? cluster.endpoint.url);
     if (!host.endsWith('.ts.net') && (isLanInRange || !isInside(host, CGNAT))) continue;
+
     const problem = {
       ...byRule('endpoint-on-tailnet'),
       message: `\`endpoint\` host ${host} exists only in a tailnet: while the tailnet or its DNS is down, or a key has expired, no node finds the API server`,
@@ -196,7 +208,9 @@ function checkTailnet(cluster: ConfiguredCluster): readonly Finding[] {
       kinds: ['v1alpha1', 'KubeClusterConfig'],
       spec: [['endpoint', 'url'], ['endpoint']],
     };
+
     return [findingIn(cluster, problem, origin)];
   }
+
   return [];
 }

@@ -32,6 +32,7 @@ function checkFamilies(cluster: ConfiguredCluster): readonly Finding[] {
   const wanted = (ranges?.services ?? []).flatMap((cidr) => parseCidr(cidr)?.ip.kind() ?? []);
   const [first] = wanted;
   if (ranges === undefined || first === undefined) return [];
+
   const groups = new Map<string, { readonly problem: Problem; readonly nodes: NodeSpec[] }>();
   for (const node of cluster.nodes) {
     const config = cluster.configOf(node);
@@ -41,6 +42,7 @@ function checkFamilies(cluster: ConfiguredCluster): readonly Finding[] {
     group.nodes.push(node);
     groups.set(problem.rule, group);
   }
+
   return [...groups.values()].map(({ problem, nodes: [node, ...others] }) => {
     const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
     const message = `\`${node?.name}\`${more} ${problem.message}`;
@@ -56,11 +58,13 @@ function problemOf(
 ): Problem | undefined {
   const { known, possible, isLeased } = familiesOf(node, config);
   if (known.length === 0) return undefined;
+
   const [first] = wanted;
   const list = services.join(', ');
   if (!wanted.some((family) => known.includes(family))) {
     // A DHCP lease can supply the missing IPv4 address.
     if (isLeased && wanted.includes('ipv4')) return undefined;
+
     const isCertain = !wanted.some((family) => possible.includes(family));
     return {
       severity: isCertain ? 'error' : 'warning',
@@ -71,9 +75,12 @@ function problemOf(
         : 'Use pod and service ranges in the nodes’ IP family. For dual-stack, list one range per family under each key.',
     };
   }
+
   if (node.role !== 'controlplane' || first === undefined || known.includes(first)) return undefined;
+
   const [name, other] = first === 'ipv6' ? ['IPv6', 'IPv4'] : ['IPv4', 'IPv6'];
   const mayBeAssigned = possible.includes(first);
+
   return {
     severity: mayBeAssigned ? 'warning' : 'error',
     rule: 'services-family-first',
@@ -91,6 +98,7 @@ function familiesOf(node: NodeSpec, { links, defaultDhcp, nodeSubnets }: Effecti
   const addresses = [...own, wantedIp(node) ?? ''].filter((ip) => isAllowed(ip) && !/^fe80:/i.test(ip));
   const known = new Set(addresses.flatMap((ip) => parseIp(ip)?.kind() ?? []));
   const isLeased = defaultDhcp || links.some(({ isRouteLeased }) => isRouteLeased);
+
   return {
     known: [...known],
     possible: isLeased || node.hasUnmanagedLinks === true ? ['ipv4', 'ipv6'] : ['ipv6'],

@@ -32,6 +32,7 @@ function secondDefaultProblems(
   const hasDefault = cluster.features.some((one) => one.name === 'local-path' && one.options['default'] === true);
   if (name !== 'longhorn' || !hasDefault || String(valueAt(values, 'persistence', 'defaultClass')) === 'false')
     return [];
+
   return [
     badValueProblem(
       'persistence.defaultClass',
@@ -47,6 +48,7 @@ function overriddenValueProblems(
 ): readonly ValuesProblem[] {
   const own = new Map(leavesOf(addon.chart?.values ?? {}));
   const kubeletRoot = kubernetes.parts.kubelet.args['root-dir']?.at(-1) ?? '/var/lib/kubelet';
+
   return leavesOf(values).flatMap(([key, value]) => {
     const reason = FIXED_CHART_VALUES[name]?.[key];
     if (reason !== undefined && own.has(key) && String(value) !== String(own.get(key)))
@@ -57,12 +59,14 @@ function overriddenValueProblems(
       !['', kubeletRoot, `${kubeletRoot}/`].includes(value)
     )
       return badValueProblem(key, `is not the kubelet's directory ${kubeletRoot}`);
+
     const isTooMany =
       name === 'longhorn' &&
       key === 'persistence.defaultClassReplicaCount' &&
       Number(value) > (addon.nodes?.length ?? Infinity);
     if (isTooMany && String(valueAt(values, 'defaultSettings', 'replicaSoftAntiAffinity')) !== 'true')
       return badValueProblem(key, 'exceeds the number of storage nodes, so every volume stays degraded');
+
     return [];
   });
 }

@@ -72,6 +72,7 @@ describe('order', () => {
       'error feature-order 15:42',
     ]);
     expect(await lintWith('features: { kata: { after: gvisor }, gvisor: true }\n')).toEqual([]);
+
     const volume = SOUND.replace(
       'w-1: { role: worker,',
       'w-1: { role: worker, volumes: { scratch: { size: 10GB, disk: nvme } },',

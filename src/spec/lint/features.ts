@@ -54,6 +54,7 @@ function checkNames(cluster: LintedCluster): readonly Finding[] {
       const known = FEATURES.map(({ name }) => name).join(', ');
       const hint =
         lookup.nearest === undefined ? `The known features are ${known}.` : `Did you mean \`${lookup.nearest}\`?`;
+
       return [
         findingAt(
           cluster,
@@ -66,12 +67,15 @@ function checkNames(cluster: LintedCluster): readonly Finding[] {
         ),
       ];
     }
+
     const { definition } = lookup;
     const isReference = (value: unknown): boolean => parseSecretReference(value, cluster.file) !== undefined;
+
     // Check the cluster-level options only if some node uses them without overrides.
     const isCommon = feature.nodes.some((node) => feature.ofNodes?.[node] === undefined);
     const optionSets = [...(isCommon ? [feature.options] : []), ...Object.values(feature.ofNodes ?? {})];
     const remarks = optionSets.flatMap((options) => checkOptions(definition, options, isReference));
+
     return [...new Map(remarks.map((remark) => [remark.message, remark])).values()].map((remark) =>
       featureFinding(cluster, feature, remark),
     );
@@ -87,17 +91,21 @@ function checkOrder(cluster: LintedCluster): readonly Finding[] {
       const message = `feature \`${feature.name}\` waits for itself through \`${String(after)}\``;
       return [featureFinding(cluster, feature, { ...byRule('feature-order'), message, option: 'after' })];
     }
+
     if (cluster.features.some(({ name }) => name === after)) return [];
+
     const nodesWithoutVolume = cluster.nodes.filter(
       (node) => feature.nodes.includes(node.name) && !volumesToRender(node).some((volume) => volume.name === after),
     );
     if (nodesWithoutVolume.length === 0) return [];
+
     const known = [
       ...cluster.features.map(({ name }) => name),
       ...cluster.nodes.flatMap(({ volumes }) => volumes.map(({ name }) => name)),
     ];
     const guess = nearest(String(after), known);
     const message = `feature \`${feature.name}\` waits for \`${String(after)}\`, which is not a feature, and ${nodesWithoutVolume.map(({ name }) => `\`${name}\``).join(', ')} ${plural(nodesWithoutVolume.length, 'has', 'have')} no such volume`;
+
     return [
       featureFinding(cluster, feature, {
         ...byRule('feature-order'),
@@ -116,6 +124,7 @@ function hasDependencyCycle(features: readonly Feature[], start: Feature): boole
     if (seen.has(at)) return false;
     seen.add(at);
   }
+
   return false;
 }
 
@@ -126,6 +135,7 @@ function checkNodes(cluster: LintedCluster): readonly Finding[] {
 function checkRendered(cluster: ConfiguredCluster): readonly Finding[] {
   const [plane] = controlPlanes(cluster);
   const { pods, services } = (plane && cluster.configOf(plane)?.kubernetes) ?? cluster.network;
+
   return findingsOnNodes(cluster, ({ definition, use }, node) =>
     definition.lintRendered?.(use, {
       ranges: [...pods, ...services],
@@ -157,6 +167,7 @@ function findingsOnNodes(
       }
     }
   }
+
   return [...found.values()];
 }
 
@@ -170,6 +181,7 @@ function checkInstallOptions(cluster: LintedCluster): readonly Finding[] {
     ].filter((key) => wants[key] !== undefined);
     const feature = cluster.features.find((known) => known.name === name);
     if (feature === undefined || unused.length === 0) return [];
+
     return [
       featureFinding(cluster, feature, {
         ...byRule('feature-install'),
@@ -188,13 +200,17 @@ function checkContainerd(cluster: ConfiguredCluster): readonly Finding[] {
   return cluster.nodes.flatMap((node) => {
     // From Talos 1.14 on, features write a document of their own.
     if (isAtLeastMinor(node.talos, '1.14')) return [];
+
     const writers = containerdWriters(cluster, node);
     if (writers.length === 0 || cluster.configOf(node) === undefined) return [];
+
     return cluster.patchesOf(node).documents.flatMap((document) =>
       listAt(document.value, 'machine', 'files').flatMap((file, index) => {
         if (valueAt(file, 'path') !== CONTAINERD_PART) return [];
+
         const content = valueAt(file, 'content');
         if (typeof content !== 'string' || !isRendered(cluster, node, content.split('${')[0] ?? '')) return [];
+
         const where = document.place(['machine', 'files', index]);
         return [
           {
@@ -219,6 +235,7 @@ function checkObsoleteCriTables(cluster: ConfiguredCluster): readonly Finding[] 
     for (const { place, text } of containerdTexts(cluster, node)) {
       if (!withOpenedTexts(cluster, text).includes(OLD_CRI_PLUGIN)) continue;
       if (cluster.configOf(node)?.mentions(OLD_CRI_PLUGIN) !== true) continue;
+
       const message =
         'a patch sets tables of `io.containerd.grpc.v1.cri`, the CRI plugin of containerd 1: containerd 2 ignores them without a message';
       const hint =
@@ -231,6 +248,7 @@ function checkObsoleteCriTables(cluster: ConfiguredCluster): readonly Finding[] 
       });
     }
   }
+
   return [...found.values()];
 }
 
@@ -266,6 +284,7 @@ function featureFinding(cluster: Cluster, feature: Feature, remark: FeatureRemar
     ['features', feature.name],
     ...Object.keys(feature.ofNodes ?? {}).map((node) => ['nodes', node, 'features', feature.name]),
   ];
+
   return findingAt(
     cluster,
     { severity, rule, message, ...(hint === undefined ? {} : { hint }) },

@@ -25,10 +25,13 @@ function checkReplies(cluster: ConfiguredCluster): readonly Finding[] {
   return cluster.nodes.flatMap((node) => {
     const config = cluster.configOf(node);
     if (config === undefined) return [];
+
     const { firewall } = config;
     if (!firewall.blocks && firewall.rules.length === 0) return [];
+
     const key = JSON.stringify([node.role, firewall]);
     if (seen.has(key)) return [];
+
     const findings = checkReturnTraffic(cluster, node, config);
     if (findings.length > 0) seen.add(key);
     return findings;
@@ -56,18 +59,23 @@ export function closedPorts(
 ): readonly ClosedPort[] {
   const config = cluster.configOf(node);
   if (config === undefined || firewall === undefined || (!firewall.blocks && firewall.rules.length === 0)) return [];
+
   const pods = podRangesOf(cluster, node);
   return requiredPorts(cluster, node).flatMap((need) => {
     if (need.isInTunnel === true) return [];
+
     const rules = firewall.rules.filter((rule) => coversPort(rule, need));
     const needing = cluster.nodes.filter((other) => isClient(need, other, node));
+
     // If the default action is accept, each rule drops the sources that it does not list (network/nftables_chain_config.go).
     const isOpen = (allows: (rule: FirewallRule) => boolean): boolean =>
       firewall.blocks ? rules.some(allows) : rules.every(allows);
+
     // Any rule may admit an unknown address. Without a rule, a blocked port is closed for it too.
     const isOpenForPods = (): boolean =>
       isOpen((rule) => pods.length === 0 || pods.some((range) => allowsPartOf(rule, range)));
     if (need.isFromPods && isOpenForPods()) return [];
+
     const peers = needing.filter((other) => {
       if (need.protocol === 'esp') return firewall.blocks;
       if (need.from === 'own-pods') return !isOpenForPods();
@@ -75,6 +83,7 @@ export function closedPorts(
       return !isOpen((rule) => ip === undefined || allowsSource(rule, ip));
     });
     if (peers.length === 0) return [];
+
     return { node, need, peers, isForAll: peers.length === needing.length, rule: rules[0]?.name, firewall };
   });
 }
@@ -92,11 +101,14 @@ export function closedPortFindings(cluster: ConfiguredCluster, closed: readonly 
   const warned = new Set(
     placed.flatMap(({ need, where }) => (need.mayBeUnused === true ? [] : JSON.stringify([need.port, where]))),
   );
+
   return [...byLine.values()].flatMap((alike) => {
     const [{ need, where }] = alike;
     const severity: Finding['severity'] = alike.every((one) => one.need.mayBeUnused === true) ? 'notice' : 'warning';
+
     // A line that closes the port for nodes too has its warning already.
     if (severity === 'notice' && warned.has(JSON.stringify([need.port, where]))) return [];
+
     const nodes = alike.map(({ node }) => `\`${node.name}\``).join(', ');
     const isIpsec = need.protocol === 'esp';
     const effect = isIpsec
@@ -104,6 +116,7 @@ export function closedPortFindings(cluster: ConfiguredCluster, closed: readonly 
       : `closes ${need.protocol.toUpperCase()} port ${need.port} for ${peersText(alike)}`;
     const message = `the firewall of ${nodes} ${effect}: ${need.effectIfClosed}`;
     const problem: Finding = { severity, rule: 'firewall-closes-port', message, hint: hintFor(cluster, alike[0]) };
+
     return [...groupBy(alike, ({ node, firewall }) => JSON.stringify([node.role, firewall])).values()].map((same) => ({
       finding: { ...problem, node: same[0].node.name, ...(where && { where }) },
       ports: same.map(({ one }) => one),
@@ -158,6 +171,7 @@ const MANY_PORTS = 300;
 function checkReturnTraffic(cluster: ConfiguredCluster, node: NodeSpec, config: EffectiveConfig): readonly Finding[] {
   const { firewall, nameservers, timeservers } = config;
   if (firewall.blocks || isAtLeastMinor(node.talos, '1.15')) return [];
+
   const isAnswered = (rule: FirewallRule): boolean =>
     rule.sources.some(({ subnet, except }) => subnet === '0.0.0.0/0' && except === undefined) ||
     (rule.protocol === 'udp' &&
@@ -170,6 +184,7 @@ function checkReturnTraffic(cluster: ConfiguredCluster, node: NodeSpec, config: 
         sum + Math.max(0, Math.min(high, EPHEMERAL_PORTS.high) - Math.max(low, EPHEMERAL_PORTS.low) + 1),
       0,
     );
+
   return firewall.rules
     .filter((rule) => covered(rule) >= MANY_PORTS && !isAnswered(rule))
     .map(({ name, protocol }) => {
@@ -207,8 +222,10 @@ function allowsSource({ sources }: FirewallRule, ip: string): boolean {
 function allowsPartOf({ sources }: FirewallRule, range: string): boolean {
   const wanted = parseCidr(range);
   if (wanted === undefined) return true;
+
   const admitted = sources.flatMap(({ subnet }) => parseCidr(subnet) ?? []);
   const excepted = sources.flatMap(({ except }) => parseCidr(except ?? '') ?? []);
+
   return (
     admitted.some((cidr) => overlaps(cidr, wanted)) &&
     !excepted.some((cidr) => cidr.prefix <= wanted.prefix && overlaps(cidr, wanted))

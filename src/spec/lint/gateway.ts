@@ -59,6 +59,7 @@ function checkGateway(cluster: ConfiguredCluster): readonly Finding[] {
   });
   const [first, ...others] = nodesWithoutRoute;
   if (first === undefined) return [];
+
   const subject = others.length === 0 ? `\`${first.name}\` has` : `\`${first.name}\` and ${others.length} more have`;
   return [
     findingAt(
@@ -78,9 +79,11 @@ function checkGateway(cluster: ConfiguredCluster): readonly Finding[] {
 function lacksRoute(node: NodeSpec, { links, defaultDhcp, hasRoutingDaemon }: EffectiveConfig): boolean {
   if (hasPlatformNetwork(node) || hasRoutingDaemon) return false;
   if (node.image.kernelArgs.some((argument) => argument.startsWith('ip='))) return false;
+
   const families = links.flatMap(({ addresses }) => addresses.map((address) => parseIp(ipOf(address))?.kind()));
   // IPv6 nodes can get a default route from router advertisements.
   if (!families.includes('ipv4') || families.includes('ipv6')) return false;
+
   const isLeased = defaultDhcp || links.some(({ isRouteLeased }) => isRouteLeased);
   return !isLeased && !links.some(({ routes }) => routes.some(({ network }) => network === undefined));
 }
@@ -93,6 +96,7 @@ function checkGatewayReachable(cluster: ConfiguredCluster, node: NodeSpec): read
     subnet !== '' && (!isInside(common ?? '', subnet) || !isInside(wantedIp(node) ?? '', subnet));
   const config = cluster.configOf(node);
   if (config === undefined) return [];
+
   return config.links.flatMap((link) =>
     link.routes
       .filter(
@@ -106,6 +110,7 @@ function checkGatewayReachable(cluster: ConfiguredCluster, node: NodeSpec): read
         const effect = isCutOff
           ? 'the node has no default route, so it cannot pull its installer and images'
           : `there is no route to ${network ?? 'other networks'} through it`;
+
         return {
           severity: isCutOff && !hasPlatformNetwork(node) ? 'error' : 'warning',
           rule: 'gateway-out-of-reach',

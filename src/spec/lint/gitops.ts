@@ -37,19 +37,23 @@ function checkFluxCniTakeover(cluster: Cluster): readonly Finding[] {
   const { cni } = cluster.network;
   const wants = cni.kind === 'none' ? cni.install : undefined;
   if (gitOpsOf(cluster).flux?.repo === undefined || wants?.product !== 'manifests') return [];
+
   const message =
     'a HelmRelease of this CNI in Git would install over the existing manifests. If that install fails and `install.remediation.retries` is set, Flux removes the CNI';
   const hint =
     'If Git has a HelmRelease for the CNI, add `install: {strategy: {name: RetryOnFailure}}` to it, or name the chart in `network.cni`, which Ichor installs as a Helm release that Flux can take over.';
+
   return [findingAt(cluster, { ...byRule('flux-removes-cni'), addon: 'gitops', message, hint }, ['network', 'cni'])];
 }
 
 function checkArgoCdValues(cluster: Cluster): readonly Finding[] {
   const { argocd } = gitOpsOf(cluster);
   if (argocd?.manifests === undefined) return [];
+
   const key =
     (['values', 'release'] as const).find((one) => argocd[one] !== undefined) ?? Object.keys(argocd.mirror ?? {})[0];
   if (key === undefined) return [];
+
   const message = `\`${key}\` ${key === 'values' ? 'are' : 'is'} for the Argo CD chart, but \`manifests\` are installed instead`;
   const hint = 'Remove either `manifests` or the chart settings. To customise manifests, edit them directly.';
   return [findingAt(cluster, { ...byRule('gitops-values'), message, hint }, ['gitops', 'argocd', key])];
@@ -59,12 +63,14 @@ function checkFluxVersion(cluster: Cluster): readonly Finding[] {
   const { flux } = gitOpsOf(cluster);
   if (flux === undefined || flux.version !== undefined || flux.manifests !== undefined) return [];
   if (isAtLeastMinor(cluster.kubernetes, DEFAULT_FLUX.kubernetes)) return [];
+
   const message = `the default Flux needs Kubernetes ${DEFAULT_FLUX.kubernetes} or later, but this cluster has ${cluster.kubernetes}`;
   const fitting = newestFitting(FLUX_RELEASES, cluster.kubernetes);
   const hint =
     fitting === undefined
       ? 'Upgrade Kubernetes first.'
       : `Write the newest version that fits: \`gitops: {flux: {version: "${fitting}"}}\`.`;
+
   return [findingAt(cluster, { ...byRule('flux-version'), message, hint }, ['gitops', 'flux'])];
 }
 
@@ -72,12 +78,15 @@ function checkFluxVersion(cluster: Cluster): readonly Finding[] {
 function checkFluxSupport(cluster: Cluster): readonly Finding[] {
   const version = gitOpsOf(cluster).flux?.version ?? '';
   if (tryParseVersion(version) === undefined) return [];
+
   // A minor beyond the table needs at least what the newest one in it needs.
   const needed = FLUX_RELEASES.find((one) => isAtLeastMinor(version, minorOf(one.version)))?.kubernetesOldest;
   if (needed === undefined || isAtLeastMinor(cluster.kubernetes, needed)) return [];
+
   const message = `Flux ${version} supports no Kubernetes before ${needed}, and this cluster has ${cluster.kubernetes}`;
   const fitting = newestFitting(FLUX_RELEASES, cluster.kubernetes);
   const hint = `Upgrade Kubernetes.${fitting === undefined ? '' : ` If this Flux does not run yet, use ${fitting} until then.`}`;
+
   return [
     findingAt(cluster, { ...byRule('flux-unsupported'), addon: 'gitops', message, hint }, [
       'gitops',
@@ -126,6 +135,7 @@ function fluxCredentialProblems({ repo = '', credentials = {} }: RepositoryWants
         ? [missingCredential('Flux has no built-in SSH host keys, not even GitHub’s', KNOWN_HOSTS)]
         : []),
     ];
+
   if (password !== undefined && username === undefined && !/^\w+:\/\/[^/]+@/.test(repo))
     return [
       missingCredential(
@@ -133,11 +143,14 @@ function fluxCredentialProblems({ repo = '', credentials = {} }: RepositoryWants
         'Write `username`; for a token, most hosts accept `git`.',
       ),
     ];
+
   if (sshKey === undefined) return [];
+
   const unused = missingCredential(
     'Flux does not use `sshKey` with an HTTP address',
     'Use the ssh:// address, or remove the key.',
   );
+
   return [{ ...unused, severity: 'warning' }];
 }
 
@@ -153,11 +166,14 @@ function checkRepository(cluster: Cluster): readonly Finding[] {
   };
   const ofUrl = repositoryUrlProblem(repo);
   if (ofUrl !== undefined) return [report(ofUrl, true, 'repo')];
+
   const server = repositoryAt(repo);
   if (server?.protocol !== 'ssh' || knownHosts === undefined) return [];
   if (argocd !== undefined && PUBLIC_HOSTS.test(server.host)) return [];
+
   const problem = knownHostsProblem(knownHosts, server, 'sent');
   if (problem === undefined) return [];
+
   // Argo CD can also get host keys from its values or manifests.
   const message = `\`knownHosts\` ${problem.message}`;
   return [report({ ...problem, message }, argocd === undefined, 'credentials', 'knownHosts')];
@@ -166,9 +182,11 @@ function checkRepository(cluster: Cluster): readonly Finding[] {
 function checkUsername(cluster: Cluster): readonly Finding[] {
   const { argocd, flux } = gitOpsOf(cluster);
   const { repo = '', credentials: { username = '' } = {} }: RepositoryWants = argocd ?? flux ?? {};
+
   // Another rule reports the logins that it can recognise in any URL.
   const isInUrl = findSecretsByPattern(repo).length === 0 && isToken(repositoryAt(repo)?.username ?? '');
   if (!isInUrl && !isToken(username)) return [];
+
   const path = [
     'gitops',
     argocd === undefined ? 'flux' : 'argocd',
@@ -176,6 +194,7 @@ function checkUsername(cluster: Cluster): readonly Finding[] {
   ];
   const message = `a token is in \`${path.join('.')}\` as plain text: everybody who can read the repository can read it`;
   const hint = 'Write it as a reference in `credentials.password`. If this file was ever committed, replace the token.';
+
   return [findingAt(cluster, { severity: 'warning', rule: 'secret-as-text', message, hint }, path)];
 }
 
@@ -187,6 +206,7 @@ function checkArgoCdHost(cluster: Cluster): readonly Finding[] {
   const { repo = '', credentials = {}, manifests, values = {} } = gitOpsOf(cluster).argocd ?? {};
   const server = repositoryAt(repo);
   if (server?.protocol !== 'ssh' || PUBLIC_HOSTS.test(server.host)) return [];
+
   const { host } = server;
   const warn = (message: string, hint: string): readonly Finding[] => [
     findingAt(cluster, { ...byRule('argocd-known-hosts'), addon: 'gitops', message, hint }, [
@@ -202,6 +222,7 @@ function checkArgoCdHost(cluster: Cluster): readonly Finding[] {
           '`knownHosts` reaches Argo CD only through its chart, but `manifests` are installed instead',
           `Make sure that the ConfigMap argocd-ssh-known-hosts-cm in your manifests has the key of ${host}.`,
         );
+
   const isKnown = credentials.knownHosts !== undefined || valueAt(values, 'configs', 'ssh') !== undefined;
   return isKnown
     ? []

@@ -13,10 +13,13 @@ export const hostnameRule: ConfigRule = {
 function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const { name, registersWithDomain } = cluster.configOf(node)?.host ?? {};
   if (name === undefined || name === node.name) return [];
+
   const registered = (registersWithDomain === true ? name : name.replace(/\..*/, '')).toLowerCase();
   if (registered === node.name) return [];
+
   const duplicate = cluster.nodes.find((other) => other !== node && cluster.configOf(other)?.host.name === name);
   if (node.hasUnmanagedHostname === true && duplicate === undefined) return [];
+
   const key = keyAt(`nodes.${node.name}`, node.origin.where);
   const clash =
     duplicate === undefined ? `the node's name in ${key} is its host name` : `\`${duplicate.name}\` has it too`;
@@ -27,5 +30,6 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
     node: node.name,
   } as const;
   const config = [['machine', 'network', 'hostname'], ['hostname']];
+
   return [findingIn(cluster, problem, { node, config, spec: [['nodes', node.name]] })];
 }

@@ -68,6 +68,7 @@ function checkExtensions(
 function checkPins(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   const { digests, extensions } = node.image;
   const at = (finding: CatalogFinding): Finding => nodeFinding(cluster, node, finding, [['image', 'extensions']]);
+
   // Extension names never contain `@`, so any remaining `@` is a malformed digest pin.
   if (ownInstaller(node) === undefined)
     return extensions
@@ -79,7 +80,9 @@ function checkPins(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
           hint: 'Write NAME@sha256: and the 64 hexadecimal digits of the digest.',
         }),
       );
+
   if (digests === undefined) return [];
+
   const message = `the digest of ${Object.keys(digests).join(', ')} is not verified: \`${node.name}\` uses a custom installer`;
   const hint = 'Pin that installer instead: `installer: IMAGE:TAG@sha256:…`.';
   return [at({ ...byRule('extension-pin-unverified'), message, hint })];
@@ -89,9 +92,11 @@ function checkPins(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
 function configuredUse(cluster: ConfiguredCluster, node: NodeSpec): ExtensionUse | undefined {
   const host = cluster.configOf(node)?.host;
   if (host === undefined) return undefined;
+
   const use = extensionUse(cluster, node);
   const services = servicesOf(use.extensions, node.talos);
   const patchedModules = cluster.patchesOf(node).documents.flatMap(modulesOf);
+
   return {
     ...use,
     // `checkServiceDocuments` reports documents that have no extension.
@@ -132,8 +137,10 @@ function checkGuestAgent(cluster: LintedCluster, node: NodeSpec): readonly Findi
   const agent = node.proxmox?.agent;
   // The content of a custom image is not known.
   if (typeof agent !== 'boolean' || (node.image.schematic ?? ownInstaller(node)) !== undefined) return [];
+
   const hasExtension = extensionsOf(cluster, node).some((name) => shortName(name) === 'qemu-guest-agent');
   if (agent === hasExtension) return [];
+
   const finding = agent
     ? ({
         severity: 'warning',
@@ -147,6 +154,7 @@ function checkGuestAgent(cluster: LintedCluster, node: NodeSpec): readonly Findi
         message: `the image of \`${node.name}\` has qemu-guest-agent, but the virtual machine has no device for it: its service waits forever, and the boot does not finish`,
         hint: 'Write `proxmox: {agent: true}`, or remove the extension.',
       } as const);
+
   return [nodeFinding(cluster, node, finding, [['proxmox', 'agent']])];
 }
 
@@ -159,6 +167,7 @@ function checkServiceDocuments(cluster: ConfiguredCluster): readonly Finding[] {
     return services.has(name);
   };
   const seen = new Set<PatchDocument>();
+
   return cluster.nodes.flatMap((node) =>
     // The content of a custom image is not known.
     (node.image.schematic ?? ownInstaller(node)) !== undefined
@@ -169,8 +178,10 @@ function checkServiceDocuments(cluster: ConfiguredCluster): readonly Finding[] {
           const nodes = isOwn ? [node] : cluster.nodes;
           if (name === undefined || seen.has(document) || nodes.some((one) => hasService(one, name))) return [];
           if (cluster.configOf(node)?.host.serviceConfigs?.includes(name) !== true) return [];
+
           seen.add(document);
           const where = document.place(['name']);
+
           return [
             {
               ...byRule('service-config-without-extension'),
@@ -197,6 +208,7 @@ export function extensionsOf(cluster: LintedCluster, node: NodeSpec): readonly s
 function servicesOf(extensions: readonly string[], talos: string): { has(name: string): boolean } {
   const found = extensions.map((name) => findExtension(name, talos));
   if (found.some(({ kind }) => kind === 'unknown')) return { has: () => true };
+
   return new Set(
     found.flatMap((lookup) =>
       lookup.kind === 'unknown'
@@ -222,6 +234,7 @@ function checkArguments(cluster: LintedCluster, node: NodeSpec): readonly Findin
 function checkProfiles(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   return profilesOf(node).flatMap(({ name, since, source }) => {
     if (since === undefined || isAtLeastMinor(node.talos, since)) return [];
+
     const message = `hardware \`${name}\` needs Talos ${since} or later, but \`${node.name}\` is set to ${node.talos}`;
     return [
       nodeFinding(

@@ -26,6 +26,7 @@ function checkDocument(cluster: ConfiguredCluster, node: NodeSpec, document: Pat
     const text = withOpenedTexts(cluster, written);
     if (configValues(text.replaceAll(/\$\{[^}\n]*\}/g, 'x')) !== undefined) return [];
     if (!isRendered(cluster, node, text.split('${')[0] ?? text)) return [];
+
     const where = document.place(path);
     return {
       ...byRule('manifest-not-yaml'),

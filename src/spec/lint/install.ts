@@ -71,11 +71,13 @@ const CONFIG_PATHS: readonly Path[] = [
 function checkDisk(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const target = cluster.configOf(node)?.install;
   if (target === undefined || isUnknownExpression(node)) return [];
+
   const problem =
     target.kind === 'none'
       ? missingDiskProblem(node)
       : (anyDiskProblem(node, target) ?? installDiskProblem(cluster, node, choiceOf(target)));
   if (problem === undefined) return [];
+
   const place = pathsOf(target);
   return [
     findingIn(
@@ -100,9 +102,11 @@ function checkSerials(cluster: ConfiguredCluster): readonly Finding[] {
     const serial = serialOf(cluster.configOf(node)?.install);
     // A pattern may match the disks of several machines.
     if (serial === undefined || serial.includes('*')) return [];
+
     const owner = owners.get(serial) ?? node.name;
     owners.set(serial, owner);
     if (owner === node.name) return [];
+
     const message = `disk serial ${serial} is used on \`${owner}\` and \`${node.name}\``;
     const spec = [['nodes', node.name, 'install', 'disk', 'serial'], ...specPaths(node)];
     const problem = { ...byRule('duplicate-disk-serial'), message, node: node.name };
@@ -162,6 +166,7 @@ function installDiskProblem(cluster: ConfiguredCluster, node: NodeSpec, choice: 
       hint: 'Choose the disk by serial, WWID or another hardware property.',
     };
   }
+
   const unmatchable = neverMatches(choice);
   if (unmatchable !== undefined) {
     return {
@@ -170,6 +175,7 @@ function installDiskProblem(cluster: ConfiguredCluster, node: NodeSpec, choice: 
       hint: unmatchable.hint,
     };
   }
+
   const isOfficial = (ownInstaller(node) ?? node.image.factory) === undefined;
   if (overlayOf(node)?.name === 'rpi_5' && isOfficial && isNvmeOnly(choice))
     return {
@@ -177,17 +183,20 @@ function installDiskProblem(cluster: ConfiguredCluster, node: NodeSpec, choice: 
       message: `\`${node.name}\` would install to an NVMe disk, and the official overlay of the Raspberry Pi 5 is reported not to boot from one`,
       hint: 'Install to the SD card and put `volumes.EPHEMERAL` on the NVMe disk, or set `image.installer` to a community build.',
     };
+
   if (lacksNvme(cluster, node) && isNvmeOnly(choice))
     return {
       ...byRule('install-disk-on-vm'),
       message: `\`${node.name}\` is a virtual machine on Proxmox VE and would install to an NVMe disk. Unless the host passes an NVMe disk through, the VM stays in maintenance mode`,
       hint: 'Write `install: {disk: virtio}`.',
     };
+
   const device = kernelNameIn(choice);
   // A board's SD card or eMMC has a fixed number.
   if (overlayOf(node) !== undefined && device?.includes('mmcblk') === true) return undefined;
   if (device === undefined || ((node.platform !== 'metal' || isVirtual(node)) && node.proxmox?.hasMoreDisks !== true))
     return undefined;
+
   return {
     ...byRule('install-disk-by-name'),
     message: `\`${node.name}\` installs to ${device}: such names change with the order in which disks are found, and a machine without that device stays in maintenance without an error message`,
@@ -218,16 +227,20 @@ function checkInstallPatches(cluster: ConfiguredCluster, node: NodeSpec): readon
 function checkKernelArguments(cluster: ConfiguredCluster, node: NodeSpec, document: PatchDocument): readonly Finding[] {
   const path = ['machine', 'install', 'extraKernelArgs'];
   if (listAt(document.value, ...path).length === 0 || !isAtLeastMinor(node.talos, '1.12')) return [];
+
   const where = document.place(path);
   const host = cluster.configOf(node)?.host;
   if (host?.hasInstallArguments === false) return [];
+
   const isForGrub = host?.usesImageArguments === false;
   // Beside this document, Talos refuses the field, and that error has the same advice.
   const documents = cluster.configOf(node)?.documents?.() ?? [];
   if (isForGrub && documents.some(({ kind }) => kind === 'UnattendedInstallConfig')) return [];
+
   const message = isForGrub
     ? 'kernel arguments in `machine.install.extraKernelArgs` apply only with GRUB: a machine installed with UEFI boots with the command line of the image'
     : `kernel arguments in \`machine.install.extraKernelArgs\` are refused by Talos ${node.talos}: it boots with the command line of the image`;
+
   return [
     {
       severity: isForGrub ? 'notice' : 'error',
@@ -248,8 +261,10 @@ function checkInstallExtensions(
   const path = ['machine', 'install', 'extensions'];
   const images = listAt(document.value, ...path).map((extension) => String(valueAt(extension, 'image') ?? ''));
   if (!images.some((image) => isRendered(cluster, node, image))) return [];
+
   const where = document.place(path);
   const message = '`machine.install.extensions` is deprecated and ignored by installers of the Image Factory';
+
   return [
     {
       ...byRule('install-extensions-ignored'),
@@ -266,6 +281,7 @@ function checkExtensionFiles(cluster: ConfiguredCluster, node: NodeSpec, documen
     const path = valueAt(file, 'path');
     if (typeof path !== 'string' || !path.startsWith('/var/lib/extensions') || !isRendered(cluster, node, path))
       return [];
+
     const where = document.place(['machine', 'files', index]);
     return [
       {

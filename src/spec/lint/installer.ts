@@ -23,6 +23,7 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
     ['nodes', node.name, 'image', 'installer'],
     ['nodes', node.name],
   ];
+
   return [tagProblem(cluster, node, image), platformProblem(node, image)].flatMap((problem) =>
     problem === undefined ? [] : [findingIn(cluster, { ...problem, node: node.name }, { node, config, spec })],
   );
@@ -33,9 +34,11 @@ const OFFICIAL = /^(factory\.talos\.dev|ghcr\.io\/siderolabs)\//;
 function tagProblem(cluster: ConfiguredCluster, node: NodeSpec, image: string): Problem | undefined {
   const tag = tagOfImage(image);
   if (tag === undefined || tag === node.talos) return undefined;
+
   const release = releaseOfBuild(tag);
   // Third-party images may use any tag. Sidero's registries have only release tags.
   if (!OFFICIAL.test(image) && (release === undefined || release === releaseOfBuild(node.talos))) return undefined;
+
   return {
     ...byRule('installer-tag-differs'),
     message: `installer ${image} of \`${node.name}\` has the tag ${tag}, but ${keyOfNode(cluster, node, 'talos')} is ${node.talos}: an upgrade would install ${tag}`,
@@ -60,6 +63,7 @@ function tagOfImage(image: string): string | undefined {
 function platformProblem(node: NodeSpec, image: string): Problem | undefined {
   const platform = /\/([a-z]+)-installer(?:-secureboot)?\//.exec(image)?.[1];
   if (platform === undefined || platform === node.platform) return undefined;
+
   return {
     severity: node.hasUnmanagedLinks === true && node.platform !== 'metal' ? 'error' : 'warning',
     rule: 'platform-mismatch',

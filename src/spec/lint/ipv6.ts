@@ -34,11 +34,13 @@ interface Addressing {
 function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const config = cluster.configOf(node);
   if (config === undefined) return [];
+
   const { links } = config;
   const addresses = [wantedIp(node) ?? '', ...links.flatMap((link) => link.addresses.map(ipOf))].filter(
     (ip) => parseIp(ip) !== undefined && !isLinkLocal(ip),
   );
   const mayGetIpv4 = node.address.kind !== 'static' || links.some(({ leases }) => leases.includes('ipv4'));
+
   // `check` does not know the family of a subnet that comes from a variable.
   const filters = cluster
     .patchesOf(node)
@@ -48,6 +50,7 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
     EXTENSIONS.some((one) => one.name === shortName(name) && one.category === 'network'),
   );
   const addressing = { node, isFilterKnown, config, addresses, mayGetIpv4 };
+
   return [
     ...ipv6OnlyProblems(addressing),
     ...dualStackProblems(addressing),
@@ -69,9 +72,11 @@ function isIpv6(text: string): boolean {
 
 function ipv6OnlyProblems({ node, config, addresses, mayGetIpv4 }: Addressing): OptionalProblems {
   if (mayGetIpv4 || addresses.length === 0 || !addresses.every(isIpv6)) return [];
+
   const { nameservers, timeservers, host, registries } = config;
   const lacksResolver = nameservers.length === 0 ? !host.hasDhcpV6 : !nameservers.some(isIpv6);
   const subject = `\`${node.name}\` has only IPv6`;
+
   return [
     lacksResolver && {
       ...byRule('ipv6-only-servers'),
@@ -116,12 +121,15 @@ function dualStackProblems({
   const [podFamilies, serviceFamilies] = [pods, services].map((ranges) =>
     ranges.map((range) => (isIpv6(range) ? 'IPv6' : 'IPv4')).join(', '),
   );
+
   // The range rules already report duplicate families and unequal range counts.
   if ([pods, services].some((ranges) => new Set(ranges.map(isIpv6)).size !== pods.length)) return [];
+
   const isDual = pods.length === 2;
   const allowed = new Set(nodeSubnets.filter((subnet) => !subnet.startsWith('!')).map(isIpv6));
   const own = new Set(addresses.map(isIpv6));
   const common = { severity: 'warning', rule: 'dual-stack', key: ['network', 'pods'] } as const;
+
   return [
     podFamilies !== serviceFamilies && {
       ...common,
@@ -158,6 +166,7 @@ function mayHoldKubeSpan(subnet: string): boolean {
 function unmatchedFilterProblems(addressing: Addressing, hasNetworkExtension: boolean): OptionalProblems {
   const { node, config, addresses, mayGetIpv4, isFilterKnown } = addressing;
   if (mayGetIpv4 || addresses.length === 0) return [];
+
   const filters = [
     { user: 'the kubelet', subnets: config.nodeSubnets, config: NODE_FILTER, setting: NODE_IP },
     {
@@ -167,6 +176,7 @@ function unmatchedFilterProblems(addressing: Addressing, hasNetworkExtension: bo
       config: [['cluster', 'etcd', 'advertisedSubnets']],
     },
   ];
+
   return filters.map(({ user, subnets, config: paths, setting }) => {
     const included = subnets.filter((subnet) => !subnet.startsWith('!'));
     // Skip tailnet subnets, which the `depends-on-extension` rule reports.

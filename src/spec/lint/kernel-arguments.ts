@@ -41,6 +41,7 @@ export function kernelArgumentOrigin(node: NodeSpec, argument: string): ConfigOr
 function checkInstallArguments(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const all = kernelArgumentsOf(cluster, node);
   if (all.length === node.image.kernelArgs.length) return [];
+
   const ofImage = new Set(lintKernelArgs(node.image.kernelArgs, node.talos).map(({ message }) => message));
   return lintKernelArgs(all, node.talos)
     .filter(({ message }) => !ofImage.has(message))

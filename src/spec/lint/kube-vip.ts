@@ -26,6 +26,7 @@ export const kubeVipConfigRules: readonly ConfigRule[] = [
 
 function checkFeature(cluster: LintedCluster): readonly Finding[] {
   if (!hasKubeVip(cluster)) return [];
+
   const { vip, subnet } = cluster.network;
   const feature = cluster.features.find(({ name }) => name === 'kube-vip');
   const problem = (message: string, hint: string, option?: string): Finding =>
@@ -44,8 +45,10 @@ function checkFeature(cluster: LintedCluster): readonly Finding[] {
           : 'Write the network of the nodes as `network.subnet`: kubelet and etcd are bound to it, so that neither mistakes the VIP for its node’s address.',
       ),
     ];
+
   const others = controlPlanes(cluster).filter(({ name }) => feature?.nodes.includes(name) !== true);
   const link = feature?.options['link'];
+
   return [
     ...(others.length === 0
       ? []
@@ -72,8 +75,10 @@ function checkFeature(cluster: LintedCluster): readonly Finding[] {
 function checkDuplicateVip(cluster: ConfiguredCluster): readonly Finding[] {
   const vip = canonicalIp(cluster.network.vip ?? '');
   if (!hasKubeVip(cluster)) return [];
+
   return controlPlanes(cluster).flatMap((node) => {
     if (cluster.configOf(node)?.vips.map(canonicalIp).includes(vip) !== true) return [];
+
     const problem = {
       ...byRule('vip-both'),
       message: `the config of \`${node.name}\` has ${vip} as a Talos VIP, and kube-vip announces it too: two nodes would answer at one address`,
@@ -81,6 +86,7 @@ function checkDuplicateVip(cluster: ConfiguredCluster): readonly Finding[] {
       node: node.name,
     } as const;
     const config = [['Layer2VIPConfig'], ['link'], ['machine', 'network', 'interfaces']];
+
     return [
       findingIn(cluster, problem, {
         node,
@@ -98,11 +104,13 @@ function checkDuplicateVip(cluster: ConfiguredCluster): readonly Finding[] {
 function checkSubnets(cluster: ConfiguredCluster): readonly Finding[] {
   const { vip } = cluster.network;
   if (!hasKubeVip(cluster) || vip === undefined || cluster.network.subnet === undefined) return [];
+
   return controlPlanes(cluster).flatMap((node) => {
     const config = cluster.configOf(node);
     // `checkFeature` reports control planes that lack the feature.
     const hasFeature = cluster.features.some(({ name, nodes }) => name === 'kube-vip' && nodes.includes(node.name));
     if (config === undefined || !hasFeature) return [];
+
     const permissiveFilters = [
       ...(config.nodeSubnets.length === 0 || passesSubnetFilter(vip, config.nodeSubnets)
         ? ['machine.kubelet.nodeIP.validSubnets']
@@ -112,12 +120,14 @@ function checkSubnets(cluster: ConfiguredCluster): readonly Finding[] {
         : []),
     ];
     if (permissiveFilters.length === 0) return [];
+
     const problem = {
       ...byRule('kube-vip'),
       message: `\`${node.name}\` would mistake the VIP ${vip} for its own address while it holds the VIP: ${permissiveFilters.join(' and ')} ${plural(permissiveFilters.length, 'does', 'do')} not exclude it`,
       hint: `Write "!${vip}" as the last entry of each subnet list: Talos does not know that kube-vip shares this address.`,
       node: node.name,
     } as const;
+
     return [
       findingIn(cluster, problem, {
         node,

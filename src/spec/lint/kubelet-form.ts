@@ -33,7 +33,9 @@ function checkDeletedKubeletConfig(
       message: `this KubeletConfig has no effect on \`${node.name}\`: a later patch deletes the document`,
       hint: 'Write the kubelet settings under `machine.kubelet`.',
     });
+
   if (documents.some(({ value }) => valueAt(value, 'machine', 'kubelet', SECCOMP) !== undefined)) return [];
+
   return warning(node, deletion.place([]), {
     rule: 'seccomp-default-off',
     message: `without KubeletConfig, the config of \`${node.name}\` does not give pods the default seccomp profile`,
@@ -44,6 +46,7 @@ function checkDeletedKubeletConfig(
 function checkStaticPodDirectory(node: NodeSpec, documents: readonly PatchDocument[]): readonly Finding[] {
   const patch = documents.findLast(({ value }) => valueAt(value, ...MANIFESTS) !== undefined);
   if (patch === undefined || valueAt(patch.value, ...MANIFESTS) !== false) return [];
+
   return warning(node, patch.place(MANIFESTS), {
     rule: 'manifests-folder-off',
     message: `with the documents of Talos 1.14, the kubelet of \`${node.name}\` runs no static pods from /etc/kubernetes/manifests`,

@@ -46,6 +46,7 @@ function checkComponents(cluster: ConfiguredCluster): readonly Finding[] {
   return cluster.nodes.flatMap((node) => {
     const config = cluster.configOf(node);
     if (config === undefined) return [];
+
     return componentsOf(node).flatMap((component) =>
       [...problemsOf(node, component, config.kubernetes.parts[component]), ...unseenFiles(component, config)].map(
         ({ argument, message, hint, isCertain = true }) =>
@@ -87,6 +88,7 @@ function checkGates(cluster: ConfiguredCluster): readonly Finding[] {
       return (part === undefined ? [] : gatesIn(part)).flatMap(({ argument, gate }) => {
         const problem = gateProblem(`${COMPONENT_INFO[component].name} of \`${node.name}\``, gate, node.kubernetes);
         if (problem === undefined) return [];
+
         const origin = originOf(node, component, argument);
         const gates = fieldsBelow(
           COMPONENT_SETTINGS[component],
@@ -112,6 +114,7 @@ function gateProblem(
 ): (Pick<Finding, 'severity' | 'message' | 'failsCheck'> & { readonly hint: string }) | undefined {
   const verdict = gateVerdict(gate, kubernetes);
   if (verdict === 'known' || gateRemovedIn(gate, kubernetes) !== undefined) return undefined;
+
   const known = knownGates(kubernetes);
   const version = `Kubernetes ${minorOf(kubernetes)}`;
   const isUnknown = verdict === 'unknown';
@@ -121,6 +124,7 @@ function gateProblem(
     const message = `${subject} does not start with the feature gate ${gate}: ${version} does not know it`;
     return { severity: 'warning', message, hint, failsCheck: true };
   }
+
   const message = `the feature gate ${gate} for ${subject} is unchecked: Ichor does not have the list of ${version}`;
   return { severity: close === undefined ? 'notice' : 'warning', message, hint };
 }
@@ -163,6 +167,7 @@ function problemsOf(
       : [{ argument, message: `the feature gate ${gate}: Kubernetes ${minor} and later do not know it` }];
   });
   const own = component === 'kubelet' ? [...labelProblems(args['node-labels']), ...settingProblems(config, talos)] : [];
+
   return [...argumentProblems, ...gates, ...apiProblems(args['runtime-config'] ?? [], kubernetes), ...own];
 }
 
@@ -174,9 +179,11 @@ function unseenFiles(component: KubernetesComponent, config: EffectiveConfig): r
   if (component === 'kubelet') return [];
   return Object.entries(config.kubernetes.parts[component].args).flatMap(([argument, [path = ''] = []]) => {
     if (!/-(file|config|kubeconfig)$/.test(argument) || !/^\/(var|etc\/kubernetes)\//.test(path)) return [];
+
     const mounts = (config.documents?.() ?? []).flatMap((one) => listAt(one, 'cluster', component, 'extraVolumes'));
     const folders = [...MOUNTED_BY_TALOS, ...mounts.flatMap((mount) => textAt(mount, 'mountPath') ?? [])];
     if (folders.some((folder) => `${path}/`.startsWith(folder.replace(/\/?$/, '/')))) return [];
+
     return {
       argument,
       message: `the argument \`${argument}\`: its pod does not see ${path}`,

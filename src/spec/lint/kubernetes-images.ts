@@ -49,6 +49,7 @@ const CONTROL_PLANE_COMPONENTS: readonly PinnedComponent[] = [
 function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const parts = cluster.configOf(node)?.kubernetes.parts;
   if (parts === undefined) return [];
+
   const own = node.role === 'controlplane' ? [KUBELET, ...CONTROL_PLANE_COMPONENTS] : [KUBELET];
   return own.flatMap(({ component, name, path, kind }) => {
     const { image } = parts[component];
@@ -65,6 +66,7 @@ function problemOf(cluster: ConfiguredCluster, node: NodeSpec, whose: string, im
   const tag = /.*:v([^@]*)/s.exec(image)?.[1];
   // Another rule reports problems with the version in the `kubernetes` key.
   if (tag === node.kubernetes.replace(/^v/, '')) return undefined;
+
   const hint = `Give the image the tag ${node.kubernetes}, before the digest if there is one, or remove the image so that its version comes from \`kubernetes\`.`;
   const version = tag === undefined ? undefined : tryParseVersion(tag);
   if (tag === undefined || version === undefined)
@@ -74,6 +76,7 @@ function problemOf(cluster: ConfiguredCluster, node: NodeSpec, whose: string, im
       message: `the image of ${whose}, ${image}, has no version as its tag: Talos refuses the config`,
       hint,
     };
+
   const [refused] = lintKubernetes(node.talos, tag);
   if (refused !== undefined)
     return {
@@ -82,7 +85,9 @@ function problemOf(cluster: ConfiguredCluster, node: NodeSpec, whose: string, im
       message: `the image of ${whose}: ${refused.message}`,
       hint,
     };
+
   if (compareVersions(version, node.kubernetes) === 0) return undefined;
+
   return {
     ...byRule('kubernetes-image-differs'),
     message: `the image of ${whose} is v${tag}, but ${keyOfNode(cluster, node, 'kubernetes')} is ${node.kubernetes}: the image takes precedence`,

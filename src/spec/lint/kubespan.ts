@@ -13,12 +13,15 @@ type Warning = Omit<Problem, 'severity'> | false;
 
 function check(cluster: ConfiguredCluster): readonly Finding[] {
   if (cluster.nodes.length < 2) return [];
+
   const outside = cluster.nodes.find((node) => cluster.configOf(node)?.kubeSpan === false);
   return cluster.nodes.flatMap((node) => {
     const config = cluster.configOf(node);
     if (config?.kubeSpan !== true) return [];
+
     const origin = { node, config: [['machine', 'network', 'kubespan']], spec: [['network', 'kubeSpan'], ['network']] };
     const where = documentPosition(cluster, node, { kind: 'KubeSpanConfig' }, [[]]);
+
     return [...peerWarnings(node, config, outside), ...mtuWarnings(node, config), ...cniWarnings(cluster, config)]
       .filter((warning) => warning !== false)
       .map((warning) => ({
@@ -61,6 +64,7 @@ function mtuWarnings(node: NodeSpec, { mesh, links, kubernetes }: EffectiveConfi
   const overhead = wantedIp(node)?.includes(':') === true ? 80 : 60;
   const isAligned = isAtLeastMinor(node.talos, '1.14');
   const flannelMtu = mesh.flannelMtu ?? (isAligned ? mesh.mtu : linkMtu);
+
   // Only the configs of control planes say which CNI runs.
   const hasTunnel = node.role === 'controlplane' && kubernetes.cni.kind === 'flannel' && !mesh.advertisesPods;
   return [
@@ -85,6 +89,7 @@ function cniWarnings({ network: { cni } }: ConfiguredCluster, { mesh }: Effectiv
   const hasOwnPools =
     product === 'calico' ||
     (product === 'cilium' && (valueAt(values, 'ipam', 'mode') ?? 'kubernetes') !== 'kubernetes');
+
   return [
     mesh.advertisesPods &&
       hasOwnPools && {

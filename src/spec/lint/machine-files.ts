@@ -35,6 +35,7 @@ function filesOf(cluster: ConfiguredCluster, node: NodeSpec): readonly MachineFi
     }),
   );
   const rendered = cluster.configOf(node)?.host.files ?? written.map(({ path }) => path);
+
   return written.filter(
     ({ path }, index) =>
       written.slice(index).filter((later) => later.path === path).length <=
@@ -49,12 +50,15 @@ function checkDuplicatePaths(node: NodeSpec, files: readonly MachineFile[]): rea
       first.set(path, where);
       return [];
     }
+
     if (op === 'append' && path !== CONTAINERD_PART) return [];
+
     const other = first.get(path);
     const place = other === undefined ? 'another patch' : `${other.file}:${other.line}`;
     const { severity, effect } = duplicateEffect(node, path);
     const message = `${path} is written twice on \`${node.name}\` (also at ${place}): ${effect}`;
     const hint = 'Combine the two entries into one. File lists are concatenated, not merged by path.';
+
     return [nodeFinding(node, { severity, rule: 'duplicate-file', message, hint }, where)];
   });
 }
@@ -80,6 +84,7 @@ function checkWritable(node: NodeSpec, files: readonly MachineFile[]): readonly 
 
 function operationProblem(node: NodeSpec, path: string, op: unknown): Problem | undefined {
   if (typeof op === 'string' && OPERATIONS.includes(op)) return undefined;
+
   const what = op === undefined ? 'has no `op`' : `has the \`op\` ${JSON.stringify(op)}`;
   return {
     ...byRule('file-operation'),
@@ -91,6 +96,7 @@ function operationProblem(node: NodeSpec, path: string, op: unknown): Problem | 
 function pathProblem(node: NodeSpec, path: string, op: unknown): Problem | undefined {
   const isCreatable = /^\/*(var|etc\/kubernetes\/manifests)\//.test(path) || path === CONTAINERD_PART;
   if (op !== 'create' || isCreatable) return undefined;
+
   return {
     ...byRule('file-outside-var'),
     message: `the file ${path} of \`${node.name}\` cannot be created: Talos creates new files only under /var, so every boot fails`,

@@ -26,6 +26,7 @@ export const metaRule: LintRule = {
 function problemsOf(node: NodeSpec): readonly Problem[] {
   const { meta = [], image, boot } = node;
   if (meta.length === 0) return [];
+
   const twice = meta.find(({ key }, index) => meta.findIndex((other) => other.key === key) < index);
   if (twice !== undefined)
     return [
@@ -34,6 +35,7 @@ function problemsOf(node: NodeSpec): readonly Problem[] {
         'Set each META key only once. `image.staticAddress` sets key 10.',
       ),
     ];
+
   if ((boot.media?.schematic ?? image.schematic) !== undefined)
     return [
       invalidMetaProblem(
@@ -41,6 +43,7 @@ function problemsOf(node: NodeSpec): readonly Problem[] {
         'List the schematic’s extensions instead of the id.',
       ),
     ];
+
   try {
     for (const { key, value } of meta) checkedValue(key, value);
     const text = metaNetworkText(node);
@@ -63,18 +66,21 @@ function networkProblems({ platform, image, address }: NodeSpec, text: string): 
         hint: 'Remove META key 10. A `nocloud` VM on Proxmox gets its address from the cloud-init drive.',
       },
     ];
+
   const network = parsePlatformNetwork(text);
   const addresses = metaAddresses(network);
   const found: Problem[] = readPlatformNetwork(text).unknown.map((path) => ({
     ...byRule('meta-unknown-key'),
     message: `Talos ignores \`${path}\` in META key 10`,
   }));
+
   if (address.kind !== 'dhcp' && addresses.length > 0 && !addresses.includes(address.ip))
     found.push({
       ...byRule('meta-other-address'),
       message: `META key 10 has the address ${addresses.join(', ')}, but the cluster file sets ${address.ip}: the node will have both`,
       hint: 'Write the same address, or use `image: { staticAddress: true }`.',
     });
+
   // Skip the public-factory warning: `apply` and `image` ask before they publish an address.
   return [...found, ...lintPlatformNetwork(network, { kernelArgs: image.kernelArgs, isPublicFactory: false })];
 }

@@ -81,6 +81,7 @@ describe('the effective network', () => {
       'error vip-on-worker',
       'notice link-pinned-by-name',
     ]);
+
     const leased =
       'w-1: { role: worker, address: dhcp, serial: W11, patches: [{ machine: { network: { interfaces: [{ interface: enp9s0, mtu: 1400 }] } } }]';
     expect(rules(await lint([W1, leased]))).toEqual(['error link-without-address', 'notice link-pinned-by-name']);
@@ -172,6 +173,7 @@ describe('the effective network', () => {
     expect(rules((await load(`${spoiled(named('eth0'))}image: { kernelArgs: [net.ifnames=0] }\n`)).findings)).toEqual([
       'notice link-pinned-by-name',
     ]);
+
     // The nocloud image already has net.ifnames=0.
     const [from, to] = named('eth0');
     expect(rules(await lint([from, to.replace('{', '{ platform: nocloud,')]))).toEqual(['notice link-pinned-by-name']);
@@ -183,6 +185,7 @@ describe('the effective network', () => {
     const patched =
       'patches:\n  - machine: { network: { interfaces: [{ deviceSelector: { physical: true }, addresses: [10.0.4.111/9] }] } }\n';
     expect(places(await lintWith(patched))).toContain('warning ranges-overlap 16:90');
+
     // Kubernetes accepts a pod range that overlaps the service range, and never assigns the overlap to a node.
     expect(rules(await lint(['  vip:', '  pods: 10.96.0.0/16\n  vip:']))).toEqual(['warning ranges-overlap']);
   });

@@ -65,6 +65,7 @@ function checkStaticBesideDhcp(
     // Several IPv6 addresses on one link are normal, and Talos never takes a link-local address for the node.
     const fixed = link.addresses.filter((address) => !address.includes(':') && !address.startsWith('169.254.'));
     if (!link.leases.includes('ipv4') || fixed.length === 0) return [];
+
     return findingAtLink(cluster, node, link, {
       ...byRule('static-beside-dhcp'),
       message: `${describeLink(link.selector)} of \`${node.name}\` has the static address ${fixed.join(', ')} and a DHCP lease: if they differ, the node's address can change between the two`,
@@ -73,6 +74,7 @@ function checkStaticBesideDhcp(
   });
   const bootIp = kernelArgumentsOf(cluster, node).find((argument) => /^ip=\d/.test(argument));
   if (bootIp === undefined || !(defaultDhcp || links.some(({ leases }) => leases.includes('ipv4')))) return both;
+
   const message = `\`${node.name}\` gets an address by kernel argument (${bootIp}) and a DHCP lease as well`;
   return [
     ...both,
@@ -204,6 +206,7 @@ function checkLinkNames(cluster: LintedCluster, node: NodeSpec, { links }: Effec
   if (isContainer(node)) return [];
   return links.flatMap((link) => {
     if (link.selector.kind !== 'name' || link.isVirtual) return [];
+
     const { name } = link.selector;
     if (/^eth\d+$/.test(name) && linkNamingOf(node) === 'predictable') {
       const message = `link ${name} of \`${node.name}\` will most likely not exist: Talos names links by their place in the hardware (eno1, enp3s0)`;
@@ -215,8 +218,10 @@ function checkLinkNames(cluster: LintedCluster, node: NodeSpec, { links }: Effec
         }),
       ];
     }
+
     // A name such as enx002324000001 comes from the MAC address, and does not change.
     if (!/^(eth|en(?!x)|wl|ww)/.test(name)) return [];
+
     const message = `link ${name} of \`${node.name}\` is chosen by its name: adding a card or disk can rename it, and the node comes up without an address`;
     return [
       findingAtLink(cluster, node, link, {
@@ -232,6 +237,7 @@ function checkCgnat(cluster: ConfiguredCluster): readonly Finding[] {
   const { subnet } = cluster.network;
   const [lan, cgnat] = [parseCidr(subnet ?? ''), parseCidr(CGNAT)];
   if (lan === undefined || cgnat === undefined || subnet === undefined || !overlaps(lan, cgnat)) return [];
+
   const undeclared = controlPlanes(cluster).filter((node) => {
     const config = cluster.configOf(node);
     // An overlay network feature already binds etcd and the kubelet to the subnet.
@@ -255,6 +261,7 @@ function checkCgnat(cluster: ConfiguredCluster): readonly Finding[] {
   const hint =
     remedies.length === 0 ? 'If possible, use another range for the LAN.' : `${capitalize(remedies.join(', and '))}.`;
   const severity = undeclared.length > 0 && usesTailscale ? 'error' : 'warning';
+
   return [findingAt(cluster, { severity, rule: 'lan-in-cgnat', message, hint }, ['network', 'subnet'])];
 }
 
@@ -291,6 +298,7 @@ function checkTailnetDependency(cluster: LintedCluster, node: NodeSpec, config: 
       ],
     },
   ];
+
   return uses
     .filter(({ component, subnets }) => (component !== 'etcd' || node.role !== 'worker') && !prefersLan(node, subnets))
     .flatMap(({ component, subnets, paths }) =>
@@ -320,10 +328,12 @@ function prefersLan(node: NodeSpec, [first]: readonly string[]): boolean {
 
 function checkMagicDns(cluster: LintedCluster, node: NodeSpec, { nameservers }: EffectiveConfig): readonly Finding[] {
   if (node.role !== 'controlplane' || nameservers[0] !== MAGIC_DNS) return [];
+
   const isAlone = nameservers.every((server) => server === MAGIC_DNS);
   const message = isAlone
     ? `\`${node.name}\` queries only ${MAGIC_DNS} (MagicDNS): until the tailnet is up it resolves nothing, not even its installer's registry`
     : `\`${node.name}\` queries ${MAGIC_DNS} (MagicDNS) first: until the tailnet is up, every lookup waits before it falls back to the next resolver`;
+
   return [
     findingIn(
       cluster,
@@ -348,6 +358,7 @@ function checkMagicDns(cluster: LintedCluster, node: NodeSpec, { nameservers }: 
 
 function checkKubeSpan(cluster: LintedCluster, node: NodeSpec, config: EffectiveConfig): readonly Finding[] {
   if (!config.kubeSpan || config.discovery) return [];
+
   const message = "`kubeSpan` needs `discovery`: nodes find each other's keys and endpoints there";
   return [
     findingIn(
@@ -373,6 +384,7 @@ function checkKubeProxy(cluster: ConfiguredCluster): readonly Finding[] {
   if (kubernetes.cni.kind === 'flannel') {
     const message = '`kubeProxy: false` with flannel: nothing would serve Kubernetes services';
     const hint = 'Leave kube-proxy on, or use a CNI that replaces it (`cni: cilium`).';
+
     return [
       findingIn(
         cluster,
@@ -381,6 +393,7 @@ function checkKubeProxy(cluster: ConfiguredCluster): readonly Finding[] {
       ),
     ];
   }
+
   const release = cniRelease(cluster);
   const values = { ...release?.values, ...cniWants(cluster.network.cni)?.values };
   if (kubernetes.kubePrism || namesApiAddress(values)) return [];
@@ -391,6 +404,7 @@ function checkKubeProxy(cluster: ConfiguredCluster): readonly Finding[] {
     ? "KubePrism and kube-proxy are off, so the CNI's values in Git must name another address of the Kubernetes API"
     : 'without kube-proxy the CNI needs an API address that does not depend on a Service, but KubePrism is off, and the VIP has no owner until etcd runs';
   const hint = `Leave \`kubePrism\` on and give the CNI localhost:${cluster.network.kubePrism.port}.`;
+
   return [
     findingIn(
       cluster,

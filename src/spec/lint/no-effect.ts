@@ -50,13 +50,16 @@ function ineffectiveKeys({ network, originOf }: Cluster, node: NodeSpec): readon
   const ineffective: IneffectiveKeys[] = [];
   if (node.address.kind !== 'static' && node.gateway !== network.gateway)
     ineffective.push({ paths: [['gateway']], why: 'a gateway applies only to a static `address`' });
+
   if (node.hasUnmanagedLinks === true) {
     const carriesVip = node.role === 'controlplane' && network.vip !== undefined;
     const paths = [...(node.links.length > 0 ? [['links']] : []), ...(carriesVip ? [] : [['link']])];
     ineffective.push({ paths, why: 'with an `unmanaged` address Ichor configures no link' });
   }
+
   if (node.install.disk === undefined && originOf(['nodes', node.name, 'install', 'disk']) !== undefined)
     ineffective.push({ paths: [['install', 'device']], why: '`install.disk` already selects the disk' });
+
   for (const { name, kind, disk } of node.volumes) {
     if (kind !== 'existing') continue;
     const selects = Object.keys(disk).some((key) => key !== 'match');
@@ -64,6 +67,7 @@ function ineffectiveKeys({ network, originOf }: Cluster, node: NodeSpec): readon
     const why = 'an existing volume is mounted as it is, and found by its partition label or by `disk: {match: …}`';
     ineffective.push({ paths: keys.map((key) => ['volumes', name, key]), why });
   }
+
   return ineffective;
 }
 
@@ -82,6 +86,7 @@ function unusedChartRepositories(cluster: Cluster): readonly IneffectiveKeys[] {
     { key: ['network', 'cni', 'cilium'], mirror: cni.kind === 'none' ? cni.install?.mirror : undefined },
     { key: ['gitops', 'argocd'], mirror: gitOpsOf(cluster).argocd?.mirror },
   ];
+
   return mirrors
     .filter(({ mirror }) => mirror?.chart?.includes('/') === true)
     .map(({ key }) => ({ paths: [[...key, 'repository']], why: '`chart` is a path or a URL' }));
@@ -93,6 +98,7 @@ function unusedVolumeDependencies({ features, nodes }: Cluster): readonly Ineffe
     const isVolume = nodes.some((node) => volumesToRender(node).some(({ name }) => name === feature.options['after']));
     if (!isVolume || featureDependency(features, feature) !== undefined) return [];
     if (lookup.kind === 'unknown' || lookup.definition.gate !== undefined) return [];
+
     const owners = [[], ...Object.keys(feature.ofNodes ?? {}).map((node) => ['nodes', node])];
     const paths = owners.map((owner) => [...owner, 'features', feature.name, 'after']);
     return [{ paths, why: 'no part of this feature waits for a volume' }];

@@ -33,14 +33,18 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
 
     return [findingIn(cluster, problem, { node, config: TAINT_PATHS, spec })];
   }
+
   if (!planes.every(({ nodeLabels }) => NO_LOAD_BALANCER_LABEL in nodeLabels)) return [];
+
   const metalLb = planes.flatMap(({ manifests }) => manifests).filter((text) => text.includes('metallb'));
   if (metalLb.length === 0 || metalLb.some((text) => text.includes('ignore-exclude-lb'))) return [];
+
   const problem = {
     ...byRule('no-node-for-load-balancers'),
     message:
       'the cluster has no worker, and Talos excludes control planes from load balancers: MetalLB would announce no Service',
     hint: `Write \`labels: { ${NO_LOAD_BALANCER_LABEL}: null }\`.`,
   } as const;
+
   return [findingAt(cluster, problem, ['scheduling'], ['nodes'])];
 }

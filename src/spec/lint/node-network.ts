@@ -23,6 +23,7 @@ export function hasPlatformNetwork({ platform, hasUnmanagedLinks }: NodeSpec): b
 export function primaryLink(node: NodeSpec, links: readonly EffectiveLink[]): EffectiveLink | undefined {
   const ip = wantedIp(node);
   const mac = node.identity.macs[0]?.toLowerCase();
+
   return (
     links.find(({ addresses }) => ip !== undefined && addresses.some((address) => ipOf(address) === ip)) ??
     links.find(({ selector }) => selector.kind === 'mac' && selector.mac === mac) ??
@@ -40,6 +41,7 @@ export function linkSourcePosition(
     .patchesOf(node)
     .documents.flatMap((document) => entriesOf(document, link).map(({ path }) => document.place(path)));
   const listed = linkEntryPositions(node, link).map((index) => ['nodes', node.name, 'links', index]);
+
   return (
     patched.at(-1) ?? firstSourcePosition(cluster, ...listed, ['nodes', node.name, 'address'], ['nodes', node.name])
   );
@@ -54,6 +56,7 @@ export function addressPosition(cluster: LintedCluster, node: NodeSpec, cidr: st
   const listed = pathsOf(node.links, cidr).flatMap((path) =>
     [path, path.slice(0, 1)].map((one) => [...own, 'links', ...one]),
   );
+
   return patched.at(-1) ?? firstSourcePosition(cluster, ...listed, [...own, 'address'], own);
 }
 
@@ -73,6 +76,7 @@ function linkEntryPositions(node: NodeSpec, link: EffectiveLink): readonly numbe
     );
     const isNamed = one.name !== undefined && link.names.includes(one.name);
     const isByMac = link.selector.kind === 'mac' && link.selector.mac === one.mac?.toLowerCase();
+
     return isByAddress || isNamed || isByMac ? index : [];
   });
 }
@@ -95,5 +99,6 @@ function entriesOf({ kind, name = '', value }: PatchDocument, link: EffectiveLin
       : [documentEntry({ kind, name, value: isRecord(value) ? value : {} }, aliases)].flatMap((entry) =>
           entry === undefined ? [] : [{ path: [], entry }],
         );
+
   return found.filter(({ entry }) => isSameLink(link, entry));
 }

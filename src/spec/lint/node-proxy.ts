@@ -24,6 +24,7 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
 
     const documents = documentsOf(cluster.configOf(node)?.documents?.() ?? []);
     const { proxyVariables } = effectiveEgress(documents, '');
+
     // `check` does not know a list that comes from a variable.
     const hasVariable = cluster
       .patchesOf(node)

@@ -19,6 +19,7 @@ function checkFeatures(cluster: Cluster): readonly Finding[] {
     return inCluster === undefined && notDone.length === 0 ? [] : [name];
   });
   if (names.length === 0) return [];
+
   const message = `\`features\` is applied only to the image and machine config: ${names.join(', ')} ${plural(names.length, 'needs', 'need')} other components that are not installed (see \`ichor explain ${names[0]}\`)`;
   return [findingAt(cluster, { ...byRule('not-acted-on'), message }, ['features'])];
 }

@@ -39,6 +39,7 @@ function checkDeletedPrimaryLink(
     ...(link?.vips ?? []).map((ip) => `\`vip\` ${ip}`),
   ];
   if (link === undefined || keys.length === 0) return [];
+
   const message = `${keys.join(' and ')} ${plural(keys.length, 'has', 'have')} no effect on \`${node.name}\`: its link does not exist`;
   return [{ ...overrideFindingFields(cluster, node, link), message, hint: PRIMARY_LINK_DELETED_HINT }];
 }
@@ -66,15 +67,18 @@ function checkAddressOverride(
 ): readonly Finding[] {
   const { address } = node;
   if (address.kind !== 'static') return [];
+
   const own = links.find(({ addresses }) => addresses.some((cidr) => isSame(ipOf(cidr), address.ip)));
   const link = own ?? links.find(({ addresses }) => addresses.length > 0);
   if (link === undefined) return [];
+
   const overridden = (key: string, given: readonly string[]): readonly Finding[] => {
     const title = keyAt(key, firstSourcePosition(cluster, ['nodes', node.name, key], ['network', key]));
     const message = `${title} has no effect on \`${node.name}\`: a patch gives it ${given.join(', ')} instead`;
     return [{ ...overrideFindingFields(cluster, node, link), message }];
   };
   if (own === undefined) return overridden('address', link.addresses);
+
   const { gateway } = node;
   const gateways = links.flatMap(({ routes }) =>
     routes.flatMap((route) => (route.network === undefined ? (route.gateway ?? []) : [])),
@@ -86,6 +90,7 @@ function checkAddressOverride(
       'A default route under `links` replaces `gateway`. To use both gateways, list both routes under `links`.';
     return [{ ...overrideFindingFields(cluster, node, link), message, hint }];
   }
+
   return overridden('gateway', gateways);
 }
 

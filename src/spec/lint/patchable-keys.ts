@@ -315,6 +315,7 @@ function hardwareKeys(node: NodeSpec): readonly PatchableKey[] {
         [...legacy('machine.sysctls'), sysctl],
         ['SysctlConfig', 'params', sysctl],
       ];
+
       // From Talos 1.14 on, the profile's value is in the document, which Talos prefers to the field.
       const counted = fromFields(...(isAtLeastMinor(node.talos, '1.14') ? [inDocument] : [inField]));
       const valueIn = (config: EffectiveConfig): string => counted.read(config)[0] ?? value;

@@ -42,11 +42,13 @@ function onEachNode(
 function checkReadable(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   const encrypted = cluster.patchesOf(node).documents.flatMap((document) => {
     if (valueAt(document.value, 'sops', 'mac') === undefined) return [];
+
     const where = document.place(['sops']);
     const message =
       'this patch file is encrypted by SOPS; Ichor does not decrypt patches, so Talos would get the ciphertext';
     const hint =
       'Keep the patch readable with `${NAME}` for each secret, and declare the secret’s source under `variables`: `NAME: {sops: "FILE#KEY"}`.';
+
     return [{ ...byRule('patch-encrypted'), message, hint, ...(where && { where }) } satisfies Finding];
   });
   const broken = cluster.patchesOf(node).broken.map(
@@ -57,6 +59,7 @@ function checkReadable(cluster: LintedCluster, node: NodeSpec): readonly Finding
         ...(where && { where }),
       }) satisfies Finding,
   );
+
   return [...broken, ...encrypted];
 }
 
@@ -65,6 +68,7 @@ function checkRepeated(cluster: LintedCluster, node: NodeSpec): readonly Finding
   const first = new Map<string, PatchDocument>();
   return cluster.patchesOf(node).documents.flatMap((document) => {
     if (!holdsList(document.value)) return [];
+
     const text = JSON.stringify(document.value, (_key, value: unknown) =>
       typeof value === 'bigint' ? String(value) : value,
     );
@@ -73,10 +77,12 @@ function checkRepeated(cluster: LintedCluster, node: NodeSpec): readonly Finding
       first.set(text, document);
       return [];
     }
+
     const where = document.place([]);
     const message = `\`${node.name}\` has this patch twice (also at ${placeText(other.place([]))}): Talos appends lists, so every item in them is there twice`;
     const hint =
       'Keep one copy of the patch, at the level that covers all machines that need it: cluster, class or node.';
+
     return [
       {
         ...byRule('patch-repeated'),
@@ -102,6 +108,7 @@ function checkUnfilled(cluster: ConfiguredCluster): readonly Finding[] {
     ...(cluster.literal ?? []),
     ...Object.keys(cluster.variables ?? {}).map((name) => `\${${name}}`),
   ];
+
   return cluster.nodes.flatMap((node) =>
     cluster.patchesOf(node).documents.flatMap((document) => {
       const found = known.get(document) ?? findUnfilledValues(document.value, allowedLiterals);
@@ -120,6 +127,7 @@ function checkEviction(cluster: ConfiguredCluster, node: NodeSpec): readonly Fin
   const merged = cluster.configOf(node)?.kubernetes.parts.kubelet.config ?? {};
   const thresholds = mapAt(merged, 'evictionHard');
   if (merged['mergeDefaultEvictionSettings'] === true || Object.keys(thresholds).length === 0) return [];
+
   return cluster.patchesOf(node).documents.flatMap((document) => {
     const path =
       document.kind === 'KubeletConfig'
@@ -128,8 +136,10 @@ function checkEviction(cluster: ConfiguredCluster, node: NodeSpec): readonly Fin
     const written = mapAt(document.value, ...path);
     const missing = EVICTION_SIGNALS.filter((signal) => thresholds[signal] === undefined);
     if (Object.keys(written).length === 0 || missing.length === 0) return [];
+
     const where = document.place(path);
     const message = `\`evictionHard\` of \`${node.name}\` replaces all defaults of the kubelet: ${missing.join(', ')} would have no limit`;
+
     return [
       {
         ...byRule('eviction-incomplete'),
@@ -148,10 +158,12 @@ function checkEtcdArguments(cluster: ConfiguredCluster): readonly Finding[] {
     return args === undefined ? [] : { node, args: new Map(Object.entries(args)) };
   });
   const names = new Set(members.flatMap(({ args }) => [...args.keys()]));
+
   return [...names].flatMap((name) => {
     const groups = groupBy(members, ({ args }) => (args.has(name) ? JSON.stringify(args.get(name)) : 'not set'));
     const node = members.find(({ args }) => args.has(name))?.node;
     if (groups.size < 2 || node === undefined) return [];
+
     const values = [...groups].map(([value, group]) => `${value} on ${group.map((one) => one.node.name).join(', ')}`);
     const problem = {
       ...byRule('etcd-args-differ'),
@@ -163,6 +175,7 @@ function checkEtcdArguments(cluster: ConfiguredCluster): readonly Finding[] {
       ['extraArgs', name],
     ];
     const spec = [['nodes', node.name, 'patches']];
+
     return [findingIn(cluster, problem, { node, config, kinds: ['v1alpha1', 'EtcdMemberConfig'], spec })];
   });
 }

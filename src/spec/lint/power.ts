@@ -16,12 +16,14 @@ function check(cluster: LintedCluster): readonly Finding[] {
   return cluster.nodes.flatMap((node) => {
     const { name, power } = node;
     if (power === undefined) return [];
+
     const problems = DEVICE_KINDS.flatMap((kind) => {
       const device = power[kind];
       return device === undefined
         ? []
         : [...deviceProblems(name, kind, device), ...sharedDeviceProblems(owners, name, kind, device)];
     });
+
     return [...problems, ...nodeProblems(node, power)].map(({ path, ...problem }) =>
       findingAt(cluster, { ...problem, node: name }, ['nodes', name, 'power', ...path], ['nodes', name, 'power']),
     );
@@ -38,6 +40,7 @@ function deviceProblems(node: string, kind: DeviceKind, device: Device): readonl
   });
   const { host, fingerprint, isInsecure, isTls } = device;
   const isPlainHttp = (kind === 'redfish' || kind === 'pikvm') && !isTls;
+
   return [
     host === '' &&
       warn('power-address', 'address', 'has no valid address', 'Write HOST, HOST:PORT or a URL, without a login.'),
@@ -75,6 +78,7 @@ function sharedDeviceProblems(
   const owner = owners.get(key);
   if (owner === undefined) owners.set(key, node);
   if (owner === undefined || device.host === '') return [];
+
   return [
     {
       // Only a warning for a BMC: it identifies its machine, so a run refuses to switch the wrong one.
@@ -96,6 +100,7 @@ function nodeProblems({ name, identity }: NodeSpec, power: PowerSpec): readonly 
       message: `\`${name}\` has Wake-on-LAN, but no \`mac\` to send it to`,
       hint: 'Write the MAC address of the node’s wired port.',
     });
+
   if ((power.shelly ?? power.tasmota) !== undefined && !canPowerOnUnattended(power))
     found.push({
       ...byRule('power-stays-off'),
@@ -103,5 +108,6 @@ function nodeProblems({ name, identity }: NodeSpec, power: PowerSpec): readonly 
       message: `the plug of \`${name}\` can cut its power, but nothing starts the machine again`,
       hint: 'Set "restore on AC power loss" to "on" in the machine’s firmware and write `acRestore: true`, or add `wol: true`.',
     });
+
   return found;
 }

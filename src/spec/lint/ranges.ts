@@ -47,6 +47,7 @@ export function clusterRanges(cluster: ConfiguredCluster): ClusterRanges | undef
 export function rangeOrigin(node: NodeSpec, key: 'pods' | 'services'): ConfigOrigin {
   const configKey = key === 'pods' ? 'podSubnets' : 'serviceSubnets';
   const argument = ['cluster', 'apiServer', 'extraArgs', 'service-cluster-ip-range'];
+
   return {
     node,
     config: [...(key === 'services' ? [argument] : []), ['cluster', 'network', configKey], [configKey]],
@@ -72,17 +73,22 @@ const RANGE_NAMES = { pods: 'pod range', services: 'service range' };
 function checkAddresses(cluster: ConfiguredCluster): readonly Finding[] {
   const ranges = clusterRanges(cluster);
   if (ranges === undefined) return [];
+
   const taken = podAndServiceRanges(ranges);
   // `checkOverlaps` reports a whole subnet inside a range.
   if (taken.some(({ cidr }) => isWithin(cluster.network.subnet ?? '', cidr))) return [];
+
   return cluster.nodes.flatMap((node) => {
     const ip = wantedIp(node);
     const range = ip === undefined ? undefined : taken.find(({ cidr }) => isInside(ip, cidr));
     if (ip === undefined || range === undefined) return [];
+
     const others = cluster.configOf(node)?.links.flatMap(({ addresses }) => addresses.map(ipOf)) ?? [];
     if (others.some((other) => !taken.some(({ cidr }) => isInside(other, cidr)))) return [];
+
     const message = `${ip} of \`${node.name}\` lies in the ${RANGE_NAMES[range.key]} ${range.cidr}: Talos never uses such an address as the node IP, so the kubelet never starts`;
     const hint = 'Give the node another address, or change the range before you create the cluster.';
+
     return [
       findingAt(cluster, { ...byRule('address-in-range'), message, hint, node: node.name }, [
         'nodes',
@@ -97,8 +103,10 @@ function checkAddresses(cluster: ConfiguredCluster): readonly Finding[] {
 function checkOverlaps(cluster: ConfiguredCluster): readonly Finding[] {
   const ranges = clusterRanges(cluster);
   if (ranges === undefined) return [];
+
   const inside = podAndServiceRanges(ranges);
   const outside = nodeRanges(cluster);
+
   return inside.flatMap((range, index) => {
     const origin = rangeOrigin(ranges.plane, range.key);
     const name = `the ${RANGE_NAMES[range.key]} ${range.cidr}`;
@@ -125,8 +133,10 @@ function checkOverlaps(cluster: ConfiguredCluster): readonly Finding[] {
           message,
           ...(hint !== undefined && { hint }),
         } as const;
+
         return where === undefined ? findingIn(cluster, problem, origin) : { ...problem, where };
       });
+
     return [...nodeOverlaps, ...clusterOverlaps];
   });
 }
@@ -141,6 +151,7 @@ function hasOtherAddress(cluster: ConfiguredCluster, node: NodeSpec, taken: read
   const ip = wantedIp(node);
   if ([...(ip === undefined ? [] : [ip]), ...links.flatMap(({ addresses }) => addresses.map(ipOf))].some(isFree))
     return true;
+
   const { subnet } = cluster.network;
   return ip === undefined && (subnet === undefined || !taken.some(({ cidr }) => isWithin(subnet, cidr)));
 }
@@ -149,12 +160,14 @@ function hasOtherAddress(cluster: ConfiguredCluster, node: NodeSpec, taken: read
 function overlapHint(cluster: ConfiguredCluster, network: string, range: string): string {
   if (isWithin(network, range))
     return `Renumber that link to a network outside ${range}, or choose another range before you create the cluster.`;
+
   const { subnet } = cluster.network;
   const lan = parseCidr(subnet ?? '');
   const isWider = lan !== undefined && network !== subnet && lan.prefix > (parseCidr(network)?.prefix ?? 0);
   const prefix = isWider
     ? `If your network is ${subnet}, write the address with /${lan.prefix}. Otherwise keep`
     : 'Keep';
+
   return `${prefix} machines and DHCP leases out of ${range}.`;
 }
 
@@ -181,11 +194,13 @@ function nodeRanges(cluster: ConfiguredCluster): readonly NodeRange[] {
   const { subnet = '' } = cluster.network;
   const lan = parseCidr(subnet);
   const own = new Map<string, NodeRange>();
+
   for (const node of cluster.nodes) {
     for (const address of cluster.configOf(node)?.links.flatMap(({ addresses }) => addresses) ?? []) {
       const network = parseCidr(address);
       if (network === undefined) continue;
       if (lan !== undefined && contains(lan, network.ip) && network.prefix >= lan.prefix) continue;
+
       const cidr = networkOf(network);
       const known = own.get(cidr) ?? {
         what: `network of \`${node.name}\``,
@@ -196,6 +211,7 @@ function nodeRanges(cluster: ConfiguredCluster): readonly NodeRange[] {
       own.set(cidr, { ...known, nodes: [...known.nodes, node] });
     }
   }
+
   const where = firstSourcePosition(cluster, ['network', 'subnet']);
   return [
     ...(lan === undefined ? [] : [{ what: 'node network', cidr: subnet, where, nodes: cluster.nodes }]),
@@ -206,20 +222,24 @@ function nodeRanges(cluster: ConfiguredCluster): readonly NodeRange[] {
 function checkFamilies(cluster: ConfiguredCluster): readonly Finding[] {
   const ranges = clusterRanges(cluster);
   if (ranges === undefined) return [];
+
   const { plane, pods, services } = ranges;
   const found: Finding[] = [];
+
   for (const key of ['pods', 'services'] as const) {
     const families = ranges[key].map((cidr) => parseCidr(cidr)?.ip.kind());
     if (new Set(families).size === families.length) continue;
     const message = `\`network.${key}\` has two ranges of one family: at most one for IPv4 and one for IPv6`;
     found.push(findingIn(cluster, { ...byRule('ranges-of-one-family'), message }, rangeOrigin(plane, key)));
   }
+
   if (pods.length !== services.length) {
     const isRefused = cluster.configOf(plane)?.mentions('KubeNetworkConfig') === true;
     const message = `the cluster has ${counted(pods.length, 'pod range')} and ${counted(services.length, 'service range')}${isRefused ? `, but Talos ${plane.talos} requires the same number of each` : ', so only one of the two is dual-stack. The KubeNetworkConfig of Talos 1.14 refuses that'}`;
     const problem = { severity: isRefused ? 'error' : 'warning', rule: 'ranges-unequal', message } as const;
     found.push(findingIn(cluster, problem, rangeOrigin(plane, pods.length > services.length ? 'pods' : 'services')));
   }
+
   return found;
 }
 
@@ -231,14 +251,17 @@ function checkServiceSize(cluster: ConfiguredCluster): readonly Finding[] {
   return (ranges?.services ?? []).flatMap((cidr) => {
     const range = parseCidr(cidr);
     if (range === undefined || ranges === undefined) return [];
+
     const width = bitsOf(range.ip);
     const bits = width - range.prefix;
     if (bits <= SERVICE_BITS.most && bits >= SERVICE_BITS.least) return [];
+
     const isWide = bits > SERVICE_BITS.most;
     // Kubernetes 1.34 accepts any size, and Talos 1.14 enforces the limit itself.
     const { kubernetes, talos } = ranges.plane;
     if (isWide && isAtLeastMinor(kubernetes, '1.34')) {
       if (isAtLeastMinor(talos, '1.14')) return [];
+
       const message = `the service range ${cidr} is larger than the /${width - SERVICE_BITS.most} that KubeNetworkConfig of Talos 1.14 accepts`;
       return [
         findingIn(
@@ -248,10 +271,12 @@ function checkServiceSize(cluster: ConfiguredCluster): readonly Finding[] {
         ),
       ];
     }
+
     const limit = width - (isWide ? SERVICE_BITS.most : SERVICE_BITS.least);
     const message = `the service range ${cidr} is too ${isWide ? 'large' : 'small'}: the API server ${isWide ? 'accepts at most' : 'needs at least'} a /${limit}, and never starts with this one`;
     const hint = `For example, write ${networkOf({ ip: range.ip, prefix: isWide ? limit : limit - 4 })}.`;
     const problem = { severity: 'error', rule: 'service-range-size', message, hint } as const;
+
     return [findingIn(cluster, problem, rangeOrigin(ranges.plane, 'services'))];
   });
 }
@@ -266,22 +291,26 @@ function checkPodRangeCapacity(cluster: ConfiguredCluster): readonly Finding[] {
   const ranges = clusterRanges(cluster);
   const kubernetes = ranges === undefined ? undefined : cluster.configOf(ranges.plane)?.kubernetes;
   if (ranges === undefined || kubernetes === undefined) return [];
+
   const allocates = kubernetes.parts.controllerManager.args['allocate-node-cidrs']?.at(-1) !== 'false';
   return (allocates ? ranges.pods : []).flatMap((cidr) => {
     const range = parseCidr(cidr);
     if (range === undefined) return [];
+
     const family = range.ip.kind();
     const mask = kubernetes.nodeMask[family] ?? NODE_MASKS[family];
     const bits = mask - range.prefix;
     const room = bits < 0 ? 0 : 2 ** bits;
     const isWide = family === 'ipv6' && bits > MAX_NODE_MASK_BITS;
     if (room >= cluster.nodes.length && !isWide) return [];
+
     const message = isWide
       ? `the pod range ${cidr} is too large for nodes that get a /${mask} each: the controller manager allows at most ${MAX_NODE_MASK_BITS} bits between the two prefixes, and never starts`
       : `the pod range ${cidr} has room for ${counted(room, 'node')} at a /${mask} per node, but the cluster has ${cluster.nodes.length}: the rest would get no pod subnet, and never be Ready with a CNI that needs one`;
     const hint = isWide
       ? `For example, write ${networkOf({ ip: range.ip, prefix: mask - MAX_NODE_MASK_BITS })}.`
       : 'Use a larger pod range, or give each node a smaller subnet with the controller manager’s `node-cidr-mask-size`.';
+
     // A CNI with its own IPAM ignores the pod CIDR that Kubernetes assigns to a node.
     const severity = isWide || bits < 0 || kubernetes.cni.kind === 'flannel' ? 'error' : 'warning';
     const rule = isWide ? 'pod-range-too-large' : 'pod-range-too-small';
@@ -294,6 +323,7 @@ function checkHostBits(cluster: ConfiguredCluster): readonly Finding[] {
   const inSubnet = hostBitsOf(cluster.network.subnet ?? '').map((message) =>
     findingAt(cluster, { severity: 'warning', rule: 'host-bits', message }, ['network', 'subnet']),
   );
+
   // Only a warning, because Kubernetes masks off the host bits.
   const ofRange = (message: string): Problem => ({ severity: 'warning', rule: 'host-bits', message });
   const inRanges =
@@ -302,6 +332,7 @@ function checkHostBits(cluster: ConfiguredCluster): readonly Finding[] {
       : podAndServiceRanges(ranges).flatMap(({ key, cidr }) =>
           hostBitsOf(cidr).map((message) => findingIn(cluster, ofRange(message), rangeOrigin(ranges.plane, key))),
         );
+
   return [
     ...inSubnet,
     ...inRanges,

@@ -32,6 +32,7 @@ export const referenceRules: readonly LintRule[] = [
 /** Reports an unknown platform. A typo would request an image that the Image Factory lacks, and would skip the install disk check. */
 function checkPlatformName(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   if (PLATFORMS.includes(node.platform)) return [];
+
   const suggestion = nearest(node.platform, PLATFORMS);
   return [
     findingAt(
@@ -61,6 +62,7 @@ function checkContainer(cluster: LintedCluster, node: NodeSpec): readonly Findin
     image: image.extensions.length + image.kernelArgs.length > 0 || image.schematic !== undefined,
     volumes: node.volumes.length > 0,
   };
+
   return Object.entries(isSet)
     .filter(([, set]) => set)
     .map(([key]) =>
@@ -106,6 +108,7 @@ function checkHardware(cluster: LintedCluster, node: NodeSpec): readonly Finding
         ),
       ];
     }
+
     const { group, title, arch } = lookup.profile;
     if (arch !== undefined && arch !== node.image.arch) {
       return [
@@ -121,6 +124,7 @@ function checkHardware(cluster: LintedCluster, node: NodeSpec): readonly Finding
         ),
       ];
     }
+
     if (node.proxmox !== undefined && BARE_METAL_ONLY.includes(group)) {
       return [
         findingAt(
@@ -134,6 +138,7 @@ function checkHardware(cluster: LintedCluster, node: NodeSpec): readonly Finding
         ),
       ];
     }
+
     return [];
   });
 }
@@ -146,6 +151,7 @@ function checkFeatures(cluster: LintedCluster): readonly Finding[] {
       .map((name) => {
         const guess = nearest(name, names);
         const message = `feature \`${feature.name}\` names node \`${name}\`, which does not exist`;
+
         return findingAt(
           cluster,
           {
@@ -166,8 +172,10 @@ function checkRole(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
     // Control plane settings are normal in a cluster-wide patch. They are a mistake in a patch for a worker or its class.
     const { layer } = document.patch.origin;
     if (layer.kind !== 'node' && layer.kind !== 'class') return [];
+
     return ['etcd', 'apiServer', 'controllerManager', 'scheduler'].flatMap((key) => {
       if (valueAt(document.value, 'cluster', key) === undefined) return [];
+
       const where = document.place(['cluster', key]);
       return [
         {

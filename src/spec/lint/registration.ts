@@ -54,6 +54,7 @@ function checkLabelAndTaintSyntax(cluster: ConfiguredCluster, node: NodeSpec): r
   const { nodeLabels = {}, taints: all = [] } = cluster.configOf(node)?.kubernetes ?? {};
   const labels = Object.entries(nodeLabels).map(([key, value]) => ({ kind: 'labels', key, value }));
   const taints = all.map(({ key, value }) => ({ kind: 'taints', key, value }));
+
   return [...labels, ...taints].flatMap(({ kind, key, value }) => {
     const wrong = !LABEL_KEY.test(key)
       ? `the key ${JSON.stringify(key)}`
@@ -61,6 +62,7 @@ function checkLabelAndTaintSyntax(cluster: ConfiguredCluster, node: NodeSpec): r
         ? `the value ${JSON.stringify(value)}`
         : undefined;
     if (wrong === undefined) return [];
+
     const message = `${wrong} under \`${kind}\` of \`${node.name}\` is not valid in Kubernetes: at most 63 letters, digits, -, _ and ., with a letter or digit at both ends`;
     const config = [
       ['machine', kind === 'labels' ? 'nodeLabels' : 'nodeTaints', key],
@@ -71,6 +73,7 @@ function checkLabelAndTaintSyntax(cluster: ConfiguredCluster, node: NodeSpec): r
       ['nodes', node.name, kind, key],
       ['nodes', node.name],
     ];
+
     return [findingIn(cluster, { ...byRule('label-form'), message, node: node.name }, { node, config, spec })];
   });
 }
@@ -87,6 +90,7 @@ function checkLabels(cluster: ConfiguredCluster, node: NodeSpec): readonly Findi
     'Use a key of your own domain, or set the label with kubectl once the node has joined. Otherwise the node runs, but Talos cannot cordon it, and `talosctl upgrade --legacy` stops there.';
   const messageFor = (label: string): string =>
     `a worker may not give itself the label ${label}: Kubernetes then rejects every update that Talos makes to the Node of \`${node.name}\` (labels, annotations and the cordon)`;
+
   // Labels that a later patch deletes do not reach the node.
   const labels = cluster.configOf(node)?.kubernetes.nodeLabels ?? {};
   return Object.keys(labels)
@@ -101,6 +105,7 @@ function checkLabels(cluster: ConfiguredCluster, node: NodeSpec): readonly Findi
         ['nodes', node.name],
       ];
       const problem = { severity, rule, message: messageFor(label), hint, node: node.name } as const;
+
       return findingIn(cluster, problem, { node, config, spec });
     });
 }
@@ -118,11 +123,13 @@ function checkTaints(cluster: ConfiguredCluster, node: NodeSpec): readonly Findi
   // Talos leaves a taint alone that the Node already has.
   const applied = new Set(appliedTaints(cluster, node).map(({ key }) => key));
   if (taints.every(({ key }) => applied.has(key))) return [];
+
   const problem = {
     ...byRule('taint-refused'),
     message: `a kubelet may not change taints: the taints of the worker \`${node.name}\` are refused, and with them all its labels and its cordon, unless its Node has them already`,
     hint: 'Write the taints under `taints:`.',
     node: node.name,
   };
+
   return [findingIn(cluster, problem, { node, config: [['machine', 'nodeTaints']], spec: [['nodes', node.name]] })];
 }

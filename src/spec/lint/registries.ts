@@ -20,6 +20,7 @@ function checkRegistries(cluster: ConfiguredCluster): readonly Finding[] {
   return cluster.nodes.flatMap((node) => {
     const effective = cluster.configOf(node);
     if (effective === undefined) return [];
+
     const { registries } = effective;
     return [
       ...mirrorProblems(registries),
@@ -41,6 +42,7 @@ function checkRegistries(cluster: ConfiguredCluster): readonly Finding[] {
         { ...problem, node: node.name },
         { node, config, spec: [['nodes', node.name]] },
       );
+
       return where === undefined ? finding : { ...finding, where };
     });
   });
@@ -74,13 +76,17 @@ function hostProblems(config: EffectiveConfig, names: readonly string[]): readon
   const mirrorHosts = config.registries.mirrors.flatMap(({ endpoints }) => endpoints.map(hostOf));
   // The name `docker.io` works for the images of pods, but not for those that Talos pulls itself.
   const coversHub = names.includes('docker.io') && !registriesOfTalos(config).includes('docker.io');
+
   return names.flatMap((name) => {
     if (name === '*' || mirrorHosts.includes(name)) return [];
+
     const host = hostOf(name);
     const isHub = (host === 'docker.io' || HUB_NAMES.includes(host)) && !mirrorHosts.includes(host);
+
     // A missing port is a likely mistake, but another port is another registry.
     const correctName = isHub ? HUB : (mirrorHosts.find((one) => one.startsWith(`${host}:`)) ?? host);
     if (names.includes(correctName) || (isHub && coversHub)) return [];
+
     const message = `the configuration of the registry ${JSON.stringify(name)} is not used for \`${correctName}\`: certificates and credentials are looked up by the host that Talos connects to`;
     return [unmatchedRegistryProblem(name, message, correctName)];
   });
@@ -93,6 +99,7 @@ function plainHttpProblems(config: EffectiveConfig): readonly NamedProblem[] {
   const plain = mirrors
     .filter(({ registry }) => registry === '*' || own.includes(registry))
     .flatMap(({ endpoints }) => endpoints.filter((endpoint) => /^http:\/\//i.test(endpoint)).map(hostOf));
+
   return tls
     .filter((name) => plain.includes(hostOf(name)))
     .map((name) => ({

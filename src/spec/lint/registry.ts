@@ -199,10 +199,12 @@ function deduplicateAcrossNodes(findings: readonly Finding[]): readonly Finding[
   return findings.filter(({ rule, severity, where, node, accepted }) => {
     // Accepting a warning for one node must not hide the same warning for another node.
     if (where === undefined || node === undefined || accepted !== undefined) return true;
+
     const key = [rule, where.file, where.line, where.column].join('\0');
     const known = reported.get(key);
     if (known?.node === node) return true;
     if (known !== undefined && SEVERITY_RANK[severity] <= SEVERITY_RANK[known.severity]) return false;
+
     reported.set(key, { node, severity });
     return true;
   });

@@ -69,6 +69,7 @@ export function requiredPorts(cluster: ConfiguredCluster, node: NodeSpec): reado
     },
     { ...api, from: 'own-pods', mayBeUnused: true, effectIfClosed: 'pods there do not reach this API server' },
   ];
+
   return all.filter(({ on }) => on === undefined || on === node.role);
 }
 

@@ -96,10 +96,12 @@ export function documentPosition(
     .patchesOf(node)
     .documents.filter((document) => document.kind === kind && (name === undefined || document.name === name))
     .toReversed();
+
   for (const path of paths) {
     const found = documents.find(({ value }) => hasPath(value, path));
     if (found !== undefined) return found.place(path);
   }
+
   return undefined;
 }
 

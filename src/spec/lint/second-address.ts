@@ -18,13 +18,16 @@ export const secondAddressRule: ConfigRule = {
 function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const config = cluster.configOf(node);
   if (config === undefined) return [];
+
   const addresses = staticAddresses(config);
   const problem = otherAddressProblem(node, config, { kubelet: addresses, etcd: addresses });
   if (problem === undefined) return [];
+
   const spec = [
     ['nodes', node.name, 'links'],
     ['nodes', node.name],
   ];
+
   return [findingIn(cluster, problem, { node, config: [], spec })];
 }
 
@@ -40,18 +43,22 @@ export function otherAddressProblem(
 ): Problem | undefined {
   const own = wantedIp(node);
   if (own === undefined) return undefined;
+
   const isPinned = 'node-ip' in config.kubernetes.parts.kubelet.args;
   const kubelet = isPinned ? undefined : lowerAllowedAddress(own, offered.kubelet, config.nodeSubnets);
+
   // If `advertisedSubnets` is set, etcd advertises every matching address instead of choosing one.
   const choosesOne = node.role === 'controlplane' && config.etcdSubnets.length === 0;
   const etcd = choosesOne ? lowerAllowedAddress(own, offered.etcd, []) : undefined;
   if (kubelet === undefined && etcd === undefined) return undefined;
+
   const uses = [
     ...(kubelet === undefined
       ? []
       : [{ what: `its Kubernetes Node gets ${kubelet}`, key: 'machine.kubelet.nodeIP.validSubnets' }]),
     ...(etcd === undefined ? [] : [{ what: `etcd announces ${etcd}`, key: 'cluster.etcd.advertisedSubnets' }]),
   ];
+
   return {
     ...byRule('other-node-address'),
     message: `\`${node.name}\` has the address ${own}, but ${uses.map(({ what }) => what).join(' and ')}: Talos uses the lowest address of a node`,
@@ -71,6 +78,7 @@ function lowerAllowedAddress(
     .toSorted((one, other) => (orderKey(one) < orderKey(other) ? -1 : 1));
   const allowed = filterBySubnets(candidates, subnets);
   const [chosen = own] = allowed;
+
   return allowed.includes(own) && orderKey(chosen) < orderKey(own) ? chosen : undefined;
 }
 

@@ -33,10 +33,12 @@ function checkSpec(cluster: LintedCluster): readonly Finding[] {
     for (const [node, own] of Object.entries(ofNodes))
       found.push(...plaintextSecretFindings(cluster, withoutValues(own), ['nodes', node, 'features', name]));
   }
+
   for (const [tool, wants] of Object.entries(cluster.gitops ?? {})) {
     const { values: _, ...own } = isRecord(wants) ? wants : {};
     found.push(...plaintextSecretFindings(cluster, own, ['gitops', tool]));
   }
+
   for (const node of cluster.nodes)
     found.push(...plaintextSecretFindings(cluster, node.power?.written, ['nodes', node.name, 'power']));
   return found;
@@ -54,6 +56,7 @@ function plaintextSecretFindings(cluster: LintedCluster, value: unknown, path: P
   if (Array.isArray(value))
     return value.flatMap((item, index) => plaintextSecretFindings(cluster, item, [...path, index]));
   if (!isRecord(value) || parseSecretReference(value, cluster.file) !== undefined) return [];
+
   return Object.entries(value).flatMap(([key, item]) => {
     const here = [...path, key];
     if (!isSecretKey(key) || !isLiteralValue(item)) return plaintextSecretFindings(cluster, item, here);
@@ -81,6 +84,7 @@ function checkAddresses(cluster: LintedCluster): readonly Finding[] {
     mirror?.chart ?? '',
     mirror?.repository ?? '',
   ];
+
   return [
     ...bootstrapCharts(cluster).flatMap((item) =>
       [item.chart ?? '', item.repository ?? '', ...(item.manifests ?? [])].flatMap((url) =>
@@ -123,11 +127,13 @@ function checkPatches(cluster: LintedCluster): readonly Finding[] {
     cluster.patchesOf(node).documents.flatMap((document) => {
       const secrets = known.get(document) ?? secretsOfPatch(document);
       known.set(document, secrets);
+
       return secrets.map(({ what, path }) => {
         const where = document.place(path);
         const message = `${what} is in a patch as plain text: everybody who can read the repository can read it`;
         const hint =
           'Replace the secret with `${NAME}`, and declare its source under `variables`: `NAME: {sops: "FILE#KEY"}`.';
+
         return {
           ...byRule('secret-in-patch'),
           message,
@@ -171,6 +177,7 @@ function checkValues(cluster: LintedCluster): readonly Finding[] {
     ),
   ];
   const hint = 'Store the value in a Kubernetes Secret, and refer to that Secret in the chart values.';
+
   return all.flatMap(([root, values]) => [
     ...secretsIn(values, []).map(({ what, path }) => {
       const message = `${what} is in the values of a chart as plain text: everybody who can read the repository can read it`;
@@ -194,6 +201,7 @@ function featurePath(cluster: LintedCluster, { name, ofNodes = {} }: Feature): P
 function referencesIn(value: unknown, path: Path, file: string): readonly Path[] {
   if (Array.isArray(value)) return value.flatMap((item, index) => referencesIn(item, [...path, index], file));
   if (!isRecord(value)) return [];
+
   return Object.entries(value).flatMap(([key, item]) =>
     isSecretKey(key) && parseSecretReference(item, file) !== undefined
       ? [[...path, key]]
@@ -223,12 +231,15 @@ function secretsIn(value: unknown, path: Path): readonly WrittenSecret[] {
   if (Array.isArray(value)) return value.flatMap((item, index) => secretsIn(item, [...path, index]));
   if (isRecord(value)) return Object.entries(value).flatMap(([key, item]) => secretsIn(item, [...path, key]));
   if (!isLiteralValue(value) || isReferenceText(String(value))) return [];
+
   const text = String(value);
   const key = path.findLast((step) => typeof step === 'string') ?? '';
   const hasSecretName = key === path.at(-1) && (isSecretWord(key) || (path.includes('env') && isSecretVariable(key)));
   if (hasSecretName) return [{ what: `\`${key}\``, path, text }];
+
   const [, name = '', assigned = ''] = (path.includes('environment') && /^(\w+)=(.+)$/s.exec(text)) || [];
   if (isSecretVariable(name) && !isReferenceText(assigned)) return [{ what: `\`${name}\``, path, text: assigned }];
+
   const [secret] = findSecretsByPattern(text);
   return secret === undefined ? [] : [{ what: `${secret.what} under \`${key}\``, path, text, isEmbedded: true }];
 }

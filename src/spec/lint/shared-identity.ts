@@ -23,10 +23,12 @@ function checkNode(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
     ...(serial === undefined ? [] : [{ key: 'serial', text: serial, why: whySerialIsShared(serial) }]),
   ];
   if (vmid !== undefined || values.some(({ why }) => why === undefined)) return [];
+
   // A removable adapter's MAC is only a warning, because the adapter may be the machine's only card and never be moved.
   const adapter = values.find(({ key, text }) => key === 'mac' && whyMacMoves(text) !== undefined);
   const reported = adapter ?? values[0];
   if (reported === undefined) return [];
+
   const { key, text, why = '' } = reported;
   const problem = {
     severity: adapter === undefined ? 'error' : 'warning',
@@ -35,5 +37,6 @@ function checkNode(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
     hint: 'Give the node the `mac` of a built-in network card, or a `uuid` or `serial` of its own; `ichor discover` lists what each machine has.',
     node: node.name,
   } as const;
+
   return [findingAt(cluster, problem, ['nodes', node.name, key], ['nodes', node.name])];
 }

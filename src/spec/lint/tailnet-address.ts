@@ -26,13 +26,16 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   const lan = parseIp(wantedIp(node) ?? subnet?.split('/')[0] ?? '');
   if (config === undefined || name === undefined || lan?.kind() !== 'ipv4' || isInside(lan.toString(), CGNAT))
     return [];
+
   // The LAN address sorts before 100.64.0.0, so Talos picks it.
   if ((lan.toByteArray()[0] ?? 0) < 100) return [];
+
   const unpinnedComponents = [
     ...(node.role === 'controlplane' && config.etcdSubnets.length === 0 ? ['etcd'] : []),
     ...(config.nodeSubnets.length === 0 && !('node-ip' in config.kubernetes.parts.kubelet.args) ? ['the kubelet'] : []),
   ];
   if (unpinnedComponents.length === 0) return [];
+
   const problem = {
     ...byRule('depends-on-extension'),
     message: `${unpinnedComponents.join(' and ')} of \`${node.name}\` will use the address of ${name}: Talos uses the lowest address, and 100.64.0.0/10 comes before ${lan.toString()}. With the tailnet down, or its key expired, the node is cut off${unpinnedComponents.includes('etcd') ? ' and etcd loses its quorum' : ''}`,
@@ -44,16 +47,19 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
     ['image', 'extensions'],
     ['nodes', node.name],
   ];
+
   return [findingIn(cluster, problem, { node, config: [], spec })];
 }
 
 /** Ignores tailnets set up as a feature, which already binds etcd and the kubelet to the LAN. */
 function tailnetOf(cluster: ConfiguredCluster, node: NodeSpec): string | undefined {
   if (featuresOf(cluster, node).some(({ definition }) => definition.isOverlay === true)) return undefined;
+
   // In userspace mode the host gets no address.
   const isUserspace = cluster.configOf(node)?.mentions('TS_USERSPACE=true') === true;
   const extensions = node.image.extensions.map(shortName);
   const documents = cluster.configOf(node)?.host.serviceConfigs ?? [];
+
   return TAILNETS.filter((one) => one !== 'tailscale' || !isUserspace).find(
     (one) => extensions.includes(one) || documents.includes(one),
   );

@@ -29,6 +29,7 @@ function checkUnattendedWindow(cluster: LintedCluster): readonly Finding[] {
   const [only, second] = controlPlanes(cluster);
   if (upgradeOnlyControlPlane === undefined || only === undefined || second !== undefined) return [];
   if ((waves?.find(({ nodes }) => nodes.includes(only.name))?.windows ?? windows) !== undefined) return [];
+
   const message = `${only.name} is never upgraded unattended, because it has no maintenance window`;
   const finding = { ...byRule('unattended-without-window'), message, hint: 'Add `limits.windows`.' };
   return [findingAt(cluster, finding, ['limits', 'upgradeOnlyControlPlane'])];
@@ -42,6 +43,7 @@ function checkWaves(cluster: LintedCluster): readonly Finding[] {
       findingAt(cluster, { severity: 'error', rule: 'wave-nodes', message }, path);
     if (nodes.length === 0)
       return [{ ...report(`\`limits.waves\`: no node is in wave ${index + 1}`), severity: 'warning' as const }];
+
     return nodes.flatMap((name) => {
       if (!cluster.nodes.some((node) => node.name === name))
         return [report(`\`limits.waves\`: there is no node ${name}`)];
@@ -67,7 +69,9 @@ function checkCount(cluster: LintedCluster): readonly Finding[] {
       ),
     ];
   }
+
   if (count % 2 === 1) return [];
+
   const message = `${count} control planes: etcd can lose ${count - majorityOf(count)} of them, the same as with ${count - 1}`;
   return [
     findingAt(cluster, { ...byRule('even-control-planes'), message, hint: `Use ${count - 1} or ${count + 1}.` }, [
@@ -79,13 +83,16 @@ function checkCount(cluster: LintedCluster): readonly Finding[] {
 function checkIdentity(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
   const { macs, uuid, serial, vmid } = node.identity;
   if (macs.length > 0 || uuid !== undefined || serial !== undefined || vmid !== undefined) return [];
+
   // A container is identified only by the address that its runtime assigns.
   if (isContainer(node) && node.address.kind !== 'dhcp') return [];
+
   // A node that cannot be found hinders every run. Any other needs its identity only for an install.
   const isUnfindable = node.address.kind === 'dhcp' && node.dnsName === undefined;
   const message = isUnfindable
     ? `node \`${node.name}\` cannot be found automatically: its address comes from DHCP, and it has no mac, uuid, serial or VM id. Reach a running node with \`--at ${node.name}=ADDRESS\`; a new machine gets no config until one of these identifiers is set`
     : `\`${node.name}\` has no mac, uuid or serial: any machine at its address is accepted`;
+
   return [
     findingAt(
       cluster,

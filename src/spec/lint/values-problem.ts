@@ -41,8 +41,10 @@ export function poolProblems(
     const node = cluster.nodes.find((one) => isInside(wantedIp(one) ?? '', pool));
     const services = kubernetes.services.find((range) => rangesOverlap(pool, range));
     if (node === undefined && services === undefined) return [];
+
     const clash =
       node === undefined ? `overlaps the service range ${services}` : `contains the address of ${node.name}`;
+
     return badValueProblem(
       value,
       `gives pods the range ${pool}, which ${clash}`,

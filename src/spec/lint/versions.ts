@@ -28,12 +28,14 @@ function checkIsolation(cluster: ConfiguredCluster): readonly Finding[] {
     (one) => stallsWithIsolation(one.talos) && cluster.configOf(one)?.host.isolatesWorkloads === true,
   );
   if (node === undefined) return [];
+
   const problem = {
     severity: 'warning',
     rule: 'talos-known-bad',
     message: `Talos ${node.talos}: with workload isolation, which new nodes get, containerd restarts for 1 to 3 minutes at each boot`,
     hint: `Use v1.14.2 or later, such as ${recommendedRelease('1.14')}.`,
   } as const;
+
   return [
     findingAt(cluster, { ...problem, ...nodeIfOverridden(cluster, node) }, ['nodes', node.name, 'talos'], ['talos']),
   ];
@@ -72,6 +74,7 @@ function checkTalos(cluster: LintedCluster): readonly Finding[] {
             hint: 'Upgrade Talos one minor at a time with talosctl first. `ichor check` prints each release with its installer.',
           }),
         ];
+
     return [
       ...old,
       // Only a warning: upgrades refuse a known-bad version, but clusters already on it must stay manageable.
@@ -103,6 +106,7 @@ function checkSkew(cluster: LintedCluster): readonly Finding[] {
   const planes = controlPlanes(cluster).map(({ kubernetes }) => kubernetes);
   const [oldest, newest] = [planes.toSorted(compareVersions)[0], planes.toSorted(compareVersions).at(-1)];
   if (oldest === undefined || newest === undefined) return [];
+
   return cluster.nodes.flatMap((node) => {
     const at = (severity: Finding['severity'], rule: RuleId, why: string): Finding => {
       const message = `\`${node.name}\` runs Kubernetes ${node.kubernetes}, ${why}`;
@@ -116,8 +120,10 @@ function checkSkew(cluster: LintedCluster): readonly Finding[] {
           `ahead of the control plane's ${oldest}: a kubelet must not be newer than the API server`,
         ),
       ];
+
     const behind = parseVersion(newest).minor - parseVersion(node.kubernetes).minor;
     if (behind <= MAX_KUBELET_SKEW) return [];
+
     const why = `${behind} minors behind the control plane's ${newest}: Kubernetes supports kubelets that are up to ${MAX_KUBELET_SKEW} minors older`;
     return [at('warning', 'kubelet-behind', why)];
   });

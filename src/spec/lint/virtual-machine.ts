@@ -35,9 +35,11 @@ export function describeQuorumRiskHost(
   const planes = controlPlanes(cluster);
   const hosts = [...new Set(cluster.nodes.flatMap(({ proxmox }) => proxmox?.hosts ?? proxmox?.host ?? []))];
   if (planes.length < 3 || hosts.length < 3) return undefined;
+
   const namesOn = (host: string): readonly string[] =>
     planes.flatMap((node) => (hostOf(node) === host ? node.name : []));
   const host = hosts.find((one) => planes.length - namesOn(one).length < majorityOf(planes.length));
+
   return (
     host &&
     `the control planes ${namesOn(host).join(', ')} are all on ${host}: etcd loses its quorum when that host is down`
@@ -72,6 +74,7 @@ function checkUnmanagedVms(cluster: LintedCluster): readonly Finding[] {
   const unmanagedNodes = cluster.nodes.filter(({ proxmox }) => proxmox !== undefined && proxmox.api === undefined);
   const [first] = unmanagedNodes;
   if (first === undefined) return [];
+
   return [
     findingAt(
       cluster,
@@ -92,12 +95,14 @@ const IGNORED_KEY_HINTS = {
 
 function checkVmSettings(node: NodeSpec, vm: VirtualMachine, cluster: LintedCluster): readonly VmProblem[] {
   if (vm.api === undefined) return [];
+
   const found: VmProblem[] = [];
   const needed = { vmid: vm.vmid, node: vm.host, memory: vm.memoryBytes, disk: vm.diskBytes, token: vm.api.token };
   const missing = Object.entries(needed).flatMap(([key, value]) => {
     const isWritten = cluster.originOf(['nodes', node.name, 'proxmox', key]) !== undefined;
     return value === undefined && !isWritten ? [`\`${key}\``] : [];
   });
+
   if (missing.length > 0)
     found.push({
       key: 'url',
@@ -105,6 +110,7 @@ function checkVmSettings(node: NodeSpec, vm: VirtualMachine, cluster: LintedClus
       message: `the virtual machine of \`${node.name}\` cannot be created: \`proxmox\` lacks ${missing.join(', ')}`,
       hint: 'Set the missing keys on the node or its class, or remove `url` if the VM is created outside Ichor.',
     });
+
   if (node.platform !== 'nocloud' && node.platform !== 'metal')
     found.push({
       severity: 'error',
@@ -112,6 +118,7 @@ function checkVmSettings(node: NodeSpec, vm: VirtualMachine, cluster: LintedClus
       message: `\`${node.name}\` is on platform ${node.platform}, for which there is no ISO that a Proxmox machine could boot`,
       hint: 'Write `platform: nocloud`.',
     });
+
   if (node.platform === 'metal' && metaNetworkText(node) !== undefined)
     found.push({
       severity: 'notice',
@@ -126,6 +133,7 @@ function checkVmSettings(node: NodeSpec, vm: VirtualMachine, cluster: LintedClus
       message: `\`${node.name}\` boots a metal image, which cannot get its address from Proxmox: until it has its config it needs a DHCP server`,
       hint: 'Write `platform: nocloud`: the VM then gets its address from Proxmox at first boot.',
     });
+
   for (const { key, why } of vm.ignored ?? [])
     found.push({
       key,
@@ -133,6 +141,7 @@ function checkVmSettings(node: NodeSpec, vm: VirtualMachine, cluster: LintedClus
       message: `\`proxmox.${key}\` of \`${node.name}\`: ${why}`,
       hint: IGNORED_KEY_HINTS[key],
     });
+
   return found;
 }
 
@@ -146,6 +155,7 @@ const OLD_PROCESSORS =
 function checkHardware({ name, role, image }: NodeSpec, vm: VirtualMachine): readonly VmProblem[] {
   const found: VmProblem[] = [...checkMemory(name, role, vm)];
   const { cpu, bios, scsihw } = vm;
+
   if (cpu !== undefined && OLD_PROCESSORS.test(cpu))
     found.push({
       key: 'cpu',
@@ -155,6 +165,7 @@ function checkHardware({ name, role, image }: NodeSpec, vm: VirtualMachine): rea
       message: `\`${name}\` has the CPU type ${cpu}, on which Talos does not start: it needs x86-64-v2`,
       hint: 'Write x86-64-v2-AES, or host.',
     });
+
   if (image.secureboot && bios !== 'ovmf' && (bios === 'seabios' || vm.api === undefined))
     found.push({
       key: 'bios',
@@ -163,6 +174,7 @@ function checkHardware({ name, role, image }: NodeSpec, vm: VirtualMachine): rea
       message: `\`${name}\` is set to use Secure Boot, but its virtual machine has a BIOS${bios === undefined ? ' by default' : ''}`,
       hint: 'Write `bios: ovmf`.',
     });
+
   if (scsihw !== undefined && !scsihw.startsWith('virtio-scsi'))
     found.push({
       key: 'scsihw',
@@ -170,6 +182,7 @@ function checkHardware({ name, role, image }: NodeSpec, vm: VirtualMachine): rea
       message: `\`${name}\` has the SCSI controller ${scsihw}: its disk is slow, and \`install: {disk: virtio}\` does not match it`,
       hint: 'Write virtio-scsi-pci.',
     });
+
   return found;
 }
 
@@ -178,6 +191,7 @@ function checkMemory(name: string, role: NodeSpec['role'], vm: VirtualMachine): 
   const { memoryBytes: memory, balloonBytes: balloon = 0n } = vm;
   const least = MIN_MEMORY[role];
   const found: VmProblem[] = [];
+
   if (memory !== undefined && memory < least)
     found.push({
       key: 'memory',
@@ -185,6 +199,7 @@ function checkMemory(name: string, role: NodeSpec['role'], vm: VirtualMachine): 
       rule: 'vm-memory',
       message: `\`${name}\` gets less memory than Talos needs on a ${role}: ${least / GIB} GiB`,
     });
+
   if (memory !== undefined && balloon > memory)
     found.push({
       key: 'balloon',
@@ -201,5 +216,6 @@ function checkMemory(name: string, role: NodeSpec['role'], vm: VirtualMachine): 
       message: `\`${name}\` may lose memory to other machines of its host, down to \`balloon\`: Kubernetes schedules pods against the memory that it saw at startup`,
       hint: 'Leave `balloon` out.',
     });
+
   return found;
 }

@@ -16,6 +16,7 @@ export const vlanSelectorRule: ConfigRule = {
 
 function checkLink(cluster: ConfiguredCluster, node: NodeSpec, link: EffectiveLink): readonly Finding[] {
   if (link.selectsOwnVlans !== true) return [];
+
   const where = linkSourcePosition(cluster, node, link);
   return [
     {

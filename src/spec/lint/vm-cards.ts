@@ -33,12 +33,15 @@ function checkUnusedMacs(node: NodeSpec): readonly Problem[] {
 function checkMacs({ name, proxmox }: NodeSpec, { nodes }: LintedCluster): readonly Problem[] {
   return (proxmox?.nics ?? []).flatMap((nic): readonly Problem[] => {
     if (nic.isMacDerived) return [];
+
     const duplicateOwner = nodes.find((other) => cardsOf(other).some((card) => card !== nic && card.mac === nic.mac));
     const isMulticast = Number.parseInt(nic.mac, 16) % 2 === 1;
     if (duplicateOwner === undefined && !isMulticast) return [];
+
     const why =
       duplicateOwner === undefined ? 'is a multicast address' : `another card of \`${duplicateOwner.name}\` has too`;
     const message = `a network card of \`${name}\` has the MAC address ${nic.mac}, which ${why}`;
+
     return [
       {
         ...byRule('vm-nic-mac'),

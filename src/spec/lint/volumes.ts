@@ -28,6 +28,7 @@ export const volumeRule: ConfigRule = {
 function checkVolumes(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
   const config = cluster.configOf(node);
   if (config === undefined) return [];
+
   return config.volumes.flatMap((volume) => {
     const subject = `volume \`${volume.name}\` of \`${node.name}\``;
     const choice = volume.match === undefined ? {} : { expression: volume.match };
@@ -37,6 +38,7 @@ function checkVolumes(cluster: ConfiguredCluster, node: NodeSpec): readonly Find
       kernelNameProblem(node, subject, choice) ??
       neverMatchesProblem(subject, volume) ??
       ephemeralFillsDiskProblem(node, volume, config);
+
     return problem === undefined ? [] : [volumeFinding(cluster, node, volume, problem)];
   });
 }
@@ -47,6 +49,7 @@ function checkUserDisks(cluster: ConfiguredCluster, node: NodeSpec): readonly Fi
     const subject = `\`machine.disks\` of \`${node.name}\``;
     const problem = nvmeOnVmProblem(cluster, node, subject, { path }) ?? kernelNameProblem(node, subject, { path });
     if (problem === undefined) return [];
+
     const hint =
       'Write the disk’s link in /dev/disk/by-id/ as its `device`. `talosctl get disks -o yaml` lists these links.';
     const where = userDiskPosition(cluster, node, path);
@@ -97,6 +100,7 @@ function kernelNameProblem(node: NodeSpec, subject: string, choice: DiskChoice):
   // The only disk of a VM always has the same name. A VM with `machine.disks` has several.
   const isOnlyDisk = isVirtual(node) && node.proxmox?.hasMoreDisks !== true && choice.path === undefined;
   if (device === undefined || isOnlyDisk) return undefined;
+
   return {
     ...byRule('volume-disk-by-name'),
     message: `${subject} uses ${device}: such names change with the order in which disks are found, and ${choice.path === undefined ? 'the volume may then be created on the wrong disk' : 'a boot then mounts another disk or fails'}`,
@@ -126,9 +130,11 @@ const NO_SYSTEM_DISK = {
 
 function neverMatchesProblem(subject: string, { match, type }: EffectiveVolume): Problem | undefined {
   if (match === undefined) return undefined;
+
   const unmatchable =
     type === 'disk' && /\bsystem_disk\b/.test(match) ? NO_SYSTEM_DISK : neverMatches({ expression: match });
   if (unmatchable === undefined) return undefined;
+
   return {
     ...byRule('volume-disk-never'),
     message: `${subject} chooses its disk by an expression that no disk matches: ${unmatchable.why}. The volume is never created`,
@@ -150,10 +156,12 @@ function ephemeralFillsDiskProblem(
   if (volume.kind === 'VolumeConfig' || volume.type !== 'partition') return undefined;
   if (ephemeral?.maxSize !== undefined || isElsewhere || hasSingleDiskOfKnownSize(node)) return undefined;
   if (!matchesSystemDisk(volume.match, config)) return undefined;
+
   const directory =
     volume.kind === 'UserVolumeConfig' && isAtLeastMinor(node.talos, '1.12')
       ? ` A directory on EPHEMERAL needs no wipe: replace the volume with the patch \`${directoryPatchText(volume.name)}\`.`
       : '';
+
   return {
     ...byRule('ephemeral-takes-all'),
     message: `volume \`${volume.name}\` of \`${node.name}\` is on the system disk, but EPHEMERAL has no \`maxSize\`: EPHEMERAL fills the disk before any other volume is created`,

@@ -70,6 +70,7 @@ export function linkForm(link: Link): LinkForm {
   const grouped = link.bond ?? link.bridge ?? {};
   const { interfaces: _interfaces, links: _links, deviceSelectors: _selectors, ...options } = grouped;
   const master = valueAt(bridgePort, 'master');
+
   return {
     ...addressing({
       ...rest,
@@ -131,6 +132,7 @@ function portsOf(group: LinkFields): readonly LinkChoice[] {
       const mac = exactMac(selector);
       return mac === undefined ? { kind: 'selector', selector } : { kind: 'mac', mac };
     });
+
   return [...named, ...selected];
 }
 
@@ -150,6 +152,7 @@ function vlanForm(words: LinkFields): VlanForm {
 function addressing(words: LinkFields): Addressing {
   const { addresses, cidr, routes, dhcp, dhcpOptions, mtu, vip, ...rest } = words;
   const options = isRecord(dhcpOptions) ? dhcpOptions : {};
+
   // DHCP is off if both IP families are disabled.
   const isEmpty = options['ipv4'] === false && options['ipv6'] !== true;
   return {
@@ -180,6 +183,7 @@ function withPrefixLength(address: string): string {
 function routeForm(words: LinkFields): DesiredRoute {
   const { network, destination = network, gateway, ...rest } = words;
   const target = typeof destination === 'string' && !isDefaultDestination(destination) ? destination : undefined;
+
   return {
     ...(target !== undefined && { destination: target }),
     ...(typeof gateway === 'string' && { gateway }),

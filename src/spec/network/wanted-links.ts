@@ -63,11 +63,13 @@ function findLinks(node: NodeSpec, vip: string | undefined): readonly DesiredLin
   const at = isImplied ? { link: 0 } : place;
   const names = linkNames(forms, at);
   const ports = portsOf(forms, names);
+
   return forms.map((form, index) => {
     const name = names[index] ?? '';
     const isPrimary = index === at.link && at.vlan === undefined;
     const masterName = masterOf(forms, { index, names, ports });
     const own = isPrimary ? withAddress(node, form, vip) : form;
+
     return {
       ...form,
       ...own,
@@ -106,6 +108,7 @@ function locatePrimaryLink(node: NodeSpec, forms: readonly LinkForm[]): PrimaryL
       locateByName(node.link, forms) ?? { link: undefined, form: emptyLinkForm({ kind: 'name', name: node.link }) }
     );
   }
+
   const carrying = locateByAddress(node, forms);
   if (carrying !== undefined) return carrying;
   if (mac === undefined) {
@@ -114,12 +117,15 @@ function locatePrimaryLink(node: NodeSpec, forms: readonly LinkForm[]): PrimaryL
       ? { link: index }
       : { link: undefined, form: emptyLinkForm({ kind: 'selector', selector: { physical: true } }) };
   }
+
   const group = forms.findIndex(({ ports }) =>
     ports.some((port) => macOf(port) === mac || portHasMac(port, forms, mac)),
   );
   if (group >= 0) return { link: group };
+
   const index = forms.findIndex(({ choice }) => macOf(choice) === mac);
   if (index >= 0) return { link: index };
+
   // If the MAC is known, narrow `{physical: true}` to that card.
   const physical = forms.findIndex((form) => selectsAnyPhysicalLink(form.choice) && !isPort(form, forms));
   return physical >= 0 ? { link: physical, mac } : { link: undefined, form: emptyLinkForm({ kind: 'mac', mac }) };
@@ -128,6 +134,7 @@ function locatePrimaryLink(node: NodeSpec, forms: readonly LinkForm[]): PrimaryL
 function locateByName(name: string, forms: readonly LinkForm[]): PrimaryLinkLocation | undefined {
   const link = forms.findIndex(({ ownName }) => ownName === name);
   if (link >= 0) return { link };
+
   for (const [index, { ownName, vlans }] of forms.entries()) {
     const vlan = vlans.findIndex(
       (one) =>
@@ -136,19 +143,23 @@ function locateByName(name: string, forms: readonly LinkForm[]): PrimaryLinkLoca
     );
     if (vlan >= 0) return { link: index, vlan };
   }
+
   return undefined;
 }
 
 function locateByAddress(node: NodeSpec, forms: readonly LinkForm[]): PrimaryLinkLocation | undefined {
   const { address } = node;
   if (address.kind !== 'static') return undefined;
+
   const carries = ({ addresses }: Addressing): boolean => addresses.some((text) => ipOf(text) === address.ip);
   const link = forms.findIndex(carries);
   if (link >= 0) return { link };
+
   for (const [index, { vlans }] of forms.entries()) {
     const vlan = vlans.findIndex(carries);
     if (vlan >= 0) return { link: index, vlan };
   }
+
   return undefined;
 }
 
@@ -204,6 +215,7 @@ function withAddress(node: NodeSpec, holder: Addressing, vip: string | undefined
     vip === undefined ? holder.vips : [{ ip: vip, rest: {} }, ...holder.vips.filter(({ ip }) => ip !== vip)];
   const { address, gateway } = node;
   if (address.kind !== 'static') return { ...holder, vips: shared, dhcp: holder.dhcp ?? true };
+
   const cidr = `${address.ip}/${address.prefix}`;
   const alreadyHasAddress = holder.addresses.some((text) => ipOf(text) === address.ip);
   const addresses = alreadyHasAddress
@@ -212,6 +224,7 @@ function withAddress(node: NodeSpec, holder: Addressing, vip: string | undefined
   const needsGateway =
     gateway !== undefined && hasAddressInGatewayFamily(gateway, addresses) && !hasDefaultRoute(gateway, holder);
   const routes = needsGateway ? [{ gateway, rest: {} }, ...holder.routes] : holder.routes;
+
   return { ...holder, vips: shared, addresses, routes, dhcp: holder.dhcp ?? false };
 }
 
@@ -265,6 +278,7 @@ function freeName(wanted: string, taken: Set<string>): string {
 function portsOf(forms: readonly LinkForm[], names: readonly string[]): readonly (readonly DesiredPort[])[] {
   const taken = new Set([...names, ...forms.flatMap(({ ownName }) => (ownName === undefined ? [] : [ownName]))]);
   for (const { ports } of forms) for (const port of ports) if (port.kind === 'name') taken.add(port.name);
+
   return forms.map((form, group) => {
     const declaredPorts = forms.flatMap((one, link): readonly DesiredPort[] =>
       one.master !== undefined && one.master === form.ownName && !form.ports.some((port) => isSame(port, one))
@@ -277,6 +291,7 @@ function portsOf(forms: readonly LinkForm[], names: readonly string[]): readonly
       if (choice.kind === 'name') return { name: vlanNamed(choice.name, forms, names), choice };
       return { name: freeName(`${names[group] ?? 'link'}-port${position}`, taken), choice };
     });
+
     return [...listed, ...declaredPorts];
   });
 }

@@ -42,13 +42,16 @@ interface Context {
 function findingsOfIssue(context: Context, issue: Issue, under: Path): readonly PlacedFinding[] {
   const path = [...under, ...issue.path.map(pathKey)];
   if (issue.code === 'unrecognized_keys') return issue.keys.map((key) => unknownKey(context, path, key));
+
   if (issue.code === 'invalid_union') {
     const branch = closestBranch(issue.errors);
     if (branch !== undefined) return branch.flatMap((inner) => findingsOfIssue(context, inner, path));
   }
+
   const value = treeAt(context.tree, path);
   if (value === undefined && path.length > 0) return [missingKey(context, path)];
   if (issue.code === 'invalid_key') return [invalidNameFinding(context, path, issue)];
+
   return [invalidValueFinding(context, path, issue)];
 }
 
@@ -81,6 +84,7 @@ function unknownKey(context: Context, parent: Path, key: string): PlacedFinding 
           : `Did you mean \`${guess}\`?`;
   const where = keyWhereAt(context.tree, path);
   const message = `unknown key \`${key}\`${parent.length === 0 ? '' : ` in \`${dottedPath(parent)}\``}`;
+
   return {
     path,
     finding: { ...byRule('unknown-key'), message, hint, ...(where && { where }), ...nodeOf(path) },
@@ -113,6 +117,7 @@ function missingKey(context: Context, path: Path): PlacedFinding {
   const parent = path.slice(0, -1);
   const where = keyWhereAt(context.tree, parent) ?? treeAt(context.tree, parent)?.origin.where;
   const message = `\`${String(path.at(-1))}\` is missing${parent.length === 0 ? '' : ` in \`${dottedPath(parent)}\``}`;
+
   return {
     path,
     finding: { ...byRule('missing-key'), message, ...(where && { where }), ...nodeOf(path) },
@@ -127,6 +132,7 @@ function invalidNameFinding(
   const why = issue.issues[0]?.message ?? 'not a valid name';
   const where = keyWhereAt(context.tree, path);
   const message = `\`${String(path.at(-1))}\` cannot be a name here: ${why}`;
+
   return {
     path,
     finding: { ...byRule('invalid-name'), message, ...(where && { where }), ...nodeOf(path) },
@@ -141,6 +147,7 @@ function invalidValueFinding(context: Context, path: Path, issue: Issue): Placed
     (mayBeSecret(path) && listedFeatures(path, value).length === 0) ||
     (value?.kind === 'scalar' && findSecretsByPattern(String(value.value)).length > 0);
   const message = `\`${dottedPath(path)}\`: ${issueMessage(issue)}${value === undefined || isHidden ? '' : foundText(value)}`;
+
   return {
     path,
     isHidden,
@@ -178,8 +185,10 @@ function issueMessage(issue: Issue): string {
       .map(String)
       .join(', ')
       .replace(/, ([^,]*)$/, ' or $1')}`;
+
   if (issue.code === 'invalid_type' && issue.message.startsWith('Invalid'))
     return `expected ${kindName(issue.expected)}`;
+
   return issue.message;
 }
 
@@ -208,12 +217,14 @@ function valueHint(
       hint: `Write \`features: { ${entries.join(', ') || 'NAME: true'} }\`. A map of options can replace \`true\`.`,
     };
   }
+
   const written = value?.kind === 'scalar' ? String(value.value) : undefined;
   if (written === undefined) return {};
   if (path.at(-3) === 'volumes' && /^(size|minSize)$/.test(String(path.at(-1))) && isRelativeSize(written))
     return {
       hint: `Only \`maxSize\` takes a size that depends on the disk: write \`maxSize: ${written}\`, with a \`minSize\` such as 10GiB.`,
     };
+
   const words =
     issue.code === 'invalid_value'
       ? issue.values.filter((word) => typeof word === 'string')
@@ -224,6 +235,7 @@ function valueHint(
           hint: `Write \`${/^(yes|on)$/i.test(written) ? 'true' : 'false'}\`: YAML 1.2 reads \`${written}\` as text.`,
         }
       : {};
+
   const guess = nearest(written, words);
   return guess === undefined ? {} : { hint: `Did you mean \`${guess}\`?`, suggestedValue: guess };
 }

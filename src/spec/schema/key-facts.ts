@@ -44,10 +44,12 @@ export function optionFacts(): readonly KeyFacts[] {
     Object.entries(options).flatMap(([option, { kind, brief, values }]) => {
       const entry = FEATURE_OPTIONS[`${feature}.${option}`];
       if (entry === undefined) return [];
+
       const [byDefault, example, change] = entry;
       const name = `features.${feature}.${option}`;
       const paths = [name, `classes.NAME.${name}`, `nodes.NAME.${name}`];
       const type = values?.map((value) => `\`${value}\``).join(' or ') ?? OPTION_TYPES[kind];
+
       // Strip the default, which is shown separately. Capitalise the text unless it starts with a file name or value.
       const text = brief.replace(/; [^;]*(by default|when absent)$/, '');
       const description = `${text.replace(/^[a-z](?=[a-z]* (?!\())/, (first) => first.toUpperCase())}.`;
@@ -76,6 +78,7 @@ const SAMPLE_NAMES: Readonly<Record<string, string>> = {
 export function exampleLines({ name, example }: Pick<KeyFacts, 'name' | 'example'>): readonly string[] {
   const parts = name.split('.');
   let indent = '';
+
   return parts.map((part, index) => {
     const above = parts[index - 1] ?? '';
     const key = part === 'NAME' ? (SAMPLE_NAMES[above] ?? 'example') : part.replace('[]', '');

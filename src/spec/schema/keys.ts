@@ -18,15 +18,18 @@ export function schemaKeys(): readonly SchemaKey[] {
   const found = fieldsBelow(documentSchema, '');
   // A map used at several paths is documented under the shortest path.
   const homes = new Map<unknown, string>();
+
   for (const { owner, parent } of found) {
     const known = homes.get(owner);
     const home = withoutLayer(parent);
     if (known === undefined || home.split('.').length < known.split('.').length) homes.set(owner, home);
   }
+
   const keys = found.map(({ owner, parent, key, schema }): SchemaKey => {
     const entry = withoutLayer(join(homes.get(owner) ?? parent, key));
     return { path: join(parent, key), entry, type: typeOf(schema), schema };
   });
+
   return [...new Map(keys.map((key) => [key.path, key])).values()];
 }
 
@@ -45,6 +48,7 @@ function fieldsBelow(schema: z.core.$ZodType, path: string): readonly Field[] {
   if (schema instanceof z.ZodArray) return fieldsBelow(schema.element, `${path}[]`);
   if (schema instanceof z.ZodRecord) return fieldsBelow(schema.valueType, `${path}.NAME`);
   if (!(schema instanceof z.ZodObject)) return [];
+
   return Object.entries<z.core.$ZodType>(schema.shape).flatMap(([key, value]) => [
     { owner: schema.shape, parent: path, key, schema: value },
     ...fieldsBelow(value, join(path, key)),
@@ -64,6 +68,7 @@ function typeOf(schema: z.core.$ZodType): string {
 
 function typeNamesOf(schema: z.core.$ZodType): readonly string[] {
   if (isReference(schema)) return ['secret reference'];
+
   const title = z.globalRegistry.get(schema)?.title;
   if (title !== undefined) return [title];
   if (schema instanceof z.ZodOptional) return typeNamesOf(schema.unwrap());
@@ -75,8 +80,10 @@ function typeNamesOf(schema: z.core.$ZodType): readonly string[] {
     if (schema.element instanceof z.ZodEnum) return [`list (${[item, ...others].join(' ')})`];
     return [others.length > 0 || item === undefined ? 'list' : `list (${item})`];
   }
+
   if (schema instanceof z.ZodObject || schema instanceof z.ZodRecord) return ['map'];
   if (schema instanceof z.ZodBoolean) return ['boolean'];
+
   return schema instanceof z.ZodNumber ? ['number'] : ['string'];
 }
 

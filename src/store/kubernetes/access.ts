@@ -23,11 +23,14 @@ export function readAccess(env: Env, cwd: string): StoreAccess {
   const kubeconfig = textField(env, 'ICHOR_STORE_KUBECONFIG');
   if (kubeconfig !== undefined)
     return readKubeconfigAccess(resolve(cwd, kubeconfig), textField(env, 'ICHOR_STORE_CONTEXT'));
+
   const host = textField(env, 'KUBERNETES_SERVICE_HOST');
   if (host === undefined)
     throw new IchorError('invalid-input', 'the store is in Kubernetes, but no API server is known', { hint: HINT });
+
   const folder = resolve(cwd, textField(env, 'ICHOR_STORE_ACCOUNT') ?? ACCOUNT_FOLDER);
   const credentials = { caPem: read(join(folder, 'ca.crt')), certPem: '', keyPem: '' };
+
   return {
     target: { host, port: Number(textField(env, 'KUBERNETES_SERVICE_PORT') ?? 443) },
     credentials: withTokenFile(credentials, join(folder, 'token')),
@@ -81,11 +84,13 @@ function readKubeconfigAccess(path: string, wanted: string | undefined): StoreAc
   if (tokenFile !== undefined) return { target, credentials: withTokenFile(credentials, tokenFile) };
   if (token !== undefined)
     return { target, credentials: { ...credentials, headers: { authorization: `Bearer ${token}` } } };
+
   if (credentials.certPem === '')
     refuse(
       'its user has no certificate and no token',
       'Ichor does not run credential plugins. Create a token with `kubectl create token`.',
     );
+
   return { target, credentials };
 }
 

@@ -38,6 +38,7 @@ export function createStoreApi({ clock, transport, server, namespace, prefix }: 
     plain(request, expected, options).catch((reason: unknown) => {
       throw withStoreHint(reason, request.method, namespace);
     });
+
   return {
     clock,
     namespace,
@@ -48,11 +49,13 @@ export function createStoreApi({ clock, transport, server, namespace, prefix }: 
     ),
     nameOf(kind, ...words) {
       if (words[0] === undefined) return `${prefix}-${kind}-`;
+
       const readable = words[0]
         .toLowerCase()
         .replaceAll(/[^a-z0-9]+/g, '-')
         .slice(0, 40);
       const digest = createHash('sha256').update(JSON.stringify(words)).digest('hex').slice(0, 16);
+
       return `${prefix}-${kind}-${readable}-${digest}`;
     },
     async leases() {
@@ -68,6 +71,7 @@ const UNREACHABLE_HINT =
 /** Replaces the Kubernetes client's hints, which assume a cluster that Ichor manages. */
 function withStoreHint(reason: unknown, method: string, namespace: string): unknown {
   if (!(reason instanceof IchorError)) return reason;
+
   const isNamespaceMissing = reason.code === 'not-found' && method === 'POST';
   const hints: Readonly<Record<string, string>> = {
     'permission-denied': `The account needs the Role that \`ichor export deployment\` writes, in the namespace ${namespace}.`,
@@ -77,6 +81,7 @@ function withStoreHint(reason: unknown, method: string, namespace: string): unkn
   };
   const hint = isNamespaceMissing ? `Create the namespace ${namespace}, or correct ICHOR_STORE.` : hints[reason.code];
   if (hint === undefined) return reason;
+
   const code = isNamespaceMissing ? 'invalid-input' : reason.code;
   return new IchorError(code, `the store cannot be used: ${reason.message}`, { hint, cause: reason });
 }

@@ -55,6 +55,7 @@ export class LeaseSharding implements Division {
     for (const cluster of this.#ownedClusters.keys()) this.#drop(cluster);
     const { api, id } = this.#deps;
     const place = this.#namespacedName(api.nameOf('replica', id));
+
     try {
       const lease = await api.lease(place);
       if (lease !== undefined) await api.deleteLease(place, lease);
@@ -66,6 +67,7 @@ export class LeaseSharding implements Division {
   async #run(): Promise<void> {
     const { api, leaseMs } = this.#deps;
     const { signal } = this.#closed;
+
     for (;;) {
       await sleep(api.clock, Math.min(leaseMs / 6, MAX_PAUSE_MS), signal).catch(() => undefined);
       if (signal.aborted) return;
@@ -80,9 +82,11 @@ export class LeaseSharding implements Division {
     leaseExpiry.observeAll(leases, askedAt);
     for (const cluster of this.#ownedClusters.keys())
       if (leases.get(api.nameOf('watch', cluster))?.holder !== id) this.#drop(cluster);
+
     // Replicas with different cluster lists, as happens briefly after a commit, compute their shares separately.
     const group = createHash('sha256').update(JSON.stringify(clusters)).digest('hex').slice(0, 16);
     if (!(await this.#write(api.nameOf('replica', id), leases, `${id} ${group}`))) return;
+
     const peers = [...leases]
       .filter(([name]) => name.startsWith(api.nameOf('replica')) && !leaseExpiry.hasExpired(name))
       .flatMap(([, { holder }]) => (holder.endsWith(` ${group}`) ? holder.split(' ', 1) : []));
@@ -97,6 +101,7 @@ export class LeaseSharding implements Division {
     const leaseOf = (cluster: string): Lease | undefined => leases.get(api.nameOf('watch', cluster));
     const heldClusters = clusters.filter((cluster) => leaseOf(cluster)?.holder === id);
     let count = heldClusters.length;
+
     for (const cluster of heldClusters.toReversed()) {
       const lease = leaseOf(cluster);
       if (count <= share || lease === undefined || this.#isBusyWith(cluster)) this.#adopt(cluster);
@@ -106,6 +111,7 @@ export class LeaseSharding implements Division {
         count -= 1;
       }
     }
+
     for (const cluster of clusters) {
       if (count >= share || !this.#isClaimable(cluster, leases)) continue;
       if (!(await this.#write(api.nameOf('watch', cluster), leases, id))) continue;
@@ -135,6 +141,7 @@ export class LeaseSharding implements Division {
     for (const cluster of this.#ownedClusters.keys())
       if (!clusters.includes(cluster) && !this.#isBusyWith(cluster)) this.#drop(cluster);
     const wanted = new Set([...clusters, ...this.#ownedClusters.keys()].map((cluster) => api.nameOf('watch', cluster)));
+
     for (const [name, lease] of leases) {
       const isLeft = name.startsWith(api.nameOf('watch'))
         ? !wanted.has(name) && (lease.holder === id || this.#isReplicaGone(lease.holder, leases))
@@ -155,6 +162,7 @@ export class LeaseSharding implements Division {
       renewedAt: now,
       transitions: before === undefined ? 0 : before.transitions + (isOwn ? 0 : 1),
     };
+
     return (await api.writeLease({ place: this.#namespacedName(name), before, terms })) !== undefined;
   }
 

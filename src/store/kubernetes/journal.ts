@@ -39,6 +39,7 @@ export function createKubernetesJournal(api: StoreApi, texts: SecretTextStore): 
     clusters.set(cluster, journal);
     return journal;
   };
+
   return {
     append: (cluster, record) => of(cluster).append(record),
     runs: (cluster) => of(cluster).runs(),
@@ -100,10 +101,12 @@ class ClusterJournal {
     if (!this.#openChunkByRun.has(run.runId)) await this.#indexRun(run);
     pieces.push(...splitIntoPieces(records.slice(backlog.cut)));
     backlog.cut = records.length;
+
     for (let [piece] = pieces; piece !== undefined; [piece] = pieces) {
       await this.#add(run.runId, piece);
       pieces.shift();
     }
+
     records.splice(0, backlog.cut);
     backlog.cut = 0;
     if (records.length === 0) this.#backlogs.delete(run.runId);
@@ -136,11 +139,13 @@ class ClusterJournal {
     const runs = await this.#changeIndex((all) => (all.some(({ runId }) => runId === run.runId) ? all : [...all, run]));
     this.#openChunkByRun.set(run.runId, 0);
     const others = runs.filter(({ runId }) => RUN_ID_PATTERN.test(runId) && runId !== run.runId);
+
     for (const { runId } of others.slice(RUN_ID_PATTERN.test(run.runId) ? KEPT_RUNS - 1 : KEPT_RUNS)) {
       for (let index = (await this.#chunks(runId)).length - 1; index >= 0; index -= 1)
         await this.#texts.change(this.#chunkName(runId, index), () => undefined);
       await this.#changeIndex((all) => all.filter((one) => one.runId !== runId));
     }
+
     for (const runId of this.#openChunkByRun.keys())
       if (!runs.some((one) => one.runId === runId)) this.#openChunkByRun.delete(runId);
   }
@@ -171,12 +176,14 @@ function isFull(chunk: string): boolean {
 /** Splits records into lines of the form `ID NUMBER/COUNT TEXT`. Joining all TEXTs with the same ID gives a JSON array of the records. */
 function splitIntoPieces(records: readonly string[]): readonly string[] {
   if (records.length === 0) return [];
+
   // Escape surrogates, because a pair that is split between two pieces cannot be encoded as UTF-8.
   const json = `[${records.join(',')}]`.replaceAll(
     /[\ud800-\udfff]/g,
     (half) => `\\u${half.charCodeAt(0).toString(16)}`,
   );
   const [id, count] = [randomUUID(), Math.ceil(json.length / CHUNK_LENGTH)];
+
   return Array.from(
     { length: count },
     (_, index) => `${id} ${index + 1}/${count} ${json.slice(index * CHUNK_LENGTH, (index + 1) * CHUNK_LENGTH)}\n`,

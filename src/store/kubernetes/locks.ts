@@ -66,6 +66,7 @@ export class KubernetesLocks implements LockStore {
       throw reason;
     });
     if (other === undefined) return { kind: 'held', lock: { release, lost: fence.lost } };
+
     await release();
     return { kind: 'taken', owner: ownerOf(other) };
   }
@@ -111,6 +112,7 @@ class Fence implements LeaseServer {
     leaseExpiry.observe(place.name, lease, askedAt);
     this.#lastLease = lease;
     if (this.#cancel !== undefined && lease?.holder !== this.#holder) this.#lose('it was deleted or taken over');
+
     return lease;
   };
 
@@ -119,10 +121,12 @@ class Fence implements LeaseServer {
     const [sentAt, safeMs] = [monotonic(api.clock), (leaseMs * 2) / 3];
     const written = await this.#trackFailure(api.writeLease(write, options));
     if (written === undefined) return undefined;
+
     this.#cancel?.();
     this.#cancel = api.clock.setTimer(Math.max(0, sentAt + safeMs - monotonic(api.clock)), () =>
       this.#lose(`it could not be renewed for ${renderDuration(safeMs)}`),
     );
+
     return written;
   };
 

@@ -15,6 +15,7 @@ export function createKubernetesStore(
   const texts = createSecretTextStore(api);
   const deps = { api, leaseExpiry: new LeaseExpiryTracker(api.clock), id: options.id, leaseMs: options.leaseMs };
   const locks = new KubernetesLocks(deps);
+
   return {
     place: api.place,
     isShared: true,
@@ -43,6 +44,7 @@ function createRecords(api: StoreApi, texts: SecretTextStore): Records {
         last = () => value;
         return recordText(value, name);
       });
+
       return last();
     },
   };

@@ -55,8 +55,10 @@ async function readSecret(api: StoreApi, name: string): Promise<StoredText | und
     { statuses: [200, 404], read: ({ status, body }) => (status === 404 ? undefined : parse(body)) },
   );
   if (secret === undefined) return undefined;
+
   const [metadata, title] = [map(secret, 'metadata'), `the Secret ${name} in ${api.place}`];
   refuseNewerFormat({ v: Number(textAt(map(metadata, 'annotations'), FORMAT) ?? 1) }, title, 1);
+
   try {
     const text = gunzipSync(Buffer.from(textAt(map(secret, 'data'), KEY) ?? '', 'base64')).toString();
     return { text, resourceVersion: textAt(metadata, 'resourceVersion') ?? '' };
@@ -87,6 +89,7 @@ function writeSecret(api: StoreApi, name: string, before: StoredText | undefined
   const read = ({ status }: { readonly status: number }): boolean => status < 300;
   if (before === undefined)
     return api.exchange({ method: 'POST', path: secretsPath(api), body }, { statuses: [201, 409], read });
+
   return api.exchange(
     { method: text === undefined ? 'DELETE' : 'PUT', path: `${secretsPath(api)}/${name}`, body },
     { statuses: [200, 202, 404, 409], read },

@@ -28,6 +28,7 @@ function memberCalls(
         options,
         run: (wire) => machine.etcdMemberList({ queryLocal }, wire),
       });
+
       return reply.members.map(({ id, hostname, peerUrls, clientUrls, isLearner }) => ({
         id,
         hostname,
@@ -45,6 +46,7 @@ function memberCalls(
       });
       const status = reply.memberStatus;
       if (status === undefined) throw new TalosApiError('failed', 'EtcdStatus: the response has no status');
+
       return memberStatus(status);
     },
     async etcdForfeitLeadership(options) {
@@ -55,6 +57,7 @@ function memberCalls(
         run: (wire) => machine.etcdForfeitLeadership({}, wire),
       });
       const { member } = reply;
+
       return member === '' ? undefined : member;
     },
     async etcdLeave(options) {

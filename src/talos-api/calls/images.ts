@@ -69,10 +69,13 @@ async function pull(caller: Caller, { image, store }: Pull, options: CallOptions
     run: (wire) => caller.client(ImageService).pull({ containerd: STORES[store], imageRef: image }, wire),
   });
   let name: string | undefined;
+
   for await (const { response } of messages) {
     if (response.case === 'name') name = response.value;
   }
+
   if (name === undefined) throw new TalosApiError('failed', `${call}: the answer ended without the image's name`);
+
   return { name };
 }
 
@@ -88,6 +91,7 @@ async function pullLegacy(
     options,
     run: (wire) => caller.client(MachineService).imagePull({ namespace, reference: image }, wire),
   });
+
   return { name: image };
 }
 

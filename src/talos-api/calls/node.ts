@@ -63,6 +63,7 @@ function configurationCalls(
         run: (wire) => machine.generateClientConfiguration(wanted, wire),
       });
       const { ca, crt, key, talosconfig } = reply;
+
       return { caPem: text(ca), certPem: text(crt), keyPem: text(key), talosconfig: text(talosconfig) };
     },
   };
@@ -90,6 +91,7 @@ async function applyConfiguration(
   });
   const { mode, modeDetails, warnings } = reply;
   const found = Object.entries(APPLY_MODES).find(([, value]) => value === mode)?.[0];
+
   return { mode: isApplyMode(found) ? found : 'reboot', ...splitDetails(modeDetails), warnings };
 }
 
@@ -142,6 +144,7 @@ function fileCalls(
         options,
         run: (wire) => bytesOf(machine.kubeconfig({}, wire), call),
       });
+
       return readKubeconfigArchive(await collect(chunks));
     },
     readFile(path, options) {
@@ -154,10 +157,12 @@ function fileCalls(
       const call = `List of ${path}`;
       const files = caller.stream({ call, kind: 'finite', options, run: (wire) => machine.list({ root: path }, wire) });
       const found: FileEntry[] = [];
+
       try {
         for await (const file of files) {
           throwIfFailed(file, call);
           if (file.relativeName === '.') continue;
+
           found.push({
             path: file.name,
             sizeBytes: toNumber(file.size),
@@ -169,6 +174,7 @@ function fileCalls(
         if (isTalosError(reason) && reason.message.includes('no such file or directory')) return undefined;
         throw reason;
       }
+
       return found;
     },
     async mounts(options) {
@@ -195,11 +201,13 @@ function usageCalls(caller: Caller, machine: MachineClient): Pick<NodeCalls, 'di
       const request = { paths: [path], recursionDepth: 1 };
       const rows = caller.stream({ call, kind: 'finite', options, run: (wire) => machine.diskUsage(request, wire) });
       let total: number | undefined;
+
       for await (const row of rows) {
         throwIfFailed(row, call);
         // A file that vanishes during the walk gets a row with an error.
         if (row.error === '' && row.relativeName === '.') total = toNumber(row.size);
       }
+
       return total;
     },
   };
@@ -218,6 +226,7 @@ function systemInfoCalls(
         run: (wire) => machine.version({}, wire),
       });
       if (version === undefined) throw new TalosApiError('failed', 'Version: the response has no version');
+
       return {
         tag: version.tag,
         arch: version.arch,
@@ -257,6 +266,7 @@ function systemInfoCalls(
       });
       if (answer.localtime === undefined || answer.remotetime === undefined)
         throw new TalosApiError('failed', 'Time: the response has no times');
+
       return {
         server: answer.server,
         localMs: timestampMs(answer.localtime),

@@ -49,11 +49,13 @@ export async function collect(chunks: AsyncIterable<Uint8Array>): Promise<Uint8A
 export async function* linesOf(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<string, void, undefined> {
   const decoder = new TextDecoder();
   let rest = '';
+
   for await (const chunk of chunks) {
     const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
     rest = lines.pop() ?? '';
     yield* lines;
   }
+
   rest += decoder.decode();
   if (rest !== '') yield rest;
 }

@@ -266,6 +266,7 @@ describe('a snapshot upload', () => {
       });
     });
     const snapshot = Buffer.alloc(100_000, 'snap');
+
     async function* chunks(): AsyncGenerator<Uint8Array> {
       yield snapshot;
     }

@@ -85,6 +85,7 @@ export function decodeEvent(event: Event, specs: SpecReader = parseSpecYaml): Re
 
 export function decodeResource({ metadata, spec }: WireResource, specs: SpecReader = parseSpecYaml): Resource {
   if (metadata === undefined) throw new TalosApiError('failed', 'the node sent a resource without metadata');
+
   const specYaml = spec?.yamlSpec ?? '';
   return {
     metadata: {

@@ -20,6 +20,7 @@ export function sequenceCalls(
     powercycle: RebootRequest_Mode.POWERCYCLE,
     force: RebootRequest_Mode.FORCE,
   } as const;
+
   return {
     async reboot(request, options) {
       const mode = modes[request?.mode ?? 'default'];
@@ -29,6 +30,7 @@ export function sequenceCalls(
         options,
         run: (wire) => machine.reboot({ mode }, wire),
       });
+
       return { actorId: reply.actorId };
     },
     async reset(request, options) {
@@ -39,6 +41,7 @@ export function sequenceCalls(
         options,
         run: (wire) => machine.reset(wanted, wire),
       });
+
       return { actorId: reply.actorId };
     },
     async shutdown(request, options) {
@@ -49,6 +52,7 @@ export function sequenceCalls(
         options,
         run: (wire) => machine.shutdown({ force }, wire),
       });
+
       return { actorId: reply.actorId };
     },
     async rollback(options) {
@@ -99,5 +103,6 @@ async function upgrade(
     options,
     run: (wire) => machine.upgrade(wanted, wire),
   });
+
   return { actorId: reply.actorId };
 }

@@ -88,6 +88,7 @@ function logCalls(caller: Caller, machine: MachineClient): Pick<ServiceCalls, 'l
         tailLines: request.tailLines ?? -1, // The wire's default 0 means "no line".
       };
       const call = `Logs of ${request.id}`;
+
       // Split outside the call, which sets a timer and a listener for each item.
       return linesOf(
         caller.stream({
@@ -108,6 +109,7 @@ function serviceInfo(service: WireService): ServiceInfo {
     atMs: event.ts === undefined ? 0 : timestampMs(event.ts),
   }));
   const healthMessage = service.health?.lastMessage ?? '';
+
   return {
     id: service.id,
     state: service.state,

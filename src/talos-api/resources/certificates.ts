@@ -86,6 +86,7 @@ export async function readNodeCertificates(
       (signed) => signed ?? file('kubelet serving', 'kubelet.crt', 'restart'),
     ),
   ];
+
   return (await Promise.all([...resources, ...kubelet])).flat().filter((one) => one !== undefined);
 }
 

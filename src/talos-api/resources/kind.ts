@@ -24,6 +24,7 @@ export function defineKind<S extends z.ZodType, T>(options: {
   const { namespace, type, id, schema, map } = options;
   // Cache validation results: most responses repeat, and equal responses share one spec object.
   const checked = new WeakMap<object, z.ZodSafeParseResult<z.output<S>>>();
+
   return {
     namespace,
     type,
@@ -32,6 +33,7 @@ export function defineKind<S extends z.ZodType, T>(options: {
       const parsed = (isRecord(spec) ? checked.get(spec) : undefined) ?? schema.safeParse(spec);
       if (isRecord(spec)) checked.set(spec, parsed);
       if (parsed.success) return map(parsed.data, metadata);
+
       throw new TalosApiError(
         'failed',
         `${describeResource(metadata)} does not have the format of Talos 1.11–1.14: ${messageOf(z.prettifyError(parsed.error))}`,

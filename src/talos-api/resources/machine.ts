@@ -57,7 +57,9 @@ export async function readBootId(
   } catch (reason) {
     if (!isTalosError(reason, 'unimplemented')) throw reason;
   }
+
   if (!isSecure) return undefined;
+
   const text = new TextDecoder().decode(await session.readFile('/proc/sys/kernel/random/boot_id', options)).trim();
   return text === '' ? undefined : text;
 }

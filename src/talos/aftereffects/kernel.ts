@@ -28,6 +28,7 @@ export function kernelConsequences({ key, from, to, original }: Transition): rea
   if (HUGE_PAGES.test(name)) return [{ kind: 'restart-kubelet', text: name }];
   if (FOR_NEW_LINKS.test(name)) return [{ kind: 'stays', text: `existing links keep their old ${name}` }];
   if (to !== undefined || original === undefined || original === from) return [];
+
   const text = `Talos keeps failing to restore ${name}, which stays ${from}`;
   // A file with choices reads as `always [madvise] never`.
   const choice = /\[([^\]\s]+)]/.exec(original)?.[1];
@@ -41,7 +42,9 @@ export function kernelConsequences({ key, from, to, original }: Transition): rea
         instead: `To end that now, write \`${name}: ${choice}\`, and keep that until the next reboot.`,
       },
     ];
+
   const ratio = original === '0' ? RATIOS[name] : undefined;
   if (ratio !== undefined) return [{ kind: 'stays', text, instead: `To change the limit now, write \`${ratio}\`.` }];
+
   return FINAL_VALUES[name] === from ? [{ kind: 'stays', text }] : [];
 }

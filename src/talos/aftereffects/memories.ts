@@ -61,11 +61,13 @@ const BEHAVIOURS: Readonly<Record<Memory, Behaviour>> = {
     refine(transition, before, after) {
       const link = before.effective.links.find(({ selector }) => describeSelector(selector) === transition.key);
       if (link === undefined || transition.to !== undefined) return transition;
+
       const successor = after.effective.links.find(
         ({ selector, addresses }) =>
           describeSelector(selector) === transition.key ||
           addresses.some((address) => link.addresses.includes(address)),
       );
+
       return successor?.mtu !== undefined || (link.isVirtual && successor === undefined) ? undefined : transition;
     },
     consequences: ({ key, from, to }) =>

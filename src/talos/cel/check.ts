@@ -45,6 +45,7 @@ function checkExpression(expression: string, environment: CelEnvironmentName, mi
   const wanted = environment === 'oom-ranking' ? 'double' : 'bool';
   const parsed = parsedExpression(expression);
   if (parsed.problem !== undefined) return parsed.problem;
+
   try {
     const type = typeText(outputType(parsed.expr, celEnvironment(environment, minor)));
     return type === wanted ? undefined : `the result is ${type}, but must be ${wanted}`;

@@ -54,6 +54,7 @@ export function outputType(expr: Expr, environment: CelEnvironment): CelType {
     fresh,
     state: { comparesMixedNumbers: false },
   });
+
   return substituteVariables(type, found, true);
 }
 
@@ -119,6 +120,7 @@ function identifier(name: string, at: TypeCheckContext): CelType {
   if (bare === 'map') return typeOf(mapOf(DYN, DYN));
   if (bare === 'type') return typeOf(typeOf(DYN));
   if (at.environment.messages[bare] !== undefined) return typeOf({ kind: 'message', name: bare });
+
   throw new CelProblem(`there is no ${JSON.stringify(bare)} here`);
 }
 
@@ -153,14 +155,18 @@ function fieldType(operand: CelType, field: string, at: TypeCheckContext): CelTy
   if (operand.kind === 'applied' && operand.name === 'optional_type') {
     return { ...operand, of: [fieldType(operand.of[0] ?? DYN, field, at)] };
   }
+
   if (operand.kind === 'variable' || isDyn(operand)) return DYN;
+
   const fields = operand.kind === 'message' ? at.environment.messages[operand.name] : undefined;
   if (fields === undefined) throw new CelProblem(`${typeText(operand)} has no fields`);
+
   const type = Object.hasOwn(fields, field) ? fields[field] : undefined;
   if (type === undefined)
     throw new CelProblem(
       `there is no field ${JSON.stringify(field)} in ${shortName(operand)}: it has ${Object.keys(fields).join(', ')}`,
     );
+
   return parseType(type);
 }
 
@@ -186,14 +192,17 @@ function resolve(name: string, shape: CallShape, at: TypeCheckContext): CelType 
   const overloads = at.environment.functions.get(name.replace(/^\./, ''));
   const args = shape.args.map((arg) => inferType(arg, at));
   if (overloads === undefined) throw new CelProblem(`there is no function ${JSON.stringify(name)} here`);
+
   let result: CelType | undefined;
   for (const overload of overloads) {
     const matched = overload.isMethod === shape.isMethod ? matchedResult(overload, args, at) : undefined;
     if (matched === undefined) continue;
     result = result === undefined || JSON.stringify(result) === JSON.stringify(matched) ? matched : DYN;
   }
+
   if (result !== undefined) return result;
   if (at.state.comparesMixedNumbers && isMixedComparison(name, args, at)) return BOOL;
+
   const given = args.map((arg) => typeText(substituteVariables(arg, at.found, true))).join(', ');
   throw new CelProblem(`${operatorSymbol(name)} does not take (${given})${numberHint(given)}`);
 }
@@ -207,6 +216,7 @@ function isMixedComparison(name: string, args: readonly CelType[], at: TypeCheck
 
 function matchedResult(overload: Overload, args: readonly CelType[], at: TypeCheckContext): CelType | undefined {
   if (overload.args.length !== args.length) return undefined;
+
   const renamed = new Map<string, CelType>();
   const instance = (type: CelType): CelType => {
     if (type.kind === 'applied') return { ...type, of: type.of.map(instance) };
@@ -218,6 +228,7 @@ function matchedResult(overload: Overload, args: readonly CelType[], at: TypeChe
   const trial = new Map(at.found);
   const isMatch = args.every((arg, index) => assignable(arg, instance(overload.args[index] ?? DYN), trial));
   if (!isMatch) return undefined;
+
   for (const [name, type] of trial) at.found.set(name, type);
   return substituteVariables(instance(overload.result), at.found, false);
 }
@@ -245,6 +256,7 @@ function commonType(types: readonly CelType[], at: TypeCheckContext): CelType {
       for (const [name, bound] of trial) at.found.set(name, bound);
     }
   }
+
   return common ?? at.fresh();
 }
 
@@ -256,9 +268,11 @@ function struct(value: Kind<'structExpr'>, at: TypeCheckContext): CelType {
       throw new CelProblem(`there is no message ${JSON.stringify(name)} here`);
     return name.startsWith('google.protobuf.') ? DYN : { kind: 'message', name };
   }
+
   const keys = value.entries.map((entry) =>
     entry.keyKind.case === 'mapKey' ? inferType(entry.keyKind.value, at) : DYN,
   );
+
   return mapOf(
     commonType(keys, at),
     commonType(
@@ -277,6 +291,7 @@ function comprehension(value: Kind<'comprehensionExpr'>, at: TypeCheckContext): 
   const inner: TypeCheckContext = { ...at, scopes: [...outer.scopes, new Map([[value.iterVar, element]])] };
   requireAssignable(inferType(value.loopCondition, inner), BOOL, at);
   requireAssignable(inferType(value.loopStep, inner), accumulator, at);
+
   return substituteVariables(inferType(value.result, outer), at.found, false);
 }
 

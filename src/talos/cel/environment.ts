@@ -33,10 +33,12 @@ function makeEnvironment(name: CelEnvironmentName, minor: TalosMinor): CelEnviro
   const table = documentTable(minor);
   const hasOptionals = name === 'oom-trigger' || name === 'oom-ranking';
   const functions = new Map<string, readonly Overload[]>();
+
   for (const [key, signatures] of Object.entries(table.functions)) {
     const overloads = signatures.filter((text) => hasOptionals || !text.includes('optional_type')).map(parseOverload);
     if (overloads.length > 0) functions.set(key, overloads);
   }
+
   for (const [key, signature] of OWN_FUNCTIONS[name] ?? []) functions.set(key, [parseOverload(signature)]);
   return { variables: new Map(VARIABLES[name]), functions, messages: table.messages };
 }
@@ -81,6 +83,7 @@ function pressureVariables(): Variables {
   );
   const perClass = [...names, 'memory_current', 'memory_peak'].map((name) => `qos_${name}`);
   const vector = mapOf(INT, DOUBLE);
+
   return [
     ...[...names, ...names.map((name) => `d_${name}`)].map((name) => [name, DOUBLE] as const),
     ...[...perClass, ...perClass.map((name) => `d_${name}`), 'qos_memory_max', 'd_qos_memory_max'].map(

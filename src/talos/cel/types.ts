@@ -49,9 +49,11 @@ export function parseType(text: string): CelType {
   const trimmed = text.trim();
   const parameter = /^<([A-Z])>$/.exec(trimmed);
   if (parameter !== null) return { kind: 'variable', name: parameter[1] ?? '' };
+
   const applied = /^(list|map|optional_type|type)[(<](.*)[)>]$/.exec(trimmed);
   if (applied !== null)
     return { kind: 'applied', name: applied[1] ?? '', of: splitTypes(applied[2] ?? '').map(parseType) };
+
   return SCALARS.has(trimmed) ? scalar(trimmed) : { kind: 'message', name: trimmed };
 }
 
@@ -60,6 +62,7 @@ export function splitTypes(text: string): readonly string[] {
   const parts: string[] = [];
   let depth = 0;
   let part = '';
+
   for (const character of text) {
     if (character === '(' || character === '<') depth += 1;
     if (character === ')' || character === '>') depth -= 1;
@@ -68,6 +71,7 @@ export function splitTypes(text: string): readonly string[] {
       part = '';
     } else part += character;
   }
+
   return part.trim() === '' ? parts : [...parts, part];
 }
 
@@ -108,6 +112,7 @@ function unify(from: CelType, to: CelType, found: Substitution): boolean {
     if (one.name !== other.name) return false;
     return one.name === 'type' || one.of.every((inner, index) => assignable(inner, other.of[index] ?? DYN, found));
   }
+
   return one.kind === other.kind && one.name === other.name;
 }
 
@@ -131,6 +136,7 @@ function resolveVariable(type: CelType, found: Substitution): CelType {
     if (next === undefined) return current;
     current = next;
   }
+
   return current;
 }
 

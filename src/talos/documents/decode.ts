@@ -47,11 +47,13 @@ export interface DecodedConfig {
 export function decodeDocuments(text: string, talos: string): DecodedConfig {
   const context = contextFor(talos);
   let roots: readonly YamlNode[];
+
   try {
     roots = parseDocuments(text, context.minor);
   } catch (reason) {
     return { documents: [], problems: [problemOf(reason, undefined)], notices: [] };
   }
+
   return readRoots(roots, context, talos);
 }
 
@@ -82,6 +84,7 @@ function readRoots(roots: readonly YamlNode[], context: ReadContext, talos: stri
   const notices: ConfigFinding[] = [];
   const nodes = new Map<ConfigDocument, YamlNode>();
   const seen = new Set<string>();
+
   for (const root of roots) {
     const read = attempt(() => readRoot(root, context, seen));
     if (read.reason !== undefined) problems.push(...problemsOf(root, read.reason, context));
@@ -90,13 +93,16 @@ function readRoots(roots: readonly YamlNode[], context: ReadContext, talos: stri
       notices.push(...noticesIn(read.value, root, context, talos));
     }
   }
+
   if (nodes.size === 0 && problems.length === 0) {
     problems.push(finding('the text holds no config document', undefined, undefined));
   }
+
   const read = [...nodes.keys()];
   const assembled = attempt(() => assemble(read, context.minor));
   if (assembled.reason !== undefined) problems.push(problemOf(assembled.reason, undefined));
   const documents = (assembled.value ?? read).map((document) => toDecodedDocument(document, nodes.get(document)));
+
   return { documents, problems, notices };
 }
 
@@ -109,12 +115,14 @@ function toDecodedDocument(document: ConfigDocument, node: YamlNode | undefined)
 function problemsOf(root: YamlNode, reason: unknown, context: ReadContext): readonly ConfigFinding[] {
   const target = resolveAlias(root);
   if (target.kind !== 'map') return [problemOf(reason, undefined)];
+
   // The kind or name may itself be unreadable.
   const word = (key: string): string => attempt(() => textAt(target, key)).value ?? '';
   const identity = { kind: word('kind') || LEGACY_KIND, name: word('name') };
   const type = context.table.kinds.get(identity.kind)?.root;
   const unknown = type === undefined || !isUnknownKeyError(reason) ? [] : unknownKeys(context.table, type, target);
   if (unknown.length === 0) return [problemOf(reason, identity)];
+
   return unknown.map(({ path, key, nearest }) => ({
     severity: 'error',
     document: identity,
@@ -137,6 +145,7 @@ function noticesIn(
   talos: string,
 ): readonly ConfigFinding[] {
   if (!context.keepsUnknown) return [];
+
   const identity = { kind: document.documentKind, name: document.name };
   const notice = (path: readonly (string | number)[], what: string, suggestion?: string): ConfigFinding => {
     const mistake = isOfKnownMinor(talos) ? mistakeIn(context.table, identity.kind, path, suggestion) : {};
@@ -155,6 +164,7 @@ function noticesIn(
       ? documentOnlyKeys(fieldsOf(plainValue(root))).map((key) => notice([key], `${JSON.stringify(key)} in`))
       : [notice([], 'the kind', nearest(identity.kind, context.table.kinds.keys()))];
   }
+
   const keys = new Map(unknownKeys(context.table, document.typeName, root).map((key) => [key.path.join('\0'), key]));
   return unparsedPaths(document.value, []).map((path) => {
     const key = keys.get(path.join('\0'));
@@ -181,6 +191,7 @@ function unparsedPaths(value: GoValue, path: readonly (string | number)[]): read
 
 function problemOf(reason: unknown, document: DocumentIdentity | undefined): ConfigFinding {
   if (!(reason instanceof IchorError)) throw reason;
+
   const { message, hint } = reason;
   const line = Number(/\bline ([0-9]+)/.exec(message)?.[1] ?? 0);
   const baseFinding = finding(
@@ -188,6 +199,7 @@ function problemOf(reason: unknown, document: DocumentIdentity | undefined): Con
     document,
     line > 0 ? { line, column: 1 } : undefined,
   );
+
   return hint === undefined ? baseFinding : { ...baseFinding, hint };
 }
 

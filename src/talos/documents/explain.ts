@@ -26,8 +26,10 @@ export function fieldFacts(
 ): FieldFacts | undefined {
   const field = fieldAt(documentTable(minor), kind, path);
   if (field === undefined) return undefined;
+
   const shape = shapeOf(documentTable(minor), field.type);
   const since = TALOS_MINORS.find((known) => fieldAt(documentTable(known), kind, path) !== undefined) ?? minor;
+
   return {
     type: describeType(field.type, documentTable(minor)),
     values: shape?.values ?? [],
@@ -41,11 +43,14 @@ function fieldAt(table: DocumentTable, kind: string, path: readonly (string | nu
   const root = table.kinds.get(kind)?.root;
   let type: TypeRef | undefined = root === undefined ? undefined : { kind: 'named', name: root };
   let field: FieldShape | undefined;
+
   for (const step of path) {
     if (type === undefined) return undefined;
+
     const bare: TypeRef = withoutPointer(type);
     const shape = shapeOf(table, bare);
     const element: TypeRef | undefined = bare.kind === 'list' || bare.kind === 'map' ? bare.of : shape?.element;
+
     if (element !== undefined) type = element;
     else if (bare.kind === 'any' || shape?.rest !== undefined) type = { kind: 'any' };
     else {
@@ -54,8 +59,10 @@ function fieldAt(table: DocumentTable, kind: string, path: readonly (string | nu
       type = field.type;
       continue;
     }
+
     field = field === undefined ? undefined : { ...field, type, replace: false };
   }
+
   return field;
 }
 
@@ -110,15 +117,18 @@ function describeNamedType(name: string, table: DocumentTable): string {
   if ((shape?.values.length ?? 0) > 0) return 'one of a fixed set of values';
   if (shape?.ownWrite === true) return 'file mode';
   if (shape?.rest !== undefined) return 'anything';
+
   return CUSTOM_TYPE_LABELS[name.slice(name.indexOf('.') + 1)] ?? 'section';
 }
 
 function mergeStrategy(field: FieldShape, table: DocumentTable): FieldFacts['merge'] {
   if (field.replace) return 'replace';
+
   const bare = withoutPointer(field.type);
   const shape = shapeOf(table, bare);
   if (shape?.ownMerge === true) return shape.go === 'slice' ? 'by key' : 'own rule';
   if (bare.kind === 'list' || shape?.go === 'slice') return 'append';
   if (bare.kind === 'map' || bare.kind === 'any') return 'field by field';
+
   return shape !== undefined && shape.go === 'struct' && !shape.ownFormat ? 'field by field' : 'replace';
 }

@@ -38,5 +38,6 @@ export function pathText(path: readonly (string | number)[]): string {
     else if (/^[A-Za-z0-9_-]+$/.test(step)) out += out === '' ? step : `.${step}`;
     else out += `[${JSON.stringify(step)}]`;
   }
+
   return out;
 }

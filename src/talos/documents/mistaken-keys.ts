@@ -56,5 +56,6 @@ function keysOf(table: DocumentTable, section: string): readonly string[] {
   };
   let fields = fieldsOf({ kind: 'named', name: table.kinds.get('v1alpha1')?.root ?? '' });
   for (const step of section.split('.')) fields = fieldsOf(fields.find(({ key }) => key === step)?.type);
+
   return fields.map(({ key }) => key);
 }

@@ -58,15 +58,19 @@ export function documentTableOf(minor: TalosMinor, patch: number): DocumentTable
   });
   const table = documentTable(minor);
   if (edits.length === 0) return table;
+
   const key = `${minor} ${edits.map(({ type }) => type).join(' ')}`;
   const known = adaptedTables.get(key);
   if (known !== undefined) return known;
+
   const edited = new Map<string, TypeShape>();
   const types = { get: (name: string): TypeShape | undefined => edited.get(name) ?? table.types.get(name) };
+
   for (const { type, edit } of edits) {
     const shape = types.get(type);
     if (shape !== undefined) edited.set(type, edit(shape));
   }
+
   const adaptedTable = { ...table, types };
   adaptedTables.set(key, adaptedTable);
   return adaptedTable;

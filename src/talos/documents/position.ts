@@ -7,6 +7,7 @@ import type { TextPosition } from './finding.ts';
 export function positionAt(root: YamlNode, path: readonly (string | number)[]): TextPosition | undefined {
   let current = root;
   let place = root.at;
+
   for (const step of path) {
     const next = childOf(current, step);
     if (next === undefined) break;
@@ -14,6 +15,7 @@ export function positionAt(root: YamlNode, path: readonly (string | number)[]): 
     // An empty value uses its key's position.
     place = current.at.line > 0 ? current.at : next.key.at;
   }
+
   return place.line > 0 ? { line: place.line, column: place.column } : undefined;
 }
 
@@ -26,6 +28,7 @@ function childOf(
     const item = target.kind === 'seq' ? target.items[step] : undefined;
     return item === undefined ? undefined : { key: item, value: item };
   }
+
   return target.kind === 'map'
     ? target.entries.find(({ key }) => key.kind === 'scalar' && key.text === step)
     : undefined;

@@ -41,6 +41,7 @@ test('every type that a field names is in the table', () => {
   for (const minor of TALOS_MINORS) {
     const table = documentTable(minor);
     const names = new Set([...table.kinds.values()].map(({ root }) => root));
+
     for (const name of names) {
       const shape = table.types.get(name);
       expect(shape, name).toBeDefined();

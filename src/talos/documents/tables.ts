@@ -146,6 +146,7 @@ function parseTable(text: string): DocumentTable {
     root: kind.root,
   }));
   let runtimeSpec: DocumentTable['runtimeSpec'] | undefined;
+
   return {
     machinery: raw.machinery,
     kinds: new Map(kinds.map((kind) => [kind.kind, kind])),
@@ -175,6 +176,7 @@ function parseShape(raw: RawShapes, name: string): TypeShape {
   const shape = raw[name] ?? { go: 'struct' };
   const fields: FieldShape[] = [];
   let rest: TypeRef | undefined;
+
   for (const field of shape.fields ?? []) {
     if (field.inline !== true) {
       fields.push({
@@ -185,6 +187,7 @@ function parseShape(raw: RawShapes, name: string): TypeShape {
       });
       continue;
     }
+
     const type = parseTypeRef(field.type);
     if (type.kind === 'map') rest = type.of;
     else if (type.kind === 'named') {
@@ -193,6 +196,7 @@ function parseShape(raw: RawShapes, name: string): TypeShape {
       rest = inlined.rest ?? rest;
     }
   }
+
   return {
     go: shape.go,
     fields,
@@ -226,13 +230,16 @@ const SCALARS: ReadonlySet<string> = new Set<ScalarName>([
 
 function parseTypeRef(text: string): TypeRef {
   if (isScalarName(text)) return { kind: 'scalar', name: text };
+
   const container = CONTAINER.exec(text);
   if (container !== null) {
     const of = parseTypeRef(container[2] ?? '');
     if (container[1] === 'ptr') return { kind: 'pointer', of };
     return { kind: container[1] === 'list' ? 'list' : 'map', of };
   }
+
   if (text === 'any') return { kind: 'any' };
+
   return { kind: 'named', name: text };
 }
 

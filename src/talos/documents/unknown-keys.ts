@@ -34,12 +34,16 @@ function walk(type: TypeRef, node: YamlNode, at: Walk): void {
 function walkNamed(name: string, node: YamlNode, at: Walk): void {
   const shape = at.table.types.get(name);
   if (shape === undefined) return;
+
   if (shape.element !== undefined) walkElements(shape.element, node, at);
   if (shape.go !== 'struct' || shape.ownFormat || shape.rest !== undefined || node.kind !== 'map') return;
+
   for (const { key, value } of node.entries) {
     if (key.kind !== 'scalar') continue;
+
     const field = shape.fields.find((known) => known.key === key.text);
     const path = [...at.path, key.text];
+
     if (field !== undefined) walk(field.type, value, { ...at, path });
     else
       at.found.push({

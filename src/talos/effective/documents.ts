@@ -18,6 +18,7 @@ export function documentsOf(values: readonly unknown[]): ConfigDocuments {
     const kind = textAt(document, 'kind') ?? '';
     kinds.set(kind, [...(kinds.get(kind) ?? []), document]);
   }
+
   const all = (kind: string): readonly ConfigRecord[] => kinds.get(kind) ?? [];
   return { legacy: all('')[0] ?? {}, all, one: (kind) => all(kind)[0] ?? {}, has: (kind) => kinds.has(kind) };
 }

@@ -81,6 +81,7 @@ export function effectiveConfig(documents: readonly unknown[]): EffectiveConfig 
       : link,
   );
   const installer = installerOf(config);
+
   return {
     hasUnknownKind: () =>
       documents

@@ -22,6 +22,7 @@ export function effectiveEgress({ legacy, one, all }: ConfigDocuments, host: str
     textAt(registry, 'ca') ?? '',
     Buffer.from(textAt(machine, 'registries', 'config', host, 'tls', 'ca') ?? '', 'base64').toString(),
   ];
+
   return {
     proxyVariables: Object.fromEntries(proxies.map(([name, value]) => [name, String(value)])),
     certificates: certificates.filter((pem) => pem !== ''),

@@ -80,6 +80,7 @@ export function disablesDefaultDhcp(kind: string): boolean {
 export function deviceEntries(legacy: ConfigRecord, aliases: ReadonlyMap<string, LinkSelector>): readonly LinkEntry[] {
   return listAt(legacy, 'machine', 'network', 'interfaces').flatMap((device) => {
     if (!isRecord(device) || device['ignore'] === true) return [];
+
     const name = textAt(device, 'interface');
     const selector: LinkSelector = isRecord(device['deviceSelector'])
       ? selectorOf(device['deviceSelector'])
@@ -100,6 +101,7 @@ export function deviceEntries(legacy: ConfigRecord, aliases: ReadonlyMap<string,
       ...(vlans.length > 0 && matchesVlans(device['deviceSelector']) && { selectsOwnVlans: true }),
       ...portsOf(device['bond'] ?? device['bridge'], aliases),
     };
+
     return [{ ...own, ...(name !== undefined && { name }) }, ...vlans];
   });
 }
@@ -130,7 +132,9 @@ export function documentEntry(
       leases: [kind === 'DHCPv4Config' ? 'ipv4' : 'ipv6'],
       isRouteLeased: kind === 'DHCPv4Config' && value['ignoreRoutes'] !== true,
     };
+
   if (!LINK_KINDS.includes(kind)) return undefined;
+
   const mtu = value['mtu'];
   return {
     ...entry,
@@ -148,6 +152,7 @@ export function documentEntry(
 function bondOf(value: ConfigRecord): EffectiveBond {
   const selectors = listAt(value, 'deviceSelectors').filter(isRecord).map(selectorOf);
   const count = listAt(value, 'links').length + listAt(value, 'interfaces').length + selectors.length;
+
   return {
     mode: textAt(value, 'bondMode') ?? textAt(value, 'mode') ?? 'balance-rr',
     mayHaveSeveralPorts: count > 1 || selectors.some((one) => one.kind !== 'mac' || one.mac.includes('*')),
@@ -167,6 +172,7 @@ function portsOf(
   const portMacs = ports.flatMap((port) => (port.kind === 'mac' ? port.mac : []));
   const portNames = ports.flatMap((port) => (port.kind === 'name' ? port.name : []));
   if (portNames.length > 0 && portNames.length === ports.length) return { portNames };
+
   return portMacs.length === 0 ? {} : { portMacs };
 }
 
@@ -181,6 +187,7 @@ function selectorOfName(name: string, aliases: ReadonlyMap<string, LinkSelector>
 export function aliasSelector(value: ConfigRecord): LinkSelector {
   const match = textAt(value, 'selector', 'match') ?? '';
   const mac = /["']((?:[0-9a-f]{2}:){5}[0-9a-f]{2})["']/i.exec(match)?.[1];
+
   // With alternatives or a negation, the selected link need not have that MAC.
   const isOpen = /\|\||[!?]|["']\s*,\s*["']/.test(match);
   return mac === undefined || isOpen
@@ -210,6 +217,7 @@ function deviceSettings(value: unknown): Omit<LinkEntry, 'selector' | 'isVirtual
   const leases = (['ipv4', 'ipv6'] as const).filter(
     (family) => isDhcpEnabled && (options[family] ?? family === 'ipv4') === true,
   );
+
   return {
     dhcp: leases.length > 0,
     leases,
@@ -234,6 +242,7 @@ function routeOf(value: unknown): EffectiveRoute {
   const network = textAt(value, 'network') ?? textAt(value, 'destination') ?? '';
   const gateway = textAt(value, 'gateway');
   const metric = valueAt(value, 'metric');
+
   return {
     ...(!['', '0.0.0.0/0', '::/0'].includes(network) && { network }),
     ...(gateway !== undefined && { gateway }),

@@ -52,6 +52,7 @@ export function effectiveHost(config: ConfigDocuments): EffectiveHost {
   const { legacy, one, all, has } = config;
   const machine = mapAt(legacy, 'machine');
   const time = one('TimeSyncConfig');
+
   return {
     name: textAt(machine, 'network', 'hostname') || textAt(one('HostnameConfig'), 'hostname') || undefined,
     registersWithDomain: [mapAt(machine, 'kubelet'), one('KubeNodeConfig')].some(
@@ -94,6 +95,7 @@ function encryptedVolumes({ legacy, all }: ConfigDocuments): readonly EncryptedV
   const documents = ['VolumeConfig', 'UserVolumeConfig', 'RawVolumeConfig', 'SwapVolumeConfig'].flatMap((kind) =>
     all(kind).map((volume) => ({ kind, name: textAt(volume, 'name') ?? '', ...keysOf(volume['encryption']) })),
   );
+
   return [...older, ...documents].filter(({ keys }) => keys.length > 0);
 }
 
@@ -102,6 +104,7 @@ function keysOf(encryption: unknown): Pick<EncryptedVolume, 'keys' | 'needsSameF
   // PCR 7 is the default only without `options` (machinery `EncryptionKeyTPM.PCRs`).
   const isBound = (tpm: unknown): boolean =>
     isRecord(tpm) && (!isRecord(tpm['options']) || listAt(tpm, 'options', 'pcrs').includes(7));
+
   return {
     keys: keys.flatMap((key) => KEY_KINDS.filter((kind) => isRecord(valueAt(key, kind)))),
     needsSameFirmware: keys.every((key) => isBound(valueAt(key, 'tpm'))),

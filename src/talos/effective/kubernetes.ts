@@ -75,6 +75,7 @@ export function effectiveKubernetes(config: ConfigDocuments): EffectiveKubernete
   const endpoint = textAt(cluster, 'controlPlane', 'endpoint') ?? textAt(one('KubeClusterConfig'), 'endpoint');
   const features = mapAt(legacy, 'machine', 'features');
   const kubePrism = valueAt(features, 'kubePrism', 'enabled') === true || config.has('KubePrismConfig');
+
   return {
     ...(endpoint !== undefined && { endpoint }),
     apiPort: typeof port === 'number' && port > 0 ? port : KUBERNETES_API_PORT,
@@ -129,6 +130,7 @@ function taintsOf({ legacy, one }: ConfigDocuments, kubelet: EffectiveComponent)
     const [key = '', value = '', effect = ''] = ['key', 'value', 'effect'].map((field) => textAt(taint, field));
     return { key, value, effect, isFromKubelet: true };
   });
+
   return [...ofTalos, ...ofArgument, ...ofConfig];
 }
 
@@ -162,6 +164,7 @@ function effectiveComponents({ legacy, one }: ConfigDocuments): EffectiveKuberne
     };
   };
   const cluster = mapAt(legacy, 'cluster');
+
   return {
     kubelet: componentOf(mapAt(legacy, 'machine', 'kubelet'), one('KubeletConfig'), 'extraConfig'),
     apiServer: componentOf(mapAt(cluster, 'apiServer'), one('KubeAPIServerConfig'), 'config'),
@@ -199,26 +202,31 @@ function effectiveServiceSubnets(
  */
 function cniOf({ legacy, has, all }: ConfigDocuments): EffectiveCni {
   if (has('KubeFlannelCNIConfig')) return { kind: 'flannel' };
+
   const name = textAt(legacy, 'cluster', 'network', 'cni', 'name');
   const isOld = isRecord(valueAt(legacy, 'cluster', 'network')) || !has('KubeClusterConfig');
   if (isOld && (name === undefined || name === '' || name === 'flannel')) return { kind: 'flannel' };
+
   const urls =
     name === 'custom'
       ? textsAt(legacy, 'cluster', 'network', 'cni', 'urls')
       : all('KubeExternalManifestConfig')
           .filter((document) => textAt(document, 'name')?.includes('cni') === true)
           .flatMap((document) => textAt(document, 'url') ?? []);
+
   return urls.length > 0 ? { kind: 'custom', urls } : { kind: 'none' };
 }
 
 /** Without a port in the document, flannel uses the backend's default. */
 function flannelPortOf({ backendType, backendPort }: ConfigRecord): number | undefined {
   if (backendType === undefined) return 4789;
+
   const own = new Map([
     ['vxlan', 8472],
     ['udp', 8285],
     ['wireguard', 51_820],
   ]).get(String(backendType));
+
   return own === undefined ? undefined : Number(backendPort) || own;
 }
 

@@ -15,6 +15,7 @@ export function mergeLinks(entries: readonly LinkEntry[]): readonly EffectiveLin
     if (below === undefined) links.push(linkOf(entry));
     else links[index] = joinLinks(below, linkOf(entry));
   }
+
   return links;
 }
 
@@ -53,6 +54,7 @@ function joinLinks(one: EffectiveLink, other: EffectiveLink): EffectiveLink {
   const bond = other.bond ?? one.bond;
   const portMacs = other.portMacs ?? one.portMacs;
   const portNames = other.portNames ?? one.portNames;
+
   return {
     selector: RANK[other.selector.kind] < RANK[one.selector.kind] ? other.selector : one.selector,
     names: [...new Set([...one.names, ...other.names])],
@@ -83,8 +85,10 @@ export function isSameLink(link: EffectiveLink, entry: LinkEntry): boolean {
   if (entry.name !== undefined && link.names.includes(entry.name)) return true;
   if (left.kind === 'selector' && right.kind === 'selector') return JSON.stringify(left) === JSON.stringify(right);
   if (link.isVirtual !== entry.isVirtual) return false;
+
   const own = link.addresses.map(canonicalIp);
   if (entry.addresses.some((address) => own.includes(canonicalIp(address)))) return true;
+
   const matchesAnyPhysical = left.kind === 'physical' || right.kind === 'physical';
   // Two entries with addresses of their own are two links.
   return matchesAnyPhysical && !link.isVirtual && (link.addresses.length === 0 || entry.addresses.length === 0);

@@ -7,6 +7,7 @@ import { effectiveKubernetes } from './kubernetes.ts';
 export function podSecurityExemptions(config: ConfigDocuments): readonly string[] | undefined {
   const disabled = effectiveKubernetes(config).parts.apiServer.args['disable-admission-plugins'] ?? [];
   if (disabled.some((names) => names.split(',').includes('PodSecurity'))) return undefined;
+
   const plugins = [
     ...listAt(config.legacy, 'cluster', 'apiServer', 'admissionControl'),
     ...config.all('KubeAdmissionControlConfig'),
@@ -17,5 +18,6 @@ export function podSecurityExemptions(config: ConfigDocuments): readonly string[
   );
   const isEnforced = (textAt(settings, 'defaults', 'enforce') || 'privileged') !== 'privileged';
   const exemptsUsers = textsAt(settings, 'exemptions', 'usernames').length > 0;
+
   return isEnforced && !exemptsUsers ? textsAt(settings, 'exemptions', 'namespaces') : undefined;
 }

@@ -23,6 +23,7 @@ export function effectiveRegistries({ legacy, all }: ConfigDocuments): Effective
   const namesOf = (kind: string): readonly string[] => all(kind).flatMap((document) => textAt(document, 'name') ?? []);
   const withKey = (key: string): readonly string[] =>
     hosts.filter(([, value]) => isRecord(value) && isRecord(value[key])).map(([host]) => host);
+
   return {
     mirrors: [
       ...Object.entries(mapAt(old, 'mirrors')).map(([registry, value]) => ({

@@ -32,8 +32,10 @@ export function installTarget({ legacy, has, one }: Pick<ConfigDocuments, 'legac
     const match = textAt(one('UnattendedInstallConfig'), 'provisioning', 'diskSelector', 'match') ?? '';
     return match === '' ? { kind: 'none' } : { kind: 'expression', match };
   }
+
   const { disk, diskSelector } = mapAt(legacy, 'machine', 'install');
   if (isRecord(diskSelector)) return { kind: 'selector', selector: selectorOf(diskSelector) };
+
   return typeof disk === 'string' && disk !== '' ? { kind: 'path', path: disk } : { kind: 'none' };
 }
 
@@ -57,6 +59,7 @@ function volumeOf(kind: EffectiveVolume['kind'], document: ConfigRecord): Effect
   const match = textAt(document, 'provisioning', 'diskSelector', 'match');
   const maxSize = valueAt(document, 'provisioning', 'maxSize');
   const type = textAt(document, 'volumeType');
+
   return {
     kind,
     name: textAt(document, 'name') ?? '',

@@ -23,6 +23,7 @@ export function uniqueLists(config: ConfigDocuments, parts: EffectiveKubernetes[
   const authorizers = ['cluster', 'apiServer', 'authorizationConfig'];
   const fieldOfEach = (path: readonly string[], field: string): readonly string[] =>
     listAt(config.legacy, ...path).flatMap((entry) => textAt(entry, field) ?? []);
+
   // With these arguments Talos leaves the authorization config out.
   const isByMode = Object.keys(parts.apiServer.args).some((name) => /^authorization-(mode$|webhook-)/.test(name));
   return [
@@ -55,6 +56,7 @@ function exemptions(
 ): readonly UniqueList[] {
   const isOff = apiServer.args['disable-admission-plugins']?.some((names) => names.split(',').includes('PodSecurity'));
   if (isOff === true || 'admission-control-config-file' in apiServer.args) return [];
+
   const path = ['cluster', 'apiServer', 'admissionControl'];
   const plugins = [...listAt(legacy, ...path), ...all('KubeAdmissionControlConfig')];
   const lists = mapAt(
@@ -62,6 +64,7 @@ function exemptions(
     'configuration',
     'exemptions',
   );
+
   return ['namespaces', 'runtimeClasses', 'usernames'].map((name) => ({
     component: 'kube-apiserver',
     title: `PodSecurity's \`exemptions.${name}\``,

@@ -36,6 +36,7 @@ export function documentsFor(input: GenerateInput, type: MachineType): readonly 
     machine: legacyMachine(generation),
     cluster: legacyCluster(generation),
   };
+
   return [legacy, ...machineDocuments(generation), ...kubernetesDocuments(generation)].map(documentOf);
 }
 
@@ -43,6 +44,7 @@ export function generateConfig(input: GenerateInput): GeneratedConfig {
   const minor = releaseWithTables(input.talos).minor;
   const controlplane = patchedText(input, 'controlplane');
   const worker = patchedText(input, 'worker');
+
   return {
     controlplane: controlplane.text,
     worker: worker.text,

@@ -108,17 +108,20 @@ export function completeInput(input: GenerateInput, type: MachineType): Generati
   const url = parseGoUrl(input.endpoint, minor);
   const isIpv6 = canonicalAddress(input.endpoint)?.includes(':') === true;
   const certSANs = options.certSANs ?? [];
+
   // With an older contract, Talos still writes the Kubernetes settings but omits etcd and the bootstrap token, so the node cannot start.
   if (options.skipKubernetes === true && !hasKubernetesDocuments(contract)) {
     throw new IchorError('invalid-input', `Talos ${contract} cannot be configured without Kubernetes`, {
       hint: 'This needs Talos v1.14 or later.',
     });
   }
+
   if (input.kubernetes === '' && isAtLeastMinor(minor, '1.14'))
     throw new IchorError(
       'invalid-input',
       'the Kubernetes version is empty: Talos 1.14 and later need a version for the image tags',
     );
+
   return {
     type,
     minor,

@@ -78,6 +78,7 @@ function policyDocuments({ bundle }: Generation): readonly PlainObject[] {
 function componentDocuments(generation: Generation): readonly PlainObject[] {
   const { options } = generation;
   const cniUrl = options.cni?.urls?.[0];
+
   return [
     document('KubeEtcdEncryptionConfig', {
       config: { resources: [{ providers: encryptionProviders(generation), resources: ['secrets'] }] },
@@ -108,6 +109,7 @@ function encryptionProviders({ bundle, options }: Generation): readonly PlainObj
   const provider = (kind: string, name: string, secret: string | undefined): readonly PlainObject[] =>
     secret === undefined ? [] : [{ [kind]: { keys: [{ name, secret }] } }];
   const isKept = options.keepsAescbc === true && aescbcencryptionsecret !== undefined;
+
   return [
     ...provider('secretbox', currentEncryptionKey(bundle).name, secretboxencryptionsecret),
     ...provider(isKept ? 'aescbc' : 'secretbox', 'key1', aescbcencryptionsecret),

@@ -24,6 +24,7 @@ export function legacyCluster(generation: Generation): PlainObject {
 function worker(generation: Generation): PlainObject {
   const { bundle, clusterName, contract } = generation;
   if (hasKubernetesDocuments(contract)) return { token: bundle.secrets.bootstraptoken };
+
   return {
     id: bundle.cluster.id,
     secret: bundle.cluster.secret,
@@ -41,6 +42,7 @@ function controlPlane(generation: Generation): PlainObject {
   if (options.skipKubernetes === true) return {};
   if (hasKubernetesDocuments(contract))
     return { token: bundle.secrets.bootstraptoken, etcd: { ca: { ...bundle.certs.etcd } } };
+
   return {
     ...when(!hasDiscoveryDocuments(contract), { id: bundle.cluster.id, secret: bundle.cluster.secret }),
     controlPlane: { endpoint: generation.endpoint, localAPIServerPort: options.localAPIServerPort ?? 0 },
@@ -86,6 +88,7 @@ function apiServer(generation: Generation): PlainObject {
 function network({ dnsDomain, minor, options, podSubnets, serviceSubnets }: Generation): PlainObject {
   const { cni } = options;
   const isWritten = cni !== undefined && (supportsCniNames(minor) || (cni.urls ?? []).length > 0);
+
   return {
     ...when(isWritten, {
       cni: { name: cni?.name, urls: supportsCniNames(minor) ? (cni?.urls ?? []) : (cni?.urls ?? []).slice(0, 1) },

@@ -30,6 +30,7 @@ export function legacyMachine(generation: Generation): PlainObject {
   const { bundle, contract, type } = generation;
   const isControlPlane = type === 'controlplane';
   const hasLegacyKubernetes = !hasKubernetesDocuments(contract);
+
   return {
     type,
     token: bundle.trustdinfo.token,
@@ -76,6 +77,7 @@ function install({ contract, options }: Generation): PlainObject {
 function features({ contract, options }: Generation): PlainObject {
   const forwards = options.forwardKubeDNSToHost === true || forwardsKubeDns(contract);
   const port = options.kubePrismPort ?? (hasKubePrism(contract) ? 7445 : 0);
+
   return {
     ...when(!hidesRbac(contract), { rbac: true }),
     ...when(hasStableHostname(contract) && !hasNetworkDocuments(contract), { stableHostname: true }),
@@ -96,6 +98,7 @@ function registries({ contract, options }: Generation): PlainObject {
   const hosts = new Set([...Object.keys(options.registryCACerts ?? {}), ...(options.registryInsecure ?? [])]);
   const config: Record<string, PlainObject> = {};
   for (const host of hosts) config[host] = { tls: registryTls(host, options) };
+
   return { mirrors, config };
 }
 

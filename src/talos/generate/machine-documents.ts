@@ -33,11 +33,13 @@ export function document(kind: string, fields: PlainObject): PlainObject {
 
 function discoveryDocuments({ bundle, contract, discovery }: Generation): readonly PlainObject[] {
   if (!hasDiscoveryDocuments(contract)) return [];
+
   const identity = document('DiscoveryIdentityConfig', {
     clusterID: bundle.cluster.id,
     clusterSecret: bundle.cluster.secret,
   });
   if (!discovery) return [identity];
+
   return [document('DiscoveryServiceConfig', { name: 'default', endpoint: 'https://discovery.talos.dev/' }), identity];
 }
 
@@ -45,10 +47,12 @@ function discoveryDocuments({ bundle, contract, discovery }: Generation): readon
 function installDocuments({ contract, options }: Generation): readonly PlainObject[] {
   const disk = options.installDisk ?? '';
   if (!hasUnattendedInstall(contract) || disk === '' || options.skipUnattendedInstall === true) return [];
+
   const match =
     options.findsLinks === true && disk.startsWith('/dev/disk/')
       ? diskPathExpression(disk)
       : `disk.dev_path == ${goQuote(disk)}`;
+
   return [
     document('UnattendedInstallConfig', {
       installer: { image: options.installImage ?? '' },
@@ -70,18 +74,22 @@ function hostDocuments({ contract, options }: Generation): readonly PlainObject[
   const sysctls = options.sysctls ?? {};
   if (hasSysctlDocument(contract) && Object.keys(sysctls).length > 0)
     documents.push(document('SysctlConfig', { params: sysctls }));
+
   if (trimsFilesystems(contract)) {
     documents.push(document('VolumeConfig', { name: 'EPHEMERAL', mount: { secure: true } }));
     documents.push(document('FilesystemTrimConfig', { interval: '168h0m0s' }));
   }
+
   if (isolatesWorkloads(contract)) documents.push(document('SecurityProfileConfig', { workloadIsolation: true }));
   return documents;
 }
 
 function registryDocuments({ contract, options }: Generation): readonly PlainObject[] {
   if (!hasNetworkDocuments(contract)) return [];
+
   const mirrors = Object.entries(options.registryMirrors ?? {}).toSorted(byName);
   const hosts = new Set([...Object.keys(options.registryCACerts ?? {}), ...(options.registryInsecure ?? [])]);
+
   return [
     ...mirrors.map(([name, endpoints]) =>
       document('RegistryMirrorConfig', { name, endpoints: endpoints.map((url) => ({ url })) }),

@@ -44,6 +44,7 @@ export function renderTalosconfig(
       ]),
     ],
   ]);
+
   return emit(root, dialectOf(minor));
 }
 

@@ -18,8 +18,10 @@ export function durationText(text: string): string | undefined {
 
 function parse(text: string): bigint | undefined {
   if (/^[-+]?0$/.test(text)) return 0n;
+
   const match = /^([-+]?)((?:(?:\d+\.?\d*|\.\d+)(?:ns|us|µs|ms|s|m|h))+)$/.exec(text);
   if (match === null) return undefined;
+
   let total = 0n;
   for (const [, whole = '', fraction = '', unit = ''] of (match[2] ?? '').matchAll(
     /(\d*)\.?(\d*)(ns|us|µs|ms|s|m|h)/g,
@@ -28,13 +30,16 @@ function parse(text: string): bigint | undefined {
     total += BigInt(whole === '' ? '0' : whole) * factor;
     if (fraction !== '') total += (BigInt(fraction) * factor) / 10n ** BigInt(fraction.length);
   }
+
   return match[1] === '-' ? -total : total;
 }
 
 function format(nanoseconds: bigint): string {
   if (nanoseconds === 0n) return '0s';
+
   const sign = nanoseconds < 0n ? '-' : '';
   const value = nanoseconds < 0n ? -nanoseconds : nanoseconds;
+
   for (const [limit, unit] of [
     [1_000n, 'ns'],
     [1_000_000n, 'µs'],
@@ -42,10 +47,12 @@ function format(nanoseconds: bigint): string {
   ] as const) {
     if (value < limit) return `${sign}${decimal(value, unit === 'ns' ? 1n : limit / 1_000n)}${unit}`;
   }
+
   const hours = value / 3_600_000_000_000n;
   const minutes = (value / 60_000_000_000n) % 60n;
   const seconds = decimal(value % 60_000_000_000n, 1_000_000_000n);
   if (hours > 0n) return `${sign}${hours}h${minutes}m${seconds}s`;
+
   return minutes > 0n ? `${sign}${minutes}m${seconds}s` : `${sign}${seconds}s`;
 }
 

@@ -65,12 +65,14 @@ function physicalNames(network: PlatformNetwork): ReadonlySet<string> {
     ...(network.routes ?? []).flatMap(({ outLinkName }) => (outLinkName === undefined ? [] : [outLinkName])),
     ...(network.operators ?? []).map(({ linkName }) => linkName),
   ];
+
   return new Set(used.filter((name) => name !== '' && !logical.has(name)));
 }
 
 function lintLinkNames(network: PlatformNetwork, { kernelArgs, links }: MetaLintContext): readonly MetaFinding[] {
   const isClassic = kernelArgs.includes('net.ifnames=0');
   const findings: MetaFinding[] = [];
+
   for (const name of physicalNames(network)) {
     if (links !== undefined && !links.includes(name)) {
       findings.push({
@@ -91,12 +93,14 @@ function lintLinkNames(network: PlatformNetwork, { kernelArgs, links }: MetaLint
       });
     }
   }
+
   return findings;
 }
 
 function lintLinks(network: PlatformNetwork): readonly MetaFinding[] {
   const declared = new Set((network.links ?? []).map(({ name }) => name));
   const addressed = new Set((network.addresses ?? []).map(({ linkName }) => linkName));
+
   return [...addressed]
     .filter((name) => !declared.has(name))
     .map((name) => ({
@@ -109,15 +113,19 @@ function lintLinks(network: PlatformNetwork): readonly MetaFinding[] {
 function lintGateways(network: PlatformNetwork): readonly MetaFinding[] {
   // A DHCP lease may add a subnet that the document does not list.
   if (network.operators?.some(({ operator }) => operator.startsWith('dhcp')) === true) return [];
+
   const onLink = new BlockList();
   const direct = (network.routes ?? []).flatMap(({ dst, gateway }) => (gateway ? [] : (dst ?? [])));
+
   for (const address of [...(network.addresses ?? []).map((one) => one.address), ...direct]) {
     const [host = '', bits = ''] = address.split('/');
     if (isIP(host) !== 0) onLink.addSubnet(host, Number(bits), isIP(host) === 4 ? 'ipv4' : 'ipv6');
   }
+
   return (network.routes ?? []).flatMap(({ gateway }) => {
     if (gateway === undefined || isIP(gateway) === 0 || gateway.startsWith('fe80:')) return [];
     if (onLink.check(gateway, isIP(gateway) === 4 ? 'ipv4' : 'ipv6')) return [];
+
     return [
       {
         ...byRule('meta-gateway-unreachable'),

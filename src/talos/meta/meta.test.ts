@@ -12,10 +12,12 @@ function readCases(minor: string): ReadonlyMap<string, Readonly<Record<string, s
   const archive = readFileSync(new URL(`../../../test/fixtures/meta/${minor}.txtar`, import.meta.url), 'utf8');
   const cases = new Map<string, Record<string, string>>();
   const parts = archive.split(/^-- (.*) --\n/m).slice(1);
+
   for (let index = 0; index < parts.length; index += 2) {
     const [name = '', file = ''] = (parts[index] ?? '').split('/');
     cases.set(name, { ...cases.get(name), [file]: parts[index + 1] ?? '' });
   }
+
   return cases;
 }
 
@@ -32,6 +34,7 @@ describe.each(['1.12', '1.14'])('META 0xa as Talos %s reads it', (minor) => {
       expect(() => readPlatformNetwork(input)).toThrow(expect.objectContaining({ code: 'invalid-input' }));
       return;
     }
+
     const { canonical, unknown } = readPlatformNetwork(input);
     expect(canonical).toBe(files['expected.yaml']);
     const strict = files['strict.txt'] ?? '';

@@ -126,12 +126,15 @@ interface ReadPosition {
 
 function record(fields: readonly Field[], node: SchematicNode | undefined, place: ReadPosition): Emittable {
   if (!isNull(node) && node.kind !== 'map') throw documentError(place.path, 'must be a map');
+
   const given = new Map(
     (node?.kind === 'map' ? node.entries : []).map(({ key, value }) => [key.kind === 'scalar' ? key.text : '', value]),
   );
+
   for (const key of given.keys()) {
     if (!fields.some((field) => field.key === key)) place.unknown.push(join(place.path, key));
   }
+
   const entries: (readonly [Emittable, Emittable])[] = [];
   for (const field of fields) {
     const value = given.get(field.key);
@@ -139,6 +142,7 @@ function record(fields: readonly Field[], node: SchematicNode | undefined, place
     if (field.isOptional === true && (isNull(value) || isEmpty(written, field.type))) continue;
     entries.push([str(field.key), written]);
   }
+
   return { kind: 'map', entries };
 }
 
@@ -200,9 +204,11 @@ function textOf(node: SchematicNode, place: ReadPosition): string {
 /** Enum values are case-insensitive (enumer). Flags are separated by commas without spaces. */
 function parseEnumValue(type: Extract<FieldType, { kind: 'word' }>, text: string, place: ReadPosition): string {
   if (type.isOpen === true && /^\d+$/.test(text)) return text;
+
   const given = type.isFlags === true ? text.split(',') : [text];
   const words = given.map((word) => type.words.find((known) => known.toLowerCase() === word.toLowerCase()));
   if (words.every((word) => word !== undefined)) return words.join(',');
+
   throw documentError(
     place.path,
     `is ${JSON.stringify(text)}; Talos knows ${type.words.filter((known) => known !== '').join(', ')}`,
@@ -215,6 +221,7 @@ function checkedText(kind: 'ip' | 'prefix' | 'text', text: string, place: ReadPo
     if (isIP(text) === 0) throw documentError(place.path, `is ${JSON.stringify(text)}, which is not an IP address`);
     return text;
   }
+
   const [host = '', bits = '', ...rest] = text.split('/');
   const version = isIP(host);
   const isPrefix =
@@ -224,6 +231,7 @@ function checkedText(kind: 'ip' | 'prefix' | 'text', text: string, place: ReadPo
       place.path,
       `is ${JSON.stringify(text)}; it must be an address with prefix length, such as 10.0.4.101/24`,
     );
+
   return text;
 }
 

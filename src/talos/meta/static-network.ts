@@ -43,6 +43,7 @@ export function staticNetwork(network: StaticNetwork): PlatformNetwork {
           } as const,
         ];
   const { nameservers = [], searchDomains = [], timeservers = [] } = network;
+
   return {
     addresses: network.addresses.map((address) => ({
       address,

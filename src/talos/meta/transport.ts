@@ -41,6 +41,7 @@ export function encodeMeta(values: readonly MetaValue[], talos: string): string 
 export function decodeMeta(encoded: string): readonly MetaValue[] {
   const bytes = Buffer.from(encoded, 'base64');
   const text = (bytes[0] === 0x1f && bytes[1] === 0x8b ? gunzipSync(bytes) : bytes).toString('utf8');
+
   return text.split(';').map((entry) => {
     const equals = entry.indexOf('=');
     const key = Number(entry.slice(0, equals));

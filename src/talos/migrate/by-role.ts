@@ -19,6 +19,7 @@ export function divideByRole(text: string): DividedPatch {
   const own = pieces.map((piece) => controlPlaneKind(piece));
   const joined = (isOwn: boolean): string =>
     pieces.filter((piece, index) => (own[index] !== undefined) === isOwn && piece.trim() !== '').join('---\n');
+
   return {
     all: joined(false),
     controlPlanes: joined(true),

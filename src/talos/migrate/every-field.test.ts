@@ -26,6 +26,7 @@ function leavesOf(type: TypeRef, path: Path): readonly (readonly [Path, readonly
   if (type.kind === 'any') return [[path, ['one', 'two']]];
   if (type.kind === 'scalar') return [[path, valuesOf(JSON.stringify(type))]];
   if (type.kind !== 'named') return leavesOf(type.of, [...path, type.kind === 'map' ? 'key' : 0]);
+
   const shape = TABLE.types.get(type.name);
   if (shape === undefined || shape.ownFormat) return [[path, ['b25l', 'dHdv']]];
   if (shape.element !== undefined) return leavesOf(shape.element, [...path, shape.go === 'map' ? 'key' : 0]);
@@ -37,6 +38,7 @@ function leavesOf(type: TypeRef, path: Path): readonly (readonly [Path, readonly
         ['one', 'two'],
       ],
     ];
+
   return shape.fields.flatMap((field) => leavesOf(field.type, [...path, field.key]));
 }
 
@@ -68,6 +70,7 @@ function isAccountedFor(patches: readonly unknown[], name: string): boolean {
       ({ path, message, isLoss }) => isLoss === true && `${path} ${message}`.toLowerCase().includes(name.toLowerCase()),
     ),
   );
+
   return isReported || new Set(results.map(({ text }) => text)).size > 1;
 }
 

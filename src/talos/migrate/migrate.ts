@@ -74,10 +74,12 @@ export function migrateConfig(text: string, options: MigrateOptions): Migration 
       `configs can only be migrated to a later Talos, not from ${options.from} to ${options.to}`,
     );
   }
+
   if (from !== to && isJsonPatch(text, from)) {
     const message = `is a JSON patch, which Talos ${to} refuses for the configs that it generates; write it as a strategic merge`;
     return { text, changes: [], notices: [{ path: '', line: 1, message }] };
   }
+
   const all =
     options.links === true
       ? [LINK_RULE, ...RULES.filter(({ path }) => path.join('.') !== LINK_RULE.path.join('.'))]
@@ -86,6 +88,7 @@ export function migrateConfig(text: string, options: MigrateOptions): Migration 
   const migration = migrateUntilAccepted(text, options.to, (refused) =>
     new Migrator(text, to, rules, refused).run(options.to),
   );
+
   return { ...migration, notices: [...migration.notices, ...unknownSettingNotices(text, options.to)] };
 }
 
@@ -97,9 +100,11 @@ function migrateUntilAccepted(
 ): Migration {
   const refused = new Map<string, string>();
   const isWhole = parseSource(text, new LineCounter()).some((document) => isWholeConfig(document.toJS()));
+
   for (;;) {
     const migration = migrate(refused);
     if (!isWhole) return migration;
+
     const createdKinds = new Set(
       migration.changes.flatMap(({ documents }) => documents.map((title) => title.split(' ')[0])),
     );
@@ -107,6 +112,7 @@ function migrateUntilAccepted(
       ([kind]) => createdKinds.has(kind) && !refused.has(kind),
     );
     if (more.length === 0) return migration;
+
     for (const [kind, why] of more) refused.set(kind, why);
   }
 }
@@ -154,6 +160,7 @@ class Migrator {
     const pieces = splitDocuments(this.#text);
     const kept = pieces.map((piece) => (isLegacy(piece.source) ? this.#migratePiece(piece) : piece.source));
     if (this.#changes.length === 0) return { text: this.#text, changes: [], notices: this.#notices };
+
     const merged = this.#mergeIntoExisting(kept);
     const created = this.#added
       .filter((document) => !document.isPlaced)
@@ -163,24 +170,30 @@ class Migrator {
     );
     const text = `${looseComments(merged)}${texts.join('---\n')}`;
     this.#checkLoads(text, toVersion);
+
     return { text, changes: this.#changes, notices: this.#notices };
   }
 
   #migratePiece(piece: Piece): string {
     const [document] = parseSource(piece.source, this.#lines);
     if (document === undefined) return piece.source;
+
     const removed: RemovedField[] = [];
     const plain: unknown = document.toJS();
     this.#warnAboutWholeConfig(plain, piece.firstLine);
+
     for (const rule of this.#rules) {
       const found = findPair(document, rule.path);
       if (found !== undefined && found.pair.value !== null) this.#applyRule(rule, found, { ...piece, plain }, removed);
     }
+
     if (removed.length === 0) return piece.source;
+
     if (isWholeConfig(plain) && isAtLeastMinor(this.#to, '1.14')) this.#addImpliedDocuments(plain);
     const pairs = removed.map(({ found }) => found);
     this.#carryComments(piece.source, removed, withEmptiedParents(pairs));
     const rest = withoutPairs(piece.source, document, pairs);
+
     return isOnlyVersion(rest) ? '' : rest;
   }
 
@@ -197,6 +210,7 @@ class Migrator {
     const kinds = new Set(this.#added.map(({ kind }) => kind));
     const explicitDocuments = new Set(this.#added);
     for (const implied of impliedDocuments(plain, kinds)) this.#place(implied, 'unless said');
+
     // Put the implied documents first: authorizers are consulted in document order, and Node and RBAC always came first.
     this.#added = [...this.#added.filter((document) => !explicitDocuments.has(document)), ...explicitDocuments];
   }
@@ -209,6 +223,7 @@ class Migrator {
   ): void {
     const { value } = found.pair;
     if (value === null) return;
+
     const path = rule.path.join('.');
     const line = piece.firstLine + piece.source.slice(0, found.pair.key.range[0]).split('\n').length - 1;
     if (usesAnchors(value)) {
@@ -219,12 +234,14 @@ class Migrator {
       });
       return;
     }
+
     if (value.toString().includes('$$patch')) {
       const message =
         'is not migrated: `$$` is how talhelper writes `$`; run `ichor import talhelper` and migrate its output';
       this.#notices.push({ path, line, message });
       return;
     }
+
     const outcome = rule.apply({ node: value, plain: plainOf(value), root: piece.plain });
     const refused = outcome.targets.find(({ kind }) => this.#refused.has(kind));
     if (refused !== undefined) {
@@ -234,11 +251,14 @@ class Migrator {
         line,
         message: `is not migrated: Talos would refuse the ${refused.kind} here: ${why}`,
       });
+
       return;
     }
+
     for (const message of outcome.notices ?? []) this.#notices.push({ path, line, message });
     for (const message of outcome.losses ?? []) this.#notices.push({ path, line, message, isLoss: true });
     if (outcome.stays === true) return;
+
     const documents = outcome.targets.map((one) => this.#place(one));
     removed.push({ found, documents });
     this.#changes.push({ path, line, documents: outcome.targets.map(titleOf) });
@@ -263,6 +283,7 @@ class Migrator {
         if (comment !== undefined) documents[0]?.addComment(comment);
       }
     }
+
     // Also keep comments from inside converted values, and commented-out fields, which would otherwise be lost.
     for (const { documents, found } of removed) {
       for (const pair of pairWithAncestors(found).toReversed()) {
@@ -279,8 +300,10 @@ class Migrator {
     return pieces.map((piece) => {
       const [document] = isBlank(piece) ? [] : parseSource(piece, new LineCounter());
       if (document === undefined || !isMap(document.contents)) return piece;
+
       const same = this.#added.find((added) => !added.isPlaced && added.isOf(document));
       if (same === undefined) return piece;
+
       same.isPlaced = true;
       for (const path of same.fields.flatMap((field) => mergeField(document, field)))
         this.#notices.push({ path, line: 0, message: `${same.title} already sets this; the older field is dropped` });
@@ -314,11 +337,13 @@ export function usesAnchors(value: Node): boolean {
 function innerComments(value: Node | null): readonly string[] {
   const comments: string[] = [];
   if (value === null) return comments;
+
   visit(value, (_key, node) => {
     if (!isNode(node)) return;
     for (const text of [node.commentBefore, node.comment])
       comments.push(...(text ?? '').split('\n').filter((line) => line !== ''));
   });
+
   return comments;
 }
 
@@ -339,6 +364,7 @@ function splitDocuments(text: string): readonly Piece[] {
   const pieces: Piece[] = [];
   let source = '';
   let firstLine = 1;
+
   for (const [index, line] of text.split(/(?<=\n)/).entries()) {
     if (/^---(\s|$)/.test(line)) {
       pieces.push({ source, firstLine });
@@ -349,6 +375,7 @@ function splitDocuments(text: string): readonly Piece[] {
       source += line;
     }
   }
+
   pieces.push({ source, firstLine });
   return pieces.filter((piece, index) => index > 0 || piece.source.trim() !== '');
 }
@@ -362,8 +389,10 @@ function parseSource(source: string, lines: LineCounter): readonly Document.Pars
     uniqueKeys: false,
   });
   if ('empty' in documents) return [];
+
   const problem = documents.flatMap(({ errors }) => errors)[0];
   if (problem !== undefined) throw new IchorError('invalid-input', `the text is not valid YAML: ${problem.message}`);
+
   return documents.filter((document) => isDocument(document));
 }
 

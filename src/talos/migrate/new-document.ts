@@ -62,6 +62,7 @@ export class NewDocument {
     for (const { path, value } of this.fields) setNested(document, path, value);
     if (this.#comments.length > 0) document.commentBefore = this.#comments.join('\n');
     const text = document.toString({ lineWidth: 0, indent, directives: false, flowCollectionPadding: false });
+
     return this.#comments.length > 0 ? text.replace(/^((?:#[^\n]*\n)+)\n/, '$1') : text;
   }
 }

@@ -23,6 +23,7 @@ function apiServerArguments({ node, plain }: FoundField): RuleOutcome {
   const gone = new Set(authorization(given, notices));
   const configuration = authentication(given, gone, notices);
   const rest = withoutArguments(node, gone);
+
   return {
     targets: [
       ...(configuration === undefined ? [] : [target('KubeAuthenticationConfig', { configuration })]),
@@ -44,6 +45,7 @@ function droppedArguments(given: Arguments, gone: ReadonlySet<string>): readonly
     if (!name.startsWith('oidc-') || CARRIED.test(name) || value === '') return [];
     if (name === 'oidc-ca-file')
       return `${name} is dropped: put the text of ${value} into jwt[0].issuer.certificateAuthority of the KubeAuthenticationConfig`;
+
     return name === 'oidc-signing-algs'
       ? `${name} is dropped: structured authentication accepts every asymmetric algorithm`
       : `${name} is dropped: the KubeAuthenticationConfig has no such setting`;
@@ -62,10 +64,12 @@ function authentication(given: Arguments, gone: Set<string>, notices: string[]):
     notices.push(
       'authentication-config is not migrated, and Talos 1.14 refuses it: move the content of its file into a KubeAuthenticationConfig',
     );
+
   const allowsAnonymous = isTrue(given.get('anonymous-auth')?.at(-1));
   if (given.has('anonymous-auth')) gone.add('anonymous-auth');
   const jwt = openIdConnect(given, gone, notices);
   if (!allowsAnonymous && jwt === undefined) return undefined;
+
   return {
     anonymous: allowsAnonymous ? { enabled: true } : ANONYMOUS_HEALTH_CHECKS,
     jwt: jwt === undefined ? [] : [jwt],
@@ -83,8 +87,10 @@ function openIdConnect(given: Arguments, gone: Set<string>, notices: string[]): 
     );
     return undefined;
   }
+
   for (const name of names) gone.add(name);
   const rules = (given.get('oidc-required-claim') ?? []).flatMap((pairs) => pairs.split(',')).map(requiredClaim);
+
   return {
     issuer: { url, audiences: [audience] },
     claimMappings: {
@@ -116,6 +122,7 @@ function authorization(given: Arguments, notices: string[]): readonly string[] {
   const isUsual =
     names.every((name) => name === 'authorization-mode') && modes.every((mode) => /^(Node|RBAC)$/.test(mode));
   if (isUsual) return names;
+
   notices.push(
     `${names.join(', ')}: not migrated, and rejected by Talos 1.14. Write a KubeAuthorizerConfig for each authorizer`,
   );
@@ -129,8 +136,10 @@ function isTrue(text: string | undefined): boolean {
 /** The remaining arguments with their comments, or undefined if none remain. */
 export function withoutArguments(node: Node, gone: ReadonlySet<string>): Node | undefined {
   if (!isMap(node) || gone.size === 0) return node;
+
   const kept = node.items.filter(({ key }) => !gone.has(String(isScalar(key) ? key.value : key)));
   if (kept.length === 0) return undefined;
+
   const rest = new YAMLMap();
   rest.items.push(...kept);
   rest.flow = node.flow ?? false;

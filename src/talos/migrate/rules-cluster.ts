@@ -125,8 +125,10 @@ function discovery({ plain }: FoundField): RuleOutcome {
       : [];
   if (enabled === false || service['disabled'] === true)
     return { targets: [deletion('DiscoveryServiceConfig', 'default')], losses };
+
   const endpoint = textOf(service['endpoint']);
   const isWritten = endpoint !== '' || enabled === true;
+
   return {
     targets: isWritten
       ? [
@@ -164,6 +166,7 @@ function encryption(root: unknown): Target {
     return secret === '' ? [] : [{ [kind]: { keys: [{ name, secret }] } }];
   };
   const providers = [...provider('secretbox', 'key2'), ...provider('aescbc', 'key1'), { identity: {} }];
+
   return target('KubeEtcdEncryptionConfig', { 'config.resources': [{ providers, resources: ['secrets'] }] });
 }
 
@@ -176,6 +179,7 @@ function cni({ flannel, name, urls }: Readonly<Record<string, unknown>>): readon
     );
     return [deletion('KubeFlannelCNIConfig'), ...manifests];
   }
+
   const { extraArgs, kubeNetworkPoliciesEnabled } = recordOf(flannel);
   return [
     target('KubeFlannelCNIConfig', {

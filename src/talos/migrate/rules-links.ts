@@ -20,6 +20,7 @@ function interfaces({ plain }: FoundField): RuleOutcome {
   const devices = listOf(plain).map(recordOf);
   const problem = devices.map(migrationBlocker).find((reason) => reason !== undefined);
   if (problem !== undefined) return { targets: [], stays: true, notices: [`is not migrated: ${problem}`] };
+
   return {
     targets: devices.flatMap(deviceDocuments),
     notices: [
@@ -48,9 +49,11 @@ function migrationBlocker(device: Fields): string | undefined {
   if (unknown !== undefined) return `${unknown} has to be carried over by hand`;
   if (textOf(device['interface']) === '' && selectorMatch(device) === undefined)
     return 'an interface is selected by more than its hardware address';
+
   const bond = recordOf(device['bond']);
   const lost = Object.keys(bond).find((key) => BOND_FIELDS[key] === undefined && key !== 'interfaces');
   if (lost !== undefined) return `bond.${lost} has to be carried over by hand`;
+
   const vip = recordOf(device['vip']);
   return vip['equinixMetal'] === undefined ? undefined : 'no document kind supports an Equinix Metal VIP';
 }
@@ -59,6 +62,7 @@ function deviceDocuments(device: Fields, index: number): readonly Target[] {
   const match = selectorMatch(device);
   const name = textOf(device['interface']) || `net${index}`;
   const alias = match === undefined ? [] : [target('LinkAliasConfig', { 'selector.match': match }, name)];
+
   return [
     ...alias,
     mainDocument(device, name),
@@ -83,6 +87,7 @@ function vlanDocuments(vlan: Fields, parent: string): readonly Target[] {
 function linkSettings(device: Fields): Readonly<Record<string, PlainValue>> {
   const addresses = [...textsOf(device['addresses']), ...[textOf(device['cidr'])].filter((cidr) => cidr !== '')];
   const routes = listOf(device['routes']).map((route) => routeFields(recordOf(route)));
+
   return {
     up: true,
     ...(typeof device['mtu'] === 'number' ? { mtu: device['mtu'] } : {}),
@@ -118,6 +123,7 @@ function addressing(device: Fields, link: string): readonly Target[] {
     typeof routeMetric === 'number' && routeMetric !== 0 ? { routeMetric } : {};
   const { hcloud, ip } = recordOf(device['vip']);
   const token = recordOf(hcloud)['apiToken'];
+
   return [
     ...(device['dhcp'] === true && ipv4 !== false ? [target('DHCPv4Config', metric, link)] : []),
     ...(device['dhcp'] === true && ipv6 === true ? [target('DHCPv6Config', metric, link)] : []),
@@ -164,6 +170,7 @@ function selectorMatch(device: Fields): string | undefined {
   const address = textOf(permanentAddr) || textOf(hardwareAddr);
   if (!/^(?:[0-9a-fA-F]{2}:){5}[0-9a-fA-F]{2}$/.test(address)) return undefined;
   if (Object.entries(others).some(([key, value]) => key !== 'physical' || value !== true)) return undefined;
+
   const source = textOf(permanentAddr) === '' ? 'hardware_addr' : 'permanent_addr';
   return `mac(link.${source}) == ${JSON.stringify(address.toLowerCase())}`;
 }

@@ -98,7 +98,9 @@ export function plainOf(value: unknown): PlainValue {
     typeof value === 'bigint'
   )
     return value;
+
   if (Array.isArray(value)) return value.map(plainOf);
+
   return Object.fromEntries(Object.entries(recordOf(value)).map(([key, inner]) => [key, plainOf(inner)]));
 }
 
@@ -149,10 +151,12 @@ function talosApiAccess({ plain }: FoundField): RuleOutcome {
   const { allowedKubernetesNamespaces, allowedRoles, enabled } = recordOf(plain);
   if (enabled === false)
     return { targets: [], notices: ['is dropped: without KubeTalosAPIAccessConfig, pods have no access'] };
+
   const fields = {
     allowedRoles: textsOf(allowedRoles),
     allowedKubernetesNamespaces: textsOf(allowedKubernetesNamespaces),
   };
+
   return { targets: [target('KubeTalosAPIAccessConfig', fields)] };
 }
 
@@ -166,6 +170,7 @@ function installation({ plain }: FoundField): RuleOutcome {
   const losses: string[] = [];
   if (listOf(extraKernelArgs).length > 0)
     losses.push('extraKernelArgs is dropped: from 1.14 on, kernel arguments are part of the image (schematic)');
+
   // Talos ignores `disk` if there is a selector.
   const hasSelector = Object.keys(recordOf(diskSelector)).length > 0;
   const match =
@@ -181,10 +186,12 @@ function installation({ plain }: FoundField): RuleOutcome {
       ],
     };
   }
+
   if (legacyBIOSSupport === true)
     losses.push(
       'legacyBIOSSupport is dropped: UnattendedInstallConfig does not have it, and a machine whose BIOS needs it may not boot after a reinstall',
     );
+
   const notices = UNUSED_BY_INSTALLER.filter((key) => key in recordOf(plain)).map(
     (key) => `${key} is dropped: UnattendedInstallConfig does not have it`,
   );
@@ -193,6 +200,7 @@ function installation({ plain }: FoundField): RuleOutcome {
     'provisioning.diskSelector.match': match,
     ...(typeof wipe === 'boolean' ? { 'provisioning.wipe': wipe } : {}),
   };
+
   return { targets: [target('UnattendedInstallConfig', fields)], losses, notices };
 }
 
@@ -219,6 +227,7 @@ function selectorExpression(selector: Readonly<Record<string, unknown>>): string
     if (term === undefined) return undefined;
     terms.push(term);
   }
+
   return terms.length === 0 ? undefined : [...terms, ...REAL_DISKS].join(' && ');
 }
 

@@ -74,12 +74,14 @@ function stableHostname(isOn: boolean, root: unknown): Target {
 /** Each address becomes an entry of its own, and keeps its comment. */
 function nameservers(node: Node): Node | PlainObject[] {
   if (!isSeq(node)) return [];
+
   const list = new YAMLSeq();
   for (const item of node.items) {
     const entry = new YAMLMap();
     entry.set('address', item);
     list.add(entry);
   }
+
   return list;
 }
 
@@ -87,6 +89,7 @@ function staticHosts(plain: unknown): readonly Target[] {
   // Group the aliases by address, because each address can have only one StaticHostConfig.
   const names = new Map<string, readonly string[]>();
   const deleted: Target[] = [];
+
   for (const entry of listOf(plain)) {
     const { aliases, ip } = recordOf(entry);
     if (isDeletion(entry)) {
@@ -95,6 +98,7 @@ function staticHosts(plain: unknown): readonly Target[] {
     }
     names.set(textOf(ip), [...new Set([...(names.get(textOf(ip)) ?? []), ...textsOf(aliases)])]);
   }
+
   return [...deleted, ...[...names].map(([ip, hostnames]) => target('StaticHostConfig', { hostnames }, ip))];
 }
 
@@ -103,6 +107,7 @@ function mirrors(node: Node): readonly Target[] {
   return node.items.map(({ key, value }) => {
     const plain: unknown = isMap(value) ? value.toJSON() : undefined;
     const { endpoints, overridePath, skipFallback } = recordOf(plain);
+
     return entryTarget(
       plain,
       'RegistryMirrorConfig',
@@ -120,11 +125,13 @@ function registries(node: Node): readonly Target[] {
   return node.items.flatMap(({ key, value }) => {
     const host = isScalar(key) ? String(key.value) : '';
     const auth = isMap(value) ? value.get('auth') : undefined;
+
     // Keep the original scalars, because a password may look like a number.
     const credentials = (isMap(auth) ? auth.items : []).flatMap(({ key: name, value: text }) =>
       isScalar(name) && isScalar(text) && text.value !== null ? [[String(name.value), text] as const] : [],
     );
     const { tls } = recordOf(isMap(value) ? value.toJSON() : undefined);
+
     return [
       ...(credentials.length === 0 ? [] : [target('RegistryAuthConfig', Object.fromEntries(credentials), host)]),
       ...(tls === undefined ? [] : [target('RegistryTLSConfig', tlsFields(recordOf(tls)), host)]),

@@ -43,5 +43,6 @@ function proxyArguments({ node, plain }: FoundField): RuleOutcome {
   });
   const rest = withoutArguments(node, new Set(carried.map(({ name }) => name)));
   const fields = Object.fromEntries(carried.map(({ path, value }) => [path, value]));
+
   return { targets: [target('KubeProxyConfig', { ...fields, ...(rest === undefined ? {} : { extraArgs: rest }) })] };
 }

@@ -12,6 +12,7 @@ export function findPair(document: Document.Parsed, path: readonly string[]): Fo
   const parents: YAMLMap<ParsedNode, ParsedNode | null>[] = [];
   let current: ParsedNode | null = document.contents;
   let pair: FoundPair['pair'] | undefined;
+
   for (const step of path) {
     if (!isMap(current)) return undefined;
     parents.push(current);
@@ -19,6 +20,7 @@ export function findPair(document: Document.Parsed, path: readonly string[]): Fo
     if (pair === undefined) return undefined;
     current = pair.value;
   }
+
   return pair === undefined ? undefined : { pair, parents };
 }
 
@@ -31,6 +33,7 @@ export function leadingComment(source: string, pair: FoundPair['pair']): string 
   const lines = source.slice(0, pair.key.range[0]).split('\n');
   const indent = lines.pop() ?? '';
   if (indent.trim() !== '') return undefined;
+
   const comments: string[] = [];
   for (let line = lines.pop(); line !== undefined && line.startsWith(`${indent}#`); line = lines.pop())
     comments.unshift(line.trim().slice(1));
@@ -43,12 +46,14 @@ export function withoutPairs(source: string, document: Document.Parsed, found: r
     for (const one of found) removeFromTree(one);
     return document.toString({ lineWidth: 0, indent: indentOf(source), flowCollectionPadding: false });
   }
+
   const gone = withEmptiedParents(found);
   const outermost = new Set(found.map((one) => pairWithAncestors(one).find((pair) => gone.has(pair)) ?? one.pair));
   const removals = [...outermost].map((pair) => pairLineRange(source, pair));
   let text = source;
   for (const [start, end] of removals.toSorted(([left], [right]) => right - left))
     text = text.slice(0, start) + text.slice(end);
+
   return text.replace(/\n\n+$/, '\n');
 }
 
@@ -56,12 +61,14 @@ export function withoutPairs(source: string, document: Document.Parsed, found: r
 export function withEmptiedParents(found: readonly FoundPair[]): ReadonlySet<FoundPair['pair']> {
   const gone = new Set(found.map(({ pair }) => pair));
   const chains = found.map(pairWithAncestors);
+
   for (let before = -1; before !== gone.size;) {
     before = gone.size;
     for (const holder of chains.flat()) {
       if (isMap(holder.value) && holder.value.items.every((item) => gone.has(item))) gone.add(holder);
     }
   }
+
   return gone;
 }
 
@@ -94,12 +101,14 @@ function removeFromTree({ pair, parents }: FoundPair): void {
 function pairLineRange(source: string, pair: FoundPair['pair']): readonly [start: number, end: number] {
   let start = source.lastIndexOf('\n', pair.key.range[0] - 1) + 1;
   const indent = source.slice(start, pair.key.range[0]);
+
   for (
     let above = previousLineStart(source, start);
     above !== undefined && source.startsWith(`${indent}#`, above);
     above = previousLineStart(source, start)
   )
     start = above;
+
   return [start, lineEndAfter(source, endOf(source, pair), indent)];
 }
 

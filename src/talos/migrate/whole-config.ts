@@ -25,9 +25,11 @@ export function refusedDocuments(config: string, talos: string): ReadonlyMap<str
 export function impliedDocuments(plain: unknown, kinds: ReadonlySet<string>): readonly Target[] {
   const { machine, cluster } = recordOf(plain);
   if (textOf(recordOf(machine)['type']) === 'worker') return [];
+
   const { allowSchedulingOnControlPlanes, allowSchedulingOnMasters, network } = recordOf(cluster);
   const allowsScheduling = allowSchedulingOnControlPlanes === true || allowSchedulingOnMasters === true;
   const cni = textOf(recordOf(recordOf(network)['cni'])['name']) || 'flannel';
+
   return [
     ...(kinds.has('KubeNodeConfig') ? [nodeRegistration(allowsScheduling)] : []),
     ...(network !== undefined && cni === 'flannel'

@@ -42,17 +42,21 @@ export function deleteFromStruct(
       fields: deleteFromMap(shape.rest, value.fields, { ...target, path: [step, ...rest] }, context),
     };
   }
+
   if (value.unknown?.has(step) === true) {
     const unknown = deleteFromMap({ kind: 'any' }, value.unknown, target, context);
     return { kind: 'struct', fields: value.fields, ...(unknown.size > 0 && { unknown }) };
   }
+
   const field = shape.fields.find((candidate) => candidate.key === step);
   if (field === undefined || isHidden(field, context)) throw lookupFailed(target);
+
   const fields = new Map(value.fields);
   if (rest.length === 0) {
     fields.delete(step);
     return { ...value, fields };
   }
+
   const inner = fields.get(step) ?? zeroValue(field.type, context);
   fields.set(step, deletePath(field.type, inner, { ...target, path: rest }, context));
   return { ...value, fields };
@@ -64,15 +68,18 @@ function deletePath(type: TypeRef, value: GoValue, target: DeleteTarget, context
     if (isAtLeastMinor(context.minor, '1.12')) throw lookupFailed(target);
     throw new PatchRefused('panic', `Talos' patcher crashes when a parent of ${target.whole} is not set`);
   }
+
   if (type.kind === 'any') return deleteFromAny(value, target, context);
   if (type.kind === 'list') return deleteElement(type.of, value, target, context);
   if (type.kind === 'map') return deleteFromTypedMap(type.of, value, target, context);
   if (type.kind !== 'named') throw lookupFailed(target);
+
   const shape = shapeNamed(type.name, context.table);
   if (shape.element !== undefined && shape.go === 'map')
     return deleteFromTypedMap(shape.element, value, target, context);
   if (shape.element !== undefined) return deleteElement(shape.element, value, target, context);
   if (shape.go !== 'struct' || shape.ownFormat) throw lookupFailed(target);
+
   return deleteFromStruct(shape, isStruct(value) ? value : { kind: 'struct', fields: new Map() }, target, context);
 }
 
@@ -90,6 +97,7 @@ function deleteFromMap(
   const [step = '', ...rest] = target.path;
   const inner = entries.get(step);
   if (inner === undefined) throw lookupFailed(target);
+
   const changed = new Map(entries);
   if (rest.length === 0) changed.delete(step);
   else changed.set(step, deletePath(element, inner, { ...target, path: rest }, context));
@@ -102,11 +110,13 @@ function deleteFromAny(value: GoValue, target: DeleteTarget, context: DeleteCont
     return { kind: 'map', entries: deleteFromMap({ kind: 'any' }, value.entries, target, context) };
   if (value.kind === 'list') return deleteElement({ kind: 'any' }, value, target, context);
   if (value.kind !== 'general-map') throw lookupFailed(target);
+
   const [step = '', ...rest] = target.path;
   const at = value.entries.findIndex(([key]) => key === step);
   const entry = value.entries[at];
   if (entry === undefined) throw lookupFailed(target);
   if (rest.length === 0) return { ...value, entries: value.entries.toSpliced(at, 1) };
+
   const inner = deleteFromAny(entry[1], { ...target, path: rest }, context);
   return { ...value, entries: value.entries.toSpliced(at, 1, [entry[0], inner]) };
 }
@@ -115,16 +125,19 @@ function deleteElement(element: TypeRef, value: GoValue, target: DeleteTarget, c
   const [step = '', ...rest] = target.path;
   if (rest.length > 0) throw deleteError(target, 'Talos does not look inside the elements of a list');
   if (!step.startsWith('[')) throw deleteError(target, 'it leads into a list, which has no keys');
+
   const items = typeof value === 'object' && value?.kind === 'list' ? value.items : [];
   const shape = elementShape(element, context);
   const field = shape?.fields.find((candidate) => candidate.key === target.key);
   if (field === undefined) throw lookupFailed(target);
+
   const at = items.findIndex(
     (item) =>
       isStruct(item) &&
       textOf(field.type, item.fields.get(field.key) ?? zeroValue(field.type, context), context) === target.value,
   );
   if (at < 0) throw lookupFailed(target);
+
   return { kind: 'list', items: items.toSpliced(at, 1) };
 }
 
@@ -153,6 +166,7 @@ function goStringOfNil(type: TypeRef, context: DeleteContext): undefined {
 function hasStringMethod(typeName: string, context: DeleteContext): boolean {
   const shape = shapeNamed(typeName, context.table);
   const name = typeName.slice(typeName.indexOf('.') + 1);
+
   return (
     shape.element === undefined &&
     (shape.ownFormat || shape.ownWrite) &&
@@ -171,13 +185,16 @@ function panicError(): PatchRefused {
 function goString(type: TypeRef, value: GoValue, context: DeleteContext): string | undefined {
   if (type.kind === 'scalar' && type.name === 'duration') return formatDuration(typeof value === 'bigint' ? value : 0n);
   if (type.kind !== 'named') return undefined;
+
   const shape = shapeNamed(type.name, context.table);
   const name = type.name.slice(type.name.indexOf('.') + 1);
   if (!hasStringMethod(type.name, context)) return undefined;
   if (name === 'URL' && value === null) throw panicError();
   if (name === 'PortRange') return typeof value === 'string' && value !== '' ? value : '0-0';
+
   const written = writeCustomType({ name: type.name, shape, minor: context.minor }, value);
   if (written.kind === 'seq' || written.kind === 'map') return undefined;
+
   // Go prints an empty address as text such as `invalid IP`.
   return written.text === '' ? EMPTY_TEXTS[name] : written.text;
 }

@@ -64,14 +64,17 @@ class Search {
   ): YamlNode | undefined {
     const entries = [...map.entries];
     const current = (): MapNode => ({ ...map, entries: [...entries] });
+
     for (let index = 0; index < entries.length; index += 1) {
       const entry = entries[index];
       if (entry === undefined) break;
+
       const key = keyText(entry);
       if (isDelete(key, entry.value)) {
         this.#select(current(), path, isInList);
         return undefined;
       }
+
       const inner = this.#visit(entry.value, [...path, key], false, (node) => {
         entries[index] = { key: entry.key, value: node };
         replace(current());
@@ -80,11 +83,14 @@ class Search {
         entries[index] = { key: entry.key, value: inner };
         continue;
       }
+
       entries.splice(index, 1);
       replace(current());
       if (entries.length === 0) return undefined;
+
       index -= 1;
     }
+
     return current();
   }
 
@@ -93,6 +99,7 @@ class Search {
     for (let index = 0; index < items.length; index += 1) {
       const item = items[index];
       if (item === undefined) break;
+
       const inner = this.#visit(item, [...path, `[${index}]`], true, (node) => {
         items[index] = node;
         replace({ ...list, items: [...items] });
@@ -101,11 +108,14 @@ class Search {
         items[index] = inner;
         continue;
       }
+
       items.splice(index, 1);
       replace({ ...list, items: [...items] });
       if (items.length === 0) return undefined;
+
       index -= 1;
     }
+
     return { ...list, items };
   }
 
@@ -117,25 +127,30 @@ class Search {
       this.found.push(this.#selector(path, keyText(first), scalarText(first.value)));
       return;
     }
+
     // Talos crashes on an empty key, and then treats the patch as invalid.
     if (path.includes('')) throw deleteError('a parent key is empty or not a string');
     if (path.some((step) => step.startsWith('[')))
       throw deleteError(`a key inside a list element cannot be deleted (${path.join('.')})`);
+
     this.found.push(this.#selector(path, '', ''));
   }
 
   #selector(path: readonly string[], key: string, value: string): DeleteSelector {
     const root = this.#root;
     if (root.kind !== 'map') throw deleteError('a document must be a map');
+
     const [apiVersion, kind] = [directText(root, 'apiVersion'), directText(root, 'kind')];
     if (path.length === 0 && (apiVersion === undefined || kind === undefined)) {
       throw deleteError(
         'the document to delete has no apiVersion or no kind; the document without kind cannot be deleted whole',
       );
     }
+
     const hasBoth = (apiVersion ?? '') !== '' && (kind ?? '') !== '';
     const hasNone = (apiVersion ?? '') === '' && (kind ?? '') === '';
     if (!hasBoth && !hasNone) throw deleteError('apiVersion and kind must both be set');
+
     return {
       kind: 'selector',
       path,

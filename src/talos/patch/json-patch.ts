@@ -19,10 +19,12 @@ export interface JsonOperation {
 export function applyJsonPatch(document: JsonValue, operations: readonly JsonOperation[]): JsonValue {
   let current = document;
   if (!isContainer(current)) throw patchError('the document is neither a map nor a list');
+
   for (const operation of operations) {
     if (!isContainer(current)) throw patchError('the document is neither a map nor a list');
     current = applyOne(current, operation);
   }
+
   return current;
 }
 
@@ -57,6 +59,7 @@ function applyReplace(document: Container, operation: JsonOperation): JsonValue 
     if (!isDocument) throw patchError('only a map or a list can replace the whole document');
     return operation.value;
   }
+
   return change(document, path, (parent, key) => {
     if (parent.kind === 'array') elementAt(parent, key);
     return put(parent, key, operation.value);
@@ -78,9 +81,11 @@ function applyTest(document: Container, operation: JsonOperation): JsonValue {
     if (given === 'value' && isEqual(document, wanted, isJson)) return document;
     throw patchError('the test of the whole document failed');
   }
+
   const value = valueAt(document, path);
   const isNullish = value === undefined || value === null;
   if (isNullish ? given !== 'value' : given === 'value' && isEqual(value, wanted, isJson)) return document;
+
   throw patchError(`the test of ${path} failed`);
 }
 
@@ -110,12 +115,14 @@ function valueAt(document: Container, path: string): JsonValue | undefined {
   const steps = pointerSegments(path);
   const last = steps.pop();
   if (last === undefined) throw patchError(`there is no place ${JSON.stringify(path)}`);
+
   let parent = document;
   for (const step of steps) {
     const inner = child(parent, step);
     if (!isContainer(inner)) throw patchError(`the document has no ${path}`);
     parent = inner;
   }
+
   return parent.kind === 'array' ? elementAt(parent, last) : parent.entries.get(last);
 }
 
@@ -140,6 +147,7 @@ function elementAt(parent: JsonArray, key: string): JsonValue {
       ? undefined
       : parent.items.at(index);
   if (item === undefined) throw patchError(`the list has no index ${key}`);
+
   return item;
 }
 
@@ -158,7 +166,9 @@ function removeChild(parent: Container, key: string): Container {
     const index = indexOf(key) ?? 0;
     return { kind: 'array', items: parent.items.toSpliced(index, 1) };
   }
+
   if (!parent.entries.has(key)) throw patchError(`there is no key ${JSON.stringify(key)} to remove`);
+
   const entries = new Map(parent.entries);
   entries.delete(key);
   return { kind: 'object', entries };
@@ -195,7 +205,9 @@ function isEqual(left: JsonValue, right: JsonValue, isJson: boolean): boolean {
       })
     );
   }
+
   if (right.kind !== 'object' || left.entries.size !== right.entries.size) return false;
+
   return [...left.entries].every(
     ([key, value]) => right.entries.has(key) && isEqual(value, right.entries.get(key) ?? null, isJson),
   );

@@ -32,6 +32,7 @@ export function parseJson(text: string): JsonValue | undefined {
   } catch {
     return undefined;
   }
+
   // Wrap each number first, because `JSON.parse` loses its spelling.
   const wrapped = text.replace(/"(?:[^"\\]|\\.)*"|-?[0-9][-+.0-9eE]*/gs, (token) =>
     token.startsWith('"') ? token : `{"${NUMBER}":"${token}"}`,
@@ -45,9 +46,11 @@ function fromParsed(value: unknown): JsonValue {
   if (typeof value === 'string' || typeof value === 'boolean') return value;
   if (Array.isArray(value)) return { kind: 'array', items: value.map(fromParsed) };
   if (typeof value !== 'object' || value === null) return null;
+
   const entries = Object.entries(value);
   const [first] = entries;
   if (first?.[0] === '\u0000number') return { kind: 'number', text: String(first[1]) };
+
   return { kind: 'object', entries: new Map(entries.map(([key, inner]) => [key, fromParsed(inner)])) };
 }
 
@@ -92,12 +95,14 @@ function fromNode(node: YamlNode, reading: ConversionRules): JsonValue {
   const target = resolveAlias(node);
   if (target.kind === 'scalar') return reading.scalar(target);
   if (target.kind === 'seq') return { kind: 'array', items: target.items.map((item) => fromNode(item, reading)) };
+
   const entries = mergedEntries(target).map(({ key, value }) => {
     const name = resolveAlias(key);
     const text = name.kind === 'scalar' ? reading.key(name, reading.scalar(name)) : undefined;
     if (text === undefined) throw nonStringKeyError(name);
     return [text, fromNode(value, reading)] as const;
   });
+
   return { kind: 'object', entries: new Map(entries) };
 }
 

@@ -29,9 +29,11 @@ function writeNode(writer: Writer, value: JsonValue, place: Nesting): void {
   if (typeof value === 'object' && value !== null && value.kind === 'object' && value.entries.size > 0) {
     return writeEntries(writer, [...value.entries], place);
   }
+
   if (typeof value === 'object' && value !== null && value.kind === 'array' && value.items.length > 0) {
     return writeItems(writer, value.items, place);
   }
+
   if (place !== 'root') append(writer, ' ');
   writeScalar(writer, value);
 }
@@ -40,6 +42,7 @@ function writeEntries(writer: Writer, entries: readonly (readonly [string, JsonV
   const inner = place === 'root' ? writer : { ...writer, indent: writer.indent + 2 };
   if (place === 'list') append(writer, ' ');
   let needsLine = place === 'map';
+
   for (const [key, value] of entries.toSorted(([left], [right]) => compareKeys(left, right))) {
     if (needsLine) newLine(inner);
     needsLine = true;
@@ -60,6 +63,7 @@ function writeItems(writer: Writer, items: readonly JsonValue[], place: Nesting)
   const inner = place === 'list' ? { ...writer, indent: writer.indent + 2 } : writer;
   if (place === 'list') append(writer, ' ');
   let needsLine = place === 'map';
+
   for (const item of items) {
     if (needsLine) newLine(inner);
     needsLine = true;
@@ -74,6 +78,7 @@ function writeScalar(writer: Writer, value: JsonValue): void {
     if (value.kind === 'number') return append(writer, numberText(value.text));
     return append(writer, value.kind === 'array' ? '[]' : '{}');
   }
+
   // Folded lines and block scalars are one step deeper than their parent.
   const inner = { ...writer, indent: writer.indent + 2 };
   switch (styleOf(value, false)) {
@@ -93,6 +98,7 @@ function writeScalar(writer: Writer, value: JsonValue): void {
 function writeFolded(writer: Writer, text: string, escaped: (character: string) => string, keepsEdges = false): void {
   const characters = [...text];
   let isAfterSpace = false;
+
   for (const [index, character] of characters.entries()) {
     if (character !== ' ') {
       // U+2028 and U+2029 count as line breaks, but are written unchanged.
@@ -101,6 +107,7 @@ function writeFolded(writer: Writer, text: string, escaped: (character: string) 
       isAfterSpace = false;
       continue;
     }
+
     const isInner = !keepsEdges || (index > 0 && index < characters.length - 1);
     const folds = !isAfterSpace && column(writer) > WIDTH && isInner && characters[index + 1] !== ' ';
     if (folds) newLine(writer);
@@ -113,17 +120,21 @@ function writeDouble(writer: Writer, text: string): void {
   const characters = [...text];
   let isAfterSpace = false;
   append(writer, '"');
+
   for (const [index, character] of characters.entries()) {
     const folds =
       character === ' ' && !isAfterSpace && column(writer) > WIDTH && index > 0 && index < characters.length - 1;
+
     if (folds) {
       newLine(writer);
       if (characters[index + 1] === ' ') append(writer, '\\');
     } else {
       append(writer, escapeOf(character) ?? character);
     }
+
     isAfterSpace = character === ' ';
   }
+
   append(writer, '"');
 }
 
@@ -155,9 +166,11 @@ function numberText(text: string): string {
   const resolved = resolvePlain(text);
   if (resolved.kind === 'int') return String(resolved.value);
   if (resolved.kind !== 'float') return text;
+
   const magnitude = Math.abs(resolved.value);
   if (magnitude === 0 || (magnitude >= 1e-4 && magnitude < 1e6))
     return Object.is(resolved.value, -0) ? '-0' : String(resolved.value);
+
   return resolved.value.toExponential().replace(/e([-+])(\d)$/, 'e$10$2');
 }
 

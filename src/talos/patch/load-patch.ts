@@ -30,12 +30,15 @@ export function loadPatch(text: string, context: ReadContext): LoadedPatch {
   } catch (error) {
     strategicError = error;
   }
+
   const json = operationsOfJson(parseJson(text));
   if (json !== undefined) return { kind: 'json', operations: json };
+
   const yaml = operationsOfYaml(text, context);
   if (yaml !== undefined) return { kind: 'json', operations: yaml };
   if (text.trim().startsWith('['))
     throw new IchorError('invalid-input', 'the text is not a JSON patch: it must be a list of operations');
+
   throw strategicError;
 }
 
@@ -57,6 +60,7 @@ function strategicParts(text: string, context: ReadContext): readonly PatchPart[
 function partsOf(documents: readonly YamlNode[], context: ReadContext): readonly PatchPart[] {
   const parts: PatchPart[] = [];
   const seen = isAtLeastMinor(context.minor, '1.14') ? undefined : new Set<string>();
+
   for (const node of documents) {
     const { rest, selectors } = findDeletes(node);
     parts.push(...selectors);
@@ -64,22 +68,27 @@ function partsOf(documents: readonly YamlNode[], context: ReadContext): readonly
     const document = readRoot(rest, context, seen);
     if (document !== undefined) parts.push(document);
   }
+
   if (parts.length === 0) throw new IchorError('invalid-input', 'the patch holds no document');
+
   return orderPatchParts(parts, context);
 }
 
 /** Puts v1alpha1 deletions first. Before 1.14 the v1alpha1 document comes next, and the set of documents is validated. */
 function orderPatchParts(parts: readonly PatchPart[], context: ReadContext): readonly PatchPart[] {
   if (parts.length === 1) return parts;
+
   const isEarly = (part: PatchPart): boolean => part.kind === 'selector' && part.documentKind === 'v1alpha1';
   const isLegacy = (part: PatchPart): boolean => part.kind === 'typed' && part.documentKind === 'v1alpha1';
   const early = parts.filter(isEarly);
   const others = parts.filter((part) => !isEarly(part));
   if (isAtLeastMinor(context.minor, '1.14')) return [...early, ...others];
+
   assemble(
     others.filter((part) => part.kind !== 'selector'),
     context.minor,
   );
+
   return [...early, ...others.filter(isLegacy), ...others.filter((part) => !isLegacy(part))];
 }
 
@@ -91,11 +100,15 @@ function operationsOfYaml(text: string, context: ReadContext): readonly JsonOper
   } catch {
     return undefined;
   }
+
   if (root === undefined || isNull(root)) return [];
+
   const list = resolveAlias(root);
   if (list.kind !== 'seq') return undefined;
+
   const items = list.items.map(resolveAlias);
   if (!items.every((item) => item.kind === 'map' || isNull(item))) return undefined;
+
   return items.map((item) => operationOf(item.kind === 'map' ? membersOf(item) : new Map(), false));
 }
 
@@ -104,17 +117,20 @@ function operationsOfJson(value: JsonValue | undefined): readonly JsonOperation[
   if (value === undefined) return undefined;
   if (value === null) return [];
   if (typeof value !== 'object' || value.kind !== 'array') return undefined;
+
   const operations: JsonOperation[] = [];
   for (const item of value.items) {
     if (item !== null && (typeof item !== 'object' || item.kind !== 'object')) return undefined;
     operations.push(operationOf(item === null ? new Map() : item.entries, true));
   }
+
   return operations;
 }
 
 function operationOf(members: ReadonlyMap<string, JsonValue>, isJson: boolean): JsonOperation {
   const operation = members.get('op');
   const value = members.get('value');
+
   return {
     op: typeof operation === 'string' ? operation : 'unknown',
     path: textOf(members.get('path')),

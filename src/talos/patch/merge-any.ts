@@ -15,18 +15,21 @@ export function mergeFreeFormMaps(
 
 function mergeEntry(left: GoValue | undefined, right: GoValue, path: readonly string[]): GoValue {
   if (left === undefined || left === null) return right;
+
   const where = path.join('.');
   if (right === null) {
     throw new PatchRefused('panic', `${where}: Talos' patcher crashes when null overwrites a value in free-form data`, {
       hint: 'Use $patch: delete to remove the key.',
     });
   }
+
   if (goTypeOf(left) !== goTypeOf(right)) {
     throw new PatchRefused(
       'apply',
       `${where}: the patch puts ${goTypeOf(right)} over ${goTypeOf(left)}, which Talos refuses in free-form data`,
     );
   }
+
   return mergeSameType(left, right, path);
 }
 
@@ -40,6 +43,7 @@ function mergeSameType(left: GoValue, right: GoValue, path: readonly string[]): 
     return { kind: 'map', entries: mergeFreeFormMaps(left.entries, right.entries, path) };
   if (right.kind === 'general-map' && left.kind === 'general-map')
     return mergeGeneralMaps(left.entries, right.entries, path);
+
   throw new PatchRefused('apply', `${path.join('.')}: Talos cannot merge a date into one that is already there`);
 }
 
@@ -53,6 +57,7 @@ function mergeGeneralMaps(left: Entries, right: Entries, path: readonly string[]
     if (before === undefined) merged.push([key, value]);
     else merged[at] = [key, mergeEntry(before[1], value, [...path, String(key)])];
   }
+
   return { kind: 'general-map', entries: merged };
 }
 
@@ -69,6 +74,7 @@ function goTypeOf(value: GoValue): string {
   if (typeof value === 'string') return 'a string';
   if (typeof value === 'boolean') return 'a boolean';
   if (typeof value === 'bigint') return value < 2n ** 63n ? 'a whole number' : 'a very large number';
+
   return {
     float: 'a fractional number',
     time: 'a date',

@@ -38,18 +38,22 @@ export function mergeKeyedList(
   mergeElement: MergeElement,
 ): GoValue {
   if (!isList(right)) return left;
+
   const isSame = RULES.get(unqualifiedName(name));
   const { element } = shapeNamed(name, place.context.table);
   if (isSame === undefined || element === undefined) return right;
+
   const isReplacing = unqualifiedName(name) === 'ImageVerificationRules';
   const before = isList(left) ? left.items : [];
   const merged = [...before];
+
   for (const item of right.items) {
     // Image verification rules match only the original elements, last first. Other lists also match elements just added.
     const at = isReplacing
       ? before.findLastIndex((rule) => isSamePair(rule, item, isSame))
       : findSame(merged, item, isSame, place);
     const existing = merged[at];
+
     if (existing === undefined) merged.push(item);
     else
       merged[at] = isReplacing
@@ -61,7 +65,9 @@ export function mergeKeyedList(
             overwrites: false,
           });
   }
+
   if (merged.length === 0 && !isList(left)) return left;
+
   return { kind: 'list', items: merged };
 }
 

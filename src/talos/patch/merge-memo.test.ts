@@ -32,11 +32,13 @@ function patched(patcher: Patcher, { documents, patches }: Case, forms?: Written
   try {
     let current = documents;
     const warnings: unknown[] = [];
+
     for (const patch of [...patches, ...patches]) {
       const step = patcher.apply(current, patch);
       current = step.documents;
       warnings.push(...step.warnings);
     }
+
     return [encodeTyped(current, { ...patcher.context, ...(forms === undefined ? {} : { forms }) }), warnings];
   } catch (error) {
     return messageOf(error);

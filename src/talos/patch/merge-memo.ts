@@ -17,9 +17,11 @@ export class MergeMemo {
   /** Returns the cached result, or calls `merge`, which must depend only on the field and the two values. */
   merged(field: FieldShape, left: GoValue, right: GoValue, merge: () => GoValue): GoValue {
     if (!isComposite(right) || !this.#shared.has(right) || !this.#shared.has(left)) return merge();
+
     const results = ensureInnerMap(ensureInnerMap(this.#known, field), right);
     const known = results.get(left);
     if (known !== undefined) return known;
+
     const result = merge();
     this.#shared.add(result);
     results.set(left, result);

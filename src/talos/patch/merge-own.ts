@@ -57,6 +57,7 @@ function mergeUrl(left: GoValue, right: GoValue, place: MergePosition): GoValue 
   if (right === null) return left;
   if (!isUrl(left) || !isUrl(right)) return right;
   if (left.user !== null && right.user !== null) throw notMergeable(place, 'a URL with a user name');
+
   return {
     kind: 'url',
     scheme: right.scheme || left.scheme,

@@ -37,6 +37,7 @@ function mergeValue(type: TypeRef, left: GoValue, right: GoValue, place: MergePo
 export function mergeStruct(shape: TypeShape, left: GoStruct, right: GoStruct, place: MergePosition): GoStruct {
   if (shape.rest !== undefined && shape.fields.length === 0) return mergeFreeForm(left, right, place);
   if (place.replaces) return right.fields.size === 0 && right.unknown === undefined ? left : right;
+
   let fields: Map<string, GoValue> | undefined;
   for (const field of shape.fields) {
     const merged = mergeField(field, left, right, place);
@@ -44,10 +45,12 @@ export function mergeStruct(shape: TypeShape, left: GoStruct, right: GoStruct, p
     fields ??= new Map(left.fields);
     fields.set(field.key, merged);
   }
+
   if (right.unknown === undefined && left.unknown === undefined) {
     // Return the same object if unchanged, so that its cached encoding is reused and comparison is free.
     return fields === undefined ? left : { ...left, fields };
   }
+
   // A key is either typed or unknown, never both. The right side decides.
   const carried = new Map([...(left.unknown ?? [])].filter(([key]) => !right.fields.has(key)));
   const typed = new Map([...(fields ?? left.fields)].filter(([key]) => right.unknown?.has(key) !== true));
@@ -63,6 +66,7 @@ function mergeUnknown(left: GoMap['entries'], right: GoMap['entries']): GoMap['e
     const areMaps = isMap(before) && isMap(value);
     merged.set(key, areMaps ? { kind: 'map', entries: mergeUnknown(before.entries, value.entries) } : value);
   }
+
   return merged;
 }
 
@@ -73,6 +77,7 @@ function mergeField(field: FieldShape, left: GoStruct, right: GoStruct, place: M
   const isUnset = rightValue === undefined && leftValue === undefined;
   if (rightValue === undefined && isKeptWhenOmitted(field.type)) return undefined;
   if (isUnset && place.context.quiet.isSkippable(field.type)) return undefined;
+
   const { context } = place;
   const before = leftValue ?? zeroValue(field.type, context);
   const over = rightValue ?? zeroValue(field.type, context);
@@ -84,6 +89,7 @@ function mergeField(field: FieldShape, left: GoStruct, right: GoStruct, place: M
       overwrites: false,
     });
   const merged = context.memo === undefined ? merge() : context.memo.merged(field, before, over, merge);
+
   return isUnset ? undefined : merged;
 }
 
@@ -98,10 +104,12 @@ function mergeNamed(name: string, left: GoValue, right: GoValue, place: MergePos
   if (shape.element !== undefined && shape.go === 'map') {
     return shape.ownMerge ? mergeArguments(left, right) : mergeMap(shape.element, left, right, place);
   }
+
   if (shape.element !== undefined) return mergeList(left, right, place);
   if (shape.ownFormat || shape.ownWrite)
     return mergeCustomType({ name, shape, minor: place.context.minor }, left, right, place);
   if (isStruct(left) && isStruct(right)) return mergeStruct(shape, left, right, place);
+
   return right;
 }
 
@@ -116,12 +124,14 @@ function mergeMap(element: TypeRef, left: GoValue, right: GoValue, place: MergeP
   if (place.replaces || !isMap(left)) return right;
   if (element.kind === 'any')
     return { kind: 'map', entries: mergeFreeFormMaps(left.entries, right.entries, place.path) };
+
   const entries = new Map(left.entries);
   for (const [key, value] of right.entries) {
     const before = left.entries.get(key);
     const inner = { ...place, path: [...place.path, key], replaces: false, overwrites: false };
     entries.set(key, before === undefined || before === null ? value : mergeValue(element, before, value, inner));
   }
+
   return { kind: 'map', entries };
 }
 

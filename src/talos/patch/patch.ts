@@ -90,6 +90,7 @@ export interface Patcher {
 export function createPatcher(talos: string, options: PatcherOptions = {}): Patcher {
   const context = contextFor(talos);
   const run = new PatchRun(context, createMergeSettings(context, options));
+
   return {
     context,
     load: (text) => loadNamed('the patch', text, context),
@@ -119,6 +120,7 @@ export function patchConfig(
   if (options.readsResult === true) state = { kind: 'documents', documents: run.finish(state) };
   const result = state.kind === 'text' ? state.text : run.encode(state.documents);
   if (state.kind === 'text' && loaded.length > 0) run.checkLoads(result);
+
   return { text: result, warnings: run.warnings, notices: noticesOf(result, talos) };
 }
 
@@ -152,6 +154,7 @@ function loadAll(patches: readonly string[], context: ReadContext): readonly Nam
     if (last === undefined || both === undefined) joined.push({ name, patch });
     else joined[joined.length - 1] = { name: last.name, patch: both };
   }
+
   return joined;
 }
 
@@ -194,15 +197,18 @@ class PatchRun {
       const text = state.kind === 'text' ? state.text : this.encode(state.documents);
       return { kind: 'text', text: atStage('apply', name, () => this.#applyJson(text, patch.operations)) };
     }
+
     const before = state.kind === 'text' ? this.read(state.text) : state.documents;
     const documents = withPatchName(name, () =>
       this.#assembleIfChanged(before, mergeParts(before, patch.parts, this.#context)),
     );
+
     for (const document of documents) {
       if (before.includes(document)) continue;
       const title = titleOf(document);
       if (!before.some((other) => titleOf(other) === title)) this.#addedBy.set(title, name);
     }
+
     this.#warnRepeated(before, documents);
     return { kind: 'documents', documents };
   }
@@ -214,6 +220,7 @@ class PatchRun {
         throw new IchorError('internal', 'JSON patch operations cannot be merged into documents');
       merged = mergeParts(merged, patch.parts, this.#context);
     }
+
     return this.#assembleIfChanged(documents, merged);
   }
 
@@ -228,6 +235,7 @@ class PatchRun {
       merged.every((document, index) => document === before[index] || isLegacy(document, before[index]));
     const documents = isStillValid ? merged : assembleDocuments(merged, this.#context);
     this.#validated.add(documents);
+
     return documents;
   }
 
@@ -240,13 +248,16 @@ class PatchRun {
     const texts = documents.map((document) => {
       if (document.kind !== 'selector') return emit(toEmittable(document, this.#context), dialect);
       if (document.name !== '') throw this.#missingDeleteTargetError(document.documentKind);
+
       this.warnings.push({
         kind: 'unloadable',
         path: document.documentKind,
         message: `the delete of ${document.documentKind} found nothing and leaves an empty document, which Talos cannot load`,
       });
+
       return '{}\n';
     });
+
     return texts.join('---\n');
   }
 
@@ -294,6 +305,7 @@ class PatchRun {
         : `the config holds ${count} documents`;
     const advice =
       own <= 1 && addedDocuments !== '' ? `Put the patch before ${patches[0] ?? ''}, or write it` : 'Write it';
+
     return new IchorError(
       'invalid-input',
       `a JSON patch (RFC 6902) works only on a single-document config, and ${text.trim() === '' ? 'the config is empty' : why}`,

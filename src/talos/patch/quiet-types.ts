@@ -21,8 +21,10 @@ export class SkippableTypes {
 
   isSkippable(type: TypeRef): boolean {
     if (type.kind !== 'named') return true;
+
     const known = this.#known.get(type.name);
     if (known !== undefined) return known;
+
     // Assume true first, to handle recursive types.
     this.#known.set(type.name, true);
     const answer = this.#isSkippableShape(type.name, shapeNamed(type.name, this.#table));

@@ -32,6 +32,7 @@ export function mergeParts(
   const merged = [...documents];
   // Before 1.14, later parts of the patch do not find documents that the patch itself has appended.
   const findable = parts.length > 1 ? new Set(merged) : undefined;
+
   for (const part of parts) {
     // Use the last match: before 1.14, an unmatched delete may precede the document.
     const at = merged.findLastIndex((document) => isSame(document, part) && (findable?.has(document) ?? true));
@@ -39,6 +40,7 @@ export function mergeParts(
     if (existing === undefined) append(merged, findable, part, context);
     else applyTo({ merged, findable, at }, existing, part, context);
   }
+
   return merged;
 }
 
@@ -82,9 +84,11 @@ function applyTo(slot: MergeSlot, existing: PatchedDocument, part: PatchPart, co
     replaceAt(slot, existing, kept);
     return;
   }
+
   if (existing.kind === 'selector') {
     throw new PatchRefused('apply', `${idOf(part)}: Talos cannot merge into a document whose delete found nothing`);
   }
+
   replaceAt(slot, existing, mergedDocument(existing, part, context));
 }
 
@@ -98,6 +102,7 @@ function replaceAt(
     merged.splice(at, 1);
     return;
   }
+
   findable?.add(after);
   merged[at] = after;
 }
@@ -126,11 +131,13 @@ function mergedNodes(left: MapNode, right: MapNode): MapNode {
       (other) => other.key.kind === 'scalar' && entry.key.kind === 'scalar' && other.key.text === entry.key.text,
     );
     const before = entries[at];
+
     if (before === undefined) entries.push(entry);
     else if (before.value.kind === 'map' && entry.value.kind === 'map')
       entries[at] = { key: before.key, value: mergedNodes(before.value, entry.value) };
     else entries[at] = entry;
   }
+
   return { ...left, entries };
 }
 
@@ -158,6 +165,7 @@ function withoutPath(node: MapNode, path: readonly string[], selector: DeleteSel
   if (entry === undefined) throw nothingToDelete(selector);
   if (rest.length === 0) return { ...node, entries: node.entries.toSpliced(at, 1) };
   if (entry.value.kind !== 'map') throw nothingToDelete(selector);
+
   return {
     ...node,
     entries: node.entries.with(at, { key: entry.key, value: withoutPath(entry.value, rest, selector) }),

@@ -25,6 +25,7 @@ export function parseNode(text: string): SchematicNode | undefined {
   // go-yaml (YAML 1.1) treats NEL as a normal line break. Its handling of LS and PS is too odd to imitate.
   if (/[\u2028\u2029]/.test(text))
     throw yamlError('holds a Unicode line separator; write it as an escape in double quotes');
+
   const lines = new LineCounter();
   const documents = readYamlDocuments(text.replace(/^\uFEFF/, '').replaceAll('\u0085', '\n'), {
     schema: 'failsafe',
@@ -37,9 +38,11 @@ export function parseNode(text: string): SchematicNode | undefined {
   const [document] = documents;
   if (document === undefined || (document.contents === null && document.directives?.docStart !== true))
     return undefined;
+
   const problem = document.errors[0];
   if (problem !== undefined) throw yamlError(problem.message, lines.linePos(problem.pos[0]).line);
   if (document.contents === null) return { kind: 'scalar', line: 1, text: '', resolved: { kind: 'null' } };
+
   return fromYaml(document.contents, { document, lines, depth: 0 });
 }
 
@@ -54,7 +57,9 @@ export function nodeOf(value: unknown): SchematicNode {
   if (typeof value === 'boolean' || typeof value === 'bigint') {
     return { kind: 'scalar', line: 0, text: String(value), resolved: resolvePlain(String(value)) };
   }
+
   if (typeof value !== 'object') throw yamlError(`holds a ${typeof value}, which YAML cannot represent`);
+
   const entries = Object.entries(value)
     .filter(([, inner]) => inner !== undefined)
     .map(([key, inner]) => ({ key: nodeOf(key), value: nodeOf(inner) }));
@@ -82,11 +87,13 @@ interface ParseContext {
 function fromYaml(node: ParsedNode | null, reading: ParseContext): SchematicNode {
   if (node === null) return { kind: 'scalar', line: 0, text: '', resolved: { kind: 'null' } };
   if (reading.depth > 100) throw yamlError('is nested too deeply');
+
   const line = reading.lines.linePos(node.range[0]).line;
   const inner = { ...reading, depth: reading.depth + 1 };
   if (isMap(node)) return mapOf(node.items, line, inner);
   if (isSeq(node)) return { kind: 'seq', line, items: node.items.map((item) => fromYaml(item, inner)) };
   if (isScalar(node)) return scalarOf(node, line);
+
   return aliasOf(node, inner);
 }
 
@@ -98,16 +105,20 @@ function mapOf(
   const entries: SchematicEntry[] = [];
   const merged: SchematicEntry[] = [];
   const seen = new Set<string>();
+
   for (const item of items) {
     const key = fromYaml(item.key, reading);
     if (key.kind !== 'scalar') throw yamlError('has a key that is a list or a map', line);
+
     // go-yaml compares the text of keys, so that 1 and "1" are the same key.
     if (seen.has(key.text)) throw yamlError(`says ${JSON.stringify(key.text)} twice`, key.line);
+
     seen.add(key.text);
     const value = fromYaml(item.value, reading);
     if (key.resolved.kind === 'merge') merged.push(...mergedEntries(value, key.line));
     else entries.push({ key, value });
   }
+
   for (const entry of merged) if (!entries.some(({ key }) => isSameKey(key, entry.key))) entries.push(entry);
   return { kind: 'map', line, entries };
 }
@@ -138,10 +149,12 @@ function scalarOf(node: ParsedScalar, line: number): SchematicNode {
   if (node.type === 'QUOTE_DOUBLE' && /(?<!\\)(?:\\\\)*\\(?:u[dD][89a-fA-F]|U0000[dD][89a-fA-F])/.test(raw)) {
     throw yamlError('escapes a character as a surrogate pair, which the factory does not read', line);
   }
+
   const isPlain = node.type === 'PLAIN' || node.type === undefined;
   if (node.tag !== undefined && !/^(?:!|tag:yaml\.org,2002:str)$/.test(node.tag)) {
     return { kind: 'scalar', line, text, resolved: resolveTagged(text, node.tag, line) };
   }
+
   const resolved: Resolved = isPlain && node.tag === undefined ? resolvePlain(text) : { kind: 'str' };
   return { kind: 'scalar', line, text, resolved };
 }

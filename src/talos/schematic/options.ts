@@ -19,8 +19,10 @@ export function optionsOf(node: SchematicNode | undefined): Emittable | undefine
 function canonicalize(node: SchematicNode, hasTextKeys: boolean): Emittable {
   if (node.kind === 'seq') return { kind: 'seq', items: node.items.map((item) => canonicalize(item, false)) };
   if (node.kind === 'scalar') return scalar(node.text, node.resolved);
+
   const keys = node.entries.map((entry) => ({ entry, key: hasTextKeys ? textKey(entry) : keyOf(entry) }));
   const sorted = keys.toSorted((left, right) => compareKeys(left.key, right.key));
+
   return {
     kind: 'map',
     entries: sorted.map(

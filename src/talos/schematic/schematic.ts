@@ -72,6 +72,7 @@ export function parseSchematic(text: string): Schematic {
   canonicalTree(root);
   const overlay = field(root, 'overlay');
   const customization = field(root, 'customization');
+
   return {
     ...(overlay?.kind === 'map' && overlay.entries.length > 0 ? { overlay: readOverlay(overlay) } : {}),
     customization: customization === undefined ? {} : readCustomization(customization),
@@ -103,6 +104,7 @@ function canonicalTree(root: SchematicNode): Emittable {
       'names an owner, which only the enterprise edition of the factory accepts',
       field(root, 'owner')?.line,
     );
+
   const overlay = overlayPairs(field(root, 'overlay'));
   return map([
     ...pair('overlay', map(overlay), overlay.length > 0),
@@ -116,6 +118,7 @@ function overlayPairs(node: SchematicNode | undefined): readonly Pair[] {
   const name = textOf(field(node, 'name'), 'overlay.name');
   const options = optionsOf(field(node, 'options'));
   if (image === '' && name === '' && options === undefined) return [];
+
   return [
     [str('image'), str(image)],
     [str('name'), str(name)],
@@ -142,6 +145,7 @@ function customizationPairs(node: SchematicNode | undefined): readonly Pair[] {
   const bootloader = bootloaderOf(field(node, 'bootloader'));
   const secureboot = securebootPairs(field(node, 'secureboot'));
   const sectorSize = sectorSizeOf(field(node, 'diskImage'));
+
   return [
     ...pair('embeddedMachineConfiguration', str(embedded), embedded !== ''),
     ...pair('extraKernelArgs', texts(args), args.length > 0),
@@ -168,6 +172,7 @@ function securebootPairs(node: SchematicNode | undefined): readonly Pair[] {
   checkKeys(node, ['enrollKeys', 'includeWellKnownCertificates'], 'secureboot');
   const enroll = textOf(field(node, 'enrollKeys'), 'secureboot.enrollKeys');
   const includes = flagOf(field(node, 'includeWellKnownCertificates'));
+
   return [
     ...pair('enrollKeys', str(enroll), enroll !== ''),
     ...pair('includeWellKnownCertificates', plain('true'), includes),
@@ -197,6 +202,7 @@ const BOOTLOADERS = ['none', 'dual-boot', 'grub', 'sd-boot'] as const;
 
 function bootloaderOf(node: SchematicNode | undefined): (typeof BOOTLOADERS)[number] {
   if (isNull(node)) return 'none';
+
   const text = textOf(node, 'bootloader');
   const known = BOOTLOADERS.find((bootloader) => bootloader === text.toLowerCase());
   if (known === undefined)
@@ -204,6 +210,7 @@ function bootloaderOf(node: SchematicNode | undefined): (typeof BOOTLOADERS)[num
       `has the bootloader ${JSON.stringify(text)}; valid values are ${BOOTLOADERS.join(', ')}`,
       node?.line,
     );
+
   return known;
 }
 
@@ -225,6 +232,7 @@ function readCustomization(node: SchematicNode): SchematicCustomization {
   const enrollKeys = textOf(field(secureboot, 'enrollKeys'), 'enrollKeys');
   const sectorSize = Number(sectorSizeOf(field(node, 'diskImage')));
   const extensions = extensionsOf(field(node, 'systemExtensions'));
+
   return {
     ...(embedded === '' ? {} : { embeddedMachineConfiguration: embedded }),
     extraKernelArgs: textsOf(field(node, 'extraKernelArgs'), 'extraKernelArgs'),
@@ -247,11 +255,13 @@ function plainValue(node: SchematicNode): unknown {
   if (node.kind === 'seq') return node.items.map(plainValue);
   if (node.kind === 'map')
     return Object.fromEntries(node.entries.map(({ key, value }) => [keyText(key), plainValue(value)]));
+
   const { resolved } = node;
   if (resolved.kind === 'null') return null;
   if (resolved.kind === 'bool' || resolved.kind === 'float') return resolved.value;
   if (resolved.kind === 'int')
     return Number.isSafeInteger(Number(resolved.value)) ? Number(resolved.value) : resolved.value;
+
   return resolved.kind === 'timestamp' ? dateOf(resolved.text, node.line) : node.text;
 }
 
@@ -335,12 +345,15 @@ const FALSE_WORDS = /^(?:n|N|no|No|NO|off|Off|OFF)$/;
 
 function flagOf(node: SchematicNode | undefined): boolean {
   if (isNull(node)) return false;
+
   if (node.kind === 'scalar' && node.resolved.kind === 'str') {
     if (TRUE_WORDS.test(node.text)) return true;
     if (FALSE_WORDS.test(node.text)) return false;
   }
+
   if (node.kind !== 'scalar' || node.resolved.kind !== 'bool')
     throw schematicError(`has ${describe(node)} where true or false is expected`, node.line);
+
   return node.resolved.value;
 }
 

@@ -63,6 +63,7 @@ function shownUrl(path: readonly string[], text: string): string | undefined {
   const isSecret = isSecretPath(path.filter((key) => !/^(extraManifests|manifests)$/.test(key)));
   if (scheme === undefined || isSecret || /[a-z\d]{16}/i.test(host.replaceAll('githubusercontent', '')))
     return undefined;
+
   const parts = rest
     .replace(/[?#].*/, '')
     .split('/')
@@ -71,6 +72,7 @@ function shownUrl(path: readonly string[], text: string): string | undefined {
     /^v?\d{1,4}(\.\d{1,4}){1,2}(-(alpha|beta|rc)\.?\d*)?$/.test(part) ||
     (index === parts.length - 1 && /^[a-z]{1,15}([-_.][a-z]{1,15})*\.(ya?ml|json)$/.test(part));
   const shown = parts.map((part, index) => (isPlain(part, index) ? `/${part}` : '/…')).join('');
+
   return `${scheme}://${host}${shown.replaceAll(/(\/…)+/g, '/…')}${/[?#]/.test(rest) ? '?…' : ''}`;
 }
 
@@ -90,9 +92,11 @@ function linesOf(text: string): readonly string[] {
 /** `2 lines added, 1 removed` for a changed file. */
 export function changedLinesText(path: readonly string[], from: unknown, to: unknown): string | undefined {
   if (!isFileText(path) || typeof from !== 'string' || typeof to !== 'string') return undefined;
+
   const left = new Map([...groupBy(linesOf(from), String)].map(([line, alike]) => [line, [...alike]]));
   const added = linesOf(to).filter((line) => left.get(line)?.pop() === undefined).length;
   const removed = [...left.values()].flat().length;
+
   return added + removed === 0
     ? 'the same lines in another order, or another end'
     : `${counted(added, 'line')} added, ${removed} removed`;

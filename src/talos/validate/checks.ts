@@ -28,15 +28,19 @@ export function dnsSubdomainProblem(value: string): Reason {
 export function qualifiedNameProblem(value: string): Reason {
   const parts = value.split('/');
   if (parts.length > 2) return `${quote(value)} holds more than one slash`;
+
   const [first = '', second] = parts;
   const name = second ?? first;
+
   if (second !== undefined) {
     if (first === '') return `${quote(value)} has an empty prefix`;
     const problem = dnsSubdomainProblem(first);
     if (problem !== undefined) return `its prefix ${problem}`;
   }
+
   if (name === '') return `${quote(value)} has an empty name`;
   if (byteLength(name) > 63) return `${quote(value)} is longer than 63 characters`;
+
   return QUALIFIED_NAME.test(name) ? undefined : `${quote(name)} is not a valid name (letters, digits, - _ and .)`;
 }
 
@@ -88,12 +92,15 @@ export function endpointProblem(value: string, minor: TalosMinor): Reason {
   } catch (reason) {
     return messageOf(reason);
   }
+
   const colons = parsed.host.split(':').length - 1;
   if (colons > 2 && !(parsed.host.includes('[') && parsed.host.includes(']')))
     return `the IPv6 address in ${quote(value)} must be in brackets`;
   if (hostnameOf(parsed) === '') return `${quote(value)} has no host`;
+
   const port = portOf(parsed);
   if (port === '') return undefined;
+
   return Number(port) >= 1 && Number(port) <= 65535 ? undefined : `the port ${port} is not between 1 and 65535`;
 }
 

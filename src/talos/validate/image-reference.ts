@@ -13,6 +13,7 @@ export function imageReference(text: string): ImageReference | undefined {
     if (!/^sha256:[0-9a-f]{64}$/.test(digest) && !/^sha512:[0-9a-f]{128}$/.test(digest)) return undefined;
     return isTagOrRepository(base) ? { hasDigest: true } : undefined;
   }
+
   return isTagOrRepository(text) ? { hasDigest: false } : undefined;
 }
 

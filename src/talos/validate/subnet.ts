@@ -13,8 +13,10 @@ export interface Subnet {
 export function prefixOf(text: string): Subnet | undefined {
   const canonical = canonicalPrefix(text);
   if (canonical === undefined) return undefined;
+
   const [address = '', bits = ''] = canonical.split('/');
   const isV6 = address.includes(':');
+
   return {
     family: isV6 ? 6 : 4,
     address: isV6 ? ipv6(address) : ipv4(address),
@@ -45,6 +47,7 @@ function ipv6(text: string): bigint {
   const head = left === '' ? [] : left.split(':');
   const tail = right === undefined || right === '' ? [] : right.split(':');
   const middle = right === undefined ? [] : Array.from({ length: 8 - head.length - tail.length }, () => '0');
+
   return [...head, ...middle, ...tail].reduce((sum, group) => sum * 65536n + BigInt(`0x${group}`), 0n);
 }
 

@@ -47,8 +47,10 @@ export function validateWritten(written: readonly Emittable[], options: Validate
 
 function validateDecoded(config: DecodedConfig, options: ValidateOptions): Validation {
   if (config.problems.length > 0) return { load: config.problems, errors: [], warnings: [], notices: config.notices };
+
   const { errors, warnings, notices } = validateDocuments(config, options);
   if (!isBeyondTables(options.talos)) return { load: [], errors, warnings, notices };
+
   // A patch release hardly ever accepts what an earlier one refused.
   const doubt = isOfKnownMinor(options.talos) ? '' : '; the node may accept it';
   const uncertainErrors = errors
@@ -61,6 +63,7 @@ function validateDecoded(config: DecodedConfig, options: ValidateOptions): Valid
       isByOlderRules: true,
       ...(isOfKnownMinor(options.talos) && { isMistake: true }),
     }));
+
   return { load: [], errors: [], warnings: [...uncertainErrors, ...warnings], notices };
 }
 
@@ -86,10 +89,12 @@ function validateDocuments(config: DecodedConfig, options: ValidateOptions): Omi
   if (legacy !== undefined) legacyRule(legacy, context);
   const others = roots.filter(({ kind }) => kind !== LEGACY_KIND);
   for (const { kind, root } of others) documentRules[kind]?.(root, context);
+
   for (const { kind, root } of legacy === undefined ? [] : others) {
     // Talos 1.11 only checks the disk encryption conflict.
     if (since(context, '1.12') || kind === 'VolumeConfig') legacyConflicts(kind, root, legacy ?? root, context);
   }
+
   if (since(context, '1.14')) wholeConfig({ legacy, documents: byKind(others) }, context);
   return { ...report, notices: config.notices };
 }

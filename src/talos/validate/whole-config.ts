@@ -42,11 +42,13 @@ function hostDns(config: WholeConfig, context: RuleContext): void {
   const own = resolver === undefined ? undefined : at(resolver, 'hostDNS');
   const settings =
     own !== undefined && isTrue(at(own, 'enabled')) ? own : legacyField(config, 'machine', 'features', 'hostDNS');
+
   if (context.mode === 'container') {
     if (!isTrue(at(settings, 'enabled'))) context.error(settings, 'in a container, hostDNS must be enabled');
     if (!isTrue(at(settings, 'forwardKubeDNSToHost')))
       context.error(settings, 'in a container, hostDNS.forwardKubeDNSToHost must be enabled');
   }
+
   const encrypted =
     resolver === undefined
       ? undefined
@@ -59,17 +61,20 @@ function discovery(config: WholeConfig, context: RuleContext): boolean {
   const hasLegacy = hasLegacyDiscovery(legacyField(config, 'cluster', 'discovery'));
   const service = firstDocument(config, 'DiscoveryServiceConfig');
   if (!hasLegacy && service === undefined) return false;
+
   const [id, secret] = identity(config);
   const place = hasLegacy ? legacyField(config, 'cluster', 'discovery') : (service ?? NOWHERE);
   if (id === '') context.error(place, 'discovery needs the cluster id: a DiscoveryIdentityConfig, or .cluster.id');
   if (secret === '')
     context.error(place, 'discovery needs the cluster secret: a DiscoveryIdentityConfig, or .cluster.secret');
+
   return true;
 }
 
 function hasLegacyDiscovery(field: Field): boolean {
   const service = at(field, 'registries', 'service');
   if (!isTrue(at(field, 'enabled')) || isTrue(at(service, 'disabled'))) return false;
+
   try {
     parseGoUrl(text(at(service, 'endpoint')), '1.14');
     return true;
@@ -96,6 +101,7 @@ function kubernetes(config: WholeConfig, onControlPlane: boolean, context: RuleC
   if (onControlPlane && hasCa && !hasEtcdEncryption(config))
     context.error(ca, 'a control plane needs a KubeEtcdEncryptionConfig, or .cluster.secretboxEncryptionSecret');
   const node = firstDocument(config, 'KubeNodeConfig');
+
   if (
     onControlPlane &&
     node !== undefined &&
@@ -107,6 +113,7 @@ function kubernetes(config: WholeConfig, onControlPlane: boolean, context: RuleC
       'labels of this document are used unchanged: without node-role.kubernetes.io/control-plane (and its taint) the node does not count as a control plane in Kubernetes',
     );
   }
+
   const hasCluster =
     firstDocument(config, 'KubeClusterConfig') !== undefined ||
     isSet(legacyField(config, 'cluster', 'controlPlane', 'endpoint'));
@@ -152,6 +159,7 @@ function containerDependencies(config: WholeConfig, context: RuleContext): void 
   const containers = config.documents.get('ContainerConfig') ?? [];
   for (const container of containers)
     edges.set(text(at(container, 'name')), items(at(container, 'dependsOn', 'containers')).map(text));
+
   for (const container of containers) {
     const name = text(at(container, 'name'));
     for (const other of items(at(container, 'dependsOn', 'containers'))) {
@@ -165,11 +173,13 @@ function containerDependencies(config: WholeConfig, context: RuleContext): void 
 function reaches(edges: ReadonlyMap<string, readonly string[]>, from: string, to: string): boolean {
   const seen = new Set<string>();
   const open = [...(edges.get(from) ?? [])];
+
   for (let name = open.pop(); name !== undefined; name = open.pop()) {
     if (name === to) return true;
     if (seen.has(name)) continue;
     seen.add(name);
     open.push(...(edges.get(name) ?? []));
   }
+
   return false;
 }

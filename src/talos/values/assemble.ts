@@ -12,19 +12,24 @@ import { isStruct } from './value.ts';
 export function assemble(documents: readonly ConfigDocument[], minor: TalosMinor): readonly ConfigDocument[] {
   const legacy = documents.filter(isLegacy);
   if (legacy.length > 1) throw new IchorError('invalid-input', 'the config holds more than one document without kind');
+
   const others = documents.filter((document) => !isLegacy(document));
   const seen = new Set<string>();
   const links = new Map<string, string>();
+
   for (const document of others) {
     const id = `${document.documentKind}/${document.name}`;
     if (seen.has(id)) throw new IchorError('invalid-input', `the config holds the document ${id} twice`);
+
     seen.add(id);
     for (const kind of EXCLUDED_KINDS.get(document.documentKind) ?? []) {
       const other = `${kind}/${document.name}`;
       if (seen.has(other)) throw conflictError(other, id);
     }
+
     if (isAtLeastMinor(minor, '1.14')) claimLinks(document, id, links);
   }
+
   return [...legacy, ...others];
 }
 
@@ -54,12 +59,14 @@ function isLegacy(document: ConfigDocument): boolean {
 /** From 1.14 on, a veth pair also claims its peer's name. */
 function claimLinks(document: ConfigDocument, id: string, links: Map<string, string>): void {
   if (!LINK_KINDS.includes(document.documentKind) || document.kind !== 'typed') return;
+
   const peer = document.documentKind === 'VethConfig' ? document.value.fields.get('peer') : undefined;
   const peerName = isStruct(peer) ? peer.fields.get('name') : undefined;
   const names =
     document.documentKind === 'VethConfig'
       ? [document.name, typeof peerName === 'string' ? peerName : '']
       : [document.name];
+
   for (const name of names) {
     const owner = links.get(name);
     if (owner !== undefined) {
@@ -68,6 +75,7 @@ function claimLinks(document: ConfigDocument, id: string, links: Map<string, str
         `the documents ${owner} and ${id} both configure the link ${JSON.stringify(name)}`,
       );
     }
+
     links.set(name, id);
   }
 }

@@ -65,11 +65,14 @@ export function contextOfMinor(minor: TalosMinor): ReadContext {
 export function readDocuments(text: string, context: ReadContext): readonly ConfigDocument[] {
   const documents: ConfigDocument[] = [];
   const seen = new Set<string>();
+
   for (const node of parseDocuments(text, context.minor)) {
     const document = readRoot(node, context, seen);
     if (document !== undefined) documents.push(document);
   }
+
   if (documents.length === 0) throw new IchorError('invalid-input', 'the text holds no config document');
+
   return assemble(documents, context.minor);
 }
 
@@ -82,9 +85,11 @@ export function readRoot(
   const root = resolveAlias(node);
   if (isNull(root) && isAtLeastMinor(context.minor, '1.12')) return undefined;
   if (root.kind !== 'map') throw new IchorError('invalid-input', `line ${root.at.line}: a document must be a map`);
+
   const id = `${textAt(root, 'apiVersion')}/${textAt(root, 'kind') || LEGACY_KIND}/${textAt(root, 'name')}`;
   if (seen?.has(id) === true)
     throw new IchorError('invalid-input', `line ${root.at.line}: the document ${id} appears twice`);
+
   seen?.add(id);
   return readDocument(root, context);
 }
@@ -99,16 +104,19 @@ export function readDocument(root: MapNode, context: ReadContext): ConfigDocumen
       throw new IchorError('invalid-input', `line ${root.at.line}: the document has no kind`, hintForOperation(root));
     return readTypedDocument(root, LEGACY_KIND, context);
   }
+
   if (apiVersion === '' && isAtLeastMinor(context.minor, '1.12')) {
     throw new IchorError('invalid-input', `line ${root.at.line}: the document ${kind} has no apiVersion`, {
       hint: `Write apiVersion: v1alpha1 above kind: ${kind}.`,
     });
   }
+
   const known = context.table.kinds.get(kind);
   if (known !== undefined && kind !== LEGACY_KIND && known.apiVersion === apiVersion)
     return readTypedDocument(root, kind, context);
   if (context.keepsUnknown)
     return { kind: 'unknown', apiVersion, documentKind: kind, name: textAt(root, 'name'), node: root };
+
   throw new IchorError(
     'invalid-input',
     `line ${root.at.line}: Talos ${context.minor} does not know the document kind ${apiVersion}/${kind}`,
@@ -162,6 +170,7 @@ function readTypedDocument(root: MapNode, kind: string, context: ReadContext): T
   const shape = shapeNamed(typeName, context.table);
   const value = readStruct(shape, root, context);
   const name = value.fields.get('name');
+
   return {
     kind: 'typed',
     apiVersion: kind === LEGACY_KIND ? LEGACY_KIND : textAt(root, 'apiVersion'),
@@ -188,6 +197,8 @@ function writeVerbatim(node: YamlNode): Emittable {
       kind: 'map',
       entries: target.entries.map(({ key, value }) => [writeVerbatim(key), writeVerbatim(value)] as const),
     };
+
   if (target.resolved.kind === 'str') return { kind: 'str', text: target.text };
+
   return { kind: 'plain', text: target.resolved.kind === 'null' ? 'null' : target.text };
 }

@@ -28,6 +28,7 @@ export function parseGoUrl(text: string, minor: TalosMinor): GoUrl {
   const beforeHash = hash < 0 ? text : text.slice(0, hash);
   const url = parseWithoutFragment(beforeHash, minor);
   if (hash < 0 || hash === text.length - 1) return url;
+
   const raw = text.slice(hash + 1);
   const fragment = unescape(raw, 'fragment');
   return { ...url, fragment, rawFragment: escape(fragment, 'fragment') === raw ? '' : raw };
@@ -53,14 +54,17 @@ export function hostnameOf(url: GoUrl): string {
 function authorityAndPath(url: GoUrl, before: string): string {
   let out = '';
   const isHostOmitted = url.omitHost && url.host === '' && url.user === null;
+
   if (!isHostOmitted && (url.scheme !== '' || url.host !== '' || url.user !== null)) {
     const hasAuthority = url.host !== '' || url.path !== '' || url.user !== null;
     if (hasAuthority) out += '//';
     if (url.user !== null) out += `${url.user}@`;
     if (url.host !== '') out += escape(url.host, 'host');
   }
+
   const path = encodeComponent(url.path, url.rawPath, 'path');
   if (path !== '' && !path.startsWith('/') && url.host !== '') out += '/';
+
   // A first segment with a colon would read as a scheme.
   if (before === '' && out === '' && /^[^/]*:/.test(path)) out += './';
   return out + path;
@@ -70,16 +74,19 @@ function parseWithoutFragment(text: string, minor: TalosMinor): GoUrl {
   if ([...text].some((character) => character < ' ' || character === '\u007f'))
     throw urlError(text, 'it holds a control character');
   if (text === '*') return { ...EMPTY_URL, path: '*' };
+
   const { scheme, rest: afterScheme } = splitScheme(text);
   const forceQuery = afterScheme.endsWith('?') && afterScheme.indexOf('?') === afterScheme.length - 1;
   const question = forceQuery ? afterScheme.length - 1 : afterScheme.indexOf('?');
   const rest = question < 0 ? afterScheme : afterScheme.slice(0, question);
   const rawQuery = question < 0 ? '' : afterScheme.slice(question + 1);
   const base = { ...EMPTY_URL, scheme, forceQuery, rawQuery };
+
   if (!rest.startsWith('/')) {
     if (scheme !== '') return { ...base, opaque: rest };
     if (/^[^/]*:/.test(rest)) throw urlError(text, 'its first path segment holds a colon');
   }
+
   return withAuthority(base, rest, minor);
 }
 
@@ -87,11 +94,13 @@ function withAuthority(base: GoUrl, rest: string, minor: TalosMinor): GoUrl {
   const hasAuthority = (base.scheme !== '' || !rest.startsWith('///')) && rest.startsWith('//');
   // `https:/path` must round-trip unchanged (https://go.dev/issue/46059).
   if (!hasAuthority) return withPath({ ...base, omitHost: base.scheme !== '' && rest.startsWith('/') }, rest);
+
   const slash = rest.indexOf('/', 2);
   const authority = slash < 0 ? rest.slice(2) : rest.slice(2, slash);
   const at = authority.lastIndexOf('@');
   const host = parseHost(at < 0 ? authority : authority.slice(at + 1), hasStrictColons(base.scheme, minor));
   const user = at < 0 ? null : canonicalUser(authority.slice(0, at));
+
   return withPath({ ...base, host, user }, slash < 0 ? '' : rest.slice(slash));
 }
 
@@ -125,6 +134,7 @@ function parseHost(host: string, isStrict: boolean): string {
 function parseBracketed(host: string): string {
   const close = host.lastIndexOf(']');
   if (close < 0) throw urlError(host, "']' is missing in its host");
+
   checkPort(host, host.slice(close + 1));
   const name = host.slice(1, close);
   const zone = name.indexOf('%25');
@@ -132,6 +142,7 @@ function parseBracketed(host: string): string {
     zone < 0 ? unescape(name, 'host') : unescape(name.slice(0, zone), 'host') + unescape(name.slice(zone), 'zone');
   if (canonicalAddress(address) === undefined || !address.includes(':'))
     throw urlError(host, 'its brackets hold no IPv6 address');
+
   return `[${address}]${unescape(host.slice(close + 1), 'host')}`;
 }
 
@@ -171,27 +182,34 @@ function escape(text: string, part: UrlComponent): string {
     const isKept = byte < 0x80 && ALLOWED[part].test(character);
     out += isKept ? character : `%${byte.toString(16).toUpperCase().padStart(2, '0')}`;
   }
+
   return out;
 }
 
 function unescape(text: string, part: UrlComponent): string {
   if (/%(?![0-9a-fA-F]{2})/.test(text)) throw urlError(text, 'it holds an invalid URL escape');
+
   const isHost = part === 'host' || part === 'zone';
   if (isHost && [...text].some((one) => one < '\u0080' && one !== '%' && !ALLOWED[part].test(one)))
     throw urlError(text, 'its host holds an invalid character');
+
   const bytes: number[] = [];
   const source = Buffer.from(text);
+
   for (let at = 0; at < source.length; at += 1) {
     const byte = source[at] ?? 0;
     if (byte !== 0x25) {
       bytes.push(byte);
       continue;
     }
+
     const code = Number.parseInt(source.toString('latin1', at + 1, at + 3), 16);
     if (isHost && !mayBeEscaped(code, part)) throw urlError(text, 'its host contains a forbidden escape');
+
     bytes.push(code);
     at += 2;
   }
+
   return Buffer.from(bytes).toString();
 }
 

@@ -38,19 +38,24 @@ function isIpv4(text: string): boolean {
 function ipv6Groups(text: string): readonly number[] | undefined {
   const halves = text.split('::');
   if (halves.length > 2) return undefined;
+
   const left = groupsOf(halves[0] ?? '', halves.length === 1);
   const right = halves.length === 2 ? groupsOf(halves[1] ?? '', true) : [];
   if (left === undefined || right === undefined) return undefined;
+
   const missing = 8 - left.length - right.length;
   if (halves.length === 1) return missing === 0 ? left : undefined;
+
   return missing >= 1 ? [...left, ...Array.from({ length: missing }, () => 0), ...right] : undefined;
 }
 
 /** The last group of an address may be an IPv4 address. */
 function groupsOf(text: string, isEnd: boolean): readonly number[] | undefined {
   if (text === '') return [];
+
   const parts = text.split(':');
   const groups: number[] = [];
+
   for (const [index, part] of parts.entries()) {
     if (isEnd && index === parts.length - 1 && part.includes('.')) {
       if (!isIpv4(part)) return undefined;
@@ -58,9 +63,12 @@ function groupsOf(text: string, isEnd: boolean): readonly number[] | undefined {
       groups.push(a * 256 + b, c * 256 + d);
       continue;
     }
+
     if (!/^[0-9a-fA-F]{1,4}$/.test(part)) return undefined;
+
     groups.push(Number.parseInt(part, 16));
   }
+
   return groups;
 }
 
@@ -70,9 +78,11 @@ function formatIpv6(groups: readonly number[]): string {
     const [high = 0, low = 0] = groups.slice(6);
     return `::ffff:${high >> 8}.${high & 255}.${low >> 8}.${low & 255}`;
   }
+
   const run = longestZeroRun(groups);
   const text = (part: readonly number[]): string => part.map((group) => group.toString(16)).join(':');
   if (run.length < 2) return text(groups);
+
   return `${text(groups.slice(0, run.start))}::${text(groups.slice(run.start + run.length))}`;
 }
 
@@ -83,5 +93,6 @@ function longestZeroRun(groups: readonly number[]): { readonly start: number; re
     while (groups[start + length] === 0) length += 1;
     if (length > best.length) best = { start, length };
   }
+
   return best;
 }

@@ -31,6 +31,7 @@ export function readCustomType(type: CustomType, node: YamlNode): GoValue {
   if (target.kind !== 'scalar') return readUnderlying(type, target);
   if (type.shape.ownWrite) return readInteger(type.shape.go, target, type.minor);
   if (type.shape.values.length > 0) return readEnumeration(type, target);
+
   return readCustomScalar(name, target, type.minor);
 }
 
@@ -73,6 +74,7 @@ export function isZeroCustomType(type: CustomType, value: GoValue): boolean {
 
 export function writeCustomType(type: CustomType, value: GoValue): Emittable {
   if (type.shape.ownWrite) return { kind: 'plain', text: `0o${typeof value === 'bigint' ? value.toString(8) : '0'}` };
+
   const name = bareName(type);
   if (name === 'ArgValue') return writeArgument(value);
   if (typeof value === 'bigint') return writeDiskSize(value);
@@ -81,6 +83,7 @@ export function writeCustomType(type: CustomType, value: GoValue): Emittable {
   if (typeof value !== 'object') return { kind: 'str', text: '' };
   if (value.kind === 'url') return { kind: 'str', text: formatGoUrl(value) };
   if (value.kind === 'size') return { kind: 'str', text: value.bytes ?? value.percentage ?? '' };
+
   return value.kind === 'struct' ? writeCertificate(value) : { kind: 'str', text: '' };
 }
 
@@ -156,9 +159,11 @@ function readEnumeration(type: CustomType, node: ScalarNode): string {
   if (name === 'FailOverMAC' && text === '') return 'none';
   if (name === 'FailOverMAC' && /^(?:-0+|\+?0*[0-2])$/.test(text)) return values[Math.abs(Number(text))] ?? 'none';
   if (name === 'RoutingTable' && /^[1-9][0-9]{0,2}$/.test(text) && Number(text) <= 252) return text;
+
   const found =
     values.find((value) => value === text) ?? values.find((value) => value.toLowerCase() === text.toLowerCase());
   if (found === undefined) throw mismatch(node, `one of ${values.join(', ')}`);
+
   return found;
 }
 
@@ -205,9 +210,11 @@ function readPorts(node: ScalarNode, minor: TalosMinor): string {
     const port = readInteger('uint16', node, minor);
     return `${port}-${port}`;
   }
+
   const match = /^([0-9]+)-([0-9]+)$/.exec(readText(node, minor));
   if (match === null || Number(match[1]) > 65535 || Number(match[2]) > 65535)
     throw mismatch(node, 'a port or a range such as 80-90');
+
   return `${Number(match[1])}-${Number(match[2])}`;
 }
 
@@ -222,9 +229,11 @@ function readArgument(node: YamlNode, { minor, shape }: CustomType): GoValue {
   if (node.kind === 'scalar') return readText(node, minor);
   if (shape.refusesLists === true) throw mismatch(node, 'a single string in this patch release');
   if (node.kind !== 'seq') throw mismatch(node, 'a string or a list of strings');
+
   const items = node.items
     .map(resolveAlias)
     .filter((item) => !(item.kind === 'scalar' && item.resolved.kind === 'null'));
+
   return {
     kind: 'list',
     items: items.map((item) =>
@@ -254,17 +263,21 @@ function readCertificate(name: string, node: YamlNode, minor: TalosMinor): GoStr
   const fields = new Map<string, GoValue>(keys.map((key) => [key, '']));
   if (isDroppedMergeValue(node, minor)) return { kind: 'struct', fields };
   if (node.kind !== 'map') throw mismatch(node, 'a map with crt and key');
+
   rejectDuplicateKeys(node);
   for (const { key, value } of node.entries) {
     const word = keyAsFieldName(key);
     if (!fields.has(word))
       throw new IchorError('invalid-input', `line ${key.at.line}: the key ${JSON.stringify(word)} is unknown here`);
+
     const target = resolveAlias(value);
     if (target.kind !== 'scalar') throw mismatch(value, 'a base64 text');
     if (target.resolved.kind === 'null') continue;
+
     const text = readText(target, minor);
     fields.set(word, word === 'key' && text === REDACTED ? text : canonicalBase64(value, text));
   }
+
   return { kind: 'struct', fields };
 }
 

@@ -33,6 +33,7 @@ function plainOf(value: Emittable): PlainValue {
     if (value.texts !== undefined) known.set(value, plain);
     return plain;
   }
+
   const resolved = resolvePlain(value.text);
   switch (resolved.kind) {
     case 'null':

@@ -17,10 +17,12 @@ export function readAny(node: YamlNode, minor: TalosMinor): GoValue {
       items: target.items.filter((item) => !isDroppedMergeValue(item, minor)).map((item) => readAny(item, minor)),
     };
   }
+
   const entries = mergedEntries(target).filter(({ value }) => !isDroppedMergeValue(value, minor));
   if (entries.every(({ key }) => key.kind === 'scalar' && key.resolved.kind === 'str')) {
     return { kind: 'map', entries: new Map(entries.map(({ key, value }) => [textOf(key), readAny(value, minor)])) };
   }
+
   return {
     kind: 'general-map',
     entries: entries.map(({ key, value }) => [keyOf(key), readAny(value, minor)] as const),
@@ -37,9 +39,11 @@ export function mergedEntries(node: MapNode): readonly MapEntry[] {
   rejectDuplicateKeys(node);
   const merges = node.entries.filter(({ key }) => isMergeKey(key));
   if (merges.length === 0) return node.entries;
+
   const own = node.entries.filter(({ key }) => !isMergeKey(key));
   const seen = new Set(own.map(({ key }) => textOf(key)));
   const merged = [...own];
+
   for (const source of merges.flatMap(({ value }) => mergeSources(value))) {
     for (const entry of mergedEntries(source)) {
       if (seen.has(textOf(entry.key))) continue;
@@ -47,6 +51,7 @@ export function mergedEntries(node: MapNode): readonly MapEntry[] {
       merged.push(entry);
     }
   }
+
   return merged;
 }
 
@@ -68,6 +73,7 @@ export function rejectDuplicateKeys(node: MapNode): void {
 function mergeSources(value: YamlNode): readonly MapNode[] {
   const target = resolveAlias(value);
   const sources = target.kind === 'seq' && value.kind !== 'alias' ? target.items.map(resolveAlias) : [target];
+
   return sources.map((source) => {
     if (source.kind !== 'map')
       throw new IchorError('invalid-input', `line ${value.at.line}: << takes a map or a list of maps`);

@@ -25,6 +25,7 @@ export interface ReadContext {
 function readValue(type: TypeRef, node: YamlNode, context: ReadContext): GoValue | undefined {
   if (isNull(node)) return isNillable(type, context) ? null : undefined;
   if (isDroppedMergeValue(node, context.minor) && !takesText(type, context)) return droppedValue(type, context);
+
   switch (type.kind) {
     case 'any':
       return readAny(node, context.minor);
@@ -49,10 +50,12 @@ export function readStruct(shape: TypeShape, node: YamlNode, context: ReadContex
   const target = resolveAlias(node);
   if (target.kind !== 'map') throw mismatch(node, 'a map');
   if (shape.rest !== undefined && shape.fields.length === 0) return readFreeForm(shape.rest, target, context);
+
   rejectDuplicateKeys(target);
   const fields = new Map<string, GoValue>();
   const unknown = new Map<string, GoValue>();
   const known = fieldsByKey(shape);
+
   for (const { key, value } of target.entries) {
     const word = keyAsFieldName(key);
     const field = known.get(word);
@@ -61,10 +64,12 @@ export function readStruct(shape: TypeShape, node: YamlNode, context: ReadContex
       unknown.set(word, readAny(value, context.minor));
       continue;
     }
+
     const read = context.keepsUnknown ? readOrKeep(field.type, value, context) : readValue(field.type, value, context);
     if (read === KEPT) unknown.set(word, readAny(value, context.minor));
     else if (read !== undefined) fields.set(word, read);
   }
+
   return unknown.size === 0 ? { kind: 'struct', fields } : { kind: 'struct', fields, unknown };
 }
 
@@ -102,13 +107,16 @@ function readNamed(name: string, shape: TypeShape, node: YamlNode, context: Read
     const list = readList(shape.element, node, context);
     return name.endsWith('.ClusterInlineManifests') ? trimmedManifests(list) : list;
   }
+
   if (shape.ownFormat || shape.ownWrite) return readCustomType({ name, shape, minor: context.minor }, node);
+
   return readStruct(shape, node, context);
 }
 
 function readList(element: TypeRef, node: YamlNode, context: ReadContext): GoValue {
   const target = resolveAlias(node);
   if (target.kind !== 'seq') throw mismatch(node, 'a list');
+
   const items: GoValue[] = [];
   for (const item of target.items) {
     if (element.kind === 'pointer' && isNull(item) && isAtLeastMinor(context.minor, '1.14'))
@@ -118,23 +126,28 @@ function readList(element: TypeRef, node: YamlNode, context: ReadContext): GoVal
     const read = readValue(element, item, context);
     if (read !== undefined) items.push(read);
   }
+
   return { kind: 'list', items };
 }
 
 function readMap(element: TypeRef, node: YamlNode, context: ReadContext): GoValue {
   const target = resolveAlias(node);
   if (target.kind !== 'map') throw mismatch(node, 'a map');
+
   const entries = new Map<string, GoValue>();
   for (const { key, value } of mapEntries(element, target, context)) {
     if (isNull(key) || (isDroppedMergeValue(value, context.minor) && !takesText(element, context))) continue;
+
     const keyTarget = resolveAlias(key);
     if (keyTarget.kind !== 'scalar') throw mismatch(key, 'a string key');
     if (element.kind === 'pointer' && isNull(value) && isAtLeastMinor(context.minor, '1.14'))
       throw nullElementError(value);
+
     const word = readScalar('string', keyTarget, context.minor);
     if (typeof word === 'string')
       entries.set(word, readValue(element, value, context) ?? zeroElement(element, context));
   }
+
   return { kind: 'map', entries };
 }
 
@@ -144,11 +157,13 @@ function mapEntries(element: TypeRef, node: MapNode, context: ReadContext): MapN
     rejectDuplicateKeys(node);
     return element.kind === 'any' ? mergedEntries(node) : node.entries;
   }
+
   for (const { key, value } of node.entries) {
     const isRefused = isMergeKey(key) && (value.kind !== 'alias' || isAtLeastMinor(context.minor, '1.14'));
     if (isRefused)
       throw new IchorError('invalid-input', `line ${key.at.line}: << is not allowed here; write the values out`);
   }
+
   return mergedEntries(node);
 }
 
@@ -161,6 +176,7 @@ function readFreeForm(rest: TypeRef, node: MapNode, context: ReadContext): GoStr
     const word = readScalar('string', target, context.minor);
     if (typeof word === 'string') fields.set(word, readValue(rest, value, context) ?? null);
   }
+
   return { kind: 'struct', fields };
 }
 
@@ -204,11 +220,13 @@ function zeroElement(element: TypeRef, context: ReadContext): GoValue {
 /** Talos cuts line breaks and tabs off the front of inline manifests when it reads them. */
 function trimmedManifests(list: GoValue): GoValue {
   if (!isList(list)) return list;
+
   const items = list.items.map((item) => {
     const contents = isStruct(item) ? item.fields.get('contents') : undefined;
     if (!isStruct(item) || typeof contents !== 'string') return item;
     return { ...item, fields: new Map(item.fields).set('contents', contents.replace(/^[\t\n\v\f\r]+/, '')) };
   });
+
   return { kind: 'list', items };
 }
 

@@ -75,28 +75,34 @@ export function parseDuration(text: string): bigint | undefined {
   const rest = text.slice(sign.length);
   if (rest === '0') return 0n;
   if (!/^(?:(?:[0-9]+\.?[0-9]*|\.[0-9]+)(?:ns|us|µs|μs|ms|s|m|h))+$/.test(rest)) return undefined;
+
   let total = 0n;
   for (const [, whole = '', fraction = '', unit = ''] of rest.matchAll(/([0-9]*)\.?([0-9]*)(ns|us|µs|μs|ms|s|m|h)/g)) {
     const scale = NANOSECONDS[unit] ?? 0n;
     total += BigInt(whole === '' ? '0' : whole) * scale;
     if (fraction !== '') total += (BigInt(fraction) * scale) / 10n ** BigInt(fraction.length);
   }
+
   const limit = 2n ** 63n;
   if (total > limit || (total === limit && sign !== '-')) return undefined;
+
   return sign === '-' ? -total : total;
 }
 
 /** `Duration.String`: `1h30m0s`, `1.5s`, `20ms`. */
 export function formatDuration(nanoseconds: bigint): string {
   if (nanoseconds === 0n) return '0s';
+
   const sign = nanoseconds < 0n ? '-' : '';
   const amount = nanoseconds < 0n ? -nanoseconds : nanoseconds;
   if (amount < 1000n) return `${sign}${amount}ns`;
   if (amount < 1_000_000n) return `${sign}${decimal(amount, 3)}µs`;
   if (amount < 1_000_000_000n) return `${sign}${decimal(amount, 6)}ms`;
+
   const seconds = `${decimal(amount % 60_000_000_000n, 9)}s`;
   const minutes = amount / 60_000_000_000n;
   if (minutes === 0n) return sign + seconds;
+
   const hours = minutes / 60n;
   return hours === 0n ? `${sign}${minutes}m${seconds}` : `${sign}${hours}h${minutes % 60n}m${seconds}`;
 }

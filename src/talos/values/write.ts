@@ -46,6 +46,7 @@ export function writeStruct(shape: TypeShape, value: GoStruct, context: WriteCon
 function writeFields(shape: TypeShape, value: GoStruct, context: WriteContext): EmittableMap {
   if (shape.fields.length === 0 && shape.rest !== undefined)
     return writeSortedMap(value.fields, (inner) => writeAny(inner));
+
   const entries: (readonly [Emittable, Emittable])[] = [];
   for (const field of shape.fields) {
     if (value.unknown?.has(field.key) === true) continue;
@@ -53,6 +54,7 @@ function writeFields(shape: TypeShape, value: GoStruct, context: WriteContext): 
     if (!isOmitted(field, inner, context))
       entries.push([{ kind: 'str', text: field.key }, writeValue(field.type, inner, context)]);
   }
+
   for (const [key, inner] of value.unknown ?? []) entries.push([{ kind: 'str', text: key }, writeAny(inner)]);
   return { kind: 'map', entries };
 }
@@ -61,6 +63,7 @@ export function writeAny(value: GoValue): Emittable {
   if (value === null) return NULL;
   if (typeof value === 'string') return { kind: 'str', text: value };
   if (typeof value !== 'object') return { kind: 'plain', text: String(value) };
+
   switch (value.kind) {
     case 'float':
       return { kind: 'plain', text: goFloat(value.value) };
@@ -93,10 +96,12 @@ function writeNamed(name: string, value: GoValue, context: WriteContext): Emitta
 function writeContainer(kind: 'list' | 'map', element: TypeRef, value: GoValue, context: WriteContext): Emittable {
   if (!isList(value) && !isMap(value))
     return kind === 'list' ? { kind: 'seq', items: [] } : { kind: 'map', entries: [] };
+
   const write = (): EmittableBlock =>
     value.kind === 'list'
       ? { kind: 'seq', items: value.items.map((item) => writeValue(element, item, context)) }
       : writeSortedMap(value.entries, (inner) => writeValue(element, inner, context));
+
   return context.forms === undefined ? write() : context.forms.formOf(element, value, write);
 }
 

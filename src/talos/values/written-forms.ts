@@ -22,9 +22,11 @@ export class WrittenForms {
     const known = this.#forms.get(value);
     // An empty struct may be the same object for several types.
     if (known !== undefined && known.type === type) return known.form;
+
     const form = write();
     // Do not cache values that only one node uses, which would waste memory.
     if (!this.#shared.has(value)) return form;
+
     const kept: EmittableBlock = { ...form, texts: new Map() };
     this.#forms.set(value, { type, form: kept });
     return kept;

@@ -22,10 +22,13 @@ export function zeroValue(type: TypeRef, context: TypeContext): GoValue {
     if (type.name === 'bool') return false;
     return type.name === 'float64' ? { kind: 'float', value: 0 } : 0n;
   }
+
   if (type.kind !== 'named') return null;
+
   const shape = shapeNamed(type.name, context.table);
   if (shape.element !== undefined) return null;
   if (shape.ownFormat || shape.ownWrite) return zeroOf({ name: type.name, shape, minor: context.minor });
+
   return EMPTY_STRUCT;
 }
 
@@ -36,6 +39,7 @@ export function isOmitted(field: FieldShape, value: GoValue, context: TypeContex
 
 function isEmptyForYaml(type: TypeRef, value: GoValue, context: TypeContext): boolean {
   if (type.kind === 'pointer' || type.kind === 'any') return value === null;
+
   if (type.kind === 'named') {
     const shape = shapeNamed(type.name, context.table);
     if (shape.element === undefined && (shape.ownFormat || shape.ownWrite)) {
@@ -43,6 +47,7 @@ function isEmptyForYaml(type: TypeRef, value: GoValue, context: TypeContext): bo
     }
     if (isStruct(value)) return isEmptyStruct(type.name, shape, value, context);
   }
+
   return isPlainlyZero(value);
 }
 
@@ -64,14 +69,17 @@ function isEmptyButWritten(field: FieldShape, value: GoValue, context: TypeConte
 function isEmptyStruct(name: string, shape: TypeShape, value: GoStruct, context: TypeContext): boolean {
   if (value.unknown !== undefined) return false;
   if (value.fields.size === 0) return true;
+
   const considered = isAtLeastMinor(context.minor, '1.12') ? CONSIDERED_FIELDS.get(name) : undefined;
   const fields = fieldsByKey(shape);
+
   for (const [key, inner] of value.fields) {
     if (considered !== undefined && !considered.has(key)) continue;
     const field = fields.get(key);
     if (field === undefined || isEmptyButWritten(field, inner, context)) return false;
     if (!isEmptyForYaml(field.type, inner, context)) return false;
   }
+
   return true;
 }
 

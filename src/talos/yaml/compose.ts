@@ -57,15 +57,18 @@ class Composer {
     // Skip `...` end markers. A stream may begin with one only from Talos 1.14 on (go-yaml v4 rc.6).
     while (this.#is('document-end') && (!isFirst || isAtLeastMinor(this.#minor, '1.14'))) this.#at += 1;
     if (this.#is('end')) return undefined;
+
     const begins = this.#peek().kind === 'directive' || this.#is('document-start');
     if (isFirst && !begins) {
       this.#directives();
       return this.#finishDocument(this.#node(true, false));
     }
+
     this.#directives();
     if (!this.#is('document-start')) this.#fail('a document must begin with ---');
     const { at } = this.#take();
     const isEmpty = this.#peek().kind === 'directive' || this.#is('document-start', 'document-end', 'end');
+
     return this.#finishDocument(isEmpty ? nullNode(at) : this.#node(true, false));
   }
 
@@ -77,10 +80,12 @@ class Composer {
   #directives(): void {
     this.#handles = new Map();
     let hasVersion = false;
+
     for (let token = this.#peek(); token.kind === 'directive'; token = this.#peek()) {
       hasVersion = this.#directive(token.directive, hasVersion);
       this.#at += 1;
     }
+
     if (!this.#handles.has('!')) this.#handles.set('!', '!');
     if (!this.#handles.has('!!')) this.#handles.set('!!', CORE);
   }
@@ -91,6 +96,7 @@ class Composer {
       this.#handles.set(directive.handle, directive.prefix);
       return hasVersion;
     }
+
     if (hasVersion) this.#fail('%YAML appears twice');
     if (directive.version !== '1.1') this.#fail(`Talos does not support YAML ${directive.version}, only 1.1`);
     return true;
@@ -102,6 +108,7 @@ class Composer {
       this.#at += 1;
       return this.#alias(token.name, token.at);
     }
+
     const properties = this.#properties();
     if (properties.anchor !== undefined) this.#anchors.set(properties.anchor, 'open');
     this.#depth += 1;
@@ -111,6 +118,7 @@ class Composer {
     const node = this.#content(properties, isBlock, mayBeIndentless);
     this.#depth -= 1;
     if (properties.anchor === undefined) return node;
+
     this.#anchors.set(properties.anchor, node);
     this.#sizes.set(properties.anchor, this.#written + this.#aliased - before);
     return node;
@@ -120,12 +128,14 @@ class Composer {
     const target = this.#anchors.get(name);
     if (target === undefined) throw malformed(`unknown anchor ${JSON.stringify(name)}`, at.line);
     if (target === 'open') throw malformed(`the anchor ${JSON.stringify(name)} contains itself`, at.line);
+
     this.#aliased += this.#sizes.get(name) ?? 1;
     if (this.#aliased > YAML_LIMITS.aliasedValues)
       throw beyondLimit(
         `its aliases add more than ${YAML_LIMITS.aliasedValues.toLocaleString('en')} values, the limit for one file`,
         at.line,
       );
+
     return { kind: 'alias', at, target };
   }
 
@@ -134,6 +144,7 @@ class Composer {
     const { at } = this.#peek();
     let anchor: string | undefined;
     let tag: string | undefined;
+
     for (;;) {
       const token = this.#peek();
       if (token.kind === 'anchor' && anchor === undefined) anchor = token.name;
@@ -158,21 +169,25 @@ class Composer {
       this.#at += 1;
       return scalarNode(token.text, token.isPlain, properties, this.#minor);
     }
+
     if (token.kind === 'flow-sequence') return { kind: 'seq', at, items: this.#flowItems() };
     if (token.kind === 'flow-map') return { kind: 'map', at, entries: this.#flowEntries() };
     if (isBlock && token.kind === 'block-sequence') return { kind: 'seq', at, items: this.#blockItems() };
     if (isBlock && token.kind === 'block-map') return { kind: 'map', at, entries: this.#blockEntries() };
     if (properties.anchor !== undefined || properties.tag !== '') return scalarNode('', true, properties, this.#minor);
+
     return this.#fail('a value is missing');
   }
 
   #blockItems(): readonly YamlNode[] {
     this.#at += 1;
     const items: YamlNode[] = [];
+
     while (this.#is('block-entry')) {
       const { at } = this.#take();
       items.push(this.#is('block-entry', 'block-end') ? nullNode(at) : this.#node(true, false));
     }
+
     this.#expect('block-end', "an entry of a list, '-', is missing");
     return items;
   }
@@ -190,11 +205,13 @@ class Composer {
   #blockEntries(): readonly MapEntry[] {
     this.#at += 1;
     const entries: MapEntry[] = [];
+
     while (this.#is('key')) {
       const { at } = this.#take();
       const key = this.#is('key', 'value', 'block-end') ? nullNode(at) : this.#node(true, true);
       entries.push({ key, value: this.#blockValue(key.at) });
     }
+
     this.#expect('block-end', 'a key is missing');
     return entries;
   }
@@ -208,11 +225,13 @@ class Composer {
   #flowItems(): readonly YamlNode[] {
     this.#at += 1;
     const items: YamlNode[] = [];
+
     while (!this.#is('flow-sequence-end')) {
       if (items.length > 0) this.#expect('flow-entry', "',' or ']' is missing in a list");
       if (this.#is('flow-sequence-end')) break;
       items.push(this.#is('key') ? this.#pair() : this.#node(false, false));
     }
+
     this.#at += 1;
     return items;
   }
@@ -230,11 +249,13 @@ class Composer {
   #flowEntries(): readonly MapEntry[] {
     this.#at += 1;
     const entries: MapEntry[] = [];
+
     while (!this.#is('flow-map-end')) {
       if (entries.length > 0) this.#expect('flow-entry', "',' or '}' is missing in a map");
       if (this.#is('flow-map-end')) break;
       entries.push(this.#flowMapEntry());
     }
+
     this.#at += 1;
     return entries;
   }
@@ -244,6 +265,7 @@ class Composer {
       const key = this.#node(false, false);
       return { key, value: nullNode(key.at) };
     }
+
     const { at } = this.#take();
     const key = this.#is('value', 'flow-entry', 'flow-map-end') ? nullNode(at) : this.#node(false, false);
     return { key, value: this.#flowValue(key.at, 'flow-map-end') };
@@ -292,14 +314,17 @@ function scalarNode(text: string, isPlain: boolean, { tag, at }: Properties, min
     const resolved: Resolved = isText ? { kind: 'str' } : resolvedPlain(text, minor);
     return { kind: 'scalar', at, text, resolved, isPlain: isPlain && tag === '' };
   }
+
   // As in go-yaml, a value that does not match its tag causes an error only when it is read.
   if (tag === `${CORE}binary`) {
     const bytes = decodeBase64(text);
     if (bytes !== undefined) return { kind: 'scalar', at, text: bytes, resolved: { kind: 'str' } };
     return invalidScalarNode(text, at, 'the !!binary value is not base64');
   }
+
   const resolved = resolveTagged(text, tag);
   if (resolved !== undefined) return { kind: 'scalar', at, text, resolved };
+
   return invalidScalarNode(text, at, `the tag ${tag} does not fit ${JSON.stringify(text)}`);
 }
 

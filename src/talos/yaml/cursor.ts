@@ -56,6 +56,7 @@ export class Cursor {
     const standsAlone = /^[ \t-]*$/.test(this.text.slice(this.#lineStart, this.index));
     this.skipLine();
     if (!standsAlone) return;
+
     const gap = /[ \t\r\n]{1,511}#/y;
     for (gap.lastIndex = this.index; gap.test(this.text); gap.lastIndex = this.index) {
       while (this.character() !== '#') if (this.takeBreak() === '') this.skip();

@@ -49,6 +49,7 @@ interface Emitter {
 /** Writes a nested map or list. Its first line continues the current output line, and later lines are indented. */
 function writeNested(emitter: Emitter, block: EmittableBlock, indent: number): void {
   if (block.texts === undefined) return writeBlock(emitter, block, indent);
+
   let text = block.texts.get(indent);
   if (text === undefined) {
     const inner = { parts: [], dialect: emitter.dialect };
@@ -56,6 +57,7 @@ function writeNested(emitter: Emitter, block: EmittableBlock, indent: number): v
     text = inner.parts.join('');
     block.texts.set(indent, text);
   }
+
   emitter.parts.push(text);
 }
 
@@ -67,9 +69,11 @@ function writeBlock(emitter: Emitter, block: EmittableBlock, indent: number): vo
 function writeEntries(emitter: Emitter, entries: EmittableMap['entries'], indent: number): void {
   const lineStart = `\n${' '.repeat(indent)}`;
   let isFirst = true;
+
   for (const [key, value] of entries) {
     if (!isFirst) emitter.parts.push(lineStart);
     isFirst = false;
+
     if (isSimpleKey(key)) {
       emitter.parts.push(`${scalar(key, true, indent, emitter.dialect)}:`);
       writeValue(emitter, value, indent, `\n${' '.repeat(nextIndent(indent))}`);
@@ -98,9 +102,11 @@ function writeValue(emitter: Emitter, value: Emittable, indent: number, lead: st
 function writeItems(emitter: Emitter, items: readonly Emittable[], indent: number): void {
   const lineStart = `\n${' '.repeat(indent)}`;
   let isFirst = true;
+
   for (const item of items) {
     emitter.parts.push(isFirst ? '-' : `${lineStart}-`);
     isFirst = false;
+
     if (isNested(item)) {
       emitter.parts.push(' ');
       writeNested(emitter, item, indent + 2);
@@ -139,6 +145,7 @@ function isSimpleKey(key: Emittable): boolean {
 function scalar(value: Emittable, isKey: boolean, indent: number, dialect: YamlDialect): string {
   if (value.kind === 'plain') return value.text;
   if (value.kind !== 'str') return value.kind === 'seq' ? '[]' : '{}';
+
   const { text } = value;
   switch (styleOf(text, isKey, dialect, value.isTagged)) {
     case 'plain':
@@ -156,16 +163,19 @@ function scalar(value: Emittable, isKey: boolean, indent: number, dialect: YamlD
 function singleQuotedScalar(text: string, indent: number): string {
   let out = "'";
   let isAfterBreak = false;
+
   for (const character of text) {
     if (isBreak(character)) {
       out += !isAfterBreak && character === '\n' ? '\n\n' : character;
       isAfterBreak = true;
       continue;
     }
+
     if (isAfterBreak && character !== ' ') out += ' '.repeat(indent);
     out += character === "'" ? "''" : character;
     isAfterBreak = isAfterBreak && character === ' ';
   }
+
   return `${out}'`;
 }
 
@@ -182,6 +192,7 @@ function literal(text: string, indent: number, dialect: YamlDialect): string {
   let out = `|${needsHint ? String(INDENT) : ''}${chompOf(text)}`;
   if (!(startsWithBreak && dialect.leadingBreak === 'lost')) out += '\n';
   let isAfterBreak = true;
+
   for (const piece of text.split(/([\n\u2028\u2029])/)) {
     if (piece === '') continue;
     if (isBreak(piece)) {
@@ -189,9 +200,11 @@ function literal(text: string, indent: number, dialect: YamlDialect): string {
       isAfterBreak = true;
       continue;
     }
+
     out += isAfterBreak ? pad + piece : piece;
     isAfterBreak = false;
   }
+
   // Drop the final line break, because the caller ends the line.
   return out.endsWith('\n') ? out.slice(0, -1) : out;
 }
@@ -223,8 +236,10 @@ export function escapeOf(character: string): string | undefined {
   const short = ESCAPES[character];
   if (short !== undefined) return short;
   if (isPrintable(character)) return undefined;
+
   const code = character.codePointAt(0) ?? 0;
   const hex = code.toString(16).toUpperCase();
   if (code <= 0xff) return `\\x${hex.padStart(2, '0')}`;
+
   return code <= 0xffff ? `\\u${hex.padStart(4, '0')}` : `\\U${hex.padStart(8, '0')}`;
 }

@@ -39,6 +39,7 @@ test('the fast path for flat maps gives the same result as the parser', () => {
         .join('');
       const flat = flatMapValue(text);
       if (flat === undefined) return;
+
       quick += 1;
       expect([flat]).toEqual(parseDocuments(text, '1.14').map(plainValue));
     }),

@@ -11,17 +11,21 @@ export function compareNatural(left: string, right: string): number {
 function isLess(left: readonly string[], right: readonly string[]): boolean {
   let isAfterDigit = false;
   const shorter = Math.min(left.length, right.length);
+
   for (let index = 0; index < shorter; index += 1) {
     const [a, b] = [left[index] ?? '', right[index] ?? ''];
     if (a === b) {
       isAfterDigit = isDigit(a);
       continue;
     }
+
     const [isLetterA, isLetterB] = [isLetter(a), isLetter(b)];
     if (isLetterA && isLetterB) return codeOf(a) < codeOf(b);
     if (isLetterA || isLetterB) return isAfterDigit ? isLetterA : isLetterB;
+
     return isLessNumber(left, right, index);
   }
+
   return left.length < right.length;
 }
 
@@ -50,10 +54,12 @@ function runFrom(
 ): { readonly value: bigint; readonly end: number } {
   let value = lead;
   let end = start;
+
   while (end < text.length && isDigit(text[end] ?? '')) {
     value = value * 10n + BigInt(codeOf(text[end] ?? '') - 0x30);
     end += 1;
   }
+
   return { value, end };
 }
 

@@ -92,6 +92,7 @@ export function nodeOf(value: unknown): YamlNode {
   if (typeof value !== 'object') {
     throw new IchorError('invalid-input', `a machine config holds a ${typeof value}, which YAML cannot represent`);
   }
+
   const entries = Object.entries(value)
     .filter(([, inner]) => inner !== undefined)
     .map(([key, inner]) => ({ key: strNode(key), value: nodeOf(inner) }));

@@ -27,6 +27,7 @@ const ITEM_AT = '    - '.length;
 export function flatMapValue(text: string): Record<string, unknown> | undefined {
   const map: Record<string, unknown> = {};
   let length = 0;
+
   for (const [entry, key = '', scalar, list = ''] of text.matchAll(ENTRY)) {
     const written =
       scalar === undefined
@@ -37,9 +38,11 @@ export function flatMapValue(text: string): Record<string, unknown> | undefined 
         : [scalar];
     const values = written.map(simpleValue);
     if (values.includes(undefined) || Object.hasOwn(map, key) || resolvePlain(key).kind !== 'str') return undefined;
+
     map[key] = scalar === undefined ? values : values[0];
     length += entry.length;
   }
+
   return length > 0 && length === text.length ? map : undefined;
 }
 

@@ -12,13 +12,16 @@ const MAX_SPECIAL_WORD_LENGTH = 'false'.length;
 export function styleOf(text: string, isKey: boolean, dialect: YamlDialect, isTagged = false): ScalarStyle {
   // Fast path for simple words, which most config strings are.
   if (SIMPLE_WORD.test(text) && (text.length > MAX_SPECIAL_WORD_LENGTH || !SPECIAL_WORD.test(text))) return 'plain';
+
   const allowed = analyze(text);
   const wanted = wantedStyle(text, dialect, isTagged);
   if (isKey && allowed.isMultiline) return 'double';
+
   const isPlainRefused = !allowed.plain || (text === '' && isKey);
   const style = wanted === 'plain' && isPlainRefused ? 'single' : wanted;
   if (style === 'single' && !allowed.single) return 'double';
   if (style === 'literal' && (!allowed.block || isKey)) return 'double';
+
   return style;
 }
 
@@ -55,6 +58,7 @@ export interface AllowedStyles {
 /** Determines the styles that can represent the text in block context, like go-yaml's `analyzeScalar`. */
 export function analyze(text: string): AllowedStyles {
   if (text === '') return { isMultiline: false, plain: true, single: true, block: false };
+
   const first = text.charAt(0);
   const last = text.charAt(text.length - 1);
   const isMultiline = /[\r\n\u0085\u2028\u2029]/.test(text);
@@ -63,6 +67,7 @@ export function analyze(text: string): AllowedStyles {
   const breakSpace = /[\r\n\u0085\u2028\u2029] /.test(text);
   const hasEdge = first === ' ' || last === ' ' || isBreak(first) || isBreak(last);
   const single = !breakSpace && !spaceBreak && !text.includes('\t') && !isSpecial;
+
   return {
     isMultiline,
     plain: single && !hasEdge && !isMultiline && !hasBlockIndicator(text),

@@ -33,11 +33,14 @@ export function resolvePlain(text: string): Resolved {
   if (word !== undefined) return word;
   if (DOTTED_FLOAT.test(text)) return floatOrString(text);
   if (!/^[-+0-9]/.test(text)) return { kind: 'str' };
+
   const moment = timestamp(text);
   if (moment !== undefined) return { kind: 'timestamp', text: moment };
+
   const digits = text.replaceAll('_', '');
   const whole = integer(digits);
   if (whole !== undefined) return { kind: 'int', value: whole };
+
   return FLOAT.test(digits) ? floatOrString(digits) : { kind: 'str' };
 }
 
@@ -65,12 +68,14 @@ function words(texts: readonly string[], resolved: Resolved): readonly (readonly
 function integer(text: string): bigint | undefined {
   const match = /^([-+]?)(?:0[xX]([0-9a-fA-F]+)|0[bB]([01]+)|0[oO]?([0-7]+)|(0|[1-9][0-9]*))$/.exec(text);
   if (match === null) return undefined;
+
   const [, sign, hex, binary, octal, decimal] = match;
   const magnitude = BigInt(
     withPrefix(hex, '0x') ?? withPrefix(binary, '0b') ?? withPrefix(octal, '0o') ?? decimal ?? '0',
   );
   const value = sign === '-' ? -magnitude : magnitude;
   const limit = sign === '' ? 2n ** 64n : 2n ** 63n;
+
   return value >= -(2n ** 63n) && value < limit ? value : undefined;
 }
 
@@ -85,14 +90,17 @@ const TIMESTAMP =
 function timestamp(text: string): string | undefined {
   const match = TIMESTAMP.exec(text);
   if (match === null) return undefined;
+
   const [year, month, day] = [match[1], match[2], match[3]].map(Number);
   const [hour, minute, second] = [match[4] ?? match[9], match[5] ?? match[10], match[6] ?? match[11]].map((part) =>
     Number(part ?? 0),
   );
   if (year === undefined || month === undefined || day === undefined) return undefined;
   if (hour === undefined || minute === undefined || second === undefined) return undefined;
+
   const isDate = month >= 1 && month <= 12 && day >= 1 && day <= new Date(Date.UTC(year, month, 0)).getUTCDate();
   if (!isDate || hour > 23 || minute > 59 || second > 59) return undefined;
+
   const fraction = (match[7] ?? match[12] ?? '').slice(0, 9).replace(/0+$/, '');
   const zone = match[8] === undefined || match[8] === '+00:00' || match[8] === '-00:00' ? 'Z' : match[8];
   const date = `${pad(year, 4)}-${pad(month, 2)}-${pad(day, 2)}`;

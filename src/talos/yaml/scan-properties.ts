@@ -11,6 +11,7 @@ export function scanAnchor(cursor: Cursor, rules: ScanRules): string {
   const name = cursor.text.slice(from, cursor.index);
   const isEnded = isBlankOrEnd(cursor.code()) || /^[?:,\]}%@`]$/.test(cursor.character());
   if (name === '' || !isEnded) cursor.fail('the name of an anchor is not complete');
+
   return name;
 }
 
@@ -35,6 +36,7 @@ export function scanTag(cursor: Cursor, rules: ScanRules): ScannedTag {
       tag = suffix === '' ? { handle: '', suffix: '!' } : { handle: '!', suffix };
     }
   }
+
   if (!isBlankOrEnd(cursor.code())) cursor.fail('white space must follow a tag');
   return tag;
 }
@@ -46,6 +48,7 @@ function scanHandle(cursor: Cursor, isDirective: boolean): string {
   while (isWordCharacter(cursor.code())) cursor.skip();
   if (cursor.character() === '!') cursor.skip();
   else if (isDirective && cursor.index - from > 1) cursor.fail('a tag handle must end with !');
+
   return cursor.text.slice(from, cursor.index);
 }
 
@@ -53,6 +56,7 @@ function scanHandle(cursor: Cursor, isDirective: boolean): string {
 function scanUri(cursor: Cursor, head: string, isVerbatim: boolean, rules: ScanRules): string {
   let uri = head.slice(1);
   let hasTag = head !== '';
+
   while (isUriCharacter(cursor, isVerbatim, rules)) {
     if (cursor.character() === '%') uri += scanEscapes(cursor);
     else {
@@ -61,6 +65,7 @@ function scanUri(cursor: Cursor, head: string, isVerbatim: boolean, rules: ScanR
     }
     hasTag = true;
   }
+
   if (rules.hasStrictTags && !isVerbatim && !isBlankOrEnd(cursor.code()) && cursor.code() < 0x7f)
     cursor.fail(`a tag cannot hold ${cursor.character()}`);
   if (!hasTag) cursor.fail('a tag is not complete');
@@ -81,6 +86,7 @@ function scanEscapes(cursor: Cursor): string {
   const width = first < 0x80 ? 1 : first < 0xc0 ? 0 : first < 0xe0 ? 2 : first < 0xf0 ? 3 : first < 0xf8 ? 4 : 0;
   if (width === 0 || escapes.length < width * 3) cursor.fail('an escape of a tag is not valid UTF-8');
   cursor.skip(width * 3);
+
   return Buffer.from(escapes.slice(0, width * 3).replaceAll('%', ''), 'hex').toString();
 }
 
@@ -96,13 +102,16 @@ export function scanDirective(cursor: Cursor, rules: ScanRules): Directive {
   const name = cursor.text.slice(from, cursor.index);
   if (name === '' || !isBlankOrEnd(cursor.code())) cursor.fail('the name of a directive is not complete');
   let directive: Directive;
+
   if (name === 'YAML') directive = { kind: 'version', version: scanVersion(cursor) };
   else if (name === 'TAG') directive = scanTagDirective(cursor, rules);
   else cursor.fail(`there is no directive ${name}`);
+
   cursor.skipBlanks();
   if (cursor.character() === '#') cursor.skipLine();
   if (!isBreakOrEnd(cursor.code())) cursor.fail('only a comment may follow a directive');
   cursor.takeBreak();
+
   return directive;
 }
 
@@ -121,5 +130,6 @@ function scanTagDirective(cursor: Cursor, rules: ScanRules): Directive {
   cursor.skipBlanks();
   const prefix = scanUri(cursor, '', true, rules);
   if (!isBlankOrEnd(cursor.code())) cursor.fail('white space must follow the prefix of a %TAG');
+
   return { kind: 'tag', handle, prefix };
 }

@@ -26,6 +26,7 @@ export interface ScanRules {
 export function scanRulesOf(minor: TalosMinor): ScanRules {
   const isV3 = minor === '1.11';
   const isRc4 = isAtLeastMinor(minor, '1.13');
+
   return {
     endsPlainInFlow: isV3 ? endsInV3 : isAtLeastMinor(minor, '1.14') ? endsInRc6 : endsInRc3,
     allowsKeyMarkWithoutSpace: isV3,

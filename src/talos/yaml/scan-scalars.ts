@@ -21,18 +21,23 @@ export interface PlainScalarContext {
 export function scanPlain(cursor: Cursor, place: PlainScalarContext): ScannedScalar {
   const gap = new Gap();
   let text = '';
+
   for (;;) {
     if (cursor.isAtMarker() || cursor.character() === '#') break;
+
     const piece = plainPiece(cursor, place);
     if (piece !== '') text += gap.take() + piece;
     if (!isBlank(cursor.code()) && !isBreak(cursor.code())) break;
+
     while (isBlank(cursor.code()) || isBreak(cursor.code())) {
       if (gap.hasBreak && cursor.column < place.indent && cursor.code() === TAB)
         cursor.fail('an unquoted string is indented with a tab');
       gap.add(cursor);
     }
+
     if (!place.isInFlow && cursor.column < place.indent) break;
   }
+
   return { text, crossedLineBreak: gap.hasBreak };
 }
 
@@ -44,6 +49,7 @@ function plainPiece(cursor: Cursor, { isInFlow, rules }: PlainScalarContext): st
     if (isInFlow && rules.endsPlainInFlow(cursor)) break;
     cursor.skip();
   }
+
   return cursor.text.slice(from, cursor.index);
 }
 
@@ -70,6 +76,7 @@ class Gap {
     this.#first = '';
     this.#more = '';
     this.hasBreak = false;
+
     return text;
   }
 
@@ -98,15 +105,18 @@ class Gap {
 export function scanQuoted(cursor: Cursor, quote: "'" | '"'): string {
   cursor.skip();
   let text = '';
+
   for (;;) {
     if (cursor.isAtMarker()) cursor.fail('a document begins inside a quoted string');
     if (cursor.code() === 0) cursor.fail('a quoted string is not closed');
     const gap = new Gap();
     text += quote === "'" ? singlePiece(cursor) : doublePiece(cursor, gap);
     if (cursor.character() === quote) break;
+
     while (isBlank(cursor.code()) || isBreak(cursor.code())) gap.add(cursor);
     text += gap.takeQuoted();
   }
+
   cursor.skip();
   return text;
 }
@@ -121,6 +131,7 @@ function singlePiece(cursor: Cursor): string {
     text += cursor.character();
     cursor.skip();
   }
+
   return text;
 }
 
@@ -139,6 +150,7 @@ function doublePiece(cursor: Cursor, gap: Gap): string {
       text += scanEscape(cursor);
     }
   }
+
   return text;
 }
 
@@ -172,10 +184,12 @@ function scanEscape(cursor: Cursor): string {
   if (plain === undefined && count === 0) cursor.fail(`there is no escape \\${letter}`);
   cursor.skip(2);
   if (plain !== undefined) return plain;
+
   const digits = cursor.text.slice(cursor.index, cursor.index + count);
   if (!/^[0-9A-Fa-f]+$/.test(digits) || digits.length < count)
     cursor.fail(`\\${letter} needs ${count} hexadecimal digits`);
   const code = Number.parseInt(digits, 16);
+
   // Surrogate pairs, which JSON writes for characters beyond U+FFFF, are refused by Talos' library.
   if ((code >= 0xd800 && code <= 0xdfff) || code > 0x10ffff)
     cursor.fail('an escape is a surrogate or an invalid code point');
@@ -193,6 +207,7 @@ export function scanBlock(cursor: Cursor, indent: number): string {
   let lineBreak = '';
   let wasBlank = false;
   let empty = breaks.take();
+
   while (cursor.column === breaks.indent && cursor.code() !== 0) {
     const startsBlank = isBlank(cursor.code());
     const folds = !isLiteral && !wasBlank && !startsBlank && lineBreak === '\n';
@@ -204,6 +219,7 @@ export function scanBlock(cursor: Cursor, indent: number): string {
     lineBreak = cursor.takeBreak();
     empty = breaks.take();
   }
+
   if (chomp !== '-') text += lineBreak;
   return chomp === '+' ? text + empty : text;
 }
@@ -217,6 +233,7 @@ function blockHeader(cursor: Cursor): { readonly chomp: string; readonly increme
   if (cursor.character() === '#') cursor.skipLine();
   if (!isBreakOrEnd(cursor.code())) cursor.fail('only a comment may follow a block scalar header');
   cursor.takeBreak();
+
   return { chomp: header?.[1] ?? header?.[4] ?? '', increment: Number(digit ?? 0) };
 }
 
@@ -237,6 +254,7 @@ class BlockBreaks {
     const cursor = this.#cursor;
     let breaks = '';
     let deepest = 0;
+
     for (;;) {
       while (this.#isInIndentation() && cursor.code() === SPACE) cursor.skip();
       deepest = Math.max(deepest, cursor.column);
@@ -244,6 +262,7 @@ class BlockBreaks {
       if (!isBreak(cursor.code())) break;
       breaks += cursor.takeBreak();
     }
+
     if (this.indent === 0) this.indent = Math.max(deepest, this.#outer + 1, 1);
     return breaks;
   }

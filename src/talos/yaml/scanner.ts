@@ -91,6 +91,7 @@ class Scanner implements TokenSource {
     if (cursor.column === 0 && character === '%') return this.#directive();
     if (cursor.isAtMarker()) return this.#marker(character === '-' ? 'document-start' : 'document-end');
     if (this.#isIndicator(character)) return this.#indicator(character);
+
     if (!this.#beginsPlain(character)) cursor.fail(`a token cannot begin with ${JSON.stringify(character)}`);
     this.#possibleKey();
     this.#isKeyAllowed = false;
@@ -167,8 +168,10 @@ class Scanner implements TokenSource {
       this.#tokens.push({ kind: 'scalar', at, text: scanBlock(cursor, this.#indent), isPlain: false });
       return;
     }
+
     this.#possibleKey();
     this.#isKeyAllowed = false;
+
     if (character === "'" || character === '"')
       this.#tokens.push({ kind: 'scalar', at, text: scanQuoted(cursor, character), isPlain: false });
     else if (character === '!') this.#tokens.push({ kind: 'tag', at, tag: scanTag(cursor, this.#rules) });
@@ -201,6 +204,7 @@ class Scanner implements TokenSource {
       if (!this.#isKeyAllowed) this.#cursor.fail('an entry of a list is not allowed here');
       this.#openBlock(this.#cursor.column, this.#tokens.length, 'block-sequence', this.#position());
     }
+
     this.#forgetKey();
     this.#isKeyAllowed = true;
     this.#pushToken('block-entry', 1);
@@ -211,6 +215,7 @@ class Scanner implements TokenSource {
       if (!this.#isKeyAllowed) this.#cursor.fail('a key is not allowed here');
       this.#openBlock(this.#cursor.column, this.#tokens.length, 'block-map', this.#position());
     }
+
     this.#forgetKey();
     this.#isKeyAllowed = !this.#isInFlow();
     this.#pushToken('key', 1);
@@ -230,6 +235,7 @@ class Scanner implements TokenSource {
       }
       this.#isKeyAllowed = !this.#isInFlow();
     }
+
     this.#pushToken('value', 1);
   }
 
@@ -265,6 +271,7 @@ class Scanner implements TokenSource {
 
   #possibleKey(): void {
     if (!this.#isKeyAllowed) return;
+
     this.#forgetKey();
     const isRequired = !this.#isInFlow() && this.#indent === this.#cursor.column;
     this.#keys[this.#keys.length - 1] = {

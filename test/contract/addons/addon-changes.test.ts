@@ -60,6 +60,7 @@ test('Cilium goes one minor at a time, back only with a consent, and unattended 
   expect(await unattended([-1, 2])).toEqual({ attended: 5, runs: 3, held: 0, left: 0 });
   expect(await unattended([2, 4])).toEqual({ attended: 5, runs: 0, held: 3, left: 0 });
   expect(await unattended([])).toEqual({ attended: 5, runs: 0, held: 0, left: 3 });
+
   await applied(cilium('1.18.12'), { inside, confirmed: ['downgrade:addon/cni'] });
   expect(await planned(cilium('1.18.12'), { inside })).toEqual([]);
 }, 600_000);
@@ -131,6 +132,7 @@ test('a new token arrives, also when Flux manages itself, and one that cannot be
     'second-token',
   );
   expect(await planned(flux(), { inside, addonSources: { secret } })).toEqual(['addon-not-compared']);
+
   await applied(flux('{ env: OTHER }'), { inside, addonSources: { secret } });
   expect(await password()).toBe('second-token');
 
@@ -144,6 +146,7 @@ test('a new token arrives, also when Flux manages itself, and one that cannot be
   await applied(flux(), { inside, ...token('fifth') });
   expect(await password()).toBe('fifth');
   expect(await planned(flux(), { inside, ...token('fifth') })).toEqual(['addon-other-owner']);
+
   await applied(flux(), { inside, ...token('fifth'), confirmed: ['adopt:addon/gitops'] });
   expect(await planned(flux(), { inside, ...token('fifth') })).toEqual([]);
 }, 600_000);

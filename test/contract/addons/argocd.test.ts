@@ -125,6 +125,7 @@ function runDelete(world: OperatorWorld, argv: readonly string[]): Promise<void>
           namespace: 'argocd',
         }))
       : [DEPLOYMENTS];
+
   return world.withKubernetes(async ({ objects }) => {
     for (const place of selections)
       for (const { metadata } of await objects.list({ ...place, ...(flag === '-l' && { labelSelector }) }))
@@ -139,6 +140,7 @@ test('a second Argo CD from Git is reported, and the cure leaves one with an emp
   const chart = readManifests(argoCdStandIn('argo-cd', 'argocd', {}), 'the chart').filter(
     ({ metadata }) => metadata.namespace,
   );
+
   for (const one of chart) {
     const address = {
       ...DEPLOYMENTS,
@@ -151,6 +153,7 @@ test('a second Argo CD from Git is reported, and the cure leaves one with an emp
       objects.apply(address, tracked, { manager: 'argocd-controller', force: true }),
     );
   }
+
   await inside.clock.advance(120_000);
 
   const cause = (await inside.status()).causes.find(({ rule }) => rule === 'second-argocd');
@@ -158,6 +161,7 @@ test('a second Argo CD from Git is reported, and the cure leaves one with an emp
     expect(cause?.summary).toContain(words);
   expect(await rebuildWarnings('', inside)).toEqual([expect.stringContaining('argocd, but the release argo-cd runs')]);
   expect(await rebuildWarnings('release: argo-cd', inside)).toEqual([]);
+
   for (const { argv } of cause?.commands ?? []) await runDelete(inside, argv);
 
   expect(await workloadNames(inside)).toEqual(['argo-cd-argocd-application-controller', 'argo-cd-argocd-server']);

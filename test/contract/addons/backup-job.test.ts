@@ -36,6 +36,7 @@ features: { etcd-backup: { install: true } }
       'template',
       'spec',
     );
+
     // A container's `env` wins over its `envFrom`.
     const variables = new Map<unknown, unknown>([
       ...Object.entries(secret).map(([name, value]) => [name, atob(String(value))] as const),

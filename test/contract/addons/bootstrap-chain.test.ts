@@ -261,6 +261,7 @@ test('without a GitOps tool, the file updates, repairs and removes the items', a
   const inside = await converged(keys('1.0.0'));
   const net = await get(inside, { apiVersion: 'v1', plural: 'namespaces', name: 'net' });
   expect(net?.metadata.labels).toMatchObject({ [ENFORCE_LABEL]: 'privileged' });
+
   await remove(inside, CERT_MANAGER);
 
   expect(await coreDns(await converged(keys('1.1.0'), { inside }))).toMatchObject({ version: '1.1.0' });

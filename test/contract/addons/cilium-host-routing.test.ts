@@ -35,6 +35,7 @@ async function applied(world: OperatorWorld): Promise<unknown> {
   const result = await world.apply();
   expect(result.exit, result.message).toBe(0);
   expect((await world.plan()).plan.steps).toEqual([]);
+
   const history = await world.withKubernetes(({ objects }) =>
     readHelmHistory(objects, { name: 'cilium', namespace: 'kube-system' }, { signal }),
   );

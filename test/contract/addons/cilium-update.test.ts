@@ -64,6 +64,7 @@ async function installGatewayApi(world: OperatorWorld, kinds: readonly string[],
     const place = { apiVersion: crd.apiVersion, plural: 'customresourcedefinitions', name: crd.metadata.name };
     await world.withKubernetes(({ objects }) => objects.apply(place, crd, how));
   }
+
   await world.clock.advance(5_000);
   const spec = { controllerName: 'io.cilium/gateway-controller' };
   const object = { apiVersion: CLASS.apiVersion, kind: 'GatewayClass', metadata: { name: CLASS.name }, spec };
@@ -88,6 +89,7 @@ test('old Gateway API CRDs stop an update to 1.20 before its first step, and new
     outcomes: [],
     message: expect.stringContaining('lack TLSRoute v1, ReferenceGrant v1, BackendTLSPolicy v1'),
   });
+
   await installGatewayApi(world, NEW_CRDS);
   const result = await world.apply();
   expect(result.exit, result.message).toBe(0);

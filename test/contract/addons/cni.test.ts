@@ -48,6 +48,7 @@ test.each(['cilium', 'calico'])(
         evidence: 'pods reach one another over TCP: tried on cp-1, w-1',
       }),
     );
+
     // Their last seconds may still run.
     const left = Object.entries(Object.values(world.simulation.world().clusters)[0]?.kubernetes.written ?? {});
     expect(left.filter(([name, object]) => name.includes('ichor-test') && !isDeleting(object))).toEqual([]);

@@ -139,6 +139,7 @@ test('GPUs, storage and the tailnet are tried by use on two nodes, and Longhorn 
   expect(written(cleared)).not.toMatch(
     /nvidia-device-plugin|proxmox-csi-plugin|storageclasses {2}proxmox|deployments tailscale|operator-oauth|inventory/,
   );
+
   const images = cleared.simulation.views().map(({ run }) => run?.image.extensions ?? []);
   expect(images.flat().filter((name) => /tailscale|nvidia/.test(name))).toEqual([]);
   const regions = (await cleared.kubernetesNodes()).map(({ labels }) => labels['topology.kubernetes.io/region']);

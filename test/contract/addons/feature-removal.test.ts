@@ -54,6 +54,7 @@ describe.each(['v1.13.9', 'v1.14.1'])('on Talos %s', (talos) => {
       expect(shown, screen).toBe(flag);
       expect(result.exit, result.message).toBe(0);
       expect(result.plan?.differences).toEqual([]);
+
       for (const text of stays) expect(result.hint).toContain(text);
       expect(result.outcomes.some(({ step }) => step.kind === 'sync-manifests')).toBe(false);
       if (talos === 'v1.14.1' && name !== 'gvisor')

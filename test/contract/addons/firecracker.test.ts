@@ -57,6 +57,7 @@ test('the snapshotter is held back until the scratch file is on its volume, then
   expect(
     await (await operatorWorld(file('v1.13.9', PATCHES), { inside: world, confirmed: ['ryzen'] })).apply(),
   ).toMatchObject({ exit: 0 });
+
   const enabled = { condition: await featureOf(world), containerd: await containerdOf(world) };
   const { plan } = await world.plan();
 

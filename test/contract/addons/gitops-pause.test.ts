@@ -110,6 +110,7 @@ beforeAll(async () => {
     { host: '10.0.4.101', port: 6443 },
     home.kubernetesCredentials,
   );
+
   for (const { apiVersion, kind } of [root, set, top, release]) {
     const [group = '', version = ''] = apiVersion.split('/');
     const plural = PLURALS[kind] ?? '';
@@ -123,6 +124,7 @@ beforeAll(async () => {
     const place = { apiVersion: 'apiextensions.k8s.io/v1', plural: 'customresourcedefinitions', name };
     await home.clock.run(session.objects.apply(place, definition, { manager: 'test', force: true }));
   }
+
   for (const app of ['db', 'queue']) {
     const template = { metadata: { labels: { app } }, spec: { containers: [{ name: 'a', image: 'example.org/a:1' }] } };
     const spec = { replicas: 2, selector: { matchLabels: { app } }, template };
@@ -130,6 +132,7 @@ beforeAll(async () => {
     const place = { apiVersion: 'apps/v1', plural: 'deployments', namespace: 'default', name: app };
     await home.clock.run(session.objects.apply(place, object, { manager: 'test', force: true }));
   }
+
   await home.clock.advance(5_000);
   await home.clock.run(sync(true));
   const again = (): void => {
@@ -167,6 +170,7 @@ test('after a stopped run, and by the next run after a killed one, all is as bef
   const stopped = await reboot(stop.signal);
   off();
   const afterStop = contents(await all());
+
   // What a killed run leaves behind.
   const annotations = { 'ichor.dev/paused-sync': 'false', 'ichor.dev/paused-by': '`ichor apply` (run r)' };
   await home.clock.run(session.objects.merge(placeOf(top), { metadata: { annotations }, spec: { suspend: true } }));

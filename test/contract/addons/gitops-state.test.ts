@@ -98,6 +98,7 @@ async function fluxFleet() {
       const kinds = Object.values(simulation.world().clusters).flatMap((own) => servedKinds(own, fleet.clock.now()));
       const kind = kinds.find((own) => own.kind === one.kind);
       if (kind === undefined) throw new Error(`the cluster has no kind ${one.kind}`);
+
       const body = JSON.stringify(one);
       simulation.act('node-0', (turn) =>
         write(turn, { ...one.metadata, kind }, { how: 'merge', manager: 'test', body }),
@@ -105,6 +106,7 @@ async function fluxFleet() {
     }
     await fleet.clock.pass(40_000);
   };
+
   return { ...fleet, ichor, merge };
 }
 
@@ -133,11 +135,13 @@ test('each failed object is named with its cause and has its own alert, and a su
   expect(fleet.receiver.told()).toEqual(
     ['db', 'echo'].map((name) => `firing home GitOpsNotInSync HelmRelease default/${name}`),
   );
+
   for (const said of [await ichor('status'), await ichor('doctor')]) {
     expect(said).toContain('default/db: no volume (this blocks 1 other object)');
     expect(said).toContain('default/echo: no image');
     expect(said).toContain('`kubectl -n default describe helmrelease/echo`');
   }
+
   const headers = { authorization: 'Bearer of-a-simulated-fleet' };
   const view = await fetch(`http://${watch.logged('listening')[0].listen}/api/clusters/home`, { headers });
   expect(await view.json()).toMatchObject({

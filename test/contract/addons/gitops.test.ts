@@ -57,6 +57,7 @@ test('Argo CD is installed after the network, and the run ends after its first s
   expect(installed).toContainEqual(
     expect.objectContaining({ kind: 'Secret', data: expect.objectContaining({ password: SAMPLE }) }),
   );
+
   const login = JSON.stringify({ auths: { 'ghcr.io': { username: 'me', password: atob(SAMPLE) } } });
   expect(installed).toContainEqual(
     expect.objectContaining({ type: 'kubernetes.io/dockerconfigjson', data: { '.dockerconfigjson': btoa(login) } }),

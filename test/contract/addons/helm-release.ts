@@ -34,6 +34,7 @@ export function chartTools(bench: ChartBench) {
   type Wanted = Parameters<typeof operator>;
   const history = () => readHelmHistory(session.objects, { namespace, name: 'cilium' });
   const installer = new AddonInstaller({ ...simulatedAddons, helm }, clock, testDigest);
+
   return {
     operator,
     history,
@@ -187,6 +188,7 @@ export function testReleaseLife(bench: ChartBench): void {
       expect(await apply({ mtu: 1200 })).toEqual([
         expect.stringContaining('belongs to Flux (Kustomization flux-system/network)'),
       ]);
+
       await apply({ mtu: 1200 }, { confirm: 'adopt' });
       expect([await plan({ mtu: 1200 }), await mtu()]).toEqual([[], '1200']);
     }),

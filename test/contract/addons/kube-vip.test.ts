@@ -24,9 +24,11 @@ test('the VIP comes with kube-vip, which no node waits for, and moves to another
   const cluster = await operatorWorld(WITH_KUBE_VIP);
   const result = await cluster.apply();
   expect(result.exit, result.message).toBe(0);
+
   const [owner = '', ...others] = holdersIn(cluster);
   expect(others).toEqual([]);
   expect((await cluster.plan()).plan.steps).toEqual([]);
+
   const { conditions } = await cluster.status();
   expect(conditions.find(({ name }) => name === 'endpoint')).toMatchObject({
     state: 'succeeded',
@@ -46,6 +48,7 @@ test('without the feature Talos takes the address of a kube-vip that somebody el
     SPEC.replace(`https://${VIP}`, 'https://10.0.4.101').replace(`, vip: ${VIP}`, ''),
   );
   expect((await cluster.apply()).exit).toBe(0);
+
   const env = Object.entries({ address: VIP, vip_arp: 'true', cp_enable: 'true' }).map(([name, value]) => ({
     name,
     value,
@@ -87,6 +90,7 @@ test('a running cluster changes from the VIP of Talos to kube-vip and back, and 
       hint: expect.stringContaining('--confirm remove:addon/kube-vip'),
     }),
   );
+
   const back = await operatorWorld(SPEC, { inside: first, confirmed: ['kube-vip'] });
   const removal = await back.apply();
   end();

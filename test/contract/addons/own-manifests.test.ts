@@ -74,6 +74,7 @@ test('simulated machines get the manifest and the saved Secrets, and an offline 
   writeFileSync(folder.path('kept.sops.yaml'), KEPT);
   const sealed = await folder.run(['secrets', 'encrypt', 'kept.sops.yaml', '--age', recipient]);
   expect(sealed.code, sealed.stderr).toBe(0);
+
   const files = { 'cni.yaml': CNI, 'kept.sops.yaml': readFileSync(folder.path('kept.sops.yaml'), 'utf8') };
   const { context } = silentContext(folder.path(), { SOPS_AGE_KEY: identity });
   const cluster = await loadSound({ 'cluster.yaml': SPEC, ...files });
@@ -105,6 +106,7 @@ test('simulated machines get the manifest and the saved Secrets, and an offline 
       addons,
     };
     writeFileSync(folder.path('seen.json'), JSON.stringify(file, jsonValue));
+
     return JSON.parse((await folder.run(['plan', '--offline', '--observation', 'seen.json', '-o', 'json'])).stdout);
   };
 
@@ -113,6 +115,7 @@ test('simulated machines get the manifest and the saved Secrets, and an offline 
     plan: { steps: [] },
     notCompared: expect.arrayContaining(['addon/cni']),
   });
+
   writeFileSync(folder.path('cni.yaml'), CNI.replace('agent:1', 'agent:2'));
   expect((await offline(seen.addons)).plan.steps.map(({ id }) => id)).toEqual(
     probed(['install-addon/cni', 'try-addon/cni']),

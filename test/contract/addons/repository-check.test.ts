@@ -44,6 +44,7 @@ async function check(changes: Files, gitops = FLUX, cluster = SOUND) {
   const files = Object.assign(new Map(Object.entries(all)), { paths: Object.keys(all) });
   const sources = { ...simulatedAddons, readRepository: async () => files, secret: async () => AGE.identity };
   const findings = await checkRepository(await loadSound(`${cluster}gitops: { ${gitops} }\n`), sources, signal);
+
   return findings.map(
     ({ severity, rule, where, message }) => `${severity} ${rule} ${where?.file}:${where?.line} ${message}`,
   );
@@ -251,10 +252,12 @@ test('a large file is read only if something deploys it', async () => {
   onTestFinished(() => folder.remove());
   const large = `${'#\n'.repeat(200_000)}kind: Pod\n`;
   const all = { ...WRITTEN, ...app({ 'a.yaml': large }), 'data/dump.json': large, 'data/dump.yaml': large };
+
   for (const [path, text] of Object.entries(all)) {
     mkdirSync(dirname(folder.path(path)), { recursive: true });
     writeFileSync(folder.path(path), text);
   }
+
   const files = await readCheckout(folder.path());
   const sources = { ...simulatedAddons, readRepository: async () => files, secret: async () => AGE.identity };
 

@@ -43,6 +43,7 @@ gitops: { ${tool}: { repo: "https://git.example/ops", path: ${file.path}, creden
     );
   const simulate = (what: string, value: string | null) =>
     updateAs(inside, 'test', root, { metadata: { annotations: { [`simulated/${what}`]: value } } });
+
   /** Presses Ctrl-C once the run waits for the root. */
   const interruptedApply = async () => {
     const stop = new AbortController();

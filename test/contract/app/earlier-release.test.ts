@@ -22,6 +22,7 @@ test.each(['1.11', '1.12', '1.13', '1.14'])('Talos %s: no node differs from the 
   const path = `${minor}/cluster.yaml`;
   const { cluster } = await loadConfigured({ path, readFile: (name) => fixture(`rendered/${name}`) });
   if (cluster === undefined) throw new Error('the file has errors');
+
   const bundle: SecretsBundle = parse(fixture('secrets/a-contract-1.11.yaml'));
   const secrets = { bundle, features: [] };
   const olderOf = createOlderForms(cluster, secrets);

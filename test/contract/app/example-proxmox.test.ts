@@ -71,6 +71,7 @@ describe('examples/2-proxmox', () => {
     expect(valueAt(service, 'environment')).toEqual(expect.arrayContaining(['TS_AUTHKEY=tskey-auth-sample']));
     expect(JSON.stringify(service)).toContain('https://headscale.example:8080');
     expect(services.find(({ id }) => id === 'ext-tailscale')?.state).toBe('Running');
+
     // A dry run and the apply.
     expect(world.simulation.faults.calls.get('worker1 ApplyConfiguration')).toBe(2);
   });
@@ -160,6 +161,7 @@ test('what runs and what is wanted are shown side by side, version and extension
 
   const [, worker] = other.cluster.nodes;
   if (worker === undefined) throw new Error('there is no worker');
+
   const after = await other.apply();
 
   expect(versions.map(({ node, reasons }) => [node, reasons.find(({ kind }) => kind === 'version')])).toMatchObject([
@@ -219,6 +221,7 @@ test('nodes of two Talos minors run side by side, each the version of its line; 
     ['v1.12.11', true],
   ]);
   expect(second).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
+
   // A dry run and an apply each. machine.proto: REBOOT is 0, AUTO is 1.
   expect(world.applyModes).toEqual([1, 1, 1, 1]);
   expect(world.changes().filter((call) => call.includes('Reboot'))).toEqual([]);

@@ -32,6 +32,7 @@ describe('examples/0-bare-metal-and-vms', () => {
     expect([...schematics]).toEqual(wanted);
     expect(schematics.get('tiles-cp-1')).toBe(schematics.get('tiles-wk-3'));
     expect(new Set(['tiles-wk-1', 'lancer', 'acebase'].map((name) => schematics.get(name))).size).toBe(3);
+
     const partsOf = (name: string): readonly string[] =>
       world.cluster.nodes
         .filter((node) => node.name === name)
@@ -67,6 +68,7 @@ describe('examples/0-bare-metal-and-vms', () => {
       ),
     ).toEqual([]);
     expect(paths).toContain('v1alpha1 machine.install.image');
+
     for (const { name } of world.cluster.nodes) {
       const config = await activeDocument(world, name);
       const paths = [
@@ -106,6 +108,7 @@ nodes:
 
   const [, added] = world.cluster.nodes;
   if (added === undefined) throw new Error('no worker');
+
   const nodes = await world.kubernetesNodes();
   expect(before).toEqual(['cp-1']);
   expect(result, result.message).toMatchObject({ exit: 0 });
@@ -144,6 +147,7 @@ describe('installers', () => {
     );
     const [, worker] = world.cluster.nodes;
     if (worker === undefined) throw new Error('no worker');
+
     const { trace } = explainPath(
       renderInput(world.cluster, worker, { bundle: world.bundle, features: [] }),
       'machine.install.image',

@@ -49,6 +49,7 @@ test("the lab's container and machine pass every scenario, and the lab can use t
 
   expect(given.read('report.md')).toMatch(/^7 passed, 2 skipped\.[^]*cp-1 was skipped, since it is a container/m);
   expect(given.read('report.md')).toContain('last pod probe: pod traffic, Services and DNS work on');
+
   // From the medium, and for the install, the upgrade, the reboot and the restore.
   expect(lab.vm.boots()).toBe(5);
   expect(usersFiles()).toEqual(before);
@@ -60,6 +61,7 @@ test('a run that is stopped in each scenario goes on there, and a run with other
   const lab = await openLab({ workers: 1 });
   const given = await handOver(lab);
   const request = { confirm: ['cp-1', 'w-1'] };
+
   for (const name of ['bring-up', 'changes', 'reboot', 'restore']) {
     const stop = new AbortController();
     const ichor: Surroundings['ichor'] = (args, onLine) =>
@@ -79,6 +81,7 @@ test('a run that is stopped in each scenario goes on there, and a run with other
   const other = await handOver(lab, 'other');
   writeFileSync(join(other.outside.folder, 'progress.json'), given.read('progress.json'));
   await expect(other.run(request)).rejects.toThrow('cp-1 does not answer in maintenance mode');
+
   writeFileSync(join(lab.folder, 'cluster.yaml'), stringify(FILE));
   await expect(given.run(request)).rejects.toThrow('belongs to a run on other nodes');
 });
@@ -86,6 +89,7 @@ test('a run that is stopped in each scenario goes on there, and a run with other
 test('each scenario fails if Ichor only says that it has done the work', async () => {
   const given = await blankMachines(FILE);
   const request = { ...CONFIRMED, upgrades: { talos: 'v1.14.1', kubernetes: 'v1.36.3' } };
+
   for (const name of ['bring-up', 'changes', 'talos-upgrade', 'kubernetes-upgrade', 'reboot', 'restore']) {
     const ichor: Surroundings['ichor'] = (args, onLine) =>
       given.said.includes(`${name}: started`)
@@ -95,6 +99,7 @@ test('each scenario fails if Ichor only says that it has done the work', async (
     expect(await given.run(request, { ichor })).toBe(3);
     expect(given.read('report.md')).toContain(`| ${name} | failed |`);
   }
+
   expect(await given.run({}, { about: 'Another commit' }), given.said.join('\n')).toBe(0);
   expect(given.read('report.md').match(/in an earlier run: Simulated/g)).toHaveLength(6);
   expect(given.read('report.md')).toMatch(/^7 passed, 2 skipped\.[^]*A failed attempt of reboot/m);

@@ -16,6 +16,7 @@ test('three control planes come up with Cilium, then Argo CD, behind a VIP that 
 
   expect(run).toMatch(/10\.0\.4\.101 serves Kubernetes.*install Cilium.*pods reach one another.*install Argo CD/);
   expect(run).toMatch(/first sync is only simulated.*argocd-initial-admin-secret/);
+
   for (const seen of [
     /10\.0\.4\.100, held by cp-\d, answers/,
     /cilium is ready/i,
@@ -23,12 +24,14 @@ test('three control planes come up with Cilium, then Argo CD, behind a VIP that 
     /GitOps is in sync/,
   ])
     expect(status).toMatch(seen);
+
   for (const [index, { facts }] of observation.nodes.entries()) {
     const own = `10.0.4.${101 + index}`;
     expect(facts.addresses.value.filter((one: string) => !one.endsWith('/32'))).toEqual([`${own}/24`]);
     expect(facts.etcd.value.self.peerUrls).toEqual([`https://${own}:2380`]);
     expect(facts.apiServer.value).toEqual({ isReady: true });
   }
+
   expect(await ichor('plan')).toContain('Nothing to do');
   expect(await ichor('drill vip --yes')).toMatch(/10\.0\.4\.100 went from cp-\d to cp-\d/);
 });

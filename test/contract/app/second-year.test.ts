@@ -81,6 +81,7 @@ test('the cluster of init', { timeout: 300_000 }, async () => {
   simulation.power('m52', 'on');
   await wait(600_000);
   expect(await ichor('status', 3)).toContain('u-media');
+
   onNode(volumes('40GB', 'C52'));
   await carryOut(ichor);
 
@@ -104,6 +105,7 @@ async function shellOf(name: string) {
     text = stringify(file);
     await shell.edit(before, text);
   };
+
   return { ...shell, edit };
 }
 
@@ -143,6 +145,7 @@ test('setup 1, whose three volumes fill its only disk', { timeout: 300_000 }, as
   expect(await ichor('plan', 4)).toMatch(
     /cannot grow .* between it and u-local-path-provisioner.* write its old size again/,
   );
+
   await resize('500GB');
 
   await expectSettled(ichor, simulation);

@@ -39,6 +39,7 @@ function afterRestore() {
   chmodSync(claim, 0o777);
   writeFileSync(`${claim}/table`, 'kept');
   expect(copy('out')).toBe(0);
+
   rmSync(claim, { recursive: true });
   mkdirSync(claim, { mode: 0o755 });
   writeFileSync(`${claim}/fresh`, '');

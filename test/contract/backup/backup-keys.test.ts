@@ -26,6 +26,7 @@ async function withOutdatedBundle() {
     const { text } = await lab.ichor('backup --plaintext', 3);
     return /etcd is saved as (\S+),/.exec(text)?.[1] ?? text;
   };
+
   return { ...world, good, key, takeBad, pull: () => lab.writeFile('secrets.yaml', current) };
 }
 
@@ -38,11 +39,13 @@ test('with an outdated bundle etcd is saved, the command fails, and the backup c
   expect((await lab.ichor(`backup verify ${bad}`, 1)).text).toContain('lacks the secretbox key key2');
   expect((await lab.ichor('backup list')).text).toContain('ichor (key missing)');
   expect((await lab.ichor('backup prune')).text).toContain('Deleted 0 backups; 2 kept.');
+
   await lab.ichor(`backup verify ${good}`);
   await lab.ichor(`restore ${bad} --rehearse`, 3);
   pull();
   expect((await lab.ichor('status')).text).toContain('The newest backup is 6 minutes old');
   expect((await lab.ichor(`restore ${bad} --rehearse`)).text).toContain('A restore needs secrets.yaml too');
+
   await lab.ichor('backup --plaintext');
   await lab.ichor('backup prune');
   expect(readdirSync(dirname(bad))).toHaveLength(1);
@@ -62,6 +65,7 @@ test('verify and prune recognise such a backup of an earlier version, which reco
   await lab.ichor(`backup verify ${bad}`, 1);
   await lab.ichor('backup prune --dry-run');
   expect(existsSync(marker)).toBe(false);
+
   await lab.ichor('backup prune');
 
   expect([good, bad, marker].filter((path) => !existsSync(path))).toEqual([]);

@@ -55,6 +55,7 @@ export function describeBackupPlace(title: string, open: (path: string) => Backu
         expect(await names(place)).toEqual(['old']);
         throw failure;
       }
+
       await write(place, 'old', Buffer.from('old'));
 
       for (const name of ['new', 'old']) await expect(place.write(name, failing())).rejects.toBe(failure);

@@ -50,6 +50,7 @@ test('a backup is private and encrypted, and verifies without a cluster file, al
       files: ['cluster.yaml', 'secrets.yaml'],
     });
   }
+
   expect(statSync(world.path(location)).mode & 0o777).toBe(0o600);
   const keyless = await runInProcess(['backup', 'verify', location], world.path());
   expect(keyless).toMatchObject({ code: 1, stderr: expect.stringContaining('no available age key decrypts it') });
@@ -160,6 +161,7 @@ describe('pruning', () => {
     fill('unsure', names);
     settings({});
     expect((await world.offline('backup prune --from unsure')).code).toBe(1);
+
     settings({ retention: { daily: 1 } });
     expect((await world.offline('backup prune --from unsure', { SOPS_AGE_KEY: '' })).code).toBe(1);
     for (const name of names) writeFileSync(world.path('unsure', name), 'nothing');
@@ -176,6 +178,7 @@ test('status warns while there is no backup or the newest is older than the file
   expect(await status()).toContain('There is no backup');
   await world.backup('');
   expect(await status()).not.toContain('wanted: at most');
+
   await world.lab.wait(6 * 60_000);
   expect(await status()).toContain('The newest backup is 6 minutes old (wanted: at most 5 minutes old).');
   settings({});
@@ -229,6 +232,7 @@ test('the feature installs talos-backup with the snapshot role alone, runs it on
   const { lab } = world;
   lab.edit((file) => Object.assign(file, { features: { 'etcd-backup': { install: true } } }));
   expect(await world.offline('check')).toMatchObject({ code: 1 });
+
   settings({ to: 's3://backups/lab', s3: { endpoint: 'https://s3.example' } });
 
   expect((await lab.ichor('apply --yes')).text).toContain('talos-backup uploads a snapshot');
@@ -237,6 +241,7 @@ test('the feature installs talos-backup with the snapshot role alone, runs it on
     '/apis/talos.dev/v1alpha1/namespaces/etcd-backup/serviceaccounts/talos-backup-talosconfig',
   );
   expect(at(account, 'spec', 'roles')).toEqual(['os:etcd:backup']);
+
   const job = JSON.stringify(await lab.witness.get('/apis/batch/v1/namespaces/etcd-backup/cronjobs/talos-backup'));
   for (const [name, value] of Object.entries({
     BUCKET: 'backups',
@@ -244,6 +249,7 @@ test('the feature installs talos-backup with the snapshot role alone, runs it on
     AGE_X25519_PUBLIC_KEY: world.recipient,
   }))
     expect(job).toContain(JSON.stringify({ name, value }));
+
   expect((await lab.ichor('plan')).text).toContain('Nothing to do');
   expect((await world.offline('export feature etcd-backup')).stdout).toMatch(/toEntities:\s+- host\s+- remote-node/);
 });

@@ -20,6 +20,7 @@ test("the guide's job applies a shallow clone only while the server confirms tha
   expect(run()).toMatchObject({ status: 0, stdout: 'apply --yes\n' });
   job.git('remote', 'set-url', 'origin', folder.path('gone'));
   expect(run()).toMatchObject({ status: 128, stdout: '' });
+
   job.git('remote', 'set-url', 'origin', origin.folder);
   origin.commit({ 'cluster.yaml': 'b' });
   expect(run()).toMatchObject({ status: 1, stdout: '' });

@@ -123,12 +123,14 @@ test("On Talos 1.14, the plan, its question and its run name the user's keys", a
 
   let progress: Progress = { ...EMPTY_PROGRESS, cluster: world.cluster };
   const log = world.events.flatMap((event) => new RunLog().lineOf(event, (progress = advance(progress, event))) ?? []);
+
   for (const key of [
     'machine.sysctls.vm.max_map_count',
     'machine.env.LEVEL',
     'network.nameservers: + 9.9.9.9, - 1.1.1.1',
   ])
     expect(screen).toContain(key);
+
   expect(plan?.consents?.[0]?.loss).toBe('cp-1 reboots for machine.env.LEVEL');
   expect([screen, message, ...log].join('\n')).not.toMatch(/(Sysctl|Environment|Resolver|Kubelet)Config|hunter2/);
 });
@@ -139,6 +141,7 @@ test('Every stage of an upgrade is in the title and has a row', async () => {
   expect(screen).toMatch(/Plan for home: upgrade Talos [^;]*; then Kubernetes v1\.34\.\d+, Kubernetes v1\.35\.4 /);
   expect(screen).toMatch(/\^ then Kubernetes v1\.34\.\d+: restart .* Kubernetes v1\.35\.4: restart .* stage 1 of 3/);
   expect(screen).not.toContain('version-path');
+
   const [, first, all] = /About (\d+) minutes for stage 1 of 3, and about (\d+) minutes in all/.exec(screen) ?? [];
   expect(Number(all)).toBeGreaterThan(Number(first));
 });
@@ -189,6 +192,7 @@ describe('a person who is about to be asked', () => {
     });
     const world = await operatorWorld({ text: FILE }, { machine, ...options });
     await world.clock.advance(180_000);
+
     return world;
   }
 

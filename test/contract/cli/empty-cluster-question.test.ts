@@ -10,10 +10,12 @@ test.each([
 ])('with %j blank, the plan names the backup, and the question is %s', async (blank, question) => {
   const { lab, simulation, folder } = await simulatedLab({ workers: 1 });
   await lab.ichor('backup --plaintext');
+
   for (const node of blank) {
     await lab.machines.erase(node, ['STATE', 'EPHEMERAL']);
     await lab.machines.start(node);
   }
+
   await lab.wait(60_000);
 
   const lines: string[] = [];

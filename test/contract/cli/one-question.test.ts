@@ -10,6 +10,7 @@ test('a consent and the approval are one question, and a no leaves out only what
   await ichor(`${INIT} 2`);
   expect(await ichor('apply --yes')).not.toContain('Nothing was changed');
   expect(await ichor('apply --yes')).toContain('Nothing was changed');
+
   const answering = async (words: string, exit: number, ...answers: readonly string[]) => {
     const asked: string[] = [];
     const prompts: Prompts = {
@@ -17,6 +18,7 @@ test('a consent and the approval are one question, and a no leaves out only what
       select: (question) => Promise.reject(new Error(`unexpected question: ${question}`)),
     };
     const screen = await ichor(words, exit, prompts);
+
     return { asked, screen, titles: screen.match(/(?<=^Plan for \S+ ).*/gm) };
   };
   const tune = (value: string): void =>

@@ -42,16 +42,19 @@ async function expectScreen(
 ): Promise<readonly string[]> {
   const shown = (columns: number, colours = PLAIN) =>
     render(columns, colours).replaceAll(/\b[0-9a-f]{16}\b/g, 'MEMBER');
+
   for (const columns of [80, 120]) {
     const text = shown(columns);
     expect(text.split('\n').filter((line) => line.length > columns)).toEqual([]);
     await expect(`${text}\n`).toMatchFileSnapshot(`../../golden/screens/${name}.${columns}.txt`);
   }
+
   const coloured = shown(100, pc.createColors(true));
   expect(stripVTControlCharacters(coloured)).toBe(shown(100));
   await expect(`${coloured.replaceAll('\u001B', '␛')}\n`).toMatchFileSnapshot(
     `../../golden/screens/${name}.colour.txt`,
   );
+
   return render(80, PLAIN).split('\n');
 }
 
@@ -192,6 +195,7 @@ function eventsOf(plan: Plan, what = (step: Step): string => step.waitingFor): r
     const since = index * 45_000;
     const about = { ...head, step: step.id, ...(step.node !== undefined && { node: step.node }) };
     const times = { since, expectedMs: step.estimateMs, deadlineMs: 0 };
+
     return [
       { ...about, time: since, kind: 'step-started', description: kindOf(step).describe(step), expectedMs: 0 },
       ...[1, 11, 21, 31].map((second): RunEvent => {
@@ -201,6 +205,7 @@ function eventsOf(plan: Plan, what = (step: Step): string => step.waitingFor): r
       { ...about, time: since + 44_000, kind: 'step-done', evidence: 'Node Ready', tookMs: 44_000 },
     ];
   });
+
   return [
     { ...head, time: 0, kind: 'run-started', cluster: plan.cluster, command: 'ichor apply' },
     { ...head, time: 0, kind: 'plan', plan },
@@ -220,6 +225,7 @@ async function logOf(events: readonly RunEvent[]): Promise<string> {
   };
   await clock.run(replay());
   view.close();
+
   return written.stderr;
 }
 
@@ -274,6 +280,7 @@ describe('status', () => {
     await expectScreen(name, (columns, colours) =>
       renderStatus({ ...seen, causes, cluster: world.cluster, colours, columns }),
     );
+
     return seen.conditions;
   }
 

@@ -8,12 +8,14 @@ test('the question names the setting, a no keeps it, and --yes says last what it
   const { ichor, edit, folder } = await site(machine(51));
   await ichor(`${INIT} 1`);
   const clone = new GitRepository(folder);
+
   for (const value of ['10', '20']) {
     edit((file) => (file.patches = [{ machine: { sysctls: { 'vm.swappiness': value } } }]));
     clone.git('add', 'cluster.yaml');
     clone.git('commit', '--message=Tune');
     await ichor('apply --yes');
   }
+
   clone.git('reset', '--hard', 'HEAD~1');
   const asked: string[] = [];
   const declining: Prompts = {

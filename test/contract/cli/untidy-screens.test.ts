@@ -58,6 +58,7 @@ gitops: { flux: { repo: "https://git.example/ops" } }
 
     await expectScreen('status-dead-node', (columns) => renderStatusScreen({ ...screen, columns }), 15);
     const verbose = renderStatusScreen({ ...screen, isVerbose: true });
+
     for (const text of [
       /^cp-1 +u-data +ready/m,
       /^gitops +\S+ +Ichor/m,
@@ -95,10 +96,12 @@ describe('findings', { timeout: 120_000 }, () => {
     const { simulation, folder } = await operatorShell(homeCluster());
     writeFileSync(join(folder, 'cluster.yaml'), text);
     await sleep(simulation.clock, 120_000);
+
     return async (words, code) => {
       const lines: string[] = [];
       const place = { simulation, folder, onLine: (line: string) => void lines.push(line) };
       expect(await runOnSimulation(words.split(' '), place).ended, lines.join('\n')).toBe(code);
+
       // The warning about the test's unencrypted secrets has the path of a temporary folder.
       return lines
         .filter((line) => !line.includes(folder))

@@ -22,6 +22,7 @@ test('an upgrade from a plan without probes is probed, and leaves no pod; a labe
   const { lab } = await simulatedLab({ kubernetes: KUBERNETES_VERSIONS.older });
   lab.edit((file) => (file['labels'] = { tier: 'gold' }));
   expect(probesOf(await lab.ichor('apply --yes'))).toEqual([]);
+
   lab.edit((file) => (file.kubernetes = `v${KUBERNETES_VERSIONS.newer}`));
   expect((await lab.ichor('plan --out plan.json', 2)).text).toMatch(/test\s+Services/);
   const plan = bindPlan(JSON.parse(lab.readFile('plan.json')));
@@ -31,6 +32,7 @@ test('an upgrade from a plan without probes is probed, and leaves no pod; a labe
 
   expect(probesOf(run)).toEqual(BOTH);
   expect(announcedHarm(run, 'cp-1')).toEqual([]);
+
   // Deleted pods have a grace period of one second.
   await lab.wait(2_000);
   expect(await lab.witness.get('/api/v1/pods?labelSelector=ichor.dev/probe')).toMatchObject({ items: [] });
@@ -51,6 +53,7 @@ test('DNS that breaks during a run fails that run with its closing advice, and e
     code: 3,
     text: expect.stringContaining('That worked before'),
   });
+
   await scaleDns(lab, 2);
   expect(probesOf(await lab.ichor('apply --yes'))).toEqual(['probe-pods/after']);
   expect(probesOf(await lab.ichor('apply --yes'))).toEqual([]);
@@ -81,6 +84,7 @@ test('a fault that passes is waited for', async () => {
   await run.says(/Services and DNS work on cp-1/);
   await scaleDns(lab, 0);
   expect(await run.says(/the test pods to pass/)).toBe(true);
+
   await scaleDns(lab, 2);
 
   expect((await run.ended).code).toBe(0);
@@ -133,6 +137,7 @@ test('a rebooted control plane is back when its API server serves, and its drain
   expect(run.text).toContain('the API server of cp-3 to serve');
   expect(await lab.witness.get('/readyz', 'cp-3')).toBe('ok');
   expect(announcedHarm(run, 'cp-3')).toEqual([]);
+
   const removal = await lab.ichor('remove cp-3 --yes --confirm cp-3 --edit');
   expect([announcedHarm(removal, 'cp-3'), announcedHarm(removal, 'w-1')]).toEqual([['lost-file'], []]);
 });

@@ -35,6 +35,7 @@ async function withArgument(part: 'kubelet' | 'apiServer'): Promise<OperatorWorl
       config.replace('v: "2"', `${flag}: "2"`),
     ]),
   );
+
   return operatorWorld(sound, { inside: first, configs });
 }
 
@@ -155,6 +156,7 @@ describe('a database over its quota', () => {
     await world.ask('cp-1', (session) => session.etcdDefragment());
     expect(await world.ask('cp-1', (session) => session.etcdDisarmAlarms())).toHaveLength(3);
     expect(await world.ask('cp-1', (session) => session.etcdAlarms())).toHaveLength(2);
+
     for (const name of ['cp-2', 'cp-3']) await world.ask(name, (session) => session.etcdDefragment());
     await expect(write(world)).rejects.toThrow('database space exceeded');
     await world.ask('cp-1', (session) => session.etcdDisarmAlarms());

@@ -13,6 +13,7 @@ test.each(SIMULATED_FAULTS)('no problem is left after %s and the advice for it',
   await lab.wait(6 * 60_000);
   const [cause] = await askDoctor(lab);
   expect(cause?.rule, cause?.summary).toBe(row.cause);
+
   if (cause === undefined) return;
 
   await followAdvice(lab, cause, row, async () => {
@@ -44,6 +45,7 @@ test('a node that was removed, alive or dead, raises no alarm while its pods are
   await lab.ichor('remove cp-3 --yes --edit --confirm forget:cp-3');
   expect(await rules()).toEqual(['etcd-two-members']);
   expect(await lab.witness.get('/api/v1/namespaces/kube-system/pods/kube-apiserver-cp-3')).toBeDefined();
+
   await lab.ichor('remove cp-2 --yes --edit --confirm cp-2');
   expect(await rules()).toEqual([]);
   await lab.ichor('status');

@@ -13,6 +13,7 @@ async function threePlanes() {
   const lab = new Lab(backend, () => {});
   onTestFinished(() => lab.close());
   await lab.bringUp();
+
   return lab;
 }
 

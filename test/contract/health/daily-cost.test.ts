@@ -13,6 +13,7 @@ test('status repeats no read', async () => {
         type,
       )
       .toHaveLength(4);
+
   const reads = status.kubernetes.filter((call) => call.includes(' GET ') && !call.includes('/readyz'));
   expect(reads).toEqual([...new Set(reads)]);
   expect(reads.filter((call) => call.includes(' /apis '))).toHaveLength(1);

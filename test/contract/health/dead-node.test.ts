@@ -30,6 +30,7 @@ test.each([
   const { events } = await lab.ichor(`apply --yes --node ${living.join(',')}`);
   const turns = events.filter(({ kind, step }) => /^step-(started|done)$/.test(kind) && step?.startsWith('change-'));
   expect(turns.map(({ kind }) => `${kind} `).join('')).toMatch(/^(step-started step-done ){3,}$/);
+
   for (const node of living) expect(await configOf(lab, node)).toContain('maxPods: 150');
   for (const node of living) expect(await configOf(lab, node)).toContain('puller');
 

@@ -20,6 +20,7 @@ async function withLateWorker(): Promise<Lab> {
   await lab.eventually(async () => expect(await dnsNodes(lab)).toEqual(['cp-1']), 600_000);
   await run.stop();
   await lab.machines.start('w-1');
+
   return lab;
 }
 
@@ -74,6 +75,7 @@ test('a running cluster gets a note with a cure once another node could run DNS,
   await lab.ichor('plan');
   await lab.ichor('apply --yes');
   expect((await lab.ichor('status')).text).toContain('All DNS pods run on w-1');
+
   await followAdvice(lab, (await askDoctor(lab))[0], {});
 
   expect(await dnsNodes(lab)).toEqual(['cp-1', 'w-1']);
@@ -90,6 +92,7 @@ test('the doctor says how to move DNS off a dead node', async () => {
     { rule: 'node-down' },
     { remedy: `To move them now, run \`kubectl -n kube-system delete pod ${names.join(' ')} --wait=false\`.` },
   ]);
+
   for (const name of names) await deletePod(lab, name);
 
   expect(await dnsNodes(lab)).toEqual(['cp-1']);

@@ -112,8 +112,10 @@ async function withCluster(shape: Shape, task: (world: OperatorWorld, sound: str
   await task(world, sound);
   const { plan } = await world.plan();
   expect([plan.steps, plan.differences]).toEqual([[], []]);
+
   await world.clock.advance(6 * 60_000);
   const causes = await askDoctor(world, sound);
+
   // Pods that started under a wrong `clusterDNS` keep it.
   expect(causes.filter(({ rule, summary }) => rule !== 'setting-stays' || !summary.includes('clusterDNS'))).toEqual([]);
   if (causes.length === 0) clusters.set(sound, world);
@@ -127,6 +129,7 @@ async function askDoctor(world: OperatorWorld, file: string, ...names: readonly 
     return using((opened) => opened.plan(nodes === undefined ? {} : { nodes: new Set(nodes) }, signal));
   };
   const causes = diagnose(await withPlannedCures(await examine(world, ...names), plan, signal));
+
   // With two nodes, a drain or a dead kubelet moves both DNS pods to one.
   return causes.filter(({ rule }) => rule !== 'dns-on-one-node');
 }
@@ -141,6 +144,7 @@ function examine(world: OperatorWorld, ...names: readonly Name[]): Promise<Evide
       signal,
     );
     for (const name of names) (FAULTS[name] as Fault).symptom?.(evidence);
+
     return withOrigins(evidence, { ...world, sessions }, signal);
   });
 }
@@ -173,6 +177,7 @@ async function follow(world: OperatorWorld, file: string, cause: Cause | undefin
   const { using } = await operatorWorld(file, { inside: world, ...flags });
   const { exit, message } = await using((opened) => opened.apply(request, new AbortController().signal));
   expect(exit, `${cause?.remedy}: ${message}`).toBe(0);
+
   return line;
 }
 
@@ -210,6 +215,7 @@ test.each(onBoth)('Talos $talos: the printed command undoes $name by hand', ({ s
     const removesMore = name === 'kubelet-bad-setting' || (name === 'system-pod-errors' && shape !== NEWEST);
     expect(cause?.commands?.[0]?.role, cause?.remedy).toBe(removesMore ? 'conditional' : 'cure');
     expect(cause?.remedy.includes('would also remove')).toBe(removesMore);
+
     // Talos 1.14 has an empty list of issuers by default, which the hand edit changes.
     const isDefault = name === 'system-pod-errors' && shape === NEWEST;
     expect(await follow(world, sound, cause)).toBe(`ichor apply${isDefault ? '' : ' --prune'}${consent}`);
@@ -221,11 +227,13 @@ test.each(onBoth)('Talos $talos: the line and the printed command cure $name by 
     const text = withPatches(sound, FAULTS[name].patch);
     const faulty = await operatorWorld(text, { inside: world, confirmed: consent.split(' ').slice(2) });
     await faulty.apply();
+
     // The run's trial reverts a name server that does not answer. One that dies later is kept, and recorded as the file's.
     if (name === 'dns-fails') {
       await send(world, text, 'cp-1', 'no-reboot');
       await faulty.apply();
     }
+
     await world.clock.advance(6 * 60_000);
 
     const cause = (await askDoctor(faulty, text, name)).find(({ rule }) => rule === name);
@@ -351,6 +359,7 @@ test("the printed commands undo an edit of one of Talos' objects", () =>
     expect(cause?.remedy).toMatch(
       /^ConfigMap kube-system\/coredns was edited by kubectl\. .* -n kube-system delete configmap\/coredns`, then/,
     );
+
     await world.withKubernetes(({ objects }) => objects.remove(place, before?.metadata.uid ?? ''));
     await follow(world, sound, cause);
     expect((await read())?.['data']).toEqual(before?.['data']);

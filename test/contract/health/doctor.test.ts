@@ -46,6 +46,7 @@ test('the doctor follows a cluster from maintenance mode to health, and to a con
   expect(healthy.text).toContain('lab: no problem found on 2 nodes');
   expect(healthy.text).toMatch(/Not examined:[^]*your applications/);
   expect(JSON.parse(read('report.json')).unread).toEqual([]);
+
   const report = read('report.json');
   expect(
     secretValuesOf(parseBundle(read('secrets.yaml'), 'secrets.yaml')).filter((secret) => report.includes(secret)),
@@ -95,6 +96,7 @@ test('plan and doctor name the restore of a backup only where apply would create
   const { lab, backend } = await blankLab();
   const said = async (command: string) => (await lab.start(command).ended).text.replaceAll(/\s+/g, ' ');
   expect(await said('plan')).not.toContain('has a backup');
+
   await lab.ichor('apply --yes');
   const [, location] = /Saved (\S+)/.exec(await said('backup --plaintext')) ?? [];
   for (const command of ['plan', 'rebuild --dry-run']) expect(await said(command)).not.toContain('has a backup');

@@ -50,6 +50,7 @@ test("the advised taint moves a dead node's StatefulSet, and the node is named w
     spec: { replicas: 1, selector: { matchLabels: labels }, template },
   });
   expect(await places()).toEqual(['w-1']);
+
   await cordon(false);
 
   world.simulation.fault('w-1', { kind: 'dead' });
@@ -61,6 +62,7 @@ test("the advised taint moves a dead node's StatefulSet, and the node is named w
     remedy: expect.stringContaining('corrupt'),
   });
   expect(await places()).toEqual(['w-1']);
+
   await taint(world, held?.commands?.[0]?.argv);
   expect([await causeOf(world, 'pods-on-dead-node'), await places()]).toEqual([undefined, ['cp-1']]);
 

@@ -197,6 +197,7 @@ test.each([
   expect([first(status)?.rule, first(doctor)?.rule, watched], first(doctor)?.summary).toEqual([cause, cause, cause]);
   expect([status.exit, doctor.exit]).toEqual([exit, exit]);
   expect(metrics).toContain(`ichor_cluster_healthy{cluster="home"} ${Number(exit === 0)}`);
+
   const alerts = [...metrics.matchAll(/^ichor_problem\{.*problem="(.*?)"/gm)].map(([, name]) => name);
   expect(alerts).toEqual(alert === undefined ? [] : expect.arrayContaining([alert]));
   await watch.stop();
@@ -205,6 +206,7 @@ test.each([
   const plan = await run(fleet, 'plan');
   const apply = await applyUntil(fleet, fault);
   const isCured = apply.exit === 0 && fault !== undefined && (await run(fleet, 'status')).exit === 0;
+
   // A plan whose steps are the cure need not name the fault. No plan reads the nodes' state.
   if (isCured) expect(plan.exit, plan.text).toBe(2);
   else {
@@ -212,6 +214,7 @@ test.each([
     expect.soft(causeIn(plan.text, fault), plan.text).toBe(isReadByPlan ? fault?.rule : undefined);
     expect(causeIn(apply.text, fault) ?? (fault === undefined ? cause : 'none'), apply.text).toBe(cause);
   }
+
   if (cause === 'talos-api-unusable') expect(apply.text).not.toContain('nothing answers');
   if (fault === undefined) expect([plan.exit, apply.exit], apply.text).toEqual([0, 0]);
 });
@@ -236,6 +239,7 @@ async function applyUntil(fleet: Fleet, fault: Cause | undefined) {
       fleet.clock.now() > until ||
       lines.some((line) => line.includes(`[${fault?.rule}]; hint`)),
   );
+
   return { exit: apply.exit() ?? (await apply.stop()), text: lines.join('\n') };
 }
 

@@ -79,6 +79,7 @@ test('an installer of one’s own is taken by its digest, and what it holds is v
   );
   const world = await operatorWorld(text);
   expect(await world.apply()).toMatchObject({ exit: 0 });
+
   const whole = (await conditionsOf(world)).get('image-content');
 
   withImage(world, ['kata-containers']);
@@ -102,6 +103,7 @@ test('with its document an extension’s service runs; without it, status tells 
     const run = machine?.run;
     const config = run?.config;
     if (machine === undefined || run === undefined || config === undefined) throw new Error('cp-1 does not run');
+
     const facts = { ...config.facts, extensionServices: [] };
     const service = {
       state: 'Waiting',

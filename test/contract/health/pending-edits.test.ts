@@ -36,6 +36,7 @@ const fileWith = (edit: string): string => stringify(merged(parse(FILE), parse(e
 async function statusOf(file: string) {
   const world = await operatorWorld(file, { inside: home });
   const status = await world.status();
+
   return {
     ...status,
     spec: world.cluster,
@@ -106,6 +107,7 @@ test('what was applied and then removed by hand is a fault', async () => {
     fileWith('{ volumes: { data: { disk: system, size: 1GB } }, patches: [{ machine: { certSANs: [a.test] } }] }'),
   );
   expect(await world.apply()).toMatchObject({ exit: 0 });
+
   const config = (await operatorWorld(FILE, { inside: world })).rendered.get('w-1')?.config ?? '';
   await world.ask('w-1', (session) => session.applyConfiguration({ config, mode: 'no-reboot' }));
   await world.clock.advance(6 * 60_000);

@@ -9,6 +9,7 @@ import { cureLab } from '../../support/cure-lab.ts';
 function decisionsOn(evidence: Evidence) {
   const causes = diagnose(evidence);
   const { wrong, symptoms, ...counts } = sortConditions(evidence.conditions, causes);
+
   return {
     ...counts,
     rules: causes.map(({ rule }) => rule),

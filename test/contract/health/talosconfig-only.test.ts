@@ -53,6 +53,7 @@ async function open(setup: ForeignSetup, more: Partial<Place> = {}) {
   const key = JSON.stringify(setup);
   if (!made.has(key)) made.set(key, foreignCluster(setup));
   const { bundle, factories, ...first } = await (made.get(key) ?? foreignCluster(setup));
+
   // Commands issue their certificates by this computer's clock.
   vi.useFakeTimers({ toFake: ['Date'], now: first.clock.now() - 3_600_000 + 1 });
   const clock = createBusyClock();
@@ -89,8 +90,10 @@ async function open(setup: ForeignSetup, more: Partial<Place> = {}) {
       onLine: (line: string) => void lines.push(line),
       ...more,
     };
+
     return { code: await runOnSimulation(words.split(' '), place).ended, text: lines.join('\n') };
   };
+
   return {
     simulation,
     folder,
@@ -177,6 +180,7 @@ test.each([PLAIN, NO_DISCOVERY])(
     for (const name of ['m1', 'm3']) simulation.power(name, 'off');
     await wait(120_000);
     expect((await ask('import cluster --own-key --skip-unreachable')).text).toMatch(/10\.0\.7\.11[^]*10\.0\.7\.13/);
+
     const [backup] = /\S+\.tar\S*\.age/.exec((await run('backup')).text) ?? [];
 
     const restored = await run(`restore ${backup} --yes`);
@@ -196,6 +200,7 @@ test('a recovery asks the same, and if those control planes return, their reset 
   const refused = await run('recover --snapshot saved.db --yes');
   const [, consents] = /hint: .*`--confirm (\S+)`/.exec(refused.text) ?? [];
   expect([refused.code, consents?.match(/forget:member/g)?.length], refused.text).toEqual([4, 2]);
+
   const recovered = await run(`recover --snapshot saved.db --yes --confirm ${consents}`);
   expect(recovered.code, recovered.text).toBe(0);
 
@@ -247,6 +252,7 @@ test('the advice names the setting on its node, and no secret is printed or repo
   );
   expect(doctor.text).toContain('<redacted>');
   expect(doctor.text).not.toContain('ichor import');
+
   const all = [doctor, ...others].map(({ text }) => text).join() + readFileSync(join(folder, 'report.json'), 'utf8');
   expect([PASSWORD, ...secretValuesOf(bundle)].filter((secret) => all.includes(secret))).toEqual([]);
   expect(readdirSync(folder, { recursive: true })).toEqual(['report.json', 'talosconfig']);
@@ -331,6 +337,7 @@ test('a talosconfig that gives no access gets an error that says why', async () 
   expect(await failure({ own: expired })).toMatch(
     /^[1-5] error: the certificate of this talosconfig expired on \d{4}-/,
   );
+
   for (const role of ['os:reader', 'os:operator'])
     expect(await failure({ own: await contextOf({ roles: [role] }) })).toMatch(/^4 error: .* not allowed[^]*os:admin/);
   expect(await failure({ own: omni, other: own })).toMatch(/^1 error: [^]*Omni[^]*--context: other/);
@@ -340,6 +347,7 @@ test('a talosconfig that gives no access gets an error that says why', async () 
     /^0 .*no problem found on 4/,
   );
   expect(await failure({ own }, ' --file cluster.yaml')).toMatch(/^1 error: --talosconfig takes the place/);
+
   for (const command of ['doctor', 'status'])
     expect((await run(command)).text).toMatch(/no cluster file[^]*--talosconfig FILE/);
 

@@ -85,6 +85,7 @@ test('a move that is stopped before it has written META is finished by the next 
   expect(await (await operatorWorld(text, { inside: first, confirmed })).apply(stop.signal)).toMatchObject({
     exit: 130,
   });
+
   first.simulation.faults.clear();
 
   expect(worker(await applied(text, first))).toMatchObject({ addresses: ['10.0.4.112'], nodeReady: true });
@@ -126,6 +127,7 @@ describe.each([
     const text = file(`address: ${address}, gateway: 10.0.4.2, ${keys}`);
     const world = await operatorWorld(text, { inside: first, confirmed: [...confirmed, 'reboot:w-1'] });
     const { exit, message, hint } = await world.apply();
+
     return {
       exit,
       message,

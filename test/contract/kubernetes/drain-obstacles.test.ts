@@ -57,6 +57,7 @@ async function worldWith(...wishes: readonly Wish[]): Promise<OperatorWorld> {
     // The simulated scheduler places pods when they are read.
     await objects.list({ apiVersion: 'v1', plural: 'pods' });
   });
+
   return world;
 }
 

@@ -41,6 +41,7 @@ function deploy(app: string, replicas: number, stopsAfter = 2): Promise<void> {
     spec: { terminationGracePeriodSeconds: 900, containers: [{ name: 'a', image: 'example.org/a:1' }] },
   };
   const spec = { replicas, selector: { matchLabels: { app } }, template };
+
   return put('deployments', {
     apiVersion: 'apps/v1',
     kind: 'Deployment',
@@ -195,6 +196,7 @@ describe('a worker that is rebooted', () => {
     const work = { verb: 'reboot', node: 'w-2' } as const;
     const other = await previewOn(home, work);
     expect(other.findings.map(({ rule }) => rule)).not.toContain('drain-outage');
+
     await home.clock.run(session.objects.merge(node('w-2'), { spec: { unschedulable: true } }));
     const { plan } = await home.plan();
 

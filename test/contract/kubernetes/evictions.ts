@@ -21,6 +21,7 @@ export function describeEvictions(name: string, connect: (() => EvictionServer) 
   describe.skipIf(connect === undefined)(`evictions: ${name}`, () => {
     const server = connect?.();
     if (server === undefined) return;
+
     const { session, run, node } = server;
     const { objects } = session;
 
@@ -47,6 +48,7 @@ export function describeEvictions(name: string, connect: (() => EvictionServer) 
       );
       const status = { phase: 'Running', conditions: [{ type: 'Ready', status: isReady ? 'True' : 'False' }] };
       await run(objects.merge({ ...place, name: `${place.name}/status` }, { status }));
+
       return made.kind === 'applied' ? made.object : absent();
     }
 
@@ -61,6 +63,7 @@ export function describeEvictions(name: string, connect: (() => EvictionServer) 
         spec: whole,
       };
       await run(objects.apply(place, object, { manager: 'test', force: true }));
+
       return poll('the status of the budget', async () => {
         const live = await run(objects.get(place));
         const status = live?.['status'];

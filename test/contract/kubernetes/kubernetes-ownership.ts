@@ -122,12 +122,14 @@ export function describeOwnership(name: string, cluster: (() => ClusterUnderTest
         [place('made', 'secrets'), secret({ a: 'b2xk' }), secret({ a: 'bmV3' })],
         [{ ...place('made', 'deployments'), apiVersion: 'apps/v1' }, web([a, { name: 'B', value: '2' }]), web([a])],
       ] as const;
+
       for (const [address, before] of made) {
         await on((server) => server.apply(address, before, { manager: 'talos', force: true }));
         const [entry] = objects((await get(address))?.metadata.managedFields);
         const value = [{ ...entry, operation: 'Update' }];
         await on((server) => server.patch(address, [{ op: 'replace', path: '/metadata/managedFields', value }]));
       }
+
       const manifests = made.map(([, , after]) => after);
 
       const changed = await on((server) => syncManifests(server, manifests, {}));
@@ -136,6 +138,7 @@ export function describeOwnership(name: string, cluster: (() => ClusterUnderTest
       expect((await get(made[0][0]))?.['data']).toEqual({ a: '1' });
       expect((await get(made[1][0]))?.['data']).toEqual({ a: 'bmV3' });
       expect(JSON.stringify((await get(made[2][0]))?.['spec'])).toMatch(/^(?!.*"B").*"A"/);
+
       const looks = await on((server) => compareManifests(server, manifests, {}));
       expect(looks.map(({ state, isCreated }) => [state, isCreated])).toEqual(made.map(() => ['same', undefined]));
     });
@@ -150,6 +153,7 @@ export function describeOwnership(name: string, cluster: (() => ClusterUnderTest
         fields: [{ field: '.data.a', manager: 'one' }],
       });
       expect((await get(place('conflict')))?.['data']).toEqual({ a: '1' });
+
       await on((server) => server.apply(place('conflict'), other, as('two', true)));
       await on((server) => server.apply(place('conflict'), configMap('conflict', {}), as('one')));
       expect((await get(place('conflict')))?.['data']).toEqual({ a: '2' });
@@ -251,6 +255,7 @@ export function describeOwnership(name: string, cluster: (() => ClusterUnderTest
           },
         ],
       });
+
       await apply({ name: 'polite', digest: 'e', objects: [] });
       expect((await get(place('theirs')))?.['data']).toEqual({ a: 'theirs' });
     });
@@ -274,6 +279,7 @@ export function describeOwnership(name: string, cluster: (() => ClusterUnderTest
       expect(outcome).toMatchObject({
         leftAlone: [{ owner: { kind: 'flux', by: 'Kustomization', name: 'flux-system/apps' } }],
       });
+
       await apply({ name: 'handed', digest: 'f', objects: [] });
       expect((await get(place('handed')))?.['data']).toEqual({ a: 'from Git' });
     });
@@ -310,6 +316,7 @@ export function describeOwnership(name: string, cluster: (() => ClusterUnderTest
         message: 'ConfigMap default/edited: kubectl-edit has changed .data.a since Ichor applied it',
         hint: expect.stringContaining('--confirm overwrite:addon/edited'),
       });
+
       await apply({ name: 'edited', digest: 'd', objects: [wanted] }, true);
       expect((await get(place('edited')))?.['data']).toEqual({ a: '1' });
     });
@@ -350,6 +357,7 @@ export function describeOwnership(name: string, cluster: (() => ClusterUnderTest
       await expect(on((server) => readKeptSecrets(server, ['default/none'], signal))).rejects.toMatchObject({
         message: expect.stringContaining('default/none'),
       });
+
       const lost = await get(place('seal-1', 'secrets'));
       await on((server) => server.remove(place('seal-1', 'secrets'), lost?.metadata.uid ?? ''));
       await on((server) => server.apply(place('seal-2', 'secrets'), secret('seal-2', 'new'), how));
@@ -369,6 +377,7 @@ export function describeOwnership(name: string, cluster: (() => ClusterUnderTest
     test('a run that was killed after any of its writes is finished by the next, with the same result', async () => {
       const objects = ['k1', 'k2'].map((name) => configMap(name, { a: '1' }));
       const old = { name: 'killed', digest: 'old', objects: [configMap('k0', {}), configMap('k1', { a: '0' })] };
+
       for (let writes = 0; writes < 6; writes += 1) {
         await apply(old);
         const killed = on((server) =>
@@ -397,6 +406,7 @@ function dyingAfter(server: ObjectServer, writes: number): ObjectServer {
     left -= 1;
     if (left < 0) throw new Error('killed');
   };
+
   return {
     ...server,
     async apply(...call) {

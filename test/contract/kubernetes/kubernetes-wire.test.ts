@@ -74,6 +74,7 @@ describe.each([
     };
     const session = createSocketKubernetesConnector(parts).connect({ host, port: 6443 }, credentials);
     onTestFinished(() => [session, proxy, mute].forEach((one) => one.close()));
+
     return { proxy, session, parts };
   }
 

@@ -41,6 +41,7 @@ function definitionOf(plural: string, kind: string): Manifest {
 export function describeWire(name: string, server: WireServer | undefined): void {
   describe.skipIf(server === undefined)(`the wire: ${name}`, () => {
     if (server === undefined) return;
+
     const { clock, credentials, port } = server;
     const connector = createSocketKubernetesConnector({ clock, dialer: directDialer });
     const session = connector.connect({ host: '127.0.0.1', port }, credentials);
@@ -124,12 +125,14 @@ export function describeWire(name: string, server: WireServer | undefined): void
         );
       };
       const answers = [];
+
       // A real server races with its cache. With an old etcd only `resourceVersion=0` is served from that cache.
       for (const kind of ['Bolt', 'Pin', 'Rivet', 'Screw', 'Nail']) {
         if (answers.at(-1)?.status === 429) break;
         await established(`${kind.toLowerCase()}s`, kind);
         answers.push(await ask(server, `/apis/wire.example/v1/${kind.toLowerCase()}s?resourceVersion=0`));
       }
+
       await established('nuts', 'Nut');
 
       expect(answers.at(-1)).toMatchObject({ status: 429, headers: { 'retry-after': '1' } });

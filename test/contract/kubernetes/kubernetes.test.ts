@@ -85,6 +85,7 @@ describe('sockets', () => {
   test('the wait for a socket does not count for the deadline while the server answers', async () => {
     const own = createManualClock();
     const held: (() => void)[] = [];
+
     // The calls of all four sockets are answered together, after three of their five seconds.
     const slowly = (): Promise<KubernetesReply> =>
       new Promise((resolve) => {
@@ -164,6 +165,7 @@ async function listen(replies: Replies, options: SocketOptions = {}): Promise<Se
   server.on('tlsClientError', (_: Error, socket: TLSSocket) => socket.destroy());
   servers.push(server);
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
+
   return server;
 }
 

@@ -206,6 +206,7 @@ export function describeKubernetes(name: string, kubernetes: KubernetesUnderTest
         { name: 'w-1', conditions, disks: [{ path: '/var/mnt/longhorn', conditions }] },
       ]);
       expect(await without.longhornNodes()).toEqual([]);
+
       session.close();
       without.close();
     });

@@ -28,6 +28,7 @@ async function connectTo(answer: Answer): Promise<NodeConnection> {
     connection.close();
     server.close();
   });
+
   return connection;
 }
 

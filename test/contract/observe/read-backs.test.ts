@@ -15,6 +15,7 @@ async function screenOf(world: OperatorWorld): Promise<string> {
   const scene = { ...(await world.plan()), cluster: world.cluster };
   if (scene.plan.steps.length > 0)
     return [planHeadline(scene), ...outcomeRows(scene).map(({ text }) => text)].join('\n');
+
   return (
     pendingDifferences(scene.plan)
       .map(({ why }) => why)
@@ -47,6 +48,7 @@ test('a node without its address and its VIP shows in the plan, and fails the ru
     .replace('[1.1.1.1] }', '[1.1.1.1], vip: 10.0.4.100 }');
   const inside = await operatorWorld(text);
   const run = await operatorWorld(text.replace('mac:', 'link: ens19, mac:'), { inside });
+
   // An earlier Ichor has sent this config without checking the link.
   await (
     await operatorWorld(text, { inside, configs: new Map([['cp-1', run.rendered.get('cp-1')?.config ?? '']]) })

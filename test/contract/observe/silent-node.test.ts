@@ -67,5 +67,6 @@ test('only a terminal shows the living nodes meanwhile, and erases them before t
     expect(writes[first]?.atMs).toBeLessThan(FIRST_ANSWER_MS / 2);
     expect(writes[first + 1]?.text).toBe('\u001b[4F\u001b[J');
   }
+
   expect((await shell.meter('status')).text).not.toContain('No answer yet');
 });

@@ -38,6 +38,7 @@ async function open(power: string, options: Options = {}) {
     options.onAnswer?.(call);
     return answer;
   });
+
   return { ...benchOf({ cluster, clock, simulation }, { wire }), calls };
 }
 
@@ -52,6 +53,7 @@ function benchOf(
     if (machine().power && !wasOn) starts += 1;
     wasOn = machine().power;
   });
+
   return {
     clock,
     serial: machine().definition.serial,
@@ -126,6 +128,7 @@ describe('Proxmox', () => {
         ),
     });
     await clock.run(machines.make(cluster.nodes[0] as NodeSpec, CALL));
+
     return benchOf(world, { machines });
   }, ABILITIES.proxmox);
 });

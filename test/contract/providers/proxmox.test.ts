@@ -57,6 +57,7 @@ describeProxmox('sockets', async () => {
   const server = await openProxmoxServer(world.proxmox);
   const connector = createSocketProxmoxConnector({ clock, dialer: { dial: () => server.socket } });
   const trust: ProxmoxTrust = { kind: 'fingerprint', sha256: server.fingerprint };
+
   return underTest(
     world,
     (token) => connector.connect({ ...target, trust }, token),
@@ -121,6 +122,7 @@ nodes:
         dialer: { dial: () => server.socket },
       });
       const [node] = cluster.nodes;
+
       return machines === undefined || node === undefined ? Promise.reject() : machines.look(node, signal);
     };
 

@@ -68,6 +68,7 @@ export function describeProxmox(name: string, open: () => Promise<ProxmoxUnderTe
         name: 'cp-1',
         scsi0: 'local-lvm:vm-301-disk-0,discard=on,size=32G',
       });
+
       await ended(await session.start('atlas', 301));
       expect(await session.status('atlas', 301)).toEqual({ isRunning: true });
     });
@@ -95,6 +96,7 @@ export function describeProxmox(name: string, open: () => Promise<ProxmoxUnderTe
       ]);
       expect(await session.sizeOfUrl('atlas', ISO_URL)).toBe(300_000_000);
       await expect(ended(await session.download('atlas', order))).rejects.toThrow(/refusing to override/);
+
       const nowhere = { ...order, url: 'https://factory.talos.dev/nothing', fileName: 'other.iso' };
       await expect(ended(await session.download('atlas', nowhere))).rejects.toMatchObject({
         code: 'failed',

@@ -127,10 +127,12 @@ async function rendered(...input: Parameters<typeof load>): Promise<string> {
   const { cluster, findings } = await load(...input);
   const errors = findings.filter(({ severity }) => severity === 'error').map(({ message }) => message);
   if (cluster === undefined || errors.length > 0) throw new Error(errors.join('\n'));
+
   const configs = [...renderAll(cluster, { bundle, features: [] }).values()].map(({ config }) => config);
   const verdicts = configs.map((config) => validateConfig(config, { talos: 'v1.14.1', mode: 'metal' }));
   const refusals = verdicts.flatMap(({ load: unloadable, errors: refused }) => [...unloadable, ...refused]);
   if (refusals.length > 0) throw new Error(refusals.map(({ message }) => message).join('\n'));
+
   return configs[0] ?? '';
 }
 
@@ -172,6 +174,7 @@ test.each([
 test.each(['v1.13.9', 'v1.14.1'])('%s: the AES-CBC key of an old bundle stays an AES-CBC key', async (talos) => {
   const { cluster } = await load([]);
   if (cluster === undefined) throw new Error('the file has errors');
+
   const key = bundle.secrets.secretboxencryptionsecret ?? '';
   const old = { ...bundle, secrets: { bootstraptoken: bundle.secrets.bootstraptoken, aescbcencryptionsecret: key } };
   const nodes = cluster.nodes.map((node) => ({ ...node, talos }));

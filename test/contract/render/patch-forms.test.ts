@@ -88,11 +88,13 @@ function merged(earlier: unknown, later: unknown): unknown {
 
 function textOf(documents: readonly unknown[], style: string): string {
   if (style === 'json') return documents.map((one) => `${JSON.stringify(one)}\n`).join('---\n');
+
   const text = documents
     .map((one) => stringify(one, { blockQuote: false, lineWidth: 0, doubleQuotedAsJSON: true }))
     .join('---\n');
   if (style === 'windows') return text.replaceAll('\n', '\r\n');
   if (!style.endsWith('comments')) return text;
+
   const commented = text.replaceAll('\n', () => ` ${COMMENT}\n  ${COMMENT}\n`);
   return style.startsWith('file') ? `${COMMENT}\n--- ${COMMENT}\n${commented}` : commented;
 }
@@ -108,6 +110,7 @@ function write(variation: string, patches: readonly string[], { joins, styles }:
     const name = `${patch.kind}/${patch.name}`;
     groups.at(-1)?.set(name, merged(groups.at(-1)?.get(name), patch));
   }
+
   const items = groups.map((group, index) => {
     const style = styles[index % styles.length] ?? 'inline';
     const text = textOf([...group.values()], style);
@@ -140,6 +143,7 @@ async function meaningOf(talos: string) {
   ];
   expect(render.code, render.stdout + render.stderr).toBe(0);
   expect(JSON.stringify([render, check, images])).not.toContain('Canary');
+
   const { findings } = JSON.parse(check.stdout);
   return {
     configs: JSON.parse(render.stdout).nodes.map(({ config }: { config: string }) => valuesOf(config, talos)),
@@ -219,6 +223,7 @@ describe.each(['v1.13.9', 'v1.14.7'])('on Talos %s', (talos) => {
 
         expect(JSON.stringify(outputs)).not.toContain(CANARY.slice(0, 12));
         expect(JSON.stringify(outputs)).toContain('in a patch as plain text');
+
         // A client's key is valid only with its certificate, so there the refusal is searched.
         if (!field.startsWith('RegistryTLSConfig')) expect(outputs[0]?.stdout).toContain('<redacted>');
       }
@@ -259,5 +264,6 @@ function patchWith(field: string): object {
     if (step === undefined) return CANARY;
     return step === '*' ? [build(holder, rest)] : { ...BESIDE[holder], [step]: build(step, rest) };
   };
+
   return { ...(kind !== 'v1alpha1' && { apiVersion: 'v1alpha1', kind }), ...(build(kind, path.split('.')) as object) };
 }

@@ -114,6 +114,7 @@ describe.each(FORMS)('$name', (form) => {
     await life.inspect();
     await life.apply('--prune');
     expect((await cluster.activeConfig()).match(CANARY_PATTERN)).toBeNull();
+
     await life.inspectBriefly();
 
     cluster.beginStage('disruptive values');
@@ -161,6 +162,7 @@ test('no secret of a feature or a GitOps tool leaks, whatever kind of reference 
     if (isEdited) await life.inspect();
     await life.apply('--verbose');
   }
+
   await life.importAll();
 
   cluster.beginStage('removed values');

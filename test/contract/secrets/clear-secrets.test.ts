@@ -29,6 +29,7 @@ function repository(content = CLEAR, script = 'git init -q'): CommandFolder {
   writeFileSync(folder.path(PLACE), content);
   writeFileSync(folder.path('cluster.yaml'), FILE);
   execFileSync('sh', ['-c', script], { cwd: folder.path(), env: ENV });
+
   return folder;
 }
 
@@ -88,6 +89,7 @@ async function open(text: string, options: WorldOptions = {}, isReal = true): Pr
   const { readFile, checkSecretFile } = isReal
     ? addonSources(context, cluster)
     : addonsOfSimulation(context, cluster, 'world.json');
+
   return operatorWorld(
     { text, files },
     { ...options, addonSources: { readFile, ...(checkSecretFile && { checkSecretFile }) } },
@@ -117,6 +119,7 @@ test('a simulation is not stopped, and later only the runs that install the Secr
   expect(await world.apply()).toMatchObject({ exit: 0, plan: { findings: [] } });
   const before = world.changes();
   expect(await world.using((opened) => opened.run(operations.rebuildAll(), {}, signal))).toMatchObject(STOPPED);
+
   await world.withKubernetes(async ({ objects }) => {
     const address = { apiVersion: 'v1', plural: 'secrets', namespace: 'default', name: 'login' };
     await objects.remove(address, (await objects.get(address))?.metadata.uid ?? '');

@@ -21,6 +21,7 @@ describe.each([
     const killed = lab.start(rotate);
     await killed.says(/^cp-1 step-done/);
     await killed.stop('SIGKILL');
+
     // This one names the old CA first, and still works after the rotation.
     await lab.ichor(`${command} --to ./halfway`);
     await lab.ichor(rotate);
@@ -30,6 +31,7 @@ describe.each([
     expect(readFileSync(copy, 'utf8')).toBe(revoked);
     expect(statSync(copy).mode & 0o777).toBe(0o600);
     lab.writeFile('secrets.yaml', outdated);
+
     for (const [file, flag] of [
       ['config', '--replace'],
       ['halfway', ''],

@@ -29,6 +29,7 @@ function project(files: Readonly<Record<string, string>>) {
     expect(result.code, result.stdout + result.stderr).toBe(code);
     return (result.stdout + result.stderr).replaceAll(/\s+/g, ' ');
   };
+
   return { clone, ichor, read: (name: string) => readFileSync(folder.path(name), 'utf8') };
 }
 

@@ -12,6 +12,7 @@ test('the error names a command that gives a bundle which opens, and fits the cl
   const said = (await ichor('status', 1)).replaceAll(/\s+/g, ' ');
   const [, command] = /is lost, run `ichor ([^`]+)`/.exec(said) ?? [];
   expect(command).toBeDefined();
+
   mkdirSync(join(folder, 'empty'));
   await ichor(`${command} --to empty/cluster.yaml`);
   copyFileSync(join(folder, 'empty/secrets.sops.yaml'), join(folder, 'secrets.sops.yaml'));

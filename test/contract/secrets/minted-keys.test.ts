@@ -96,6 +96,7 @@ async function run(line: string, until?: RegExp) {
       if (until?.test(printed) === true) command.kill('SIGINT');
     },
   });
+
   return { code: await command.ended, text, hasMinted: existsSync(mark) };
 }
 

@@ -75,12 +75,14 @@ async function homeLab(kind: keyof typeof REFERENCES, more = '') {
     `${fleet.texts['home']}variables: { DOMAIN: ${REFERENCES[kind]('DOMAIN')} }\n${more}${PATCHES}`,
   );
   const simulation = fleet.simulation('home');
+
   /** The journal, notes and records on this computer. */
   const state = (): string =>
     readdirSync(join(fleet.folder, 'state'), { recursive: true, withFileTypes: true })
       .filter((entry) => entry.isFile())
       .map((entry) => readFileSync(join(entry.parentPath, entry.name), 'utf8'))
       .join('\n');
+
   return { ...fleet, options, read, type, ichor, setValues, simulation, state };
 }
 
@@ -103,6 +105,7 @@ test.each(Object.entries(SOURCE_ROWS).flatMap(([key, rows]) => rows.map((row) =>
     const text = keys.startsWith(' ') ? SOUND.replace('network:\n', `$&${keys}\n`) : `${SOUND}${keys}\n`;
     const { understood: cluster, findings } = await load({ 'cluster.yaml': text, 'canary.yaml': secret });
     if (cluster === undefined) throw new Error(JSON.stringify(findings));
+
     const shown = async (): Promise<string> => {
       const { context } = silentContext(folder.path(), env);
       await learnClusterSecrets(context, cluster);
@@ -116,6 +119,7 @@ test.each(Object.entries(SOURCE_ROWS).flatMap(([key, rows]) => rows.map((row) =>
     const recipient = await identityToRecipient(env.SOPS_AGE_KEY);
     await folder.run(['secrets', 'encrypt', 'canary.yaml', '--age', recipient], env);
     expect(readFileSync(folder.path('canary.yaml'), 'utf8')).not.toMatch(CANARY);
+
     // A BMC's login may come from a password manager, which must not prompt for a command that does not need it.
     expect((await shown()) === hidden).toBe(!isLocal);
   },
@@ -129,6 +133,7 @@ test.each(KINDS)('a variable from %s reaches the node and no output, and what wa
     expect(await ichor(words, 2), words).toContain('redacted');
   expect(await ichor('apply --plan plan.json', 0)).toContain('talos.<redacted>');
   expect(JSON.stringify(simulation.world())).toContain('talos.canary1.example');
+
   await ichor('render', 0);
   expect(await ichor('import live node-0', 0)).toContain('has no setting that is missing');
   await ichor('status -o json --out seen.json', 0);
@@ -154,6 +159,7 @@ test('a variable that leaves the file together with its uses stays hidden', asyn
   await ichor('apply --yes', 0);
   write('clusters/home.yaml', read('clusters/home.yaml').replace(PATCHES, ''));
   expect(await ichor('import live node-0', 0)).toContain('was not changed');
+
   write('clusters/home.yaml', texts['home'] ?? '');
 
   expect(await ichor('plan --out plan.json', 2)).toContain('talos.<redacted>');
@@ -210,6 +216,7 @@ test('`import cluster` leaves no Helm value where Git would add it', async () =>
   );
   write('new/README.md', '');
   expect(await start('apply --yes -f clusters/home.yaml').ended()).toBe(0);
+
   await type('talosconfig --to talosconfig -f clusters/home.yaml');
   const recipient = await identityToRecipient(options.env['SOPS_AGE_KEY'] ?? '');
 
@@ -245,6 +252,7 @@ test.each(KINDS)('secrets from %s that the cluster quotes reach no output', asyn
   const message = `quoted ${token} canary1.example canary2 p@ss canary2%20p%40ss ${btoa('canary2 p@ss')} https://u:canary3@host canary7-Zq81-chain`;
   const status = { conditions: [{ type: 'Ready', status: 'False', reason: 'InstallFailed', message }] };
   const failing = object('HelmRelease flux-system/web', { spec: {}, status });
+
   for (const [place, one] of [
     ['apiextensions.k8s.io/v1/customresourcedefinitions', prerequisites(failing).at(-1)],
     ['helm.toolkit.fluxcd.io/v2/namespaces/flux-system/helmreleases', failing],
@@ -253,6 +261,7 @@ test.each(KINDS)('secrets from %s that the cluster quotes reach no output', asyn
     expect(simulation.act('node-0', (turn) => path && writeObject(turn, path, JSON.stringify(one)))).toBeDefined();
     await lab.clock.pass(60_000);
   }
+
   simulation.fault('node-0', { kind: 'kernel-log', line: message });
   await lab.clock.pass(20 * 60_000);
 
@@ -266,6 +275,7 @@ test.each(KINDS)('secrets from %s that the cluster quotes reach no output', asyn
     'dmesg node-0',
   ])
     outputs[words] = (await lab.type(`${words} -f clusters/home.yaml`)).text;
+
   outputs['report'] = read('report.json');
   outputs['report, read back'] = (await lab.type('doctor --from report.json')).text;
   const watch = await lab.watch('--alert-after 0', lab.options);
@@ -273,6 +283,7 @@ test.each(KINDS)('secrets from %s that the cluster quotes reach no output', asyn
   outputs['webhook'] = JSON.stringify(lab.receiver.requests);
   outputs['log'] = watch.lines.join('\n');
   outputs['web view'] = '';
+
   for (const route of Object.keys(ROUTES)) {
     const url = `http://${watch.logged('listening')[0].listen}/api/${route.replace(':cluster', 'home').replace(':id', 'node-0')}`;
     let body: string | undefined;
@@ -282,6 +293,7 @@ test.each(KINDS)('secrets from %s that the cluster quotes reach no output', asyn
     await lab.clock.until(() => body !== undefined);
     outputs['web view'] += body;
   }
+
   outputs['journal and records'] = lab.state();
 
   for (const [name, text] of Object.entries(outputs)) expect.soft(text.includes('quoted <redacted>'), name).toBe(true);
@@ -310,6 +322,7 @@ test.each(['1', 'home', 'node', 'live', 'config', 'apply', 'reboot', '10.20.0.77
     expect(await ichor('reboot node-0 --dry-run', 2)).toMatch(
       /ichor reboot node-0 -f clusters\/home.yaml.* --confirm reboot:node-0/,
     );
+
     await ichor('status --out seen.json', 0);
     // `1` and the cluster's own name are not hidden, so an offline plan compares them with a sample.
     if (value !== '1' && value !== 'home') await ichor('plan --offline --observation seen.json', 0);

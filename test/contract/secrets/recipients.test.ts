@@ -28,6 +28,7 @@ async function team(more = '') {
   await project.ichor(`secrets encrypt secrets.sops.yaml ${BOTH}`);
   await project.ichor('init --repo https://git.example/me/ops --public');
   project.clone.commit();
+
   return project;
 }
 
@@ -69,6 +70,7 @@ test.each([
     new RegExp(`notice.*${newcomer.recipient} cannot decrypt.*\n.*ichor secrets recipients.*If the rule is outdated`),
   );
   expect(await underRule(kim.recipient)).not.toContain('differ');
+
   await underRule(own.recipient);
   for (const file of ['secrets.sops.yaml', 'flux.sops.yaml', APP]) await ichor(`secrets recipients ${file}`);
   expect(await ichor('check')).not.toContain('differ');
@@ -162,6 +164,7 @@ gitops: { flux: { repo: "https://git.example/me/ops", ageKey: { sops: "flux.sops
   await ichor(`secrets decrypt ${APP}`, both);
   clone.write({ '.sops.yaml': read('.sops.yaml').replace(await recipientOf(old), newcomer.recipient) });
   expect(await ichor(`secrets recipients ${APP}`)).not.toContain('warning');
+
   await ichor(`secrets decrypt ${APP}`, both);
   const last = await give(newcomer.identity);
 
@@ -185,6 +188,7 @@ test('the cure for a leaked bundle does not ask to encrypt what is encrypted', a
   expect(await ichor('secrets check old.yaml', { code: 1 })).toContain(
     'Once old.yaml is encrypted, run `ichor rotate all`',
   );
+
   await ichor(`secrets encrypt old.yaml ${BOTH}`);
   expect(await ichor('secrets check old.yaml', { code: 1 })).toContain('can read them. Run `ichor rotate all`');
 });

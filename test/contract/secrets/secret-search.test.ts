@@ -25,6 +25,7 @@ async function initialised(more = ''): Promise<SecretsProject> {
   await project.ichor(`secrets encrypt secrets.sops.yaml --age ${own.recipient}`);
   await project.ichor('init --repo https://git.example/me/ops --token-file -', { stdin: 'q7x2-k9v4-token' });
   project.clone.commit();
+
   return project;
 }
 

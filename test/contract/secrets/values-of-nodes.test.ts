@@ -126,6 +126,7 @@ test('an offline plan compares free text, which the observation does not hold', 
   await ichor('apply --yes');
   await ichor('status --out seen.json');
   expect(readFileSync(join(folder, 'seen.json'), 'utf8')).not.toContain('logs.test');
+
   await ichor('plan --offline --observation seen.json');
 
   await edit('first.logs', 'second.logs');
@@ -143,6 +144,7 @@ test("a plan shows the user's own text, and the saved plan, which has its digest
   expect(screen).toContain('second.logs.test');
   expect(screen).not.toContain('first.logs.test');
   expect(readFileSync(join(folder, 'plan.json'), 'utf8')).not.toContain('logs.test');
+
   await ichor('apply --plan plan.json --yes');
   await ichor('plan');
 });

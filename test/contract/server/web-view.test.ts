@@ -36,6 +36,7 @@ const CHOSEN = 'a-token-of-my-own-choice';
 async function serve(words: string, options: CommandOptions = {}, machines = fleet) {
   const lines: string[] = [];
   const listen = words.includes('--listen') ? '' : ' --listen 127.0.0.1:0';
+
   // Without the token that the fleet gives its commands.
   const env = { ICHOR_UI_TOKEN: undefined, ...options.env } as unknown as Record<string, string>;
   const command = machines.start(`${words}${listen} --interval 600`, {
@@ -46,6 +47,7 @@ async function serve(words: string, options: CommandOptions = {}, machines = fle
   const said = (): string => lines.join('\n');
   await machines.clock.until(() => /Open this link|"view-o/.test(said()) || command.exit() !== undefined);
   if (command.exit() !== undefined) throw new Error(said());
+
   const port = /(?:"listen":"|https?:\/\/)[\w.-]+:(\d+)/.exec(said())?.[1];
   const token = /#token=(\S+)/.exec(said())?.[1] ?? CHOSEN;
   const send = async (path: string, { headers, ...more }: RequestOptions = {}) => {
@@ -58,8 +60,10 @@ async function serve(words: string, options: CommandOptions = {}, machines = fle
       headers: { authorization: `Bearer ${token}`, ...headers },
     };
     const [response] = (await once((more.ca ? httpsRequest : httpRequest)(all).end(), 'response')) as [IncomingMessage];
+
     return { status: response.statusCode, headers: response.headers, text: await textOf(response) };
   };
+
   /** The machines answer only while their clock moves. */
   const ask = async (path: string) => {
     let isDone = false;
@@ -67,6 +71,7 @@ async function serve(words: string, options: CommandOptions = {}, machines = fle
     while (!isDone) await machines.clock.pass(5);
     return answer;
   };
+
   return {
     lines,
     token,
@@ -203,6 +208,7 @@ describe('ichor ui', () => {
     expect(await trusting(first)).toBe(200);
     fleet.write('tls.crt', second.cert);
     expect(await trusting(first)).toBe(200);
+
     fleet.write('tls.key', second.key);
     expect(await trusting(second)).toBe(200);
   });
@@ -223,12 +229,14 @@ describe('ichor ui', () => {
       '\u001b[2J\u202Eend',
     ];
     const head = { v: 1, runId: 'r1', time: fleet.clock.now() };
+
     for (const [index, event] of [
       { kind: 'run-started', command: 'ichor apply' },
       { kind: 'step-failed', step: 'one', node: 'node-0', message: ofBundle.join(' ') },
       { kind: 'run-finished', exit: 3, message: ofBundle.join(' ') },
     ].entries())
       await fleet.environment('leaky').store.journal.append('home', { ...head, seq: index + 1, ...event });
+
     const view = await served('ui clusters/leaky.yaml', { env, computer: 'leaky', around: leaking(leaked) });
 
     const answers = new Map<string, string>();
@@ -267,6 +275,7 @@ function leaking(lines: readonly string[]): (environment: Environment) => Enviro
   return (environment) => {
     const { simulated: _, ports, ...rest } = environment;
     if (ports === undefined) throw new Error('the fleet runs in this process');
+
     const { talos } = ports;
     const wrapped: typeof talos = {
       ...talos,
@@ -274,6 +283,7 @@ function leaking(lines: readonly string[]): (environment: Environment) => Enviro
       secure: (...given) => leaky(talos.secure(...given)),
       either: (...given) => leaky(talos.either(...given)),
     };
+
     return { ...rest, ports: { ...ports, talos: wrapped } };
   };
 }
@@ -329,6 +339,7 @@ test('an alert has its start, and stays in the list when it has ended', async ()
   const [during, cluster] = [await view.json('clusters/home/alerts'), await view.json('clusters/home')];
   const doctor = await view.json('clusters/home/doctor');
   expect((await view.json('fleet')).clusters[0].plan).toEqual({ word: 'node-0 not compared', tone: 'idle' });
+
   fleet.simulation('home').power('node-0', 'on');
   await fleet.clock.pass(700_000);
 
@@ -340,6 +351,7 @@ test('an alert has its start, and stays in the list when it has ended', async ()
   expect((await view.json('clusters/home/alerts')).alerts).toContainEqual(
     expect.objectContaining({ since, word: 'resolved' }),
   );
+
   const [usage] = (await view.json('clusters/home/usage')).nodes;
   expect(usage).toMatchObject({ load: [0.1, 0.1, 0.1], etcd: { totalBytes: 2 ** 31 } });
   expect(usage.disk).toMatchObject({ volume: 'EPHEMERAL', mountedAt: '/var' });
@@ -360,6 +372,7 @@ test('a new Talos version in the file is one alert and a plan, and no fault', as
   expect(notes).toEqual([]);
   expect(alerts).toMatchObject([{ name: 'Drift', text: expect.stringContaining('differ from the file') }]);
   expect(outcomes).toContainEqual(expect.objectContaining({ change: 'upgrade' }));
+
   const where = `${HOME}:${(own.texts['home'] ?? '').split('\n').findIndex((line) => line.startsWith('talos:')) + 1}`;
   expect(differences[0].settings[0]).toMatchObject({ place: 'talos', to: 'v1.14.7', where });
   expect(steps).toContainEqual(expect.objectContaining({ reason: expect.stringContaining(`(${where})`) }));
@@ -389,6 +402,7 @@ test('a dead node is no pending change and no reinstall, but an edit beside it i
   const apply = own.start(`apply ${HOME} --yes --node node-0`);
   await own.clock.until(() => apply.exit() !== undefined);
   expect(apply.exit()).toBe(0);
+
   // The view caches the journal for a moment of real time, and a fast computer ends the run within it. The page polls too.
   const run = await poll('the finished run', async () =>
     (await view.json('clusters/home/runs')).runs.find(({ word }: RunSummary) => word === 'done'),
@@ -434,10 +448,12 @@ test("a node's page names its pods, and its claims with their volume", async () 
   onTestFinished(() => own.close());
   const simulation = own.simulation('home');
   const kinds = Object.values(simulation.world().clusters).flatMap((one) => servedKinds(one, own.clock.now()));
+
   for (const [path, object] of Object.entries(objectsWithData('node-0'))) {
     const parsed = parseObjectPath(path, kinds);
     if (parsed !== undefined) simulation.act('node-0', (turn) => writeObject(turn, parsed, JSON.stringify(object)));
   }
+
   const view = await served(`ui ${HOME}`, {}, own);
 
   const { pods } = await view.json('clusters/home/nodes/node-0/pods');
@@ -459,6 +475,7 @@ test("a run's result names the nodes that it changed", async () => {
   onTestFinished(() => own.close());
   own.write(HOME, `${own.texts['home']}\nlabels: { rack: one }\n`);
   expect(await own.start(`apply ${HOME} --yes`).ended()).toBe(0);
+
   const view = await served(`ui ${HOME}`, {}, own);
 
   expect((await view.json('clusters/home/runs')).runs[0].message).toBe('The run changed node-0.');

@@ -192,6 +192,7 @@ test.each(Object.entries(WORKING))('a node comes up with %s', async (_name, one)
   expect(plan.findings.filter(({ rule }) => /^(link|volume-disk)-(missing|ambiguous)/.test(rule))).toEqual([]);
   const { exit, message } = await world.apply();
   expect({ exit, message }).toEqual({ exit: 0, message });
+
   const { conditions, causes } = await world.status();
   expect({ failed: conditions.filter(({ state }) => state === 'failed'), causes }).toEqual({ failed: [], causes: [] });
   expect((await world.plan()).plan.steps).toEqual([]);

@@ -50,14 +50,17 @@ function recorded(
   for (const record of readRecording(version, step)) {
     // A second stream replays the history: it begins with the hello again.
     if (record.stream !== '/machine.MachineService/Events') continue;
+
     const { message } = JSON.parse(JSON.stringify(record));
     if (message.data?.['@type'] === undefined) {
       if (lines.length > 0) break;
       continue;
     }
+
     const found = line(message.data['@type'].replace('talos/runtime/machine.', ''), message.data);
     if (found !== undefined) lines.push(found);
   }
+
   return lines;
 }
 

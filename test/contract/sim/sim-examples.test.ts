@@ -34,9 +34,11 @@ async function load(name: string, talos?: string): Promise<Cluster> {
   const { cluster } = await loadPath(`${FOLDER}/${name}/cluster.yaml`);
   if (cluster === undefined) throw new Error(`${name} does not load`);
   if (talos === undefined) return cluster;
+
   const kubernetes = KUBERNETES[talos] ?? cluster.kubernetes;
   // The examples' patches are of the old form, which excludes 1.14's documents.
   const patches = talos.startsWith('v1.14') ? { patches: [] } : {};
+
   return {
     ...cluster,
     talos,
@@ -58,6 +60,7 @@ async function bringUp(cluster: Cluster): Promise<Simulation> {
   for (const name of simulation.names) simulation.power(name, 'on');
   await clock.advance(60_000);
   const features = withSecrets(cluster, () => 'tskey-auth-sample');
+
   for (const node of cluster.nodes) {
     const { config } = renderNode({ cluster, node, bundle: BUNDLE, image: imageOf(node), features });
     const reply = simulation.act(node.name, (turn) =>
@@ -65,11 +68,14 @@ async function bringUp(cluster: Cluster): Promise<Simulation> {
     );
     if (reply.kind === 'refused') throw new Error(`${node.name}: ${reply.message}`);
   }
+
   await clock.advance(240_000);
   const [first] = controlPlanes(cluster);
   if (first === undefined) throw new Error('no control plane');
+
   const bootstrapped = simulation.act(first.name, (turn) => bootstrap(turn, { recoverEtcd: false }));
   if (bootstrapped.kind === 'refused') throw new Error(bootstrapped.message);
+
   await clock.advance(240_000);
   return simulation;
 }
@@ -99,6 +105,7 @@ function expectUp(cluster: Cluster, simulation: Simulation): void {
     if (ip !== undefined)
       expect(simulation.view(node.name).network.addresses.map((address) => address.ip)).toContain(ip);
   }
+
   expect(daemonsIn(cluster, simulation)).toEqual([
     ...(isReady ? [['kube-flannel', cluster.nodes.length]] : []),
     ...(cluster.network.kubeProxy ? [['kube-proxy', cluster.nodes.length]] : []),
@@ -109,8 +116,10 @@ function expectUp(cluster: Cluster, simulation: Simulation): void {
 function daemonsIn(cluster: Cluster, simulation: Simulation): readonly unknown[] {
   const view = simulation.view(controlPlanes(cluster)[0]?.name ?? '');
   if (view.cluster === undefined) return [];
+
   const { clock, latencies } = simulation;
   const moment = { world: simulation.world(), cluster: view.cluster, now: clock.now(), latencies };
+
   return systemWorkloads(moment).map(({ metadata, status }) => [
     metadata.name,
     Object(status)['desiredNumberScheduled'],

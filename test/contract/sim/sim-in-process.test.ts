@@ -54,6 +54,7 @@ function transport({ network }: Bench, host: string, credentials?: TestCredentia
     credentials === undefined ? { kind: 'maintenance' } : { kind: 'certificate', ...credentials },
   );
   if (met instanceof Error) throw met;
+
   return met;
 }
 
@@ -164,6 +165,7 @@ describe('the in-process transport', () => {
     };
     await world.clock.run(pull());
     expect(await world.clock.run(codeOf(inOtherStore()))).toBe('Internal');
+
     const begin = async (): Promise<void> => {
       for await (const _ of client.upgrade({ containerd, source: { imageName: image } })) return;
     };
@@ -220,6 +222,7 @@ describe('the in-process transport', () => {
     expect(connect('10.0.4.199')).toMatchObject({ code: 'EHOSTUNREACH' });
     expect(connect('10.0.4.101')).toMatchObject({ code: 'ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED' });
     expect(connect('10.0.4.101', stranger)).toMatchObject({ code: 'UNABLE_TO_VERIFY_LEAF_SIGNATURE' });
+
     world.simulation.fault('m1', { kind: 'wrong-certificate' });
     expect(connect('10.0.4.101', admin)).toMatchObject({ code: 'UNABLE_TO_VERIFY_LEAF_SIGNATURE' });
     world.simulation.fault('m1', { kind: 'heal' });
@@ -458,6 +461,7 @@ describe('scripted faults', () => {
           { signal: controller.signal },
         ),
       );
+
       return world.clock.advance(10_000).then(() => {
         controller.abort();
         return call;

@@ -99,6 +99,7 @@ function bench(version: string): Bench {
   });
   simulation.power('wire-1', 'on');
   const network = createInProcessNetwork(simulation);
+
   return { clock, simulation, network, connect: (record) => connect(network, ip, record), fill: fillConfig };
 }
 
@@ -135,6 +136,7 @@ async function makeCredentials(role: string): Promise<TestCredentials> {
     });
     return { caPem: cluster.talos.crt, certPem: pair.crt, keyPem: pair.key };
   };
+
   switch (role) {
     case 'no-role':
       return special(cluster.talos, [], ['clientAuth']);
@@ -163,17 +165,20 @@ async function makeCredentials(role: string): Promise<TestCredentials> {
 /** Real keys in the places where the recording has none; a text that the fixture cut is replaced by a config like it. */
 function fillConfig(text: string, note: string): string {
   if (text.includes('bytes)') && text.includes('…')) return variant(wireConfig(), note);
+
   const path: { readonly indent: number; readonly key: string }[] = [];
   return text
     .split('\n')
     .map((line) => {
       const match = /^(\s*)([\w.-]+):(.*)$/.exec(line);
       if (match === null) return line;
+
       const [, spaces = '', key = '', rest = ''] = match;
       while ((path.at(-1)?.indent ?? -1) >= spaces.length) path.pop();
       path.push({ indent: spaces.length, key });
       if (!rest.includes('<base64 of PEM'))
         return rest.includes('<random>') ? line.replace('<random>', 'aaaaaa.bbbbbbbbbbbbbbbb') : line;
+
       return `${spaces}${key}: ${pairFor(path.map((part) => part.key).join('.'))[key === 'key' ? 'key' : 'crt']}`;
     })
     .join('\n');
@@ -196,11 +201,13 @@ function variant(text: string, note: string): string {
       'certSANs: []',
       'certSANs: []\n  files: [{content: hi, permissions: 0o600, path: /var/wire.txt, op: create}]',
     );
+
   if (note.startsWith('machine.token')) return text.replace('token: aaaaaa', 'token: bbbbbb');
   if (note.startsWith('machine.type worker')) return text.replace('type: controlplane', 'type: worker');
   if (note.startsWith('sysctl'))
     return text.replace('certSANs: []', 'certSANs: []\n  sysctls: {net.ipv4.ip_forward: "1"}');
   if (note === 'unknown field') return text.replace('certSANs: []', 'certSANs: []\n  nosuchField: 1');
+
   return text;
 }
 
@@ -214,6 +221,7 @@ async function arrange(version: string, state: State): Promise<Bench> {
   const world = bench(version);
   await world.clock.advance(30_000);
   if (state === 'maintenance') return world;
+
   const apply = {
     method: '/machine.MachineService/ApplyConfiguration',
     role: 'insecure',
@@ -223,10 +231,13 @@ async function arrange(version: string, state: State): Promise<Bench> {
   };
   const method = methodOf(apply.method);
   if (method === undefined) throw new Error('no such method');
+
   const applied = await replay(world, apply, method);
   if (applied.code !== 'OK') throw new Error(applied.message);
+
   await world.clock.advance(60_000);
   if (state === 'configured') return world;
+
   const bootstrap = methodOf('/machine.MachineService/Bootstrap');
   if (bootstrap !== undefined) await replay(world, { role: 'os:admin', request: {}, t_ms: 0 }, bootstrap);
   await world.clock.advance(10_000);
@@ -241,14 +252,17 @@ describe.each(STEPS)('%s', (step, state, versions) => {
 
     for (const record of readRecording(version, step)) {
       if (record.method === undefined) continue;
+
       const method = methodOf(record.method);
       if (method === undefined) continue;
+
       if (before !== undefined) await world.clock.advance(Math.min(3_000, Math.max(0, record.t_ms - before)));
       before = record.t_ms;
       const recorded = recordedOutcome(record);
       const difference = compare(recorded, await replay(world, record, method));
       compared += 1;
       if (difference === undefined) continue;
+
       const place = `${version} ${step} ${record.method} ${record.note ?? ''} ${JSON.stringify(record.request ?? {})} ${record.role ?? ''} ${JSON.stringify(record.metadata ?? {})}`;
       const known = DEVIATIONS.find(
         (deviation) =>
@@ -256,6 +270,7 @@ describe.each(STEPS)('%s', (step, state, versions) => {
           deviation.where.test(place) &&
           (deviation.recorded === undefined || deviation.recorded.test(difference.recorded)),
       );
+
       if (known === undefined)
         unexpected.push(
           `${place}\n    ${difference.kind}: real ${difference.recorded}\n    simulated ${difference.simulated}`,

@@ -118,6 +118,7 @@ export interface Replayer {
 export async function replay(replayer: Replayer, record: Recorded, method: DescMethod): Promise<Outcome> {
   const transport = await replayer.connect(record);
   if (transport instanceof Error) return { code: 'Unavailable', message: transport.message, responses: [] };
+
   const controller = new AbortController();
   const responses: JsonValue[] = [];
   let ended: Outcome | undefined;
@@ -138,12 +139,14 @@ export async function replay(replayer: Replayer, record: Recorded, method: DescM
   );
   await replayer.clock.settle();
   for (let waited = 0; waited < 20_000 && ended === undefined; waited += 500) await replayer.clock.advance(500);
+
   // Keys are made in other threads, which the virtual clock does not wait for.
   for (let turn = 0; turn < 20 && ended === undefined && MAKES_KEYS.has(method.name); turn += 1)
     await new Promise((resolve) => setTimeout(resolve, 25));
   const outcome = ended ?? { code: responses.length > 0 ? 'open' : 'hang', message: '', responses: [...responses] };
   controller.abort();
   await replayer.clock.run(running);
+
   return outcome;
 }
 
@@ -176,7 +179,9 @@ async function exchange(transport: Transport, { record, method, signal, fill, ke
     keep(json(message));
     return;
   }
+
   if (!isStreaming(method)) return;
+
   const stream = await transport.stream(method, signal, undefined, header, each(messages));
   for await (const message of stream.message) keep(json(message));
 }
@@ -212,9 +217,11 @@ export function compare(recorded: Outcome, simulated: Outcome): Difference | und
       recorded: `${recorded.code} ${recorded.message}`.trim(),
       simulated: `${simulated.code} ${simulated.message}`.trim(),
     };
+
   if (recorded.message !== simulated.message && !RACES.test(recorded.message))
     return { kind: 'text', recorded: recorded.message, simulated: simulated.message };
   if (recorded.code !== 'OK' && recorded.code !== 'open') return undefined;
+
   const has = shapeOf(simulated.responses);
   const missing = [...shapeOf(recorded.responses)].filter((path) => !has.has(path) && !path.includes('_bytes_of_json'));
   return missing.length === 0 ? undefined : { kind: 'shape', recorded: missing.join(' '), simulated: 'lacks these' };
@@ -233,6 +240,7 @@ function shapeOf(value: unknown, path = ''): ReadonlySet<string> {
       for (const inner of shapeOf(item, own)) paths.add(inner);
     }
   }
+
   return paths;
 }
 

@@ -49,6 +49,7 @@ function dial(host: string, port = 50_000): { readonly host: string; readonly po
 function transport(host: string, credentials?: TestCredentials): Transport {
   const socket = dial(host);
   if (socket === undefined) throw new Error(`nothing at ${host}`);
+
   return createGrpcTransport({
     baseUrl: `https://${socket.host}:${socket.port}`,
     nodeOptions:
@@ -93,6 +94,7 @@ describe('the socket transport', () => {
       });
       expect(reply.messages[0]?.mode).toBe(ApplyConfigurationRequest_Mode.NO_REBOOT);
     }
+
     await until(() => simulator.simulation.inspect().every((summary) => summary.etcd === 'waiting'));
     expect(dial('10.0.4.151')).toBeUndefined();
 
@@ -112,6 +114,7 @@ describe('the socket transport', () => {
       options: {},
     });
     expect(status.resource?.spec?.yamlSpec).toContain('stage: running');
+
     const nodes = await kubernetesGet(VIP, '/api/v1/nodes');
     expect(
       nodes.items.map((node) => node.status.conditions.find((condition) => condition.type === 'Ready')?.status),
@@ -252,6 +255,7 @@ interface NodeList {
 async function kubernetesGet(host: string, path: string): Promise<NodeList> {
   const socket = dial(host, 6443);
   const credentials = await kubernetesCredentials(cluster);
+
   return new Promise((resolve, reject) => {
     const outgoing = request(
       {

@@ -113,6 +113,7 @@ export function makeConfig(cluster: TestCluster, options: ConfigOptions): string
         ]
       : []),
   ];
+
   return `${lines.join('\n')}\n${options.extra ?? ''}`;
 }
 
@@ -122,6 +123,7 @@ export function makeMachine(
 ): MachineDefinition {
   const { talos = 'v1.13.9', ...rest } = options;
   const mac = `00:23:24:00:00:${String(index).padStart(2, '0')}`;
+
   return {
     name: `m${index}`,
     uuid: `4c4c4544-0000-4000-8000-00000000000${index}`,

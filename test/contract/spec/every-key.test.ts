@@ -112,6 +112,7 @@ async function expectEffect(place: Place, more?: string, rule?: string): Promise
   const findings = outcomes.flatMap((one) => one.findings);
   const said = rule ?? SAID.find(([pattern]) => pattern.test(name))?.[1];
   if (said !== undefined) return expect(findings.map((finding) => finding.rule)).toContain(said);
+
   const read = READ_BY_RUNS.find(([pattern]) => pattern.test(name))?.[1] ?? sent;
 
   const errors = findings.filter(({ severity }) => severity === 'error');
@@ -184,6 +185,7 @@ describe('the reference', () => {
     const kinds = [...(before?.configs ?? [])].flatMap(([node, { config }]) =>
       diffConfigs(config, after?.configs.get(node)?.config ?? '').map((one) => effectOf(one, 'v1.13.9').kind),
     );
+
     return [...new Set([...(before?.images === after?.images ? [] : ['image']), ...kinds])];
   }
 
@@ -192,11 +194,14 @@ describe('the reference', () => {
     for (const [name, place] of places) {
       const { change = 'varies' } = factsOf(name) ?? {};
       const allowed = EFFECTS[change];
+
       // A VM and a volume that exists have planners of their own.
       if (allowed === undefined || (change !== 'none' && /proxmox\.|\.(minSize|grow)$/.test(name))) continue;
+
       const files = samplesOf(place).map((value) => fileWith(place.path, value, featureOf(place)));
       const clusters = await Promise.all(files.map(async (text) => (await loadText(text)).cluster));
       if (!clusters.every((cluster) => cluster !== undefined)) continue;
+
       const effects = effectsOf(clusters);
       const isRight =
         effects.every((one) => allowed.includes(one)) && allowed.slice(0, 1).every((one) => effects.includes(one));
@@ -213,6 +218,7 @@ describe('the reference', () => {
       // These are passed on as written, and mean the same to their reader.
       const isPassedOn = byDefault === 'false' || /\.(filesystem|backup|isoStorage)$/.test(name);
       if (byDefault === undefined || name.endsWith('.0') || isPassedOn) continue;
+
       const files = [parse(byDefault), null].map((value) => fileWith(place.path, value, featureOf(place)));
       const read = READ_BY_RUNS.find(([pattern]) => pattern.test(name))?.[1] ?? sent;
       const clusters = await Promise.all(files.map(async (text) => (await loadText(text)).cluster));
@@ -233,6 +239,7 @@ it.each(Object.keys(machineShape))('`%s` of the cluster and of a class reaches t
       stringify({ ...file, ...edit, nodes: { 'cp-1': { ...file.nodes['cp-1'], [key]: null }, 'w-1': own } }),
     );
     const worker = cluster?.nodes[1];
+
     return (
       worker && {
         ...worker,

@@ -36,6 +36,7 @@ export function describeSharedStore(name: string, server: StoreServer): void {
       link.isCut = true;
       await expect(run(journal.append('home', event('netboot', 3)))).rejects.toThrow('the store cannot be used');
       await expect(run(journal.read('home', 'netboot'))).rejects.toMatchObject({ code: 'unreachable' });
+
       link.isCut = false;
       await run(journal.read('home', 'netboot'));
 
@@ -120,9 +121,11 @@ export function describeSharedStore(name: string, server: StoreServer): void {
       link.isCut = false;
       await pass(LEASE_MS / 2);
       expect(lock.lost?.aborted).toBe(false);
+
       link.isCut = true;
       await pass(LEASE_MS);
       expect(lock.lost?.aborted).toBe(true);
+
       await run(lock.release());
       await expect(run(locks.acquire('home', OWNER))).rejects.toMatchObject({ code: 'unreachable' });
       link.isCut = false;
@@ -145,15 +148,18 @@ export function describeSharedStore(name: string, server: StoreServer): void {
           onProblem: (why?: string) => void problems.push(why),
         };
         const division = await processes.run(store.divide(needs));
+
         return { ...store, division, busy, problems, own: () => CLUSTERS.filter((one) => division.claim(one)) };
       };
       const all: Awaited<ReturnType<typeof join>>[] = [];
       for (let index = 0; index < count; index += 1) all.push(await join());
       const [first, second = first] = all;
       if (first === undefined || second === undefined) throw new Error('no replica');
+
       await processes.pass(2 * ROUND_MS);
       return { ...processes, join, all, first, second };
     }
+
     const expectEven = (all: readonly { own(): string[] }[]): void => {
       const counts = all.map(({ own }) => own().length);
       expect(all.flatMap(({ own }) => own()).toSorted()).toEqual(CLUSTERS);
@@ -179,6 +185,7 @@ export function describeSharedStore(name: string, server: StoreServer): void {
       first.link.isCut = true;
       await pass(LEASE_MS - ROUND_MS);
       expect(second.own()).toEqual(before);
+
       await pass(3 * ROUND_MS);
       expect(second.own()).toEqual(CLUSTERS);
       first.link.isCut = false;
@@ -195,6 +202,7 @@ export function describeSharedStore(name: string, server: StoreServer): void {
       const second = await join();
       await pass(2 * ROUND_MS);
       expect([first.own(), second.own()]).toEqual([CLUSTERS, []]);
+
       await run(Promise.all(locks.map((attempt) => held(attempt).release())));
       await pass(2 * ROUND_MS);
 

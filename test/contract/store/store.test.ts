@@ -75,6 +75,7 @@ describe('files', () => {
     await writeFile(join(directory, 'homelab'), 'a file where a folder should be');
     const journal = createFileJournal(directory);
     await expect(journal.append('homelab', record)).rejects.toThrow();
+
     await rm(join(directory, 'homelab'));
     expect(await journal.read('homelab', 'run-1')).toEqual([record]);
 
@@ -104,6 +105,7 @@ describe('files', () => {
     const owner = { pid: process.pid, host: 'here', since: 1, command: 'ichor apply' };
     await locks.acquire('homelab', owner);
     expect((await locks.acquire('homelab', owner)).kind).toBe('taken');
+
     const path = join(directory, 'homelab', 'lock');
     await writeFile(
       path,

@@ -129,6 +129,7 @@ export function describeStore(name: string, fresh: () => Promise<StoreUnderTest>
         'larger than 512 KiB',
       );
       expect(await records.read('homelab', 'failed')).toEqual({ commit: 'abc' });
+
       await records.update('homelab', 'failed', () => undefined);
       expect(await records.read('homelab', 'failed')).toBeUndefined();
     });

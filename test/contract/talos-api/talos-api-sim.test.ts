@@ -50,6 +50,7 @@ async function bench(talos: string): Promise<Bench> {
     ['booting', 'waiting'],
     ['maintenance', 'absent'],
   ]);
+
   return { clock, cluster, simulation, stop: flow(clock) };
 }
 
@@ -65,6 +66,7 @@ function flow(clock: VirtualClock): () => void {
       await sleep(wallClock, 1);
     }
   })();
+
   return () => {
     isFlowing = false;
   };
@@ -78,6 +80,7 @@ async function subjectOf(connector: TalosConnector, made: Bench, close: () => Pr
     talosCredentials(other),
   ]);
   const expired = await talosCredentials(made.cluster, ['os:admin'], new Date(Date.now() - 400 * 86_400_000));
+
   return {
     connector,
     target: { node: 'cp-1', host: '10.0.4.101', port: 50_000 },
@@ -114,6 +117,7 @@ for (const minor of MINORS) {
       clock: wallClock,
       dialer: { dial: (host, port) => sockets.sockets()[`${host}:${port}`] },
     });
+
     return subjectOf(connector, made, () => sockets.close());
   });
 }

@@ -145,6 +145,7 @@ export function runTalosApiContract(
       it('tells when everything that exists was sent', async () => {
         const seen: ResourceEvent['kind'][] = [];
         const { namespace, type } = machineStatusKind;
+
         for await (const event of secure().watchResources({ namespace, type })) {
           seen.push(event.kind);
           if (event.kind === 'bootstrapped') break;
@@ -157,12 +158,14 @@ export function runTalosApiContract(
         const before = (await readOne(secure(), machineStatusKind))?.stage ?? '';
         const other = before === 'running' ? 'booting' : 'running';
         const stages: string[] = [];
+
         for await (const event of watch(secure(), machineStatusKind)) {
           if (event.kind !== 'present') continue;
           stages.push(event.value.stage);
           if (stages.length === 1) await subject.changeStage?.(other);
           else break;
         }
+
         await subject.changeStage?.(before);
 
         expect(stages).toEqual([before, other]);
@@ -246,6 +249,7 @@ export function runTalosApiContract(
         await session.disks();
         const fingerprint = session.peerFingerprint();
         if (fingerprint === undefined) throw new Error('no fingerprint was seen');
+
         const other = fingerprint.replace(/^./, (c) => (c === 'A' ? 'B' : 'A'));
         const pinned = (pin: string): TalosNodeSession =>
           track(subject.connector.either(inMaintenance(subject), subject.admin, { fingerprint: pin }));

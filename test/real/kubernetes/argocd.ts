@@ -16,12 +16,14 @@ export function describeArgoCd(session: KubernetesSession | undefined): void {
   describe.skipIf(session === undefined)("a manifest in the shape of Argo CD's", () => {
     test('is taken with all that Ichor adds, runs, and waits for its first sync', async () => {
       if (session === undefined) return;
+
       await registerNode(session.objects, 'w-1');
       const repository =
         'repo: https://git.example/ops, credentials: { password: { env: TOKEN } }, labels: { tier: home }';
       const text = `${SOUND}gitops: { argocd: { manifests: ["${manifest}"], ${repository} } }\n`;
       const [recipe] = recipesOf(await loadSound({ 'cluster.yaml': text, [manifest]: '' }));
       if (recipe === undefined) throw new Error('the file has no GitOps tool');
+
       const readFile = async (path: string): Promise<string> => readFileSync(path, 'utf8');
 
       const outcome = await installOn(session, recipe, { readFile, secret: async () => 'secret' });

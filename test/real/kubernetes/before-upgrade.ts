@@ -125,6 +125,7 @@ export function describeBeforeUpgrade(session: KubernetesSession): void {
       expect(performance.now() - startedAt).toBeGreaterThan(1_900);
       expect(await objects.list({ ...PODS, fieldSelector: 'spec.nodeName=slow' })).toEqual([]);
       expect(describeRegression(before, await shape())).toBe('Deployment upgrade/queue (0 of 1 ready)');
+
       await objects.merge({ ...NODES, name: 'slow' }, { spec: { unschedulable: null } });
       await until(async () => describeRegression(before, await shape()) === undefined);
     });
@@ -135,6 +136,7 @@ export function describeBeforeUpgrade(session: KubernetesSession): void {
         metadata: { name },
       } of await objects.list({ ...PODS, fieldSelector: 'spec.nodeName=lost' }))
         await objects.merge({ ...PODS, name }, lost);
+
       await objects.merge({ ...NODES, name: 'lost' }, lost);
       const seen = async () => (await session.nodes()).map(observationOf).find(({ name }) => name === 'lost');
       await until(async () => (await seen())?.ready === false);

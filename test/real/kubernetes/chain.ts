@@ -50,6 +50,7 @@ export async function expectChainLife(session: KubernetesSession, helm: Helm): P
     const readFile = (path: string): string => (path === 'cluster.yaml' ? text : SECRET);
     const { cluster } = await loadConfigured({ path: 'cluster.yaml', readFile });
     if (cluster === undefined) throw new Error('the cluster file does not load');
+
     return addonOperator(
       { session, clock: wallClock, sources: { helm, readFile: async () => SECRET }, pauseMs: 100 },
       cluster,
@@ -67,6 +68,7 @@ export async function expectChainLife(session: KubernetesSession, helm: Helm): P
     'metadata.labels.a',
     'b',
   );
+
   const login = await objects.get(LOGIN);
   expect(Object.values(login?.metadata.annotations ?? {})).toEqual(['secrets-new']);
 

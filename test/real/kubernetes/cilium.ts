@@ -32,6 +32,7 @@ const DONE = { kind: 'applied', leftAlone: [], kept: [] };
 export function describeCilium(parts: CiliumParts | undefined): void {
   describe.skipIf(parts === undefined)("a chart in the shape of Cilium's", () => {
     if (parts === undefined) return;
+
     const { session, helm } = parts;
     const chart = resolve('test/fixtures/charts/cilium');
     const sources = { helm: helm.helm };
@@ -54,6 +55,7 @@ export function describeCilium(parts: CiliumParts | undefined): void {
       const first = await versionsOf(session);
       expect(await installOn(session, wanted, sources)).toEqual(DONE);
       expect(await versionsOf(session)).toEqual(first);
+
       await untilReady(session);
 
       const agent = await agentOf(session);
@@ -77,6 +79,7 @@ export function describeCilium(parts: CiliumParts | undefined): void {
         fetchRepository({ repo: `file://${folder}`, revision, env: process.env }, signal);
       const found = await createCniReader(cluster, { readRepository })(signal);
       if (found?.kind !== 'held') throw new Error(`Git holds no chart: ${JSON.stringify(found)}`);
+
       expect(found.summary).toEqual({
         place: 'HelmRelease cilium (apps/cilium.yaml)',
         version: VERSION,
@@ -84,6 +87,7 @@ export function describeCilium(parts: CiliumParts | undefined): void {
         missing: [],
       });
       expect(await installOn(session, recipeFromGit(own, found.chart), sources)).toEqual(DONE);
+
       const settings = await session.objects.get({
         apiVersion: 'v1',
         plural: 'configmaps',
@@ -149,6 +153,7 @@ async function agentOf({ objects }: KubernetesSession): Promise<LiveObject> {
     name: 'cilium',
   });
   if (live === undefined) throw new Error('there is no agent');
+
   return live;
 }
 

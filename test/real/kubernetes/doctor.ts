@@ -94,6 +94,7 @@ async function evidenceOf(session: KubernetesSession, rule: string): Promise<str
     onUnread: (what: string, reason: unknown) => expect.fail(`${what}: ${String(reason)}`),
   };
   const evidence = evidenceWith(kube(await readSystemWorkloads(source)), kube(await readObjects(source)));
+
   return diagnose(
     evidence,
     RULES.filter(({ id }) => id === rule),

@@ -20,6 +20,7 @@ export function describeDrain(session: KubernetesSession | undefined): void {
   describe.skipIf(session === undefined)('a drain', () => {
     test('moves every replica to the other node, and never more at once than the budget spares', async () => {
       if (session === undefined) throw new Error('there is no cluster');
+
       const { objects } = session;
       await registerNode(objects, 'w-1');
       const labels = { app: 'drained' };

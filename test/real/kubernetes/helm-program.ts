@@ -26,6 +26,7 @@ export interface ChartRepository {
 export function helmFor(kubernetes: RealKubernetes | undefined, name = 'helm'): HelmProgram | undefined {
   const path = real(name);
   if (path === undefined || kubernetes === undefined) return undefined;
+
   const env = { ...process.env, PATH: `${dirname(path)}${delimiter}${process.env['PATH'] ?? ''}` };
   const place = ['--kubeconfig', kubernetes.kubeconfig, '--namespace', 'kube-system'];
   const { credentials } = kubernetes;
@@ -34,6 +35,7 @@ export function helmFor(kubernetes: RealKubernetes | undefined, name = 'helm'): 
     folder: process.cwd(),
     accessTo: (socket) => ({ socket, credentials }),
   });
+
   return { env, helm, run: (...args) => call(env, [...args, ...place]) };
 }
 
@@ -54,9 +56,11 @@ export async function publishCharts(
   const address = server.address();
   const url = `http://127.0.0.1:${typeof address === 'object' ? address?.port : ''}`;
   await call(env, ['package', ...charts, '--destination', folder]);
+
   for (const version of otherVersions)
     for (const chart of charts)
       await call(env, ['package', await copyAs(version, chart, folder), '--destination', folder]);
+
   await call(env, ['repo', 'index', folder, '--url', url]);
   return {
     url,

@@ -13,6 +13,7 @@ import { installOn } from './install.ts';
 export function describeKinds(session: KubernetesSession | undefined, flux: string | undefined): void {
   describe.skipIf(session === undefined)('definitions', () => {
     if (session === undefined) return;
+
     const { signal } = new AbortController();
     const install = async (text: string, manifest: string): Promise<unknown> => {
       const [recipe] = recipesOf(await loadSound({ 'cluster.yaml': text, 'install.yaml': '' }));

@@ -11,9 +11,11 @@ export function describeKubeVip(session: KubernetesSession | undefined): void {
   describe.skipIf(session === undefined)('kube-vip in a real cluster', () => {
     test('is taken as it is written, and goes without a trace', async () => {
       if (session === undefined) throw new Error('there is no cluster');
+
       const cluster = await loadSound(`${SOUND}features: { kube-vip: { install: true, link: eth1 } }\n`);
       const recipe = recipesOf(cluster).find(({ name }) => name === 'kube-vip');
       if (recipe === undefined) throw new Error('the file has no kube-vip');
+
       const place = { apiVersion: 'apps/v1', plural: 'daemonsets', namespace: 'kube-system', name: 'kube-vip-ds' };
 
       expect(await installOn(session, recipe)).toMatchObject({ kind: 'applied', leftAlone: [] });

@@ -55,11 +55,13 @@ export async function watchedCluster(talos: string) {
   const bundleSecrets = secretValuesOf(parseBundle(readFileSync(join(folder, 'secrets.yaml'), 'utf8')));
   const placesWithBundleSecrets: string[] = [];
   const searched = new Map<string, string>();
+
   /** The requests that the latest command sent to Kubernetes. */
   const requests: string[] = [];
   let env: Record<string, string> = {};
   let stage = 'bring-up';
   let hasVariables = false;
+
   /** False once values have reached the node without Ichor, which therefore has no digest of them. */
   let areValuesRecorded = true;
 

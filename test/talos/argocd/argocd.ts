@@ -81,6 +81,7 @@ async function newToken(lab: Lab, git: GitRepository): Promise<void> {
       );
   });
   expect.soft(await ask(lab, 'status')).toContain('authentication required');
+
   const causes = (await diagnose(lab)).split('\n').filter((cause) => cause.includes('authentication required'));
   expect.soft(causes, 'one cause for all Applications').toEqual([expect.stringContaining('git.token')]);
 
@@ -90,6 +91,7 @@ async function newToken(lab: Lab, git: GitRepository): Promise<void> {
   expect.soft(text).not.toMatch(/lab is up.*not in sync/);
   const conditions = Object.values(await list(lab, 'applications')).map((one) => at(one, 'status', 'conditions'));
   expect.soft(JSON.stringify(conditions), 'right after the run').not.toContain('authentication required');
+
   push(git, selfManagedFiles());
   await awaitSynced(lab, git);
 }
@@ -139,10 +141,12 @@ async function expectSelfManaged(lab: Lab, git: GitRepository): Promise<void> {
 
   const status = await ask(lab, 'status --verbose');
   expect.soft(status).toMatch(new RegExp(`gitops ${CHART_VERSIONS.inGit}.{0,40}argocd-lab`));
+
   for (const text of [status, await diagnose(lab)]) {
     expect.soft(text).not.toMatch(SECOND);
     expect.soft(text).not.toContain('not in sync');
   }
+
   expect.soft(await ask(lab, 'plan')).toMatch(/not in effect: version .*No step is planned/);
 }
 

@@ -38,6 +38,7 @@ export async function drain(lab: Lab, git: GitRepository): Promise<void> {
   expect
     .soft(at(restored, 'metadata', 'generation'), 'the budget is lifted once and restored once')
     .toBe(Number(at(budget, 'metadata', 'generation')) + 2);
+
   await awaitSynced(lab, git);
   expect.soft(await readyOn(lab), 'the evicted pod').toEqual(['cp-1']);
 }

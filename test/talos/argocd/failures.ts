@@ -41,6 +41,7 @@ export async function failures(lab: Lab, git: GitRepository): Promise<void> {
   const causes = await diagnose(lab);
   expect.soft(causes, 'doctor, after the fix').toMatch(outdated);
   expect.soft(causes, 'the remedy').toContain('Terminating');
+
   await terminateRetry(lab, broken);
 
   await removeFaults(lab, git);
@@ -59,6 +60,7 @@ function awaitFaults(lab: Lab): Promise<void> {
     for (const name of ['no-image-lab', 'addons-lab'])
       expect(at(applications[name], 'status', 'health', 'status'), name).toBe('Degraded');
     const sets = await list(lab, 'applicationsets');
+
     for (const name of ['no-annotation', 'no-project'])
       expect(at(sets[name], 'status', 'conditions'), name).toContainEqual(
         expect.objectContaining({ type: 'ErrorOccurred', status: 'True' }),

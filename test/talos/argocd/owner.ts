@@ -42,6 +42,7 @@ export function awaitSynced(
 ): Promise<void> {
   const commit = git.git('rev-parse', 'HEAD');
   const names = ['cluster', 'addons-lab', ...addOns.map((name) => `${name}-lab`)];
+
   return awaitApplications(lab, (applications) => {
     const states = Object.entries(applications).map(([name, one]) => {
       const [sync, health] = ['sync', 'health'].map((field) => String(at(one, 'status', field, 'status')));
@@ -69,6 +70,7 @@ export async function operate(lab: Lab, words: string, minutes: number): Promise
     0,
   );
   expect.soft(JSON.stringify(outcome).includes(lab.readFile('git.token')), 'the token is printed').toBe(false);
+
   return outcome;
 }
 

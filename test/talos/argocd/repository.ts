@@ -33,6 +33,7 @@ export const SETTINGS: object = {
 export function firstFiles(): Files {
   const [metadata, selector] = [{ name: 'greeter' }, { app: 'greeter' }];
   const budget = { minAvailable: 1, selector: { matchLabels: selector } };
+
   return {
     'bootstrap/addons.yaml': applicationSet('addons', 'argocd', { sources: [folderSource('sets')] }),
     ...addOn('greeter', 'default', [
@@ -121,6 +122,7 @@ function deployment(name: string, image: string, spec: object = {}): object {
     affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference }] } },
     containers: [container],
   };
+
   return {
     apiVersion: 'apps/v1',
     kind: 'Deployment',

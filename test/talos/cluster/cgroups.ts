@@ -19,6 +19,7 @@ export function ownCgroup(): Cgroup {
   });
   const missing = CONTROLLERS.filter((name) => !found.some(([controllers]) => controllers.split(',').includes(name)));
   if (missing.length === 0) return Object.fromEntries(found);
+
   throw new Error(
     `the real cluster needs cgroup v1, and this computer has no v1 hierarchy for ${missing.join(', ')}. It cannot run on cgroup v2: ` +
       'use a virtual machine that boots with systemd.unified_cgroup_hierarchy=0',
@@ -78,6 +79,7 @@ export async function removeCgroup(group: Cgroup): Promise<void> {
     const left = Object.values(group).filter((folder) => existsSync(folder));
     if (left.length === 0) return;
     if (Date.now() > deadline) throw new Error(`cannot remove ${left.join(', ')}: processes in it do not end`);
+
     await wait(50);
   }
 }

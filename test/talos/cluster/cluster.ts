@@ -68,10 +68,12 @@ export async function startCluster(
 ): Promise<{ cluster: RealCluster; ended: Promise<unknown> }> {
   const { talos = DEFAULT_TALOS, kubernetes = KUBERNETES_VERSIONS.newer, hasControllers = false } = options;
   if (process.platform !== 'linux' || process.getuid?.() !== 0) throw new Error('the real cluster needs root on Linux');
+
   const cgroup = below(ownCgroup(), `${PREFIX}${process.pid}`);
   const file = clusterFile({ ...options, talos, kubernetes });
   if (findCluster() !== undefined)
     throw new Error('a cluster of this checkout is running: end it with `npm run talos -- down`');
+
   await takeDown();
   const vm = vmKindOf(options);
   if (options.controlPlanes > 0) await prepareCluster(talos);
@@ -80,6 +82,7 @@ export async function startCluster(
 
   const record = { cgroup, talos, hasControllers, vm, hostSettings: readHostSettings() };
   await createFolder(record, file);
+
   try {
     createCgroup(cgroup, LIMITS);
     createCgroup(below(cgroup, 'commands'));
@@ -87,6 +90,7 @@ export async function startCluster(
     const cluster = new RealCluster(record);
     if (hasControllers === true) await cluster.startGitServer();
     await Promise.all([...nodeNames(options).map((node) => cluster.start(node)), writeCredentials(cluster, talos)]);
+
     return { cluster, ended };
   } catch (reason) {
     await takeDown();
@@ -112,10 +116,12 @@ export function runningCluster(): RealCluster {
 export async function takeDown(record: ClusterRecord | undefined = readRecord()): Promise<void> {
   if (record !== undefined) await removeCgroup(record.cgroup);
   const own = ownCgroup();
+
   for (const name of childrenOf(own)) {
     const isOrphan = name.startsWith(PREFIX) && !existsSync(`/proc/${name.slice(PREFIX.length)}`);
     if (isOrphan && processesIn(below(own, name)).length === 0) await removeCgroup(below(own, name));
   }
+
   removeRecord();
   const changed = changedSettings(record?.hostSettings ?? {}, readHostSettings());
   if (changed.length > 0)
@@ -146,6 +152,7 @@ export class RealCluster {
   startGitServer(): Promise<void> {
     writeFiles(FOLDER, { 'git/login': { text: 'git:first-token' } });
     const server = [process.execPath, 'tools/run.js', 'test/talos/controllers/git-service.ts', join(FOLDER, 'git')];
+
     return this.#launch('git', ['env', '-C', resolve('.'), ...server], {
       title: 'Git server',
       line: /^listening$/m,
@@ -176,6 +183,7 @@ export class RealCluster {
     child.stderr?.setEncoding('utf8').on('data', (text: string) => (said.stderr += text));
     const [code] = await once(child, 'close');
     if (code !== 0) throw new Error(`${command.join(' ')} ended with ${code}:\n${said.stdout}${said.stderr}`);
+
     return said.stdout;
   }
 
@@ -224,6 +232,7 @@ export class RealCluster {
     const identity = [node, address, macOf(node), address.replace(/\d+$/, '1')];
     if (this.isRunning(node)) throw new Error(`${node} is running already`);
     if (node === VM.name) return this.vm.start(talos);
+
     const root = await rootFileSystem(talos);
     const images = [...(await imagesFor(talos)), ...(await controllerImages(talos, this.hasControllers))];
     publishImages(join(FOLDER, 'registry'), images);
@@ -341,6 +350,7 @@ async function startNetwork(group: Cgroup): Promise<{ ended: Promise<unknown> }>
   const isReady = await Promise.race([once(child.stdout, 'data').then(() => true), ended.then(() => false)]);
   if (!isReady)
     throw new Error("the cluster's network could not be made; `npm run test:setup` installs ip and dnsmasq");
+
   return { ended };
 }
 

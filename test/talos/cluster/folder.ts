@@ -64,10 +64,12 @@ export function commandEnvironment(): Readonly<Record<string, string>> {
 export function builtIchor(): string {
   const given = process.env['ICHOR_E2E_CLI'];
   if (given !== undefined) return given;
+
   const program = resolve('dist/talos/main.cjs');
   const builtAt = statSync(program, { throwIfNoEntry: false })?.mtimeMs ?? 0;
   const sources = readdirSync('src', { recursive: true, encoding: 'utf8' });
   if (sources.some((path) => statSync(join('src', path)).mtimeMs > builtAt))
     execFileSync(process.execPath, ['tools/build.js', '--cli', '--out', 'talos']);
+
   return program;
 }

@@ -52,6 +52,7 @@ export async function imagesFor(talos: TalosVersion): Promise<readonly Image[]> 
   const etcd = { copy: await buildReal(`etcd-of-talos-${talos}`) };
   const coredns = { copy: await buildReal('coredns') };
   const base = baseLayer();
+
   return [
     image('pause:3.10.1', '/pause', layerOf({ pause: own })),
     image('library/busybox:latest', '/usr/bin/env', base),
@@ -103,6 +104,7 @@ async function kubernetesImages(version: string, base: Layer): Promise<readonly 
     'usr/local/bin/kubelet': { script: KUBELET },
     'usr/libexec/kubelet': { copy: join(bin, 'kubelet') },
   });
+
   return [...components, image(`siderolabs/kubelet:v${version}`, '/usr/local/bin/kubelet', base, kubelet)];
 }
 
@@ -130,6 +132,7 @@ export function layerOf(files: Files, below?: string): Layer {
     rmSync(tree, { recursive: true });
   });
   const file = join(part, 'layer.tar');
+
   return { file, digest: readFileSync(join(part, 'digest'), 'utf8'), size: statSync(file).size };
 }
 

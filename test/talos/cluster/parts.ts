@@ -25,8 +25,10 @@ export function cachedPart(name: string, inputs: unknown, make: (folder: string)
     `${name}-${createHash('sha256').update(JSON.stringify(inputs)).digest('hex').slice(0, 16)}`,
   );
   if (existsSync(folder)) return folder;
+
   mkdirSync(parts, { recursive: true });
   const unfinished = mkdtempSync(`${folder}.part-`);
+
   try {
     chmodSync(unfinished, 0o755);
     make(unfinished);
@@ -34,6 +36,7 @@ export function cachedPart(name: string, inputs: unknown, make: (folder: string)
   } finally {
     rmSync(unfinished, { recursive: true, force: true });
   }
+
   return folder;
 }
 
@@ -43,6 +46,7 @@ export function writeFiles(root: string, files: Files): void {
     const path = join(root, name);
     mkdirSync(entry === 'folder' ? path : dirname(path), { recursive: true });
     if (entry === 'folder') continue;
+
     rmSync(path, { force: true });
     if ('link' in entry) symlinkSync(entry.link, path);
     else if ('copy' in entry) copyFileSync(entry.copy, path);
@@ -81,9 +85,11 @@ export function debianFiles(): { readonly system: string; readonly runtime: stri
     const [system, archives] = [join(folder, 'system'), join(folder, 'archives')];
     writeFiles(system, LAYOUT);
     download(archives, PACKAGES, [PLUGINS]);
+
     for (const archive of readdirSync(archives)) {
       execFileSync('sh', ['-c', UNPACK, 'sh', join(archives, archive), system]);
     }
+
     mkdirSync(join(folder, 'runtime'));
     renameSync(join(system, 'usr/bin/runc'), join(folder, 'runtime/runc'));
     for (const plugin of ['bridge', 'host-local', 'loopback', 'portmap'])
@@ -91,6 +97,7 @@ export function debianFiles(): { readonly system: string; readonly runtime: stri
     for (const unused of [archives, join(system, 'usr/lib/cni')]) rmSync(unused, { recursive: true });
     linkCommands(system);
   });
+
   return { system: join(part, 'system'), runtime: join(part, 'runtime') };
 }
 

@@ -39,6 +39,7 @@ export async function rootFileSystem(talos: TalosVersion): Promise<string> {
     'usr/bin/guard': { link: 'runc' },
     'usr/libexec/runc': { copy: join(runtime, 'runc') },
   };
+
   return cachedPart(`root-${talos}`, [system, files], (folder) => {
     execFileSync('cp', ['-a', `${system}/.`, folder]);
     writeFiles(folder, files);
@@ -49,6 +50,7 @@ export async function rootFileSystem(talos: TalosVersion): Promise<string> {
 export async function talosFiles(talos: TalosVersion): Promise<Files> {
   const { runtime } = debianFiles();
   const plugins = ['bridge', 'host-local', 'loopback', 'portmap'];
+
   return {
     ...each(FOLDERS, 'folder'),
     ...each(EMPTY_FILES, { text: '' }),

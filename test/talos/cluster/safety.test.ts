@@ -25,6 +25,7 @@ describe.skipIf(program === undefined || !isRoot)('the guard of a node', () => {
       done
       ${before}
       exec chroot . /guard /busybox echo started`;
+
     return spawnSync('unshare', ['--mount', '--net', '--pid', '--fork', 'sh', '-ec', script], { encoding: 'utf8' });
   }
 

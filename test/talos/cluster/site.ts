@@ -92,10 +92,12 @@ export interface ClusterFile {
 export function nodeEntry(node: string): ClusterFile['nodes'][string] {
   const entry = { role: isControlPlane(node) ? 'controlplane' : 'worker', address: addressOf(node) };
   if (node !== VM.name) return entry;
+
   const small = { endpoints: [`http://${SITE.registry.name}:5000/v2/small`], overridePath: true, skipFallback: true };
   const mirrors = Object.fromEntries(
     ['docker.io', 'ghcr.io', 'registry.k8s.io'].map((host) => [host, structuredClone(small)]),
   );
+
   return {
     ...entry,
     platform: 'metal',
@@ -149,6 +151,7 @@ export function clusterFile(options: Shape & { readonly talos: string; readonly 
     }),
   };
   if (options.hasVm !== true) return file;
+
   const { role, firmware } = vmKindOf(options);
   const withVm = { ...file, nodes: { ...file.nodes, [VM.name]: vmEntry(role, firmware) } };
   return role === 'alone' ? withVmAlone(withVm) : withVm;
@@ -162,6 +165,7 @@ function vmEntry(role: VmRole, firmware: Firmware): ClusterFile['nodes'][string]
     patches,
   };
   if (role === 'worker') return worker;
+
   return {
     ...worker,
     role: 'controlplane',

@@ -25,6 +25,7 @@ export async function withStandInCharts(files: Files, site: ChartSite): Promise<
   const helm = await buildReal('helm');
   const changed = { ...files };
   await writeCharts(site);
+
   for (const [path, text] of Object.entries(files).filter(([one]) => one.endsWith('/helmrelease.yaml'))) {
     const sourcePath = path.replace('helmrelease', 'ocirepository');
     const [release, source] = [parse(text), parse(files[sourcePath] ?? '')];
@@ -34,6 +35,7 @@ export async function withStandInCharts(files: Files, site: ChartSite): Promise<
     changed[path] = stringify({ ...release, spec: { ...release.spec, chartRef: undefined, chart } });
     changed[sourcePath] = stringify({ ...source, kind: 'HelmRepository', spec: { url: site.url, interval: '1h' } });
   }
+
   execFileSync(helm, ['package', 'coredns', `--version=${NEXT_COREDNS}`], { cwd: site.folder });
   execFileSync(helm, ['repo', 'index', site.folder]);
   return changed;

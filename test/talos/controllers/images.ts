@@ -25,6 +25,7 @@ exec /usr/libexec/flanneld "$@"`;
 /** Builds what is missing. Flannel also has the name that Talos asks for, so it replaces the stand-in if it is published later. */
 export async function controllerImages(talos: TalosVersion, wanted: Controllers): Promise<readonly Image[]> {
   if (wanted === false) return [];
+
   const base = baseLayer();
   const flannel = layerOf({
     'opt/bin/flanneld': { script: FLANNELD },
@@ -37,10 +38,12 @@ export async function controllerImages(talos: TalosVersion, wanted: Controllers)
     image('library/helm:latest', '/usr/bin/helm', base, helm),
   ];
   if (wanted === 'without-flux') return images;
+
   for (const [name, version] of Object.entries(FLUX_CONTROLLERS)) {
     const layer = layerOf({ [name]: { copy: await buildReal(`${name}-${version}`) } });
     images.push({ ...image(`fluxcd/${name}:v${version}`, `/${name}`, base, layer), user: '65534:65534' });
   }
+
   return images;
 }
 

@@ -29,6 +29,7 @@ export async function workloadFiles(greeting: string, recipient: string): Promis
   const sops = await buildReal('sops');
   const deployment = { selector: { matchLabels: labels }, template: { metadata: { labels }, spec: POD } };
   const service = { selector: labels, ports: [{ port: 8080 }] };
+
   return {
     [`${WORKLOAD_PATH}/secret.yaml`]: execFileSync(sops, encrypt, { input: stringify(secret), encoding: 'utf8' }),
     [`${WORKLOAD_PATH}/deployment.yaml`]: stringify({

@@ -43,6 +43,7 @@ export const firstMonth: Scenario = {
 async function init(lab: Lab, { url, repository }: SshGit): Promise<void> {
   const site = lab.file;
   await lab.real.output('sh', '-ec', 'rm -rf ops secrets.yaml talosconfig kubeconfig; mkdir ops');
+
   // The server's account may only read, as with a deploy key, so the owner pushes to its folder.
   repository.git('config', 'receive.denyCurrentBranch', 'ignore');
   lab.writeFile(
@@ -66,6 +67,7 @@ async function init(lab: Lab, { url, repository }: SshGit): Promise<void> {
 async function lateKey(lab: Lab, { authorizedKeys }: SshGit): Promise<void> {
   const key = lab.readFile('ops/flux-deploy-key.pub').trim();
   const run = lab.start(APPLY);
+
   if (!readFileSync(authorizedKeys, 'utf8').includes(key)) {
     await Promise.race([run.says(/flux-deploy-key\.pub/), lab.wait(12 * 60_000)]);
     expect(run.said().slice(-4_000)).toContain('flux-deploy-key.pub');
@@ -84,6 +86,7 @@ async function lateKey(lab: Lab, { authorizedKeys }: SshGit): Promise<void> {
 async function volume(lab: Lab): Promise<void> {
   const file = parse(lab.readFile(FILE));
   lab.writeFile('ops/local-path.yaml', readFileSync('test/talos/controllers/local-path.yaml', 'utf8'));
+
   // The witness's copy of the file lies in another folder, so the path is absolute.
   const features = { 'local-path': { install: { manifests: [join(lab.folder, 'ops/local-path.yaml')] } } };
   lab.writeFile(FILE, stringify({ ...file, features }));
@@ -143,6 +146,7 @@ async function copy(lab: Lab): Promise<void> {
   await scale(lab, 1);
   await shell(lab, `kubectl -n journal exec deployment/journal -- sh -c 'echo "<p>Lost</p>" >/data/index.html'`);
   expect(await shell(lab, FETCH)).toBe('<p>Lost</p>\n');
+
   await scale(lab, 0);
   await shell(
     lab,

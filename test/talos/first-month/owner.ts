@@ -23,6 +23,7 @@ export async function shell(lab: Lab, ...lines: readonly string[]): Promise<stri
     script,
   );
   lab.log(said);
+
   return said;
 }
 

@@ -62,6 +62,7 @@ export async function findBlankNodes(
       ))
     )
       continue;
+
     const address = current[node.name] ?? addressOf(node);
     const witness = await cluster.outside.witness(() => address);
     await witness.resources(node.name, ...STATUS, 'maintenance').catch((reason: unknown) => {
@@ -72,6 +73,7 @@ export async function findBlankNodes(
     });
     blank.push({ node, address, witness });
   }
+
   return blank;
 }
 
@@ -85,6 +87,7 @@ export async function refuseUsedAddresses(
   const statuses = await witness.resources(node.name, 'network', 'AddressStatuses.net.talos.dev', 'maintenance');
   const held = new Set([address, ...statuses.map(({ spec }) => withoutPrefix(String(at(spec, 'address'))))]);
   const wanted = claimedAddresses(cluster.file.cluster, node).filter((ip) => checksVips || !vips.includes(ip));
+
   for (const ip of wanted)
     if (!held.has(ip) && (await cluster.outside.isInUse(ip)))
       throw refusal(
@@ -100,6 +103,7 @@ export async function checkDisks(cluster: TestCluster, { node, address, witness 
   const survey = await cluster.eventually(async () => requireReadDisks(node, await outside.survey(address)));
   refuseOtherMachine(node, survey);
   if (isContainer(node)) return;
+
   const { disks } = survey;
   const documents = configOf(file.cluster, node)?.documents?.() ?? [];
   const chosen = resolveInstallDisk(documents.map((document) => stringify(document)).join('---\n'), disks);
@@ -112,11 +116,13 @@ export async function checkDisks(cluster: TestCluster, { node, address, witness 
       `  ${disk.devPath === target ? 'ERASED' : otherFate}  ${describeDisk(disk)}; ${disk.isUnread ? 'not read by Talos' : `holds ${holds}`}`,
     );
   }
+
   if (target === undefined)
     throw refusal(
       `\`install.disk\` of ${node.name} does not select exactly one disk`,
       'Use the selector that `ichor discover` shows for the disk.',
     );
+
   // Talos finds its partitions by their labels, on any disk.
   for (const { spec } of await witness.resources(
     node.name,
@@ -157,6 +163,7 @@ function refuseOtherMachine(node: NodeSpec, { address, platform, identity }: Sur
       `Talos at ${address} has the platform ${platform}, but the file says ${node.platform} for ${node.name}`,
       'Correct `platform` or the address.',
     );
+
   const verdict = compareIdentity(node, identity);
   if (verdict.kind === 'other')
     throw refusal(
@@ -174,6 +181,7 @@ export function requireConsents(
 ): void {
   const errors = barringFindings(plan).map(({ message }) => message);
   if (errors.length > 0) throw refusal(errors.join('\n'), 'Correct the file or the machines.');
+
   const losses = new Map<ConsentToken, string>([
     ...blank.map(({ node }) => {
       const volumes = hasDataVolumes(cluster, node) ? ', and each disk that a volume selects' : '';

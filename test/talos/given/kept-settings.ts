@@ -53,6 +53,7 @@ export function keptImage(entry: Fields, node: NodeSpec, leftOut: Set<string>): 
     return key in fields ? { [key]: items.filter((item) => !isLeft(item)) } : {};
   };
   const image = fieldsOf(entry['image']);
+
   return {
     ...without(entry, 'hardware', (name) => USES_DATA_DISKS.has(name)),
     ...('image' in entry && {
@@ -90,12 +91,14 @@ export function keptPatches(text: string, leftOut: Set<string>, keepsStack: bool
       leftOut.add('patch that is not a YAML map');
       return [];
     }
+
     if (contents.has('kind')) {
       const kind = String(document.get('kind'));
       if (kinds.includes(kind)) return [String(document)];
       leftOut.add(`patch ${kind}`);
       return [];
     }
+
     return prune(contents, '', paths, leftOut) ? [String(document)] : [];
   });
 }

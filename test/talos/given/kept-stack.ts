@@ -46,6 +46,7 @@ export class StackMover {
   #move(value: unknown, path: KeyPath): unknown {
     if (typeof value === 'string') return this.#moveText(value, path);
     if (Array.isArray(value)) return value.map((item, index) => this.#move(item, [...path, index]));
+
     // Helm values and labels are data, even where they look like a path or a reference.
     if (!isRecord(value) || /^(?:values|labels|annotations)$/.test(lastKey(path))) return value;
 

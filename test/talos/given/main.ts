@@ -26,12 +26,14 @@ async function main(signal: AbortSignal): Promise<number> {
     throw new IchorError('refused', `${path} is in the folder that the run writes`, {
       hint: 'Pass your own cluster file.',
     });
+
   const owner = { pid: process.pid, host: hostname(), since: Date.now(), command: 'npm run test:talos' };
   const lock = await tryFileLock(join(folder, 'lock'), owner, ({ pid }, isReused) => isReused || !isProcessAlive(pid));
   if (lock.kind === 'taken')
     throw new IchorError('refused', `process ${lock.owner.pid} is testing this cluster`, {
       hint: 'Wait for it, or stop it.',
     });
+
   try {
     return await runOnGiven(file, request, await thisComputer(file, { root, path, folder }, signal));
   } finally {
@@ -50,6 +52,7 @@ function readArguments(): { readonly path: string; readonly keepsStack: boolean;
     'upgrade-talos': text,
     'upgrade-kubernetes': text,
   };
+
   try {
     const { values } = parseArgs({ options });
     const items = (flag: 'at' | 'confirm' | 'only') => (values[flag] ?? []).flatMap((value) => value.split(','));
@@ -57,10 +60,12 @@ function readArguments(): { readonly path: string; readonly keepsStack: boolean;
       optional(part, value?.replace(/^v?/, 'v'));
     const pairs = items('at').map((pair) => pair.split('='));
     if (pairs.some(([, ip = '']) => isIP(ip) === 0)) throw new Error('--at takes NODE=IP');
+
     const upgrades = {
       ...version('talos', values['upgrade-talos']),
       ...version('kubernetes', values['upgrade-kubernetes']),
     };
+
     // npm runs scripts in the checkout, and names the user's folder in INIT_CWD.
     const path = resolve(process.env['INIT_CWD'] ?? '.', values.file ?? '');
     const request = { confirm: items('confirm'), at: Object.fromEntries(pairs), upgrades, only: items('only') };

@@ -12,6 +12,7 @@ export function renderManualStep(node: string, { action, wipe }: ManualTask): st
 export function parseManualStep(line: string): (ManualTask & { readonly node: string }) | undefined {
   const node = /^BY HAND: stop the container ([^,]+)/.exec(line)?.[1];
   if (node === undefined) return undefined;
+
   return {
     node,
     action: line.endsWith(', start it') ? 'restart' : 'stop',

@@ -30,6 +30,7 @@ export function renderReport({ file, nodes, progress, outside }: TestCluster): s
     platform,
     progress.hardware[name] ?? '',
   ]);
+
   return `${[
     '# Ichor on given machines',
     `${summaryOf(progress)}. ${outside.about}.`,
@@ -53,12 +54,14 @@ export function summaryOf({ results }: Progress): string {
 /** The maker and the model, without a serial number. */
 export async function readHardware({ node, witness }: BlankNode): Promise<string> {
   if (isContainer(node)) return '';
+
   const [system] = await witness.resources(
     node.name,
     'hardware',
     'SystemInformations.hardware.talos.dev',
     'maintenance',
   );
+
   return ['manufacturer', 'productName']
     .map((key) => at(system?.spec, key))
     .filter(Boolean)

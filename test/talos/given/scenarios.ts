@@ -81,6 +81,7 @@ export async function assertSettled({ cluster, witness }: Stage): Promise<void> 
       assertIs(`Talos on ${node.name}`, /^VERSION_ID=(.+)$/m.exec(release)?.[1], cluster.talosOf(node));
       if (!isContainer(node)) await assertReported(witness, node.name);
     }
+
     const dns = await witness.get('/apis/apps/v1/namespaces/kube-system/deployments/coredns');
     assert.ok(Number(at(dns, 'status', 'readyReplicas')) > 0, 'no pod of CoreDNS is ready');
     if (cluster.file.keepsStack) await assertStackRuns({ cluster, witness });
@@ -146,6 +147,7 @@ async function upgradeTalos(stage: Stage): Promise<string> {
   stage.cluster.progress.isReverted = false;
   await upgrade(stage, 'talos');
   const left = nodes.filter((node) => !upgradable.includes(node));
+
   return [
     ...upgradable.map(({ name, talos }) => `${name} went from ${talos} to ${stage.upgrades.talos}`),
     ...left.map(
@@ -177,6 +179,7 @@ async function upgradeKubernetes(stage: Stage): Promise<string> {
       assertIs(name, tagOf(pod), cluster.kubernetes);
       assert.ok(isReady(pod), `${name} is not Ready`);
     }
+
     const proxy = await witness.get('/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy');
     assertIs('kube-proxy', tagOf(at(proxy, 'spec', 'template')), cluster.kubernetes);
     assertIs(
@@ -185,6 +188,7 @@ async function upgradeKubernetes(stage: Stage): Promise<string> {
       cluster.nodes.length,
     );
   });
+
   return `the control plane, the kubelets and kube-proxy went from ${cluster.file.cluster.kubernetes} to ${cluster.kubernetes}`;
 }
 
@@ -221,6 +225,7 @@ async function backUp({ cluster, witness }: Stage): Promise<string> {
   );
   await putSecret(witness, 'after');
   cluster.progress.backup = location;
+
   return 'an encrypted file was written; the restore tests its content';
 }
 
@@ -234,6 +239,7 @@ async function restore({ cluster, witness }: Stage): Promise<string> {
         `${node} does not serve the Secret as it was at the backup`,
       );
   });
+
   return 'a Secret that was changed after the backup has its earlier value on every control plane';
 }
 

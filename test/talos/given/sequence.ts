@@ -39,6 +39,7 @@ export async function runOnGiven(file: TestFile, request: Request, outside: Surr
     /failed|interrupted/.test(cluster.progress.results[name]?.state ?? ''),
   );
   let isGood = true;
+
   for (const scenario of new Set([...unfinished, ...SCENARIOS])) {
     const isChosen = request.only.length === 0 || scenario.name === 'bring-up' || request.only.includes(scenario.name);
 
@@ -52,6 +53,7 @@ export async function runOnGiven(file: TestFile, request: Request, outside: Surr
       : 'Run the same command again to continue.',
   );
   if (isGood) return 0;
+
   return outside.signal.aborted ? 130 : 3;
 }
 
@@ -62,12 +64,14 @@ function checkRequest({ nodes, upgradable, file }: TestCluster, { at, upgrades, 
     throw new IchorError('invalid-input', `--only names ${unknown}, which is not a scenario`, {
       hint: `The scenarios are ${names.join(', ')}.`,
     });
+
   if (only.includes('restore') && !only.includes('backup'))
     throw new IchorError('invalid-input', 'the restore needs a backup', { hint: 'Add `backup` to --only.' });
 
   for (const name of Object.keys(at))
     if (!nodes.some((node) => node.name === name))
       throw new IchorError('invalid-input', `--at names ${name}, which is not a node of the file`);
+
   const starts = { talos: upgradable.map(({ talos }) => talos), kubernetes: [file.cluster.kubernetes] };
   for (const part of ['talos', 'kubernetes'] as const) {
     const target = upgrades[part];
@@ -86,6 +90,7 @@ async function admit(cluster: TestCluster, request: Request): Promise<Stage> {
   refuseOtherStack(cluster);
   cluster.writeFile();
   const { words } = new GivenConsents(request.confirm, nodes);
+
   // Other consents would switch off checks that the run is meant to test.
   const confirmFlags = [...words]
     .filter((word) => /^(?:erase|publish|install|reboot):/.test(word))
@@ -94,11 +99,13 @@ async function admit(cluster: TestCluster, request: Request): Promise<Stage> {
     address === addressOf(node) ? [] : [`--at=${node.name}=${address}`],
   );
   const checksVips = blank.filter(({ node }) => node.role === 'controlplane').length === cluster.controlPlanes.length;
+
   for (const machine of blank) {
     await checkDisks(cluster, machine);
     await refuseUsedAddresses(cluster, machine, checksVips);
     cluster.progress.hardware[machine.node.name] = await readHardware(machine);
   }
+
   if (blank.length > 0) {
     const { text } = await cluster.ichor(['apply', '--dry-run', '--output', 'json', ...atFlags], [2, 4]);
     const { plan } = JSON.parse(/^\{$[^]*?^\}$/m.exec(text)?.[0] ?? '{}');
@@ -106,12 +113,14 @@ async function admit(cluster: TestCluster, request: Request): Promise<Stage> {
     requireConsents(cluster, plan, blank, words);
     cluster.progress.results['bring-up'] = { state: 'interrupted', text: 'some nodes are blank' };
   }
+
   const { versions, results } = cluster.progress;
   const upgrades = { ...versions, ...request.upgrades };
   for (const part of ['talos', 'kubernetes'] as const)
     if (upgrades[part] !== versions[part]) delete results[`${part}-upgrade`];
   if (upgrades.talos !== versions.talos) delete results['talos-revert'];
   const addresses = new Map(nodes.map((node) => [node.name, addressOf(node)]));
+
   return {
     cluster,
     witness: await outside.witness((name) => addresses.get(name) ?? name),
@@ -152,5 +161,6 @@ async function attempt(scenario: GivenScenario, stage: Stage, isChosen: boolean)
       return false;
     }
   }
+
   return true;
 }

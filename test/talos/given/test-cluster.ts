@@ -148,6 +148,7 @@ export class TestCluster {
     for (const event of outcome.events)
       if (event.kind === 'step-done' && event.step === 'probe-pods/after') this.lastProbe = event.evidence;
     if (outcome.code !== null && codes.includes(outcome.code)) return outcome;
+
     const last = [...new Set(outcome.text.split('\n'))].slice(-40).join('\n');
     throw new Error(`\`ichor ${args.join(' ')}\` ended with ${outcome.code ?? 'a signal'}\n${last}`);
   }

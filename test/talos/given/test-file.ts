@@ -51,11 +51,13 @@ export async function readTestFile(
     },
     nodes,
   };
+
   // The nodes' entries have taken these over.
   for (const key of [...NODE_KEYS, 'class', 'classes', 'variables']) leftOut.delete(key);
   if (keepsStack)
     for (const key of [...STACK.clusterKeys, ...STACK.nodeKeys, ...STACK.networkKeys.map((name) => `network.${name}`)])
       leftOut.delete(key);
+
   if (content.endpoint === original.endpoint.url) leftOut.delete('endpoint');
   if (original.nodes.every(({ kubernetes }) => kubernetes === original.kubernetes)) leftOut.delete('kubernetes');
 
@@ -83,6 +85,7 @@ export function renderFile(content: Fields): string {
 export function addressOf(node: NodeSpec): string {
   const ip = wantedIp(node);
   if (ip !== undefined) return ip;
+
   throw new IchorError(
     'invalid-input',
     `${node.name} has no fixed address, so talosctl could not check it after a reboot`,
@@ -116,6 +119,7 @@ function entryOf(node: NodeSpec, written: Fields, leftOut: Set<string>, stack: S
         hint: 'Remove it in a copy of the file, and pass that copy.',
       },
     );
+
   return {
     ...keptKeys(written, NODE_KEYS, leftOut),
     ...keptImage(written, node, leftOut),

@@ -34,6 +34,7 @@ export async function thisComputer(
   const clientEnv = { ...process.env, ...clientFiles(folder) };
   const output = async (name: string, ...args: readonly string[]): Promise<string> =>
     (await promisify(execFile)(name, args, { env: clientEnv, signal, timeout: 60_000, maxBuffer: 2 ** 26 })).stdout;
+
   for (const name of ['talosctl', 'kubectl'])
     await output(name, 'version', '--client').catch((cause: unknown) => {
       throw new IchorError('invalid-input', `${name} does not run: ${String(cause)}`, {
@@ -53,6 +54,7 @@ export async function thisComputer(
   const program = process.env['ICHOR_E2E_CLI'] ?? buildIchor(root);
   const commit = spawnSync('git', ['describe', '--always', '--dirty'], { cwd: root, encoding: 'utf8' });
   const say = (line: string): void => void process.stdout.write(`${line}\n`);
+
   return {
     folder,
     signal,

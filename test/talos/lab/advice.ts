@@ -77,6 +77,7 @@ export function advisedCommands(
   if (byHand === undefined || choose !== undefined) expect(chosen, remedy).not.toEqual([]);
   const lines = chosen.map(({ argv, confirm }) => (confirm ? [...argv, '--confirm', confirm.join(',')] : argv));
   for (const words of lines) expect(remedy).toContain(`\`${words.map(shellWord).join(' ')}\``);
+
   return lines.map((words) => words.map((word) => values[word] ?? word));
 }
 
@@ -89,6 +90,7 @@ export async function followAdvice(
 ): Promise<void> {
   const commands = advisedCommands(cause, advice);
   if (advice.byHand !== undefined) await work?.();
+
   for (const [program, ...args] of commands) {
     const answers = advice.confirm === undefined ? '--yes' : `--yes --confirm ${advice.confirm}`;
     if (program === 'kubectl') await lab.witness.kubectl(...args);
@@ -114,12 +116,15 @@ export async function deleteNode(lab: Lab, node: string): Promise<(command: stri
   const podRange = async (): Promise<unknown> => at(await nodeObject(lab, node), 'spec', 'podCIDR');
   const before = await podRange();
   await lab.witness.remove(`/api/v1/nodes/${node}`);
+
   return async (command) => {
     const { code, text } = await lab.start(command).ended;
     // A controller manager that has not allocated a range yet hands out the same one again, which needs no reboot.
     const isMoved = (await podRange()) !== before;
     expect(code, text).toBe(isMoved ? 3 : 0);
+
     if (!isMoved) return;
+
     await runWithFollowUp(lab, command, `reboot ${node}`);
     // A reboot ends when the API server serves. This also waits for the other static pods.
     await lab.ichor('apply --yes');

@@ -25,6 +25,7 @@ export async function configOf(lab: Lab, node: string): Promise<string> {
 export async function runningContainer(lab: Lab, node: string, component: string): Promise<unknown> {
   const made = await specOf(lab, node, 'k8s/StaticPods.kubernetes.talos.dev', component);
   const version = ['metadata', 'annotations', 'talos.dev/config-version'];
+
   // The pod's mirror in the API follows some seconds later.
   await lab.eventually(async () => {
     const mirror = await lab.witness.get(`/api/v1/namespaces/kube-system/pods/${component}-${node}`);
@@ -33,6 +34,7 @@ export async function runningContainer(lab: Lab, node: string, component: string
       isReady: true,
     });
   });
+
   return at(made, 'spec', 'containers', 0);
 }
 

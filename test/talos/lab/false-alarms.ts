@@ -19,6 +19,7 @@ export async function expectNoAlarm(lab: Lab, transcript: string): Promise<void>
       'alarms of the runs',
     )
     .toEqual([]);
+
   await lab.start('doctor --report afterwards.json').ended;
   const causes: readonly Cause[] = JSON.parse(lab.readFile('afterwards.json')).causes;
   expect

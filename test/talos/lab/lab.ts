@@ -35,6 +35,7 @@ export class Lab {
     this.#backend = backend;
     this.log = log;
     const { real, machines } = backend;
+
     // A machine on disks is too slow for the application, and as a worker it has no Services.
     const hasServices = real !== undefined && isAllContainers(this.file);
     this.application = new Application(hasServices ? new ApplicationClient(real) : undefined, log);
@@ -161,9 +162,11 @@ export class Lab {
 
   async #watch({ ended }: Run, words: string): Promise<void> {
     if (!this.isReal) return;
+
     const [command = ''] = words.trim().split(' ');
     if (command === 'status' && (await ended).code === 0) await this.application.confirmHealthy();
     if (!isOperation(words)) return;
+
     const entries = existsSync(join(this.#backend.folder, 'cluster.yaml')) ? Object.values(this.file.nodes) : [];
     const addresses = entries.map(({ address }) => String(address)).filter((address) => isIPv4(address));
     await this.application.watch(command, ended, addresses);
@@ -199,13 +202,16 @@ export class Lab {
   /** Runs that overlap are not judged, since a change may come from either. */
   async #audit(run: Run, words: string): Promise<readonly string[]> {
     if (!isOperation(words)) return [];
+
     const [isAlone, count] = [this.#running === 0, this.#audits.length + 1];
     this.#running += 1;
     const nodes = existsSync(join(this.#backend.folder, 'cluster.yaml')) ? this.nodes : [];
     const [before, { events, code }] = await Promise.all([storedConfigs(this.witness, nodes), run.ended]);
     this.#running -= 1;
+
     // A killed run may leave a temporary change, such as a VIP that it has taken off a node.
     if (!isAlone || code === null || code === 130) return [];
+
     const after = await storedConfigs(this.witness, [...before.keys()]);
     return this.#audits.length === count ? unplannedChanges(before, after, events) : [];
   }
@@ -234,6 +240,7 @@ export class Lab {
     const outcome = await run.stop();
     expect(cause.test(outcome.text), `${String(cause)} in:\n${outcome.text.slice(-4000)}\n`).toBe(true);
     expect(outcome.code, `exit code of ichor ${words}`).not.toBe(0);
+
     return outcome;
   }
 

@@ -20,6 +20,7 @@ export async function lendNodes(cluster: RealCluster, flags: readonly string[]):
     rmSync(made, { recursive: true, force: true });
     copyFileSync(join(cluster.folder, 'cluster.yaml'), given);
   }
+
   const variables = [`ICHOR_E2E_CLI=${builtIchor()}`, `ICHOR_GIVEN_RUNS=${RUNS}`];
   const program = ['env', ...variables, process.execPath, resolve('tools/test-talos.js')];
   const chores: Promise<void>[] = [];
@@ -36,6 +37,7 @@ export async function lendNodes(cluster: RealCluster, flags: readonly string[]):
   const code = await run.ended;
   await Promise.all(chores);
   if (existsSync(join(made, 'progress.json'))) takeBack(made, cluster.folder);
+
   return code ?? 130;
 }
 

@@ -52,11 +52,13 @@ function vmOf(cluster: RealCluster): Vm {
       containers: [{ name: 'writer', image: 'busybox', command: ['sh', '-c', script], volumeMounts }],
       volumes: [{ name: 'host', hostPath: { path: folder } }],
     };
+
     // An interrupted scenario may have left one.
     await removeWriter();
     await kubectl('run', 'writer', '--image=busybox', '--restart=Never', `--overrides=${JSON.stringify({ spec })}`);
     await kubectl('wait', 'pod/writer', `--for=jsonpath={.status.phase}=${phase}`, '--timeout=3m');
   };
+
   return {
     setFault: (fault) => cluster.vm.setFault(fault),
     chooseInBootMenu: (entry) => cluster.vm.chooseInBootMenu(entry),

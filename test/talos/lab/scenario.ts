@@ -77,6 +77,7 @@ export function testScenarios(
       const { isBlank = false, ...wanted } = { ...USUAL, talos, ...scenario.on };
       if (isRearranged && scenario.rearranges !== true) await close();
       isRearranged = scenario.rearranges === true;
+
       if (lab === undefined || !reusesClusters || isBlank || !fits(lab, wanted)) {
         await close();
         lab = new Lab(
@@ -85,6 +86,7 @@ export function testScenarios(
         );
         if (!isBlank) await lab.bringUp();
       }
+
       const own = lab;
       await own.application.beginScenario({ isBlank, makesFaults: scenario.makesFaults === true });
 
@@ -95,6 +97,7 @@ export function testScenarios(
       expect.soft(await own.takeScreenFaults(), 'faults of the screens').toEqual([]);
       await expectHealthy(own);
       await own.application.check();
+
       // Under emulation Talos' health checks time out now and then, and the plan then waits for the node.
       await own.eventually(
         async () => expect((await own.ichor('plan')).text).toContain('Nothing to do'),
@@ -116,5 +119,6 @@ function fits({ file, nodes, controlPlanes, hasControllers, vmFirmware }: Lab, w
     talos: (typeof vm?.['talos'] === 'string' ? vm['talos'] : file.talos).slice(1),
     kubernetes: file.kubernetes.slice(1),
   };
+
   return Object.entries(wanted).every(([key, value]) => Reflect.get(present, key) === value);
 }

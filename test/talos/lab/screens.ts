@@ -48,6 +48,7 @@ async function screenOf(cluster: Cluster, events: readonly RunEvent[], isTermina
   const log = new RunLog(false, said);
   let progress: Progress = { ...EMPTY_PROGRESS, cluster };
   let shown: ShownPlan | undefined;
+
   for (const event of events) {
     progress = advance(progress, event);
     if (event.kind === 'plan' && shown === undefined) {

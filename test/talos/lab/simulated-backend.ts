@@ -58,6 +58,7 @@ export async function openSimulatedBackend(
     latencies,
     ...(factories && { pull: factories.pull }),
   });
+
   // On the real machine this happens by chance.
   if (blueprint.hasVm === true) simulation.fault(VM.name, { kind: 'disk-names-swap' });
   for (const name of simulation.names) simulation.fault(name, { kind: 'image-missing', image: SITE.deadMirror });
@@ -69,10 +70,12 @@ export async function openSimulatedBackend(
       site.plugIn(node);
       simulation.power(node, 'on');
       const deadline = clock.now() + 600_000;
+
       while (!['maintenance', 'booting', 'running'].includes(stageOf(simulation, node))) {
         if (clock.now() > deadline) throw new Error(`${node} did not boot within ten simulated minutes`);
         await wait(1_000);
       }
+
       await wait(5_000);
     },
     stop: async (node) => simulation.power(node, 'off'),
@@ -110,6 +113,7 @@ async function renewableWitness(simulation: Simulation, folder: string, site: Si
     return witnessOf(simulation, parseBundle(read('secrets.yaml')), hostname, (node) => site.addressOf(node));
   };
   const witness: Witness = { ...(await open()), renew: async () => void Object.assign(witness, await open()) };
+
   return witness;
 }
 
@@ -156,6 +160,7 @@ export function vmOf(simulation: Simulation): Vm {
 function hardwareOf(simulation: Simulation): Pick<Vm, 'failDataDisk' | 'fitBoard' | 'startWithArgument'> {
   const change = (part: Partial<Machine>): void => simulation.act(VM.name, (turn) => updateMachine(turn, part));
   let first: Machine | undefined;
+
   return {
     async failDataDisk(device) {
       for (const line of [
@@ -223,6 +228,7 @@ export async function witnessOf(
     if (status >= 300) throw new Error(`${request.path}: ${status} ${body}`);
     return body.startsWith('{') ? JSON.parse(body) : body;
   };
+
   return {
     async resources(node, namespace, type, mode) {
       const found = await ask(node, (session) => session.listResources({ namespace, type }), mode);

@@ -68,6 +68,7 @@ export function runOnSimulation(args: readonly string[], place: Place): Command 
     say: (text: string) => stream.write(text),
     environment: environmentOf(place, () => isKilled),
   };
+
   return {
     ended: runCommandLine(args, context).then(() => (isKilled ? null : Number(context.process.exitCode ?? 0))),
     kill(signal) {
@@ -89,6 +90,7 @@ export function createBusyClock(): Clock & { close(): void } {
   const tick = async (): Promise<void> => {
     await watch.settle();
     if (state === 'closed') return;
+
     const next = timers.takeDue(Number.MAX_VALUE);
     if (next === undefined) state = 'idle';
     else void tick();
@@ -96,6 +98,7 @@ export function createBusyClock(): Clock & { close(): void } {
     next?.callback();
     timers.fireDue(now);
   };
+
   return {
     now: () => now,
     setTimer(ms, callback) {
@@ -136,6 +139,7 @@ function environmentOf(
       return whole.send({ ...request, host: route(request.host) });
     },
   };
+
   return {
     clock: clockOfRun(clock),
     minPauseMs,

@@ -17,6 +17,7 @@ export function kubectlRequest(args: readonly string[]): Request {
     return patch(pathOf('node', first), { unschedulable: verb === 'cordon' });
   if (verb === 'scale') return patch(pathOf(first, second, values.namespace), { replicas: Number(values.replicas) });
   if (verb === 'delete') return { method: 'DELETE', path: pathOf(first, second, values.namespace), body: '{}' };
+
   throw new Error(`the simulated kubectl cannot ${args.join(' ')}`);
 }
 

@@ -15,6 +15,7 @@ export async function runStages<Context>(
     const hasPassed = existsSync(join(lab.folder, 'passed', name));
     lab.log(`stage ${name}${hasPassed ? ' has passed in an earlier run' : ''}`);
     if (hasPassed) continue;
+
     const earlier = softFailures().length;
     await stage(lab, context).catch(async (reason: unknown) => {
       lab.log(`stage ${name} failed: ${String(reason)}`);

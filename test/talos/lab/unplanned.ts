@@ -49,6 +49,7 @@ function shows({ steps, findings }: Plan, node: string, change: ConfigDifference
     .trim();
   const outcomes = own.map(bindStep).map(outcomeOf);
   const texts = outcomes.flatMap(({ does, settings = [] }) => [...does, ...settings]);
+
   return (
     has('apply-config') ||
     ((has('upgrade') || has('name-installer')) && /install(er)?\.image$/.test(name)) ||

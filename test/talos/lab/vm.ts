@@ -33,6 +33,7 @@ export async function partitionsOn(
   const disks = await witness.resources(VM.name, 'runtime', 'Disks.block.talos.dev', mode);
   const disk = disks.find(({ spec }) => listAt(spec, 'symlinks').includes(link));
   if (disk === undefined) throw new Error(`${VM.name} has no disk with the link ${link}`);
+
   const volumes = await witness.resources(VM.name, 'runtime', 'DiscoveredVolumes.block.talos.dev', mode);
   return Object.fromEntries(
     volumes

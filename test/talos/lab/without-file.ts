@@ -26,12 +26,15 @@ const ONLY_WITH_FILE: ReadonlySet<string> = new Set(['in-maintenance', 'pod-traf
 /** The first cause must be the one that the doctor has just named with the file. The fault may still be unfolding, so it gets three tries. */
 export async function expectSameCause(lab: Lab, withFile: Cause | undefined, name: string): Promise<void> {
   if (ONLY_WITH_FILE.has(withFile?.rule ?? '')) return;
+
   await writeTalosconfig(lab);
   let first: Cause | undefined;
+
   for (let tries = 0; tries < 3; tries += 1) {
     [first] = await askWithoutFile(lab, `without-file-${name}.json`);
     if (first?.rule === withFile?.rule) break;
     await lab.wait(5_000);
   }
+
   expect.soft(first?.rule, `${name}, with a talosconfig alone: ${first?.summary}`).toBe(withFile?.rule);
 }

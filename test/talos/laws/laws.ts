@@ -48,6 +48,7 @@ type State = 'absent' | 'added' | 'changed' | 'removed';
 async function testLaws(lab: Lab, node: string, all: readonly Sample[]): Promise<void> {
   const samples = all.filter(({ needs114 }) => needs114 !== true || !lab.file.talos.startsWith('v1.13.'));
   const prerequisites = samples.flatMap(({ prerequisite }) => prerequisite ?? []);
+
   if (prerequisites.length > 0) {
     lab.edit((file) => addPatches(file, node, prerequisites));
     await apply(lab, node);
@@ -112,10 +113,12 @@ async function reboot(lab: Lab, name: string): Promise<void> {
     at(await witness.get(`/api/v1/nodes/${name}`), 'status', 'nodeInfo', 'bootID');
   const before = await bootId();
   const since = Date.now();
+
   // After a kexec, the emulator can stall for minutes.
   if (name === VM.name)
     await lab.real.output('talosctl', '-n', addressOf(name), 'reboot', '--wait=false', '--mode=powercycle');
   else await lab.machines.stop(name).then(() => lab.machines.start(name));
+
   await lab.eventually(async () => {
     expect(await bootId()).not.toBe(before);
     await expectHealthy(lab);

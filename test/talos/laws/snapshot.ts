@@ -35,6 +35,7 @@ export async function takeSnapshot(lab: Lab, node: string, samples: readonly Sam
       ...args,
     );
   await lab.eventually(() => expectStaticPodsMirrored(lab, node, talosctl), 3 * 60_000);
+
   // The pod of `kernelValues` must not be among the pods.
   const objects = await kubernetes(lab, node);
   const parts = await Promise.all([
@@ -43,6 +44,7 @@ export async function takeSnapshot(lab: Lab, node: string, samples: readonly Sam
     processes(talosctl),
     kernelValues(lab, node),
   ]);
+
   return Object.fromEntries([...objects, ...parts.flat(), ...(await uses(lab, node, samples))]);
 }
 
@@ -90,12 +92,14 @@ async function files(talosctl: Talosctl, scratch: string): Promise<Entries> {
         entries.push(contentOf(`file ${join(folder, name)}`, readFileSync(join(copy, name), 'utf8')));
     rmSync(copy, { recursive: true });
   }
+
   return entries.flat();
 }
 
 async function processes(talosctl: Talosctl): Promise<Entries> {
   const entries: Entries[number][] = [];
   const seen = new Map<string, Set<string>>();
+
   for (const line of (await talosctl('processes')).split('\n')) {
     const [, program = '', args] = PROGRAMS.exec(line.trim()) ?? [];
     if (args === undefined) continue;
@@ -104,6 +108,7 @@ async function processes(talosctl: Talosctl): Promise<Entries> {
     for (const [key, value] of await mountedFiles(talosctl, program, line.split(/ +/)[1] ?? ''))
       seen.set(key, (seen.get(key) ?? new Set<string>()).add(value));
   }
+
   return [...entries, ...[...seen].map(([key, texts]) => [key, [...texts].sort().join(' | ')] as const)];
 }
 
@@ -144,6 +149,7 @@ async function outdatedHostEntries(talosctl: Talosctl, copy: string): Promise<st
 async function kubernetes({ witness }: Lab, name: string): Promise<Entries> {
   const node = await witness.get(`/api/v1/nodes/${name}`);
   const pods = await witness.get(`/api/v1/namespaces/kube-system/pods?fieldSelector=spec.nodeName=${name}`);
+
   return [
     ...['labels', 'annotations'].flatMap((field) => flatten(`Node.${field}`, at(node, 'metadata', field))),
     ...['capacity', 'allocatable'].flatMap((field) => flatten(`Node.${field}`, at(node, 'status', field))),
@@ -182,6 +188,7 @@ async function kernelValues(lab: Lab, nodeName: string): Promise<Entries> {
   await kubectl('wait', 'pod/snapshot', '--for=jsonpath={.status.phase}=Succeeded', '--timeout=5m');
   const lines = (await kubectl('logs', 'snapshot')).split('\n');
   await kubectl('delete', 'pod/snapshot', '--wait=false');
+
   return lines.flatMap((line) => {
     const [, key, value = ''] = /^(.+?):(.*)$/.exec(line) ?? [];
     return key === undefined ? [] : [[key, value] as const];

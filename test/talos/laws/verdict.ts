@@ -51,6 +51,7 @@ export function reportOf(breaches: readonly Breach[], samples: readonly Sample[]
   const sections = Object.entries(LAWS).flatMap(([name, text]) => {
     const own = breaches.filter(({ law }) => law === name);
     const names = [...new Set(own.flatMap((one) => one.samples))];
+
     return [
       text,
       `  ${names.length} of ${samples.length} samples break it${names.length === 0 ? '' : `: ${names.join(', ')}`}`,

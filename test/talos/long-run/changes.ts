@@ -130,6 +130,7 @@ export const CHANGES: Readonly<Record<string, Move>> = {
     );
     await lab.ichor(APPLY, 2);
     expect(await configOf(lab, node)).not.toContain('event-burst');
+
     await lab.ichor(`${APPLY} --confirm skip:window`);
     lab.write(base);
   },

@@ -27,9 +27,11 @@ export const longRun: Scenario = {
     lab.edit((file) => Object.assign(file, { scheduling: true, limits: { onFailure: 'revert' } }));
     await lab.ichor('apply --yes');
     await lab.application.check();
+
     for (const { number, title, move, node } of order) {
       const name = `${number}. ${title} (${node})`;
       lab.log(`MOVE ${name}`);
+
       try {
         await move(lab, node);
         expect(lab.takeReverts(), 'sound changes that were taken back').toEqual([]);
@@ -41,6 +43,7 @@ export const longRun: Scenario = {
         await repair(lab);
       }
     }
+
     lab.log(`${order.length - wrong.length} of ${order.length} were right at the first go, with seed ${seed}`);
     expect(wrong).toEqual([]);
   },
@@ -61,6 +64,7 @@ function orderOf(seed: number, nodes: readonly string[]): readonly Turn[] {
   });
   const all = [...shuffled, ...Object.entries({ ...LAST, ...POD_FAULTS_ALONE })];
   const chosen = fc.sample(fc.noBias(fc.constantFrom(...nodes)), { seed, numRuns: all.length });
+
   return all.map(([title, move], index) => ({ number: index + 1, title, move, node: chosen[index] ?? '' }));
 }
 

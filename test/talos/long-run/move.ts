@@ -29,6 +29,7 @@ export async function backUp(lab: Lab): Promise<string> {
     lab.writeFile('.sops.yaml', `creation_rules: [{ age: ${recipient} }]\n`);
     lab.edit((file) => Object.assign(file, { backup: { recipients: [recipient] } }));
   }
+
   const { text } = await lab.ichor('backup --output json');
   return /"location": "(.+)"/.exec(text)?.[1] ?? '';
 }

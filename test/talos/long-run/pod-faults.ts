@@ -65,16 +65,19 @@ export const POD_FAULTS_ALONE: Readonly<Record<string, Move>> = {
     const patch = lab.file.talos.includes('1.13.')
       ? { cluster: { apiServer: { extraArgs } } }
       : { apiVersion: 'v1alpha1', kind: 'KubeServiceAccountConfig', issuer };
+
     // This move is about a fault that stays.
     lab.edit((file) => delete file['limits']);
     patchNode(lab, 'cp-1', patch);
     lab.application.allow('outage', 'lost-tokens');
+
     try {
       await lab.ichor(`${APPLY} --confirm interrupt:cp-1`, 3);
       await expectAlarm(lab, /refuses the tokens/);
     } finally {
       await lab.witness.kubectl('-n', 'kube-system', 'rollout', 'restart', 'daemonsets,deployments');
     }
+
     // A restarted kube-proxy 1.33.4 keeps the emptied nftables chain of the API's endpoint.
     await lab.ichor('reboot cp-1 --yes --confirm reboot:cp-1');
     await lab.ichor(APPLY);

@@ -245,6 +245,7 @@ export const KNOWN_FAILURES: Readonly<Record<string, string>> = {};
 /** Without names: all but the long run, which runs alone. `ci` stands for CI's part, `vm`, `firmware` and `single` for those on disks, and `controllers` for those with flannel and Flux. */
 export function scenariosNamed(words: readonly string[]): readonly Scenario[] {
   if (words.join() === longRun.name) return [longRun];
+
   const onWorker = SCENARIOS.filter(({ on }) => on.hasVm === true && on.controlPlanes !== 0 && on.isVmMember !== true);
   const groups = new Map([
     ['vm', onWorker.filter(({ on }) => on.vmFirmware === undefined)],
@@ -256,6 +257,7 @@ export function scenariosNamed(words: readonly string[]): readonly Scenario[] {
   const known = SCENARIOS.map(({ name }) => name);
   const unknown = names.find((name) => name !== 'ci' && !known.includes(name));
   if (unknown !== undefined) throw new Error(`there is no scenario ${unknown}; there are: ${known.join(', ')}`);
+
   const ofCi = names.includes('ci') ? IN_CI.filter(({ name }) => !(name in KNOWN_FAILURES)) : [];
   return SCENARIOS.filter((scenario) => names.length === 0 || names.includes(scenario.name) || ofCi.includes(scenario));
 }

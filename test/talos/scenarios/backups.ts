@@ -49,6 +49,7 @@ export const restoreLeast: Scenario = {
     expect(plan.text).toContain('--confirm erase:cp-2');
     expect(plan.text).toContain('"stopsPods": true');
     expect(plan.text).not.toContain('/var/lib/db');
+
     const named = await lab.ichor(`restore ${location} --dry-run --confirm erase:cp-1`, 2);
     expect(named.text).toContain('/var/lib/db (of kube-system/db)');
     await lab.ichor(`restore ${location} --yes --confirm overwrite:etcd,erase:cp-2`);
@@ -75,6 +76,7 @@ export const restoreMajority: Scenario = {
     expect(text).toContain('/var/lib/db (of kube-system/db)');
     expect(text).toContain('kube-system/pinned at /opt/pinned');
     expect(text).toMatch(/condition: kube-proxy .* succeeded/);
+
     await Promise.all(['cp-1', 'cp-3'].map((node) => lab.machines.start(node)));
     await lab.ichor('apply --yes');
 
@@ -100,8 +102,10 @@ export async function takeBackup(lab: Lab): Promise<string> {
   const files = ['cluster.yaml', 'secrets.yaml'];
   const holds = { isEncrypted: true, talos, kubernetes, etcd: expect.stringMatching(/^3\.[67]/), files };
   expect(await json(`backup verify ${location}`)).toMatchObject({ ...holds, nodes: lab.nodes });
+
   const rehearsal = at(await json(`restore ${location} --rehearse`), 'rehearsal');
   expect(rehearsal).toMatchObject({ objects: { nodes: lab.nodes.length }, decrypted: [{ key: 'key2' }] });
+
   // Only commands of the real cluster have an etcd on their PATH.
   expect(listAt(rehearsal, 'notChecked').filter((text) => !String(text).includes('PATH'))).toEqual([]);
   return location;

@@ -48,6 +48,7 @@ export const bootstrapChain: Scenario = {
     await expectChain(lab);
     expect.soft(applied.text).not.toContain('not in sync');
     expect.soft((await lab.start('plan').ended).text).toContain('Nothing to do');
+
     await lab.witness.put(configMapPath('old-cluster'), configMap('old-cluster'));
 
     const commit = git && (await changeInGit(lab, git));
@@ -58,8 +59,10 @@ export const bootstrapChain: Scenario = {
     const rebuilt = await lab.ichor(REBUILD);
     await expectChain(lab);
     expect(await lab.witness.get(configMapPath('old-cluster'))).toBeUndefined();
+
     for (const secret of [TOKEN, identity]) expect(JSON.stringify([applied, rebuilt]).includes(secret)).toBe(false);
     if (commit === undefined) return;
+
     await expectHandOver(lab, commit);
     expect(await corednsChart(lab, 1), 'the chart that Ichor installed').toBe(NEXT_COREDNS);
   },
@@ -91,6 +94,7 @@ function addRelease(file: ClusterFile, name: string): void {
 async function publish(lab: Lab, files: HomeOps['files']): Promise<Clones> {
   const { folder } = lab.real;
   writeFiles(folder, { 'bin/helm': { link: await buildReal('helm') }, 'git/login': { text: `git:${TOKEN}` } });
+
   // The registry serves every file of its folder.
   const charts = { folder: join(folder, 'registry/charts'), url: `http://${SITE.registry.address}:5000/v2/charts` };
   const server = new GitRepository(join(folder, 'git/ops'));
@@ -108,6 +112,7 @@ async function changeInGit(lab: Lab, { server, checkout }: Clones): Promise<stri
   await expectRefused(lab, new RegExp(`coredns.*${NEXT_COREDNS}.*git pull`));
   checkout.git('pull', '--quiet');
   expect.soft(unwrapped((await lab.start('doctor').ended).text)).toMatch(/cluster\.yaml\S* lists echo/);
+
   await expectRefused(lab, /Git has no HelmRelease or Application echo/);
   return commit;
 }
@@ -126,10 +131,12 @@ async function expectRefusals(lab: Lab): Promise<void> {
     { change: { crds: [] }, reason: /ServiceMonitor/i },
     { change: { releases: ['cilium', 'flux-operator', 'flux-instance'] }, reason: /DNS/ },
   ];
+
   for (const { change, reason } of gaps) {
     lab.edit((file) => Object.assign(file['bootstrap'] ?? {}, change), whole);
     await expectRefused(lab, reason);
   }
+
   lab.write(whole);
 }
 
@@ -139,11 +146,13 @@ async function expectChain(lab: Lab): Promise<void> {
   const secrets = listAt(await witness.get('/api/v1/secrets'), 'items').map((one) => at(one, 'metadata', 'name'));
   expect.soft(secrets).toEqual(expect.arrayContaining(['git-login', 'sops-age']));
   expect.soft(at(await witness.get(ROOT), 'status', 'observedGeneration'), 'Flux has synced').toBe(1);
+
   await lab.eventually(async () => expect(isReady(await witness.get(ROOT))).toBe(true));
   if (!lab.isReal) {
     expect.soft(await revisions(lab)).toEqual(['cilium.v1', 'coredns.v1', 'flux-instance.v1', 'flux-operator.v1']);
     return;
   }
+
   expect.soft(await witness.get(MONITOR)).toBeDefined();
   const writers = listAt(await witness.get(configMapPath('not-a-crd')), 'metadata', 'managedFields');
   expect.soft(writers.filter((writer) => at(writer, 'manager') !== 'helm-controller')).toEqual([]);

@@ -56,6 +56,7 @@ export async function expectHandOver(lab: Lab, commit: string): Promise<void> {
   }, FLUX_MS);
   const twice = chain.flatMap((name) => [`${name}.v1`, `${name}.v2`]);
   expect.soft(await revisions(lab)).toEqual([...twice, 'prometheus-operator-crds.v1'].toSorted());
+
   for (const kind of ['daemonsets', 'deployments'])
     for (const workload of listAt(await lab.witness.get(`/apis/apps/v1/${kind}`), 'items'))
       expect.soft(at(workload, 'metadata', 'generation'), String(at(workload, 'metadata', 'name'))).toBe(1);
@@ -97,6 +98,7 @@ export async function expectBumpAndRemoval(lab: Lab, server: GitRepository): Pro
   const { events } = await lab.ichor('apply --yes');
   expect.soft(events.filter(({ kind }) => kind === 'step-started')).toEqual([]);
   expect(await revisions(lab)).toEqual(before);
+
   return commit;
 }
 
@@ -119,6 +121,7 @@ async function settledStatus(lab: Lab, commit: string): Promise<string> {
     expect(text).toContain(commit.slice(0, 7));
     expect(text).not.toMatch(/not in sync/);
   });
+
   return text;
 }
 

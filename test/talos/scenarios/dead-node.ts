@@ -32,6 +32,7 @@ export const deadNode: Scenario = {
     // After a power cut, only cp-1 returns at first.
     for (const node of ['cp-1', 'cp-2']) await lab.machines.erase(node, []);
     await lab.machines.start('cp-1');
+
     for (const command of ['status', 'doctor'])
       await lab.eventually(async () => {
         const { text } = await lab.ichor(command, 3);

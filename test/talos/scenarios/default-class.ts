@@ -52,6 +52,7 @@ async function expectClaimOn(lab: Lab, node: string): Promise<void> {
   const bound = await lab.witness.get(claim);
   expect(bound).toMatchObject({ spec: { storageClassName: 'local-path' }, status: { phase: 'Bound' } });
   expect(at(await lab.witness.get(pod), 'spec', 'nodeName')).toBe(node);
+
   const volume = String(at(bound, 'spec', 'volumeName'));
   const file = `/var/mnt/local-path-provisioner/${volume}_kube-system_notes/note`;
   expect((await lab.ichor(`talosctl ${node} -- read ${file}`)).text).toContain('written');
@@ -64,6 +65,7 @@ async function expectClaimOn(lab: Lab, node: string): Promise<void> {
 function writingPod(): object {
   const preference = { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values: ['cp-1'] }] };
   const volumeMounts = [{ name: 'data', mountPath: '/data' }];
+
   return {
     restartPolicy: 'Never',
     tolerations: [{ operator: 'Exists' }],

@@ -30,15 +30,18 @@ export const deployment: Scenario = {
     const first = await podThatLogs(lab, /apply-applied/);
     await podThatLogs(lab, /Took the backup \/backups/);
     expect.soft((await pods(lab)).map(({ node }) => node).sort()).toEqual(lab.nodes);
+
     await kubectl(lab, 'exec', first, '--', 'sh', '-c', PROGRAMS);
 
     const kubernetes = `v${KUBERNETES_VERSIONS.newer}`;
     lab.edit((file) => (file.kubernetes = kubernetes));
     const commit = git.repository.commit({ 'cluster.yaml': lab.readFile('cluster.yaml') });
+
     // The only API server has restarted by then, and with it the replicas' store.
     const evicted = await podThatLogs(lab, /upgrade kube-controller-manager/);
     const evictedLog = await evict(lab, evicted);
     expect.soft(evictedLog).toMatch(/upgrade kube-controller-manager.*The run was interrupted.*"stopped"/s);
+
     const successor = await podThatLogs(lab, new RegExp(`apply-applied.*${commit}`));
 
     expect(successor).not.toBe(evicted);
@@ -46,6 +49,7 @@ export const deployment: Scenario = {
     const metrics = await lab.witness.get(`${PODS}/${successor}:9750/proxy/metrics`);
     expect.soft(metrics).toMatch(/^ichor_cluster_healthy.* 1$/m);
     expect.soft((await pods(lab)).map(({ restarts }) => restarts)).toEqual([0, 0]);
+
     const log = evictedLog + (await logOf(lab, successor));
     expect.soft(log.match(/^.*(?:alert-firing|apply-failed|AGE-SECRET-KEY|Warning:).*$/gm)).toBeNull();
 
@@ -76,6 +80,7 @@ async function deploy(lab: Lab, git: SshGit): Promise<void> {
     'cluster.yaml': lab.readFile('cluster.yaml'),
     'secrets.yaml': lab.readFile('encrypted.yaml'),
   });
+
   // The stand-in for flannel does not masquerade, so the Git server needs routes to the pods.
   for (const node of lab.nodes) {
     const range = String(at(await nodeObject(lab, node), 'spec', 'podCIDR'));

@@ -37,6 +37,7 @@ export const doctorCures: Scenario = {
       await OBJECT_FAULTS[name](lab);
       await expectCure(lab, name);
     }
+
     // The simulator has no admission, and its kubelets request no certificates.
     if (!lab.isReal) return;
 
@@ -47,6 +48,7 @@ export const doctorCures: Scenario = {
     await lab.eventually(async () => expect((await askDoctor(lab))[0]?.rule).toBe('pod-security'));
     await lab.witness.kubectl('delete', 'deployment/agent', '--cascade=foreground');
     expect(await askDoctor(lab)).toEqual([]);
+
     const remove = await createRejectedWorkload(lab);
     await expectCure(lab, 'pod-security');
     await remove();

@@ -62,6 +62,7 @@ const FAULTS: Readonly<Record<string, Fault>> = {
         await system(lab, 'delete', 'pods', '--selector=k8s-app=kube-dns', '--wait=false');
       };
       await write(good.replace('forward', 'forwrad'));
+
       return () => write(good);
     },
   },
@@ -112,10 +113,12 @@ export const doctorLayer: Scenario = {
         expect.soft(reason, name).toBeUndefined();
       }
     }
+
     const cure = await deleteNode(lab, 'cp-2');
     await lab.wait(30_000);
     const cause = await ask(lab, 'node-deleted', { cause: /^node-not-registered cp-2:/ });
     expect(advisedCommands(cause, ADVICE['node-not-registered'])).toEqual([['ichor', 'apply']]);
+
     await cure('apply --yes');
     expect.soft(await system(lab, 'get', 'pods,services,jobs,networkpolicies', '--selector=ichor.dev/probe')).toBe('');
   },
@@ -136,6 +139,7 @@ async function ask(
       name,
     )
     .toMatch(cause);
+
   await expectSameCause(lab, first, `layer-${name}`);
   return first;
 }

@@ -120,6 +120,7 @@ async function causeAndCure(lab: Lab, inFile: Fault, byHand: Fault): Promise<voi
       expect(causes.filter(({ rule }) => rule !== 'check-fails').length).toBeGreaterThan(1);
     }, 16_000)
     .catch(() => lab.log('the doctor names fewer than two faults'));
+
   // A second look is allowed, since one fault may hide the other.
   for (let look = 0; look < 2 && causes.length > 0; look += 1) {
     await follow(lab, causes, sound);
@@ -158,6 +159,7 @@ async function applyFault(lab: Lab, fault: Fault): Promise<void> {
   });
   const run = lab.start(`apply --yes${fault.name === 'manifest-url' ? ' --confirm sync:manifests' : ''}`);
   expect(await run.says(/step-started: change the/), run.said()).toBe(true);
+
   if (fault.name === 'firewall') await run.says(/step-done: .* applied/);
   await lab.eventually(async () => expect(await hasFault(lab, fault), run.said()).toBe(true));
   await run.stop();

@@ -147,6 +147,7 @@ export async function createRejectedWorkload(lab: Lab): Promise<Undo> {
   const template = { metadata: { labels: { app: 'agent' } }, spec: { hostPID: true, containers: [container] } };
   const spec = { selector: { matchLabels: { app: 'agent' } }, template };
   await lab.witness.put('', { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { name: 'agent' }, spec });
+
   return async () => {
     await kubectl(lab, 'delete', 'deployment/agent');
     await kubectl(lab, 'label', 'namespace/default', 'pod-security.kubernetes.io/enforce-');
@@ -178,6 +179,7 @@ async function expectFirst(lab: Lab, name: string, cause: Expected | undefined):
   const wanted = cause ?? 'nothing';
   let first = '';
   let found: Cause | undefined;
+
   for (const until = Date.now() + PATIENCE_MS; !first.startsWith(wanted) && Date.now() < until;) {
     await lab.wait(5_000);
     await lab.start('doctor --report report.json').ended;
@@ -185,6 +187,7 @@ async function expectFirst(lab: Lab, name: string, cause: Expected | undefined):
     first = found === undefined ? 'nothing' : [found.rule, ...found.nodes].join(' ');
     if (cause === undefined) await spreadDnsIfAdvised(lab, found);
   }
+
   cpSync(report, resolve(`tmp/scenarios/reports/${name}.json`));
   expect.soft(first.slice(0, wanted.length), name).toBe(wanted);
   if (cause !== undefined || name === 'healthy') await expectSameCause(lab, found, name);
@@ -228,6 +231,7 @@ export async function patch(lab: Lab, node: string, change: object, needsReboot 
     await talosctl(lab, node, 'get', 'machineconfig', 'v1alpha1', '--output=jsonpath={.spec}'),
   );
   await send('patch', 'machineconfig', `--patch=${JSON.stringify(change)}`);
+
   return () => send('apply-config', '--file=before.yaml');
 }
 

@@ -47,13 +47,16 @@ export const firstRepository: Scenario = {
       ending,
     )?.[1];
     expect(url, ending.slice(-1_000)).toBe(`http://${addressOf('cp-1')}:30080/`);
+
     if (!lab.isReal) return;
+
     const page = (): Promise<string> => lab.real.output('curl', '-fsS', '--noproxy', '*', '--max-time', '5', url ?? '');
     expect(await page()).toContain('Hello from lab');
 
     lab.writeFile(`ops/${PAGE_FILE}`, 'Changed by a push\n');
     await addBrokenApplication(lab, shell);
     expect((await lab.ichor(`check --file ${FILE} --output text`)).text).toContain('broken/namespace.yaml:3');
+
     await shell('git -C ops add kubernetes', 'git -C ops commit -m "Change the page" kubernetes', 'git -C ops push');
     await lab.eventually(async () => expect(await page()).toContain('Changed by a push'), 180_000);
     await lab.eventually(async () => expect((await lab.start('status').ended).text).toContain('flux-system/broken'));
@@ -80,6 +83,7 @@ async function emptyRepository(lab: Lab): Promise<(...lines: readonly string[]) 
   lab.writeFile('git.token', `${TOKEN}\n`);
   lab.writeFile('git/login', `git:${TOKEN}`);
   const server = lab.isReal ? `${SITE.registry.address}:${new URL(SITE.git).port}` : await serveGit(lab);
+
   // Only the nodes resolve the server's name.
   lab.writeFile(
     'home/.gitconfig',
@@ -91,6 +95,7 @@ async function emptyRepository(lab: Lab): Promise<(...lines: readonly string[]) 
     return lab.isReal ? lab.real.output('sh', ...args) : promisify(execFile)('sh', args, { cwd: lab.folder, env });
   };
   await shell('mkdir ops', 'git init --bare -b main git/first', 'git -C git/first config http.receivepack true');
+
   return shell;
 }
 
@@ -106,10 +111,12 @@ async function serveGit(lab: Lab): Promise<string> {
 export async function addLabSettings(lab: Lab, { patches, podImages, network }: ClusterFile): Promise<void> {
   const file = { ...parse(lab.readFile(FILE)), patches, podImages };
   file.network.nameservers = network['nameservers'];
+
   if (lab.isReal) {
     lab.writeFile('ops/flux.yaml', await fluxManifest());
     file.gitops.flux = { ...file.gitops.flux, version: undefined, manifests: ['flux.yaml'] };
   }
+
   lab.writeFile(FILE, stringify(file));
 }
 
@@ -118,11 +125,13 @@ export async function informWitness(lab: Lab): Promise<void> {
   const keys = lab.readFile('home/.config/sops/age/keys.txt').match(/^AGE-SECRET-KEY-\S+/gm) ?? [];
   const bundle = await decryptSops(lab.readFile('ops/secrets.sops.yaml'), 'the bundle', { keys, looked: [] });
   lab.writeFile('secrets.yaml', bundle);
+
   // Other paths would be an edit of the add-on.
   for (const name of ['flux.yaml', 'flux.sops.yaml']) {
     rmSync(join(lab.folder, name), { force: true });
     symlinkSync(`ops/${name}`, join(lab.folder, name));
   }
+
   const file = parse(lab.readFile(FILE));
   lab.write({ ...file, secrets: 'secrets.yaml', gitops: { flux: { ...file.gitops.flux, checkout: 'ops' } } });
   await lab.renewCredentials();
@@ -139,5 +148,6 @@ async function deployInPlaceOfFlux(lab: Lab, ending: string): Promise<string> {
   for (const [name, path] of Object.entries(paths))
     await lab.witness.put(path, parse(lab.readFile(`ops/kubernetes/apps/hello/${name}.yaml`)));
   await lab.wait(60_000);
+
   return (await lab.ichor(APPLY)).text;
 }

@@ -27,6 +27,7 @@ export const flannel: Scenario = {
     await lab.start('doctor --probe --report blocked.json').ended;
     await unblock();
     expect.soft(JSON.parse(lab.readFile('blocked.json')).causes[0]).toMatchObject({ rule: 'pod-traffic-fails' });
+
     await expectTunnel(lab, 4789);
 
     expect(await probeObjects(), 'the objects of the killed probe').toContain('pod/');
@@ -59,6 +60,7 @@ export const helmPod: Scenario = {
     await expect(lab.real.output('sh', '-c', 'command -v helm'), 'take Helm off the PATH').rejects.toThrow('ended');
     const program = await buildReal('helm');
     const helm = (...args: readonly string[]): Promise<string> => lab.real.output(program, ...args);
+
     // The registry serves every file of its folder.
     await helm('package', resolve('test/fixtures/charts/flannel'), '--destination=registry/charts');
     await helm('repo', 'index', 'registry/charts');

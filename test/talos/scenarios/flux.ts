@@ -47,6 +47,7 @@ export const fluxCredentials: Scenario = {
     const unlabelled = lab.file;
     lab.edit((file) => (file['labels'] = { 'example.org/login': 'revoked' }));
     expect((await lab.ichor('apply --yes')).text).toMatch(/lab is up;.*GitRepository flux-system\/flux-system/);
+
     lab.write(unlabelled);
     expect((await lab.start('rebuild --dry-run').ended).text).toContain('could not sync from Git');
 
@@ -54,6 +55,7 @@ export const fluxCredentials: Scenario = {
     await lab.ichor('plan', 2);
     await apply(lab);
     expect(isReady(await lab.witness.get(SOURCE))).toBe(true);
+
     await expectSaid(lab, watch, /alert-resolved.*GitOps/);
     expect((await watch.stop()).text).not.toContain(token);
 
@@ -89,6 +91,7 @@ export const fluxRebuild: Scenario = {
     lab.writeFile('git.token', 'mistyped-token');
     expect((await lab.ichor(rebuild, 4)).text).toMatch(/could not sync from Git.*Authentication failed/);
     expect(await uid()).toBe(oldUid);
+
     lab.writeFile('cluster.yaml', text);
     lab.writeFile('git.token', token);
 

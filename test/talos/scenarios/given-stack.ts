@@ -29,6 +29,7 @@ export const givenStack: Scenario = {
     expect(code, report).toBe(0);
     expect(report).toMatch(/\| bring-up \| passed \|.*kube-flannel.*local-path-provisioner.*Flux has applied main@/);
     expect(report).toMatch(/\| storage \| passed \|.*local-path has outlived a reboot of cp-1/);
+
     await expectServed(lab, 'hello');
 
     // The run's copy of the file had other references to the same secrets, which the lab's closing plan would show.

@@ -16,6 +16,7 @@ export const sharedAddress: Scenario = {
   async run(lab) {
     const base = lab.file;
     const count = lab.nodes.length;
+
     // kube-proxy in IPVS mode puts every Service address on such a link of every node.
     const addresses = [{ address: '10.96.0.250/32' }];
     lab.edit((file) =>

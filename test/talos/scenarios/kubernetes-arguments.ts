@@ -54,9 +54,11 @@ export const kubernetesArguments: Scenario = {
     const steps = events.flatMap((event) => (event.kind === 'plan' ? event.plan.steps : []));
     const restarting = steps.filter(({ impact }) => impact === 'restart').map(({ kind }) => kind);
     expect(new Set(restarting)).toEqual(new Set(['upgrade-kubernetes']));
+
     const server = await runningContainer(lab, 'cp-1', 'kube-apiserver');
     expect(at(server, 'image')).toBe(`registry.k8s.io/kube-apiserver:${version}`);
     expect([...listAt(server, 'command'), ...listAt(server, 'args')]).toContain(`--runtime-config=${NEW_API}`);
+
     for (const node of lab.nodes) {
       expect(await configOf(lab, node)).toContain(`config-dir: ${FOLDER}`);
       // The simulated kubelet reads no drop-in.

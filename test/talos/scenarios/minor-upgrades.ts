@@ -22,6 +22,7 @@ export const singleMinor: Scenario = {
     await writeData(lab);
     const boots = lab.vm.boots();
     expect(await etcdOf(lab, VM.name)).toMatchObject({ server: '3.6', storage: '3.6' });
+
     lab.edit((file) => (file['podImages'] = { test: 'busybox' }));
     upgradeAll(lab);
 
@@ -31,6 +32,7 @@ export const singleMinor: Scenario = {
     expect((await runningImage(lab)).talos).toBe('v1.14.1');
     expect(await defaultEntry(lab)).toBe(await bootedEntry(lab));
     expect(await etcdOf(lab, VM.name)).toEqual({ server: '3.7', storage: '3.7' });
+
     await expectData(lab);
 
     lab.edit((file) => (file.kubernetes = `v${KUBERNETES_VERSIONS.newer}`));
@@ -94,6 +96,7 @@ export const memberMinor: Scenario = {
     const resumed = lab.start('apply --yes');
     let hasEnded = false;
     void Promise.allSettled([resumed.ended]).then(() => (hasEnded = true));
+
     // The cut comes when etcd 3.7 has opened the data, and before Talos has kept the new version.
     await lab.eventually(async () => {
       if (hasEnded) return;
@@ -101,6 +104,7 @@ export const memberMinor: Scenario = {
       expect(await etcdOf(lab, VM.name)).toMatchObject({ server: '3.7' });
     }, 1_200_000);
     expect(hasEnded, `the run ended before the power cut:\n${resumed.said()}`).toBe(false);
+
     await lab.machines.erase(VM.name, []);
     await lab.machines.start(VM.name);
 

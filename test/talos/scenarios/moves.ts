@@ -99,12 +99,14 @@ export const movedAlready: Scenario = {
     const cutPower = (): Promise<unknown> => Promise.all(lab.nodes.map((node) => lab.machines.erase(node, [])));
     const [old, before] = [networkOf(lab), lab.file];
     editNetwork(lab);
+
     for (const node of lab.nodes) {
       const lines = (await configOf(lab, node)).split('\n');
       const moved = lines.map((line) => (/issuer|audiences/.test(line) ? line : line.replace(old, networkOf(lab))));
       lab.writeFile('moved.yaml', moved.join('\n'));
       await talosctl(node, 'apply-config --mode staged --file moved.yaml');
     }
+
     await cutPower();
     await arrive(lab);
     await lab.eventually(async () => expect(await talosctl('cp-2', 'service etcd')).toMatch(/STATE +Running/));
@@ -119,6 +121,7 @@ export const movedAlready: Scenario = {
       lab.writeFile('old-address.yaml', patch.map((document) => stringify(document)).join('---\n'));
       await talosctl(node, 'patch machineconfig --mode try --timeout 30m --patch @old-address.yaml');
     }
+
     await lab.eventually(async () => expect(await talosctl('cp-2', 'etcd members')).not.toContain(old));
     await cutPower();
     await Promise.all(lab.nodes.map((node) => lab.machines.start(node)));

@@ -49,6 +49,7 @@ export const platformGateway: Scenario = {
       for (const ip of [ROUTER, PLATFORM_ROUTER])
         await lab.real.output('ip', 'address', verb, `${ip}/24`, 'dev', 'bridge0');
     };
+
     // A container has no META, so the route is added from outside.
     const platformRoute = (verb: string) =>
       lab.real.inNetworkOf('cp-1', 'ip', 'route', verb, 'default', 'via', PLATFORM_ROUTER, 'metric', '1024');
@@ -65,6 +66,7 @@ export const platformGateway: Scenario = {
     await expect
       .poll(() => lab.real.inNetworkOf('cp-1', 'ip', 'route'), { timeout: 120_000, interval: 1_000 })
       .toContain(`default via ${ROUTER} `);
+
     lab.write(good);
     await lab.ichor(apply);
     await addresses('delete');
@@ -84,11 +86,13 @@ function fallingBack(name: string, subject: string, change: (file: ClusterFile) 
 
       expect(text).toMatch(/step-failed: .*back on its old network/);
       expect(events.filter(({ kind }) => kind === 'step-failed')).toHaveLength(1);
+
       for (const node of lab.nodes)
         expect(await networkOf(lab, node)).toEqual({
           nameservers: SITE.nameservers,
           gateways: new Set([SITE.gateway]),
         });
+
       await lab.revertTo(good);
     },
   };
@@ -98,6 +102,7 @@ async function networkOf(lab: Lab, node: string): Promise<object> {
   const resolvers = await specOf(lab, node, 'network/ResolverStatuses.net.talos.dev', 'resolvers');
   const routes = await lab.witness.resources(node, 'network', 'RouteStatuses.net.talos.dev');
   const defaults = routes.filter(({ spec }) => at(spec, 'dst') === '');
+
   return {
     nameservers: listAt(resolvers, 'dnsServers'),
     gateways: new Set(defaults.map(({ spec }) => at(spec, 'gateway'))),

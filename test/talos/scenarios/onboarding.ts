@@ -66,10 +66,12 @@ export const secondHand: Scenario = {
 
     expect((await lab.ichor('check --live')).text).toContain('[no-time]');
     expect((await lab.ichor(`apply --yes ${consent}`, 4)).text).toContain(`no time from ${SITE.gateway}`);
+
     // The plan cannot judge another server, so the machine asks it.
     const file = lab.file;
     lab.edit(({ network }) => (network['timeservers'] = [SITE.registry.address]));
     expect((await lab.ichor(`apply --yes ${consent}`, 4)).text).toContain(`no time from ${SITE.registry.address}`);
+
     lab.write(file);
     await nft('delete table ip no_ntp');
     await lab.eventually(async () => expect((await lab.ichor('check --live')).text).not.toContain('[no-time]'));
@@ -81,6 +83,7 @@ export const secondHand: Scenario = {
     expect(await partitionsOn(lab, VM.systemDisk)).not.toHaveProperty('Basic data partition');
     expect.soft(text).toContain('[boot-medium-attached]');
     expect.soft((await lab.start('doctor').ended).text).toContain('holds TALOS_V1_14_1');
+
     await lab.real.vm.removeStick();
     await lab.eventually(async () => expect((await lab.ichor('status')).text).not.toContain('boot medium'));
   },

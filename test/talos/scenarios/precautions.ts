@@ -24,10 +24,12 @@ export const twoRuns: Scenario = {
     const won = runs.findIndex(({ code }) => code === 0);
     expect(runs[1 - won]?.text).toContain(`run ${runs[won]?.events[0]?.runId}`);
     expect(runs[1 - won]?.text).not.toContain('step-started');
+
     for (const node of lab.nodes) {
       const kind = 'runtime/KernelParamStatuses.runtime.talos.dev';
       expect(at(await specOf(lab, node, kind, 'proc.sys.net.ipv4.tcp_fin_timeout'), 'current')).toBe(values[won]);
     }
+
     expect(await lab.witness.get(LEASE)).toBeUndefined();
     lab.write(base);
     await lab.ichor('apply --yes');

@@ -73,6 +73,7 @@ export const firewallTrial: Scenario = {
     inNetworkOf('cp-2', `ip route delete ${OTHER_SOURCE}`);
     expect((await lab.ichor('apply --yes')).text).not.toContain('not tested: whether');
     expect(await config()).toContain('NetworkRuleConfig');
+
     lab.write(base);
     await lab.ichor('apply --yes');
   },

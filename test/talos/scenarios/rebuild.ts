@@ -18,6 +18,7 @@ export const rebuild: Scenario = {
     const first = await killAt(lab, command, /^cp-[23] step-progress: .*stop the container/);
     const second = await killAt(lab, command, /^cp-1 step-waiting: etcd on cp-1/);
     expect(await configOf(lab, 'cp-1')).toContain('ichor-rebuild');
+
     const last = await lab.ichor(command);
 
     expect(first.text).toMatch(/etcd.* saved/);

@@ -26,6 +26,7 @@ export const removeWorker: Scenario = {
       minAvailable: 1,
       selector: { matchLabels: { app: 'guarded' } },
     });
+
     await lab.eventually(async () => expect(await readyPods(lab)).toEqual(['w-1']));
     await putWorkload(lab, 0);
   },
@@ -40,6 +41,7 @@ export const removeControlPlane: Scenario = {
 
     expect(await lab.witness.etcdVoters('cp-2')).toEqual(['cp-2', 'cp-3']);
     expect(await lab.witness.get('/api/v1/nodes/cp-1', 'cp-2')).toBeUndefined();
+
     // Kubernetes still lists the pods of cp-1.
     expect((await lab.start('doctor').ended).text).not.toMatch(/3 of 2|cp-1:/);
     await lab.addNodes('cp-1');
@@ -71,6 +73,7 @@ async function guardPodOnSecondWorker(lab: Lab): Promise<void> {
 function putWorkload({ witness }: Lab, replicas: number): Promise<void> {
   const labels = { app: 'guarded' };
   const containers = [{ name: 'pause', image: 'registry.k8s.io/pause:3.10.1' }];
+
   return witness.put('/apis/apps/v1/namespaces/default/deployments/guarded', {
     apiVersion: 'apps/v1',
     kind: 'Deployment',

@@ -44,6 +44,7 @@ export const rotateThree: Scenario = {
  */
 async function takeBackupThatDelaysControllers(lab: Lab): Promise<string> {
   if (!lab.isReal) return takeBackup(lab);
+
   const hold = (holderIdentity: string, leaseDurationSeconds: number): Promise<unknown> => {
     const patch = JSON.stringify({ spec: { holderIdentity, leaseDurationSeconds } });
     return lab.witness.kubectl('patch', 'lease/kube-controller-manager', '--namespace=kube-system', '--patch', patch);
@@ -51,6 +52,7 @@ async function takeBackupThatDelaysControllers(lab: Lab): Promise<string> {
   await hold('nobody', 120);
   const location = await takeBackup(lab);
   await hold('', 15);
+
   return location;
 }
 
@@ -67,6 +69,7 @@ async function rotateEverything(lab: Lab, consents: string): Promise<void> {
   const before = parseBundle(lab.readFile('secrets.yaml'));
   const killed = lab.start(`rotate all --yes --confirm ${consents}`);
   expect(await killed.says(/^w-1 step-done/)).toBe(true);
+
   await killed.stop('SIGKILL');
 
   const { text } = await lab.ichor(`rotate all --yes --confirm ${consents}`);
@@ -81,10 +84,12 @@ async function rotateEverything(lab: Lab, consents: string): Promise<void> {
     'Kubernetes CA',
   ])
     expect.soft(refusing(text, title), title).toEqual(expect.arrayContaining([...lab.controlPlanes]));
+
   await expect(lab.witness.etcdVoters('cp-1')).rejects.toThrow();
   await expect(lab.witness.get(SECRET, 'cp-1')).rejects.toThrow();
   await lab.renewCredentials();
   const table = (await lab.ichor('certificates')).text;
+
   for (const row of [
     /^Talos API +\S+ \+\d .* \d+h/m,
     /^scheduler +cp-1/m,
@@ -94,13 +99,16 @@ async function rotateEverything(lab: Lab, consents: string): Promise<void> {
     /^your kubeconfig/m,
   ])
     expect.soft(table).toMatch(row);
+
   expect(at(await lab.witness.get(SECRET), 'data', 'value')).toBe('a2VwdA==');
   // Talos 1.13 cannot rotate the Secrets key, and 1.14 keeps the old one for backups.
   const gone = secretValuesOf(before).filter((value) => value !== before.secrets.secretboxencryptionsecret);
+
   for (const node of lab.nodes) {
     const config = await configOf(lab, node);
     expect(gone.filter((value) => config.includes(value)).length).toBe(0);
   }
+
   await expectPodsReady(lab);
 }
 

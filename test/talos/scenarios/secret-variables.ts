@@ -36,6 +36,7 @@ export const secretVariables: Scenario = {
       expect(aftereffects).toContain('search domains');
       outputs.push(String(aftereffects));
     }
+
     await type('status --out seen.json');
     await type('plan --offline --observation seen.json');
 

@@ -134,6 +134,7 @@ export const impossibleSettings: Scenario = {
       expect(code).not.toBe(0);
       expect(await each(lab.nodes, (node) => configOf(lab, node))).toEqual(before);
     }
+
     lab.write(base);
   },
 };
@@ -162,6 +163,7 @@ function lifeOf(
           const wanted = turn === undefined ? setting.otherwise : setting.values[turn];
           expect(new Set(await setting.read(lab))).toEqual(new Set([wanted]));
         }
+
         await lab.ichor('plan');
       }
     },

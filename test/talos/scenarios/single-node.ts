@@ -51,9 +51,11 @@ export const singleUpgrade: Scenario = {
     expect(await bootedEntry(lab)).not.toBe(before);
     expect(await defaultEntry(lab)).toBe(await bootedEntry(lab));
     expect(lab.vm.boots()).toBe(boots + 1);
+
     const layers = await lab.witness.resources(VM.name, 'runtime', 'ExtensionStatuses.runtime.talos.dev');
     const schematic = layers.find(({ spec }) => at(spec, 'metadata', 'name') === 'schematic');
     expect(await configOf(lab, VM.name)).toContain(`${String(at(schematic, 'spec', 'metadata', 'version'))}:`);
+
     const { plan } = jsonOf(await lab.start('rollback vm-1 --dry-run').ended);
     expect(plan.consents).toMatchObject([{ action: 'reboot' }]);
     await expectData(lab);
@@ -102,6 +104,7 @@ export const singleStuckBoot: Scenario = {
     editVm(lab, { extensions: ['qemu-guest-agent'] }, 'image');
     const waiting = lab.start(APPLY);
     expect(await waiting.says(/to finish booting/), waiting.said()).toBe(true);
+
     await awaitReady(lab, 'booting');
     await waiting.stop();
     editVm(lab, { extensions: ['util-linux-tools'] }, 'image');
@@ -110,6 +113,7 @@ export const singleStuckBoot: Scenario = {
 
     expect((await runningImage(lab)).extensions).toEqual(['util-linux-tools']);
     expect(await defaultEntry(lab)).toBe(await bootedEntry(lab));
+
     // The installer has run in a boot of the good image, which it keeps.
     expect(lab.vm.boots()).toBe(boots + 3);
     expect(await bootedEntry(lab)).not.toBe(good);
@@ -209,5 +213,6 @@ async function useDataDisk(lab: Lab): Promise<void> {
     expect(await partitionsOn(lab, VM.dataDisk)).toEqual(before);
     await lab.ichor(`apply --yes --confirm ${consent}`);
   }
+
   if (!(await hasFile(lab, DATA_FILE))) await lab.vm.createFile(DATA_FILE);
 }

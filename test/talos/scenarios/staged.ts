@@ -21,6 +21,7 @@ export const stagedConfig: Scenario = {
     await talosctl(lab, node, 'patch', 'machineconfig', '--mode=staged', `--patch=${JSON.stringify(sysctls('4096'))}`);
     expect((await lab.ichor('apply --yes')).text).toContain('stored for its next boot that the file does not ask for');
     expect(await config('persistent')).toContain('somaxconn: "4096"');
+
     await lab.ichor('apply --yes --prune');
     expect(await config('persistent')).toContain('somaxconn: "1024"');
 

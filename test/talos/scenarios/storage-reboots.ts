@@ -16,6 +16,7 @@ export const storageReboots: Scenario = {
   async run(lab) {
     const base = lab.file;
     const gates = { backups: { object: { ...KIND, condition: 'Running=False' } } };
+
     // The worker goes first: a restarted controller manager would remove the attachment.
     lab.edit((file) => Object.assign(file, { gates, limits: { canary: 'w-1' } }));
     await defineCopies(lab);
@@ -32,16 +33,19 @@ export const storageReboots: Scenario = {
     const run = lab.start('reboot --all --yes --confirm reboot:cp-1');
     await run.says(/Copy default\/photos has Running=True/);
     expect(await isCordoned('w-1')).toBe(false);
+
     await putCopy(lab, 'False');
     await run.says(/photos is still attached/);
     await lab.wait(10_000);
     expect(await isCordoned('w-1')).toBe(true);
+
     await lab.witness.remove(ATTACHMENT);
     const { code, text } = await run.ended;
 
     expect(code, text.slice(-4_000)).toBe(0);
     expect(text).not.toContain('going on, although');
     expect(text).toMatch(/still attached.*restart the container of w-1.*has rebooted.*restart the container of cp-1/s);
+
     // The witness asks at the VIP, which Talos elects anew after the boot.
     await lab.eventually(() => nodeObject(lab, 'cp-1'));
     for (const node of lab.nodes) expect(await isCordoned(node)).toBe(false);

@@ -98,6 +98,7 @@ export const faultStages = Object.fromEntries(
       lab.log(`${name}: ${withFile} with the file, ${without} with a talosconfig alone`);
       expect.soft(withFile, `${name}, with the file`).toMatch(first);
       expect.soft(without, `${name}, with a talosconfig alone`).toMatch(first);
+
       await undo();
       await expectNoError(lab);
     },
@@ -120,6 +121,7 @@ async function firstCause(lab: Lab, ask: () => Promise<readonly Cause[]>, wanted
     const [cause] = await ask();
     first = cause === undefined ? 'nothing' : [cause.rule, ...cause.nodes.toSorted()].join(' ');
   }
+
   return first;
 }
 
@@ -128,6 +130,7 @@ async function moveNode(lab: Lab): Promise<Undo> {
   await expectApiServerAt(lab, addressOf('cp-3'));
   lab.writeFile('moved.yaml', lab.readFile('cp-3.yaml').replace(`${addressOf('cp-3')}/24`, `${NEW_ADDRESS}/24`));
   await talosctl(lab, 'cp-3', 'apply-config', '--mode=no-reboot', '--file=moved.yaml');
+
   return async () => {
     const moved = ['talosctl', '-e', NEW_ADDRESS, '-n', NEW_ADDRESS];
     await lab.real.output(...moved, 'apply-config', '--mode=no-reboot', '--file=cp-3.yaml');
@@ -144,6 +147,7 @@ async function startApiServerAtSecondAddress(lab: Lab): Promise<void> {
   ip('add');
   const undo = await patchArguments(lab, 'cp-3', 'kubelet', { 'node-ip': NEW_ADDRESS });
   await lab.eventually(async () => expect(await kubectl(lab, 'get', 'node/cp-3', '-o', 'wide')).toContain(NEW_ADDRESS));
+
   // The new certificate has restarted the API server too, perhaps before the Node had the address.
   await lab.wait(40_000);
   if (!(await talosctl(lab, 'cp-3', 'processes')).includes(`--advertise-address=${NEW_ADDRESS}`))

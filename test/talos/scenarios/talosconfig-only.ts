@@ -51,6 +51,7 @@ async function lostQuorum(lab: Lab): Promise<void> {
   // Discovery is off here, and etcd lists no names without a quorum.
   await expectFirst(lab, /^node-down (cp-2|10\.5\.0\.12) (cp-3|10\.5\.0\.13):/);
   expect((await lab.ichor(STATUS, 3)).text).toContain('etcd has no quorum: 1 more control plane must return');
+
   await expectGuardedRestore(lab);
 
   await Promise.all(['cp-2', 'cp-3'].map((node) => lab.machines.start(node)));
@@ -81,12 +82,14 @@ async function expectGuardedRestore(lab: Lab): Promise<void> {
 async function bringUpWithTalosctl(lab: Lab): Promise<void> {
   const { file, nodes, real } = lab;
   const generate = ['talosctl', 'gen', 'config', 'lab', `https://${SITE.vip}:6443`, '--with-secrets=secrets.yaml'];
+
   for (const node of nodes) {
     const patches = patchesOf(node, file).map((patch) => `--config-patch=${JSON.stringify(patch)}`);
     const flags = [`--kubernetes-version=${file.kubernetes.slice(1)}`, `--additional-sans=${SITE.vip}`, ...patches];
     await real.output(...generate, ...flags, '--output-types=controlplane', `--output=${node}.yaml`);
     await lab.eventually(() => talosctl(lab, node, 'apply-config', '--insecure', `--file=${node}.yaml`));
   }
+
   await real.output(...generate, '--output-types=talosconfig', `--output=${TALOSCONFIG}`);
   await real.output(
     'talosctl',
@@ -130,16 +133,19 @@ async function compareWithImport(lab: Lab): Promise<void> {
     return performance.now() - start;
   };
   const [withFile, without]: [number[], number[]] = [[], []];
+
   for (let round = 0; round < ROUNDS; round += 1) {
     withFile.push(await time('doctor -f imported.yaml'));
     without.push(await time(`doctor --talosconfig ${TALOSCONFIG}`));
   }
+
   const median = (all: readonly number[]): number =>
     all.toSorted((left, right) => left - right)[(ROUNDS - 1) / 2] ?? NaN;
   const ratio = median(without) / median(withFile);
   const line = `the doctor takes ${ratio.toFixed(2)} times as long with a talosconfig alone (${median(without).toFixed(0)} ms) as with an imported file (${median(withFile).toFixed(0)} ms)`;
   lab.log(line);
   if (!lab.isReal) return;
+
   process.stdout.write(`${line}\n`);
   expect.soft(ratio, line).toBeLessThanOrEqual(1.5);
 }

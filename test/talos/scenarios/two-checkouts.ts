@@ -39,14 +39,17 @@ export const outdatedBundle: Scenario = {
       [`restore ${backup} --dry-run`]: 4,
       'talosconfig --replace': 4,
     };
+
     for (const [command, code] of Object.entries(commands)) {
       const { text } = await lab.ichor(command, code);
       expect(text).toMatch(OUTDATED);
       expect(text).not.toMatch(/Reset Talos|--replace|has the VIP/);
     }
+
     expect(await lab.witness.etcdVoters('cp-1')).toEqual(lab.controlPlanes);
     await lab.ichor(`import cluster --to read-back.yaml --secrets-to read-back.sops.yaml --age ${recipient}`);
     expect((await lab.ichor('plan -f read-back.yaml')).text).toContain('Nothing to do');
+
     const copy = readFileSync(/kept a copy: (\S+)\./.exec((await lab.ichor('plan', 4)).text)?.[1] ?? '');
     expect(Buffer.from((await decryptAge(copy, [identity])) ?? []).toString() === current).toBe(true);
     lab.writeFile('secrets.yaml', copy.toString());
@@ -68,6 +71,7 @@ export const abandonedRotation: Scenario = {
     const before = lab.readFile('secrets.yaml');
     const killed = lab.start(ROTATE);
     expect(await killed.says(/^cp-1 step-done/)).toBe(true);
+
     await killed.stop('SIGKILL');
     const abandoned = lab.readFile('secrets.yaml');
     const stray = finishRotation(parseBundle(abandoned), ['talos-ca'], new Date());
@@ -81,6 +85,7 @@ export const abandonedRotation: Scenario = {
     const current = lab.readFile('secrets.yaml');
     expect(await opensControlPlane(lab, stray)).toBe(false);
     expect(await opensControlPlane(lab, parseBundle(current))).toBe(true);
+
     for (const node of lab.nodes) expect((await configOf(lab, node)).includes(stray.certs.os.crt)).toBe(false);
     lab.writeFile('secrets.yaml', abandoned);
     const { text } = await lab.ichor(ROTATE, 4);
@@ -103,5 +108,6 @@ async function opensControlPlane(lab: Lab, issuer: SecretsBundle): Promise<boole
     `secrets import --from-node ${addressOf('cp-1')} --talosconfig tried-talosconfig --to tried.yaml --plaintext`,
   ).ended;
   if (code === 0) lab.removeFiles('tried.yaml');
+
   return code === 0;
 }

@@ -21,6 +21,7 @@ export const kubernetesUpgrade: Scenario = {
           `registry.k8s.io/${component}:${version}`,
         );
     }
+
     const proxy = await lab.witness.get('/apis/apps/v1/namespaces/kube-system/daemonsets/kube-proxy');
     expect(at(proxy, 'spec', 'template', 'spec', 'containers', 0, 'image')).toBe(
       `registry.k8s.io/kube-proxy:${version}`,
@@ -45,11 +46,13 @@ export const rewrite: Scenario = {
       data: { key: 'a2VwdA==' },
     };
     await lab.witness.put(path, secret);
+
     for (const node of lab.nodes) {
       await lab.machines.stop(node);
       await lab.machines.start(node, '1.14.1');
       await lab.eventually(() => expectHealthy(lab), 300_000);
     }
+
     lab.edit((file) => (file.talos = 'v1.14.1'));
     await lab.ichor('plan');
     lab.edit((file) => file.patches.push({ apiVersion: 'v1alpha1', kind: 'KubeletConfig', config: { maxPods: 130 } }));
@@ -63,6 +66,7 @@ export const rewrite: Scenario = {
       expect(config).toContain('registry.test:5000');
       expect(config).not.toContain('kind: DiscoveryServiceConfig');
     }
+
     expect(await lab.witness.get(path)).toMatchObject({ data: secret.data });
   },
 };

@@ -22,12 +22,14 @@ export const singleBond: Scenario = {
   async run(lab) {
     const { vm } = lab.real;
     await writeData(lab);
+
     if ((await cardsOf(lab)) < 2) {
       await lab.machines.stop(VM.name);
       vm.addCard();
       await lab.machines.start(VM.name);
       await awaitReady(lab);
     }
+
     const boots = lab.vm.boots();
     useBond(lab, SITE.vlan);
 
@@ -44,6 +46,7 @@ export const singleBond: Scenario = {
     await lab.eventually(async () => expect(await activeCard(lab)).not.toBe(active));
     await expectServed(lab);
     expect((await askDoctor(lab)).map(({ rule }) => rule)).toContain('bond-port-down');
+
     await vm.setCable(active, 'on');
 
     const good = lab.file;
@@ -52,6 +55,7 @@ export const singleBond: Scenario = {
 
     expect(failed.text).toMatch(/back on its old network/);
     await awaitReady(lab);
+
     // The cut outlasts the relays' connections, so Kubernetes' components start again.
     await lab.eventually(() => expectServed(lab).then(() => expectHealthy(lab)), 600_000);
     await lab.revertTo(good);
@@ -74,6 +78,7 @@ async function expectServed(lab: Lab): Promise<void> {
     const own = addresses.filter(({ spec }) => String(at(spec, 'address')).startsWith(`${ip}/`));
     expect(own.map(({ spec }) => at(spec, 'linkName'))).toEqual([`bond0.${SITE.vlan}`]);
   }
+
   const atVip = [`--server=https://${SITE.vip}:6443`, '--tls-server-name=kubernetes'];
   expect(await lab.witness.kubectl(...atVip, 'get', '--raw=/readyz')).toBe('ok');
   await expectData(lab);

@@ -41,6 +41,7 @@ async function rename(lab: Lab): Promise<void> {
   expect((await lab.ichor('plan', 2)).text).toContain('kube-system/photos');
   await expectInUse(lab, 'apply --yes');
   expect(await partitionsOn(lab, VM.dataDisk)).not.toHaveProperty('u-pictures');
+
   await expectLeftToPerson(lab, 'photos');
   expect(await hasFile(lab, file)).toBe(true);
 

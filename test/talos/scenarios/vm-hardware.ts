@@ -25,6 +25,7 @@ export const vmHardware: Scenario = {
       expect(await boardUuid(lab)).toEqual(uuid);
       const routes = await lab.witness.resources(VM.name, 'network', 'RouteStatuses.net.talos.dev');
       expect(routes.map(({ spec }) => at(spec, 'gateway'))).toContain(SITE.gateway);
+
       await lab.ichor('apply --yes');
       await lab.eventually(() => expectHealthy(lab), BOOT_MS);
       expect(at(await nodeObject(lab, VM.name), 'metadata', 'uid')).toBe(node);

@@ -32,6 +32,7 @@ export const vmNetbootApart: Scenario = {
     const rebuilt = await partitionsOn(lab, VM.systemDisk);
     expect(rebuilt['EFI']?.uuids).not.toEqual(before['EFI']?.uuids);
     expect(serverLog.join('\n')).toContain('vm-1: has initramfs.xz');
+
     const linesBefore = serverLog.length;
 
     await cutPower(lab);
@@ -65,6 +66,7 @@ async function startServer(lab: Lab): Promise<readonly string[]> {
     for (const input of [server.stdout, server.stderr]) if (input !== null) createInterface({ input }).on('line', take);
     server.once('close', () => reject(new Error(`the boot server has ended:\n${lines.join('\n')}`)));
   });
+
   return lines;
 }
 
@@ -78,6 +80,7 @@ function fallsBackToNetwork({ real }: Lab): boolean {
 async function cutPower(lab: Lab): Promise<void> {
   const bootId = async (): Promise<unknown> => at(await nodeObject(lab, VM.name), 'status', 'nodeInfo', 'bootID');
   const before = await bootId();
+
   // Linux keeps new files in memory for half a minute, and containerd does not repair a half-written image.
   await lab.wait(35_000);
   await lab.machines.erase(VM.name, []);

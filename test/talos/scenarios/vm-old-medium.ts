@@ -44,6 +44,7 @@ export const vmOldMedium: Scenario = {
       expect((await partitionsOn(lab, VM.systemDisk, 'maintenance'))['STATE']?.content).toBe('luks');
     }, 180_000);
     expect(await partitionsOn(lab, VM.systemDisk, 'maintenance')).not.toHaveProperty('EPHEMERAL');
+
     await lab.ichor('apply --yes');
 
     expect((await runningImage(lab)).talos).toBe(TALOS);

@@ -24,6 +24,7 @@ export const secureInstall: Scenario = {
     await lab.ichor('apply --yes --node cp-1');
     await expectUnsignedRefused(lab);
     expect(await partitionsOn(lab, VM.systemDisk, 'maintenance')).toEqual({});
+
     editVm(lab, { STATE: SEALED, EPHEMERAL: SEALED }, 'volumes');
 
     await lab.ichor('apply --yes');
@@ -64,6 +65,7 @@ export const secureKeyLists: Scenario = {
     await seal(lab);
     await lab.machines.stop(VM.name);
     const takeBack = lab.real.vm.updateKeyLists();
+
     try {
       await lab.real.vm.start(DEFAULT_TALOS, LOCKED);
       const [cause] = await askDoctor(lab);
@@ -76,6 +78,7 @@ export const secureKeyLists: Scenario = {
       takeBack();
       await lab.machines.start(VM.name);
     }
+
     await awaitReady(lab);
   },
 };
@@ -99,6 +102,7 @@ async function seal(lab: Lab): Promise<void> {
 async function expectSealed(lab: Lab): Promise<void> {
   const security = await specOf(lab, VM.name, 'runtime/SecurityStates.talos.dev', 'securitystate');
   expect(security).toMatchObject({ secureBoot: true });
+
   for (const id of ['STATE', 'EPHEMERAL'])
     expect(await specOf(lab, VM.name, 'runtime/VolumeStatuses.block.talos.dev', id)).toMatchObject({
       phase: 'ready',

@@ -25,6 +25,7 @@ export const vmUpgrade: Scenario = {
     expect((await runningImage(lab)).talos).toBe('v1.14.1');
     expect(lab.vm.boots()).toBe(boots + 1);
     expect(await partitionsOn(lab, VM.systemDisk)).toEqual(partitions);
+
     // A pod that was only stopped by the reboot would still be listed.
     expect(await tenants(lab)).toEqual([{ node: 'cp-1', isReady: true }]);
     await deployTenant(lab, 0);
@@ -42,6 +43,7 @@ export const vmExtension: Scenario = {
     await lab.eventually(async () => expect(await lab.vm.isInstalling()).toBe(true));
     await killed.stop('SIGKILL');
     expect(await lab.vm.isInstalling()).toBe(true);
+
     await lab.eventually(async () => expect(await lab.vm.isInstalling()).toBe(false));
     expect((await runningImage(lab)).extensions).toEqual([]);
 
@@ -68,6 +70,7 @@ export const vmRollback: Scenario = {
     expect(await runningImage(lab)).toEqual({ talos, extensions: [] });
     expect(lab.vm.boots()).toBe(boots + 1);
     expect((await lab.ichor('plan', 2)).text).toContain(EXTENSION);
+
     editVm(lab, { extensions: undefined }, 'image');
     await lab.ichor('apply --yes');
     expect(lab.vm.boots()).toBe(boots + 1);
@@ -93,6 +96,7 @@ export const vmFailingInstaller: Scenario = {
     const refused = await lab.ichor('rollback vm-1 --yes --confirm downgrade:vm-1/config', 4);
     expect(refused.text).toContain('installer');
     expect(refused.text).not.toMatch(/never upgraded|step-progress/);
+
     await lab.revertTo(file);
     expect(await runningImage(lab)).toEqual(image);
     expect(lab.vm.boots()).toBe(boots);
@@ -126,6 +130,7 @@ function deployTenant({ witness }: Lab, replicas: number): Promise<void> {
     affinity: { nodeAffinity: { preferredDuringSchedulingIgnoredDuringExecution: [{ weight: 100, preference }] } },
     containers: [{ name: 'tenant', image: 'registry.k8s.io/pause:3.10.1' }],
   };
+
   return witness.put('/apis/apps/v1/namespaces/default/deployments/tenant', {
     apiVersion: 'apps/v1',
     kind: 'Deployment',

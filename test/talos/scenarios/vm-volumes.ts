@@ -57,6 +57,7 @@ export const vmVolumeGrows: Scenario = {
       lab.write(original);
       editVm(lab, volumes, 'volumes');
     };
+
     // 1500 MB is no multiple of the encryption's sectors.
     const vault = { ...VAULT, size: '1GiB', encryption: { ...ENCRYPTED.encryption, blockSize: 4096 } };
     const plain = { ...ON_DATA_DISK, size: '500MiB' };
@@ -70,6 +71,7 @@ export const vmVolumeGrows: Scenario = {
     const tooLarge = { ...plain, size: '1GB' };
     declare({ plain: tooLarge, gap: plain, sealed: vault });
     expect((await lab.ichor('plan', 2)).text).toMatch(/u-plain cannot grow .* free between it and u-gap/);
+
     declare({ plain: larger.plain, sealed: vault });
     await lab.ichor('apply --yes');
     await lab.ichor('wipe vm-1 gap --yes --confirm erase:vm-1/u-gap');
@@ -97,6 +99,7 @@ async function expectGrowth(lab: Lab, name: string, megabytes: number): Promise<
   const size = Number(at(await specOf(lab, VM.name, 'runtime/VolumeStatuses.block.talos.dev', `u-${name}`), 'size'));
   expect(Math.round(size / 1e6)).toBe(megabytes);
   if (!lab.isReal) return;
+
   const mounts = await lab.real.output('talosctl', '-n', addressOf(VM.name), 'mounts');
   const gigabytes = Number(new RegExp(`(\\S+)(?: +\\S+){3} +/var/mnt/${name}$`, 'm').exec(mounts)?.[1]);
   expect(gigabytes * 1000, mounts).toBeGreaterThan(megabytes * 0.85);
@@ -172,6 +175,7 @@ export const vmLockedVolume: Scenario = {
   async run(lab) {
     const file = await volumeWithFile(lab, 'vault', VAULT);
     lab.vm.setFault('keys-unavailable');
+
     try {
       await lab.machines.stop(VM.name);
       await lab.machines.start(VM.name);
@@ -209,6 +213,7 @@ export const vmStateEncryption: Scenario = {
       expect(code, text).not.toBe(0);
       expect(text).toMatch(/STATE.*encrypt/);
     }
+
     expect(outcomes[1]?.text).toMatch(/rebuild\s+--node\s+vm-1/);
     expect((await partitionsOn(lab, VM.systemDisk))['STATE']?.content).toBe('xfs');
     expect(await configOf(lab, VM.name)).toBe(config);

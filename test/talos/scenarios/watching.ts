@@ -36,6 +36,7 @@ export const watching: Scenario = {
     for (const node of lab.nodes)
       expect(at(await nodeObject(lab, node), 'status', 'nodeInfo', 'kubeletVersion')).toBe(version);
     expect.soft(killed.text).not.toContain('alert-firing');
+
     await expectServed(lab, second);
 
     await lab.real.kill('w-1');
@@ -58,6 +59,7 @@ async function expectServed(lab: Lab, run: Run): Promise<void> {
     expect.soft(metrics).toMatch(series);
   const token = /#token=(\S+)/.exec(run.said())?.[1];
   const secrets = secretValuesOf(parseBundle(lab.readFile('secrets.yaml')));
+
   for (const page of PAGES) {
     const text = await get(lab, `api/clusters/${lab.file.name}${page === '' ? '' : '/'}${page}`, token);
     expect.soft(secrets.filter((secret) => text.includes(secret)).length, page).toBe(0);

@@ -58,6 +58,7 @@ export function unpackedPackages(...names: readonly string[]): string {
   return cachedPart('packages', [names, unpack, readFileSync('/etc/os-release', 'utf8')], (root) => {
     const archives = join(root, 'archives');
     writeFiles(root, LAYOUT);
+
     // `download` recognises a library by the prefix "lib".
     download(archives, names, ['zlib1g']);
     for (const archive of readdirSync(archives))

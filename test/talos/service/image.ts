@@ -23,6 +23,7 @@ export async function publishIchorImage(): Promise<string> {
     join(FOLDER, 'registry'),
     Object.fromEntries(readdirSync(blobs).map((name) => [`blobs/sha256:${name}`, { link: join(blobs, name) }])),
   );
+
   return `${SITE.registry.name}/ichor@${digest}`;
 }
 
@@ -38,10 +39,12 @@ function isOutdated(): boolean {
 /** The storage is temporary, so the stand-ins never replace the user's own images of these names. */
 async function buildImage(): Promise<void> {
   if (!hasCommand('buildah')) throw new Error('building the Containerfile needs buildah: apt-get install buildah');
+
   const storage = mkdtempSync(join(tmpdir(), 'ichor-buildah-'));
   const options = ['--root', join(storage, 'root'), '--runroot', join(storage, 'run'), '--storage-driver', 'vfs'];
   const buildah = async (...args: readonly string[]): Promise<string> =>
     (await promisify(execFile)('buildah', [...options, ...args], { timeout: 20 * 60_000 })).stdout.trim();
+
   try {
     const base = await buildah('from', 'scratch');
     await promisify(execFile)('cp', ['-a', `${baseFiles()}/.`, await buildah('mount', base)]);

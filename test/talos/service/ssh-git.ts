@@ -35,6 +35,7 @@ export function serveGitOverSsh(
 ): SshGit {
   if (!existsSync(join(root, 'dev/null'))) createRoot(root);
   const server = cluster.spawn(['chroot', root, '/usr/bin/sshd', '-D', '-E', '/sshd.log'], 'ignore');
+
   return {
     url: `ssh://git@${SITE.gateway}/ops`,
     repository: new GitRepository(join(root, 'ops')),

@@ -23,6 +23,7 @@ export async function assertHealthy(witness: Witness, { nodes, controlPlanes, ku
     found,
     nodes.toSorted().map((name) => ({ name, isReady: true, isCordoned: false, kubelet: kubernetes })),
   );
+
   for (const node of controlPlanes) {
     assert.deepEqual(await witness.etcdVoters(node), controlPlanes.toSorted());
     assert.equal(await witness.get('/readyz', node), 'ok');

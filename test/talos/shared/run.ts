@@ -66,6 +66,7 @@ export function followRun(operator: Operator, args: readonly string[], log: (lin
     if (event !== undefined) events.push(event);
     if (event?.kind === 'step-progress' && event.manual !== undefined)
       chores.push(operator.doByHand(event.node ?? '', event.manual).catch((reason) => abandon(reason)));
+
     for (const line of event === undefined ? [raw] : linesOf(event)) {
       lines.push(line);
       log(line);
@@ -83,6 +84,7 @@ export function followRun(operator: Operator, args: readonly string[], log: (lin
     log(`[exit ${code}]`);
     return { code, text: lines.join('\n'), events };
   });
+
   return {
     ended,
     said: () => lines.join('\n'),
@@ -114,9 +116,11 @@ function linesOf(event: RunEvent): readonly string[] {
       `plan: ${event.plan.steps.map(({ id }) => id).join(', ')}`,
       ...event.plan.findings.map(({ message }) => `finding: ${message}`),
     ];
+
   const fields = Object.entries(event.kind === 'condition' ? event.condition : event);
   const words = fields.filter(
     ([key, value]) => typeof value === 'string' && !['runId', 'node', 'step', 'kind'].includes(key),
   );
+
   return [`${event.node ?? 'cluster'} ${event.kind}: ${words.map(([, value]) => value).join(' | ')}`];
 }

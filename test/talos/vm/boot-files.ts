@@ -110,6 +110,7 @@ export async function bootFiles(
   const unsigned = isSigned ? join(folder, 'unsigned.efi') : files.uki;
   execFileSync('objcopy', [...added, join(SYSTEMD_BOOT, 'linuxx64.efi.stub'), unsigned]);
   if (isSigned) sign(unsigned, files.uki);
+
   return files;
 }
 
@@ -169,16 +170,20 @@ function writeExtensions(tree: string, schematic: Schematic): void {
       compatibility: { talos: { version: '>= v1.0.0' } },
     },
   }));
+
   for (const { image, metadata } of layers) {
     writeFiles(tree, { 'layer/usr/local': 'folder' });
     if (metadata.name === GUEST_AGENT.name)
       writeFiles(tree, { 'layer/usr/local/etc/containers/agent.yaml': { text: stringify(GUEST_AGENT) } });
+
     if (metadata.name === TUNNEL.name)
       writeFiles(tree, {
         'layer/usr/local/etc/containers/cloudflared.yaml': { text: stringify(TUNNEL) },
         'layer/usr/local/lib/containers/cloudflared/sleep': { copy: join(linuxFiles().system, 'usr/bin/busybox') },
       });
+
     squash(join(tree, 'layer'), join(tree, image));
   }
+
   writeFiles(tree, { 'extensions.yaml': { text: stringify({ layers }) } });
 }

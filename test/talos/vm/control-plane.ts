@@ -44,9 +44,11 @@ export async function controlPlaneFiles(): Promise<Files> {
   };
   for (const talos of ALL_TALOS)
     files[`usr/libexec/etcd-${talos}`] = { copy: await buildReal(`etcd-of-talos-${talos}`) };
+
   for (const version of KUBERNETES)
     for (const name of ['kubelet', 'kube-proxy'])
       files[`usr/libexec/${name}-${version}`] = { copy: join(await kubernetesPrograms(version), name) };
+
   return files;
 }
 
@@ -67,6 +69,7 @@ export function publishControlPlaneImages(): void {
   const ofTalos = ALL_TALOS.flatMap((talos) => {
     const tags = TALOS_VERSIONS[talos];
     const etcd = layerOf({ 'usr/local/bin/etcd': { link: `/node/libexec/etcd-${talos}` } });
+
     return [
       image(`small/etcd:${tags.etcd}`, '/usr/local/bin/etcd', base, etcd),
       image(`small/coredns/coredns:${tags.coredns}`, '/coredns', base),

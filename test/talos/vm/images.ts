@@ -31,11 +31,13 @@ export async function publishSmallImages(): Promise<void> {
   const flannel = layerOf({ 'opt/bin/flanneld': { copy: await buildReal('node-parts') } });
   const coredns = await corednsLayer();
   const ofKubernetes: Image[] = [];
+
   for (const version of Object.values(KUBERNETES_VERSIONS))
     ofKubernetes.push(
       image(`small/kube-proxy:v${version}`, '/usr/local/bin/kube-proxy', base),
       image(`small/siderolabs/kubelet:v${version}`, '/usr/local/bin/kubelet', base, await kubelet(version)),
     );
+
   publishImages(REGISTRY, [
     image('small/pause:3.10.1', '/pause', base),
     image('small/library/busybox:latest', '/usr/bin/env', base),
@@ -75,6 +77,7 @@ export async function publishInstaller(
   offer(uki, { link: (await bootFiles(talos, schematic, isSigned)).uki });
   if (isSigned) sign(join(SYSTEMD_BOOT, 'systemd-bootx64.efi'), join(REGISTRY, 'files', loader));
   else offer(loader, { link: join(SYSTEMD_BOOT, 'systemd-bootx64.efi') });
+
   // For GRUB the installer may make a command line of its own, with Talos' defaults in place of what this machine needs.
   const needed = firmware === 'bios' ? ['-selinux', ...machineArguments()] : [];
   // MachineService first asks for the help, in a container without a network.
@@ -103,6 +106,7 @@ function grubTools(): Files {
     return [...found.matchAll(/\t(lib\S+) =>/g)].map(([, name]) => `${LIBRARIES}/${name}`);
   });
   const modules = readdirSync(join(root, 'usr/lib/grub/i386-pc')).map((name) => `usr/lib/grub/i386-pc/${name}`);
+
   return {
     ...Object.fromEntries([...programs, ...libraries, ...modules].map((path) => [path, { copy: join(root, path) }])),
     'usr/share/xfsprogs/mkfs/lts_6.18.conf': { copy: join(root, 'usr/share/xfsprogs/mkfs/lts_6.12.conf') },

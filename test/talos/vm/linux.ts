@@ -61,6 +61,7 @@ function unpack(folder: string, packages: readonly string[], alone: readonly str
   for (const archive of readdirSync(archives))
     execFileSync('sh', ['-c', UNPACK, 'sh', join(archives, archive), system]);
   rmSync(apt, { recursive: true });
+
   return system;
 }
 

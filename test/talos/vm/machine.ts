@@ -245,6 +245,7 @@ export class VirtualMachine {
       `XDG_CACHE_HOME=${resolve(cacheDirectory(), '../..')}`,
       ...overrides,
     ];
+
     return this.#host.launch(
       'services',
       [...inCheckout, process.execPath, 'tools/run.js', 'test/talos/vm/services.ts'],

@@ -17,6 +17,7 @@ export async function prepareVm({ role, firmware }: VmKind): Promise<void> {
     throw new Error(
       `the virtual machine needs ${missing.join(', ')}: run \`npm run test:setup\` and \`apt-get install squashfs-tools cpio kmod xz-utils nftables fdisk xorriso isolinux syslinux-common swtpm-tools\``,
     );
+
   if (firmware === 'bios') grubFiles();
   for (const talos of ALL_TALOS) {
     await rootImage(talos, role);

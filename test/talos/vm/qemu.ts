@@ -76,11 +76,13 @@ export async function qemuCommand(source: BootSource, { role, firmware }: VmKind
     ...(source === 'network' ? [] : [`${medium(firmware)},bootindex=${source === 'medium-first' ? 0 : 2}`]),
     ...(hasTwoCards ? [`-device virtio-net-pci,id=card1,netdev=net1,mac=${VM.secondMac},romfile=`] : []),
   ].flatMap((line) => line.split(' '));
+
   for (const talos of ALL_TALOS) {
     const target = scsiTargetOfRoot(talos);
     options.push('-drive', `if=none,id=root${target},format=raw,media=cdrom,file=${await rootImage(talos, role)}`);
     options.push('-device', `scsi-cd,drive=root${target},scsi-id=${target}`);
   }
+
   return ['env', '-C', VM_FOLDER, 'sh', '-ec', PLUG_IN, 'sh', 'qemu-system-x86_64', ...options];
 }
 

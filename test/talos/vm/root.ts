@@ -80,6 +80,7 @@ export async function rootImage(talos: TalosVersion, role: VmRole): Promise<stri
     writeFiles(tree, files);
     squash(tree, join(folder, 'root.sqsh'));
   });
+
   return join(part, 'root.sqsh');
 }
 

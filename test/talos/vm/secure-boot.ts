@@ -25,6 +25,7 @@ export function enrolKey(variables: string): void {
     const request = 'req -x509 -newkey rsa:2048 -nodes -subj /CN=lab'.split(' ');
     execFileSync('openssl', [...request, '-keyout', KEY, '-out', CERTIFICATE], { stdio: 'pipe' });
   }
+
   const lists = ['--set-pk', '--add-kek', '--add-db'].flatMap((flag) => [flag, OWNER, CERTIFICATE]);
   editVariables(variables, [...lists, '--secure-boot']);
 }
@@ -65,6 +66,7 @@ export function policySections(
     sig: signBytes('sha256', policy, readFileSync(KEY)).toString('base64'),
   };
   writeFiles(folder, { pcrsig: { text: JSON.stringify({ sha256: [bank] }) } });
+
   return files;
 }
 

@@ -18,6 +18,7 @@ const SECONDS_FROM_1900_TO_1970 = 2_208_988_800n;
 function serveFactory(): void {
   const factory = createSimFactory({ clock: wallClock, versions: ALL_TALOS.map((talos) => `v${talos}`) });
   const app = new Hono();
+
   // Ichor asks for the manifest before a node pulls it through its mirror.
   app.get('/v2/:repository/:id/manifests/:talos', async ({ req }, next) => {
     const [schematic, firmware] = [factory.schematic(req.param('id')), readRecord()?.vm.firmware ?? 'uefi'];
@@ -41,6 +42,7 @@ function serveFactory(): void {
 function serveTime(): void {
   const socket = createSocket('udp4', (request, { address, port }) => {
     if (request.length < 48) return;
+
     const answer = Buffer.alloc(48);
     // Version 4 and server mode; stratum 1; the poll interval; a precision of a millisecond.
     answer.set([0x24, 1, 6, 0xf6]);

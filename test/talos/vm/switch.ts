@@ -29,8 +29,10 @@ export function serveSwitch(): void {
         socket.send(way.isTagged ? [head, TAG, rest] : frame, way.port, '127.0.0.1');
       return;
     }
+
     const way = { port, isTagged: rest.readUInt16BE(0) === TAG.readUInt16BE(0) };
     if (!isOpen(way) || (way.isTagged && (rest.readUInt16BE(2) & 0xf_ff) !== SITE.vlan)) return;
+
     learned.set(frame.toString('hex', 6, TAG_AT), way);
     socket.send(way.isTagged ? [head, rest.subarray(TAG.length)] : frame, SWITCH.uplink, '127.0.0.1');
   });

@@ -49,6 +49,7 @@ export function withAddons(
     gitops: addons?.gitops,
     bootstrap: addons?.bootstrap,
   });
+
   return { draft: { ...draft, values: merge(draft.values, keys) }, variables: all };
 }
 

@@ -35,12 +35,14 @@ export async function readArgoCd(reading: AddonReading, controller: LiveObject):
   const others = [...repositories, ...templates, ...clusters].filter(
     (secret) => secret !== local && (secret !== login || templates.includes(secret)),
   );
+
   if (others.length > 0)
     note(
       'check',
       others.map(objectName).join(', '),
       'the cluster file has only the credentials of the root repository; list these Secrets under `keep.secrets` unless they are in Git',
     );
+
   const marks = (kind: string) =>
     publicValues(
       reading,
@@ -48,6 +50,7 @@ export async function readArgoCd(reading: AddonReading, controller: LiveObject):
         /^[^/]*(argoproj\.io|kubernetes\.io|helm\.sh|ichor[^/]*)\//.test(name),
       )[0],
     );
+
   return {
     ...(root && (await readSync(reading, { root, login, controller }))),
     ...(await readSource(reading, controller)),
@@ -63,20 +66,24 @@ async function readSource(reading: AddonReading, controller: LiveObject): Promis
   const isOfChart = chart !== undefined || version !== undefined;
   const release = isOfChart && name !== 'argocd' ? helmReleaseName.safeParse(name).data : undefined;
   noteRenamedRelease(reading, controller, name, `argocd/${release ?? 'argocd'}`);
+
   if (chart === undefined)
     reading.note(
       'lost',
       'the settings of Argo CD',
       'there is no Helm release to read them from; specify your own `values` or `manifests`',
     );
+
   const running = imageVersion(controller);
   if (chart === undefined && version === undefined && running !== undefined)
     return {
       version: running,
       manifests: ['https://raw.githubusercontent.com/argoproj/argo-cd/vVERSION/manifests/install.yaml'],
     };
+
   if (version === undefined)
     reading.note('lost', 'the version of Argo CD', 'the cluster does not record it; set `version`');
+
   return {
     version,
     release,
@@ -96,12 +103,14 @@ function rootApplication({ installations, note }: AddonReading): LiveObject | un
     listAt(root, 'status', 'resources').some((one) => /^Application(Set)?$/.test(textAt(one, 'kind') ?? '')),
   );
   const [root] = [roots, parents].find(({ length }) => length === 1) ?? [];
+
   if (root === undefined && all.length > 0)
     note(
       'lost',
       'the repository',
       'Ichor could not identify a single root Application that syncs one Git folder; set `repo` and `path`',
     );
+
   return root;
 }
 
@@ -132,6 +141,7 @@ function loginFor(
       .filter((secret) => plain(repo).startsWith(urlOf(secret)))
       .toSorted((one, other) => urlOf(other).length - urlOf(one).length),
   ];
+
   return (
     fitting.find((secret) => Object.keys(secretData(secret)).some((key) => /password|Key$/.test(key))) ?? fitting[0]
   );
@@ -154,18 +164,21 @@ async function readSync(reading: AddonReading, { root, login, controller }: Sync
   const lost = new Set(
     leavesOf(source).flatMap(([name]) => (IMPORTABLE_FIELDS.has(name) ? [] : name.split('.').slice(0, 2).join('.'))),
   );
+
   if (lost.size > 0)
     note(
       'lost',
       `${[...lost].join(', ')} of ${objectName(root)}`,
       'the cluster file has no key for this setting, so a rebuild renders the Git folder without it',
     );
+
   if (ownerOf(root).kind !== 'ichor')
     note(
       'changed',
       objectName(root),
       'a rebuild recreates this Application as `cluster`, in the project `default`; it then syncs into `argocd` automatically, without pruning',
     );
+
   const [, host] = /^(?:ssh:\/\/)?(?:[^@/]+@)?([\w.-]+)/.exec(repo) ?? [];
   const { ssh_known_hosts: hosts = '' } = await readData(
     reading,
@@ -177,6 +190,7 @@ async function readSync(reading: AddonReading, { root, login, controller }: Sync
     .split('\n')
     .filter((line) => line.startsWith('|') || line.split(/[ ,[\]]/).includes(host ?? ' '))
     .join('\n');
+
   return {
     ...repositoryKeys(repo, { ...data, sshKey: data['sshPrivateKey'], knownHosts }),
     path: source['path'],

@@ -73,9 +73,11 @@ export function valuesFromObjects(config: Data, agent: Fields, deployments: read
     'hubble.ui.enabled': deployments.includes('hubble-ui') || undefined,
   };
   let values: Fields = {};
+
   for (const [name, value] of Object.entries(named))
     if (value !== undefined)
       values = merge(values, fieldsOf(name.split('.').reduceRight<unknown>((inner, key) => ({ [key]: inner }), value)));
+
   return values;
 }
 

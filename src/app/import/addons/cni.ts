@@ -30,18 +30,21 @@ async function readCilium(reading: AddonReading, { workload }: Agent): Promise<F
     publicValues(reading, derived, { names: [], texts: chart?.secrets?.texts ?? [] }) ?? {},
     publicValues(reading, chart?.values ?? {}, chart?.secrets) ?? {},
   );
+
   // Keep these values if Ichor owns the release, or the next `apply` would remove them.
   const needing = chart?.isInstalledByIchor === true ? [] : valuesNeedingCrds(read, kubernetes.manifests);
   // The proposed chain brings the CRDs of a chart that the GitOps tool deploys.
   const provided = crdSourcesFor([read], reading.charts).flatMap(({ keys }) => keys);
   const blocking = needing.filter((name) => !provided.includes(name));
   const [values] = withoutValues(read, (name) => blocking.includes(name));
+
   if (blocking.length > 0)
     note(
       'lost',
       blocking.join(', '),
       'these values need CRDs that a new cluster lacks, so a rebuild would get no pod network. Add them back together with `bootstrap.crds`',
     );
+
   if (
     valueAt(values, 'encryption', 'enabled') === true &&
     (textAt(values, 'encryption', 'type') ?? 'ipsec') === 'ipsec'
@@ -52,6 +55,7 @@ async function readCilium(reading: AddonReading, { workload }: Agent): Promise<F
       'after a rebuild, Cilium needs the Secret with the IPsec keys: list that Secret under `keep.secrets`',
       'Kubernetes',
     );
+
   noteRenamedRelease(reading, workload, chart?.release ?? 'cilium', 'kube-system/cilium');
   await noteOwnObjects(reading, 'cilium.io', [
     'ciliumloadbalancerippools',
@@ -60,6 +64,7 @@ async function readCilium(reading: AddonReading, { workload }: Agent): Promise<F
     'ciliumpodippools',
     'ciliumnodeconfigs',
   ]);
+
   return {
     cilium: {
       version: chart?.version ?? versionOrNote(reading, workload),
@@ -78,6 +83,7 @@ async function derivedValues(reading: AddonReading, agent: LiveObject): Promise<
   const deployments = (await reading.list('apps', 'deployments')).filter(
     ({ metadata }) => metadata.namespace === agent.metadata.namespace,
   );
+
   return valuesFromObjects(
     await readData(reading, 'configmaps', agent, 'cilium-config'),
     agent,
@@ -100,12 +106,14 @@ async function readCalico(reading: AddonReading, { workload }: Agent): Promise<F
   const installation = (await reading.list('operator.tigera.io', 'installations')).find(
     ({ metadata }) => metadata.name === 'default',
   );
+
   if (installation === undefined)
     reading.note(
       'changed',
       'Calico',
       "it runs without its operator; a rebuild installs it with the operator and Ichor's settings",
     );
+
   await noteOwnObjects(reading, 'crd.projectcalico.org', ['felixconfigurations', 'bgpconfigurations', 'bgppeers']);
   const version =
     textAt(installation, 'status', 'calicoVersion')?.replace(/^v/, '') ?? versionOrNote(reading, workload);
@@ -129,6 +137,7 @@ async function readOtherChart(reading: AddonReading, { product, workload }: Agen
     );
     return undefined;
   }
+
   // The release goes into kube-system, because Pod Security would refuse a CNI's pods in a new namespace.
   noteRenamedRelease(reading, workload, chart.release, `kube-system/${product}`);
   return {

@@ -29,16 +29,19 @@ export async function readFlux(reading: AddonReading, controller: LiveObject): P
   const version = /^v?(2\.\d+\.\d+)/.exec(labels['app.kubernetes.io/version'] ?? '')?.[1];
   if (version === undefined)
     note('lost', 'the version of Flux', 'its controllers have no version label; set `version`');
+
   if (namespace !== NAME || /helm|operator/i.test(labels['app.kubernetes.io/managed-by'] ?? ''))
     note(
       'changed',
       'Flux',
       `a rebuild installs Flux's published manifest in ${NAME}, without the settings of your chart or operator`,
     );
+
   const roots = reading.installations.map(({ object }) => object).filter(({ kind }) => kind === 'Kustomization');
   const root = roots.length === 1 ? roots[0] : roots.find(({ metadata }) => metadata.name === NAME);
   if (root === undefined && roots.length > 0)
     note('lost', 'the repository', 'several Kustomizations could be the root; set `repo` and `path`');
+
   return {
     version,
     ...(root && (await readSync(reading, root))),
@@ -62,28 +65,34 @@ async function readSync(reading: AddonReading, root: LiveObject): Promise<Fields
     );
     return {};
   }
+
   const secret = textAt(source, 'spec', 'secretRef', 'name');
   const data = await readData(reading, 'secrets', source, secret);
   const others = Object.keys(data).filter((key) => !LOGIN_KEYS.has(key) || (key === 'password' && 'identity' in data));
+
   if (others.length > 0)
     note(
       'lost',
       `${others.join(', ')} of the Secret ${secret}`,
       '`credentials` takes only a password or an SSH key; set one before a rebuild',
     );
+
   noteOtherSecret(reading, secret, NAME);
   for (const object of [source, root]) {
     const lost = Object.entries(mapAt(object, 'spec')).flatMap(([key, value]) =>
       IMPORTABLE_FIELDS.has(key) || value === false ? [] : key,
     );
+
     if (lost.length > 0)
       note(
         'lost',
         `${lost.join(', ')} of ${objectName(object)}`,
         'a rebuild restores these fields only if the object is in Git',
       );
+
     if (object.metadata.name !== NAME) note('changed', objectName(object), `a rebuild names it ${NAME}`);
   }
+
   const login = { ...data, sshKey: data['identity'], knownHosts: data['known_hosts'] };
   return {
     ...repositoryKeys(textAt(source, 'spec', 'url') ?? '', login),
@@ -108,6 +117,7 @@ async function readAgeKey(reading: AddonReading, root: LiveObject): Promise<stri
   const entries = Object.entries(await readData(reading, 'secrets', root, name));
   const keys = entries.filter(([key]) => key.endsWith('.agekey'));
   const lost = [...(keys.length < entries.length ? [name] : []), ...more];
+
   if (lost.length > 0)
     reading.note(
       'lost',
@@ -115,6 +125,7 @@ async function readAgeKey(reading: AddonReading, root: LiveObject): Promise<stri
       'a cluster file supports age keys from only one Secret; list these Secrets under `keep.secrets`',
       'Kubernetes',
     );
+
   if (keys.length > 0) noteOtherSecret(reading, name, 'sops-age');
   return keys.map(([, value]) => value).join('\n');
 }

@@ -16,6 +16,7 @@ export function repositoryKeys(url: string, login: Login): Fields {
         knownHosts: login.knownHosts?.trim() || undefined,
       },
     };
+
   const given = login.password || (word === 'x-oauth-basic' ? '' : unescape(word ?? ''));
   const name = login.username || unescape(user ?? '');
   const password = importedSecret('GIT_PASSWORD', given || name);

@@ -29,12 +29,14 @@ export function publicValues(
     /\.(cert|crt)$/.test(name) ? Boolean(siblings['key']) : isSecret(name, value, known),
   );
   const [kept, nulls] = withoutValues(open, (_, value) => value === null);
+
   if (secret.length > 0)
     note(
       'lost',
       secret.join(', '),
       'these values are or may be secret. Put them into a Secret that the values refer to, and list it under `keep.secrets`',
     );
+
   if (nulls.length > 0)
     note('lost', nulls.join(', '), 'these values are null, and null can be passed to Helm only in a values file');
   return Object.keys(kept).length === 0 ? undefined : kept;
@@ -52,11 +54,14 @@ export function withoutValues(values: Fields, isDropped: IsDropped): readonly [F
           dropped.push(`${prefix}${key}`);
           return [];
         }
+
         if (!isRecord(value) || Object.keys(value).length === 0) return [[key, value]];
+
         const inner = walk(value, `${prefix}${key}.`);
         return Object.keys(inner).length === 0 ? [] : [[key, inner]];
       }),
     );
+
   return [walk(values, ''), dropped];
 }
 
@@ -68,11 +73,14 @@ function isSecret(name: string, value: unknown, known: KnownSecrets): boolean {
       value.some((item) => /^--[\w-]+$/.test(String(item)) && isSecretWord(String(item))) ||
       value.some((item) => withoutValues({ [name]: item }, (inner, part) => isSecret(inner, part, known))[1].length > 0)
     );
+
   if (isRecord(value))
     return value['kind'] === 'Secret' || ('value' in value && isSecretVariable(String(value['name'])));
+
   // Argo CD's `$name` refers to a key of a Secret.
   const text = String(value).replaceAll(/(?<=: +)\$[a-z][\w.:-]*$/gim, '');
   const key = name.split('.').at(-1) ?? '';
+
   return (
     text !== '' &&
     (isSecretWord(key) ||

@@ -40,15 +40,18 @@ export async function readAddons(
     kubernetes,
     note: (kind, what, reason, about) => void notes.push({ kind, place: about ?? place, what, reason }),
   });
+
   for (const owner of await readVersionOwners(server, { signal }))
     readingOf(owner.product.toLowerCase()).note(
       'check',
       ownerText(owner),
       `keep the same version in this file, or remove ${owner.controller} and let Ichor upgrade`,
     );
+
   const [network, sync] = [readingOf('network.cni'), readingOf('gitops')];
   const agent = chooseAgent(network, networkAgents.flatMap(withWorkload));
   const tool = chooseTool(sync, gitOpsTools.flatMap(withWorkload));
+
   return {
     cni: agent && (await readCni(network, agent)),
     gitops: tool && { [tool.product]: await (tool.product === 'flux' ? readFlux : readArgoCd)(sync, tool.workload) },
@@ -61,6 +64,7 @@ export async function readAddons(
 function chooseAgent(reading: AddonReading, agents: readonly ProductWithWorkload[]): ProductWithWorkload | undefined {
   const { kind } = reading.kubernetes.cni;
   if (kind === 'custom') return undefined;
+
   const [first, second] = agents.filter(({ product }) => kind !== 'flannel' || product !== 'flannel');
   if (first === undefined) {
     if (kind === 'none')
@@ -71,7 +75,9 @@ function chooseAgent(reading: AddonReading, agents: readonly ProductWithWorkload
       );
     return undefined;
   }
+
   if (kind === 'none' && second === undefined) return unlessInstalledByTalos(reading, first);
+
   const other = second === undefined ? 'the machine configs ask for flannel' : `${second.product} runs too`;
   reading.note('lost', first.product, `${other}, and a cluster file supports only one CNI`);
   return undefined;
@@ -83,6 +89,7 @@ function chooseTool(reading: AddonReading, tools: readonly ProductWithWorkload[]
     tools.find(({ product, workload }) => ownerOf(workload).kind !== (product === 'flux' ? 'argocd' : 'flux')) ??
     tools[0];
   const other = tools.find(({ product }) => product !== tool?.product);
+
   if (other !== undefined)
     reading.note(
       'lost',
@@ -90,6 +97,7 @@ function chooseTool(reading: AddonReading, tools: readonly ProductWithWorkload[]
       `${tool?.product} runs too, and a cluster file supports only one GitOps tool`,
       'Kubernetes',
     );
+
   return tool && unlessInstalledByTalos(reading, tool);
 }
 
@@ -98,10 +106,12 @@ function unlessInstalledByTalos(
   found: ProductWithWorkload,
 ): ProductWithWorkload | undefined {
   if (!manifestsInstall(kubernetes.manifests, found.product)) return found;
+
   note(
     'check',
     found.product,
     'it is installed by a manifest in the machine config patches, so a rebuild installs the version in that manifest',
   );
+
   return undefined;
 }

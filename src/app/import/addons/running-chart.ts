@@ -34,6 +34,7 @@ export async function readRunningChart(
   const pod = mapAt(workload, 'spec', 'template', 'spec');
   for (const secret of listAt(pod, 'imagePullSecrets'))
     reading.note('lost', `the pull Secret ${textAt(secret, 'name')}`, 'list it under `keep.secrets`', 'Kubernetes');
+
   // Prefer the Application: after Argo CD takes over, the Helm release remains with stale values.
   const application = deployerOf(workload, await reading.list('argoproj.io', 'applications'));
   const chart =
@@ -41,11 +42,13 @@ export async function readRunningChart(
   for (const input of chart?.unknown ?? [])
     reading.note('lost', input, 'the import cannot read this input of the chart; add its settings to `values`');
   if (!/:\/\/[^/]*@/.test(chart?.location?.repository ?? chart?.location?.chart ?? '')) return chart;
+
   reading.note(
     'lost',
     'the chart repository',
     'its URL contains credentials, so the cluster file uses the public repository',
   );
+
   return chart && { ...chart, location: undefined };
 }
 
@@ -54,6 +57,7 @@ function fromApplication(application: LiveObject, name: string): RunningChart | 
     ({ source }) => source.chart.split('/').at(-1) === name,
   );
   if (argoChart === undefined) return undefined;
+
   const { source, unknown, version = '' } = argoChart;
   // Argo CD's `targetRevision` may be a version range, so use it only if it is an exact version.
   return {
@@ -74,18 +78,21 @@ async function fromRelease(
   const { 'meta.helm.sh/release-name': release, 'meta.helm.sh/release-namespace': namespace } =
     workload.metadata.annotations ?? {};
   if (release === undefined || namespace === undefined) return undefined;
+
   const ofFlux = deployerOf(workload, await list('helm.toolkit.fluxcd.io', 'helmreleases'));
   const storage = textAt(ofFlux, 'spec', 'storageNamespace') ?? ofFlux?.metadata.namespace ?? namespace;
   const history = await readHelmHistory(server, { name: release, namespace: storage }, { signal });
   const newest = history.at(-1);
   const found = runningRevision(history);
   if (found === undefined) return undefined;
+
   if (newest?.status !== 'deployed')
     note(
       'check',
       `Helm release ${namespace}/${release}`,
       `its last revision has the status ${newest?.status}; revision ${found.revision} was imported`,
     );
+
   const secrets = ofFlux && { secrets: await fluxSecrets(reading, ofFlux) };
   // Check the dependencies too: an umbrella chart often has the same name as the chart that it wraps.
   const dependencies = listAt(found.record, 'chart', 'metadata', 'dependencies');
@@ -98,6 +105,7 @@ async function fromRelease(
       unknown: [`the umbrella chart ${found.chart}`],
       ...secrets,
     };
+
   return {
     release,
     // Strip the `+digest` suffix that Flux appends to the version of an OCI chart.
@@ -128,11 +136,13 @@ async function fluxLocation({ list, note }: AddonReading, release: LiveObject): 
   const url = textAt(source, 'spec', 'url');
   if (url !== undefined && textAt(source, 'spec', 'secretRef', 'name') === undefined)
     return source?.kind === 'OCIRepository' ? { chart: url } : chartReference(textAt(chart, 'chart') ?? '', url);
+
   note(
     'lost',
     `the source of ${objectName(release)}`,
     'it needs a login or is not a chart repository, so the cluster file uses the public repository',
   );
+
   return undefined;
 }
 
@@ -149,6 +159,7 @@ async function fluxSecrets(reading: AddonReading, release: LiveObject): Promise<
     );
   const parent = deployerOf(release, await reading.list('kustomize.toolkit.fluxcd.io', 'kustomizations'));
   const substituted = parent === undefined ? [] : await secretsIn(parent, 'postBuild', 'substituteFrom');
+
   return {
     names: (await secretsIn(release, 'valuesFrom')).flatMap(
       ({ reference, data }) =>

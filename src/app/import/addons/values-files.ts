@@ -21,8 +21,10 @@ export function withValuesInFiles(
   const files = new Map<string, string>();
   const moved = (product: string, settings: Fields): Fields => {
     if (!isRecord(settings['values'])) return settings;
+
     const text = kubernetesYaml(settings['values']);
     let path = `${IMPORTED_VALUES_FOLDER}/${product}.yaml`;
+
     // An earlier import's file may be committed by now, and Git ignores no change to such a file.
     for (let count = 2; (readFile?.(path) ?? text) !== text; count += 1)
       path = `${IMPORTED_VALUES_FOLDER}/${product}-${count}.yaml`;
@@ -35,12 +37,14 @@ export function withValuesInFiles(
       Object.fromEntries(Object.entries(products).map(([name, settings]) => [name, moved(name, fieldsOf(settings))])),
   );
   if (addons === undefined || files.size === 0) return { addons, files };
+
   const note = {
     kind: 'check',
     place: 'Helm values',
     what: [...files.keys()].join(', '),
     reason: `they may still hold secrets, so Git ignores them. Read them, delete ${IGNORE_FILE}, and commit them with the cluster file`,
   } as const;
+
   return {
     addons: { ...addons, cni, gitops, notes: [...addons.notes, note] },
     files: new Map([[IGNORE_FILE, IGNORE_TEXT], ...files]),

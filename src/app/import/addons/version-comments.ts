@@ -11,6 +11,7 @@ export async function withAddonComments(spec: FactoredSpec, readFile: LoadOption
     readFile: (path) => (path === CLUSTER_FILE ? specText(spec) : readFile(path)),
   });
   if (cluster === undefined) return spec;
+
   const remarks = renovateCommentsFor(cluster)
     .filter(({ path }) => path[0] !== 'nodes')
     .map(({ path, comment }) => ({ path: path.map(String), above: [comment], below: [] }));

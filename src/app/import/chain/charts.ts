@@ -35,6 +35,7 @@ export async function readDeployedCharts(list: ListKind): Promise<readonly Deplo
     list('argoproj.io', 'applications'),
   ]);
   const documents = objects.flat().map((fields) => ({ file: '', fields }));
+
   // Without the repository, a chart in one of its folders is of no use to a chain.
   return deployedCharts(documents, new Map()).filter((chart) => !hasUnknownForm(chart));
 }
@@ -78,10 +79,12 @@ export function crdSourcesFor(
     ({ source, isFolder, unreadable }) =>
       (isFolder ?? unreadable) === undefined && !/:\/\/[^/]*@/.test(source.repository ?? source.chart),
   );
+
   return CRD_NEEDS.flatMap((need) => {
     const keys = leaves.filter((leaf) => need.setting.test(leaf.join('='))).map(([key]) => key);
     const [chart] = need.charts.flatMap((name) => open.filter((one) => chartName(one) === name));
     if (keys.length === 0 || chart === undefined || need.charts.some((name) => installed.includes(name))) return [];
+
     const { repository, chart: url } = chart.source;
     const location = repository === undefined ? { chart: url } : { repository };
     const item = {
@@ -90,6 +93,7 @@ export function crdSourcesFor(
       ...optional('version', chart.version),
       ...optional('values', need.values),
     };
+
     return { chart, item, keys };
   });
 }

@@ -42,11 +42,14 @@ export async function withChainFindings<Report extends ImportReport>(
 ): Promise<Report> {
   if (checkChain === undefined || report.findings.length > 0 || !/^(?:bootstrap|gitops):/m.test(report.text))
     return report;
+
   const { cluster, findings } = await loadDraft(report.text, (path) => report.files?.get(path) ?? readFile?.(path));
   if (cluster === undefined) return report;
+
   const ofFile = findings.filter(({ certain, rule }) => rule.startsWith('helmfile-') || STOPS.has(certain));
   const place = cluster.bootstrap === undefined ? 'gitops' : 'bootstrap';
   const found = redacted([...(place === 'bootstrap' ? ofFile : []), ...(await checkChain(cluster))], report.secrets);
+
   // A notice, such as that of a hook, may need no action.
   const notes = [
     ...report.notes,
@@ -56,6 +59,7 @@ export async function withChainFindings<Report extends ImportReport>(
   ];
   const toFix = found.filter(({ severity }) => severity !== 'notice');
   if (toFix.length === 0) return { ...report, notes };
+
   // The comments move the lines, so the findings keep no position.
   const chainFindings = toFix.map(({ severity, rule, message, hint }) => ({
     severity,
@@ -63,6 +67,7 @@ export async function withChainFindings<Report extends ImportReport>(
     message,
     ...(hint && { hint }),
   }));
+
   return { ...report, notes, text: withFixComments(report.text, toFix, CLUSTER_FILE), chainFindings };
 }
 

@@ -25,6 +25,7 @@ export async function readClone(
 ): Promise<Clone | undefined> {
   const root = findRepositoryRoot(folder);
   if (root === undefined || root === env['HOME']) return undefined;
+
   const listed = await runGit(['-C', root, ...LIST_FILES], { env, signal }).catch((reason: unknown) => {
     signal.throwIfAborted();
     throw new IchorError('failed', `git cannot list the files of ${root}: ${messageOf(reason)}`);
@@ -34,6 +35,7 @@ export async function readClone(
     root,
     paths.filter((path) => /\.ya?ml$|Chart\.lock$/.test(path) && !SET_ASIDE.test(path)),
   );
+
   return { files, paths, home: relative(root, folder) };
 }
 
@@ -52,5 +54,6 @@ export function nearest<T>(items: readonly T[], pathOf: (item: T) => string, nea
         .filter((word) => words.has(word)),
     ).size;
   const best = Math.max(...items.map(score));
+
   return items.filter((item) => score(item) === best);
 }

@@ -26,6 +26,7 @@ export function withFluxInstance(
   const runsOther = found.addons !== undefined && found.addons.gitops?.['flux'] === undefined;
   if (instance === undefined || runsOther || links.roles.some((role) => role === 'flux' || role === 'argocd'))
     return links;
+
   const what = `the FluxInstance in ${instance.file}`;
   const operator = deployedChart(found, (chart) => chartName(chart) === 'flux-operator');
   const hasOperator = links.names.includes('flux-operator');
@@ -37,6 +38,7 @@ export function withFluxInstance(
     notes.push({ kind: 'lost', place: 'bootstrap', what, reason });
     return links;
   }
+
   const reason =
     'the release flux-instance has a copy of its settings, which only starts a new cluster. Keep its `sync` up to date';
   notes.push({ kind: 'check', place: 'bootstrap', what, reason });
@@ -49,9 +51,11 @@ export function withFluxInstance(
     unknown: [],
     source: { kind: 'chart', chart: CHART, release: 'flux-instance', namespace, values },
   };
+
   // The two charts are released together.
   const item = { name: chart.name, namespace, chart: CHART, ...optional('version', operator?.version), values };
   const added = hasOperator || operator === undefined ? [] : [operator];
+
   return {
     ...links,
     releases: [...links.releases, ...added.map(releaseItem), item],

@@ -28,11 +28,13 @@ export function findHelmfiles({ files }: Clone, near: string, refused: readonly 
   const folders = new Set(all.filter(([, text]) => STARTS_CLUSTER.test(text)).map(([file]) => folderOf(file)));
   const chosen = nearest([...folders], String, near);
   if (chosen.length > 1) throw new IchorError('invalid-input', `each of ${chosen.join(', ')} has one`);
+
   const paths = all.map(([file]) => file).filter((file) => folderOf(file) === chosen[0] && !refused.includes(file));
   return paths.toSorted().map((file): FoundHelmfile => {
     const read: string[] = [];
     const list = basename(file).includes('crd') ? 'crds' : 'releases';
     const startsCluster = STARTS_CLUSTER.test(sketchOf(files, file) ?? '');
+
     try {
       const releases = readHelmfile(file, (path) => {
         read.push(path);

@@ -51,11 +51,13 @@ export function linksOfHelmfiles(
   const all = findHelmfiles(clone, found.near, refused);
   for (const why of all.flatMap((one) => problemOf(one, found) ?? [])) onLost(why);
   const usable = all.filter((one) => problemOf(one, found) === undefined);
+
   // The other releases are of no use without the CNI or the GitOps tool, but the CRDs are.
   const starters = all.filter(({ list, startsCluster }) => list === 'releases' && startsCluster);
   const canStart = starters.every((one) => usable.includes(one)) && usable.some(({ startsCluster }) => startsCluster);
   const helmfiles = usable.filter(({ list }) => canStart || list === 'crds');
   if (helmfiles.length === 0) return undefined;
+
   const listed = (list: string) => helmfiles.filter((one) => one.list === list);
   const items = (list: string) => listed(list).map(({ file }) => ({ helmfile: pathFromHome(clone, file) }));
   const releases = listed('releases').flatMap((one) => one.releases);
@@ -65,6 +67,7 @@ export function linksOfHelmfiles(
       'invalid-input',
       `${absent.helmfile} installs ${absent.name}, but the cluster does not run it`,
     );
+
   const charts = helmfiles
     .flatMap((one) => one.releases)
     .flatMap(({ name }) => pick(found.inGit, found, (one) => one.name === name));
@@ -73,6 +76,7 @@ export function linksOfHelmfiles(
     const byName = linksOfCharts(found);
     return { ...byName, crds: items('crds'), charts: [...byName.charts, ...charts], files };
   }
+
   const values = [...releases.map((one) => one.values ?? {}), ...charts.map(({ source }) => source.values)];
   return {
     crds: listed('crds').length > 0 ? items('crds') : crdsFor(values, found, releases),
@@ -114,6 +118,7 @@ export function linksOfCharts(found: Found): Links {
   const charts = [...cni, ...dns, ...tool];
   const imported = Object.values({ ...addons?.cni, ...addons?.gitops }).map((one) => mapAt(one, 'values'));
   const crds = crdsFor([...imported, ...charts.map(({ source }) => source.values)], found);
+
   return {
     crds,
     releases: charts.map(releaseItem),
@@ -133,6 +138,7 @@ export function deployedChart(found: Found, test: (chart: DeployedChart) => bool
     const held = pick(inGit, found, ({ name }) => name === chart.name);
     return held.length === 0 && hasRepository ? chart : held;
   });
+
   return pick(addons === undefined ? inGit : running, found, test)[0];
 }
 
@@ -152,6 +158,7 @@ function crdsFor(
   // A release of CRDs before the CNI serves the whole chain.
   const early = releases.slice(0, Math.max(0, releases.map(roleOf).indexOf('cni')));
   const installed = early.map(({ name, chart = name }) => chart.split('/').at(-1) ?? name);
+
   return crdSourcesFor(values, [...inGit, ...(addons?.charts ?? [])], installed).map(({ chart, item }) => {
     const isWhole = chart.unknown.length === 0 && !/\$\{|\{\{/.test(JSON.stringify(chart.source));
     return isWhole && inGit.includes(chart) && !('values' in item) ? chart.name : item;

@@ -28,17 +28,20 @@ export function findSecrets(
   const bootstrapFolder = ({ file }: FoundSecret): string | undefined => /^(.*\/)?\.?bootstrap\//.exec(file)?.[0];
   const folders = nearest([...new Set(encrypted.flatMap((one) => bootstrapFolder(one) ?? []))], String, near);
   const found: FoundSecret[] = encrypted.filter((one) => folders.length === 1 && bootstrapFolder(one) === folders[0]);
+
   // With one key, Flux can decrypt the others.
   const keyFiles = keys.flatMap((key) => encrypted.filter(({ name }) => name === key));
   const lacksKey = charts.some(({ tool }) => tool === 'flux') && !keyFiles.some((one) => found.includes(one));
   const ofKey = lacksKey ? nearest(keyFiles, ({ file }) => file, near).slice(0, 1) : [];
   const ofCharts = charts.flatMap((chart) => referencedSecrets(chart, documents));
+
   for (const wanted of [...ofKey.map(({ name }) => ({ name })), ...ofCharts]) {
     if (found.some(({ name }) => name === wanted.name)) continue;
     const named = encrypted.filter(({ name }) => name === wanted.name);
     const [only, other] = nearest(named, ({ file }) => file, near);
     if (only !== undefined && other === undefined) found.push({ ...only, ...wanted });
   }
+
   return found;
 }
 
@@ -61,6 +64,7 @@ function referencedSecrets(
   ].flat();
   const ofValues = own.flatMap((spec) => secretNames(listAt(spec, 'valuesFrom')));
   const namespace = source.storage ?? source.namespace;
+
   return [...ofTool.map((one) => ({ name: one })), ...ofValues.map((one) => ({ name: one, namespace }))];
 }
 

@@ -148,6 +148,7 @@ function withChain(
 /** Returns the first helmfile at which `ichor check` finds an error, by its path in the repository. */
 function refusedHelmfile({ cluster, findings }: CheckedFile, clone: Clone | undefined): Refusal | undefined {
   if (cluster === undefined || clone === undefined) return undefined;
+
   const refusals = findings.flatMap(({ rule, where, message }) => {
     const item = bootstrapCharts(cluster).find(({ path }) => {
       const own = firstSourcePosition(cluster, path);
@@ -156,6 +157,7 @@ function refusedHelmfile({ cluster, findings }: CheckedFile, clone: Clone | unde
     const file = item?.helmfile === undefined ? undefined : resolveInRepository(clone.home, item.helmfile);
     return file === undefined ? [] : { file, why: message };
   });
+
   return refusals[0];
 }
 
@@ -194,6 +196,7 @@ function bootstrapKeys({ links, secrets, clone }: Chain, documents: readonly Git
     crds: links.crds,
     releases: links.releases,
   };
+
   return Object.fromEntries(Object.entries(lists).filter(([, items]) => items.length > 0));
 }
 
@@ -202,12 +205,14 @@ function gitOpsKeys(chain: Chain, { addons, inGit }: Found): Fields | undefined 
   const held = inGit.find((chart) => links.charts.includes(chart) || links.crds.includes(chart.name));
   const tool = Object.keys(addons?.gitops ?? {})[0] ?? installedTool(links) ?? held?.tool;
   if (tool === undefined) return undefined;
+
   const replaced = [
     ...(installedTool(links) === undefined ? [] : INSTALL_KEYS),
     ...(isSelfContained(chain) ? ['repo', 'revision', 'credentials'] : []),
     ...(isSelfContained(chain) && secrets.some(({ name }) => name === 'sops-age') ? ['ageKey'] : []),
   ];
   const kept = Object.entries(mapAt(addons?.gitops, tool)).filter(([key]) => !replaced.includes(key));
+
   // The path tells this cluster's charts from those of another cluster.
   const path = optional('path', textAt(fluxInstanceSync(links), 'path'));
   return {
@@ -253,12 +258,14 @@ function chainNotes(chain: Chain, gitops: Fields | undefined): readonly ImportNo
     'a proposed chain',
     'a new cluster gets these items first. The import has checked them with stand-ins; `ichor rebuild --dry-run` renders the real charts',
   );
+
   if (clone === undefined && links.releases.length > 0)
     note(
       'check',
       'no Git repository around the cluster file',
       'an import into your clone also finds helmfiles and SOPS Secrets',
     );
+
   const pullSecret = missingPullSecret(chain);
   // Without a checkout, the check of the chain does not see the values that the cluster has shown.
   if (pullSecret !== undefined && textAt(gitops, 'flux', 'checkout') === undefined)
@@ -267,6 +274,7 @@ function chainNotes(chain: Chain, gitops: Fields | undefined): readonly ImportNo
       `the Secret ${pullSecret}`,
       'Flux fetches with it; list it under `bootstrap.secrets` or `keep.secrets`',
     );
+
   // The check of the chain reports this for a tool that a release brings.
   for (const [tool, keys] of Object.entries(gitops ?? {}))
     if (
@@ -279,5 +287,6 @@ function chainNotes(chain: Chain, gitops: Fields | undefined): readonly ImportNo
         'the first sync',
         `set \`repo\`, \`path\` and \`credentials\` under \`gitops.${tool}\`, unless a release starts it`,
       );
+
   return notes;
 }

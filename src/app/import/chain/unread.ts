@@ -23,6 +23,7 @@ export function unreadFiles({ paths = [], home }: Clone, used: readonly string[]
     .filter((path) => !VALUES_TEMPLATE.test(path));
   const entries = folded(unread, subfolderOf);
   if (entries.length <= MAX_ENTRIES) return entries;
+
   return folded(unread, (path) => (subfolderOf(path) === path ? path : `${IN_FOLDER.exec(path)?.[0]}*/`));
 }
 

@@ -10,13 +10,16 @@ export function checkEndpoint(endpoint: string, talos: string): string | undefin
     const hasPort = /^([^:]+|\[.*\]):\d+$/.test(host);
     throw invalidEndpointError(endpoint, 'does not begin with https://', `https://${host}${hasPort ? '' : ':6443'}`);
   }
+
   const url = parseGoUrl(endpoint, releaseWithTables(talos).minor);
   const host = hostnameOf(url);
   if (host === '') throw invalidEndpointError(endpoint, 'has no host');
+
   const port = /:(\d+)$/.exec(url.host)?.[1];
   if (port !== undefined && (Number(port) < 1 || Number(port) > 65_535))
     throw invalidEndpointError(endpoint, 'has a port outside 1 to 65535');
   if (port !== undefined) return undefined;
+
   return `the endpoint ${endpoint} has no port, which means 443; API servers listen on 6443`;
 }
 

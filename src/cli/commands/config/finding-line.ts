@@ -9,5 +9,6 @@ export function renderConfigFinding(finding: ConfigFinding, file: string, colour
   const owner =
     document === undefined ? '' : document.name === '' ? document.kind : `${document.kind}/${document.name}`;
   const subject = [owner, pathText(path)].filter((part) => part !== '').join(' ');
+
   return `${place}: ${word}: ${subject === '' ? '' : `${subject}: `}${message}${hint === undefined ? '' : `\n  ${colours.bold('hint')}: ${hint}`}`;
 }

@@ -23,14 +23,17 @@ export function destinationsOf(flags: Pick<GenerateFlags, 'output' | 'outputDir'
     throw new IchorError('invalid-input', '--output and --output-dir cannot be used together', {
       hint: 'Omit one of them.',
     });
+
   const [only, ...others] = types;
   if (flags.output === '-' && others.length > 0)
     throw new IchorError('invalid-input', 'only one file at a time can be printed', {
       hint: 'Choose one: --output-types controlplane, worker or talosconfig.',
     });
+
   if (flags.output === '-' && only !== undefined) return [{ type: only }];
   if (flags.output !== undefined && only !== undefined && others.length === 0)
     return [{ type: only, path: flags.output }];
+
   const folder = flags.output ?? flags.outputDir ?? '.';
   return types.map((type) => ({ type, path: join(folder, OUTPUT_FILES[type]) }));
 }

@@ -36,15 +36,18 @@ export async function runGenerate(
     throw new IchorError('invalid-input', 'Ichor writes configs without comments', {
       hint: 'Omit --with-docs and --with-examples. `ichor explain` describes each field.',
     });
+
   const machines = flags.talosVersion ?? flags.talos ?? tagOf(NEWEST.patch);
   const talos = flags.talos ?? machines;
   const endpointWarning = checkEndpoint(endpoint, talos);
   if (endpointWarning !== undefined) say(this, `warning: ${endpointWarning}`);
+
   if (hasUnattendedInstall(parseContract(machines)) && flags.installDisk.startsWith('/dev/disk/'))
     say(
       this,
       `notice: ${flags.installDisk} is a symlink, so the configs select the disk by its symlinks. The selector that talosctl writes for a symlink matches no disk.`,
     );
+
   const bundle = await bundleFor(this, flags, machines);
   const generated = generateConfig({
     clusterName: name,
@@ -67,9 +70,11 @@ export async function runGenerate(
     worker: await applyPatchArguments(this, generated.worker, [...common, ...(flags.configPatchWorker ?? [])], talos),
     talosconfig: generated.talosconfig(client),
   };
+
   // Check all paths before writing any, since the files must share the same secrets.
   const taken = destinations.find(({ path }) => path !== undefined && existsSync(resolve(this.cwd, path)));
   if (taken?.path !== undefined && !flags.force) throw alreadyExistsError(taken.path);
+
   for (const { type, path } of destinations) {
     if (path === undefined) print(unredacted(this), texts[type]);
     else await write(this, path, texts[type], flags.force);
@@ -98,11 +103,13 @@ async function bundleFor(context: IchorContext, flags: GenerateFlags, talos: str
     );
     return generateBundle({ talos, now: wallClock.date(), random: context.random });
   }
+
   const bundle = parseBundle(await readDecryptedText(context, flags.withSecrets), flags.withSecrets);
   assertTalosAcceptsBundle(bundle, flags.withSecrets);
   assertValidServiceAccountKey(bundle, flags.withSecrets);
   for (const { message } of checkBundle(bundle, { now: wallClock.date() }))
     say(context, `warning: ${flags.withSecrets}: ${message}`);
+
   return bundle;
 }
 
@@ -129,6 +136,7 @@ function generateOptionsFromFlags(flags: GenerateFlags, talos: string) {
   });
   const byHost = new Map<string, string[]>();
   for (const [host, url] of mirrors) byHost.set(host, [...(byHost.get(host) ?? []), url]);
+
   return {
     installDisk: flags.installDisk,
     findsLinks: true,
@@ -154,6 +162,7 @@ async function applyPatchArguments(
   talos: string,
 ): Promise<string> {
   if (patches.length === 0) return config;
+
   const texts = await readPatches(context, patches);
   const result = reportingInvisibleCharacters(context, texts, () =>
     patchConfig(config, texts, talos, { readsResult: true }),
@@ -161,5 +170,6 @@ async function applyPatchArguments(
   for (const warning of result.warnings) say(context, `warning: ${warning.message}`);
   for (const notice of result.notices)
     say(context, renderConfigFinding({ ...notice, position: undefined }, 'patches', stderrColours(context)));
+
   return result.text;
 }

@@ -31,9 +31,11 @@ export function migrateOperations(
       },
     );
   }
+
   const migrated = migrateConfig(merge, options);
   // Report everything at line 1, since the merge's line numbers do not match the file's.
   const atTop = { path: '', line: 1 };
+
   return {
     text: migrated.text,
     changes: [{ ...atTop, documents: [] }, ...migrated.changes.map((change) => ({ ...change, line: 1 }))],

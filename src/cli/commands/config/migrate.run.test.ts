@@ -50,6 +50,7 @@ function refusals(patches: Readonly<Record<'controlplane' | 'worker', readonly s
     options,
     patches,
   });
+
   return [configs.controlplane, configs.worker].flatMap((config) => {
     const { load, errors } = validateConfig(config, { talos: 'v1.14.1', mode: 'metal' });
     return [...load, ...errors].map(({ message }) => message);

@@ -20,11 +20,13 @@ export async function runMigrate(this: IchorContext, flags: MigrateFlags, file: 
       hint: 'Specify a file, or omit --write.',
     });
   }
+
   const isChanged = migration.text !== before;
   const whole = { file, before, text: migration.text };
   const texts: MigratedTexts = isChanged ? migratedTexts(whole, flags.controlPlanes) : { own: whole, notices: [] };
   const { own, controlPlanes } = texts;
   const notices = [...migration.notices, ...texts.notices];
+
   if (flags.output === 'json')
     printJson(this, {
       file,
@@ -33,6 +35,7 @@ export async function runMigrate(this: IchorContext, flags: MigrateFlags, file: 
       text: own.text,
       ...(controlPlanes === undefined ? {} : { controlPlanes: { file: controlPlanes.file, text: controlPlanes.text } }),
     });
+
   for (const { path, line, message } of notices)
     say(this, `${file}:${line}: notice: ${path === '' ? '' : `${path} `}${message}`);
   if (isChanged && flags.write) {
@@ -40,6 +43,7 @@ export async function runMigrate(this: IchorContext, flags: MigrateFlags, file: 
     say(this, `${file}: ${migration.changes.length} changes written.`);
     return;
   }
+
   if (flags.output === 'text')
     print(this, isChanged ? renderMigrationDiff(texts, flags) : `${file}: nothing to change.`);
   if (isChanged) throw new Exit(2);

@@ -23,6 +23,7 @@ export function migratedTexts(own: MigratedText, isForControlPlanes: boolean): M
   const { all, controlPlanes, kinds } = divideByRole(own.text);
   if (isForControlPlanes || controlPlanes === '' || plainDocuments(own.text).some(isWholeConfig))
     return { own, notices: [] };
+
   const why = `${kinds.join(', ')}: only control planes accept this, and a worker would reject its config`;
   const notice = (message: string): readonly MigrationNotice[] => [{ path: '', line: 1, message }];
   if (all === '')
@@ -30,6 +31,7 @@ export function migratedTexts(own: MigratedText, isForControlPlanes: boolean): M
       own,
       notices: notice(`${why}. Apply this patch only to control planes, with --config-patch-control-plane`),
     };
+
   const file = controlPlaneFileName(own.file);
   return {
     own: { ...own, text: all },

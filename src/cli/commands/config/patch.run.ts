@@ -16,6 +16,7 @@ export async function runPatch(this: IchorContext, flags: PatchFlags, file: stri
     patchConfig(config, patches, flags.talos),
   );
   for (const warning of warnings) say(this, `warning: ${warning.message}`);
+
   // Omit line numbers: they refer to the patched config, which the user has not seen yet.
   for (const notice of notices)
     say(this, renderConfigFinding({ ...notice, position: undefined }, file, stderrColours(this)));

@@ -14,6 +14,7 @@ export async function runValidate(this: IchorContext, flags: ValidateFlags, file
   });
   const findings = [...load, ...errors, ...warnings, ...notices];
   const ok = load.length === 0 && errors.length === 0;
+
   if (flags.output === 'json') {
     printJson(this, { file, ok, findings });
   } else {
@@ -21,5 +22,6 @@ export async function runValidate(this: IchorContext, flags: ValidateFlags, file
     for (const finding of findings) print(this, renderConfigFinding(finding, file, colours));
     print(this, `${file} is ${ok ? '' : 'not '}valid for ${flags.mode} mode on Talos ${flags.talos}`);
   }
+
   if (!ok) throw new Exit(1);
 }

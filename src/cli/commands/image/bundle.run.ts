@@ -77,10 +77,12 @@ export async function runBundleCreate(this: IchorContext, flags: BundleCreateFla
   );
   const sizeBytes = sizeOf(bundle);
   if (flags.output === 'json') return printJson(this, { folder: flags.to, sizeBytes, ...bundle });
+
   print(
     this,
     `${flags.to}: ${bundle.schematics.length} schematics, ${bundle.assets.length} boot assets, ${bundle.images.length} images, ${decimalSize(sizeBytes)}.`,
   );
+
   if (flags.kubernetes && flags.image === undefined)
     say(
       this,
@@ -93,7 +95,9 @@ export async function runBundleVerify(this: IchorContext, flags: OutputFlags, fo
   if (flags.output === 'json') printJson(this, { folder, ok: problems.length === 0, problems });
   else if (problems.length === 0) print(this, `${folder} is intact.`);
   else print(this, problems.map(({ of, sha256, why }) => `${of}: ${sha256.slice(0, 12)} ${why}`).join('\n'));
+
   if (problems.length === 0) return;
+
   say(this, 'Recreate the bundle with `ichor image bundle create`, or copy it again.');
   throw new Exit(3);
 }
@@ -127,6 +131,7 @@ function assetsOf(nodes: readonly NodeSpec[]): readonly BundledAssetName[] {
   if (media.includes('disk')) assets.push('diskImage');
   if (assets.length === 0 || media.includes('usb') || media.includes('iso') || media.includes('redfish'))
     assets.unshift('iso');
+
   return assets;
 }
 
@@ -136,6 +141,7 @@ function addonImages(cluster: Cluster): readonly string[] {
   const own = recipes.flatMap(({ objects }) =>
     objects.flatMap((object) => list(map(map(map(object, 'spec'), 'template'), 'spec')['containers'])),
   );
+
   return [
     ...(recipes.some(({ proof }) => proof !== undefined) ? [podImages(cluster).test] : []),
     ...own.flatMap((container) => text(container, 'image') ?? []),

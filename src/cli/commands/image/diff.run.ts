@@ -21,11 +21,13 @@ export async function runDiff(this: IchorContext, flags: DiffFlags): Promise<voi
     command: 'ichor image diff',
     at: flags.at,
   });
+
   try {
     const { observation } = await lifecycle.status(this.signal);
     const nodes = selected.flatMap((node) => {
       const observed = observation.nodes.find((candidate) => candidate.node === node.name);
       if (observed === undefined) return [];
+
       const wanted = wantedImage(imageOf(cluster, node));
       return [
         {
@@ -36,6 +38,7 @@ export async function runDiff(this: IchorContext, flags: DiffFlags): Promise<voi
         },
       ];
     });
+
     if (flags.output === 'json') printJson(this, { nodes });
     else {
       const colours = stdoutColours(this);
@@ -43,6 +46,7 @@ export async function runDiff(this: IchorContext, flags: DiffFlags): Promise<voi
         if (gaps.length > 0) return `${colours.yellow('!')} ${node}: runs the desired image, but ${gaps.join('; ')}`;
         if (image.kind === 'same') return `${colours.green('=')} ${node}: runs the desired image`;
         if (image.kind === 'unknown') return `${colours.dim('?')} ${node}: ${image.why}`;
+
         return [
           `${colours.yellow('~')} ${node}: needs an upgrade`,
           ...image.drift.text.map((text) => `    ${text}`),
@@ -50,6 +54,7 @@ export async function runDiff(this: IchorContext, flags: DiffFlags): Promise<voi
       });
       print(this, lines.join('\n'));
     }
+
     if (nodes.length > 0 && nodes.every(({ reached }) => reached === 'unreachable')) throw new Exit(5);
     if (nodes.some(({ image }) => image.kind === 'differs')) throw new Exit(2);
   } finally {

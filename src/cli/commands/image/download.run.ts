@@ -14,6 +14,7 @@ export async function runDownload(this: IchorContext, flags: DownloadFlags, name
   const copy = flags.to === undefined ? undefined : await copyTo(resolve(this.cwd, flags.to), file);
   if (flags.output === 'json')
     return printJson(this, { node: name ?? node.name, ...file, ...(copy !== undefined && { copy }) });
+
   say(this, `${file.wasCached ? 'Already cached' : 'Verified'}: ${file.sizeBytes} bytes, SHA-256 ${file.sha256}`);
   print(this, copy ?? file.path);
 }
@@ -22,6 +23,7 @@ export async function runDownload(this: IchorContext, flags: DownloadFlags, name
 async function copyTo(path: string, file: { readonly path: string; readonly url: string }): Promise<string> {
   const isFolder = (await stat(path).catch(() => undefined))?.isDirectory() === true;
   const target = isFolder ? join(path, new URL(file.url).pathname.split('/').at(-1) ?? 'image') : path;
+
   try {
     await copyFile(file.path, `${target}.new`);
     await rename(`${target}.new`, target);
@@ -31,5 +33,6 @@ async function copyTo(path: string, file: { readonly path: string; readonly url:
       hint: `The verified image is at ${file.path}.`,
     });
   }
+
   return target;
 }

@@ -37,6 +37,7 @@ export async function runList(this: IchorContext, flags: ImageFlags): Promise<vo
     });
     return;
   }
+
   const rows = images.map(({ node, image }) => [
     node.name,
     `${image.talos} ${image.platform}-${image.arch}${image.secureboot ? '-secureboot' : ''}`,
@@ -67,6 +68,7 @@ export async function runExplainImage(this: IchorContext, flags: ExplainImageFla
     });
     return;
   }
+
   const colours = stdoutColours(this);
   print(
     this,
@@ -103,6 +105,7 @@ export async function runUrls(this: IchorContext, flags: ImageFlags): Promise<vo
     });
     return;
   }
+
   const rows = images.flatMap(({ node, image }) =>
     Object.entries(image.urls).map(([kind, url]) => [node.name, kind, String(url)]),
   );
@@ -118,6 +121,7 @@ export async function runSchematic(this: IchorContext, flags: ImageFlags): Promi
     })),
   );
   const texts = new Map<string, { readonly nodes: string[]; readonly text: string | undefined }>();
+
   for (const { node, image } of images) {
     const known = texts.get(image.schematicId);
     // A schematic that the spec names only by id has no text.
@@ -125,8 +129,10 @@ export async function runSchematic(this: IchorContext, flags: ImageFlags): Promi
     if (known === undefined) texts.set(image.schematicId, { nodes: [node.name], text });
     else known.nodes.push(node.name);
   }
+
   const schematics = [...texts].map(([id, { nodes, text }]) => ({ id, nodes, schematic: text }));
   if (flags.output === 'json') return printJson(this, { schematics });
+
   print(
     this,
     schematics
@@ -166,6 +172,7 @@ function planImages(cluster: Cluster, nodes: readonly NodeSpec[]): readonly Node
       diskImage,
       qcow2,
     };
+
     return { node, image: { ...image, explain, findings, urls: { ...image.urls, ...media } } };
   });
 }

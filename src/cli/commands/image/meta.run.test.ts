@@ -22,6 +22,7 @@ nodes:
   cp-1: { role: controlplane, mac: "00:23:24:00:00:01", install: { disk: virtio }, ${address}${keys} }
 `,
   );
+
   return folder.run(args);
 }
 

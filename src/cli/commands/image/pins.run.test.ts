@@ -36,6 +36,7 @@ nodes:
   cp-1: { role: controlplane, address: 10.0.4.101, mac: "00:23:24:00:00:01", install: { disk: { serial: S1 } } }
 `;
   writeFileSync(folder.path('cluster.yaml'), text);
+
   return folder.run(command.split(' '));
 }
 

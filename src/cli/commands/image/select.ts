@@ -36,22 +36,27 @@ export async function selectImages(
     const cluster = await plainImageCluster();
     return { cluster, nodes: selectNodes(cluster, [DEFAULT_PLAIN_IMAGE]) };
   }
+
   if (hasClusterFile(context, file)) {
     const cluster = await requireCluster(context, file);
     return { cluster, nodes: selectNodes(cluster, names) };
   }
+
   const isUnnamed = names.length === 0;
   if (isUnnamed ? nearbyClusterFile(cwd) !== undefined : names.some((name) => !PLAIN_NAMES.includes(name)))
     throw new IchorError('not-found', `there is no cluster file ${defaultFile(cwd)}`, {
       hint: `${missingFileHint(cwd)} For plain Talos, name one of ${PLAIN_NAMES.join(', ')}.`,
     });
+
   const cluster = await plainImageCluster();
   const chosen = isUnnamed ? [DEFAULT_PLAIN_IMAGE] : names;
   const others = PLAIN_NAMES.filter((name) => !chosen.includes(name)).join(', ');
+
   if (image === undefined) {
     say(context, `There is no cluster file, so the image is plain Talos ${cluster.talos} for ${chosen.join(', ')}.`);
     if (isUnnamed) say(context, `For another one, add one of ${others}.`);
   }
+
   return { cluster, nodes: selectNodes(cluster, chosen) };
 }
 
@@ -67,6 +72,7 @@ export async function selectImage(
   const isChosen = name !== undefined || isFileAlone(source, []) || !hasClusterFile(context, source.file);
   const urls = new Set(nodes.map((one) => imageOfAsset(cluster, one, asset).urls[asset]));
   if (node !== undefined && (isChosen || urls.size === 1)) return { cluster, node };
+
   throw new IchorError('invalid-input', `no node of ${cluster.file} was named, and their images differ`, {
     hint: `Add one of ${nodes.map((one) => one.name).join(', ')}.`,
   });

@@ -39,6 +39,7 @@ function computer(drive: object = {}, env: Readonly<Record<string, string>> = {}
       return { path: iso } as CachedAsset;
     },
   };
+
   /** Returns all that the command has printed. */
   const usb = async (flags: Omit<UsbFlags, 'output'>, other: Partial<UsbSystem> = {}, name?: string) => {
     const { context, written } = silentContext(folder.path(), env);
@@ -46,6 +47,7 @@ function computer(drive: object = {}, env: Readonly<Record<string, string>> = {}
     const failure = await ended.then(() => '', renderFailure);
     return written.stderr + written.stdout + failure;
   };
+
   return { folder, device, iso, usb, effects: () => ({ downloads, bytes: readFileSync(device).length }) };
 }
 
@@ -63,6 +65,7 @@ test.each([
     for (const part of [`${device}: Stick`, obstacle, cure]) expect(said).toContain(part);
     expect(said).not.toContain('internal');
   }
+
   expect(effects()).toEqual({ downloads: 0, bytes: 0 });
 });
 
@@ -90,6 +93,7 @@ test("the sudo line downloads the node's image as the user, and root needs neith
   writeFileSync(folder.path('cluster.yaml'), variedFile());
   const line = /^ +(sudo .*)/m.exec(await usb({ device }, AS_USER, 'cp'))?.[1] ?? expect.unreachable();
   expect(await usb({}, AS_USER, 'cp')).toContain(line);
+
   const standIns = `sudo() { printf '%s\\n' "$@"; }; ichor() { [ "$*" = 'image download cp' ] && echo '${iso}'; }`;
 
   const words = execFileSync('sh', ['-c', `${standIns}; ${line}`], { encoding: 'utf8' });

@@ -61,6 +61,7 @@ export async function writeUsb(
   const order = { flags, name, consents: { publish, erase }, hasWorld: Boolean(context.env['ICHOR_WORLD']) };
   const devices = await readBlockDevices(system.run, downloadCommand(order));
   if (flags.device === undefined) return listDevices(context, order, devices, system);
+
   const device = findDevice(devices, flags.device);
   const own = flags.image === undefined ? undefined : await findImage(context, flags.image);
   refuseUnfitMedia(device, own ?? ANY_IMAGE);
@@ -68,6 +69,7 @@ export async function writeUsb(
     throw new IchorError('permission-denied', `you do not have permission to write to ${device.path}`, {
       hint: `Nothing was downloaded or written. Run:\n    ${sudoCommand(order, device.path)}`,
     });
+
   say(context, `${describeBlockDevice(device)}\nAll data on this device will be lost.`);
   const confirmation = erase[0]?.replace(/^erase:/, '') ?? (await promptForDeviceName(context, device));
   checkConfirmation({ device, confirmation });
@@ -77,6 +79,7 @@ export async function writeUsb(
     { imagePath, device, confirmation, onProgress: progress(context), signal: context.signal },
   );
   if (flags.output === 'json') return printJson(context, { node: name ?? node.name, image: imagePath, ...written });
+
   say(
     context,
     written.wasReadFromDevice
@@ -88,6 +91,7 @@ export async function writeUsb(
 function findDevice(devices: readonly BlockDevice[], wanted: string): BlockDevice {
   const device = devices.find(({ path }) => path === wanted);
   if (device !== undefined) return device;
+
   const whole = devices.find(
     ({ isRemovable, children }) => isRemovable && children.some(({ path }) => path === wanted),
   );
@@ -102,11 +106,13 @@ function findDevice(devices: readonly BlockDevice[], wanted: string): BlockDevic
 async function findImage({ cwd }: IchorContext, file: string): Promise<{ path: string; imageBytes: number }> {
   const path = resolve(cwd, file);
   const found = await stat(path);
+
   // The name is empty if the download in the printed `sudo` line has failed.
   if (found.isDirectory())
     throw new IchorError('invalid-input', `--image ${shellWord(file)} names no file`, {
       hint: 'Nothing was written. Give it the path of an ISO, which `ichor image download` prints.',
     });
+
   return { path, imageBytes: found.size };
 }
 
@@ -118,8 +124,10 @@ async function listDevices(
 ): Promise<void> {
   const judged = devices.map((device) => ({ ...device, refusals: mediaRefusals(device, ANY_IMAGE) }));
   if (order.flags.output === 'json') return printJson(context, { devices: judged });
+
   const removable = judged.filter(({ isRemovable }) => isRemovable);
   if (removable.length === 0) return say(context, 'There is no removable drive. Plug one in, and run this again.');
+
   for (const device of removable) {
     const { path, refusals } = device;
     print(context, describeBlockDevice(device));
@@ -135,6 +143,7 @@ async function promptForDeviceName(context: IchorContext, device: BlockDevice): 
     throw new IchorError('refused', 'there is no terminal to ask for the name of the device', {
       hint: `Add --confirm ${shellWord(`erase:${device.name}`)}.`,
     });
+
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
   try {
     return (await terminal.question(`Type ${device.name} to write to it: `, { signal: context.signal })).trim();

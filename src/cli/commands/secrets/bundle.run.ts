@@ -56,6 +56,7 @@ async function write(context: IchorContext, flags: WriteFlags, content: CreateBu
     throw new IchorError('invalid-input', 'a secrets bundle is written to a file, not to standard output', {
       hint: 'Specify the file with --to.',
     });
+
   const protection = await bundleProtectionFromFlags(context, flags);
   const created = await createBundle({
     path: resolve(context.cwd, to),
@@ -68,6 +69,7 @@ async function write(context: IchorContext, flags: WriteFlags, content: CreateBu
   for (const warning of created.warnings) say(context, `warning: ${warning}`);
   await reportAccess(context, to);
   if (flags.output === 'json') return printJson(context, { file: to, isEncrypted: created.isEncrypted });
+
   const next = to === named ? '' : ` Add it to the cluster file: secrets: ${to}`;
   say(context, `Wrote ${to}${created.isEncrypted ? ', encrypted' : ' in the clear'}.${next}`);
 }
@@ -93,6 +95,7 @@ async function importedBundle(context: IchorContext, flags: ImportSecretsFlags):
       },
     );
   }
+
   if (fromKubernetesPki !== undefined) {
     return bundleFromKubernetesPki(resolve(context.cwd, fromKubernetesPki), {
       readFile: readOptionalFile,
@@ -101,6 +104,7 @@ async function importedBundle(context: IchorContext, flags: ImportSecretsFlags):
       random: context.random,
     });
   }
+
   if (fromTerraform !== undefined) {
     const expected = {
       what: 'the output of Terraform',
@@ -110,12 +114,15 @@ async function importedBundle(context: IchorContext, flags: ImportSecretsFlags):
       bundleFromTerraform(await readInput(context, fromTerraform), fromTerraform),
     );
   }
+
   if (fromBundle !== undefined) {
     const { identities, exec } = createSystemSources({ folder: context.cwd, env: context.env, signal: context.signal });
     const source = { path: resolve(context.cwd, fromBundle), identities, exec };
     return (await readAs(context.cwd, fromBundle, BUNDLE_KIND, () => loadRequiredBundle(source))).bundle;
   }
+
   if (fromNode !== undefined) return extractCompleteBundle(await readNodeConfig(context, fromNode, flags), fromNode);
+
   const file = fromControlplaneConfig ?? '';
   const expected = { what: 'a control plane’s plain config', kinds: ['controlplane', 'worker'] } as const;
   return readAs(context.cwd, file, expected, async () => extractCompleteBundle(await readInput(context, file), file));
@@ -125,6 +132,7 @@ async function importedBundle(context: IchorContext, flags: ImportSecretsFlags):
 function extractCompleteBundle(config: string, source: string): SecretsBundle {
   const extraction = bundleFromMachineConfig(config, source);
   if (extraction.kind === 'bundle') return extraction.bundle;
+
   const { found, missing, explanation } = extraction;
   throw new IchorError(
     'invalid-input',

@@ -25,12 +25,14 @@ export async function runCheckSecrets(
     throw new IchorError('invalid-input', 'there is nothing to check', {
       hint: 'Specify a bundle, or pass --git or --staged.',
     });
+
   const isRules = file !== undefined && basename(file) === '.sops.yaml';
   const ofRules = isRules ? checkCreationRules(await readInput(this, file), file) : [];
   const scope = flags.staged ? 'staged' : 'all';
   const { findings: others, searched } = await checkSecrets(this, { file, scope: isGit ? scope : undefined });
   const findings = [...ofRules, ...others];
   const isBad = findings.some((finding) => finding.severity === 'error');
+
   if (flags.output === 'json') {
     printJson(this, { ok: !isBad, findings, searched });
   } else {
@@ -39,6 +41,7 @@ export async function runCheckSecrets(
     for (const line of searchedLines(searched, flags.staged)) printProse(this, line);
     printProse(this, countFindings(findings));
   }
+
   if (isBad) throw new Exit(1);
 }
 
@@ -53,10 +56,12 @@ function searchedLines(
       `Searched ${counted(files.read, isStaged ? 'staged file' : 'tracked file')} of the whole repository${skipped}.`,
     );
   }
+
   if (accepted !== undefined) lines.push(`Accepted by .gitattributes: ${shortList(accepted)}.`);
   if (encrypted > 0) lines.push(`Checked the recipients of ${counted(encrypted, 'SOPS file')}.`);
   lines.push(history === undefined ? 'No history was searched.' : searchedHistoryText(history, true));
   if (unread.length > 0)
     lines.push(`Not searched for: the secrets of ${shortList(unread)}, which this check cannot read.`);
+
   return lines;
 }

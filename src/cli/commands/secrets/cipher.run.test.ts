@@ -19,6 +19,7 @@ async function initialised() {
   writeFileSync(folder.path('cluster.yaml'), `${SOUND}secrets: bundle.sops.yaml\n`);
   writeFileSync(folder.path('bundle.sops.yaml'), 'a: b\n');
   await ichor(`secrets encrypt bundle.sops.yaml --age ${recipient}`);
+
   return { folder, ichor, recipient, env };
 }
 

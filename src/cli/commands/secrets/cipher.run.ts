@@ -56,11 +56,13 @@ export async function runEncrypt(this: IchorContext, flags: CipherFlags, file: s
 function reportComments(context: IchorContext, file: string): void {
   const text = readTextFile(resolve(context.cwd, file));
   const lines = readableComments(text).flatMap(({ line, hasCredential }) => (hasCredential ? [] : String(line)));
+
   if (lines.length > 0)
     say(
       context,
       `The rule leaves the ${plural(lines.length, 'comment on line', 'comments on lines')} ${shortList(lines)} readable.`,
     );
+
   sayFindings(
     context,
     commentFindings({ path: file, text }).map((finding) => ({ ...finding, severity: 'warning' })),
@@ -91,6 +93,7 @@ export async function runDecrypt(this: IchorContext, flags: { readonly to?: stri
     this.process.stdout.write(this.process.stdout.isTTY === true ? safeText(text, false) : text);
     return;
   }
+
   await replacePrivateFile(resolve(this.cwd, to), content);
   say(this, `Wrote ${to} in the clear (mode 0600).`);
 }
@@ -114,6 +117,7 @@ export async function runRecipients(this: IchorContext, flags: CipherFlags, file
     await reportRecipients(this, file);
     return;
   }
+
   warnIfDataKeyStays(this, file, change);
   const hasNewKey = change.removed.length > 0 && change.whyKeyStays === undefined;
   say(this, `${file}: recipients changed${hasNewKey ? ', with a new data key' : ''}.`);
@@ -127,10 +131,12 @@ export async function runSet(this: IchorContext, _flags: object, file: string, k
     throw new IchorError('invalid-input', `no value for ${key} was provided on standard input`, {
       hint: `printf %s "$VALUE" | ichor secrets set ${shellWord(file)} ${shellWord(key)}`,
     });
+
   refuseLarger(MAX_SECRET_BYTES, value, `the value of ${key}`);
   const recipientHint = 'Write a .sops.yaml, or run this in the folder of a cluster.yaml whose bundle is encrypted.';
   const options = { ...newFileOptions(this, file, {}), recipientHint };
   const recipients = await createFileWithValue(options, key.split('.'), value);
+
   if (recipients !== undefined) {
     say(this, `${file}: created with ${key}, encrypted for ${recipients.join(', ')}.`);
     await options.report(recipients);
@@ -140,6 +146,7 @@ export async function runSet(this: IchorContext, _flags: object, file: string, k
     await reportRecipients(this, file);
     warnIfDataKeyStays(this, file, change);
   }
+
   const { warnOfStoredValue } = await import('../../../app/credentials/stored-value.ts');
   await warnOfStoredValue(this, file, key, value);
 }

@@ -23,12 +23,14 @@ export async function readNodeConfig(context: IchorContext, node: string, flags:
   const { ca, crt, key } = await readAs(context.cwd, file, TALOSCONFIG_KIND, () => openContext(context, flags, file));
   const credentials = { caPem: decodePem(ca), certPem: decodePem(crt), keyPem: decodePem(key) };
   const session = talosNetwork(openEnvironment(context, flags)).connector.secure(parseTarget(node), credentials);
+
   try {
     const config = await readActiveMachineConfig(session, { signal: context.signal });
     if (config !== undefined) return config.text;
   } finally {
     session.close();
   }
+
   throw new IchorError('not-found', `${node} has no machine config: it is in maintenance`, {
     hint: 'Specify a running control plane.',
   });
@@ -41,10 +43,12 @@ async function openContext(context: IchorContext, flags: FromNodeFlags, file: st
       hint: 'Pass a talosconfig that has the role os:admin with --talosconfig. Without one, the secrets can be read only from a control plane’s disk.',
     });
   }
+
   const { context: current, contexts } = parseTalosconfig(text, file);
   const name = flags.context ?? current;
   const found = contexts.get(name);
   if (found !== undefined) return found;
+
   throw new IchorError('not-found', `${file} has no context ${JSON.stringify(name)} with a certificate`, {
     hint: `It has ${[...contexts.keys()].join(', ') || 'none'}: choose one with --context.`,
   });

@@ -15,6 +15,7 @@ export async function runSave(this: IchorContext, flags: SaveFlags): Promise<voi
     throw new IchorError('invalid-input', `${cluster.file} lists no Secrets to keep`, {
       hint: 'Set `keep: {secrets: [NAMESPACE/NAME, …]}` in the cluster file.',
     });
+
   const bundle = await openBundle(this, cluster);
   const environment = openEnvironment(this, flags);
   const lifecycle = await openLifecycle(this, {
@@ -24,6 +25,7 @@ export async function runSave(this: IchorContext, flags: SaveFlags): Promise<voi
     command: 'ichor secrets save',
     configs: 'samples',
   });
+
   try {
     const items = await lifecycle.keptSecrets(this.signal);
     const file = await writeKeptSecrets(

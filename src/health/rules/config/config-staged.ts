@@ -22,6 +22,7 @@ export const configStaged: Rule = {
   remedy: REMEDY,
   find: onNodes((node) => {
     if (!hasForeignStaging(node)) return false;
+
     const pruned = driftOn(node).flatMap((one) => (needsPrune(one) ? `\`${settingName(one)}\`` : []));
     return {
       evidence: (node.facts.config?.unwantedStored ?? []).map((one) =>

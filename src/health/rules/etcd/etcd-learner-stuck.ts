@@ -22,6 +22,7 @@ export const etcdLearnerStuck: Rule = {
   find: onNodes(({ facts: { etcd }, now }, evidence) => {
     const since = etcd?.kind === 'member' ? etcd.learnerSince : undefined;
     const waitedMs = (now ?? evidence.at) - (since ?? Infinity);
+
     return (
       waitedMs > 5 * 60_000 && {
         involves: namesOf(controlPlaneEvidence(evidence)),

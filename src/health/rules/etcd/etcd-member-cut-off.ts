@@ -17,6 +17,7 @@ export const etcdMemberCutOff: Rule = {
   find: onNodes((node, evidence) => {
     const others = quorumHolders(evidence).filter((name) => name !== node.name);
     if (!lacksLeader(node) || others.length === 0) return false;
+
     return {
       mayPass: true,
       summary: (nodes, isPlural) => `${nodes} ${isPlural ? 'are' : 'is'} cut off from etcd; ${quorumText(others)}`,

@@ -20,11 +20,13 @@ export const etcdPeerAddress: Rule = {
   find: onNodes((node, evidence) => {
     const dialled = (node.stuckConnections ?? []).flatMap(({ peer, port }) => (port === 2380 ? peer : []));
     const logged = logOf(node, 'etcd').flatMap((line) => /dial tcp ([\d.]+):2380/.exec(line)?.[1] ?? []);
+
     // A member that is cut off or removed still dials addresses that the others no longer list.
     const listed = membersOf(evidence).flatMap(({ peerUrls }) => peerUrls.map(hostOfUrl));
     const lost = [...new Set([...dialled, ...logged])].filter(
       (ip) => nodeAt(evidence, ip) === undefined && (listed.length === 0 || listed.includes(ip)),
     );
+
     return (
       controlPlaneEvidence(evidence).every((plane) => isUp(plane) && plane.addresses !== undefined) &&
       !evidence.findings.some(({ rule }) => rule === 'etcd-member-unnamed') &&

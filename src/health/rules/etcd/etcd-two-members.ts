@@ -16,6 +16,7 @@ export const etcdTwoMembers: Rule = {
   find: onCluster((evidence) => {
     const voters = membersOf(evidence).filter(({ learner }) => !learner);
     if (voters.length !== 2) return false;
+
     const planes = evidence.nodes.filter(({ isControlPlane }) => isControlPlane).length;
     return {
       evidence: [voters.map(({ hostname }) => hostname).join(', ')],

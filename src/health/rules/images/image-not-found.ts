@@ -31,8 +31,10 @@ export const imageNotFound: Rule = {
         settings: MIRRORS,
         remedy: ['Remove `overridePath` from the mirror, or add `/v2` to its URL', thenApply(), '.'],
       };
+
     // The machine config names the images of Talos' services and of kube-system, but none of an application.
     if (pulls.isConfined !== true || pods.some((name) => name.startsWith('kube-system/'))) return pulls;
+
     const named = pods.length > 3 ? `${pods.slice(0, 2).join(', ')} and ${pods.length - 2} more` : pods.join(', ');
     const remedy = `Correct the image of ${named} in the pod's manifest or chart; with GitOps, in Git. If its name and tag are right, a mirror may lack it.`;
     return { ...pulls, settings: [], remedy };

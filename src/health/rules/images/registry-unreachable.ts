@@ -26,6 +26,7 @@ export const registryUnreachable: Rule = {
     const tried = mirrors.filter((url) =>
       failed.some((line) => line.includes(url.replace(/^\w+:\/\/([^/]*).*/, '$1'))),
     );
+
     return (
       failed.length > 0 && {
         ...pulls,

@@ -16,6 +16,7 @@ export const bootMediumAttached: Rule = {
     'Remove the USB drive or ISO; the node can keep running. To leave it attached, put the disk first in the boot order, and set `boot: { backup: usb }` (or `iso`).',
   find: onNodes(({ isContainer, wanted, facts: { disks = [], systemDisk } }) => {
     if (isContainer || wanted.keepsBootMedium === true || systemDisk == null) return false;
+
     const media = disks.filter((disk) => disk.devPath !== systemDisk.devPath && mayStopBoot(disk));
     return {
       evidence: media.map(

@@ -15,6 +15,7 @@ export const apiRestarted: Rule = {
   find: onCluster(({ nodes, at, kubernetes }) => {
     const restarted = nodes.filter((node) => sinceApiRestart(node, at) !== undefined);
     const leaderless = (kubernetes?.leaderless ?? []).map((name) => `${name} has no leader yet`);
+
     return (
       restarted.length > 0 && {
         summary: () =>

@@ -36,6 +36,7 @@ export const corednsDown: Rule = {
     const { kubernetes, nodes } = evidence;
     const dns = kubernetes?.workloads.find(({ name }) => name === 'coredns');
     if (dns?.ready !== 0 || !isServedByCoreDns(evidence)) return false;
+
     const pods = (kubernetes?.pods ?? []).filter(({ name }) => name.startsWith('kube-system/coredns-'));
     const reasons = pods.map((pod) => `pod ${pod.name}: ${condenseMessage(whyTroubled(pod))}`);
     const refusal = kubernetes?.unreadyWorkloads?.find(({ name }) => name === COREDNS)?.why;
@@ -50,6 +51,7 @@ export const corednsDown: Rule = {
         ...OWN_FAULT,
         remedy: ['Run ', cure('kubectl -n kube-system scale deployment coredns --replicas=2'), '.'],
       };
+
     if (reasons.some((line) => /Corefile|plugin\/loop/.test(line)))
       return {
         ...found,
@@ -57,6 +59,7 @@ export const corednsDown: Rule = {
         objects: { kinds: ['ConfigMap'], of: 'coredns' },
         remedy: ['Correct the Corefile with ', conditional('kubectl -n kube-system edit configmap coredns'), '.'],
       };
+
     return refusal !== undefined && isDecidedRefusal(refusal)
       ? { ...found, follows: ['admission'], normalDuring: [] }
       : found;

@@ -26,6 +26,7 @@ export const corednsHostDns: Rule = {
     const { kubernetes } = evidence;
     // Without Cilium's setting, the same line means only that a name server is slow.
     if (kubernetes?.ciliumBypassesHost !== true) return [];
+
     // CoreDNS stays ready while its upstream is silent, so it is never among the troubled pods.
     return (kubernetes.podLogs ?? []).flatMap(({ pod, node: name, lines }) => {
       const node = nodeNamed(evidence, name);

@@ -13,11 +13,13 @@ export const dnsOnDeadNode: Rule = {
   remedy: 'Delete the pods. Their replacements start on other nodes at once.',
   find: onCluster(({ kubernetes, nodes }) => {
     if (kubernetes?.dnsPlacement === undefined) return false;
+
     const { namespace, pods, freeNodes } = kubernetes.dnsPlacement;
     const down = nodes
       .filter(({ reached }) => reached.kind === 'unreachable')
       .map(({ name, facts }) => facts.kubernetesNode?.name ?? name);
     if (freeNodes.length === 0 || pods.some(({ node = '', isReady }) => isReady || !down.includes(node))) return false;
+
     // Without `--wait=false`, kubectl waits until the dead node confirms that the pods have stopped.
     const command = cure('kubectl -n', namespace, 'delete', 'pod', ...pods.map(({ name }) => name), '--wait=false');
     return {

@@ -14,8 +14,10 @@ export const dnsOnOneNode: Rule = {
   find: onCluster(({ kubernetes, run }) => {
     const placement = kubernetes?.dnsPlacement;
     const pod = placement && podToMove(placement);
+
     // The drains of a run are still moving pods.
     if (placement === undefined || pod === undefined || run !== undefined) return false;
+
     return {
       summary: () => `All DNS pods run on ${pod.node}, so DNS would fail with that node.`,
       evidence: placement.pods.map(({ name, node }) => `pod ${name} runs on ${node}`),

@@ -25,6 +25,7 @@ export const gitopsNotInSync: Rule = {
     const check = conditions.find(({ name, state }) => name === 'gitops' && state === 'waiting');
     // Reports from Ichor 0.4 and earlier have only the lines.
     if (check?.unsynced === undefined) return check?.unmet?.length ? [{ evidence: check.unmet }] : [];
+
     const faults = syncFaults(conditions);
     const own = faults.slice(0, faults.length > MAX_CAUSES ? MAX_CAUSES - 1 : MAX_CAUSES);
     const rest = faults.slice(own.length);
@@ -32,6 +33,7 @@ export const gitopsNotInSync: Rule = {
       evidence: rest.map(({ line }) => line),
       summary: () => `${TITLE}: ${rest.length} more objects fail`,
     };
+
     return [
       ...own.map(({ subject, line, remedy }) => ({ subject, remedy, evidence: [line] })),
       ...(rest.length > 0 ? [more] : []),
@@ -53,6 +55,7 @@ export function syncFaults(conditions: readonly Condition[]): readonly SyncFault
   const failed = all.filter(({ state }) => state === 'failed');
   const alike = (text: string): readonly string[] =>
     failed.filter(({ advice }) => advice?.text === text).map(({ object }) => object);
+
   return failed
     .filter(({ object, advice }) => advice === undefined || alike(advice.text)[0] === object)
     .map(({ object, why, advice, retriesOlderRevision }): SyncFault => {
@@ -65,6 +68,7 @@ export function syncFaults(conditions: readonly Condition[]): readonly SyncFault
           line,
           remedy: [...fetchRemedy(advice), ' Then run ', conditional('ichor apply'), '.'],
         };
+
       const [kind = '', namespace = '', name = ''] = object.split(/[ /]/);
       if (retriesOlderRevision === true)
         return {
@@ -75,6 +79,7 @@ export function syncFaults(conditions: readonly Condition[]): readonly SyncFault
             ' ends that sync, so that Argo CD can sync the newest revision. With a negative `retry.limit`, it never ends by itself. If the newest revision has the same fault, push the correction first.',
           ],
         };
+
       // Other projects have a kind Application too.
       const resource = kind === 'Application' ? 'applications.argoproj.io' : kind.toLowerCase();
       return {

@@ -15,6 +15,7 @@ export const kubeletsDiffer: Rule = {
   find: onCluster(({ kubernetes, kubernetesUpgrade }) => {
     const nodes = kubernetes?.nodes ?? [];
     const versions = [...new Set(nodes.map(({ kubeletVersion }) => kubeletVersion))].filter(Boolean);
+
     return (
       kubernetesUpgrade === undefined &&
       versions.length > 1 && {

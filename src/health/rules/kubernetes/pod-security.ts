@@ -29,10 +29,12 @@ function hasRecovered(object: string, kubernetes: KubernetesEvidence | undefined
   const [, name] = /^(?:ReplicaSet|DaemonSet|StatefulSet) (.*)/.exec(object) ?? [];
   if (name === undefined || kubernetes?.unreadyWorkloads === undefined || kubernetes.refusals === undefined)
     return false;
+
   const lacking = [
     ...kubernetes.unreadyWorkloads.map((one) => one.name),
     ...kubernetes.refusals.map((one) => one.object.replace(/^\S+ /, '')),
   ];
+
   return !lacking.some((owner) => name.startsWith(owner));
 }
 

@@ -60,12 +60,15 @@ function withCause({ evidence }: Detection): Partial<Detection> {
         ' shows why. Install a provisioner, such as the feature `local-path`, or correct the `storageClassName` of the claim.',
       ],
     };
+
   if (/0\/(\d+) nodes are available: \1 node\(s\) didn't match Pod's node affinity/.test(text))
     return {
       remedy: 'No Node has the labels that the pod selects. Correct its `nodeSelector` or affinity, or label a node.',
     };
+
   if (text.includes('Too many pods'))
     return { remedy: "Raise the kubelet's `maxPods`, remove some pods, or add a node." };
+
   return {};
 }
 
@@ -78,6 +81,7 @@ function withTaints(seen: Detection, { nodes }: Evidence): Partial<Detection> {
   );
   const [first] = tainted;
   if (first === undefined || !seen.evidence.some((line) => line.includes('untolerated taint'))) return {};
+
   // The pod would wait even if every node were healthy.
   const isEverywhere = nodes.every(({ facts }) => facts.kubernetesNode?.taints?.some((key) => !isFaultTaint(key)));
   return {

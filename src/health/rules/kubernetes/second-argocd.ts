@@ -24,8 +24,10 @@ export const secondArgocd: Rule = {
 
 function remedyFor({ namespace, leftover }: SecondArgoCd): Remedy {
   if (leftover === undefined) return REMEDY;
+
   const { workloads, release, selector, releaseInGit } = leftover;
   const remove = (...words: readonly string[]) => cure('kubectl -n', namespace, 'delete', ...words);
+
   return [
     'Remove the one that Git does not manage: ',
     remove(...workloads),

@@ -16,10 +16,12 @@ export const hostnameChanged: Rule = {
   find: onNodes(({ name, facts }, { kubernetes }) => {
     const change = facts.config?.differences.find(HOSTNAME.is);
     const [running, wanted] = [change?.from, change?.to].map((hostname) => hostname?.split('.')[0]);
+
     // After an edit of the file, no Node has the new name yet.
     const left = kubernetes?.nodes.find((node) => node.name === wanted);
     if (running === undefined || running === wanted || left === undefined || isTrue(left.conditions, 'Ready'))
       return false;
+
     return {
       summary: (nodes) => `${nodes} runs under the hostname ${running}, so its Node ${wanted} is not Ready`,
       message: `The node's hostname was changed to ${running}`,

@@ -31,6 +31,7 @@ export const kernelRepeatsError: Rule = {
       const text = now - at < RECENT_MS && !explained.has(line) ? kernelError(line.text) : undefined;
       return text === undefined || OWN_RULES.some((matches) => matches(text)) ? [] : { at, text };
     });
+
     return { evidence: describeRepeats(errors, now) };
   }),
 };

@@ -22,12 +22,14 @@ export const nodeStarting: Rule = {
   severity: 'warning',
   find: onNodes(({ facts: { stage, etcd, starts = {} }, now }, evidence) => {
     if (stage === undefined || (stage.stage === 'running' && stage.ready)) return false;
+
     const upMs = (now ?? evidence.at) - Math.min(...Object.values(starts));
     const mayBeBlocked =
       etcd?.kind === 'silent' &&
       etcd.service === 'Running' &&
       evidence.sources?.includes('connections') === false &&
       controlPlaneEvidence(evidence).some(({ config }) => config?.hasFirewall === true);
+
     return (
       (stage.stage === 'installing' || Math.abs(upMs) < BOOT_MS) && {
         evidence: [`its stage is ${stage.stage}, and Talos does not report it as ready yet`],

@@ -16,6 +16,7 @@ export const powerUnknown: Rule = {
       (one) => one.method !== 'proxmox' && one.failure !== undefined,
     )?.failure;
     const why = node.miswired ?? failure?.message;
+
     return (
       why !== undefined &&
       powerOf(node) === undefined && {

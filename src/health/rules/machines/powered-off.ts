@@ -15,6 +15,7 @@ export const poweredOff: Rule = {
     const [power, vm] = [powerOf(node), node.facts.virtualMachine];
     const isStopped = vm?.kind === 'there' && vm.isOurs && !vm.isRunning;
     const device = isStopped ? `Proxmox VM ${vm.vmid}` : power?.state === 'off' && power.device;
+
     return (
       node.reached.kind === 'unreachable' &&
       device !== false && {

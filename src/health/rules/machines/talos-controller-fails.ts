@@ -42,6 +42,7 @@ export const talosControllerFails: Rule = {
 function detectionOf(controller: FailingController, { name: node }: NodeEvidence): Detection {
   const { name, error } = controller;
   const settings = SETTINGS[name];
+
   return {
     node,
     subject: name,

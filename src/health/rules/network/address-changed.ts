@@ -17,6 +17,7 @@ export const addressChanged: Rule = {
   find: onNodes((node, evidence) => {
     const stale = staleAddressLines(node, evidence);
     if (stale.length === 0 || node.reached.kind !== 'secure') return false;
+
     const where = `at ${node.reached.address}, and the file says ${node.wanted.address}`;
     return {
       subject: node.name,
@@ -39,8 +40,10 @@ export function staleAddressLines(node: NodeEvidence, evidence: Evidence): reado
   const { address } = wanted;
   const isMoved = evidence.findings.some((one) => one.rule === 'renumbered' && one.node === name);
   if (!isMoved || address === undefined || ipsOf(node).includes(address)) return [];
+
   const member = membersOf(evidence).find(({ hostname }) => hostname === facts.identity?.hostname);
   const registered = facts.kubernetesNode;
+
   return [
     ...(member?.peerUrls.map(hostOfUrl).includes(address) === true ? [`etcd still has ${address} for its member`] : []),
     ...(registered?.ready === false && registered.internalIps.includes(address)

@@ -17,10 +17,13 @@ export const addressMissing: Rule = {
   find: onNodes((node, evidence) => {
     const { findings, pending } = evidence;
     if (staleAddressLines(node, evidence).length > 0) return false;
+
     const { address } = node.wanted;
     if (address === undefined || node.addresses === undefined || ipsOf(node).includes(address)) return false;
+
     const lease = findings.find((one) => one.rule === 'reservation-differs' && one.node === node.name);
     if (lease?.hint !== undefined) return { evidence: [lease.message], remedy: lease.hint, normalDuring: ['run'] };
+
     // If the running config lacks the address, the change has just not been applied yet, so only warn.
     const isConfigured = node.config?.links.some(({ addresses }) =>
       addresses.some((one) => one.startsWith(`${address}/`)),
@@ -29,6 +32,7 @@ export const addressMissing: Rule = {
       ({ effect, to, content }) => effect?.kind === 'network' && `${to} ${content?.to}`.includes(`${address}/`),
     );
     if (isConfigured === false && isPending) return false;
+
     return {
       ...(isConfigured === true
         ? {

@@ -25,6 +25,7 @@ export const addressTaken: Rule = {
           : [];
       }),
     );
+
     return {
       message: `Another machine answers ARP for ${claims[0]?.ip === evidence.vip ? 'the VIP ' : ''}${claims[0]?.ip}`,
       involves: claims.map(({ viewer }) => viewer.name),
@@ -47,6 +48,7 @@ function isTaken(viewer: NodeEvidence, ip: string, mac: string, evidence: Eviden
   if (isProxied) return false;
   if (ip === evidence.vip)
     return controlPlaneEvidence(evidence).every(({ links }) => links?.every((link) => link.mac !== mac));
+
   return (
     viewer.stuckConnections?.some(({ peer }) => peer === ip) === true ||
     ['etcd', 'kubelet'].some((log) => logOf(viewer, log).some((line) => line.includes(`dial tcp ${ip}:`)))

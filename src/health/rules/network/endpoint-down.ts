@@ -36,9 +36,11 @@ export const endpointDown: Rule = {
   find: onCluster((evidence) => {
     const { message = '', failure } = evidence.conditions.find(({ name }) => name === 'endpoint') ?? {};
     if (failure === undefined) return false;
+
     const isVip = evidence.endpoint.host === evidence.vip;
     const holder = isVip ? nodeAt(evidence, evidence.endpoint.host) : undefined;
     const isTaken = holder?.facts.apiServer?.isReady === true && (failure === 'refused' || failure === 'certificate');
+
     return {
       ...FAILURE_TEXTS[failure],
       // No setting of a node has a part in this computer's DNS.

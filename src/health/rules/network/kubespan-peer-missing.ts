@@ -27,10 +27,12 @@ export const kubespanPeerMissing: Rule = {
       const tried = new Set(
         peers.flatMap(({ name, state, endpoint }) => (state === 'unknown' && endpoint === '' ? [] : name)),
       );
+
       return meshed.flatMap(({ name: to }) =>
         to === from || tried.has(to) ? [] : { from, to, isListed: peers.some(({ name }) => name === to) },
       );
     });
+
     return blameNodes(
       gaps,
       ({ from, to, isListed }) => `${from} ${isListed ? 'knows no endpoint of' : 'has not discovered'} ${to}`,

@@ -25,16 +25,19 @@ export const mtuTooLarge: Rule = {
       // Skip sockets on the VIP or a former address: they linger for minutes after the address moves. A wrong MTU still shows on the client
       // side.
       if (local !== undefined && (local === evidence.vip || !ipsOf(node).includes(local))) return [];
+
       const other = nodeAt(evidence, peer);
       const isBlocked =
         other === undefined ||
         other === node ||
         isLossy(node, other, evidence) ||
         blockedInboundPorts(other, evidence).length + blockedInboundPorts(node, evidence).length > 0;
+
       return isOpen && unsentBytes > FULL_PACKET && retransmits >= 3 && !isBlocked ? other.name : [];
     });
     const own = node.addresses?.find(({ address }) => address.startsWith(`${node.wanted.address}/`))?.linkName ?? '';
     const mtu = node.links?.find(({ names }) => names.includes(own))?.mtu;
+
     return {
       ...(new Set(stalled).size === 1 && { message: `Large packets get lost on the way to ${stalled[0]}` }),
       involves: stalled,

@@ -20,6 +20,7 @@ export const portBlocked: Rule = {
   find: onNodes((node, evidence) => {
     const blocked = blockedInboundPorts(node, evidence);
     const ports = [...new Set(blocked.map(({ port }) => port))].toSorted((left, right) => left - right);
+
     return {
       message: `${nodeNames([...new Set(blocked.map(({ from }) => from))])} cannot connect to port ${ports.map(describeService).join(', ')}`,
       // Only the API server calls a kubelet. The same firewall may also drop the pods' tunnel.

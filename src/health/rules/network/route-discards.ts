@@ -19,6 +19,7 @@ export const routeDiscards: Rule = {
     const hit = [...others, ...(evidence.kubernetes?.services ?? [])].filter(
       ({ clusterIps }) => discarded(clusterIps).length > 0,
     );
+
     return {
       involves: namesOf(hit),
       evidence: hit.map((one) => `the route to ${discarded(one.clusterIps).join(', ')} (${one.name}) discards packets`),

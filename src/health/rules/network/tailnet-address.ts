@@ -16,6 +16,7 @@ export const tailnetAddress: Rule = {
     evidence: addresses.flatMap(({ linkName, address }) => {
       const ip = address.replace(/\/.*/, '');
       if (linkName !== 'tailscale0' || ip === wanted.address) return [];
+
       const peers = facts.etcd?.kind === 'member' ? facts.etcd.self.peerUrls : [];
       return [
         ...(facts.kubernetesNode?.internalIps.includes(ip) === true ? [`the Node's address is ${ip}`] : []),

@@ -16,11 +16,13 @@ export const agentSkipsNodes: Rule = {
   find: ({ kubernetes, nodes }) => {
     const { workloads = [], placements = [], ciliumReplacesKubeProxy } = kubernetes ?? {};
     const ready = nodes.filter(({ facts }) => facts.kubernetesNode?.ready === true).length;
+
     // Add up all matching DaemonSets, because two CNIs share the nodes during a migration.
     return [CNI_AGENT, ...(ciliumReplacesKubeProxy ? [] : [/^kube-proxy$/])].flatMap((pattern) => {
       const sets = workloads.filter(({ name }) => pattern.test(name));
       const wanted = sets.reduce((sum, { desired }) => sum + desired, 0);
       if (sets.length === 0 || wanted >= ready) return [];
+
       const lacking = placements.filter(({ daemonSets }) => !daemonSets.some((name) => pattern.test(name)));
       return {
         mayPass: true,

@@ -20,11 +20,13 @@ export const apiAdvertisedWrongly: Rule = {
   find: onCluster((evidence) => {
     const ready = serviceNamed(evidence, 'default/kubernetes')?.ready ?? [];
     const unlisted = controlPlaneEvidence(evidence).filter((node) => !ipsOf(node).some((ip) => ready.includes(ip)));
+
     // Ignore public addresses, which may reach a node through NAT.
     const foreign = ready.filter(
       (ip) =>
         ip !== evidence.endpoint.host && nodeAt(evidence, ip) === undefined && ipaddr.parse(ip).range() !== 'unicast',
     );
+
     return (
       unlisted.length > 0 &&
       unlisted.every(({ addresses }) => addresses !== undefined) && {

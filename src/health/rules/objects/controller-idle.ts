@@ -32,6 +32,7 @@ export const controllerIdle: Rule = {
           .filter(({ component, ageMs }) => component === subject && ageMs > OVERDUE_MS)
           .map(({ object, ageMs }) => `${object} has waited ${formatSeconds(ageMs)} for it`),
       ];
+
       return lines.length > 0 && isControlPlaneSettled(evidence)
         ? {
             subject,

@@ -20,6 +20,7 @@ export const corefileEdited: Rule = {
   find: onCluster(({ kubernetes }) => {
     const edit = kubernetes?.corefileEdit;
     if (edit === undefined) return false;
+
     const { lines, hidesServices } = edit;
     return {
       evidence:

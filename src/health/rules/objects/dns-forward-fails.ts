@@ -34,6 +34,7 @@ export const dnsForwardFails: Rule = {
       const node = nodeNamed(evidence, name);
       const now = evidence.nodes.find((one) => one.name === node)?.now ?? evidence.at;
       const reload = lines.findLastIndex(({ text }) => text.includes('Reloading complete'));
+
       return lines.slice(reload + 1).flatMap(({ at, text }) => {
         const failed = failedForward(text, evidence);
         return failed !== undefined && now - at < RECENT_MS ? { ...failed, pod, node, text, ageMs: now - at } : [];
@@ -45,6 +46,7 @@ export const dnsForwardFails: Rule = {
         const [{ resolver, pod, text }] = own;
         const current = own.filter(({ ageMs }) => ageMs < CURRENT_MS);
         const domains = new Set(current.map(({ name }) => name.split('.').slice(-3).join('.')));
+
         return {
           subject: resolver,
           involves: own.map(({ node }) => node),

@@ -22,6 +22,7 @@ export const dnsPolicyBlocks: Rule = {
       index === 0 ? ' Or remove the policy with ' : ' and ',
       deleteCommand(object),
     ]);
+
     return {
       culprits,
       remedy: [...ALLOW, ...deletions, '.'],

@@ -21,9 +21,11 @@ export const dnsServiceBroken: Rule = {
     const name = dnsServiceName(evidence);
     const service = serviceNamed(evidence, name);
     if (service === undefined) return false;
+
     const udp = service.ports.find(({ port }) => port === '53/UDP');
     const hasPods = evidence.kubernetes?.workloads.some((one) => one.name === 'coredns' && one.ready > 0) === true;
     const isMiswired = udp?.isDeclared !== true || (hasPods && service.podNodes.length === 0);
+
     return {
       ...(isMiswired && OWN_FAULT),
       workloads: evidence.kubernetes?.ownDns?.servers ?? [COREDNS],

@@ -24,6 +24,7 @@ export const kubeletSilent: Rule = {
   find: onNodes((node, evidence) => {
     const { name, ready } = node.facts.kubernetesNode ?? {};
     const { ageMs = 0 } = evidence.kubernetes?.leases?.find((lease) => lease.name === `kube-node-lease/${name}`) ?? {};
+
     return (
       ready === true &&
       ageMs > OVERDUE_MS &&

@@ -24,6 +24,7 @@ export const manifestObjectMissing: Rule = {
     const notRestored = evidence.findings.find(
       ({ rule, subject }) => rule === 'manifest-deleted' && missing.some(({ object }) => object === subject),
     );
+
     return {
       evidence: missing.map(({ object }) => `${object} does not exist`),
       ...optional('remedy', notRestored?.hint),
@@ -40,6 +41,7 @@ export function isReplaced(manifest: string, evidence: Evidence): boolean {
   if (manifest === '05-flannel')
     return networkAgents.some(({ object }) => object !== 'DaemonSet kube-system/kube-flannel');
   if (manifest !== '10-kube-proxy') return false;
+
   return hasActiveWorkload(evidence, 'cilium')
     ? kubernetes?.ciliumReplacesKubeProxy === true
     : networkAgents.some(({ product, isIchors }) => product !== 'flannel' && !isIchors);

@@ -25,6 +25,7 @@ export const noClusterDns: Rule = {
     const runsPods = nodes.some(({ facts }) => facts.kubernetesNode?.ready === true);
     const why = kubernetes?.whyNoDns;
     const { service, servers = [] } = kubernetes?.ownDns ?? {};
+
     return (
       runsPods &&
       why !== undefined && {

@@ -24,6 +24,7 @@ export const nodeTakesNoPods: Rule = {
   find: onNodes((node, evidence) => {
     const placement = placementOf(node, evidence);
     if (placement === undefined || node.facts.kubernetesNode?.ready !== true) return false;
+
     const { conditions = [], allocatable = {} } =
       evidence.kubernetes?.nodes.find(({ name }) => name === placement.node) ?? {};
     const faults = [
@@ -38,9 +39,11 @@ export const nodeTakesNoPods: Rule = {
         : []),
     ];
     if (faults.length > 0) return placement.ageMs > STARTING_MS && { evidence: faults };
+
     const waiting = (evidence.kubernetes?.pods ?? []).filter(
       ({ reason, messages }) => reason === 'Unschedulable' && messages.some((text) => text.includes('Too many pods')),
     );
+
     return (
       placement.pods >= Number(allocatable['pods']) && {
         ...confinedTo(namesOf(waiting)),

@@ -28,9 +28,11 @@ export const podDnsMismatch: Rule = {
   ],
   find: onNodes(({ podDns }, evidence) => {
     if (podDns === undefined) return false;
+
     const { services = [], dnsZones } = evidence.kubernetes ?? {};
     const name = dnsServiceName(evidence);
     const [address] = serviceNamed(evidence, name)?.clusterIps ?? [];
+
     // Accept link-local addresses, since a node-local DNS cache listens on one.
     const isServed =
       podDns.servers.length === 0 ||
@@ -47,6 +49,7 @@ export const podDnsMismatch: Rule = {
         remedy: [`Set the kubelet's \`clusterDNS\` to ${address} or remove it`, thenApply(), '.'],
         evidence: [`pods ask ${podDns.servers.join(', ')}, and ${name.replace('kube-system/', '')} has ${address}`],
       };
+
     return (
       podDns.domain !== '' &&
       hasActiveWorkload(evidence, 'coredns') &&

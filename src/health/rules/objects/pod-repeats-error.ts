@@ -34,8 +34,10 @@ export const podRepeatsError: Rule = {
   find(evidence) {
     const { kubernetes } = evidence;
     const withinMs = Math.min(RECENT_MS, (kubernetes?.settledMs ?? 0) - SETTLING_MS);
+
     return (kubernetes?.podErrors ?? []).flatMap(({ pod, node: name, lines }) => {
       if (kubernetes?.pods.some((troubled) => troubled.name === pod) === true) return [];
+
       const node = nodeNamed(evidence, name);
       const now = evidence.nodes.find((one) => one.name === node)?.now ?? evidence.at;
       const isNetworkPod = kubernetes?.podLogs?.some((one) => one.pod === pod) === true;
@@ -45,6 +47,7 @@ export const podRepeatsError: Rule = {
       );
       const repeats = describeRepeats(unknown, now);
       if (repeats.length === 0) return [];
+
       return {
         node,
         involves: namesOf(controlPlaneEvidence(evidence)),

@@ -41,6 +41,7 @@ export const podStuck: Rule = {
   find: onPodsWith(remedyFor, (pod) => {
     const { name, reason, messages, unreadyMs = 0 } = pod;
     const isStuck = NOT_CREATED.test(reason) || (isSystem(name) && reason === 'Running');
+
     // Give application pods more time than system pods, since a volume may take a minute to move to another node.
     return isStuck &&
       messages.some((line) => !TRANSIENT_EVENT.test(line)) &&

@@ -27,12 +27,15 @@ export const podsRefused: Rule = {
         message.includes('failed calling webhook') ||
         (message.includes('violates PodSecurity') &&
           kubernetes?.events.some((event) => event.message.includes('violates PodSecurity')));
+
       // Ignore two harmless refusals: a policy may rightly reject the sample pod, and a full quota frees up when an existing pod is replaced.
       const isIntended = by === 'sample' || (by === 'dry-run' && /exceeded quota(?!.*limited: \S*=0\b)/.test(message));
       if (hasOwnRule || isIntended) return [];
+
       const quota = /(?:exceeded|failed) quota: ([\w.-]+)/.exec(message)?.[1];
       const [kind = '', namespace = '', name = ''] = object.split(/[ /]/);
       const culprit = quota && `ResourceQuota ${namespace}/${quota}`;
+
       return {
         ...(culprit !== undefined && {
           culprits: [culprit],

@@ -21,6 +21,7 @@ export const serviceWithoutEndpoints: Rule = {
         clusterIps.length > 0 &&
         selector !== '';
       const why = isChecked ? whyNoEndpoint(evidence, name) : undefined;
+
       return why === undefined ? [] : { involves: nodesBehind(evidence, name), evidence: [why] };
     }),
 };

@@ -52,6 +52,7 @@ function inNetworkPods(evidence: Evidence): readonly Detection[] {
     );
     const [first, last] = [recent[0], recent.at(-1)];
     if (first === undefined || last === undefined || last.at - first.at < REPEATED_MS) return [];
+
     // Only warn for CoreDNS, which logs the same error for a single domain with dead name servers.
     return {
       node,
@@ -70,6 +71,7 @@ function inApiServers(evidence: Evidence): readonly Detection[] {
     const node = nodeNamed(evidence, name);
     const now = evidence.nodes.find((one) => one.name === node)?.now ?? evidence.at;
     if (now - at > ISSUER_RETRY_MS) return [];
+
     return [
       {
         node,

@@ -33,6 +33,7 @@ export const webhookDown: Rule = {
         remedy:
           'Wait: the pause between tries grows to 17 minutes at most. A rollout restart of the workload ends it at once.',
       };
+
     return {
       ...(down.length > 0 && {
         remedy: [

@@ -44,8 +44,10 @@ export const diskErrors: Rule = {
       const crashes = crashesOf(node, /^(etcd|kubelet|cri)$/).filter((text) => /input\/output error/i.test(text));
       const system = node.facts.volumes?.find(({ id }) => id === 'EPHEMERAL')?.disk?.replace('/dev/', '');
       const logged = disks.map((one) => detectionOf(one, node, node.now ?? at));
+
       // Runs do not read the kernel's log, and that may have dropped its lines.
       if (crashes.length === 0 || system === undefined || disks.some(({ device }) => device === system)) return logged;
+
       return [...logged, detectionOf({ device: system, lines: crashes.map((text) => ({ at, text })) }, node, at)];
     }),
 };
@@ -53,11 +55,13 @@ export const diskErrors: Rule = {
 function detectionOf({ device, lines }: DiskErrors, node: NodeEvidence, now: number): Detection {
   const volumes = volumesOn(device, node);
   const isLasting = lines.some(({ at, text }) => LASTING.test(text) || now - at < RECENT_MS);
+
   // Only an error is listed before the advice for a failing service, which may be to wipe.
   const isError = isLasting || (node.problems ?? []).length > 0;
   const shapes = new Map(lines.map(({ text }) => [text.replaceAll(/\w*\d\w*/g, '#'), condenseMessage(text)]));
   const quoted = [...shapes.values()];
   const message = `The disk ${describeDisk(device, node, volumes)} has had errors in this boot`;
+
   return {
     node: node.name,
     subject: device,
@@ -83,5 +87,6 @@ function describeDisk(device: string, node: NodeEvidence, volumes: readonly stri
     disk === undefined ? 'not listed by the node' : undefined,
     volumes.length === 0 ? undefined : `with ${volumes.join(', ')}`,
   ].filter(Boolean);
+
   return parts.length === 0 ? device : `${device} (${parts.join(', ')})`;
 }

@@ -37,6 +37,7 @@ export const diskFull: Rule = {
       largestFolders.find(({ path, sizeBytes }) => path === IMAGES && sizeBytes === undefined) ?? largestFolders[0];
     const isPressed = facts.kubernetesNode?.hasDiskPressure === true;
     const full = fullMounts(node);
+
     return {
       severity:
         isPressed || full.some(({ sizeBytes, availableBytes }) => availableBytes < sizeBytes * 0.01)
@@ -67,6 +68,7 @@ function remedyFor(path: string, nodeObject: string, image?: string): Remedy {
   if (path === '/var/lib/etcd') return ['Shrink the database with ', conditional('ichor etcd defrag'), '.', ENLARGE];
   if (/^\/var\/(log$|mnt\/|lib\/(kubelet|longhorn)$)/.test(path))
     return [...look, ' Make the pod that writes there keep less, or delete claims that you no longer need.', ENLARGE];
+
   return [
     ...look,
     ' Delete a file that you no longer need with ',

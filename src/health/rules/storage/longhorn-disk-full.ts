@@ -19,6 +19,7 @@ export const longhornDiskFull: Rule = {
       whyFull === undefined ? [] : `Longhorn has no room in ${path} of ${node}: "${whyFull}"`,
     );
     const hasRoom = ready.some(({ whyFull, spec }) => whyFull === undefined && spec['allowScheduling'] !== false);
+
     return {
       severity: hasRoom ? 'warning' : 'error',
       evidence: lines,

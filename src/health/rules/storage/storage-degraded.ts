@@ -18,6 +18,7 @@ export const storageDegraded: Rule = {
       ({ isOutage, isOtherError }) => !isOutage && isOtherError !== true,
     );
     const [count] = curesOfKind(evidence, 'too-few-nodes');
+
     return byStorage(troubles, evidence, {
       longhorn:
         count === undefined

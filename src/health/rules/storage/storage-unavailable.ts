@@ -46,6 +46,7 @@ function strandedVolumes({ kubernetes }: Evidence): readonly StorageTrouble[] {
   const { disks = [], volumes = [] } = kubernetes?.storage?.longhorn ?? {};
   return volumes.flatMap(({ name: shown, id: name = shown, replicas, isIdle }) => {
     if (isIdle !== true || replicas.length === 0 || !replicas.every(({ isInDoubt }) => isInDoubt)) return [];
+
     const own = disks.filter((disk) => disk.replicas.some(({ volume }) => volume === name));
     return {
       gate: 'longhorn',

@@ -23,6 +23,7 @@ export const volumeNotEncrypted: Rule = {
     // The plan's finding also covers patches, and has the commands for this node.
     const refused = inFindings('volume-not-encrypted')(evidence, matches);
     const others = inDeclaredVolumes(evidence, matches).filter(({ node }) => !refused.some((one) => one.node === node));
+
     return [...refused, ...others].flatMap((one) => {
       const isPending = pendingOn(evidence.pending, one.node ?? '').settings.some(
         (edit) => VOLUME_ENCRYPTION.has(edit) || SYSTEM_DISK_ENCRYPTION.has(edit) || SYSTEM_VOLUMES.is(edit),

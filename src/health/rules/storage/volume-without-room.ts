@@ -22,12 +22,14 @@ export const volumeWithoutRoom: Rule = {
       const foreign = disks.flatMap((disk) => disk.foreign ?? []).map((text) => `the node has ${text}`);
       return { ...detection, evidence: [...detection.evidence, ...foreign] };
     });
+
     // Talos knows nothing of a volume that the plan refuses. Its config differs from the file, but `apply` is no cure.
     const refused = inFindings('volume-without-room')(evidence, matches).map((one) => ({
       ...one,
       settings: [],
       ...(isVolumePending(pendingOn(evidence.pending, one.node ?? '')) && { severity: 'warning' as const }),
     }));
+
     return [...failed, ...refused.filter(({ node }) => !failed.some((one) => one.node === node))];
   },
 };

@@ -17,12 +17,15 @@ export const cniConfigLeftOver: Rule = {
       networkAgents.some(({ product }) => path.includes(product.toLowerCase()));
     const hidden = others.find(isOfAgent);
     if (first === undefined || hidden === undefined || isOfAgent(first)) return false;
+
     // Multus and Istio come first on purpose, and call the CNI themselves.
     if (!/cilium|flannel|calico|canal|weave|antrea/.test(first)) return false;
+
     const nodeObject = facts.kubernetesNode?.name ?? name;
     const failures = (kubernetes?.pods ?? [])
       .filter(({ node }) => node === nodeObject)
       .flatMap(({ messages }) => messages.filter((line) => line.includes('network for sandbox')));
+
     return {
       severity: failures.length > 0 ? 'error' : 'warning',
       evidence: [`${first} comes before ${hidden}, and its CNI does not run`, ...lastQuotedLines(failures, 1)],

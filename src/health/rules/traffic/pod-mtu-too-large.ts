@@ -16,10 +16,12 @@ export const podMtuTooLarge: Rule = {
     const name =
       addresses.find(({ address }) => address.startsWith(`${facts.kubernetesNode?.internalIps[0]}/`))?.linkName ?? '';
     const own = links.find(({ names }) => names.includes(name))?.mtu ?? Infinity;
+
     // Prefer a tunnel's MTU, since a bridge without pods falls back to 1500.
     const pods = ['flannel.1', 'vxlan.calico', 'cilium_vxlan', 'cni0'].flatMap((one) =>
       links.filter(({ names }) => names.includes(one)),
     )[0];
+
     return (
       pods !== undefined &&
       pods.mtu > own && { evidence: [`${pods.names[0]} has MTU ${pods.mtu}, and ${name} has ${own}`] }

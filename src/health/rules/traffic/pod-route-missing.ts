@@ -22,14 +22,17 @@ export const podRouteMissing: Rule = {
         ? { owner, range, gateways: [range.replace(/\/.*/, ''), ...ipsOf(owner)] }
         : [];
     });
+
     // flannel's WireGuard backend does not create per-node routes.
     const hasRoutes = evidence.nodes.some(({ routes }) =>
       routes?.some(({ destination }) => ranges.some(({ range }) => range === destination)),
     );
     if (!hasRoutes || !hasActiveWorkload(evidence, 'kube-flannel')) return [];
+
     return onNodes((node) => {
       const { routes, blackholes = [] } = node;
       if (routes === undefined || !ranges.some(({ owner }) => owner === node)) return false;
+
       const broken = ranges.flatMap(({ owner, range, gateways }) => {
         const via = routes.filter(({ destination }) => destination === range).map(({ gateway }) => gateway);
         const wrong = via.find((gateway) => !gateways.includes(gateway));
@@ -38,10 +41,12 @@ export const podRouteMissing: Rule = {
           : via.length === 0
             ? 'is missing'
             : wrong && `leads to ${wrong}`;
+
         return owner === node || fault === undefined
           ? []
           : { name: owner.name, line: `the route to ${range} (${owner.name}) ${fault}` };
       });
+
       return { involves: namesOf(broken), evidence: broken.map(({ line }) => line) };
     })(evidence, matches);
   },

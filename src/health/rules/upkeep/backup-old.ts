@@ -13,6 +13,7 @@ export const backupOld: Rule = {
   severity: 'warning',
   find: onCluster(({ backups, at }) => {
     if (backups?.maxAgeMs === undefined || backups.listed.kind === 'unread') return false;
+
     const { maxAgeMs, hasJob } = backups;
     // Ignore automatic pre-upgrade backups and those dated far in the future: they would hide a job that has stopped.
     const counted = backups.listed.value.filter(
@@ -20,6 +21,7 @@ export const backupOld: Rule = {
     );
     const [newest] = goodBackups(counted);
     if (newest !== undefined && at - newest.takenAt <= maxAgeMs) return false;
+
     const found =
       newest === undefined ? 'There is no backup' : `The newest backup is ${ageText(at - newest.takenAt)} old`;
     const evidence = [
@@ -29,6 +31,7 @@ export const backupOld: Rule = {
         : []),
       ...(hasJob ? ['The CronJob talos-backup has not created a recent backup.'] : []),
     ];
+
     return { evidence, summary: () => evidence.join(' ') };
   }),
 };

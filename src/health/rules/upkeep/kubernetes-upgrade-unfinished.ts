@@ -15,11 +15,14 @@ export const kubernetesUpgradeUnfinished: Rule = {
   normalDuring: ['run'],
   find: onCluster((evidence) => {
     if (evidence.kubernetesUpgrade === undefined) return false;
+
     const { behind, isMixed, newer } = kubernetesVersions(evidence);
     if (!isMixed) return false;
+
     const owner = evidence.versionOwners?.find((one) => one.product === 'Kubernetes' && one.activity !== undefined);
     if (owner !== undefined)
       return { severity: 'warning', evidence: behind, remedy: `Wait for ${activityText(owner)}.` };
+
     return {
       severity: evidence.kubernetesUpgrade === 'window' ? 'warning' : 'error',
       evidence: behind,

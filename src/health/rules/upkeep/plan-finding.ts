@@ -52,8 +52,10 @@ const SAME_FAULT: Readonly<Record<string, readonly string[]>> = {
 /** True for a finding that another rule quotes, or reports by itself. */
 export function isRepeatedFinding(one: RuleDetection, all: readonly RuleDetection[]): boolean {
   if (one.rule !== planFinding) return false;
+
   const { subject = '', node, evidence } = one;
   const names = new Set([subject, ...(SAME_FAULT[subject] ?? [])]);
+
   return all.some(
     (other) =>
       other.rule !== planFinding &&

@@ -29,6 +29,7 @@ export async function checkRepository(
   try {
     const files = repository?.checkout === undefined ? atHand : await sources.readRepository(repository, signal);
     if (files === undefined) return [];
+
     const survey = surveyRepository(cluster, files);
     const findings = [
       ...unreadableFindings(survey),
@@ -39,6 +40,7 @@ export async function checkRepository(
       ...operatorFindings(survey),
       ...hostPortFindings(survey),
     ];
+
     // Several builds may share a file.
     return markAccepted(cluster, [...new Map(findings.map((one) => [JSON.stringify(one), one])).values()]);
   } catch (reason) {

@@ -23,6 +23,7 @@ export function cycleFindings(survey: Survey): readonly Finding[] {
     hint: 'Remove one of these entries of `dependsOn`.',
     where: placeIn(survey, cycle[0]?.file ?? '', 'dependsOn'),
   }));
+
   return [...ofFolders, ...ofSyncs];
 }
 
@@ -42,6 +43,7 @@ function waitingCycles(syncs: readonly GitDocument[]): readonly (readonly GitDoc
       );
   const unfollowed = new Map([...byName.values()].map((sync) => [sync, needsOf(sync)] as const));
   const cycles: GitDocument[][] = [];
+
   for (const start of byName.values()) {
     const way = [start];
     while (way.length > 0) {
@@ -51,5 +53,6 @@ function waitingCycles(syncs: readonly GitDocument[]): readonly (readonly GitDoc
       else way.push(next);
     }
   }
+
   return cycles;
 }

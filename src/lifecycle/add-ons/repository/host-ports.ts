@@ -35,17 +35,20 @@ const WEB_PORTS = new Set(['80', '443', '']);
 export function hostPortFindings(survey: Survey): readonly Finding[] {
   const cilium = ciliumOf(survey);
   if (cilium === undefined) return [];
+
   return usersOf(survey).flatMap((user) => {
     const all = [...new Set(hostPortsIn(user.fields))];
     const problem = all.length === 0 ? undefined : problemOf(user, cilium, survey.cluster);
     const ports = problem?.severity === 'notice' ? all.filter((port) => WEB_PORTS.has(port)) : all;
     if (problem === undefined || ports.length === 0) return [];
+
     const numbers = ports.filter((port) => port !== '').join(' and ');
     const subject =
       ports.length === 1 && numbers !== ''
         ? `host port ${numbers} of ${user.what} does`
         : `${numbers === '' ? 'the host ports' : `host ports ${numbers}`} of ${user.what} do`;
     const where = placeIn(survey, user.file, 'hostPort');
+
     return { ...problem, rule: 'git-host-port', message: `${subject} not answer${problem.message}`, where };
   });
 }
@@ -59,8 +62,10 @@ function problemOf({ fields }: PortUser, { values, place }: Cilium, cluster: Clu
       message: ': Cilium serves host ports only if it replaces kube-proxy, or through the portmap plugin',
       hint: `Add \`cni: { chainingMode: portmap }\` to ${place}. When its agents have restarted, restart these pods.`,
     };
+
   // A port with its own address is served there.
   if (server === 'portmap' || /"hostIP":"(?!0\.0\.0\.0"|::"|")/.test(JSON.stringify(fields))) return undefined;
+
   const addresses = cluster.nodes.flatMap((node) => wantedIp(node) ?? []);
   const vips = mayRunOnControlPlanes(fields, cluster) ? vipsOf(cluster) : [];
   const hint = `Add ${cluster.network.subnet ?? "the nodes' subnet"} to the list \`nodePort.addresses\` in ${place}.`;
@@ -72,8 +77,10 @@ function problemOf({ fields }: PortUser, { values, place }: Cilium, cluster: Clu
           message: ` at the VIP ${vips[0]}: Cilium serves host ports only at each node's own address`,
           hint,
         };
+
   const outside = addressesOutsideNodePorts(values, [...vips, ...addresses]);
   if (outside.length === 0) return undefined;
+
   const message = ` at ${outside.slice(0, 3).join(', ')}${outside.length > 3 ? ', …' : ''}: Cilium serves host ports only within \`nodePort.addresses\``;
   // The ranges may be those of another link.
   return { severity: 'notice', message, hint };
@@ -83,6 +90,7 @@ function problemOf({ fields }: PortUser, { values, place }: Cilium, cluster: Clu
 function ciliumOf({ cluster, inGit }: Survey): Cilium | undefined {
   const product = namedCniProduct(cluster);
   if (cluster.network.cni.kind !== 'none' || (product ?? 'cilium') !== 'cilium') return undefined;
+
   const [held, other] = chartsOfCluster(
     inGit.charts.filter(({ source }) => lastPathSegment(source.chart) === 'cilium'),
   );
@@ -92,12 +100,14 @@ function ciliumOf({ cluster, inGit }: Survey): Cilium | undefined {
     const isKnown = other === undefined && held.unknown.length === 0 && held.unreadable === undefined && !isOpen;
     return isKnown ? { values: held.source.values, place: `Cilium's values in ${held.file}` } : undefined;
   }
+
   const [wants, release] = [cniWants(cluster.network.cni), cniRelease(cluster)];
   if (wants?.product === 'cilium')
     return {
       values: merge({ kubeProxyReplacement: !cluster.network.kubeProxy }, wants.values ?? {}),
       place: '`network.cni.cilium.values`',
     };
+
   const own = wants?.chart === undefined ? release && !isInGit(release) && release : wants;
   return product === 'cilium' && own ? { values: own.values ?? {}, place: "Cilium's values" } : undefined;
 }
@@ -107,12 +117,14 @@ function usersOf({ builds, inGit }: Survey): readonly PortUser[] {
   const objects = builds
     .flatMap((build) => build.objects)
     .filter(({ fields }) => WORKLOADS.has(String(fields['kind'])));
+
   // A patch is among the objects, under the name of its target.
   const onHost = new Set(objects.filter(({ fields }) => usesHostNetwork(fields)).map(titleOf));
   const charts = inGit.charts.filter(
     ({ file, source }) =>
       built.has(file) && lastPathSegment(source.chart) !== 'cilium' && !usesHostNetwork(source.values),
   );
+
   return [
     ...objects.filter((one) => !onHost.has(titleOf(one))).map((one) => ({ ...one, what: titleOf(one) })),
     ...charts.map(({ file, source }) => ({ what: `the release ${source.release}`, file, fields: source.values })),
@@ -127,6 +139,7 @@ function titleOf(object: GitDocument): string {
 function hostPortsIn(value: unknown): readonly string[] {
   if (Array.isArray(value)) return value.flatMap(hostPortsIn);
   if (!isRecord(value) || value['enabled'] === false) return [];
+
   return Object.entries(value).flatMap(([key, inner]) => {
     if (key === 'useHostPort' && inner === true) return '';
     if (key !== 'hostPort') return hostPortsIn(inner);

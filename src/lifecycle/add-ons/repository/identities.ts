@@ -25,12 +25,14 @@ export function identityFindings(survey: Survey): readonly Finding[] {
         .flatMap(({ value, line }) => itemsOf(value).map((item) => ({ file, line, value: item }))),
     );
     const seen = new Map<string, Resource>();
+
     return resources.flatMap((resource): readonly Finding[] => {
       const [lack, id] = [lackOf(resource.value), idOf(resource.value)];
       const first = seen.get(id);
       seen.set(id, first ?? resource);
       const problem = lack ?? (first && repetition(resource, first));
       if (problem === undefined) return [];
+
       const where = { ...placeIn(survey, resource.file), line: resource.line };
       const message = `Kustomize refuses this file: ${problem.why}`;
       return [{ rule: 'git-object-identity', severity: survey.severity, message, hint: problem.hint, where }];
@@ -42,8 +44,10 @@ export function identityFindings(survey: Survey): readonly Finding[] {
 function listedFiles(kustomization: GitDocument, survey: Survey, open = new Set<string>()): readonly string[] {
   // The resources of an unreadable kustomization are only guessed. A cycle has a rule of its own.
   if (kustomization.unreadable !== undefined || open.has(kustomization.file)) return [];
+
   open.add(kustomization.file);
   const { kustomizations } = kustomizeOf(survey.files);
+
   return listedPaths(kustomization).flatMap(({ path, use }) => {
     if (use !== 'resource') return [];
     const inner = kustomizations.get(path);
@@ -62,6 +66,7 @@ function onlyLists({ fields }: GitDocument): boolean {
  */
 function scannedFiles({ cluster, builds, files }: Survey): readonly (readonly string[])[] {
   if (gitOpsOf(cluster).argocd !== undefined) return [];
+
   const { kustomizations } = kustomizeOf(files);
   return builds.map(({ folders: [folder = ''], files: built }) => {
     const isScanned = (path: string): boolean =>
@@ -89,20 +94,25 @@ const NOT_A_MANIFEST =
 
 function lackOf(value: unknown): Problem | undefined {
   if (!isRecord(value)) return { why: 'this document is not an object', hint: NOT_A_MANIFEST };
+
   const kind = textOf(value['kind']);
   if (kind === '') return { why: 'this document has no `kind`', hint: `Add it, in lower case. ${NOT_A_MANIFEST}` };
+
   const metadata = fieldsOf(value['metadata']);
   if (kind.endsWith('List') || textOf(metadata['name']) !== '') return undefined;
+
   const hint =
     'generateName' in metadata
       ? 'Add it: `generateName` is not enough.'
       : 'Add it, or correct its spelling or indentation.';
+
   return { why: `this ${kind} has no \`metadata.name\``, hint };
 }
 
 function repetition(resource: Resource, first: Resource): Problem {
   const { kind, metadata } = fieldsOf(resource.value);
   const what = `the ${textOf(kind)} ${textOf(fieldsOf(metadata)['name'])}`;
+
   return first.file === resource.file && first.line === resource.line
     ? { why: `${what} is included twice`, hint: 'List it once.' }
     : {

@@ -24,15 +24,19 @@ export async function findRepositoryProblems(
 ): Promise<readonly Finding[]> {
   const { addons } = tools;
   if (addons === undefined) return [];
+
   const { files } = addons.gitItems;
   const all = await onceFor(checksOf(addons), files, () => checkRepository(cluster, addons.sources, signal, files));
+
   // The check of the chain reports a missing key under its own rule.
   const told = new Set([...plan.findings, ...(plan.accepted ?? [])].map(({ message }) => message));
   const open = all.filter((one) => !isAccepted(one) && !told.has(one.message));
   if (syncsAnew) return open;
+
   const isOfOperator = ({ rule }: Finding): boolean => rule === 'git-operator-with-objects';
   const session = open.some(isOfOperator) ? tools.kubernetes?.() : undefined;
   const served = session && (await servedApis(session.objects, { signal }).catch(() => undefined));
+
   return open.filter((one) =>
     isOfOperator(one) ? served?.includes(one.subject ?? '') === false : one.rule !== 'git-key-missing',
   );

@@ -30,6 +30,7 @@ export async function keyFindings(
   const { cluster, builds, inGit } = survey;
   const { flux } = gitOpsOf(cluster);
   if (flux === undefined) return [];
+
   const supplied = await readChainSecrets(cluster, sources, signal);
   const created = [...(supplied ?? []).map(({ metadata }) => metadata.name), ...(flux.ageKey ? [OWN_SECRET] : [])];
   const isComplete = supplied !== undefined && (cluster.keep ?? flux.manifests) === undefined;
@@ -46,11 +47,13 @@ export async function keyFindings(
     return survey.hasPlainRoot && flux.ageKey !== undefined ? OWN_SECRET : undefined;
   };
   const encrypted = builds.filter(({ objects }) => objects.some(needsAgeKey));
+
   for (const [name, users] of groupBy(encrypted, keyOf)) {
     if (name === undefined || !created.includes(name)) continue;
     const keys = await readKeys(name, cluster, sources.local ?? sources, signal);
     findings.push(...(keys ? await lockedFindings(name, keys, users, survey) : [unopenedFinding(name, cluster)]));
   }
+
   return findings;
 }
 
@@ -77,11 +80,13 @@ export function missingKeyProblem(
   const names = keySecretsOf(inGit, cluster.bootstrap);
   // With one key, Flux can decrypt the others.
   if (names.length === 0 || names.some((name) => created.includes(name) || name.includes('${'))) return undefined;
+
   const ofOperators = [...inGit.deployed.values()].filter((text) =>
     /^kind: (?!Secret\b)\w*(Secret|Password)/m.test(text),
   );
   const others = [...ofOperators, ...talosManifestsOf(cluster)];
   if (names.some((name) => others.some((text) => text.includes(name)))) return undefined;
+
   return {
     message: `Flux decrypts with the Secret ${names[0]}, and nothing in the cluster file creates it`,
     hint: `A new cluster needs it. Add its file to \`bootstrap.secrets\`${names[0] === OWN_SECRET ? ', or set `gitops.flux.ageKey`' : ''}.`,
@@ -107,9 +112,11 @@ async function readKeys(
   const reference = name === OWN_SECRET ? gitOpsOf(cluster).flux?.ageKey : undefined;
   // Reading it could use it up.
   if (reference?.isEphemeral === true) return undefined;
+
   const own = reference === undefined ? '' : await sources.secret(reference).catch(() => undefined);
   const supplied = await readChainSecrets(cluster, sources, signal);
   if (own === undefined || supplied === undefined) return undefined;
+
   return [own, ...supplied.filter(({ metadata }) => metadata.name === name).flatMap(keysIn)];
 }
 
@@ -148,15 +155,18 @@ async function lockedFindings(
 ): Promise<readonly Finding[]> {
   const recipients = await recipientsOf(keys);
   if (recipients === undefined) return [];
+
   const isLocked = (one: GitDocument): boolean =>
     needsAgeKey(one) && !recipients.some((recipient) => JSON.stringify(one.fields['sops']).includes(recipient));
   const [first, ...more] = new Set(users.flatMap(({ objects }) => objects.filter(isLocked).map(({ file }) => file)));
   if (first === undefined) return [];
+
   // Git may replace the Secret, and another namespace has a Secret of its own.
   const mayHaveOtherKey =
     survey.builds.some(({ objects }) => objects.some((one) => nameOf(one).name === name)) ||
     users.some(({ way }) => way.slice(-1).some((sync) => nameOf(sync).namespace !== 'flux-system'));
   const others = more.length > 3 ? [...more.slice(0, 2), counted(more.length - 2, 'other file')] : more;
+
   return [
     {
       rule: 'git-secret-locked',
@@ -178,8 +188,10 @@ function unopenedFinding(name: string, cluster: Cluster): Finding {
 function undecryptedFindings(build: SyncBuild, survey: Survey): readonly Finding[] {
   const sync = build.way.at(-1);
   if (!survey.hasPlainRoot || !sync || sync.unknown || sync.unreadable || specOf(sync)['decryption']) return [];
+
   const secret = build.objects.find((one) => one.fields['kind'] === 'Secret' && isEncrypted(one));
   if (secret === undefined) return [];
+
   return [
     {
       rule: 'git-secret-locked',

@@ -42,8 +42,10 @@ export function operatorFindings(survey: Survey): readonly Finding[] {
       objects.some(({ file, fields }) => fields['kind'] === 'HelmRelease' && releases.some((one) => one.file === file)),
     );
     if (build === undefined || second !== undefined) return [];
+
     const object = build.objects.find(({ fields }) => String(fields['apiVersion']).startsWith(`${group}/`));
     if (object === undefined || mayDeleteObjects(build, survey) || mayGetCrdsElsewhere(operator, survey)) return [];
+
     const [apiVersion, kind] = [String(object.fields['apiVersion']), String(object.fields['kind'])];
     return [
       {
@@ -76,5 +78,6 @@ function mayGetCrdsElsewhere([, group, word]: Operator, survey: Survey): boolean
     ...[...files].flatMap(([file, text]) => (/bootstrap|helmfile/.test(file) ? text : [])),
   ];
   const isDefinition = (text: string): boolean => text.includes('CustomResourceDefinition') && text.includes(group);
+
   return signs.some((text) => text.includes(word)) || [...inGit.deployed.values()].some(isDefinition);
 }

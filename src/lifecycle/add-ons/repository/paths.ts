@@ -22,7 +22,9 @@ export function pathFindings(survey: Survey): readonly Finding[] {
     const message = `the repository has no folder ${root}, where the cluster's sync begins`;
     return [findingAt(cluster, { ...MISSING, severity: hasPlainRoot ? 'warning' : 'notice', message }, ['gitops'])];
   }
+
   if (hasIncludes) return [];
+
   return [
     // The resources of an unreadable kustomization are only guessed.
     ...kustomizations.flatMap((one) => (one.unreadable ? [] : listFindings(one, one.file, survey, isAbsent))),
@@ -52,13 +54,16 @@ function syncFindings(sync: GitDocument, survey: Survey, isAbsent: IsAbsent): re
   const spec = isFluxSync(sync) ? specOf(sync) : fieldsOf(specOf(sync)['source']);
   const written = textField(spec, 'path') ?? '';
   const folder = resolveInRepository('', written);
+
   // A variable, or a change that Ichor could not apply, may give another path.
   if (folder === undefined || written.includes('{') || (unknown ?? unreadable) !== undefined) return [];
   if (isAbsent(folder)) {
     const message = `the ${String(fields['kind'])} ${nameOf(sync).name} syncs the folder ${folder}, which the repository lacks`;
     return [{ ...MISSING, severity: survey.severity, message, where: placeIn(survey, file, written) }];
   }
+
   if (spec['ignoreMissingComponents'] === true) return [];
+
   const added = { file: pathIn(folder, 'kustomization.yaml'), fields: { components: spec['components'] } };
   return listFindings(added, file, survey, isAbsent);
 }

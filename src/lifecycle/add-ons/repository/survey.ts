@@ -62,6 +62,7 @@ export function surveyRepository(cluster: Cluster, files: GitFiles): Survey {
   const mayIgnore =
     sourceTexts.some((text) => /\bignore:/.test(text)) || files.paths?.some((one) => one.endsWith('.sourceignore'));
   const isRooted = root !== undefined && (root !== '' || kustomize.kustomizations.has(''));
+
   return {
     cluster,
     files,
@@ -131,6 +132,7 @@ function parseBuilds(
   const known = [...kustomize.problems].filter(({ file }) => used.has(file));
   for (const { file } of kustomizations) used.delete(file);
   const parsed = new Map<string, FileObjects>([...used].map((file) => [file, otherObjectsOfFile(files, file)]));
+
   return {
     builds: builds.map((build) => ({
       ...build,

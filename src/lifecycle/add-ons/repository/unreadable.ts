@@ -22,6 +22,7 @@ export function unreadableFindings(survey: Survey): readonly Finding[] {
     const fails = isInvalid && survey.severity === 'warning' && entries.some(({ isBuilt }) => isBuilt);
     const build = fails ? survey.builds.find(({ files }) => files.includes(file)) : undefined;
     const ofOthers = build === undefined ? 'Ichor cannot read this file' : `Flux cannot build ${syncText(build)}`;
+
     return {
       rule: 'git-file-unreadable',
       severity: fails || (needers !== '' && !isUnknownForm) ? 'warning' : 'notice',
@@ -36,6 +37,7 @@ function entriesOf({ cluster, inGit, unreadable }: Survey): readonly Entry[] {
   const [items, cni] = [bootstrapCharts(cluster).filter(isInGit), cniAndRepository(cluster)?.wants];
   const neededBy = (needer: string, problems: readonly UnreadableFile[]): readonly Entry[] =>
     problems.map((problem) => ({ problem, needer }));
+
   return [
     // A look-up of charts also follows the Kustomizations that may be those of another repository.
     ...(items.length > 0 || cni !== undefined ? inGit.unreadable.map((problem) => ({ problem })) : []),

@@ -115,10 +115,12 @@ export const installAddon = defineStep<InstallStep>({
   }),
   outcome: ({ args }) => {
     if (args.isApplied === true) return args.isUnfinished ? { ...NO_OUTCOME, next: nextText(args) } : NO_OUTCOME;
+
     const { title, version, origin } = args;
     const charts = origin === undefined ? [] : [{ title: [title, version ?? []].flat().join(' '), origin }];
     if (args.isUnseen === true)
       return { does: [`apply ${title} only if it is missing or differs`], charts, next: nextText(args) };
+
     const text = actionText(args);
     return {
       change: args.isUpdate === true ? 'change' : 'add',
@@ -301,6 +303,7 @@ async function run({ args }: InstallStep, context: StepContext): Promise<ActionO
 
   const state = addonState(args.addon, observation);
   const job: InstallJob = { args, recipe, state, addons, session, call: addonCall(context, session) };
+
   if (!args.adopts) {
     const handedOver = state.installed?.handedOver.length ? await addons.handOver(recipe, job.call) : 0;
     if (handedOver > 0) report(`${handedOver} objects now have another owner, so Ichor no longer manages them`);
@@ -407,6 +410,7 @@ async function refuseMissingLinks(
       source.kind === 'chart' && { ofChain: { product, values: source.values } }),
   });
   if (missing === undefined) return;
+
   const { message, hint } = withoutInterface(title, missing);
   throw new IchorError('refused', message, { hint: `${hint} The add-on was not applied.` });
 }
@@ -422,9 +426,11 @@ function withoutInterface(title: string, missing: string): Required<Pick<Obstacl
 async function obstacles({ args, waitsFor }: InstallStep, context: ObstacleContext): Promise<readonly Obstacle[]> {
   if (args.addon !== 'cni' || args.isApplied || args.isOnce || args.isUnseen) return [];
   if (!args.adopts && !needsWrite(args, addonState(args.addon, context.observation))) return [];
+
   const acting = context.steps.filter((step) => !onlyWaits(step));
   const mayBringCrds = acting.some(({ id, kind }) => waitsFor.includes(id) || kind.endsWith('-manifests'));
   const missing = acting.some(({ node }) => node !== undefined) ? undefined : await missingLinks(context);
+
   return [
     ...(missing === undefined ? [] : [withoutInterface(args.title, missing)]),
     ...(mayBringCrds ? [] : oldCrdObstacles(args.to, context.observation)),

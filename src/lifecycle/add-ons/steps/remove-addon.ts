@@ -41,6 +41,7 @@ async function run(step: RemoveStep, context: StepContext): Promise<ActionOutcom
   const { kubernetes, addons, report } = context;
   const session = kubernetes?.();
   if (session === undefined || addons === undefined) return { kind: 'retry', why: 'the Kubernetes API to answer' };
+
   const addon = step.args.addon;
   const lookup = findFeature(addon);
   const { provisioner, objects = [] } = (lookup.kind === 'exact' ? lookup.definition.beforeRemoval : undefined) ?? {};
@@ -53,10 +54,12 @@ async function run(step: RemoveStep, context: StepContext): Promise<ActionOutcom
     addonCall(context, session),
   );
   if (outcome.kind === 'waiting') return { kind: 'retry', why: outcome.waitingFor };
+
   if (outcome.kept.length > 0)
     report(
       `these objects are kept, because deleting them would delete data: ${outcome.kept.map(objectText).join(', ')}`,
     );
+
   return { kind: 'accepted' };
 }
 
@@ -64,15 +67,18 @@ export function planAddonRemovals(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
   const platform = observation.platform === undefined ? undefined : valueOf(observation.platform);
   const wanted = new Set<string>(recipesOf(cluster).map(({ name }) => name));
+
   return (platform?.addons ?? []).flatMap((addon) => {
     const { name, title, size, handedOver } = addon;
     // Ignore an add-on whose objects all have another owner now.
     if (wanted.has(name) || size === handedOver.length) return [];
     if (cluster.bootstrap?.unreadable && (isChainAddon(name) || ['cni', 'gitops'].includes(name))) return [];
     if (name === 'cni') return [keptCniFinding(addon)];
+
     const loss = `${title}, which is no longer in the file, is removed from the cluster`;
     if (!requestConsent(draft, { action: 'remove', subject: `addon/${name}`, loss, need: 'optional' }))
       return [leftoverAddonFinding(addon, undecidedFeatures(draft.input).includes(name))];
+
     removeAddon.add(draft, {
       item: name,
       args: { addon: name, title },
@@ -82,6 +88,7 @@ export function planAddonRemovals(draft: Draft): readonly Finding[] {
       waitingFor: `${title} to be gone`,
       estimateMs: ESTIMATES_MS.removeAddon,
     });
+
     return [];
   });
 }
@@ -115,6 +122,7 @@ function leftoverAddonFinding({ name, title, size, handedOver }: AddonObservatio
   const { removal = [], stays = [] } = lookup.kind === 'exact' ? lookup.definition : {};
   const order = [...removal, ...stays.map((text) => `After the removal, ${text}.`)].map((text) => ` ${text}`).join('');
   const others = handedOver.length === 0 ? '' : `; ${handedOver.length} more have other owners and are kept`;
+
   return {
     severity: holdsNodes ? 'warning' : 'notice',
     rule: 'leftover-addon',

@@ -33,10 +33,12 @@ function judge({ args }: RestartStep, observation: Observation): Judgement {
   const { installed } = addonState(args.addon, observation);
   if (installed === undefined) return pending(`the objects of ${args.title}`);
   if (installed.stale !== undefined) return due(`${installed.stale.join(', ')} to restart`);
+
   const first = unreadyObject(args, observation);
   if (first !== undefined) return pending(first, [podsHint(first), args.wayBack].filter(Boolean).join(' '));
   if (installed.edits !== undefined)
     return done(`no pod of ${args.title} is restarted while its objects have manual edits`);
+
   const except = installed.staleUntilDeleted?.join(', ');
   return done(`the pods of ${args.title} run its current config${except ? `, except those of ${except}` : ''}`);
 }

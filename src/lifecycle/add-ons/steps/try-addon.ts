@@ -41,10 +41,13 @@ export const tryAddon = defineStep<TryStep>({
 function judge(step: TryStep, observation: Observation): Judgement {
   const { platform } = observation;
   if (platform?.kind !== 'read') return pending(`the Kubernetes API (${platform?.why ?? 'not read'})`);
+
   const nodes = readyTestNodes(step, observation);
   if (nodes.length === 0) return pending(readyText(step));
+
   const untried = untestedNodes(step, observation);
   if (untried.length > 0) return due(`a test that ${step.args.what} (${untried.join(', ')})`);
+
   return done(`${step.args.what}: tried on ${nodes.join(', ')}`);
 }
 
@@ -74,6 +77,7 @@ async function run(step: TryStep, context: StepContext): Promise<ActionOutcome> 
   const proof = wantedRecipes(cluster, observation).find(({ name }) => name === step.args.addon)?.proof;
   const session = context.kubernetes?.();
   if (session === undefined || proof === undefined) return { kind: 'retry', why: 'the Kubernetes API to answer' };
+
   const nodes = readyTestNodes(step, observation);
   const own = proof.of?.(nodes);
   const outcome = await (own ? runProof(session.objects, own, signal) : testPodNetwork(context, nodes));
@@ -82,9 +86,11 @@ async function run(step: TryStep, context: StepContext): Promise<ActionOutcome> 
     throw new IchorError('failed', `${step.args.title} is running, but failed its test: ${outcome.why}`, {
       hint: HINTS[step.args.addon] ?? `\`kubectl get events -A\` shows details. The next run repeats the test.`,
     });
+
   if (step.args.gatewayClasses !== undefined) await requireAccepted(step.args.gatewayClasses, session.objects, context);
   const inventory = await readInventory(session.objects, step.args.addon, { signal });
   if (inventory === undefined) return { kind: 'retry', why: `${step.args.title} to be installed` };
+
   await writeInventory(session.objects, step.args.addon, { ...inventory, proved: nodes }, { signal });
   report(`${proof.what}; the test pods were removed`, 'detail');
   return { kind: 'accepted' };
@@ -115,18 +121,22 @@ export function isHeldBack({ input: { cluster, observation } }: Draft, feature: 
 export function planAddonTest(draft: Draft, { name, title, proof, needsNoNetwork }: Recipe): void {
   const { observation } = draft.input;
   if (proof === undefined) return;
+
   const installs = draft.steps.filter(({ id }) => id === `install-addon/${name}` || id === `restart-addon/${name}`);
   const isNew = installs.some(({ impact }) => impact !== 'none');
   const platform = observation.platform === undefined ? undefined : valueOf(observation.platform);
   const isInstalled = platform?.addons.some((addon) => addon.name === name) === true;
+
   // The test uses Kubernetes node names, which may differ from the file's in an adopted cluster.
   const eligible = proof.nodes?.filter((node) => !isHeldBack(draft, name, node));
   if (eligible?.length === 0 && proof.nodes?.length !== 0) return;
+
   const nodes = (eligible ?? []).map((node) => registeredNode(node, observation)?.name ?? node);
   const { gatewayClasses = [] } = (name === 'cni' && isNew && gatewayApiIn(observation)) || {};
   const args = { addon: name, title, what: proof.what, nodes, ...(gatewayClasses.length > 0 && { gatewayClasses }) };
   const untried = untestedNodes({ args }, observation);
   if (!isNew && (!isInstalled || (installs.length === 0 && untried.length === 0))) return;
+
   tryAddon.add(draft, {
     item: name,
     args,

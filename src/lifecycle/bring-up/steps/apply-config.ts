@@ -104,6 +104,7 @@ const MAX_SEND_ATTEMPTS = 2;
 function judge(step: ApplyStep, observation: Observation, before?: Observation, accepted = 0): Judgement {
   const name = step.node;
   const node = nodeIn(observation, name);
+
   switch (node?.reached.kind) {
     case 'secure':
       return done(`left maintenance: answers at ${node.reached.address} with this cluster's certificates`);
@@ -112,6 +113,7 @@ function judge(step: ApplyStep, observation: Observation, before?: Observation, 
       const isNewlyInstalled = before !== undefined && !isInstalled(nodeIn(before, name)) && isInstalled(node);
       if (!hasRebooted || accepted === 0 || isNewlyInstalled) return due(`${name} to leave maintenance`);
       if (accepted < MAX_SEND_ATTEMPTS) return due(`${name} to accept its config again: it fell back into maintenance`);
+
       return {
         kind: 'failed',
         code: 'failed',
@@ -151,6 +153,7 @@ function admit(step: ApplyStep, observation: Observation, accepted = 0): Admissi
   if (reached?.kind === 'maintenance') return GO;
   if (accepted > 0)
     return { ...pendingReturn(step.node, node, monotonicTime(observation), step.impact !== 'live'), kind: 'wait' };
+
   // An earlier run may have configured the machine already.
   const { why, hint } = reached?.kind === 'unreachable' ? reached : {};
   return {
@@ -165,6 +168,7 @@ async function run(step: ApplyStep, context: StepContext): Promise<ActionOutcome
   await context.secretsMade;
   // The node's API waits for open connections before it switches to the cluster's certificates.
   const options = { mode: 'maintenance', goesAway: true } as const;
+
   return changeNode(
     step,
     context,
@@ -177,13 +181,16 @@ async function run(step: ApplyStep, context: StepContext): Promise<ActionOutcome
         (machine && (await assertDisks(context, node, { config, identity, machine }))) ??
         (await assertTime(context, node, config));
       if (why !== undefined) return { kind: 'retry', why };
+
       const requests = requestsFor(step, context, machine);
       for (const request of requests) await dryRunConfig(node, request.config);
       for (const request of requests) await node.session.applyConfiguration(request, node.options);
+
       if (requests.length > 1)
         context.report(
           `the boot medium has Talos ${machine?.talos}: the config follows once ${specOf(context, node.name).talos} is installed`,
         );
+
       return { kind: 'accepted' };
     },
     options,
@@ -200,6 +207,7 @@ interface Machine {
 /** Undefined for a container. */
 async function readMachine(tools: StepTools, { name, session, options }: OpenNode): Promise<Machine | undefined> {
   if (!installsToDisk(specOf(tools, name))) return undefined;
+
   const [disks, systemDisk, talos, links] = await Promise.all([
     readDisks(session, options),
     readSystemDisk(session, options),
@@ -207,6 +215,7 @@ async function readMachine(tools: StepTools, { name, session, options }: OpenNod
     readAll(session, linkKind, options),
   ]);
   const cards = links.filter(({ type, kind }) => type === 'ether' && kind === '');
+
   return { disks, systemDisk, talos, cards };
 }
 
@@ -216,13 +225,16 @@ function requestsFor(step: ApplyStep, tools: StepTools, machine: Machine | undef
   const { form, kubernetes } = step.args;
   if (machine?.systemDisk !== null || (form !== undefined && isAtLeastMinor(machine.talos, minorOf(form))))
     return [{ config, mode: 'auto' }];
+
   const { talos, disks, cards } = machine;
   const node = specOf(tools, step.node);
   const route = routeFrom(talos, { node, wanted: renderedConfig(tools, node.name), kubernetes });
   if (route.kind === 'old-form')
     return [{ config: configToInstall({ ...step, args: { ...step.args, form: talos } }, tools), mode: 'auto' }];
+
   // Without a route, the machine's own refusal says what is wrong.
   if (route.kind !== 'install-first') return [{ config, mode: 'auto' }];
+
   const target = resolveInstallDisk(config, disks);
   if (target.kind !== 'found')
     throw new IchorError(
@@ -232,6 +244,7 @@ function requestsFor(step: ApplyStep, tools: StepTools, machine: Machine | undef
         hint: `${NOTHING_CHANGED} Select the install disk by its serial number, or boot an image of ${node.talos}.`,
       },
     );
+
   const { stored, active } = installerConfigs(config, talos, target.disk.devPath, cards);
   return [
     { config: stored, mode: 'staged' },
@@ -249,6 +262,7 @@ export function configToInstall({ node, args }: ApplyStep, tools: StepTools): st
   const talos = form ?? specOf(tools, node).talos;
   const joining = endpoint === undefined ? whole : withEndpoint(whole, endpoint, talos);
   const own = withoutDefaults(joining, without, talos);
+
   return rebuilds === undefined ? own : withRebuildMark(own, rebuilds);
 }
 
@@ -256,10 +270,12 @@ export function configToInstall({ node, args }: ApplyStep, tools: StepTools): st
 export async function validateInstall(step: ApplyStep, tools: StepTools, signal: AbortSignal): Promise<boolean> {
   const node = await openNode(step.node, { ...tools, signal }, 'maintenance');
   if (node === undefined) return false;
+
   await tools.secretsMade;
   await assertIdentity(tools, node);
   for (const { config } of requestsFor(step, tools, await readMachine(tools, node)))
     await node.session.applyConfiguration({ config, mode: 'auto', dryRun: true }, node.options);
+
   return true;
 }
 
@@ -302,6 +318,7 @@ async function assertDisks(
   const node = specOf(context, name);
   const seen = nodeIn(context.observation, name);
   if (seen === undefined) throw new IchorError('internal', `${name} was not observed`);
+
   const facts = {
     ...seen.facts,
     identity: read(identity, 'SystemInformations'),
@@ -315,6 +332,7 @@ async function assertDisks(
   );
   if (blocker !== undefined)
     throw new IchorError('refused', blocker.message, blocker.hint === undefined ? {} : { hint: blocker.hint });
+
   if (willInstall(node, observed)) await assertBootable(node, open, installerIn(config));
   const { losses, names, unread } = installLosses(node, observed, config);
   const missing = names.map((lost): ConsentToken => `erase:${lost}`).filter((word) => !context.confirmed.has(word));
@@ -322,8 +340,10 @@ async function assertDisks(
     throw new IchorError('refused', `${name} would lose ${summarizeContents(losses).join(', ')}`, {
       hint: `If you want that, run it again with ${confirmText(missing)}.`,
     });
+
   const [first] = unread;
   if (first === undefined || (names.length > 0 && missing.length === 0)) return undefined;
+
   return `${name} to report ${first}`;
 }
 
@@ -349,9 +369,11 @@ function outcome({ impact, args }: ApplyStep): Outcome {
       goal: 'wait for NODES',
       does: ['then update it', 'or set it up again if it comes back blank'],
     };
+
   // `/dev/sda: WD Black, serial 2TB1, 2000.4 GB (1863.0 GiB); holds STATE`
   const [, path, model, size] = /^(\S+): (.*?)(?:, serial .*)?, ([\d.]+) GB /.exec(disk) ?? [];
   const install = path === undefined ? 'install Talos' : `install Talos on ${path}`;
+
   return {
     change: 'add',
     goal: 'add NODES',

@@ -76,6 +76,7 @@ async function findEarlierStarter(step: BootstrapStep, context: StepContext): Pr
       throw new IchorError('unreachable', `${name} has stopped answering, so it may be starting etcd`, {
         hint: 'etcd was not started. Run this again when all control planes answer.',
       });
+
     if (await hasLoggedBootstrap(other)) return name;
   }
 
@@ -105,6 +106,7 @@ function judge(step: BootstrapStep, observation: Observation, before?: Observati
       ? done(`etcd member ${etcd.self.id} on ${step.node} is a healthy voter`)
       : pending(`etcd on ${step.node} to become healthy`);
   }
+
   const elsewhere = observation.nodes.find(
     (other) => other.node !== step.node && valueOf(other.facts.etcd)?.kind === 'member',
   );
@@ -114,12 +116,14 @@ function judge(step: BootstrapStep, observation: Observation, before?: Observati
       `etcd on ${step.node} to answer (${etcd.why})`,
       `\`ichor status --node ${step.node}\` shows the state of its etcd service.`,
     );
+
   const failure = etcdServiceFailure(node);
   if (failure !== undefined)
     return due(
       `etcd on ${step.node} to start again; it failed: ${failure}`,
       `\`ichor status --node ${step.node}\` shows the state of its etcd service.`,
     );
+
   // A node forgets a Bootstrap when it reboots.
   const isInProgress = accepted > 0 && !(node !== undefined && hasRebooted(node, before));
   return (isInProgress ? pending : due)(startText(step));
@@ -129,9 +133,11 @@ function judge(step: BootstrapStep, observation: Observation, before?: Observati
 export function admitBootstrap(step: BootstrapStep, observation: Observation): Admission {
   const confirmed = new Set(step.args.confirmed);
   const unknown = new Map<string, string>();
+
   for (const name of step.args.controlPlanes) {
     const node = nodeIn(observation, name);
     const presence = etcdPresence(node);
+
     // Never create a second etcd cluster. The step is done once the existing one answers.
     if (presence.kind === 'has-etcd')
       return {
@@ -139,8 +145,10 @@ export function admitBootstrap(step: BootstrapStep, observation: Observation): A
         waitingFor: `etcd on ${name} to answer (${presence.why})`,
         hint: `\`ichor status --node ${name}\` shows the state of its etcd service.`,
       };
+
     if (presence.kind === 'unknown' && !confirmed.has(name)) unknown.set(name, `${name} (${presence.why})`);
   }
+
   if (unknown.size > 0) {
     return {
       kind: 'wait',
@@ -148,12 +156,16 @@ export function admitBootstrap(step: BootstrapStep, observation: Observation): A
       hint: unknownEtcdHint([...unknown.keys()], observation),
     };
   }
+
   const first = nodeIn(observation, step.node);
   if (first?.reached.kind !== 'secure') return wait(`${step.node} to run its config`);
+
   const stage = valueOf(first.facts.stage)?.stage;
   if (stage === undefined) return wait(`${step.node} to report its stage`);
+
   // Another program reboots, upgrades or resets the node: a call now would be lost.
   if (!STEADY_STAGES.has(stage)) return wait(`${step.node}, which is ${stage}, to run again`);
+
   return GO;
 }
 
@@ -175,10 +187,13 @@ type EtcdPresence =
 
 function etcdPresence(node: NodeObservation | undefined): EtcdPresence {
   if (node === undefined) return { kind: 'unknown', why: 'not observed' };
+
   const reached = node.reached;
   if (reached.kind !== 'secure' && reached.kind !== 'maintenance') return { kind: 'unknown', why: reached.why };
+
   const etcd = node.facts.etcd;
   if (etcd.kind === 'unread') return { kind: 'unknown', why: etcd.why };
   if (etcd.value.kind === 'none') return { kind: 'no-etcd' };
+
   return { kind: 'has-etcd', why: etcd.value.kind === 'member' ? `member ${etcd.value.self.id}` : etcd.value.why };
 }

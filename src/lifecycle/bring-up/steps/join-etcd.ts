@@ -30,8 +30,10 @@ export const joinEtcd = defineStep<JoinStep>({
 function judge(step: JoinStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
+
   const etcd = node.facts.etcd;
   if (etcd.kind === 'unread') return pending(`etcd on ${step.node} (${etcd.why})`);
+
   switch (etcd.value.kind) {
     case 'none':
       return judgeAbsent(step, etcd.value, observation);
@@ -49,17 +51,20 @@ type EtcdOfKind<Kind extends EtcdObservation['kind']> = Extract<EtcdObservation,
 function judgeAbsent(step: JoinStep, etcd: EtcdOfKind<'none'>, observation: Observation): Judgement {
   if (etcd.hasLeft)
     return { kind: 'replan', why: `its etcd has left the cluster, and starts again only when the node reboots` };
+
   const left = observation.nodes.find(({ facts }) => {
     const other = valueOf(facts.etcd);
     return other !== undefined && isAbandonedLearner(other, observation.at);
   });
   if (left !== undefined)
     return { kind: 'replan', why: `etcd accepts one new member at a time, and ${left.node} stays a learner` };
+
   const learner = learnerIn(observation);
   if (learner !== undefined)
     return pending(
       `etcd on ${step.node} to join, after ${learner.hostname || 'the member that is joining'}: etcd accepts one new member at a time`,
     );
+
   const problem = etcd.problem === undefined ? '' : `: ${etcd.problem}`;
   const hint = quorumHint(observation) ?? endpointHint(step, observation);
   return pending(`etcd on ${step.node} to join (service ${etcd.service}${problem})`, hint);

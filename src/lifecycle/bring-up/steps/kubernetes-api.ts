@@ -18,6 +18,7 @@ function judge(_step: ClusterStep, observation: Observation): Judgement {
   const kubernetes = observation.kubernetes;
   if (kubernetes.kind === 'read')
     return done(`${kubernetes.value.server} serves Kubernetes ${kubernetes.value.version}`);
+
   // A refused connection is normal at the start of a bring-up.
   const why = kubernetes.why.includes('ECONNREFUSED') ? 'no API server is listening yet' : kubernetes.why;
   return pending(

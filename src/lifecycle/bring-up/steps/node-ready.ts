@@ -30,8 +30,10 @@ export const nodeReady = defineStep<ReadyStep>({
 function judge(step: ReadyStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
+
   const kubernetes = node.facts.kubernetesNode;
   if (kubernetes.kind === 'unread') return pending(`the Node ${step.node} (${kubernetes.why})`);
+
   // This kubelet belongs to an earlier cluster. The planner missed that because the node or the API was unreachable.
   if (kubernetes.value === null && previousClusterJoinTime(node) !== undefined)
     return step.args.role === 'worker'
@@ -40,8 +42,10 @@ function judge(step: ReadyStep, observation: Observation): Judgement {
           `${step.node} to register: ${earlierClusterText(node)}`,
           `\`ichor talosctl ${shellWord(node.node)} -- service kubelet restart\` lets it register.`,
         );
+
   if (hasLostNode(node)) return { kind: 'replan', why: 'its Node is gone, and its kubelet does not register again' };
   if (kubernetes.value === null) return pending(`${step.node} to register with Kubernetes`);
+
   const stage = valueOf(node.facts.stage);
   if (stage === undefined) return pending(`${step.node} to report its stage`);
   if (stage.unmet.some(({ name, reason }) => name === 'services' && reason.includes('kubelet')))
@@ -49,16 +53,19 @@ function judge(step: ReadyStep, observation: Observation): Judgement {
       talosWait(step.node, stage),
       `\`ichor logs ${shellWord(node.node)} kubelet\` says why. If a change to the cluster file broke the kubelet, correct the file and run this again. If the Talos image is the cause, \`ichor rollback ${shellWord(node.node)}\` boots the other installed one.`,
     );
+
   if (kubernetes.value.ready) {
     return stage.ready
       ? done(`Node Ready, kubelet ${kubernetes.value.kubelet}, Talos ready`)
       : pending(talosWait(step.node, stage));
   }
+
   if (step.args.cni === 'none' && kubernetes.value.waitsForCni) {
     const unmet = stage.unmet.filter((condition) => condition.name !== 'nodeReady');
     if (unmet.length > 0) return pending(talosWait(step.node, { ...stage, unmet }));
     return done(`registered with kubelet ${kubernetes.value.kubelet}; waits for a CNI`);
   }
+
   return pending(`Node ${step.node} to be Ready (${kubernetes.value.why ?? 'no reason given'})`);
 }
 

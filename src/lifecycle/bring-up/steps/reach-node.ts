@@ -33,6 +33,7 @@ export const reachNode = defineStep<ReachStep>({
 function judge(step: ReachStep, observation: Observation): Judgement {
   const observed = nodeIn(observation, step.node);
   const reached = observed?.reached;
+
   switch (reached?.kind) {
     case 'maintenance':
       return done(`reachable in maintenance mode at ${reached.address}`);

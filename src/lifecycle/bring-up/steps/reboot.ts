@@ -35,10 +35,12 @@ function judge(step: RebootStep, observation: Observation, before?: Observation)
   if (node?.reached.kind === 'maintenance') return { kind: 'replan', why: 'it came up without its config' };
   if (node?.reached.kind !== 'secure')
     return pending(`${step.node} to answer again`, 'The console of the machine shows the progress.');
+
   const stage = valueOf(node.facts.stage);
   if (stage?.stage !== 'running' && !isBootStuck(node))
     return pending(`${step.node} to finish ${stage?.stage ?? 'booting'}`);
   if (previousClusterJoinTime(node) !== undefined) return due(`${step.node} to reboot: ${earlierClusterText(node)}`);
+
   const joined = nodeReady.judge(step, observation);
   return joined.kind === 'done' ? done(`${rebootText(node, before)}; ${joined.evidence}`) : joined;
 }
@@ -54,11 +56,14 @@ function admit(step: RebootStep, observation: Observation): Admission {
   if (valueOf(node.facts.stage)?.stage !== 'running' && !isBootStuck(node)) return wait(`${step.node} to be running`);
   if (valueOf(node.facts.bootId) === undefined)
     return wait(`${step.node} to report its boot id, which shows that it has rebooted`);
+
   const { kubernetes } = observation;
   if (kubernetes.kind === 'unread') return wait(`the Kubernetes API of the new cluster (${kubernetes.why})`);
+
   // Wait for the new cluster's first Node. By then, every kubelet that can register without a reboot has done so.
   if (!kubernetes.value.nodes.some(({ ready, waitsForCni }) => ready || waitsForCni))
     return wait('the first Node of the new cluster');
   if (previousClusterJoinTime(node) === undefined) return wait(`${step.node} to register by itself`);
+
   return GO;
 }

@@ -46,10 +46,12 @@ function judge(step: ResetEtcdStep, observation: Observation, before?: Observati
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure')
     return pending(`${step.node} to answer again`, 'The console of the machine shows the progress.');
+
   const etcd = node.facts.etcd;
   if (etcd.kind === 'unread') return pending(`${step.node} to show that its etcd is empty (${etcd.why})`);
   if (etcd.value.kind === 'none') return done(`${step.node} has no etcd data`);
   if (!hasRebooted(node, before)) return due(`etcd on ${step.node} to be wiped`);
+
   const message = `${step.node} has rebooted and still has its etcd data`;
   return failed(message, 'A step of the reset failed. The machine console shows which step.');
 }

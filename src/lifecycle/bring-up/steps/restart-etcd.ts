@@ -23,9 +23,11 @@ function judge(step: NodeStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure')
     return pending(`${step.node} to answer again`, 'The console of the machine shows the progress.');
+
   const etcd = valueOf(node.facts.etcd);
   if (etcd === undefined) return pending(`etcd on ${step.node} to start`);
   if (etcd.kind === 'none' && etcd.hasLeft) return due(`${step.node} to reboot`);
+
   return done(`etcd on ${step.node} starts again`);
 }
 

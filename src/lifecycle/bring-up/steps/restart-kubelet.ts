@@ -55,6 +55,7 @@ function judge(step: RestartStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
   if (valueOf(node.facts.kubernetesNode) != null) return done('its Node is registered');
+
   const isAsBefore = hasLostNode(node) && valueOf(node.facts.kubelet)?.startedAt === step.args.startedAt;
   return isAsBefore
     ? due(`the kubelet of ${step.node} to restart`)

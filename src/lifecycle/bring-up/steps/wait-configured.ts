@@ -34,6 +34,7 @@ const CONFIGURED_STAGES = new Set(['booting', 'running']);
 function judge(step: WaitStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   const install = node === undefined ? undefined : valueOf(node.facts.install);
+
   // Talos reports an install failure a few seconds before it reboots into maintenance mode.
   if (install?.failure !== undefined && !isInstalled(node))
     return {
@@ -42,6 +43,7 @@ function judge(step: WaitStep, observation: Observation): Judgement {
       message: `${step.node} could not be installed: ${install.failure}`,
       hint: installFailureHint(install.failure),
     };
+
   if (node?.reached.kind === 'maintenance') {
     // The node was configured before this step, so only a failed install or a wipe explains maintenance mode.
     return {
@@ -51,17 +53,23 @@ function judge(step: WaitStep, observation: Observation): Judgement {
       hint: 'Most often no disk matches `install.disk`, or the disk cannot be written. Only its console shows the cause. Running the same command again sends the config again.',
     };
   }
+
   if (node?.reached.kind !== 'secure')
     return pendingReturn(step.node, node, monotonicTime(observation), step.args.installs !== false);
+
   const stage = valueOf(node.facts.stage);
   if (stage === undefined) return pending(`${step.node} to report its stage (${whyUnread(node.facts.stage)})`);
+
   const pull = install?.pull === undefined ? '' : ` (pulling its installer: ${install.pull})`;
   if (stage.stage === 'installing') return pending(`${step.node} to be installed${pull}`);
   if (!CONFIGURED_STAGES.has(stage.stage)) return pending(`${step.node} to finish ${stage.stage}`);
+
   const own = stage.unmet.find((condition) => condition.name === 'install');
   if (own !== undefined) return judgeUnattended(step, own.reason, pull);
+
   const reboot = stage.unmet.find((condition) => condition.name === 'reboot');
   if (reboot) return pending(`${step.node} to reboot from its disk (${reboot.reason})`);
+
   return judgeDisk(step, node, stage.stage);
 }
 
@@ -73,6 +81,7 @@ function judgeUnattended(step: WaitStep, reason: string, pull: string): Judgemen
   const phase = (['pending', 'failed'] as const).find((word) => reason.startsWith(`${word}: `));
   if (phase === undefined)
     return pending(`${step.node} to be installed and to reboot from its disk${pull === '' ? ` (${reason})` : pull}`);
+
   const trouble = reason.slice(phase.length + 2);
   return {
     kind: 'pending',
@@ -96,6 +105,7 @@ function installFailureHint(failure: string): string {
 
 function judgeDisk(step: WaitStep, node: NodeObservation, stage: string): Judgement {
   if (step.args.installs !== true) return done(`${stage} with its config`);
+
   const disk = node.facts.systemDisk;
   if (disk.kind === 'unread') return pending(`${step.node} to report its system disk (${disk.why})`);
   if (disk.value === null)
@@ -103,10 +113,12 @@ function judgeDisk(step: WaitStep, node: NodeObservation, stage: string): Judgem
       `${step.node} to be installed on a disk (it runs from memory)`,
       'Check `install.disk` against `ichor discover --output json`, which lists the disks of a node in maintenance.',
     );
+
   const { diskMatch } = step.args;
   const { disks } = node.facts;
   if (diskMatch === undefined) return done(`${stage} from ${disk.value.devPath}`);
   if (disks.kind === 'unread') return pending(`${step.node} to report its disks (${disks.why})`);
+
   const resolved = resolveDiskSelector(diskMatch, { disks: disks.value });
   const wanted = resolved.kind === 'one' ? resolved.disk.devPath : undefined;
   if (wanted !== undefined && wanted !== disk.value.devPath) {
@@ -117,6 +129,7 @@ function judgeDisk(step: WaitStep, node: NodeObservation, stage: string): Judgem
       hint: 'Talos was already installed on this machine. Reset the machine, or set `install.disk` to the disk that Talos is on.',
     };
   }
+
   return done(`${stage} from ${disk.value.devPath}`);
 }
 

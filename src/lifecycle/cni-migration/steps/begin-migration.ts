@@ -45,6 +45,7 @@ async function run({ args }: BeginStep, context: StepContext): Promise<ActionOut
   const session = requireKubernetes(context);
   const closed = await whyGatesWait(args.reboots[0], context);
   if (closed !== undefined) return { kind: 'retry', why: withSkipOffer(`the gates: ${closed}`, context) };
+
   for (const image of args.installer === 'ichor' ? await readCniImages(context, session) : []) {
     report(`all nodes pull ${image}`, 'detail');
     const pulls = cluster.nodes.map(({ name }) =>
@@ -53,6 +54,7 @@ async function run({ args }: BeginStep, context: StepContext): Promise<ActionOut
     const retry = (await Promise.all(pulls)).find(({ kind }) => kind === 'retry');
     if (retry !== undefined) return retry;
   }
+
   await noteMigration(session.objects, args.installer, { signal });
   return { kind: 'accepted' };
 }
@@ -61,10 +63,12 @@ async function run({ args }: BeginStep, context: StepContext): Promise<ActionOut
 async function whyGatesWait(node: string | undefined, context: StepContext): Promise<string | undefined> {
   const { confirmed, gates, observation, signal } = context;
   if (node === undefined || confirmed.has(SKIP_GATES)) return undefined;
+
   const skips = skippedGates(confirmed);
   const { objects } = requireKubernetes(context);
   const storage = hasOtherNodes(observation)
     ? await whyStorageWaits(objects, { skips, now: observation.at, signal })
     : undefined;
+
   return storage ?? gates?.({ node, when: 'before', skips }, signal);
 }

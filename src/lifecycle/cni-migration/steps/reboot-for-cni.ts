@@ -40,12 +40,15 @@ function judge(step: RebootStep, observation: Observation, before?: Observation)
   if (node?.reached.kind === 'maintenance') return cameUpWithoutConfig(name);
   if (node?.reached.kind !== 'secure')
     return pending(`${name} to answer again`, 'The console of the machine shows the progress.');
+
   const stage = valueOf(node.facts.stage)?.stage;
   if (stage !== 'running') return pending(`${name} to finish ${stage ?? 'booting'}`);
+
   const state = (observation.flannel && valueOf(observation.flannel))?.nodes[name];
   if (state === undefined) return pending(`the Kubernetes API, and ${name} to report its pod network`);
   if (!needsReboot(state, args.installer)) return checkNodeHealthy(step, node) ?? done('it has no pod on flannel');
   if (!hasRebooted(node, before)) return due(`${name} to reboot`);
+
   return failed(
     `${name} has rebooted, and flannel has started on it again`,
     'Something else installs flannel: `kubectl get daemonsets -A` shows it. Remove it there, and run this again.',

@@ -52,6 +52,7 @@ async function run({ args }: RemoveStep, context: StepContext): Promise<ActionOu
     if (manifests === undefined || manifests.has('05-flannel') || (args.removesProxy && manifests.has('10-kube-proxy')))
       return { kind: 'retry', why: `${name} to drop the manifests that its config no longer has` };
   }
+
   const { objects } = requireKubernetes(context);
   for (const { address, live } of await findFlannelObjects(objects, args.removesProxy, { signal }))
     await objects.remove(address, live.metadata.uid, { signal });

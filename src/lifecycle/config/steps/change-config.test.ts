@@ -167,6 +167,7 @@ test.each([
 
     const changes = steps.filter(({ kind }) => kind === 'change-config');
     expect(changes.map(({ node }) => node)).toEqual(order);
+
     for (const [index, { waitsFor }] of steps.entries()) {
       const before = steps.slice(0, index).map(({ id }) => id);
       expect(before).toEqual(expect.arrayContaining([...waitsFor]));

@@ -232,10 +232,12 @@ export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<
     restarts.length > 0 && differences.every((difference) => isSafeBesideDeadNode(observed, difference));
   const without = isSafeRestart ? deadNodesLeftOut(draft.input) : [];
   const unreported = differences.filter((difference) => !isConfirmed(node, observed, difference));
+
   // The edit waits for whatever its restart would wait for.
   const needsKubelet =
     isCompletedBy('restart-kubelet', observed, differences) &&
     whyClusterNotReady(draft.input.cluster, draft.input.observation) === undefined;
+
   return {
     node: node.name,
     args: {
@@ -276,8 +278,10 @@ function isConfirmed(node: PendingChange['node'], observed: NodeObservation, dif
   if (aftereffectsAt(observed, [difference.place]).length > 0) return false;
   // Tailscale restarts, and keeps some of its settings all the same.
   if (TAILSCALE_SERVICE.has(difference)) return false;
+
   const component = confirmingComponent(difference);
   if (component === 'kernel') return difference.change !== 'removed';
+
   // A worker has no API server that could restart with its settings.
   return component !== undefined || servicesRestartedBy([difference], node, observed).length > 0;
 }
@@ -298,6 +302,7 @@ function changesWithoutReboot(
 ): readonly ConfigDifference[] {
   const config = valueOf(observed.facts.config);
   if (config === undefined || !acceptsConfigChanges(observed)) return [];
+
   return config.differences.filter(
     (difference) =>
       (isSendable(difference, config) && appliesWithoutReboot(difference)) ||
@@ -351,17 +356,21 @@ function judge(step: ChangeStep, observation: Observation, before?: Observation)
   const name = step.node;
   const node = nodeIn(observation, name);
   if (node?.reached.kind !== 'secure') return pending(`${name} to answer`);
+
   const { config, notInEffect } = node.facts;
   if (config.kind === 'unread') return pending(`the config of ${name} (${config.why})`);
+
   const places = new Set(step.args.places);
   const left = config.value.differences.filter(({ place }) => place !== undefined && places.has(place));
   if (left.length > 0) return due(`${name} to take ${settingNames(left)}`);
   if (notInEffect.kind === 'unread')
     return pending(`${name} to report which settings are in effect (${notInEffect.why})`);
+
   const restarts = step.args.restarts;
   const isFresh = before !== undefined && monotonicTime(observation) - monotonicTime(before) < CONTROLLER_DELAY_MS;
   if (isFresh && (restarts.length > 0 || (step.args.writesNode ?? step.args.changesResolver) === true))
     return pending(`${name} to act on its new config`);
+
   const own = laggingSettingsOf(step, notInEffect.value, before);
   const overridden = own.find(({ overriddenPath }) => overriddenPath !== undefined);
   if (overridden !== undefined)
@@ -371,18 +380,22 @@ function judge(step: ChangeStep, observation: Observation, before?: Observation)
       message: `${overridden.part} is stored on ${name} and not in effect: ${overridden.why}`,
       hint: 'Remove the value from that document. If the file does not have the document, `ichor apply --prune` removes it.',
     };
+
   const sysctl = own.find(({ parameter }) => parameter !== undefined);
   if (sysctl !== undefined)
     return faulty(
       `${sysctl.part} on ${name} (${sysctl.why})`,
       'The config is stored, but the kernel has not applied the sysctl: its name or value may be wrong.',
     );
+
   const judgement = judgeRestarts(node, { components: restarts, before, evidence: evidenceOf(step, node) });
   // After a repair, the bring-up steps do the remaining waits.
   if (judgement.kind !== 'done' || isRepair(step)) return judgement;
+
   const kubernetes = valueOf(node.facts.kubernetesNode);
   if (restarts.includes('kubelet') && kubernetes?.ready !== true && kubernetes?.waitsForCni !== true)
     return pending(`Node ${name} to be Ready`);
+
   return checkNodeKeysWritten(step, node) ?? checkSettingsInEffect(node, before) ?? judgement;
 }
 
@@ -390,6 +403,7 @@ function judge(step: ChangeStep, observation: Observation, before?: Observation)
 function checkNodeKeysWritten(step: ChangeStep, { node, facts }: NodeObservation): Judgement | undefined {
   const unwritten = (valueOf(facts.nodeDrift) ?? []).filter(({ kind }) => kind === 'unwritten');
   if (step.args.writesNode !== true || unwritten.length === 0) return undefined;
+
   return {
     kind: 'pending',
     waitingFor: `the Node ${node} to get ${unwritten.map(({ what, key }) => `${what} ${key}`).join(', ')}`,
@@ -405,6 +419,7 @@ function evidenceOf(step: ChangeStep, { facts }: NodeObservation): string {
   const changes = step.args.changes;
   const applied = isNodeUnread ? changes : (step.args.unreported ?? []);
   const seen = changes.filter((text) => !applied.includes(text));
+
   return [
     ...(seen.length === 0 ? [] : [`in effect: ${seen.join(', ')}`]),
     ...(applied.length === 0 ? [] : [`applied, with no report of its effect: ${applied.join(', ')}`]),
@@ -422,6 +437,7 @@ function laggingSettingsOf(
 ): readonly LaggingComponent[] {
   const config = before && nodeIn(before, step.node)?.facts.config;
   if (config?.kind !== 'read') return lagging;
+
   const sent = config.value.differences.filter((difference) => sends(step, difference));
   return lagging.filter(({ parameter, overriddenPath }) =>
     sent.some((difference) =>

@@ -63,8 +63,10 @@ export const matchImage = defineStep<MatchStep>({
 function judge(step: MatchStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
+
   const { config } = node.facts;
   if (config.kind === 'unread') return pending(`the config of ${step.node} (${config.why})`);
+
   const { lacks = [], isStored = false, leftovers = [] } = config.value;
   const names = step.args.leftovers;
   if (leftovers.some(({ name }) => names.includes(name)))
@@ -73,6 +75,7 @@ function judge(step: MatchStep, observation: Observation): Judgement {
     return isStored
       ? done(`${step.args.needs.join(', ')} stored: it takes effect at the next boot of ${step.node}`)
       : due(`the config of ${step.node} to include the settings that its image needs`);
+
   return judgeServices(step, node);
 }
 
@@ -80,6 +83,7 @@ function judge(step: MatchStep, observation: Observation): Judgement {
 function judgeServices(step: MatchStep, node: NodeObservation): Judgement {
   const { services } = node.facts;
   if (services.kind === 'unread') return pending(`the services of ${step.node} (${services.why})`);
+
   const wanted = step.args.needs.flatMap((name) => /^ExtensionServiceConfig\/(.+)$/.exec(name)?.[1] ?? []);
   const own = services.value.filter(({ id }) => wanted.some((name) => id === `ext-${name}`));
   const idle = own.find(({ state, health }) => state !== 'Running' || health === 'unhealthy');
@@ -88,25 +92,31 @@ function judgeServices(step: MatchStep, node: NodeObservation): Judgement {
       `${idle.id} on ${step.node} to run (${idle.state}${idle.message === undefined ? '' : `: ${idle.message}`})`,
       `\`ichor logs ${shellWord(node.node)} ${shellWord(idle.id)}\` shows why.`,
     );
+
   const parts = [
     ...step.args.needs.map((name) => `has ${name}`),
     ...own.map(({ id }) => `${id} runs`),
     ...step.args.leftovers.map((name) => `${name} is gone`),
   ];
+
   return done(parts.join(', '));
 }
 
 function admit(step: MatchStep, observation: Observation): Admission {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
+
   const { stage, extensions } = node.facts;
   // A missing document may be the reason why the node is still booting.
   if (!['booting', 'running'].includes(valueOf(stage)?.stage ?? '')) return wait(`${step.node} to be running`);
+
   const gone = step.args.gone;
   if (gone.length === 0) return GO;
   if (extensions.kind === 'unread') return wait(`the extensions of ${step.node} (${extensions.why})`);
+
   const used = extensions.value.find((name) => gone.includes(name));
   if (used === undefined) return GO;
+
   return wait(`${step.node} to run an image without ${used}`);
 }
 
@@ -128,9 +138,11 @@ export function planImageMatches(draft: Draft): readonly Finding[] {
     const config = observed === undefined ? undefined : valueOf(observed.facts.config);
     if (observed === undefined || wanted === undefined || config === undefined || draft.barred.has(node.name))
       return [];
+
     const isUpgraded = wasPlanned(draft, `upgrade/${node.name}`);
     // A postponed upgrade sends the image's config documents itself when it runs.
     if (!isUpgraded && nodeImageDrift(observed, wanted).kind !== 'same') return [];
+
     return planNode(draft, {
       node,
       observed,
@@ -154,6 +166,7 @@ interface PendingMatch {
 function planNode(draft: Draft, { node, observed, config, leftovers, isUpgraded }: PendingMatch): readonly Finding[] {
   const isWaiting = !isUpgraded && config.isStored === true;
   const needs = isWaiting ? [] : neededNames(config);
+
   if (needs.length + leftovers.length > 0)
     matchImage.add(draft, {
       node: node.name,
@@ -170,7 +183,9 @@ function planNode(draft: Draft, { node, observed, config, leftovers, isUpgraded 
       waitingFor: `the config of ${node.name} to match its image`,
       estimateMs: ESTIMATES_MS.apply,
     });
+
   if (!isWaiting) return [];
+
   const where = node.origin.where;
   return [
     {

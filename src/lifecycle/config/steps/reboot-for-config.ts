@@ -103,8 +103,10 @@ export function planConfigReboots(draft: Draft, { lastTalos, rebooted = [] }: Ot
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || draft.barred.has(node.name)) continue;
     if (whyChangeMustWait(cluster, observation, node.name) !== undefined) continue;
+
     // The upgrade's reboot applies these changes.
     if (wasPlanned(draft, `upgrade/${node.name}`)) continue;
+
     const differences = changesWithReboot(observed).filter(
       (difference) => !isPlannedChange(draft, node.name, difference),
     );
@@ -112,6 +114,7 @@ export function planConfigReboots(draft: Draft, { lastTalos, rebooted = [] }: Ot
     const shouldReboot = isRepair || (differences.length > 0 && whyClusterNotReady(cluster, observation) === undefined);
     const rebootsLater = differences.length > 0 && completesControlPlane(draft);
     if (!isRepair && waitsForUpgradeReboot(draft, observed, lastTalos)) continue;
+
     const isAllowed =
       (shouldReboot || rebootsLater) &&
       (rebooted.includes(node.name) ||
@@ -226,11 +229,14 @@ function judge(step: RebootStep, observation: Observation, before?: Observation)
   if (node?.reached.kind === 'maintenance') return cameUpWithoutConfig(name);
   if (node?.reached.kind !== 'secure')
     return pending(`${name} to answer again`, 'The console of the machine shows the progress.');
+
   const stage = valueOf(node.facts.stage);
   if (isRepair(step) ? !acceptsConfigChanges(node) : stage?.stage !== 'running')
     return pending(`${name} to finish ${stage?.stage ?? 'booting'}`);
+
   const { config } = node.facts;
   if (config.kind === 'unread') return pending(`the config of ${name} (${config.why})`);
+
   const places = new Set(step.args.places);
   const left = config.value.differences.filter(({ place }) => place !== undefined && places.has(place));
   if (left.length > 0)
@@ -242,9 +248,11 @@ function judge(step: RebootStep, observation: Observation, before?: Observation)
           hint: 'Somebody may have sent the node another config meanwhile. `ichor plan` shows what differs.',
         }
       : due(`${name} to reboot with its new config`);
+
   const missing =
     (isRepair(step) ? checkIsVoter(step, node) : checkNodeHealthy(step, node)) ?? checkPeerAddress(step, node);
   if (missing !== undefined) return missing;
+
   return done(`rebooted; in effect now: ${step.args.changes.join(', ')}`);
 }
 
@@ -272,6 +280,7 @@ export function admit(step: NodeStep<RecoveryArguments>, observation: Observatio
     return wait(`${step.node} to be running`);
   if (valueOf(node.facts.bootId) === undefined)
     return wait(`${step.node} to report its boot id, which is needed to detect the reboot`);
+
   return isRepair(step) ? GO : admitWithVoters(step, observation);
 }
 
@@ -287,9 +296,11 @@ export async function storeForBoot(step: Step, context: StepContext, node: OpenN
   const talos = await readTalosVersion(node.session, node.options);
   const links = await readLinks(node.session, node.options);
   const config = withPlannedChanges(running, step, { wanted, talos, digest: context.digest, links });
+
   // An interrupted run may have staged this config already.
   const stored = (await readStoredMachineConfig(node.session, node.options))?.text ?? running;
   if (canonicalConfig(stored) === canonicalConfig(config)) return;
+
   await refuseIfStaged(node, { running, wanted, talos });
   await sendConfig(node, config, 'staged');
   context.report(`${node.name} has stored its new config for the next boot`, 'detail');

@@ -43,11 +43,13 @@ async function run({ node }: RestartStep, context: StepContext): Promise<ActionO
   const seen = nodeIn(observation, node);
   const name = seen && valueOf(seen.facts.kubernetesNode)?.name;
   if (session === undefined || name === undefined) return { kind: 'retry', why: 'the Kubernetes API' };
+
   const { objects } = session;
   const { servers } = await readDnsServers(objects, undefined, signal);
   const first = await readDnsPlacement(objects, servers, [], signal);
   if (first === undefined)
     return { kind: 'accepted', evidence: 'the cluster has no CoreDNS Deployment; restart another DNS server by hand' };
+
   const old = first.pods.filter((pod) => pod.node === name);
   const whyNotReplaced = async (pod: DnsPod): Promise<string | undefined> => {
     const { pods = [] } = (await readDnsPlacement(objects, servers, [], signal)) ?? {};
@@ -59,6 +61,7 @@ async function run({ node }: RestartStep, context: StepContext): Promise<ActionO
   };
   for (const pod of old) await awaitReplacement(context, pod, whyNotReplaced);
   const evidence = old.length === 0 ? `${node} has no DNS pod` : `${counted(old.length, 'DNS pod')} replaced`;
+
   return { kind: 'accepted', evidence };
 }
 

@@ -30,14 +30,17 @@ export const restartService = defineStep<RestartStep>({
 function judge({ node: name, args }: RestartStep, observation: Observation, before?: Observation): Judgement {
   const node = nodeIn(observation, name);
   if (node?.reached.kind !== 'secure') return pending(`${name} to answer`);
+
   const [now, then] = [node, before && nodeIn(before, name)].map((seen) => seen && valueOf(seen.facts.starts));
   if (now === undefined) return pending(`${name} to report its services`);
   if (then === undefined || (now['kubelet'] !== undefined && now['kubelet'] === then['kubelet']))
     return due(`the kubelet of ${name} to restart`);
+
   const evidence = `for ${args.settings.join(', ')}`;
   const judgement = judgeRestarts(node, { components: ['kubelet'], before, evidence });
   const kubernetes = valueOf(node.facts.kubernetesNode);
   const isBack = kubernetes?.ready === true || kubernetes?.waitsForCni === true;
   if (judgement.kind !== 'done') return judgement;
+
   return isBack ? { ...judgement, evidence: `kubelet restarted ${evidence}` } : pending(`Node ${name} to be Ready`);
 }

@@ -42,17 +42,20 @@ const LEFTOVER_PROXY: Finding = {
 export function planManifestRestore(draft: Draft): readonly Finding[] {
   const { observation } = draft.input;
   const { missingObjects, hasLeftoverProxy, flannel } = observation;
+
   // A move away from flannel deletes such objects on purpose.
   if (flannel?.kind === 'read') return [];
   if (missingObjects?.kind === 'unread') {
     const message = `Ichor cannot tell whether the cluster has all objects of Talos' manifests: ${missingObjects.why}`;
     return [{ ...byRule('effect-unread'), message }];
   }
+
   const missing = (missingObjects?.value ?? []).map(({ object, manifest }) => ({
     object,
     why: whyLeftDeleted(manifest, observation),
   }));
   const objects = missing.flatMap(({ object, why }) => (why === undefined ? object : []));
+
   if (objects.length > 0)
     restoreManifests.add(draft, {
       args: { objects },
@@ -61,6 +64,7 @@ export function planManifestRestore(draft: Draft): readonly Finding[] {
       waitingFor: 'the objects to be created',
       estimateMs: ESTIMATES_MS.apply,
     });
+
   const left = missing.flatMap(({ object, why }): readonly Finding[] =>
     why === undefined
       ? []
@@ -73,6 +77,7 @@ export function planManifestRestore(draft: Draft): readonly Finding[] {
           },
         ],
   );
+
   return hasLeftoverProxy === true ? [LEFTOVER_PROXY, ...left] : left;
 }
 
@@ -83,6 +88,7 @@ function whyLeftDeleted(manifest: string, { platform, nodes }: Observation): str
     return 'the file changes these manifests, and the nodes do not have that change yet';
   if (!['05-flannel', '10-kube-proxy'].includes(manifest)) return undefined;
   if (platform?.kind !== 'read') return 'Ichor could not read which CNI runs';
+
   const other = platform.value.networkAgents.find(({ product, object, isIchors }) =>
     manifest === '05-flannel' ? object !== 'DaemonSet kube-system/kube-flannel' : product !== 'flannel' && !isIchors,
   );
@@ -101,6 +107,7 @@ function judge({ args }: RestoreStep, { manifests }: Observation): Judgement {
 async function run({ args }: RestoreStep, context: StepContext): Promise<ActionOutcome> {
   const server = context.kubernetes?.()?.objects;
   if (server === undefined) return { kind: 'retry', why: 'the Kubernetes API to answer' };
+
   for (const { name } of controlPlanes(context.cluster)) {
     const node = await openNode(name, context);
     const manifests = node === undefined ? [] : await readBootstrapManifests(node.session, node.options);
@@ -108,5 +115,6 @@ async function run({ args }: RestoreStep, context: StepContext): Promise<ActionO
     await restoreObjects(server, manifests, args.objects, { signal: context.signal });
     return { kind: 'accepted' };
   }
+
   return { kind: 'retry', why: 'a control plane to report its manifests' };
 }

@@ -68,6 +68,7 @@ export function planServiceWaits(draft: Draft, failing: readonly FailingService[
           waitingFor: `${service} on ${node} to work`,
           estimateMs: ESTIMATES_MS.restart,
         });
+
       return id;
     });
 }
@@ -85,12 +86,15 @@ function judge(step: ServiceStep, observation: Observation): Judgement {
   const [name, service] = [step.node, step.args.service];
   const node = nodeIn(observation, name);
   if (node?.reached.kind !== 'secure') return pending(`${name} to answer`);
+
   const { notInEffect } = node.facts;
   if (notInEffect.kind === 'unread')
     return pending(`${name} to report which settings are in effect (${notInEffect.why})`);
+
   const lagging = laggingComponents(node).find(({ part }) => part === service);
   if (lagging === undefined)
     return { kind: 'done', evidence: `${service} on ${name} works`, steady: steadinessOf(node, [service]) };
+
   return faulty(
     `${service} on ${name} (${lagging.why})`,
     `No other node gets the setting while ${service} fails with it. If the setting is wrong, correct the file and run this again. \`ichor logs ${shellWord(name)} ${shellWord(service)}\` says why it fails.`,

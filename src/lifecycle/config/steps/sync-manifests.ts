@@ -29,11 +29,14 @@ export function requestManifestSyncConsent(draft: Draft): boolean {
 export function mayChangeManifests(draft: Draft, difference: ConfigDifference): boolean {
   const feature = removedFeatureOf(draft, difference);
   if (feature === undefined) return requestManifestSyncConsent(draft);
+
   const { observation, confirmed } = draft.input;
   const addon = (observation.platform && valueOf(observation.platform))?.addons.find(({ name }) => name === feature);
+
   // The removal of the add-on asks for the same consent.
   if (addon !== undefined && addon.size > addon.handedOver.length)
     return confirmed?.has(`remove:addon/${feature}`) === true;
+
   const loss = `the manifest of ${feature}, which is no longer in the file, is removed from the configs`;
   return requestConsent(draft, { action: 'remove', subject: `addon/${feature}`, loss, need: 'optional' });
 }
@@ -76,9 +79,11 @@ function updateText({ args }: SyncStep): string {
 function judge(_step: SyncStep, { manifests, kubernetes, areManifestsDue }: Observation): Judgement {
   if (manifests === undefined || manifests.kind === 'unread')
     return pending(`the objects of Talos' manifests to be read${manifests === undefined ? '' : ` (${manifests.why})`}`);
+
   const behind = manifests.value.filter(({ state, isCreated }) => state === 'behind' || isCreated === true);
   if (behind.length > 0) return due(`${namesOf(behind)} to be updated`);
   if (areManifestsDue === true) return due('the objects to be compared with the new manifests');
+
   const own = manifests.value.filter(({ state }) => state === 'same');
   const unreadyWorkload = own.find(({ unready }) => unready !== undefined);
   const away = (valueOf(kubernetes)?.nodes ?? []).filter(({ ready }) => !ready).map(({ name }) => name);
@@ -87,17 +92,20 @@ function judge(_step: SyncStep, { manifests, kubernetes, areManifestsDue }: Obse
       `${unreadyWorkload.object} (${unreadyWorkload.unready}; not Ready: ${away.join(', ')})`,
       'The rollout is waiting for a pod on a node that is not Ready. Bring the node back or remove it, and run this again.',
     );
+
   if (unreadyWorkload !== undefined)
     return pending(
       `${unreadyWorkload.object} (${unreadyWorkload.unready})`,
       'The updated pods are not becoming ready: `kubectl -n kube-system get pods` shows them.',
     );
+
   const versions = own.flatMap(({ object, image = '' }) => {
     const version = imageVersion(image);
     return version === undefined ? [] : [`${object} ${version}`];
   });
   const absent = manifests.value.filter(({ state }) => state === 'absent');
   const missing = absent.length === 0 ? '' : `; not in the cluster: ${namesOf(absent)}`;
+
   return done(`${versions.length === 0 ? 'no versioned workload is managed by Talos' : versions.join(', ')}${missing}`);
 }
 
@@ -109,15 +117,19 @@ async function run(_step: SyncStep, context: StepContext): Promise<ActionOutcome
   const { cluster, signal, report } = context;
   const server = context.kubernetes?.()?.objects;
   if (server === undefined) return { kind: 'retry', why: 'the Kubernetes API to answer' };
+
   for (const { name } of controlPlanes(cluster)) {
     const node = await openNode(name, context);
     const manifests = node === undefined ? [] : await readBootstrapManifests(node.session, node.options);
+
     // A control plane that has just booted has not rendered its manifests yet.
     if (manifests.length === 0) continue;
+
     const changed = await syncObjects(server, manifests, { signal });
     await noteManifestsSynced(server, { signal });
     report(changed.length === 0 ? 'no existing object was updated' : `updated ${changed.join(', ')}`);
     return { kind: 'accepted' };
   }
+
   return { kind: 'retry', why: 'a control plane to report its manifests' };
 }

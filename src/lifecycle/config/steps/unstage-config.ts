@@ -54,6 +54,7 @@ export function planUnstaging(draft: Draft, node: string): readonly Finding[] {
   const unwanted = seen === undefined ? [] : unwantedStagedChanges(seen);
   if (seen === undefined || unwanted.length === 0 || draft.barred.has(node)) return [];
   if (isForeign(unwanted)) return [foreignFinding(node, unwanted)];
+
   addStep(
     draft,
     seen,
@@ -62,6 +63,7 @@ export function planUnstaging(draft: Draft, node: string): readonly Finding[] {
       ? 'an earlier run staged changes that the file no longer asks for'
       : '`--prune` removes what the file does not ask for',
   );
+
   return [];
 }
 
@@ -70,6 +72,7 @@ export function foreignStagingFindings({ input, steps, barred }: Draft, node: st
   const seen = nodeIn(input.observation, node);
   const unwanted = seen === undefined ? [] : unwantedStagedChanges(seen);
   if (!isForeign(unwanted) || barred.has(node)) return [];
+
   // `refuseIfStaged` lets a staged installer pass.
   const senders = unwanted.every(isInstallerImageChange)
     ? []
@@ -77,6 +80,7 @@ export function foreignStagingFindings({ input, steps, barred }: Draft, node: st
   const stops = senders.filter((step) => !followsReboot(step, steps)).map(({ id }) => id);
   const finding = foreignFinding(node, unwanted);
   if (stops.length === 0) return [finding];
+
   return [{ ...finding, message: `${finding.message}; changing its config now would discard that one`, stops }];
 }
 
@@ -103,6 +107,7 @@ export function planUnstagingBefore(draft: Draft, first: Step): void {
   const places = traitsOf(first).sends ?? [];
   const isItsOwn = stored.length === places.length && stored.every(({ place = '' }) => places.includes(place));
   if (seen === undefined || stored.length === 0 || isItsOwn) return;
+
   addStep(
     draft,
     seen,
@@ -146,9 +151,11 @@ function judge(step: UnstageStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
   if (node.facts.config.kind === 'unread') return pending(`the config of ${step.node} (${node.facts.config.why})`);
+
   const unwanted = unwantedStagedChanges(node);
   if (unwanted.some((one) => !step.args.changes.includes(changeText(one))))
     return { kind: 'replan', why: `${step.node} has another staged config than the plan showed` };
+
   return unwanted.length > 0 || (step.args.isWanted === true && wantedStagedChanges(node).length > 0)
     ? due(`${step.node} to discard its staged config`)
     : done('no unwanted change is staged for its next boot');

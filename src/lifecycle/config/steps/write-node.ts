@@ -37,6 +37,7 @@ export function planNodeWrites(draft: Draft): void {
     const observed = nodeIn(observation, name);
     const drifts = observed === undefined || draft.barred.has(name) ? [] : driftsToWrite(observed);
     if (observed === undefined || drifts.length === 0) continue;
+
     writeNode.add(draft, {
       node: name,
       args: {
@@ -60,6 +61,7 @@ function driftsToWrite({ facts }: NodeObservation): readonly NodeDrift[] {
     (difference) =>
       difference.change !== 'removed' || !isRegistrationOnlyTaint('worker', difference) || difference.mayGo === true,
   );
+
   return (valueOf(facts.nodeDrift) ?? []).filter(
     ({ kind, wanted, what, isOwn }) =>
       kind === 'not-brought' && (what !== 'taint' || wanted !== undefined || isOwn === true || mayGo),
@@ -99,9 +101,11 @@ async function run(step: WriteStep, context: StepContext): Promise<ActionOutcome
   const name = seen && valueOf(seen.facts.kubernetesNode)?.name;
   if (objects === undefined || seen === undefined || name === undefined)
     return { kind: 'retry', why: 'the Kubernetes API' };
+
   const place = { apiVersion: 'v1', plural: 'nodes', name };
   const present = await objects.get(place, { signal });
   if (present === undefined) return { kind: 'retry', why: `the Node ${name} to be registered` };
+
   const spec = specOf(context, seen.node);
   const drifts = pendingDrifts(step, seen);
   const keysOf = (what: NodeDrift['what']): readonly string[] =>
@@ -119,6 +123,7 @@ async function run(step: WriteStep, context: StepContext): Promise<ActionOutcome
     },
     ...(taints.length === 0 ? {} : { spec: { taints: withTaints(present['spec'], spec, taints) } }),
   };
+
   try {
     await objects.merge(place, part, { signal });
   } catch (reason) {
@@ -126,6 +131,7 @@ async function run(step: WriteStep, context: StepContext): Promise<ActionOutcome
       return { kind: 'retry', why: `concurrent writes to the Node ${name} to end` };
     throw reason;
   }
+
   return { kind: 'accepted' };
 }
 

@@ -64,6 +64,7 @@ export class GivenConsents {
         this.words.add(token);
         return { ...consent, givenAs: consent.coveredBy };
       }
+
       const typed = this.#meanings.has(token) ? token : [...this.#meanings].find(([, all]) => all.includes(token))?.[0];
       return { ...consent, ...optional('givenAs', typed) };
     });
@@ -75,11 +76,13 @@ export class GivenConsents {
       const meant = consents.filter((consent) => meanings.includes(consentToken(consent)));
       const words = [...new Set(meant.map(consentToken))];
       const kinds = new Set(words.map(consentGroup));
+
       if (kinds.size === 1)
         this.#setMeanings(
           typed,
           meanings.filter((token) => kinds.has(consentGroup(token))),
         );
+
       if (kinds.size > 1)
         return new IchorError(
           'refused',
@@ -129,11 +132,13 @@ function hasAction(token: string): boolean {
 
 function namesSomething(token: string, { cluster, machines, addons, gates, factories }: Subjects): boolean {
   if ([SKIP_GATES, SKIP_WINDOW, SYNC_MANIFESTS, ERASE_KEPT, offlineMoveToken(cluster)].includes(token)) return true;
+
   const [action = '', subject = ''] = token.split(/:(.*)/s);
   const [head = '', name = '', ...more] = subject.split('/');
   if (head === 'addon' && ['adopt', 'downgrade'].includes(action) && addons.includes(name)) return true;
   if (action === 'erase' && head === 'pvc' && more.length === 1) return true;
   if (action === 'overwrite' && head === 'version') return ['talos', 'kubernetes'].includes(name);
+
   switch (action) {
     case 'destroy':
       return subject === cluster || token === systemDisksToken(cluster);

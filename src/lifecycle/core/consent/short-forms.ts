@@ -31,9 +31,12 @@ export function meaningsOf(token: string, nodes: ReadonlySet<string>): readonly 
     const prefix = nodes.has(head) && !nodes.has(rest) ? undefined : PREFIXES.get(head);
     return [prefix?.(rest) ?? `erase:${token}`];
   }
+
   const ofNode = NODE_ACTIONS.map((action): ConsentToken => `${action}:${token}`);
   if (nodes.has(token)) return ofNode;
+
   const keyword = KEYWORDS.get(token);
   if (keyword !== undefined) return [keyword];
+
   return [...ofNode, `remove:addon/${token}`, `overwrite:addon/${token}`, `publish:${token}`];
 }

@@ -62,10 +62,12 @@ export async function assess(
 ): Promise<Assessment> {
   let result = await assessOnce(deps, checksMs, known);
   const until = monotonic(deps.clock) + causesMs;
+
   while (isOpen(result) && monotonic(deps.clock) < until) {
     await sleep(deps.clock, PAUSE_MS, signal);
     result = await assessOnce(deps, Math.min(checksMs, causesMs));
   }
+
   return result;
 }
 
@@ -74,6 +76,7 @@ export async function assessOnce(deps: AssessDeps, checksMs: number, known?: Pla
   const pending = await deps.findPending?.(first);
   const { conditions: checked, input, hasWaited } = await deps.verify(checksMs, pending);
   const conditions = notePossibleEdits(checked, pending);
+
   // etcd may have come up between the observation and the checks.
   const isOutdated =
     conditions.every(({ state }) => state !== 'failed') &&
@@ -96,6 +99,7 @@ export async function assessOnce(deps: AssessDeps, checksMs: number, known?: Pla
     closedWindows: closedWindows(input.cluster, observation),
     sealedNodes: sealedNodes(input.cluster, observation),
   });
+
   return { observation, plan, conditions, evidence, causes: diagnose(evidence) };
 }
 

@@ -33,12 +33,14 @@ export class AwaitedPod {
     if (workload !== this.#workload) [this.#workload, this.#askedAt, this.#note] = [workload, now, undefined];
     const server = workload === undefined ? undefined : this.#tools.kubernetes?.()?.objects;
     if (server === undefined || now - this.#askedAt < QUERY_INTERVAL_MS) return this.#note;
+
     this.#askedAt = now;
     const pod = await unreadyPodOf(server, { kind, namespace, name }, { signal }).catch(() => undefined);
     const line = pod && seen && (await this.#lastLogLine(pod, seen, signal).catch(() => undefined));
     signal.throwIfAborted();
     const detail = line ? `; its last log line: ${quote(line)}` : pod?.message && `: ${quote(pod.message)}`;
     this.#note = pod && `pod ${pod.name}${pod.node ? ` on ${pod.node}` : ''} is ${pod.state}${detail ?? ''}`;
+
     return this.#note;
   }
 

@@ -38,6 +38,7 @@ async function firstBreak(readings: readonly Reading[], { wasSound = true } = {}
       apiServer: { isReady: !state.isApiDown, why: 'it is starting' },
     };
     const facts = Object.fromEntries(Object.entries(values).map(([name, value]) => [name, { kind: 'read', value }]));
+
     return Object({ nodes: [{ node: 'cp-1', reached: { kind: 'secure' }, facts }] });
   };
   const deps = {

@@ -13,6 +13,7 @@ function serverWithBudget(): ObjectServer {
     spec: { minAvailable: 2, selector: {} },
   };
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: budget.metadata };
+
   return {
     ...EMPTY_KUBERNETES.objects,
     get: async () => budget,
@@ -26,6 +27,7 @@ function serverWithBudget(): ObjectServer {
         metadata: { ...budget.metadata, annotations: Object.fromEntries(kept) },
         spec: { selector: {}, ...Object(spec) },
       };
+
       return budget;
     },
   };

@@ -31,6 +31,7 @@ export class BudgetHolds {
       for (const place of this.#budgets) {
         const budget = await findBudget(objects, place, { signal });
         if (budget === undefined) continue;
+
         const query = {
           apiVersion: 'v1',
           plural: 'pods',
@@ -39,12 +40,14 @@ export class BudgetHolds {
         };
         const pods = (await objects.list(query, { signal })).map(placedPod);
         if (!pods.some((pod) => budgetSelectsPod(budgetOf(budget), pod))) continue;
+
         // Record the node before the calls, since a response may be lost.
         this.#nodes.add(node);
         taken.push(...(await pauseGitOps(objects, budget, holder, { signal })));
         await suspendBudget(objects, place, holder, { signal });
         taken.push(`budget ${place.namespace}/${place.name}`);
       }
+
       return taken;
     });
   }

@@ -10,9 +10,11 @@ test('workers start one second after the last control plane', async () => {
   headStart.markBegun('apply-config/w-1');
   await clock.advance(2_000);
   expect(headStart.isOver()).toBe(false);
+
   headStart.markBegun('apply-config/cp-2');
   await clock.advance(999);
   expect(headStart.isOver()).toBe(false);
+
   await clock.advance(1);
 
   expect(headStart.isOver()).toBe(true);

@@ -32,8 +32,10 @@ export class DisruptionLog {
 
   settle(step: Step, hasFailed = false): void {
     if (step.node === undefined) return;
+
     if (hasFailed && this.#activeDisruptions.get(step.node) === step) this.#failedStepId ??= step.id;
     if (traitsOf(step).continuesOutage === true) return void this.#activeDisruptions.delete(step.node);
+
     const left = (this.#remainingStepCounts.get(step.node) ?? 1) - 1;
     this.#remainingStepCounts.set(step.node, left);
     if (left === 0 || (traitsOf(step).endsOutage === true && this.#activeDisruptions.get(step.node) === step))

@@ -63,8 +63,10 @@ function bench(workers = 0): Bench {
         ),
       },
     }));
+
     return { ...seen, nodes };
   };
+
   return {
     clock,
     events,
@@ -98,6 +100,7 @@ function timedKind(
 ): StepDefinition {
   const begunAt = new Map<string, number>();
   const ended = new Set<string>();
+
   return {
     kind: 'test',
     scope: 'node',
@@ -198,6 +201,7 @@ describe('runSteps', () => {
         hint: 'Look up.',
       },
     });
+
     const waits = on.events.filter((event) => event.kind === 'step-waiting');
     expect(waits.length).toBeGreaterThanOrEqual(6);
     expect(new Set(waits.map((event) => event.since)).size).toBe(1);

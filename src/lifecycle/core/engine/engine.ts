@@ -85,11 +85,13 @@ export async function runSteps(
     open: new Set(steps),
     endedAt: new Map(),
   };
+
   for (const step of steps) {
     // Steps are in dependency order, so the promises of their dependencies exist already.
     const before = step.waitsFor.flatMap((id) => outcomes.get(id) ?? []);
     outcomes.set(step.id, runInTurn(shared, step, before, signal));
   }
+
   return Promise.all(outcomes.values()).finally(() => shared.diagnoses.close());
 }
 
@@ -136,6 +138,7 @@ async function runInTurn(
   const earlier = await Promise.all(before);
   const obstacle = earlier.find((outcome) => outcome.kind !== 'done' && outcome.kind !== 'skipped');
   let outcome: StepOutcome;
+
   if (obstacle) {
     engine.emit(
       { kind: 'step-blocked', by: obstacle.step.id },
@@ -155,17 +158,20 @@ async function runInTurn(
     });
     outcome = await (engine.changes?.runStep(step, signal, (own) => stepRun.run(own)) ?? stepRun.run(signal));
     const isDone = outcome.kind === 'done';
+
     for (const message of (await kind.afterwards?.(step, engine.tools, isDone, stepRun.latestObservation)) ?? [])
       engine.emit(
         { kind: 'step-progress', message, isNotice: true },
         { step: step.id, ...(step.node === undefined ? {} : { node: step.node }) },
       );
   }
+
   prefetch?.cancel();
   shared.open.delete(step);
   if (outcome.kind === 'done') shared.endedAt.set(step.node, monotonic(engine.clock));
   shared.headStart.markBegun(step.id);
   disruptions.settle(step, outcome.kind === 'failed');
   shared.joining.settle(step, outcome.kind === 'failed');
+
   return outcome;
 }

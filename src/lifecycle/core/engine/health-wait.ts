@@ -15,14 +15,17 @@ export function followHealthWait(
 ): (conditions: readonly Condition[]) => boolean {
   const since = monotonic(clock);
   const reported = new Set<string>();
+
   return (conditions) => {
     const hasProblem = conditions.some(({ name, state }) => name === 'no-diagnostics' && state === 'failed');
     if (!hasProblem && monotonic(clock) - since < STALLED_MS) return false;
+
     diagnoses.request(since);
     const [latest] = diagnoses.since(since);
     const early = latest && (hasProblem ? causesBesideGap(latest) : latest.unusual);
     const causes = monotonic(clock) - since >= EXCUSED_MS ? latest?.all : early;
     const cause = causes?.find(({ nodes }) => !nodes.some((name) => absent.includes(name)));
+
     if (cause !== undefined && !reported.has(cause.rule)) {
       reported.add(cause.rule);
       emit({
@@ -31,6 +34,7 @@ export function followHealthWait(
         isNotice: true,
       });
     }
+
     return diagnoses.seenTwice(since).some(({ node }) => !absent.includes(node));
   };
 }

@@ -95,18 +95,23 @@ export class NodeClearing {
   async whyNotYet(observation: Observation, signal: AbortSignal): Promise<string | undefined> {
     const { node, tools } = this.#deps;
     const [registered, session] = [registeredNode(node, observation), tools.kubernetes?.()];
+
     // Skip the gates once their commands have run: a command may close its own gate, as Ceph's `noout` does.
     if (registered === undefined || session === undefined || this.#commands.haveBegun) return undefined;
+
     try {
       const left = await this.#commands.finishEarlier(observation, signal);
       if (left !== undefined) return left;
+
       const why = await this.#whyGatesWait(session.objects, observation, 'before', signal);
       // Uncordon a node that a killed run left cordoned, since storage cannot recover on a cordoned node.
       if (why !== undefined && registered.cordonedBy !== undefined && this.#cordonedNode === undefined) {
         await uncordonNode(session.objects, registered.name, { signal });
         tools.expireNodes?.();
       }
+
       if (why !== undefined) return withSkipOffer(`the cluster to tolerate losing ${node}: ${why}`, this);
+
       if (this.#workloadsBefore === undefined) this.#wasCordoned = isCordonedByOwner(registered);
       this.#workloadsBefore ??= await readWorkloadSnapshot(session, {
         node: registered.name,
@@ -114,6 +119,7 @@ export class NodeClearing {
         signal,
       });
       this.#volumes ??= await this.#readVolumes(signal);
+
       return undefined;
     } catch (reason) {
       signal.throwIfAborted();
@@ -125,9 +131,11 @@ export class NodeClearing {
   async finish(observation: Observation, isOff: boolean, signal: AbortSignal): Promise<Wait | undefined> {
     const left = await this.#restore(isOff, signal);
     if (left !== undefined) return createWait(left);
+
     const regression = isOff ? undefined : await this.#whyNotRecovered(observation, signal);
     if (regression !== undefined)
       return this.wipeGate.explain({ ...RECOVERY_WAIT, what: `the cluster to recover: ${regression}` }, signal);
+
     const disk = await this.wipeGate.whyNotBack(observation, signal);
     if (disk === undefined) await this.#endGates(signal);
     return disk;
@@ -138,6 +146,7 @@ export class NodeClearing {
     const { node, tools } = this.#deps;
     const [registered, session] = [registeredNode(node, observation), tools.kubernetes?.()];
     if (this.#workloadsBefore === undefined || registered === undefined || session === undefined) return undefined;
+
     try {
       const snapshot = await readWorkloadSnapshot(session, {
         node: registered.name,
@@ -149,13 +158,16 @@ export class NodeClearing {
         describeRegression(this.#workloadsBefore, snapshot);
       const open = regression ?? (await this.#commands.finish(registered.name, signal));
       if (open !== undefined) return open;
+
       const why = await this.#whyGatesWait(session.objects, observation, 'after', signal);
       if (why !== undefined) return withSkipOffer(why, this);
+
       // Leftover pods are harmless, so a failure to delete them does not hold the run.
       if (this.#undrainedPods.length > 0)
         await removeEndedReplicas(session.objects, registered.name, this.#undrainedPods, { signal }).catch(() =>
           signal.throwIfAborted(),
         );
+
       for (const [name, { by }] of snapshot.barred ?? [])
         this.#deps.report(`${node} is back, but ${barrierText(by)} keeps pods of ${name} Pending`);
       return undefined;
@@ -173,6 +185,7 @@ export class NodeClearing {
   ): Promise<string | undefined> {
     const { node, tools } = this.#deps;
     const skips = skippedGates(tools.confirmed);
+
     // Storage cannot recover on a cordoned node, so skip the check. It runs again before the next disruption.
     const asksStorage = hasOtherNodes(observation) && !(when === 'after' && this.#wasCordoned);
     const skipsStorage = when === 'before' ? storageSkippedBefore(this.#deps.step, tools.confirmed) : skips;
@@ -182,6 +195,7 @@ export class NodeClearing {
     this.wipeGate.replicas.adviseCures(storage);
     const closed = storage && whyGateIsClosed(storage);
     if (closed !== undefined) return `${closed}${cordonsText(observation)}`;
+
     return tools.confirmed.has(SKIP_GATES) ? undefined : tools.gates?.({ node, when, skips }, signal);
   }
 
@@ -199,10 +213,12 @@ export class NodeClearing {
     const registered = registeredNode(node, observation);
     const objects = this.#objects();
     if (registered === undefined || objects === undefined) return false;
+
     if (tools.gates !== undefined && !tools.confirmed.has(SKIP_GATES)) {
       this.#gatesDueOn = registered.name;
       await noteGates(objects, registered.name, 'due', { signal });
     }
+
     if (leavesCluster !== true) await this.#commands.begin(registered.name, signal);
     if (drains !== true) return false;
 
@@ -311,6 +327,7 @@ export class NodeClearing {
   /** Waits only once, however often the step's call is tried. */
   async #awaitVolumes(name: string, pods: readonly PlacedPod[], signal: AbortSignal): Promise<void> {
     if (this.#hasWaitedForVolumes) return;
+
     this.#hasWaitedForVolumes = true;
     const { clock, report } = this.#deps;
     const graceMs = Math.min(MAX_GRACE_MS, Math.max(0, ...pods.map((pod) => pod.graceMs)));
@@ -332,6 +349,7 @@ export class NodeClearing {
       // If this fails, the cordon keeps Ichor's record, so this run or the next lifts it.
       await uncordonAtBoot(objects, name, { staysOff, signal }).catch(() => signal.throwIfAborted());
     }
+
     this.#mayBeDown = true;
   }
 
@@ -339,10 +357,13 @@ export class NodeClearing {
   async #restore(isOff: boolean, signal: AbortSignal): Promise<string | undefined> {
     const name = this.#cordonedNode;
     if (name === undefined) return undefined;
+
     const isLeftToTalos = isOff && this.#isCordonedUntilBoot && this.#mayBeDown;
     if (isLeftToTalos && !this.#deps.budgets.holds(name)) return undefined;
+
     const objects = this.#objects();
     if (objects === undefined) return `an API server that uncordons ${name}`;
+
     try {
       if (!isLeftToTalos)
         await uncordonNode(objects, name, { isOff, wasLeftToTalos: this.#isCordonedUntilBoot, signal });
@@ -365,8 +386,10 @@ export class NodeClearing {
   async #uncordonAnyway(isOff: boolean): Promise<void> {
     const { clock, observer, report } = this.#deps;
     if (this.#cordonedNode === undefined) return;
+
     const deadline = withDeadline(clock, UNCORDON_RETRY_MS);
     const { signal } = deadline;
+
     try {
       while ((await this.#restore(isOff, signal)) !== undefined) {
         await sleep(clock, PAUSE_MS, signal);
@@ -412,12 +435,14 @@ function lostVolume(
   now: readonly ObservedVolume[] | undefined,
 ): string | undefined {
   if (now === undefined) return before.length === 0 ? undefined : 'its volumes could not be read';
+
   const lost = now.find(
     ({ id, phase }) =>
       phase !== 'ready' &&
       phase !== 'undeclared' &&
       before.some((earlier) => earlier.id === id && earlier.phase === 'ready'),
   );
+
   return lost === undefined
     ? undefined
     : `volume ${lost.id} is ${lost.phase}${lost.error === undefined ? '' : ` (${lost.error})`}`;

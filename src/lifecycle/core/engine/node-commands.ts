@@ -36,6 +36,7 @@ export class NodeCommands {
   async finishEarlier(observation: Observation, signal: AbortSignal): Promise<string | undefined> {
     const { disruptions, observer, tools } = this.#deps;
     if (!this.#hasCommands()) return undefined;
+
     for (const { name } of tools.cluster.nodes) {
       const registered = registeredNode(name, observation);
       if (registered?.areGatesDue !== true || !registered.ready || disruptions.gatedNodes.has(name)) continue;
@@ -44,6 +45,7 @@ export class NodeCommands {
       const why = await runAfter(this.#gatedNode(name, registered.name, signal));
       if (why !== undefined) return `the gates of ${name}, which an earlier run took down: ${why}`;
     }
+
     return undefined;
   }
 
@@ -71,6 +73,7 @@ export class NodeCommands {
       await this.finish(this.#registeredAs, deadline.signal).catch(() => undefined);
       deadline.dispose();
     }
+
     for (const gate of this.#startedGates)
       report(`the \`after\` command of the gate ${gate} is due: the next \`ichor apply\` runs it when ${node} is up`);
   }

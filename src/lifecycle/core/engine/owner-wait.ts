@@ -27,6 +27,7 @@ export class OwnerWait {
       this.#awaited = undefined;
       return before !== undefined && isUpgrade ? { kind: 'replan', why: `${before} has finished its run` } : undefined;
     }
+
     this.#awaited = owner.controller;
     const hint = `If that run is stuck, go on with ${confirmText([`skip:gate/${owner.controller}`])}.`;
     return { kind: 'pending', waitingFor: activityText(owner), hint, patienceMs: PATIENCE_MS };

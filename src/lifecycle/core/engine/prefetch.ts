@@ -17,11 +17,13 @@ const MAX_AGE_MS = 10 * 60_000;
 export function stepsBehindPrecautions(steps: readonly Step[]): ReadonlySet<Step> {
   const precautions = new Set<string>();
   const found = new Set<Step>();
+
   for (const step of steps) {
     if (!step.waitsFor.every((id) => precautions.has(id))) continue;
     if (traitsOf(step).isPrecaution === true) precautions.add(step.id);
     else if (step.waitsFor.length > 0) found.add(step);
   }
+
   return found;
 }
 
@@ -32,6 +34,7 @@ export function startPrefetch(
   signal: AbortSignal,
 ): Prefetch | undefined {
   if (action?.prefetch === undefined) return undefined;
+
   const controller = new AbortController();
   const download = action.prefetch(step, tools, AbortSignal.any([signal, controller.signal]));
   let expiresAt = Infinity;
@@ -40,6 +43,7 @@ export function startPrefetch(
     () => (expiresAt = monotonic(tools.clock) + MAX_AGE_MS),
     () => (expiresAt = -Infinity),
   );
+
   return {
     async take() {
       if (isTaken || monotonic(tools.clock) >= expiresAt) return undefined;

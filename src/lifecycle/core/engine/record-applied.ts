@@ -191,6 +191,7 @@ function recordedValues(
     const before = AppliedValues.of(record?.values?.get(recordedName(seen, record)), digest);
     values.set(seen.node, appliedValueEntries({ seen, form, image: images.get(seen.node), before, marks, digest }));
   }
+
   return values;
 }
 
@@ -204,6 +205,7 @@ function unconfirmedMarks(deps: RecordDeps, { nodes }: Observation, before?: App
     const { node, facts } = seen;
     const [config, wanted] = [valueOf(facts.config), deps.rendered.get(node)];
     if (config === undefined || wanted === undefined) continue;
+
     const added = config.differences.filter(({ change, isInert }) => change === 'added' && isInert !== true);
     const places = new Set(added.map(({ place }) => place));
     const form = places.size === 0 ? undefined : comparedForm(config, wanted, deps.digest);
@@ -213,6 +215,7 @@ function unconfirmedMarks(deps: RecordDeps, { nodes }: Observation, before?: App
       .map((id) => markOf(deps.digest, id));
     marks.set(node, new Set(lacking.filter((mark) => !confirmed.has(mark))));
   }
+
   return new Map([...marks].filter(([node, own]) => own.size > 0 && deps.rendered.has(node)));
 }
 
@@ -238,10 +241,12 @@ function desiredSettingMarks(
   return nodes.flatMap(({ node, facts }) => {
     const [config, wanted] = [valueOf(facts.config), rendered.get(node)];
     if (wanted === undefined) return [];
+
     const marks =
       config === undefined
         ? settingIdsIn(wanted.config).map((place) => markOf(digest, place))
         : fileSettingMarks(deps, { node, config, wanted }, (mark) => sent.has(sentSettingKey(node, mark)))?.claimed;
+
     return (marks ?? []).map((mark) => sentSettingKey(node, mark));
   });
 }
@@ -263,6 +268,7 @@ function fileSettingMarks(
 ): { readonly claimed: readonly string[]; readonly unsent: ReadonlySet<string> } | undefined {
   const form = comparedForm(config, wanted, digest);
   if (form === undefined) return undefined;
+
   const staged = [...(config.wantedStored ?? []), ...(config.unwantedStored ?? [])].map(({ place }) => place);
   const sent = sending.flatMap((step) => (step.node === node ? (traitsOf(step).sends ?? []) : []));
   const underway = new Set([...staged, ...sent]);
@@ -280,6 +286,7 @@ function fileSettingMarks(
       pending.size === 0 ? [] : enclosingIds(id).flatMap((enclosing) => pending.get(digest(enclosing)) ?? []);
     return { mark, isUnsent: changes.includes('added') || (changes.length > 0 && !wasClaimed(mark)) };
   });
+
   return {
     claimed: settings.flatMap(({ mark, isUnsent }) => (isUnsent ? [] : mark)),
     unsent: new Set(settings.flatMap(({ mark, isUnsent }) => (isUnsent ? mark : []))),

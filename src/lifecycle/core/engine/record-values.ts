@@ -42,6 +42,7 @@ export function appliedValueEntries(input: ValuesInput): ReadonlySet<string> {
 function settingCandidates({ seen, form, digest }: ValuesInput): readonly Candidate[] {
   const differences = valueOf(seen.facts.config)?.differences ?? [];
   const open = new Set(differences.flatMap(({ place, isInert }) => (isInert ? [] : place)));
+
   return [...settingValuesIn(form)].map(([id, value]) => [
     id,
     value,
@@ -51,6 +52,7 @@ function settingCandidates({ seen, form, digest }: ValuesInput): readonly Candid
 
 function imageCandidates({ seen, image }: ValuesInput): readonly Candidate[] {
   if (image === undefined) return [[IMAGE_ID, '', true]];
+
   const { extensions, kernelArgs } = runningImageParts(seen);
   const compared = nodeImageDrift(seen, image);
   const isApplied = isFactoryImage(image)
@@ -58,6 +60,7 @@ function imageCandidates({ seen, image }: ValuesInput): readonly Candidate[] {
       (compared.kind === 'differs' && compared.drift.reasons.every(({ kind }) => kind !== 'schematic'))
     : valueOf(seen.facts.config)?.differences.some(isInstallerChange) === false;
   const { added, kept, removed } = diffExtensions(extensions, image.extensions ?? image.listed?.extensions ?? []);
+
   // Only the node knows what else a pinned image has.
   const unlisted = isApplied && (image.extensions === undefined || image.mayHaveMore === true) ? removed : [];
   return [

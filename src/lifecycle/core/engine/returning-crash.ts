@@ -18,6 +18,7 @@ export class ReturningCrashes {
   lasting(problems: readonly NodeProblem[], needed: readonly string[], now: number): NodeProblem | undefined {
     const back = problems.filter((problem) => this.#before.has(problemKey(problem)));
     this.#since = new Map(back.map(problemKey).map((key) => [key, this.#since.get(key) ?? now]));
+
     return back.find(
       (problem) =>
         now - (this.#since.get(problemKey(problem)) ?? now) >=

@@ -74,12 +74,14 @@ export class RunLease {
     this.#isWanted = true;
     const why = whyNoLease(observation);
     if (why !== undefined) return { kind: 'unwritable', why };
+
     let other: { readonly holder: string; readonly expiresAt: number } | undefined;
     for (let answeredAt = monotonic(clock); ; await sleep(clock, PAUSE_MS, signal)) {
       const attempt = await this.#takeAtAnyServer(signal);
       const now = monotonic(clock);
       if (attempt.kind === 'held')
         return { kind: 'held', releasedBy: other !== undefined && now < other.expiresAt ? other.holder : undefined };
+
       if (attempt.kind === 'taken') {
         const waitingFor = this.#awaitHolder(attempt);
         if (other === undefined) report(`waiting for ${waitingFor}`);
@@ -109,14 +111,18 @@ export class RunLease {
   /** Returns a wait reason, or undefined if the step may act. Rejects like `acquire`. */
   async admit(step: Step, observation: Observation, signal: AbortSignal): Promise<string | undefined> {
     if (!needsLease(step)) return undefined;
+
     // Recheck the Lease before disruptions and cleanups. This computer may have lost the Lease while suspended, and such steps would harm the
     // new holder's work.
     const isCritical = countsTowardDisruptionLimit(step, observation) || traitsOf(step).cleansUp === true;
     if (!isCritical && this.#deps.lock.latest?.kind !== 'taken') return undefined;
+
     const attempt = await this.#take(signal);
     if (attempt.kind === 'taken') return this.#awaitHolder(attempt);
+
     // A repair proceeds without the Lease, since writing the Lease may depend on the repair.
     if (attempt.kind === 'held' || !isCritical || isRepair(step)) return undefined;
+
     return `the Kubernetes API, to check that no other run is taking nodes down (${attempt.why})`;
   }
 
@@ -156,10 +162,12 @@ export class RunLease {
       throw new BusyError(`${cluster} is being changed by ${holder}`, {
         hint: 'Wait for that run, or stop it on its computer. Then run this again. `kubectl -n kube-system get lease ichor` shows who is changing the cluster.',
       });
+
     this.#waitingSince ??= monotonic(clock);
     const seconds = HOLDER_DEADLINE_MS / 1000;
     if (monotonic(clock) - this.#waitingSince < HOLDER_DEADLINE_MS)
       return `${holder} to answer, or its Lease to expire (at most ${seconds} s)`;
+
     throw new BusyError(`${cluster} is locked by ${holder}, whose Lease did not expire within ${seconds} s`, {
       hint: 'If that holder is gone, run `kubectl -n kube-system delete lease ichor`. Then run this again.',
     });

@@ -31,6 +31,7 @@ function trial(seen?: () => Reached | undefined): Trial {
   const world = new SmallWorld(cluster, clock);
   const startedAt = clock.now();
   const events: RunEvent[] = [];
+
   return {
     world,
     events,
@@ -58,6 +59,7 @@ function trial(seen?: () => Reached | undefined): Trial {
         assess: async () => ({ conditions: [], causes: [] }),
       };
       const request = { command: 'ichor apply', ...(ask === undefined ? {} : { askToWait: ask }) };
+
       return clock.run(runOperation(parts, converge(), request, new AbortController().signal));
     },
   };

@@ -46,6 +46,7 @@ export async function runStepsWatched(
       stop.abort(reason);
     },
   });
+
   try {
     const outcomes = await runSteps({ ...engine, emit: watch.emit }, steps, stop.signal);
     return { outcomes, ...(refusal === undefined ? {} : { refusal }) };
@@ -128,6 +129,7 @@ class StalledNodes {
       this.#stalls.set(node, { since: monotonic(this.#deps.clock), isReported: false, ...known, obstacle });
       return;
     }
+
     this.#stalls.delete(node);
     if (this.#question?.nodes.every((name) => !this.#stalls.has(name)) === true) this.#question.stop.abort();
   }
@@ -135,11 +137,14 @@ class StalledNodes {
   #checkStalls(): void {
     this.#cancel = this.#deps.clock.setTimer(CHECK_INTERVAL_MS, () => this.#checkStalls());
     if (this.#question !== undefined) return;
+
     const due = [...this.#stalls].filter(([node, stall]) => this.#isDue(node, stall));
     if (due.length === 0) return;
+
     for (const [node, stall] of due) this.#stalls.set(node, { ...stall, isReported: true });
     const { ask, emit, steps } = this.#deps;
     if (ask !== undefined) return void this.#ask(ask, due);
+
     for (const [node, { obstacle }] of due) {
       const step = steps.find((candidate) => candidate.node === node)?.id;
       emit(
@@ -162,9 +167,11 @@ class StalledNodes {
     const stop = new AbortController();
     this.#question = { nodes, stop };
     const reasons = reasonsOf(due);
+
     try {
       if (await ask(reasons.map(({ why, hint }) => `${why}. ${hint}`).join('\n'), stop.signal)) return;
       if (stop.signal.aborted) return;
+
       const [first] = reasons;
       this.#deps.onRefusal(
         new IchorError('unreachable', `stopped waiting: ${reasons.map(({ why }) => why).join('; ')}`, {
@@ -189,6 +196,7 @@ function reasonsOf(due: readonly (readonly [string, Stall])[]): readonly Pick<Ob
     group.names.push(node);
     groups.set(key, group);
   }
+
   return [...groups.values()].map(({ names, obstacle: { why, hint } }) => ({
     why: `${names.join(', ')}: ${why}`,
     hint,
@@ -197,6 +205,7 @@ function reasonsOf(due: readonly (readonly [string, Stall])[]): readonly Pick<Ob
 
 function obstacleOf(reached: Reached, planned: Reached | undefined): Obstacle | undefined {
   if (reached.kind !== 'unreachable') return undefined;
+
   const { why, hint, away = [] } = reached;
   const last = away.at(-1);
   if (last?.barrier !== undefined)
@@ -206,12 +215,15 @@ function obstacleOf(reached: Reached, planned: Reached | undefined): Obstacle | 
       isLasting: true,
       patienceMs: BARRIER_REPORT_AFTER_MS,
     };
+
   if (why === CLOCKS_APART && hint !== undefined) return { why, hint, isLasting: true, patienceMs: REPORT_AFTER_MS };
   // A machine that is up with its port closed is starting or installing.
   if (last?.isUp === true) return undefined;
+
   const open = planned?.kind === 'unreachable' ? planned.ports?.find(({ state }) => state === 'open') : undefined;
   if (open !== undefined && hint === undefined)
     return { why: describePort(open), hint: portHint(open.state), isLasting: false, patienceMs: REPORT_AFTER_MS };
+
   return {
     why: hint === undefined ? 'nothing answers at its address' : why,
     hint:

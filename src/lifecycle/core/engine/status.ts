@@ -101,6 +101,7 @@ export class StatusReader {
     const { cluster, images, rendered, digest } = this.#deps;
     const session = this.#observer.kubernetes.session();
     let record: ReturnType<typeof readRecord> | undefined;
+
     return findPendingEdits({
       cluster,
       images,
@@ -143,6 +144,7 @@ export class StatusReader {
     const options = { sessions, clock: this.#deps.clock, findings: [], onSecrets };
     const evidence = await gatherEvidence((await this.#basics(signal)).evidence, options, signal);
     const cause = probeCauseOf({ ...evidence, probe, sources: [...DOCTOR_SOURCES, 'probe'] });
+
     // The run's redactor does not know a secret that somebody has set on a node.
     const hidden = (text: string): string => secrets.reduce((rest, secret) => rest.replaceAll(secret, SECRET), text);
     return cause && { message: hidden(`${causeText(cause)} [${cause.rule}]`), hint: hidden(cause.remedy) };
@@ -190,6 +192,7 @@ export class StatusReader {
   #check(request: VerifyRequest, signal: AbortSignal): Promise<VerifyResult> {
     const deps = this.#deps;
     const running = request.pending?.runningEndpoint;
+
     return verifyHealth(
       {
         ...deps,
@@ -211,6 +214,7 @@ export class StatusReader {
       .catch(() => undefined);
     signal.throwIfAborted();
     if (leaseObject === undefined || leaseObject.holder === '') return undefined;
+
     const hasExpired = this.#deps.clock.now() - leaseObject.renewedAt > leaseObject.durationMs + LEASE_CLOCK_SKEW_MS;
     return wasKilledOn(this.#deps.owner.host, leaseObject.holder) || hasExpired ? undefined : leaseObject.holder;
   }

@@ -11,6 +11,7 @@ export class SteadinessWatch {
       this.#since = undefined;
       return undefined;
     }
+
     if (this.#since?.mark !== steady.mark) this.#since = { mark: steady.mark, at: now };
     return now - this.#since.at < steady.ms ? steady.waitingFor : undefined;
   }

@@ -83,6 +83,7 @@ export class StepReport {
     const isNew = now - (this.#reasonSeenAt.get(what) ?? -Infinity) >= FLAP_MS;
     this.#reasonSeenAt.set(what, now);
     if (!isNew && now - shown.at < (now - since > LONG_WAIT.afterMs ? LONG_WAIT.announceMs : ANNOUNCE_MS)) return;
+
     this.#displayedTimer = { isQueued, since, at: now };
     const sinceMs = now - since;
     const times = {
@@ -91,11 +92,13 @@ export class StepReport {
       expectedMs: this.#step.estimateMs,
       deadlineMs: this.#kind.deadlineMs,
     };
+
     if (cause !== undefined && cause.hint !== this.#hint)
       this.progress(
         `warning: ${cause.message.replace(new RegExp(`^${this.#step.node}: `), '')} [${cause.rule}]; hint: ${cause.hint}`,
         'notice',
       );
+
     this.#hint = cause?.hint ?? this.#hint;
     this.emit({ kind: 'step-waiting', what, ...times });
   }
@@ -105,6 +108,7 @@ export class StepReport {
     const isOverdue = spentMs > Math.max(this.#step.estimateMs, MIN_OVERDUE_MS);
     if (this.#hasSaidOverdue || !isOverdue || this.#kind.hasOwnPatience === true) return;
     if (isQueued === true || this.#manualTask !== undefined) return;
+
     this.#hasSaidOverdue = true;
 
     const waitedMs = monotonic(this.#engine.clock) - (this.#wait?.since ?? 0);
@@ -152,6 +156,7 @@ export class StepReport {
       this.emit({ kind: 'step-done', evidence, tookMs, ...(remark !== undefined && { remark }) });
       return { kind: 'done', step: this.#step };
     }
+
     this.emit({ kind: 'step-skipped', evidence });
     return { kind: 'skipped', step: this.#step };
   }
@@ -164,6 +169,7 @@ export class StepReport {
       message: error.message,
       ...(error.hint === undefined ? {} : { hint: error.hint }),
     });
+
     return { kind: 'failed', step: this.#step, error };
   }
 

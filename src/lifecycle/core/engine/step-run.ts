@@ -103,6 +103,7 @@ export class StepRun {
     this.#causes = new WaitCauses(deps.engine.tools, deps.step, deps);
     this.#breaks = new BreakWatch(deps.engine, deps.step);
     this.#awaitedPod = new AwaitedPod(deps.engine.tools);
+
     // The boot that such a step waits for may have begun before the run.
     const { milestone, preparesPlan } = traitsOf(deps.step);
     const lookBackMs = milestone === 'answers' || preparesPlan === true ? EARLIER_BOOT_MS : 0;
@@ -163,15 +164,19 @@ export class StepRun {
         await this.#queue(signal);
         continue;
       }
+
       const known = this.#withBootAnswer(turn.wait);
       const cause = await this.#causes.current(known, this.#latestObservation, this.#isDue, signal);
       const podNote = await this.#awaitedPod.note(known.what, this.#latestObservation, signal);
       const wait = { ...optional('note', this.#causes.bootNote(this.#latestObservation) ?? podNote), ...known };
       if (cause?.isFinal === true) return this.#report.fail(deadEndError(cause));
+
       const broke = this.#isDue ? undefined : await this.#breaks.follow(this.#latestObservation, signal);
       if (broke !== undefined) return this.#report.fail(await breakError(engine, this.#deps.step, broke, signal));
+
       const spent = monotonic(engine.clock) - this.#startedAt - this.#claims.tookMs;
       if (spent >= kind.deadlineMs) return this.#report.fail(deadlineError(this.#deps, wait, spent, cause));
+
       this.#report.wait(wait.what, cause, wait.isQueued !== undefined, wait.note);
       this.#report.noteOverdue(wait, spent);
       const awayMs = Math.min(
@@ -184,8 +189,10 @@ export class StepRun {
       const waited = monotonic(engine.clock) - (this.#report.waitsFor?.since ?? polledAt);
       if (patienceMs !== undefined && waited >= patienceMs)
         return this.#report.fail(deadlineError(this.#deps, wait, waited, cause));
+
       // A precaution has verified its own result, so there is no effect to wait for.
       if (this.#acceptedCalls > accepted && traitsOf(this.#deps.step).isPrecaution === true) continue;
+
       await this.#waitForNextPoll(monotonic(engine.clock) - polledAt, kind.deadlineMs - spent, signal);
       if (wait.isQueued === true || this.#ownerWait.isWaiting) this.#startedAt += monotonic(engine.clock) - polledAt;
     }
@@ -278,6 +285,7 @@ export class StepRun {
     const { action } = this.#deps.kind;
     const acceptedBefore = this.#acceptedCalls;
     this.#isDue = judgement.isDue === true;
+
     // The user has done the manual task, so the step may make another call.
     if (!this.#isDue && this.#settledAt === Infinity) this.#settledAt = 0;
 
@@ -309,21 +317,27 @@ export class StepRun {
     const { step, disruptions, joining } = this.#deps;
     const admission = action.admit?.(step, observation, this.#acceptedCalls);
     if (admission?.kind === 'wait') return { kind: 'wait', wait: createWait(admission.waitingFor, admission.hint) };
+
     const unsafe = await this.#clearing.wipeGate.whyNotYet(observation, signal);
     if (unsafe !== undefined) return { kind: 'wait', wait: unsafe };
+
     const clearance = await this.#observePeers(observation, signal);
     const failed = disruptions.failed ?? joining.failed;
     if (failed !== undefined && countsTowardDisruptionLimit(step, observation)) {
       this.#report.emit({ kind: 'step-blocked', by: failed });
       return { kind: 'end', outcome: { kind: 'blocked', step, by: failed } };
     }
+
     if (clearance.kind === 'wait') return { kind: 'wait', wait: createWait(clearance.waitingFor) };
     if (this.#missesWindow(observation)) return this.#deferToNextPlan('too little of its maintenance window is left');
+
     // No await between here and `begin`, or two concurrent steps could both pass the limit check.
     const limit = this.#checkLimits(clearance.observation);
     if (limit !== undefined) return { kind: 'wait', wait: limit };
+
     this.#releaseSlot ??= this.#deps.actions.tryEnter();
     if (this.#releaseSlot === undefined) return { kind: 'queue' };
+
     if (countsTowardDisruptionLimit(step, observation)) disruptions.begin(step);
     this.#observationBeforeCall = observation;
     this.#report.start();
@@ -339,8 +353,10 @@ export class StepRun {
     const isDisruptive = countsTowardDisruptionLimit(step, observation);
     if (isDisruptive && startViolations(this.#deps, observation).length > 0 && !hasSecondNode(observation))
       return { kind: 'seen', observation };
+
     const waitingFor = await engine.lease?.admit(step, observation, signal);
     if (waitingFor !== undefined) return { kind: 'wait', waitingFor };
+
     return isDisruptive ? observeBeforeDisruption(engine, observation, step, signal) : { kind: 'seen', observation };
   }
 
@@ -352,13 +368,17 @@ export class StepRun {
     };
     const before = (await whyNotNow()) ?? (await this.#checkGates(observation, signal));
     if (before !== undefined) return { kind: 'retry', why: before };
+
     const isDrained = await this.#clearing.clear(observation, signal, traitsOf(this.#deps.step));
     if (this.#missesWindow(observation)) return { kind: 'retry', why: 'another window' };
+
     await whenEmpty?.();
     const after = this.#clearing.hasCordoned || whenEmpty !== undefined ? await whyNotNow() : undefined;
     if (after !== undefined) return { kind: 'retry', why: after };
+
     const unsafe = await this.#clearing.wipeGate.whyNotYet(observation, signal);
     if (unsafe !== undefined) return { kind: 'retry', why: unsafe.what };
+
     await this.#clearing.markPossiblyDown(traitsOf(this.#deps.step), signal);
     return { kind: 'cleared', isDrained };
   }
@@ -379,6 +399,7 @@ export class StepRun {
     if (permanent && this.#quorumFailingSince !== undefined && now - this.#quorumFailingSince < QUORUM_RECHECK_MS)
       return createWait(`etcd to tolerate losing a member: ${permanent.message}`, permanent.hint);
     if (permanent) throw createError('refused', `${this.#report.title}: ${permanent.message}`, permanent.hint);
+
     const [limit] = violations;
     return limit && turnWait(limit);
   }
@@ -388,6 +409,7 @@ export class StepRun {
     const { engine, step } = this.#deps;
     const closed = this.#isAtGate ? await this.#checkGates(observation, signal) : undefined;
     if (closed !== undefined) return closed;
+
     const context = {
       ...engine.tools,
       signal,
@@ -402,10 +424,12 @@ export class StepRun {
     const unsaved = await this.#claims.whyNotYet(context);
     if (unsaved !== undefined) return unsaved;
     if ((await engine.changes?.keepFormerConfig(step, signal)) === false) return `${step.node} to report its config`;
+
     await this.#breaks.noteBefore(observation, signal);
     await engine.lease?.prepareFor(step);
     await this.#causes.noteCrashes(observation, signal);
     let outcome: ActionOutcome;
+
     try {
       outcome = await action.run(step, context).finally(() => {
         this.#deps.headStart.markBegun(step.id);
@@ -418,7 +442,9 @@ export class StepRun {
       this.#report.progress(`the response was lost (${messageOf(reason)}); checking what happened`);
       return `${step.node ?? 'the cluster'} to show whether the call arrived`;
     }
+
     if (outcome.kind === 'retry') return outcome.why;
+
     this.#acceptedCalls += 1;
     this.#causes.noteCall(observation);
     this.#evidence = outcome.kind === 'accepted' ? outcome.evidence : undefined;
@@ -426,6 +452,7 @@ export class StepRun {
     if (outcome.kind === 'manual') this.#report.ask(outcome, observation);
     else if (this.#evidence === undefined) this.#report.progress('accepted');
     await this.#noteCall(signal);
+
     return step.waitingFor;
   }
 
@@ -453,10 +480,12 @@ export class StepRun {
     const seen = JSON.stringify(
       observation.nodes.map(({ reached, facts }) => [reached, request.facts.map((name) => facts[name])]),
     );
+
     if (seen !== this.#lastSeen) {
       this.#changedAt = monotonic(engine.clock);
       this.#report.emit({ kind: 'observed', nodes: observation.nodes, complete: false });
     }
+
     this.#lastSeen = seen;
     return observation;
   }
@@ -472,6 +501,7 @@ export class StepRun {
       pauseMs(kind, { quietMs, pollMs, mayAct, awaitsBoot, isFollowed: feed?.isComplete === true }),
       engine.minPauseMs?.(quietMs) ?? 0,
     );
+
     return waitForChange(engine.clock, { pauseMs: Math.min(pause, leftMs), feed }, signal);
   }
 }

@@ -109,22 +109,27 @@ export class WaitCauses {
     const isBehindSteps = wait.isQueued !== undefined && wait.nodes === undefined;
     if (isBehindSteps) this.#since = now;
     if (seen === undefined || isBehindSteps) return undefined;
+
     // The crash that is being cured is reported for a while, and the doctor's advice would be to apply the file again.
     if (traitsOf(this.#step).takesChangeBack === true && now - this.#since < EXCUSED_MS) return undefined;
+
     const nodes = wait.nodes ?? this.#nodesOfStep(seen);
     const answering = wait.nodes ?? nodes.filter((name) => nodeIn(seen, name)?.reached.kind === 'secure');
     const hasActed = this.#hasActed(seen) && !isDue;
     await this.#followProblems(answering, signal);
     const hasProblem = this.#problems.length > 0;
+
     // The step itself has taken its node away, or the control plane down.
     const isExpected = isPlannedOutage(this.#step) || (answering.length === 0 && this.#beforeCall !== undefined);
     if (!hasProblem && (isExpected || now - this.#since < this.#stalledMs(answering))) return undefined;
+
     const changedAt = Math.max(this.#since, this.#changed.at);
     this.#round.diagnoses.request(changedAt);
     const deadEnd = this.#deadEnd(wait, nodes, hasActed);
     const cause = deadEnd?.cause ?? this.#causeOn(nodes, changedAt, { isEarly: now - this.#since < EXCUSED_MS, isDue });
     const crash = hasActed && deadEnd === undefined ? this.#crashThatIsBack(wait, now) : undefined;
     if (crash !== undefined) return { rule: cause?.rule ?? 'check-fails', ...crash, isCrashLoop: true, isFinal: true };
+
     return (
       cause && {
         rule: cause.rule,
@@ -139,6 +144,7 @@ export class WaitCauses {
   #crashThatIsBack(wait: Wait, now: number): Pick<WaitCause, 'message' | 'hint'> | undefined {
     // The step waits for other nodes, or its own is back and the cluster recovers.
     if (wait.nodes !== undefined || wait.hint === RECOVERY_WAIT.hint || isPlannedOutage(this.#step)) return undefined;
+
     const crash = this.#crashes?.lasting(this.#problems, traitsOf(this.#step).needsComponents ?? [], now);
     return (
       crash && {
@@ -175,6 +181,7 @@ export class WaitCauses {
   ): Cause | undefined {
     const { diagnoses, disruptions, endedAt, open } = this.#round;
     const repairs = [...open].filter((step) => isRepair(step) && (isDue || step !== this.#step));
+
     // Its advice would be to start the run that is going on.
     const isBeingRepaired = (cause: Cause): boolean =>
       cause.commands?.some(({ argv }) => argv[0] === 'ichor' && argv[1] === 'apply') === true &&
@@ -190,6 +197,7 @@ export class WaitCauses {
       cause.nodes.every(
         (name) => name !== this.#step.node && (disrupted.includes(name) || (endedAt.get(name) ?? -Infinity) > seenAt),
       );
+
     return diagnoses
       .since(since)
       .slice(0, hasCrash(this.#problems) ? 2 : 1)
@@ -208,10 +216,13 @@ export class WaitCauses {
   /** Returns false until a reboot that the step has requested has happened. Only what is seen after it counts. */
   #hasActed(seen: Observation): boolean {
     if (traitsOf(this.#step).takesNodeDown !== true) return true;
+
     const node = nodeIn(seen, this.#step.node ?? '');
     const before = this.#beforeCall;
+
     // Without a call of this step, the node may be going down for an earlier run.
     if (node && (before === undefined ? acceptsConfigChanges(node) : hasRebooted(node, before))) return true;
+
     this.#round.endedAt.set(this.#step.node, monotonic(this.#tools.clock));
     return false;
   }
@@ -226,6 +237,7 @@ export class WaitCauses {
       this.#hasMissedCrash = found.length === 0 && hasCrash(this.#problems) && !this.#hasMissedCrash;
       if (!this.#hasMissedCrash) this.#problems = found;
     }
+
     const key = JSON.stringify([nodes, this.#problems.map(({ kind, service }) => [kind, service])]);
     if (key !== this.#changed.key) this.#changed = { at: now, key };
   }

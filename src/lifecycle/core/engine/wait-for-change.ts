@@ -31,8 +31,10 @@ export function waitForChange(clock: Clock, pause: PollPause, signal: AbortSigna
       stopped();
       return;
     }
+
     signal.addEventListener('abort', stopped, { once: true });
     ends.push(() => signal.removeEventListener('abort', stopped), clock.setTimer(pauseMs, rested));
+
     if (feed !== undefined)
       ends.push(
         feed.onSign(() => {

@@ -61,6 +61,7 @@ export async function verifyHealth(
   const seen = new Map<string, string>();
   let upSince: number | undefined;
   let runningDns: HealthInput['dns'];
+
   for (let hasWaited = false; ; hasWaited = true) {
     const { pending, absent = pending?.newNodes ?? [] } = request;
     const ofFile = await healthInput(deps, absent, signal);
@@ -70,17 +71,21 @@ export async function verifyHealth(
     const input = { ...ofFile, cluster: withRunningEndpoint(ofFile.cluster, pending), dns, pending };
     request.onInput?.(input);
     const conditions = await checkHealth({ ...input, isThorough: request.patienceMs === 0, now: deps.clock.now() });
+
     for (const condition of conditions) {
       const text = `${condition.state} ${condition.message}`;
       if (seen.get(condition.name) !== text) request.onChange(condition);
       seen.set(condition.name, text);
     }
+
     const now = monotonic(deps.clock);
     if (isFinal(conditions) || now - startedAt >= request.patienceMs) return { conditions, input, hasWaited };
     if (request.isHopeless?.(conditions) === true) return { conditions, input, hasWaited };
+
     const isUp = isFinal(conditions.filter(({ stage }) => stage !== 'parts'));
     upSince = isUp ? (upSince ?? now) : undefined;
     if (upSince !== undefined && now - upSince >= COMPONENTS_TIMEOUT_MS) return { conditions, input, hasWaited };
+
     await sleep(
       deps.clock,
       Math.max(isUp ? COMPONENTS_PAUSE_MS : PAUSE_MS, deps.minPauseMs?.(now - startedAt) ?? 0),
@@ -115,6 +120,7 @@ async function healthInput(deps: VerifyDeps, absent: readonly string[], signal: 
   const session = observer.kubernetes.session();
   if (answer.kind === 'unread')
     return { cluster, nodes, images, kubernetes: { kind: 'closed', why: answer.why }, signal };
+
   return {
     cluster,
     nodes,

@@ -35,6 +35,7 @@ function seeing({ stage = 'running', services = [], late = [], node = {}, reache
       schedulable: true,
       ...(isIt ? node : {}),
     };
+
     return {
       node: name,
       reached: (isIt ? reached : undefined) ?? { kind: 'secure', address: '10.0.4.9' },

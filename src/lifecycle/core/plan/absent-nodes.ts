@@ -38,8 +38,10 @@ function absentPlane(name: string, observation: Observation): Omit<AbsentNode, '
   const registered = registeredNode(name, observation);
   if (seen !== undefined && seen.reached.kind !== 'secure')
     return registered === undefined ? undefined : { why: `${name} does not answer`, hint: awayHint(name) };
+
   const stage = seen === undefined ? undefined : valueOf(seen.facts.stage)?.stage;
   if (stage !== undefined && stage !== 'running') return { why: `${name} is ${stage}` };
+
   const services = (seen === undefined ? undefined : valueOf(seen.facts.services)) ?? [];
   const broken = services.find(
     ({ id, state, health }) => SERVICES.includes(id) && (state !== 'Running' || health === 'unhealthy'),
@@ -49,6 +51,7 @@ function absentPlane(name: string, observation: Observation): Omit<AbsentNode, '
       why: `${broken.id} on ${name} is ${broken.state === 'Running' ? 'not healthy' : broken.state}`,
       hint: `\`ichor services ${shellWord(name)} ${shellWord(broken.id)}\` says why.`,
     };
+
   // The API server may still be restarting after a config change by an earlier run or a user.
   const lagging = seen === undefined ? [] : laggingComponents(seen);
   const server = lagging.find(({ part }) => part === 'kube-apiserver');
@@ -57,8 +60,10 @@ function absentPlane(name: string, observation: Observation): Omit<AbsentNode, '
       why: `kube-apiserver on ${name} is not ready (${server.why})`,
       hint: `If the API server does not come up, \`ichor logs ${shellWord(name)} kube-apiserver\` says why.`,
     };
+
   if (registered === undefined) return undefined;
   if (isNotReady(name, observation)) return { why: `${name} is not Ready` };
+
   return isBeingDrained(registered, observation.at)
     ? {
         why: `${name} is cordoned, so somebody may be about to take it down`,
@@ -103,9 +108,11 @@ export function awayHint(name: string): string {
 export function isAbsentWorker(name: string, observation: Observation): boolean {
   if (registeredNode(name, observation) === undefined) return false;
   if (isNotReady(name, observation)) return true;
+
   const seen = nodeIn(observation, name);
   if (seen === undefined) return false;
   if (seen.reached.kind !== 'secure') return true;
+
   const stage = valueOf(seen.facts.stage)?.stage;
   // Check the kubelet too, since an earlier run or a user may have just restarted it.
   const kubelet = valueOf(seen.facts.services)?.find(({ id }) => id === 'kubelet');

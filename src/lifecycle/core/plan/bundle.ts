@@ -14,8 +14,10 @@ type HintedFinding = Finding & { readonly hint: string };
 export function outdatedBundle(bundle: BundleState | undefined): HintedFinding | undefined {
   const outdated = outdatedSecrets(bundle);
   if (bundle === undefined || outdated.length === 0) return undefined;
+
   const nodes = [...new Set(outdated.flatMap(({ differsOn }) => differsOn))];
   const titles = outdated.map(({ name }) => SECRET_TITLES[name]).join(', ');
+
   // Without the right Talos CA, a rotated cluster is indistinguishable from a different cluster.
   const isLockedOut = isOutdated(bundle, 'talos-ca');
   const hints = [
@@ -24,6 +26,7 @@ export function outdatedBundle(bundle: BundleState | undefined): HintedFinding |
     'If the bundle is lost, `ichor secrets import --from-node ADDRESS --to FILE --age RECIPIENT` reads it back with a talosconfig that works.',
     isLockedOut && 'For machines that were never in this cluster, see `ichor explain foreign-node`.',
   ];
+
   return {
     ...byRule('bundle-outdated'),
     message: `${bundle.file} is outdated${isLockedOut ? ', or belongs to another cluster' : ''}: ${nodeListWithVerb(nodes, 'use')} a different ${titles}`,
@@ -67,6 +70,7 @@ export function strayCas({
         message: `${nodeListWithVerb(names, 'accept')} another ${SECRET_TITLES[secret]} (SHA-256 ${sha256}) that is in neither the bundle nor the cluster file`,
         hint: `If somebody has begun a rotation, finish it with their bundle. Otherwise \`ichor rotate ${secret}\` or \`ichor rotate all\` removes the extra CA. To keep that CA, add it to the cluster file with a patch.`,
       };
+
       return { secret, finding };
     },
   );

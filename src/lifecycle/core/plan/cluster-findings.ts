@@ -29,9 +29,11 @@ export function clusterFindings({ findings, steps, held = [] }: Plan, observatio
   return findings.filter(({ rule, severity, node, accepted, stops }) => {
     if (severity === 'notice' || accepted !== undefined || stops !== undefined || NOT_OF_CLUSTER.has(rule))
       return false;
+
     // The health rules say why a node is away.
     if ((nodeIn(observation, node ?? '')?.reached.kind ?? 'secure') !== 'secure') return false;
     if (!hasRun || LASTING.has(rule)) return true;
+
     const entry = RULES.get(rule);
     return entry?.about !== 'run' && occasionsOf(entry?.consequence).length === 0;
   });

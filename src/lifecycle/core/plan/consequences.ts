@@ -32,11 +32,13 @@ const IS_OCCASION: Readonly<Record<Occasion, (traits: Traits, step: Step) => boo
 export function withConsequences(plan: Plan, input: Input, { canStop }: { readonly canStop: boolean }): Plan {
   const steps = [...plan.steps, ...(plan.held ?? []).map(({ step }) => step)];
   const ofFile = markAccepted(input.cluster, findingsAboutSteps({ ...plan, steps }, input));
+
   // `--node` may have removed the steps that a finding is about.
   const ofPlanner = [...plan.findings, ...(plan.accepted ?? [])].flatMap((finding): readonly Finding[] => {
     const stops = finding.stops?.filter((id) => steps.some((step) => step.id === id));
     return stops?.length === 0 ? [] : [{ ...finding, ...optional('stops', stops) }];
   });
+
   // The planner has seen the machine, so its finding replaces the file's.
   const added = ofFile.filter((finding) => !ofPlanner.some((own) => replaces(own, finding)));
   const all = [...ofPlanner, ...added].map((finding) =>
@@ -47,6 +49,7 @@ export function withConsequences(plan: Plan, input: Input, { canStop }: { readon
     !isAccepted(finding) || (wipes && predictsFailure(RULES.get(finding.rule)));
   const accepted = all.filter((finding) => !isPrinted(finding));
   const { accepted: _, ...rest } = plan;
+
   return {
     ...rest,
     steps: canStop ? awaitingPremises(plan.steps, all, input.cluster) : plan.steps,
@@ -65,23 +68,29 @@ export function findingsAboutSteps(
   const relevant = steps.filter(
     (step) => !isOnSkewedNode(step, observation) && Object.values(IS_OCCASION).some((is) => is(traitsOf(step), step)),
   );
+
   // Linting renders every config, which an idle plan must not pay for.
   if (relevant.length === 0) return [];
+
   const changed = new Set(relevant.map(({ node }) => node));
   const newer = cluster.nodes.flatMap((node) => {
     const config = changed.has(node.name) ? rendered.get(node.name)?.config : undefined;
     return config === undefined ? [] : newerSettingFindings(cluster, node, config);
   });
+
   return [...fileFindings(cluster), ...newer].flatMap((finding): readonly Finding[] => {
     const rule = RULES.get(finding.rule);
     if (rule?.about !== 'file' || finding.severity === 'error') return [];
+
     const occasions = [...occasionsOf(rule.consequence)];
     // A Talos upgrade of a later stage has no step yet, so the Kubernetes upgrade that leads to it stands in.
     if (occasions.includes('upgrade') && path.some(({ part }) => part === 'talos')) occasions.push('kubernetes');
     const affected = relevant.filter((step) => occasions.some((occasion) => concerns(finding, occasion, step)));
     if (affected.length === 0) return [];
+
     const premise = premiseOf(finding, affected, observation);
     if (premise === 'refuted') return [];
+
     return [{ ...finding, severity: 'warning', ...(premise === 'seen' && { stops: affected.map(({ id }) => id) }) }];
   });
 }

@@ -14,15 +14,18 @@ export function whyCorrectionWaits(
 ): string | undefined {
   const [node, seen] = [cluster.nodes.find(({ name }) => name === step.node), nodeIn(observation, step.node ?? '')];
   if (node === undefined || seen === undefined) return undefined;
+
   const installer = traitsOf(step).pulls === 'installer' ? overlookedInstaller(node) : undefined;
   if (installer !== undefined && runsOtherImage(seen, installer))
     return 'it installs the image of a patch with `extraMounts`, which Ichor up to 0.6.0 overlooked';
+
   const config = valueOf(seen.facts.config);
   const added =
     config?.differences.filter(
       (difference) => difference.change === 'added' && settlesDifference(step, difference, config),
     ) ?? [];
   if (added.length === 0) return undefined;
+
   const omitted = omittedSettings(node).find((name) =>
     added.some(({ document, path }) => `${document} ${path}`.includes(name)),
   );

@@ -24,27 +24,33 @@ export function orderDisruptions(
 ): readonly Step[] {
   const disruptions = disruptionsByNode(steps, nodes, isDisruptive);
   if (disruptions.length === 0) return sortTopologically(steps);
+
   const { canary } = cluster.limits;
   const first = disruptions.filter(({ node }) => node === canary);
   const waits = new Map<string, readonly string[]>();
+
   // Also wait for nodes that an earlier run changed and left unready, although they have no disruptive step now.
   const unready = steps.filter(
     (step) => traitsOf(step).milestone === 'joins' && !disruptions.some(({ node }) => node === step.node),
   );
+
   for (const disruption of disruptions.filter(({ node }) => node !== canary)) {
     const isEarlier = ({ node = '' }: Step): boolean =>
       node === canary || waveOf(cluster, node) < waveOf(cluster, disruption.node);
     const earlier = first.filter(({ node }) => groupOf(node) < groupOf(disruption.node));
     startAfter(disruption, [...earlier, { until: unready.filter(isEarlier).map(({ id }) => id) }], waits);
   }
+
   for (const disruption of disruptions) chainDisruptiveSteps(disruption, waits);
   const limit = Math.max(1, cluster.limits.maxUnavailable);
   let before: readonly NodeDisruption[] = [];
+
   for (const number of new Set(disruptions.map(({ node }) => groupOf(node)))) {
     const group = disruptions.filter(({ node }) => groupOf(node) === number);
     orderGroup(group, { before, limit }, waits);
     before = group;
   }
+
   return sortTopologically(
     steps.map((step) => {
       const more = [...new Set(waits.get(step.id))].filter((id) => !step.waitsFor.includes(id));
@@ -68,6 +74,7 @@ function orderGroup(
   const workers = group.filter((disruption) => disruption.role === 'worker');
   for (const [index, disruption] of planes.entries())
     startAfter(disruption, index === 0 ? before : planes.slice(index - 1, index), waits);
+
   for (const [index, disruption] of workers.entries()) {
     // The workers that must have recovered first. Earlier workers are covered transitively.
     const window = workers.slice(Math.max(0, index - 2 * limit + 1), Math.max(0, index - limit + 1));
@@ -101,16 +108,20 @@ export function ancestorsOf(steps: readonly Step[]): ReadonlyMap<string, Readonl
   const collect = (step: Step): ReadonlySet<string> => {
     const cached = known.get(step.id);
     if (cached) return cached;
+
     const all = new Set<string>();
     known.set(step.id, all);
+
     for (const id of step.waitsFor) {
       const before = byId.get(id);
       all.add(id);
       if (before) for (const earlier of collect(before)) all.add(earlier);
     }
+
     return all;
   };
   for (const step of steps) collect(step);
+
   return known;
 }
 
@@ -143,11 +154,13 @@ function disruptionsByNode(
 ): readonly NodeDisruption[] {
   const sorted = sortTopologically(steps);
   const ancestors = ancestorsOf(steps);
+
   return nodes.flatMap((node) => {
     const own = sorted.filter((step) => step.node === node.name);
     const disruptive = own.filter(isDisruptive);
     const [first] = disruptive;
     if (first === undefined) return [];
+
     const after = own.filter((step) => disruptive.some((begun) => ancestors.get(step.id)?.has(begun.id)));
     return [
       {
@@ -184,19 +197,24 @@ function sortTopologically(steps: readonly Step[]): readonly Step[] {
   const placed = new Set<string>();
   const sorted: Step[] = [];
   let left = steps;
+
   while (left.length > 0) {
     const isReady = (step: Step): boolean => step.waitsFor.every((id) => placed.has(id) || !ids.has(id));
     const later: Step[] = [];
+
     for (const step of left) {
       if (isReady(step)) {
         sorted.push(step);
         placed.add(step.id);
       } else later.push(step);
     }
+
     // The remaining steps form a cycle. Keep their order; the engine reports them.
     if (later.length === left.length) return [...sorted, ...later];
+
     left = later;
   }
+
   return sorted;
 }
 

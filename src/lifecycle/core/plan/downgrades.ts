@@ -25,9 +25,11 @@ export function downgradeFindings({ steps, input }: Draft): readonly Finding[] {
     known.consents.push(...downgradeConsents(step));
     downgrades.set(JSON.stringify(downgrade), known);
   }
+
   return [...downgrades.values()].map(({ downgrade, consents }) => {
     const nodes = [...new Set(consents.map(({ subject }) => subject))];
     const missing = consents.map(consentToken).filter((token) => input.confirmed?.has(token) !== true);
+
     return {
       ...byRule('downgrade'),
       message: `the file is behind the cluster: ${downgrade.product} ${downgrade.to} is a downgrade from ${downgrade.from} for ${nodes.join(', ')}`,

@@ -24,8 +24,10 @@ export function editedSettings(
   const [config, wanted] = [valueOf(seen.facts.config), rendered.get(seen.node)];
   const form = settings.length > 0 && config && wanted ? comparedForm(config, wanted, digest) : undefined;
   if (form === undefined) return [];
+
   const values = [...settingValuesIn(form)];
   const changed = new Set(values.flatMap(([id, value]) => (applied.hasOtherThan(id, value) ? digest(id) : [])));
+
   // A missing list or document is one difference, but the record has its entries.
   const known = new Set([...new Set(values.flatMap(([id]) => (applied.has(id) ? enclosingIds(id) : [])))].map(digest));
   return settings.filter((setting) => {

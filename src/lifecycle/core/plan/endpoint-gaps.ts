@@ -17,6 +17,7 @@ export function endpointGapFindings(
   const alone = planes.length === 1 ? planes[0] : controlPlaneAtEndpoint(cluster, knownIpsIn(observation));
   const count = steps.filter((step) => step.node === alone?.name && traitsOf(step).restartsApiServer === true).length;
   if (alone === undefined || count === 0) return [];
+
   const why = planes.length === 1 ? 'the only control plane' : 'the endpoint';
   return [
     {

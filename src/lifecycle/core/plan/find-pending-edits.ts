@@ -43,6 +43,7 @@ export async function findPendingEdits(input: PendingInput): Promise<PendingEdit
     step.impact === 'none' || traitsOf(step).addon?.isUnseen === true ? [] : (traitsOf(step).addon ?? []),
   );
   const runningEndpoint = runningEndpointOf(compared);
+
   return {
     nodes,
     ...(undecidedNodes.length > 0 && { undecidedNodes }),
@@ -70,6 +71,7 @@ function comparedNodes({ cluster, images, observation, plan }: PendingInput): re
     const [seen, image] = [nodeIn(observation, name), images.get(name)];
     const config = seen && valueOf(seen.facts.config);
     if (seen?.reached.kind !== 'secure' || config === undefined) return [];
+
     const inert = plan.differences.flatMap((group) => (group.node === name && group.isInert ? group.differences : []));
     return {
       name,
@@ -142,6 +144,7 @@ async function findNewNodes({ cluster, observation, readRecord }: PendingInput):
       !isUnknownToCluster(spec, cluster, observation) || valueOf(seen.facts.install)?.failure !== undefined;
     return hasTraces ? [] : spec.name;
   });
+
   // Only the record tells a new node from a dead one whose Node was deleted.
   const record = strangers.length === 0 ? undefined : await readRecord();
   return strangers.filter((name) => record?.applied.has(name) === false);
@@ -177,6 +180,7 @@ function describeNodeChanges(nodes: readonly PendingOnNode[], { plan, hasSamples
         !(isRefused && /VolumeConfig\/|systemDiskEncryption/.test(`${setting.document} ${setting.path}`)) &&
         (!hasSamples || (isWholeDocument(setting) && setting.change !== 'changed')),
     );
+
     return [hasNewImage ? 'a new image' : '', settingsText(own)].flatMap((text) => (text === '' ? [] : { name, text }));
   });
   return [...groupBy(changes, ({ text }) => text)].map(

@@ -9,6 +9,7 @@ import type { Plan } from './plan.ts';
 export function planOf({ input, steps, differences, findings, consents }: Draft, path?: Plan['path']): Plan {
   const marked = markAccepted(input.cluster, findings);
   const accepted = marked.filter(isAccepted);
+
   return {
     v: 1,
     cluster: input.cluster.name,

@@ -85,6 +85,7 @@ export function withHeldEdits(input: PlanInput, heldEdits: readonly HeldEdit[]):
       const isHeld = heldEdits.some(({ settings }) => place in settings && settings[place] === values[place]);
       return isHeld ? { ...difference, wasTakenBack: true as const } : difference;
     });
+
     return { ...seen, facts: { ...seen.facts, config: { ...config, value: { ...config.value, differences } } } };
   };
 

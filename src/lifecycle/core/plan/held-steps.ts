@@ -31,12 +31,14 @@ export function stepWindowState(step: Step, { cluster, observation, confirmed, n
     const states = observation.nodes.map(({ node }) => windowStateAt(windowsOf(cluster, node), now, beginsOutageMs));
     return states.find(({ kind }) => kind === 'closed') ?? { kind: 'open' };
   }
+
   if (
     step.node === undefined ||
     confirmed?.has(SKIP_WINDOW) === true ||
     !countsTowardDisruptionLimit(step, observation)
   )
     return { kind: 'open' };
+
   return windowStateAt(windowsOf(cluster, step.node), now, step.estimateMs);
 }
 
@@ -66,12 +68,15 @@ function hold(plan: Plan, cluster: WindowInput['cluster'], windowOf: (step: Step
     const until = windowState.kind === 'closed' ? untilText(step, windowState, cluster) : (before?.until ?? '');
     held.set(step.id, { step, until });
   }
+
   if (held.size === 0) return plan;
+
   const all = [...held.values()];
   const steps = withoutPostponed(
     plan.steps,
     all.map(({ step }) => step),
   );
+
   return { ...plan, steps, held: [...(plan.held ?? []), ...all], estimateMs: criticalPathMs(steps) };
 }
 
@@ -81,6 +86,7 @@ export function withoutPostponed(steps: readonly Step[], postponed: readonly Ste
   const upgraded = new Set(
     postponed.filter((step) => traitsOf(step).upgrades === 'kubernetes').map(({ node }) => node),
   );
+
   return withoutSteps(
     steps,
     (step) => !ids.has(step.id) && !(traitsOf(step).pulls === 'kubernetes' && upgraded.has(step.node)),

@@ -23,8 +23,10 @@ export function nodeImageDrift(observed: NodeObservation, wanted: WantedImage): 
   if (reached.kind !== 'secure') return { kind: 'unknown', why: `${observed.node} is ${reached.kind}` };
   if (facts.talos.kind === 'unread') return { kind: 'unknown', why: facts.talos.why };
   if (facts.extensions.kind === 'unread') return { kind: 'unknown', why: facts.extensions.why };
+
   // A node that runs from memory has not installed anything.
   if (valueOf(facts.systemDisk) === null) return { kind: 'unknown', why: `${observed.node} runs from memory` };
+
   const schematic = valueOf(facts.schematic);
   const { ofSchematic: kernelArgs, contentId, commandLine = [] } = valueOf(facts.kernelArgs) ?? {};
   const drift = imageDrift(
@@ -39,6 +41,7 @@ export function nodeImageDrift(observed: NodeObservation, wanted: WantedImage): 
     },
     wanted.kernelArgs === undefined ? wanted : { ...wanted, kernelArgs: wanted.kernelArgs.map(shownArgument) },
   );
+
   return drift.reasons.length === 0 ? { kind: 'same' } : { kind: 'differs', drift };
 }
 
@@ -86,6 +89,7 @@ function extensionGaps({ facts }: NodeObservation, wanted: WantedImage): readonl
     const lacking = lackedExtensions({ facts }, wanted).join(', ');
     return lacking === '' ? [] : [`the node does not get ${lacking}, which the pinned schematic lacks`];
   }
+
   const { added, removed } = diffExtensions(facts.extensions.value, wanted.extensions);
   return [
     ...(added.length === 0 ? [] : [`it does not report the extensions ${added.join(', ')} of its schematic`]),

@@ -58,6 +58,7 @@ function world(nodes: Readonly<Record<string, Seen>>): Observation {
       const registered = seen.isRegistered
         ? { name: node, internalIps: [], kubelet: '', ready: true, waitsForCni: false, schedulable: true }
         : null;
+
       return {
         node,
         reached: { kind: seen.inMaintenance ? 'maintenance' : 'secure', address: '10.0.4.9' },

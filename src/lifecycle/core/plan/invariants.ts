@@ -66,6 +66,7 @@ export function violationsOf(
   const others = consents.filter(
     (required) => required.need === 'required' && !ofSteps.some(({ consent }) => consent?.loss === required.loss),
   );
+
   return [
     ...startViolations(steps, input),
     ...orderViolations(steps, input),
@@ -122,6 +123,7 @@ function orderViolations(steps: readonly Step[], input: InvariantInput): readonl
   const disruptive = steps.filter(
     (step) => step.node !== undefined && planes.has(step.node) && countsTowardDisruptionLimit(step, input.observation),
   );
+
   return unorderedControlPlanes(steps, disruptive).map(([left, right]) => ({
     invariant: 'control-planes-together',
     step: right.id,
@@ -140,6 +142,7 @@ function startViolations(steps: readonly Step[], { cluster, observation }: Invar
         ? etcdOf(observation).existenceEvidence
         : etcdOf(observationAfterEtcdWipes(steps, observation)).liveEvidence;
       const elsewhere = `etcd may be bootstrapped only on a control plane, not on ${step.node ?? 'no node'}`;
+
       return [
         index > 0 && { invariant: 'second-bootstrap', message: 'a plan may bootstrap etcd only once' },
         isEmpty && !planes.includes(step.node ?? '') && { invariant: 'bootstrap-elsewhere', message: elsewhere },
@@ -171,6 +174,7 @@ export function consentsOf(step: Step, { cluster, observation }: InvariantInput)
     ...lost,
     need: 'required',
   }));
+
   // With `followsBoot` the node is not a voter yet, so check whether it will be the only one.
   const isAlone =
     followsBoot === true
@@ -185,6 +189,7 @@ export function consentsOf(step: Step, { cluster, observation }: InvariantInput)
     ...versionOwnerConsents(step, observation),
   ];
   if (!isAlone || isAllowedOutage === true) return others;
+
   const loss = onlyControlPlaneLoss(node);
   return [
     ...others,
@@ -257,14 +262,17 @@ export function quorumLossWithout(
       message: `Ichor cannot tell whether etcd works without ${node}: its etcd was not read`,
       hint: 'Wait until etcd on that node answers.',
     };
+
   const { voters: present, size: known } = etcdOf(observation);
   if (known === 1 || !present.some((voter) => voter.node === node)) return undefined;
+
   const down = new Set([node, ...away]);
   // A member that leaves shrinks the cluster; a member that is merely down does not.
   const total = leavesEtcd ? known - 1 : known;
   const left = present.filter((voter) => voter.healthy && !down.has(voter.node)).length;
   const needed = majorityOf(total);
   if (left >= needed) return undefined;
+
   return {
     invariant: 'quorum',
     message: `etcd has ${total} voters and needs ${needed}; without ${[...down].join(', ')} only ${left} would be left`,
@@ -279,12 +287,14 @@ export function quorumLossWithout(
 
 function limitViolations(step: Step, inDisruption: readonly Step[], input: InvariantInput): readonly Violation[] {
   if (!countsTowardDisruptionLimit(step, input.observation)) return [];
+
   const roleOf = (name: string | undefined): string | undefined =>
     input.cluster.nodes.find((node) => node.name === name)?.role;
   const role = roleOf(step.node);
   const others = new Set(
     inDisruption.filter((other) => other.node !== step.node && roleOf(other.node) === role).map((other) => other.node),
   );
+
   return (role === 'controlplane' ? planeLimitViolations : workerLimitViolations)(step, [...others], input);
 }
 
@@ -304,6 +314,7 @@ function workerLimitViolations(
     const node = registeredNode(other, observation);
     return node === undefined || node.waitsForCni;
   });
+
   // Disrupting an already unavailable worker costs nothing, and two such workers would otherwise deadlock.
   const isAlreadyUnavailable =
     isNotReady(name, observation) ||
@@ -320,6 +331,7 @@ function workerLimitViolations(
       gone === undefined
         ? {}
         : { hint: `${awayHint(gone)} A higher \`limits.maxUnavailable\` lets the run continue without it.` };
+
     return [
       {
         ...full(`${away.join(', ')} ${plural(away.length, 'is', 'are')} ${state}`),
@@ -328,7 +340,9 @@ function workerLimitViolations(
       },
     ];
   }
+
   if (isAlreadyUnavailable || new Set([...away, ...stillJoining]).size < limit) return [];
+
   const why = `${stillJoining.join(', ')} ${plural(stillJoining.length, 'is', 'are')} still joining the cluster`;
   return [{ ...full(why), endsInThisRun: true }];
 }
@@ -350,8 +364,10 @@ function planeLimitViolations(
     : absentControlPlanes(cluster, observation, name).filter((other) => !goesOnWithout(step, other.name, observation));
   const [first] = absent;
   if (first === undefined && inDisruption.length === 0) return [];
+
   const why =
     first === undefined ? `${inDisruption.join(', ')} is being disrupted` : absent.map((node) => node.why).join('; ');
+
   return [
     {
       invariant: 'max-unavailable',

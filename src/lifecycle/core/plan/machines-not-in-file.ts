@@ -28,6 +28,7 @@ function unlistedFinding({ name, member, registered }: UnlistedMachine): Finding
     const message = `${name} is a member of etcd, but not in the file`;
     return { ...byRule('etcd-member-unnamed'), message, hint };
   }
+
   const message = `${name} is a Node of the cluster, but not in the file${registered?.ready === true ? '' : '. While it is not Ready, it counts towards `limits.maxUnavailable`, and other workers may wait for it'}`;
   return { ...byRule('node-unnamed'), message, hint };
 }

@@ -31,11 +31,13 @@ function spansAround(windows: readonly MaintenanceWindow[], now: number): readon
     return Array.from({ length: 10 }, (_, index) => spanOn(window, today + (index - 1) * DAY_MS) ?? []).flat();
   });
   const merged: Span[] = [];
+
   for (const span of single.toSorted((one, other) => one.opensAt - other.opensAt)) {
     const last = merged.at(-1);
     if (last === undefined || span.opensAt > last.closesAt) merged.push(span);
     else merged[merged.length - 1] = { ...last, closesAt: Math.max(last.closesAt, span.closesAt) };
   }
+
   return merged;
 }
 
@@ -57,6 +59,7 @@ function wallClock(moment: number, timezone: string): number {
       .map(({ type, value }) => [type, Number(value)]),
   );
   const at = (name: Intl.DateTimeFormatPartTypes): number => parts.get(name) ?? 0;
+
   return Date.UTC(at('year'), at('month') - 1, at('day'), at('hour'), at('minute'), at('second'));
 }
 
@@ -82,6 +85,7 @@ function dateFormatFor(timezone: string): Intl.DateTimeFormat {
       second: 'numeric',
     });
   formats.set(timezone, format);
+
   return format;
 }
 

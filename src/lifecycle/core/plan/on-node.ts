@@ -23,9 +23,11 @@ export function planOnNode(
 ): Plan {
   const draft = draftOf(input);
   const answers = isTarget(draft.inventory.binding(node));
+
   // Keep the cordon of a node that an interrupted removal drained and powered off: its Node is deleted next.
   planLeftovers(draft, isForGood && !answers ? [node] : []);
   const findings = [...endpointFindings(input, node, { isForGood, answers }), ...(add(draft) ?? []), ...draft.findings];
+
   // Skip this node's overdue gates, since the command may be its repair. Skip all overdue gates if nothing is disrupted.
   const isGated = draft.steps.some((step) => countsTowardDisruptionLimit(step, input.observation));
   const needless = passGates.among(draft.steps).filter((step) => !isGated || step.node === node);
@@ -50,5 +52,6 @@ function endpointFindings(
   const hint = 'Set `endpoint` to a VIP or another control plane, and run `ichor apply`.';
   if (isForGood && answers)
     throw new IchorError('refused', message, { hint: `${NOTHING_CHANGED} ${hint} Then remove it.` });
+
   return [{ ...byRule('endpoint-goes'), message, ...(isForGood && { hint }), node }];
 }

@@ -23,8 +23,10 @@ export function isImageNew(seen: NodeObservation, wanted: WantedImage): boolean 
   const { facts } = seen;
   if (installerRecord(seen)?.image === wanted.installer) return false;
   if (!isFactoryImage(wanted)) return valueOf(facts.config)?.differences.some(isInstallerChange) === true;
+
   const [named, image] = [valueOf(facts.configKinds), nodeImageDrift(seen, wanted)];
   if (named === undefined || image.kind !== 'differs') return false;
+
   const isNamed = [wanted.schematicId, wanted.schematicIdOlder].some(
     (id) => id !== undefined && id === named.installerSchematic,
   );
@@ -39,6 +41,7 @@ export function isInstallerChange(difference: ConfigDifference): boolean {
 export function imageFaults(seen: NodeObservation, wanted: WantedImage, applied: AppliedValues): ImageFaults {
   const { added, removed } = extensionDrift(valueOf(seen.facts.extensions) ?? [], wanted);
   const wasApplied = (name: string): boolean => applied.has(extensionId(name));
+
   return {
     extensions: [
       ...new Set([...added, ...lackedExtensions(seen, wanted)].filter(wasApplied)),

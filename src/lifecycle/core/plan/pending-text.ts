@@ -33,6 +33,7 @@ export function settingsText(differences: readonly ConfigDifference[]): string {
   );
   const all = [...new Set(differences.flatMap((difference) => versionsText(difference) ?? [])), ...sections];
   const more = all.length > MAX_NAMES ? ` and ${all.length - MAX_NAMES} more` : '';
+
   return `${all.slice(0, MAX_NAMES).join(', ')}${more}`;
 }
 

@@ -25,14 +25,17 @@ function findingsOn(observed: NodeObservation, config: string, steps: readonly S
   const { node, facts } = observed;
   const running = valueOf(facts.config);
   if (running === undefined) return [];
+
   const stops = steps.filter(({ impact }) => ['reboot', 'upgrade', 'resize'].includes(impact)).map(({ id }) => id);
   const corrected = running.differences.filter(
     (difference) =>
       VOLUME_TYPE.is(difference) && steps.some((step) => kindOf(step).settles?.(step, difference, running)),
   );
+
   return declaredVolumes(config).flatMap((volume) => {
     const pending = pendingType(observed, volume);
     if (pending === undefined || corrected.some(({ document }) => document === volume.document)) return [];
+
     return {
       ...byRule('volume-type-pending'),
       node,

@@ -73,6 +73,7 @@ export function subplanForNodes(plan: Plan, names: ReadonlySet<string>): Plan {
   const awaited = new Set(plan.steps.flatMap(({ node = '', waitsFor }) => (names.has(node) ? waitsFor : [])));
   const isSelected = (step: Step): boolean =>
     step.node === undefined || names.has(step.node) || (traitsOf(step).endsEarlierRun === true && awaited.has(step.id));
+
   // Manifests are synced only once all nodes have the new version (for kube-proxy) and all control planes have the new manifests.
   const isPartial = plan.steps.some((step) => traitsOf(step).precedesManifests === true && !isSelected(step));
   const idle = waitsForOthers(plan.steps, names);
@@ -80,6 +81,7 @@ export function subplanForNodes(plan: Plan, names: ReadonlySet<string>): Plan {
     plan.steps,
     (step) => isSelected(step) && !idle.includes(step.id) && !(isPartial && traitsOf(step).syncsManifests),
   );
+
   return {
     ...plan,
     steps,
@@ -106,11 +108,13 @@ function waitsForOthers(steps: readonly Step[], names: ReadonlySet<string>): rea
 export function withoutSteps(steps: readonly Step[], isKept: (step: Step) => boolean): readonly Step[] {
   const before = new Map<string, readonly string[]>();
   const kept: Step[] = [];
+
   for (const step of steps) {
     const waitsFor = [...new Set(step.waitsFor.flatMap((id) => before.get(id) ?? []))];
     if (isKept(step)) kept.push({ ...step, waitsFor });
     before.set(step.id, isKept(step) ? [step.id] : waitsFor);
   }
+
   return kept;
 }
 
@@ -142,21 +146,26 @@ export function whyPlanIsStale(earlier: Plan, now: Plan): string | undefined {
   if (earlier.specDigest !== now.specDigest)
     return 'the file or the secrets have changed since, or this release of Ichor renders other configs';
   if ((earlier.limitsDigest ?? now.limitsDigest) !== now.limitsDigest) return '`limits` or `gates` have changed since';
+
   // Include held steps, whose window may have opened since. Exclude precautions, which earlier releases did not list.
   const allOf = ({ steps, held = [] }: Plan): readonly Step[] => [
     ...withoutPrecautions(steps),
     ...held.map(({ step }) => step),
   ];
   const present = new Map(allOf(now).map((step) => [step.id, step]));
+
   for (const step of allOf(earlier)) {
     const same = present.get(step.id);
     if (same === undefined) return `${step.id} is not needed any more`;
+
     const changedFact = step.facts.find(
       (fact) => same.facts.find((candidate) => candidate.path === fact.path)?.digest !== fact.digest,
     );
     if (changedFact) return `${changedFact.path} has changed since`;
+
     present.delete(step.id);
   }
+
   const [added] = present.keys();
   return added === undefined ? undefined : `${added} is now also needed`;
 }

@@ -21,12 +21,16 @@ export function premiseOf(finding: Finding, steps: readonly Step[], observation:
   if (causedBy !== undefined)
     return bringsSetting(matchSettings(...causedBy), steps, nodeIn(observation, node)) ? 'seen' : 'unknown';
   if (certain === 'on-bare-metal') return bareMetalPremise(nodeIn(observation, node)?.facts);
+
   // The add-on may be running, and then the step does nothing.
   if (steps.some((step) => traitsOf(step).addon?.isUnseen)) return 'unknown';
+
   const platform = observation.platform && valueOf(observation.platform);
   if (certain === 'always' || platform === undefined) return 'seen';
+
   // In a running cluster, somebody may have supplied by hand what the file lacks.
   if (certain === 'in-new-cluster' || platform.hasDns === undefined) return 'unknown';
+
   return platform.hasDns ? 'refuted' : 'seen';
 }
 
@@ -56,9 +60,11 @@ export function awaitingPremises(
     .flatMap(
       ({ certain, causedBy, node }) => (certain === 'on-bare-metal' || causedBy !== undefined ? node : plane) ?? [],
     );
+
   // A preparing round includes the step that powers the machine on, but no earlier one.
   const startsAtOnce = ({ waitsFor }: Step): boolean =>
     !steps.some((earlier) => waitsFor.includes(earlier.id) && earlier.waitsFor.length > 0);
+
   return steps.map((step) =>
     witnesses.includes(step.node ?? '') && traitsOf(step).milestone === 'answers' && startsAtOnce(step)
       ? { ...step, args: { ...step.args, preparesPlan: true } }
@@ -73,11 +79,13 @@ const VIRTUAL_MAC = /^(.[26ae]|bc:24:11|00:50:56|00:0c:29|00:16:3e|00:15:5d):/i;
 /** A VM can have a real disk or a real NIC by passthrough, so bare metal takes both as evidence. */
 function bareMetalPremise(facts: NodeFacts | undefined): Premise {
   if (facts === undefined) return 'unknown';
+
   // A BMC's virtual media and iSCSI volumes appear on bare metal too.
   const disks = (valueOf(facts.disks) ?? []).filter(
     ({ cdrom, transport }) => !cdrom && transport !== 'usb' && transport !== 'iscsi',
   );
   if (disks.some(({ name, model, transport }) => VIRTUAL_DISK.test(`${name} ${model} ${transport}`))) return 'refuted';
+
   const cards = (valueOf(facts.links) ?? []).filter(({ physical }) => physical);
   const hasRealCards = cards.length > 0 && !cards.some(({ mac, permanentMac = mac }) => VIRTUAL_MAC.test(permanentMac));
   return disks.length > 0 && hasRealCards ? 'seen' : 'unknown';

@@ -14,6 +14,7 @@ export function pulledImages(cluster: Cluster, steps: readonly Step[]): readonly
   const nodesPulling = (image: Traits['pulls']): ReadonlySet<string | undefined> =>
     new Set(steps.filter((step) => traitsOf(step).pulls === image).map(({ node }) => node));
   const [booting, installing] = [nodesPulling('boot-medium'), nodesPulling('installer')];
+
   return cluster.nodes.flatMap((node) => {
     if (isContainer(node)) return [];
     if (booting.has(node.name)) return [requiredInstaller(cluster, node), requiredMedia(cluster, node)];
@@ -25,6 +26,7 @@ export function pulledImages(cluster: Cluster, steps: readonly Step[]): readonly
 export function publishConsents({ cluster, observation }: PlanInput, steps: readonly Step[]): readonly Consent[] {
   const running = new Set(observation.nodes.map(({ facts }) => valueOf(facts.schematic)));
   const unseen = pulledImages(cluster, steps).filter(({ image }) => !running.has(image.schematicId));
+
   return publicationsOf(unseen).map(({ host, nodes }) => ({
     action: 'publish',
     subject: host,

@@ -28,10 +28,12 @@ export function refusalOfSteps({ findings }: Plan, steps: readonly Step[]): Refu
 
 function refusalFor(failures: readonly Finding[]): Refusal | undefined {
   if (failures.length === 0) return undefined;
+
   const isPlain = ({ rule }: Finding): boolean => rule === 'would-be-refused';
   const messages = new Set(failures.map((failure) => (isPlain(failure) ? failure.subject : failure.message)));
   const hints = new Set([...failures.map(({ hint }) => hint), acceptanceHint(failures)].filter(Boolean));
   const lead = failures.some(({ rule }) => predictsFailure(RULES.get(rule))) ? 'a step would fail' : 'a step is unsafe';
+
   return {
     message: `${failures.every(isPlain) ? '' : `${lead}: `}${[...messages].join('; ')}`,
     hint: [...hints].join(' ') || undefined,

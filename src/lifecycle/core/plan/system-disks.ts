@@ -16,11 +16,13 @@ export function coverSystemDisks(
 ): readonly Consent[] {
   const continuesRebuild = steps.some((step) => traitsOf(step).continuesRebuild);
   if (!continuesRebuild && !consents.some(({ action }) => action === 'destroy')) return consents;
+
   const isSystemDisk = ({ action, subject, node = '' }: Consent): boolean => {
     const seen = nodeIn(observation, node);
     const disk = seen && valueOf(seen.facts.systemDisk)?.devPath.replace('/dev', node);
     return action === 'erase' && (subject === node || subject === disk);
   };
+
   // A reboot in such a plan belongs to the upgrade of the new cluster, which is still empty.
   return consents.map((consent) =>
     consent.action === 'destroy' || consent.action === 'reboot' || isSystemDisk(consent)

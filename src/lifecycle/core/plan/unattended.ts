@@ -63,17 +63,22 @@ export function whyNotUnattended(step: Step, input: UnattendedInput): string | u
   if (traits.takesFrom !== undefined) return `it takes the data from under ${traits.takesFrom.join(', ')}`;
   if (traits.waitsWith !== undefined)
     return `it belongs together with a change that never runs unattended (${traits.waitsWith.join(', ')})`;
+
   const barred =
     traits.needsPerson ?? BARRED_TRAITS.find(([trait]) => Boolean(traits[trait]))?.[1] ?? BARRED_IMPACTS[step.impact];
   if (barred !== undefined) return barred;
   if (traits.isRoutine !== true && !onlyWaits(step)) return 'it never runs unattended';
+
   const [consent] = ownConsents(step, input);
   if (consent !== undefined) return consent.loss;
+
   const correction = whyCorrectionWaits(step, input);
   if (correction !== undefined) return correction;
+
   const hasWindow = windowsOf(input.cluster, step.node ?? '').length > 0;
   if (traits.disruptsPods === true && !hasWindow)
     return 'it changes the pod network or the storage, and the file has no maintenance window';
+
   return traits.takesNodeDown === true && !hasWindow
     ? 'it takes the node down, and the file has no maintenance window for it'
     : undefined;
@@ -85,21 +90,26 @@ export function unattendedSubplan(whole: Plan, input: UnattendedInput): Plan {
   const { held: waiting = [], consents = [], ...rest } = plan;
   const required = consents.filter(({ need }) => need === 'required');
   const left = new Map<string, LeftStep>();
+
   for (const step of [...plan.steps, ...waiting.map((heldStep) => heldStep.step)]) {
     const found = leftStep(step, { ...input, required, left });
     if (found !== undefined) left.set(step.id, found);
   }
+
   const stepsOfLeft = (): readonly Step[] => [...left.values()].map(({ step }) => step);
   const due = withoutPostponed(plan.steps, stepsOfLeft());
   const failure = refusalOfSteps(plan, due);
+
   if (failure !== undefined)
     for (const step of due.filter((candidate) => traitsOf(candidate).cleansUp !== true))
       left.set(step.id, { step, to: 'person', why: failure.message, confirm: [] });
+
   for (const step of idleWaits(withoutPostponed(plan.steps, stepsOfLeft())))
     left.set(step.id, { step, to: 'cluster', why: `waiting for ${step.waitingFor}`, confirm: [] });
   const steps = withoutPostponed(plan.steps, stepsOfLeft());
   const held = waiting.filter(({ step }) => !left.has(step.id));
   const offers = consents.filter(({ need }) => need !== 'required');
+
   return {
     ...rest,
     steps,
@@ -113,14 +123,17 @@ export function unattendedSubplan(whole: Plan, input: UnattendedInput): Plan {
 /** Applies `limits.upgradeOnlyControlPlane`. It grants no `reboot` consent, which would allow other reboots too. */
 function withAllowedOutage(plan: Plan, { cluster, observation }: UnattendedInput): Plan {
   if (cluster.limits.upgradeOnlyControlPlane === undefined) return plan;
+
   const isAllowed = (node = ''): boolean => isOnlyVoter(node, observation) && windowsOf(cluster, node).length > 0;
   const allow = (step: Step): Step =>
     (traitsOf(step).upgrades === 'control-plane' || traitsOf(step).leavesFailedImage === true) && isAllowed(step.node)
       ? { ...step, args: { ...step.args, isAllowedOutage: true } }
       : step;
+
   // Every other step that reboots the node still asks for its own consent.
   const isOfOutage = ({ action, need, node }: Consent): boolean =>
     action === 'reboot' && need === 'required' && isAllowed(node);
+
   return {
     ...plan,
     steps: plan.steps.map(allow),
@@ -141,13 +154,16 @@ function leftStep(step: Step, context: Context): LeftStep | undefined {
   if (before.length > 0 && before.every(({ to }) => to === 'cluster')) return { step, to: 'cluster', confirm: [] };
   if (before.length === 0 && traitsOf(step).milestone === 'answers')
     return { step, to: 'cluster', why: `waiting for ${step.waitingFor}`, confirm: [] };
+
   const owner = awaitedOwner(step, context.observation, new Set());
   if (owner !== undefined && countsTowardDisruptionLimit(step, context.observation))
     return { step, to: 'cluster', why: `waiting for ${activityText(owner)}`, confirm: [] };
+
   const asked = context.required.filter(({ node }) => node === undefined || node === step.node);
   const confirm = [...ownConsents(step, context), ...asked].map(consentToken);
   const why = whyNotUnattended(step, context) ?? asked[0]?.loss;
   if (why !== undefined) return { step, to: 'person', why: `${kindOf(step).describe(step)}: ${why}`, confirm };
+
   return before.length === 0 ? undefined : { step, to: 'person', confirm };
 }
 

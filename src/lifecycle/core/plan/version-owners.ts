@@ -48,6 +48,7 @@ function consentsToChange(
     const version = owner.enforced[name];
     if (owner.product !== product || version === undefined) return [];
     if (direction(from, to) * direction(to, version) >= 0) return [];
+
     return [
       {
         action: 'overwrite',
@@ -71,6 +72,7 @@ function direction(from: string, to: string): number {
 export function requestConsentOfOwners(draft: Draft): void {
   const { cluster, observation } = draft.input;
   if (!draft.steps.map(traitsOf).some(({ isOfStage, repairs }) => isOfStage === true && repairs !== true)) return;
+
   for (const { name, talos, kubernetes } of cluster.nodes) {
     const facts = nodeIn(observation, name)?.facts;
     const changes = [

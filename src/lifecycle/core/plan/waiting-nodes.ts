@@ -30,6 +30,7 @@ export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster,
     .filter((step) => traitsOf(step).upgrades !== undefined)
     .flatMap(({ node = '' }) => (names.has(node) ? [] : node));
   if (whole.path === undefined || behind.length === 0 || plan.steps.length > 0) return plan;
+
   const why = `the next stage begins when this one is done on ${[...new Set(behind)].join(', ')}: run it without --node`;
   const waiting = cluster.nodes.flatMap(({ name, talos: to }): readonly NodeDifference[] => {
     const seen = names.has(name) ? nodeIn(observation, name) : undefined;
@@ -37,16 +38,19 @@ export function planForNodes(whole: Plan, names: ReadonlySet<string>, { cluster,
     if (seen === undefined || from === undefined) return [];
     if (compareVersions(from, to) !== 0)
       return [{ node: name, why, differences: [{ document: 'image', path: 'talos', change: 'changed', from, to }] }];
+
     // The full plan omits these image differences, since a later stage of the same run resolves them.
     const images = valueOf(seen.facts.config)?.differences.filter(isKubernetesImage) ?? [];
     const isListed = plan.differences.some(
       ({ node, differences }) => node === name && differences.some(isKubernetesImage),
     );
+
     return images.length === 0 || isListed ? [] : [{ node: name, why, differences: images }];
   });
   const others = plan.differences.map((difference) =>
     difference.differences.every(isKubernetesImage) ? { ...difference, why } : difference,
   );
+
   return { ...plan, differences: [...waiting, ...others] };
 }
 
@@ -54,6 +58,7 @@ function refusePartialOutage({ steps }: Plan, names: ReadonlySet<string>): void 
   const needed = steps.flatMap((step) => (traitsOf(step).continuesOutage === true ? (step.node ?? []) : []));
   const omitted = [...new Set(needed)].filter((node) => !names.has(node));
   if (omitted.length === 0) return;
+
   throw new IchorError(
     'refused',
     `the plan changes the network of all pods, and cannot leave out ${omitted.join(', ')}`,
@@ -89,6 +94,7 @@ function withCanaryWarning(plan: Plan, whole: Plan, canary: string | undefined):
   const due = kindsOf(whole, (node) => node === canary);
   const isPassed = kindsOf(plan, (node) => node !== canary).some((kind) => due.includes(kind));
   if (!isPassed || plan.steps.some(({ node }) => node === canary)) return plan;
+
   const message = `the canary ${canary} does not have this change yet: with --node the selected nodes go before it`;
   return { ...plan, findings: [...plan.findings, { ...byRule('canary-passed'), message }] };
 }
@@ -104,6 +110,7 @@ function withWaveWarning(plan: Plan, whole: Plan, cluster: Cluster): Plan {
   const isPassed = (node: string): boolean => !selected.includes(node) && waveOf(cluster, node) < last;
   const passed = new Set([...changing(whole), ...unready].filter(isPassed));
   if (passed.size === 0) return plan;
+
   const message = `with --node the selected nodes go before ${[...passed].join(', ')}, ignoring the order of the waves`;
   return { ...plan, findings: [...plan.findings, { ...byRule('wave-passed'), message }] };
 }

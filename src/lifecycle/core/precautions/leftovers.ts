@@ -14,6 +14,7 @@ import { traitsOf } from '../step/step-kind.ts';
 export function planLeftovers(draft: Draft, except: readonly string[] = []): void {
   // Skip the cleanup during an etcd alarm. Its writes would be rejected, and would hold up the steps that clear the alarm.
   if (etcdAlarms(draft.input.observation).length > 0) return;
+
   planUncordons(draft, except);
   planBudgets(draft);
   planStoppedWorkloads(draft);
@@ -25,6 +26,7 @@ export function planLeftovers(draft: Draft, except: readonly string[] = []): voi
 export function afterLeftovers({ input, steps }: Draft): readonly Step[] {
   const first = steps.filter((step) => traitsOf(step).cleansUp).map(({ id }) => id);
   if (first.length === 0) return steps;
+
   return steps.map((step) =>
     countsTowardDisruptionLimit(step, input.observation)
       ? { ...step, waitsFor: [...new Set([...step.waitsFor, ...first])] }

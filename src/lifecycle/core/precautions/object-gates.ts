@@ -18,6 +18,7 @@ export function withObjectGates(
 ): AskGates | undefined {
   const own = (cluster.gates ?? []).filter((gate) => 'object' in gate);
   if (own.length === 0) return gates;
+
   const whyClosed = async (gate: ObjectGate, signal: AbortSignal): Promise<string | undefined> => {
     const server = objects();
     if (server === undefined) return 'no API server answers';
@@ -25,14 +26,17 @@ export function withObjectGates(
     // A simulated cluster lacks what GitOps installs in the real one.
     return isSimulated === true && closed?.isMissing === true ? undefined : closed?.why;
   };
+
   return async (about, signal) => {
     // The user's programs go first: they may take minutes, in which a backup can begin.
     const others = await gates?.(about, signal);
     const reasons = others === undefined ? [] : [others];
+
     for (const { name, object } of own.filter((gate) => !about.skips(gate.name))) {
       const why = await whyClosed(object, signal).catch(messageOf);
       if (why !== undefined) reasons.push(`gate ${name}: ${why}`);
     }
+
     signal.throwIfAborted();
     return reasons.length === 0 ? undefined : reasons.join('; ');
   };

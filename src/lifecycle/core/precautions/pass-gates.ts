@@ -34,6 +34,7 @@ export function planGates(draft: Draft): void {
   for (const { name } of cluster.nodes) {
     const seen = nodeIn(observation, name);
     if (seen?.reached.kind !== 'secure' || registeredNode(name, observation)?.areGatesDue !== true) continue;
+
     passGates.add(draft, {
       node: name,
       because: `an earlier run ended before the gates had passed (annotation ${GATES_DUE})`,
@@ -50,15 +51,19 @@ async function run({ node }: NodeStep, context: StepContext): Promise<ActionOutc
   const { confirmed, gates, observation, signal } = context;
   const [objects, registered] = [context.kubernetes?.()?.objects, registeredNode(node, observation)];
   if (objects === undefined || registered === undefined) return { kind: 'retry', why: 'the Kubernetes API' };
+
   const failed = await runAfter({ ...context, objects, node, registeredAs: registered.name });
   if (failed !== undefined) return { kind: 'retry', why: `the gates to pass: ${failed}` };
+
   const why = confirmed.has(SKIP_GATES)
     ? undefined
     : await gates?.({ node, when: 'after', skips: skippedGates(confirmed) }, signal);
   if (why !== undefined) return { kind: 'retry', why: withSkipOffer(`the gates to pass: ${why}`, context) };
+
   if (confirmed.has(SKIP_GATES))
     context.report(`the pending gates for ${node} are skipped because of \`--confirm skip:gates\``);
   await noteGates(objects, registered.name, 'passed', { signal });
   context.expireNodes?.();
+
   return { kind: 'accepted' };
 }

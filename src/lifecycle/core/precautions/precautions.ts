@@ -33,6 +33,7 @@ export function withPrecautions(plan: Plan, input: PlanInput, probes?: ProbeMemo
 
 function withGatesAndBackups(plan: Plan, input: PlanInput): Plan {
   if (!plan.steps.some(mayNeedPrecaution)) return plan;
+
   const draft = draftOf(input);
   const loss = etcdLoss(draft, plan.steps);
   const backup = backupBeforeWipe(input, plan.steps, loss);
@@ -40,11 +41,13 @@ function withGatesAndBackups(plan: Plan, input: PlanInput): Plan {
   if (backup !== undefined)
     saveEtcd.add(draft, { ...nextPrecautionFields(draft, 'data is erased', 'the backup'), args: backup });
   addKeptSecrets(draft, plan.steps, loss);
+
   for (const args of plan.steps.flatMap((step) => traitsOf(step).restores ?? []))
     verifyBackup.add(draft, {
       ...nextPrecautionFields(draft, 'etcd is restored from this backup', 'the file to be read'),
       args,
     });
+
   const stated = plan.steps.map((step) => withStatedRisk(step, loss, backup));
   const steps = withRoutineBackup(draft, afterPrecautions(stated, draft.steps));
   return { ...plan, steps, estimateMs: criticalPathMs(steps) };
@@ -69,6 +72,7 @@ function etcdLoss({ input, inventory: { etcd } }: Draft, all: readonly Step[]): 
   const isErased = ({ node }: { readonly node: string }): boolean => steps.some((step) => step.node === node);
   const nodes = input.observation.nodes.filter(isErased);
   const isKept = etcd.voters.some((voter) => voter.healthy && !isErased(voter));
+
   // A sole member also holds a last copy: after two bootstraps, the other voters belong to a different etcd cluster.
   return { steps, nodes, isLastCopy: !isKept || nodes.some(({ node }) => etcd.membersWith(node) === 1) };
 }
@@ -96,21 +100,26 @@ function backupBeforeWipe(
 ): SaveEtcdArguments | undefined {
   const isAskedFor = steps.some((step) => traitsOf(step).needsBackup === 'wipe');
   const sources = isAskedFor ? observation.nodes.filter(hasEtcd) : loss.isLastCopy ? loss.nodes : [];
+
   // Skip nodes that are already being wiped. They can no longer be read, and the interrupted run has saved their databases.
   const readable = sources.filter((seen) => seen.reached.kind === 'secure' && mayHaveEtcd(seen) && !isResetting(seen));
   if (readable.length === 0) return undefined;
+
   const holders = readable.map(({ node }) => node);
   const [source] = steps.flatMap((step) => traitsOf(step).restores ?? []);
   if (source !== undefined)
     return { occasion: 'recovery', holders, ...(source.revision === undefined && { into: source.path }) };
+
   return { occasion: 'wipe', holders, ...(!readable.some(isVoter) && { mayBeUnreadable: true }) };
 }
 
 /** Adds a warning to the wipe's consent if it may erase the last copy of etcd without a backup. */
 function withStatedRisk(step: Step, loss: EtcdLoss, backup: SaveEtcdArguments | undefined): Step {
   if (!loss.isLastCopy || !loss.steps.includes(step) || (backup !== undefined && !backup.mayBeUnreadable)) return step;
+
   const [{ destroys }, seen] = [traitsOf(step), loss.nodes.find(({ node }) => node === step.node)];
   if (destroys === undefined || seen === undefined || !mayHaveEtcd(seen) || isResetting(seen)) return step;
+
   const risk = backup?.holders?.includes(seen.node)
     ? 'its etcd database, with no backup if it cannot be read'
     : 'any etcd data on it, which cannot be backed up';
@@ -135,6 +144,7 @@ function addGates(draft: Draft, steps: readonly Step[]): void {
   const { cluster, confirmed } = draft.input;
   const first = steps.find(endsCluster)?.node;
   if (first === undefined || !cluster.gates?.length || confirmed?.has(SKIP_GATES) || hasTeardownBegun(draft)) return;
+
   checkGates.add(draft, {
     ...nextPrecautionFields(draft, 'the cluster is wiped', 'the gates to pass'),
     args: { first },
@@ -146,9 +156,11 @@ function addKeptSecrets(draft: Draft, steps: readonly Step[], loss: EtcdLoss): v
   const { cluster, observation } = draft.input;
   const isWiped = loss.steps.map(traitsOf).some(({ wipes, leavesCluster }) => wipes !== undefined || leavesCluster);
   if (cluster.keep === undefined || !isWiped) return;
+
   const { file } = cluster.keep;
   const isResumed = steps.some(endsCluster) && observation.kubernetes.kind === 'unread' && hasTeardownBegun(draft);
   if (isResumed && cluster.addonFiles?.[file] !== undefined) return;
+
   saveKept.add(draft, {
     ...nextPrecautionFields(draft, 'a control plane is wiped', 'the Secrets to be saved'),
     args: { file, isLastCopy: loss.isLastCopy },
@@ -159,6 +171,7 @@ function addKeptSecrets(draft: Draft, steps: readonly Step[], loss: EtcdLoss): v
 function afterPrecautions(steps: readonly Step[], precautions: readonly Step[]): readonly Step[] {
   const last = precautions.at(-1);
   if (last === undefined) return steps;
+
   const early = preparingSteps(steps);
   return [
     ...early,
@@ -174,6 +187,7 @@ function withRoutineBackup(draft: Draft, steps: readonly Step[]): readonly Step[
   );
   const [first] = guarded;
   if (first === undefined || saveEtcd.among(draft.steps).length > 0) return steps;
+
   const because = traitsOf(first).upgrades === undefined ? first.reason.fact : 'control planes are upgraded';
   const backup = saveEtcd.make(draft, {
     ...nextPrecautionFields(draft, because, 'the backup'),
@@ -183,6 +197,7 @@ function withRoutineBackup(draft: Draft, steps: readonly Step[]): readonly Step[
     },
     waitsFor: first.waitsFor,
   });
+
   return steps.flatMap((step) => [
     ...(step === first ? [backup] : []),
     guarded.includes(step) ? withDependency(step, backup) : step,

@@ -47,9 +47,11 @@ export function openProbeMemory({ notes, tools, clock }: Stores, finishesEarlier
       const results = all.filter(({ kind }) => kind === 'tested');
       // A record that this run could not read still awaits its closing probe.
       if (!isRead && !isOwn && results.length === 0) return;
+
       isOwn = true;
       const objects = tools.kubernetes?.()?.objects;
       if (objects === undefined) return;
+
       const text = JSON.stringify({
         v: 1,
         at: (memory.inherited && recalled?.at) ?? clock.now(),
@@ -65,9 +67,11 @@ export function openProbeMemory({ notes, tools, clock }: Stores, finishesEarlier
     },
     async recall() {
       if (isOwn) return;
+
       // Other operations read only once, since a restore brings back the record of its backup.
       isOwn = !finishesEarlier;
       const text = await readRecord(tools.kubernetes?.()?.objects);
+
       if (text !== undefined) {
         isRead = true;
         const note = parseNote(text, clock);
@@ -79,6 +83,7 @@ export function openProbeMemory({ notes, tools, clock }: Stores, finishesEarlier
         inherit(parseNote((await notes?.read(NOTE).catch(() => undefined)) ?? '', clock));
     },
   };
+
   return memory;
 }
 

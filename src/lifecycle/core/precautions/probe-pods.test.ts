@@ -19,6 +19,7 @@ function runWith(session: object | undefined) {
     probes: {},
     report() {},
   } as unknown as StepContext;
+
   return (args: ProbeArguments) => probePods.action?.run({ args } as ClusterStep<ProbeArguments>, context);
 }
 

@@ -99,6 +99,7 @@ async function probeBefore(args: ProbeArguments, context: StepContext, memory: P
     reused === undefined
       ? summariseResults(results, probeFaults([], results))
       : 'an earlier run tested this before it began its change; this run compares with that result';
+
   return { kind: 'accepted', evidence };
 }
 
@@ -109,6 +110,7 @@ async function probeAfter(args: ProbeArguments, context: StepContext, memory: Pr
 
   const mayRetry = mayImprove && args.mayDefer !== true;
   const cause = mayRetry ? await lastingCause(faults, results, context, memory) : undefined;
+
   // A fault that the last try is the first to show is confirmed once, since it may take changes back.
   const isUnconfirmed = memory.repeats?.count === 1 && faults.some(({ history }) => history === 'broke');
   if (mayRetry && cause === undefined && hasTimeForRetry(attempt, isUnconfirmed, context))
@@ -228,9 +230,11 @@ async function lastingCause(
     .join();
   const count = memory.repeats?.faults === key ? memory.repeats.count + 1 : 1;
   memory.repeats = { faults: key, count };
+
   // The sooner a way back begins, the fewer pods start with the fault.
   const isDue = count % SAME_FAILURES === 0 || (count === 2 && revertsOnFailure(cluster));
   if (faults.length === 0 || !isDue) return undefined;
+
   // A diagnosis that fails names no cause, and ends no wait.
   return explainProbe?.(results, signal).catch(() => void signal.throwIfAborted());
 }
@@ -268,6 +272,7 @@ async function notePassed(args: ProbeArguments, results: readonly ProbeResult[],
     await memory.keep?.([]);
     return;
   }
+
   const changes = memory.canary?.changes.filter((change) => args.releases?.includes(change) !== true) ?? [];
   memory.canary = changes.length === 0 ? undefined : { ...memory.canary, changes };
   await keepBaseline(memory);
@@ -286,6 +291,7 @@ function testedNodes(results: readonly ProbeResult[]): readonly string[] {
 
 function summariseResults(results: readonly ProbeResult[], faults: readonly ProbeFault[]): string {
   if (results.length === 0) return `${SUBJECT} were not checked: Kubernetes does not answer, or has no Ready node`;
+
   const tested = testedNodes(results);
   const others = results.filter((result) => result.kind !== 'tested');
   const parts: string[] = [];
@@ -293,6 +299,7 @@ function summariseResults(results: readonly ProbeResult[], faults: readonly Prob
   else if (tested.length > 0) parts.push(`${SUBJECT} work on ${nodeNames(tested)}`);
   if (others[0] !== undefined)
     parts.push(`${SUBJECT} were not checked on ${nodeNames(others.map(({ node }) => node))}: ${others[0].why}`);
+
   return parts.join('; ');
 }
 

@@ -30,6 +30,7 @@ export function planGitOps(draft: Draft): void {
   const { pausedGitOps = [] } = draft.input.observation;
   const [first] = pausedGitOps;
   if (first === undefined) return;
+
   resumeGitOps.add(draft, {
     args: { objects: pausedGitOps.map(({ object }) => object) },
     // `by` is untrusted text from the cluster.

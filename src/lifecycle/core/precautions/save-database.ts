@@ -35,6 +35,7 @@ export async function saveSnapshot(saving: DatabaseSaveOptions, otherwise: strin
     if ('value' in saved) return saved.value;
     problems.push(`${node}: ${saved.why}`);
   }
+
   throw new IchorError('failed', `no etcd database could be saved: ${problems.join('; ')}`, {
     hint: `${NOTHING_CHANGED} ${otherwise}`,
   });
@@ -67,6 +68,7 @@ export async function inspectDatabases(
     if ('value' in read) found.push({ node, database: read.value });
     else onUnread(read);
   }
+
   return found.toSorted((one, other) => other.database.revision - one.database.revision);
 }
 
@@ -75,13 +77,16 @@ export async function saveBestDatabase(saving: DatabaseSaveOptions, warn: (text:
   const states = await Promise.all(saving.nodes.map((node) => readMemberState(saving, node)));
   const current = saving.nodes.filter((_, index) => states[index] === 'current');
   if (current.length > 0) return saveSnapshot({ ...saving, nodes: current }, 'No backup was written.');
+
   const hint = 'No backup was written. `ichor status` shows the control planes.';
   if (states.every((state) => state === 'away'))
     throw new IchorError('unreachable', 'no control plane answers', { hint });
+
   const problems: string[] = [];
   const saved = await saveNewestDatabase(saving, ({ node, why }) => problems.push(`${node}: ${why}`));
   if (saved === undefined)
     throw new IchorError('failed', `no etcd database could be saved: ${problems.join('; ')}`, { hint });
+
   const unread = problems.length === 0 ? '' : ` Other control planes may have newer data (${problems.join('; ')}).`;
   warn(`etcd has no leader, so this is the database of ${saved.node} alone.${unread}`);
   return saved.path;
@@ -110,8 +115,10 @@ async function withDatabase<T>(
 ): Promise<Outcome<T>> {
   const node = await openNode(name, saving);
   if (node === undefined) return { node: name, why: 'it does not answer', isUnreadable: false };
+
   let isUnreadable = false;
   const problems: string[] = [];
+
   for (const origin of origins) {
     try {
       const { tag } = await node.session.version(node.options);
@@ -125,6 +132,7 @@ async function withDatabase<T>(
       problems.push(`${origin === 'stream' ? 'snapshot' : "etcd's file"}: ${messageOf(reason)}`);
     }
   }
+
   return { node: name, why: problems.join('; '), isUnreadable };
 }
 

@@ -59,6 +59,7 @@ export const saveEtcd = definePrecaution<ClusterStep<SaveEtcdArguments>>({
         )
       : saveBeforeErasure(saving, args, context));
     if (path === undefined) return 'no backup could be taken; continuing with your consent';
+
     context.noteSaved?.({ what: 'etcd backup', path });
     return `the etcd backup is verified and saved as ${path}`;
   },
@@ -91,14 +92,18 @@ async function saveBeforeErasure(
       throw new IchorError('failed', message, {
         hint: `${NOTHING_CHANGED} Run this again, or specify an existing snapshot with \`--snapshot\`.`,
       });
+
     if (isWaived(node) || (isUnreadable && args.mayBeUnreadable)) return report(`warning: ${message}`, 'notice');
+
     throw new IchorError(args.occasion === 'recovery' ? 'refused' : 'failed', message, {
       hint: `Nothing was wiped. Fix the cause and run this again. To go on without a backup, add ${confirmText([`skip:backup/${node}`])}.`,
     });
   };
+
   // All healthy voters have the same data, so one of them stands for all.
   const voters = saving.nodes.filter((name) => observation.nodes.some((seen) => seen.node === name && isVoter(seen)));
   const voter = voters.find(isWaived) ?? voters[0];
+
   try {
     const streamed = await saveSnapshot({ ...saving, nodes: voters }, '').catch((reason: unknown) => {
       if (signal.aborted || reason instanceof MissingKeyError) throw reason;
@@ -112,6 +117,7 @@ async function saveBeforeErasure(
       throw new IchorError('failed', reason.message, {
         hint: `Nothing was wiped: the control planes may have the last copy of that key. ${reason.hint} To give up the Secrets, add ${confirmText([`skip:backup/${voter ?? saving.nodes[0]}`])}.`,
       });
+
     report(`warning: ${reason.message}`, 'notice');
     return undefined;
   }

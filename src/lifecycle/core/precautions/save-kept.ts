@@ -23,6 +23,7 @@ export const saveKept = definePrecaution<ClusterStep<{ file: string; isLastCopy:
         throw new IchorError('refused', `${message}, and the wipe would erase their last copy`, {
           hint: `Nothing was wiped. If the Secrets are saved elsewhere or you can afford to lose them, add ${confirmText([ERASE_KEPT])}.`,
         });
+
       report(`warning: ${message}`, 'notice');
       return `${args.file} stays as it is`;
     }

@@ -31,6 +31,7 @@ export function planUncordons(draft: Draft, except: readonly string[] = []): voi
   for (const { name } of cluster.nodes) {
     const [seen, holder] = [nodeIn(observation, name), registeredNode(name, observation)?.cordonedBy];
     if (seen === undefined || holder === undefined || except.includes(name)) continue;
+
     uncordon.add(draft, {
       node: name,
       // `holder` is untrusted text from the cluster.

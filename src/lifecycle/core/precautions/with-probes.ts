@@ -83,10 +83,12 @@ function lastStepIds(steps: readonly Step[]): readonly string[] {
 function probeMaker(input: PlanInput, risky: readonly Step[]): MakeProbe {
   const draft = draftOf(input);
   const counts = new Map<string, number>();
+
   return (args, waitsFor) => {
     const count = (counts.get(args.when) ?? 0) + 1;
     counts.set(args.when, count);
     const followsRepair = args.when !== 'before' && risky.some(isRepair);
+
     return probePods.make(draft, {
       item: count === 1 ? args.when : `${args.when}-${count}`,
       args: { ...args, ...(followsRepair && { followsRepair }) },
@@ -147,11 +149,13 @@ function afterBaseline(steps: readonly Step[], baseline: Step): readonly Step[] 
   };
   const behind = new Set<string>();
   const ordered = [baseline];
+
   for (const step of steps) {
     const isBehind = step.waitsFor.some((id) => behind.has(id));
     if (isBehind || mustWait(step)) behind.add(step.id);
     ordered.push(mustWait(step) && !isBehind ? { ...step, waitsFor: [baseline.id, ...step.waitsFor] } : step);
   }
+
   return ordered;
 }
 

@@ -14,6 +14,7 @@ export async function readAddonWorkloads(
   const { addons = [], leftToGit = [] } = (platform && valueOf(platform)) ?? {};
   const own = addons.filter(({ name }) => !isChainAddon(name) && !leftToGit.includes(name));
   if (own.length === 0) return new Set();
+
   const workloads = await listWorkloads(server, { signal }).catch(() => []);
   signal.throwIfAborted();
   const isOwn = (live: LiveObject): boolean => {
@@ -24,5 +25,6 @@ export async function readAddonWorkloads(
         : owner.kind === 'ichor' && owner.addon === name,
     );
   };
+
   return new Set(workloads.filter(isOwn).map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
 }

@@ -70,6 +70,7 @@ export class Approval {
     if (step.node === undefined) return !this.#hasActedAs(step) && undoesAddonChange(step, seen);
     if (!this.#hasBegunSinceApproval && overwritesNewValue(step, seen)) return true;
     if (undoesStaging(step, seen, this.hasBegun)) return true;
+
     const own = this.#stepsOn(step.node);
     return (
       (!this.#installed.has(step.node) && undoesSetting(step, seen)) || (own.length === 0 && undoesUpgrade(step, seen))
@@ -81,6 +82,7 @@ export class Approval {
     const { plan } = this.#approved;
     const { isOfStage, announcedBy = [] } = traitsOf(step);
     if (isOfStage === true && plan.path !== undefined) return true;
+
     const isKnown =
       this.#hasActedAs(step) || plan.steps.some((planned) => planned.id === step.id && !onlyWaits(planned));
     const hasConsent = plan.consents?.some(
@@ -91,14 +93,18 @@ export class Approval {
       return (
         isKnown || addonOf(step, seen.now) === undefined || plan.findings.some(({ rule }) => announcedBy.includes(rule))
       );
+
     const own = this.#stepsOn(step.node);
     if (this.#installed.has(step.node) || configChangesByItself(step, seen)) return true;
+
     // A machine that an interrupted rebuild has wiped already has no step of its own in the approved plan.
     const wasBlank = nodeIn(seen.approved, step.node)?.reached.kind === 'maintenance';
     if (wasBlank && plan.steps.some((planned) => traitsOf(planned).announcesCluster)) return true;
+
     // A node that could not be read gets the settings that were approved for the others.
     const places = new Set(plan.steps.flatMap((planned) => traitsOf(planned).sends ?? []));
     if (newDifferences(step, seen).some(({ place = '' }) => !places.has(place))) return false;
+
     return isOfStage === true || own.length > 0 || plan.differences.some(({ node }) => node === step.node);
   }
 

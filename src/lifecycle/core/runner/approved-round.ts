@@ -43,6 +43,7 @@ export async function approvedRound(
 ): Promise<{ readonly reading: Reading; readonly steps: readonly Step[] }> {
   const { parts, operation, progress, signal } = session;
   let current: Reading | undefined;
+
   for (;;) {
     const wasHeld = parts.lease?.isHeld === true;
     const reading = await planWithOptionalConsents(session, current);
@@ -52,6 +53,7 @@ export async function approvedRound(
     session.promptedMs = 0;
     const lease = steps.some(needsLease) ? await takeLease(session, reading) : undefined;
     if (!hasWaited && (wasHeld || lease?.kind !== 'held')) return { reading, steps };
+
     const events: EventBody[] = [];
     current = await readOperation(parts, operation, signal, { emit: (event) => void events.push(event) });
     const whyStale = whyPlanIsStale(reading.plan, current.plan);
@@ -60,6 +62,7 @@ export async function approvedRound(
       throw new BusyError(`${parts.cluster.name} was changed by ${lease.releasedBy} while this run waited`, {
         hint: `The plan is out of date (${whyStale ?? 'its steps differ'}), and was not run. Check that your files are current, then run this again.`,
       });
+
     if (!isSame) for (const event of events) parts.emit(event);
   }
 }
@@ -85,14 +88,17 @@ async function planWithOptionalConsents(session: Session, known: Reading | undef
     reading ??= await readOperation(parts, operation, signal);
     const ambiguous = parts.consents.settle(reading.plan.consents ?? []);
     if (ambiguous !== undefined) throw ambiguous;
+
     const first = missingConsents(session, reading, 'optional');
     if (first.length === 0 || request.askConsent === undefined || request.expected !== undefined) return reading;
+
     const whole = request.assumesNoConsent === true ? undefined : await readWithOffers(session, first);
     const { reading: shown, offers } = whole ?? { reading, offers: first };
     request.onPlan?.(withOpenConsents(shown.plan, offers), shown.note, shown.input.observation);
     warnIfNoLease(session, shown);
     const groups = [...groupBy(offers, ({ action }) => action).values()];
     if (!(await promptForEach(session, groups)) || whole === undefined) continue;
+
     session.shown = shown;
     return shown;
   }
@@ -118,6 +124,7 @@ async function readWithOffers(
   if (reading === undefined || reading.plan.steps.length === 0 || refusalOf(reading.plan) !== undefined)
     return undefined;
   if (parts.consents.settle(reading.plan.consents ?? []) !== undefined) return undefined;
+
   const tokens = new Set(offers.map(consentToken));
   const more = missingConsents(session, reading, 'optional').filter((consent) => !tokens.has(consentToken(consent)));
   return more.length === 0 ? { reading, offers } : readWithOffers(session, [...offers, ...more]);
@@ -172,6 +179,7 @@ async function admitSteps(session: Session, reading: Reading, isRepeated: boolea
     showPlan(session, reading);
     throw new IchorError('refused', refusal.message, optional('hint', refusal.hint));
   }
+
   if (isFirstPlan) refuseStaleSavedPlan(session, plan);
 
   if (plan.steps.length === 0) {
@@ -184,6 +192,7 @@ async function admitSteps(session: Session, reading: Reading, isRepeated: boolea
 
   const round = compareWithApproval(session, reading);
   const { steps } = round;
+
   // A plan that no consent can allow is not shown, since none of it will happen.
   refuse(violationsIn(reading, steps).filter(({ consent }) => consent === undefined));
 
@@ -282,14 +291,17 @@ function doneSoFar({ approval }: Session): string {
 /** Nobody can be asked about a saved plan, so the run finishes its work without the `fresh` steps and their dependents. */
 function reviewedSteps(session: Session, { plan: { steps }, input }: Reading, fresh: readonly Step[]): readonly Step[] {
   if (session.approval?.hasBegun !== true) throw outOfDate(session, 'the cluster has changed', fresh);
+
   const barred = new Set(fresh.map((step) => step.id));
   for (const step of steps) if (step.waitsFor.some((id) => barred.has(id))) barred.add(step.id);
   const isAwaited = ({ id }: Step): boolean => steps.some((step) => !barred.has(step.id) && step.waitsFor.includes(id));
   for (const step of steps.toReversed()) if (traitsOf(step).isPrecaution && !isAwaited(step)) barred.add(step.id);
   const allowedSteps = withoutSteps(steps, (step) => !barred.has(step.id));
   if (allowedSteps.length > 0) return allowedSteps;
+
   const disruptions = fresh.filter((step) => isHighImpact(step, input.observation));
   if (disruptions.length === 0) throw outOfDate(session, 'it did not show all changes', fresh);
+
   const names = [...new Set(disruptions.map((step) => step.node))].join(', ');
   const message = `${names} would be taken down, which is not in the reviewed plan; that part was not run`;
   throw new IchorError('changes-pending', message, { hint: 'Make and review a new plan.' });
@@ -351,5 +363,6 @@ async function takeLease(
       });
     request.onNote?.(noLeaseText(lease.why));
   }
+
   return lease;
 }

@@ -32,9 +32,11 @@ export function operationGuard({ cluster, prunes }: RunDeps, operation: Operatio
         const consequence = harmToRotation(plan, operation, prunes === true);
         if (consequence !== undefined) throw unfinishedRotation(rotation, consequence);
       }
+
       const outdated = outdatedBundle(observation.bundle);
       if (outdated === undefined) return plan;
       if (reliesOnOutdated(plan, cluster, observation)) throw bundleRefusal(outdated);
+
       const warning = { ...outdated, ...byRule('bundle-outdated-unused') } as const;
       return { ...plan, findings: [warning, ...plan.findings] };
     },

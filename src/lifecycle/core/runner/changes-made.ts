@@ -28,6 +28,7 @@ export function withChangesNamed(ending: Ending, outcomes: readonly StepOutcome[
 
   const done = outcomes.flatMap(({ kind, step }) => (kind === 'done' ? step : []));
   const wiping = done.filter((step) => erases(step) && step.node !== undefined);
+
   // The step that has failed speaks for itself: it may have taken its own call back.
   const failed = outcomes.find((outcome) => outcome.kind === 'failed' && outcome.error === ending.error)?.step;
   const isTakenBack = (step: Step): boolean =>

@@ -41,8 +41,10 @@ export async function readConfiguredMounts(
     differences.some((difference) => list.has(difference) && sends(step, difference)),
   );
   if (spec === undefined || sent.length === 0) return [];
+
   const node = await openNode(spec.name, access);
   if (node === undefined) throw new IchorError('unreachable', `${spec.name} does not answer`);
+
   const mountsIn = (documents: readonly unknown[] = []): readonly Mount[] =>
     documents.flatMap(mountsOf).filter(({ setting }) => sent.some((list) => list.has(setting)));
   const running = mountsIn(configValues(await readRunningConfig(node)));
@@ -52,6 +54,7 @@ export async function readConfiguredMounts(
       (difference) => isSameSetting(difference, setting) && difference.change === 'removed' && !sends(step, difference),
     );
   const gone = missingFrom(wanted, running).filter((mount) => !stays(mount));
+
   // A folder that is bound to its own path shows the kubelet what pods have had there all along.
   const added = missingFrom(running, wanted).filter(({ source, path }) => source !== path);
   return [

@@ -27,6 +27,7 @@ export async function wipedDataWithoutApi(
       ...steps.flatMap((step, index) => wipedClaimFindings(step, load, observation, steps.slice(0, index))),
       ...unmounting.flatMap((unmount) => unmountedDataFindings(unmount, load, observation)),
     ];
+
   const findings = steps.map(async (step) =>
     wipedFolderFindings(step, await readFolders(step.node ?? '', access), observation),
   );
@@ -40,10 +41,12 @@ export async function readStoredLoad({ nodes }: Observation, access: Access): Pr
     try {
       const node = await openNode(name, access);
       if (node === undefined) continue;
+
       const database = await verifySnapshot(node.session.etcdDatabaseFile(node.options), 'file', {
         selection: STORED_LOAD,
       });
       if (database.kind !== 'whole' || database.revision <= (newest?.revision ?? 0)) continue;
+
       const { selected } = database.contents;
       newest = { revision: database.revision, load: selected && storedLoad(selected) };
     } catch {
@@ -51,6 +54,7 @@ export async function readStoredLoad({ nodes }: Observation, access: Access): Pr
       access.signal.throwIfAborted();
     }
   }
+
   return newest?.load;
 }
 

@@ -75,8 +75,10 @@ export async function withDrainFindings(
   const session = tools.kubernetes?.();
   if (nodes.length + wiping.length + deleting.length + unmounting.length === 0)
     return session && planned.isPreview ? withCurrentReplicaAdvice(plan, session.objects, observation, signal) : plan;
+
   const withoutApi = (why: readonly Finding[]): Promise<Plan> => withStoredData(tools, planned, why, signal);
   if (session === undefined) return withoutApi(wiping.some((step) => traitsOf(step).resetsNode) ? [WITHOUT_API] : []);
+
   let load: ClusterLoad;
   try {
     load = await readLoad(session, { signal });
@@ -88,6 +90,7 @@ export async function withDrainFindings(
       { severity: 'warning', rule: 'drain-unknown', message: `Ichor cannot tell ${what}: ${messageOf(reason)}` },
     ]);
   }
+
   const without = new Set(confirmedBudgets(tools.confirmed).map(podName));
   const isDeleted = (name: string | undefined): boolean => deleting.some(({ node }) => node === name);
   const uncordoned = afterUncordons(plan, observation, load);
@@ -114,6 +117,7 @@ export async function withDrainFindings(
       ...unmounting.flatMap((unmount) => unmountedDataFindings(unmount, load, observation)),
     ],
   };
+
   return withReplicaAdvice(found, load, observation);
 }
 
@@ -135,6 +139,7 @@ async function withStoredData(
     access,
   );
   const found = { ...marked, findings: [...marked.findings, ...why, ...wiped] };
+
   return withReplicaAdvice(found, load, observation);
 }
 
@@ -148,6 +153,7 @@ export async function readOverwrittenClaims(
   const installs = steps.filter((step) => overwrittenVolumes(step).length > 0 && !deleted.has(step.node));
   const session = installs.length === 0 || observation.kubernetes.kind === 'unread' ? undefined : tools.kubernetes?.();
   if (session === undefined) return [];
+
   try {
     const load = await readLoad(session, { signal });
     return installs.flatMap((step) => overwrittenClaimFindings(step, load, observation));
@@ -203,10 +209,12 @@ async function storageFindings(
 ): Promise<readonly Finding[]> {
   const gated = steps.filter((step) => isDrained(step, observation) || traitsOf(step).takesVolumeDown);
   if (gated.length === 0 || !hasOtherNodes(observation)) return [];
+
   const skips = (gate: string): boolean => gated.every((step) => storageSkippedBefore(step, confirmed)(gate));
   const why = await whyStorageWaits(objects, { skips, now: observation.at, signal }).catch(() => undefined);
   signal.throwIfAborted();
   if (why === undefined) return [];
+
   const offer = steps.some(isWipe) ? '' : ' To skip the wait, add `--confirm skip:gates`.';
   const hint = `The run waits until the storage is ready.${offer}`;
   return [{ ...byRule('drain-storage'), message: `no node or volume can be taken down now: ${why}`, hint }];

@@ -57,6 +57,7 @@ function deletedNodeClaimFindings(step: Step, load: ClusterLoad, observation: Ob
   const warn = volumeWarningFactory(name, name);
   const paths = claimsOn(node, load).flatMap((claim) => load.claimPaths?.get(claim) ?? []);
   const copy = nodeIn(observation, name)?.reached.kind === 'secure' ? ` ${copyHint(name, paths, observation)}` : '';
+
   return [
     ...warn(
       'these volumes are on the machine that is removed',
@@ -80,10 +81,12 @@ export function wipedClaimFindings(
 ): readonly Finding[] {
   const name = step.node ?? '';
   const node = nodeObjectName(name, observation);
+
   // A CSI driver does not report a volume's path.
   const unknown = claimsOn(node, load).filter((claim) => !load.claimPaths?.get(claim));
   const gone = earlier.map((wipe) => wipedReplicaMatcher(wipe, observation));
   const warn = volumeWarningFactory(name, name);
+
   return [
     ...placeFindings(lossByWipe(step, observation), load, observation),
     ...warn(
@@ -116,12 +119,14 @@ export function overwrittenClaimFindings(step: Step, load: ClusterLoad, observat
   const erased = overwrittenVolumes(step);
   const facts = nodeIn(observation, name)?.facts;
   const labels = ((facts && valueOf(facts.disks)) ?? []).flatMap(({ contents }) => contents);
+
   // The hostname in maintenance mode is not that of the Node.
   const lost = claimsOn(registeredNode(name, observation)?.name ?? name, load).filter((claim) => {
     const path = load.claimPaths?.get(claim) ?? '';
     const volume = labels.find((id) => id.startsWith('u-') && isBelowMountOf(id)(path));
     return !path.startsWith('/dev/') && erased.includes(volume ?? 'EPHEMERAL');
   });
+
   return volumeWarningFactory(name, name)(
     'the install erases the data of these claims, unless it lies on another disk',
     describeClaims(lost, load),
@@ -148,6 +153,7 @@ export function unmountingsIn({ steps, findings }: Plan): readonly Unmounting[] 
   const pending = findings
     .filter(({ rule }) => rule === 'volume-type-pending')
     .map(({ node = '', subject = '' }) => ({ node, volumes: [subject], fate: 'is hidden at the next boot' }));
+
   return [...removed, ...pending];
 }
 
@@ -160,6 +166,7 @@ export function unmountedDataFindings(
   const isOnVolume = pathMatcher({ volumes, disks: [] }, nodeIn(observation, name)?.facts);
   const isLost = (path: string): boolean => isOnVolume(path) || volumes.some((id) => isBelowMountOf(id)(path));
   const replicas = lastReplicas(load, (replica) => replica.node === node && isLost(replica.path));
+
   return [
     ...placeFindings(
       { name, has: isLost, mounts: volumes.flatMap((id) => mountPathOf(id) ?? []), fate },
@@ -188,6 +195,7 @@ function lossByWipe(step: Step, observation: Observation): Loss {
   const facts = nodeIn(observation, name)?.facts;
   const has = wipedPathMatcher(step, facts);
   const mounts = ((facts && valueOf(facts.volumes)) ?? []).flatMap(({ id }) => mountPathOf(id) ?? []).filter(has);
+
   return {
     name,
     has,
@@ -212,6 +220,7 @@ export function placeFindings(loss: Loss, load: ClusterLoad, observation: Observ
         : `${loss.endsCluster === true ? '' : 'The claims stay bound. '}${keepHint(loss, claims, load, observation)}`,
     );
   const claims = claimsIn(loss, node, load);
+
   // The finding of the folders names these by their pods.
   const shown = isOfKubelet
     ? []
@@ -220,6 +229,7 @@ export function placeFindings(loss: Loss, load: ClusterLoad, observation: Observ
           pod.node === node && claimedPaths(pod, claim, load).some(loss.has) ? `${pod.namespace}/${claim}` : [],
         ),
       );
+
   return [
     ...(isOfKubelet ? [] : hostPathFindings(loss, load, observation)),
     ...warn(
@@ -255,6 +265,7 @@ export function dataOnEphemeral(name: string, load: ClusterLoad, observation: Ob
     return path === '' || isWiped(path);
   });
   const replicas = lastReplicas(load, (replica) => replica.node === node && isWiped(replica.path));
+
   return [...claims, ...hostPathUsers(node, load, isWiped).keys(), ...replicas];
 }
 
@@ -278,6 +289,7 @@ function replicaPlaceFindings(
 function hostPathFindings({ name, has, fate }: Loss, load: ClusterLoad, observation: Observation): readonly Finding[] {
   const users = hostPathUsers(nodeObjectName(name, observation), load, has);
   const named = [...users].map(([path, pods]) => `${path} (of ${[...pods].join(', ')})`);
+
   return volumeWarningFactory(name, name)(
     `the data in these folders ${fate}`,
     named.toSorted(),
@@ -301,6 +313,7 @@ function hostPathUsers(
     const paths = [...pod.hostPaths, ...unpinned.flatMap((claim) => claimedPaths(pod, claim, load))];
     for (const path of paths.filter(isWiped)) users.set(path, (users.get(path) ?? new Set<string>()).add(podName(pod)));
   }
+
   return users;
 }
 
@@ -315,6 +328,7 @@ export function wipedFolderFindings(
     const message = `${node}: Ichor cannot tell which pods have data there, since neither Kubernetes nor the node answers`;
     return [{ severity: 'warning', rule: 'drain-unknown', message, node }];
   }
+
   const wiped = folders.filter(wipedPathMatcher(step, nodeIn(observation, node)?.facts));
   return volumeWarningFactory(node, node)(
     'these folders are wiped, and may hold the data of pods',
@@ -330,6 +344,7 @@ export function wipedFolderFindings(
 function copyHint(node: string, paths: readonly string[], observation: Observation): string {
   const folders = paths.filter((path) => !path.startsWith('/dev/')).toSorted();
   if (folders.length === 0) return 'Copy the data first if you need it.';
+
   const commands = folders.map((path) => {
     const archive = `${node}${path.replaceAll('/', '-')}.tar.gz`;
     return `ichor talosctl ${shellWord(node)} -- copy ${shellWord(path)} - > ${shellWord(archive)}`;
@@ -337,6 +352,7 @@ function copyHint(node: string, paths: readonly string[], observation: Observati
   const first =
     nodeIn(observation, node)?.reached.kind === 'secure' ? 'copy it first' : 'start the node and copy it first';
   const lead = `An etcd backup does not hold this data. To keep it, ${first} (docs/guide/first-volume.md puts it back):`;
+
   return [lead, ...commands].join('\n    ');
 }
 

@@ -73,6 +73,7 @@ export async function withMountUse(plan: Plan, access: Access): Promise<Plan> {
     ...[...steps, ...held.map(({ step }) => step)].flatMap(({ id }) => warnings.get(id) ?? []),
     ...(refusal === undefined ? [] : [wouldBeRefused(refusal)]),
   ];
+
   return { ...plan, steps, findings, ...(held.length > 0 && { held }) };
 }
 
@@ -90,6 +91,7 @@ export async function guardMounts(step: Step<MountArguments>, access: Access): P
   const uses = await readMountUse(step, access, loadReader(access));
   const { inUse, covers = [] } = mountArguments(step, uses);
   if (inUse !== undefined) throw inUseError(inUse);
+
   const unplanned = covers.filter((id) => step.args.covers?.includes(id) !== true);
   if (unplanned.length > 0)
     throw new IchorError(
@@ -99,8 +101,10 @@ export async function guardMounts(step: Step<MountArguments>, access: Access): P
         hint: 'No data was lost. `ichor plan` names them.',
       },
     );
+
   if (uses.some(({ users }) => users === undefined))
     return { kind: 'retry', why: `the Kubernetes API, to see whether a pod uses the volumes of ${step.node}` };
+
   const ending = uses.flatMap(({ users = [] }) => users.map(({ name }) => name));
   return ending.length === 0 ? undefined : { kind: 'retry', why: `${ending.join(', ')} to end` };
 }
@@ -119,6 +123,7 @@ function mountArguments({ node }: Step, uses: readonly MountUse[]): MountArgumen
     const names = users.flatMap(({ name, isEnding }) => (isEnding ? [] : name));
     return names.length === 0 ? [] : `${place} is in use by ${names.join(', ')}`;
   });
+
   return {
     ...(covers.length > 0 && { covers }),
     ...(takesFrom.length > 0 && { takesFrom }),
@@ -169,12 +174,15 @@ async function readConfiguredUse(
   const changes = await unlessUnread(readConfiguredMounts(step, access), access);
   if (changes === undefined) return { takesFrom: [`the mounts of ${name}, which cannot be read`], findings: [] };
   if (changes.length === 0) return { takesFrom: [], findings: [] };
+
   const load = await read();
   if (load === undefined) return { takesFrom: changes.flatMap(({ mounts = [] }) => mounts), findings: [] };
+
   const node = nodeObjectName(name, access.observation);
   const owners = changes.flatMap((change) =>
     change.isOfKubelet ? claimsIn(change, node, load) : findUsers(load, node, change).owners,
   );
+
   return {
     takesFrom: [...new Set(owners)],
     findings: changes.flatMap((change) => placeFindings({ ...change, name }, load, access.observation)),
@@ -197,6 +205,7 @@ function findUsers(load: ClusterLoad, node: string, place: Place): Pick<MountUse
     ...replica,
     isEnding: false,
   }));
+
   return {
     owners: [
       ...claims,
@@ -224,6 +233,7 @@ async function readContent(name: string, id: string, access: Access): Promise<'a
 
   let exists = false;
   const folders = [mountPathOf(id) ?? []].flat();
+
   for (const folder of folders) {
     const entries = await node.session.listFiles(folder, node.options);
     if (entries === undefined) continue;

@@ -31,6 +31,7 @@ export function configChangesByItself(step: Step, { approved, now }: Observation
   );
   const before = observedConfig(step, approved);
   if (isTrying || before === undefined) return isTrying;
+
   return (
     (before.wantedStored ?? before.unwantedStored) !== undefined ||
     before.wantedDigest !== observedConfig(step, now)?.wantedDigest
@@ -55,6 +56,7 @@ export function overwritesNewValue(step: Step, seen: Observations): boolean {
     configChangesByItself(step, seen)
   )
     return false;
+
   const known = observedConfig(step, seen.approved)?.differences ?? [];
   return (observedConfig(step, seen.now)?.differences ?? []).some(
     (difference) =>

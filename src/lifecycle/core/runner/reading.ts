@@ -170,6 +170,7 @@ async function readPlanInput(deps: RunDeps, operation: Operation, signal: AbortS
       signal,
     );
   const first = await observe(cluster.nodes);
+
   // A converging operation admits no unlisted members: its changes wait until the file lists them.
   const admitted = operation.converges ? [] : machinesToAdmit(cluster, operation, first);
   deps.admit?.(admitted);
@@ -189,6 +190,7 @@ async function readPlanInput(deps: RunDeps, operation: Operation, signal: AbortS
     reviewedSends: deps.reviewedSends,
     isUnattended: operation.isUnattended,
   };
+
   return operation.completeInput?.(deps, input, signal) ?? input;
 }
 
@@ -199,18 +201,23 @@ function machinesToAdmit(cluster: Cluster, operation: Operation, observation: Ob
   );
   if (node === undefined || cluster.nodes.some(({ name }) => name === node))
     return members.map((machine) => specOfUnlisted(machine, cluster));
+
   const hint = `The file has ${cluster.nodes.map(({ name }) => name).join(', ')}.`;
   if (takesUnlisted !== true) throw new IchorError('not-found', `${cluster.file} has no node ${node}`, { hint });
+
   const renamed = observation.nodes.find((seen) => hostnameOf(seen) === node)?.node;
   if (renamed !== undefined)
     throw new IchorError('refused', `${node} is the machine that the file calls ${renamed}`, {
       hint: `${NOTHING_CHANGED} ${confirmText([`rename:${renamed}`], 'ichor apply')} renames it, and deletes its old Node. \`ichor remove ${shellWord(renamed)}\` removes it from the cluster.`,
     });
+
   const named = machineNamed(node, cluster, observation);
   if (named !== undefined) return [named, ...members].map((machine) => specOfUnlisted(machine, cluster));
+
   const { kubernetes } = observation;
   if (kubernetes.kind === 'read')
     throw new IchorError('not-found', `neither ${cluster.file} nor the cluster has a node ${node}`, { hint });
+
   throw new IchorError(
     'unreachable',
     `${cluster.file} has no node ${node}, and the cluster cannot be queried: ${kubernetes.why}`,
@@ -228,6 +235,7 @@ function preflight({ at }: RunDeps, { node, withoutLease, command }: Operation, 
       });
     identify(cluster, observation, admitted).binding(node);
   }
+
   const why = withoutLease === 'refused' ? whyNoLease(observation) : undefined;
   if (why !== undefined)
     throw new IchorError('unreachable', `\`${command}\` needs a cluster that accepts writes: ${why}`, {
@@ -248,6 +256,7 @@ export function withConsents(plan: Plan, input: PlanInput, given: GivenConsents)
     ...(given.words.size === 0 ? [] : given.unknownWords(consentSubjects(input), consents)),
     ...(ambiguous === undefined ? [] : [wouldBeRefused(ambiguous)]),
   ];
+
   return { ...plan, findings, ...(consents.length > 0 && { consents }) };
 }
 
@@ -287,5 +296,6 @@ export function withRefusals(reading: Reading): Plan {
       rule: 'would-wait',
       message: `this would wait: ${violation.message}`,
     }));
+
   return { ...plan, findings: [...plan.findings, ...(refusals.length > 0 ? refusals : waits)] };
 }

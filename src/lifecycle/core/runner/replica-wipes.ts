@@ -31,17 +31,20 @@ interface Context {
 export function withReplicaWipes(plan: Plan, context: Context): Plan {
   const { observation } = context;
   if (observation.nodes.length === 1 && !hasOtherNodes(observation)) return plan;
+
   let steps: readonly Step[] = plan.steps.map((step) => ({
     ...step,
     args: { ...step.args, ...marksFor(step, context) },
   }));
   const wipes = steps.filter((step) => wipeMarksOf(step).wipesReplicas);
   if (wipes.length === 0) return plan;
+
   const rolling = wipes.filter((step) => wipeMarksOf(step).awaitsReplicas);
   // Two wipes at once would each count on the other's replicas.
   for (const [index, { id }] of rolling.entries())
     for (const earlier of rolling.slice(0, index).toReversed()) steps = withOrder(steps, earlier.id, id);
   const findings = [...plan.findings, ...wipeFindings(wipes, rolling[0], context)];
+
   return { ...plan, steps, findings, estimateMs: Math.max(plan.estimateMs, criticalPathMs(steps)) };
 }
 
@@ -51,9 +54,11 @@ function marksFor(step: Step, { load, observation, confirmed, converges }: Conte
 
   const isWiped = wipedReplicaMatcher(step, observation);
   if (!hitsReplicas(load, isWiped)) return {};
+
   const node = nodeObjectName(step.node ?? '', observation);
   const isBroken = stopsOnlyBrokenDisks(load, (disk) => (takesNodeDown === true ? disk.node === node : isWiped(disk)));
   const isRolling = converges && resetsNode !== true && leavesCluster !== true;
+
   return {
     wipesReplicas: true,
     ...(isRolling && !skippedGates(confirmed)(REPLICA_GATE) && { awaitsReplicas: true }),

@@ -23,6 +23,7 @@ export function chooseForNodes(changes: readonly Change[]): RevertChoice {
     const first = changes.findLastIndex(
       (other, position) => position <= index && isOfNode(other) && wayBackOf(other.step).kind !== 'unconcerned',
     );
+
     return first < 0 ? [] : changes.slice(first).filter(isOfNode);
   });
 

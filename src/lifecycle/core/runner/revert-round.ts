@@ -46,6 +46,7 @@ export async function withLateBreaks(
       change.broke = await change.watch.follow(undefined, signal);
       if (change.broke === undefined && change.watch.isUndecided) await sleep(engine.clock, READING_PAUSE_MS, signal);
     } while (change.broke === undefined && change.watch.isUndecided);
+
     if (change.broke === undefined) return outcome;
 
     const { step } = change;
@@ -85,6 +86,7 @@ export async function revertRound(
   failure: Ending,
 ): Promise<Ending> {
   if (!hasBreak(log, outcomes)) return failure;
+
   run.progress.hasBreak = true;
 
   const isOfNodes = log.changes.some(({ broke }) => broke !== undefined);
@@ -207,6 +209,7 @@ function describeResult(failure: Ending, { choice, log, results, suspects, follo
 
   const keeping = log.changes.filter((change) => !back.includes(change) && sharesEdit(change, choice.reverted));
   const how = back.some(({ step }) => kindOf(step).rollback !== undefined) ? ', by a rollback of the image' : '';
+
   // Advice on how to examine a crash is of no use once the crash is gone.
   const isCrashGone = isComplete && back.some(({ broke }) => broke !== undefined) && choice.kept.length === 0;
 

@@ -74,6 +74,7 @@ export async function runOperation(
   const { error: _, next: __, ...summary } = ending;
   const hints = [ending.hint, undoneText(progress.undone)].filter(Boolean);
   deps.emit({ kind: 'run-finished', ...summary, ...(hints.length > 0 && { hint: hints.join('\n') }) });
+
   return { ...ending, ...progress };
 }
 
@@ -193,6 +194,7 @@ async function perform(operation: Operation, run: Run, preparing: readonly Step[
   const { engine, steps, signal } = run;
   if (preparing.length > 0) return runSteps(engine, preparing, signal);
   if (operation.perform !== undefined) return operation.perform(run);
+
   const measurement = await operation.measure?.(run);
   const onCalled = (step: Step): void => {
     engine.onCalled?.(step);
@@ -200,6 +202,7 @@ async function perform(operation: Operation, run: Run, preparing: readonly Step[
   };
   const outcomes = await runSteps({ ...engine, onCalled }, steps, signal);
   await measurement?.end(outcomes);
+
   return outcomes;
 }
 

@@ -69,6 +69,7 @@ async function moveOnePod(
   const before = await read();
   const pod = before && podToMove(before);
   if (before === undefined || pod === undefined) return undefined;
+
   // The scheduler might choose a machine that is off, or the remaining pods might be on one.
   if ([pod.node, ...before.freeNodes].some((node) => stopped.has(node ?? ''))) return undefined;
 
@@ -77,14 +78,17 @@ async function moveOnePod(
   request.onNote?.(`All DNS pods run on ${pod.node}. Moving one to another node …`);
   const answer = await objects.evict({ namespace: before.namespace, name: pod.name, uid: pod.uid }, { signal });
   if ('why' in answer) return answer.why;
+
   // That warning's advice names the evicted pod.
   progress.causes = (progress.causes ?? []).filter(({ rule }) => rule !== 'dns-on-one-node');
   const deadline = monotonic(deps.clock) + TIMEOUT_MS;
+
   while (monotonic(deps.clock) < deadline) {
     await sleep(deps.clock, POLL_MS, signal);
     const ready = (await read())?.pods.filter(({ isReady, uid }) => isReady && uid !== pod.uid) ?? [];
     if (ready.length < before.pods.length) continue;
     return ready.some(({ node }) => node !== pod.node) ? undefined : `the new pod runs on ${pod.node} too`;
   }
+
   return 'the new pod is not ready after 2 minutes';
 }

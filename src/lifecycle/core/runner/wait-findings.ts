@@ -23,6 +23,7 @@ export async function withWaitFindings(
 ): Promise<Plan> {
   const { plan, observation } = known;
   if (readCauses === undefined || !observation.nodes.some(isUnready)) return plan;
+
   const input = { cluster, observation, confirmed: tools.confirmed };
   const waits = plan.steps
     .map((step) => ({
@@ -31,17 +32,20 @@ export async function withWaitFindings(
     }))
     .filter(({ step, absent }) => absent.length > 0 || kindOf(step).action === undefined);
   if (waits.length === 0) return plan;
+
   const causes = await readCauses(signal, known).catch((reason: unknown) => {
     signal.throwIfAborted();
     if (!(reason instanceof IchorError)) throw reason;
   });
   if (causes === undefined) return plan;
+
   const final = new Set(
     waits.flatMap(({ step, absent }) => {
       const states = withoutRepairable(causes.final, step, plan.steps);
       return (absent.length > 0 ? deadEndOfTurn(absent, states) : deadEndOf(step, cluster, states))?.cause ?? [];
     }),
   );
+
   return { ...plan, findings: [...plan.findings, ...[...final].map(deadEndFinding)] };
 }
 

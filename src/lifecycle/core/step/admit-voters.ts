@@ -12,6 +12,7 @@ export function admitWithVoters(step: NodeStep<{ role: NodeSpec['role'] }>, { no
   const isPlane = (seen: NodeObservation): boolean => seen.node !== step.node || step.args.role === 'controlplane';
   const absent = nodes.filter(isPlane).find((seen) => !isVoter(seen));
   if (absent === undefined) return { kind: 'go' };
+
   return {
     kind: 'wait',
     waitingFor: `every control plane to be a healthy voter: ${etcdText(absent)}`,

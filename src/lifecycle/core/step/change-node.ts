@@ -46,15 +46,18 @@ export async function changeNode(
   const node = await openNode(name, context, mode);
   if (node === undefined)
     return { kind: 'retry', why: mode === 'secure' ? `${name} to answer` : `${name} to answer in maintenance` };
+
   try {
     return (await task(node)) ?? { kind: 'accepted' };
   } catch (reason) {
     // Retry on `bootstrap is not available yet`, on `time is not in sync yet`, and while another change is running.
     if (isTalosError(reason, 'not-available-yet', 'in-progress'))
       return { kind: 'retry', why: `${name}: ${reason.message}` };
+
     // The node was configured after this session opened, and now requires the cluster's certificates.
     if (mode === 'maintenance' && isTalosError(reason, 'permission-denied', 'certificate-required'))
       return { kind: 'retry', why: `${name} to be seen with its config` };
+
     throw reason;
   } finally {
     if (goesAway) context.reach.release(name);

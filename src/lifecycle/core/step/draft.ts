@@ -82,6 +82,7 @@ export function buildStep(
 ): Step {
   const where = sketch.node === undefined ? undefined : draft.input.cluster.originOf(['nodes', sketch.node])?.where;
   const spec = where === undefined ? undefined : `${where.file}:${where.line}:${where.column}`;
+
   return {
     v: 1,
     id: [sketch.kind, sketch.node, sketch.item].filter((part) => part !== undefined).join('/'),
@@ -142,6 +143,7 @@ function digestedValue({ facts }: NodeObservation, name: FactName): unknown {
     const { differences, lacks, unwantedStored, wantedStored } = earlier;
     const summaries = (all: readonly ConfigDifference[] | undefined) =>
       all?.map(digestedForm).map(({ content: _content, ...summary }) => summary);
+
     return {
       ...earlier,
       differences: summaries(differences),
@@ -150,17 +152,21 @@ function digestedValue({ facts }: NodeObservation, name: FactName): unknown {
       ...optional('wantedStored', summaries(wantedStored)),
     };
   }
+
   const machine = name === 'virtualMachine' ? valueOf(facts.virtualMachine) : undefined;
   if (machine?.kind === 'there') {
     const { largerDisks: _, ...earlier } = machine;
     return earlier;
   }
+
   const etcd = name === 'etcd' ? valueOf(facts.etcd) : undefined;
   if (etcd !== undefined && etcd.kind !== 'none') {
     const { storageVersion: _, ...earlier } = etcd;
     return earlier;
   }
+
   if (name !== 'disks') return valueOf<unknown>(facts[name] ?? unread('absent'));
+
   return valueOf(facts.disks)?.map((disk) => {
     const { partitions: _, heldBy: __, isoLabel: ___, operatingSystem: ____, ...earlier } = disk;
     return earlier;

@@ -65,16 +65,19 @@ export function criticalPathMs(steps: readonly Step[]): number {
   const endOf = new Map<string, number>();
   const open = new Set<string>();
   let longest = 0;
+
   for (const step of steps) {
     if (isOpenEnded(step) || step.waitsFor.some((id) => open.has(id))) {
       open.add(step.id);
       continue;
     }
+
     const start = Math.max(0, ...step.waitsFor.map((id) => endOf.get(id) ?? 0));
     const end = start + step.estimateMs;
     endOf.set(step.id, end);
     longest = Math.max(longest, end);
   }
+
   return longest;
 }
 

@@ -30,6 +30,7 @@ export async function runBefore(gated: GatedNode): Promise<void> {
       const due = await dueCommands(objects, registeredAs, { signal });
       await noteCommands(objects, registeredAs, [...new Set([...due, gate.name])], { signal });
     }
+
     const why = await run(gate, 'before', gated);
     if (why !== undefined)
       throw new IchorError('failed', `${node} was not taken down: ${why}`, {
@@ -42,6 +43,7 @@ export async function runBefore(gated: GatedNode): Promise<void> {
 export async function runAfter(gated: GatedNode): Promise<string | undefined> {
   const { gateCommands = [], objects, node, registeredAs, begun, report, signal } = gated;
   const due = [...new Set([...(await dueCommands(objects, registeredAs, { signal })), ...(begun ?? [])])];
+
   for (let name = due.pop(); name !== undefined; name = due.pop()) {
     const gate = gateCommands.find((candidate) => candidate.name === name && candidate.after !== undefined);
     // The recorded name is untrusted, and is used only to select one of the file's commands.
@@ -49,11 +51,14 @@ export async function runAfter(gated: GatedNode): Promise<string | undefined> {
       report(
         `the file has no \`after\` command for the gate ${visibleText(name)} any more: undo its \`before\` command for ${node} yourself`,
       );
+
     const why = gate && (await run(gate, 'after', gated));
     if (why !== undefined) return `${why} (\`--confirm skip:gate/${name}\` ignores a failure of this gate)`;
+
     await noteCommands(objects, registeredAs, due, { signal });
     begun?.delete(name);
   }
+
   return undefined;
 }
 
@@ -65,10 +70,12 @@ async function run(
 ): Promise<string | undefined> {
   const command = gate[when];
   if (command === undefined) return undefined;
+
   const failure = await command(node, signal);
   signal.throwIfAborted();
   const why = failure === undefined ? undefined : `the \`${when}\` command of the gate ${gate.name} failed: ${failure}`;
   if (why !== undefined && !skippedGates(confirmed)(gate.name)) return why;
+
   report(why ?? `the gate ${gate.name} has run its \`${when}\` command for ${node}`);
   return undefined;
 }

@@ -24,17 +24,22 @@ export function checkRecovered(node: NodeObservation, place: ExpectedNodeState):
   if (stage?.stage !== 'running') return pending(`${node.node} to finish ${stage?.stage ?? 'booting'}`);
   if (place.isVoter && !isVoter(node)) return pending(`${node.node} to be a healthy voter (${etcdText(node)})`);
   if (!place.isReady) return undefined;
+
   const kubernetes = valueOf(node.facts.kubernetesNode);
   const waitsForCni = place.mayWaitForCni && kubernetes?.waitsForCni === true;
   if (kubernetes == null || !(kubernetes.ready || waitsForCni)) return pending(readyWait(node));
+
   const bootId = valueOf(node.facts.bootId);
   if (bootId !== undefined && kubernetes.bootId !== undefined && !hasReportedInBoot(kubernetes, bootId))
     return pending(`the kubelet of ${node.node} to report after the reboot`);
   if (!stage.ready && !waitsForCni) return pending(`Talos on ${node.node} to be ready`);
+
   const apiServer = place.isVoter ? checkApiServer(node) : undefined;
   if (apiServer !== undefined) return apiServer;
+
   // Ignore Ichor's own cordon, which is removed last.
   if (kubernetes.schedulable || kubernetes.cordonedBy !== undefined || place.isCordoned) return undefined;
+
   return pending(
     `Node ${node.node} to be uncordoned`,
     'Talos removes its own cordon at boot. If somebody else set it, `kubectl uncordon` removes it.',

@@ -22,9 +22,11 @@ export type PowerRequest =
 export async function sendPower(node: OpenNode, context: StepContext, request: PowerRequest): Promise<ActionOutcome> {
   const machine = context.reach.machines().find(({ name }) => name === node.name);
   if (machine !== undefined && isContainer(machine)) return askPerson(node, context, request);
+
   const { session, options } = node;
   const seen = nodeIn(context.observation, node.name);
   const vm = seen && valueOf(seen.facts.virtualMachine);
+
   // Shut down through Proxmox, since its HA manager would restart a VM that powers itself off.
   if (request.kind === 'shutdown' && vm?.kind === 'there' && vm.isHaManaged === true)
     await machinesOf(context).power(specOf(context, node.name), 'shutdown', context);
@@ -39,6 +41,7 @@ export async function sendPower(node: OpenNode, context: StepContext, request: P
     if (wipesSystemDisk(request.reset)) await announceWipe(node.name, context);
     await followSequence(node, { name: 'reset', actorId: (await session.reset(request.reset, options)).actorId });
   }
+
   return { kind: 'accepted' };
 }
 
@@ -72,12 +75,14 @@ async function askPerson(node: OpenNode, context: StepContext, request: PowerReq
   if (request.kind === 'reboot')
     return manualOutcome({ action: 'restart', wipe: [] }, `restart the container of ${name}`);
   if (request.kind === 'shutdown') return manualOutcome({ action: 'stop', wipe: [] }, `stop the container of ${name}`);
+
   const { graceful, reboot, partitions = [] } = request.reset;
   const seen = nodeIn(context.observation, name);
   if (graceful && seen !== undefined && valueOf(seen.facts.etcd)?.kind === 'member') await session.etcdLeave(options);
   const wipe = partitions.map(({ label }) => label);
   const emptied = `stop the container of ${name}, empty ${wipe.map((id) => FOLDERS[id] ?? id).join(' and ')} in its volumes`;
   if (!reboot) return manualOutcome({ action: 'stop', wipe }, `${emptied}, and leave it stopped`);
+
   // Talos reads a config from USERDATA if STATE has none.
   const start = wipe.includes('STATE') ? 'start it again without USERDATA' : 'start it again';
   return manualOutcome({ action: 'restart', wipe }, `${emptied}, and ${start}`);

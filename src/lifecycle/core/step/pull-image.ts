@@ -23,6 +23,7 @@ export async function pullImage(
     signal.throwIfAborted();
     // These errors say nothing about the registry, and the engine repeats the step.
     if (isTalosError(reason, 'unreachable', 'in-progress', 'not-available-yet')) throw reason;
+
     const why = messageOf(reason);
     const check = isTransientText(why)
       ? 'Several attempts failed: check that the registry is up, and that the node reaches it.'

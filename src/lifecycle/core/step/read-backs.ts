@@ -13,6 +13,7 @@ export function checkSettingsInEffect(
   const ineffectiveSetting =
     known && valueOf(facts.ineffective)?.find((setting) => !known.includes(describeIneffective(setting)));
   if (ineffectiveSetting === undefined) return undefined;
+
   return {
     kind: 'pending',
     waitingFor: `${node} to apply its ${describeIneffective(ineffectiveSetting)}`,

@@ -38,6 +38,7 @@ export function judgeRestarts(node: NodeObservation, { components, before, evide
   const { notInEffect, apiServer, starts, services } = node.facts;
   if (notInEffect.kind === 'unread')
     return pending(`${node.node} to report which settings are in effect (${notInEffect.why})`);
+
   const earlier = before && nodeIn(before, node.node)?.facts;
   const cri = valueOf(services)?.find(({ id, health }) => id === 'cri' && health !== 'healthy');
   const lagging = [
@@ -49,6 +50,7 @@ export function judgeRestarts(node: NodeObservation, { components, before, evide
   ].find(({ part }) => components.includes(part));
   if (lagging !== undefined)
     return faulty(`${lagging.part} on ${node.node} (${lagging.why})`, failedRestartHint(node.node, lagging.part));
+
   const [now = {}, then] = [valueOf(starts), earlier && valueOf(earlier.starts)];
   const restarted = components.filter(
     (part) => then !== undefined && now[part] !== undefined && now[part] !== then[part],
@@ -59,6 +61,7 @@ export function judgeRestarts(node: NodeObservation, { components, before, evide
     ...(restarted.length === 0 ? [] : [`${restarted.join(', ')} restarted`]),
     ...(isApiServerUnread ? [`its /readyz could not be queried (${apiServer.why})`] : []),
   ];
+
   return {
     kind: 'done',
     evidence: [evidence, ...remarks].join('; '),

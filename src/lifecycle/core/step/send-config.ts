@@ -32,6 +32,7 @@ export async function sendConfig(
   const configs = await refuseDuringTry(node);
   const isMarked = mode === 'staged' && configs !== undefined && !isStagedByOthers(configs);
   const config = isMarked ? withStagedMark(unmarked, configs.active.text) : unmarked;
+
   try {
     await session.applyConfiguration({ config, mode, dryRun: true }, options);
   } catch (reason) {
@@ -41,6 +42,7 @@ export async function sendConfig(
       hint: 'The node keeps the config that it had before this step. `ichor check` may show the cause.',
     });
   }
+
   await prepare?.();
   await session.applyConfiguration({ config, mode }, options);
 }
@@ -52,6 +54,7 @@ export async function refuseDuringTry(
 ): Promise<ActiveAndStoredConfigs | undefined> {
   const configs = await readActiveAndStoredConfigs(session, options);
   if (configs === undefined || !isInTryMode(configs)) return configs;
+
   throw new IchorError(
     'refused',
     `${name} runs a config in try mode, and ${refused} until that config is kept or reverted`,
@@ -79,6 +82,7 @@ export function stagedConfigError(node: string): IchorError {
 export async function applyOrStageConfig(node: OpenNode, config: string): Promise<void> {
   const { session, options } = node;
   await refuseIfOthersStaged(node);
+
   // The dry run shows whether the change needs a reboot. If the node rejects it, `sendConfig` reports the error.
   const { mode } = await session
     .applyConfiguration({ config, mode: 'auto', dryRun: true }, options)

@@ -163,6 +163,7 @@ export function defineStep<S extends Step>(definition: StepDefinition<S>): StepK
   const isOwn = (step: Step): step is S => step.kind === definition.kind;
   const make = (draft: Draft, sketch: Sketch<S>): S =>
     withKind(buildStep(draft, { ...sketch, kind: definition.kind }) as S, definition);
+
   return {
     ...definition,
     make,
@@ -174,6 +175,7 @@ export function defineStep<S extends Step>(definition: StepDefinition<S>): StepK
 export function kindOf(step: BoundStep): StepDefinition {
   const kind = step[KIND];
   if (kind) return kind;
+
   throw new IchorError(
     'unsupported',
     `step ${step.id} is of kind ${step.kind}, which this version of Ichor does not know`,
@@ -191,6 +193,7 @@ export function traitsOf(step: BoundStep): Traits {
     ...(typeof takesFrom === 'object' && { takesFrom }),
   };
   if (step.args['needsBackup'] === true) return { ...own, needsBackup: 'wipe' };
+
   return step.args['givesUpQuorum'] === true
     ? { ...own, ...GIVES_UP_QUORUM, endsApi: step.args['isLast'] === true }
     : own;
@@ -207,6 +210,7 @@ const GIVES_UP_QUORUM: Traits = { givesUpQuorum: true, sharesOutage: true, drain
 export function outcomeOf(step: Step): Outcome & Required<Pick<Outcome, 'does' | 'change'>> {
   const kind = kindOf(step);
   const { destroys, leavesCluster } = traitsOf(step);
+
   return {
     does: kind.action === undefined ? [] : [withoutNodeName(kind.describe(step), step.node)],
     change: leavesCluster === true ? 'remove' : step.impact === 'upgrade' ? 'upgrade' : 'change',

@@ -43,19 +43,24 @@ export function pathMatcher(
   const devices = ((facts && valueOf(facts.disks)) ?? [])
     .filter(({ devPath }) => disks.includes(devPath))
     .flatMap(({ devPath, symlinks = [] }) => [devPath, ...symlinks]);
+
   // A directory is lost both by its own id and with EPHEMERAL, and an external volume has no disk.
   const mounts = volumes
     .filter(({ id, phase }) => ids.includes(id) && phase === 'ready')
     .map(({ id }) => isBelowMountOf(id));
+
   return (path) => {
     if (mounts.some((isBelow) => isBelow(path))) return true;
+
     // A disk, or a partition of it: sdb1, nvme0n1p1, …-part1.
     const isOn = (device: string): boolean =>
       path.startsWith(device) &&
       (/\d$/.test(device) ? /^((p|-part)\d+)?$/ : /^((-part)?\d+)?$/).test(path.slice(device.length));
     const volume = volumeAt(path, volumes);
+
     // Where the node has not reported its volumes, any folder may be on EPHEMERAL.
     if (volume === undefined && !path.startsWith('/dev/')) return ids.includes('EPHEMERAL');
+
     return (
       devices.some(isOn) || (volume !== undefined && (ids.includes(volume.id) || disks.includes(volume.disk ?? '')))
     );
@@ -66,12 +71,14 @@ export function pathMatcher(
 export function volumeAt(path: string, volumes: readonly ObservedVolume[]): ObservedVolume | undefined {
   if (path.startsWith('/dev/'))
     return volumes.find(({ id, location }) => path === location || path === `/dev/disk/by-partlabel/${id}`);
+
   const [nearest] = volumes
     .filter(
       ({ type, disk, mountedAt }) =>
         type !== 'directory' && disk !== undefined && mountedAt !== undefined && `${path}/`.startsWith(`${mountedAt}/`),
     )
     .toSorted((one, other) => (other.mountedAt?.length ?? 0) - (one.mountedAt?.length ?? 0));
+
   return nearest ?? volumes.find(({ id }) => id === 'EPHEMERAL');
 }
 

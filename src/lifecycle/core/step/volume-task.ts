@@ -104,6 +104,7 @@ async function awaitPod(
     });
 
     if ('result' in verdict) return verdict.result;
+
     if (verdict.stall === undefined) progressAt = monotonic(clock);
     else if (monotonic(clock) - progressAt >= PATIENCE_MS) return verdict.stall;
   }

@@ -62,6 +62,7 @@ const RELEASE_AGAIN_MS = 20_000;
 async function release(deps: StepContext, node: OpenNode, address: string): Promise<VipDrill> {
   const [owner, { signal, report }] = [node.name, deps];
   const before = { address, owner };
+
   if (hasKubeVip(deps.cluster)) {
     const api = deps.openApi({ host: node.reached.address, port: KUBERNETES_API_PORT });
     try {
@@ -70,12 +71,14 @@ async function release(deps: StepContext, node: OpenNode, address: string): Prom
       api.close();
     }
   }
+
   const configs = await readActiveAndStoredConfigs(node.session, node.options);
   if (configs === undefined) throw new IchorError('unreachable', `${owner} does not answer any more`);
   if (isInTryMode(configs))
     throw new IchorError('refused', `${owner} is running another config in try mode`, {
       hint: 'Wait until the try-mode config is kept or reverted, or run `ichor apply`.',
     });
+
   if (
     configs.persistent !== undefined &&
     canonicalConfig(configs.persistent.text) !== canonicalConfig(configs.active.text)
@@ -87,6 +90,7 @@ async function release(deps: StepContext, node: OpenNode, address: string): Prom
         hint: `Run \`ichor reboot ${owner}\` first to apply the staged config.`,
       },
     );
+
   const released = withReleasedVip(configs.active.text, address);
   if (released === undefined)
     throw new IchorError(
@@ -96,6 +100,7 @@ async function release(deps: StepContext, node: OpenNode, address: string): Prom
         hint: 'The address may be a static address of that node, or a VIP that a cloud provider manages.',
       },
     );
+
   try {
     await tryConfig(node, released);
     report(`${owner} gives ${address} up`);
@@ -111,16 +116,19 @@ export async function readVip(deps: VipDrillDeps, signal: AbortSignal): Promise<
   const address = cluster.network.vip;
   if (address === undefined)
     throw new IchorError('invalid-input', `${cluster.file} has no \`network.vip\`: there is nothing to move`);
+
   const holders = await findVipHolders(deps, address, signal);
   const [owner] = holders;
   if (owner === undefined)
     throw new IchorError('refused', `no control plane has the VIP ${address}`, {
       hint: '`ichor status` says what is missing. After a node fails, the VIP moves within a minute.',
     });
+
   if (holders.length > 1)
     throw new IchorError('refused', `${holders.join(' and ')} both have the VIP ${address}`, {
       hint: 'Either a node has the VIP as a static address, or another program announces the VIP too.',
     });
+
   const found = await Promise.all(
     controlPlanes(cluster).map(async ({ name }) => {
       if (name === owner) return [];
@@ -133,10 +141,12 @@ export async function readVip(deps: VipDrillDeps, signal: AbortSignal): Promise<
     throw new IchorError('refused', `no control plane other than ${owner} could take over the VIP`, {
       hint: 'A drill needs a second control plane whose API server is ready.',
     });
+
   if (!(await apiServerAnswers(deps, address, signal)))
     throw new IchorError('refused', `${address} does not answer on 6443 now, although ${owner} has it`, {
       hint: '`ichor status` says more.',
     });
+
   return { address, owner, others };
 }
 
@@ -181,14 +191,17 @@ async function awaitFailover(
   let lastAnswer = startedAt;
   let silentMs = 0;
   let isMissed = false;
+
   while (monotonic(clock) - startedAt < MAX_MOVE_MS) {
     if (again !== undefined && monotonic(clock) - releasedAt > RELEASE_AGAIN_MS) {
       await again();
       releasedAt = monotonic(clock);
       report(`${owner} gives ${address} up`);
     }
+
     const askedAt = monotonic(clock);
     const isAnswering = await apiServerAnswers(deps, address, signal);
+
     if (isAnswering) {
       if (isMissed) silentMs = Math.max(silentMs, askedAt - lastAnswer);
       isMissed = false;
@@ -196,8 +209,10 @@ async function awaitFailover(
       const [next] = (await findVipHolders(deps, address, signal)).filter((name) => name !== owner);
       if (next !== undefined) return { address, from: owner, to: next, silentMs };
     } else isMissed = true;
+
     await sleep(clock, PROBE_MS, signal);
   }
+
   throw new IchorError('failed', `no control plane took over ${address} within ${MAX_MOVE_MS / 1_000} s`, {
     hint:
       again === undefined

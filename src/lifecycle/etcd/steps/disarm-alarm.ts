@@ -36,8 +36,10 @@ export const disarmAlarm = defineStep<ClusterStep>({
 export function planDisarming(draft: Draft): void {
   const { observation } = draft.input;
   if (etcdAlarms(observation).join() !== 'NOSPACE') return;
+
   const repairs = draft.steps.filter((step) => step.kind === 'reboot-for-config' && isRepair(step));
   if (!fullMembers(observation).every((name) => repairs.some(({ node }) => node === name))) return;
+
   disarmAlarm.add(draft, {
     because: 'etcd rejects writes until the alarm is cleared',
     impact: 'live',
@@ -54,6 +56,7 @@ function fullMembers({ nodes }: Observation): readonly string[] {
 
 function judge(_step: ClusterStep, observation: Observation, _before?: Observation, accepted = 0): Judgement {
   if (!observation.nodes.some(isVoter)) return pending('etcd to answer');
+
   const alarms = etcdAlarms(observation);
   if (alarms.length === 0)
     return {
@@ -61,8 +64,10 @@ function judge(_step: ClusterStep, observation: Observation, _before?: Observati
       evidence: 'etcd has no alarm',
       steady: { ms: 10_000, waitingFor: 'the alarm to stay cleared', mark: '' },
     };
+
   const full = fullMembers(observation);
   if (alarms.join() === 'NOSPACE' && full.length === 0 && accepted < 2) return due('the alarm to be cleared');
+
   return {
     kind: 'failed',
     code: 'failed',

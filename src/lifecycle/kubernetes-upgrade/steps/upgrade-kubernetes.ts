@@ -82,9 +82,11 @@ export const upgradeKubernetes = defineStep<ComponentStep>({
     const names = runningParts(args).join(', ');
     if (names === '') return `set kube-proxy ${version} in the config of ${node}`;
     if (args.isStarting === true) return `wait for ${names} ${version} on ${node}`;
+
     const settings = settingsOf(args).join(', ');
     const along = settings === '' ? '' : `: ${settings}`;
     if (from === version) return `run ${names} on ${node} from ${imagesText(args)}`;
+
     return `${verbOf(args)} ${names} on ${node} from ${from} to ${version}${along}`;
   },
   obstacles: (step, context) => (step.args.isStarting === true ? [] : obstacles(step, context)),
@@ -130,9 +132,11 @@ function restartedWith(args: Arguments): readonly string[] {
 function judge({ node: name, args }: ComponentStep, observation: Observation, before?: Observation): Judgement {
   const node = nodeIn(observation, name);
   if (node?.reached.kind !== 'secure') return pending(`${name} to answer`);
+
   const { kubernetesParts } = node.facts;
   if (kubernetesParts.kind === 'unread')
     return pending(`${name} to report its Kubernetes components (${kubernetesParts.why})`);
+
   const judgements: Judgement[] = [];
   for (const { part, image, version } of targetsOf(args)) {
     const seen = kubernetesParts.value.find((one) => one.name === part);
@@ -141,11 +145,14 @@ function judge({ node: name, args }: ComponentStep, observation: Observation, be
     if (part === 'kubelet') judgements.push(judgeNode(node, version));
     else if (part !== 'kube-proxy') judgements.push(judgePod(name, seen, version));
   }
+
   if (judgements.length === 0) return done(`its config specifies ${args.image}; the DaemonSet is updated later`);
+
   // No pod starts without the kubelet, so its failure is named first.
   const kubelet = partsOf(args).includes('kubelet') ? checkKubeletHealthy(node) : undefined;
   const open = kubelet ?? judgements.find(({ kind }) => kind !== 'done');
   if (open !== undefined) return open;
+
   const evidence = judgements.flatMap((one) => (one.kind === 'done' ? one.evidence : [])).join('; ');
   const components = restartedWith(args).filter((part) => part !== 'kubelet');
   return components.length === 0 ? done(evidence) : judgeRestarts(node, { components, before, evidence });
@@ -157,6 +164,7 @@ function judgePod(node: string, pod: KubernetesComponentState, version: string):
   if (pod.runningImage === undefined || (running !== undefined && running !== version))
     return pending(`${pod.name} ${version} on ${node} to start`, failedStartHint(node, pod.name));
   if (pod.isReady === true) return done(`${pod.name} ${version} runs and is ready`);
+
   return pending(
     `${pod.name} on ${node} to be Ready${pod.why === undefined ? '' : ` (${pod.why})`}`,
     failedStartHint(node, pod.name),
@@ -188,8 +196,10 @@ function admit(step: ComponentStep, observation: Observation): Admission {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
   if (valueOf(node.facts.stage)?.stage !== 'running') return wait(`${step.node} to be running`);
+
   // If a config still has the older API server, waiting does not help, and `run` refuses.
   if (findSkew(step, observation, 'wantedImage') !== undefined) return GO;
+
   const skew = findSkew(step, observation, 'runningImage');
   return skew === undefined ? GO : wait(`the new API server on ${skew.server} to start`);
 }
@@ -203,6 +213,7 @@ function obstacles(
   const nodes = observation.nodes.filter(({ node }) => !upgraded.has(node));
   const skew = findSkew(step, { ...observation, nodes }, 'wantedImage');
   if (skew === undefined) return [];
+
   return [
     {
       message: `${skew.part} on ${step.node} cannot be upgraded to ${skew.version} yet: the API server on ${skew.server} is older, and no component may be newer than an API server`,
@@ -218,6 +229,7 @@ function upgradesApiServer(step: Step): boolean {
 async function run(step: ComponentStep, context: StepContext, node: OpenNode): Promise<void> {
   const [skew] = obstacles(step, { observation: context.observation, steps: [] });
   if (skew !== undefined) throw new IchorError('refused', skew.message, optional('hint', skew.hint));
+
   let wanted = renderedConfig(context, node.name);
   const lastImages = kubernetesImages(wanted.config);
   for (const { part, image } of targetsOf(step.args)) wanted = withImage(wanted, lastImages.get(part) ?? image, image);
@@ -236,6 +248,7 @@ function completed(config: string, args: Arguments, talos: string): string {
     );
     if (names.length > 0) edited = withoutRefused(edited, { component: part, names, version, talos });
   }
+
   return edited;
 }
 
@@ -256,6 +269,7 @@ function findSkew(
     const ahead = clients.find(({ version }) => serves !== undefined && !isAtLeastMinor(serves, minorOf(version)));
     if (ahead !== undefined) return { ...ahead, server: node };
   }
+
   return undefined;
 }
 
@@ -265,9 +279,11 @@ function outcome({ args }: ComponentStep): Outcome {
   if (parts.length === 0) return NO_OUTCOME;
   if (args.isStarting === true) return { does: [`wait for ${parts.join(', ')}`] };
   if (from === version) return { does: [`restart ${parts.join(', ')} with ${imagesText(args)}`] };
+
   const kubelet = `the kubelet${args.hasApiServer === true ? ' (may restart the API server)' : ''}`;
   const pods = parts.join() === 'kube-apiserver' ? 'the API server' : 'the control plane';
   const subjects = new Set(parts.map((part) => (part === 'kubelet' ? kubelet : pods)));
+
   return {
     change: 'upgrade',
     goal: `${verbOf(args)} Kubernetes ${from} -> ${version}`,

@@ -96,11 +96,14 @@ async function removeFromEtcd(step: MemberStep, context: StepContext): Promise<A
 async function removeFromKubernetes(step: DeleteStep, { kubernetes, signal }: StepContext): Promise<ActionOutcome> {
   const objects = kubernetes?.()?.objects;
   if (objects === undefined) return { kind: 'retry', why: 'the Kubernetes API' };
+
   const place = { apiVersion: 'v1', plural: 'nodes', name: step.args.name };
   const present = await objects.get(place, { signal });
   if (present === undefined) return { kind: 'accepted' };
+
   const { uid } = present.metadata;
   if (uid === '') throw new IchorError('failed', `the Node ${place.name} has no UID`);
+
   await objects.remove(place, uid, { signal });
   return { kind: 'accepted' };
 }

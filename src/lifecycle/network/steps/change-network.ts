@@ -92,12 +92,15 @@ export const changeNetwork = defineStep<NetworkStep>({
 export function planNetworkChanges(draft: Draft): void {
   const { cluster, observation } = draft.input;
   const endpoint = missingEndpoint(cluster, observation);
+
   // The API server restarts for a VIP that becomes the endpoint. So the VIP is not optional, and its step demands the consent before that.
   const isVipNeeded = endpoint !== undefined && cluster.endpoint.host === cluster.network.vip;
   let last: string | undefined;
+
   for (const node of nodesInRolloutOrder(cluster, observation)) {
     const observed = nodeIn(observation, node.name);
     if (observed === undefined || draft.barred.has(node.name) || wasPlanned(draft, `move-node/${node.name}`)) continue;
+
     const isTrying = triesConfig(observed);
     const isFree = whyDisruptionMustWait(cluster, observation, node.name) === undefined;
     const isAllowed = whyChangeMustWait(cluster, observation, node.name) === undefined;
@@ -114,6 +117,7 @@ export function planNetworkChanges(draft: Draft): void {
     const differences = [...known, ...(isFree ? consentedUnknownChanges(draft, observed, mayTry) : [])];
     const change = orOpenings(draft, { node, observed, differences, after: last });
     if (!isTrying && change.differences.length === 0) continue;
+
     planNode(draft, isTrying ? { ...change, differences: [] } : change);
     last = `change-network/${node.name}`;
   }
@@ -184,20 +188,25 @@ function judge(step: NetworkStep, observation: Observation, before?: Observation
       `${name} to answer`,
       `The node goes back to its old ${subjectOf(step)} ${TRY_MS / 60_000} minutes after the change.`,
     );
+
   const { config, configTrial: trial } = node.facts;
   if (config.kind === 'unread') return pending(`the config of ${name} (${config.why})`);
   if (trial.kind === 'unread') return pending(`${name} to report whether its config is in try mode (${trial.why})`);
   if (trial.value.isTried && !trial.value.isWanted) return pending(`${name} to finish trying another config`);
+
   const places = new Set(step.args.places);
   const left = config.value.differences.filter(({ place }) => place !== undefined && places.has(place));
   if (left.length > 0)
     return hasChangedConfig(node, before)
       ? revertedFailure(name, subjectOf(step))
       : due(`${name} to take ${left.map(changeText).join(', ')}`);
+
   if (!trial.value.isTried && isLeftOver(step)) return { kind: 'replan', why: `${name} is no longer in try mode` };
+
   const missing = isRepair(step) ? undefined : checkNodeHealthy(step, node);
   if (missing !== undefined) return missing;
   if (trial.value.isTried) return due(`${name} to keep its new ${subjectOf(step)}`);
+
   return done(
     `${name} answers${isRepair(step) ? '' : ' and is healthy'}; ${step.args.hasUnknown ? 'applied, with no report of its effect' : 'applied'}: ${step.args.changes.join(', ')}`,
   );
@@ -219,8 +228,10 @@ export function admit(step: NodeStep<RecoveryArguments>, observation: Observatio
   if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
   if (triesConfig(node) && !triesWantedConfig(node)) return wait(`${node.node} to finish trying another config`);
   if (isRepair(step)) return GO;
+
   const missing = checkNodeHealthy(step, node);
   if (missing?.kind === 'pending') return wait(missing.waitingFor);
+
   return admitWithVoters(step, observation);
 }
 
@@ -228,6 +239,7 @@ async function run(step: NetworkStep, context: StepContext, node: OpenNode): Pro
   const seen = nodeIn(context.observation, node.name);
   const nodeName = isRepair(step) ? undefined : nodeNameOf(seen);
   if (triesConfig(seen)) return keepTriedConfig(node.name, context, { nodeName, staysInPlace: true });
+
   const { differences = [] } = (seen && valueOf(seen.facts.config)) ?? {};
   if (nodeName !== undefined && differences.some((one) => FIREWALL.has(one) && sends(step, one)))
     await notePathsBeforeFirewall(node.name, context);
@@ -254,15 +266,19 @@ export async function tryNetwork(
   const links = await readLinks(node.session, node.options);
   const config = withPlannedChanges(running, step, { wanted, talos, digest: context.digest, links });
   if (config === running) return { kind: 'retry', why: `${node.name} to show its new ${subjectOf(step)}` };
+
   const blocker = await lead?.();
   if (blocker !== undefined) return blocker;
+
   context.report(
     `${node.name} tries its new ${subjectOf(step)}; unless Ichor confirms it, the node reverts in ${TRY_MS / 60_000} minutes`,
   );
+
   if (step.kind === changeNetwork.kind) {
     await recordAftereffects(step, context);
     await leaveAliases(step, context, node, { running, next: config });
   }
+
   await tryConfig(node, (await variant?.(config)) ?? config);
   return { kind: 'accepted' };
 }

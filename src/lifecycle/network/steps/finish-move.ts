@@ -27,10 +27,12 @@ export const finishMove = defineStep<NodeStep<RecoveryArguments & { from: string
   judge(step, observation) {
     const node = nodeIn(observation, step.node);
     if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
+
     const missing = checkNodeHealthy(step, node);
     if (missing !== undefined) return missing;
     if (addressesOf(node)?.includes(step.args.to) === false)
       return { kind: 'replan', why: `${step.node} has booted without ${step.args.to}` };
+
     return judgeArrival(node, step.args.to);
   },
   action: {
@@ -52,13 +54,16 @@ export function planMoveEndings(draft: Draft): void {
     const former = seen && valueOf(seen.facts.kubernetesNode)?.formerPlace;
     if (seen?.reached.kind !== 'secure' || former === undefined) continue;
     if (draft.barred.has(node.name) || wasPlanned(draft, `move-node/${node.name}`)) continue;
+
     const to = wantedIp(node) ?? leasedAddress(seen) ?? '';
     const addresses = addressesOf(seen) ?? [];
     const hasBooted = (valueOf(seen.facts.bootId) ?? former.bootId) !== former.bootId;
     const hasLeft = hasBooted && !addresses.includes(former.address);
+
     // A node that is still going down looks Ready, so no other step would wait for it.
     const isLeaving = valueOf(seen.facts.stage)?.stage === 'rebooting' && to !== former.address;
     if (!addresses.includes(to) || !(hasLeft || isLeaving)) continue;
+
     finishMove.add(draft, {
       node: node.name,
       args: { from: former.address, to, ...recoveryArguments(cluster, node, seen) },

@@ -108,6 +108,7 @@ export function planMoves(draft: Draft): void {
   const { cluster, observation } = draft.input;
   const isReady = whyClusterNotReady(cluster, observation) === undefined;
   if (!isReady && !completesControlPlane(draft)) return;
+
   let last: string | undefined;
   for (const move of movesOf(cluster, observation)) {
     const { name } = move.node;
@@ -117,6 +118,7 @@ export function planMoves(draft: Draft): void {
       whyChangeMustWait(cluster, observation, name) === undefined &&
       offerConsent(draft, 'move', name, loss);
     if (!isReady || draft.barred.has(name) || (!move.isBegun && !mayBegin)) continue;
+
     planMove(draft, move, last);
     last = `move-node/${name}`;
   }
@@ -168,11 +170,13 @@ function judge(step: MoveStep, observation: Observation, before?: Observation, a
       `${name} to answer`,
       `If the node cannot be reached at ${to}, it goes back to its old address ${TRY_MS / 60_000} minutes after the change.`,
     );
+
   const { config, configTrial: trial } = node.facts;
   if (config.kind === 'unread') return pending(`the config of ${name} (${config.why})`);
   if (trial.kind === 'unread') return pending(`${name} to report whether its config is in try mode (${trial.why})`);
   if (triesHandover(step, node)) return due(`${name} to keep its new address`);
   if (trial.value.isTried && !trial.value.isWanted) return pending(`${name} to finish trying another config`);
+
   const places = new Set(step.args.places);
   const left = config.value.differences.filter(({ place }) => place !== undefined && places.has(place));
   if (left.length > 0) {
@@ -181,8 +185,10 @@ function judge(step: MoveStep, observation: Observation, before?: Observation, a
       ? failedMove(step, node)
       : due(`${name} to move to ${to}`);
   }
+
   const missing = checkNodeHealthy(step, node);
   if (missing !== undefined) return missing;
+
   const hasAddress = addressesOf(node)?.includes(to) === true;
   if (trial.value.isTried)
     return due(hasAddress ? `${name} to keep its new address` : `${name} to have the address ${to}`);
@@ -190,9 +196,11 @@ function judge(step: MoveStep, observation: Observation, before?: Observation, a
     return places.size > 0
       ? pending(`${name} to have the address ${to}`)
       : { kind: 'replan', why: `${name} is back at its old address` };
+
   const holder = platformAddressSource(node, step.args.from);
   if (holder !== undefined) return due(`${name} to lose ${step.args.from}, which it still gets from ${holder}`);
   if (formerAddress(node, step.args.to) !== undefined) return due(`${name} to reboot with its new address`);
+
   return judgeArrival(node, to);
 }
 
@@ -221,12 +229,14 @@ export function leasedAddress(node: NodeObservation | undefined): string | undef
 export function judgeArrival({ node, facts }: NodeObservation, to: string): Judgement {
   const registered = valueOf(facts.kubernetesNode);
   if (registered?.internalIps.includes(to) !== true) return pending(`Kubernetes to list ${node} at ${to}`);
+
   const etcd = valueOf(facts.etcd);
   if (etcd?.kind === 'member' && !etcd.self.peerUrls.some((url) => hostOfUrl(url) === to))
     return pending(
       `etcd to list ${node} at ${to}`,
       'If the config sets `advertisedSubnets` for etcd, the new address must be in one of them.',
     );
+
   return registered.formerPlace === undefined
     ? done(`${node} runs at ${to}, and etcd and Kubernetes report that address`)
     : due(`the record of the move to be removed from ${node}`);
@@ -238,11 +248,14 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
   const objects = context.kubernetes?.()?.objects;
   if (seen === undefined || name === undefined || objects === undefined)
     return { kind: 'retry', why: 'the Kubernetes API' };
+
   const trial = sending(step, step.args.places);
   if (triesHandover(step, seen)) return keepHandover(trial, seen, node, context);
   if (triesConfig(seen)) return keepTriedConfig(node.name, context, { nodeName: name });
+
   const [to, bootId] = [step.args.to, valueOf(seen.facts.bootId)];
   if (bootId === undefined) return { kind: 'retry', why: `${node.name} to report its boot id` };
+
   const places = step.args.places;
   const isAhead =
     to === ''
@@ -253,8 +266,10 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
       const [taken] = await obstacles(step, context);
       if (taken !== undefined)
         throw new IchorError('refused', taken.message, { hint: `${NOTHING_CHANGED} ${taken.hint}` });
+
       const clearing = await context.clearNode();
       if (clearing.kind === 'retry') return clearing;
+
       // If an earlier move was not followed by a reboot, the pods still use the address from before that move.
       const address = formerAddress(seen) ?? step.args.from;
       await recordPreviousAddress(objects, name, { address, bootId }, { signal: context.signal });
@@ -262,8 +277,10 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
     };
     const handover = { from: step.args.from, to, isOffline: false };
     const variant = (base: string): Promise<string> => handoverConfig({ base, handover, seen }, node, context);
+
     return tryNetwork(trial, context, node, hasEtcdPeers(seen) ? { lead, variant } : { lead });
   }
+
   const source = platformAddressSource(seen, step.args.from);
   // A new address from cloud-init restarts the VM.
   if (source === 'cloud-init') await storeBootChanges(step, seen, node, context);
@@ -273,6 +290,7 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
     context.expireNodes?.();
     return { kind: 'accepted' };
   }
+
   await storeBootChanges(step, seen, node, context);
   return drainAndReboot(node, context);
 }
@@ -290,6 +308,7 @@ async function storeBootChanges(
   context: StepContext,
 ): Promise<void> {
   if (step.args.bootPlaces === undefined) return;
+
   const boot = sending(step, step.args.bootPlaces);
   try {
     // During a handover the running config is temporary, and the one for the next boot is staged already.
@@ -316,6 +335,7 @@ async function keepHandover(
   const expected = await handoverConfig({ base, handover, seen }, node, context);
   if (canonicalConfig(await readRunningConfig(node)) !== canonicalConfig(expected))
     return { kind: 'retry', why: `${name} to finish trying another config` };
+
   if (to !== '') {
     const isDirect = seen.reached.kind === 'secure' && seen.reached.via === undefined;
     if (isDirect && (await reach.portState(to, TALOS_API_PORT, signal)) !== 'open')
@@ -323,7 +343,9 @@ async function keepHandover(
     if (!(await reach.isReachedByPeer(name, to, signal)))
       return { kind: 'retry', why: `another control plane to reach ${name} at ${to}` };
   }
+
   if (!isAnnounced(seen, handover)) return { kind: 'retry', why: `etcd to list ${name} at ${to || FROM_DHCP}` };
+
   return keepTriedConfig(name, context, { nodeName: nodeNameOf(seen), nextBoot: base });
 }
 
@@ -335,8 +357,10 @@ async function obstacles(
   const { observation, reach, signal } = context;
   const seen = nodeIn(observation, node);
   if (to === '' || seen === undefined || addressesOf(seen)?.includes(to) === true) return [];
+
   const state = await reach.portState(to, TALOS_API_PORT, signal);
   if (state !== 'open' && state !== 'refused') return [];
+
   return [
     {
       message: `another machine has the address ${to}, to which ${node} would move`,

@@ -70,6 +70,7 @@ function judge(step: PrepareStep, observation: Observation): Judgement {
   const { node: name, args } = step;
   const node = nodeIn(observation, name);
   if (node?.reached.kind !== 'secure') return pending(`${name} to answer`);
+
   const { config, configTrial, etcd } = node.facts;
   if (config.kind === 'unread' || configTrial.kind === 'unread') return pending(`the config of ${name}`);
   if (args.role === 'controlplane' && valueOf(etcd)?.kind !== 'member') return pending(`etcd on ${name} to answer`);
@@ -82,9 +83,11 @@ function judge(step: PrepareStep, observation: Observation): Judgement {
       hint: 'No node was powered off. etcd needs its quorum for this: `ichor status` shows the members.',
       patienceMs: TRY_MS / 2,
     };
+
   if (!isStored(step, node)) return due(`${name} to store its new network`);
   if (args.from !== args.to && platformAddressSource(node, args.from) === 'META')
     return due(`${name} to store its new address in META`);
+
   return done(`${name} has stored its new network for the next boot`);
 }
 
@@ -107,6 +110,7 @@ async function run(step: PrepareStep, context: StepContext, node: OpenNode): Pro
   if (seen === undefined) return { kind: 'retry', why: `${node.name} to answer` };
   if (!hasBegun(step, seen)) return begin(step, seen, node, context);
   if (isStored(step, seen)) return moveMetaAddress(step.args.from, node, context);
+
   // Staging also cancels the rollback, so both addresses stay until the node is off.
   const config = await nextBootConfig(step, node, context);
   await node.session.applyConfiguration({ config, mode: 'staged' }, node.options);
@@ -123,6 +127,7 @@ async function begin(
   const [name, bootId] = [nodeNameOf(seen), valueOf(seen.facts.bootId)];
   if (objects === undefined || name === undefined || bootId === undefined)
     return { kind: 'retry', why: 'the Kubernetes API' };
+
   const running = await readRunningConfig(node);
   const talos = await readTalosVersion(session, options);
   await refuseIfStaged(node, { running, wanted: renderedConfig(context, node.name), talos });

@@ -75,9 +75,11 @@ export function planRenames(draft: Draft): void {
   const { cluster, observation } = draft.input;
   const isReady = whyClusterNotReady(cluster, observation) === undefined;
   if (!isReady && !completesControlPlane(draft)) return;
+
   for (const node of nodesInRolloutOrder(cluster, observation)) {
     const observed = nodeIn(observation, node.name);
     if (observed?.reached.kind !== 'secure' || draft.barred.has(node.name)) continue;
+
     const registered = valueOf(observed.facts.kubernetesNode) ?? undefined;
     const former = formerNodeOf(node.name, observation, cluster);
     const from = former?.name ?? registered?.name ?? node.name;
@@ -139,6 +141,7 @@ function formerNodeOf(
   const nodes = valueOf(kubernetes)?.nodes ?? [];
   const own = nodes.find((node) => node.name === name);
   if (own === undefined || !(own.ready || own.waitsForCni)) return undefined;
+
   return nodes.find(
     (other) =>
       !other.ready && belongToSameMachine(own, other) && cluster.nodes.every((node) => node.name !== other.name),
@@ -155,13 +158,17 @@ function judge(step: RenameStep, observation: Observation, before?: Observation)
     return hasRebooted(node, before)
       ? pending(`${name} to take its new name`, 'The node has rebooted. `ichor plan` shows which config it runs.')
       : due(`${name} to reboot with its new name`);
+
   const registered = valueOf(node.facts.kubernetesNode);
   if (registered?.name !== name) return pending(`the Node ${name} to be registered`);
+
   const missing = checkNodeHealthy(step, node);
   if (missing !== undefined) return missing;
+
   const from = step.args.from;
   if (valueOf(observation.kubernetes)?.nodes.some((other) => other.name === from) !== false)
     return due(`the Node ${from} to be deleted`);
+
   return done(`${from} is now named ${name}, including in etcd and Kubernetes`);
 }
 
@@ -169,10 +176,13 @@ async function run(step: RenameStep, context: StepContext, node: OpenNode): Prom
   const seen = nodeIn(context.observation, node.name);
   const session = context.kubernetes?.();
   if (seen === undefined || session === undefined) return { kind: 'retry', why: 'the Kubernetes API' };
+
   const from = step.args.from;
   if (valueOf(seen.facts.identity)?.hostname === node.name) return takeOver(from, context, session, node.name);
+
   const [bound] = await obstacles(step, context);
   if (bound !== undefined) throw new IchorError('refused', bound.message, optional('hint', bound.hint));
+
   await storeForBoot(step, context, node);
   return drainAndReboot(node, context);
 }
@@ -185,6 +195,7 @@ async function takeOver(
 ): Promise<ActionOutcome> {
   const former = valueOf(observation.kubernetes)?.nodes.find((other) => other.name === from);
   if (former?.ready === true) return { kind: 'retry', why: `Kubernetes to notice that ${from} is gone` };
+
   try {
     await inheritNode(objects, from, name, { signal });
   } catch (reason) {
@@ -192,6 +203,7 @@ async function takeOver(
       return { kind: 'retry', why: `concurrent writes to the Node ${name} to end` };
     throw reason;
   }
+
   expireNodes?.();
   return { kind: 'accepted' };
 }

@@ -45,6 +45,7 @@ export function planMetaWrites(draft: Draft): void {
     const text = metaNetworkText(node);
     const seen = text === undefined ? undefined : nodeIn(observation, node.name);
     if (text === undefined || seen?.facts.metaNetwork.kind !== 'read' || draft.barred.has(node.name)) continue;
+
     const [held, { hash, addresses }] = [valueOf(seen.facts.metaNetwork), summaryOf(text)];
     // Skip a node whose network is changing: a move writes the META key itself, and other network changes must pass their trial first.
     const isChanging =
@@ -62,6 +63,7 @@ export function planMetaWrites(draft: Draft): void {
       });
       continue;
     }
+
     const change = { from: held?.addresses.join(', ') ?? 'none', to: addresses.join(', ') };
     draft.differences.push({
       node: node.name,

@@ -153,15 +153,18 @@ export function judgeBoot(step: BootStep, observation: Observation): Judgement {
       `${step.node} to answer again${node !== undefined && 'why' in node.reached ? ` (${node.reached.why})` : ''}`,
       `The console of the machine shows the progress. ${BOOT_MENU}`,
     );
+
   const bootId = valueOf(node.facts.bootId);
   if (bootId === undefined) return pending(`${step.node} to report its boot id`);
   if (bootId === step.args.bootId) return due(`${step.node} to reboot`);
+
   const missing = checkRecovered(node, {
     isVoter: step.args.wasVoter,
     isReady: step.args.wasReady,
     mayWaitForCni: step.args.cni === 'none',
     isCordoned: step.args.cordoned,
   });
+
   return (
     checkLostEtcd(step.args, node) ??
     missing ??
@@ -183,8 +186,10 @@ export function captureBootState({ input }: Draft, { spec, seen }: Target): Boot
     throw new IchorError('failed', `${seen.node} does not report its boot id, which is needed to detect the reboot`, {
       hint: `${NOTHING_CHANGED} Try again when the node has finished booting.`,
     });
+
   const registered = valueOf(seen.facts.kubernetesNode) ?? undefined;
   const { cni, cordoned } = recoveryArguments(input.cluster, spec, seen);
+
   return {
     bootId,
     talos: valueOf(seen.facts.talos) ?? 'unknown',

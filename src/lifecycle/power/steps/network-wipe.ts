@@ -50,6 +50,7 @@ function judgeWipe(step: WipeStep, observation: Observation, _?: Observation, ac
       `${node} answers again, and did not boot from the network`,
       'Nothing was wiped, and the wipe request is cancelled. `ichor reset NODE` wipes a node that answers.',
     );
+
   const hint =
     '`ichor serve netboot` shows whether the machine has sent a boot request. If it has not, run `ichor doctor netboot`.';
   return { ...pendingTalosAnswer(step, seen), waitingFor: `${node} to boot from the network`, hint };

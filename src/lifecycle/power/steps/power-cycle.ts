@@ -60,6 +60,7 @@ export async function restart(
 ): Promise<ActionOutcome | undefined> {
   const { from, url, was, force } = step.args;
   const choice = from && { source: from, url };
+
   // Set the boot override before cutting power, so that a failure does not leave the machine off.
   const by = choice && (await nextBoot.choose(choice, call, { wipes }));
   const menu = by === undefined ? from : undefined;
@@ -70,11 +71,13 @@ export async function restart(
     );
     return menu === undefined || reboot.kind !== 'accepted' ? reboot : askPerson(spec, undefined, menu);
   }
+
   const left = await control.cycle(call, {
     isGentle: mayAskTalos,
     // Set the override again, since an IPMI BMC may have dropped it. Errors are ignored so that the machine still starts.
     whileOff: async () => void (by && choice && (await nextBoot.override(choice, call).catch(() => undefined))),
   });
+
   return left === undefined && menu === undefined ? undefined : askPerson(spec, left, menu);
 }
 
@@ -93,8 +96,10 @@ function judgeCycle(step: CycleStep, observation: Observation, before?: Observat
     (before === undefined || seen === undefined || bootMarkOf(seen) === args.mark || !isAnswering(seen))
   )
     return failIfAnswersAgain(step, observation) ?? due(`${node} to restart`);
+
   if (seen === undefined || !isAnswering(seen))
     return args.from === 'bios' ? done('it is booting into firmware setup') : pendingTalosAnswer(step, seen);
+
   const mark = bootMarkOf(seen);
   if (mark === undefined && args.mark !== undefined) return pending(`${node} to report its boot id`);
   if (mark !== undefined && mark === args.mark) return awaitRestart(step);
@@ -105,8 +110,10 @@ function judgeCycle(step: CycleStep, observation: Observation, before?: Observat
       ? cameUpWithoutConfig(node)
       : done(`Talos answers${seen.reached.kind === 'maintenance' ? ' in maintenance' : ''}`);
   }
+
   const { wasVoter = false, wasReady = false, cni, cordoned = false } = args;
   const place = { isVoter: wasVoter, isReady: wasReady, mayWaitForCni: cni === 'none', isCordoned: cordoned };
+
   // An unhealthy node only has to return to its previous state.
   const missing = wasVoter || wasReady ? checkRecovered(seen, place) : undefined;
   return missing === undefined

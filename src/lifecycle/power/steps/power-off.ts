@@ -72,9 +72,11 @@ function judgeOff(
   const seen = nodeIn(observation, step.node);
   const wrong = seen && whyContradicted(seen);
   if (wrong !== undefined) return miswiredFailure(step.node, wrong.message, accepted);
+
   const { state, by = 'wol' } = powerStateOf({ methods: powerMethodReports(seen) });
   if (state === 'off') return done(`${METHOD_TITLES[by]} reports it off`);
   if (accepted === 0) return failIfAnswersAgain(step, observation) ?? due(`${step.node} to be powered off`);
+
   const silence = state === 'on' ? due(`${step.node} to be powered off`) : judgeSilence(step, observation, before);
   // Drop `isDue`, so that a power command that the device confirmed is not repeated.
   return silence.kind === 'pending' ? { kind: 'pending', waitingFor: silence.waitingFor } : silence;
@@ -87,6 +89,7 @@ export function failIfAnswersAgain(
 ): Judgement | undefined {
   const seen = nodeIn(observation, node);
   if (args.was !== 'silent' || seen === undefined || !isAnswering(seen)) return undefined;
+
   return failed(
     `${node} answers again`,
     'The power was not touched. Run this again if you still want to cut it.',

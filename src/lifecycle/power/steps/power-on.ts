@@ -41,9 +41,11 @@ export const powerOnStep = defineStep<NodeStep<PowerArguments>>({
 function judgeOn(step: NodeStep<PowerArguments>, observation: Observation, _?: Observation, accepted = 0): Judgement {
   const seen = nodeIn(observation, step.node);
   if (seen !== undefined && isAnswering(seen)) return done('Talos answers');
+
   const { state, by = 'wol' } = powerStateOf({ methods: powerMethodReports(seen) });
   if (state === 'on') return done(`${METHOD_TITLES[by]} reports it on`);
   if (accepted === 0) return due(`${step.node} to be powered on`);
+
   // Retry while the machine is still off, up to six calls, which gives each power method two attempts.
   return { ...pendingTalosAnswer(step, seen), ...(state === 'off' && accepted < 6 && { isDue: true }) };
 }
@@ -59,6 +61,7 @@ export function pendingTalosAnswer(
       ? " Wake-on-LAN must be enabled in the firmware, and this computer must be on the machine's network."
       : '';
   const where = args.console === undefined ? 'Its screen' : `Its console (${args.console})`;
+
   return {
     kind: 'pending',
     waitingFor: isOff ? `${node} to start (it is powered off)` : `Talos on ${node} to answer`,

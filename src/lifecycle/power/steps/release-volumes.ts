@@ -34,6 +34,7 @@ export const releaseAllVolumes = defineStep<ClusterStep<{ nodes: Texts }>>({
         .finally(() => deadline.dispose());
       context.signal.throwIfAborted();
       if (warning !== undefined) context.report(warning, 'notice');
+
       return { kind: 'accepted', evidence: warning === undefined ? 'they are released' : 'not all are released' };
     },
   },
@@ -42,6 +43,7 @@ export const releaseAllVolumes = defineStep<ClusterStep<{ nodes: Texts }>>({
 async function release(nodes: Texts, { kubernetes, clock, report, signal }: StepContext): Promise<string | undefined> {
   const server = kubernetes?.()?.objects;
   if (server === undefined) return 'going on, although no API server answers: network volumes may still be in use';
+
   // The power may fail during the wait, so Talos learns at once to lift the cordons. Ichor's record is for an interrupted run.
   await Promise.all(
     nodes.map(async (name) => {
@@ -55,6 +57,7 @@ async function release(nodes: Texts, { kubernetes, clock, report, signal }: Step
     { clock, objects: () => server, report, signal },
   );
   await Promise.all(nodes.map((name) => uncordonAtBoot(server, name, { staysOff: true, signal })));
+
   return warning;
 }
 

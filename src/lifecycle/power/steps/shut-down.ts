@@ -46,6 +46,7 @@ export const shutDown = defineStep<ShutdownStep>({
         `${step.node} was stopped, and has been started again`,
         'If it should stay off, check the restart policy of its container, and run this again.',
       );
+
     return judgeSilence(step, observation, before);
   },
   action: {
@@ -66,9 +67,11 @@ export function judgeSilence(step: NodeStep, observation: Observation, before?: 
   const node = nodeIn(observation, step.node);
   if (node === undefined) return pending(`${step.node} to be observed`);
   if (valueOf(node.facts.virtualMachine)?.kind === 'there' && isOff(node)) return done('its virtual machine is off');
+
   // A node that did not answer even before the call may only be hard to reach.
   if (node.reached.kind !== 'unreachable') return due(`${step.node} to stop its pods and to power off`);
   if (before === undefined) return pending(`${step.node} to answer`);
+
   const last = node.reached.away?.at(-1);
   return last === undefined || last.isUp
     ? pending(`${step.node} to power off (its API is closed, and its system is still up)`)

@@ -32,8 +32,10 @@ function judge(step: RecoverStep, observation: Observation, before?: Observation
   const etcd = node === undefined ? undefined : valueOf(node.facts.etcd);
   const problem = etcd?.kind === 'none' ? etcd.problem : etcd?.kind === 'silent' ? etcd.why : undefined;
   const [refusal] = /error (?:verifying|recovering from the) snapshot.*/s.exec(problem ?? '') ?? [];
+
   // Until this run has made its call, the error refers to an earlier run's file.
   if (refusal === undefined || accepted === 0) return bootstrapEtcd.judge(step, observation, before, accepted);
+
   return failed(
     `Talos on ${step.node} cannot restore ${step.args.snapshot}: ${refusal}`,
     'The snapshot file is unchanged. Correct the cause or specify another snapshot, then run this again.',
@@ -43,6 +45,7 @@ function judge(step: RecoverStep, observation: Observation, before?: Observation
 async function run(step: RecoverStep, context: StepContext): Promise<ActionOutcome> {
   const file = context.snapshot;
   if (file === undefined) throw new IchorError('internal', 'no saved database was given');
+
   return bootstrapOnce(step, context, async ({ session, options }) => {
     const database = await file.look();
     const hint = 'Put the original backup file back, then run this again.';

@@ -100,6 +100,7 @@ export const nodeRejoined = defineStep<NodeStep<JoinArguments>>({
     const judgement = nodeReady.judge(step, observation);
     // No replan is needed: the kubelet started after the old data was removed, so it will register.
     if (judgement.kind === 'replan') return pending(`${step.node} to register with Kubernetes`);
+
     const facts = nodeIn(observation, step.node)?.facts;
     const [registered, bootId] = [facts && valueOf(facts.kubernetesNode), facts && valueOf(facts.bootId)];
     const isCurrent = registered != null && bootId !== undefined && hasReportedInBoot(registered, bootId);
@@ -138,6 +139,7 @@ export const revokeOldTokens = defineStep<ClusterStep<{ ids: Texts }>>({
     async run({ args }, { kubernetes, signal }) {
       const objects = kubernetes?.()?.objects;
       if (objects === undefined) return { kind: 'retry', why: 'the Kubernetes API' };
+
       for (const id of args.ids) {
         const place = { apiVersion: 'v1', plural: 'secrets', namespace: 'kube-system', name: `bootstrap-token-${id}` };
         const secret = await objects.get(place, { signal });
@@ -145,6 +147,7 @@ export const revokeOldTokens = defineStep<ClusterStep<{ ids: Texts }>>({
         if (secret !== undefined && text(map(secret, 'data'), 'expiration') === undefined)
           await objects.remove(place, secret.metadata.uid, { signal });
       }
+
       return { kind: 'accepted' };
     },
   },

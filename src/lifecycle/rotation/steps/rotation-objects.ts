@@ -39,11 +39,13 @@ export const awaitToken = defineTask({
   async run(_, context) {
     const node = await openNode(controlPlanes(context.cluster)[0]?.name ?? '', context);
     if (node === undefined) return 'the first control plane to answer';
+
     const [token = ''] = (configValues(await readRunningConfig(node)) ?? []).flatMap(
       (one) => textAt(one, 'cluster', 'token') ?? [],
     );
     const place = tokenSecret(token);
     const found = await requireKubernetes(context).objects.get(place, node.options);
+
     return found === undefined
       ? `the Secret kube-system/${place.name}, without which no kubelet can join again`
       : undefined;
@@ -76,6 +78,7 @@ export const rewriteSecrets = defineTask({
   async run(_, context) {
     const [{ objects }, { signal }] = [requireKubernetes(context), context];
     const all = await objects.list({ apiVersion: 'v1', plural: 'secrets' }, { signal });
+
     for (const { metadata } of all) {
       const place = {
         apiVersion: 'v1',
@@ -85,8 +88,10 @@ export const rewriteSecrets = defineTask({
       };
       await catchCodes(['not-found'], objects.merge(place, {}, { signal }), undefined);
     }
+
     const left = await secretsUnderOtherKeys(context);
     if (left > 0) return `${left} Secrets to be stored with the new key`;
+
     context.report(`a snapshot shows that all ${all.length} Secrets are encrypted with the new key`);
     return undefined;
   },
@@ -125,6 +130,7 @@ export const restartWorkloads = defineTask({
       ? await pendingRootCa(requireKubernetes(context).objects, isOldCaOf(['kubernetes-ca'], context), { signal })
       : undefined;
     if (stale !== undefined) return stale;
+
     const mark = context.digest(changeOf(context, secrets.toSorted()[0] ?? '').next.key).slice(0, 12);
     for (const tier of TIERS) {
       const until = monotonic(clock) + ROLLOUT_MS;
@@ -136,6 +142,7 @@ export const restartWorkloads = defineTask({
         await sleep(clock, 2_000, signal);
       if (pendingWorkloads.length > 0) report(`not rolled out after 5 minutes: ${truncatedList(pendingWorkloads)}`);
     }
+
     const left = await podsNotRestarted(requireKubernetes(context).objects, mark, { signal });
     if (left.length > 0) report(`restart these pods yourself if they use the API: ${truncatedList(left)}`);
     return undefined;
@@ -186,6 +193,7 @@ export const awaitKubelets = defineTask({
       observation.nodes.flatMap(({ node, reached }) => (reached.kind === 'maintenance' ? node : [])),
     );
     const notRenewed = nodes.filter((name) => !blank.has(name) && after.get(name) === before.get(name));
+
     return notRenewed.length === 0
       ? undefined
       : `the kubelet of ${truncatedList(notRenewed)} to join with a new certificate`;

@@ -72,10 +72,12 @@ function judgeBoot(
       `${name} to answer again`,
       'The node has the new secret staged. If the node does not come back, switch it off and on again.',
     );
+
   const secretState = valueOf(node.facts.rotation)?.secrets[id];
   if (secretState === undefined || !acceptsConfigChanges(node)) return pending(`${name} to finish booting`);
   if (secretState.running === 'new') return awaits?.(node) ?? done('it has booted with the new secret');
   if (secretState.stored === 'new' && !hasRebooted(node, before)) return due(`${name} to reboot`);
+
   return failed(
     `${name} has lost the staged config with the new secret`,
     'Run the same command again: it stages the config again.',
@@ -94,10 +96,12 @@ export const renewTokens = defineStep<NodeStep>({
   judge({ node: name }, observation, before) {
     const node = nodeIn(observation, name);
     if (node?.reached.kind !== 'secure') return judgeUnreachable(name, node?.reached);
+
     const startedAt = kubeletStart(node);
     if (startedAt === undefined) return pending(`the kubelet of ${name} to run`);
     if (before === undefined || startedAt === kubeletStart(nodeIn(before, name)))
       return due(`the kubelet of ${name} to restart`);
+
     return judgeRestarts(node, { components: ['kubelet'], before, evidence: 'its pods get new tokens' });
   },
   action: {

@@ -46,6 +46,7 @@ export const tryOldSecrets = defineTask({
       if ('waitingFor' in result) return result.waitingFor;
       results.push(result.seen);
     }
+
     for (const result of results) context.report(result);
     return undefined;
   },
@@ -58,12 +59,15 @@ async function tryEverywhere(
   const [trials, title] = [TRIALS[change.name], SECRET_TITLES[change.name]];
   if (trials === undefined)
     return { seen: `no node has the old ${title} any more; no server accepts it as a credential` };
+
   const planes = controlPlanes(context.cluster).map(({ name }) => name);
   const tried: string[] = [];
+
   for (const { node, reached } of context.observation.nodes) {
     if (reached.kind === 'maintenance' || !(trials.isOfWorkers ?? planes.includes(node))) continue;
     if (reached.kind !== 'secure') return { waitingFor: `${node} to answer` };
     if (reached.via !== undefined) continue;
+
     const control = await trials.run(reached.address, change.next, context, change);
     if (control.kind !== 'accepted') {
       const why = control.kind === 'unknown' ? control.why : 'it is refused';
@@ -73,11 +77,14 @@ async function tryEverywhere(
         };
       return { waitingFor: `${node} to accept the new ${title} (${why})` };
     }
+
     const old = await trials.run(reached.address, change.old, context, change);
     if (old.kind !== 'refused' || (await trials.run(reached.address, change.next, context, change)).kind !== 'accepted')
       return { waitingFor: `${node} to refuse the old ${title}${old.kind === 'unknown' ? ` (${old.why})` : ''}` };
+
     tried.push(node);
   }
+
   return { seen: `the old ${title} is refused by ${tried.join(', ')}` };
 }
 
@@ -89,8 +96,10 @@ export const finishSecrets = defineTask({
   async run(secrets, context) {
     for (const { node, reached, facts } of context.observation.nodes) {
       if (reached.kind === 'maintenance') continue;
+
       const secretStates = valueOf(facts.rotation)?.secrets;
       if (secretStates === undefined) return `${node} to answer`;
+
       const isBehind = (id: string): boolean =>
         [secretStates[id]?.running, secretStates[id]?.stored].some(
           (stage) => stage !== undefined && !isAtLeast(stage, id === 'secrets-key' ? 'swapped' : 'new'),

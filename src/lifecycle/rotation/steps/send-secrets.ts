@@ -54,8 +54,10 @@ const KUBELET_MS = 30_000;
 function judge({ node: name, args }: SendStep, observation: Observation, before?: Observation): Judgement {
   const node = nodeIn(observation, name);
   if (node?.reached.kind !== 'secure') return judgeUnreachable(name, node?.reached);
+
   const { rotation, starts } = node.facts;
   if (rotation.kind === 'unread') return pending(`the config of ${name} (${rotation.why})`);
+
   const hasSecrets = args.secrets.every((id, index) => {
     const secretState = rotation.value.secrets[id];
     return (
@@ -66,10 +68,12 @@ function judge({ node: name, args }: SendStep, observation: Observation, before?
   if (!hasSecrets) return due(`${name} to apply its new config`);
   if (args.restarts.length === 0)
     return done(args.isStaged ? 'its next boot reads the new config' : 'it runs the new config');
+
   const sinceMs = before === undefined ? Infinity : monotonicTime(observation) - monotonicTime(before);
   const earlier = before && nodeIn(before, name);
   const isKubeletOld = args.restarts.includes('kubelet') && valueOf(starts)?.['kubelet'] === kubeletStart(earlier);
   if (sinceMs < (isKubeletOld ? KUBELET_MS : CONTROLLER_DELAY_MS)) return pending(`${name} to act on its new config`);
+
   return judgeRestarts(node, { components: args.restarts, before, evidence: 'it runs the new config' });
 }
 
@@ -115,6 +119,7 @@ async function send({ args }: SendStep, context: StepContext, node: OpenNode): P
         hint: `\`ichor reboot ${node.name}\` applies the staged config. Then run the same command again.`,
       },
     );
+
   await sendConfig(
     node,
     config,

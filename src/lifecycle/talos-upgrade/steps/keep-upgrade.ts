@@ -39,9 +39,11 @@ export function planKeepUpgrade(draft: Draft, node: NodeSpec): void {
   const { cluster, observation } = draft.input;
   const observed = nodeIn(observation, node.name);
   if (observed === undefined || draft.barred.has(node.name) || valueOf(observed.facts.mayFallBack) !== true) return;
+
   const [talos, schematic] = [valueOf(observed.facts.talos), valueOf(observed.facts.schematic)];
   // After a choice in the boot menu, Talos' fallback mark belongs to the image that was passed over.
   if (talos === undefined || bypassedDefault(observed) !== undefined) return;
+
   // A minor below the file's is an intermediate stage, not an abandoned version.
   const isGivenUp =
     isAtLeastMinor(talos, releaseWithTables(node.talos).minor) && compareVersions(talos, node.talos) !== 0;
@@ -68,8 +70,10 @@ export function planKeepUpgrade(draft: Draft, node: NodeSpec): void {
 function judge(step: KeepStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
+
   const [talos, schematic] = [valueOf(node.facts.talos), valueOf(node.facts.schematic)];
   if (talos === undefined) return pending(`${step.node} to report its Talos image`);
+
   const wanted = step.args.talos;
   const failure = valueOf(node.facts.bootFailure);
   if (talos !== wanted || (schematic !== undefined && schematic !== (step.args.schematic ?? schematic))) {
@@ -80,12 +84,14 @@ function judge(step: KeepStep, observation: Observation): Judgement {
     const hint = 'No other node is taken down. Correct the cause in the file, then run this again.';
     return { kind: 'failed', code: 'failed', message, hint };
   }
+
   if (valueOf(node.facts.mayFallBack) === false) return done(`Talos keeps ${wanted}`);
   if (failure !== undefined)
     return pending(`${step.node} to roll back: its first boot of ${wanted} failed: ${failure}`);
   if (step.args.mayBeReverted === true && isBootStuck(node))
     return { kind: 'replan', why: 'its boot waits for an extension, and the file asks for another image' };
   if (valueOf(node.facts.stage)?.stage === 'booting') return pending(`${step.node} to finish booting`);
+
   // Without a CNI, Talos never becomes ready and never commits the upgrade, so joining is enough.
   return nodeReady.judge(step, observation);
 }

@@ -24,8 +24,10 @@ export async function stageInstaller(node: OpenNode, installer: string, { report
   const talos = await readTalosVersion(node.session, node.options);
   // Ichor sends no config to a Talos whose format it does not know.
   if (!isAtLeastMinor(talos, '1.11')) return;
+
   const stored = (await readStoredMachineConfig(node.session, node.options))?.text ?? (await readRunningConfig(node));
   const config = withInstaller(stored, installer, talos);
+
   try {
     if (config !== stored) await sendConfig(node, config, 'staged');
   } catch (reason) {
@@ -69,15 +71,20 @@ export function planInstallerName(draft: Draft, { name }: NodeSpec): void {
     ({ controller, product }) => controller === 'tuppr' && product === 'Talos',
   );
   if (isOfTuppr !== true || draft.barred.has(name) || registeredNode(name, observation) === undefined) return;
+
   // Plans that earlier releases saved lack this step.
   if (reviewedSteps?.has(`name-installer/${name}`) === false) return;
+
   const [seen, wanted] = [nodeIn(observation, name), images?.get(name)];
   if (seen === undefined || wanted === undefined || nodeImageDrift(seen, wanted).kind !== 'same') return;
+
   const config = valueOf(seen.facts.config);
   const { from, isInert } = config?.differences.find(isInstallerImageChange) ?? {};
   if (from === undefined || isInert !== true || config?.isStored === true) return;
+
   const schematic = valueOf(seen.facts.schematic);
   if (schematic === undefined || from.includes(schematic) || !wanted.installer.includes(schematic)) return;
+
   nameInstaller.add(draft, {
     node: name,
     args: { installer: wanted.installer },

@@ -58,12 +58,14 @@ function judge(step: RevertStep, observation: Observation): Judgement {
   if (node?.reached.kind === 'maintenance') return cameUpWithoutConfig(step.node);
   if (node?.reached.kind !== 'secure')
     return pending(`${step.node} to answer again`, `The console of the machine shows the progress. ${BOOT_MENU}`);
+
   const bootId = valueOf(node.facts.bootId);
   if (bootId === undefined) return pending(`${step.node} to report its boot id`);
   if (bootId === step.args.bootId) {
     const hasFinished = step.args.keeps === undefined && valueOf(node.facts.stage)?.stage === 'running';
     return hasFinished ? { kind: 'replan', why: 'it has finished booting' } : due(`${step.node} to reboot`);
   }
+
   return checkLostEtcd(step.args, node) ?? checkNodeHealthy(step, node) ?? judgeDefault(step, node);
 }
 
@@ -71,10 +73,12 @@ function judgeDefault({ args: { keeps } }: RevertStep, node: NodeObservation): J
   // GRUB has started its default, so the next round only has to compare the image with the file.
   if (keeps === undefined || (hasGrub(node) && otherNextBoot(node) === undefined))
     return done(`it has rebooted, and runs ${valueOf(node.facts.talos) ?? 'an unknown version'}`);
+
   const entries = bootEntriesOf(node);
   if (entries === undefined) return pending(`${node.node} to report its next boot`);
   if (entries.next !== entries.booted) return { kind: 'replan', why: nextBootText(entries) };
   if (entries.booted !== keeps) return { kind: 'replan', why: `it has booted ${entries.booted}` };
+
   return done(`it runs ${keeps}, and its next boot starts that image too`);
 }
 
@@ -82,9 +86,11 @@ function admit(step: RevertStep, observation: Observation): Admission {
   const node = nodeIn(observation, step.node);
   const idle = whenIdle(step, observation);
   if (node === undefined || idle.kind !== 'go') return idle;
+
   const isOtherDefault = otherNextBoot(node) !== undefined;
   const isDue = step.args.keeps === undefined ? isBootStuck(node) && !isOtherDefault : isOtherDefault;
   if (!isDue || valueOf(node.facts.bootId) !== step.args.bootId) return wait(`${step.node} to report its next boot`);
+
   return admitWithVoters(step, observation);
 }
 
@@ -92,8 +98,10 @@ async function run({ args }: RevertStep, context: StepContext, node: OpenNode): 
   await assertRollbackPossible(node);
   const clearing = await context.clearNode();
   if (clearing.kind === 'retry') return clearing;
+
   await assertEtcdStarts(node, args, context.observation);
   await recordGrubRollback(context, node.name);
+
   // The record names the installer of the image that is given up.
   await withInstallerRecorded(context, node.name, { talos: args.talos }, () => node.session.rollback(node.options));
 }

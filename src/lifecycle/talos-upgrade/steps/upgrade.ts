@@ -164,6 +164,7 @@ function outcome({ args, reason }: UpgradeStep): Outcome {
     ...args.addedArgs.map((text) => `add kernel argument ${text}`),
     ...args.removedArgs.map((text) => `remove kernel argument ${text}`),
   ];
+
   // If only an overlay or the order of kernel arguments differs, show the step's reason instead.
   const unnamed = isSame && image.length === 0 ? reason.fact.split('; ') : [];
   return {
@@ -195,23 +196,28 @@ function describe(step: UpgradeStep): string {
   const needs = [...step.args.needs, ...(step.args.afterBoot ?? []), ...(step.args.changes ?? [])];
   const along = needs.length === 0 ? '' : `, with ${needs.join(', ')}`.replace('with without', 'without');
   const verb = detectDowngrade('Talos', from, to) === undefined ? 'upgrade' : 'downgrade';
+
   return `${verb} ${step.node} ${what}${changes.length === 0 ? '' : ` (${changes.join(' ')})`}${along}`;
 }
 
 function judge(step: UpgradeStep, observation: Observation, before?: Observation): Judgement {
   if (step.args.isAfterBoot === true) return { kind: 'replan', why: 'it has booted the Talos on its disk' };
+
   const node = nodeIn(observation, step.node);
   if (node === undefined) return pending(`${step.node} to be observed`);
   if (node.reached.kind === 'maintenance') return cameUpWithoutConfig(node.node);
+
   // Keep waiting even if another machine answers, since a VIP or DHCP lease may move while the node is down.
   if (node.reached.kind !== 'secure')
     return pending(
       `${step.node} to answer again (${node.reached.why})`,
       `The console of the machine shows the progress. If the new version does not start, boot the old one by hand. ${BOOT_MENU}`,
     );
+
   const stage = valueOf(node.facts.stage);
   if (stage === undefined) return pending(`${step.node} to report its stage`);
   if (stage.stage !== 'running' && stage.stage !== 'booting') return pending(`${step.node} to finish ${stage.stage}`);
+
   const image = driftFromTargetImage(step, node);
   switch (image.kind) {
     case 'unknown':
@@ -244,9 +250,11 @@ function waitsForDocuments(step: UpgradeStep, node: NodeObservation): boolean {
 function judgeReturn(step: UpgradeStep, node: NodeObservation): Judgement {
   const missing = checkNodeHealthy(step, node);
   if (missing !== undefined) return missing;
+
   const isReady = valueOf(node.facts.kubernetesNode)?.ready === true;
   const mayFallBack = valueOf(node.facts.mayFallBack) === true;
   if (isReady && mayFallBack) return pending(`Talos on ${node.node} to keep the new version for its next boot`);
+
   const rest = mayFallBack
     ? 'registered; until a CNI runs, a reboot rolls back to the previous version'
     : 'registered, waits for a CNI';
@@ -265,6 +273,7 @@ function oldImageFailure(step: UpgradeStep, node: NodeObservation, text: readonl
         hint: 'Take the change out of the file or correct it, and run `ichor apply` before the node reboots or loses power. That makes the running image the default again.',
       }
     );
+
   const why = valueOf(node.facts.bootFailure);
   if (why === undefined && bootedSlot(node) !== undefined && node.facts.kubernetesNode.kind === 'unread')
     return {
@@ -274,6 +283,7 @@ function oldImageFailure(step: UpgradeStep, node: NodeObservation, text: readonl
       patienceMs: 10 * 60_000,
       isFault: true,
     };
+
   if (why !== undefined)
     return {
       kind: 'failed',
@@ -281,9 +291,11 @@ function oldImageFailure(step: UpgradeStep, node: NodeObservation, text: readonl
       message: `${step.node} rolled back to ${runsText(node)}: its first boot of ${step.args.talos} failed: ${why}`,
       hint: 'No other node is taken down. Correct the cause in the file, then run this again.',
     };
+
   const menu = hasUnknownDefault(node)
     ? ' If you chose the old entry in the boot menu, the new one is still the default: `ichor rollback NODE` corrects that.'
     : '';
+
   return {
     kind: 'failed',
     code: 'failed',
@@ -301,6 +313,7 @@ function admit(step: UpgradeStep, observation: Observation): Admission {
   if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
   if (waitsForDocuments(step, node)) return GO;
   if (!isUp(step, node)) return wait(`${step.node} to be running`);
+
   // Never upgrade a node to the image that it already runs; it may just not be ready yet.
   const image = driftFromTargetImage(step, node);
   if (image.kind !== 'differs')
@@ -309,11 +322,14 @@ function admit(step: UpgradeStep, observation: Observation): Admission {
       waitingFor:
         image.kind === 'same' ? `${step.node} to be ready` : `${step.node} to report its Talos image (${image.why})`,
     };
+
   if (valueOf(node.facts.bootId) === undefined)
     return wait(`${step.node} to report its boot id, which shows that it has rebooted`);
+
   const kubernetes = valueOf(node.facts.kubernetesNode);
   const waitsForCni = step.args.cni === 'none' && kubernetes?.waitsForCni === true;
   if (kubernetes?.ready !== true && !waitsForCni && !isBootStuck(node)) return wait(readyWait(node));
+
   return admitWithVoters(step, observation);
 }
 
@@ -325,11 +341,14 @@ function driftFromTargetImage(step: UpgradeStep, node: NodeObservation): NodeIma
     const left = step.args.lacks.filter((argument) => !kernelArgs.value.commandLine.includes(argument));
     return left.length === 0 ? reported : { kind: 'differs', drift: argumentDrift(left) };
   }
+
   if (step.args.isByRecord !== true || reported.kind !== 'same') return reported;
+
   const { kubernetesNode, bootId, isUpgradeBoot } = node.facts;
   const proof = valueOf(kubernetesNode)?.installer?.writtenIn === undefined ? [] : [isUpgradeBoot];
   const missing = [kubernetesNode, bootId, ...proof].find((fact) => fact.kind === 'unread');
   if (missing !== undefined) return { kind: 'unknown', why: missing.why };
+
   const { installer } = step.args;
   const state = installerState(node, installer);
   return state?.verdict === 'same' ? reported : { kind: 'differs', drift: installerDrift(state?.from, installer) };
@@ -356,6 +375,7 @@ function targetImage(step: UpgradeStep): WantedImage {
 function runsText(node: NodeObservation): string {
   const schematic = valueOf(node.facts.schematic);
   const extensions = valueOf(node.facts.extensions) ?? [];
+
   return [
     valueOf(node.facts.talos) ?? 'an unknown version',
     ...(schematic === undefined ? [] : [`schematic ${schematic.slice(0, 12)}`]),
@@ -370,6 +390,7 @@ function runsText(node: NodeObservation): string {
 async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Promise<ActionOutcome | void> {
   const seen = nodeIn(context.observation, node.name);
   if (seen !== undefined && waitsForDocuments(step, seen)) return sendDuringBoot(step, node, context);
+
   if (seen !== undefined) refuseBypassedDefault(seen);
   const installer = step.args.installer;
   await assertBootable(specOf(context, node.name), node, installer);
@@ -380,10 +401,12 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
   const image = (await context.prefetched?.()) ?? (await pullImage(node, installer, INSTALLER_STORE, context));
   const isInstalled = !(await needsLegacyCall(node)) && (await isInstalledForNextBoot(node, image));
   await sendInstallerSettings(step, node, context);
+
   // The settings that were just sent decide on the call.
   const isLegacy = !isInstalled && (await needsLegacyCall(node));
   await storeForNextBoot(step, node, context);
   if (isLegacy) return upgradeByLegacyCall(step, context, node);
+
   // Install only after the drain, which may stall or fail, because any reboot after the install starts the new image.
   const clearing = await context.clearNode(async () => {
     if (!isInstalled) {
@@ -394,9 +417,11 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
       await runInstaller(node, pulled);
       context.report(`${node.name} starts ${step.args.talos} with its next boot`, 'detail');
     }
+
     await recordUpgradedFrom(context, node.name);
     await stageInstaller(node, installer, context);
   });
+
   return clearing.kind === 'retry'
     ? clearing
     : withInstallerRecorded(context, node.name, toInstallerRecord(step, context), () =>
@@ -424,10 +449,12 @@ async function upgradeByLegacyCall(
   const image = step.args.installer;
   const clearing = await context.clearNode();
   if (clearing.kind === 'retry') return clearing;
+
   await recordUpgradedFrom(context, node.name);
   await recordGrubFallback(context, node.name, step.args);
   await stageInstaller(node, image, context);
   context.report(`${node.name} upgrades`, 'detail');
+
   try {
     // Stage the upgrade if the pods must stay, because Talos runs its own drain for any other upgrade. There are two exceptions. With a persistent
     // network boot, the boot server would keep serving the old version, since a staged upgrade installs while the API is closed. With

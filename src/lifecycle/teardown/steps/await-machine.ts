@@ -36,6 +36,7 @@ export const awaitMachine = defineStep<NodeStep<{ hint: string; maySwitchOff: bo
     if (seen === undefined || seen.reached.kind === 'unreachable') return pending(`${node} to answer`, args.hint);
     if ('why' in seen.reached) return { kind: 'replan', why: seen.reached.why };
     if (isSettled(seen)) return done(`answers at ${seen.reached.address}`);
+
     return pending(`${node} to finish ${valueOf(seen.facts.stage)?.stage ?? 'its start'}`, args.hint);
   },
 });

@@ -96,6 +96,7 @@ const ENDS = {
 async function run(step: ResetStep, context: StepContext, node: OpenNode): Promise<ActionOutcome> {
   const clearing = step.args.graceful ? await context.clearNode() : undefined;
   if (clearing?.kind === 'retry') return clearing;
+
   // Check that the node has not rebooted during the drain: the request uses device names, which a reboot can change.
   if (
     step.args.disks.length > 0 &&
@@ -108,6 +109,7 @@ async function run(step: ResetStep, context: StepContext, node: OpenNode): Promi
         hint: 'Nothing was wiped. Run this again, and specify the disk by its link under /dev/disk/by-id.',
       },
     );
+
   return sendPower(node, context, { kind: 'reset', reset: requestOf(step) });
 }
 
@@ -117,6 +119,7 @@ export function requestOf(step: Pick<ResetStep, 'args'>): ResetRequest {
   const userDisks = step.args.disks;
   const isSystemDisk = step.args.systemDisk;
   const mode = partitions.length === 0 && !isSystemDisk ? 'user-disks' : userDisks.length === 0 ? 'system-disk' : 'all';
+
   return {
     graceful: step.args.graceful && step.args.staysInEtcd !== true,
     reboot: step.args.end !== 'off',
@@ -134,6 +137,7 @@ function judge(step: ResetStep, observation: Observation, before?: Observation, 
     return whyNotWiped(step, observation, accepted) ?? judgement;
   if (judgement.kind === 'done' && !isSilent) return keptPartitions(step, observation) ?? judgement;
   if (judgement.kind !== 'done' || accepted > 0) return judgement;
+
   return {
     kind: 'failed',
     code: 'unreachable',
@@ -149,6 +153,7 @@ function keptPartitions(step: ResetStep, observation: Observation): Judgement | 
   const volumes = (facts && valueOf(facts.volumes)) ?? [];
   const kept = volumes.filter(({ partition = '' }) => partitions.includes(partition)).map(({ id }) => id);
   if (kept.length === 0) return undefined;
+
   return {
     kind: 'failed',
     code: 'failed',
@@ -164,7 +169,9 @@ function whyNotWiped(step: ResetStep, observation: Observation, accepted: number
     return nodeIn(observation, step.node)?.facts.volumes.kind === 'read'
       ? keptPartitions(step, observation)
       : pending(`${step.node} to report its volumes`);
+
   if (accepted > 0 || step.args.endsEtcd === true) return undefined;
+
   return {
     kind: 'failed',
     code: 'unreachable',
@@ -178,11 +185,13 @@ function judgeEnd(step: ResetStep, observation: Observation, before?: Observatio
   if (end === 'back')
     return step.args.endsEtcd === true ? judgeOnlyMember(step, observation) : judgeBoot(step, observation);
   if (end === 'off') return judgeOff(step, observation, before);
+
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind === 'maintenance') return done(`it waits in maintenance at ${node.reached.address}`);
   if (node?.reached.kind === 'secure') return judgeSecure(step, node);
   if (staysSilent(step, observation) && before !== undefined && step.args.systemDisk && step.args.mustAnswer !== true)
     return done('it is wiped, and nothing answers: it can now boot only from the network or a USB drive');
+
   return pending(
     `${step.node} to come up in maintenance`,
     [
@@ -207,9 +216,11 @@ function judgeOff(step: ResetStep, observation: Observation, before?: Observatio
       message: `${step.node} has rebooted instead of switching off: Talos does that when a wipe fails`,
       hint: "The machine may still have its data and the cluster's keys. Its console says what failed. Run this again, or wipe the disks by hand.",
     };
+
   const judgement = judgeSilence(step, observation, before);
   if (judgement.kind !== 'done' || (node !== undefined && isOff(node)) || staysSilent(step, observation))
     return judgement;
+
   return pending(`${step.node} to stay off: if its wipe has failed, it is rebooting now`);
 }
 
@@ -232,6 +243,7 @@ function judgeOnlyMember(step: ResetStep, observation: Observation): Judgement {
 function judgeSecure(step: ResetStep, node: NodeObservation): Judgement {
   const id = valueOf(node.facts.bootId);
   if (id === undefined || id === step.args.bootId) return due(`${step.node} to be wiped`);
+
   return {
     kind: 'failed',
     code: 'failed',

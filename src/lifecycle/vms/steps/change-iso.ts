@@ -21,6 +21,7 @@ export const ejectIso = defineStep<NodeStep<{ vmid: number; endsInstall?: true }
     const machine = seen && valueOf(seen.facts.virtualMachine);
     if (seen === undefined || machine?.kind !== 'there') return pending(`Proxmox to report VM ${args.vmid}`);
     if (machine.hasInstallIso !== true) return done('its drive is empty');
+
     return runsFromDisk(seen)
       ? due(`the drive of VM ${args.vmid} to be empty`)
       : pending(`${node} to run from its disk`);

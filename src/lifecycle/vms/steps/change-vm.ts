@@ -168,5 +168,6 @@ async function answersAgain(node: string, context: StepContext): Promise<boolean
     reach.release(node);
     if (((await openNode(node, context)) ?? (await openNode(node, context, 'maintenance'))) !== undefined) return true;
   }
+
   return false;
 }

@@ -48,8 +48,10 @@ function judge(step: MachineStep, observation: Observation): Judgement {
   const vmid = step.args.vmid;
   if (fact === undefined || fact.kind === 'unread')
     return pending(`Proxmox to report whether VM ${vmid} exists (${fact?.why ?? 'not asked yet'})`);
+
   const machine = fact.value;
   if (machine === null || machine.kind === 'absent') return due(`the virtual machine ${vmid} to be created`);
+
   const where = machine.host ?? 'a host that the token has no permission to see';
   if (!machine.isOurs)
     return {
@@ -58,11 +60,13 @@ function judge(step: MachineStep, observation: Observation): Judgement {
       message: `the virtual machine ${vmid} on ${where} was not created by Ichor for ${step.node}`,
       hint: 'The VM was not changed. Choose another `proxmox.vmid`.',
     };
+
   if (machine.isRunning) return done(`runs on ${where}`);
   if (machine.lock !== undefined)
     return pending(
       `the virtual machine ${vmid} on ${where} to be unlocked (${machine.lock})`,
       `If no task is running on the VM, the lock is stale: check the VM in Proxmox, and run \`qm unlock ${vmid}\` there.`,
     );
+
   return due(`VM ${vmid} to start`);
 }

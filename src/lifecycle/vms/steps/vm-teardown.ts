@@ -43,12 +43,16 @@ export function judgeVm(
 ): Judgement {
   const fact = nodeIn(observation, node)?.facts.virtualMachine;
   if (fact?.kind !== 'read') return pending(`Proxmox to report VM ${args.vmid} (${fact?.why ?? 'not asked yet'})`);
+
   const machine = fact.value;
   if (machine?.kind !== 'there') return ifAbsent;
+
   // Proxmox empties the config of a VM while it deletes it.
   if (machine.lock === 'destroyed') return pending(`Proxmox to delete VM ${args.vmid}`);
+
   const why = whyNotSame(machine, args);
   if (why === undefined) return judge(machine);
+
   return failed(
     `VM ${args.vmid} of ${node} has changed since the plan: ${why}`,
     'Ichor did not change the VM. Check it in Proxmox.',
@@ -127,6 +131,7 @@ export const replaceSystemDisk = defineStep<VmStep<Erasure & LostDisks & { syste
         ({ volume, role }) => volume === step.args.system && ['system', 'replaced'].includes(role),
       );
       if (isOld) return due(`VM ${vmid} to get a new system disk`);
+
       const system = disks.find(({ role }) => role === 'system');
       return isRunning ? done(`it runs with the new disk ${system?.volume}`) : due(`VM ${vmid} to start`);
     }),

@@ -84,6 +84,7 @@ export const stopUsers = defineStep<StopStep>({
       // A pod may have appeared since the plan, as one does that GitOps has just created.
       const { workloads, obstacles } = await readClaimUse(server, args.claims, { signal });
       if (obstacles.length > 0) throw inUseError(obstacles);
+
       await stopWorkloads(server, { by: holder, titles: workloads, nodes: args.nodes }, { signal });
 
       const users = await listClaimUsers(server, args.claims, { signal });

@@ -58,6 +58,7 @@ function traits({ node, args }: VolumesStep): Traits {
     ...covers.map((id) => `the files in ${mountPathOf(id)}, hidden by the new volume`),
   ];
   const confirm = [...(args.confirm ?? []), ...covers.map((id) => `${node}/${id}`)];
+
   return {
     isRoutine: true,
     mayBreakAddons: true,
@@ -89,6 +90,7 @@ function outcome({ args: { volumes, removed = [] } }: VolumesStep): Outcome {
   const nameOf = (document: string): string => `volume ${nameOfDocument({ document })}`;
   const set = volumes.filter((document) => !removed.includes(document));
   const phraseOf = (document: string): string => `configure ${nameOf(document)}`;
+
   return {
     goal: 'configure volumes',
     does: [
@@ -102,18 +104,22 @@ function outcome({ args: { volumes, removed = [] } }: VolumesStep): Outcome {
 function judge(step: VolumesStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
+
   const { config, volumes } = node.facts;
   if (config.kind === 'unread') return pending(`the config of ${step.node} (${config.why})`);
   if (differsIn(config.value, documentsOf(step))) return due(`the config of ${step.node} to declare its volumes`);
   if (volumes.kind === 'unread') return pending(`the volumes of ${step.node} (${volumes.why})`);
+
   const isInUse = (id: string): boolean => volumes.value.some((one) => one.id === id && one.phase !== 'undeclared');
   const left = dataVolumeIds(step.args.removed ?? []).filter(isInUse);
   if (left.length > 0) return pending(`${left.join(', ')} on ${step.node} to be unmounted`, IN_USE);
+
   const results = phrases(
     step,
     (names) => `declares ${names} as the file does`,
     (names) => `no longer declares ${names}`,
   );
+
   return done(`its config ${results.join(', and ')}`);
 }
 

@@ -39,6 +39,7 @@ function contextOf(observation: Observation, bootId: string, erased: string[]): 
   };
   const { signal } = new AbortController();
   const context = { observation, reach, signal, clearNode: async () => ({ kind: 'accepted' }) };
+
   return context as unknown as StepContext;
 }
 

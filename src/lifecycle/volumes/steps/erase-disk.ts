@@ -59,28 +59,36 @@ export const eraseHeldDisk = defineStep<EraseStep>({
 
 function judgeDisk(step: EraseStep, node: NodeObservation | undefined, wasWiped: boolean): Judgement {
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
+
   const { bootId, disks, volumes } = node.facts;
   if (bootId.kind === 'unread' || disks.kind === 'unread' || volumes.kind === 'unread')
     return pending(`${step.node} to report its disks`);
+
   const disk = findDisk(step, node);
   if (disk === undefined) return { kind: 'replan', why: `${step.args.disk} is gone, or may be another disk now` };
   if (disk.isUnread === true) return pending(`${step.node} to read ${disk.devPath}`);
+
   // Talos creates a volume that it already knows as soon as the disk is blank.
   const volume = volumes.value.find((one) => one.disk === disk.devPath);
   if (volume !== undefined) return done(`${disk.devPath} holds ${volume.id} now`);
+
   // The kernel may list the old partitions until Talos writes the new table.
   if (hasNoKnownContent(disk) || (wasWiped && hasOnlyUnknownPartitions(disk))) return done(`${disk.devPath} is blank`);
+
   return due(step.waitingFor);
 }
 
 function judgeReset(step: EraseStep, observation: Observation, before?: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind === 'maintenance') return cameUpWithoutConfig(step.node);
+
   const judgement = judgeDisk(step, node, false);
   if (node === undefined || !hasRebooted(node, before)) return judgement;
+
   const unhealthy = checkNodeHealthy(step, node);
   if (unhealthy !== undefined) return unhealthy;
   if (judgement.kind !== 'pending' || judgement.isDue !== true) return judgement;
+
   return failed(
     `${step.node} has rebooted, and ${step.args.disk} still holds its data`,
     'A step of the reset failed. The machine console shows which step.',
@@ -109,6 +117,7 @@ async function diskInThisBoot(
 async function wipe(step: EraseStep, context: StepContext, node: OpenNode): Promise<ActionOutcome> {
   const disk = await diskInThisBoot(step, context, node);
   if (disk === undefined) return { kind: 'retry', why: `${node.name} to report its disks` };
+
   try {
     await node.session.blockDeviceWipe({ device: disk.name }, node.options);
     return { kind: 'accepted' };
@@ -124,8 +133,10 @@ async function wipe(step: EraseStep, context: StepContext, node: OpenNode): Prom
 async function reset(step: EraseStep, context: StepContext, node: OpenNode): Promise<ActionOutcome> {
   const clearing = await context.clearNode();
   if (clearing.kind === 'retry') return clearing;
+
   const disk = await diskInThisBoot(step, context, node);
   if (disk === undefined) return { kind: 'retry', why: `${node.name} to report its disks` };
+
   // A graceful reset would take the node out of etcd.
   const request = {
     graceful: false,
@@ -134,5 +145,6 @@ async function reset(step: EraseStep, context: StepContext, node: OpenNode): Pro
     partitions: [],
     userDisks: [disk.devPath],
   } as const;
+
   return sendPower(node, context, { kind: 'reset', reset: request });
 }

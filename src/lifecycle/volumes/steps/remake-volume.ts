@@ -150,30 +150,37 @@ function refusal(step: RemakeStep): Judgement | undefined {
 
 function judgeRecreated(step: RemakeStep, node: NodeObservation | undefined): Judgement {
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
+
   const { volumes, config } = node.facts;
   if (volumes.kind === 'unread') return pending(`the volumes of ${step.node} (${volumes.why})`);
   if (config.kind === 'unread') return pending(`the config of ${step.node} (${config.why})`);
+
   const volume = volumes.value.find(({ id }) => id === step.args.volume);
   if (step.args.isLeft === true)
     return volume === undefined
       ? done(`${step.args.volume} is gone, and its space is free`)
       : due(`the partition of ${step.args.volume} on ${step.node} to be gone`, IN_USE);
+
   const isDeclared = !differsIn(config.value, documentsOf(step));
   if (volume === undefined || volume.phase === 'undeclared' || !isDeclared)
     return due(`${step.args.volume} on ${step.node} to be recreated`, IN_USE);
+
   const { formerType, partition } = step.args;
   const isOld = formerType === undefined && partition !== undefined && volume.partition === partition;
   if (isOld || (volume.phase === 'ready' && whyNotAsDeclared(volume, wantedIn(step)) !== undefined))
     return due(`${step.args.volume} on ${step.node} to be unmounted`, IN_USE);
+
   return judgeVolume(step, volume, volumes.value);
 }
 
 function judgeNodeRecovered(step: RemakeStep, node: NodeObservation | undefined, before?: Observation): Judgement {
   if (node?.reached.kind === 'maintenance') return cameUpWithoutConfig(node.node);
+
   const judgement = judgeRecreated(step, node);
   if (node === undefined) return judgement;
   if (judgement.kind === 'pending' && hasRebooted(node, before)) return afterReboot(step, node, judgement.waitingFor);
   if (judgement.kind !== 'done') return judgement;
+
   // Accept a cordon, since the plan did not record whether the node had one.
   const place = { isVoter: step.args.role === 'controlplane', isReady: true, mayWaitForCni: true, isCordoned: true };
   return checkRecovered(node, place) ?? judgement;
@@ -183,6 +190,7 @@ function judgeNodeRecovered(step: RemakeStep, node: NodeObservation | undefined,
 function afterReboot(step: RemakeStep, { node, facts }: NodeObservation, waitingFor: string): Judgement {
   const volume = valueOf(facts.volumes)?.find(({ id }) => id === step.args.volume);
   if (volume?.phase !== 'ready' || !mustBeErased(volume, step)) return pending(waitingFor);
+
   const message = `${node} has rebooted and still has ${volume.id} as before: it was not wiped`;
   return {
     kind: 'failed',
@@ -215,11 +223,14 @@ async function remake(step: RemakeStep, context: StepContext, node: OpenNode): P
   const id = step.args.volume;
   const volume = await findVolume(node, id);
   if (volume === undefined || !mustBeErased(volume, step)) return sendVolumeDocuments(node, context, documentsOf(step));
+
   // Skip the storage check once the volume is unmounted, since its own absence would fail the check.
   const why = volume.phase === 'ready' ? await whyStorageNeedsIt(step, context) : undefined;
   if (why !== undefined) return { kind: 'retry', why: `the cluster to tolerate losing ${id}: ${why}` };
+
   const retry = await guardMounts(step, context);
   if (retry !== undefined) return retry;
+
   await releaseVolume(node, context.clock, { id, document: step.args.document, erases: deviceToErase(step, volume) });
   return { kind: 'retry', why: `the ${step.args.formerType ?? 'partition'} of ${id} on ${node.name} to be gone` };
 }
@@ -240,6 +251,7 @@ async function whyStorageNeedsIt(step: RemakeStep, context: StepContext): Promis
   const isAlone = cluster.nodes.length === 1 && !hasOtherNodes(observation);
   const objects = kubernetes?.()?.objects;
   if (objects === undefined || isAlone) return undefined;
+
   return whyStorageWaits(objects, { skips: storageSkippedBefore(step, confirmed), now: observation.at, signal }).catch(
     (reason: unknown) => {
       signal.throwIfAborted();
@@ -254,9 +266,11 @@ async function reset(step: RemakeStep, context: StepContext, node: OpenNode): Pr
   const volume = await findVolume(node, id);
   if (volume === undefined || !mustBeErased(volume, step))
     return { kind: 'retry', why: `${id} on ${node.name} to be observed again` };
+
   await sendVolumeDocuments(node, context, documentsOf(step));
   const clearing = await context.clearNode();
   if (clearing.kind === 'retry') return clearing;
+
   const request = { graceful: true, reboot: true, partitions: [{ label: id, wipe: true }] };
   const { actorId } = await node.session.reset(request, node.options);
   return followSequence(node, { name: 'reset', actorId });

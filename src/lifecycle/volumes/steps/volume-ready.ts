@@ -33,13 +33,17 @@ export const volumeReady = defineStep<VolumeStep>({
 function judge(step: VolumeStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
+
   const { volumes } = node.facts;
   if (volumes.kind === 'unread') return pending(`the volumes of ${step.node} (${volumes.why})`);
+
   const volume = volumes.value.find(({ id }) => id === step.args.volume);
   if (volume === undefined || volume.phase === 'undeclared')
     return pending(`${step.node} to know ${step.args.volume}`, 'The running config does not declare that volume.');
+
   const judgement = judgeVolume(step, volume, volumes.value);
   if (judgement.kind !== 'failed' || step.args.getsRoom !== true) return judgement;
+
   const waitingFor = `Talos to try again (${judgement.message})`;
   return { kind: 'pending', waitingFor, patienceMs: RETRY_PATIENCE_MS, isFault: true };
 }
@@ -63,6 +67,7 @@ export function judgeVolume(step: VolumeStep, volume: ObservedVolume, all: reado
         ({ phase, error }) => phase === 'failed' && error !== undefined && isPermanentVolumeError(error),
       );
       if (ahead === undefined) return pending(`${volume.id} on ${step.node} to be created`);
+
       return failed(
         `${volume.id} on ${step.node} waits behind ${ahead.id}, which failed: ${ahead.error}`,
         'Talos creates volumes in order, so a failed volume blocks the later ones.',
@@ -82,8 +87,10 @@ function judgeReady(step: VolumeStep, volume: ObservedVolume): Judgement {
       `${volume.id} on ${step.node} is ready, but not as declared: ${other.reasons.join('; ')}`,
       'The volume would have to be recreated, which loses its data; `ichor plan` shows how.',
     );
+
   if (step.args.mounts === true && volume.mountedAt === undefined && volume.type !== 'directory')
     return pending(`${volume.id} on ${step.node} to be mounted`);
+
   const size = volume.sizeBytes === undefined ? '' : `, ${decimalAndBinarySize(BigInt(volume.sizeBytes))}`;
   const place = volume.location === undefined ? '' : ` on ${volume.location}`;
   const mount = volume.mountedAt === undefined ? '' : `, mounted at ${volume.mountedAt}`;
@@ -102,5 +109,6 @@ function remedyOf(error: string): string | undefined {
     return 'A disk must have GPT or nothing on it, and at least minSize of contiguous free space. If other data is in the way, `ichor plan` names it and offers to erase it.';
   if (error.includes('type mismatch') || error.includes('no encryption config'))
     return 'A partition of that name already exists. Restore the previous settings of the volume, or confirm that it is recreated.';
+
   return undefined;
 }

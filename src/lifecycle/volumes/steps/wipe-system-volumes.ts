@@ -29,9 +29,11 @@ export const wipeSystemVolumes = defineStep<NodeStep<Erasure & { volumes: Texts 
         `${node} received a config before ${args.volumes.join(', ')} was erased`,
         `The node may be running with its old data. \`ichor rebuild --node ${node}\` erases that data.`,
       );
+
     const disks = seen && valueOf(seen.facts.disks)?.filter(({ cdrom, readonly }) => !cdrom && !readonly);
     if (seen === undefined || disks === undefined || disks.some(({ isUnread }) => isUnread))
       return pending(`${node} to report its disks`);
+
     return isOnOtherDisk(seen, args.volumes)
       ? due(`${node} to drop the partitions`)
       : done('these volumes are gone from the other disks');
@@ -52,6 +54,7 @@ export const wipeSystemVolumes = defineStep<NodeStep<Erasure & { volumes: Texts 
 export function planSystemVolumeWipe(draft: Draft, node: string, waitsFor: readonly string[] = []): void {
   const volumes = movedVolumes(draft, node);
   if (volumes.length === 0) return;
+
   wipeSystemVolumes.add(draft, {
     node,
     args: { volumes, destroys: [`${volumes.join(', ')}, also on another disk`], confirm: node },

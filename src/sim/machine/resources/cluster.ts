@@ -70,6 +70,7 @@ export const CLUSTER_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'NodeStatuses.kubernetes.talos.dev': (view) => {
     const { node } = view;
     if (node === undefined) return [];
+
     return singleResource(node.name, 'k8s.NodeStatusController', {
       nodename: node.name,
       nodeReady: readinessOf(node, view.now, view.latencies.nodeMonitorGrace) === 'True',
@@ -161,6 +162,7 @@ export const CLUSTER_PROJECTIONS: Readonly<Record<string, Projection>> = {
   'OSRootSecrets.secrets.talos.dev': ({ run }) => {
     const ca = run.config?.facts.talosCa;
     if (ca === undefined) return [];
+
     const encode = (pem: string | undefined): string => Buffer.from(pem ?? '').toString('base64');
     return singleResource('os', 'secrets.RootOSController', {
       issuingCA: { crt: encode(ca.crt), key: encode(ca.key) },
@@ -194,6 +196,7 @@ function memberDraft(view: RunningView): ResourceDraft {
     operatingSystem: `Talos (${view.run.version.text})`,
   };
   const controlPlane = member.machineType === 'controlplane' ? { port: 6443 } : undefined;
+
   return {
     id: member.hostname,
     owner: 'cluster.MemberController',
@@ -213,6 +216,7 @@ function controlPlane(
 function componentConfig(view: RunningView, component: Component): readonly ResourceDraft[] {
   return controlPlane(view, ({ run: { config, version } }) => {
     if (config === undefined) return [];
+
     const draft = {
       owner: 'k8s.ControlPlaneController',
       spec: componentSpec(config.facts, component),
@@ -220,6 +224,7 @@ function componentConfig(view: RunningView, component: Component): readonly Reso
       proto: componentProto(component, componentImage(config.facts, component)),
     };
     const ids = existsIn(version, 14) ? [component, `final-${component}`] : [component];
+
     return ids.map((id) => ({ id, ...draft }));
   });
 }
@@ -227,6 +232,7 @@ function componentConfig(view: RunningView, component: Component): readonly Reso
 function kubeletSpecs(view: RunningView): readonly ResourceDraft[] {
   const { config } = view.run;
   if (config?.facts.isComplete !== true) return [];
+
   const { images, kubelet, dnsDomain } = config.facts;
   const args = [
     `--hostname-override=${view.network.hostname}`,
@@ -245,6 +251,7 @@ function kubeletSpecs(view: RunningView): readonly ResourceDraft[] {
     },
   };
   const proto = kubeletProto(images.kubelet, args);
+
   return timestampedDraft(view, 'kubelet', 'k8s.KubeletSpecController', spec).map((draft) => ({ ...draft, proto }));
 }
 
@@ -298,6 +305,7 @@ function podStatus(name: Component, { staticPods, following }: Run): Readonly<Re
     at === undefined ? undefined : `${new Date(at).toISOString().slice(0, 19)}Z`,
   );
   const reason = staticPods[name] === 'crashing' ? 'CrashLoopBackOff' : 'ContainerCreating';
+
   return {
     phase: isRunning ? 'Running' : 'Pending',
     ...(startTime === undefined ? {} : { startTime }),

@@ -16,12 +16,14 @@ export function resourceTypes(version: TalosVersion): ReadonlyMap<string, Resour
   for (const line of RESOURCE_TYPE_TABLE.trim().split('\n')) {
     const [type = '', namespace = '', since = '11', until = '-', sensitiveSince = '-'] = line.split(' ');
     if (!existsIn(version, Number(since), until === '-' ? undefined : Number(until) + 1)) continue;
+
     types.set(type, {
       type,
       namespace,
       isSensitive: sensitiveSince !== '-' && version.minor >= Number(sensitiveSince),
     });
   }
+
   return types;
 }
 
@@ -140,6 +142,7 @@ export function definitionDrafts(version: TalosVersion): readonly ResourceDraft[
       printColumns: (PRINT_COLUMNS[type.type] ?? []).map(([name, jsonPath]) => ({ name, jsonPath })),
       sensitivity,
     };
+
     return { id: type.type.toLowerCase(), owner: 'meta', spec, proto: encodeDefinition(spec) };
   });
 }

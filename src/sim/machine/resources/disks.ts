@@ -77,6 +77,7 @@ function blockDevices({ machine }: RunningView): readonly ResourceDraft[] {
     const common = { owner: 'block.DevicesController' };
     const numbers = { major: 8, minor: minor * 16, generation: 1 };
     const whole = { type: 'disk', ...numbers, devicePath: `/sys/block/${disk.name}` };
+
     return [
       { id: disk.name, ...common, spec: whole },
       ...indexes.map((index) => {
@@ -108,6 +109,7 @@ function discoveredVolumes(view: RunningView): readonly ResourceDraft[] {
         ...(content.label !== undefined && { label: content.label }),
       },
     };
+
     return [whole, ...content.partitions.map((partition) => discoveredPartition(view, disk, partition))];
   });
 }
@@ -115,6 +117,7 @@ function discoveredVolumes(view: RunningView): readonly ResourceDraft[] {
 function discoveredPartition(view: RunningView, disk: DiskDefinition, partition: Partition): ResourceDraft {
   const name = partitionName(disk.name, partition.index);
   const isOffsetLost = view.machine.hasZeroOffsets === true && /^(META$|EPHEMERAL$|u-)/.test(partition.label);
+
   return {
     id: name,
     owner: 'block.DiscoveryController',

@@ -19,6 +19,7 @@ const MACHINE_TYPES = { controlplane: 2, worker: 3 } as const;
 export function memberProto(member: MemberSpec): Uint8Array {
   const addresses = member.addresses.map((address) => Buffer.from(ipaddr.parse(address).toByteArray()));
   const isPlane = member.machineType === 'controlplane';
+
   return new Uint8Array(
     Buffer.concat([
       protoField(1, member.nodeId),

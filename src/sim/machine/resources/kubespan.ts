@@ -14,6 +14,7 @@ export const KUBESPAN_PROJECTIONS: Readonly<Record<string, Projection>> = {
         // The handshake succeeds if either peer has an endpoint.
         const isUp = !peer.machine.isSilent && (endpoint || endpointOf(view)) !== '';
         const state = isUp ? 'up' : endpoint === '' ? 'unknown' : 'down';
+
         return {
           id: peer.name,
           owner: 'kubespan.ManagerController',

@@ -189,6 +189,7 @@ function addressStatuses({ network, run, name, world }: RunningView): readonly R
       priority: 0,
     },
   };
+
   return [...own, ...overlays, loopback];
 }
 
@@ -236,6 +237,7 @@ function routeStatuses({ network }: RunningView): readonly ResourceDraft[] {
         protocol: 'kernel',
       },
     }));
+
   return unique([...gateways, ...direct]);
 }
 
@@ -262,6 +264,7 @@ function nodeAddresses({ network, run }: RunningView): readonly ResourceDraft[] 
     owner: 'network.NodeAddressController',
     spec: { addresses, sortAlgorithm: 'v1' },
   });
+
   return [
     ...['accumulative', 'current', 'routed'].flatMap((id) => [
       draft(id, id === 'routed' ? own : all),

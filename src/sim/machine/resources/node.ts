@@ -79,6 +79,7 @@ export const NODE_PROJECTIONS: Readonly<Record<string, Projection>> = {
       })),
   'APIServiceConfigs.runtime.talos.dev': ({ run }) => {
     if (!hasApiServiceConfigs(run.version)) return [];
+
     const isOpen = run.api.kind === 'maintenance';
     return singleResource('apid', 'runtime.APIServiceConfigController', {
       listenAddress: ':50000',
@@ -183,6 +184,7 @@ export function kernelCmdline({ run, machine }: RunningView): string {
     'printk.devkmsg=on',
   ];
   const added = argumentsOf(run.image);
+
   // `-key` and `-key=value` remove one of the imager's default arguments.
   const removed = added.filter((argument) => argument.startsWith('-')).map((argument) => argument.slice(1));
   const kept = args.filter((argument) => !removed.some((key) => argument === key || argument.startsWith(`${key}=`)));
@@ -207,6 +209,7 @@ const HOST_BRIDGE = { address: '0000:00:00.0', vendorId: '8086', productId: '29c
 function pciDevices(view: RunningView): readonly ResourceDraft[] {
   const devices = (view.machine.definition.devices ?? []).filter(({ vendorId }) => vendorId !== '');
   const bridge = view.machine.definition.platform === 'container' ? [] : [HOST_BRIDGE];
+
   return [...bridge, ...devices].map((device) => ({
     id: device.address,
     owner: 'hardware.PCIDevicesController',
@@ -242,6 +245,7 @@ function extensions({ run }: RunningView): readonly ResourceDraft[] {
     };
   });
   if (image.schematic === undefined) return real;
+
   const schematic = {
     id: `${String(names.length).padStart(3, '0')}.schematic`,
     owner: 'runtime.ExtensionStatusController',
@@ -257,6 +261,7 @@ function extensions({ run }: RunningView): readonly ResourceDraft[] {
       },
     },
   };
+
   return [...real, schematic];
 }
 
@@ -274,6 +279,7 @@ function machineConfigs({ run }: RunningView): readonly ResourceDraft[] {
     return { id, spec: text, yaml: blockScalar(text), annotations: { 'talos.dev/yaml-spec': '1' }, proto };
   };
   const drafts: ResourceDraft[] = [];
+
   // Only an apply creates the `persistent` resource. Loading the config from disk does not.
   if (run.stored !== undefined && persistent !== undefined) drafts.push(draft('persistent', run.stored, persistent));
   if (run.config !== undefined) drafts.push(draft('v1alpha1', run.config.text, active));
@@ -290,6 +296,7 @@ function blockScalar(text: string): string {
 function unattendedInstall({ run, machine }: RunningView): readonly ResourceDraft[] {
   const desiredInstall = run.config?.facts.install;
   if (desiredInstall?.isUnattended !== true) return [];
+
   const { phase, error } = installPhase(machine, run);
   return singleResource('unattended-install', 'runtime.UnattendedInstallController', {
     image: desiredInstall.image,
@@ -315,8 +322,10 @@ interface InstallPhase {
 /** Only `AddressOverlapCheck` is simulated. Talos raises it if the pod and Service CIDRs leave the host no address at all. */
 function diagnostics({ run, network }: RunningView): readonly ResourceDraft[] {
   if (run.config?.facts.isComplete !== true) return [];
+
   const routed = network.addresses.filter(({ source, ip }) => source !== 'vip' && !isLinkLocal(ip));
   if (routed.length === 0 || !routed.every(({ ip }) => isOfKubernetes(run, ip))) return [];
+
   return singleResource('address-overlap', 'runtime.DiagnosticsController', {
     message: 'host and Kubernetes pod/service CIDR addresses overlap',
     details: [

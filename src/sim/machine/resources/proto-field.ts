@@ -14,10 +14,12 @@ export function protoInteger(number: number, value: number): Buffer {
 function varint(value: number): Buffer {
   const bytes: number[] = [];
   let rest = value;
+
   // Use division, because disk sizes overflow JavaScript's 32-bit shifts.
   while (rest > 127) {
     bytes.push((rest % 128) + 128);
     rest = Math.floor(rest / 128);
   }
+
   return Buffer.from([...bytes, rest]);
 }

@@ -62,6 +62,7 @@ export const SETTING_PROJECTIONS: Readonly<Record<string, Projection>> = {
         mirror(listAt(document, 'endpoints').map((entry) => textAt(entry, 'url'))),
       ]),
     ]);
+
     return singleResource('registries', 'cri.RegistriesConfigController', { mirrors });
   }),
   'ExtensionServiceConfigs.runtime.talos.dev': projectionFromConfig(({ all }) =>

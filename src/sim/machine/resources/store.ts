@@ -76,8 +76,10 @@ export class ResourceStore {
     const definition = this.#types.get(type);
     const projection = PROJECTIONS[type];
     if (definition === undefined || projection === undefined || definition.namespace !== namespace) return [];
+
     const last = this.#listCache.get(type);
     if (last !== undefined && isSameState(last.view, view)) return last.resources;
+
     const resources = this.#read(view, definition, projection);
     if (!UNCACHEABLE_TYPES.has(type)) this.#listCache.set(type, { view, resources });
     return resources;
@@ -87,6 +89,7 @@ export class ResourceStore {
     const { type } = definition;
     const before = this.#storedResources.get(type) ?? new Map<string, StoredResource>();
     const after = new Map<string, StoredResource>();
+
     for (const draft of projection(view)) {
       const fingerprint = JSON.stringify([draft.spec, draft.labels, draft.version]);
       const known = before.get(draft.id);
@@ -95,6 +98,7 @@ export class ResourceStore {
         known?.fingerprint === fingerprint ? known : store(view, definition, draft, { known, fingerprint }),
       );
     }
+
     this.#storedResources.set(type, after);
     return [...after.values()].sort((a, b) => (a.id < b.id ? -1 : 1));
   }

@@ -22,6 +22,7 @@ export class Budget {
         'invalid-input',
         `the template takes more than ${MAX_CALL_MS / 1000} seconds, the limit for one file`,
       );
+
     return result;
   }
 

@@ -138,6 +138,7 @@ export function goText(value: unknown): string {
   if (value === undefined || value === null) return '';
   if (Array.isArray(value)) return `[${value.map(goText).join(' ')}]`;
   if (!isRecord(value)) return String(value);
+
   return `map[${Object.keys(value)
     .toSorted()
     .map((key) => `${key}:${goText(value[key])}`)
@@ -180,6 +181,7 @@ function goJson(value: unknown): string {
       .toSorted()
       .map((key) => `${goJson(key)}:${goJson(value[key])}`)
       .join(',')}}`;
+
   return jsonText(value ?? null).replaceAll(/[<>&]/g, (character) => `\\u00${character.charCodeAt(0).toString(16)}`);
 }
 
@@ -221,6 +223,7 @@ function satisfies(text: string, constraint: string): boolean {
   if (version === undefined) throw new IchorError('invalid-input', `${JSON.stringify(text)} is not a version`);
   if (!/^[\s,|]*$/.test(constraint.replaceAll(COMPARISON, '')))
     throw new IchorError('unsupported', 'comparisons need full versions, such as `>= 1.14.0-0`');
+
   return constraint.split('||').some((all) =>
     [...all.matchAll(COMPARISON)].every(([, operator = '=', other = '']) => {
       const [release = '', pre] = other.split('-');

@@ -78,17 +78,20 @@ function splitTemplate(template: string): readonly Piece[] {
   let isTrimmed = false;
   let line = 1;
   const textTo = (end: number): string => (isTrimmed ? template.slice(at, end).trimStart() : template.slice(at, end));
+
   for (let start = template.indexOf('{{'); start >= 0; start = template.indexOf('{{', at)) {
     requireSteps(pieces.length);
     line += template.slice(at, start).split('\n').length - 1;
     const match = new RegExp(ACTION).exec(template.slice(start, start + MAX_ACTION_LENGTH));
     if (match === null) throw new TemplateError({ text: '…', line }, 'the action is not closed within 64 KiB');
+
     const text = textTo(start);
     pieces.push(match[1] === undefined ? text : text.trimEnd(), { text: (match[2] ?? '').trim(), line });
     line += match[0].split('\n').length - 1;
     at = start + match[0].length;
     isTrimmed = match[3] !== undefined;
   }
+
   return [...pieces, textTo(template.length)];
 }
 
@@ -105,11 +108,14 @@ function parseNodes(
       nodes.push({ kind: 'text', text: piece });
       continue;
     }
+
     const [word = ''] = /^\w+/.exec(piece.text) ?? [];
     if (word === 'else' || word === 'end') return { nodes, end: piece };
     if (depth > MAX_NESTING) throw new TemplateError(piece, 'the nesting is too deep');
+
     nodes.push(parseNode(piece, word, pieces, depth));
   }
+
   return { nodes };
 }
 
@@ -119,15 +125,19 @@ function parseNode(action: Action, word: string, pieces: Iterator<Piece, undefin
   if (word === 'define' || word === 'template' || word === 'block') return parseNamed(action, word, pieces, depth);
   if (word !== 'if' && word !== 'with' && word !== 'range')
     return { kind: 'print', action, pipeline: pipelineOf(action.text, action) };
+
   const pipeline = pipelineOf(action.text.slice(word.length), action);
   const { nodes: body, end } = parseNodes(pieces, depth + 1);
   if (end === undefined) throw new TemplateError(action, `${word} without end`);
   if (end.text === 'end') return { kind: word, action, pipeline, body, otherwise: [] };
+
   const [, text, next] = /^else\s+((if|with)\b[^]*)$/.exec(end.text) ?? [];
   if (text !== undefined && next !== undefined)
     return { kind: word, action, pipeline, body, otherwise: [parseNode({ ...end, text }, next, pieces, depth + 1)] };
+
   const rest = parseNodes(pieces, depth + 1);
   if (rest.end?.text !== 'end') throw new TemplateError(action, `${word} without end`);
+
   return { kind: word, action, pipeline, body, otherwise: rest.nodes };
 }
 
@@ -139,10 +149,13 @@ function parseNamed(
 ): NamedTemplate {
   const [, name, argument = ''] = /^\w+\s+["`]([^"`]*)["`]([^]*)$/.exec(action.text) ?? [];
   if (name === undefined) throw new TemplateError(action, 'the name of the template is missing');
+
   const head = { kind, action, name, pipeline: pipelineOf(argument || 'nil', action) };
   if (kind === 'template') return { ...head, body: [] };
+
   const { nodes: body, end } = parseNodes(pieces, depth + 1);
   if (end?.text !== 'end') throw new TemplateError(action, `${kind} without end`);
+
   return { ...head, body };
 }
 
@@ -165,7 +178,9 @@ function parseCommands(tokens: string[], action: Action, depth: number): Pipelin
     else
       commands.at(-1)?.push(token === '(' ? parseParenthesised(tokens, action, depth + 1) : operandOf(token, action));
   }
+
   if (commands.some((command) => command.length === 0)) throw new TemplateError(action, 'a value is missing');
+
   return commands;
 }
 
@@ -191,8 +206,10 @@ function operandOf(token: string, action: Action): Operand {
   if (CONSTANTS.has(token)) return { kind: 'constant', value: CONSTANTS.get(token) };
   if (/^[A-Za-z]\w*$/.test(token)) return { kind: 'function', name: token };
   if (token === '.') return { kind: 'fields', of: '.', names: [] };
+
   const [of = '', ...names] = token.split('.');
   if (/^(\$\w*)?$/.test(of) && names.every((name) => /^\w+$/.test(name)))
     return { kind: 'fields', of: of || '.', names };
+
   throw new TemplateError(action, `${token} is not understood`, true);
 }

@@ -28,6 +28,7 @@ function replaced(pattern: string, text: string, replacement: (match: RegExpExec
     requireLength(result.length);
     end = endOf(match);
   }
+
   return result + text.slice(end);
 }
 
@@ -62,12 +63,14 @@ function matchesOf(pattern: string, text: string): readonly RegExpExecArray[] {
       end = endOf(match);
     }
   };
+
   try {
     runInNewContext('find()', { find }, { timeout: MAX_MATCH_MS });
   } catch (reason) {
     if (fieldsOf(reason)['code'] !== 'ERR_SCRIPT_EXECUTION_TIMEOUT') throw reason;
     throw new IchorError('unsupported', `the pattern takes more than ${MAX_MATCH_MS / 1000} seconds`);
   }
+
   return matches;
 }
 
@@ -94,6 +97,7 @@ function translated(pattern: string): RegExp {
     // Go lets any punctuation be escaped.
     /^\\[\W_]/.test(token) ? `\\u{${token.charCodeAt(1).toString(16)}}` : (TRANSLATIONS[token] ?? token),
   );
+
   try {
     return new RegExp(source, `gu${flags}`);
   } catch {

@@ -43,8 +43,10 @@ export function runTemplate(template: string, use: TemplateRunOptions): RunTempl
     if (!(reason instanceof IchorError)) throw reason;
     if (!(reason instanceof TemplateError))
       throw new IchorError('invalid-input', `${use.place}: ${reason.message}`, { hint: use.hint });
+
     const { action, message, isUnsupported } = reason;
     const at = template.includes('\n') ? `${use.place}:${action.line}` : use.place;
+
     // A long action is left out, not cut: half of a secret would not be redacted.
     const quoted = `{{ ${action.text.length > MAX_QUOTED_CHARACTERS ? '…' : action.text} }}`;
     throw isUnsupported
@@ -143,12 +145,14 @@ class TemplateEvaluator {
         ? this.nodes(body, kind === 'with' ? { ...scope, dot: value } : scope)
         : this.nodes(otherwise, scope);
     }
+
     const entries = entriesOf(value, action);
     for (const [key, item] of entries) {
       const inner = { dot: item, variables: new Map(scope.variables) };
       bind(pipeline, pipeline.variables.length > 1 ? [key, item] : [item], inner, action);
       if (this.nodes(body, inner) === 'break') break;
     }
+
     return entries.length === 0 ? this.nodes(otherwise, scope) : undefined;
   }
 
@@ -165,16 +169,20 @@ class TemplateEvaluator {
         throw new TemplateError(action, 'only a function takes arguments', true);
       return this.#value(first, scope, action);
     }
+
     const { name } = first;
     const values: unknown[] = [];
+
     for (const operand of operands) {
       values.push(this.#value(operand, scope, action));
       // `and` and `or` short-circuit, because a later operand may refer to a missing key.
       if ((name === 'and' || name === 'or') && isTrue(values.at(-1)) === (name === 'or')) return values.at(-1);
     }
+
     this.#budget.spend([...values, ...piped]);
     const call = this.#functions.get(name);
     if (call === undefined) throw new TemplateError(action, `the function \`${name}\` is not supported`, true);
+
     try {
       return this.#budget.timed(() => call(...values, ...piped));
     } catch (reason) {
@@ -187,6 +195,7 @@ class TemplateEvaluator {
   #value(operand: Operand, scope: Scope, action: Action): unknown {
     if (operand.kind === 'constant') return operand.value;
     if (operand.kind === 'function') return this.#command([operand], [], scope, action);
+
     const { of, names } = operand;
     let value =
       typeof of !== 'string'
@@ -194,12 +203,14 @@ class TemplateEvaluator {
         : of === '.'
           ? scope.dot
           : variable(of, scope, action).value;
+
     for (const name of names) {
       if (this.#use.field !== undefined) value = this.#use.field(value, name);
       else if (isRecord(value) && Object.hasOwn(value, name)) value = value[name];
       else if (typeof value === 'string' && ADDRESS_METHODS.has(name)) value = ADDRESS_METHODS.get(name)?.(value);
       else throw new TemplateError(action, `there is no \`${name}\``);
     }
+
     return value;
   }
 }

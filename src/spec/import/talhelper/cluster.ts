@@ -30,6 +30,7 @@ export function clusterValues(project: Project, facts: ClusterFacts): PlainMap {
     domain: asText(values['domain']),
     cni: importedCni(project),
   });
+
   return withoutUnsetKeys({
     ichor: 1,
     name: clusterName(project),
@@ -92,10 +93,12 @@ export function withIssuer(node: DraftNode, project: Project, keys: PlainMap): D
   const talos = asText(node.values['talos'] ?? keys['talos']) ?? project.talos;
   if (issuerURL === undefined || node.role !== 'controlplane' || !hasKubernetesDocuments(parseContract(talos)))
     return node;
+
   const patch = {
     text: patchYaml(document('KubeServiceAccountConfig', { issuer: { issuerURL } })),
     comment: ISSUER_COMMENT,
   };
+
   // It comes first, so that an issuer in the project's own patches wins.
   return { ...node, sharedPatches: [patch, ...node.sharedPatches] };
 }
@@ -110,6 +113,7 @@ export function clusterPatches(project: Project, endpoint: unknown): readonly Dr
   const flannel = isDocumented
     ? document('KubeFlannelCNIConfig', withoutUnsetKeys({ extraArgs: valueAt(cniConfig, 'flannel', 'extraArgs') }))
     : { cluster: { network: { cni: cniConfig } } };
+
   return [
     ...(written === clusterName(project) || isDocumented
       ? []

@@ -41,8 +41,10 @@ export function commentsOf(text: string): readonly FileComment[] {
       below: [...before.below, ...(part.below ?? [])],
     });
   };
+
   for (const comment of comments) {
     if (/^#\s*yaml-language-server:/.test(comment.text)) continue;
+
     const next = subjects.find(({ line }) => line > comment.line);
     const before = subjects.filter(({ line }) => line < comment.line);
     if (!comment.isAlone) {
@@ -50,10 +52,12 @@ export function commentsOf(text: string): readonly FileComment[] {
       add(own, own?.line === comment.line ? { beside: comment.text } : { below: [comment.text] });
       continue;
     }
+
     const sibling = siblingOf(before, comment.column);
     const isAfter = next === undefined || (next.column < comment.column && sibling !== undefined);
     add(isAfter ? (sibling ?? before.at(-1)) : next, isAfter ? { below: [comment.text] } : { above: [comment.text] });
   }
+
   return [...found.values()];
 }
 
@@ -69,18 +73,22 @@ function commentLines(text: string): readonly CommentLine[] {
   const lines = new LineCounter();
   for (let index = text.indexOf('\n'); index >= 0; index = text.indexOf('\n', index + 1)) lines.addNewLine(index + 1);
   lines.lineStarts.unshift(0);
+
   for (const token of new Lexer().lex(text)) {
     const type = CST.tokenType(token);
     // Lexer markers are not part of the text. The token after a scalar marker is always scalar content.
     const isMark = type === 'scalar' || type === 'doc-mode' || type === 'flow-error-end';
+
     if (type === 'comment' && !isContent) {
       const { line, col } = lines.linePos(offset);
       const before = text.slice(offset - col + 1, offset);
       found.push({ line, column: col, text: token.trimEnd(), isAlone: before.trim() === '' });
     }
+
     if (!isMark) offset += token.length;
     isContent = type === 'scalar';
   }
+
   return found;
 }
 
@@ -104,6 +112,7 @@ function findCommentTargets(text: string): readonly CommentTarget[] {
     if (isSeq(node))
       for (const [index, item] of node.items.entries()) {
         if (!isMap(item) && !isSeq(item) && !isScalar(item)) continue;
+
         const name = itemName(item.toJSON());
         const start = startOf(item);
         const dash = text.lastIndexOf('-', start - 1);
@@ -113,6 +122,7 @@ function findCommentTargets(text: string): readonly CommentTarget[] {
       }
   };
   walk(document.contents, [], []);
+
   return found;
 }
 

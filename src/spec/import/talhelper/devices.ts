@@ -18,6 +18,7 @@ export function namedDevices(interfaces: unknown): readonly Device[] {
   const values = recordList(interfaces);
   const taken = new Set(values.map((value) => asText(value['interface']) ?? '').filter((name) => name !== ''));
   const counters = new Map<string, number>();
+
   return values.map((value) => {
     const own = asText(value['interface']) ?? '';
     const selector = isRecord(value['deviceSelector']) ? value['deviceSelector'] : undefined;
@@ -98,6 +99,7 @@ function selectorExpression(selector: PlainMap): string {
   });
   const { physical } = selector;
   if (typeof physical === 'boolean') terms.push(`link.type ${physical ? '==' : '!='} 1`);
+
   return terms.join(' && ');
 }
 
@@ -137,6 +139,7 @@ export function bondBody(name: string, bond: PlainMap): PlainMap {
     const value = bond[word];
     return value === undefined || value === null || value === 0 || value === '' ? [] : [[field, value] as const];
   });
+
   return { ...(links.length > 0 && { links }), ...Object.fromEntries(rest) };
 }
 
@@ -170,6 +173,7 @@ function plainLinkDocuments({ name, value }: Device): readonly PlainMap[] {
 function vlanDocuments(parent: string, vlan: PlainMap): readonly PlainMap[] {
   const vlanID = vlan['vlanId'];
   if (typeof vlanID !== 'number' || vlanID <= 0) return [];
+
   const name = `${parent}.${vlanID}`;
   return [
     document('VLANConfig', { name, vlanID, parent, ...commonBody(vlan) }),
@@ -181,6 +185,7 @@ function vlanDocuments(parent: string, vlan: PlainMap): readonly PlainMap[] {
 function wireguardDocuments({ name, value }: Device): readonly PlainMap[] {
   const wireguard = value['wireguard'];
   if (!isRecord(wireguard)) return [];
+
   const peers = recordList(wireguard['peers']).map((peer) =>
     withoutUnsetKeys({
       publicKey: peer['publicKey'],
@@ -189,6 +194,7 @@ function wireguardDocuments({ name, value }: Device): readonly PlainMap[] {
       allowedIPs: peer['allowedIPs'],
     }),
   );
+
   return [
     document('WireguardConfig', {
       name,
@@ -205,6 +211,7 @@ export function bridgeBody(bridge: PlainMap): PlainMap {
   const links = textList(bridge['interfaces']);
   const stp = valueAt(bridge, 'stp', 'enabled');
   const filtering = valueAt(bridge, 'vlan', 'vlanFiltering');
+
   return {
     ...(links.length > 0 && { links }),
     ...(stp !== undefined && { stp: { enabled: stp } }),
@@ -221,6 +228,7 @@ function commonBody(value: PlainMap): PlainMap {
   const addresses = textList(value['addresses']).map((address) => ({ address: withPrefix(address) }));
   const routes = listAt(value, 'routes').flatMap((route) => (isRecord(route) ? [documentRoute(route)] : []));
   const { mtu } = value;
+
   return {
     mtu: Number(mtu) > 0 ? Number(mtu) : undefined,
     addresses: addresses.length > 0 ? addresses : undefined,

@@ -48,6 +48,7 @@ export function encryptionPatches(): readonly DraftPatch[] {
   const keys = [{ name: EARLY_KEY, secret: `\${${ENCRYPTION_VARIABLE}}` }];
   const config = { resources: [{ providers: [{ secretbox: { keys } }], resources: ['secrets'] }] };
   const comment = `talhelper 3.1.16 calls the key that encrypts Secrets ${EARLY_KEY}, Talos 1.14 calls it key2; a cluster must keep its current key name`;
+
   return [
     { text: patchYaml(document(ENCRYPTION, { $patch: 'delete' })), comment, hasOwnVariables: true },
     { text: patchYaml(document(ENCRYPTION, { config })), hasOwnVariables: true },

@@ -31,8 +31,10 @@ export function patchWithReferences(
   const [document] = 'empty' in documents ? [] : documents;
   if (document === undefined || documents.length > 1 || document.errors.length > 0 || /\$\{?\w|\{\{/.test(text))
     return undefined;
+
   // JSON patch operations are converted to another patch, which would lose track of the references.
   if (!isMap(document.contents)) return undefined;
+
   const cipher = parseDocument(encrypted, { prettyErrors: false });
   const variables = new Map<string, SecretVariable>();
   let isWhole = true;
@@ -40,6 +42,7 @@ export function patchWithReferences(
     Scalar(role, scalar, ancestors) {
       // Numbers and document names are not secrets, and references to them would obscure the patch.
       if (role === 'key' || typeof scalar.value !== 'string') return;
+
       const place = valuePositionOf(ancestors, scalar);
       // SOPS may leave some values unencrypted.
       if (cipher.getIn(place.path) === scalar.value) return;
@@ -48,6 +51,7 @@ export function patchWithReferences(
         isWhole = false;
         return visit.BREAK;
       }
+
       const name = freeName(place.keys, (wanted) => isTaken(wanted) || variables.has(wanted));
       // Ichor trims the value of a reference, so the space around a text stays in the patch.
       const value = scalar.value.trim();
@@ -57,12 +61,14 @@ export function patchWithReferences(
     },
   });
   if (!isWhole) return undefined;
+
   // SOPS encrypts comments, too.
   if (encrypted.includes('#ENC[')) withoutRemarks(document.contents);
   document.commentBefore = null;
   document.comment = null;
   const referring = document.toString({ lineWidth: 0 });
   const values = new Map([...variables].map(([name, { value = '' }]) => [name, value]));
+
   return sameValues(filledPatch(referring, values), text)
     ? { text: referring, variables: [...variables.values()] }
     : undefined;
@@ -80,6 +86,7 @@ interface ValuePosition {
 function valuePositionOf(ancestors: readonly unknown[], scalar: Node): ValuePosition {
   const path: (string | number)[] = [];
   let isAlone = true;
+
   for (const [index, ancestor] of ancestors.entries()) {
     const below = ancestors[index + 1] ?? scalar;
     if (isPair(ancestor)) path.push(keyOf(ancestor));
@@ -87,6 +94,7 @@ function valuePositionOf(ancestors: readonly unknown[], scalar: Node): ValuePosi
     path.push(ancestor.items.indexOf(below));
     isAlone &&= ancestor.items.length === 1;
   }
+
   return { path, isAlone, keys: path.filter((step): step is string => typeof step === 'string') };
 }
 
@@ -111,6 +119,7 @@ function freeName(keys: readonly string[], isTaken: (name: string) => boolean): 
     const name = words.slice(-count).join('_');
     if (/^[A-Z_]/.test(name) && !isTaken(name)) return name;
   }
+
   for (let count = 2; ; count += 1) {
     const name = `SECRET_${words.join('_')}_${count}`;
     if (!isTaken(name)) return name;

@@ -51,6 +51,7 @@ export function imageDraft(
       ...withoutEmptyFields({ ...(mode !== 'metal' && { platform: mode }), image: named }),
       ...guestHardwareFor(named),
     };
+
   // A patched installer may be for a different platform, since `machineSpec` affects only talhelper's own installer.
   const platform = /\/[a-z0-9-]+-installer(-secureboot)?\//.test(installer) ? undefined : mode;
   return imageOf({ talos: project.talos, installer, platform, arch, kernelArgs: [] });
@@ -83,6 +84,7 @@ function candidatesFor(node: ProjectNode): readonly PlainMap[] {
     });
   const id = { schematic: schematicId(JSON.stringify(schematic)).id };
   if (kernelArgs.some(holdsSecret)) return [id];
+
   return [imageKeysFor(extensions.map((name) => name.replace(/^siderolabs\//, ''))), imageKeysFor(extensions), id];
 }
 

@@ -110,6 +110,7 @@ export function importTalhelper(project: Project, tools: ImportTools): Talhelper
   const patches = [draft.patches, ...draft.nodes.flatMap((node) => [node.sharedPatches, node.patches])].flat();
   const spec = factorOutSharedValues(draft);
   const text = specText(spec);
+
   return {
     text,
     spec,
@@ -190,9 +191,11 @@ function leadingPatches(project: Project, bundle: SecretsBundle): readonly Patch
         throw reason;
       }
     });
+
   // Templates are excluded, because they evaluate differently on each node.
   const plain = project.patches.filter(({ text }) => !isTemplate(text));
   if (plain.length === 0 || commutes(plain)) return plain;
+
   const some = plain.filter((patch) => commutes([patch]));
   return commutes(some) ? some : [];
 }
@@ -214,6 +217,7 @@ function nodeDrafts(context: DraftContext, nodes: readonly NamedNode[]): readonl
     documents: renderAsTalhelper(project, source, tools.bundle),
   }));
   const macs = identifyingMacs(configs, project.variables.secret);
+
   return nodes.map((node, index) => withIdentity(nodeDraft(context, node), macs[index]));
 }
 
@@ -243,6 +247,7 @@ function nodeDraft({ project, tools, vip, last, talos }: DraftContext, node: Nam
     ...settings.values,
     ...image,
   });
+
   return {
     name: node.name,
     role: source.isControlPlane ? 'controlplane' : 'worker',
@@ -325,6 +330,7 @@ function draftPatch(source: PatchSource, tools: ImportTools): DraftPatch {
   if (needsSplitting(text)) return patch;
   if (asWritten !== undefined)
     return { ...patch, asWritten: { ...asWritten, reference: `@${tools.relocated(asWritten.reference.slice(1))}` } };
+
   return { ...patch, ...(reference !== undefined && { reference: `@${tools.relocated(reference.slice(1))}` }) };
 }
 

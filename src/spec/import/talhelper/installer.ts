@@ -8,6 +8,7 @@ import type { Project, ProjectNode } from './project.ts';
 export function installerImage(project: Project, node: ProjectNode): string {
   const own = asText(node.values['talosImageURL']) ?? '';
   if (own !== '') return `${own}:${project.talos}`;
+
   const factory = factoryOf(project);
   const { mode, secureboot } = machineSpecOf(node);
   const data: Readonly<Record<string, string | boolean>> = {
@@ -20,6 +21,7 @@ export function installerImage(project: Project, node: ProjectNode): string {
   const template = asText(factory['installerURLTmpl']);
   if (template === undefined)
     return `${data['RegistryURL']}/${mode}-installer${secureboot ? '-secureboot' : ''}/${data['ID']}:${project.talos}`;
+
   return template
     .replaceAll(/\{\{-?\s*if\s+\.(\w+)\s*-?\}\}(.*?)\{\{-?\s*end\s*-?\}\}/g, (_, name: string, body: string) =>
       data[name] === true ? body : '',

@@ -90,6 +90,7 @@ function managedDraft(devices: readonly Device[], context: LinkContext): Network
   const { usesDocuments, address, primary } = context;
   const cidr = staticAddress(primary, address);
   const isOnVlan = isOnVlanOf(primary, address);
+
   // A link that is selected only by its MAC needs no `link` key, because the MAC already identifies its entry.
   const namesLink = primary.name !== '' && !isOnVlan && !(usesDocuments && isMacOnly(primary));
   const vip = configuredVip(deviceOrVlanWithAddress(primary, address));
@@ -122,6 +123,7 @@ function unmanagedDraft(devices: readonly Device[], address: unknown, clusterVip
   const first = documents.find(({ kind }) => kind === 'Layer2VIPConfig');
   const vip = asText(first?.['name']);
   const shared = vip === clusterVip ? first : undefined;
+
   // Only the VIP shows that the node uses the card.
   const mac = devices.length === 1 && first !== undefined ? exactMac(devices[0]?.selector) : undefined;
   return {
@@ -158,6 +160,7 @@ interface LinkContext {
 function findPrimaryDevice(devices: readonly Device[], address: string): Device | undefined {
   const real = devices.filter(({ value }) => value['wireguard'] === undefined);
   const carries = (value: PlainMap): boolean => textList(value['addresses']).some((cidr) => hasIp(cidr, address));
+
   return (
     real.find(({ value }) => carries(value)) ??
     real.find(({ value }) => recordList(value['vlans']).some(carries)) ??
@@ -195,6 +198,7 @@ function interfacesPatch(node: ProjectNode, comment: string): readonly DraftPatc
 function linkEntries(device: Device, context: LinkContext): readonly PlainMap[] {
   const { value, name, selector } = device;
   if (context.usesDocuments && staysPatch(device)) return [];
+
   const isPrimary = device === context.primary;
   const body = withoutUnsetKeys({
     ...linkBody(device, context),
@@ -204,6 +208,7 @@ function linkEntries(device: Device, context: LinkContext): readonly PlainMap[] 
   const isSimple = isPrimary && context.isAlone && !isAlias && Object.keys(body).length === 0;
   const canBeImplied = name !== '' || isMacOnly(device);
   if (isSimple && canBeImplied) return [];
+
   const linkIdentity = name === '' ? (isMacOnly(device) ? { mac: exactMac(selector) } : { selector }) : { name };
   const found = context.usesDocuments ? { selector: importedSelector(device, isPrimary) } : {};
   return [withoutUnsetKeys({ ...linkIdentity, ...found, ...body })];
@@ -305,6 +310,7 @@ function plainGateway({ value }: Device): string | undefined {
 function documentVlan(parent: string, vlan: PlainMap): PlainMap {
   const name = parent.length > 10 ? `${parent}.${String(vlan['vlanId'])}` : undefined;
   const { dhcpOptions: _, addresses, routes, dhcp, ...rest } = vlan;
+
   return withoutUnsetKeys({
     name,
     ...rest,
@@ -323,12 +329,14 @@ function legacyPassThroughKeys(value: PlainMap): PlainMap {
 function devicePatches(device: Device): readonly DraftPatch[] {
   const { name, value } = device;
   if (staysPatch(device)) return linkDocuments([device]).map((document) => ({ text: patchYaml(document) }));
+
   const options = [
     ...(value['dhcp'] === true ? nonDefaultDhcpDocuments(name, value['dhcpOptions']) : []),
     ...recordList(value['vlans']).flatMap((vlan) =>
       vlan['dhcp'] === true ? nonDefaultDhcpDocuments(`${name}.${String(vlan['vlanId'])}`, vlan['dhcpOptions']) : [],
     ),
   ];
+
   return [...memberAliases(device), ...options].map((document) => ({ text: patchYaml(document) }));
 }
 

@@ -9,6 +9,7 @@ import type { Project } from './project.ts';
 export function withSentLiterals(draft: SpecDraft, project: Project, bundle: SecretsBundle): SpecDraft {
   const patches = [draft.patches, ...draft.nodes.flatMap((node) => [node.sharedPatches, node.patches])].flat();
   if (project.unfilled !== undefined || !patches.some(({ text }) => text.includes('${'))) return draft;
+
   const documents = project.nodes.flatMap((node) => renderAsTalhelper(project, node, bundle));
   return withLiterals(
     draft,

@@ -51,6 +51,7 @@ function configBeforePatches(project: Project, node: ProjectNode, bundle: Secret
     ...nodeFields(project, node, node.values),
   ]);
   const own = applyFragments(machine, templatedLabels(project, node, machine));
+
   return applyFragments(withoutCni(project, own), [...nodeDocuments(project, node)]);
 }
 
@@ -62,6 +63,7 @@ export function evaluatedPatches(
 ): { readonly node: ProjectNode; readonly last: readonly PatchSource[] } {
   const all = [...node.groupPatches, ...node.patches, ...project.patches];
   if (!all.some(({ text }) => isTemplate(text))) return { node, last: project.patches };
+
   const first = configBeforePatches(project, node, bundle);
   const second = withPatches(first, [...node.groupPatches, ...node.patches]);
   const evaluated = (patches: readonly PatchSource[], documents: readonly Document[]): readonly PatchSource[] =>
@@ -70,6 +72,7 @@ export function evaluatedPatches(
         ? { text: evaluatePatchTemplate(patch, legacyDocumentOf(documents)), place: patch.place }
         : patch,
     );
+
   return {
     node: { ...node, groupPatches: evaluated(node.groupPatches, first), patches: evaluated(node.patches, first) },
     last: evaluated(project.patches, second),
@@ -112,6 +115,7 @@ function generateBaseConfig(project: Project, node: ProjectNode, bundle: Secrets
     },
     node.isControlPlane ? 'controlplane' : 'worker',
   );
+
   return isDocumented ? asPrereleaseDocuments(generated) : generated;
 }
 
@@ -126,6 +130,7 @@ function machineFragment(project: Project, node: ProjectNode, bundle: SecretsBun
   const modules = recordList(values['kernelModules']);
   const certSANs = [...textList(project.values['additionalMachineCertSans']), ...textList(values['certSANs'])];
   const isLegacyNetwork = !hasNetworkDocuments(contract);
+
   return {
     machine: withoutUnsetKeys({
       certSANs: certSANs.length > 0 ? certSANs : undefined,
@@ -155,6 +160,7 @@ function nodeFields(project: Project, node: ProjectNode, values: PlainMap): read
   if (labels === undefined && annotations === undefined && taints === undefined) return [];
   if (!hasKubernetesDocuments(parseContract(project.talos)))
     return [{ machine: withoutUnsetKeys({ nodeLabels: labels, nodeAnnotations: annotations, nodeTaints: taints }) }];
+
   // Delete the balancer label only on the first pass; it is already gone when templated labels are applied.
   const isGone = values === node.values && labels !== undefined && node.isControlPlane && !(BALANCER_LABEL in labels);
   const own = isGone ? { ...labels, [BALANCER_LABEL]: { $patch: 'delete' } } : labels;
@@ -170,6 +176,7 @@ function clusterFragment(project: Project, node: ProjectNode, bundle: SecretsBun
   const { cniConfig } = project.values;
   const isDocumented = hasKubernetesDocuments(contract);
   const aescbc = bundle.secrets.aescbcencryptionsecret ?? '';
+
   return withoutUnsetKeys({
     // Data encrypted with an older key must stay readable (talhelper issue 81).
     aescbcEncryptionSecret: !isDocumented && aescbc !== '' ? aescbc : undefined,
@@ -189,6 +196,7 @@ function legacyNetwork(node: ProjectNode): PlainMap | undefined {
     disableSearchDomain: values['disableSearchDomain'] === true ? true : undefined,
     interfaces: nonEmpty(values['networkInterfaces']),
   });
+
   return Object.keys(network).length === 0 ? undefined : network;
 }
 
@@ -229,6 +237,7 @@ export function templateData(project: Project, node: ProjectNode, bundle: Secret
     Object.values(textMap(node.values[key])).some(isTemplate),
   );
   if (!isNeeded) return {};
+
   const generated = withoutOverwrittenMaps(generateBaseConfig(project, node, bundle), node);
   return (
     applyFragments(generated, [machineFragment(project, node, bundle)]).find(({ kind }) => kind === undefined)?.value ??
@@ -255,6 +264,7 @@ function templatedLabels(project: Project, node: ProjectNode, documents: readonl
       .filter((key) => Object.values(textMap(node.values[key])).some(isTemplate))
       .map((key) => [key, evaluatedMap(node, key, legacy)]),
   );
+
   return nodeFields(project, node, values);
 }
 
@@ -262,8 +272,10 @@ function templatedLabels(project: Project, node: ProjectNode, documents: readonl
 function withoutCni(project: Project, documents: readonly Document[]): readonly Document[] {
   const { cniConfig } = project.values;
   if (!isRecord(cniConfig) || !hasKubernetesDocuments(parseContract(project.talos))) return documents;
+
   const kept = documents.filter(({ kind }) => kind !== 'KubeFlannelCNIConfig');
   if (cniConfig['name'] !== 'flannel') return kept;
+
   const flannel = cniConfig['flannel'];
   const body = {
     backendType: 'vxlan',
@@ -271,6 +283,7 @@ function withoutCni(project: Project, documents: readonly Document[]): readonly 
     extraArgs: valueAt(flannel, 'extraArgs'),
     kubeNetworkPoliciesEnabled: valueAt(flannel, 'kubeNetworkPoliciesEnabled'),
   };
+
   return applyFragments(kept, [document('KubeFlannelCNIConfig', withoutUnsetKeys(body))]);
 }
 
@@ -285,6 +298,7 @@ function nodeDocuments(project: Project, node: ProjectNode): readonly PlainMap[]
     searchDomains: { disableDefault },
   });
   const hostname = values['ignoreHostname'] === true ? { auto: 'stable' } : { auto: 'off', hostname: node.hostname };
+
   return [
     ...(isDocumented && (nameservers.length > 0 || disableDefault) ? [resolver] : []),
     ...(isDocumented ? [document('HostnameConfig', hostname)] : []),
@@ -331,8 +345,10 @@ function applyFragments(documents: readonly Document[], fragments: readonly Plai
 
 function withPatches(documents: readonly Document[], patches: readonly PatchSource[]): readonly Document[] {
   if (patches.length === 0) return documents;
+
   const legacy = legacyDocumentOf(documents);
   const texts = patches.map((patch) => evaluatePatchTemplate(patch, legacy));
+
   try {
     return applyPatches(documents, texts, TALOS_LIBRARY_VERSION).documents;
   } catch (reason) {

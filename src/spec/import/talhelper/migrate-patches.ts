@@ -23,6 +23,7 @@ export function migratePatchForTalos(text: string, talos: string): string {
 
 export function migrateProjectPatches(project: Project): Project {
   if (!isAtLeastMinor(project.talos, FIRST_DOCUMENT_MINOR)) return project;
+
   const migrator = new PatchMigrator(project);
   const shared = project.patches.map((patch) => migrator.splitByRole(patch));
   const forControlPlanes = shared.flatMap(({ controlPlanes }) => controlPlanes ?? []);
@@ -31,12 +32,14 @@ export function migrateProjectPatches(project: Project): Project {
     const patches = migrator.migrateForNode(node, node.patches);
     const groupPatches = migrator.migrateForNode(node, node.groupPatches);
     if (!node.isControlPlane) return { ...node, groupPatches, patches };
+
     // Cluster patches are applied after group and node patches.
     return hasOwn
       ? { ...node, groupPatches, patches: [...patches, ...forControlPlanes] }
       : { ...node, groupPatches: [...groupPatches, ...forControlPlanes], patches };
   });
   const patches = shared.flatMap(({ all }) => all ?? []);
+
   return { ...project, nodes, patches, notes: [...project.notes, ...migrator.notes()] };
 }
 
@@ -70,8 +73,10 @@ class PatchMigrator {
     const migrated = this.#migrated(patch);
     // A patch with only obsolete settings migrates to nothing.
     if (migrated.text.trim() === '') return {};
+
     const parts = divideByRole(migrated.text);
     if (parts.controlPlanes === '') return { all: migrated };
+
     const referring = migrated.referring === undefined ? undefined : divideByRole(migrated.referring);
     const part = (key: 'all' | 'controlPlanes'): PatchSource =>
       withText(migrated, parts[key], referring === undefined ? undefined : referring[key]);
@@ -80,9 +85,11 @@ class PatchMigrator {
 
   notes(): readonly ImportNote[] {
     if (this.#changed.size === 0) return [];
+
     const reason = `Talos ${FIRST_DOCUMENT_MINOR} rejects legacy fields that conflict with its generated documents, so these patches were converted to documents`;
     const places = [...this.#changed];
     const more = places.length > 3 ? ` and ${places.length - 3} more` : '';
+
     return [
       { kind: 'changed', place: places.slice(0, 3).join(', ') + more, what: 'patches for an earlier Talos', reason },
       ...this.#dropped.values(),
@@ -91,9 +98,11 @@ class PatchMigrator {
 
   #migrated(patch: PatchSource): PatchSource {
     if (isTemplate(patch.text)) return patch;
+
     const versions = { from: OLDEST_CONFIG_FORMAT, to: this.#project.talos };
     const { text, notices } = migrateConfig(patch.text, versions);
     if (text === patch.text) return patch;
+
     this.#changed.add(patch.place);
     for (const { path, message } of notices)
       this.#dropped.set(`${patch.place} ${path}`, {
@@ -102,6 +111,7 @@ class PatchMigrator {
         what: `\`${path}\``,
         reason: message,
       });
+
     return withText(
       patch,
       text,

@@ -45,6 +45,7 @@ export function nodeSettings(project: Project, node: ProjectNode, bundle: Secret
   ];
   const legacy = templateData(project, node, bundle);
   const install = installDraft(values);
+
   return {
     values: withoutUnsetKeys({
       install: install.installValues,
@@ -132,6 +133,7 @@ function machinePatches(project: Project, node: ProjectNode): readonly DraftPatc
     isRecord(values['nodeLabels']) &&
     !(BALANCER_LABEL in values['nodeLabels']) &&
     excludesControlPlanesFromLoadBalancers(contract);
+
   if (dropsLabel) {
     const labels = { [BALANCER_LABEL]: { $patch: 'delete' } };
     const comment = 'talhelper drops this default Talos label when a node has its own labels';
@@ -139,11 +141,13 @@ function machinePatches(project: Project, node: ProjectNode): readonly DraftPatc
       found.push({ text: patchYaml(document('KubeNodeConfig', { labels })), comment });
     else add({ nodeLabels: labels }, comment);
   }
+
   if (values['disableSearchDomain'] === true) {
     if (hasNetworkDocuments(contract))
       found.push({ text: patchYaml(document('ResolverConfig', { searchDomains: { disableDefault: true } })) });
     else add({ network: { disableSearchDomain: true } });
   }
+
   return found;
 }
 
@@ -152,6 +156,7 @@ function withoutHostname(isDocumented: boolean): readonly DraftPatch[] {
   const comment = '`ignoreHostname`: the machine is named by DHCP or Talos, as before';
   if (!isDocumented)
     return [{ text: patchYaml({ machine: { network: { hostname: { $patch: 'delete' } } } }), comment }];
+
   return [
     { text: patchYaml(document('HostnameConfig', { $patch: 'delete' })), comment },
     { text: patchYaml(document('HostnameConfig', { auto: 'stable' })) },

@@ -17,6 +17,7 @@ function projectNotes(project: Project): readonly ImportNote[] {
   const add = (key: string, kind: ImportNote['kind'], what: string, reason: string): void => {
     notes.push({ kind, place: `${project.file}: ${key}`, what, reason });
   };
+
   if (!isAtLeastMinor(project.talos, '1.11'))
     add(
       'talosVersion',
@@ -24,8 +25,10 @@ function projectNotes(project: Project): readonly ImportNote[] {
       project.talos,
       'Ichor manages 1.11 and later: this version is imported, but `check` and `render` reject it until you raise it',
     );
+
   if (asText(project.values['talosVersion']) === undefined)
     add('talosVersion', 'check', project.talos, 'no version is set, so the default of talhelper 3.1.16 is used');
+
   if (project.secrets === undefined)
     add(
       'talsecret.sops.yaml',
@@ -33,6 +36,7 @@ function projectNotes(project: Project): readonly ImportNote[] {
       'no secrets',
       'the project has no secrets file; if the cluster is running, add its existing secrets file first',
     );
+
   const factory = factoryOf(project);
   for (const key of ['schematicEndpoint', 'ISOURLTmpl']) {
     if (factory[key] !== undefined)
@@ -43,6 +47,7 @@ function projectNotes(project: Project): readonly ImportNote[] {
         'Ichor uses the standard Image Factory API, so only the address is kept',
       );
   }
+
   return notes;
 }
 
@@ -58,6 +63,7 @@ function notesOf(project: Project, { name, source, address }: NamedNode): readon
   };
   if (source.hostname !== source.hostname.toLowerCase())
     add('hostname', 'changed', source.hostname, 'Kubernetes node names must be lower case');
+
   if (source.addresses.length > 1)
     add(
       'ipAddress',
@@ -65,6 +71,7 @@ function notesOf(project: Project, { name, source, address }: NamedNode): readon
       `${name} at ${address}`,
       'one config for several machines became one node per machine, each with its own name',
     );
+
   if (values['ignoreHostname'] === true) add('ignoreHostname', 'check', name, UNMANAGED_HOSTNAME_REASON);
   if (parseIp(address) === undefined)
     add(
@@ -73,6 +80,7 @@ function notesOf(project: Project, { name, source, address }: NamedNode): readon
       address,
       'it is a DNS name, so it is imported as `dnsName`. A reinstall also needs the node’s address, `mac` or `uuid`',
     );
+
   if (isRecord(values['imageSchematic'])) {
     const isKept = importedBoot(source)?.['media'] !== undefined;
     const reason = isKept
@@ -80,6 +88,7 @@ function notesOf(project: Project, { name, source, address }: NamedNode): readon
       : 'a network or disk boot uses the node’s own image';
     add('imageSchematic', isKept ? 'changed' : 'lost', 'a schematic for boot media', reason);
   }
+
   const { written } = machineSpecOf(source);
   for (const key of MEDIA_KEYS) {
     if (written[key] !== undefined)
@@ -90,6 +99,7 @@ function notesOf(project: Project, { name, source, address }: NamedNode): readon
         'this option selects talhelper’s boot media; with Ichor you choose them when you create them',
       );
   }
+
   if (values['filenameTmpl'] !== undefined)
     add(
       'filenameTmpl',
@@ -97,6 +107,7 @@ function notesOf(project: Project, { name, source, address }: NamedNode): readon
       JSON.stringify(values['filenameTmpl']),
       '`ichor export` names each file after its node',
     );
+
   if (values['noSchematicValidate'] !== undefined)
     add(
       'noSchematicValidate',
@@ -104,5 +115,6 @@ function notesOf(project: Project, { name, source, address }: NamedNode): readon
       String(values['noSchematicValidate']),
       '`ichor check` validates extensions against its catalogue, and only warns about those of a custom factory',
     );
+
   return notes;
 }

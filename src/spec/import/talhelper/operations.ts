@@ -21,12 +21,14 @@ function tryAddOperation(
   { op, path, value }: Readonly<Record<string, unknown>>,
 ): boolean {
   if (typeof path !== 'string' || !path.startsWith('/')) return false;
+
   const steps = path
     .slice(1)
     .split('/')
     .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'));
   if (op === 'remove') return trySetAtPath(merge, steps, { $patch: 'delete' });
   if (op === 'add' && steps.at(-1) === '-') return trySetAtPath(merge, steps.slice(0, -1), [value]);
+
   const isNumber = Number.isSafeInteger(value) && value !== 0;
   const isPlain = (typeof value === 'string' && value !== '') || typeof value === 'boolean' || isNumber;
   return (op === 'add' || op === 'replace') && isPlain && trySetAtPath(merge, steps, value);
@@ -41,6 +43,7 @@ function trySetAtPath(merge: Record<string, unknown>, steps: readonly string[], 
     merge[step] = value;
     return true;
   }
+
   merge[step] ??= {};
   const inner = merge[step];
   return isMergeableMap(inner) && trySetAtPath(inner, rest, value);

@@ -56,6 +56,7 @@ export class PatchReader {
         : await this.#inlinePatch(written, here);
       if (this.#isPatch(patch, here)) found.push({ ...this.#asStrategicMerge(patch, here), ...this.#remarksAt(here) });
     }
+
     return found;
   }
 
@@ -87,6 +88,7 @@ export class PatchReader {
         entries.push(rest);
         continue;
       }
+
       const path = written.slice(1).trim();
       const here = `${place}[${index}].${field}`;
       const file = await this.#requireFile(path, here);
@@ -95,6 +97,7 @@ export class PatchReader {
       if (file.isSecret) this.#keepEncrypted(text, here, path);
       entries.push({ ...rest, [field]: text });
     }
+
     return entries;
   }
 
@@ -109,15 +112,18 @@ export class PatchReader {
   /** An empty text or a plain scalar is not a patch. */
   #isPatch({ text }: PatchSource, place: string): boolean {
     if (text.includes('{{')) return true;
+
     const documents = plainDocuments(text);
     if (documents.length === 0) return false;
     if (documents.some((value) => typeof value === 'object')) return true;
+
     this.#deps.notes.push({
       kind: 'lost',
       place: `${this.#deps.source.file}: ${place}`,
       what: JSON.stringify(text.slice(0, 60)),
       reason: 'it is neither a patch nor the name of a file that exists',
     });
+
     return false;
   }
 
@@ -125,6 +131,7 @@ export class PatchReader {
   #asStrategicMerge(patch: PatchSource, place: string): PatchSource {
     const text = jsonPatchToMerge(patch.text);
     if (text === undefined) return patch;
+
     const referring = patch.referring === undefined ? undefined : jsonPatchToMerge(patch.referring);
     this.#deps.notes.push({
       kind: 'changed',
@@ -134,6 +141,7 @@ export class PatchReader {
         'it was converted to an equivalent strategic merge: Talos and talhelper reject JSON patches when a config has several documents',
     });
     const { isForeign = false } = patch;
+
     return { text, place: patch.place, ...(isForeign && { isForeign }), ...(referring !== undefined && { referring }) };
   }
 
@@ -146,7 +154,9 @@ export class PatchReader {
       const referring = this.#deps.referring === undefined ? text : asText(valueAtPlace(this.#deps.referring, place));
       return { text, place: `${this.#deps.source.file}: ${place}`, ...this.#textWithReferences(text, referring) };
     }
+
     if (file.isSecret) return this.#encryptedPatch(file, written.trim(), place);
+
     return { text: file.text, place: written.trim(), reference: `@${written.trim()}` };
   }
 
@@ -156,11 +166,14 @@ export class PatchReader {
       ? this.#deps.variables.filled(withoutComments(file.text, path), path)
       : file.text;
     if (file.isSecret) return this.#encryptedPatch({ ...file, text }, path, place);
+
     const closed = chompFinalBlockScalar(text);
     const isUsableVerbatim = !text.includes('{{') && (closed === file.text || sameValues(closed, file.text));
     if (isUsableVerbatim) return { text: file.text, place: path, reference: `@${path}` };
+
     const isPlain = !text.includes('{{');
     const referring = this.#deps.variables.referring(withoutComments(file.text, path)) ?? closed;
+
     return {
       text: closed,
       place: path,

@@ -9,10 +9,12 @@ import { plainDocuments } from '../plain-yaml.ts';
  */
 export function chompFinalBlockScalar(text: string): string {
   if (text === '' || text.endsWith('\n')) return text;
+
   const lines = text.split('\n');
   const indent = (line: string): number =>
     line.trim() === '' ? Number.POSITIVE_INFINITY : line.length - line.trimStart().length;
   let lowest = Number.POSITIVE_INFINITY;
+
   for (let index = lines.length - 1; index >= 0; index -= 1) {
     const line = lines[index] ?? '';
     const column = line.length - line.replace(/^[\s-]*/, '').length;
@@ -20,6 +22,7 @@ export function chompFinalBlockScalar(text: string): string {
     lowest = Math.min(lowest, indent(line));
     if (lines[index] !== line || lowest === 0) break;
   }
+
   return `${lines.join('\n')}\n`;
 }
 

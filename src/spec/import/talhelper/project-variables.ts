@@ -37,6 +37,7 @@ export class ProjectVariables {
       variables.#values.set(name, value);
       variables.#environmentNames.add(name);
     }
+
     for (const file of source.envFiles ?? ENV_FILES) {
       const found = await source.read(file, true);
       for (const [name, value] of parseVariables(found?.text ?? '')) {
@@ -45,8 +46,10 @@ export class ProjectVariables {
         variables.#values.set(name, value);
         variables.#environmentNames.delete(name);
       }
+
       if (found?.lockedBy !== undefined) variables.#noteLocked(file);
     }
+
     return variables;
   }
 
@@ -87,6 +90,7 @@ export class ProjectVariables {
     const ofEnvironment = [...this.#environmentNames]
       .filter((name) => this.#used.has(name) && !this.#fileBySecretName.has(name))
       .map((name) => ({ name, value: this.#values.get(name) ?? '' }));
+
     // talhelper requires these variables, so they must be set in the environment when it runs.
     const unset = [...this.#unsetVariables.keys()]
       .filter((name) => !this.#fileBySecretName.has(name))
@@ -102,14 +106,17 @@ export class ProjectVariables {
       this.#values.has(name) || (this.#patchVariables.has(name) && !known.some((variable) => variable.name === name));
     const patch = patchWithReferences({ file, text, encrypted }, isTaken);
     for (const variable of patch?.variables ?? []) this.#patchVariables.set(variable.name, variable);
+
     return patch?.text;
   }
 
   /** One error that lists all unset variables, or undefined if there are none. */
   unfilled(): IchorError | undefined {
     if (this.#unsetVariables.size === 0) return undefined;
+
     const names = [...this.#unsetVariables].map(([name, place]) => `${name} (${place})`).join(', ');
     const [locked] = this.#undecryptableFiles;
+
     return new IchorError('invalid-input', `these variables have no value: ${names}`, {
       hint:
         locked === undefined

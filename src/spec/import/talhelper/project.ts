@@ -86,6 +86,7 @@ const SECRET_FILES = ['talsecret.yaml', 'talsecret.sops.yaml', 'talsecret.yml', 
 export async function readProject(source: ProjectSource): Promise<Project> {
   const notes: ImportNote[] = [];
   const variables = await ProjectVariables.read(source, notes);
+
   try {
     return migrateProjectPatches(await readProjectWithVariables(source, variables, notes));
   } catch (reason) {
@@ -107,18 +108,22 @@ async function readProjectWithVariables(
     worker: projectReader.withKnownKeys(recordOf(root['worker']), 'worker', KEYS.group),
   };
   const nodes: ProjectNode[] = [];
+
   for (const [index, node] of recordList(root['nodes']).entries()) {
     const isControlPlane = node['controlPlane'] === true;
     const name = isControlPlane ? 'controlPlane' : 'worker';
     nodes.push(await projectReader.node({ node, index, group: groups[name], groupName: name }));
   }
+
   if (nodes.length === 0)
     throw new IchorError('invalid-input', `${source.file} has no nodes`, { hint: 'talhelper needs `nodes:` too.' });
+
   const patches = await patchReader.patches(root['patches'], 'patches');
   const manifests = await patchReader.contents(root['inlineManifests'], 'inlineManifests', 'contents');
   const secrets = await projectReader.secretsFile();
   variables.noteUnfilled();
   const talos = withVPrefix(asText(root['talosVersion']) ?? DEFAULT_TALOS);
+
   return {
     file: source.file,
     values: { ...root, inlineManifests: manifests },
@@ -147,10 +152,12 @@ async function readTalconfig(
   const { file } = source;
   const found = await source.read(baseName(file));
   if (found === undefined) throw new IchorError('not-found', `there is no ${file}`);
+
   const plain = withoutComments(found.text, file);
   const [root] = plainDocuments(variables.filled(plain, file));
   if (plain.trim() === '') throw new IchorError('invalid-input', `${file} is empty`);
   if (!isRecord(root)) throw new IchorError('invalid-input', `${file} is not a talhelper file: expected a map of keys`);
+
   return { root, comments: commentsOf(found.text), referring: firstDocument(variables.referring(plain)) };
 }
 
@@ -191,6 +198,7 @@ class ProjectReader {
   async node({ node: written, index, group, groupName }: NodeInGroup): Promise<ProjectNode> {
     const place = `nodes[${index}]`;
     const node = this.withKnownKeys(written, place, KEYS.node);
+
     // A node with an empty override still inherits the group's value (`mergeNodeConfigs`).
     const inherits = (flag: string, key: string): boolean =>
       node[flag] !== true || node[key] === undefined || node[key] === null;
@@ -208,6 +216,7 @@ class ProjectReader {
       `${place}.machineFiles`,
       'content',
     );
+
     return {
       index,
       hostname: requiredText(node, 'hostname', `${this.#source.file}, ${place},`),
@@ -227,6 +236,7 @@ class ProjectReader {
     let last: string | undefined;
     for (const file of this.#source.secretFiles ?? SECRET_FILES) if (await this.#source.has(file)) last = file;
     const text = last === undefined ? undefined : (await this.#source.read(last, true))?.text;
+
     if (last !== undefined && text !== undefined && /\$\{\w+\}/.test(text))
       this.#notes.push({
         kind: 'check',
@@ -235,6 +245,7 @@ class ProjectReader {
         reason:
           'Ichor reads these variables from the environment, as talhelper does; with an encrypted talenv file, run `sops exec-env talenv.sops.yaml "ichor plan"`',
       });
+
     return last;
   }
 
@@ -250,6 +261,7 @@ class ProjectReader {
         reason: `talhelper does not know this key and ignores it${FORMER_KEYS[key] === undefined ? '' : `: ${FORMER_KEYS[key]}`}`,
       });
     }
+
     return foreign.reduce<PlainMap>((rest, path) => recordOf(withoutField(rest, path)), map);
   }
 
@@ -263,6 +275,7 @@ class ProjectReader {
       what: version,
       reason: 'talhelper 3 requires this key. The Talos default was used: set the version that the cluster runs',
     });
+
     return version;
   }
 }

@@ -51,7 +51,9 @@ export function clusterRemarks({ comments, nodes }: Project): readonly Remark[] 
       const path = hasNodeOfRole ? ['classes', GROUPS[head]] : [];
       return isWhole || !hasNodeOfRole ? [{ ...linesOf(comment), path }] : [];
     }
+
     if (isOnPatchOrManifest(comment) || (head === 'nodes' && rest.length > 0) || head in NODE_KEY_PATHS) return [];
+
     return [{ ...linesOf(comment), path: [...(CLUSTER_KEY_PATHS[head] ?? []), ...rest] }];
   });
 }
@@ -61,12 +63,14 @@ export function nodeRemarks({ comments }: Project, node: ProjectNode, values: Pl
   const group = node.isControlPlane ? 'controlPlane' : 'worker';
   const own = `nodes[${node.index}]`;
   const ownKeys = new Set(comments.flatMap(({ place, path }) => (place.startsWith(`${own}.`) ? (path[2] ?? []) : [])));
+
   return comments.flatMap((comment) => {
     const { path, place } = comment;
     const isOwn = place === own || place.startsWith(`${own}.`);
     const isOfGroup = path[0] === group && path.length > 1 && path[1] !== 'patches' && !ownKeys.has(path[1] ?? '');
     const isOfCluster = (path[0] ?? '') in NODE_KEY_PATHS;
     if (isOnPatchOrManifest(comment) || !(isOwn || isOfGroup || isOfCluster)) return [];
+
     const rest = path.slice(isOwn ? 2 : isOfGroup ? 1 : 0);
     return [{ ...linesOf(comment), path: pathInNode(rest, values) }];
   });
@@ -81,9 +85,11 @@ function pathInNode([head = '', ...rest]: KeyPath, values: PlainMap): KeyPath {
   if (head === 'networkInterfaces') return linkCommentPath(rest, values);
   if (head !== 'schematic')
     return [...(NODE_KEY_PATHS[head] ?? []), ...(NODE_KEY_PATHS[head] === undefined ? [] : rest)];
+
   const [, part, list, item] = rest;
   if (part === 'extraKernelArgs') return ['image', 'kernelArgs', ...(list === undefined ? [] : [list])];
   if (part !== 'systemExtensions') return ['image', ...rest.slice(1)];
+
   return ['image', 'extensions', ...(item === undefined ? [] : [item.replace(/^siderolabs\//, '')])];
 }
 

@@ -23,6 +23,7 @@ export function parseVariables(text: string): Variables {
   const variables = new Map<string, string>();
   for (const line of text.split('\n')) {
     if (/^sops:\s*$/.test(line)) break;
+
     const match = /^\s*(?:export\s+)?([A-Za-z_][\w.-]*)\s*[:=]\s*(.*?)\s*$/.exec(line);
     const [, name, written = ''] = match ?? [];
     if (name === undefined) continue;
@@ -34,9 +35,11 @@ export function parseVariables(text: string): Variables {
           hint: 'Write the value in double quotes on one line, with \\n for each line break.',
         },
       );
+
     const value = unquoted(written);
     variables.set(name, written.startsWith("'") ? value : expandEarlierVariables(value, variables));
   }
+
   return variables;
 }
 
@@ -50,6 +53,7 @@ function expandEarlierVariables(value: string, above: Variables): string {
 export function withoutComments(text: string, file: string): string {
   const documents = parseAllDocuments(text, { schema: 'failsafe', prettyErrors: false, uniqueKeys: false });
   if ('empty' in documents) return '';
+
   return documents
     .map((document, index) => {
       const [problem] = document.errors;
@@ -57,6 +61,7 @@ export function withoutComments(text: string, file: string): string {
         const { line, column, message, hint } = describeYamlError(text, problem);
         throw new IchorError('invalid-input', message, { hint, where: { file, line, column } });
       }
+
       // talhelper re-serialises the documents, and Go's encoder writes no `---` before the first.
       if (index === 0) document.directives.docStart = null;
       document.commentBefore = null;
@@ -67,6 +72,7 @@ export function withoutComments(text: string, file: string): string {
           node.commentBefore = null;
         },
       });
+
       return document.toString({ lineWidth: 0, flowCollectionPadding: false });
     })
     .join('');
@@ -86,6 +92,7 @@ export function substitute(
     const [whole = '', plain, braced, operator = '', operand = ''] = match;
     const name = plain ?? braced;
     if (name === undefined) return '$';
+
     const value = variables.get(name);
     const isSet = value !== undefined && (value !== '' || !operator.startsWith(':'));
     if (operator.endsWith('+')) return isSet ? operand : '';
@@ -93,10 +100,13 @@ export function substitute(
       used.add(name);
       return kept.has(name) ? `\${${name}}` : value;
     }
+
     if (operator !== '') return operand;
+
     missing.add(name);
     return kept.has(name) ? `\${${name}}` : whole;
   });
+
   return { text: result, used, missing };
 }
 

@@ -24,6 +24,7 @@ export function foreignFields(map: PlainMap): readonly Path[] {
     const items = Array.isArray(value)
       ? value.map((item, index) => [item, [key, index]] as const)
       : [[value, [key]] as const];
+
     return items.flatMap(([item, path]) =>
       isRecord(item) ? unknownKeyPaths(item, type).map((inner) => [...path, ...inner]) : [],
     );
@@ -38,6 +39,7 @@ function unknownKeyPaths(value: PlainMap, type: string): readonly Path[] {
 export function withoutField(value: unknown, [first, ...rest]: Path): unknown {
   if (Array.isArray(value)) return value.map((item, index) => (index === first ? withoutField(item, rest) : item));
   if (!isRecord(value)) return value;
+
   const entries = Object.entries(value);
   return Object.fromEntries(
     rest.length === 0

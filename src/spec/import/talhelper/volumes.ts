@@ -17,6 +17,7 @@ const SYSTEM_VOLUMES = ['EPHEMERAL', 'STATE', 'IMAGECACHE'];
 export function volumesDraft(values: PlainMap): VolumesDraft {
   const volumes: Record<string, unknown> = {};
   const documents: PlainMap[] = [];
+
   for (const key of ['volumes', 'userVolumes'] as const) {
     for (const volume of recordList(values[key])) {
       const name = asText(volume['name']) ?? '';
@@ -25,6 +26,7 @@ export function volumesDraft(values: PlainMap): VolumesDraft {
       else volumes[name] = native;
     }
   }
+
   return { volumes, documents };
 }
 

@@ -97,6 +97,7 @@ function nodeConfig(
   );
   if (config === undefined)
     throw new IchorError('invalid-input', `the patches of ${node.host} do not produce a complete machine config`);
+
   // Without `talosVersion`, a patch may name the version in its installer.
   const facts = {
     name: node.host,
@@ -111,6 +112,7 @@ function nodeConfig(
   const { kept, notes } = patchesToKeep(project, node, folders, (file, keys) =>
     templateParts((given) => keptPatch(evaluatedPatch(file, inputFor(given)), keys)?.text ?? '', real, placeholders),
   );
+
   return { config: { ...config, facts, kept }, notes, ...(text !== undefined && { schematic: text }) };
 }
 
@@ -131,6 +133,7 @@ function templateInput(
       { ...node, host, ip, role, data: recordOf(own[name]) },
       { schematic, talos: tagOf(talos) },
     );
+
   return { data: { open: side('open'), marked: side('marked') }, env, secrets };
 }
 
@@ -149,6 +152,7 @@ function schematicOf(
     if (isSchematicId(written)) return { id: written };
     throw new IchorError('invalid-input', `the schematicId of ${node.host} is neither an id nor an @file`);
   }
+
   const text = isTemplate(file) ? runTopfTemplate(file, input, 'open').text : file.text;
   return { id: schematicId(text).id, text };
 }
@@ -180,6 +184,7 @@ function generatePatchedConfig(
     [patchYaml(image)],
     talos,
   ).documents;
+
   for (const { file, documents: parts } of patches) {
     try {
       documents = applyPatches(documents, parts.filter(isRecord).map(patchYaml), talos).documents;
@@ -192,6 +197,7 @@ function generatePatchedConfig(
       );
     }
   }
+
   return documents;
 }
 
@@ -215,9 +221,11 @@ function patchesToKeep(
     patches.flatMap((patch): readonly DraftPatch[] => {
       const draft = keptPatch(patch, keys);
       if (draft === undefined) return [];
+
       const whole: TemplateParts = { parts: [{ scope: 'cluster', text: draft.text }], frozen: [] };
       const { parts, frozen } = isTemplate(patch.file) ? partsOf(patch.file, keys) : whole;
       notes.push(...frozen.map((key) => frozenNote(patch.file, key)));
+
       return parts.map(({ scope, text }, index) => {
         const part = { ...draft, text, ...(index > 0 && { remarks: [] }) };
         if (folder.includes('/')) return { ...part, reach: 'these' };
@@ -227,6 +235,7 @@ function patchesToKeep(
       });
     }),
   );
+
   return { kept: { shared: kept.slice(0, 2).flat(), own: kept.slice(2).flat() }, notes };
 }
 

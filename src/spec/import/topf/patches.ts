@@ -58,8 +58,10 @@ export function evaluatedPatch(file: TopfFile, input: TemplateInput): EvaluatedP
     const { open, referring } = input.secrets.ofFile(file.text, file.encrypted);
     return { file, documents: documentsIn(open === '' ? file.text : open, file), open, referring, comments: [] };
   }
+
   const { text: open, comments } = runTopfTemplate(file, input, 'open');
   const documents = documentsIn(open, file);
+
   try {
     return {
       file,
@@ -100,10 +102,12 @@ export function keptPatch(
       : isInstaller(document, path),
   );
   if (plainDocuments(text).length === 0) return undefined;
+
   // Reference the file only if its documents are distinct, because Talos allows each document only once per patch.
   const isOnePatch = new Set(documents.map(documentName)).size === documents.length;
   if (text === file.text && isOnePatch && !isTemplate(file) && file.encrypted === undefined)
     return { text, reference: `@${file.path}` };
+
   const above = comments.flatMap((comment) => comment.split('\n').map((line) => `# ${line.trim()}`));
   return {
     text,
@@ -125,6 +129,7 @@ export function withoutSettings(
 ): string {
   const documents = parseAllDocuments(text, { prettyErrors: false, customTags: scalarsAsWritten });
   if ('empty' in documents || documents.some(({ errors }) => errors.length > 0)) return text;
+
   let isChanged = false;
   const prune = (holder: unknown, name: string, path: readonly string[]): void => {
     if (!isMap(holder)) return;
@@ -140,12 +145,15 @@ export function withoutSettings(
   const kept = documents.filter((document: Document) => {
     const name = documentName(document.toJS());
     if (!isMap(document.contents)) return false;
+
     const count = document.contents.items.length;
     if (!shouldRemove(name, [])) prune(document.contents, name, []);
     const hasBody = document.contents.items.some(({ key }) => !/^(apiVersion|kind|version)$/.test(String(key)));
     isChanged ||= shouldRemove(name, []);
+
     return !shouldRemove(name, []) && (hasBody || document.contents.items.length === count);
   });
+
   return isChanged
     ? kept.map((document) => document.toString({ lineWidth: 0, directives: false })).join('---\n')
     : text;

@@ -50,15 +50,18 @@ export function parseTopf(written: string, file: string): TopfProject {
     throw new IchorError('invalid-input', `${file} is empty, or has only comments`, {
       hint: 'Specify the file that has `clusterName` and `nodes`.',
     });
+
   const result = project.safeParse(withoutNulls(document));
   if (!result.success) {
     const problems = result.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`);
     throw new IchorError('invalid-input', `${file}: ${problems.join('; ')}`);
   }
+
   if ('configDir' in result.data)
     throw new IchorError('invalid-input', `${file} has \`configDir\`, which topf refuses too`, {
       hint: 'Write `patchesDir` and `secretsPath` in its place.',
     });
+
   return result.data;
 }
 
@@ -86,6 +89,7 @@ export function projectNotes(read: TopfProject, file: string): readonly ImportNo
     what: `\`${what}\``,
     reason,
   });
+
   return [
     ...unknown.map((key) => note('lost', key, 'Ichor does not know this topf key')),
     ...(read.nodesProvider === undefined

@@ -48,10 +48,13 @@ export class TopfSecrets {
         Array.isArray(value)
           ? parts.map(([, part]) => part[name])
           : Object.fromEntries(parts.map(([key, part]) => [key, part[name]]));
+
       return { open: side('open'), marked: side('marked') };
     }
+
     if (typeof value !== 'string' || !(VALS.test(value) || isCiphertext(encrypted)))
       return { open: value, marked: value };
+
     return this.#valueAndMarker(this.#variableFor(value, words));
   }
 
@@ -67,12 +70,15 @@ export class TopfSecrets {
   /** Puts `${NAME}` in each scalar that differs between `open` and `marked`. Returns undefined if their structures differ. */
   referring(open: string, marked: string): string | undefined {
     if (open === marked) return open;
+
     const [documents, others] = [documentsOf(open), documentsOf(marked)];
     const [scalars, markers] = [scalarsOf(documents), scalarsOf(others)];
     if (documents.length === 0 || scalars.length !== markers.length) return undefined;
+
     for (const [index, { scalar, keys }] of scalars.entries()) {
       const [own, other] = [String(scalar.value), String(markers[index]?.scalar.value)];
       if (own === other) continue;
+
       const filled = (part: (variable: SecretVariable) => string): string =>
         other.replaceAll(/ichorsecret\d+x/g, (marker) => part(this.#variablesByMarker.get(marker) ?? { name: marker }));
       const isPlain = filled((variable) => this.#valueAndMarker(variable).open) === own;
@@ -81,23 +87,27 @@ export class TopfSecrets {
         isPlain ? filled(({ name }) => `\${${name}}`) : `\${${this.#variableFor(own, keys).name}}`,
       );
     }
+
     return textOf(documents);
   }
 
   /** Returns two forms of a non-template patch: one for comparison, and one with `${NAME}` for each encrypted or vals value. */
   ofFile(text: string, encrypted: string | undefined): { readonly open: string; readonly referring: string } {
     if (encrypted === undefined && !text.includes('ref+')) return { open: text, referring: text };
+
     const [open, referring] = [documentsOf(text), documentsOf(text)];
     const inTheClear = new Set(
       scalarsOf(documentsOf(encrypted ?? text)).map(({ scalar, keys }) => JSON.stringify([keys, scalar.value])),
     );
     const plaintextScalars = scalarsOf(open);
+
     for (const [index, { scalar, keys, isKey }] of scalarsOf(referring).entries()) {
       const { value } = scalar;
       // Numbers and document names are not secrets, and references to them would obscure the patch.
       if (isKey || typeof value !== 'string' || (keys.length === 1 && /^(apiVersion|kind|name)$/.test(keys.join())))
         continue;
       if (!VALS.test(value) && inTheClear.has(JSON.stringify([keys, value]))) continue;
+
       // Ichor trims the value of a reference, so the space around a text stays in the patch.
       const variable = this.#variableFor(value.trim(), keys);
       setScalarValue(
@@ -107,6 +117,7 @@ export class TopfSecrets {
       if (variable.value === undefined)
         setScalarValue(plaintextScalars[index]?.scalar, secretPlaceholder(variable.name));
     }
+
     // SOPS encrypts comments, too.
     return {
       open: textOf(open),
@@ -121,6 +132,7 @@ export class TopfSecrets {
     );
     const source =
       reference === undefined ? { value, ...(this.#file !== undefined && { file: this.#file }) } : { reference };
+
     return known ?? this.#add({ name: this.#freeName(words), isOwn: true, ...source });
   }
 
@@ -146,6 +158,7 @@ export class TopfSecrets {
       /^[A-Z_]/.test(name) && !this.variables().some((one) => one.name === name);
     const short = words.map((_, index) => words.slice(-index - 1).join('_')).find(isFree);
     if (short !== undefined) return short;
+
     for (let count = 2; ; count += 1)
       if (isFree(`SECRET_${words.at(-1)}_${count}`)) return `SECRET_${words.at(-1)}_${count}`;
   }
@@ -185,6 +198,7 @@ function scalarsOf(documents: readonly Document[]): readonly FoundScalar[] {
         found.push({ scalar, keys, isKey: role === 'key' });
       },
     });
+
   return found;
 }
 
@@ -205,5 +219,6 @@ function withoutComments(document: Document): Document {
       node.commentBefore = null;
     },
   });
+
   return document;
 }

@@ -72,6 +72,7 @@ export function templateParts(
     kubernetes: { kubernetes: real.kubernetes.replace(/\d.*/, '1.98.9872') },
     image: { schematic: 'f'.repeat(64) },
   };
+
   return {
     parts: splitByScope(text, {
       node: outputs(
@@ -110,6 +111,7 @@ function otherData(data: Inputs['data']): readonly Inputs['data'][] {
   };
   const empty = (value: unknown): unknown =>
     Array.isArray(value) ? [] : isRecord(value) ? mapValues(value, empty) : '';
+
   return [mapValues(data, other), mapValues(data, empty), {}];
 }
 
@@ -122,12 +124,14 @@ function replaceInScalars(text: string, pairs: readonly (readonly [string, strin
   const put = (value: string): string => pairs.reduce((result, [from, to]) => result.replaceAll(from, to), value);
   const documents = [...parseAllDocuments(text, { prettyErrors: false, customTags: scalarsAsWritten })];
   if (documents.some(({ errors }) => errors.length > 0)) return put(text);
+
   for (const document of documents)
     visit(document, {
       Scalar(_, scalar) {
         if (typeof scalar.value === 'string') scalar.value = put(scalar.value);
       },
     });
+
   // The second pass also replaces inside comments.
   return put(documents.map((document) => document.toString({ lineWidth: 0, directives: false })).join('---\n'));
 }
@@ -144,11 +148,13 @@ function splitByScope(
     documents.filter((one) => documentName(one) === name).map((one) => valueAt(one, ...path));
   const scopeAt = (name: string, path: readonly string[]): Scope | undefined => {
     if (path.length === 1 && /^(apiVersion|kind|version)$/.test(path.join())) return undefined;
+
     const values = valuesAt(own, name, path);
     const differing = (['node', 'role'] as const).find((scope) =>
       others[scope].some((other) => !sameJson(valuesAt(other, name, path), values)),
     );
     if (name.includes('/')) return path.length === 0 ? (differing ?? 'cluster') : undefined;
+
     const isDivisible = values.some(
       (value) => isRecord(value) && Object.keys(value).some((key) => !/^(apiVersion|kind)$/.test(key)),
     );
@@ -157,6 +163,7 @@ function splitByScope(
   const parts = (['cluster', 'role', 'node'] as const)
     .map((scope) => ({ scope, text: withoutSettings(text, (name, path) => (scopeAt(name, path) ?? scope) !== scope) }))
     .filter((part) => plainDocuments(part.text).length > 0);
+
   // Order matters if a patch deletes a document and sets it again, and splitting the patch would lose that order.
   const isOrdered = text.includes('$patch') && new Set(own.map(documentName)).size < own.length;
   const isUndivided = parts.every((part) => part.text === text);

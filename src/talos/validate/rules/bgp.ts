@@ -20,6 +20,7 @@ function neighbors(document: Field, context: RuleContext): void {
   const list = items(at(document, 'neighbors'));
   if (list.length === 0) context.warning(at(document, 'neighbors'), 'the instance has no neighbours');
   const seen = new Set<string>();
+
   for (const neighbor of list) {
     const [address, link] = [text(at(neighbor, 'address')), text(at(neighbor, 'link'))];
     if ((address === '') === (link === '')) context.error(neighbor, 'a neighbour needs either an address or a link');
@@ -34,6 +35,7 @@ function behaviour(neighbor: Field, vrf: string, context: RuleContext): void {
   if (integer(hold) < 0) context.error(hold, 'holdTime cannot be negative');
   const bfd = at(neighbor, 'bfd');
   if (!isSet(bfd)) return;
+
   if (vrf !== '') context.error(bfd, 'BFD is not supported in a VRF');
   for (const key of ['transmitInterval', 'receiveInterval']) {
     if (integer(at(bfd, key)) < 0) context.error(at(bfd, key), `${key} cannot be negative`);
@@ -49,6 +51,7 @@ function importRoutes(document: Field, context: RuleContext): void {
   const own = text(at(document, 'name'));
   const sources = new Set<string>();
   const selected: ImportedPrefix[] = [];
+
   for (const [index, route] of items(at(document, 'importRoutes')).entries()) {
     const source = at(route, 'bgpInstance');
     if (text(source) === '') context.error(source, 'bgpInstance is required');
@@ -68,12 +71,14 @@ function prefixes(list: Field, route: number, selected: ImportedPrefix[], contex
       context.error(field, 'a prefix is required');
       continue;
     }
+
     if (!isMasked(subnet)) context.error(field, `${quote(text(field))} has host bits set`);
     for (const other of selected) {
       const isComparable = other.route === route || (isMasked(subnet) && isMasked(other.subnet));
       if (isComparable && overlap(other.subnet, subnet))
         context.error(field, `${quote(text(field))} overlaps another prefix`);
     }
+
     selected.push({ route, subnet });
   }
 }

@@ -92,9 +92,11 @@ export function legacyConflicts(kind: string, document: Field, legacy: Field, co
     diskEncryption(document, legacy, context);
     return;
   }
+
   const conflicts = [...(CONFLICTS[kind] ?? [])];
   if (kind === 'ResolverConfig' && since(context, '1.14') && !isZeroHostDns(document))
     conflicts.push(conflict('machine.features.hostDNS'));
+
   for (const { path, isUsed } of conflicts) {
     const clash = at(legacy, ...path);
     if (isUsed(clash)) {
@@ -111,6 +113,7 @@ function diskEncryption(document: Field, legacy: Field, context: RuleContext): v
   const name = text(at(document, 'name'));
   const provider = text(at(document, 'encryption', 'provider')) || 'none';
   if ((name !== 'STATE' && name !== 'EPHEMERAL') || provider === 'none') return;
+
   const clash = at(legacy, 'machine', 'systemDiskEncryption', name.toLowerCase());
   if (isSet(clash)) {
     context.error(

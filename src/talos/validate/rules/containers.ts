@@ -27,6 +27,7 @@ function image(document: Field, context: RuleContext): void {
     context.error(field, 'an image is required');
     return;
   }
+
   const reference = imageReference(text(field));
   if (reference === undefined) context.error(field, `${quote(text(field))} is not an image reference`);
   else if (!reference.hasDigest)
@@ -48,10 +49,12 @@ function mounts(document: Field, context: RuleContext): void {
       context.error(mount, 'a mount must be one of userVolume, tmpfs and hostPath');
       continue;
     }
+
     const problems = mountProblems(at(mount, kind), kind);
     for (const [field, reason] of problems) context.error(field, reason);
     const destination = text(at(mount, kind, 'destination'));
     if (problems.length > 0) continue;
+
     if (destinations.has(destination))
       context.error(at(mount, kind, 'destination'), `two mounts are at ${quote(destination)}`);
     destinations.add(destination);
@@ -64,15 +67,18 @@ function mountProblems(mount: Field, kind: string): readonly (readonly [Field, s
   const problems: (readonly [Field, string])[] = [];
   if (kind === 'userVolume' && text(at(mount, 'name')) === '')
     problems.push([at(mount, 'name'), 'the name of the user volume is required']);
+
   for (const key of kind === 'hostPath' ? ['source', 'destination'] : ['destination']) {
     const reason = absolutePathProblem(text(at(mount, key)));
     if (reason !== undefined) problems.push([at(mount, key), reason]);
   }
+
   const options = items(at(mount, 'options'));
   for (const option of options) {
     if (!MOUNT_OPTIONS.has(text(option)))
       problems.push([option, `the mount option ${quote(text(option))} is not supported`]);
   }
+
   const given = options.map(text);
   if (given.includes('ro') && given.includes('rw'))
     problems.push([at(mount, 'options'), 'ro and rw are mutually exclusive']);
@@ -91,6 +97,7 @@ function security(document: Field, context: RuleContext): void {
     context.error(at(field, 'profile'), `the profile must be restricted or privileged, not ${quote(profile)}`);
   const added = items(at(field, 'capabilities', 'add'));
   const dropped = items(at(field, 'capabilities', 'drop'));
+
   for (const capability of added) {
     const reason =
       text(capability) === 'ALL' ? 'ALL cannot be added: use profile: privileged' : capabilityProblem(text(capability));
@@ -98,6 +105,7 @@ function security(document: Field, context: RuleContext): void {
     if (dropped.some((other) => text(other) === text(capability)))
       context.error(capability, `${quote(text(capability))} is both added and dropped`);
   }
+
   for (const capability of dropped) {
     const reason = text(capability) === 'ALL' ? undefined : capabilityProblem(text(capability));
     if (reason !== undefined) context.error(capability, reason);
@@ -123,6 +131,7 @@ function runtimeSettings(document: Field, context: RuleContext): void {
   const cpu = at(document, 'resources', 'limits', 'cpu');
   if (text(cpu) !== '' && !isMillicores(text(cpu)))
     context.error(cpu, 'the CPU limit must be a non-zero number of millicores, such as 1500m');
+
   for (const key of ['uid', 'gid']) {
     const id = at(document, 'runAs', key);
     if (integer(id) < 0) context.error(id, `${key} cannot be negative`);
@@ -142,6 +151,7 @@ function dependsOn(document: Field, context: RuleContext): void {
     const reason = absolutePathProblem(text(path));
     if (reason !== undefined) context.error(path, reason);
   }
+
   for (const condition of items(at(field, 'networks'))) {
     if (!NETWORK_CONDITIONS.includes(text(condition)))
       context.error(
@@ -149,6 +159,7 @@ function dependsOn(document: Field, context: RuleContext): void {
         `the condition must be one of ${NETWORK_CONDITIONS.join(', ')}, not ${quote(text(condition))}`,
       );
   }
+
   for (const other of items(at(field, 'containers'))) {
     if (text(other) === '') context.error(other, 'the name of a container is required');
     else if (text(other) === text(at(document, 'name'))) context.error(other, 'a container cannot depend on itself');

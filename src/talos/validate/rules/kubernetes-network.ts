@@ -21,6 +21,7 @@ export function kubeNetwork(document: Field, context: RuleContext): void {
   ] as const) {
     if (!isMask(mask, width)) context.error(mask, `it must be between 1 and ${width}`);
   }
+
   const [pods, services] = [at(document, 'podSubnets'), at(document, 'serviceSubnets')];
   subnets(pods, (subnet) => podSubnetProblem(subnet, masks[subnet.family]), context);
   subnets(services, serviceSubnetProblem, context);
@@ -37,12 +38,14 @@ function subnets(list: Field, sizeProblem: SizeCheck, context: RuleContext): voi
   if (found.length === 0) context.error(list, 'at least one subnet is required');
   if (found.length > 2) context.error(list, 'at most two subnets can be given, one of each address family');
   const families = new Set<number>();
+
   for (const field of found) {
     const subnet = prefixOf(text(field));
     if (subnet === undefined) {
       context.error(field, `${quote(text(field))} is not a subnet`);
       continue;
     }
+
     const problem = subnetProblem(subnet) ?? sizeProblem(subnet);
     if (problem !== undefined) context.error(field, `${text(field)} ${problem}`);
     if (families.has(subnet.family)) context.error(field, `there is another IPv${subnet.family} subnet`);

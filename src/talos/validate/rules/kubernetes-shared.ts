@@ -28,6 +28,7 @@ export function nodeAnnotations(annotations: Field, context: RuleContext): void 
     if (RESERVED_ANNOTATIONS.has(key)) context.error(field, `Talos reserves the annotation ${quote(key)}`);
     size += byteLength(key) + byteLength(text(field));
   }
+
   if (size > MAX_ANNOTATION_BYTES) context.error(annotations, 'all annotations together are larger than 256 KiB');
 }
 

@@ -70,6 +70,7 @@ function proxyMode(document: Field, context: RuleContext): void {
     context.warning(mode, `the mode ${text(mode)} is deprecated: use nftables where it works`);
   else if (text(mode) !== '' && text(mode) !== 'nftables')
     context.error(mode, `the mode must be nftables, iptables or ipvs, not ${quote(text(mode))}`);
+
   if (entries(at(document, 'extraArgs')).length > 0)
     context.warning(
       at(document, 'extraArgs'),
@@ -108,9 +109,11 @@ function issuingCa(isRequired: boolean): DocumentRule {
       if (isRequired) context.error(ca, 'an issuing CA is required');
       return;
     }
+
     const problems = pairProblems(ca);
     for (const { field, reason } of problems) context.error(field, reason);
     if (problems.length > 0) return;
+
     if (!isCertificate(text(at(ca, 'cert')))) context.error(at(ca, 'cert'), 'the certificate cannot be read');
     if (!isPrivateKey(text(at(ca, 'key')))) context.error(at(ca, 'key'), 'the key cannot be read');
   };

@@ -17,7 +17,9 @@ export function clusterSection(document: Field, context: RuleContext): void {
     context.error(cluster, 'the section cluster is required');
     return;
   }
+
   if (!endpoint(cluster, context)) return;
+
   const onControlPlane = isControlPlane(text(at(document, 'machine', 'type')));
   const domain = at(cluster, 'network', 'dnsDomain');
   if (text(domain) !== '' && !isDnsName(text(domain)))
@@ -44,15 +46,18 @@ function endpoint(cluster: Field, context: RuleContext): boolean {
     if (problem !== undefined) context.error(field, problem);
     return true;
   }
+
   if (isSet(controlPlane) || !since(context, '1.14')) {
     context.error(field, '.cluster.controlPlane.endpoint is required');
     return false;
   }
+
   if (isSet(at(cluster, 'serviceAccount')))
     context.error(
       at(cluster, 'serviceAccount'),
       '.cluster.serviceAccount needs .cluster.controlPlane.endpoint beside it: move both into documents, or neither',
     );
+
   return true;
 }
 
@@ -67,6 +72,7 @@ function cloudProvider(field: Field, context: RuleContext): void {
     context.error(at(field, 'manifests'), 'manifests are given, but externalCloudProvider is not enabled');
     return;
   }
+
   for (const manifest of manifests) {
     const problem = endpointProblem(text(manifest), context.minor);
     if (problem !== undefined) context.error(manifest, problem);
@@ -79,10 +85,12 @@ function etcd(field: Field, onControlPlane: boolean, context: RuleContext): void
     context.error(field, '.cluster.etcd is for control planes only');
     return;
   }
+
   if (!isSet(at(field, 'ca'))) context.error(at(field, 'ca'), '.cluster.etcd.ca is required');
   const [subnet, advertised] = [at(field, 'subnet'), at(field, 'advertisedSubnets')];
   if (text(subnet) !== '' && items(advertised).length > 0)
     context.error(subnet, 'subnet and advertisedSubnets are mutually exclusive');
+
   for (const filter of [
     ...items(advertised),
     ...items(at(field, 'listenSubnets')),
@@ -106,8 +114,10 @@ function discovery(cluster: Field, context: RuleContext): void {
   const field = at(cluster, 'discovery');
   const service = at(field, 'registries', 'service');
   if (!isTrue(at(field, 'enabled')) || isTrue(at(service, 'disabled'))) return;
+
   const problem = serviceProblem(text(at(service, 'endpoint')), context.minor);
   if (problem !== undefined) context.error(at(service, 'endpoint'), problem);
+
   for (const key of ['id', 'secret']) {
     if (text(at(cluster, key)) === '') context.error(at(cluster, key), `the discovery service needs .cluster.${key}`);
   }
@@ -131,10 +141,12 @@ const AUTHORIZERS = ['Node', 'RBAC', 'Webhook'];
 function apiServer(field: Field, context: RuleContext): void {
   const authorizers = at(field, 'authorizationConfig');
   if (!isSet(authorizers)) return;
+
   for (const [name, argument] of entries(at(field, 'extraArgs'))) {
     if (name === 'authorization-mode' || name.startsWith('authorization-webhook-'))
       context.error(argument, `${name} and authorizationConfig are mutually exclusive`);
   }
+
   for (const authorizer of items(authorizers)) {
     const type = at(authorizer, 'type');
     if (!AUTHORIZERS.includes(text(type)))
@@ -148,18 +160,22 @@ export function cniSection(document: Field, context: RuleContext): void {
   const network = at(document, 'cluster', 'network');
   const cni = at(network, 'cni');
   if (!isSet(cni)) return;
+
   const name = text(at(cni, 'name'));
   const urls = at(cni, 'urls');
   if (!['flannel', 'custom', 'none'].includes(name)) {
     context.error(at(cni, 'name'), `the CNI must be flannel, custom or none, not ${quote(name)}`);
     return;
   }
+
   if (name !== 'custom' && items(urls).length > 0)
     context.error(urls, `urls is valid only for a custom CNI, not for ${name}`);
   if (name === 'custom') customCni(urls, context);
   if (name === 'flannel') return;
+
   if (items(at(cni, 'flannel', 'extraArgs')).length > 0)
     context.error(at(cni, 'flannel', 'extraArgs'), `arguments of flannel do not apply to the CNI ${name}`);
+
   if (since(context, '1.13') && isTrue(at(cni, 'flannel', 'kubeNetworkPoliciesEnabled'))) {
     context.error(
       at(cni, 'flannel', 'kubeNetworkPoliciesEnabled'),

@@ -9,6 +9,7 @@ export function networkDevices(machine: Field, context: RuleContext): void {
   const devices = items(at(machine, 'network', 'interfaces'));
   const owners = new Map<string, string>();
   for (const device of devices) members(device, owners, context);
+
   for (const device of devices) {
     if (!isSet(device)) context.error(device, 'a null element is not allowed here');
     else if (!isTrue(at(device, 'ignore'))) deviceRule(device, owners, context);
@@ -23,6 +24,7 @@ function members(device: Field, owners: Map<string, string>, context: RuleContex
   const links = items(at(isSet(bridge) ? bridge : bond, 'interfaces'));
   if (items(at(bond, 'interfaces')).length > 0 && items(at(bond, 'deviceSelectors')).length > 0)
     context.error(bond, 'interfaces and deviceSelectors of a bond are mutually exclusive');
+
   for (const link of links) {
     const other = owners.get(text(link));
     if (other !== undefined && other !== name)
@@ -68,12 +70,14 @@ function bondRule(bond: Field, context: RuleContext): void {
     if (text(field) !== '' && !words.includes(text(field)))
       context.error(field, `the value must be one of ${words.join(', ')}, not ${quote(text(field))}`);
   }
+
   const interval = integer(at(bond, 'miimon'));
   for (const key of ['updelay', 'downdelay']) {
     const delay = integer(at(bond, key));
     if (interval === 0 && delay !== 0) context.error(at(bond, key), `${key} needs miimon`);
     if (interval !== 0 && delay % interval !== 0) context.error(at(bond, key), `${key} must be a multiple of miimon`);
   }
+
   if (items(at(bond, 'arpIPTarget')).length > 0)
     context.error(at(bond, 'arpIPTarget'), 'arpIPTarget is not supported here');
   if (text(at(bond, 'adActorSystem')) !== '')
@@ -110,6 +114,7 @@ function wireguardRule(field: Field, context: RuleContext): void {
     const endpoint = at(peer, 'endpoint');
     if (text(endpoint) !== '' && !isPeerEndpoint(text(endpoint)))
       context.error(endpoint, `${quote(text(endpoint))} is not of the form host:port`);
+
     for (const network of items(at(peer, 'allowedIPs'))) {
       if (!isCidr(text(network)))
         context.error(network, `${quote(text(network))} is not a network, such as 10.0.0.0/8`);
@@ -141,11 +146,13 @@ function addressing(device: Field, owners: ReadonlyMap<string, string>, context:
   const name = text(at(device, 'interface'));
   const [cidr, list, vip] = [at(device, 'cidr'), at(device, 'addresses'), at(device, 'vip')];
   const hasAddress = isTrue(at(device, 'dhcp')) || text(cidr) !== '' || items(list).length > 0 || isSet(vip);
+
   if (owners.has(name) && hasAddress)
     context.error(
       device,
       `${quote(name)} belongs to ${quote(owners.get(name) ?? '')} and cannot have addresses of its own`,
     );
+
   if (items(list).length > 0 && text(cidr) !== '') context.error(cidr, 'cidr and addresses are mutually exclusive');
   if (text(cidr) !== '') context.warning(cidr, 'cidr is deprecated: use addresses');
   addresses(device, context);

@@ -21,6 +21,7 @@ export function legacyRule(document: Field, context: RuleContext): void {
     context.error(machine, 'the section machine is required');
     return;
   }
+
   checkDeprecatedFields(machine, context);
   clusterSection(document, context);
   install(machine, context);
@@ -54,12 +55,14 @@ function install(machine: Field, context: RuleContext): void {
   if (context.mode === 'metal' && isSet(field)) installTarget(field, context);
   else if (context.mode === 'metal' && !since(context, '1.14'))
     context.error(field, '.machine.install is required on metal');
+
   const seen = new Set<string>();
   for (const extension of items(at(field, 'extensions'))) {
     const image = text(at(extension, 'image'));
     if (seen.has(image)) context.error(extension, `the extension ${quote(image)} appears twice`);
     seen.add(image);
   }
+
   if (seen.size > 0)
     context.warning(
       at(field, 'extensions'),
@@ -78,6 +81,7 @@ function installTarget(field: Field, context: RuleContext): void {
     context.error(type, `the disk type must be one of ${DISK_TYPES.slice(1).join(', ')}, not ${quote(text(type))}`);
   if (text(at(field, 'disk')) === '' && !isSet(selector)) context.error(field, 'install needs disk or diskSelector');
   const args = at(field, 'extraKernelArgs');
+
   if (items(args).length > 0 && isTrue(at(field, 'grubUseUKICmdline'))) {
     context.error(
       args,
@@ -89,11 +93,13 @@ function installTarget(field: Field, context: RuleContext): void {
 function hostDns(machine: Field, context: RuleContext): void {
   const field = at(machine, 'features', 'hostDNS');
   const [isEnabled, forwards] = [isTrue(at(field, 'enabled')), isTrue(at(field, 'forwardKubeDNSToHost'))];
+
   if (context.mode === 'container' && !since(context, '1.14')) {
     if (!isEnabled) context.error(field, 'in a container, .machine.features.hostDNS must be enabled');
     if (!forwards)
       context.error(field, 'in a container, .machine.features.hostDNS.forwardKubeDNSToHost must be enabled');
   }
+
   if (since(context, '1.13') && forwards && !isEnabled)
     context.error(at(field, 'forwardKubeDNSToHost'), 'forwardKubeDNSToHost needs hostDNS.enabled');
 }
@@ -106,6 +112,7 @@ function machineType(document: Field, context: RuleContext): void {
   const ca = at(machine, 'ca');
   if (!isSet(ca) && items(at(machine, 'acceptedCAs')).length === 0)
     context.error(ca, '.machine.ca or .machine.acceptedCAs is required');
+
   if (isControlPlane(text(type))) controlPlane(document, context);
   else if (isWorker(text(type))) worker(document, context);
   else context.error(type, `the machine type must be controlplane or worker, not ${quote(text(type))}`);
@@ -125,6 +132,7 @@ function worker(document: Field, context: RuleContext): void {
       if (isSet(at(holder, 'vip'))) context.error(at(holder, 'vip'), 'a virtual IP is for control planes only');
     }
   }
+
   const ca = at(machine, 'ca');
   if (isSet(ca)) {
     if (text(at(ca, 'key')) !== '') context.error(at(ca, 'key'), 'the key of the Talos CA does not belong on a worker');
@@ -136,13 +144,17 @@ function worker(document: Field, context: RuleContext): void {
 function kubeSpan(document: Field, context: RuleContext): void {
   const field = at(document, 'machine', 'network', 'kubespan');
   if (!isTrue(at(field, 'enabled'))) return;
+
   const mtu = at(field, 'mtu');
   if (integer(mtu) !== 0 && integer(mtu) < 1280) context.error(mtu, 'the MTU of KubeSpan must be at least 1280');
   if (!since(context, '1.14')) checkKubeSpanPrerequisites(document, context);
+
   for (const filter of items(at(field, 'filters', 'endpoints'))) {
     if (!isSubnetFilter(text(filter))) context.error(filter, `${quote(text(filter))} is not a subnet or address`);
   }
+
   if (!since(context, '1.12')) return;
+
   for (const network of items(at(field, 'filters', 'excludeAdvertisedNetworks'))) {
     if (canonicalPrefix(text(network)) === undefined)
       context.error(network, `${quote(text(network))} is not a network`);
@@ -178,9 +190,11 @@ function kubelet(field: Field, context: RuleContext): void {
 
 function diskEncryption(field: Field, context: RuleContext): void {
   if (!isSet(field)) return;
+
   const keys = items(at(field, 'keys'));
   if (keys.length === 0) context.error(at(field, 'keys'), 'encryption needs at least one key');
   const slots = new Set<number>();
+
   for (const key of keys) {
     const slot = integer(at(key, 'slot'));
     if (slots.has(slot)) context.error(at(key, 'slot'), `the key slot ${slot} is used twice`);
@@ -194,10 +208,12 @@ function logging(field: Field, context: RuleContext): void {
   for (const destination of items(at(field, 'destinations'))) {
     const endpoint = at(destination, 'endpoint');
     const parsed = url(endpoint);
+
     if (parsed === undefined) context.error(endpoint, 'an endpoint is required');
     else if (parsed.host === '') context.error(endpoint, 'the endpoint has no host');
     else if (parsed.scheme !== 'tcp' && parsed.scheme !== 'udp')
       context.error(endpoint, 'the endpoint must begin with tcp:// or udp://');
+
     const format = at(destination, 'format');
     if (text(format) !== 'json_lines')
       context.error(format, `the format must be json_lines, not ${quote(text(format))}`);
@@ -207,11 +223,13 @@ function logging(field: Field, context: RuleContext): void {
 function apiAccess(machine: Field, context: RuleContext): void {
   const field = at(machine, 'features', 'kubernetesTalosAPIAccess');
   if (!isTrue(at(field, 'enabled'))) return;
+
   if (!since(context, '1.12') && !isTrue(at(machine, 'features', 'rbac')))
     context.error(field, 'kubernetesTalosAPIAccess needs .machine.features.rbac');
   if (!isControlPlane(text(at(machine, 'type'))))
     context.error(field, 'kubernetesTalosAPIAccess is for control planes only');
   const known = since(context, '1.13') ? [...TALOS_ROLES, ...ROLES_SINCE_1_13] : TALOS_ROLES;
+
   for (const role of items(at(field, 'allowedRoles'))) {
     if (!known.includes(text(role)))
       context.error(role, `${quote(text(role))} is not a role of Talos ${context.minor}`);
@@ -226,6 +244,7 @@ function checkOtherFields(document: Field, context: RuleContext): void {
   if (at(document, 'persist').value === false) context.error(at(document, 'persist'), '.persist must be true');
   if (entries(at(machine, 'baseRuntimeSpecOverrides')).length > 0)
     baseRuntimeSpec(at(machine, 'baseRuntimeSpecOverrides'), context);
+
   for (const part of ['config', 'mirrors']) {
     for (const [name, field] of entries(at(machine, 'registries', part))) {
       if (field.value === null) context.error(field, `the settings of ${quote(name)} are null`);

@@ -48,8 +48,10 @@ function bond(document: Field, context: RuleContext): void {
   if (items(at(document, 'links')).length === 0) context.error(at(document, 'links'), 'a bond needs at least one link');
   const mode = at(document, 'bondMode');
   if (!isSet(mode)) context.error(mode, 'a bond needs its mode');
+
   // Talos warns about missing delays from 1.12.3 on.
   if (text(mode) !== '802.3ad' || (context.minor === '1.12' && context.patch < 3)) return;
+
   for (const key of ['miimon', 'updelay', 'downdelay']) {
     if (!isSet(at(document, key))) context.warning(at(document, key), `an 802.3ad bond should set ${key}`);
   }
@@ -73,6 +75,7 @@ function wireguard(document: Field, context: RuleContext): void {
   key(at(document, 'privateKey'), true, context);
   const port = at(document, 'listenPort');
   if (integer(port) < 0 || integer(port) > 65535) context.error(port, 'listenPort must be between 0 and 65535');
+
   for (const peer of items(at(document, 'peers'))) {
     key(at(peer, 'publicKey'), true, context);
     key(at(peer, 'presharedKey'), false, context);

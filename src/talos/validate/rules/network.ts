@@ -62,12 +62,14 @@ function hostname(document: Field, context: RuleContext): void {
   const mode = text(auto) || 'off';
   const acceptsOffAlone = context.patch >= (AUTO_OFF_SINCE_PATCH[context.minor] ?? 0);
   const isAutoUnset = acceptsOffAlone ? !isSet(auto) : mode === 'off';
+
   if (text(name) === '' && isAutoUnset) {
     const hint = isSet(auto)
       ? ` (auto: off alone is refused by Talos ${context.minor}.${context.patch}, accepted from ${context.minor}.${AUTO_OFF_SINCE_PATCH[context.minor]} on)`
       : '';
     context.error(document, `auto or hostname must be set${hint}`);
   }
+
   if (mode !== 'off' && text(name) !== '') context.error(name, `hostname needs auto: off, not auto: ${mode}`);
   if (mode !== 'off' && mode !== 'stable') context.error(auto, `auto must be stable or off, not ${quote(mode)}`);
   if (text(name) !== '') hostnameText(name, context);
@@ -94,28 +96,34 @@ function kubeSpan(document: Field, context: RuleContext): void {
 function linkAlias(document: Field, context: RuleContext): void {
   const name = at(document, 'name');
   const percent = text(name).indexOf('%');
+
   if (text(name) === '') context.error(name, 'a name is required');
   else if (since(context, '1.13') && percent >= 0 && (percent === 0 || text(name).slice(percent + 1) !== 'd')) {
     context.error(name, 'a name for several links must be a prefix followed by %d');
   }
+
   const match = at(document, 'selector', 'match');
   if (text(match) === '') {
     context.error(match, 'a link selector is required');
     return;
   }
+
   const problem = celProblem(text(match), 'link', context.minor);
   if (problem !== undefined) context.error(match, `the selector is not valid: ${problem}`);
 }
 
 function resolver(document: Field, context: RuleContext): void {
   if (!since(context, '1.14')) return;
+
   const hostDns = at(document, 'hostDNS');
   for (const key of ['forwardKubeDNSToHost', 'resolveMemberNames']) {
     if (isTrue(at(hostDns, key)) && !isTrue(at(hostDns, 'enabled')))
       context.error(at(hostDns, key), `${key} needs hostDNS.enabled`);
   }
+
   const servers = items(at(document, 'nameservers'));
   for (const server of servers) nameserver(server, context);
+
   if (servers.length > 0 && servers.every((server) => protocolOf(server) !== 'Do53')) {
     context.warning(
       at(document, 'nameservers'),
@@ -158,6 +166,7 @@ function firewallRule(document: Field, context: RuleContext): void {
   const ports = at(document, 'portSelector', 'ports');
   if (items(ports).length === 0) context.error(ports, 'portSelector.ports is required');
   portRanges(items(ports), context);
+
   for (const rule of items(at(document, 'ingress'))) {
     if (text(at(rule, 'subnet')) === '') context.error(at(rule, 'subnet'), 'a subnet is required');
   }
@@ -169,6 +178,7 @@ function portRanges(fields: readonly Field[], context: RuleContext): void {
     return { field, low, high };
   });
   const sorted = ranges.toSorted((one, other) => one.low - other.low);
+
   for (const [index, range] of sorted.entries()) {
     const before = sorted[index - 1];
     if (range.low > range.high) context.error(range.field, `the range ${text(range.field)} ends before it begins`);
@@ -210,6 +220,7 @@ function timeSync(document: Field, context: RuleContext): void {
   if (isSet(at(document, 'ntp')) && isSet(at(document, 'ptp')))
     context.error(at(document, 'ptp'), 'ntp and ptp are mutually exclusive');
   if (!isTrue(at(document, 'ntp', 'useNTS'))) return;
+
   for (const server of items(at(document, 'ntp', 'servers'))) {
     if (isIpAddress(text(server))) context.error(server, 'NTS requires host names, not IP addresses');
   }

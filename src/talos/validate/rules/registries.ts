@@ -48,6 +48,7 @@ function tls(document: Field, context: RuleContext): void {
     for (const problem of pairProblems(identityField)) context.error(problem.field, problem.reason);
     return;
   }
+
   // Before 1.14 the certificate and key are base64-encoded, and Talos parses both.
   const [crt, key] = [at(identityField, 'crt'), at(identityField, 'key')];
   if (!isCertificate(decodeBase64(crt))) context.error(crt, 'the client certificate cannot be read');
@@ -72,6 +73,7 @@ export function pairProblems(pair: Field): readonly PairProblem[] {
   };
   note(cert, text(cert) === '' ? 'a certificate is required' : pemProblem(text(cert), 'CERTIFICATE'));
   note(key, text(key) === '' ? 'a key is required' : pemProblem(text(key)));
+
   return problems;
 }
 

@@ -14,6 +14,7 @@ export function baseRuntimeSpec(overrides: Field, context: RuleContext): void {
     context.error(nonJsonField, 'the value cannot be represented in JSON');
     return;
   }
+
   const { root, types } = documentTable(context.minor).runtimeSpec;
   const mismatch = findTypeMismatch({ kind: 'named', name: root }, overrides, types);
   if (mismatch !== undefined) context.error(mismatch.field, `the OCI runtime spec needs ${mismatch.wanted} here`);
@@ -27,6 +28,7 @@ interface TypeMismatch {
 /** The first value that does not fit. */
 function findTypeMismatch(type: TypeRef, field: Field, shapes: Shapes): TypeMismatch | undefined {
   if (field.value === undefined || field.value === null) return undefined;
+
   const bare = withoutPointer(type);
   switch (bare.kind) {
     case 'list':
@@ -54,6 +56,7 @@ function listMismatch(element: TypeRef, field: Field, shapes: Shapes): TypeMisma
 function structMismatch(name: string, field: Field, shapes: Shapes): TypeMismatch | undefined {
   const shape = shapes.get(name);
   if (shape === undefined || shape.go !== 'struct' || shape.ownFormat) return undefined;
+
   return (
     wantsMap(field) ??
     firstOf(childrenOf(field), ([key, child]) => {
@@ -75,8 +78,10 @@ function fitsScalar(name: string, value: GoValue): boolean {
   if (name === 'bytes')
     return typeof value === 'string' && /^[A-Za-z0-9+/]*={0,2}$/.test(value) && value.length % 4 === 0;
   if (name === 'float64') return typeof value === 'bigint' || isFloat(value);
+
   const whole = typeof value === 'bigint' ? value : floatAsInteger(value);
   if (whole === undefined) return false;
+
   const bits = BigInt(/[0-9]+$/.exec(name)?.[0] ?? '64');
   return name.startsWith('u')
     ? whole >= 0n && whole < 2n ** bits
@@ -99,6 +104,7 @@ function findNonJsonValue(field: Field): Field | undefined {
     return firstOf(value.items, (item, index) =>
       findNonJsonValue({ ...field, value: item, path: [...field.path, index] }),
     );
+
   return firstOf(childrenOf(field), ([, child]) => findNonJsonValue(child));
 }
 

@@ -57,6 +57,7 @@ const MANAGED_FOLDERS = [
 function etcFile(document: Field, context: RuleContext): void {
   const name = at(document, 'name');
   const path = text(name);
+
   if (path === '') context.error(name, 'a name is required: the path of the file below /etc');
   else if (!isLocalPath(path) || path.startsWith('.'))
     context.error(name, `${quote(path)} must be a relative path that stays inside /etc and does not start with a dot`);
@@ -71,12 +72,14 @@ function etcFile(document: Field, context: RuleContext): void {
 /** Like Go's `filepath.IsLocal`: the path is relative, and never escapes its starting folder. */
 function isLocalPath(path: string): boolean {
   if (path.startsWith('/')) return false;
+
   let depth = 0;
   for (const part of path.split('/')) {
     if (part === '..') depth -= 1;
     else if (part !== '' && part !== '.') depth += 1;
     if (depth < 0) return false;
   }
+
   return true;
 }
 
@@ -90,6 +93,7 @@ function extensionService(document: Field, context: RuleContext): void {
   const files = items(at(document, 'configFiles'));
   if (files.length === 0 && items(at(document, 'environment')).length === 0)
     context.error(document, 'configFiles or environment is required');
+
   for (const file of files) {
     for (const key of ['content', 'mountPath']) {
       if (text(at(file, key)) === '') context.error(at(file, key), `${key} is required`);
@@ -101,6 +105,7 @@ function kmsgLog(document: Field, context: RuleContext): void {
   requireName(document, context);
   const field = at(document, 'url');
   const parsed = url(field);
+
   if (parsed === undefined) context.error(field, 'a URL is required');
   else if (parsed.scheme !== 'tcp' && parsed.scheme !== 'udp')
     context.error(field, 'the URL must begin with tcp:// or udp://');
@@ -143,11 +148,13 @@ function unattendedInstall(document: Field, context: RuleContext): void {
       image,
       'without installer.image the installation works only when booted from an Image Factory asset',
     );
+
   const match = at(document, 'provisioning', 'diskSelector', 'match');
   if (text(match) === '') {
     context.error(match, 'provisioning.diskSelector.match is required');
     return;
   }
+
   const problem = celProblem(text(match), 'disk', context.minor);
   if (problem !== undefined) context.error(match, `the selector is not valid: ${problem}`);
 }
@@ -184,13 +191,16 @@ function imagePattern(field: Field, context: RuleContext): void {
     context.error(field, 'an image pattern is required');
     return;
   }
+
   // These warnings were added in an unknown patch release of 1.13.
   if (context.minor === '1.13' && context.patch === 0) return;
+
   const slash = pattern.indexOf('/');
   if (pattern.includes('@'))
     context.warning(field, 'the pattern contains a digest, but images are matched without their digest');
   if (slash >= 0 && pattern.slice(slash).includes(':'))
     context.warning(field, 'the pattern contains a tag, but images are matched without their tag');
+
   if (since(context, '1.14') ? matchesNothing(pattern) : slash < 0 && pattern !== '*') {
     context.warning(
       field,
@@ -217,11 +227,13 @@ function verifiers(rule: Field, context: RuleContext): void {
   if ((skip || deny) && hasVerifier) context.error(rule, 'a rule that skips or denies takes no verifier');
   if (!skip && !deny && !hasVerifier) context.error(rule, 'a rule needs keyless, publicKey, skip or deny');
   if (isSet(keyless) && isSet(publicKey)) context.error(rule, 'keyless and publicKey are mutually exclusive');
+
   if (isSet(keyless)) {
     if (text(at(keyless, 'issuer')) === '') context.error(at(keyless, 'issuer'), 'the OIDC issuer is required');
     if (text(at(keyless, 'subject')) === '' && text(at(keyless, 'subjectRegex')) === '')
       context.error(at(keyless, 'subject'), 'subject or subjectRegex is required');
   }
+
   if (isSet(publicKey) && text(at(publicKey, 'certificate')) === '')
     context.error(at(publicKey, 'certificate'), 'a certificate is required');
 }

@@ -30,6 +30,7 @@ function members(document: Field, context: RuleContext): void {
     context.error(match, 'provisioning.volumeSelector.match is required');
     return;
   }
+
   const problem = celProblem(text(match), 'member-volume', context.minor);
   if (problem !== undefined) context.error(match, `the selector is not valid: ${problem}`);
 }
@@ -61,6 +62,7 @@ function sizes(document: Field, context: RuleContext): void {
   if (isZero(most)) context.error(most, 'provisioning.maxSize is required');
   if (sizeText(most).startsWith('-')) context.error(most, 'provisioning.maxSize cannot be negative');
   if (isZero(least) || sizeText(most).includes('%')) return;
+
   if (absoluteBytes(least) > absoluteBytes(most))
     context.error(least, 'provisioning.minSize is greater than provisioning.maxSize');
 }

@@ -59,9 +59,11 @@ function directory(document: Field, context: RuleContext): void {
     const field = at(document, key);
     if (!isZero(field)) context.error(field, `a volume of type directory takes no ${key}`);
   }
+
   if (isEncrypted(document))
     context.error(at(document, 'encryption'), 'a volume of type directory takes no encryption');
   const mount = at(document, 'mount');
+
   // Talos 1.14 allows only `secure`, 1.13 allows no mount options, and 1.12 does not check them.
   if (since(context, '1.14') && isSet(at(mount, 'disableAccessTime'))) {
     context.error(at(mount, 'disableAccessTime'), 'a volume of type directory takes no mount.disableAccessTime');
@@ -82,6 +84,7 @@ function externalVolume(document: Field, context: RuleContext): void {
     context.error(type, `the filesystem type ${quote(text(type))} is not supported for external volumes: use virtiofs`);
     return;
   }
+
   const virtiofs = at(document, 'mount', 'virtiofs');
   if (!isSet(virtiofs)) context.error(virtiofs, 'mount.virtiofs is required');
   else if (text(at(virtiofs, 'tag')) === '') context.error(at(virtiofs, 'tag'), 'a virtiofs tag is required');
@@ -98,6 +101,7 @@ function systemVolume(document: Field, context: RuleContext): void {
     context.error(name, `only ${allowed.join(', ')} are system volumes, not ${quote(text(name))}`);
     return;
   }
+
   if (text(name) === 'STATE') stateVolume(document, context);
   if (since(context, '1.14')) mountOfSystemVolume(document, context);
   provisioning(at(document, 'provisioning'), context, { isRequired: false, hasSizes: true });
@@ -122,6 +126,7 @@ function mountOfSystemVolume(document: Field, context: RuleContext): void {
   const xfs = at(document, 'filesystem', 'xfs');
   if (name === 'IMAGECACHE' && isSet(xfs)) context.error(xfs, 'the IMAGECACHE volume takes no filesystem options');
   if (!PROMOTABLE_VOLUMES.includes(name) || isZero(mount)) return;
+
   if (isZero(at(document, 'provisioning')))
     context.error(mount, `the ${name} volume takes mount options only on a partition of its own (provisioning)`);
 }
@@ -143,10 +148,12 @@ function provisioning(field: Field, context: RuleContext, needs: ProvisioningNee
       context.error(given, 'minSize, maxSize and grow are not allowed here: the whole disk is used');
     return;
   }
+
   if (isZero(minField) && isZero(maxField)) {
     if (needs.isRequired) context.error(field, 'minSize or maxSize is required');
     return;
   }
+
   if (isGreater(minField, maxField)) context.error(minField, 'minSize is greater than maxSize');
   if (sizeText(minField).startsWith('-') && since(context, '1.13'))
     context.error(minField, 'minSize cannot be negative');
@@ -179,8 +186,10 @@ function filesystem(field: Field, context: RuleContext): void {
     );
     return;
   }
+
   // The default file system is xfs.
   if (type === 'xfs' || type === 'none') return;
+
   if (isTrue(at(field, 'projectQuotaSupport')))
     context.error(at(field, 'projectQuotaSupport'), 'project quotas need xfs');
   else if (isSet(at(field, 'xfs'))) context.error(at(field, 'xfs'), 'xfs options need the filesystem xfs');
@@ -194,6 +203,7 @@ function isEncrypted(document: Field): boolean {
 function encryption(document: Field, context: RuleContext): void {
   const field = at(document, 'encryption');
   if (!isEncrypted(document)) return;
+
   const provider = at(field, 'provider');
   if (text(provider) !== 'luks2')
     context.error(provider, `the encryption provider ${quote(text(provider) || 'none')} is not supported: use luks2`);
@@ -207,9 +217,11 @@ function encryptionKey(key: Field, slots: Set<number>, context: RuleContext): vo
   const slot = integer(at(key, 'slot'));
   if (slots.has(slot)) context.error(at(key, 'slot'), `the key slot ${slot} is used twice`);
   slots.add(slot);
+
   if (!['static', 'nodeID', 'kms', 'tpm'].some((kind) => isSet(at(key, kind)))) {
     context.error(key, `the key in slot ${slot} has no type: write one of static, nodeID, kms, tpm`);
   }
+
   for (const pcr of items(at(key, 'tpm', 'options', 'pcrs'))) {
     if (integer(pcr) < 0 || integer(pcr) > 23)
       context.error(pcr, `the TPM PCR ${integer(pcr)} is not between 0 and 23`);

@@ -37,10 +37,12 @@ async function published(script: string, files: Readonly<Record<string, string>>
   const home = new CommandFolder();
   onTestFinished(() => home.remove());
   const config = `[user]\nname = Test\nemail = test@example.org\n[url "${home.path('server')}"]\ninsteadOf = ${URL}\n`;
+
   for (const [name, text] of Object.entries({ ...FILES, ...files, '../.gitconfig': config })) {
     mkdirSync(dirname(home.path('ops', name)), { recursive: true });
     writeFileSync(home.path('ops', name), text, { mode: 0o700 });
   }
+
   const env = {
     HOME: home.path(),
     PATH: process.env['PATH'] ?? '',

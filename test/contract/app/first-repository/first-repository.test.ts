@@ -24,12 +24,15 @@ function project(files: Readonly<Record<string, string>> = { 'cluster.yaml': EXI
   onTestFinished(() => home.remove());
   const path = (name = ''): string => home.path('ops', name);
   mkdirSync(path());
+
   for (const [name, text] of Object.entries(files)) {
     mkdirSync(dirname(path(name)), { recursive: true });
     writeFileSync(path(name), text, { mode: 0o755 });
   }
+
   const read = (name: string): string => readFileSync(path(name), 'utf8');
   const env = { HOME: home.path(), PATH: `${home.path('bin')}:${process.env['PATH']}` };
+
   return {
     path,
     read,
@@ -58,10 +61,12 @@ test("Flux' key opens only the Secrets of applications, and no secret is printed
 
   const { ageKey, token } = await open('flux.sops.yaml', ownKey());
   expect(token).toBe(TOKEN);
+
   for (const file of [APP_SECRET, 'kubernetes/new.sops.yaml']) {
     expect(await open(file, ageKey)).toEqual(await open(file, ownKey()));
     expect(parse(read(file)).kind).toBe('Secret');
   }
+
   for (const file of ['secrets.sops.yaml', 'flux.sops.yaml']) await expect(open(file, ageKey)).rejects.toThrow(file);
   expect([said, ...contents()].join()).not.toMatch(new RegExp(`${TOKEN}|AGE-SECRET-KEY|added-later`));
 });
@@ -90,6 +95,7 @@ test('an SSH URL gets a deploy key, and the host keys that the server names', as
     repo: 'ssh://git@github.com/me/ops.git',
     credentials: { knownHosts: `github.com ${HOST_KEY}\n` },
   });
+
   for (const text of [read('flux-deploy-key.pub'), 'ssh-ed25519 SHA256:', 'https://github.com/me/ops/settings/keys'])
     expect(said).toContain(text);
   expect((await open('flux.sops.yaml', ownKey())).sshKey).toContain('OPENSSH PRIVATE KEY');
@@ -254,6 +260,7 @@ test('a person gets Cilium with an address pool, is asked again after a mistake,
     async text(question, proposal, options) {
       asked.push(question);
       if (options?.isSecret === true) return TOKEN;
+
       return (
         Object.entries(answers)
           .find(([words]) => question.includes(words))?.[1]
@@ -278,6 +285,7 @@ test('a person gets Cilium with an address pool, is asked again after a mistake,
     parseAllDocuments(read('kubernetes/apps/load-balancers/addresses.yaml')).map((one) => one.toJS().spec),
   ).toEqual([{ blocks: [{ start: '10.0.4.200', stop: '10.0.4.210' }] }, { loadBalancerIPs: true }]);
   expect(parse(read('kubernetes/apps/hello/service.yaml')).spec.type).toBe('LoadBalancer');
+
   const key = /^AGE-SECRET-KEY-\S+/m.exec(read('home/.config/sops/age/keys.txt'))?.[0] ?? '';
   expect(read('secrets.sops.yaml').match(/age1\w+/g)).toEqual([await recipientOf(key)]);
   await ichor('check --strict');

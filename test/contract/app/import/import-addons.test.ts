@@ -81,10 +81,12 @@ async function imported(inside: OperatorWorld) {
   const report = notes.map(({ kind, what, reason }) => `${kind} ${what}: ${reason}`).join('\n');
   expect(findings).toEqual([]);
   expect(text + report + JSON.stringify(files)).not.toContain('hidden');
+
   const texts = Object.fromEntries(variables.map(({ name, value = '' }) => [name, value]));
   const world = await operatorWorld({ text, files, texts }, { inside, confirmed, secretOf: valuesIn(texts) });
   const { plan } = await world.plan();
   expect([...plan.steps, ...plan.findings.filter(({ severity }) => severity === 'error')]).toEqual([]);
+
   const { network, gitops } = parse(text, (key, value) =>
     key === 'values' ? parse(files[String(value)] ?? '') : value,
   );

@@ -80,6 +80,7 @@ async function importAndRebuild(file: string, objects: readonly Manifest[], clon
     },
   );
   expect(made.findings).toEqual([]);
+
   const files = { ...GIT, ...Object.fromEntries(made.files ?? []) };
   const addonSources = {
     readRepository: async () => (objects.includes(SYNC) ? DECRYPTED : undefined),
@@ -90,11 +91,13 @@ async function importAndRebuild(file: string, objects: readonly Manifest[], clon
     { inside, addonSources, confirmed: ['destroy:home', 'erase:cp-1'] },
   );
   expect((await world.plan()).plan.steps).toEqual([]);
+
   const rebuilt = await world.using((opened) => opened.run(operations.rebuildAll(), {}, signal));
   const lost = [
     ...made.notes.filter(({ kind }) => kind === 'lost').map(({ what }) => what),
     ...(made.chainFindings ?? []).map(({ message }) => message),
   ];
+
   // The rebuild stops before the wipe until the user adds the Secret that the report names.
   const lacksLogin = lost.some((text) => text.includes('git-login'));
   expect(rebuilt).toMatchObject(lacksLogin ? { exit: 4, message: expect.stringContaining('git-login') } : { exit: 0 });

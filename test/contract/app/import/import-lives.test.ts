@@ -66,6 +66,7 @@ it(
     expect(file.network).toMatchObject({ vip: '10.0.128.10', cni: 'none', kubeProxy: false });
     expect(file.nodes['tiles-cp-1']).toMatchObject({ platform: 'nocloud', hardware: ['qemu'] });
     expect(file.nodes['lancer'].image.extensions).toEqual(['amdgpu', 'amd-ucode']);
+
     const worker = {
       ip: '10.0.128.52',
       mac: '84:47:09:00:00:03',
@@ -151,6 +152,7 @@ it(
       mac: '00:23:24:00:04:01',
     });
     expect(file.patches).toEqual([{ machine: { sysctls: { 'fs.inotify.max_user_instances': '8192' } } }]);
+
     const worker = { ip: '10.0.4.163', mac: '00:23:24:00:04:09', flags: ['--disk', 'DISK500'] };
     await live(folder, cluster, { worker, talos: 'v1.12.11', kubernetes: 'v1.35.4' });
   },
@@ -188,6 +190,7 @@ it(
     expect(file.hardware).toEqual(['qemu']);
     expect(file.nodes['gpu-0'].image.extensions).toContain('nonfree-kmod-nvidia-lts');
     expect(stringify(file).match(/nr_hugepages/g)).toHaveLength(1);
+
     const worker = {
       ip: '192.168.10.163',
       mac: 'bc:24:11:00:03:09',
@@ -219,6 +222,7 @@ it(
     expect(text).toContain('# The mirror wants a login.');
     expect(text + readFileSync(folder.path('variables.sops.yaml'), 'utf8')).not.toContain('correct-horse');
     expect(file.nodes['k8s-0']).toMatchObject({ address: '192.168.42.10', mac: '58:47:ca:00:05:01' });
+
     const worker = {
       ip: '192.168.42.163',
       mac: '58:47:ca:00:05:09',

@@ -42,6 +42,7 @@ const used = once(async () => {
   const spec = Object.fromEntries(Object.entries(volume.spec).filter(([key]) => key !== 'local'));
   world.put(path, { ...volume, spec: { ...spec, hostPath: { path: FOLDER, type: 'DirectoryOrCreate' } } });
   world.simulation.fault('cp-1', { kind: 'file', path: FILE });
+
   return saveWorld(world);
 });
 

@@ -17,6 +17,7 @@ function person(...turns: Turn[]): Prompts & { readonly asked: readonly string[]
     if (asked.push(question) > 30) throw new Error(`the questions do not end: ${question}`);
     return turns[0] !== undefined && question.includes(turns[0][0]) ? turns.shift()?.[1] : undefined;
   };
+
   return {
     asked,
     text: async (question, proposal) => answerTo(question) ?? proposal,
@@ -41,6 +42,7 @@ test('Enter at every question takes three PCs with Windows, and apply still asks
     network: { vip: '10.0.4.10', cni: 'flannel' },
     nodes: { 'cp-3': { address: '10.0.4.53', install: { disk: { serial: 'S53' } } } },
   });
+
   await ichor('check --live --strict');
   expect(await ichor('apply --yes', 4)).toMatch(
     /cp-1 cp-2 cp-3 +Windows and all its files on .dev.sda[^]*needs your consent\n.*erase:cp-1.sda/,

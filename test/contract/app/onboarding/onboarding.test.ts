@@ -44,6 +44,7 @@ test('two commands make a cluster, and two more add a node', async () => {
   expect(await ichor('add late', 1)).toContain('no machine is waiting');
   await boot(machine(55), machine(56));
   expect(await ichor('add late', 1)).toContain('2 machines wait');
+
   await ichor('add late --discover --mac 00:23:24:00:00:56 --address 10.0.4.30');
   await ichor('add last');
   await ichor('check --live --strict');
@@ -66,6 +67,7 @@ test.each([
   expect(said.includes(`booted Talos ${booted}, which has a serious defect. The file has ${talos}`)).toBe(
     booted !== talos,
   );
+
   await ichor('check --live --strict');
   expect([file().talos, file().network['vip']]).toEqual([talos, undefined]);
   expect(Object.keys(file().nodes).filter((name) => name.startsWith('cp'))).toHaveLength(planes);
@@ -134,6 +136,7 @@ test.each(VERSIONS)(
       ([, names = '']) => names.split(', '),
     );
     expect(chosen).toEqual(expect.arrayContaining(['intel', 'realtek-nic']));
+
     const probes = MACHINE_PROFILES.filter(({ name }) => chosen.includes(name)).flatMap((one) =>
       probesOfHardware(one, talos),
     );
@@ -329,6 +332,7 @@ test('neither secrets nor a key are ever replaced', async () => {
   writeFileSync(join(folder, KEY), 'AGE-PLUGIN-YUBIKEY-1');
   expect(await ichor(`${INIT} 1`, 1)).toContain('never replaces a key');
   expect(read(KEY)).toBe('AGE-PLUGIN-YUBIKEY-1');
+
   writeFileSync(join(folder, KEY), key);
   await ichor(`${INIT} 1`);
 
@@ -347,10 +351,12 @@ test('a single node gets an encrypted STATE by the advised way, and keeps its cl
   declare({ data });
   await ichor('apply --yes');
   expect(await ichor('reboot cp-1 --dry-run', 2)).toMatch(/cp-1 +reboot\n/);
+
   const encrypt = (key: object) =>
     declare({ data, STATE: { encryption: { provider: 'luks2', keys: [{ slot: 0, ...key }] } } });
   encrypt({ nodeID: {} });
   expect(await ichor('status')).toContain('too easy to guess');
+
   encrypt({ static: { passphrase: 'a-long-passphrase' } });
 
   expect(await ichor('status')).toMatch(/STATE on cp-1 is not encrypted.*ichor reset cp-1 --no-graceful/s);

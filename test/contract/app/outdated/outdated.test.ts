@@ -76,6 +76,7 @@ function project(text: string, env: Readonly<Record<string, string>> = {}) {
   const run = (...args: string[]) => runInProcess(['outdated', ...args], folder.path(), env, { environment });
   const rows = async (...args: string[]): Promise<readonly OutdatedRow[]> =>
     JSON.parse((await run(...args, '-o', 'json')).stdout).components;
+
   return { folder, state, run, rows, read: (name = 'cluster.yaml') => readFileSync(folder.path(name), 'utf8') };
 }
 
@@ -275,6 +276,7 @@ test.each(['cilium', '{ cilium: {} }', '{ cilium: { values: { MTU: 1400 } } }'])
     const { folder, read } = project(variedFile(`network: { cni: ${cni} }`));
     const missing = async () => (await folder.run(['export', 'renovate'])).stderr;
     expect(await missing()).toContain('network.cni.cilium.version  # renovate: datasource=helm depName=cilium');
+
     const { context } = silentContext(folder.path());
     const cluster = await requireCluster(context, undefined);
     const component = componentsOf(cluster).find(({ name }) => name === 'cilium') ?? expect.unreachable();

@@ -27,6 +27,7 @@ async function watchedNode() {
     const deadline = fleet.clock.now() + 20 * MINUTE;
     await fleet.clock.until(() => watch.lines.some((text) => line.test(text)) || fleet.clock.now() > deadline);
     expect(watch.lines.filter((text) => !text.includes('"debug"')).join('\n')).toMatch(line);
+
     await watch.looks('home', 3);
     await watch.stop();
 

@@ -13,6 +13,7 @@ async function singleNode() {
   const fleet = await watchedFleet({ home: 1 });
   const simulation = fleet.simulation('home');
   const isUp = (): boolean => apiServerAt(simulation, '10.20.0.10', 6443) !== undefined;
+
   /** The store lies in the cluster, so a dying watcher can note nothing. */
   const around = (environment: Environment): Environment => {
     const { records } = environment.store;
@@ -20,6 +21,7 @@ async function singleNode() {
       isUp() ? records.update(...call) : Promise.reject(new Error('the API is down'));
     return { ...environment, store: { ...environment.store, records: { ...records, update } } };
   };
+
   return {
     ...fleet,
     simulation,
@@ -53,6 +55,7 @@ test('the upgrade needs the key, the window and a backup elsewhere, and the next
   const node = await singleNode();
   node.commit('', -10);
   expect(await node.watchUntil('held')).toContain('--confirm reboot:node-0');
+
   node.commit(ALLOWED, 300);
   expect(await node.watchUntil('waiting')).toContain('waits for a maintenance window');
   node.commit(ALLOWED, -60);

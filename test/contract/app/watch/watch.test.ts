@@ -26,6 +26,7 @@ test('a node that dies is reported once, also across a restart, and once more wh
   await fleet.told('firing home NodeDown node-3');
   expect(await first.metrics()).toContain('ichor_node_up{cluster="home",node="node-3"} 0');
   expect(await first.stop()).toBe(0);
+
   const second = await fleet.watch();
   await second.looks('home', 6);
   fleet.simulation('home').power('node-3', 'on');
@@ -39,6 +40,7 @@ test('a node that dies is reported once, also across a restart, and once more wh
   expect(first.logged('alert-firing')).toContainEqual(
     expect.objectContaining({ level: 'warn', alert: 'NodeDown', node: 'node-3' }),
   );
+
   // Looks leave no journal, and a watch that has stopped no timer.
   expect(readdirSync(join(fleet.folder, 'state/here/home'))).not.toContain('runs');
   fleet.simulation('home').close();
@@ -59,6 +61,7 @@ test('a config that somebody has edited by hand is reported as drift', async () 
   expect(put(before.replace('1.1.1.1', '9.9.9.9')).kind).toBe('applied');
   await fleet.told('firing home Drift node-0');
   expect(await watch.metrics()).toContain('ichor_node_drift{cluster="home",node="node-0"} 1');
+
   put(before);
   await fleet.told('resolved home Drift node-0');
   expect(fleet.receiver.told()).toHaveLength(2);
@@ -73,14 +76,17 @@ test.each([
   await watch.looks('home');
   const reboot = fleet.start(`reboot ${node} -f clusters/home.yaml --yes --confirm reboot:${node}`, { computer });
   let during = '';
+
   while (!during.includes(`ichor_node_up{cluster="home",node="${node}"} 0`) && reboot.exit() === undefined) {
     await watch.looks('home');
     during = await watch.metrics();
   }
+
   expect(during).toContain(`ichor_node_up{cluster="home",node="${node}"} 0`);
   expect(during).toContain(`ichor_node_planned_disruption{cluster="home",node="${node}"} 1`);
   expect(during).not.toMatch(/^ichor_problem/m);
   expect(await reboot.ended()).toBe(0);
+
   await watch.looks('home', 2);
   expect(await watch.metrics()).toContain('ichor_run_active{cluster="home"} 0');
   await watch.stop();
@@ -141,6 +147,7 @@ test('a cluster whose look never ends delays no other, and leaves /healthz alone
     { cluster: 'away', msg: 'the poll of away did not finish within 1 min 00 s' },
   ]);
   expect((await watch.get('/healthz')).status).toBe(200);
+
   await fleet.told('firing away LookFailed');
 
   fleet.simulation('away').fault('node-0', { kind: 'heal' });
@@ -166,10 +173,12 @@ test('changed, broken, added and removed files are followed', async () => {
     expect(await watch.metrics(), file).toMatch(
       /ichor_file_valid\{cluster="home"\} 0[^]*ichor_cluster_healthy\{cluster="home"\} 1/,
     );
+
     renameSync(path('kept'), path(`clusters/${file}`));
     await watch.looks('home', 3);
     expect(await watch.metrics()).toContain('ichor_file_valid{cluster="home"} 1');
   }
+
   expect(watch.logged('file-invalid')).toHaveLength(3);
   expect(watch.logged('alert-firing')[0].msg).toMatch(/^clusters\/home\.yaml:14: not valid YAML/);
 
@@ -206,6 +215,7 @@ test('a webhook that fails is tried again, and its URL appears nowhere', async (
   expect(taken().find(({ path }) => path !== '/')?.body).toContain('No node of home answers.');
   const waits = watch.logged('webhook-failed').filter(({ webhook }) => webhook === 'slack');
   expect(waits.slice(0, 3).map(({ retryInMs }) => retryInMs)).toEqual([5_000, 10_000, 20_000]);
+
   const ids = fleet.receiver.requests.flatMap(({ headers }) => headers['idempotency-key'] ?? []);
   expect(new Set(ids).size).toBe(1);
   expect(metrics).toMatch(/ichor_webhook_requests_total\{webhook="slack",result="failed"\} [3-9]/);
@@ -220,6 +230,7 @@ test('a secret in the message of a machine reaches neither a webhook nor the log
   const watch = await fleet.watch('--alert-after 0');
   await fleet.clock.until(() => fleet.receiver.requests.length > 0);
   await watch.stop();
+
   for (const text of [watch.lines.join(), JSON.stringify(fleet.receiver.requests)]) {
     expect(text).toContain('bad token');
     expect(text).not.toContain(token);
@@ -259,6 +270,7 @@ test('backups are taken once in each period, also across a restart, and old ones
   await first.stop();
   const [kept, taken = ''] = readdirSync(place).toSorted();
   expect(kept).toBe(old[0]);
+
   const verified = await runInProcess(['backup', 'verify', join(place, taken)], fleet.folder, {
     SOPS_AGE_KEY: identity,
   });
@@ -268,6 +280,7 @@ test('backups are taken once in each period, also across a restart, and old ones
   const took = () => second.logged('note').filter(({ msg }) => msg.startsWith('Took the backup'));
   await second.looks('home', 3);
   expect(took()).toEqual([]);
+
   await fleet.clock.until(() => took().length > 0);
   await second.looks('home', 2);
   expect(took()).toHaveLength(1);

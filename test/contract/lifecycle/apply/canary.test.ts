@@ -145,6 +145,7 @@ test('an extension service that fails on a Ready node holds the same setting on 
     );
   const first = await operatorWorld({ text: text('new', 'old') });
   expect(await first.apply()).toMatchObject({ exit: 0 });
+
   first.simulation.act('w-1', (turn) => setService(turn, 'ext-lldpd', 'Failed', 'exit code 1'));
 
   const same = await (await operatorWorld({ text: text('new', 'new') }, { inside: first })).apply();

@@ -109,6 +109,7 @@ test('the endpoint does not answer while the control plane that it names is off'
   const run = await edited(FILE + line('cp-2', 12), {}, withTwoPlanes);
   const answers = (): boolean => apiServerAt(run.simulation, '10.0.4.11', 6443) !== undefined;
   expect(answers()).toBe(true);
+
   run.simulation.act('cp-1', leaveEtcdCluster);
 
   run.simulation.power('cp-1', 'off');

@@ -159,6 +159,7 @@ describe.each(['v1.13.9', 'v1.14.1'])('containers with Talos %s', (talos) => {
       { node: 'cp-1', action: 'restart', wipe: ['EPHEMERAL'] },
       { node: 'w-1', action: 'restart', wipe: [] },
     ]);
+
     for (const name of ['cp-2', 'cp-3']) home.simulation.power(name, 'on');
     expect(await world.apply()).toMatchObject({ exit: 0 });
   });

@@ -55,6 +55,7 @@ function withDataDisks(machine: MachineDefinition): MachineDefinition {
     uuid: `4c4c4544-0042-3510-8052-${digit.repeat(12)}`,
   });
   const system = machine.disks.slice(0, 1).map((disk) => ({ ...disk, sizeBytes: 3e11 }));
+
   return {
     ...machine,
     disks: [
@@ -87,6 +88,7 @@ it.each(TRIED.map((key) => [key.name, key] as const))(
       { ...OPTIONS, ...(/volumes.*\.disk/.test(name) && { machine: withDataDisks }) },
     );
     const up = await before.apply();
+
     // The sample manifests hold no CNI or feature that could become ready.
     if (!name.endsWith('manifests.0')) expect(up.exit, up.message).toBe(0);
     // Neither thin pool or file exists, so the same finding says before and after that the config is held back.
@@ -107,6 +109,7 @@ it.each(TRIED.map((key) => [key.name, key] as const))(
       /cni\.urls|\.grow$|links\.0\.(name|selector)/.test(name)
     )
       return;
+
     if (await applyWithoutEffect(after)) expect(await news(), 'after a run without effect').not.toEqual([]);
   },
 );
@@ -121,6 +124,7 @@ async function applyWithoutEffect(world: OperatorWorld): Promise<boolean> {
   for (const { name } of cluster.nodes) simulation.fault(name, { kind: 'config-ignored' });
   for (const { node } of upgrade.among(steps))
     simulation.fault(node, { kind: 'install-fails', message: 'exit code 1' });
+
   if (proxmox !== undefined) {
     const { answer } = proxmox;
     proxmox.answer = async (request) =>
@@ -132,6 +136,7 @@ async function applyWithoutEffect(world: OperatorWorld): Promise<boolean> {
           }
         : answer(request);
   }
+
   await world.apply();
   return !world.events.some(
     (event) =>

@@ -90,6 +90,7 @@ async function startRunning({ talos, controlPlanes, workers, cni }: Script): Pro
     expect(await first.apply()).toMatchObject({ exit: 0 });
     return saveWorld(first);
   });
+
   return operatorWorld(options, { inside: start() });
 }
 
@@ -151,6 +152,7 @@ function watchInvariants(simulated: OperatorWorld): { readonly broken: string[] 
     const calls = [...simulated.simulation.faults.calls.keys()];
     if (calls.some((call) => call.endsWith(' Bootstrap') && call !== 'cp-1 Bootstrap'))
       broken.push('another node than the first control plane was bootstrapped');
+
     // By membership: a machine that a fault restarts stays a voter. Only a removal or a leave would take one away.
     const voters = Object.values(simulated.simulation.world().clusters).reduce(
       (sum, { etcd }) => sum + votersOf(etcd).length,
@@ -159,6 +161,7 @@ function watchInvariants(simulated: OperatorWorld): { readonly broken: string[] 
     if (voters < votersBefore) broken.push(`voters fell from ${votersBefore} to ${voters}`);
     votersBefore = voters;
   });
+
   return { broken };
 }
 
@@ -182,6 +185,7 @@ async function runWithFaults(simulated: OperatorWorld, attempt: Attempt): Promis
           const count = (simulated.simulation.faults.calls.get(call) ?? 0) - (before.get(call) ?? 0);
           if (count >= kill.nth) simulated.clock.setTimer(kill.delayMs, () => stop.abort());
         });
+
   // Runs that are not killed end by themselves before long: no run is waited for to its last deadline.
   cancels.push(simulated.clock.setTimer(10 * 60_000, () => stop.abort()));
   await simulated.apply(stop.signal);
@@ -244,6 +248,7 @@ function scripts(): fc.Arbitrary<Script> {
       { maxLength: 3 },
     ),
   });
+
   return fc.record({
     talos: fc.constantFrom('v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'),
     controlPlanes: fc.constantFrom(1, 3, 5),

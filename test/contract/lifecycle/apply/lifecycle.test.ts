@@ -91,6 +91,7 @@ describe('bring-up of simulated machines', () => {
     expect(addresses.filter((address) => leases.has(address))).toEqual([]);
     expect(early).toEqual([]);
     expect(isHeld()).toBe(true);
+
     // The node's own dry run, and the apply.
     expect(changesOf(simulated).filter((change) => change.includes('ApplyConfiguration'))).toEqual(
       ['cp-1', 'cp-2', 'cp-3', 'w-1'].map((machine) => `${machine} ApplyConfiguration 2`),
@@ -216,6 +217,7 @@ describe('waiting', () => {
 
     expect(result.exit).toBe(0);
     expect(installingMs).toBeGreaterThan(20_000);
+
     // Until it is seen to install it is asked often; from then on a look every five seconds, and a call that proves that it lives.
     expect(asked).toBeLessThan(100);
   });
@@ -267,6 +269,7 @@ describe('faults', () => {
     onTestFinished(useRealPacing());
     const simulated = await operatorWorld({ controlPlanes: 1 });
     const { simulation } = simulated;
+
     // The dry run is the first call.
     simulation.faults.add({ machine: 'cp-1', method: 'ApplyConfiguration', nth: 2, fault: { kind: 'slow', ms: 100 } });
     simulation.faults.onHit(() => simulation.fault('cp-1', { kind: 'disk-missing', disk: 'sda' }));

@@ -67,6 +67,7 @@ ${NODES.map(node).join('\n')}
   const renames = NODES.flatMap((name) => [`rename/${name}`, `rename/new-${name}`]);
   const downgrades = NODES.flatMap((name) => [`downgrade:${name}`, `downgrade:new-${name}`]);
   const confirmed = ['budget/default/db', ...renames, ...downgrades];
+
   return operatorWorld({ text, path: 'cluster.yaml' }, { ...options, confirmed });
 }
 
@@ -88,6 +89,7 @@ test('with any upgrade, rename or new hardware, failed call or killed run, quoru
         watched.wish = { ...attempt.wish, replaced: [] };
         await runInterrupted(await world(watched.wish, { inside: running }), attempt.interruption);
       }
+
       const replaced = await swapHardware(running, last);
       watched.wish = { ...last, replaced };
       await runInterrupted(await world(watched.wish, { inside: running }), stop);
@@ -144,6 +146,7 @@ async function leftovers(running: OperatorWorld): Promise<readonly string[]> {
   const lease = await running.withKubernetes(({ objects }) =>
     objects.get({ apiVersion: 'coordination.k8s.io/v1', plural: 'leases', namespace: 'kube-system', name: 'ichor' }),
   );
+
   return [
     ...(nodes.length === NODES.length ? [] : [`Nodes ${nodes.map(({ name }) => name).join(', ')}`]),
     ...nodes.flatMap(({ name, unschedulable, annotations }) => [
@@ -160,11 +163,13 @@ async function leftovers(running: OperatorWorld): Promise<readonly string[]> {
 async function swapHardware(running: OperatorWorld, last: Wish): Promise<readonly string[]> {
   await running.clock.advance(15 * MINUTE);
   if (last.replaced.length === 0 || !running.simulation.views().every(isUp)) return [];
+
   const after = await world(last, { inside: running });
   for (const node of last.replaced) {
     running.simulation.power(node, 'off');
     addSpareMachine(after, node, `spare-${node}`);
   }
+
   await running.clock.advance(2 * MINUTE);
   return last.replaced;
 }
@@ -173,10 +178,12 @@ async function swapHardware(running: OperatorWorld, last: Wish): Promise<readonl
 async function applyInWindows(end: OperatorWorld): Promise<RunResult> {
   let result = await end.apply();
   if (result.exit !== 0 && result.exit !== 2) result = await end.apply();
+
   for (let waits = 0; result.exit === 2 && waits < 24; waits += 1) {
     await end.clock.advance(2 * HOUR);
     result = await end.apply();
   }
+
   return result;
 }
 
@@ -202,12 +209,14 @@ function watch({ simulation, clock }: OperatorWorld): Watched {
     if (workers > watched.wish.maxUnavailable && workers > workersBefore)
       broken.add(`${down.join(' and ')} were away, the limit is ${watched.wish.maxUnavailable}`);
     workersBefore = workers;
+
     for (const [call, count] of simulation.faults.calls) {
       if (count > (told.get(call) ?? 0) && / (Reboot|Upgrade)$/.test(call) && !isInWindow(watched.wish, clock.now()))
         broken.add(`${call} outside of the window`);
       told.set(call, count);
     }
   });
+
   return watched;
 }
 

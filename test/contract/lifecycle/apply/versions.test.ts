@@ -31,6 +31,7 @@ function fileOf({
   const endpoint =
     address === undefined ? 'https://10.0.4.100:6443' : '{ url: "https://10.0.4.90:6443", outside: "a load balancer" }';
   const vip = address === undefined ? ', vip: 10.0.4.100' : '';
+
   return `ichor: 1
 name: small
 endpoint: ${endpoint}
@@ -56,6 +57,7 @@ async function expectUp(rehearsal: OperatorWorld): Promise<void> {
   expect(seen.filter((machine) => machine.isVoter).map((machine) => machine.name)).toEqual(planes);
   expect(seen.map((machine) => [machine.stage, machine.nodeReady])).toEqual(seen.map(() => ['running', true]));
   expect(second, second.message).toMatchObject({ exit: 0, outcomes: [], plan: { steps: [], differences: [] } });
+
   for (const [call, count] of rehearsal.simulation.faults.calls) {
     if (/ApplyConfiguration|Bootstrap/.test(call)) expect(count, call).toBe(calls.get(call));
   }

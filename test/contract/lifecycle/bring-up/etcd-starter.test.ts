@@ -52,6 +52,7 @@ test.each([
     { confirmed: ['overwrite:etcd', 'erase:cp-1'] },
   );
   expect(await world.apply()).toMatchObject({ exit: 0 });
+
   const snapshot = createMemoryDatabaseFile('saved.db');
   await world.ask('cp-1', (session) => snapshot.save(session.etcdSnapshot({})));
 

@@ -46,6 +46,7 @@ test('every command refuses machines that wait in a medium which cannot install 
     expect(said, command).toContain('Boot it from Talos 1.13 or later');
     expect(said, command).not.toMatch(/Nothing to do\.|only to install|A new cluster/);
   }
+
   expect(simulation.inspect().map(({ stage }) => stage)).toEqual(['maintenance', 'maintenance']);
 });
 

@@ -24,6 +24,7 @@ test.each([
       expect(said).toContain('gets no time');
       expect(said.includes('4460')).toBe(silent === NTS);
     }
+
     expect(await ichor('status', 3)).toContain('in maintenance mode');
 
     edit(({ network }) => (network['timeservers'] = [cure]));

@@ -57,6 +57,7 @@ function watchOlder({ simulation }: OperatorWorld, talos: string) {
       for (const id of ['etcd', 'kubelet']) if (id in now.services) services.add(id);
     }
   });
+
   return { configs, services };
 }
 
@@ -68,6 +69,7 @@ describe('a medium of Talos 1.13', () => {
     const { plan } = await world.plan();
     const result = await world.apply();
     expect(result.exit, result.message).toBe(0);
+
     return { world, plan, older, saved: saveWorld(world) };
   });
   const open = async (options: WorldOptions): Promise<OperatorWorld> =>
@@ -90,6 +92,7 @@ describe('a medium of Talos 1.13', () => {
 
     expect([...older.services]).toEqual([]);
     expect(older.configs.size).toBe(2 * world.cluster.nodes.length);
+
     for (const config of older.configs) {
       expect(config).toContain('ingress: block');
       expect(config).not.toContain('10.0.4.100');

@@ -21,6 +21,7 @@ network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1, nameservers: [1.1.1.1], vip: 
 nodes:
 ${['cp-1', 'cp-2', third, 'w-1'].map(node).join('\n')}
 `;
+
   return operatorWorld({ text, path: 'cluster.yaml' }, options);
 }
 
@@ -42,10 +43,12 @@ describe('a machine is replaced under the same name', () => {
 
     expect(result.exit).toBe(4);
     expect(errors.map(({ node }) => node)).toEqual(replaced);
+
     for (const { message, hint } of errors) {
       expect(message).toContain('is a different machine: its hardware addresses are 00:23:24:00:00:1');
       expect(hint).toContain('switch the old machine off');
     }
+
     expect(after.changes().filter((call) => call.startsWith('new-'))).toEqual([]);
   });
 
@@ -68,6 +71,7 @@ describe('a machine is replaced under the same name', () => {
     ).toEqual(['cp-1', 'cp-3', 'new-cp-2']);
     expect(etcd?.members).toHaveLength(3);
     expect(nodes.map(({ name }) => name)).toEqual(['cp-1', 'cp-2', 'cp-3', 'w-1']);
+
     const uuidOf = (all: typeof nodes, name: string) => all.find((node) => node.name === name)?.systemUuid;
     for (const name of replaced) expect(uuidOf(nodes, name)).not.toBe(uuidOf(oldNodes, name));
     expect(uuidOf(nodes, 'cp-1')).toBe(uuidOf(oldNodes, 'cp-1'));

@@ -50,6 +50,7 @@ async function stoppedAt(id: string, kind: RunEvent['kind'], file = MIGRATED, op
   };
   const world = await edited(file, { ...options, onEvent });
   expect(await world.apply(stop.signal)).toMatchObject({ exit: 130 });
+
   return world;
 }
 
@@ -76,6 +77,7 @@ test('the plan names the policies, the stateful workloads and the webhooks, and 
   });
   putWorkload(world, 'default/deployments/web');
   world.put('/apis/networking.k8s.io/v1/namespaces/default/networkpolicies/closed', { metadata: { name: 'closed' } });
+
   for (const failurePolicy of ['Fail', 'Ignore']) {
     const name = failurePolicy.toLowerCase();
     const webhooks = [
@@ -156,6 +158,7 @@ test('three control planes take a network change first, and go on after a stop w
   expect(
     stopped.events.filter(({ kind, step }) => kind === 'step-done' && step?.startsWith('change-network')),
   ).toHaveLength(3);
+
   await expectFinished(world);
   expectOneRebootEach(world);
 });
@@ -238,6 +241,7 @@ async function withDegradedVolume(options: WorldOptions = {}): Promise<OperatorW
   await world.withKubernetes(({ objects }) =>
     objects.apply({ ...volume, plural: 'volumes', ...metadata }, volume, { manager: 'test', force: true }),
   );
+
   return world;
 }
 
@@ -308,14 +312,17 @@ describe('a migration by hand', () => {
     putWorkload(world, 'kube-system/daemonsets/cilium', { volumes, ...AGENT });
     putWorkload(world, 'default/daemonsets/web');
     const flannel = { ...SETS, name: 'kube-flannel' };
+
     if (row.isDeleted)
       await world.withKubernetes(async ({ objects }) =>
         objects.remove(flannel, (await objects.get(flannel))?.metadata.uid ?? ''),
       );
+
     for (const node of row.rebooted) {
       world.simulation.power(node, 'off');
       world.simulation.power(node, 'on');
     }
+
     await world.clock.advance(10 * 60_000);
 
     await expectFinished(world, ['cilium', 'kube-proxy']);

@@ -25,6 +25,7 @@ async function cluster(talos: string, patches: readonly object[], more: object =
   };
   const first = await operatorWorld(fileWith(patches));
   expect(await first.apply()).toMatchObject({ exit: 0 });
+
   const edit = (own: readonly object[], others?: object, options: WorldOptions = {}) =>
     operatorWorld(fileWith(own, others), { inside: first, ...options });
   return { first, edit };
@@ -113,6 +114,7 @@ test.each(VERSIONS)("pods resolve outside names after the host's resolver is tur
   expect(ids.filter((id) => id.startsWith('restart-dns/'))).toHaveLength(3);
   expect(result).toMatchObject({ exit: 0, message: expect.stringContaining('keep their old name servers') });
   expect(result.message).toContain('keeps the unused address 169.254.116.108');
+
   const evidence = world.events.flatMap((event) => (event.kind === 'step-done' ? event.evidence : []));
   expect(evidence.join()).toMatch(/DNS pods? replaced/);
   expect((await planOf(world)).steps).toEqual([]);
@@ -220,6 +222,7 @@ test.each(VERSIONS.flatMap((talos) => TAINT_FORMS.map((kubelet) => ({ talos, kub
     const tainted = async () =>
       (await first.kubernetesNodes()).filter(({ taints }) => taints.some(({ key }) => key === 'gpu')).length;
     expect(await tainted()).toBe(3);
+
     const world = await edit([], {});
 
     expect((await planOf(world)).ids).toEqual(['write-node/cp-1', 'write-node/w-1', 'write-node/w-2']);

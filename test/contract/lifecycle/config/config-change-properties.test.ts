@@ -55,6 +55,7 @@ nodes:
 ${NODES.map(node).join('\n')}
 patches: [${patches.map((name) => PATCHES[name]).join(', ')}]
 `;
+
   return operatorWorld({ text, path: 'cluster.yaml' }, { ...options, askConsent: async () => true });
 }
 
@@ -78,6 +79,7 @@ test('with any change, failed call or killed run, quorum and limits hold, and th
         for (const { change, interruption } of before)
           await runInterrupted(await world(change, { inside: running }), interruption);
         const end = await world({ ...last, gateway: PLAIN.gateway }, { inside: running });
+
         // A trial that an earlier run has left is decided first, or goes back by itself: that run may end with it. It also moves no node while
         // one is still in its reboot.
         const first = await end.apply();
@@ -88,6 +90,7 @@ test('with any change, failed call or killed run, quorum and limits hold, and th
         expect(result, result.message).toMatchObject({ exit: 0 });
         expect(again.plan).toMatchObject({ steps: [], differences: [] });
         expect([...broken]).toEqual([]);
+
         // Whatever runs there was started with the address of now.
         for (const { member, name } of running.simulation.views())
           expect([name, member?.clientUrl.replace(/2379$/, '2380')]).toEqual([name, member?.peerUrl]);
@@ -109,6 +112,7 @@ function watch({ simulation }: OperatorWorld): ReadonlySet<string> {
     if (planes.length > 1) broken.add(`${planes.join(' and ')} were away together`);
     if (workers.length > 1) broken.add('more workers were away than the limit says');
   });
+
   return broken;
 }
 

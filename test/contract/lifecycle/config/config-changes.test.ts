@@ -39,6 +39,7 @@ nodes:
 ${nodes.join('\n')}
 patches: [${patches.join(', ')}]
 `;
+
   return operatorWorld({ text, path: 'cluster.yaml' }, options);
 }
 
@@ -78,6 +79,7 @@ test('a kubelet with a wrong argument ends the rollout at the first control plan
   const wish = { planes: 3, workers: 1 };
   const before = await world(wish);
   await before.apply();
+
   // `ichor check` would refuse a file that says so.
   const configs = new Map<string, string>();
   for (const { name } of before.cluster.nodes)
@@ -85,6 +87,7 @@ test('a kubelet with a wrong argument ends the rollout at the first control plan
       name,
       (await activeText(before, name)).replace(/^( +)kubelet:\n/m, '$&$1    extraArgs: { cloud-config: /x }\n'),
     );
+
   const after = await world(wish, { inside: before, configs });
 
   const { plan } = await after.plan();
@@ -137,6 +140,7 @@ test('what takes a reboot waits until the node is named, is stored, and then the
   expect(plan.steps.map(({ id }) => id)).toEqual(probed(['reboot-for-config/cp-1']));
   expect(done, done.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
   expect(named.simulation.view('cp-1').machine.boots).toBe(boots + 1);
+
   // NO_REBOOT and STAGED, never AUTO or REBOOT.
   expect(new Set([...unnamed.applyModes, ...named.applyModes])).toEqual(new Set([2, 3]));
 });
@@ -198,6 +202,7 @@ test('an upgrade brings confirmed changes that need a reboot along: they need no
   expect(plan.steps.map(({ id }) => id)).toEqual(probed(['save-etcd', 'upgrade/cp-1']));
   expect(plan.differences.filter(({ isInert }) => isInert !== true)).toEqual([]);
   expect(result, result.message).toMatchObject({ exit: 0 });
+
   // The two boots of one staged upgrade.
   expect(after.simulation.view('cp-1').machine.boots).toBe(boots + 2);
   expect(valueAt(await activeDocument(after, 'cp-1'), 'machine', 'env')).toEqual({ GODEBUG: 'x' });

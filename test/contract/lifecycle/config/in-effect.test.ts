@@ -20,6 +20,7 @@ function watchApi({ simulation, clock }: OperatorWorld) {
     const serving = [11, 12, 13].filter((host) => apiServerAt(simulation, `10.0.4.${host}`, 6443) !== undefined);
     seen.fewest = Math.min(seen.fewest, serving.length);
   });
+
   return seen;
 }
 
@@ -47,6 +48,7 @@ test('an API server that runs and does not answer keeps its argument from the ot
     { exit: 3, message: expect.stringContaining('it is running but not ready') },
     { exit: 3 },
   ]);
+
   const configs = [];
   for (const name of PLANES) configs.push(await activeText(run, name));
   expect(configs.filter((text) => text.includes('bind-address'))).toHaveLength(1);

@@ -19,6 +19,7 @@ async function differencesOn(talos: string) {
   const samples = SAMPLES.filter(({ needs114 }) => needs114 !== true || !talos.startsWith('1.13.'));
   const configs: string[] = [];
   let inside;
+
   for (const patches of [
     [],
     samples.map(({ added }) => added),
@@ -30,6 +31,7 @@ async function differencesOn(talos: string) {
     inside = await operatorWorld(stringify(file), inside && { inside });
     configs.push(inside.rendered.get(VM.name)?.config ?? '');
   }
+
   return configs.slice(1).flatMap((config, index) => settingDifferences(configs[index] ?? '', config));
 }
 
@@ -42,6 +44,7 @@ test('each row that promises no reboot has a sample, or is marked as only read',
     // No row that promises no reboot differs by version, so the scenarios run on one. There, some old fields become documents.
     if (talos === DEFAULT_TALOS) for (const difference of differences) sampled.add(rowOf(difference));
   }
+
   const rows = new Set(ALL_TALOS.flatMap((talos) => rowsWithoutReboot(`v${talos}`)));
 
   expect(ONLY_READ.toSorted().join(' ')).toBe(

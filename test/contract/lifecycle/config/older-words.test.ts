@@ -81,6 +81,7 @@ test('the same with patches that are written as documents of 1.14 in the same ch
   expect(left.differences.filter(({ isInert, wasFound }) => isInert !== true && wasFound !== true)).toEqual([]);
   expect(await activeText(changed, 'cp-1')).toContain('- identity: {}');
   expect(left.findings.map(({ rule }) => rule)).toContain('manifest-behind');
+
   const synced = await patchedWorld('v1.14.1', patches('4'), { inside: before, confirmed: ['manifests'] });
   expect(await synced.apply()).toMatchObject({ exit: 0 });
   expect((await changed.plan()).plan.findings.map(({ rule }) => rule)).not.toContain('manifest-behind');

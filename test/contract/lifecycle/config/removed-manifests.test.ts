@@ -14,6 +14,7 @@ test('a new inline manifest needs no confirmation; taken out of the file it is a
   const text = patched(`{ cluster: { inlineManifests: [{ name: x, contents: "${contents}" }] } }`);
   const first = await edited(text);
   expect(await first.apply()).toMatchObject({ exit: 0 });
+
   const place = { apiVersion: 'v1', plural: 'configmaps', namespace: 'default', name: 'x' };
   expect(await first.withKubernetes(({ objects }) => objects.get(place))).toBeDefined();
   const confirmed = await operatorWorld({ text: FILE }, { inside: first, confirmed: ['manifests'] });

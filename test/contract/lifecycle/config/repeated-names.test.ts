@@ -21,6 +21,7 @@ test('a plan that was saved with repeated certificate names runs, and its cluste
   const cluster = { ...(await loadSound(FILE)), repeatsCertificateNames: true };
   const config = renderAll(cluster, { bundle, features: [] }).get('cp')?.config;
   expect(config?.match(/- 10\.0\.4\.101$/gm)).toHaveLength(4);
+
   await sleep(simulation.clock, 120_000);
   await ichor('plan --out plan.json', 2);
   const { hasUniqueNames: _, ...plan } = JSON.parse(readFileSync(join(folder, 'plan.json'), 'utf8'));

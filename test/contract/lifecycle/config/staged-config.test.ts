@@ -35,6 +35,7 @@ async function killed(): Promise<OperatorWorld> {
   });
   await run.apply(stop.signal);
   off();
+
   return before;
 }
 

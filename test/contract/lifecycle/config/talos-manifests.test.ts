@@ -21,6 +21,7 @@ nodes:
 patches:
   - cluster: { proxy: { extraArgs: { v: "${proxy}" } }, inlineManifests: [${manifest('motd')}, ${manifest('theirs')}] }
 `;
+
   return operatorWorld({ text: file }, options);
 }
 

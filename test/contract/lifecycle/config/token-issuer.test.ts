@@ -30,10 +30,12 @@ test('the issuer survives an upgrade and the rewrite for Talos 1.14, and changes
   const options = { inside, confirmed: [...confirmed, 'reboot:cp-1'] };
   const newer = { planes: 1, hasVip: true, talos: 'v1.14.1' };
   const document = { apiVersion: 'v1alpha1', kind: 'KubeSchedulerConfig', extraArgs: { v: '2' } };
+
   for (const edit of [{ planes: 1, hasVip: true }, newer, { ...newer, patches: [document] }]) {
     const result = await (await homeLab(edit, options)).apply();
     expect([result.exit, acceptingToken(inside, FIRST)], result.message).toEqual([0, ['cp-1']]);
   }
+
   const issuer = { apiVersion: 'v1alpha1', kind: 'KubeServiceAccountConfig', issuer: { issuerURL: VIP } };
   const patched = await homeLab({ ...newer, patches: [document, issuer] }, options);
 

@@ -14,6 +14,7 @@ test.each([
   const world = await edited(patched(patch));
   world.simulation.fault('cp-1', { kind: 'time-server-silent', server: '10.0.4.5' });
   expect((await world.apply()).exit).not.toBe(0);
+
   const config = (await activeText(world, 'cp-1')).replace(/^machine:\n/m, `machine:\n    ${byHand}\n`);
   await world.ask('cp-1', (session) => session.applyConfiguration({ config, mode: 'auto' }));
   await world.clock.advance(600_000);

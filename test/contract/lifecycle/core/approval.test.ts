@@ -73,6 +73,7 @@ test.each(OPERATION_NAMES)(
 
     expect(othersExit, result.message).toBe(0);
     const unshown = started(world).filter((id = '') => !ids(asked[0]).includes(id));
+
     // A rebuild announces the install that follows its wipes.
     if (name.startsWith('rebuild')) expect([result.exit, asked.length]).toEqual([0, 1]);
     else expect(unshown).toEqual([]);

@@ -8,6 +8,7 @@ async function rebootWithJump(hours: number) {
   const fleet = await watchedFleet({ home: 4 });
   const startedAt = fleet.clock.now();
   let offset = 0;
+
   // The timer starts at zero, so code that compares it with the time of day fails too.
   const readings = { now: () => fleet.clock.now() + offset, monotonic: () => fleet.clock.now() - startedAt };
   const reboot = fleet.start('reboot node-3 -f clusters/home.yaml --yes --confirm reboot:node-3', {
@@ -15,6 +16,7 @@ async function rebootWithJump(hours: number) {
   });
   await fleet.clock.until(() => fleet.simulation('home').inspect().at(-1)?.stage !== 'running');
   offset = hours * HOUR;
+
   return { fleet, reboot, elapsedMs: readings.monotonic };
 }
 

@@ -32,6 +32,7 @@ function workload(kind: string, name: string, image: string): object {
   const labels = { app: name };
   const volumes = kind === 'DaemonSet' ? [{ name: 'cni', hostPath: { path: '/etc/cni/net.d' } }] : [];
   const template = { metadata: { labels }, spec: { volumes, containers: [{ name, image }] } };
+
   return {
     apiVersion: 'apps/v1',
     kind,
@@ -257,8 +258,10 @@ test('a warning about an install is a notice in check, and a warning only for th
   expect(await warned(world)).toEqual(['warning cp', 'warning w']);
   await run(world, operations.apply({ nodes: new Set(['cp']) }));
   expect(await warned(world)).toEqual(['warning w']);
+
   await world.apply();
   expect(await warned(world)).toEqual([]);
+
   for (const [operation, nodes] of [
     [operations.reset({ node: 'w' }), ['w']],
     [operations.rebuild({ node: 'w' }), ['w']],
@@ -299,6 +302,7 @@ test('the command line prints the warning in full, and does not count it again',
     expect(shown).toContain('Nothing is planned, because the run would stop');
     expect(shown).not.toContain('`ichor check` shows');
   }
+
   expect((await ichor('check --live')).match(/\[gitops-cluster\]/g)).toHaveLength(1);
 
   await edit('enabled: false', 'enabled: true');

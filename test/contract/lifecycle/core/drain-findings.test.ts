@@ -27,6 +27,7 @@ function put(plural: string, manifest: Manifest): Promise<unknown> {
 beforeAll(async () => {
   running = await operatorWorld({ text: FILE });
   await running.apply();
+
   for (const kind of ['Volume', 'Replica'])
     await put('customresourcedefinitions', {
       apiVersion: 'apiextensions.k8s.io/v1',
@@ -39,6 +40,7 @@ beforeAll(async () => {
         versions: [{ name: 'v1beta2', served: true, storage: true }],
       },
     });
+
   await running.clock.advance(10_000);
   await putLonghorn('Volume', 'data', { status: { robustness: 'degraded' } });
   const replica = { volumeName: 'data', diskPath: '/var/mnt/db/longhorn', healthyAt: '2026-01-01T00:00:00Z' };
@@ -61,6 +63,7 @@ function putVolume(name: string, key: string, source: object): Promise<unknown> 
     claimRef: { namespace: 'default', name },
     nodeAffinity: { required: { nodeSelectorTerms } },
   };
+
   return put('persistentvolumes', { apiVersion: 'v1', kind: 'PersistentVolume', metadata: { name }, spec });
 }
 

@@ -76,6 +76,7 @@ test('firewall rules for etcd are removed from all members while one is cut off'
       const rule = `{ apiVersion: v1alpha1, kind: NetworkRuleConfig, name: etcd, portSelector: { ports: [2380], protocol: tcp }, ingress: [{ subnet: ${subnet} }] }`;
       await session.applyConfiguration({ config: `${running}\n---\n${rule}\n`, mode: 'auto' });
     });
+
   await lab.wait(60_000);
   await lab.ichor('status', 3);
 

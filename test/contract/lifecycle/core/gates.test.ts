@@ -21,6 +21,7 @@ ${node('cp-1', 'controlplane', 'v1.13.9', 11)}
 ${node('w-1', 'worker', workers, 21)}
 ${node('w-2', 'worker', workers, 22)}
 `;
+
   return operatorWorld({ text }, options);
 }
 
@@ -138,6 +139,7 @@ describe('the commands of a gate', () => {
       before: command(`${name}.before`),
       after: command(`${name}.after`),
     }));
+
     return { run: await world('v1.13.8', { ...options, inside, gateCommands }), log };
   }
 
@@ -185,6 +187,7 @@ describe('the commands of a gate', () => {
     const stop = new AbortController();
     const { run } = await gated((name) => void (name === 'a.after' && stop.abort()));
     expect(await run.work(REBOOT, stop.signal)).toMatchObject({ exit: 130 });
+
     const left = await records(run);
     const next = await gated(undefined, { inside: run, computer: 'another' });
 

@@ -26,6 +26,7 @@ function cluster(controlPlanes: number, dead: readonly string[] = []) {
     await world.clock.advance(60_000);
     return { machines: saveWorld(world), snapshot };
   });
+
   return {
     snapshot: async () => (await prepared()).snapshot,
     open: async ({ confirmed = [], ...options }: WorldOptions = {}, more = '') =>
@@ -51,6 +52,7 @@ async function runUntilErased(world: OperatorWorld, operation: Operation) {
   });
   clock.setTimer(8 * 60_000, () => stop.abort());
   const result = await runConsenting(world, operation, stop.signal);
+
   return { ...result, isErased };
 }
 
@@ -72,6 +74,7 @@ describe.each([
 
     expect(unsaved.isErased, unsaved.message).toBe(false);
     if (!erasing.includes(name)) return;
+
     expect(`${unsaved.message} ${unsaved.hint}`).toMatch(/disk is full.*skip:backup\/cp-1/);
 
     const snapshots = createMemorySnapshots();

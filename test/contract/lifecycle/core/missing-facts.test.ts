@@ -131,6 +131,7 @@ test('no unread fact of a healthy cluster gives a cause, an error in the plan, o
     });
     const found = [...planCluster({ ...input, observation: value }).findings, ...diagnose({ ...evidence, nodes })];
     wrong.push(...found.flatMap(({ severity, rule }) => (severity === 'error' ? `${path}: ${rule}` : [])));
+
     try {
       planRestore({ ...input, observation: value }, backup);
     } catch (reason) {

@@ -61,11 +61,14 @@ test('with any operation, failed call or killed run, etcd stays one and keeps it
           return result;
         };
         if (mayLoseQuorum || hasEnded) continue;
+
         await runInterrupted({ ...world, apply }, interruption);
         if (name === 'restore') await clock.advance(10 * 60_000);
+
         // Only the same command finishes the end of a cluster.
         if (hasEnded && !isFinished) expect(await apply()).toMatchObject({ exit: 0 });
       }
+
       await clock.advance(30 * 60_000);
       for (const { name, power } of simulation.inspect()) if (!power) simulation.power(name, 'on');
       await clock.advance(30 * 60_000);

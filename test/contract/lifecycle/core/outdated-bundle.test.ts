@@ -80,6 +80,7 @@ describe.each(SECRET_NAMES)('with an outdated %s', (secret) => {
     else expect(plan.findings[0]?.message).toMatch(says);
     const reliesOnIt =
       operation.sends === 'configs' || name === 'rotate' || !(opensApis || operation.runsWithoutSecrets);
+
     if (reliesOnIt) {
       expect({ exit, message }).toEqual({ exit: 4, message: expect.stringMatching(says) });
       expect(hint).not.toMatch(RESET_ADVICE);
@@ -133,6 +134,7 @@ test('a restore gives a blank control plane no secret that the running ones have
     'secrets.yaml',
     renderBundle(await withOtherSecret(parseBundle(lab.readFile('secrets.yaml')), 'etcd-ca')),
   );
+
   for (const name of ['cp-2', 'cp-3']) {
     await lab.machines.erase(name, ['STATE', 'EPHEMERAL']);
     await lab.machines.start(name);

@@ -87,6 +87,7 @@ describe('a clone that falls behind its cluster', { timeout: 300_000 }, () => {
     );
   const certManager = async () =>
     (await inside.withKubernetes(({ objects }) => readHelmHistory(objects, CERT_MANAGER))).at(-1);
+
   /** As helm-controller does, which adds the digest of an OCI chart to its version. */
   const upgraded = async (version: string, config: object) => {
     const { record = {}, revision = 0 } = (await certManager()) ?? {};
@@ -144,6 +145,7 @@ describe('a clone that falls behind its cluster', { timeout: 300_000 }, () => {
       { name: 'spegel', listedIn: 'helmfile.yaml', lacking: 'the checkout' },
       { name: 'reloader', listedIn: expect.stringMatching(/^cluster\.yaml:\d+$/), lacking: 'the checkout' },
     ]);
+
     const { plan } = await dryRun(await inClone(laptop, { inside, helmfile: 'releases: [{ name: spegel }]' }, keys));
     expect(plan.findings.filter(({ message }) => message.includes('spegel'))).toMatchObject([
       { message: expect.stringContaining('spegel, which helmfile.yaml lists, cannot be installed') },

@@ -71,6 +71,7 @@ describe('two clones of one cluster file', { timeout: 300_000 }, () => {
       },
     );
     inside ??= world;
+
     return world;
   };
   const apply = async (clone: GitRepository) => expect(await (await command(clone)).apply()).toMatchObject({ exit: 0 });
@@ -166,6 +167,7 @@ describe('two clones of one cluster file', { timeout: 300_000 }, () => {
       bob.commit(swappiness(value, { 'net.core.somaxconn': '1024' }));
       await apply(bob);
     }
+
     expect(await warnings(anna)).toEqual([expect.stringMatching(/swappiness.*somaxconn/)]);
 
     squash(2);

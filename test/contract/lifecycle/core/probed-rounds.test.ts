@@ -51,6 +51,7 @@ test('a change that breaks the canary reaches no other node, in later runs eithe
   expect(await run.apply()).toMatchObject(BROKE);
   expect(JSON.stringify(run.events)).toContain('an earlier run tested this before it began its change');
   expect(await activeText(run, 'w-1')).toContain('10.96.0.53');
+
   const stillWrong = await next(run, `${BASE}${CANARY}${WRONG_DNS.replace('.53', '.54')}`);
   expect(await stillWrong.apply()).toMatchObject(BROKE);
   for (const node of ['cp-1', 'w-2']) expect(await activeText(run, node)).not.toContain('10.96.0.5');
@@ -112,6 +113,7 @@ test.each([
     threeNodes,
   );
   expect(await stopped.apply(stop.signal)).toMatchObject({ exit: 130 });
+
   const other = await next(stopped, `${BASE}${HARMLESS}${more}`);
 
   const { plan } = await other.plan();

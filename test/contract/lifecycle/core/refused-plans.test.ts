@@ -21,6 +21,7 @@ const running = once(async () => {
     },
   );
   expect(await (await operatorWorld({ text: BASE }, { inside: first })).apply()).toMatchObject({ exit: 0 });
+
   return saveWorld(first);
 });
 /** Work that nothing refuses. */

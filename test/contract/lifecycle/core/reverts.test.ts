@@ -61,6 +61,7 @@ describe.each(['pair', 'three'] as const)('on the cluster "%s"', (shape) => {
     expect([exit, hint]).toEqual([3, expect.stringContaining('No node has the change.')]);
     expect(JSON.stringify(world.events.filter(({ step }) => step?.startsWith('revert/')))).not.toContain('warning:');
     expect(await nodesWith(world, edit.mark)).toEqual([]);
+
     if (edit.needsReboot !== true) expect(await configOf(world, 'cp-1')).toBe(before);
     expect((await world.status()).conditions.filter(({ state }) => state === 'failed')).toEqual([]);
 
@@ -201,6 +202,7 @@ test('a revert that restores a credential says so, and does not show it', async 
   });
   const first = await edited(withPatches(`${PAIR}${KEY}`, login('the-old-password')), {}, SAVED.pair);
   expect((await first.apply()).exit).toBe(0);
+
   const text = withPatches(`${PAIR}${KEY}`, login('the-new-password'), BREAKING_EDITS.messageSize.patch);
   const second = await operatorWorld({ text }, { inside: first });
 
@@ -317,6 +319,7 @@ test('with eightfold latencies, sound changes of every component stay, and a slo
   const slow = Object.entries(DEFAULT_LATENCIES).map(([name, ms]) => [name, timers.includes(name) ? ms : 8 * ms]);
   const first = await operatorWorld({ text: FILES.three }, { latencies: Object.fromEntries(slow) });
   expect((await first.apply()).exit).toBe(0);
+
   const extraArgs = { v: '2' };
   const components = { apiServer: { extraArgs }, controllerManager: { extraArgs }, scheduler: { extraArgs } };
   const text = withPatches(

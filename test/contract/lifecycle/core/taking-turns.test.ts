@@ -60,6 +60,7 @@ test('a control plane that somebody else drains is waited for, and of two runs t
   );
   expect(await told).toMatch(/^`ichor apply` \(process \d+ on (one|two), run /);
   expect(await before.otherRun()).toBeUndefined();
+
   // Nothing is left of the lock.
   const written = Object.keys(Object.values(before.simulation.world().clusters)[0]?.kubernetes.written ?? {});
   expect(written.filter((key) => key.includes('lease'))).toEqual([]);

@@ -28,6 +28,7 @@ async function withNewHardware(): Promise<OperatorWorld> {
   world.simulation.power('w-3', 'off');
   addSpareMachine(world, 'w-3', 'new-w-3');
   await world.clock.advance(2 * 60_000);
+
   return world;
 }
 
@@ -86,6 +87,7 @@ test('workers whose kubelet does not start are mended first, also when they are 
     );
     await world.ask(node, (session) => session.applyConfiguration({ config, mode: 'no-reboot' }));
   }
+
   await world.clock.advance(3 * 60_000);
   const fewest = fewestWorkers(world);
 

@@ -31,6 +31,7 @@ test('the VIP moves to another control plane, and everything is put back, also a
   expect(drill.to).not.toBe(first);
   expect(drill.silentMs).toBeLessThan(5_000);
   expect(ownerOf(cluster)).toBe(drill.to);
+
   const after = await cluster.ask(first, (session) => readActiveAndStoredConfigs(session));
   expect(after?.active.text).toBe(before?.active.text);
   expect(after?.persistent?.text).toBe(before?.active.text);
@@ -40,6 +41,7 @@ test('the VIP moves to another control plane, and everything is put back, also a
   const onEvent = ({ kind }: { kind: string }): void => (kind === 'step-progress' ? stop.abort() : undefined);
   const watched = await operatorWorld(file(`, vip: ${VIP}`, [1, 2, 3]), { inside: cluster, onEvent });
   await expect(drillVip(watched, stop.signal)).rejects.toThrow();
+
   const stopped = await cluster.ask(second, (session) => readActiveAndStoredConfigs(session));
   expect(stopped && isInTryMode(stopped)).toBe(false);
   expect((await cluster.plan()).plan.steps).toEqual([]);
@@ -66,6 +68,7 @@ test('it is refused where nobody could take the address over, and without a VIP'
     code: 'refused',
     message: 'no control plane other than cp-1 could take over the VIP',
   });
+
   const without = await operatorWorld(file('', [1]));
   await expect(drillVip(without)).rejects.toMatchObject({ code: 'invalid-input' });
 }, 900_000);

@@ -14,6 +14,7 @@ test('etcd status suggests a defragmentation, which takes the leader last, and -
   const { text } = await lab.ichor('etcd status');
   expect(text).toMatch(/^cp-1 +\w+ +leader +3\.6\.\d+ +600 MB +110 MB +28% of 2.1 GB +0$/m);
   expect(text).toContain('`ichor etcd defrag` shrinks it');
+
   const { plan } = jsonOf(await lab.ichor('etcd defrag --dry-run --output json', 2));
   expect(plan.steps.map(({ node }: { node: string }) => node)).toEqual(['cp-2', 'cp-3', 'cp-1']);
 
@@ -65,6 +66,7 @@ test('certificates lists the bundle, the nodes and your own configs, and says ho
   expect(text).toMatch(/^kubelet serving +cp-1 \+1 .* 364d +at each boot$/m);
   expect(text).toMatch(/config expires on [\d-]+\.\n +ichor talosconfig$/);
   expect((await lab.ichor('status')).text).toMatch(/expires\s+on\s+[\d-]+[^]*ichor talosconfig/);
+
   await lab.ichor('talosconfig');
   expect((await lab.ichor('certificates')).text).not.toContain('expires on');
 });

@@ -12,6 +12,7 @@ test('control planes that all reboot at once show their data before their etcd a
 
   const seen = new Set<string>();
   const plannedOnData = new Set<string>();
+
   for (let look = 0; look < 100 && !seen.has('member'); look += 1) {
     await simulated.clock.advance(100);
     const { observation, plan } = await simulated.plan();

@@ -66,6 +66,7 @@ function waitsOf(simulated: OperatorWorld, step: string): readonly string[] {
 test('two control planes that were both bootstrapped stop plan and apply, which say which one is in use and what to reset', async () => {
   const simulated = await operatorWorld({ controlPlanes: 3 });
   const stop = new AbortController();
+
   // Somebody else bootstraps cp-2 a moment later.
   const ends = simulated.simulation.onChange(() => {
     if ((simulated.simulation.faults.calls.get('cp-1 Bootstrap') ?? 0) === 0 || stop.signal.aborted) return;
@@ -94,10 +95,12 @@ test('a lost majority: etcd begins again with the saved database, also when the 
   const options = { controlPlanes: 3, workers: 1 } as const;
   const simulated = await operatorWorld(options);
   await simulated.apply();
+
   for (const name of ['cp-2', 'cp-3']) {
     simulated.simulation.fault(name, { kind: 'boot-entry', entry: 'reset' });
     simulated.simulation.power(name, 'off');
   }
+
   await simulated.clock.advance(30_000);
   const confirmed = await operatorWorld(
     { ...options },
@@ -121,6 +124,7 @@ test('a lost majority: etcd begins again with the saved database, also when the 
   expect(killed.exit).toBe(130);
   expect(result.exit, result.message).toBe(0);
   expect(simulated.simulation.faults.calls.get('cp-1 Reset')).toBe(1);
+
   const { cluster } = simulated.simulation.view('cp-1');
   expect(Object.keys(cluster?.kubernetes.nodes ?? {}).toSorted()).toEqual(['cp-1', 'cp-2', 'cp-3', 'w-1']);
   expect(cluster?.etcd.members.map(({ machine }) => machine)).toEqual(['cp-1']);

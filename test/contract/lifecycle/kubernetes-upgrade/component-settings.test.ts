@@ -31,6 +31,7 @@ async function statesOf(world: OperatorWorld, component: string, argument: strin
   world.simulation.onChange(note);
   const result = await world.apply();
   expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
+
   return [...states];
 }
 

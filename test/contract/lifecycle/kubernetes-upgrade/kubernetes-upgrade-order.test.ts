@@ -77,6 +77,7 @@ test.each([[PATCH, 'kube-apiserver'], ...PARTS.map((part) => [MINOR, part])])(
       },
     });
     expect(await applySaved(stopped, await earlierPlan(stopped), stop.signal)).toMatchObject({ exit: 130 });
+
     const world = await operatorWorld(fileWith(version), { inside: stopped });
 
     expect(await world.apply()).toMatchObject(FINISHED);

@@ -32,6 +32,7 @@ limits: ${limits}
 nodes:
 ${NODES.map(node).join('\n')}
 `;
+
   return operatorWorld({ text, path: 'cluster.yaml' }, options);
 }
 
@@ -58,6 +59,7 @@ test('with any failed call, killed run or closed window, no part of Kubernetes s
           const limits = isClosed ? closedForWorker(running) : '{}';
           await runInterrupted(await world(wanted, limits, { inside: running }), interruption);
         }
+
         await running.clock.advance(2 * 60_000);
         const result = await (await world(wanted, '{}', { inside: running })).apply();
 
@@ -102,5 +104,6 @@ function watch(running: OperatorWorld): ReadonlySet<string> {
     if (!running.simulation.views().some(({ run }) => run?.staticPods['kube-apiserver'] === 'running'))
       broken.add('no API server ran');
   });
+
   return broken;
 }

@@ -42,6 +42,7 @@ limits: ${limits}
 nodes:
 ${nodes.join('\n')}
 `;
+
   return operatorWorld({ text, path: 'cluster.yaml' }, options);
 }
 
@@ -187,6 +188,7 @@ test('the only control plane does not go back to an etcd that cannot read its da
   const newer = (...confirmed: string[]) =>
     world({ talos: 'v1.14.1', kubernetes: 'v1.37.0' }, { inside: before, confirmed: ['cp-1', ...confirmed] });
   expect(await (await newer()).apply()).toMatchObject({ exit: 0 });
+
   const work = { verb: 'rollback', node: 'cp-1' } as const;
 
   const refused = await (await newer()).work(work);
@@ -199,6 +201,7 @@ test('the only control plane does not go back to an etcd that cannot read its da
     expect.arrayContaining(['etcd-no-way-back', 'kubernetes-outside-range']),
   );
   expect(done.exit).toBe(3);
+
   await before.clock.advance(300_000);
   expect(before.simulation.inspect()).toMatchObject([{ talos: 'v1.13.9', etcd: 'failed' }]);
 });
@@ -206,6 +209,7 @@ test('the only control plane does not go back to an etcd that cannot read its da
 test('what the new version does not know is named with its node, and nothing is begun', async () => {
   const before = await world({ kubernetes: 'v1.35.4' });
   await before.apply();
+
   // `ichor check` refuses a file that says so; a node may have it by somebody's hand.
   const gate = (name: string): string => `$&$1    extraArgs: { feature-gates: "${name}=true" }\n`;
   const live = (await activeText(before, 'cp-1'))
@@ -278,6 +282,7 @@ test('an object that GitOps owns, or whose field somebody has changed, stays as 
     const place = { namespace: 'kube-system', apiVersion: 'apps/v1', plural: 'daemonsets', name: 'kube-proxy' };
     const live = await objects.get(place);
     if (live === undefined) throw new Error('there is no kube-proxy');
+
     const annotations = { 'argocd.argoproj.io/tracking-id': 'net:apps/DaemonSet:kube-system/kube-proxy' };
     const { apiVersion, kind } = live;
     const metadata = { name: 'kube-proxy', namespace: 'kube-system', annotations };

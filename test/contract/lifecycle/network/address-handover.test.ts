@@ -44,6 +44,7 @@ async function interrupted(calls: number, lab: HomeLab, options: WorldOptions): 
     },
   });
   expect(await world.apply(stop.signal)).toMatchObject({ exit: 130 });
+
   return world;
 }
 
@@ -60,6 +61,7 @@ async function expectArrival(lab: HomeLab, inside: OperatorWorld): Promise<void>
   expect(inside.simulation.views().filter(({ run }) => run !== undefined)).toHaveLength(0);
   const repeated = await (await homeLab({ ...lab, net: NEW }, { inside, ...OFFLINE })).apply();
   expect(repeated).toMatchObject({ exit: 4, message: expect.stringContaining('no node of home answers') });
+
   await carry(inside);
   const result = await (await homeLab({ ...lab, net: NEW }, { inside, hints })).apply();
 
@@ -152,6 +154,7 @@ describe('a cluster moves house', () => {
     expect(JSON.stringify(await old.status())).toContain('the move of cp-1 has not finished');
     expect(await plain.apply()).toMatchObject({ exit: 4, hint: expect.stringContaining('move:home/offline') });
     expect(await plain.work({ verb: 'reboot', node: 'cp-1' })).toMatchObject({ exit: 4, outcomes: [] });
+
     const reset = { verb: 'reset', node: 'cp-1', what: ['EPHEMERAL'], graceful: true, off: false } as const;
     expect((await plain.work(reset)).message).toContain('the network of another place');
     expect(await old.apply()).toMatchObject(CONVERGED);

@@ -20,6 +20,7 @@ nodes:
 ${PLANES.map(node).join('\n')}
 patches: [${subnets && `{ cluster: { etcd: { advertisedSubnets: ${subnets} } } }`}]
 `;
+
   return operatorWorld(text, options);
 }
 

@@ -127,6 +127,7 @@ test('a firewall without the pods stops a run only if it is new and Ichor instal
   const later = file([...WITHOUT_PODS, open('web', '443')]) + METRICS;
   const running = await operatorWorld(later, { inside });
   expect(await stoppedFor(running)).toEqual([]);
+
   const rebuild = await running.using((opened) =>
     opened.preview(operations.rebuildAll(), new AbortController().signal),
   );

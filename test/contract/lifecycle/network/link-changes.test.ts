@@ -51,6 +51,7 @@ test('a card that joins a bond loses its alias first, and a failed trial leaves 
     seen.add(/kind: LinkConfig\nname: (\w+)/.exec(world.simulation.view('w-1').run?.config?.text ?? '')?.[1] ?? 'none');
   });
   expect(await world.apply()).toMatchObject({ exit: 3 });
+
   stop();
   expect([...seen]).toEqual(expect.arrayContaining(['eth0', 'none']));
   expect(await activeText(world, 'w-1')).toBe(before);

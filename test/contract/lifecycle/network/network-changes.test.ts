@@ -41,6 +41,7 @@ ${nodes.join('\n')}
 patches: [${patches.join(', ')}]
 accept: [{ rule: firewall-closes-port, reason: the trial is to decide }]
 `;
+
   return operatorWorld({ text, path: 'cluster.yaml' }, options);
 }
 
@@ -75,6 +76,7 @@ describe.each(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'])('Talos %s', (talos)
     );
     expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
     expect(doneSteps(after)).toEqual(probed(nodes.map((name) => `change-network/${name}`)));
+
     // A dry run, what runs stored once more, tried, kept.
     expect(after.applyModes).toEqual(nodes.flatMap(() => [TRY, NO_REBOOT, TRY, NO_REBOOT]));
     for (const name of nodes) expect(await isStored(after, name)).toBe(true);
@@ -150,6 +152,7 @@ describe('a change that is wrong ends with the node on its old network, and no o
 
     expect(result).toMatchObject({ exit: 3, message: expect.stringContaining('cp-2 is back on its old network') });
     expect(result.message).toContain(why);
+
     // What runs is stored once more before the first try; nothing is sent after one.
     expect(after.applyModes.filter((mode) => mode === TRY)).toHaveLength(2);
     expect(after.applyModes.at(-1)).toBe(TRY);
@@ -174,6 +177,7 @@ describe('a run that is killed while a node tries its new network', () => {
     );
     expect(await first.apply(stop.signal)).toMatchObject({ exit: 130 });
     expect(first.applyModes.at(-1)).toBe(TRY);
+
     return first;
   }
 
@@ -218,6 +222,7 @@ test('what somebody else tries is waited for, and not kept; talosctl is kept awa
   await expect(
     before.ask('cp-1', (session) => refuseDuringTry({ name: 'cp-1', session, options: { signal } })),
   ).rejects.toMatchObject({ code: 'refused' });
+
   const result = await after.apply();
 
   expect(tried).not.toBe(running);

@@ -61,6 +61,7 @@ network: { ${network}, nameservers: [${nameserver}] }
 nodes:
 ${nodes.join('\n')}
 `;
+
   return operatorWorld(
     { text, path: 'cluster.yaml' },
     // Both networks are there, and routed to each other.
@@ -100,6 +101,7 @@ describe('nodes of a running cluster get another address', () => {
       probed(['move-node/cp-2 reboot', 'move-node/w-1 reboot'], ' none'),
     );
     expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
+
     const [, second, , worker] = placesOf(named);
     expect(second).toEqual(['https://10.0.4.150:2380', 'https://10.0.4.150:2379', ['10.0.4.150'], (boots[1] ?? 0) + 1]);
     expect(worker?.slice(2)).toEqual([['10.0.4.151'], (boots[3] ?? 0) + 1]);
@@ -196,6 +198,7 @@ test.each(['v1.11.6', 'v1.13.9', 'v1.14.1'])(
     expect(waiting).toMatchObject({ exit: 4, outcomes: [] });
     expect(waiting.plan?.findings.map(({ rule }) => rule)).not.toContain('issuer-changes');
     expect(JSON.stringify(waiting.plan?.differences)).toContain('applied once a control plane has the VIP 10.0.4.99');
+
     for (const config of configs) expect(config).not.toContain('https://10.0.4.99');
     expect(configs[0]).toContain('- 10.0.4.100');
     expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
@@ -245,6 +248,7 @@ describe('a run that moves a worker is killed', () => {
       },
     );
     expect(await run.apply(stop.signal)).toMatchObject({ exit: 130 });
+
     return run;
   }
 
@@ -314,6 +318,7 @@ test('a node gets another name when that is asked for: another Node with the lab
   expect(nodes.map(({ name }) => name)).toEqual(['cp-1', 'cp-3', 'east']);
   expect(nodes[2]).toMatchObject({ labels: { rack: 'a7' }, unschedulable: false });
   expect(nodes[2]?.taints.map(({ key }) => key)).toContain('slow');
+
   const members = asked.simulation.view('cp-2').cluster?.etcd.members.map(({ name }) => name);
   expect(members?.toSorted()).toEqual(['cp-1', 'cp-3', 'east']);
 });
@@ -345,6 +350,7 @@ test('a run is killed after it has rebooted a node with another name, and the fi
     },
   );
   expect(await killed.apply(stop.signal)).toMatchObject({ exit: 130 });
+
   await before.clock.advance(10 * 60_000);
   const both = await before.kubernetesNodes();
   const plain = await world({ planes: 1 }, { inside: before });

@@ -54,6 +54,7 @@ describe('a renumbered file', () => {
           `${name} runs in this cluster at 10.0.4.${101 + index}, and the file says 10.0.5.${101 + index}`,
       ),
     );
+
     const outside = plan.findings.filter(({ rule }) => rule === 'move-outside').map(({ message }) => message);
     for (const part of [
       'the old network and 10.0.5.0/24 must be routed to each other',
@@ -62,6 +63,7 @@ describe('a renumbered file', () => {
       '`ichor talosconfig` writes the new ones',
     ])
       expect(outside.join('\n')).toContain(part);
+
     expect(result.hint).toContain('--confirm move:cp-1,move:cp-2,move:cp-3,move:w-1');
     expect(result.exit).toBe(4);
     expect(changesOf(running)).toEqual(before);

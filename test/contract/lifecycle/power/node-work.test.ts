@@ -49,6 +49,7 @@ describe('a cluster of three control planes and a worker', () => {
     const before = bootsOf(home);
     // Its config names the installer that runs, as it would after an upgrade from an older minor by tuppr.
     expect((await ask(home, { verb: 'rollback', node: 'w-1' })).hint).toContain('downgrade:w-1/config');
+
     const sure = await operatorWorld(
       { controlPlanes: 3, workers: 1 },
       { inside: home, confirmed: ['downgrade:w-1/config'] },
@@ -97,6 +98,7 @@ describe('a cluster of three control planes and a worker', () => {
     expect(result.hint).toContain('come back by themselves once 2 of 3 run');
     expect(powerOf(home)).toEqual([false, false, false, false]);
     expect(order[0]).toBe('w-1');
+
     for (const { name } of home.simulation.inspect()) home.simulation.power(name, 'on');
     const back = await home.apply();
     expect(back.exit, back.message).toBe(0);

@@ -75,6 +75,7 @@ async function openLab({
     else simulation.fault(name, { kind: 'silent' });
     await sleep(clock, 120_000);
   };
+
   return { folder, clock, simulation, calls, ichor, succeeds, machine, stop };
 }
 
@@ -389,6 +390,7 @@ describe('a command line on a running cluster', () => {
       const { code, text } = await ichor(line.replace('NODE', '10.0.4.121'));
       expect(code, `${line}: ${text}`).toBe(lines.includes(line) ? 0 : 2);
     }
+
     expect(await ichor('reboot 10.0.4.100 --yes')).toMatchObject({
       code: 1,
       text: expect.stringContaining('has no node 10.0.4.100'),

@@ -15,6 +15,7 @@ function clusterOf(controlPlanes: number, workers = 0) {
     expect(await world.apply()).toMatchObject({ exit: 0 });
     return saveWorld(world);
   });
+
   return async (options: WorldOptions = {}, more = '') =>
     operatorWorld(text + more, { inside: (await saved())(), confirmed: ['reboot:cp-1', 'stop:cp-1'], ...options });
 }

@@ -28,6 +28,7 @@ async function upgraded(patches: string, versions = ['v1.13.9', 'v1.14.7']): Pro
     ).apply();
     expect(exit, message).toBe(0);
   }
+
   return inside;
 }
 

@@ -39,6 +39,7 @@ async function dryRun(keys: string, sources: Partial<AddonSources> = {}) {
   const world = await open(keys, sources);
   const previewed = await world.using((opened) => opened.preview(operations.rebuildAll(), signal));
   const { findings, consents = [] } = previewed.plan;
+
   return {
     charts: chartRows({ ...previewed, cluster: world.cluster }).map(({ text }) => text),
     warnings: findings.filter(({ rule }) => /^(rebuild|bootstrap)-/.test(rule)).map(({ message }) => message),

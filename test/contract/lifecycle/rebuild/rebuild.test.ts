@@ -123,6 +123,7 @@ async function rebuilt(options: Shape & WorldOptions, wiped?: readonly string[])
   for (const name of wiped ?? planes) simulated.simulation.fault(name, { kind: 'boot-entry', entry: 'reset' });
   await simulated.clock.advance(180_000);
   simulated.events.length = 0;
+
   return simulated;
 }
 

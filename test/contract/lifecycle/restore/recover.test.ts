@@ -36,6 +36,7 @@ async function lostMajority(confirmed: readonly string[] = []) {
   const recover = (snapshot: DatabaseFile, signal = new AbortController().signal) =>
     run.using((opened) => opened.run(operations.recover({ snapshot }), { onNote: (text) => said.push(text) }, signal));
   const calls = (method: string) => run.simulation.faults.calls.get(`cp-1 ${method}`) ?? 0;
+
   return { run, earlier, kept, said, recover, calls };
 }
 
@@ -154,6 +155,7 @@ test('a worker that is newer than the snapshot registers again in the same run',
   const run = await operatorWorld({ text: FILE + line('w-2', 22) }, { inside: before, confirmed: ['cp-1'] });
   addSpareMachine(run, 'w-2', 'w-2');
   expect(await run.apply()).toMatchObject({ exit: 0 });
+
   await run.work({ verb: 'reset', node: 'cp-1', what: ['EPHEMERAL'], graceful: false, off: false });
   const recover = operations.recover({ snapshot: createMemoryDatabaseFile('saved.db', earlier) });
 
@@ -201,6 +203,7 @@ test.each(PLANES)('of survivors with different revisions, the newest is chosen a
   // Simulated members share one database, so each survivor serves a snapshot from another time.
   const world = await edited(THREE, {}, three);
   const databases = new Map<string, Buffer>();
+
   for (const name of [...PLANES.filter((other) => other !== newest), newest]) {
     world.put(`/api/v1/namespaces/default/configmaps/${name}`, {
       apiVersion: 'v1',
@@ -209,6 +212,7 @@ test.each(PLANES)('of survivors with different revisions, the newest is chosen a
     });
     databases.set(name, await world.ask(name, (session) => bytesOf(session.etcdSnapshot({}))));
   }
+
   const saved: Buffer[] = [];
   const save = async (chunks: AsyncIterable<Uint8Array>) => `copy-${saved.push(await bytesOf(chunks))}`;
   const { signal } = new AbortController();

@@ -26,6 +26,7 @@ async function backedUp(
   const copies: Buffer[] = [];
   const save = async (chunks: AsyncIterable<Uint8Array>) => `copy-${copies.push(await buffer(Readable.from(chunks)))}`;
   const world = await edited(text, { snapshots: { save }, ...options }, text === TEXT ? saved : () => broughtUp(text));
+
   for (const [name, data] of Object.entries(secrets))
     world.put(`/api/v1/namespaces/kube-system/secrets/${name}`, {
       apiVersion: 'v1',
@@ -33,16 +34,20 @@ async function backedUp(
       metadata: { name, namespace: 'kube-system' },
       data,
     });
+
   const file = createMemoryDatabaseFile('saved.db');
   await world.ask('cp-1', (session) => file.save(session.etcdSnapshot({})));
+
   if (operation === recover) {
     for (const name of ['cp-2', 'cp-3']) world.simulation.fault(name, { kind: 'dead' });
     await world.clock.advance(30_000);
   }
+
   const called = (method: string) =>
     world.simulation.names.filter((name) => world.simulation.faults.calls.has(`${name} ${method}`)).toSorted();
   const run = (snapshot: DatabaseFile = file, signal = new AbortController().signal) =>
     world.using((opened) => opened.run(operation({ snapshot }), {}, signal));
+
   /** The same file, as if it held something else. */
   const holding = (change: (contents: SnapshotContents) => Partial<SnapshotContents>): DatabaseFile => ({
     ...file,
@@ -51,6 +56,7 @@ async function backedUp(
       return look?.kind === 'whole' ? { ...look, contents: { ...look.contents, ...change(look.contents) } } : look;
     },
   });
+
   return { world, copies, called, run, holding };
 }
 
@@ -138,6 +144,7 @@ test('a restore checks the remaining nodes, and does not wait for the forgotten 
   expect(message).toContain('without cp-2, cp-3');
   expect(conditions.filter(({ state }) => state !== 'succeeded' && state !== 'skipped')).toEqual([]);
   expect(conditions.find(({ name }) => name === 'coredns')?.state).toBe('succeeded');
+
   const checks = world.events.filter(({ kind }) => kind === 'condition').map(({ time }) => time);
   expect((world.events.at(-1)?.time ?? Infinity) - Math.min(...checks)).toBeLessThan(60_000);
 });
@@ -149,6 +156,7 @@ test.each(['cp-3 EtcdLeaveCluster', 'cp-1 Reset', 'cp-1 Bootstrap'])(
     const stop = new AbortController();
     const unwatch = world.simulation.onChange(() => world.simulation.faults.calls.has(call) && stop.abort());
     expect(await run(undefined, stop.signal)).toMatchObject({ exit: 130 });
+
     unwatch();
     await world.clock.advance(10 * 60_000);
 

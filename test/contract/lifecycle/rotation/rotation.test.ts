@@ -34,6 +34,7 @@ function stateOf({ simulation }: SimulatedLab): string {
       / (leases|pods) |ichor-probe/.test(key) ? [] : [key, at(object, 'metadata', 'resourceVersion')],
     ),
   );
+
   return [
     ...Object.values(machines).flatMap(({ run }) => [
       run?.revisions?.active?.version,
@@ -48,6 +49,7 @@ function stateOf({ simulation }: SimulatedLab): string {
 async function killAtEveryChange(site: SimulatedLab, command: string, afterKill: () => Promise<void>): Promise<string> {
   const { lab, simulation } = site;
   let said = '';
+
   for (let kills = 0; kills < 200; kills += 1) {
     const [before, bundle] = [stateOf(site), lab.readFile('secrets.yaml')];
     const run = lab.start(command);
@@ -58,10 +60,13 @@ async function killAtEveryChange(site: SimulatedLab, command: string, afterKill:
     const { code, text } = await run.ended.finally(stopWatching);
     said += text;
     expect(code ?? 0, `${said.slice(-3000)}`).toBe(0);
+
     const now = lab.readFile('secrets.yaml');
     if (now !== bundle && parseBundle(now).ichor?.rotation === undefined) return said;
+
     await afterKill();
   }
+
   throw new Error(`the rotation does not end:\n${said.slice(-3000)}`);
 }
 
@@ -84,6 +89,7 @@ test.each([
       const { run } = simulation.view('w-1');
       const [active, staged] = [run?.config?.text, run?.stored];
       expect(given.has(run?.config?.facts.secrets.trustdToken ?? before.trustdinfo.token)).toBe(true);
+
       // The worst moment for a power cut: the worker has staged a token that no control plane has yet.
       if (
         hasRebooted ||
@@ -92,6 +98,7 @@ test.each([
         !simulation.view('cp-1').run?.stored?.includes(stored.ichor?.rotation?.next['trustd-token']?.key ?? '-')
       )
         return;
+
       hasRebooted = true;
       simulation.power('w-1', 'off');
       simulation.power('w-1', 'on');
@@ -101,6 +108,7 @@ test.each([
 
     expect(hasRebooted).toBe(true);
     expect(createRedactor([...secretValuesOf(before), ...given]).holdsSecret(said)).toBe(false);
+
     for (const title of [
       'Talos CA',
       'trustd token',
@@ -111,9 +119,11 @@ test.each([
       'Kubernetes CA',
     ])
       expect(said).toContain(`the old ${title} is refused by ${lab.controlPlanes.join(', ')}`);
+
     expect(said.includes('the Secrets key is not rotated: the run that began')).toBe(talos === '1.13.9');
     await lab.renewCredentials();
     expect(at(await lab.witness.get(SECRET), 'data')).toEqual(KEPT.data);
+
     await lab.eventually(() => expectHealthy(lab));
     // The last run was killed before its closing probe.
     expect((await lab.ichor('plan', 2)).text).toMatch(/^Plan for lab: test Services and DNS$/m);
@@ -164,6 +174,7 @@ test('a new Talos CA revokes the old talosconfig, and an encrypted bundle stays 
     createRedactor(secretValuesOf(await decrypted())).holdsSecret(readFileSync(join(folder, 'secrets.yaml'), 'utf8')),
   ).toBe(false);
   expect((await lab.ichor(rotate('etcd-ca'), 4)).text).toContain('`ichor rotate talos-ca` has not finished');
+
   await lab.addNodes('w-2');
   expect((await lab.ichor('apply --yes', 4)).text).toContain(
     'w-2 would get secrets that the other nodes are replacing',
@@ -221,6 +232,7 @@ test('an old Secrets key stays as long as a backup of its time, and an import ke
   const keysOnNode = () =>
     simulation.view('cp-1').run?.config?.facts.secrets.kubernetes.encryptionKeys.map((key) => key.split(':')[1]);
   await lab.witness.put(SECRET, KEPT);
+
   // Each rotation ends with a backup: the older one needs key3, and the newer one only key4.
   await lab.ichor(rotate('secrets-key'));
   await lab.wait(120_000);
@@ -235,6 +247,7 @@ test('an old Secrets key stays as long as a backup of its time, and an import ke
   );
   expect(at(await lab.witness.get(SECRET), 'data')).toEqual(KEPT.data);
   expect((await lab.ichor('plan')).text).toContain('Nothing to do');
+
   const imported = bundleFromMachineConfig(simulation.view('cp-1').run?.config?.text ?? '', folder);
   expect(imported).toMatchObject({ bundle: { ichor: { secretsKeyName: 'key4', retired: [{ name: 'key3' }] } } });
 });
@@ -302,6 +315,7 @@ test('a rotation keeps a CA that the file names, and no node is rebuilt or prune
   for (const command of ['rebuild --node w-1 --yes --confirm erase:w-1', 'apply --yes --prune'])
     expect((await lab.ichor(command, 4)).text).toContain('`ichor rotate talos-ca` has not finished');
   expect((await lab.ichor('status')).text).toContain('A rotation (talos-ca) has not finished');
+
   await lab.ichor(rotate('talos-ca'));
 
   for (const node of lab.nodes) expect(simulation.view(node).run?.config?.text).toContain(crt);

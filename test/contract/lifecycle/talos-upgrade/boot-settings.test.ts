@@ -161,6 +161,7 @@ test('a saved plan that sends the document after the boot keeps its steps, and g
   const world = await edited(file('v1.13.9'), file('v1.13.9', withImage(['tailscale'], SERVICE, ENV)));
   const { plan: now } = await world.plan();
   const needed = now.steps.find(({ kind }) => kind === 'upgrade')?.args['neededPlaces'] as string[];
+
   // The settings of each step as 0.6.0 planned them.
   const reviewedSends = new Map([
     ['upgrade/w-1', []],

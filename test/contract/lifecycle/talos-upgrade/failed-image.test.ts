@@ -57,6 +57,7 @@ test.each([
     );
     expect([exit, rollbacks(world)]).toEqual([3, ['cp-1 Rollback 1']]);
     expect(world.clock.now() - since).toBeLessThan(15 * MINUTE);
+
     const former = await operatorWorld(file({ planes }), { inside: world });
     expect((await former.plan()).plan.steps).toEqual([]);
     expect((await world.plan()).plan.steps.map(({ id }) => id)).toContain('upgrade/cp-1');

@@ -23,6 +23,7 @@ async function stopped(): Promise<OperatorWorld> {
   );
   await run.apply(stop.signal);
   await run.clock.advance(600_000);
+
   return run;
 }
 

@@ -34,6 +34,7 @@ async function passedOver(talos: Talos) {
     stop();
     queueMicrotask(() => world.simulation.fault('cp-1', { kind: 'boot-entry', entry: 'previous' }));
   });
+
   return { world, good, result: await world.apply() };
 }
 
@@ -55,6 +56,7 @@ test.each([
   const { run, installation } = machineOf(world);
   expect(installation?.current).toEqual(run?.image);
   expect(wanted === '' ? installation?.current : installation?.previous).toEqual(good);
+
   await boot(world, 'default');
   expect(await stepsOf(world)).toEqual([]);
 });
@@ -76,6 +78,7 @@ test('if no log shows the default, nothing is rolled back, and an upgrade needs 
   const { plan } = await (await within(inside, file('v1.11.6'))).plan();
   expect(plan.steps.map(({ kind }) => kind)).not.toContain('revert-boot');
   expect(JSON.stringify(plan.findings)).toContain("cannot tell whether that is GRUB's default");
+
   const world = await within(inside, file('v1.11.6', OTHER));
 
   expect(await world.apply()).toMatchObject({ exit: 4, hint: expect.stringContaining('--confirm install:cp-1') });
@@ -122,6 +125,7 @@ test("Talos' own revert is not taken for a choice in the menu", async () => {
   const inside = await edited(file('v1.13.10'), { confirmed }, SAVED['v1.13.9']);
   inside.simulation.fault('cp-1', { kind: 'boot-fails', talos: 'v1.13.10', message: 'read-only file system' });
   expect(await inside.apply()).toMatchObject({ exit: 3 });
+
   await inside.clock.advance(900_000);
   const world = await within(inside, file('v1.13.9', OTHER));
 

@@ -99,12 +99,14 @@ describe.each(MINORS)('Talos %s', (talos, kubernetes) => {
     expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [] } });
     expect(evidenceOf(after, 'match-image/cp-1')).toContain('has ExtensionServiceConfig/tailscale, ext-tailscale runs');
     expect(leftAlone(result)).toEqual([]);
+
     for (const node of ['cp-1', 'w-1']) {
       const { extensions } = await after.ask(node, (session) => readBootedImage(session));
       const service = await activeDocument(after, node, 'ExtensionServiceConfig', 'tailscale');
       expect(extensions.map(({ name }) => name)).toEqual(['tailscale']);
       expect(valueAt(service, 'environment')).toContain(`TS_HOSTNAME=${node}`);
     }
+
     expect(callsInTurn(after, 'Upgrade')).toEqual(['cp-1 Upgrade 1', 'w-1 Upgrade 1']);
 
     const without = await world({ talos, kubernetes }, { inside: before });
@@ -144,12 +146,14 @@ test('killed at each node between its documents and its image, and started again
     forget();
     faults.clear();
   }
+
   const last = await after.apply();
 
   expect(killed).toEqual([130, 130, 130]);
   expect(last, last.message).toMatchObject({ exit: 0, plan: { steps: [] } });
   expect(callsInTurn(after, 'Upgrade')).toEqual(['cp-2 Upgrade 1', 'cp-3 Upgrade 1', 'cp-1 Upgrade 1']);
   expect(fewest).toBe(2);
+
   for (const name of ['cp-1', 'cp-2', 'cp-3']) {
     const services = await after.ask(name, (session) => session.serviceList());
     expect(services.find(({ id }) => id === 'ext-tailscale')).toMatchObject({ state: 'Running' });

@@ -48,6 +48,7 @@ async function installed(image: string): Promise<OperatorWorld> {
   await world.apply(kill.signal);
   stop();
   await world.clock.advance(600_000);
+
   return world;
 }
 
@@ -58,6 +59,7 @@ async function neverBooted(planes: number[]): Promise<OperatorWorld> {
     onEvent: ({ kind }) => void (kind === 'condition' && kill.abort()),
   });
   await inside.apply(kill.signal);
+
   return inside;
 }
 

@@ -80,6 +80,7 @@ test('the plan gives the order for a Kubernetes that Cilium holds back, and no p
       ),
     },
   ]);
+
   for (const [kubernetes, cilium] of [
     ['v1.35.12', '1.19.6'],
     ['v1.35.12', '1.20.6'],

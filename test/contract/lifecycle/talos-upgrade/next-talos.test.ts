@@ -37,6 +37,7 @@ async function applyAndImport(world: OperatorWorld): Promise<string> {
   const { text, findings, variables } = await importRunning(world);
   expect(findings.filter(({ severity }) => severity === 'error')).toEqual([]);
   expect(text).not.toContain('PRIVATE KEY');
+
   const secretOf = valuesIn(Object.fromEntries(variables.map(({ name, value = '' }) => [name, value])));
   await expectSettled(await operatorWorld({ text }, { inside: world, secretOf }));
   return text;
@@ -56,6 +57,7 @@ test.each([
   expect(plan.findings.filter(({ rule }) => rule === 'talos-without-notes')).toHaveLength(from === to ? 0 : 1);
   expect(imported).toContain('FutureConfig');
   expect(imported).not.toMatch(/word: hush/);
+
   const running = await activeText(world, 'w-2');
   expect(running.match(/hush/g)).toHaveLength(patches.length);
   expect(running.includes('KubeClusterConfig')).toBe(from !== 'v1.13.9');

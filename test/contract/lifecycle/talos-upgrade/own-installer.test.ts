@@ -52,6 +52,7 @@ test('it comes up, refuses a new version with the old digest, and upgrades with 
   const { plan } = await (await operatorWorld(raised, { inside: world, confirmed })).plan();
   expect(plan.findings).toContainEqual(expect.objectContaining({ rule: 'installer-stale', severity: 'error' }));
   expect(plan.steps).toEqual([]);
+
   const forced = await operatorWorld(raised, { inside: world, confirmed: ['install:ryzen'] });
   expect((await forced.plan()).plan.steps.map(({ id }) => id)).toContain('upgrade/ryzen');
 

@@ -105,6 +105,7 @@ describe('when all control planes run Talos 1.14', () => {
       message: expect.stringContaining('does not start on the data of 3.7'),
     });
     expect(world.clock.now() - begun).toBeLessThan(15 * 60_000);
+
     await world.clock.advance(300_000);
     expect(stateOf(world, 'cp-1')).toMatchObject({ talos: 'v1.13.8', etcd: 'failed' });
     expect(JSON.stringify(await world.status())).toContain('After a rollback, `ichor rollback cp-1`');

@@ -69,6 +69,7 @@ test.each([
   expect(outcomes.filter(({ kind }) => kind === 'failed').map(({ step }) => step.id)).toEqual([failing]);
   expect(disturbingCalls(world)).toEqual(before);
   expect(drainOf(world)).toBeUndefined();
+
   world.simulation.faults.clear();
   await expectUpgradeAfterPrecautions(world);
 });

@@ -125,6 +125,7 @@ describe('other extensions in the same version', () => {
     );
     expect(fewest()).toBe(2);
     expect(callsInTurn(after, 'Upgrade')).toEqual(IN_TURN.map((name) => `${name} Upgrade 1`));
+
     // What was cordoned for that is open again.
     expect((await after.kubernetesNodes()).map(({ unschedulable }) => unschedulable)).toEqual(names.map(() => false));
   });
@@ -183,6 +184,7 @@ describe.each([
     const unpulled = await newer.apply();
     const untouched = callsInTurn(on, 'Upgrade');
     faults.clear();
+
     // The reply of the first is lost, the second breaks before it arrives, the third finds a lock held once.
     faults.add({ machine: 'cp-2', method: 'Upgrade', nth: 1, fault: { kind: 'reply-lost' } });
     faults.add({ machine: 'cp-3', method: 'Upgrade', nth: 1, fault: { kind: 'broken' } });
@@ -252,6 +254,7 @@ describe('a node that does not come back as it should', () => {
     const on = await world({});
     await on.apply();
     const named = await world({ image: `{ installer: "${own}", extensions: [iscsi-tools] }` }, { inside: on });
+
     // The image that was built lacks what the spec says of it.
     named.images.set(own, { talos: 'v1.13.8', extensions: [] });
 

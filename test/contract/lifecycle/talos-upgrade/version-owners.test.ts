@@ -34,6 +34,7 @@ function tuppr(product: string, version: string, phase = 'Completed'): void {
 beforeAll(async () => {
   home = await operatorWorld({ text: fileAt('v1.13.7') });
   await home.apply();
+
   for (const kind of ['TalosUpgrade', 'KubernetesUpgrade']) {
     const plural = `${kind.toLowerCase()}s`;
     home.put(`/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${plural}.${GROUP}`, {
@@ -43,6 +44,7 @@ beforeAll(async () => {
       spec: { group: GROUP, scope: 'Cluster', names: { kind, plural }, versions: [{ name: 'v1alpha1' }] },
     });
   }
+
   const labels = { app: 'tuppr' };
   const pod = { containers: [{ name: 'manager', image: 'tuppr' }], tolerations: [{ operator: 'Exists' }] };
   home.put('/apis/apps/v1/namespaces/default/deployments/upgrades', {

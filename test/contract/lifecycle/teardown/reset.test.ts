@@ -70,6 +70,7 @@ test.each([
   const run = await edited(TEXT, { confirmed: ['w-1'], latencies: { firmware: 150_000 } }, saved);
   const disk = diskWith(run, 'w-1', label) ?? '';
   const { boots } = run.simulation.view('w-1').machine;
+
   // The disk is gone for the moment of the wipe.
   const stop = run.simulation.onChange(() => {
     const { machine, run: now } = run.simulation.view('w-1');

@@ -68,6 +68,7 @@ async function killed(
   };
   const result = await run(world, operation, {}, stop.signal);
   faults.next = next;
+
   return calls >= nth ? undefined : result;
 }
 
@@ -96,6 +97,7 @@ async function killedAtEveryCall(
           machine.installation?.etcd !== undefined,
         ]),
     );
+
   for (let [runs, nth] = [0, 1]; runs < 120; runs += 1) {
     const before = total();
     const result = await killed(world, operation(), nth);
@@ -104,6 +106,7 @@ async function killedAtEveryCall(
     faults.clear();
     nth = total() === before ? nth + 1 : 1;
   }
+
   throw new Error('no run has ended');
 }
 
@@ -119,10 +122,12 @@ describe('a run that is killed at every call', () => {
 
     expect(result, result.message).toMatchObject({ exit: 0 });
     expect(count(world, 'Reset')).toEqual({ 'cp-1': 1, 'cp-2': 1 });
+
     for (const vmid of [303, 311]) {
       const config = await proxmoxAdmin(world.proxmox).config(vmid);
       expect(Object.keys(config).filter((key) => key.startsWith('unused'))).toEqual([]);
     }
+
     expect(births(world)).toBe(2);
     for (const node of NODES) expect(await activeText(world, node)).not.toContain('ichor-rebuild');
     expect((await world.plan()).plan).toMatchObject({ steps: [], differences: [] });
@@ -265,6 +270,7 @@ test.each(Object.entries(REFUSALS))(
 
     expect(`${message} ${hint}`).toMatch(says);
     expect(exit).not.toBe(0);
+
     // The nodes validate their new configs in dry runs, which count as calls too.
     expect(world.changes().filter((call) => !call.includes('ApplyConfiguration'))).toEqual([]);
     expect(await configs()).toEqual(before);
@@ -396,6 +402,7 @@ describe('what a wipe without a reset would leave behind', () => {
         const iso = images.find(({ volid }: { volid: string }) => volid.endsWith('.iso')).volid;
         await admin.set(311, { ide0: `${iso},media=cdrom` });
         simulation.act('w-1', wipeAndRestart);
+
         return rebuild({ node: 'w-1' });
       },
     ],
@@ -500,6 +507,7 @@ test.each([false, true])(
       confirmed: ['destroy:home/system-disks', ...NODES.map((node) => `skip:way-back/${node}`)],
     });
     expect(await killed(world, rebuildAll({ wipeDisk }), 1, /^Reset$/)).toBeUndefined();
+
     await world.clock.advance(10 * 60_000);
     const asked: unknown[] = [];
 

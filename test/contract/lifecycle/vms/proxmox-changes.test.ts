@@ -46,10 +46,12 @@ async function running(first: Edit = {}, host: Partial<ProxmoxDefinition> = {}) 
   const world = await operatorWorld(file(first), { proxmox: (made) => ({ ...made, mappings: MAPPINGS, ...host }) });
   const result = await world.apply();
   expect(result, result.message).toMatchObject({ exit: 0 });
+
   const edited = (edit: Edit, confirmed: readonly string[] = [], more: WorldOptions = {}) =>
     operatorWorld(file({ ...first, ...edit }), { inside: world, confirmed, ...more });
   const machine = (name = 'w-1') => world.simulation.view(name).machine;
   const calls = (name: string) => world.simulation.faults.calls.get(`proxmox ${name}`) ?? 0;
+
   return { world, edited, machine, calls, admin: proxmoxAdmin(world.proxmox) };
 }
 
@@ -129,6 +131,7 @@ test('cores, memory, a PCI device and a TPM wait for the consent to a reboot, an
     hint: expect.stringContaining('--confirm reboot:w-1'),
   });
   expect(calls('update')).toBe(updates);
+
   await expectSettled(await edited({ worker: `${edit.worker}, disks: [{ size: 9GiB }]` }, ['reboot:w-1']));
 
   expect(machine()).toMatchObject({ boots: boots + 1, definition: { cores: 6, memoryBytes: 8 * GIB } });
@@ -235,6 +238,7 @@ test.each([
     expect(await (await edited(edit, ['reboot:w-1'])).apply(stop.signal)).toMatchObject({
       exit: kind === 'reply-held' ? 130 : 0,
     });
+
     world.simulation.faults.clear();
     await expectSettled(await edited(edit, ['reboot:w-1']));
 
@@ -252,6 +256,7 @@ describe("a host's memory", () => {
       exit: 2,
       hint: expect.stringContaining('until w-1 has given'),
     });
+
     await expectSettled(await edited(edit, ['reboot:cp-1', 'reboot:w-1']));
 
     expect(machine('cp-1').definition.memoryBytes).toBe(8 * GIB);
@@ -335,6 +340,7 @@ test('`remove` deletes a VM only with a consent for each data disk, and a run th
     exit: 4,
     hint: expect.stringContaining('erase:w-1/scsi1'),
   });
+
   const onEvent: WorldOptions['onEvent'] = ({ kind, step }) =>
     kind === 'step-done' && step === 'reset-node/w-1' && stop.abort();
   expect(await (await edited({}, confirmed, { onEvent })).work(work, stop.signal)).toMatchObject({ exit: 130 });
@@ -400,6 +406,7 @@ describe('network cards', () => {
     );
     const [first, second] = machine().definition.links;
     expect(machine().definition.links.map(({ mtu }) => mtu)).toEqual([1450, 9000, undefined]);
+
     const edit = { worker: 'mtu: 1400, nics: [{ bridge: vmbr0 }]' };
 
     await expectSettled(await edited(edit, ['reboot:w-1']));

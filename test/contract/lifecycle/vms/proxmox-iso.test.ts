@@ -47,6 +47,7 @@ test('the ISO leaves after each install, and returns before each wipe of the sys
   await expectDone(wipeDisk(world));
   expect((await world.plan()).observation.nodes[1]?.reached.kind).toBe('maintenance');
   await expect(migrate(world)).rejects.toThrow('local cdrom image');
+
   await expectDone(world.apply());
   expect(await driveOf(world)).toBe(EMPTY);
 
@@ -74,6 +75,7 @@ test('a run that stops before the ejection leaves it to the next, and a VM of Ic
     void (kind === 'step-done' && step?.startsWith('apply-config/') && stop.abort());
   const stopped = await open({ onEvent });
   expect(await stopped.apply(stop.signal)).toMatchObject({ exit: 130 });
+
   const admin = proxmoxAdmin(stopped.proxmox);
   const { description = '', ide0 = '' } = await admin.config(311);
   const world = await open({ inside: stopped, computer: 'other' });

@@ -66,6 +66,7 @@ test('a machine that is made again has its MAC address, UUID and number again', 
     const fault = { kind: 'refused', code: 'Internal', message: 'start failed: QEMU exited with code 1' } as const;
     world.simulation.faults.add({ machine: 'proxmox', method: 'start', fault });
     expect(await world.apply()).toMatchObject({ exit: 3, message: expect.stringContaining(fault.message) });
+
     const { net0, smbios1 } = await configOf(world, 301);
     return [net0, smbios1];
   };

@@ -43,12 +43,14 @@ test.each<[string, (admin: Admin) => Promise<unknown>, refused: Name[], working:
   const snapshots = { save: (chunks: AsyncIterable<Uint8Array>) => buffer(Readable.from(chunks)).then(() => 'saved') };
   const world = await operatorWorld(FILE, { confirmed: ['erase:w-1', 'erase:cp-1', 'destroy:home'], snapshots });
   expect(await world.apply()).toMatchObject({ exit: 0 });
+
   await arrange(proxmoxAdmin(world.proxmox));
 
   for (const name of refused) {
     const answer = await world.using((one) => one.preview(OPERATIONS[name](), signal)).then(() => 'a plan', messageOf);
     expect(answer, name).toContain(obstacle);
   }
+
   for (const name of working) {
     const result = await world.using((one) => one.run(OPERATIONS[name](), {}, signal));
     expect(result, result.message).toMatchObject({ exit: 0 });

@@ -48,6 +48,7 @@ const runningVm = async (more: Partial<ProxmoxDefinition> = {}) => {
   };
   const first = await look();
   if (first === undefined) throw new Error('no VM');
+
   const planned = { ...plannedVm(first), system: 'local-lvm:vm-301-disk-1' };
   const act = (call: 'stop' | 'delete' | 'replaceSystemDisk', uuid = planned.uuid) =>
     clock.run(machines[call](node, { ...planned, uuid }, caller));

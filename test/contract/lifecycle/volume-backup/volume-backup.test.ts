@@ -85,6 +85,7 @@ describe('the password', () => {
       exit: 4,
       hint: expect.stringContaining('writes it from the cluster'),
     });
+
     await world.apply();
     expect(file.password).toBe('sample');
 

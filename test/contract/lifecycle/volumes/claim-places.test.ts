@@ -36,12 +36,14 @@ async function edited([before, after]: readonly string[], path: string, mount?: 
   const confirmed = ['reboot:cp-1', 'erase:cp-1/nvme0n1'];
   const world = await operatorWorld(FILE + before, { inside: (await base())(), confirmed });
   expect((await world.apply()).exit).toBe(0);
+
   world.put('/api/v1/persistentvolumes/pv', {
     apiVersion: 'v1',
     kind: 'PersistentVolume',
     metadata: { name: 'pv' },
     spec: { hostPath: { path }, capacity: { storage: '1Gi' }, claimRef: { namespace: 'kube-system', name: 'photos' } },
   });
+
   if (mount !== undefined)
     world.put('/api/v1/namespaces/kube-system/pods/db', {
       apiVersion: 'v1',
@@ -54,6 +56,7 @@ async function edited([before, after]: readonly string[], path: string, mount?: 
       },
       status: { phase: 'Running' },
     });
+
   await world.clock.advance(60_000);
   return operatorWorld(FILE + after, { inside: world, confirmed });
 }

@@ -14,6 +14,7 @@ test('the only key of an encrypted volume goes only when the node has booted wit
   const [old, next] = ['{ slot: 0, nodeID: {} }', '{ slot: 1, tpm: {} }'];
   const first = await operatorWorld({ text: file(old) });
   expect(await first.apply()).toMatchObject({ exit: 0 });
+
   const withKeys = (...keys: string[]) => operatorWorld({ text: file(...keys) }, { inside: first });
 
   const refused = await (await withKeys('{ slot: 0, tpm: {} }')).apply();

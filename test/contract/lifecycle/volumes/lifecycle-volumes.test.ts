@@ -215,6 +215,7 @@ describe('volumes of a running node', () => {
     expect(plan.findings.map(({ message }) => message)).toEqual([
       'cp-1: u-data grows at the next boot, from 21.5 GB (20.0 GiB) to 64.4 GB (60.0 GiB)',
     ]);
+
     world.simulation.fault('cp-1', { kind: 'restart' });
     await world.clock.advance(120_000);
     expect(volumesOn(world)).toContain('u-data ready 60.0');
@@ -401,6 +402,7 @@ describe('disks that were used before', () => {
         message: expect.stringContaining(what),
         hint: expect.stringContaining('--confirm erase:cp-1/sda'),
       });
+
     expect(refused.simulation.faults.calls.get('cp-1 ApplyConfiguration')).toBeUndefined();
 
     const { plan } = await (await simulated('', { ...options, confirmed: ['cp-1/sda'], inside: refused })).plan();

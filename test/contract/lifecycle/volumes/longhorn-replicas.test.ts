@@ -34,6 +34,7 @@ async function addVolume(world: OperatorWorld, nodes: readonly string[]): Promis
       spec: { group: 'longhorn.io', scope: 'Namespaced', names: { kind, plural }, versions },
     });
   }
+
   await world.clock.advance(10_000);
   const put = (kind: string, name: string, spec: object) => {
     const metadata = { name, namespace: 'longhorn-system' };

@@ -37,11 +37,13 @@ async function open(wiped: Wiped, { state = 'detached', replicas = 3, nodes = 3 
   const restore = await installed(`${wiped} ${nodes}`, async () => {
     const world = await operatorWorld(fileWith(before, nodes));
     expect(await world.apply()).toMatchObject({ exit: 0 });
+
     for (const kind of ['Volume', 'Replica'])
       world.put(
         `/apis/apiextensions.k8s.io/v1/customresourcedefinitions/${kind.toLowerCase()}s.longhorn.io`,
         definition(API.apiVersion, kind) ?? {},
       );
+
     await world.clock.advance(60_000);
     return saveWorld(world);
   });
@@ -52,6 +54,7 @@ async function open(wiped: Wiped, { state = 'detached', replicas = 3, nodes = 3 
     spec: { numberOfReplicas: replicas },
     status: { state },
   });
+
   return world;
 }
 
@@ -80,6 +83,7 @@ async function adviceOfRun(inside: OperatorWorld, wiped: Wiped): Promise<string>
   });
   await world.apply(stop.signal);
   expect(JSON.stringify(world.events)).not.toContain('skip:gate');
+
   return advice;
 }
 
@@ -94,6 +98,7 @@ async function follow(world: OperatorWorld, advice: string): Promise<void> {
     ),
   ];
   expect(commands.length, advice).toBeGreaterThan(0);
+
   for (const [, plural = '', names = '', patch] of commands)
     for (const name of names.split(' '))
       await world.withKubernetes<unknown>(({ objects }) =>
@@ -146,6 +151,7 @@ const ADVISERS: Record<string, (world: OperatorWorld, planned: string) => Promis
       },
     });
     await world.work({ verb: 'reboot', node: 'cp-2' } as NodeWork, stop.signal);
+
     return advice;
   },
 };
@@ -158,6 +164,7 @@ test.each(Object.keys(ADVISERS))('the commands of %s register a wiped disk again
     { rule: 'storage-degraded', severity: 'warning' },
     { rule: 'longhorn-disk-broken', severity: 'warning', nodes: ['cp-1'], summary: expect.stringContaining(REASON) },
   ]);
+
   await follow(world, (await ADVISERS[adviser]?.(world, planned)) ?? '');
 
   expect([await soundReplicas(world), await storageCauses(world)]).toEqual([3, []]);
@@ -200,6 +207,7 @@ describe.each<Wiped>(['EPHEMERAL', 'u-longhorn'])('a rolling wipe of %s', (wiped
     expect((await world.plan()).plan.findings).toContainEqual(
       expect.objectContaining({ rule: 'replicas-not-rebuilt', message: expect.stringContaining('photos') }),
     );
+
     for (const [words, left] of [
       [REASON, 2],
       [REASON, 1],
@@ -210,6 +218,7 @@ describe.each<Wiped>(['EPHEMERAL', 'u-longhorn'])('a rolling wipe of %s', (wiped
       expect([advice, await soundReplicas(world)]).toEqual([expect.stringContaining(words), left]);
       await follow(world, advice);
     }
+
     await follow(world, await adviceOfRun(world, wiped));
 
     expect([(await world.apply()).exit, await soundReplicas(world)]).toEqual([0, 3]);
@@ -302,6 +311,7 @@ test("Longhorn's volume is not renamed unattended, or under a running replica", 
     exit: 4,
     message: expect.stringContaining('in use by the Longhorn volume photos'),
   });
+
   await run(world, convergeUnattended('all', false));
   expect(await soundReplicas(world)).toBe(3);
 });

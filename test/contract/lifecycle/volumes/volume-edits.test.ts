@@ -400,6 +400,7 @@ describe.each<[Form, Form]>([
       expect(one.findings.map(({ message }) => message).join()).toContain(`from a ${from} to a ${to} at`);
       expect(namesClaim(one)).toBe(true);
     }
+
     expect(await upgrade.apply()).toMatchObject({ exit: 4, message: expect.stringContaining('hides its data') });
     expect(hasFile(world)).toBe(true);
     await reboot(world);

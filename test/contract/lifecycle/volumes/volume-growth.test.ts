@@ -18,6 +18,7 @@ async function clusterWith(volumes: Record<string, object>) {
   declare(volumes);
   await own.ichor('apply --yes');
   const partition = (name: string) => findPartition(own.simulation.view('m51').machine, `u-${name}`)?.partition;
+
   return { ...own, declare, partition };
 }
 
@@ -35,6 +36,7 @@ test.each([
   const status = await ichor('status --verbose');
   expect(status).toMatch(/cp-1: u-data grows at the next boot, from 20.0 GB .* to 50.0 GB/);
   expect(status).toMatch(/█ u-data 20.0 GB .* · free 194.7 GB/);
+
   await ichor('plan');
   await ichor(REBOOT);
   expect(partition('data')).toEqual({ ...before, size: bytes });
@@ -46,6 +48,7 @@ test.each([
 test('a size that is taken back before the boot changes nothing', async () => {
   const { ichor, declare, partition } = await clusterWith({ data: { size: '20GB' } });
   const before = partition('data');
+
   for (const size of ['40GB', '20GB']) {
     declare({ data: { size } });
     await ichor('apply --yes');
@@ -66,6 +69,7 @@ test('a new volume waits until its neighbour has grown', async () => {
   await ichor('apply --yes');
   declare({ data: { size: '40GB' }, more: { size: '10GB' } });
   expect(await ichor('apply --yes', 4)).toContain('Run `ichor reboot cp-1` first');
+
   await ichor(REBOOT);
   await ichor('apply --yes');
 

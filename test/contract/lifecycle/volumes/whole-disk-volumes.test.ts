@@ -73,6 +73,7 @@ test('a running node gets no volume whose selector matches none of its disks', a
 
   expect(await planOf(byKey)).toEqual({ hasSteps: false, isRefused: true });
   expect(await planOf('', byPatch)).toEqual({ hasSteps: false, isRefused: true });
+
   // The driver may bring the disk.
   expect(await planOf(byKey, '{ machine: { kernel: { modules: [{ name: nbd }] } } }')).toEqual({
     hasSteps: true,

@@ -19,6 +19,7 @@ export function announcedHarm(outcome: Outcome, pinnedTo: string | undefined): r
   if (forgetsNode || steps.some((step) => step.node === pinnedTo && erasesFiles(step))) harm.push('lost-file');
   if (steps.some((step) => traitsOf(step).startsEtcd === 'empty')) harm.push('lost-objects');
   if (interruptsCluster && steps.some(({ kind }) => kind === 'send-secrets')) harm.push('lost-tokens');
+
   return harm;
 }
 

@@ -38,6 +38,7 @@ export class Application {
   async check(): Promise<void> {
     const client = this.#client;
     if (client === undefined) return;
+
     const start = Date.now();
     const outages = this.#outages.splice(0);
     this.#isDue = false;
@@ -47,6 +48,7 @@ export class Application {
     await Promise.all([client.expectFile(), client.expectToken(this.#nodes), client.expectPage(this.#nodes)]);
     this.#allowed.clear();
     if (outages.length > 0) throw new Error(`witness: an outage that no plan announced:\n${outages.join('\n')}`);
+
     this.#log(`witness: the application works, and has its data (${Math.round((Date.now() - start) / 1_000)} s)`);
   }
 
@@ -95,6 +97,7 @@ export class Application {
   async watch(command: string, ended: Promise<Outcome>, planned: readonly string[]): Promise<void> {
     const client = this.#client;
     if (client === undefined) return;
+
     const known = this.#nodes.map(({ address }) => address);
     const samples = await sampleUntil(ended, {
       addresses: this.#pinnedTo === undefined ? [] : [...new Set([...known, ...planned])],
@@ -103,8 +106,10 @@ export class Application {
     });
     const outcome = await ended;
     if (!outcome.events.some(({ kind }) => kind === 'step-started')) return;
+
     this.allow(...announcedHarm(outcome, this.#pinnedTo));
     this.#isDue = outcome.code === 0 && keepsCluster(command, outcome);
+
     for (const outage of outagesIn(samples)) {
       this.#log(`witness: ${outage}`);
       if (!this.#allowed.has('outage')) this.#outages.push(`during ichor ${command}, ${outage}`);
@@ -118,6 +123,7 @@ export class Application {
     if (isNew) await client.deploy();
     await client.expectSecret();
     if (needsFile) this.#pinnedTo = homeOfFile(this.#nodes);
+
     // A restore may bring back an earlier selector.
     await client.pinTo(this.#pinnedTo ?? '');
     if (this.#allowed.has('lost-tokens')) await client.restartCaller();

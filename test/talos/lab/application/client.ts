@@ -35,6 +35,7 @@ export class ApplicationClient {
         isControlPlane: at(node, 'metadata', 'labels', 'node-role.kubernetes.io/control-plane') !== undefined,
       }));
       if (nodes.length === 0) throw new Error('the API lists none');
+
       return nodes;
     });
   }

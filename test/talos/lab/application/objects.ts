@@ -36,6 +36,7 @@ export function applicationObjects(): readonly object[] {
   const labels = { 'pod-security.kubernetes.io/enforce': 'privileged' };
   const service = { type: 'NodePort', selector: WEB_PODS.matchLabels, ports: [{ port: 8080, nodePort: NODE_PORT }] };
   const budget = { selector: WEB_PODS, maxUnavailable: 1, unhealthyPodEvictionPolicy: 'AlwaysAllow' };
+
   return [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE, labels } },
     { apiVersion: 'v1', kind: 'Secret', metadata: { name: 'page' }, stringData: { 'index.html': GREETING } },
@@ -61,6 +62,7 @@ export function volumeUser(name: string): readonly object[] {
   const common = { accessModes: ['ReadWriteOnce'], storageClassName: '' };
   const volume = { ...common, capacity: size, csi: { driver: 'lab.test', volumeHandle: name } };
   const claim = { ...common, resources: { requests: size }, volumeName: name };
+
   return [
     deployment(name, 1, {
       containers: [{ ...CONTAINER, command: IDLE, volumeMounts: [{ name: 'data', mountPath: '/data' }] }],
@@ -78,6 +80,7 @@ export function visit(name: string, nodes: readonly string[]): readonly object[]
   const containers = [
     { ...CONTAINER, command: ['sh', '-c', VISIT, name], terminationMessagePolicy: 'FallbackToLogsOnError' },
   ];
+
   return [
     { apiVersion: 'v1', kind: 'Service', metadata: { name, labels }, spec: service },
     ...nodes.map((nodeName) => ({
@@ -97,6 +100,7 @@ function web(): object {
     volumeMounts: [{ name: 'page', mountPath: '/page' }],
   };
   const spread = { maxSkew: 1, topologyKey: 'kubernetes.io/hostname', whenUnsatisfiable: 'ScheduleAnyway' };
+
   return deployment('web', 2, {
     // As PID 1, httpd ignores SIGTERM. It serves for this long, while the proxies drop its address.
     terminationGracePeriodSeconds: 3,

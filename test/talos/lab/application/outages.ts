@@ -18,6 +18,7 @@ export function outagesIn(samples: readonly Sample[]): readonly string[] {
     if (isServed) gaps.push([]);
     else gaps.at(-1)?.push(time);
   }
+
   return gaps.flatMap((times) => {
     const [start = 0] = times;
     const ms = (times.at(-1) ?? 0) - start;
@@ -39,6 +40,7 @@ export async function sampleUntil(ended: Promise<unknown>, visitor: Visitor): Pr
   const over = ended.then(() => 'over' as const);
   const firstOf = (addresses: readonly string[]): Promise<readonly string[]> =>
     Promise.any(addresses.map((address) => visitor.request(address).then(() => [address])));
+
   for (let serving: readonly string[] = []; ;) {
     const round = firstOf(serving).catch(() => firstOf(visitor.addresses).catch(() => []));
     const answer = await Promise.race([over, round]);
