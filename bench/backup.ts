@@ -13,7 +13,8 @@ import { largeSnapshot } from '../test/support/large-database.ts';
 import { benchEnvironment, type BenchResult } from './measure.ts';
 import { bringUpSimulated, specOf } from './simulated-cluster.ts';
 
-const [SMALL, LARGE] = [20e6, 2 * 2 ** 30];
+const SMALL = 20e6;
+const LARGE = 2 * 2 ** 30;
 const NOTE_PEAK =
   "process.on('exit', () => require('node:fs').writeFileSync('peak', `${process.resourceUsage().maxRSS}`));";
 

@@ -17,7 +17,8 @@ export interface Took {
 export async function ichor(folder: string, ...words: readonly string[]): Promise<Took> {
   const begin = performance.now();
   const child = startIchor(folder, ...words);
-  let [stdout, stderr] = ['', ''];
+  let stdout = '';
+  let stderr = '';
   let firstMs: number | undefined;
   child.stdout?.on('data', (chunk: Buffer) => {
     firstMs ??= performance.now() - begin;

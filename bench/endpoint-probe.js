@@ -4,7 +4,8 @@ import { execFileSync } from 'node:child_process';
 import { get } from 'node:https';
 
 const config = JSON.parse(execFileSync('kubectl', ['config', 'view', '--raw', '--minify', '--output', 'json']));
-const [{ cluster }, { user }] = [config.clusters[0], config.users[0]];
+const { cluster } = config.clusters[0];
+const { user } = config.users[0];
 const tls = {
   ca: Buffer.from(cluster['certificate-authority-data'], 'base64'),
   cert: Buffer.from(user['client-certificate-data'], 'base64'),

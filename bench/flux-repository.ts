@@ -45,7 +45,8 @@ export function fluxRepository(size: number): ReadonlyMap<string, string> {
   ]);
 
   for (const [name, [namespace, values]] of [...Object.entries(CHAIN), ...others]) {
-    const [list, folder] = [`kubernetes/apps/${namespace}/kustomization.yaml`, `kubernetes/apps/${namespace}/${name}`];
+    const list = `kubernetes/apps/${namespace}/kustomization.yaml`;
+    const folder = `kubernetes/apps/${namespace}/${name}`;
     const start = `namespace: ${namespace}\ncomponents: [../../common]\nresources:\n`;
     const own = { path: `./${folder}/app`, targetNamespace: namespace, postBuild: { substitute: { APP: name } } };
     files

@@ -11,7 +11,8 @@ export async function processorSeconds(cwd: string, words: readonly string[], ex
     env: { ...benchEnvironment(), XDG_STATE_HOME: join(cwd, 'tmp/state') },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
-  let [times, output] = ['', ''];
+  let times = '';
+  let output = '';
   child.stdout.on('data', (chunk: Buffer) => (times += chunk.toString()));
   child.stderr.on('data', (chunk: Buffer) => (output += chunk.toString()));
   const [code] = await once(child, 'close');

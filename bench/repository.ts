@@ -12,7 +12,8 @@ import { median, type BenchResult } from './measure.ts';
 import { specOf } from './simulated-cluster.ts';
 import { processorSeconds } from './processor-time.ts';
 
-const [USUAL, LARGE] = [150, 1_500];
+const USUAL = 150;
+const LARGE = 1_500;
 const ROUNDS = 3;
 const SPEC = `${specOf(3).replace('network: { ', 'network: { cni: none, ')}${CHAIN_KEYS}`;
 

@@ -14,7 +14,8 @@ import { ichor } from './command.ts';
 import { median, type BenchResult } from './measure.ts';
 import { bringUpSimulated, specOf } from './simulated-cluster.ts';
 
-const [FEW, MANY] = [100, 1_000];
+const FEW = 100;
+const MANY = 1_000;
 
 export async function benchRunning(): Promise<readonly BenchResult[]> {
   const { few, many } = await withCluster(MANY, (large) =>
@@ -72,7 +73,9 @@ interface Looks {
 
 /** Medians. The speed of a shared host changes within minutes, so the small cluster is looked at before and after each look at the large one. */
 async function lookInTurn(small: string, large: string): Promise<{ readonly few: Looks; readonly many: Looks }> {
-  const [few, many]: [Looks[], Looks[]] = [[await look(small)], []];
+  const few: Looks[] = [await look(small)];
+  const many: Looks[] = [];
+
   for (let round = 0; round < 3; round += 1) {
     few.push(await look(small));
     many.push(await look(large));

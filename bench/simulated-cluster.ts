@@ -72,7 +72,8 @@ export async function bringUpSimulated(spec: string, latencies: Partial<Latencie
 export function specOf(size: number): string {
   const nodes = Array.from({ length: size }, (_, index) => {
     const role = index < 3 ? 'controlplane' : 'worker';
-    const [rack, place] = [Math.floor(index / 200), (index % 200) + 10];
+    const rack = Math.floor(index / 200);
+    const place = (index % 200) + 10;
     const mac = `00:23:24:00:${[rack, place].map((part) => part.toString(16).padStart(2, '0')).join(':')}`;
     return `  node-${index}: { role: ${role}, platform: metal, address: 10.20.${rack}.${place}, mac: "${mac}", install: { disk: { serial: S${index} } } }`;
   });

@@ -49,7 +49,8 @@ function resultOf(
   took: ReadonlyMap<string, number>,
   waited: ReadonlyMap<string, number>,
 ): BenchResult {
-  const [ours = Number.NaN, theirs = Number.NaN] = [waited.get(command), waited.get('talhelper')];
+  const ours = waited.get(command) ?? Number.NaN;
+  const theirs = waited.get('talhelper') ?? Number.NaN;
   const times = [...waited]
     .map(([name, ms]) => `${name} ${ms.toFixed(0)} (${took.get(name)?.toFixed(0)}) ms`)
     .join(', ');

@@ -71,7 +71,8 @@ async function measure(): Promise<Round> {
         process.stderr.write(`  ${now().toFixed(1)} s ${step || condition.message}\n`);
     }
 
-    const [done, judged] = [await ended, await healthy];
+    const done = await ended;
+    const judged = await healthy;
     if (apply.exitCode !== 0 || sent === undefined || judged === undefined)
       throw new Error(`the bring-up did not end well: Ichor's exit code is ${apply.exitCode}`);
 

@@ -13,7 +13,8 @@ import { builtIchor } from '../test/talos/cluster/folder.ts';
 import { addressOf, KNOWN_BAD_ACCEPTED, VM } from '../test/talos/cluster/site.ts';
 import type { BenchResult } from './measure.ts';
 
-const [OLDER, NEWER] = ['1.13.9', '1.14.1'] as const;
+const OLDER = '1.13.9';
+const NEWER = '1.14.1';
 /** For what a node still does when it is called healthy. */
 const SETTLE_MS = 30_000;
 const SNAPSHOT = 'before-upgrade';

@@ -62,7 +62,8 @@ const BY_HAND: Way = {
 };
 
 export async function benchTalos(): Promise<readonly BenchResult[]> {
-  const [theirs, ours] = [await measure('talosctl', BY_HAND), await measure('Ichor', WITH_ICHOR)];
+  const theirs = await measure('talosctl', BY_HAND);
+  const ours = await measure('Ichor', WITH_ICHOR);
   const ratio = (name: string, own: number, other: number, peer: string): BenchResult => ({
     name,
     value: own / Math.max(other, PROBE_MS / 1000),

@@ -28,8 +28,10 @@ function watchFor(clusters: number, rounds: number): Watched {
 }
 
 function memoryOf(nodes: string, { rounds, idleBytes }: Watched): readonly BenchResult[] {
-  const [early, late] = [rounds[9]?.heapBytes, rounds[99]?.heapBytes];
+  const early = rounds[9]?.heapBytes;
+  const late = rounds[99]?.heapBytes;
   if (early === undefined || late === undefined) return [];
+
   const mebibytes = (bytes: number): string => (bytes / 2 ** 20).toFixed(1);
   const detail = `${mebibytes(late)} and ${mebibytes(early)} MiB; ${mebibytes(idleBytes)} MiB before the command`;
   const name = `memory of ichor watch with ${nodes} nodes, after 100 rounds against 10`;

@@ -28,7 +28,8 @@ if (process.config.variables.node_shared_openssl || !readFileSync(process.execPa
 
 ensurePackages();
 const name = `ichor-${process.platform}-${process.arch === 'x64' ? 'amd64' : process.arch}`;
-const [work, out] = [join(root, 'dist', `.binary-${process.pid}`), join(root, 'dist', 'binary')];
+const work = join(root, 'dist', `.binary-${process.pid}`);
+const out = join(root, 'dist', 'binary');
 process.once('exit', () => rmSync(work, { recursive: true, force: true }));
 // The code cache fits only the Node.js that has made it.
 run(process.execPath, ['tools/build.js', '--cli', '--out', `.binary-${process.pid}`]);

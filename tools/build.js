@@ -80,7 +80,8 @@ function bundle(input, codeSplitting) {
 }
 
 function checkBudget({ fileName, code, modules }) {
-  const [size, budget = Infinity] = [Buffer.byteLength(code), BUDGETS[fileName]];
+  const size = Buffer.byteLength(code);
+  const budget = BUDGETS[fileName] ?? Infinity;
   if (size <= budget) return;
 
   const largest = Object.entries(modules)

@@ -25,7 +25,8 @@ export default class Progress {
 
   #print(total) {
     const running = [...this.#running].map(({ relativeModuleId, children }) => {
-      const [all, pending] = [[...children.allTests()].length, [...children.allTests('pending')].length];
+      const all = [...children.allTests()].length;
+      const pending = [...children.allTests('pending')].length;
       return `; ${relativeModuleId}: ${all - pending} of ${all} tests`;
     });
     process.stdout.write(`Progress: ${this.#ended} of ${total} files${running.join('')}\n`);

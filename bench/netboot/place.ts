@@ -54,7 +54,8 @@ export async function openPlace(): Promise<Place> {
   if (why !== undefined) throw new Error(`the boot server cannot be measured: ${why}`);
 
   const programs = 'bench/programs';
-  const [load, matchbox] = [await buildReal('load', { programs }), await buildReal('matchbox-0.11.0', { programs })];
+  const load = await buildReal('load', { programs });
+  const matchbox = await buildReal('matchbox-0.11.0', { programs });
   const lan = await makeLan();
   const sandbox = new Sandbox(lan.bootServer);
   const children: ChildProcess[] = [];
@@ -136,7 +137,8 @@ async function writeFiles(sandbox: Sandbox): Promise<void> {
   writeFileSync(sandbox.path('files', 'image'), image);
 
   for (let index = 0; index < FEW; index += 1) {
-    const [id, profile] = [`node-${index}`, 'talos'];
+    const id = `node-${index}`;
+    const profile = 'talos';
     const group = { id, name: id, profile, selector: { mac: macOf(index) } };
     writeFileSync(sandbox.path('matchbox', 'groups', `${id}.json`), JSON.stringify(group));
   }

@@ -23,7 +23,8 @@ async function watchFor(clusters: number, count: number): Promise<Watched> {
     Object.fromEntries(Array.from({ length: clusters }, (_, index) => [`c${index}`, NODES])),
   );
   const idleBytes = liveBytes();
-  let [looks, address] = [0, ''];
+  let looks = 0;
+  let address = '';
   const command = fleet.start('watch clusters --listen 127.0.0.1:0 --log-level debug --timeout 86400', {
     onLine(line) {
       const { event, listen, level } = JSON.parse(line);

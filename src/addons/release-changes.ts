@@ -77,7 +77,9 @@ export function releaseChanges(recipe: Recipe, addon: LiveAddon): readonly strin
 
 /** Describes each difference between the values, such as `change Helm value hubble.enabled`. */
 export function changedValues(running: Fields, wanted: Fields): readonly string[] {
-  const [old, fresh] = [new Map(flattenValues(running)), new Map(flattenValues(wanted))];
+  const old = new Map(flattenValues(running));
+  const fresh = new Map(flattenValues(wanted));
+
   return [
     ...[...fresh].flatMap(([name, value]) =>
       isDeepStrictEqual(old.get(name), value) ? [] : `${old.has(name) ? 'change' : 'set'} Helm value ${name}`,

@@ -47,7 +47,8 @@ export function isDowngrade({ from, to }: VersionChange): boolean {
 
 /** If the change skips a minor that the product requires, returns the minor to install first, such as `1.19`. */
 export function skippedMinor(product: string, change: VersionChange): string | undefined {
-  const [from, to] = [parseVersion(change.from), parseVersion(change.to)];
+  const from = parseVersion(change.from);
+  const to = parseVersion(change.to);
   const distance = to.minor - from.minor;
   const skips = ONE_MINOR_AT_A_TIME.has(product) && from.major === to.major && Math.abs(distance) > 1;
   return skips ? `${from.major}.${from.minor + Math.sign(distance)}` : undefined;

@@ -37,7 +37,9 @@ export interface PackOptions {
   readonly onManifest: (manifest: BackupManifest) => Promise<void>;
 }
 
-const [FILES, SNAPSHOT, MANIFEST] = ['files/', 'etcd.snapshot', 'manifest.json'];
+const FILES = 'files/';
+const SNAPSHOT = 'etcd.snapshot';
+const MANIFEST = 'manifest.json';
 /** Limit on the total size of the tar members other than the snapshot. Those members are held in memory. */
 export const MAX_PROJECT_BYTES: number = 256 * 2 ** 20;
 
@@ -116,7 +118,8 @@ export async function* unpackArchive(
   location: string,
 ): AsyncGenerator<Uint8Array, Archive> {
   const members = new Map<string, Buffer>();
-  let [bufferedBytes, snapshots] = [0, 0];
+  let bufferedBytes = 0;
+  let snapshots = 0;
 
   try {
     for await (const { header, body } of ReadableStream.from(chunks).pipeThrough(createTarDecoder({ strict: true }))) {

@@ -56,8 +56,11 @@ export function hasMagic(page: Buffer): boolean {
 export function parseMeta(page: Buffer): Meta | undefined {
   if (page.length < META_BYTES || !hasMagic(page) || page.readUInt32LE(20) !== 2) return undefined;
   if (fnv1a(page.subarray(16, 72)) !== page.readBigUInt64LE(72)) return undefined;
-  const [pageSize, pageCount] = [page.readUInt32LE(24), numberAt(page, 56)];
+
+  const pageSize = page.readUInt32LE(24);
+  const pageCount = numberAt(page, 56);
   if (!PAGE_SIZES.includes(pageSize) || pageCount > MAX_PAGES) return undefined;
+
   const freeList = page.readBigUInt64LE(48) === NO_FREE_LIST ? undefined : numberAt(page, 48);
   return { pageSize, root: numberAt(page, 32), freeList, pageCount, transaction: page.readBigUInt64LE(64) };
 }

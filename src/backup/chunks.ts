@@ -34,7 +34,9 @@ export class DamagedBackup extends Error {}
 
 /** Joins small chunks. Talos sends a snapshot in messages of 1 KiB, and every later stream has a fixed cost per chunk. */
 export async function* coalesceChunks(chunks: AsyncIterable<Uint8Array>, bytes = 65_536): AsyncGenerator<Uint8Array> {
-  let [parts, size]: [Uint8Array[], number] = [[], 0];
+  let parts: Uint8Array[] = [];
+  let size: number = 0;
+
   for await (const chunk of chunks) {
     parts.push(chunk);
     size += chunk.length;

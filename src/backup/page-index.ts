@@ -102,7 +102,9 @@ export class PageIndex {
   /** Undefined when no well-formed page begins there. */
   get(id: number): Page | undefined {
     const leaves = this.#leaves;
-    const [span = 0, first = 0, last = 0] = [leaves.span[id], leaves.first[id], leaves.last[id]];
+    const span = leaves.span[id] ?? 0;
+    const first = leaves.first[id] ?? 0;
+    const last = leaves.last[id] ?? 0;
     if (span === 0) return this.#others.get(id);
 
     return {
@@ -162,7 +164,9 @@ function summarizeLeaf(entries: readonly LeafEntry[] | undefined, summarize: Sum
     buckets.push({ name: key.toString(), root });
   }
 
-  const [first, last] = [entries[0], entries.at(-1)];
+  const first = entries[0];
+  const last = entries.at(-1);
+
   return {
     kind: 'leaf',
     first: first === undefined ? Infinity : keyPrefixAsNumber(first.key),

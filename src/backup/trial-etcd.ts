@@ -82,7 +82,8 @@ async function serve(folder: string, { program, keys, clock, signal }: EtcdTrial
 
   // The environment is empty, so that the user's ETCD_… variables cannot point etcd at a real cluster.
   const etcd = spawn(program, args, { env: {}, stdio: ['ignore', 'ignore', 'pipe'] });
-  let [log, hasEnded] = ['', false];
+  let log = '';
+  let hasEnded = false;
   etcd.stderr.on('data', (text: Buffer) => (log = `${log}${text.toString()}`.slice(-20_000)));
   const ended = once(etcd, 'close')
     .catch((reason: unknown) => (log = String(reason)))

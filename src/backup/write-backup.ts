@@ -46,7 +46,8 @@ export async function openBackupWriter(settings: BackupSettings): Promise<Backup
         if (made.missingKey !== undefined) await markMissingKey(place, name, made.missingKey);
       },
     });
-    const [sent, stored] = [new StreamHasher(), new StreamHasher()];
+    const sent = new StreamHasher();
+    const stored = new StreamHasher();
     await place.write(name, sent.through(recipients.length === 0 ? tar : await encryptAgeStream(tar, recipients)));
     if (manifest === undefined) throw new IchorError('internal', 'the backup has no manifest');
 

@@ -74,7 +74,8 @@ test.each([
   'Authorization: Bearer VALUE',
   '"VALUE" ',
 ])('the token is found in %s, and only one of a known form is taken from a password', (form) => {
-  const [known, other] = [form.replace('VALUE', TOKEN), form.replace('VALUE', 'c2FtcGxl==')];
+  const known = form.replace('VALUE', TOKEN);
+  const other = form.replace('VALUE', 'c2FtcGxl==');
 
   expect(parseCredential('password', known, 'it')).toBe(TOKEN);
   expect(parseCredential('password', other, 'it')).toBe(other);

@@ -46,7 +46,8 @@ export function runProgram(
 ): Promise<string> {
   return new Promise((resolve, reject) => {
     const child = spawn(program, args, { env, signal, stdio: ['pipe', 'pipe', 'pipe'] });
-    let [out, stderrOutput] = ['', ''];
+    let out = '';
+    let stderrOutput = '';
     child.stdout.setEncoding('utf8').on('data', (text: string) => (out += text));
     child.stderr.on('data', (chunk: Buffer) => (stderrOutput = (stderrOutput + chunk.toString()).slice(-1_000)));
 

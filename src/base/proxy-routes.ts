@@ -95,7 +95,8 @@ class Routes implements ProxyRoutes {
 
   async #race(address: SocketAddress, signal: AbortSignal): Promise<Socket> {
     const { clock } = this.#deps;
-    const [directEnd, tunnelEnd] = [new AbortController(), new AbortController()];
+    const directEnd = new AbortController();
+    const tunnelEnd = new AbortController();
     const stop = (): void => [directEnd, tunnelEnd].forEach((end) => end.abort());
     signal.throwIfAborted();
     signal.addEventListener('abort', stop, { once: true });

@@ -27,7 +27,8 @@ test.each([
 });
 
 test('each scheme uses its own proxy variable, in upper or lower case', () => {
-  const [secure, plain] = [new URL('https://a.example'), new URL('http://a.example')];
+  const secure = new URL('https://a.example');
+  const plain = new URL('http://a.example');
 
   expect(createProxySelector({ https_proxy: 'https://p' })(secure)).toEqual({ origin: 'https://p' });
   expect(createProxySelector({ HTTPS_PROXY: 'p' })(plain)).toBeUndefined();

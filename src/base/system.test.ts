@@ -15,7 +15,8 @@ test("the random source can return more bytes than the platform's per-call limit
 });
 
 test.each([8, -8])('moving the system clock by %i hours changes the time of day, but not durations', (hours) => {
-  const [corrected, timerStart] = [wallClock.now() + hours * 3_600_000, monotonic(wallClock)];
+  const corrected = wallClock.now() + hours * 3_600_000;
+  const timerStart = monotonic(wallClock);
   onTestFinished(() => void vi.useRealTimers());
 
   vi.setSystemTime(corrected);

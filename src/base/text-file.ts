@@ -79,7 +79,8 @@ function readToEnd(handle: number, named: string, stats: Stats, maxBytes: number
   // A repository has thousands of small files.
   const chunkBytes = stats.isFile() && stats.size > 0 ? Math.min(stats.size, CHUNK_BYTES) : CHUNK_BYTES;
   const chunks: Buffer[] = [];
-  let [total, waitedMs] = [0, 0];
+  let total = 0;
+  let waitedMs = 0;
 
   for (;;) {
     const chunk = Buffer.alloc(chunkBytes);

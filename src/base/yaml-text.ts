@@ -102,7 +102,9 @@ export function withGoAliasKeys(text: string): string {
 const MAX_ALIAS_KEYS = 200;
 
 function colonOfAliasKey(text: string): number | undefined {
-  let [end, previous] = [0, ''];
+  let end = 0;
+  let previous = '';
+
   for (const token of new Lexer().lex(text)) {
     if (![CST.DOCUMENT, CST.FLOW_END, CST.SCALAR].includes(token)) end += token.length;
     if (previous !== CST.SCALAR && /^\*[\w-]+:$/.test(token)) return end - 1;

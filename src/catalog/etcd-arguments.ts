@@ -48,10 +48,8 @@ export function etcdValueProblem(argument: string, values: Readonly<Record<strin
   )
     return `${value} is not of the form http://ADDRESS:PORT`;
 
-  const [heartbeat, election] = [
-    Number(values['heartbeat-interval'] ?? 100),
-    Number(values['election-timeout'] ?? 1000),
-  ];
+  const heartbeat = Number(values['heartbeat-interval'] ?? 100);
+  const election = Number(values['election-timeout'] ?? 1000);
   const isTiming = argument === ('election-timeout' in values ? 'election-timeout' : 'heartbeat-interval');
 
   return isTiming && (election < 5 * heartbeat || election > 50_000)

@@ -15,7 +15,8 @@ export const KUBELET_SKEW = 3;
  * nothing to do.
  */
 export function nextKubernetes(from: string, to: string): string | undefined {
-  const [start, end] = [parseVersion(from), parseVersion(to)];
+  const start = parseVersion(from);
+  const end = parseVersion(to);
   const distance = end.minor - start.minor;
   if (start.major !== end.major || distance < 0 || compareVersions(start, end) === 0) return undefined;
   return distance <= 1 ? tagOf(to) : recommendedKubernetes(`${start.major}.${start.minor + 1}`);

@@ -39,7 +39,8 @@ export function readDiskErrors(node: NodeEvidence): {
   readonly explained: ReadonlySet<LogLine>;
 } {
   const origins = new Map<string, Origin>();
-  const [disks, explained] = [new Map<string, LogLine[]>(), new Set<LogLine>()];
+  const disks = new Map<string, LogLine[]>();
+  const explained = new Set<LogLine>();
   let hasOtherErrors = false;
 
   for (const line of node.logs?.['kernel'] ?? []) {

@@ -4,7 +4,8 @@ import type { LiveObject } from '../kubernetes/port.ts';
 import { fetchAdvice, fetchRemedy } from './fetch-advice.ts';
 import { remedyText } from './remedy.ts';
 
-const [HTTPS, SSH] = ['https://github.com/me/ops', 'ssh://git@github.com/me/ops'];
+const HTTPS = 'https://github.com/me/ops';
+const SSH = 'ssh://git@github.com/me/ops';
 const TOKEN = `repo: "${HTTPS}", credentials: { username: git, password: { sops: "flux.sops.yaml#token" } }`;
 const KEY = `repo: "${SSH}", credentials: { sshKey: { sops: "flux.sops.yaml#sshKey" }, knownHosts: a }`;
 const REFUSED = 'failed to list refs: authentication required';

@@ -6,7 +6,8 @@ import type { Detection } from './rule.ts';
 
 /** False if either text is no version. */
 export function isNewer(version: string, than: string): boolean {
-  const [one, other] = [tryParseVersion(version), tryParseVersion(than)];
+  const one = tryParseVersion(version);
+  const other = tryParseVersion(than);
   return one !== undefined && other !== undefined && compareVersions(one, other) > 0;
 }
 

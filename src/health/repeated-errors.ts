@@ -23,8 +23,10 @@ export function describeRepeats(lines: readonly LogLine[], now: number): readonl
   return [...series.values()]
     .toSorted((left, right) => right.length - left.length)
     .flatMap((own) => {
-      const [first, last] = [own[0], own.at(-1)];
+      const first = own[0];
+      const last = own.at(-1);
       if (first === undefined || last === undefined) return [];
+
       const pauses = own.map(({ at }, index) => at - (own[index - 1]?.at ?? at)).filter((ms) => ms > 0);
       const isLasting = pauses.length + 1 >= MIN_REPEATS && last.at - first.at >= MIN_SPAN_MS;
       const goesOn = now - last.at <= 2 * Math.max(MIN_PAUSE_MS, ...pauses);

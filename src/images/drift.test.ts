@@ -33,7 +33,8 @@ it.each([
   ['one argument less', schematic(['a=1', 'b=2']), schematic(['a=1']), true],
   ['one more extension', schematic([], ['zfs']), schematic([], ['zfs', 'btrfs']), true],
 ])('an image with %s needs an upgrade only if the installed system would differ', (_, runs, wants, differs) => {
-  const [running, wanted] = [described(runs), described(wants)];
+  const running = described(runs);
+  const wanted = described(wants);
 
   const { reasons } = imageDrift(
     { ...running, schematic: running.id, commandLine: running.kernelArgs },

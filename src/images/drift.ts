@@ -164,7 +164,10 @@ function hasSameContent(running: RunningImage, wanted: WantedImage): boolean {
   if (wanted.contentId === undefined || running.contentId !== wanted.contentId) return false;
   if (running.kernelArgs === undefined || wanted.kernelArgs === undefined) return false;
 
-  const [schematicArgs, bootArgs, wantedArgs] = [running.kernelArgs, running.commandLine ?? [], wanted.kernelArgs];
+  const schematicArgs = running.kernelArgs;
+  const bootArgs = running.commandLine ?? [];
+  const wantedArgs = wanted.kernelArgs;
+
   return [...schematicArgs, ...wantedArgs].map(settingOf).every((setting) => {
     const of = (args: readonly string[]): string => args.filter((text) => settingOf(text) === setting).join(' ');
     // With GRUB, arguments can come from `machine.install.extraKernelArgs` instead of the schematic.
@@ -206,7 +209,8 @@ function reasonText(reason: DriftReason): readonly string[] {
 function orderText(running: readonly string[], wanted: readonly string[]): readonly string[] {
   return [...new Set(wanted.map(settingOf))].flatMap((setting) => {
     const of = (args: readonly string[]): readonly string[] => args.filter((text) => settingOf(text) === setting);
-    const [before, after] = [of(running), of(wanted)];
+    const before = of(running);
+    const after = of(wanted);
     const isReordered =
       before.join(' ') !== after.join(' ') && before.toSorted().join(' ') === after.toSorted().join(' ');
     return isReordered ? `kernel arguments in a new order: ${after.join(' ')}` : [];

@@ -285,7 +285,8 @@ function baked(address: string): ReturnType<typeof planImage> {
 }
 
 test("a static address is baked into the node's image, so each address has its own image", () => {
-  const [one, other] = [baked('10.0.4.101/24'), baked('10.0.4.102/24')];
+  const one = baked('10.0.4.101/24');
+  const other = baked('10.0.4.102/24');
 
   expect(one.schematic?.customization?.meta).toEqual([
     { key: 10, value: expect.stringContaining('address: 10.0.4.101/24') },

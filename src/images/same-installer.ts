@@ -7,7 +7,8 @@ export type InstallerVerdict = 'same' | 'differs' | 'unknown';
 export function compareInstallers(installed: string, wanted: string): InstallerVerdict {
   if (![installed, wanted].some(isCustomInstaller)) return 'same';
 
-  const [one, other] = [splitReference(installed), splitReference(wanted)];
+  const one = splitReference(installed);
+  const other = splitReference(wanted);
   if (one.digest !== undefined && other.digest !== undefined) return one.digest === other.digest ? 'same' : 'differs';
 
   // A mirror has another host, and may put a project before the path.

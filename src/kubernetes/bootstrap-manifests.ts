@@ -158,7 +158,8 @@ async function takeOverFields(
 }
 
 function mergeFieldSets(one: unknown, other: unknown): Fields {
-  const [left, right] = [fieldsOf(one), fieldsOf(other)];
+  const left = fieldsOf(one);
+  const right = fieldsOf(other);
   return Object.fromEntries(
     Object.keys({ ...left, ...right }).map((key) => [key, mergeFieldSets(left[key], right[key])]),
   );

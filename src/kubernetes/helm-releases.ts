@@ -82,8 +82,10 @@ function unpack(secret: LiveObject): Fields {
 
 /** The Secret for a record in Helm's format. */
 export function encodeHelmRelease(record: Fields, labels: Readonly<Record<string, string>> = {}): Manifest {
-  const [name = '', namespace = 'default'] = [text(record, 'name'), text(record, 'namespace')];
-  const [version, status = 'deployed'] = [String(number(record, 'version')), text(map(record, 'info'), 'status')];
+  const name = text(record, 'name') ?? '';
+  const namespace = text(record, 'namespace') ?? 'default';
+  const version = String(number(record, 'version'));
+  const status = text(map(record, 'info'), 'status') ?? 'deployed';
 
   return {
     apiVersion: 'v1',

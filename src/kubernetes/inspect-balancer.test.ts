@@ -22,7 +22,9 @@ async function problemsWith(backends: readonly string[], down: readonly string[]
   return seen === undefined ? ['nothing to say'] : balancerProblems(seen);
 }
 
-const [ONE, TWO, THREE] = ['10.0.4.101', '10.0.4.102', '10.0.4.103'] as const;
+const ONE = '10.0.4.101';
+const TWO = '10.0.4.102';
+const THREE = '10.0.4.103';
 
 test.each([
   ['all control planes', [ONE, TWO, THREE], [], []],

@@ -12,7 +12,8 @@ export function selects(selector: unknown, { metadata: { labels = {} } }: Labell
   return (
     Object.entries(map(fields, 'matchLabels')).every(([key, value]) => labels[key] === value) &&
     objects(fields['matchExpressions']).every((term) => {
-      const [value, operator = ''] = [labels[text(term, 'key') ?? ''], text(term, 'operator')];
+      const value = labels[text(term, 'key') ?? ''];
+      const operator = text(term, 'operator') ?? '';
       const isMet = value !== undefined && (!operator.endsWith('In') || listField(term, 'values').includes(value));
       return isMet !== operator.includes('Not');
     })

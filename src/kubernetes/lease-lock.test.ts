@@ -58,7 +58,8 @@ function bench(): Bench {
 
 test('when two runs race for the Lease, one wins and the other sees it as taken', async () => {
   const { lockOf } = bench();
-  const [one, two] = [lockOf('one'), lockOf('two')];
+  const one = lockOf('one');
+  const two = lockOf('two');
 
   const attempts = await Promise.all([one.take(signal), two.take(signal)]);
   const loser = attempts[0].kind === 'held' ? two : one;
@@ -122,7 +123,8 @@ test('the lock survives an API server outage, and its holder notices a takeover'
 
 test("releasing deletes the Lease and stops renewals, but leaves another run's Lease alone", async () => {
   const on = bench();
-  const [one, two] = [on.lockOf('one'), on.lockOf('two')];
+  const one = on.lockOf('one');
+  const two = on.lockOf('two');
   await one.take(signal);
   await two.take(signal);
 

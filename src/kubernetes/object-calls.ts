@@ -133,7 +133,8 @@ export function parseApiVersions(body: string): readonly string[] {
 
 function parseKinds(body: string): readonly ObjectKind[] {
   return objects(parse(body)['resources']).flatMap((resource) => {
-    const [plural = '', kind = ''] = [text(resource, 'name'), text(resource, 'kind')];
+    const plural = text(resource, 'name') ?? '';
+    const kind = text(resource, 'kind') ?? '';
     // Skip subresources such as `deployments/scale`.
     return plural.includes('/') ? [] : [{ kind, plural, isNamespaced: resource['namespaced'] === true }];
   });
@@ -145,10 +146,14 @@ function parseObject(body: string): LiveObject {
 
 function liveObject(value: Readonly<Record<string, unknown>>): LiveObject {
   const metadata = map(value, 'metadata');
-  const [apiVersion, kind, name] = [text(value, 'apiVersion'), text(value, 'kind'), text(metadata, 'name')];
+  const apiVersion = text(value, 'apiVersion');
+  const kind = text(value, 'kind');
+  const name = text(metadata, 'name');
   if (apiVersion === undefined || kind === undefined || name === undefined)
     throw new IchorError('failed', 'the Kubernetes API answered with an object without kind or name');
-  const [uid = '', resourceVersion = ''] = [text(metadata, 'uid'), text(metadata, 'resourceVersion')];
+
+  const uid = text(metadata, 'uid') ?? '';
+  const resourceVersion = text(metadata, 'resourceVersion') ?? '';
   return { ...value, apiVersion, kind, metadata: { ...metadata, name, uid, resourceVersion } };
 }
 

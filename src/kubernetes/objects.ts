@@ -35,7 +35,9 @@ export function nodeOf(object: Json): KubernetesNode {
   const spec = map(object, 'spec');
   const status = map(object, 'status');
   const info = map(status, 'nodeInfo');
-  const [bootId, systemUuid, machineId] = [text(info, 'bootID'), text(info, 'systemUUID'), text(info, 'machineID')];
+  const bootId = text(info, 'bootID');
+  const systemUuid = text(info, 'systemUUID');
+  const machineId = text(info, 'machineID');
 
   return {
     ...meta(object),

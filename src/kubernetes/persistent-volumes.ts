@@ -22,7 +22,10 @@ export async function listPersistentVolumes(
 
 export function volumeOf(volume: LiveObject): PersistentVolume {
   const spec = map(volume, 'spec');
-  const [claim, csi, nfs, iscsi] = [map(spec, 'claimRef'), map(spec, 'csi'), map(spec, 'nfs'), map(spec, 'iscsi')];
+  const claim = map(spec, 'claimRef');
+  const csi = map(spec, 'csi');
+  const nfs = map(spec, 'nfs');
+  const iscsi = map(spec, 'iscsi');
   const { name } = volume.metadata;
   const share = text(nfs, 'server') && `${text(nfs, 'server')}:${text(nfs, 'path')}`;
 

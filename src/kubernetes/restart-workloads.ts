@@ -69,7 +69,8 @@ function templateOf(workload: LiveObject): Readonly<Record<string, unknown>> {
 }
 
 function isRestartable(workload: LiveObject): boolean {
-  const [spec, pod] = [map(workload, 'spec'), map(templateOf(workload), 'spec')];
+  const spec = map(workload, 'spec');
+  const pod = map(templateOf(workload), 'spec');
   const hasToken = pod['automountServiceAccountToken'] !== false || objectsIn(pod['volumes']).some(holdsToken);
   return hasToken && spec['paused'] !== true && text(map(spec, 'updateStrategy'), 'type') !== 'OnDelete';
 }

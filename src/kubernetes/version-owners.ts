@@ -65,7 +65,8 @@ function runsController(deployment: LiveObject, controller: string): boolean {
 
 /** tuppr starts again on any other version, unless it has failed. Suspending it only delays that. */
 function tupprOwner(upgrade: LiveObject, product: VersionOwner['product'], nodes: readonly LiveObject[]): VersionOwner {
-  const [spec, status] = [map(upgrade, 'spec'), map(upgrade, 'status')];
+  const spec = map(upgrade, 'spec');
+  const status = map(upgrade, 'status');
   const version = text(map(spec, product.toLowerCase()), 'version') ?? 'no version';
   const phase = text(status, 'phase') ?? '';
   const isSuspended = upgrade.metadata.annotations?.[`${TUPPR}/suspend`] !== undefined;
@@ -91,7 +92,8 @@ function planOwner(plan: LiveObject, nodes: readonly LiveObject[]): VersionOwner
   if (product === undefined) return undefined;
 
   const { name, namespace } = plan.metadata;
-  const [spec, status] = [map(plan, 'spec'), map(plan, 'status')];
+  const spec = map(plan, 'spec');
+  const status = map(plan, 'status');
   const version = text(spec, 'version') ?? text(status, 'latestVersion') ?? 'the version of its channel';
   const selector = map(spec, 'nodeSelector');
   const matchExpressions = [

@@ -64,7 +64,8 @@ async function serveTftp(sizeBytes: number) {
 async function fetchFrom(server: { readonly port: number }, window: number, lost = 0) {
   const socket = createSocket('udp4');
   const blocks: Buffer[] = [];
-  let [unanswered, isLost] = [0, false];
+  let unanswered = 0;
+  let isLost = false;
   socket.send(
     ['', '\x01image', 'octet', 'blksize', 1468, 'windowsize', window, ''].join('\0'),
     server.port,

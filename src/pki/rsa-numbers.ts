@@ -10,7 +10,9 @@ export function isSoundRsa(key: KeyObject): boolean {
   const [modulus, publicExponent, privateExponent, first, second] = [n, e, d, p, q].map(numberOf);
   if (!modulus || !publicExponent || !privateExponent || !first || !second || first <= 1n || second <= 1n) return false;
 
-  const [one, other] = [first - 1n, second - 1n];
+  const one = first - 1n;
+  const other = second - 1n;
+
   return (
     first * second === modulus &&
     (publicExponent * privateExponent) % one === 1n &&

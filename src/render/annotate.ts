@@ -23,7 +23,8 @@ export function sourceLayersByLine(config: string, replayed: Replay): ReadonlyMa
   for (const document of 'empty' in documents ? [] : documents) {
     const name = documentNameOf(document);
     for (const { path, offset } of leavesOf(document.contents, [])) {
-      const [layer, { line }] = [findSourceLayer(replayed, name, path), counter.linePos(offset)];
+      const layer = findSourceLayer(replayed, name, path);
+      const { line } = counter.linePos(offset);
       if (layer !== undefined && (layer.kind !== 'talos' || !setters.has(line))) setters.set(line, layer);
     }
   }

@@ -124,7 +124,8 @@ describe.each(VERSIONS)('render for Talos %s', (talos, kubernetes) => {
   });
 
   it('shares secrets, ranges and endpoint between control planes and workers', () => {
-    const [plane, worker] = [render(cluster, 'cp-1').config, render(cluster, 'w-1').config];
+    const plane = render(cluster, 'cp-1').config;
+    const worker = render(cluster, 'w-1').config;
 
     for (const shared of [
       bundle.secrets.bootstraptoken,

@@ -130,7 +130,8 @@ class TalosRenderer {
         withSettingErrors(this.#input.cluster, node, setting, () => this.#composeSetting(setting)),
       ),
     );
-    const [warnings, losses]: [string[], MigrationNotice[]] = [[], []];
+    const warnings: string[] = [];
+    const losses: MigrationNotice[] = [];
     const conversion = { asDocument, onLoss: (loss: MigrationNotice): void => void losses.push(loss) };
     const steps: ConfigSnapshot[] = [{ source: 'the keys of this file', documents: typed }];
     const prepared = { role: node.role, patches: this.#olderPatches.prepare(filledPatches(node, this.#variables)) };

@@ -30,7 +30,8 @@ export class ByteSearch<Tag> {
 
   /** Adds the tag of each needle in `bytes` to `found`. */
   find(bytes: Uint8Array, found: Set<Tag>): void {
-    const [filter, { length }] = [this.#filter, bytes];
+    const filter = this.#filter;
+    const { length } = bytes;
     let window = 0;
 
     for (let at = 0; at < length; at += 1) {

@@ -208,7 +208,9 @@ describe('kubeconfig', () => {
   test('is merged without losing another cluster, a comment or an unknown key', () => {
     const merged = mergeKubeconfig(existing(), admin, { file: 'config', activate: false });
 
-    const [before, after, added] = [parse(existing()), parse(merged.text), parse(renderKubeconfig(admin))];
+    const before = parse(existing());
+    const after = parse(merged.text);
+    const added = parse(renderKubeconfig(admin));
     expect(after).toEqual({
       ...before,
       clusters: [...before.clusters, ...added.clusters],

@@ -51,8 +51,10 @@ async function identityOf(
     return { caPem: decodePem(present.crt), certPem: crt, keyPem: key };
   }
 
-  const [old, coming] = [decodePair(present), decodePair({ crt: next.crt, key: next.key })];
+  const old = decodePair(present);
+  const coming = decodePair({ crt: next.crt, key: next.key });
   const { crt, key } = await issue(coming);
   const link = await crossSign(old, coming.crt, random);
+
   return { caPem: `${old.crt.trimEnd()}\n${coming.crt}`, certPem: `${crt}${link}`, keyPem: key };
 }

@@ -207,7 +207,8 @@ export function updateRecipients(options: EncryptFileOptions): Promise<Recipient
   return withKeysAndLock(options, async (identities) => {
     const { path } = options;
     const opened = await openSealed(path, identities);
-    const [present, wanted] = [recipientsOf(opened.metadata.keys), await encryptionOf(options)];
+    const present = recipientsOf(opened.metadata.keys);
+    const wanted = await encryptionOf(options);
     if (options.recipients !== undefined && isSameSet(present.recipients, wanted.recipients)) return undefined;
 
     if (options.recipients !== undefined) refuseOtherKeys(opened);

@@ -118,7 +118,8 @@ async function hasValidChecksum(key: string): Promise<boolean> {
 
 /** Like Go's `os.UserConfigDir`, except that XDG_CONFIG_HOME also takes precedence on macOS. An empty variable counts as unset. */
 function configFolder(env: IdentitySources['env'], platform: string | undefined): string | undefined {
-  const [xdg = '', home = ''] = [env['XDG_CONFIG_HOME'], env['HOME']];
+  const xdg = env['XDG_CONFIG_HOME'] ?? '';
+  const home = env['HOME'] ?? '';
   if (platform === 'win32') return env['AppData'] ?? env['APPDATA'];
   if (xdg !== '') return platform === 'darwin' || xdg.startsWith('/') ? xdg : undefined;
   if (home === '') return undefined;

@@ -40,7 +40,8 @@ export function knownSecretsIn(file: string, plain: string): readonly KnownSecre
   return writtenObjects(plain).flatMap((object) =>
     object.values.flatMap((value): readonly KnownSecret[] => {
       const { path } = value;
-      const [key, last] = [path.join('.'), path.at(-1) ?? ''];
+      const key = path.join('.');
+      const last = path.at(-1) ?? '';
       if (object.kind === 'bundle') {
         // A retired key has been rotated already.
         const name = path.includes('retired') ? undefined : bundleSecretAt(key);

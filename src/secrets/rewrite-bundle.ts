@@ -42,7 +42,8 @@ export async function protectedText(
   bundle: SecretsBundle,
 ): Promise<FileChange & { readonly text: string | Uint8Array }> {
   const { path, now, random, identities } = file;
-  const [present, plain] = [(await readOptionalFile(path)) ?? '', renderBundle(bundle)];
+  const present = (await readOptionalFile(path)) ?? '';
+  const plain = renderBundle(bundle);
   if (isSopsText(present)) {
     const before = await openSops(present, path, await identities());
     refuseFalselyEncrypted(present, path);

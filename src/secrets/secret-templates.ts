@@ -12,7 +12,8 @@ import {
 } from './credential-lines.ts';
 
 /** What a placeholder becomes in a line's fields: one that is named like a credential, and any other. */
-const [CREDENTIAL, OTHER] = ['${C}', '${V}'];
+const CREDENTIAL = '${C}';
+const OTHER = '${V}';
 
 interface Line {
   readonly text: string;

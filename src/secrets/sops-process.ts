@@ -36,11 +36,13 @@ function createSopsRunner(options: SopsProcessOptions): RunSops {
   return async ({ action, rule, content }) => {
     const folder = await mkdtemp(join(tmpdir(), 'ichor-sops-'));
     try {
-      const [config, file] = [join(folder, 'rules.yaml'), join(folder, 'key.json')];
+      const config = join(folder, 'rules.yaml');
+      const file = join(folder, 'key.json');
       await writeFile(config, JSON.stringify({ creation_rules: [rule] }));
       await writeFile(file, JSON.stringify(content));
       const words = action === 'encrypt' ? ['--encrypt', '--in-place'] : ['updatekeys', '--yes'];
       await runSops(['--config', config, ...words, file], file, options);
+
       return fieldsOf(JSON.parse(await readFile(file, 'utf8')));
     } finally {
       await rm(folder, { recursive: true, force: true });

@@ -24,7 +24,8 @@ export function removeNode(text: string, name: string): string {
 
 /** Checks that nothing else changed. The removed node may have defined an anchor, or been the only node. */
 function isOnlyNodeRemoved(before: string, after: string, name: string): boolean {
-  const [was, is] = [parseDocument(before), parseDocument(after)];
+  const was = parseDocument(before);
+  const is = parseDocument(after);
   if (is.errors.length > 0) return false;
 
   was.deleteIn(['nodes', name]);

@@ -22,7 +22,8 @@ test('a network contains only addresses of its own IP family', () => {
 test('`networkOf` clears the host bits and overlaps its input, and `overlaps` is symmetric', () => {
   fc.assert(
     fc.property(cidr, cidr, (left, right) => {
-      const [one, two] = [parseCidr(left), parseCidr(right)];
+      const one = parseCidr(left);
+      const two = parseCidr(right);
       if (one === undefined || two === undefined) return false;
 
       const network = parseCidr(networkOf(one));

@@ -38,7 +38,8 @@ function withDescriptions(root: Json): Json {
   const definitions: Record<string, Json> = { ...plain };
   const seen = new Set<string>();
   const describeKey = (schema: Json, path: string): Json => {
-    const [inner, entry] = [walk(schema, path), entries.get(path)];
+    const inner = walk(schema, path);
+    const entry = entries.get(path);
     if (entry === undefined || !isRecord(inner)) return inner;
     const description = /^(none|required)/.test(entry[1]) ? entry[0] : `${entry[0]} Default: ${entry[1]}.`;
     // Draft 7 ignores the siblings of a $ref.

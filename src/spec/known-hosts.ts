@@ -94,7 +94,9 @@ function isFor({ names }: Entry, server: Server): boolean {
   if (salt !== undefined)
     return createHmac('sha1', Buffer.from(salt, 'base64')).update(nameOf(server)).digest('base64') === hash;
 
-  const [host, port] = [bareHost(server), server.port || '22'];
+  const host = bareHost(server);
+  const port = server.port || '22';
+
   // Go's reader also takes the last two spellings.
   const spellings = [nameOf(server), `[${host}]:${port}`, `${host}:${port}`];
   const matching = names
@@ -124,7 +126,8 @@ function matches(pattern: string, name: string): boolean {
 function isWhole({ key }: Entry): boolean {
   if (key.length % 4 !== 0 || /[^A-Za-z\d+/=]/.test(key)) return false;
   const bytes = Buffer.from(key, 'base64');
-  let [at, fields] = [0, 0];
+  let at = 0;
+  let fields = 0;
   for (; at + 4 <= bytes.length; fields += 1) at += 4 + bytes.readUInt32BE(at);
   return at === bytes.length && fields >= (bytes.includes('ssh-ed25519') ? 2 : 3);
 }

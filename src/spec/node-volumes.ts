@@ -32,7 +32,8 @@ function withPatches(node: NodeSpec): readonly VolumeToRender[] {
   const volumes = new Map<string, VolumeToRender>(node.volumes.map((one) => [`${one.kind}/${one.name}`, one]));
 
   for (const document of createPatchReader()({ ...node, patches }).documents) {
-    const [kind, name] = [kindOfDocument(document.kind), document.name];
+    const kind = kindOfDocument(document.kind);
+    const name = document.name;
     if (kind === undefined || kind === 'external' || name === undefined) continue;
 
     const key = `${kind}/${name}`;

@@ -59,7 +59,8 @@ describe('parsing a patch', () => {
 
     expect(nodes.some(({ patches }) => patches.some(({ written }) => written !== undefined))).toBe(true);
     for (const node of nodes) {
-      const [read, fromText] = [createPatchReader()(node), createPatchReader()(asText(node))];
+      const read = createPatchReader()(node);
+      const fromText = createPatchReader()(asText(node));
       expect(told(read.documents)).toEqual(told(fromText.documents));
       expect(read.broken).toEqual(fromText.broken);
     }

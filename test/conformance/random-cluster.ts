@@ -261,7 +261,8 @@ interface Carrier {
 
 /** Ways to say which link carries the address. */
 function carrier(number: number): fc.Arbitrary<Carrier> {
-  const [mac, second] = [macOf(number, 0), macOf(number, 1)];
+  const mac = macOf(number, 0);
+  const second = macOf(number, 1);
   const bond = (parts: Value): Value => ({ name: 'bond0', bond: { mode: 'active-backup', miimon: 100, ...parts } });
   const selectors: Value[] = [
     { physical: true },

@@ -125,7 +125,8 @@ describe.each(TALOS_MINORS)('Talos %s', (minor) => {
   afterAll(async () => oracle?.close());
 
   test(`${RUNS} random cluster files render to what Talos takes, and to the network that was foretold`, async () => {
-    let [files, configs] = [0, 0];
+    let files = 0;
+    let configs = 0;
     const refused: Record<string, number> = {};
     await fc.assert(
       fc.asyncProperty(clusterFile(minor), image, async (file, parts) => {
@@ -144,8 +145,10 @@ describe.each(TALOS_MINORS)('Talos %s', (minor) => {
             expect(ours.outcome, ours.said.join('\n')).toBe('taken');
           }
 
-          const [told, seen] = [foretold(cluster, node), seenNetwork(made.documents)];
+          const told = foretold(cluster, node);
+          const seen = seenNetwork(made.documents);
           expect(told.defaultDhcp).toBe(seen.defaultDhcp);
+
           if (!isGuess(seen)) expect(comparable(unsaid(told, seen))).toEqual(comparable(seen));
           if (oracle === undefined) continue;
 

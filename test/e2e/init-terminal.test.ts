@@ -8,7 +8,9 @@ import { PROGRAM, Sandbox, startSimulator } from '../support/cli.ts';
 import { homeCluster } from '../support/home-cluster.ts';
 import { canMakeTerminal } from '../support/needs.ts';
 
-const [ENTER, DOWN, CTRL_C] = ['\r', '\u001B[B', '\u0003'];
+const ENTER = '\r';
+const DOWN = '\u001B[B';
+const CTRL_C = '\u0003';
 
 test.runIf(canMakeTerminal())(
   'a person changes a node, corrects an address, chooses Cilium and types a token unseen; Ctrl-C writes nothing',
@@ -28,7 +30,8 @@ test.runIf(canMakeTerminal())(
         env,
         timeout: 120_000,
       });
-      let [screen, read] = ['', 0];
+      let screen = '';
+      let read = 0;
       child.stdout.setEncoding('utf8').on('data', (text: string) => {
         screen += text;
         if (turns[0] === undefined || !screen.includes(`◆  ${turns[0][0]}`, read)) return;

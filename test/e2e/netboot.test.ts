@@ -80,7 +80,8 @@ describe('ichor export netboot', () => {
     expect(code, stderr).toBe(0);
     expect(JSON.parse(stdout)).toMatchObject({ v: 1, server, left: ['w-2'] });
 
-    const [plain, worker] = [await boot('00:23:24:00:00:01'), await boot('00:23:24:00:00:11')];
+    const plain = await boot('00:23:24:00:00:01');
+    const worker = await boot('00:23:24:00:00:11');
 
     if (plain.kind !== 'boot' || worker.kind !== 'boot') throw new Error('not booted');
 

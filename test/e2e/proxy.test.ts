@@ -36,7 +36,8 @@ it('both APIs of a node are reached by its DNS name, through HTTP and SOCKS5', a
     onTestFinished(() => proxy.close());
     const plan = (login: string) => sandbox.run(['plan'], { ICHOR_PROXY: `${scheme}://${login}@${proxy.address}` });
 
-    const [right, wrong] = [await plan('me:hunter2'), await plan('me:hunter3')];
+    const right = await plan('me:hunter2');
+    const wrong = await plan('me:hunter3');
 
     expect(right.stdout, right.stderr).toContain('Nothing to do');
     expect(proxy.asked).toEqual(expect.arrayContaining(['CONNECT cp-1.test:50000', 'CONNECT cp-1.test:6443']));

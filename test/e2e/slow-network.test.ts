@@ -36,7 +36,8 @@ async function makeNamespace(folder: string) {
 it.runIf(canRun)('init --discover and apply create a cluster', { timeout: 420_000 }, async () => {
   const sandbox = new Sandbox();
   onTestFinished(() => sandbox.remove());
-  const [laptop, site] = [await makeNamespace(sandbox.folder), await makeNamespace(sandbox.folder)];
+  const laptop = await makeNamespace(sandbox.folder);
+  const site = await makeNamespace(sandbox.folder);
   writeFileSync(sandbox.path('machines.yaml'), MACHINES);
   writeFileSync(sandbox.path('hosts'), `${FACTORY.ipv4} ${FACTORY.name}\n${FACTORY.ipv6} ${FACTORY.name}\n`);
   await build({ entryPoints: ['test/support/slow-line.ts'], outfile: sandbox.path('line.mjs') });

@@ -22,7 +22,8 @@ describe('a stranger at the command line', () => {
   afterAll(() => sandbox.remove());
 
   it('says the same for `help plan` as for `plan --help`', async () => {
-    const [help, flag] = [await sandbox.run(['help', 'plan']), await sandbox.run(['plan', '--help'])];
+    const help = await sandbox.run(['help', 'plan']);
+    const flag = await sandbox.run(['plan', '--help']);
 
     expect(help).toEqual(flag);
     expect(help.stdout).toContain('ichor plan');

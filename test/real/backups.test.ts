@@ -15,7 +15,8 @@ import { openBackedUp, type BackedUp } from '../support/backed-up.ts';
 import { real } from '../support/real.ts';
 import { startSeaweed, type Seaweed } from '../support/seaweed.ts';
 
-const [weed, etcd] = [real('weed'), real('etcd-of-talos-1.13.9')];
+const weed = real('weed');
+const etcd = real('etcd-of-talos-1.13.9');
 const KEYS = { accessKeyId: 'test-key', secretAccessKey: 'test-secret' };
 // With a CA, requests go through undici, as do all of a command that has already talked to Kubernetes.
 const fetch = proxiedFetch(() => undefined, rootCertificates[0]);

@@ -116,7 +116,8 @@ describe.each([
   if (talosctl === undefined) process.stderr.write(`skipped: configs beside the real ${name} (${howToBuild(name)})\n`);
 
   async function compare(endpoint: string, options: readonly string[]): Promise<void> {
-    const [theirs, ours] = [folder(secrets), folder(secrets)];
+    const theirs = folder(secrets);
+    const ours = folder(secrets);
     const words = [
       'demo',
       endpoint,

@@ -9,7 +9,9 @@ import { CommandFolder } from '../support/cli-in-process.ts';
 import { hasPrograms } from '../support/needs.ts';
 import { real } from '../support/real.ts';
 
-const [sops, kubectl, hasSsh] = [real('sops'), real('kubectl'), hasPrograms('ssh-keygen')];
+const sops = real('sops');
+const kubectl = real('kubectl');
+const hasSsh = hasPrograms('ssh-keygen');
 const folder = new CommandFolder();
 const APP_SECRET = 'kubernetes/apps/hello/secret.sops.yaml';
 let said = '';

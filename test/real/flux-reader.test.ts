@@ -11,9 +11,11 @@ import { CommandFolder } from '../support/cli-in-process.ts';
 import { NO_SUBSTITUTION, overlayRepository, VARIABLES } from '../support/overlay-repository.ts';
 import { real } from '../support/real.ts';
 
-const [kubectl, flux] = [real('kubectl'), real('flux')];
+const kubectl = real('kubectl');
+const flux = real('flux');
 const { ICHOR_SEED: seed = '1' } = process.env;
-const [REPOSITORIES, RELEASES] = [4, 25];
+const REPOSITORIES = 4;
+const RELEASES = 25;
 
 interface Built {
   readonly kind: string;
@@ -55,7 +57,8 @@ function chartsIn(run: Run, yaml: string, names: readonly string[]): readonly ob
   const files = parsed(run, wrapped.join('---\n'));
 
   return names.map((name, index) => {
-    const [{ metadata, spec }, source] = [find('HelmRelease', name), find('OCIRepository', name).spec];
+    const { metadata, spec } = find('HelmRelease', name);
+    const source = find('OCIRepository', name).spec;
     const { targetNamespace, releaseName = [targetNamespace, metadata.name].filter(Boolean).join('-') } = spec;
 
     return {

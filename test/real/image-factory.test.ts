@@ -34,7 +34,8 @@ describe.skipIf(program === undefined)(
       folder = await mkdtemp(join(tmpdir(), 'ichor-factory-'));
       for (const version of VERSIONS) registry.addTag('siderolabs/imager', version);
       const registryPort = await listen(registry.server);
-      const [port, metricsPort] = [await freePort(), await freePort()];
+      const port = await freePort();
+      const metricsPort = await freePort();
       base = `http://127.0.0.1:${port}`;
       const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
       await writeFile(join(folder, 'sign.key'), privateKey.export({ type: 'sec1', format: 'pem' }));

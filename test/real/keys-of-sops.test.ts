@@ -21,7 +21,8 @@ const sops = real('sops') ?? '';
 /** Before 3.13, sops writes empty lists of a key group as null. */
 const olderSops = real('sops-3.10') ?? '';
 const PROGRAMS: Readonly<Record<string, string>> = { '3.10': olderSops, '3.13': sops };
-const [own, other] = [await generateIdentity(), await generateIdentity()];
+const own = await generateIdentity();
+const other = await generateIdentity();
 const BUNDLE = readFileSync('test/fixtures/secrets/d-contract-1.14.yaml', 'utf8');
 const CLUSTER = GUIDE_CLUSTERS['one-node'];
 const rules = (rule: object) => ({ '.sops.yaml': stringify({ creation_rules: [rule] }) });
@@ -93,7 +94,8 @@ describe.skipIf(sops === '' || olderSops === '' || !hasPrograms('gpg', 'ssh-keyg
     test.each(cases)('%s: files pass between Ichor and sops %s, and keep their recipients', async (kind, version) => {
       const { ichor, shell, read, ring } = projectOf(kind, { 'a.yaml': '# note\nfirst: canary-one\n' }, version);
       shell('sops encrypt --in-place a.yaml');
-      const [before, keys] = [read('a.yaml'), keysOfFile(read('a.yaml'))?.keys.toSorted()];
+      const before = read('a.yaml');
+      const keys = keysOfFile(read('a.yaml'))?.keys.toSorted();
 
       expect(await ichor('secrets decrypt a.yaml')).toBe('# note\nfirst: canary-one\n');
       expect(ring.takeOpenings()).toBe(1);
@@ -175,7 +177,8 @@ describe.skipIf(sops === '' || olderSops === '' || !hasPrograms('gpg', 'ssh-keyg
 
     test('a file moves from age to PGP and back by its rule', async () => {
       const { ichor, shell, read, clone } = projectOf('pgp');
-      const [withPgp, env] = [read('.sops.yaml'), { SOPS_AGE_KEY: own.identity }];
+      const withPgp = read('.sops.yaml');
+      const env = { SOPS_AGE_KEY: own.identity };
       clone.write(rules({ age: own.recipient }));
       await ichor('secrets set a.yaml a', { env, stdin: 'canary' });
       clone.write({ '.sops.yaml': withPgp });
@@ -193,7 +196,8 @@ describe.skipIf(sops === '' || olderSops === '' || !hasPrograms('gpg', 'ssh-keyg
     test('a missing program or a refused key is named, and nothing changes', async () => {
       const { ichor, shell, read, clone, ring } = projectOf('pgp', { 'clear.yaml': 'a: canary\n' });
       await ichor('secrets set a.yaml a');
-      const [before, fingerprint] = [read('a.yaml'), parse(read('.sops.yaml')).creation_rules[0].pgp];
+      const before = read('a.yaml');
+      const fingerprint = parse(read('.sops.yaml')).creation_rules[0].pgp;
       const commands = ['decrypt a.yaml', 'set a.yaml b', 'rotate a.yaml', 'encrypt clear.yaml', 'generate'];
 
       for (const words of commands)

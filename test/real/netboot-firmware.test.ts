@@ -118,7 +118,8 @@ describe.skipIf(reason !== undefined)('ichor serve netboot', () => {
   it('a stick with stock iPXE and the exported files leads BIOS, UEFI and ARM64 to the server', async () => {
     const exported = await sandbox.run(['export', 'netboot', '--to', 'out', '--server', 'http://10.0.4.2:8080']);
     expect(exported.code, exported.stderr).toBe(0);
-    const [stick, ipxe] = [sandbox.path('stick.img'), `${arm64Folder()}/usr/lib/ipxe`];
+    const stick = sandbox.path('stick.img');
+    const ipxe = `${arm64Folder()}/usr/lib/ipxe`;
 
     // As the exported README says.
     const steps = [

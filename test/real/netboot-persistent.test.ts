@@ -15,7 +15,8 @@ if (reason !== undefined) {
   noteSkip(reason);
 }
 
-const [OLD, NEW] = ['v1.12.4', 'v1.12.5'];
+const OLD = 'v1.12.4';
+const NEW = 'v1.12.5';
 const spec = (talos: string): string => `ichor: 1
 name: edge
 endpoint: https://10.0.4.101:6443

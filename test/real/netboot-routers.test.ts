@@ -118,7 +118,8 @@ describe.skipIf(reason !== undefined)('beside a router', () => {
   it('that names undionly.kpxe, BIOS boots from a card that the file does not list, also through a restart of the server', async () => {
     await setUp(['--dhcp-boot=undionly.kpxe,,10.0.4.2']);
     const first = await serve();
-    const [kernel, aside] = [sandbox.path('matchbox/assets/vmlinuz'), sandbox.path('vmlinuz')];
+    const kernel = sandbox.path('matchbox/assets/vmlinuz');
+    const aside = sandbox.path('vmlinuz');
     renameSync(kernel, aside);
     const started = start({ firmware: 'bios', mac: '00:23:24:00:00:77', otherMac: MAC, until: 'STARTED WITH' });
 

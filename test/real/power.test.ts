@@ -184,7 +184,9 @@ describe.skipIf(!hasIpmi)('ipmi_sim', () => {
 const sushy = real('sushy-emulator');
 
 describe.skipIf(sushy === undefined)('sushy-emulator', () => {
-  let [address, fingerprint, port] = ['', '', 0];
+  let address = '';
+  let fingerprint = '';
+  let port = 0;
   const ask = async (path: string, body?: object) => {
     const headers = { authorization: `Basic ${btoa('admin:secret')}`, 'content-type': 'application/json' };
     const request = {
@@ -203,7 +205,8 @@ describe.skipIf(sushy === undefined)('sushy-emulator', () => {
   };
   const emulated = {
     async machine() {
-      const [{ PowerState, Boot }, { Inserted }] = [await ask(''), await ask('/VirtualMedia/Cd')];
+      const { PowerState, Boot } = await ask('');
+      const { Inserted } = await ask('/VirtualMedia/Cd');
       const nextBoot = { Hdd: 'disk', Pxe: 'pxe' }[String(Boot.BootSourceOverrideTarget)];
 
       return {

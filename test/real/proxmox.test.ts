@@ -51,7 +51,8 @@ describe.skipIf(fakepve === undefined)('fakepve and proxmoxer', () => {
     setTimer: (ms, work) => system.setTimer(ms < 10_000 ? ms / 20 : ms * 6, work),
   };
   let server: ReturnType<typeof spawn>;
-  let [port, pem] = [0, ''];
+  let port = 0;
+  let pem = '';
   let session: ProxmoxSession;
 
   beforeAll(async () => {
@@ -150,7 +151,8 @@ describe.skipIf(fakepve === undefined)('fakepve and proxmoxer', () => {
     };
 
     try {
-      const [own, other] = [await ask(simulated.socket.port, simulated.authority), await ask(port, pem)];
+      const own = await ask(simulated.socket.port, simulated.authority);
+      const other = await ask(port, pem);
 
       // fakepve does not carry these out, so they are compared with what qemu-server's source says.
       expect(own).toEqual({

@@ -17,7 +17,9 @@ import { secretsProject, type SecretsProject } from '../support/secrets-project.
 type Person = Awaited<ReturnType<typeof generateIdentity>>;
 
 const program = real('sops');
-const [own, kim, lee] = [await generateIdentity(), await generateIdentity(), await generateIdentity()];
+const own = await generateIdentity();
+const kim = await generateIdentity();
+const lee = await generateIdentity();
 const FILES = {
   'bundle.yaml': readFileSync('test/fixtures/secrets/d-contract-1.14.yaml', 'utf8'),
   'app.yaml': 'kind: Secret\nstringData:\n  # a note\n  a: first\n',

@@ -45,7 +45,8 @@ ${node('cp', 'controlplane', 11)}${name === PAIR ? node('w', 'worker', 21) : ''}
 /** All in one world, brought up by an operator who costs no time. */
 async function runningClusters(sandbox: Sandbox) {
   mkdirSync(sandbox.path('clusters'));
-  const [machines, configs] = [[] as ReturnType<typeof machinesFor>[number][], new Map<string, string>()];
+  const machines = [] as ReturnType<typeof machinesFor>[number][];
+  const configs = new Map<string, string>();
 
   for (const name of NAMES) {
     const { cluster } = await loadCluster({ path: 'cluster.yaml', readFile: () => specOf(name) });

@@ -21,7 +21,8 @@ type Files = Readonly<Record<string, string>>;
 type Rule = Readonly<Record<string, string | boolean>>;
 
 const program = real('sops');
-const [own, colleague] = [await generateIdentity(), await generateIdentity()];
+const own = await generateIdentity();
+const colleague = await generateIdentity();
 const CANARY = 'q7x2-k9v4-canary';
 const BUNDLE = readFileSync('test/fixtures/secrets/d-contract-1.14.yaml', 'utf8');
 const SECRET = `apiVersion: v1\nkind: Secret\nmetadata:\n  name: db\n  namespace: default\nstringData:\n  dsn: ${CANARY}\n`;

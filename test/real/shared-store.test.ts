@@ -48,10 +48,8 @@ async function describeOn(cluster: StoreCluster): Promise<void> {
   const pod = await cluster.deploy('ichor', '--volume', 'backups', '--', '.');
   const { target, credentials } = readAccess(pod.env, '/');
   const sockets = { clock: wallClock, dialer: directDialer };
-  const [account, admin] = [
-    openSockets(target, credentials, sockets),
-    openSockets(target, cluster.credentials, sockets),
-  ];
+  const account = openSockets(target, credentials, sockets);
+  const admin = openSockets(target, cluster.credentials, sockets);
   const send = (as: typeof admin, method: 'GET' | 'POST', path: string, body?: object) =>
     as.send({ method, path, ...(body && { body: JSON.stringify(body) }) }, new AbortController().signal, () => {});
 
@@ -130,7 +128,8 @@ async function describeOn(cluster: StoreCluster): Promise<void> {
 
   describe("a person's commands, by a kubeconfig", () => {
     async function folder(): Promise<CommandFolder> {
-      const [made, secrets] = [new CommandFolder(), new Sandbox()];
+      const made = new CommandFolder();
+      const secrets = new Sandbox();
       onTestFinished(() => [made, secrets].forEach((one) => one.remove()));
       await secrets.writeSecrets();
       writeFileSync(made.path('cluster.yaml'), SPEC.replace('secrets.yaml', secrets.path('secrets.yaml')));
@@ -168,7 +167,8 @@ async function describeOn(cluster: StoreCluster): Promise<void> {
       const { sandbox, simulator, lan, close } = await netbooted({ spec: SPEC, leases: [], addresses: ['10.0.4.3'] });
       for (const machine of ['cp-1', 'w-1']) await simulator.command({ machine, power: 'off' });
       const link = await relayInto(lan.bootServer, sandbox.path('store.sock'), cluster.port);
-      const [a, b] = ['10.0.4.2', '10.0.4.3'] as const;
+      const a = '10.0.4.2';
+      const b = '10.0.4.3';
       const servers = [a, b].map((address) => {
         // A simulation keeps its files beside the world file.
         spawnSync('cp', [simulator.world, sandbox.path(`${address}.json`)]);

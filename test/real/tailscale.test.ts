@@ -21,7 +21,8 @@ import { buildReal } from '../support/real.ts';
 
 const NAMES = ['containerboot', 'tailscale', 'tailscaled', 'tailnet-control'];
 
-const [SERVER, OTHER_SERVER] = ['http://127.0.0.1:9911', 'http://127.0.0.1:9912'] as const;
+const SERVER = 'http://127.0.0.1:9911';
+const OTHER_SERVER = 'http://127.0.0.1:9912';
 
 type Options = Record<string, unknown>;
 

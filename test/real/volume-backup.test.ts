@@ -24,7 +24,8 @@ import { real } from '../support/real.ts';
 import { startSeaweed, type Seaweed } from '../support/seaweed.ts';
 import { at, listAt } from '../talos/lab/facts.ts';
 
-const [weed, restic] = [real('weed'), real('restic')];
+const weed = real('weed');
+const restic = real('restic');
 const canRun =
   weed !== undefined &&
   restic !== undefined &&
@@ -61,7 +62,8 @@ describe.skipIf(!canRun)('volume-backup with real restic', { timeout: 240_000 },
 
   async function openVolume() {
     const own = fs.mkdtempSync(join(folder, 'node-'));
-    const [volume, prefix] = [join(own, 'volume'), own.slice(-6)];
+    const volume = join(own, 'volume');
+    const prefix = own.slice(-6);
     fs.mkdirSync(volume);
     const holder = spawn('unshare', [
       '--mount',

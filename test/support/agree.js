@@ -6,7 +6,8 @@ const child = spawn('script', ['--quiet', '--return', '--command', command, '/de
   env: { ...process.env, TERM: 'xterm', NO_COLOR: '1', SHELL: '/bin/sh' },
   stdio: ['pipe', 'pipe', 'inherit'],
 });
-let [screen, answered] = ['', 0];
+let screen = '';
+let answered = 0;
 child.stdout.setEncoding('utf8').on('data', (text) => {
   process.stdout.write(text);
   screen += text;

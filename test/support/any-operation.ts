@@ -49,7 +49,8 @@ export function runConsenting(
 export function watchEtcd(simulation: Simulation): ReadonlySet<string> {
   const etcds = () => Object.values(simulation.world().clusters).map(({ etcd }) => etcd);
   const births = (): number => etcds().reduce((sum, { generation }) => sum + generation, 0);
-  const [broken, before] = [new Set<string>(), births()];
+  const broken = new Set<string>();
+  const before = births();
   simulation.onChange(() => {
     if (births() > before) broken.add(SECOND_ETCD);
     if (!etcds().every(hasQuorum)) broken.add(QUORUM_LOST);

@@ -75,7 +75,8 @@ export function deployWithClaim(world: OperatorWorld, node: string, name: string
 
 /** Starts the pod of the node's CronJob, and lets it end. */
 export async function passNight(world: OperatorWorld, node: string): Promise<void> {
-  const [namespace, name] = ['volume-backup', `backup-${node}`];
+  const namespace = 'volume-backup';
+  const name = `backup-${node}`;
 
   await world.withKubernetes(async ({ objects }) => {
     const cronJob = await objects.get({ apiVersion: 'batch/v1', plural: 'cronjobs', namespace, name });

@@ -54,7 +54,10 @@ export function document(kind: string, fields: string): string {
 }
 
 function filesOf(variations: readonly Variation[]): Readonly<Record<string, string>> {
-  let [cluster, end, others] = [SOUND, '', {}];
+  let cluster = SOUND;
+  let end = '';
+  let others = {};
+
   for (const variation of variations) {
     const { cp, w, files, tail = end, ...top } = parse(`{ ${variation} }`);
     cluster = merged(merged(cluster, top), { nodes: { cp, w } });

@@ -11,7 +11,8 @@ export async function disruptingOnce<T>(
   run: () => Promise<T>,
 ): Promise<T> {
   const { faults } = simulation;
-  const [before, first] = [new Map(faults.calls), events.length];
+  const before = new Map(faults.calls);
+  const first = events.length;
   const struck: string[] = [];
   const atStart = simulation.views();
   const result = await run().finally(faults.onHit(({ machine }) => struck.push(machine)));

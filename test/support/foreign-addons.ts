@@ -67,7 +67,9 @@ export function release(
   config: Fields,
   revision = { version: 1, status: 'deployed' },
 ): Manifest {
-  const [[namespace, name], [chartName, version]] = [place.split('/'), chart.split(' ')];
+  const [namespace, name] = place.split('/');
+  const [chartName, version] = chart.split(' ');
+
   return encodeHelmRelease({
     name,
     namespace,

@@ -42,7 +42,8 @@ export async function blankMachines(
   file: object,
   change: (machine: MachineDefinition) => MachineDefinition = (machine) => machine,
 ): Promise<Given> {
-  const [folder, clock] = [mkdtempSync(join(tmpdir(), 'ichor-given-')), createBusyClock()];
+  const folder = mkdtempSync(join(tmpdir(), 'ichor-given-'));
+  const clock = createBusyClock();
   writeFileSync(join(folder, 'cluster.yaml'), stringify(file));
   const machines = machinesFor(await loadSound(stringify(file))).map((machine) => change(machine));
   const { pull, fetch } = createSimFactories(clock);
@@ -61,7 +62,8 @@ export async function blankMachines(
 /** `name` is the run's folder, beside the user's cluster.yaml. */
 export async function handOver(site: Site, name = 'run'): Promise<Given> {
   const { simulation, machines } = site;
-  const [{ clock }, folder] = [simulation, join(site.folder, name)];
+  const { clock } = simulation;
+  const folder = join(site.folder, name);
   const read = (file: string): string => readFileSync(join(folder, file), 'utf8');
   const testFile = (keepsStack = false) => readTestFile(join(site.folder, 'cluster.yaml'), undefined, { keepsStack });
 

@@ -21,7 +21,8 @@ export function homeLab(lab: HomeLab, options: WorldOptions = {}): Promise<Opera
   const { talos = 'v1.13.9', planes = 3, workers = 0, net = '10.0.4', hasVip = planes > 1, patches = [] } = lab;
   const group = (prefix: string, role: string, length: number, first: number) =>
     Array.from({ length }, (_, index) => {
-      const [name, id] = [`${prefix}-${index + 1}`, first + index];
+      const name = `${prefix}-${index + 1}`;
+      const id = first + index;
       const machine = { platform: 'metal', mac: `00:23:24:00:00:${id}`, install: { disk: { serial: `S${id}` } } };
       return [name, { role, address: `${net}.${id}`, ...machine, ...lab.nodes?.[name] }];
     });

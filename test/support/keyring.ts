@@ -12,7 +12,8 @@ export const PLUGIN = {
 
 export function keyring(sops: string) {
   const folder = mkdtempSync(join(tmpdir(), 'ichor-keyring-'));
-  const [calls, seen] = [join(folder, 'calls'), join(folder, 'seen')];
+  const calls = join(folder, 'calls');
+  const seen = join(folder, 'seen');
   const script = (name: string, text: string): void =>
     writeFileSync(join(folder, name), `#!/bin/sh\n${text}\n`, { mode: 0o755 });
 

@@ -41,7 +41,9 @@ export function whyNoLan(): string | undefined {
 
 export async function makeLan(dnsmasq: readonly string[] = []): Promise<Lan> {
   const name = (part: string): string => `ichor-${part}-${process.pid}`;
-  const [lan, router, boot] = [name('lan'), name('router'), name('boot')];
+  const lan = name('lan');
+  const router = name('router');
+  const boot = name('boot');
   let dhcp: ChildProcess | undefined;
   let said = '';
   let ports = 0;

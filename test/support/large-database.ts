@@ -74,7 +74,8 @@ function branchPage(id: number, count: number, child: (nth: number) => readonly 
   page.writeUInt32LE(page.length / PAGE - 1, 12);
 
   for (let nth = 0; nth < count; nth += 1) {
-    const [element, key] = [16 + nth * 16, 16 + count * 16 + nth * 17];
+    const element = 16 + nth * 16;
+    const key = 16 + count * 16 + nth * 17;
     const [first, childId] = child(nth);
     page.writeUInt32LE(key - element, element);
     page.writeUInt32LE(17, element + 4);

@@ -168,7 +168,9 @@ export function testMistakesAbout(node: string, peer: string, otherRole: string)
       const world = await operatorWorld({ text: fileOf(nodes, name.startsWith('power')) }, options);
       const { simulation } = world;
       const operation = anyOperation(name, named, (await running()).snapshot, rotates);
-      const [broken, before, stop] = [watchEtcd(simulation), places(simulation), new AbortController()];
+      const broken = watchEtcd(simulation);
+      const before = places(simulation);
+      const stop = new AbortController();
       world.clock.setTimer(PATIENCE_MS, () => stop.abort());
 
       const result = await runConsenting(world, operation, stop.signal);

@@ -57,7 +57,8 @@ export interface Site {
 }
 
 export async function site(...machines: readonly MachineDefinition[]): Promise<Site> {
-  const [folder, clock] = [mkdtempSync(join(tmpdir(), 'ichor-onboarding-')), createBusyClock()];
+  const folder = mkdtempSync(join(tmpdir(), 'ichor-onboarding-'));
+  const clock = createBusyClock();
   const factories = createSimFactories(clock);
   const simulation = createSimulation({
     clock,

@@ -31,17 +31,16 @@ export async function operatorShell(
   };
   const cluster = await loadSound(text);
   const options = { now: new Date(), random: systemRandom, serviceAccountKey: 'ecdsa-p256' } as const;
-  const [bundle, identity] = [
-    await generateBundle({ talos: cluster.talos, ...options }),
-    await generateX25519Identity(),
-  ];
+  const bundle = await generateBundle({ talos: cluster.talos, ...options });
+  const identity = await generateX25519Identity();
   write('cluster.yaml', text);
   write('secrets.yaml', renderBundle(bundle));
   write('.sops.yaml', `creation_rules: [{ age: ${await identityToRecipient(identity)} }]\n`);
   write('home/.config/sops/age/keys.txt', `${identity}\n`);
 
   const clock = createBusyClock();
-  const [factories, images] = [createSimFactories(clock), new Map(imageContents(cluster))];
+  const factories = createSimFactories(clock);
+  const images = new Map(imageContents(cluster));
   registerPinnedSchematics(cluster, factories);
   const twin = simulatedInfrastructure(cluster, {
     imageOf: (node) => imageOf(cluster, node),

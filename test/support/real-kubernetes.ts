@@ -48,7 +48,9 @@ export async function startRealKubernetes({ isBare = false } = {}): Promise<Real
   };
 
   try {
-    const [clients, peers, port] = [await freePort(), await freePort(), await freePort()];
+    const clients = await freePort();
+    const peers = await freePort();
+    const port = await freePort();
     const url = `http://127.0.0.1:${clients}`;
     const data = ['--data-dir', join(folder, 'etcd'), '--unsafe-no-fsync'];
     const listen = ['--listen-client-urls', url, '--advertise-client-urls', url];

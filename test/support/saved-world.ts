@@ -12,7 +12,8 @@ export type WorldMachines = Pick<OperatorWorld, 'simulation' | 'clock' | 'bundle
 
 /** Of a file without virtual machines and schematics of its own: the factories begin again as they were at first. */
 export function saveWorld({ simulation, clock, bundle, images }: OperatorWorld): () => WorldMachines {
-  const [state, startMs] = [simulation.world(), clock.now()];
+  const state = simulation.world();
+  const startMs = clock.now();
   const known = new Map(images);
 
   return () => {

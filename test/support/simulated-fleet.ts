@@ -82,7 +82,8 @@ export async function simulatedFleet(
     simulation: (name: string): Simulation => simulations[Object.keys(sizes).indexOf(name)] as Simulation,
     /** It makes progress only while the clock is asked to move. */
     start(words: string, { env, computer = 'here', onLine = () => {}, around = (same) => same }: CommandOptions = {}) {
-      const [stop, args] = [new AbortController(), words.split(' ')];
+      const stop = new AbortController();
+      const args = words.split(' ');
       const stream = { write: (text: string) => text.trimEnd().split('\n').forEach(onLine) };
       const { context: silent } = silentContext(folder, {
         HOME: join(folder, 'home'),
@@ -122,7 +123,8 @@ export async function simulatedFleet(
 const LIFE_MS = 20 * 3_600_000;
 
 function createSteppedClock() {
-  const [timers, loop] = [new Timers(), watchEventLoop()];
+  const timers = new Timers();
+  const loop = watchEventLoop();
   const start = Date.now() + 3_600_000;
   let now = start;
 

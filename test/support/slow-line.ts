@@ -41,7 +41,8 @@ function relay(from: number, to: number): void {
   });
 }
 
-const [near, far] = [openTun('near'), openTun('far')];
+const near = openTun('near');
+const far = openTun('far');
 relay(near, far);
 relay(far, near);
 

@@ -57,6 +57,7 @@ export function makeLintConfig(house: Readonly<Record<string, readonly string[]>
       'max-depth': ['error', 4],
       'max-params': ['error', { max: 4 }],
       'no-console': 'error',
+      'ichor/no-packed-declarations': 'error',
       'ichor/paragraphs': 'error',
       'typescript/no-explicit-any': 'error',
       'typescript/no-non-null-assertion': 'error',

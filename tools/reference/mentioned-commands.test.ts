@@ -24,7 +24,9 @@ const ANY = '…';
 /** The command lines in a source text, without `ichor`. Each starts at a quote or after a label, and ends at the next quote. */
 function mentionsIn(text: string): readonly string[] {
   return [...text.matchAll(/(?<=[`'"] *|Next: |&& )ichor (?=[a-z$-])/g)].map(({ index }) => {
-    let [line, depth] = ['', 0];
+    let line = '';
+    let depth = 0;
+
     for (let at = index + 'ichor '.length; at < text.length; at += 1) {
       const character = text.charAt(at);
       if (depth > 0) depth += Number(character === '{') - Number(character === '}');

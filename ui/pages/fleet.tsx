@@ -63,7 +63,8 @@ export function FleetPage({ fleet: { clusters, notes } }: { readonly fleet: Flee
     clusters.reduce((total, one) => total + Number(count(one)), 0);
   const unseen = sum(({ tone }) => tone === 'idle' || tone === 'busy');
   const troubled = sum(({ tone }) => tone === 'bad' || tone === 'warning');
-  const [down, unobserved] = [sum(({ nodes }) => nodes.bad), sum(({ nodes }) => nodes.idle)];
+  const down = sum(({ nodes }) => nodes.bad);
+  const unobserved = sum(({ nodes }) => nodes.idle);
   const allNodes = sum(({ nodes }) => nodes.good + nodes.warning + nodes.bad + nodes.idle);
 
   return (

@@ -57,7 +57,8 @@ export function memoryTotals(nodes: readonly NodeUsage[]): string {
 }
 
 function Load({ of }: { readonly of: NodeUsage | undefined }) {
-  const [value, processors] = [of?.load?.[1], of?.processors];
+  const value = of?.load?.[1];
+  const processors = of?.processors;
   if (value === undefined || processors === undefined) return <>{value?.toFixed(2) ?? '-'}</>;
   return <Meter text={`${value.toFixed(2)} on ${counted(processors, 'CPU')}`} width={percent(value, processors)} />;
 }

@@ -173,7 +173,9 @@ class Follower {
     const documents: GitDocument[] = [];
     const builds: SyncBuild[] = [];
     const variables: Variables[] = [];
-    const [files, nested, states] = [new Set<string>(), new Set<string>(), new Set<string>()];
+    const files = new Set<string>();
+    const nested = new Set<string>();
+    const states = new Set<string>();
     const enter = (parent: GitDocument, way: readonly GitDocument[]): void => {
       const own = isFluxSync(parent) ? variablesOf(parent, references) : undefined;
       const state = JSON.stringify([parent, own && { ...own, values: [...own.values] }]);

@@ -79,7 +79,8 @@ function chartsOfRelease(
   const isInline = fieldsOf(spec['chart'])['kind'] === 'OCIRepository';
   const source = references.find(reference, document);
   const repository = isInline ? template : fieldsOf(source?.fields['spec']);
-  const [url, name] = [textField(repository, 'url'), textField(template, 'chart')];
+  const url = textField(repository, 'url');
+  const name = textField(template, 'chart');
   const found = (own: Omit<Dependency, 'values'>) => [withDoubts<Dependency>({ ...own, values }, source)];
   if (url !== undefined && (isInline || isRecord(spec['chartRef']))) {
     const pin = fieldsOf(repository['ref']);
@@ -124,7 +125,9 @@ function valuesOf(document: GitDocument, references: References, files: GitFiles
 /** Undefined if the source lacks the key, and null if Ichor cannot tell its values. */
 function referencedValues(source: GitDocument, reference: Fields, files: GitFiles): Values | null | undefined {
   const key = textField(reference, 'valuesKey') ?? 'values.yaml';
-  const [text, path, file] = [dataOf(source).get(key), textField(reference, 'targetPath'), source.dataFiles?.[key]];
+  const text = dataOf(source).get(key);
+  const path = textField(reference, 'targetPath');
+  const file = source.dataFiles?.[key];
   const undecoded = files.unreadable?.get(file ?? '')?.problem;
   if (undecoded !== undefined || source.unreadable !== undefined)
     return { values: {}, unreadable: undecoded === undefined ? [] : [undecoded] };

@@ -61,7 +61,8 @@ function substituteScalar(text: string, values: Variables['values'], unresolved:
 
 function expand(text: string, values: Variables['values'], onUnresolved: (expression: string) => void): string {
   const marks = /\$\$|\$\{/g;
-  let [result, done] = ['', 0];
+  let result = '';
+  let done = 0;
 
   for (let mark = marks.exec(text); mark !== null; mark = marks.exec(text)) {
     const end = mark[0] === '$$' ? marks.lastIndex : endOfExpression(text, mark.index);

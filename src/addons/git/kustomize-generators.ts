@@ -57,10 +57,12 @@ function generated(kind: string, generator: Fields, { file, fields }: GitDocumen
 }
 
 function onto(base: GitDocument, made: GitDocument, merges: boolean): GitDocument {
-  const [old, added] = [fieldsOf(base.fields['metadata']), fieldsOf(made.fields['metadata'])];
+  const old = fieldsOf(base.fields['metadata']);
+  const added = fieldsOf(made.fields['metadata']);
   const both = (key: string): Fields => ({ ...fieldsOf(old[key]), ...fieldsOf(added[key]) });
   const metadata = { ...old, labels: both('labels'), annotations: both('annotations') };
   const data = { ...(merges && fieldsOf(base.fields['data'])), ...fieldsOf(made.fields['data']) };
   const dataFiles = { ...(merges && base.dataFiles), ...made.dataFiles };
+
   return withDoubts({ ...base, fields: { ...base.fields, metadata, data }, dataFiles }, made);
 }

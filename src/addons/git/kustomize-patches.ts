@@ -41,7 +41,8 @@ export function withPatch(objects: Objects, { owner, entry, changes, ...doubts }
 
 /** Remembers a former name, by which patches and references may still mean the object. */
 export function withFields(object: GitDocument, fields: Fields): GitDocument {
-  const [before, changed] = [nameOf(object), { ...object, fields }];
+  const before = nameOf(object);
+  const changed = { ...object, fields };
   const { name, namespace } = nameOf(changed);
   const isSame = name === before.name && namespace === before.namespace;
   return isSame ? changed : { ...changed, formerly: [...(object.formerly ?? []), before] };
@@ -62,10 +63,12 @@ function merged(object: GitDocument, patch: Fields, mayRename: boolean): Objects
  */
 function mergePatch(start: Fields, patch: Fields): Fields {
   const base = patch['$patch'] === 'replace' ? {} : start;
-  const [result, spellings] = [new Map<string, unknown>(), new Map<string, Spelling>()];
+  const result = new Map<string, unknown>();
+  const spellings = new Map<string, Spelling>();
 
   for (const key of new Set([...Object.keys(base), ...Object.keys(patch)])) {
-    const [isOld, isNew] = [Object.hasOwn(base, key), Object.hasOwn(patch, key)];
+    const isOld = Object.hasOwn(base, key);
+    const isNew = Object.hasOwn(patch, key);
     const value = (isNew ? patch : base)[key];
     const isRemoved = value === undefined || (isNew && (value === null || fieldsOf(value)['$patch'] === 'delete'));
     if (isRemoved || key === '$patch') continue;
@@ -87,7 +90,8 @@ function mergePatch(start: Fields, patch: Fields): Fields {
 function withOperations(start: unknown, operations: readonly unknown[]): unknown {
   let root = start;
   for (const { op, path, from, value = null } of operations.map(fieldsOf)) {
-    const [keys, source] = [pointerKeys(path), pointerKeys(from)];
+    const keys = pointerKeys(path);
+    const source = pointerKeys(from);
     const taken = op === 'move' || op === 'copy' ? valueAt(root, source) : value;
     if (op === 'move') root = edited(root, source, 'remove');
 

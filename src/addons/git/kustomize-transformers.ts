@@ -74,7 +74,8 @@ function withMetadata(objects: readonly GitDocument[], fields: Fields): readonly
   if (namespace === undefined && prefix + suffix === '' && labels.length + annotations.length === 0) return objects;
 
   return objects.map((object) => {
-    const [old, { name }] = [fieldsOf(object.fields['metadata']), nameOf(object)];
+    const old = fieldsOf(object.fields['metadata']);
+    const { name } = nameOf(object);
     const names =
       object.fields['kind'] === 'Namespace'
         ? { name: namespace ?? name }

@@ -233,8 +233,10 @@ export class Kustomize {
     return {
       patch: (given) => {
         const entry = isRecord(given) ? given : { [/[\n{]/.test(String(given)) ? 'patch' : 'path']: given };
-        const [path, lister] = [textField(entry, 'path'), textField(entry, 'owner') ?? owner];
+        const path = textField(entry, 'path');
+        const lister = textField(entry, 'owner') ?? owner;
         if (path !== undefined) return { owner: lister, entry, ...read(path) };
+
         const { values, problem } = this.#parsePatch('', textField(entry, 'patch') ?? '');
         const doubts: Doubts = problem === undefined ? {} : { unknown: [`the result of a patch in ${lister}`] };
         return { owner: lister, entry, changes: values, ...doubts };

@@ -74,7 +74,8 @@ export function valuesOfParsed({ values, problem }: ParsedFile): Values {
 
 /** Reads a values file or a Chart.yaml. Undefined if the repository has no such file. */
 export function valuesOfFile(files: GitFiles, file: string | undefined = ''): Values | undefined {
-  const [text, problem] = [files.get(file), files.unreadable?.get(file)?.problem];
+  const text = files.get(file);
+  const problem = files.unreadable?.get(file)?.problem;
   if (text === undefined) return problem && { values: {}, unreadable: [problem] };
   return valuesOfParsed(parseText(file, text, HELM_YAML));
 }

@@ -20,7 +20,8 @@ export class References {
    * An optional one must be the cluster's own. Equally near namesakes that differ give an object with a doubt.
    */
   find(reference: Fields, from: GitDocument): GitDocument | undefined {
-    const [kind, name] = [String(reference['kind']), String(reference['name'])];
+    const kind = String(reference['kind']);
+    const name = String(reference['name']);
     const wanted = textField(reference, 'namespace') ?? nameOf(from).namespace;
     const isSupplied = ({ file }: GitDocument): boolean => file === '';
     const isOwn = (one: GitDocument): boolean =>

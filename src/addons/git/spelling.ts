@@ -26,7 +26,8 @@ export function looksLikeOtherType(value: unknown): boolean {
 
 /** A map that has been through JSON is written anew, with only the quotes that it needs. */
 export function spellingOf(map: Spelled, key: string): Spelling {
-  const [written, value] = [map[SPELLINGS]?.get(key), map[key]];
+  const written = map[SPELLINGS]?.get(key);
+  const value = map[key];
   if (written !== undefined || typeof value !== 'string') return written ?? String(value);
   const isTime = /^\d{4}-\d\d-\d\d(?:$|T\d)|^\d+(?::[0-5]?\d)+$/.test(value);
   const isOdd = value === '' || value.includes('\n') || NEEDS_ESCAPES.test(value) || NEEDS_QUOTES.test(value);

@@ -114,7 +114,8 @@ test.each(['apps/base/release.yaml', 'apps/base/source.yaml', 'apps/main/patch.y
 );
 
 test('`check` warns of a file that the chain needs, and mentions another that is deployed', async () => {
-  const [needed, other] = ['apps/base/release.yaml', 'apps/main/other.yaml'];
+  const needed = 'apps/base/release.yaml';
+  const other = 'apps/main/other.yaml';
   const folder = checkout({
     ...damaged(needed, 'a tab'),
     ...damaged(other, 'Latin-1'),

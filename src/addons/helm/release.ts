@@ -76,7 +76,8 @@ async function prepareObjects(
   const kinds = new KindResolver(server);
   const keysOf = (all: readonly FoundObject[]): ReadonlySet<string> =>
     new Set(all.map(({ reference }) => objectKey(reference)));
-  const [wanted, known] = [keysOf(upgrade.objects), keysOf(upgrade.former)];
+  const wanted = keysOf(upgrade.objects);
+  const known = keysOf(upgrade.former);
   const claimed: string[] = [];
 
   for (const object of upgrade.objects) {
@@ -103,7 +104,8 @@ export function isInRelease(live: LiveObject, { name, namespace }: NamespacedNam
 async function recoverFailedRelease(chartRequest: ChartRequest, place: NamespacedName, run: HelmRun): Promise<void> {
   const { helm, session, signal, report } = run;
   const history = await readHelmHistory(session.objects, place, { signal });
-  const [latest, deployed] = [history.at(-1), history.findLast(({ status }) => status === 'deployed')];
+  const latest = history.at(-1);
+  const deployed = history.findLast(({ status }) => status === 'deployed');
   if (latest === undefined || latest === deployed) return;
 
   const info = map(latest.record, 'info');

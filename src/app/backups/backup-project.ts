@@ -16,7 +16,8 @@ import type { Host } from '../environment/host.ts';
 
 /** Collects the files to back up. Without `withSecrets`, omits the bundle and files referenced by `{file: …}`, which may be plaintext secrets. */
 export async function collectProject(host: Host, used: Cluster, withSecrets: boolean): Promise<Project> {
-  const [folder, file] = [dirname(resolve(host.cwd, used.file)), basename(used.file)];
+  const folder = dirname(resolve(host.cwd, used.file));
+  const file = basename(used.file);
   const { cluster, named } = await reloadClusterFile(folder, file);
   if (cluster === undefined) return { files: [], notIncluded: [`${used.file}, which no longer loads`] };
 

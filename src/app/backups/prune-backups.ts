@@ -81,10 +81,9 @@ function applyRetention(
   retention: Retention,
   verified: string | undefined,
 ): readonly PrunedBackup[] {
-  const [amongGood, amongAll] = [
-    selectRetainedBackups(goodBackups(backups), retention),
-    selectRetainedBackups(backups, retention),
-  ];
+  const amongGood = selectRetainedBackups(goodBackups(backups), retention);
+  const amongAll = selectRetainedBackups(backups, retention);
+
   return backups.map((backup, index) => {
     if (backup.isMissingKey === true) return { ...backup, keptAs: amongAll.has(backup) ? [KEY_MISSING] : [] };
     const isNewest = index === 0 || backup.name === verified;

@@ -36,11 +36,13 @@ function expiryStatus(pem: string, now: number, noticeMs: number): Pick<Expiry, 
 
 export function bundleExpiries({ cluster, bundle, environment }: AccessRequest): readonly Expiry[] {
   const all = SECRET_NAMES.map((secret): Expiry => {
-    const [crt, fix] = [secretIn(bundle, secret)?.crt, `ichor rotate ${secret}`];
+    const crt = secretIn(bundle, secret)?.crt;
+    const fix = `ichor rotate ${secret}`;
     const life =
       crt === undefined
         ? { state: 'valid' as const }
         : expiryStatus(decodePem(crt), environment.clock.now(), CA_NOTICE_MS);
+
     return { name: SECRET_TITLES[secret], source: 'bundle', place: cluster.secrets, ...life, renewal: fix, fix };
   });
   return all.toSorted((one, other) => Number(one.expiresAt === undefined) - Number(other.expiresAt === undefined));

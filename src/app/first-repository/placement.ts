@@ -24,7 +24,8 @@ export interface Placement {
 
 /** `folder` is relative to the working directory. */
 export function placeRepository(host: Host, folder: string, repository: RepositoryUrl): Placement {
-  const [cwd, own] = [realPathOf(host.cwd), realPathOf(resolve(host.cwd, folder))];
+  const cwd = realPathOf(host.cwd);
+  const own = realPathOf(resolve(host.cwd, folder));
   const answer = gitHistories(host)(folder).clone();
   const remoteOf = ({ remotes }: GitClone): string | undefined =>
     Object.entries(remotes).find(([, url]) => isSameRepository(repository, url))?.[0];

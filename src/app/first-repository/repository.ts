@@ -71,7 +71,8 @@ export function refuseOccupied(host: Pick<Host, 'cwd'>, folder: string): void {
 export async function draftRepository(host: Host, request: RepositoryRequest): Promise<FirstRepository> {
   const { cluster, access, checkout } = request;
   const folder = dirname(cluster.file);
-  const [owners, flux] = [await ownersOf(host, request), await generateIdentity()];
+  const owners = await ownersOf(host, request);
+  const flux = await generateIdentity();
   const key = access.kind === 'ssh' ? generateDeployKey(host.random, `flux@${cluster.name}`) : undefined;
   const secrets = {
     ageKey: flux.identity,

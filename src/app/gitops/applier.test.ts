@@ -73,7 +73,8 @@ function fleet(first: string[] = []) {
 
 test('production waits until another replica has seen staging healthy at the same commit', async () => {
   const { world, replica } = fleet(['staging']);
-  const [one, other] = [replica(), replica()];
+  const one = replica();
+  const other = replica();
   const unwell = { poll: { conditions: [{ state: 'failed', title: 'etcd', message: 'down' }] } };
   await other('staging', 'a1', []);
 

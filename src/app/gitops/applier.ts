@@ -134,9 +134,12 @@ class Decision {
 
   /** Prevents a rollback by a replica that has not fetched the newest commit, or that started after a force-push. */
   async #staleCommitStatus(): Promise<StatusReport | undefined> {
-    const [{ branch }, record, revision] = [this.#options, this.#record, this.#revision];
+    const { branch } = this.#options;
+    const record = this.#record;
+    const revision = this.#revision;
     if (branch === undefined || record?.line !== branch.line || record.revision === revision) return undefined;
     if (await branch.includes(revision, record.revision, this.#context.host.signal)) return undefined;
+
     const message = `the cluster already received commit ${shortCommit(record.revision)}, which is not an ancestor of this commit`;
     return { state: 'held', message, fix: rewrittenHint(revision, record.revision) };
   }
@@ -169,7 +172,8 @@ class Decision {
     const delay = this.#delayReason();
     if (delay !== undefined) return this.#report(delay);
 
-    const [steps, before] = [digestOfSteps(this.#allowedPlan.steps), this.#currentRecord?.unfinished];
+    const steps = digestOfSteps(this.#allowedPlan.steps);
+    const before = this.#currentRecord?.unfinished;
     const starts = before?.steps === steps ? before.starts + 1 : 1;
     if (starts > MAX_STARTS) {
       const message = `${MAX_STARTS} runs in a row were interrupted without progress; \`ichor watch\` may be draining the only node that it can run on`;
@@ -245,7 +249,8 @@ class Decision {
 
   /** The reason to delay the run, if any. Ignores other watchers' runs: the lock and the Lease handle those, and also detect a dead holder. */
   #delayReason(): StatusReport | undefined {
-    const [{ poll, environment }, { pause }] = [this.#context, this.#memory];
+    const { poll, environment } = this.#context;
+    const { pause } = this.#memory;
     if (poll.run !== undefined && !isHolderOf(UNATTENDED_COMMAND, poll.run.holder))
       return { state: 'waiting', message: `the cluster is being changed by ${poll.run.holder}` };
     return pause?.revision === this.#revision && monotonic(environment.clock) < pause.until ? pause.status : undefined;

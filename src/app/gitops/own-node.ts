@@ -29,6 +29,7 @@ export function whyUpgradeFailed(
 
 function bootOf(node: string, observation: Observation): NodeBoot | undefined {
   const facts = nodeIn(observation, node)?.facts;
-  const [bootId, talos] = [facts && valueOf(facts.bootId), facts && valueOf(facts.talos)];
+  const bootId = facts && valueOf(facts.bootId);
+  const talos = facts && valueOf(facts.talos);
   return bootId === undefined || talos === undefined ? undefined : { node, bootId, talos };
 }

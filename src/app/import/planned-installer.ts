@@ -34,7 +34,8 @@ export function plannedInstaller({ talos, platform, image }: RequestedImage): st
 }
 
 function overlayOf(written: unknown): { readonly overlay?: SchematicOverlay } {
-  const [name, image] = [valueAt(written, 'name'), valueAt(written, 'image')];
+  const name = valueAt(written, 'name');
+  const image = valueAt(written, 'image');
   if (typeof name !== 'string' || typeof image !== 'string') return {};
   const options = valueAt(written, 'options');
   return { overlay: { name, image, ...(isRecord(options) && { options }) } };

@@ -125,7 +125,8 @@ function bareDraft(all: readonly MachineConfig[]): NamedDraft {
 
   const release = (key: 'talos' | 'kubernetes'): string =>
     /^v\d+\.\d+\.\d+/.exec(versionsOf(plane)[key] ?? '')?.[0] ?? FALLBACK_VERSIONS[key];
-  const [talos, kubernetes] = [release('talos'), release('kubernetes')];
+  const talos = release('talos');
+  const kubernetes = release('kubernetes');
   const { endpoint: url = '' } = effectiveConfigOf(plane).kubernetes;
   const endpoint = {
     url: URL.canParse(url) ? `https://${new URL(url).host}` : url,

@@ -156,9 +156,11 @@ class BootWatcher {
 function createWipeTimer({ clock, resetOf }: BootWatchDeps, onNew: (node: string) => void): (node: string) => boolean {
   const resets = new Map<string, { readonly id: number; readonly seenAt: number }>();
   return (node) => {
-    const [id, known] = [resetOf(node), resets.get(node)];
+    const id = resetOf(node);
+    const known = resets.get(node);
     if (id === undefined) return false;
     if (known?.id === id) return monotonic(clock) - known.seenAt < RESET_GRACE_MS;
+
     resets.set(node, { id, seenAt: monotonic(clock) });
     onNew(node);
     return true;

@@ -80,7 +80,8 @@ class JournaledInstallTracker implements InstallTracker {
   };
 
   readonly recordAddress = (node: string, address: string): void => {
-    const [diskStates, watch] = [this.#diskStates, this.#watch];
+    const diskStates = this.#diskStates;
+    const watch = this.#watch;
     if (diskStates === undefined || watch === undefined) {
       this.#pendingAddresses.set(node, address);
       return;

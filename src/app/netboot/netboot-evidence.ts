@@ -149,7 +149,9 @@ async function fetchImages(
 ): Promise<readonly FetchResult[]> {
   const urls = new Set([`${http}/boot.ipxe`]);
   for (const { identity } of cluster.nodes) {
-    const [mac = '', uuid = '', serial = ''] = [identity.macs[0], identity.uuid, identity.serial];
+    const mac = identity.macs[0] ?? '';
+    const uuid = identity.uuid ?? '';
+    const serial = identity.serial ?? '';
     const query = new URLSearchParams({ mac, uuid, serial, check: '1' });
     const script = await fetch(`${http}/ipxe?${query}`, { signal }).then((answer) => answer.text());
 

@@ -54,7 +54,8 @@ export function readNodeClaims(
 
 function claimOn(name: string, volume: LiveObject, load: ClusterLoad, observation: Observation): NodeClaim | undefined {
   const { claim, driver, handle } = volumeOf(volume);
-  const [node, facts] = [nodeObjectName(name, observation), nodeIn(observation, name)?.facts];
+  const node = nodeObjectName(name, observation);
+  const facts = nodeIn(observation, name)?.facts;
   const pods = load.pods.filter(({ namespace, claims }) => claims.some((one) => `${namespace}/${one}` === claim));
   const replica = load.replicated?.find(({ id }) => id === handle)?.replicas.find((one) => one.node === node);
   if (load.localClaims.get(claim) !== node && replica === undefined && pods.length === 0) return undefined;

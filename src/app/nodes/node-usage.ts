@@ -115,7 +115,8 @@ function readyCondition(pod: LiveObject) {
 }
 
 function untroubledPod(pod: LiveObject): NodePods['others'][number] {
-  const [ready, phase] = [readyCondition(pod), textAt(pod, 'status', 'phase')];
+  const ready = readyCondition(pod);
+  const phase = textAt(pod, 'status', 'phase');
   const state = ready['status'] === 'True' ? 'ready' : phase === 'Succeeded' ? 'completed' : 'starting';
   return { name: nameOf(pod), state, since: Date.parse(text(ready, 'lastTransitionTime') ?? '') || undefined };
 }

@@ -88,7 +88,8 @@ function withReleasesOf(
 ): readonly KnownComponent[] {
   return components.map((component): KnownComponent => {
     const source = component.feed === undefined ? '' : feedName(component.feed);
-    const [answer, failure] = [cache.get(source), failures.get(source)];
+    const answer = cache.get(source);
+    const failure = failures.get(source);
     const origin = { ...(source !== '' && { source }), ...(failure !== undefined && { failure }) };
     const isLive = asked.has(source) && failure === undefined;
 

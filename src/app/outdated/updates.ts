@@ -70,7 +70,8 @@ export function isExact(version: string): boolean {
 
 /** Compares two versions. Also handles non-semver tags, such as the four-part tags of AMD's device plugin. */
 export function compare(left: string, right: string): number {
-  const [one, other] = [tryParseVersion(left), tryParseVersion(right)];
+  const one = tryParseVersion(left);
+  const other = tryParseVersion(right);
   return one && other
     ? compareVersions(one, other)
     : left.replace(/^v/, '').localeCompare(right.replace(/^v/, ''), 'en', { numeric: true });

@@ -15,7 +15,8 @@ import type { Confinement } from '../environment/host.ts';
 import { EMPTY_KUBERNETES } from '../../../test/support/empty-kubernetes.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ichor-confined-'));
-const [checkout, outer] = [join(folder, 'checkout'), join(folder, 'outer')];
+const checkout = join(folder, 'checkout');
+const outer = join(folder, 'outer');
 const OUTER = join(outer, 'x.yaml');
 for (const path of [join(checkout, 'prod'), outer]) mkdirSync(path, { recursive: true });
 for (const path of [OUTER, join(checkout, 'x.yaml')]) writeFileSync(path, '{}\n');
@@ -90,7 +91,8 @@ const PATHS: Record<string, (path: string) => object> = {
 };
 
 test.each(COMMANDS)('a file from Git with %s loads only with --allow-exec', async (_, keys) => {
-  const [refused, allowed] = [await load(keys), await load(keys, { allowsExec: true })];
+  const refused = await load(keys);
+  const allowed = await load(keys, { allowsExec: true });
 
   expect([refused.rules, refused.cluster], JSON.stringify(refused.findings)).toEqual([['exec-not-allowed'], undefined]);
   expect([allowed.rules, allowed.cluster?.name]).toEqual([[], 'home']);

@@ -72,7 +72,8 @@ function failureOf(child: ChildProcess): Promise<string | undefined> {
 async function parseBatch(chunks: AsyncIterable<Buffer>, { partBytes, onPart }: BlobRequest): Promise<number> {
   let missing = 0;
   let object = { name: '', isBlob: false, isFirst: true, left: 0 };
-  let [held, heldBytes]: [Buffer[], number] = [[], 0];
+  let held: Buffer[] = [];
+  let heldBytes: number = 0;
   const take = (): Buffer => {
     const bytes = held.length === 1 && held[0] ? held[0] : Buffer.concat(held);
     [held, heldBytes] = [[], 0];

@@ -16,8 +16,11 @@ const FIRST = origin.commit({ 'talos/cluster.yaml': 'a', 'apps/web.yaml': 'a' })
 const SECOND = origin.commit({ 'apps/web.yaml': 'b' });
 const clone = (name: string, ...flags: readonly string[]) =>
   new GitRepository(folder.path(name), ...flags, `file://${origin.folder}`);
-const [behind, fetched, dirty] = [clone('behind'), clone('fetched'), clone('dirty')];
-const [shallow, partial] = [clone('shallow', '--depth=1'), clone('partial', '--filter=blob:none')];
+const behind = clone('behind');
+const fetched = clone('fetched');
+const dirty = clone('dirty');
+const shallow = clone('shallow', '--depth=1');
+const partial = clone('partial', '--filter=blob:none');
 const THIRD = origin.commit({ 'apps/web.yaml': 'c' });
 origin.git('tag', '--annotate', '--message=One', 'v1', SECOND);
 fetched.git('fetch', '--quiet', '--tags');

@@ -93,7 +93,8 @@ export class RunFinder {
    * clock skew.
    */
   #msSinceHeartbeat(source: string, time: number): number {
-    const [before, now] = [this.#lastActivity.get(source), monotonic(this.#clock)];
+    const before = this.#lastActivity.get(source);
+    const now = monotonic(this.#clock);
     const ageMs = Math.max(0, this.#clock.now() - time);
     const at = before === undefined ? now - ageMs : before.time === time ? before.at : now;
     this.#lastActivity.set(source, { time, at });

@@ -212,7 +212,9 @@ export class ClusterLoop {
   /** Opens a session for the current files. Keeps the previous session if that fails, for example because a secret cannot be read. */
   async #open(good: LoadedClusterFile, signal: AbortSignal): Promise<WatchSession> {
     const { environment } = this.#deps;
-    const [before, at, { revision }] = [this.#session, monotonic(environment.clock), this.#file];
+    const before = this.#session;
+    const at = monotonic(environment.clock);
+    const { revision } = this.#file;
     const hasJustFailed = this.#openFailure?.of === good && at - this.#openFailure.at < OPEN_AGAIN_MS;
     if (before !== undefined && (before.of === good || hasJustFailed)) return before.live;
 
@@ -253,10 +255,8 @@ export class ClusterLoop {
 
       const report: Parameters<Actor['act']>[0]['report'] = (problems, more) => {
         const { reports, apply } = this.#state;
-        const [before, now] = [
-          [reports[actor.name], apply],
-          [problems, more?.apply ?? apply],
-        ];
+        const before = [reports[actor.name], apply];
+        const now = [problems, more?.apply ?? apply];
         if (!signal.aborted && JSON.stringify(before) !== JSON.stringify(now))
           this.#updateState('changed', { ...more, reports: { ...reports, [actor.name]: problems } });
       };

@@ -26,7 +26,10 @@ const NAME = 'ichor';
 const PORT = 9750;
 /** The uid of the Containerfile's `node` user. */
 const USER = 1000;
-const [HOME, FILES, VOLUME, SSH] = ['/home/node', '/clusters', '/backups', '/ssh'];
+const HOME = '/home/node';
+const FILES = '/clusters';
+const VOLUME = '/backups';
+const SSH = '/ssh';
 const labels = { 'app.kubernetes.io/name': NAME };
 
 /**

@@ -5,11 +5,13 @@ import { fileOf } from '../../../test/support/cluster-shape.ts';
 import { FileFollower } from './files.ts';
 
 function follow(files: Readonly<Record<string, string>>) {
-  const [folder, follower] = [new CommandFolder(), new FileFollower()];
+  const folder = new CommandFolder();
+  const follower = new FileFollower();
   onTestFinished(() => folder.remove());
   const host = silentContext(folder.path()).context;
   const write = (name: string, text: string): void => writeFileSync(folder.path(name), text);
   for (const [name, text] of Object.entries(files)) write(name, text);
+
   return { folder, write, read: () => follower.read({ host, paths: ['.'] }, host.signal) };
 }
 

@@ -51,7 +51,8 @@ export function scheduledBackups(): Actor {
     async act(turn) {
       const { poll, host, environment, report, state } = turn;
       const { spec, backups, run } = poll;
-      const [periodMs, now] = [backupPeriodMs(spec), environment.clock.now()];
+      const periodMs = backupPeriodMs(spec);
+      const now = environment.clock.now();
       if (periodMs !== undefined && backups.kind === 'unread') return false;
       if (periodMs === undefined || !isBackupDue(valueOf(backups) ?? [], periodMs, now)) {
         const isPruned = spec.backup?.retention !== undefined;
@@ -94,7 +95,8 @@ async function takeAndPrune({
 
     failure = { name: 'PruneFailed', text: 'Old backups could not be deleted' };
     const place = await openPlace(host, defaultBackupLocation(cluster, environment), cluster);
-    const [now, verified] = [environment.clock.now(), basename(location)];
+    const now = environment.clock.now();
+    const verified = basename(location);
     const all = await pruneBackups(host, cluster, { place, isDryRun: false, now, verified });
     for (const one of all) if (one.keptAs.length === 0) host.say(`Deleted the backup ${one.location}.`);
 

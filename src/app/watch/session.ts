@@ -69,7 +69,8 @@ export class WatchSession {
 
   async poll(signal: AbortSignal): Promise<PollResult> {
     const { cluster, environment } = this.#opened;
-    const [startedAt, timerStart] = [environment.clock.now(), monotonic(environment.clock)];
+    const startedAt = environment.clock.now();
+    const timerStart = monotonic(environment.clock);
     const lifecycle = await this.open();
     const listing = this.#backups(signal);
     const status = await lifecycle.status(signal, {
@@ -124,7 +125,8 @@ export class WatchSession {
     const limiter = createLimiter(PARALLEL);
     const seen = new Map(observation.nodes.map((one) => [one.node, one]));
     const readings = cluster.nodes.flatMap((node) => {
-      const [now, before] = [seen.get(node.name), this.#nodeExpiries.get(node.name)];
+      const now = seen.get(node.name);
+      const before = this.#nodeExpiries.get(node.name);
       if (now?.reached.kind !== 'secure') return [];
 
       const boot = valueOf(now.facts.bootId);

@@ -8,7 +8,8 @@ import { localFiles, Watch } from './watch.ts';
 test('polls and actors run only while this replica owns the cluster, and polling continues while an actor runs', async () => {
   const fleet = await simulatedFleet({ home: 1 });
   onTestFinished(() => fleet.close());
-  const [stop, turns] = [new AbortController(), [] as ActorContext[]];
+  const stop = new AbortController();
+  const turns = [] as ActorContext[];
   const host = { ...silentContext(join(fleet.folder, 'clusters')).context, signal: stop.signal };
   let claim: AbortController | undefined;
   const act = (turn: ActorContext): Promise<boolean> =>

@@ -67,7 +67,8 @@ test('qemu-guest-agent on bare metal is flagged, on a Proxmox VM it is not', () 
 });
 
 test('the NVIDIA modules and toolkit must both be present and come from the same branch', () => {
-  const [open, toolkit] = ['nvidia-open-gpu-kernel-modules-production', 'nvidia-container-toolkit-production'];
+  const open = 'nvidia-open-gpu-kernel-modules-production';
+  const toolkit = 'nvidia-container-toolkit-production';
   expect(rules({ extensions: [open, toolkit] })).toEqual([]);
   expect(rules({ extensions: [open, 'nvidia-container-toolkit-lts'] })).toEqual(['error nvidia-branch']);
 

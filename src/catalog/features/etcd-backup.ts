@@ -102,7 +102,8 @@ function lint({ options, cluster: { backup } }: FeatureUse): readonly FeatureRem
 }
 
 function lintStore({ options, cluster: { backup } }: FeatureUse): readonly FeatureRemark[] {
-  const [install, endpoint] = [addonInstallOptions(options), backup?.s3.endpoint];
+  const install = addonInstallOptions(options);
+  const endpoint = backup?.s3.endpoint;
   if (install === undefined || endpoint === undefined) return [];
 
   const { hostname } = new URL(endpoint);

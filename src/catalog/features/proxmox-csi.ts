@@ -141,7 +141,8 @@ const TRUST_FOLDERS = /^\/etc\/(?:ssl|pki)(?:\/|$)/;
 /** The driver knows neither `proxmox.fingerprint` nor `proxmox.ca`. It trusts its image's CAs, or nothing is verified (pkg/proxmoxpool/pool.go). */
 function trustRemarks(use: FeatureUse): readonly FeatureRemark[] {
   const { node, options } = use;
-  const [wants, url] = [addonInstallOptions(options), urlOf(use)];
+  const wants = addonInstallOptions(options);
+  const url = urlOf(use);
   if (wants === undefined || url === undefined || wants.manifests !== undefined || options['insecure'] === true)
     return [];
 

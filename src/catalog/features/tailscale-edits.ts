@@ -28,7 +28,8 @@ const NOT_KEPT = /^--(reset|force-reauth|auth-?key|timeout|accept-risk|json|qr|a
 
 /** Both arguments are lists of `NAME=value`. Undefined if the edit takes full effect. */
 export function tailscaleEdit(before: readonly string[], after: readonly string[]): TailscaleEdit | undefined {
-  const [from, to] = [upFlags(before), upFlags(after)];
+  const from = upFlags(before);
+  const to = upFlags(after);
   const edited = [...new Set([...from.keys(), ...to.keys()])].filter(
     (flag) => from.get(flag) !== to.get(flag) && !NOT_KEPT.test(flag) && !isSetAtStart(flag, after),
   );

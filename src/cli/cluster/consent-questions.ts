@@ -78,7 +78,8 @@ export class ConsentQuestions {
   }
 
   async #prompt(consents: readonly Consent[]): Promise<boolean> {
-    const [context, shown] = [this.#context, this.#shown];
+    const context = this.#context;
+    const shown = this.#shown;
     const isLast =
       shown !== undefined && shown.plan.steps.length > 0 && this.#open().every((one) => consents.includes(one));
     const warning = isLast ? approvalWarning(shown.plan) : undefined;

@@ -26,7 +26,8 @@ export function referenceList(term: string): readonly (readonly [string, string]
  * (`[no-identity]`).
  */
 export function referenceAnswers(term: string): readonly Answer[] {
-  const [keys, parts] = [allKeys(), splitKeyPath(term)];
+  const keys = allKeys();
+  const parts = splitKeyPath(term);
   const rule = term.replace(/^\[(.*)\]$/, '$1');
   const fitting = keys.filter(({ paths }) => paths.some((path) => isPath(path, parts)));
 
@@ -43,7 +44,8 @@ export function referenceAnswers(term: string): readonly Answer[] {
 
 /** Matches keys by path suffix, such as `vip` or `links.mtu`, and consents by action. */
 export function partialAnswers(term: string): readonly Answer[] {
-  const [keys, parts] = [allKeys(), splitKeyPath(term)];
+  const keys = allKeys();
+  const parts = splitKeyPath(term);
   const tail = (path: string): string => path.split('.').slice(-parts.length).join('.');
   const fitting = keys.filter(({ name }) => !tail(name).startsWith('NAME') && isPath(tail(name), parts));
   const lines = fitting.map(({ name, description }) => `${name}: ${firstSentence(description)}`);

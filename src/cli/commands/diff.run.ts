@@ -29,10 +29,8 @@ export async function runDiff(this: IchorContext, flags: DiffFlags, left: string
     now: wallClock.date(),
     serviceAccountKey: 'ecdsa-p256',
   });
-  const [before, after] = [
-    await loadAndRenderConfigs(this, left, bundle),
-    await loadAndRenderConfigs(this, right, bundle),
-  ];
+  const before = await loadAndRenderConfigs(this, left, bundle);
+  const after = await loadAndRenderConfigs(this, right, bundle);
   const only = { [left]: missingIn(before, after), [right]: missingIn(after, before) };
   const differences = [...before].flatMap(([node, config]): readonly NodeDifference[] => {
     const other = after.get(node);

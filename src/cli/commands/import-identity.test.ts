@@ -34,7 +34,8 @@ test.each([
   expect(stdout + stderr).not.toMatch(/LinkAliasConfig|DHCPv4Config/);
 });
 
-const [SECOND, SPARE] = ['00:23:24:00:00:02', '00:23:24:00:00:09'];
+const SECOND = '00:23:24:00:00:02';
+const SPARE = '00:23:24:00:00:09';
 const document = (kind: string, fields: string): string => `---\n{ apiVersion: v1alpha1, kind: ${kind}, ${fields} }\n`;
 const alias = (name: string, mac: string): string =>
   document('LinkAliasConfig', `name: ${name}, selector: { match: 'mac(link.permanent_addr) == "${mac}"' }`);

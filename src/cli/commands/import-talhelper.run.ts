@@ -160,7 +160,8 @@ async function openProject(
     }
   };
   const has = async (name: string): Promise<boolean> => existsSync(resolve(folder, name));
-  const [envFiles, secretFiles] = [namedFiles(context, flags.envFile), namedFiles(context, flags.secretFile)];
+  const envFiles = namedFiles(context, flags.envFile);
+  const secretFiles = namedFiles(context, flags.secretFile);
   const project = await readProject({
     file: basename(file),
     read,

@@ -104,10 +104,8 @@ describe('mistakes in a cluster file', () => {
     write('keys.sops.yaml', 'other: very-secret-other-key\n');
     await folder.run(['secrets', 'encrypt', 'keys.sops.yaml', '--age', recipient]);
 
-    const [env, sops] = [
-      await folder.run(['render', '--file', byEnv]),
-      await folder.run(['render', '--file', bySops], { SOPS_AGE_KEY: identity }),
-    ];
+    const env = await folder.run(['render', '--file', byEnv]);
+    const sops = await folder.run(['render', '--file', bySops], { SOPS_AGE_KEY: identity });
 
     expect([env.code, env.stdout]).toEqual([1, '']);
     expect(env.stderr).toContain('HEADSCALE_AUTH_KEY');

@@ -29,7 +29,8 @@ export async function runWithWebView(
   { cluster, worldFile, clock, speed, bundle }: Rehearsal,
   run: () => Promise<number>,
 ): Promise<number> {
-  const [stop, opened] = [new AbortController(), new AbortController()];
+  const stop = new AbortController();
+  const opened = new AbortController();
   const host = { ...context, signal: AbortSignal.any([context.signal, stop.signal]) };
   const { link, ended } = await serveView(
     host,

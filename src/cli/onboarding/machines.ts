@@ -94,7 +94,8 @@ export function diskNotes(...nodes: readonly NodeProposal[]): readonly string[] 
 }
 
 function overwriteNote(name: string, disk: ObservedDisk): string {
-  const [place, content] = [`${disk.devPath} of ${name}`, contentText(disk)];
+  const place = `${disk.devPath} of ${name}`;
+  const content = contentText(disk);
   if (content === '') return `${place} has no known content; it will be overwritten by \`ichor apply\`.`;
   return `The install erases ${content} on ${place}; \`ichor apply\` asks first.`;
 }

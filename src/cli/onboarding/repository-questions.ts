@@ -65,7 +65,9 @@ export async function sourceFromFlags(
 async function readToken(context: IchorContext, file: string): Promise<string> {
   if (file === '-') return context.readStdin();
 
-  const [path, named] = [resolve(context.cwd, file), 'the file of --token-file'];
+  const path = resolve(context.cwd, file);
+  const named = 'the file of --token-file';
+
   try {
     return readTextFile(path, named);
   } catch (reason) {

@@ -74,8 +74,10 @@ function layOut(rows: readonly BoardRow[], { columns, colours }: View): readonly
   const room = hasClocks ? left - CLOCK_WIDTH : left;
 
   return rows.map(({ state, text, ms }, index) => {
-    const [names, texts] = [wrapToWidth(labels[index] ?? '', nameWidth), wrapToWidth(text, room)];
+    const names = wrapToWidth(labels[index] ?? '', nameWidth);
+    const texts = wrapToWidth(text, room);
     const clock = hasClocks && ms !== undefined ? colours.dim(renderDuration(ms).padStart(CLOCK_WIDTH)) : '';
+
     return Array.from({ length: Math.max(names.length, texts.length) }, (_, line) => {
       const cells = `${(names[line] ?? '').padEnd(nameWidth)}  ${(texts[line] ?? '').padEnd(room)}`;
       return (line === 0 ? `${marks[state]} ${cells}${clock}` : `  ${cells}`).trimEnd();

@@ -37,7 +37,8 @@ function nodeOf({ node, subject, message }: Finding): string | undefined {
 export function mergeAcrossNodes(findings: readonly Finding[]): readonly Finding[] {
   return groupFindings(findings).map(([first, ...rest]) => {
     const nodes = rest.flatMap((other) => {
-      const [node, { message }] = [nodeOf(other), other];
+      const node = nodeOf(other);
+      const { message } = other;
       if (node === undefined || node === nodeOf(first)) return [];
       return message === first.message && replaceNodeName(message, node, '') !== message ? [] : node;
     });

@@ -61,7 +61,8 @@ function problemOf(
     wanted,
   );
   const isFault = (name: string): boolean => !isExtensionPending(pending, name);
-  const [added, removed] = [drift.added.filter(isFault), drift.removed.filter(isFault)];
+  const added = drift.added.filter(isFault);
+  const removed = drift.removed.filter(isFault);
   const parts = [
     ...(added.length === 0 ? [] : [`the image does not have ${added.join(', ')}`]),
     ...(removed.length === 0 ? [] : [`it has ${removed.join(', ')}, which the cluster file does not list`]),

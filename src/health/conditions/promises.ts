@@ -160,11 +160,9 @@ function isWanted(probe: Probe, { image, patches }: NodeSpec): boolean {
 function verdictOf(answers: readonly LocatedAnswer[], nodeCount: number, silent: readonly string[]): Verdict {
   const linesOfKind = (kind: ProbeAnswer['kind']): readonly string[] =>
     answers.filter(({ answer }) => answer.kind === kind).map(({ place, answer }) => `${place}: ${answer.text}`);
-  const [failures, pending, unverifiable] = [
-    linesOfKind('fails'),
-    linesOfKind('waits'),
-    [...new Set(linesOfKind('unseen'))],
-  ];
+  const failures = linesOfKind('fails');
+  const pending = linesOfKind('waits');
+  const unverifiable = [...new Set(linesOfKind('unseen'))];
   const evidence = [...failures, ...pending, ...linesOfKind('holds'), ...unverifiable];
   const lasting = answers.find(({ answer }) => answer.kind === 'fails' && answer.isLasting === true);
   if (lasting !== undefined)

@@ -29,7 +29,8 @@ export const versionSkew: HealthCheck = {
 };
 
 function problemOf({ kubeletVersion, osImage = '' }: KubernetesNode, server: string): string | undefined {
-  const [own, api] = [tryParseVersion(kubeletVersion), tryParseVersion(server)];
+  const own = tryParseVersion(kubeletVersion);
+  const api = tryParseVersion(server);
   if (own === undefined || api === undefined) return undefined;
   if (own.minor > api.minor) return `its kubelet ${kubeletVersion} is newer than the API server (${server})`;
   if (api.minor - own.minor > KUBELET_SKEW)

@@ -169,7 +169,8 @@ async function readKubernetes(
   reading: Promise<readonly NodeEvidence[]>,
   onUnread: NodeReading['onUnread'],
 ): Promise<Evidence['kubernetes']> {
-  const [{ kubernetes, signal }, { at }] = [input, observation];
+  const { kubernetes, signal } = input;
+  const { at } = observation;
   const [nodes, found] = await Promise.all([reading, readCluster(input, observation, onUnread)]);
   if (kubernetes.kind !== 'open' || nodes.every((node) => sinceApiRestart(node, at) === undefined)) return found;
 

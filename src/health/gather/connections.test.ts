@@ -1,7 +1,10 @@
 import { expect, test } from 'vitest';
 import { readNode } from './node.ts';
 
-const [NODE, POD, STRANGER, DEAD] = ['0C00050A', '0300F40A', '0909A8C0', '0D00050A'];
+const NODE = '0C00050A';
+const POD = '0300F40A';
+const STRANGER = '0909A8C0';
+const DEAD = '0D00050A';
 
 interface Kernel {
   /** The rise of each counter from one reading to the next. */

@@ -31,7 +31,8 @@ export async function readCorefileEdit(
 
 /** The lines that only one text has, in its order. Indentation and comments do not count, and a plugin's credentials are hidden. */
 export function changedLines(original: string, edited: string): readonly string[] {
-  const [before, after] = [linesOf(original), linesOf(edited)];
+  const before = linesOf(original);
+  const after = linesOf(edited);
   return [
     ...without(after, before).map((line) => `+ ${shown(line)}`),
     ...without(before, after).map((line) => `- ${shown(line)}`),

@@ -100,8 +100,10 @@ export function serviceIn(holder: unknown): string | undefined {
 }
 
 export function toUnavailableApi(api: LiveObject): UnavailableApi | undefined {
-  const [condition, service] = [conditionOf(api, 'Available'), serviceIn(api['spec'])];
+  const condition = conditionOf(api, 'Available');
+  const service = serviceIn(api['spec']);
   if (service === undefined || textAt(condition, 'status') !== 'False') return undefined;
-  const [reason = '', message = ''] = [textAt(condition, 'reason'), textAt(condition, 'message')];
+  const reason = textAt(condition, 'reason') ?? '';
+  const message = textAt(condition, 'message') ?? '';
   return { name: api.metadata.name, service, reason, message, since: timeAt(condition, 'lastTransitionTime') };
 }

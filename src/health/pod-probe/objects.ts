@@ -32,7 +32,8 @@ export class ProbeObjects {
 
   /** Creates an object of the probe. The first object created becomes the owner of all later ones. */
   async create(manifest: Manifest): Promise<LiveObject> {
-    const [owner, { name }] = [this.#owner, manifest.metadata];
+    const owner = this.#owner;
+    const { name } = manifest.metadata;
     const owned = owner && {
       ownerReferences: [
         { apiVersion: owner.apiVersion, kind: owner.kind, name: owner.metadata.name, uid: owner.metadata.uid },

@@ -55,7 +55,8 @@ async function askPods(
   for (const labelSelector of chartSelector === undefined ? [selector] : [selector, chartSelector]) {
     const labelled = (namespace: string): Promise<readonly KubernetesPod[]> =>
       session.pods({ namespace, labelSelector }, { signal });
-    let [namespace, pods] = [usual, await labelled(usual)];
+    let namespace = usual;
+    let pods = await labelled(usual);
 
     if (pods.length === 0) {
       const [other] = await session.objects.list({ apiVersion: 'v1', plural: 'pods', labelSelector }, { signal });

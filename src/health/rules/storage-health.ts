@@ -29,7 +29,8 @@ export function byStorage(
     return said.length === 0 ? named : `${named}: ${said.join(', ')}`;
   };
   return [...groupBy(troubles, ({ gate }) => gate)].map(([gate, own]) => {
-    const [lines, { namespace, name }] = [own.map(lineOf), own[0]];
+    const lines = own.map(lineOf);
+    const { namespace, name } = own[0];
     const look = inspect('kubectl -n', namespace, 'describe', RESOURCES[gate] ?? gate, name);
 
     return {

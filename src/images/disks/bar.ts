@@ -47,7 +47,9 @@ export type Stretch = { readonly sizeBytes: number } & (
 export function renderPartitionBar(stretches: readonly Stretch[], width: number): DiskBar {
   const total = stretches.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0);
   const sums = new Map<string, number>();
-  let [bar, before, volumes] = ['', 0, 0];
+  let bar = '';
+  let before = 0;
+  let volumes = 0;
 
   for (const [index, stretch] of stretches.entries()) {
     const label = 'isFree' in stretch ? 'free' : (stretch.label ?? 'other');

@@ -147,7 +147,8 @@ function isKnownToDiffer<T extends string | boolean>(present: T | undefined, wan
 }
 
 function whyWrongSize(now: PresentVolume, want: WantedVolume): string | undefined {
-  const [{ sizeBytes }, { maxSizeBytes: max }] = [now, want];
+  const { sizeBytes } = now;
+  const { maxSizeBytes: max } = want;
   if (sizeBytes !== undefined && max !== undefined && isClearlyAbove(sizeBytes, max))
     return `it has ${decimalAndBinarySize(sizeBytes)}, above the maximum of ${decimalAndBinarySize(max)}, and Talos never shrinks a partition`;
 

@@ -46,7 +46,8 @@ export function declaredVolumes(config: string): readonly DeclaredVolume[] {
 type Tree = Readonly<Record<string, unknown>>;
 
 function volumeOf(document: Tree): readonly DeclaredVolume[] {
-  const [kind, own] = [kindOfDocument(document['kind']), textAt(document, 'name')];
+  const kind = kindOfDocument(document['kind']);
+  const own = textAt(document, 'name');
   if (kind === undefined || kind === 'external' || own === undefined) return [];
   if (kind === 'system' && own !== 'EPHEMERAL') return [];
 

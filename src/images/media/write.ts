@@ -58,7 +58,8 @@ export async function writeMedia(deps: MediaDependencies, request: WriteMediaReq
 }
 
 async function checkImage(path: string): Promise<void> {
-  const [iso, disk] = [await contentProblem(path, 'iso'), await contentProblem(path, 'disk')];
+  const iso = await contentProblem(path, 'iso');
+  const disk = await contentProblem(path, 'disk');
   const head = await headOf(path);
   const isCompressed =
     /\.(?:xz|zst|gz|zip)$/.test(path) || /^(?:fd377a585a00|28b52ffd|1f8b)/.test(head.toString('hex'));

@@ -4,7 +4,8 @@ import { findSecondArgoCds } from './second-argocd.ts';
 
 const LABELS = { 'app.kubernetes.io/part-of': 'argocd', 'app.kubernetes.io/component': 'application-controller' };
 const IN_GIT = { annotations: { 'argocd.argoproj.io/tracking-id': 'self:any' } };
-const [FIRST, SECOND] = ['argocd-application-controller', 'argo-cd-argocd-application-controller'] as const;
+const FIRST = 'argocd-application-controller';
+const SECOND = 'argo-cd-argocd-application-controller';
 const SHARD = { template: { spec: { containers: [{ env: [{ name: 'ARGOCD_CONTROLLER_SHARD', value: '1' }] }] } } };
 const OF_CHART = { selector: { matchLabels: { 'app.kubernetes.io/instance': 'argo-cd' } } };
 

@@ -62,11 +62,14 @@ function shardOf(controller: LiveObject): string {
 }
 
 function leftoverOf(controllers: readonly LiveObject[], neighbours: readonly LiveObject[]): SecondArgoCd['leftover'] {
-  const [kept, old] = [controllers.find(isInGit), controllers.find((one) => !isInGit(one))];
+  const kept = controllers.find(isInGit);
+  const old = controllers.find((one) => !isInGit(one));
   if (controllers.length !== 2 || kept === undefined || old === undefined) return undefined;
   if (workloadsOf(kept, neighbours).some((one) => stateOf(one).kind !== 'current')) return undefined;
 
-  const [name, releaseInGit] = [releaseNameOf(old), releaseNameOf(kept)];
+  const name = releaseNameOf(old);
+  const releaseInGit = releaseNameOf(kept);
+
   // The chart writes its Redis and repo server into argocd-cmd-params-cm. The plain manifests read those keys, and do not overwrite them.
   if (name !== undefined && releaseInGit === undefined) return undefined;
 

@@ -62,7 +62,9 @@ function reportedState(object: LiveObject): ObjectState {
   const cause = releaseFailure(object);
   if (cause !== undefined) return { kind: stalled?.status === 'True' ? 'failed' : 'progressing', why: cause };
 
-  const [generation, observed] = [number(map(object, 'metadata'), 'generation'), number(status, 'observedGeneration')];
+  const generation = number(map(object, 'metadata'), 'generation');
+  const observed = number(status, 'observedGeneration');
+
   // A failing Flux object keeps an old `observedGeneration` and Reconciling=True, and gives its reason only in Ready.
   const isSeen = isFailing || (ready?.status === 'Unknown' && ready.generation !== undefined);
   if (observed !== undefined && generation !== undefined && observed !== generation)
@@ -112,7 +114,9 @@ function daemonSet(_: LiveObject, status: Json): ObjectState {
 
 /** The state of an Argo CD Application, which has no Ready condition. */
 function application(object: LiveObject, status: Json): ObjectState {
-  const [sync, health] = [text(map(status, 'sync'), 'status'), text(map(status, 'health'), 'status')];
+  const sync = text(map(status, 'sync'), 'status');
+  const health = text(map(status, 'health'), 'status');
+
   // After a revert the Application is in sync and healthy, but the retries of the bad commit still block every later one.
   const retried = retriedSync(object);
   if (retried !== undefined) return { kind: 'failed', why: argoError(object) ?? retried.why };

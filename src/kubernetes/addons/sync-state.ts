@@ -110,7 +110,8 @@ function argoFailure(live: LiveObject): string | undefined {
   if (text(map(status, 'health'), 'status') === 'Degraded') return whyOf(live);
 
   // Self-healing repeats a sync that never ends the difference, so its start time shows no stall.
-  const [sync, operation] = [map(status, 'sync'), map(status, 'operationState')];
+  const sync = map(status, 'sync');
+  const operation = map(status, 'operationState');
   const result = map(operation, 'syncResult');
   const isSameRevision = ['revision', 'revisions'].every((key) => String(sync[key]) === String(result[key]));
   const isFutile = text(sync, 'status') === 'OutOfSync' && text(operation, 'phase') === 'Succeeded' && isSameRevision;

@@ -2,7 +2,9 @@ import { expect, test } from 'vitest';
 import type { LiveObject } from '../port.ts';
 import { firstSyncOf } from './first-sync.ts';
 
-const [OLD, NEW, DIGEST] = ['a'.repeat(40), 'b'.repeat(40), `sha256:${'c'.repeat(64)}`];
+const OLD = 'a'.repeat(40);
+const NEW = 'b'.repeat(40);
+const DIGEST = `sha256:${'c'.repeat(64)}`;
 const URL = 'https://git.example/ops';
 
 function object(kind: string, spec: object, status: object, labels = {}): LiveObject {

@@ -56,7 +56,8 @@ function ofKustomization(root: LiveObject, all: readonly LiveObject[]): readonly
 
 /** `status.sync` has the revision that Argo CD compares with. That is the applied one only while the two are equal. */
 function ofApplication(root: LiveObject): readonly SyncedRevision[] {
-  const [spec, status] = [map(root, 'spec'), map(root, 'status')];
+  const spec = map(root, 'spec');
+  const status = map(root, 'status');
   const sync = map(status, 'sync');
   const applied = text(sync, 'status') === 'Synced' ? sync : (objects(status['history']).at(-1) ?? {});
   const sources = sourcesIn(applied) ?? sourcesIn(spec) ?? [];

@@ -25,7 +25,8 @@ interface Selector {
 }
 
 export function budgetOf(object: LiveObject): Budget {
-  const [spec, status] = [map(object, 'spec'), map(object, 'status')];
+  const spec = map(object, 'spec');
+  const status = map(object, 'status');
   const selector = map(spec, 'selector');
   const condition = objects(status['conditions']).find(({ type }) => type === 'DisruptionAllowed');
   const isStale = (number(status, 'observedGeneration') ?? 0) < (number(object.metadata, 'generation') ?? 0);

@@ -165,7 +165,8 @@ function holding(spec: Readonly<Record<string, unknown>>): { readonly objects: O
 
 describe('changes for a disruption are recorded on the object, and reverted', () => {
   test("Ichor removes its own cordon, but not somebody else's", async () => {
-    const [own, foreign] = [holding({}), holding({ unschedulable: true })];
+    const own = holding({});
+    const foreign = holding({ unschedulable: true });
 
     await cordonNode(own.objects, 'x', 'me', {});
     const during = own.now();
@@ -186,7 +187,8 @@ describe('changes for a disruption are recorded on the object, and reverted', ()
 
     await suspendBudget(objects, place, 'me', {});
     await suspendBudget(objects, place, 'another run', {});
-    const [during, found] = [now()['spec'], await suspendedBudgets(objects, {})];
+    const during = now()['spec'];
+    const found = await suspendedBudgets(objects, {});
     await resumeBudget(objects, place, {});
 
     expect(during).toEqual({ selector: spec.selector, minAvailable: 0, unhealthyPodEvictionPolicy: 'AlwaysAllow' });

@@ -104,7 +104,8 @@ export function localClaim(volume: LiveObject): LocalClaim | undefined {
     .flatMap(({ key, values }) =>
       Array.isArray(values) ? values.map((value) => ({ label: String(key), host: String(value) })) : [],
     );
-  const [namespace, name] = [text(claim, 'namespace'), text(claim, 'name')];
+  const namespace = text(claim, 'namespace');
+  const name = text(claim, 'name');
   if (
     pin === undefined ||
     others.some(({ host }) => host !== pin.host) ||

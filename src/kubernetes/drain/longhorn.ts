@@ -97,11 +97,13 @@ function liesOn(replica: Fields, { node, path, uuid }: Pick<LonghornDisk, 'node'
 export function longhornDisks(nodes: readonly LiveObject[], replicas: readonly LiveObject[]): readonly LonghornDisk[] {
   return nodes.flatMap((object) => {
     const { name: node, namespace = 'longhorn-system' } = object.metadata;
-    const [specs, status] = [map(map(object, 'spec'), 'disks'), map(object, 'status')];
+    const specs = map(map(object, 'spec'), 'disks');
+    const status = map(object, 'status');
     const isNodeGone = whyNotReady(status)?.reason === 'KubernetesNodeGone';
 
     return Object.keys(specs).map((name) => {
-      const [spec, own] = [map(specs, name), map(map(status, 'diskStatus'), name)];
+      const spec = map(specs, name);
+      const own = map(map(status, 'diskStatus'), name);
       const place = { node, path: cleanPath(text(spec, 'path') ?? ''), uuid: text(own, 'diskUUID') ?? '' };
       const notReady = whyNotReady(own);
       const held = replicas

@@ -36,7 +36,8 @@ export async function readVolumeUse(
   const byName = new Map(volumes.map((volume) => [volume.metadata.name, volumeOf(volume)]));
   const attachments = allAttachments.flatMap((attachment) => {
     const spec = map(attachment, 'spec');
-    const [node = '', name] = [text(spec, 'nodeName'), text(map(spec, 'source'), 'persistentVolumeName')];
+    const node = text(spec, 'nodeName') ?? '';
+    const name = text(map(spec, 'source'), 'persistentVolumeName');
     return name !== undefined && nodes.includes(node) ? { node, claim: byName.get(name)?.claim ?? name } : [];
   });
 

@@ -54,7 +54,8 @@ const OWN_FINALIZERS = ['batch.kubernetes.io/job-tracking', 'foregroundDeletion'
 
 export function placedPod(pod: LiveObject): PlacedPod {
   const { metadata } = pod;
-  const [spec, status] = [map(pod, 'spec'), map(pod, 'status')];
+  const spec = map(pod, 'spec');
+  const status = map(pod, 'status');
   const node = text(spec, 'nodeName');
   const owner = objects(metadata['ownerReferences']).find((reference) => reference['controller'] === true);
   const endsBy = Date.parse(text(metadata, 'deletionTimestamp') ?? '');
@@ -62,7 +63,8 @@ export function placedPod(pod: LiveObject): PlacedPod {
   const volumes = objects(spec['volumes']);
   const foldersOf = (volume: Fields): readonly string[] => mountedFolders(spec, text(volume, 'name'));
   const claimFolders = volumes.flatMap((volume) => {
-    const [claim, folders] = [text(map(volume, 'persistentVolumeClaim'), 'claimName'), foldersOf(volume)];
+    const claim = text(map(volume, 'persistentVolumeClaim'), 'claimName');
+    const folders = foldersOf(volume);
     return claim === undefined || folders.includes('') ? [] : [[claim, folders] as const];
   });
 
@@ -149,8 +151,11 @@ function controllerOf(
   owner: Readonly<Record<string, unknown>>,
   labels: Readonly<Record<string, string>>,
 ): NonNullable<PlacedPod['controller']> {
-  const [kind = '', name = '', uid = ''] = [text(owner, 'kind'), text(owner, 'name'), text(owner, 'uid')];
+  const kind = text(owner, 'kind') ?? '';
+  const name = text(owner, 'name') ?? '';
+  const uid = text(owner, 'uid') ?? '';
   const hash = `-${labels['pod-template-hash'] ?? ''}`;
+
   return kind === 'ReplicaSet' && hash !== '-' && name.endsWith(hash)
     ? { kind: 'Deployment', name: name.slice(0, -hash.length), uid }
     : { kind, name, uid };

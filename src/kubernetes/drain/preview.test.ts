@@ -67,7 +67,9 @@ function load(parts: Partial<ClusterLoad>): ClusterLoad {
 const blocks = (parts: Partial<ClusterLoad>): readonly string[] =>
   previewDrain('a', load(parts)).flatMap(({ blocks: isBlock, message }) => (isBlock ? message : []));
 
-const [here, there, third] = [pod('1'), pod('2', { node: 'b' }), pod('3', { node: 'c' })];
+const here = pod('1');
+const there = pod('2', { node: 'b' });
+const third = pod('3', { node: 'c' });
 const full = { expectedPods: 3, desiredHealthy: 2, currentHealthy: 3, disruptionsAllowed: 1 };
 
 describe('the effect of a budget on a drain', () => {

@@ -101,7 +101,8 @@ function strandedByRename(from: string, to: string | undefined, load: ClusterLoa
 
 function strandedRemarks(from: string, pods: readonly PlacedPod[]): readonly DrainRemark[] {
   if (pods.length === 0) return [];
-  const [is, stays] = [plural(pods.length, 'is', 'are'), plural(pods.length, 'stays', 'stay')];
+  const is = plural(pods.length, 'is', 'are');
+  const stays = plural(pods.length, 'stays', 'stay');
   return [remark('no-room', `${namesOf(pods)} ${is} bound to the name ${from}, and ${stays} down after the rename`)];
 }
 
@@ -193,7 +194,8 @@ function suspendedOperatorBudgetRemarks(
   without: ReadonlySet<string>,
 ): readonly DrainRemark[] {
   return budgets.flatMap((budget) => {
-    const [name, operator] = [budgetName(budget), operatorOf(budget.selector?.labels)];
+    const name = budgetName(budget);
+    const operator = operatorOf(budget.selector?.labels);
     if (operator === undefined || !without.has(name) || !leaving.some((pod) => budgetSelectsPod(budget, pod)))
       return [];
 

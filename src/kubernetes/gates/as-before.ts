@@ -155,7 +155,8 @@ function podOwnerName({ namespace, name, controller }: PlacedPod): string {
 }
 
 function attachmentOf(attachment: LiveObject): readonly [string, string | undefined] {
-  const [spec, status] = [map(attachment, 'spec'), map(attachment, 'status')];
+  const spec = map(attachment, 'spec');
+  const status = map(attachment, 'status');
   const name = text(map(spec, 'source'), 'persistentVolumeName') ?? attachment.metadata.name;
   const problem = text(map(status, 'attachError'), 'message');
   const why = `not attached to ${text(spec, 'nodeName') ?? '?'}${problem === undefined ? '' : `: ${problem}`}`;
@@ -167,7 +168,8 @@ function nameOf({ kind, metadata }: LiveObject): string {
 }
 
 function countOf(workload: LiveObject): readonly [number, number] {
-  const [spec, status] = [map(workload, 'spec'), map(workload, 'status')];
+  const spec = map(workload, 'spec');
+  const status = map(workload, 'status');
   return workload.kind === 'DaemonSet'
     ? [number(status, 'numberReady') ?? 0, number(status, 'desiredNumberScheduled') ?? 0]
     : [number(status, 'readyReplicas') ?? 0, number(spec, 'replicas') ?? 1];

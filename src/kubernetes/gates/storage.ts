@@ -120,7 +120,8 @@ export function whyGateIsClosed({ troubles, longhorn }: StorageState): string | 
 
 /** The robustness `unknown` is normal for an unused volume, which is detached. */
 function judgeLonghorn(volume: LiveObject): Verdict | undefined {
-  const [status, { name }] = [map(volume, 'status'), volume.metadata];
+  const status = map(volume, 'status');
+  const { name } = volume.metadata;
   const robustness = text(status, 'robustness');
   const quotes = messagesOfUnmet(volume, 'Scheduled');
   if (robustness === 'unknown' && text(status, 'state') === 'attached')
@@ -136,14 +137,18 @@ function judgeLonghorn(volume: LiveObject): Verdict | undefined {
 }
 
 function judgePostgres(cluster: LiveObject): Verdict | undefined {
-  const [spec, status] = [map(cluster, 'spec'), map(cluster, 'status')];
+  const spec = map(cluster, 'spec');
+  const status = map(cluster, 'status');
+
   // A hibernated cluster is down on purpose.
   const isHibernated = cluster.metadata.annotations?.['cnpg.io/hibernation'] === 'on';
-  const [wanted, ready] = [number(spec, 'instances') ?? 1, number(status, 'readyInstances') ?? 0];
+  const wanted = number(spec, 'instances') ?? 1;
+  const ready = number(status, 'readyInstances') ?? 0;
   if (isHibernated) return undefined;
 
   const name = `the PostgreSQL cluster ${cluster.metadata.namespace ?? ''}/${cluster.metadata.name}`;
-  const [current, target] = [text(status, 'currentPrimary'), text(status, 'targetPrimary')];
+  const current = text(status, 'currentPrimary');
+  const target = text(status, 'targetPrimary');
   if (ready >= wanted)
     return current === target ? undefined : { text: `${name} is switching its primary`, quotes: [], isOutage: false };
 

@@ -22,7 +22,8 @@ const ACCEPTANCE = { tries: 24, pauseMs: 5_000 };
 export function newMinorFindings(product: string, change: VersionChange | undefined): readonly Finding[] {
   if (product !== 'cilium' || change === undefined || isDowngrade(change)) return [];
 
-  const [from, to] = [minorOf(change.from), minorOf(change.to)];
+  const from = minorOf(change.from);
+  const to = minorOf(change.to);
   if (from === to) return [];
 
   return [

@@ -111,7 +111,8 @@ async function installsFromCheckout({ cluster, tools }: RunDeps, signal: AbortSi
  */
 async function readDifferences(deps: RunDeps, signal: AbortSignal): Promise<readonly string[]> {
   const { cluster, tools } = deps;
-  const [server, sources] = [tools.kubernetes?.()?.objects, tools.addons?.sources];
+  const server = tools.kubernetes?.()?.objects;
+  const sources = tools.addons?.sources;
   const differences: string[] = [];
 
   try {

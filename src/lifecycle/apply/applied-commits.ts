@@ -137,7 +137,8 @@ async function readConflicts(round: Pick<Run, 'parts' | 'input' | 'steps' | 'sig
   };
   const conflicts = changes.flatMap((change): readonly Conflict[] => {
     const reversal = markFor(deps, [change.subject, change.setting, change.to]);
-    const [subject, running] = [markFor(deps, [change.subject]), valueMark(deps, change, 'from')];
+    const subject = markFor(deps, [change.subject]);
+    const running = valueMark(deps, change, 'from');
     const opposed = entries.filter((one) => one.reversals.includes(reversal) || one.created.includes(subject));
 
     // A setting belongs to the last run that has set it. A checkout that has that run's commit may change it freely.

@@ -33,7 +33,8 @@ export function isRewriteOf(original: Fingerprint, later: GitEdit, mark: Mark): 
 }
 
 function netChange({ addedLines, removedLines }: GitEdit, mark: Mark): Pick<Fingerprint, 'added' | 'removed'> {
-  const [added, removed] = [itemsOf(addedLines), itemsOf(removedLines)];
+  const added = itemsOf(addedLines);
+  const removed = itemsOf(removedLines);
   return {
     added: [...added].filter((item) => !removed.has(item)).map((item) => mark(item)),
     removed: [...removed].filter((item) => !added.has(item)).map((item) => mark(item)),

@@ -97,6 +97,7 @@ test.each(ways)('from Talos %s to %s every pair on the way is one that Talos sup
 
 function minorsOf(talos: string): readonly number[] {
   const { oldest, newest } = kubernetesRange(talos);
-  const [first, last] = [parseVersion(oldest).minor, parseVersion(newest).minor];
+  const first = parseVersion(oldest).minor;
+  const last = parseVersion(newest).minor;
   return Array.from({ length: last - first + 1 }, (_, index) => first + index);
 }

@@ -200,7 +200,8 @@ export function installDiskFindings(cluster: Cluster, { node, observed, config }
 
 /** A second MAC that the machine lacks is most likely meant to prepare a swap, which it does not. */
 function absentCardFindings(node: NodeSpec, { reached, facts }: NodeObservation): readonly Finding[] {
-  const [{ macs }, present = []] = [node.identity, valueOf(facts.identity)?.macs];
+  const { macs } = node.identity;
+  const present = valueOf(facts.identity)?.macs ?? [];
   const [own, ...others] = macs.filter((mac) => present.includes(mac));
   const absent = macs.filter((mac) => !present.includes(mac));
   if (reached.kind !== 'secure' || own === undefined || others.length > 0 || absent.length === 0) return [];

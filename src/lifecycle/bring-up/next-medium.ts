@@ -75,7 +75,8 @@ const NEW_MEDIA = '`ichor image usb` writes a new drive, and a boot server needs
 /** Names the declared media that fall behind. `lastTalos` has the final version of each node that is upgraded. */
 export function outdatedMediaFindings(input: PlanInput, lastTalos: ReadonlyMap<string, string>): readonly Finding[] {
   const outdated = input.cluster.nodes.flatMap((node) => {
-    const [seen, end] = [nodeIn(input.observation, node.name), lastTalos.get(node.name)];
+    const seen = nodeIn(input.observation, node.name);
+    const end = lastTalos.get(node.name);
     const runs = seen && valueOf(seen.facts.talos);
     if (runs === undefined || end === undefined || isAtLeastMinor(runs, minorOf(end))) return [];
 

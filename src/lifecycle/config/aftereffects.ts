@@ -55,7 +55,9 @@ async function changeRecord(
   { facts }: NodeObservation,
   change: (entries: readonly Aftereffect[]) => readonly Aftereffect[],
 ): Promise<string | undefined> {
-  const [objects, name, bootId] = [kubernetes?.()?.objects, valueOf(facts.kubernetesNode)?.name, valueOf(facts.bootId)];
+  const objects = kubernetes?.()?.objects;
+  const name = valueOf(facts.kubernetesNode)?.name;
+  const bootId = valueOf(facts.bootId);
   if (objects === undefined || name === undefined || bootId === undefined) return 'its Node could not be read';
 
   try {

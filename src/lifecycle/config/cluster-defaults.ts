@@ -43,7 +43,8 @@ export function withClusterDefaults(observation: Observation): Observation {
 export function inconsistentDefaultsFindings({ input }: Draft): readonly Finding[] {
   const lackedBeside = defaultsMissingOnPeers(input.observation);
   const unlike = input.observation.nodes.flatMap((seen) => {
-    const [own, wanted] = [missingDefaults(seen), input.rendered.get(seen.node)];
+    const own = missingDefaults(seen);
+    const wanted = input.rendered.get(seen.node);
     const more = lackedBeside(seen.node).filter((name) => own?.includes(name) === false);
     const names =
       more.length === 0 || wanted === undefined ? [] : unaskedDefaults(wanted).filter((name) => more.includes(name));

@@ -21,7 +21,10 @@ export async function watchDrill(deps: NodeDrillDeps, node: string, signal: Abor
   const { clock } = deps;
   const stop = new AbortController();
   const combinedSignal = AbortSignal.any([signal, stop.signal]);
-  const [silence, unready, pending, unwatched] = [new Spans(), new Spans(), new Spans(), new Spans()];
+  const silence = new Spans();
+  const unready = new Spans();
+  const pending = new Spans();
+  const unwatched = new Spans();
   const [wasSilent, wasPending] = await Promise.all([
     isSilent(deps, combinedSignal),
     pendingPods(deps, combinedSignal),
@@ -54,7 +57,8 @@ export async function watchDrill(deps: NodeDrillDeps, node: string, signal: Abor
       const now = monotonic(clock);
       stop.abort();
       await loops;
-      const [longest, gap] = [pending.longest(now), unwatched.longest(now)];
+      const longest = pending.longest(now);
+      const gap = unwatched.longest(now);
 
       return {
         ...(!wasSilent && { endpointSilentMs: silence.longest(now)?.ms ?? 0 }),

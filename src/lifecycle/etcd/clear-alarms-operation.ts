@@ -96,7 +96,8 @@ export const testWrite = defineTask({
   // A run that was blocked by the alarm may regain its Lease at this point.
   traits: { helpsLeaseHolder: true },
   async run(_, context) {
-    const [{ objects }, { signal, clock, observation }] = [requireKubernetes(context), context];
+    const { objects } = requireKubernetes(context);
+    const { signal, clock, observation } = context;
     const [alarm] = etcdAlarms(observation);
     if (alarm !== undefined)
       throw new IchorError('failed', `etcd has raised the alarm ${alarm} again`, {

@@ -13,7 +13,9 @@ import { ipOf } from '../../talos/effective/links.ts';
 import type { LinkFinding } from './link-checks.ts';
 
 export function metaLinkFindings(cluster: Cluster, node: NodeSpec, { facts }: NodeObservation): readonly LinkFinding[] {
-  const [held, present, wanted] = [valueOf(facts.metaNetwork), valueOf(facts.links), metaNetworkText(node)];
+  const held = valueOf(facts.metaNetwork);
+  const present = valueOf(facts.links);
+  const wanted = metaNetworkText(node);
   if (held == null || present === undefined || (wanted !== undefined && summaryOf(wanted).hash === held.hash))
     return [];
 

@@ -85,7 +85,8 @@ const PAUSE_MS = 3_000;
 /** Runs a complete trial of `variant`. The step's own loop cannot do this, since it treats any config other than the file's as foreign. */
 async function tryInstead(name: string, variant: string, goal: Goal, context: StepContext): Promise<ActionOutcome> {
   const { clock, signal } = context;
-  let [why, isSent] = [`${name} to answer through its new gateway`, false];
+  let why = `${name} to answer through its new gateway`;
+  let isSent = false;
 
   for (const end = monotonic(clock) + 2 * TRY_MS; monotonic(clock) < end; await sleep(clock, PAUSE_MS, signal)) {
     const { node, configs } = (await openTrial(name, context).catch(ignoreConnectionLoss)) ?? {};

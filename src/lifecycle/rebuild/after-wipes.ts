@@ -175,7 +175,8 @@ function observationAfterWipes(
   const nodes = observation.nodes.map((seen) => {
     const node = cluster.nodes.find(({ name }) => name === seen.node);
     const isOwn = (step: Step): boolean => step.node === seen.node;
-    const [reset, replaced] = [resetNode.among(wipes).find(isOwn), replaceSystemDisk.among(wipes).find(isOwn)];
+    const reset = resetNode.among(wipes).find(isOwn);
+    const replaced = replaceSystemDisk.among(wipes).find(isOwn);
     if (node !== undefined && replaced !== undefined) return withNewDisk(node, seen, replaced.args);
     if (node !== undefined && reset !== undefined)
       return inMaintenance(node, seen, reset.args, nextMedium({ observation }, node));

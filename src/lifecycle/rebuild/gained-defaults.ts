@@ -15,9 +15,11 @@ export function gainedDefaultFindings(
   build: readonly Step[],
 ): readonly Finding[] {
   const gains = applyConfig.among(build).flatMap(({ node, args: { form, without = [] } }) => {
-    const [seen, wanted] = [nodeIn(observation, node), rendered.get(node)];
+    const seen = nodeIn(observation, node);
+    const wanted = rendered.get(node);
     const lacks = (seen && valueOf(seen.facts.configKinds)?.lacks) ?? [];
     if (wanted === undefined || form !== undefined) return [];
+
     return unaskedDefaults(wanted).flatMap((name) =>
       lacks.includes(name) && !without.includes(name) ? { name, node } : [],
     );

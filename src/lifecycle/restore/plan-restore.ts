@@ -165,7 +165,8 @@ function addReturnOfNodes(draft: Draft, backup: RestoreSource, roles: Roles): vo
 
 /** The control plane that starts the restored etcd: the chosen member, else the fittest member, else the fittest of the `others`. */
 function firstControlPlane(draft: Draft, { choice }: RestoreSource, others: readonly ObservedNode[]): ObservedNode {
-  const [members, chosen] = [runningMembers(draft), wipedMemberOf(draft, choice)?.node];
+  const members = runningMembers(draft);
+  const chosen = wipedMemberOf(draft, choice)?.node;
   const { cluster, observation, reviewedSteps } = draft.input;
   const fittestOf = (machines: readonly ObservedNode[]): readonly ObservedNode[] =>
     etcdStarters(cluster, knownIpsIn(observation)).flatMap(({ name }) =>

@@ -117,7 +117,8 @@ function planPhases(plan: RotationDraft, group: readonly SecretChange[]): void {
   for (const [index, phase] of PHASES.entries()) {
     const isPast = group.some((change) =>
       plan.nodes.some((node) => {
-        const [stage, target] = [secretStateOn(node, change.id)?.running, stageAfter(plan, change, phase)];
+        const stage = secretStateOn(node, change.id)?.running;
+        const target = stageAfter(plan, change, phase);
         return stage !== undefined && stage !== target && isAtLeast(stage, target) && change.id === change.name;
       }),
     );
@@ -248,7 +249,8 @@ function planEtcdCa(plan: RotationDraft, group: readonly SecretChange[]): void {
   const planes = controlPlanesIn(plan);
   if (planes.every((node) => secretStateOn(node, 'etcd-ca')?.stored === 'old')) addBackup(plan);
   addSends(plan, planes, { moves: group.map((change) => ({ change, stage: 'new' })), item: 'stage', isStaged: true });
-  const [waitsFor, from] = [plan.last, plan.draft.steps.length];
+  const waitsFor = plan.last;
+  const from = plan.draft.steps.length;
 
   for (const { spec } of planes.filter((node) => secretStateOn(node, 'etcd-ca')?.running !== 'new'))
     rebootForEtcdCa.add(plan.draft, {

@@ -21,7 +21,8 @@ export const ETCD_OBSTACLE = 'etcd-argument';
 /** Checks the running config as well as the file's, since the node boots the new Talos with the config that it has. */
 export function etcdObstacles(draft: Draft, observed: NodeObservation, talos: string): readonly CatalogFinding[] {
   const { node, facts } = observed;
-  const [running, runs] = [valueOf(facts.configKinds)?.etcd, valueOf(facts.talos)];
+  const running = valueOf(facts.configKinds)?.etcd;
+  const runs = valueOf(facts.talos);
   if (running === undefined || runs === undefined) return [];
 
   const due = changesWithReboot(observed);
@@ -40,7 +41,8 @@ export function etcdObstacles(draft: Draft, observed: NodeObservation, talos: st
   const known = new Set(etcdProblems(running, runs).map(({ text }) => text));
   const problemsOf = (settings: EtcdSettings): readonly string[] =>
     etcdProblems(settings, talos).flatMap(({ text, isCertain }) => (isCertain && !known.has(text) ? text : []));
-  const [now, afterwards] = [problemsOf(running), problemsOf(afterChanges)];
+  const now = problemsOf(running);
+  const afterwards = problemsOf(afterChanges);
   if (now.length + afterwards.length === 0) return [];
 
   const isChanged = takesRebootChanges(draft, observed);

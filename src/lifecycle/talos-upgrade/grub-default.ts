@@ -49,8 +49,11 @@ export async function recordGrubRollback(context: Context, name: string): Promis
 
 /** An upgrade or a rollback goes on if Kubernetes does not take the record, since it may be the repair. */
 async function write(context: Context, { facts }: NodeObservation, record: GrubFallback): Promise<void> {
-  const [node, objects, { signal }] = [valueOf(facts.kubernetesNode), context.kubernetes?.()?.objects, context];
+  const node = valueOf(facts.kubernetesNode);
+  const objects = context.kubernetes?.()?.objects;
+  const { signal } = context;
   if (node == null || objects === undefined) return;
+
   await writeGrubFallback(objects, node.name, { ...record, machineId: node.machineId }, { signal }).catch(() =>
     signal.throwIfAborted(),
   );

@@ -30,7 +30,8 @@ export function planInstaller(
   seen: NodeObservation,
   wanted: WantedImage,
 ): NodeImageDrift {
-  const [{ node }, { installer, talos }] = [seen, wanted];
+  const { node } = seen;
+  const { installer, talos } = wanted;
   if (isContainer(spec)) return { kind: 'same' };
 
   const lacked = lackedExtensions(seen, wanted).map(

@@ -50,7 +50,9 @@ export function planRevert(
   { node, observed, because, keeps }: BadDefault & { readonly node: NodeSpec; readonly observed: NodeObservation },
   heldBecause: string | undefined,
 ): readonly Finding[] {
-  const [bootId, talos] = [valueOf(observed.facts.bootId), valueOf(observed.facts.talos)];
+  const bootId = valueOf(observed.facts.bootId);
+  const talos = valueOf(observed.facts.talos);
+
   if (heldBecause === undefined && bootId !== undefined && talos !== undefined) {
     // These would wait for the very boot that is given up.
     const waits = [`keep-upgrade/${node.name}`, `node-ready/${node.name}`];

@@ -19,7 +19,8 @@ export interface OtherImage {
  */
 export function otherImageOf(seen: NodeObservation): OtherImage | undefined {
   const { facts } = seen;
-  const [talos, entries] = [valueOf(facts.talos), bootEntriesOf(seen)];
+  const talos = valueOf(facts.talos);
+  const entries = bootEntriesOf(seen);
 
   // A rollback drops an image that is installed but not booted.
   if (talos === undefined || valueOf(facts.unbootedImage) != null || entries?.next !== entries?.booted)
@@ -63,7 +64,8 @@ export function imageMark(seen: NodeObservation): string | undefined {
 /** True if the config names another installer of the running minor, as another tool's upgrade leaves it. Ichor's own record counts first. */
 export function configNamesEarlierImage(seen: NodeObservation): boolean {
   const { facts } = seen;
-  const [talos, config] = [valueOf(facts.talos), valueOf(facts.configKinds)];
+  const talos = valueOf(facts.talos);
+  const config = valueOf(facts.configKinds);
   const named = config?.installedWith;
   if (talos === undefined || named === undefined || valueOf(facts.kubernetesNode)?.upgradedFrom !== undefined)
     return false;

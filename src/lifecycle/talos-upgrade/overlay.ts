@@ -8,7 +8,9 @@ import type { NodeSpec } from '../../spec/model.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 
 export function overlayFindings(node: NodeSpec, { facts }: NodeObservation, wanted: WantedImage): readonly Finding[] {
-  const [running, next] = [valueOf(facts.kernelArgs)?.overlay, overlayOf(node)?.name];
+  const running = valueOf(facts.kernelArgs)?.overlay;
+  const next = overlayOf(node)?.name;
+
   // Skip pinned images, whose content is unknown.
   if (running === undefined || running === next || wanted.contentId === undefined) return [];
 

@@ -34,15 +34,20 @@ export async function recordUpgradedFrom({ observation, kubernetes, signal }: Co
   const seen = nodeIn(observation, name);
   const objects = kubernetes?.()?.objects;
   if (seen === undefined || objects === undefined) return;
-  const [node, talos, schematic] = [valueOf(seen.facts.kubernetesNode), valueOf(seen.facts.talos), imageMark(seen)];
+
+  const node = valueOf(seen.facts.kubernetesNode);
+  const talos = valueOf(seen.facts.talos);
+  const schematic = imageMark(seen);
   if (node == null || talos === undefined) return;
+
   await writeUpgradedFrom(objects, node.name, { talos, schematic }, { signal }).catch(() => signal.throwIfAborted());
 }
 
 /** Call it before a rollback. Without the record, a second one would seem to go back another minor. */
 export async function recordRolledBackFrom(context: Context, name: string): Promise<void> {
   const seen = nodeIn(context.observation, name);
-  const [other, runs] = [seen && otherImageOf(seen), seen && valueOf(seen.facts.talos)];
+  const other = seen && otherImageOf(seen);
+  const runs = seen && valueOf(seen.facts.talos);
   if (other !== undefined && runs !== undefined && isOlderMinor(other, runs)) await recordUpgradedFrom(context, name);
 }
 

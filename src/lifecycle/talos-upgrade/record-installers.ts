@@ -18,7 +18,8 @@ import { recordInstaller } from './record-installer.ts';
 /** Call it before a run's steps, and at its end. */
 export async function recordInstallers({ parts, input: { cluster, observation, images }, signal }: Run): Promise<void> {
   for (const { name } of cluster.nodes.filter((node) => !isContainer(node))) {
-    const [wanted, seen] = [images?.get(name), nodeIn(observation, name)];
+    const wanted = images?.get(name);
+    const seen = nodeIn(observation, name);
     const record = wanted && seen && (confirmedRecord(seen) ?? firstRecord(seen, wanted));
     if (record === undefined) continue;
     await recordInstaller({ ...parts.tools, observation, signal }, name, record).catch(() => signal.throwIfAborted());
@@ -41,7 +42,8 @@ export async function confirmInstaller(
 
 /** The record of an upgrade whose image the node has booted, and keeps. */
 function confirmedRecord(seen: NodeObservation): InstallerRecord | undefined {
-  const [record, image] = [installerRecord(seen), recordedInstaller(seen)];
+  const record = installerRecord(seen);
+  const image = recordedInstaller(seen);
   const isKept = image !== undefined && valueOf(seen.facts.mayFallBack) === false;
   return record?.writtenIn !== undefined && isKept ? { image, talos: record.talos } : undefined;
 }

@@ -32,7 +32,8 @@ export function lostExtensions({
   const { removed } = drift.extensions;
   if (removed.length === 0) return [];
 
-  const [gone, kept] = [removed.map(shortName), (wanted.extensions ?? []).map(shortName)];
+  const gone = removed.map(shortName);
+  const kept = (wanted.extensions ?? []).map(shortName);
   const orphans = leftoversIn(config, '')
     .filter(({ extensions }) => extensions.some((name) => gone.includes(name)))
     .filter(({ extensions }) => !extensions.some((name) => kept.includes(name)))

@@ -30,7 +30,8 @@ export function planEtcdRollback(
   seen: NodeObservation,
 ): { readonly args: EtcdArguments; readonly findings: readonly Finding[] } {
   const { node, facts } = seen;
-  const [other, runs] = [otherImageOf(seen), valueOf(facts.talos)];
+  const other = otherImageOf(seen);
+  const runs = valueOf(facts.talos);
   const isPlane = draft.input.cluster.nodes.some(({ name, role }) => name === node && role === 'controlplane');
   if (other === undefined || runs === undefined || !(isPlane || hasEtcd(seen))) return { args: {}, findings: [] };
 
@@ -54,10 +55,12 @@ export function planEtcdRollback(
   const problem = etcdProblems(settings, other.talos).find(({ text, isCertain }) => isCertain && !known.has(text));
   if (problem !== undefined) return ask(`etcd does not start with ${problem.text}`, problem.hint);
 
-  const [now, then] = [etcdVersion(runs, settings.image), etcdVersion(other.talos, settings.image)];
+  const now = etcdVersion(runs, settings.image);
+  const then = etcdVersion(other.talos, settings.image);
   if (now === undefined || then === undefined || isAtLeastMinor(then, minorOf(now))) return { args: {}, findings: [] };
 
-  const [older, storage] = [minorOf(then), storageIn(draft.input.observation, node)];
+  const older = minorOf(then);
+  const storage = storageIn(draft.input.observation, node);
   if (storage === undefined)
     return ask(
       `etcd ${older} may not start: no member reports whether the data has moved to ${minorOf(now)}`,

@@ -31,7 +31,8 @@ export async function readRefusedSettings(
   signal: AbortSignal,
 ): Promise<RefusedSettings | undefined> {
   const seen = nodeIn(observation, node);
-  const [other, runs] = [seen && olderImageOf(seen), seen && valueOf(seen.facts.talos)];
+  const other = seen && olderImageOf(seen);
+  const runs = seen && valueOf(seen.facts.talos);
   if (other === undefined || runs === undefined) return NOTHING_REFUSED;
 
   const open = await openNode(node, { reach, signal });
@@ -71,7 +72,8 @@ export function rollbackTarget(seen: NodeObservation): string | undefined {
   const entry = menu.includes(booted) ? menu.find((one) => one !== booted) : undefined;
   if (entry !== undefined) return `the previous image (${entry})`;
 
-  const [other, runs] = [otherImageOf(seen), valueOf(seen.facts.talos)];
+  const other = otherImageOf(seen);
+  const runs = valueOf(seen.facts.talos);
   if (other === undefined || runs === undefined) return undefined;
   if (other.isKnown) return `the previous image of Talos ${other.talos}`;
 
@@ -80,7 +82,8 @@ export function rollbackTarget(seen: NodeObservation): string | undefined {
 
 /** The other image, if it may refuse what the running one accepts. Even patch releases add settings. */
 function olderImageOf(seen: NodeObservation): OtherImage | undefined {
-  const [other, runs] = [otherImageOf(seen), valueOf(seen.facts.talos)];
+  const other = otherImageOf(seen);
+  const runs = valueOf(seen.facts.talos);
   if (other === undefined || runs === undefined) return undefined;
   if (other.isKnown) return compareVersions(other.talos, runs) < 0 ? other : undefined;
   return isOlderMinor(other, runs) && !configNamesEarlierImage(seen) ? other : undefined;

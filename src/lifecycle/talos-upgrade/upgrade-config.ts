@@ -88,8 +88,10 @@ export async function sendDuringBoot(
   context: StepContext,
 ): Promise<void> {
   const { session, options } = node;
-  const [running, wanted] = [await readRunningConfig(node), renderedConfig(context, node.name)];
-  const [talos, links] = [await readTalosVersion(session, options), await readLinks(session, options)];
+  const running = await readRunningConfig(node);
+  const wanted = renderedConfig(context, node.name);
+  const talos = await readTalosVersion(session, options);
+  const links = await readLinks(session, options);
   const sending = { ...step, args: { ...step.args, places: step.args.latePlaces ?? [] } };
   const changed = withPlannedChanges(running, sending, { wanted, talos, digest: context.digest, links });
   const config = withImageNeeds(changed, wanted, talos);

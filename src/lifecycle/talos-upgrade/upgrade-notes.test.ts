@@ -51,7 +51,9 @@ const etcdRule = (ports: string): Edit =>
     `name: etcd, portSelector: { ports: [${ports}], protocol: tcp }, ingress: [{ subnet: 10.0.4.0/24 }]`,
   );
 const LEASED: Edit = ['address: 10.0.4.111', 'address: { reserved: 10.0.4.111 }'];
-const [TO_12, TO_13, TO_14] = ['1.11.6 → 1.12.11', '1.12.11 → 1.13.9', '1.13.9 → 1.14.1'];
+const TO_12 = '1.11.6 → 1.12.11';
+const TO_13 = '1.12.11 → 1.13.9';
+const TO_14 = '1.13.9 → 1.14.1';
 const TO_15 = '1.14.1 → 1.15.0';
 const IPVS = document('cp-1', 'KubeProxyConfig', 'mode: ipvs');
 

@@ -29,7 +29,8 @@ export function upgradeNoteFindings(
 
   for (const node of cluster.nodes) {
     const facts = nodeIn(observation, node.name)?.facts;
-    const [runs, end] = [facts && valueOf(facts.talos), lastTalos.get(node.name)];
+    const runs = facts && valueOf(facts.talos);
+    const end = lastTalos.get(node.name);
     if (facts === undefined || runs === undefined || end === undefined) continue;
 
     const config = effectiveConfig(configValues(rendered.get(node.name)?.config ?? '') ?? []);

@@ -57,7 +57,8 @@ function afterWipe(seen: NodeObservation, lostDisks: readonly string[]): NodeObs
 }
 
 function lostLinkFindings({ node, config, observed }: InstallingNode, running: NodeObservation): readonly Finding[] {
-  const [link, disks] = [contentLinkOf(config), valueOf(observed.facts.disks)];
+  const link = contentLinkOf(config);
+  const disks = valueOf(observed.facts.disks);
   if (link === undefined || disks === undefined) return [];
 
   // The node has long listed its links, so `unread` means that its disks have none left.

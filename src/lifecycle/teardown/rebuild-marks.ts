@@ -96,7 +96,8 @@ async function checkOrRemoveMark({ reach }: Tools, name: string, signal: AbortSi
   const configs = node && (await readActiveAndStoredConfigs(node.session, node.options));
   if (node === undefined || configs === undefined) throw new IchorError('unreachable', 'it does not answer');
 
-  const [active, stored] = [configs.active.text, configs.persistent?.text ?? configs.active.text];
+  const active = configs.active.text;
+  const stored = configs.persistent?.text ?? configs.active.text;
   if ((rebuildScopeIn(active) ?? rebuildScopeIn(stored)) === undefined) return true;
 
   await sendConfig(node, withoutRebuildMark(active), 'no-reboot');

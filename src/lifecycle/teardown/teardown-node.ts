@@ -49,7 +49,8 @@ function planNodeRebuild(draft: Draft, node: NodeSpec, work: Teardown): void {
 function planNodeDestroy(draft: Draft, node: NodeSpec, work: Teardown): void {
   const { name } = node;
   const { seen, vm } = draft.inventory.binding(name);
-  const [state, machine] = [classifyMachine(draft, node, work), ownVm(draft, node)];
+  const state = classifyMachine(draft, node, work);
+  const machine = ownVm(draft, node);
   if (state !== 'empty') refuseLastCopy(draft, node, 'destroy');
   const isSilent = seen.reached.kind === 'unreachable';
 
@@ -77,7 +78,8 @@ function planNodeDestroy(draft: Draft, node: NodeSpec, work: Teardown): void {
 
 /** Resets the node through Talos before its VM is stopped, so that the node is drained and leaves etcd. */
 function planVm(draft: Draft, node: NodeSpec, work: Teardown): void {
-  const [binding, machine] = [draft.inventory.binding(node.name), ownVm(draft, node)];
+  const binding = draft.inventory.binding(node.name);
+  const machine = ownVm(draft, node);
   if (machine === undefined) return;
   if (machine.isRunning && 'why' in binding.seen.reached && binding.registered?.ready === true)
     throw new IchorError('refused', `${node.name} still runs pods, but its Talos API does not answer`, {

@@ -22,7 +22,9 @@ export function diskSlotFindings(node: NodeSpec, { facts }: NodeObservation, rec
   );
 
   return wanted.flatMap(({ name }, index) => {
-    const [slot, match, own] = [dataDiskSlot(index), dataDiskExpression(name, index), attached[index]];
+    const slot = dataDiskSlot(index);
+    const match = dataDiskExpression(name, index);
+    const own = attached[index];
     if (own?.key === slot) return [];
 
     const other = machine.disks.find(({ key, wwn }) => key === slot && wwn === undefined);

@@ -250,7 +250,8 @@ describe('the disk state store', () => {
     await first.set('w-1', 'installed');
     await first.set('w-1', 'from-network');
 
-    const [second, other] = [await open('one'), await open('two')];
+    const second = await open('one');
+    const other = await open('two');
 
     expect(['cp-1', 'w-1'].map(second.stateOf)).toEqual(['installed', 'from-network']);
     expect(other.stateOf('cp-1')).toBe('from-network');

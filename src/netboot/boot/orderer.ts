@@ -16,7 +16,8 @@ export function createBootOrderer(options: Omit<DiskStateStoreOptions, 'now'>, c
     withdraw,
     /** Returns false and withdraws the order if no server picks it up. */
     async order(boot: Boot, forMs: number, signal: AbortSignal): Promise<boolean> {
-      const [diskStates, start] = [await open(), monotonic(clock)];
+      const diskStates = await open();
+      const start = monotonic(clock);
       await diskStates.orderSingleBoot(
         node,
         STATES[boot],

@@ -7,7 +7,8 @@ it('text from a client cannot inject a log line or fake a suggested command', ()
   const events: NetbootEvent[] = [];
   const directory = createBootDirectory([], 'cluster.yaml');
   const reporter = new Reporter({ directory: () => directory, now: () => 0, emit: (event) => events.push(event) });
-  const [address, file] = ['10.0.4.61', 'a\n`b`'];
+  const address = '10.0.4.61';
+  const file = 'a\n`b`';
 
   reporter.tftp({ kind: 'refused', address, file, why: file });
   reporter.tftp({ kind: 'broken', address, file, why: file, isProbe: false });

@@ -48,7 +48,8 @@ export const MAX_PROBE_MS = 15_000;
 const POLL_MS = 500;
 
 /** Client architectures (option 93). Routers offer a different boot file for each. */
-const [BIOS, UEFI] = [0, 7];
+const BIOS = 0;
+const UEFI = 7;
 
 /**
  * Takes four seconds if a server offers an address by then, and otherwise retries for up to fifteen. Returns undefined if another program

@@ -83,7 +83,8 @@ function parseProfile(
   const boot = isRecord(value['boot']) ? value['boot'] : {};
   const list = (one: unknown): readonly string[] => (Array.isArray(one) ? one.map(scalar) : []);
   const kernel = typeof boot['kernel'] === 'string' ? boot['kernel'] : '';
-  const [initrd, entries] = [list(boot['initrd']), list(boot['args'])];
+  const initrd = list(boot['initrd']);
+  const entries = list(boot['args']);
   if ([kernel, ...initrd, ...entries].some((text) => commandEndIn(text) !== undefined)) {
     problems.push(
       `${path} is not served: its \`boot\` section contains a line break, ";", "&&", "||" or "#", which would end the iPXE command`,

@@ -277,7 +277,8 @@ describe('the config server', () => {
     const thief = { ...W_1, address: '10.0.4.66' };
 
     it('knows which nodes the other server has armed, served or recorded as installed', async () => {
-      const [one, other] = [await start('beside', true), await start('beside', true)];
+      const one = await start('beside', true);
+      const other = await start('beside', true);
       await one.arm('w-1', 30 * MINUTE);
       const answer = await machine(one, W_1).fetch(await machine(one, W_1).token());
       await answer.settled?.(true);
@@ -296,7 +297,8 @@ describe('the config server', () => {
     });
 
     it('serves only one of two machines that claim the same node at the same moment, one on each server', async () => {
-      const [one, other] = [await start('moment', true), await start('moment', true)];
+      const one = await start('moment', true);
+      const other = await start('moment', true);
       await one.arm('w-1', 30 * MINUTE);
       const tokens = [await machine(one, W_1).token(), await machine(other, thief).token()];
 

@@ -48,7 +48,8 @@ test('the cache serves any range of a file to concurrent readers', async () => {
 });
 
 test('a file is evicted a minute after its last download, and never during a download', async () => {
-  const [first, second] = [held.take(file()), held.take(file())];
+  const first = held.take(file());
+  const second = held.take(file());
   const old = await read(first, 0, 9);
   first?.release();
   await clock.advance(120_000);
@@ -71,7 +72,8 @@ test('the cache refuses a file above its size limit, and reports a truncated fil
 });
 
 test('a failed open is retried, even while other downloads still hold the file', async () => {
-  const [path, moved] = [join(folder, 'image'), join(folder, 'moved')];
+  const path = join(folder, 'image');
+  const moved = join(folder, 'moved');
   renameSync(path, moved);
   const first = held.take(file());
   await expect(read(first, 0, 9)).rejects.toThrow('ENOENT');

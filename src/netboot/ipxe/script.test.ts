@@ -3,8 +3,10 @@ import { runIpxe, type IpxeMachine, type IpxeOutcome } from '../../sim/firmware/
 import type { BootTarget } from '../boot-target.ts';
 import { holdScript, leadScript, identifyScript, machineScript, profileScript } from './script.ts';
 
-const [SERVER, SECOND] = ['http://10.0.4.2:8080', 'http://10.0.4.3:8080'];
-const [MAC, OTHER] = ['00:23:24:00:00:01', '00:23:24:00:00:02'];
+const SERVER = 'http://10.0.4.2:8080';
+const SECOND = 'http://10.0.4.3:8080';
+const MAC = '00:23:24:00:00:01';
+const OTHER = '00:23:24:00:00:02';
 const TARGET: BootTarget = {
   node: 'cp-1',
   macs: [MAC],

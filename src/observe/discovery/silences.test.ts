@@ -11,7 +11,8 @@ test.each<[string, number, { state?: PortState; tookMs?: number; nextMs?: number
   ['an abort', 2, { signal: AbortSignal.abort() }],
 ])('a recheck after %s makes %i probes in all', async (_, count, row) => {
   const { state = 'filtered', tookMs = 3_000, nextMs = 3_000, signal = new AbortController().signal } = row;
-  let [now, probes] = [0, 0];
+  let now = 0;
+  let probes = 0;
   const probe = new Silences({ now: () => now, setTimer: () => () => undefined }).remembering({
     async look() {
       now += tookMs;

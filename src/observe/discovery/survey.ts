@@ -119,7 +119,8 @@ async function surveyNetwork(session: TalosNodeSession, ip: string, options: Cal
     readOne(session, timeServersKind, undefined, options),
   ]);
   const own = addresses.find(({ address }) => address.startsWith(`${ip}/`));
-  const [cidr, link] = [parseCidr(own?.address ?? ''), links.find(({ name }) => name === own?.linkName)];
+  const cidr = parseCidr(own?.address ?? '');
+  const link = links.find(({ name }) => name === own?.linkName);
   if (cidr === undefined || link === undefined)
     throw new IchorError('failed', 'the machine does not have this address itself, so a router forwards the port');
 

@@ -3,11 +3,9 @@ import { isSameSubject, type Aftereffect } from '../../talos/aftereffects/aftere
 import { valueOf, type FactValues, type NodeObservation } from './observation.ts';
 
 export function aftereffectsOn({ facts }: NodeObservation): readonly Aftereffect[] {
-  const [kubernetesNode, bootId, config] = [
-    valueOf(facts.kubernetesNode),
-    valueOf(facts.bootId),
-    valueOf(facts.config),
-  ];
+  const kubernetesNode = valueOf(facts.kubernetesNode);
+  const bootId = valueOf(facts.bootId);
+  const config = valueOf(facts.config);
   return aftereffectsIn({ kubernetesNode, bootId, config });
 }
 

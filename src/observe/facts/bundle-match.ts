@@ -32,7 +32,9 @@ export function matchBundle(
   bundle: SecretsBundle,
   wanted: string | undefined,
 ): BundleMatch {
-  const [same, different]: [SecretName[], SecretName[]] = [[], []];
+  const same: SecretName[] = [];
+  const different: SecretName[] = [];
+
   for (const name of SECRET_NAMES) {
     const uses = configs.map((config) => usesBundle(config, name, bundle));
     if (uses.every(Boolean)) same.push(name);

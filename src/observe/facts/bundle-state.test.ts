@@ -22,7 +22,8 @@ function holds(node: string, configs = [config()], wanted = config()): NodeBundl
   return { ...closed(node, 'accepted'), match: matchBundle(configs, bundle, wanted) };
 }
 
-const [OTHER, SECOND_CA] = [config('other'), config(undefined, [{ crt: bundle.certs.etcd.crt }])];
+const OTHER = config('other');
+const SECOND_CA = config(undefined, [{ crt: bundle.certs.etcd.crt }]);
 
 test.each<[SecretName, string, string, NodeBundleEvidence[]]>([
   ['trustd-token', 'unknown', 'no node answers', [closed('cp-1')]],

@@ -42,7 +42,8 @@ export function bootedSlot({ facts }: Seen): string | undefined {
 
 /** Returns all that a node reports of its image. */
 export function imageSignature({ facts }: Seen): string | undefined {
-  const [talos, extensions] = [valueOf(facts.talos), valueOf(facts.extensions)];
+  const talos = valueOf(facts.talos);
+  const extensions = valueOf(facts.extensions);
   if (talos === undefined || extensions === undefined) return undefined;
   return `${talos} ${valueOf(facts.schematic) ?? extensions.toSorted().join()}`.trim();
 }
@@ -54,7 +55,9 @@ export function grubFallbackOf(seen: Seen): GrubFallback | undefined {
 
 /** Returns the record of the node's last upgrade, if the node has rebooted since and still runs the image from before it. */
 export function abandonedUpgrade(seen: Seen): GrubFallback | undefined {
-  const [record, bootId, slot] = [grubFallbackOf(seen), valueOf(seen.facts.bootId), bootedSlot(seen)];
+  const record = grubFallbackOf(seen);
+  const bootId = valueOf(seen.facts.bootId);
+  const slot = bootedSlot(seen);
   if (record?.image === undefined || bootId === undefined || bootId === record.bootId) return undefined;
 
   const started = valueOf(seen.facts.kernelArgs)?.commandLine ?? [];
@@ -72,7 +75,9 @@ export async function readGrubEntries(
   session: TalosNodeSession,
   signal: AbortSignal,
 ): Promise<Fact<BootEntries> | undefined> {
-  const [record, bootId, slot] = [grubFallbackOf(seen), valueOf(seen.facts.bootId), bootedSlot(seen)];
+  const record = grubFallbackOf(seen);
+  const bootId = valueOf(seen.facts.bootId);
+  const slot = bootedSlot(seen);
   if (record === undefined) return undefined;
 
   const booted = `Talos ${valueOf(seen.facts.talos) ?? ''}${slot === undefined ? '' : ` in GRUB's slot ${slot}`}`;

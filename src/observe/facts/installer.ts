@@ -51,7 +51,8 @@ export function installerRecord({ facts }: NodeObservation): InstallerRecord | u
 function installerStateFromConfig({ facts }: NodeObservation, wanted: string): InstallerState | undefined {
   if (!isCustomInstaller(wanted)) return { verdict: 'same' };
 
-  const [config, talos] = [valueOf(facts.config), valueOf(facts.talos)];
+  const config = valueOf(facts.config);
+  const talos = valueOf(facts.talos);
   if (config === undefined || talos === undefined) return undefined;
 
   const difference = config.differences.find(INSTALLER_IMAGE.is);

@@ -120,7 +120,8 @@ export function driftAfterEdit(seen: readonly NodeDrift[], before: Keys, spec: N
   const edited = Object.keys({ ...now, ...before }).filter((key) => now[key] !== before[key]);
   const outdated = seen.filter(({ what, key }) => what === 'taint' && edited.includes(key));
   const fresh = edited.flatMap((key): readonly NodeDrift[] => {
-    const [wanted, known] = [now[key], outdated.find((drift) => drift.key === key)];
+    const wanted = now[key];
+    const known = outdated.find((drift) => drift.key === key);
     const present = known === undefined ? before[key] : known.present;
     if (wanted === present) return [];
     const values = { ...optional('wanted', wanted), ...optional('present', present) };

@@ -24,7 +24,9 @@ export function nodesInRolloutOrder(cluster: Cluster, observation: Observation):
   );
 }
 
-const [CANARY, TO_REPAIR, CANARY_TO_REPAIR] = [-1, -2, -3];
+const CANARY = -1;
+const TO_REPAIR = -2;
+const CANARY_TO_REPAIR = -3;
 
 /**
  * Numbers the rollout groups in order: the canary, then the waves. If failing workers use up `maxUnavailable`, they block all other workers,

@@ -15,7 +15,8 @@ export const rotationFact: FactReaders<'rotation'> = {
     const nodeConfigs = mode === 'maintenance' ? undefined : await readActiveAndStoredConfigs(session, options);
     if (nodeConfigs === undefined) return unread('it has no config');
 
-    const [active, persistent] = [nodeConfigs.active.text, (nodeConfigs.persistent ?? nodeConfigs.active).text];
+    const active = nodeConfigs.active.text;
+    const persistent = (nodeConfigs.persistent ?? nodeConfigs.active).text;
     const secrets = secretChanges.flatMap((change) => {
       const running: Stage | 'other' | undefined = stageOf(active, change, wantedConfig?.config);
       const stored = stageOf(persistent, change, wantedConfig?.config) ?? 'other';

@@ -56,7 +56,8 @@ interface Evidence {
 
 export function bind(evidence: Evidence): Binding {
   const { spec, seen, observation } = evidence;
-  const [listed, known] = [findMember(evidence), findNode(evidence)];
+  const listed = findMember(evidence);
+  const known = findNode(evidence);
   const isMember = listed !== undefined && (spec.role === 'controlplane' || listed.hostname === spec.name);
   const member = isMember && !belongsToOtherNode(listed.hostname, evidence) ? listed : undefined;
   const registered = known !== undefined && !belongsToOtherNode(known.name, evidence) ? known : undefined;
@@ -87,7 +88,9 @@ function findMember({ spec, seen, observation }: Evidence): EtcdMember | undefin
   const own = valueOf(seen.facts.etcd);
   if (own?.kind === 'member') return own.self;
 
-  const [members, ip] = [listedMembers(observation), wantedIp(spec)];
+  const members = listedMembers(observation);
+  const ip = wantedIp(spec);
+
   return (
     members.find(({ hostname }) => hostname === spec.name) ??
     members.find(({ peerUrls }) => ip !== undefined && peerUrls.some((url) => hostOfUrl(url) === ip))

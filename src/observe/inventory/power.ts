@@ -77,7 +77,8 @@ export function isAnswering({ reached }: NodeObservation): boolean {
 export function whyQuorumMayNeed(seen: NodeObservation, observation: Observation): string | undefined {
   if (seen.reached.kind !== 'unreachable' || reportedPower(seen) === 'off') return undefined;
   const { size, voters } = etcdOf(observation);
-  const [healthy, needed] = [voters.filter((voter) => voter.healthy).length, majorityOf(size)];
+  const healthy = voters.filter((voter) => voter.healthy).length;
+  const needed = majorityOf(size);
   if (healthy === 0 || healthy >= needed) return undefined;
   return `etcd works, but only ${healthy} of the ${needed} members that it needs answer: ${seen.node} may still be needed for quorum`;
 }
@@ -105,7 +106,8 @@ function whyOtherMachine({ spec, specs, observation }: PowerEvidence, machine: C
   const own = knownUuid(spec);
   if (uuid !== undefined && own !== undefined) return differs(own);
 
-  const [serial, wanted] = [uniqueIdentifier(machine.serial, whySerialIsShared), spec.identity.serial];
+  const serial = uniqueIdentifier(machine.serial, whySerialIsShared);
+  const wanted = spec.identity.serial;
   if (hasCard(spec) || (serial !== undefined && serial === wanted)) return undefined;
 
   const registered = ofNode(spec);

@@ -86,7 +86,8 @@ describe('applying selected settings', () => {
     });
     fc.assert(
       fc.property(wish, wish, fc.func(fc.boolean()), (before, after, chooses) => {
-        const [running, wanted] = [configOf(before), configOf(after)];
+        const running = configOf(before);
+        const wanted = configOf(after);
         const all = settingDifferences(running, wanted);
         const chosen = new Set(
           all.filter(({ place }) => chooses(place)).map(({ place, change }) => `${place} ${change}`),

@@ -294,7 +294,8 @@ function walk(place: SettingPath, [running, wanted]: Sides, take: AcceptDifferen
 }
 
 function walkMap(place: SettingPath, sides: Sides, take: AcceptDifference): unknown {
-  const [running, wanted] = [fieldsOf(sides[0]), fieldsOf(sides[1])];
+  const running = fieldsOf(sides[0]);
+  const wanted = fieldsOf(sides[1]);
   const entries = new Map(Object.entries(running));
   let isChanged = false;
 

@@ -60,7 +60,8 @@ function isInstallerChange(difference: Difference): boolean {
 /** True if the installer's platform or Secure Boot setting changes. The image content is the same, so no upgrade is planned. */
 export function changesBoot(difference: Difference): boolean {
   if (!isInstallerChange(difference)) return false;
-  const [from, to] = [parseInstallerImage(difference.from ?? ''), parseInstallerImage(difference.to ?? '')];
+  const from = parseInstallerImage(difference.from ?? '');
+  const to = parseInstallerImage(difference.to ?? '');
   if (from.kind !== 'factory' || to.kind !== 'factory') return false;
   return from.secureboot !== to.secureboot || (from.platform ?? to.platform) !== (to.platform ?? from.platform);
 }

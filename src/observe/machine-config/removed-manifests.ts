@@ -13,17 +13,16 @@ export interface LeftObject {
 
 /** Undefined if there are none, or if a manifest cannot be parsed. */
 export function leftObjects(running: string, wanted: string): readonly LeftObject[] | undefined {
-  const [present, kept] = [objectsIn(running), objectsIn(wanted)];
+  const present = objectsIn(running);
+  const kept = objectsIn(wanted);
   const left = [...(present ?? [])].flatMap(([key, object]): LeftObject[] => {
     if (kept?.has(key) !== false) return [];
 
     const metadata = fieldsOf(object['metadata']);
     const group = /^(.+)\//.exec(textField(object, 'apiVersion') ?? '')?.[1];
-    const [kind, name, namespace] = [
-      textField(object, 'kind'),
-      textField(metadata, 'name'),
-      textField(metadata, 'namespace'),
-    ];
+    const kind = textField(object, 'kind');
+    const name = textField(metadata, 'name');
+    const namespace = textField(metadata, 'namespace');
     if (kind === undefined || name === undefined) return [];
 
     return [

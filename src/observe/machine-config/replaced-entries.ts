@@ -47,7 +47,8 @@ function endsDhcp(next: ConfigDifference, old: ConfigDifference): boolean {
 }
 
 function replaces(next: ConfigDifference, old: ConfigDifference, address: string | undefined): boolean {
-  const [from = '', to = ''] = [old.from, next.to];
+  const from = old.from ?? '';
+  const to = next.to ?? '';
   if (from.includes('::') !== to.includes('::')) return false;
   if (LINK_ROUTES.isEntry(old)) return isDefaultRoute(from) && isDefaultRoute(to);
   if (LINK_ADDRESSES.isEntry(old)) return /[\da-f.:]+(?=\/)/.exec(from)?.[0] === address;

@@ -37,7 +37,8 @@ export function withoutSameNetwork<T extends DifferencePath>(
   const isOfNetwork = differences.some(isLinkChange);
   if (!isOfNetwork && !differences.some(isHostnameChange)) return differences;
 
-  const [running, wanted] = [configValues(compared.running), configValues(compared.wanted)];
+  const running = configValues(compared.running);
+  const wanted = configValues(compared.wanted);
   if (running === undefined || wanted === undefined) return differences;
 
   const name = hostnameOf(running);

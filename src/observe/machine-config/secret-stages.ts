@@ -236,8 +236,10 @@ function caDocument(kind: string): Slot {
     accepts: (document, secret) => accepted(document).some((item) => CERTIFICATE.is(item, secret)),
     trusts: (document) => accepted(document).slice(nonEmptyTextAt(document, 'issuingCA', 'cert') === undefined ? 1 : 0),
     edits(document, roles) {
-      const [cert, others] = [certificateOf(roles.used), acceptedList(accepted(document), roles, CERTIFICATE)];
+      const cert = certificateOf(roles.used);
+      const others = acceptedList(accepted(document), roles, CERTIFICATE);
       if (nonEmptyTextAt(document, 'issuingCA', 'cert') === undefined) return [[['acceptedCAs'], [cert, ...others]]];
+
       return [
         [['issuingCA'], { cert, key: decodePem(roles.used.key) }],
         [['acceptedCAs'], others],

@@ -33,7 +33,8 @@ export function isWithdrawnRoutes({ place, change }: SettingDifference, running:
 
 /** What Tailscale would not take from the wanted config. */
 export function tailscaleEditIn(running: string, wanted: string): TailscaleEdit | undefined {
-  const [before, after] = [environmentIn(running), environmentIn(wanted)];
+  const before = environmentIn(running);
+  const after = environmentIn(wanted);
   return before && after && tailscaleEdit(before, after);
 }
 

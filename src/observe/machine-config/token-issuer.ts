@@ -39,7 +39,8 @@ export function issuerToKeep(
   running: ReadonlyMap<string, string>,
 ): KeptIssuer | undefined {
   for (const node of controlPlanes(cluster)) {
-    const [config, wanted] = [running.get(node.name), rendered.get(node.name)?.config];
+    const config = running.get(node.name);
+    const wanted = rendered.get(node.name)?.config;
     if (config === undefined || wanted === undefined || patchesIssuerUrl(node)) continue;
     const kept = issuerIn(config, wanted);
     if (kept.args.length > 0 && URL.canParse(kept.url) && kept.url !== defaultUrl(wanted)) return kept;

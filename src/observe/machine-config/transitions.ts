@@ -63,7 +63,9 @@ export async function readTransitions(
 }
 
 function pendingTransitions(differences: readonly SettingDifference[], pair: ConfigPair): readonly PendingTransition[] {
-  const [before, after] = [once(() => parse(pair.running)), once(() => parse(pair.wanted))];
+  const before = once(() => parse(pair.running));
+  const after = once(() => parse(pair.wanted));
+
   return MEMORIES.flatMap((memory) => {
     const own = differences.filter((difference) => memoryOf(difference) === memory);
     if (own.length === 0) return [];

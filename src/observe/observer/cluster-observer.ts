@@ -371,7 +371,8 @@ async function readAndCache(visit: NodeReadContext, connection: OpenConnection):
 async function readThrough(visit: NodeReadContext, connection: OpenConnection): Promise<NodeObservation> {
   const { reader, spec, request, signal } = visit;
   const { rendered, digest } = reader.deps;
-  const [wantedConfig, listed] = [rendered.get(spec.name), listedSpec(reader, spec)];
+  const wantedConfig = rendered.get(spec.name);
+  const listed = listedSpec(reader, spec);
   const needsKeys = request.facts.includes('nodeDrift') && connection.reached.kind === 'secure';
   const { reached } = connection;
   const isDirect = reached.kind === 'secure' && reached.via === undefined;

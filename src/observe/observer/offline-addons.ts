@@ -19,10 +19,8 @@ export type SeenAddons = Readonly<Record<string, string>>;
 
 export function seenAddons(cluster: Cluster, { platform }: Observation, digest: Digest): SeenAddons {
   const installed = (platform && valueOf(platform))?.addons ?? [];
-  const [keyed, offline] = [
-    recipeDigests(cluster, digest, installed),
-    recipeDigests(cluster, offlineDigest(), installed),
-  ];
+  const keyed = recipeDigests(cluster, digest, installed);
+  const offline = recipeDigests(cluster, offlineDigest(), installed);
 
   return Object.fromEntries(
     Object.entries(offline).filter(([name]) =>

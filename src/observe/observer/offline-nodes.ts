@@ -47,7 +47,8 @@ export function withNodesOf(
 
 /** Recomputes a worker's taint drift. Worker taints are compared with the Node object, not with the machine config. */
 function withTaintsOf(spec: NodeSpec, seen: NodeObservation, taints: WorkerTaints = {}): NodeObservation {
-  const [before, drift] = [taints[seen.node], valueOf(seen.facts.nodeDrift)];
+  const before = taints[seen.node];
+  const drift = valueOf(seen.facts.nodeDrift);
   if (before === undefined || drift === undefined) return seen;
   return { ...seen, facts: { ...seen.facts, nodeDrift: read(driftAfterEdit(drift, before, spec), 'a file') } };
 }

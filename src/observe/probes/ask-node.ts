@@ -177,7 +177,8 @@ async function askWatchdog({ device, timeout }: ProbeOfKind<'watchdog'>, reader:
   if (state !== 'active') return fails(`${device} is ${state}: nothing resets the machine when Talos hangs`);
 
   const wanted = Number((parseDuration(timeout) ?? 0n) / 1_000_000_000n);
-  const [running, left] = [Number(await read('timeout')), await read('timeleft')];
+  const running = Number(await read('timeout'));
+  const left = await read('timeleft');
   const text = `${device} is active, and resets the machine after ${running} s without Talos`;
   if (!(running >= wanted && running < 2 * wanted)) return fails(`${text}; the file says ${timeout}`);
 

@@ -33,10 +33,8 @@ export async function testOutboundNetwork(
   held: ActiveAndStoredConfigs,
   now: number,
 ): Promise<readonly TestResult[]> {
-  const [before, after] = [
-    gatewaysAndResolvers(held.persistent?.text ?? held.active.text),
-    gatewaysAndResolvers(held.active.text),
-  ];
+  const before = gatewaysAndResolvers(held.persistent?.text ?? held.active.text);
+  const after = gatewaysAndResolvers(held.active.text);
   const tests = [
     ...after.gateways.filter((one) => !before.gateways.includes(one)).map((one) => () => testGateway(node, one)),
     ...(after.resolvers.join() === before.resolvers.join() ? [] : [() => testResolvers(node, after.resolvers, now)]),

@@ -9,7 +9,8 @@ import type { DeviceAccess } from './transport.ts';
 type Message = (messages: { cim: Wsman.CIM.Messages; amt: Wsman.AMT.Messages }) => string;
 
 /** CIM power states. 6 and 8 mean "off"; the other values between 2 and 8 are sleep states. */
-const [ON, OFF] = [2, 8] as const;
+const ON = 2;
+const OFF = 8;
 /** Read-only settings. AMT rejects a Put that contains them. */
 const READ_ONLY =
   /^(WinREBootEnabled|UEFILocalPBABootEnabled|UEFIHTTPSBootEnabled|SecureBootControlEnabled|BootguardStatus|OptionsCleared|BIOSLastStatus|UefiBootParametersArray)$/i;

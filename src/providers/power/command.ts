@@ -18,7 +18,8 @@ export function createCommands(
   { wire, clock, env, secrets }: PowerCommandOptions,
 ): PowerMethod {
   const run = async (verb: 'status' | 'on' | 'off' | 'boot', signal: AbortSignal, more = {}): Promise<string> => {
-    const [label, hidden] = [`\`power.command.${verb}\``, await secrets()];
+    const label = `\`power.command.${verb}\``;
+    const hidden = await secrets();
     const { code, stdout, stderr } = await callWithDeadline({ clock, label, ms: COMMAND_MS }, signal, (own) =>
       wire.run(commands[verb] ?? [], { ...hidden, ...env, ...more, ICHOR_POWER: verb }, own),
     );

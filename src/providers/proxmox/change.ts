@@ -114,7 +114,8 @@ export async function ejectIso(work: VmContext): Promise<VmOutcome> {
   const reading = await requireVm(work);
   const { machine, config } = reading;
   refuseIfChanged(work, machine.isOurs && !machine.isCopy ? undefined : 'it is not the VM that Ichor has marked');
-  const [drive, locked] = [installDriveOf(config), retryIfLocked(reading)];
+  const drive = installDriveOf(config);
+  const locked = retryIfLocked(reading);
   if (drive !== undefined && locked === undefined)
     await update(work, reading, { set: isoOptions(config['description'], drive, undefined) });
 
@@ -128,9 +129,11 @@ export async function insertIso(work: VmContext, planned: VmIdentity): Promise<V
   const reading = await readVerifiedVm(work, planned);
   if (reading.host !== host) return { kind: 'retry', why: `the ISO to be on ${reading.host}, where the VM is now` };
 
-  const [drive, locked] = [emptyDriveOf(reading.config), retryIfLocked(reading)];
+  const drive = emptyDriveOf(reading.config);
+  const locked = retryIfLocked(reading);
   if (drive !== undefined && locked === undefined)
     await update(work, reading, { set: isoOptions(reading.config['description'], drive, iso) });
+
   return locked ?? ACCEPTED;
 }
 

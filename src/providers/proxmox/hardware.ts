@@ -51,7 +51,8 @@ export function hardwareEdits(
   const next = Object.entries({ ...config, ...pending }).flatMap(([key, value]) =>
     value === null ? [] : [[key, value] as const],
   );
-  const [now, later] = [editsOf(desired, config, taken), editsOf(desired, Object.fromEntries(next), taken)];
+  const now = editsOf(desired, config, taken);
+  const later = editsOf(desired, Object.fromEntries(next), taken);
   const due = now.map((edit): HardwareEdit => {
     const waits = edit.change !== 'replace' && !later.some(({ key, to }) => key === edit.key && to === edit.to);
     // If the desired value is already pending, Proxmox could not hot-plug it, so the VM needs a power cycle.
@@ -122,7 +123,9 @@ function cardEdits({ vm, macs = [] }: DesiredHardware, config: VmOptions): reado
   const { first, further, unlisted } = matchCards(vm, macs, config);
   const taken = Object.keys(config);
   const listed = (vm.nics ?? []).flatMap((nic, index) => {
-    const [key, found] = [`nics[${index}]`, further[index]];
+    const key = `nics[${index}]`;
+    const found = further[index];
+
     // An entry describes its card in full: a card that moves up in the list must not inherit another one's VLAN.
     if (found !== undefined) return cardSettingEdits(`${key}.`, { vlan: 0, mtu: 0, ...nic }, found, config);
 

@@ -39,7 +39,8 @@ export function createSocketProxmoxConnector({ clock, dialer }: SocketConnectorO
 }
 
 async function connect({ host, port, trust }: ProxmoxTarget, dialer: Dialer, signal: AbortSignal): Promise<Socket> {
-  const [address, server] = [dialer.dial(host, port), `Proxmox API at ${socketKey(host, port)}`];
+  const address = dialer.dial(host, port);
+  const server = `Proxmox API at ${socketKey(host, port)}`;
   if (address === undefined) throw new IchorError('unreachable', `${server}: nothing is there`);
 
   const refusal = (shown: string, why = 'its certificate does not match `proxmox.fingerprint`'): Error =>

@@ -182,7 +182,8 @@ describe('editing in place', () => {
 
     const changed = setSopsValue(await openSops(encrypted, 'k', alice.identities), ['argocd', 'admin'], 'new', later);
 
-    const [before, after] = [encrypted.split('\n'), changed.split('\n')];
+    const before = encrypted.split('\n');
+    const after = changed.split('\n');
     const different = after
       .filter((line, index) => line !== before[index])
       .map((line) => line.replace(/:.*/, '').trim());

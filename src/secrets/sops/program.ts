@@ -38,7 +38,8 @@ export async function newKeyFromSops(run: RunSops, wanted: SopsRecipients): Prom
   const file = await run({ action: 'encrypt', rule: asKeyRule(alsoFor([recipient], wanted)), content: { value: '' } });
   const block = fieldsOf(file['sops']);
   const keys = readKeys(withoutRecipient(block, recipient));
-  const [names, expected] = [keyNames(keys.fields), keyNames(asKeyRule(wanted))];
+  const names = keyNames(keys.fields);
+  const expected = keyNames(asKeyRule(wanted));
   if (names.length !== expected.length || !expected.every((name) => names.includes(name)))
     throw new IchorError('secret-unavailable', `sops has encrypted for ${names.join(', ') || 'no key'} instead`);
 

@@ -21,11 +21,14 @@ export function combineShares(shares: readonly Uint8Array[]): Uint8Array {
 
 /** Multiplies in the AES field, modulo x⁸ + x⁴ + x³ + x + 1. */
 function gfMultiply(left: number, right: number): number {
-  let [product, factor] = [0, left];
+  let product = 0;
+  let factor = left;
+
   for (let bits = right; bits > 0; bits >>= 1) {
     if ((bits & 1) === 1) product ^= factor;
     factor = (factor << 1) ^ (factor >= 0x80 ? 0x11b : 0);
   }
+
   return product;
 }
 

@@ -37,8 +37,10 @@ export function createSopsProgram(run: RunSops, memory: SopsMemory, now: () => n
   return {
     unwrap: (keys) =>
       inTurn(async () => {
-        const [id, names] = [wrappedKeysIn(keys.fields), keyNames(keys.fields).toSorted().join()];
-        const [known, refusal] = [memory.unwrapped.get(id), memory.refused.get(names)];
+        const id = wrappedKeysIn(keys.fields);
+        const names = keyNames(keys.fields).toSorted().join();
+        const known = memory.unwrapped.get(id);
+        const refusal = memory.refused.get(names);
         if (known !== undefined) return known;
         if (refusal !== undefined && now() < refusal.until) throw refusal.reason;
 

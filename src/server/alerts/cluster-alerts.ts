@@ -80,7 +80,8 @@ export class ClusterAlerts {
 
   #setAlertState(alertState: AlertState): void {
     const { log } = this.#options;
-    const [before, cluster] = [this.#alertState.firing, this.#cluster];
+    const before = this.#alertState.firing;
+    const cluster = this.#cluster;
     this.#alertState = alertState;
     for (const { name, summary, since: _, ...more } of without(alertState.firing, before))
       log.warn({ event: 'alert-firing', cluster, alert: name, ...more }, summary);
@@ -91,13 +92,19 @@ export class ClusterAlerts {
 
   async #deliver(webhook: Webhook, first: Alerts): Promise<void> {
     const { clock, wallTime, log, onAttempt } = this.#options;
-    const [sleeper, cluster, { signal }] = [new InterruptibleSleep(), this.#cluster, this.#stop];
+    const sleeper = new InterruptibleSleep();
+    const cluster = this.#cluster;
+    const { signal } = this.#stop;
     this.#sleepers.push(sleeper);
-    let [delivered, sentAt, failures] = [first, -Infinity, 0];
+    let delivered = first;
+    let sentAt = -Infinity;
+    let failures = 0;
 
     while (!signal.aborted) {
-      const [{ firing }, isRemoved] = [this.#alertState, this.#isRemoved];
-      const [started, resolved] = [without(firing, delivered), without(delivered, firing)];
+      const { firing } = this.#alertState;
+      const isRemoved = this.#isRemoved;
+      const started = without(firing, delivered);
+      const resolved = without(delivered, firing);
       const applied = this.#applied.get(webhook);
       const isChange =
         started.length + resolved.length > 0 || applied !== undefined || (isRemoved && webhook.kind !== 'alertmanager');

@@ -91,7 +91,8 @@ const PANELS: readonly Panel[] = [
 const DATASOURCE = { type: 'prometheus', uid: '${datasource}' };
 
 export function dashboard() {
-  let [x, y] = [0, 0];
+  let x = 0;
+  let y = 0;
   const panels = PANELS.map((panel, index) => {
     const gridPos = { x, y, w: panel.width, h: panel.type === 'stat' ? 4 : 8 };
     x = (x + gridPos.w) % 24;

@@ -211,7 +211,8 @@ export class ViewApi {
   async config(name: string, node: string): Promise<model.ConfigView> {
     const { opened, poll } = await this.#requirePoll(name);
     const { facts } = requireObservedNode(poll, node);
-    const [known, spec] = [this.#configs(poll.spec), poll.spec.nodes.find((one) => one.name === node)];
+    const known = this.#configs(poll.spec);
+    const spec = poll.spec.nodes.find((one) => one.name === node);
     if (spec !== undefined && !known.has(node)) known.set(node, shownConfig(opened.host, poll.spec, spec));
 
     return {

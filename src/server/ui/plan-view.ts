@@ -79,7 +79,8 @@ function buildPlanView(result: PollResult, bundle: Bundle): PlanView {
   const input: PlanViewInput = { plan, cluster, observation, isVerbose: true };
   const edits = new PlanEdits(input, bundle);
   const hasSteps = plan.steps.length > 0;
-  const [{ tone }, silent] = [planBadge(result), silentNodes(plan)];
+  const { tone } = planBadge(result);
+  const silent = silentNodes(plan);
   const tones = { error: 'bad', warning: 'warning', notice: 'idle' } as const;
 
   return {

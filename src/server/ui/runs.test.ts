@@ -7,7 +7,8 @@ import { RunReader } from './runs.ts';
 const MINUTE = 60_000;
 
 function journaled({ isSimulated = false, behindMs = 0 } = {}) {
-  const [clock, journal] = [createManualClock(), createMemoryJournal()];
+  const clock = createManualClock();
+  const journal = createMemoryJournal();
   const reads: string[] = [];
   const read: typeof journal.read = (cluster, id) => (reads.push(id), journal.read(cluster, id));
   const store = { journal: { ...journal, read } } as Store;

@@ -81,7 +81,8 @@ export class RunReader {
   #idsOf(cluster: string): Promise<readonly string[]> {
     return this.#ids.get([cluster], JOURNAL_CACHE_MS, async () => {
       const ids = (await this.#journal.runs(cluster)).map(({ runId }) => runId);
-      const [known, kept] = [this.#bounds.get(cluster), new Set(ids)];
+      const known = this.#bounds.get(cluster);
+      const kept = new Set(ids);
       for (const id of known?.keys() ?? []) if (!kept.has(id)) known?.delete(id);
       return ids;
     });
@@ -96,7 +97,8 @@ export class RunReader {
     const isSilent = before !== undefined && runSummary(before, this.#clock.now(), isNewest).endedAt !== undefined;
     const read = (): Promise<readonly RunEvent[]> => this.#read(cluster, id);
     const events = await (isSilent ? this.#idleRunEvents.get([cluster, id], IDLE_RUN_CACHE_MS, read) : read());
-    const [first, last] = [events[0], events.at(-1)];
+    const first = events[0];
+    const last = events.at(-1);
 
     // The run's first record is not written yet.
     if (first === undefined || last === undefined) return null;
@@ -124,7 +126,9 @@ export class RunReader {
     before: RunBounds | undefined,
     isOpen: boolean,
   ): Omit<RunBounds, 'first' | 'title' | 'beganAt' | 'finished'> {
-    const [last, now] = [{ time, seq }, this.#clock.now()];
+    const last = { time, seq };
+    const now = this.#clock.now();
+
     // In a simulation, each process has its own clock, which starts at the real time and then runs faster.
     if (before === undefined)
       return this.#isSimulated && isOpen

@@ -85,7 +85,8 @@ export function mounts(call: Call): MessageInitShape<typeof MountsSchema> {
   const root = { filesystem: '/dev/loop0', size: 80_000_000n, available: 4_096n, mountedOn: '/' };
   // No pod writes files here, so a tenth of each file system counts as used.
   const volumes = volumeViews(call.view().machine).flatMap((volume) => {
-    const [filesystem, size] = [locationOf(volume), BigInt(volume.size ?? 0)];
+    const filesystem = locationOf(volume);
+    const size = BigInt(volume.size ?? 0);
     if (volume.phase !== 'ready' || filesystem === undefined || volume.target?.startsWith('/var') !== true) return [];
     return { filesystem, size, available: (size * 9n) / 10n, mountedOn: volume.target };
   });

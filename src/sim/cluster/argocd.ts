@@ -98,7 +98,8 @@ function healthOf(resource: KubernetesObject, snapshot: ClusterSnapshot): string
 
 /** As with `retry.limit: -1`: the operation stays Running at its first commit, without a condition, until somebody terminates it. */
 function failedSync(application: KubernetesObject, commit: string): Tree {
-  const [kind, older] = [annotation(application, UNKNOWN_KIND), annotation(application, FAILED_COMMIT)];
+  const kind = annotation(application, UNKNOWN_KIND);
+  const older = annotation(application, FAILED_COMMIT);
   const message = kind === undefined ? annotation(application, FAILURE) : `The Kubernetes API could not find ${kind}`;
   const isReplaced = older !== undefined && textAt(application, 'status', 'operationState', 'phase') === 'Terminating';
   if (message === undefined || isReplaced) return {};

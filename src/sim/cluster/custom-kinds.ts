@@ -39,11 +39,9 @@ function isEstablished(definition: Tree, now: number): boolean {
 
 function kindsDefinedByCrd(definition: Tree): readonly ObjectKind[] {
   const spec = treeAt(definition, 'spec');
-  const [group = '', plural = '', kind = ''] = [
-    textAt(spec, 'group'),
-    textAt(spec, 'names', 'plural'),
-    textAt(spec, 'names', 'kind'),
-  ];
+  const group = textAt(spec, 'group') ?? '';
+  const plural = textAt(spec, 'names', 'plural') ?? '';
+  const kind = textAt(spec, 'names', 'kind') ?? '';
 
   return listAt(spec, 'versions').flatMap((version) => {
     const name = textAt(version, 'name');

@@ -12,8 +12,10 @@ import { NO_KUBERNETES, withoutObjects, type KubernetesCluster } from './kuberne
 const PAGE = 4096;
 const CHECKSUM = 32;
 const MAGIC = 0xed_0c_da_ed;
-const [META, LEAF] = [0x04, 0x02];
-const [ROOT_PAGE, KEYS_PAGE] = [2, 3];
+const META = 0x04;
+const LEAF = 0x02;
+const ROOT_PAGE = 2;
+const KEYS_PAGE = 3;
 const KEY = '/simulated/kubernetes';
 const VALUE_HEAD = keyValueHead(KEY);
 /** A NOSPACE alarm, encoded as etcd's AlarmMember protobuf message: a member id and the alarm type. */

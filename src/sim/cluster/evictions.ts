@@ -154,10 +154,8 @@ export function evictionRefusal(snapshot: ClusterSnapshot, pod: KubernetesObject
   const [budget] = budgets;
   if (budget === undefined) return undefined;
 
-  const [current = 0, desired = 0] = [
-    numberAt(budget, 'status', 'currentHealthy'),
-    numberAt(budget, 'status', 'desiredHealthy'),
-  ];
+  const current = numberAt(budget, 'status', 'currentHealthy') ?? 0;
+  const desired = numberAt(budget, 'status', 'desiredHealthy') ?? 0;
   const bypassesBudget =
     textAt(budget, 'spec', 'unhealthyPodEvictionPolicy') === 'AlwaysAllow' || (current >= desired && desired > 0);
   if ((!isReadyPod(pod) && bypassesBudget) || (numberAt(budget, 'status', 'disruptionsAllowed') ?? 0) > 0)

@@ -30,7 +30,8 @@ export function helmOutput(args: Args, values: Tree): string {
   const [verb, release = '', chart = ''] = args;
   if (verb === 'show') return `version: ${flag(args, 'version') ?? '0.0.0'}\n`;
 
-  const [role, namespace = 'default'] = [flag(args, ROLE_FLAG), flag(args, 'namespace')];
+  const role = flag(args, ROLE_FLAG);
+  const namespace = flag(args, 'namespace') ?? 'default';
   const manifest = [
     args.includes('--include-crds') ? chainCrds(role) : '',
     role === undefined
@@ -95,7 +96,8 @@ export function runHelm(turn: Turn, args: Args, values: Tree): string | undefine
     manifest: helmOutput(args, values),
   };
   const foreign = without(releaseObjects(record), releaseObjects(from)).find((object) => {
-    const [cluster, path] = [clusterOf(turn), pathOf(turn, object)];
+    const cluster = clusterOf(turn);
+    const path = pathOf(turn, object);
     const live = cluster && path && writtenObject(cluster, path);
     return live !== undefined && textAt(live, 'metadata', 'annotations', 'meta.helm.sh/release-name') !== name;
   });
@@ -160,7 +162,9 @@ function releaseHistory(turn: Turn, name: string, namespace: string): readonly T
 }
 
 function releaseSecret({ labels, ...record }: Tree): Tree {
-  const [name, version] = [textAt(record, 'name'), String(numberAt(record, 'version'))];
+  const name = textAt(record, 'name');
+  const version = String(numberAt(record, 'version'));
+
   return {
     apiVersion: 'v1',
     kind: 'Secret',

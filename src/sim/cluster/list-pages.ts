@@ -9,7 +9,8 @@ export type ListPage =
   | { readonly kind: 'refused'; readonly code: number; readonly reason: string; readonly message: string };
 
 export function pageOf(all: readonly KubernetesObject[], query: URLSearchParams, now: number): ListPage {
-  const [limit, token] = [Number(query.get('limit') ?? 0) || Infinity, query.get('continue') ?? ''];
+  const limit = Number(query.get('limit') ?? 0) || Infinity;
+  const token = query.get('continue') ?? '';
   if (token === '' && all.length <= limit) return { kind: 'page', items: all };
 
   const [, since, after = ''] =

@@ -23,7 +23,9 @@ export function reconciledVolumes(
   snapshot: ClusterSnapshot,
   nodes: readonly KubernetesObject[],
 ): readonly KubernetesObject[] {
-  const [disks, now] = [nodes.flatMap(readyDisks), timeText(snapshot.now)];
+  const disks = nodes.flatMap(readyDisks);
+  const now = timeText(snapshot.now);
+
   return longhornObjects(snapshot, 'Volume').flatMap((volume) => {
     const { name, namespace = 'default' } = volume.metadata;
     const wanted = numberAt(volume, 'spec', 'numberOfReplicas');

@@ -55,7 +55,8 @@ export function matchesPlacement(pod: Tree, node: KubernetesNode): boolean {
 
 function isTolerated(pod: Tree, taint: KubernetesNode['taints'][number]): boolean {
   return listAt(pod, 'spec', 'tolerations').some((toleration) => {
-    const [key, effect] = [textAt(toleration, 'key'), textAt(toleration, 'effect')];
+    const key = textAt(toleration, 'key');
+    const effect = textAt(toleration, 'effect');
     const isSame = textAt(toleration, 'operator') === 'Exists' || textAt(toleration, 'value') === taint.value;
     return (key === undefined || key === taint.key) && (effect === undefined || effect === taint.effect) && isSame;
   });

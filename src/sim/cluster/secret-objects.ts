@@ -26,7 +26,8 @@ export function isBootstrapToken(cluster: ClusterState, token = ''): boolean {
 
 /** Talos creates the token's Secret once, and never changes or removes it. The CA lists in `extension-apiserver-authentication` only grow. */
 export function publishSecrets(turn: Turn): void {
-  const [cluster, run] = [clusterOf(turn), runOf(turn)];
+  const cluster = clusterOf(turn);
+  const run = runOf(turn);
   const secrets = run.following['kube-apiserver']?.secrets;
   if (cluster === undefined || secrets === undefined) return;
 

@@ -42,7 +42,8 @@ export function withOperators(objects: readonly Tree[]): readonly unknown[] {
   const defined = new Set(objects.map((object) => textAt(object, 'spec', 'names', 'kind')));
   const kinds = new Map(
     objects.flatMap((object) => {
-      const [api = '', kind = ''] = [textAt(object, 'apiVersion'), textAt(object, 'kind')];
+      const api = textAt(object, 'apiVersion') ?? '';
+      const kind = textAt(object, 'kind') ?? '';
       const scope = textAt(object, 'metadata', 'namespace') === undefined ? 'Cluster' : 'Namespaced';
       return OPERATOR_CRD_GROUPS.test(api) ? [[kind, definition(api, kind, scope)] as const] : [];
     }),

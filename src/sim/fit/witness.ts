@@ -76,7 +76,8 @@ function branchesOf({ expr: { exprKind }, isTrue }: Term): readonly (readonly Te
   if (exprKind.case !== 'callExpr') return undefined;
 
   const operands = exprKind.value.args.map((expr) => ({ expr, isTrue }));
-  const [all, any] = [[operands], operands.map((operand) => [operand])];
+  const all = [operands];
+  const any = operands.map((operand) => [operand]);
 
   switch (exprKind.value.function) {
     case '!_':

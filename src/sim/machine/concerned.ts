@@ -11,7 +11,8 @@ export function affectedMachines(before: World['clusters'], { clusters, machines
   for (const cluster of Object.values(clusters)) {
     const old = before[cluster.id];
     if (old === undefined || !differOnlyIn(['nodes'], old, cluster)) return Object.keys(machines);
-    const [was, is] = [old.kubernetes.nodes, cluster.kubernetes.nodes];
+    const was = old.kubernetes.nodes;
+    const is = cluster.kubernetes.nodes;
     for (const name in was) if (was[name] !== is[name]) owners.add(was[name]?.machine);
     for (const name in is) if (was[name] !== is[name]) owners.add(is[name]?.machine);
   }
@@ -33,13 +34,15 @@ const leaseComparisons = memoizeByObject((other: ClusterState) =>
 
 function haveOnlyLeasesChanged(one: ClusterState, other: ClusterState): boolean {
   if (!differOnlyIn(['written', 'resourceVersion'], one, other)) return false;
-  const [was, is] = [one.kubernetes.written, other.kubernetes.written];
+  const was = one.kubernetes.written;
+  const is = other.kubernetes.written;
   const changed = Object.keys({ ...was, ...is }).filter((key) => was[key] !== is[key]);
   return changed.length > 0 && changed.every((key) => key.startsWith('coordination.k8s.io/v1 leases '));
 }
 
 function differOnlyIn(keys: readonly string[], one: ClusterState, other: ClusterState): boolean {
-  const [left, right] = [fieldsOf(one.kubernetes), fieldsOf(other.kubernetes)];
+  const left = fieldsOf(one.kubernetes);
+  const right = fieldsOf(other.kubernetes);
   return (
     one.etcd === other.etcd &&
     Object.keys({ ...left, ...right }).every((key) => keys.includes(key) || left[key] === right[key])

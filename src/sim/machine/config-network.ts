@@ -230,7 +230,8 @@ function routesOf(link: unknown, destinationKey: string): Pick<DesiredLink, 'gat
     gateways: all.filter(isDefault).map(({ gateway }) => gateway),
     metrics: Object.fromEntries(
       listAt(link, 'routes').flatMap((route, index) => {
-        const [metric, desiredRoute] = [Number(at(route, 'metric')), all[index]];
+        const metric = Number(at(route, 'metric'));
+        const desiredRoute = all[index];
         return metric > 0 && desiredRoute !== undefined && isDefault(desiredRoute)
           ? [[desiredRoute.gateway, metric] as const]
           : [];

@@ -43,7 +43,7 @@ export function crashService(turn: Turn, { id, job, lastLog, health }: ServiceCr
 export function podCrashCount(elapsedMs: number): number {
   let count = 1;
 
-  for (let [atMs, pauseMs] = [1_000, 10_000]; atMs <= elapsedMs; pauseMs = Math.min(2 * pauseMs, 300_000)) {
+  for (let atMs = 1_000, pauseMs = 10_000; atMs <= elapsedMs; pauseMs = Math.min(2 * pauseMs, 300_000)) {
     count += 1;
     atMs += pauseMs;
   }

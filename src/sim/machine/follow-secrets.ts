@@ -88,7 +88,8 @@ export function reconcileCertificateTrust(turn: Turn): void {
  * startup CA matches both its config and the CA of most running members.
  */
 function reconcileEtcdCa(turn: Turn, facts: ConfigFacts): void {
-  const [cluster, wanted] = [clusterOf(turn), facts.etcdCa?.crt];
+  const cluster = clusterOf(turn);
+  const wanted = facts.etcdCa?.crt;
   const member = cluster && memberOf(cluster.etcd, turn.name);
   if (cluster === undefined || member === undefined || wanted === undefined || runOf(turn).etcd !== 'running') return;
 
@@ -107,7 +108,8 @@ function reconcileEtcdCa(turn: Turn, facts: ConfigFacts): void {
  * (k8s/kubelet_service.go).
  */
 function reconcileKubeletCa(turn: Turn, facts: ConfigFacts): void {
-  const [cluster, { kubeletCa, kubelet }] = [clusterOf(turn), runOf(turn)];
+  const cluster = clusterOf(turn);
+  const { kubeletCa, kubelet } = runOf(turn);
   if (cluster === undefined || kubelet === 'down') return;
 
   const { acceptedCas, bootstrapToken } = facts.secrets.kubelet;

@@ -26,7 +26,9 @@ function readFrame(frame: Buffer): Buffer {
 
   for (;;) {
     const head = frame.readUIntLE(place, 3);
-    const [isLast, kind, size] = [(head & 1) === 1, (head >> 1) & 3, head >> 3];
+    const isLast = (head & 1) === 1;
+    const kind = (head >> 1) & 3;
+    const size = head >> 3;
     place += 3;
     if (kind > 1) return decompress(frame);
 

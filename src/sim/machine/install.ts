@@ -94,7 +94,8 @@ export function whyUpgradeFails(turn: Turn, image: BootImage): string | undefine
 export function writeBootEntry(turn: Turn, image: BootImage, caller: InstallerCaller = 'sequence'): void {
   const { installation } = machineOf(turn);
   if (installation === undefined) return;
-  const [current, previous] = [entryFor(turn, image, caller), installation.current];
+  const current = entryFor(turn, image, caller);
+  const previous = installation.current;
   const fallback = hasGrub(machineOf(turn)) && { fallback: slotOf(previous) };
   updateMachine(turn, { installation: { ...installation, current, previous, isUnbooted: true, ...fallback } });
 }

@@ -28,7 +28,9 @@ export function initialAddresses({ definition, leases, meta }: Machine): readonl
       : definition.links.find((card) => card.name === name || `enx${card.mac.replaceAll(':', '')}` === name)?.name;
   const gateway = routes.find(({ dst }) => dst === '')?.gateway;
   const fixed = addresses.flatMap(({ address, linkName }): readonly InitialAddress[] => {
-    const [link, [ip = '', prefix]] = [cardOf(linkName), address.split('/')];
+    const link = cardOf(linkName);
+    const [ip = '', prefix] = address.split('/');
+
     return link === undefined
       ? []
       : [

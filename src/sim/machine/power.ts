@@ -79,7 +79,8 @@ function canKexec(turn: Turn): boolean {
 /** Marks the machine as down in its cluster, and discards its runtime state. */
 function goDown(turn: Turn): void {
   markDownInCluster(turn);
-  const [{ installation }, log = []] = [machineOf(turn), storedLog(machineOf(turn))];
+  const { installation } = machineOf(turn);
+  const log = storedLog(machineOf(turn)) ?? [];
   if (installation !== undefined && log.length > 0) updateMachine(turn, { installation: { ...installation, log } });
   if (machineOf(turn).run !== undefined) endRun(turn);
 }

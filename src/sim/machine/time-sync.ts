@@ -22,7 +22,8 @@ export function getsNoTime(machine: Machine, run: Run, servers: readonly string[
 
 /** Once synced, a node stays in sync. */
 export function reconcileTimeSync(turn: Turn): void {
-  const [machine, run] = [machineOf(turn), runOf(turn)];
+  const machine = machineOf(turn);
+  const run = runOf(turn);
   if (run.lacksTime === false) return;
 
   const { timeservers } = networkOf(machine, run.config?.facts.network, turn.world.seed);

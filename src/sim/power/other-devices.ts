@@ -9,7 +9,8 @@ export function createPikvmDevice(board: Board): HttpDevice {
 
   return withBasicAuth(({ path }) => {
     const { pathname, searchParams: query } = new URL(path, 'https://pikvm');
-    const [action, image] = [query.get('action'), query.get('image') ?? ''];
+    const action = query.get('action');
+    const image = query.get('image') ?? '';
     const isChange = /set_params|write_remote/.test(pathname);
     if (isChange && board.media !== undefined) return json({ ok: false, result: { error: 'MsdConnectedError' } }, 400);
 

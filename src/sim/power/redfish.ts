@@ -137,7 +137,8 @@ class RedfishBmc {
     if (path.endsWith('InsertMedia'))
       return this.#board.media === undefined ? this.#setVirtualMedia(sent) : refusal(400, 'ResourceInUse');
 
-    const [board, type] = [this.#board, sent['ResetType']];
+    const board = this.#board;
+    const type = sent['ResetType'];
     if (type === 'On' && board.machine.power) return refusal(409, 'NoOperation', 'Server is already powered on.');
 
     if (type === 'GracefulShutdown') board.pressButton();

@@ -116,7 +116,8 @@ function disksOf(config: VmConfig, { names, version }: VmContext): readonly Disk
  * use the serial number, if there is one.
  */
 function identityOf(key: string, drive: string | undefined, version = '9'): Partial<DiskDefinition> {
-  const [serial, wwn] = [propertyValue(drive, 'serial'), propertyValue(drive, 'wwn')?.slice(2)];
+  const serial = propertyValue(drive, 'serial');
+  const wwn = propertyValue(drive, 'wwn')?.slice(2);
   if (!key.startsWith('scsi')) return serial === undefined ? {} : { serial };
   if (wwn !== undefined) return { wwid: `naa.${wwn}`, links: [`/dev/disk/by-id/scsi-3${wwn}`] };
   const id = Number.parseInt(version, 10) < 9 && serial !== undefined ? serial : `drive-${key}`;

@@ -246,7 +246,8 @@ export class ProxmoxState {
     const isThere = this.#simulation.names.includes(vm.name);
     if (!isThere && !isStarting) return;
 
-    const [before, names] = [vm.disks, diskNames(vm.config, vm.disks)];
+    const before = vm.disks;
+    const names = diskNames(vm.config, vm.disks);
     vm.disks = names;
     const [copy] = [...names].flatMap(([volume, name]) => (this.#imports.has(volume) ? { volume, name } : []));
     const imported = this.#imports.get(copy?.volume ?? '');

@@ -128,7 +128,8 @@ function create(state: ProxmoxState, { node = '', ...form }: Parameters): ApiRep
 }
 
 function update(state: ProxmoxState, vm: Vm, form: Parameters): ApiReply {
-  const [deleted = [], reverted = []] = [form['delete']?.split(','), form['revert']?.split(',')];
+  const deleted = form['delete']?.split(',') ?? [];
+  const reverted = form['revert']?.split(',') ?? [];
   const drive = deleted.find((key) => DRIVE.test(key));
   if (drive !== undefined && vm.config['protection'] === '1')
     return refusal(500, `can't remove drive '${drive}' - protection mode enabled`);
@@ -143,7 +144,8 @@ function update(state: ProxmoxState, vm: Vm, form: Parameters): ApiReply {
 }
 
 function resize(state: ProxmoxState, vm: Vm, { disk = '', size = '' }: Parameters): ApiReply {
-  const [from, to = 0] = [sizeOf(vm.config[disk]), sizeOf(`size=${size}`)];
+  const from = sizeOf(vm.config[disk]);
+  const to = sizeOf(`size=${size}`) ?? 0;
   if (from === undefined) return refusal(500, `disk '${disk}' does not exist`);
   return to < from ? refusal(500, 'shrinking disks is not supported') : data(state.resize(vm, disk, size));
 }
@@ -185,7 +187,8 @@ function invalidOptionsError(state: ProxmoxState, form: Parameters): ApiReply | 
 }
 
 function whyNotOnNetwork({ definition }: ProxmoxState, { net0 }: Parameters): ApiReply | undefined {
-  const [bridge, tag] = [propertyValue(net0, 'bridge'), propertyValue(net0, 'tag')];
+  const bridge = propertyValue(net0, 'bridge');
+  const tag = propertyValue(net0, 'tag');
   if (bridge === undefined || definition.lacks?.includes('SDN.Use') !== true) return undefined;
   const path = `/sdn/zones/localnetwork/${bridge}${tag === undefined ? '' : `/${tag}`}`;
   return refusal(403, `Permission check failed (${path}, SDN.Use)`);

@@ -76,7 +76,8 @@ export function nicAttachError(
   if (bridges === undefined) return undefined;
 
   for (const [key, card] of Object.entries(config).filter(([name]) => /^net\d+$/.test(name))) {
-    const [bridge = '', mtu] = [propertyValue(card, 'bridge'), propertyValue(card, 'mtu')];
+    const bridge = propertyValue(card, 'bridge') ?? '';
+    const mtu = propertyValue(card, 'mtu');
     const limit = bridges[bridge];
     if (limit === undefined) return `bridge '${bridge}' does not exist`;
     if (Number(mtu) > limit) return `netdev ${key}: MTU '${mtu}' is bigger than the bridge MTU '${limit}'`;

@@ -40,9 +40,11 @@ function namesByAddress(simulation: Simulation): ReadonlyMap<string, string> {
 export function dnsRecords(simulation: Simulation): Readonly<Record<string, string>> {
   const records: Record<string, string> = {};
   for (const { machine } of simulation.views()) {
-    const [name, lease] = [machine.definition.dnsName, machine.leases[0]];
+    const name = machine.definition.dnsName;
+    const lease = machine.leases[0];
     if (name !== undefined && lease !== undefined) records[name] = lease.ip;
   }
+
   return records;
 }
 

@@ -22,7 +22,8 @@ export interface Change {
 }
 
 export function configChanges(from: readonly Document[], to: readonly Document[]): readonly Change[] {
-  const [before, after] = [documentsByName(from), documentsByName(to)];
+  const before = documentsByName(from);
+  const after = documentsByName(to);
   const changes: Change[] = [];
 
   for (const [name, document] of after) {

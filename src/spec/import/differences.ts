@@ -37,7 +37,8 @@ export function configDifferences(
   made: readonly NamedDocument[],
   rendered: readonly NamedDocument[],
 ): readonly ConfigDifference[] {
-  const [before, after] = [byName(made), byName(rendered)];
+  const before = byName(made);
+  const after = byName(rendered);
   const found: RawDifference[] = [];
   const configs = { was: before, is: after };
 
@@ -99,7 +100,9 @@ function compare(at: RawDifference, found: RawDifference[]): void {
     Array.isArray(at.is) &&
     at.was.length === at.is.length
   ) {
-    const [was, is]: readonly [readonly unknown[], readonly unknown[]] = [at.was, at.is];
+    const was: readonly unknown[] = at.was;
+    const is: readonly unknown[] = at.is;
+
     for (const [index, item] of was.entries())
       compare(
         { ...at, path: `${at.path}[${index}]`, steps: [...at.steps, String(index)], was: item, is: is[index] },

@@ -184,7 +184,8 @@ interface DraftContext {
 function nodeDraft(machine: ImportedNode, { plane, vip, options }: DraftContext): DraftNode {
   const { name, config, canUseKey } = machine;
   const { facts = {}, role, kept } = config;
-  const [own, common] = [versionsOf(config), versionsOf(plane)];
+  const own = versionsOf(config);
+  const common = versionsOf(plane);
   const links = linksOf(machine, vip)?.values ?? unmanagedLinkKeys(config, role === 'controlplane' ? vip : undefined);
 
   // Ichor adds these SANs to control planes automatically.

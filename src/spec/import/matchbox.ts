@@ -226,7 +226,8 @@ function machineOf({ file, id, group, profile, profileName }: Group, notes: Impo
       'the value is not a MAC address: matchbox uses the default group for this machine',
     );
 
-  const [uuid, serial] = [asText(selector['uuid'])?.toLowerCase(), asText(selector['serial'])];
+  const uuid = asText(selector['uuid'])?.toLowerCase();
+  const serial = asText(selector['serial']);
   if (mac === undefined && uuid === undefined && serial === undefined) {
     const reason =
       'it does not select one specific machine, and Ichor installs only machines that have their own group';

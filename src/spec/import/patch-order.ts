@@ -52,7 +52,8 @@ function canMoveToFront(list: readonly DraftPatch[], patch: DraftPatch, leading:
 /** True if the patches neither set the same value nor append to the same list. */
 function areIndependent(left: DraftPatch | undefined, right: DraftPatch): boolean {
   if (left === undefined) return true;
-  const [some, others] = [pathsSetByPatch(left.text), pathsSetByPatch(right.text)];
+  const some = pathsSetByPatch(left.text);
+  const others = pathsSetByPatch(right.text);
   if (some === undefined || others === undefined) return false;
   return !some.some((path) => others.some((other) => isWithin(path, other) || isWithin(other, path)));
 }

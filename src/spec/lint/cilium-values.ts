@@ -271,7 +271,8 @@ function podRangeProblems(context: ValuesContext): OptionalProblems {
         ),
       ];
 
-    const [poolKey, nativeKey] = [`ipam.operator.clusterPool${name}PodCIDRList`, `${key}NativeRoutingCIDR`];
+    const poolKey = `ipam.operator.clusterPool${name}PodCIDRList`;
+    const nativeKey = `${key}NativeRoutingCIDR`;
     const ranges = mode === 'kubernetes' ? pods : [valueAtDottedPath(values, poolKey) ?? pool].flat().map(String);
     const needsRange =
       values['routingMode'] === 'native' &&

@@ -53,7 +53,9 @@ const keys = (...kinds: readonly string[]): string =>
   `{ provider: luks2, keys: [${kinds.map((kind, slot) => `{ slot: ${slot}, ${kind} }`).join(', ')}] }`;
 const state = (...kinds: readonly string[]): string =>
   `patches: [${document('VolumeConfig', `name: STATE, encryption: ${keys(...kinds)}`)}]`;
-const [TPM, NODE_ID, KMS] = ['tpm: {}', 'nodeID: {}', 'kms: { endpoint: "https://kms.example:4443" }'];
+const TPM = 'tpm: {}';
+const NODE_ID = 'nodeID: {}';
+const KMS = 'kms: { endpoint: "https://kms.example:4443" }';
 const SECURE = 'image: { secureboot: true }';
 const MADE =
   'proxmox: { url: "https://pve.example:8006", token: { env: T }, node: a, vmid: 301, memory: 8GiB, disk: 64GiB }';

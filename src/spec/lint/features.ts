@@ -140,7 +140,8 @@ function checkRendered(cluster: ConfiguredCluster): readonly Finding[] {
     definition.lintRendered?.(use, {
       ranges: [...pods, ...services],
       isOnSubnet(network) {
-        const [own, other] = [parseCidr(use.cluster.subnet ?? ''), parseCidr(network)];
+        const own = parseCidr(use.cluster.subnet ?? '');
+        const other = parseCidr(network);
         return own !== undefined && other !== undefined && overlaps(own, other);
       },
       taints: appliedTaints(cluster, node).filter(

@@ -201,7 +201,8 @@ function checkReturnTraffic(cluster: ConfiguredCluster, node: NodeSpec, config: 
 
 /** The node's source address for this traffic. Undefined if the node uses DHCP or a different network. */
 function sourceAddressOf(cluster: ConfiguredCluster, node: NodeSpec, { service }: RequiredPort): string | undefined {
-  const [ip, config] = [wantedIp(node), cluster.configOf(node)];
+  const ip = wantedIp(node);
+  const config = cluster.configOf(node);
   const subnets = (service === 'etcd' ? config?.etcdSubnets : config?.nodeSubnets) ?? [];
   const isUsed =
     ip !== undefined && (subnets.every((subnet) => subnet.startsWith('!')) || passesSubnetFilter(ip, subnets));

@@ -37,7 +37,8 @@ test.each([
   expect(found.find(({ rule }) => rule === 'flux-version')?.hint).toContain(`version: "${flux}"`);
 });
 
-const [KEY, TOKEN] = ['sshKey: { env: K }', 'password: { env: T }'];
+const KEY = 'sshKey: { env: K }';
+const TOKEN = 'password: { env: T }';
 const HOSTS = 'knownHosts: "git.lan ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA"';
 
 test.each([

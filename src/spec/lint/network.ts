@@ -235,7 +235,8 @@ function checkLinkNames(cluster: LintedCluster, node: NodeSpec, { links }: Effec
 
 function checkCgnat(cluster: ConfiguredCluster): readonly Finding[] {
   const { subnet } = cluster.network;
-  const [lan, cgnat] = [parseCidr(subnet ?? ''), parseCidr(CGNAT)];
+  const lan = parseCidr(subnet ?? '');
+  const cgnat = parseCidr(CGNAT);
   if (lan === undefined || cgnat === undefined || subnet === undefined || !overlaps(lan, cgnat)) return [];
 
   const undeclared = controlPlanes(cluster).filter((node) => {

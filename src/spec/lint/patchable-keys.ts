@@ -311,10 +311,8 @@ function hardwareKeys(node: NodeSpec): readonly PatchableKey[] {
     const sysctls = found.kind === 'exact' ? sysctlsOf(found.profile, node.talos) : {};
 
     return Object.entries(sysctls).map(([sysctl, value]): PatchableKey => {
-      const [inField, inDocument] = [
-        [...legacy('machine.sysctls'), sysctl],
-        ['SysctlConfig', 'params', sysctl],
-      ];
+      const inField = [...legacy('machine.sysctls'), sysctl];
+      const inDocument = ['SysctlConfig', 'params', sysctl];
 
       // From Talos 1.14 on, the profile's value is in the document, which Talos prefers to the field.
       const counted = fromFields(...(isAtLeastMinor(node.talos, '1.14') ? [inDocument] : [inField]));

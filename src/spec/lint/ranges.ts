@@ -172,12 +172,14 @@ function overlapHint(cluster: ConfiguredCluster, network: string, range: string)
 }
 
 function isWithin(inner: string, outer: string): boolean {
-  const [left, right] = [parseCidr(inner), parseCidr(outer)];
+  const left = parseCidr(inner);
+  const right = parseCidr(outer);
   return left !== undefined && right !== undefined && right.prefix <= left.prefix && contains(right, left.ip);
 }
 
 function isOverlap(one: string, other: string): boolean {
-  const [left, right] = [parseCidr(one), parseCidr(other)];
+  const left = parseCidr(one);
+  const right = parseCidr(other);
   return left !== undefined && right !== undefined && overlaps(left, right);
 }
 

@@ -54,6 +54,7 @@ export function poolProblems(
 }
 
 export function rangesOverlap(one: string, other: string): boolean {
-  const [left, right] = [parseCidr(one), parseCidr(other)];
+  const left = parseCidr(one);
+  const right = parseCidr(other);
   return left !== undefined && right !== undefined && overlaps(left, right);
 }

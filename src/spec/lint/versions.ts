@@ -104,7 +104,8 @@ const MAX_KUBELET_SKEW = 3;
 
 function checkSkew(cluster: LintedCluster): readonly Finding[] {
   const planes = controlPlanes(cluster).map(({ kubernetes }) => kubernetes);
-  const [oldest, newest] = [planes.toSorted(compareVersions)[0], planes.toSorted(compareVersions).at(-1)];
+  const oldest = planes.toSorted(compareVersions)[0];
+  const newest = planes.toSorted(compareVersions).at(-1);
   if (oldest === undefined || newest === undefined) return [];
 
   return cluster.nodes.flatMap((node) => {

@@ -62,7 +62,8 @@ function readKubeconfigAccess(path: string, wanted: string | undefined): StoreAc
     return fieldsOf((found ?? refuse(`it has no ${kind} "${name}"`))[kind]);
   };
   const context = entry('context', wanted ?? textField(config, 'current-context'));
-  const [cluster, user] = [entry('cluster', textField(context, 'cluster')), entry('user', textField(context, 'user'))];
+  const cluster = entry('cluster', textField(context, 'cluster'));
+  const user = entry('user', textField(context, 'user'));
   const fileOf = (fields: Fields, key: string): string | undefined => {
     const named = textField(fields, key);
     return named === undefined ? undefined : resolve(dirname(path), named);
@@ -80,7 +81,8 @@ function readKubeconfigAccess(path: string, wanted: string | undefined): StoreAc
     certPem: pem(user, 'client-certificate'),
     keyPem: pem(user, 'client-key'),
   };
-  const [token, tokenFile] = [textField(user, 'token'), fileOf(user, 'tokenFile')];
+  const token = textField(user, 'token');
+  const tokenFile = fileOf(user, 'tokenFile');
   if (tokenFile !== undefined) return { target, credentials: withTokenFile(credentials, tokenFile) };
   if (token !== undefined)
     return { target, credentials: { ...credentials, headers: { authorization: `Bearer ${token}` } } };

@@ -77,7 +77,8 @@ export class LeaseSharding implements Division {
 
   async #reconcile(): Promise<void> {
     const { api, leaseExpiry, id } = this.#deps;
-    const [askedAt, clusters] = [monotonic(api.clock), this.#clusters];
+    const askedAt = monotonic(api.clock);
+    const clusters = this.#clusters;
     const leases = await api.leases();
     leaseExpiry.observeAll(leases, askedAt);
     for (const cluster of this.#ownedClusters.keys())
@@ -153,7 +154,8 @@ export class LeaseSharding implements Division {
   /** Writes the Lease. Returns false if another replica wrote it first. */
   async #write(name: string, leases: Leases, holder: string): Promise<boolean> {
     const { api, leaseMs } = this.#deps;
-    const [before, now] = [leases.get(name), api.clock.now()];
+    const before = leases.get(name);
+    const now = api.clock.now();
     const isOwn = before?.holder === holder;
     const terms = {
       holder,

@@ -182,7 +182,8 @@ function splitIntoPieces(records: readonly string[]): readonly string[] {
     /[\ud800-\udfff]/g,
     (half) => `\\u${half.charCodeAt(0).toString(16)}`,
   );
-  const [id, count] = [randomUUID(), Math.ceil(json.length / CHUNK_LENGTH)];
+  const id = randomUUID();
+  const count = Math.ceil(json.length / CHUNK_LENGTH);
 
   return Array.from(
     { length: count },

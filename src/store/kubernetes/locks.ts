@@ -118,7 +118,8 @@ class Fence implements LeaseServer {
 
   readonly writeLease: LeaseServer['writeLease'] = async (write, options) => {
     const { api, leaseMs } = this.#deps;
-    const [sentAt, safeMs] = [monotonic(api.clock), (leaseMs * 2) / 3];
+    const sentAt = monotonic(api.clock);
+    const safeMs = (leaseMs * 2) / 3;
     const written = await this.#trackFailure(api.writeLease(write, options));
     if (written === undefined) return undefined;
 

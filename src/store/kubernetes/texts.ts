@@ -56,7 +56,8 @@ async function readSecret(api: StoreApi, name: string): Promise<StoredText | und
   );
   if (secret === undefined) return undefined;
 
-  const [metadata, title] = [map(secret, 'metadata'), `the Secret ${name} in ${api.place}`];
+  const metadata = map(secret, 'metadata');
+  const title = `the Secret ${name} in ${api.place}`;
   refuseNewerFormat({ v: Number(textAt(map(metadata, 'annotations'), FORMAT) ?? 1) }, title, 1);
 
   try {

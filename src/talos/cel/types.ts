@@ -103,7 +103,8 @@ function widen(type: CelType, found: Substitution): void {
 }
 
 function unify(from: CelType, to: CelType, found: Substitution): boolean {
-  const [one, other] = [resolveVariable(from, found), resolveVariable(to, found)];
+  const one = resolveVariable(from, found);
+  const other = resolveVariable(to, found);
   if (one.kind === 'variable') return bind(one.name, other, found);
   if (other.kind === 'variable') return bind(other.name, one, found);
   if (isDyn(one) || isDyn(other)) return true;

@@ -80,7 +80,8 @@ const RANK = { mac: 0, name: 1, selector: 2, physical: 3 };
 
 /** True if the selectors or names match, or both have the same address. An "any physical link" selector matches the link of another entry. */
 export function isSameLink(link: EffectiveLink, entry: LinkEntry): boolean {
-  const [left, right] = [link.selector, entry.selector];
+  const left = link.selector;
+  const right = entry.selector;
   if (left.kind === 'mac' && right.kind === 'mac') return left.mac === right.mac;
   if (entry.name !== undefined && link.names.includes(entry.name)) return true;
   if (left.kind === 'selector' && right.kind === 'selector') return JSON.stringify(left) === JSON.stringify(right);

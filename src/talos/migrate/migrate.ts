@@ -67,7 +67,8 @@ export interface Migration {
 
 /** Migrates a config or patch. Returns the text unchanged if there is nothing to migrate. JSON patches are skipped, with a notice. */
 export function migrateConfig(text: string, options: MigrateOptions): Migration {
-  const [from, to] = [releaseWithTables(options.from).minor, releaseWithTables(options.to).minor];
+  const from = releaseWithTables(options.from).minor;
+  const to = releaseWithTables(options.to).minor;
   if (!isAtLeastMinor(to, from)) {
     throw new IchorError(
       'invalid-input',

@@ -79,7 +79,8 @@ function authentication(given: Arguments, gone: Set<string>, notices: string[]):
 function openIdConnect(given: Arguments, gone: Set<string>, notices: string[]): PlainObject | undefined {
   const names = [...given.keys()].filter((name) => name.startsWith('oidc-'));
   const oidcArgument = (name: string): string => given.get(`oidc-${name}`)?.at(-1) ?? '';
-  const [url, audience] = [oidcArgument('issuer-url'), oidcArgument('client-id')];
+  const url = oidcArgument('issuer-url');
+  const audience = oidcArgument('client-id');
   if (names.length === 0) return undefined;
   if (url === '' || audience === '') {
     notices.push(

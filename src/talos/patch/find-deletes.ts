@@ -140,7 +140,8 @@ class Search {
     const root = this.#root;
     if (root.kind !== 'map') throw deleteError('a document must be a map');
 
-    const [apiVersion, kind] = [directText(root, 'apiVersion'), directText(root, 'kind')];
+    const apiVersion = directText(root, 'apiVersion');
+    const kind = directText(root, 'kind');
     if (path.length === 0 && (apiVersion === undefined || kind === undefined)) {
       throw deleteError(
         'the document to delete has no apiVersion or no kind; the document without kind cannot be deleted whole',

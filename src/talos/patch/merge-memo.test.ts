@@ -86,7 +86,9 @@ describe('the merge cache', () => {
       return document?.kind === 'typed' ? document.value.fields.get('cluster') : undefined;
     };
 
-    const [first, second, other] = [clusterOf(one.documents), clusterOf(one.documents), clusterOf(own.documents)];
+    const first = clusterOf(one.documents);
+    const second = clusterOf(one.documents);
+    const other = clusterOf(own.documents);
 
     expect(isStruct(first)).toBe(true);
     expect(second).toBe(first);

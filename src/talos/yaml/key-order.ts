@@ -6,7 +6,8 @@ import { compareNatural } from './natural-order.ts';
 
 /** Compares two map keys, like go-yaml's `keyList.Less`. */
 export function compareKeys(left: GoValue, right: GoValue): number {
-  const [leftNumber, rightNumber] = [numberOf(left), numberOf(right)];
+  const leftNumber = numberOf(left);
+  const rightNumber = numberOf(right);
   if (leftNumber !== undefined && rightNumber !== undefined) return leftNumber - rightNumber;
   if (leftNumber !== undefined || rightNumber !== undefined) return leftNumber === undefined ? 1 : -1;
   return compareNatural(textOf(left), textOf(right));

@@ -13,13 +13,15 @@ function isLess(left: readonly string[], right: readonly string[]): boolean {
   const shorter = Math.min(left.length, right.length);
 
   for (let index = 0; index < shorter; index += 1) {
-    const [a, b] = [left[index] ?? '', right[index] ?? ''];
+    const a = left[index] ?? '';
+    const b = right[index] ?? '';
     if (a === b) {
       isAfterDigit = isDigit(a);
       continue;
     }
 
-    const [isLetterA, isLetterB] = [isLetter(a), isLetter(b)];
+    const isLetterA = isLetter(a);
+    const isLetterB = isLetter(b);
     if (isLetterA && isLetterB) return codeOf(a) < codeOf(b);
     if (isLetterA || isLetterB) return isAfterDigit ? isLetterA : isLetterB;
 

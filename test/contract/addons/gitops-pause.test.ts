@@ -10,7 +10,8 @@ import { operatorWorld, type OperatorWorld, operationOf } from '../../support/ex
 import type { RunResult } from '../../../src/lifecycle/core/runner/operation.ts';
 
 const ARGO = 'argoproj.io/v1alpha1';
-const [KUSTOMIZE, HELM] = ['kustomize.toolkit.fluxcd.io/v1', 'helm.toolkit.fluxcd.io/v2'];
+const KUSTOMIZE = 'kustomize.toolkit.fluxcd.io/v1';
+const HELM = 'helm.toolkit.fluxcd.io/v2';
 const PLURALS: Readonly<Record<string, string>> = {
   Application: 'applications',
   ApplicationSet: 'applicationsets',

@@ -54,7 +54,8 @@ describe('examples/0-bare-metal-and-vms', () => {
   });
 
   test('a VM and a metal worker run the same base config and secrets; installer, disk and what their class says differ', async () => {
-    const [vm, metal] = [await activeText(world, 'tiles-wk-1'), await activeText(world, 'acebase')];
+    const vm = await activeText(world, 'tiles-wk-1');
+    const metal = await activeText(world, 'acebase');
     const secrets = [world.bundle.cluster.secret, world.bundle.secrets.bootstraptoken, world.bundle.certs.os.crt];
 
     const paths = diffConfigs(vm, metal).map(({ document, path }) => `${document} ${path}`);

@@ -100,7 +100,8 @@ async function shellOf(name: string) {
   let text = stringify({ ...parse(example(name).text), secrets: 'secrets.yaml' });
   const shell = await operatorShell(text);
   const edit = async (change: (file: ReturnType<typeof parse>) => unknown): Promise<void> => {
-    const [before, file] = [text, parse(text)];
+    const before = text;
+    const file = parse(text);
     change(file);
     text = stringify(file);
     await shell.edit(before, text);
@@ -130,7 +131,8 @@ test('setup 0, whose USB drive keeps the Talos of the first day', { timeout: 600
 
 test('setup 1, whose three volumes fill its only disk', { timeout: 300_000 }, async () => {
   const { ichor, edit, simulation } = await shellOf('1-ryzen');
-  const [name, file] = ['talos-192-168-1-194', '/var/mnt/local-path-provisioner/kept'];
+  const name = 'talos-192-168-1-194';
+  const file = '/var/mnt/local-path-provisioner/kept';
   const resize = (size: string) => edit(({ nodes }) => (nodes[name].volumes['blockfile-scratch'].size = size));
   await ichor('apply --yes');
   simulation.fault(name, { kind: 'file', path: file });

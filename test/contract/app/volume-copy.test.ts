@@ -30,7 +30,9 @@ kubectl() {
 function afterRestore() {
   const folder = new CommandFolder();
   onTestFinished(() => folder.remove());
-  const [volume, claim, archive] = [folder.path('volume'), folder.path('volume', 'claim'), folder.path('data.tar.gz')];
+  const volume = folder.path('volume');
+  const claim = folder.path('volume', 'claim');
+  const archive = folder.path('data.tar.gz');
   const copy = (direction: 'out' | 'back'): number | null => {
     const script = STAND_INS + guideVolumeCopy(direction, { FOLDER: volume, ARCHIVE: archive });
     return spawnSync('sh', ['-c', script], { cwd: folder.path() }).status;

@@ -23,7 +23,8 @@ export function describeBackupPlace(title: string, open: (path: string) => Backu
     });
 
     test.each([1, 5 * 2 ** 20, 10 * 2 ** 20 + 1])('a file of %i bytes comes back as it was written', async (size) => {
-      const [place, bytes] = [open(`size-${size}`), randomBytes(size)];
+      const place = open(`size-${size}`);
+      const bytes = randomBytes(size);
 
       await write(place, 'a', bytes.subarray(0, 70_001), bytes.subarray(70_001));
 
@@ -32,7 +33,8 @@ export function describeBackupPlace(title: string, open: (path: string) => Backu
     });
 
     test('a name with the colons and the plus of talos-backup is written, found and removed', async () => {
-      const [place, name] = [open('odd names'), 'home-2026-03-04T05:06:07+02:00.snap.age'];
+      const place = open('odd names');
+      const name = 'home-2026-03-04T05:06:07+02:00.snap.age';
       await write(place, name, Buffer.from('one'));
       await write(place, `${name}.other`, Buffer.from('other'));
 
@@ -49,7 +51,9 @@ export function describeBackupPlace(title: string, open: (path: string) => Backu
     });
 
     test('a source that fails leaves no file, keeps the earlier one, and its error is passed on', async () => {
-      const [place, failure] = [open('failing'), new Error('the source broke')];
+      const place = open('failing');
+      const failure = new Error('the source broke');
+
       async function* failing(): AsyncGenerator<Buffer> {
         yield Buffer.alloc(6 * 2 ** 20);
         expect(await names(place)).toEqual(['old']);

@@ -140,10 +140,8 @@ describe('pruning', () => {
     const theirs = ['lab-2026-03-10T12:00:00Z.snap.age', 'lab-2026-03-10T13:00:00+02:00.snap.age'];
     const foreign = ['lab-2-2026-01-01T00-00-00Z.tar.age', 'notes.txt', 'etcd-2026-01-01T00-00-00.db.age'];
     const ahead = 'lab-2999-01-01T00-00-00Z.tar.age';
-    const [kept, gone] = [
-      [ahead, ...['10T08', '09T23', '08T12'].map(ours)],
-      ['10T07', '09T01', '07T12', '01T12'].map(ours),
-    ];
+    const kept = [ahead, ...['10T08', '09T23', '08T12'].map(ours)];
+    const gone = ['10T07', '09T01', '07T12', '01T12'].map(ours);
     fill('pruned', [...kept, ...gone, ...theirs, ...foreign]);
     writeFileSync(world.path('pruned', ours('10T09')), readFileSync(world.path(location)).subarray(0, 5000));
     const before = left('pruned');

@@ -158,7 +158,8 @@ describe('findings', { timeout: 120_000 }, () => {
         .map(([, label, rule]) => `${label} ${rule}`)
         .toSorted();
 
-    const [checked, planned] = [await ichor('check', 0), await ichor('plan', 2)];
+    const checked = await ichor('check', 0);
+    const planned = await ichor('plan', 2);
 
     const findings = planned.slice(planned.indexOf('Notes\n')).trimEnd();
     await expectScreen('plan-findings', (columns) => wrapText(findings, columns), 15);

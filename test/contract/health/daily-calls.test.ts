@@ -43,7 +43,8 @@ test('status lists the containers once, while it checks the conditions', async (
 });
 
 test('no install is followed on a container', async () => {
-  const [events, logs] = [counter('Events'), counter('Logs')];
+  const events = counter('Events');
+  const logs = counter('Logs');
 
   await home.plan();
 

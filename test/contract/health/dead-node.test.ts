@@ -17,7 +17,8 @@ test.each([
   { dead: 'w-1', controlPlanes: 1, workers: 3 },
 ])('kubelet and registry settings reach the others in turns while $dead is dead', async ({ dead, ...shape }) => {
   const { lab } = await simulatedLab({ ...shape, talos: '1.14.1' });
-  const [plain, living] = [lab.file, lab.nodes.filter((node) => node !== dead)];
+  const plain = lab.file;
+  const living = lab.nodes.filter((node) => node !== dead);
   lab.edit((file) => file.patches.push({ machine: { sysctls: { 'vm.max_map_count': '262144' } } }));
   await lab.ichor('apply --yes');
   await kill(lab, dead);
@@ -43,7 +44,8 @@ test.each([
 
 test('whatever could cost the quorum or the API waits for a dead control plane, even with consent', async () => {
   const { lab } = await simulatedLab({ controlPlanes: 3 });
-  const [plain, before] = [lab.file, await configOf(lab, 'cp-1')];
+  const plain = lab.file;
+  const before = await configOf(lab, 'cp-1');
   await kill(lab, 'cp-3');
 
   for (const patch of [

@@ -136,7 +136,8 @@ async function askDoctor(world: OperatorWorld, file: string, ...names: readonly 
 
 function examine(world: OperatorWorld, ...names: readonly Name[]): Promise<Evidence> {
   return world.using(async (opened) => {
-    const [{ signal }, { sessions }] = [new AbortController(), opened];
+    const { signal } = new AbortController();
+    const { sessions } = opened;
     const { evidence: basics } = await opened.status(signal);
     const evidence = await gatherEvidence(
       basics,
@@ -293,7 +294,8 @@ test("the printed command spares another node's hand edit, and does not wait for
 
 test('beside an upgrade that waits for its window, the fix names that upgrade and spares the control planes', async () => {
   const shape = { controlPlanes: 3, workers: 1 };
-  const [sound, raised] = [fileOf({ ...shape, talos: 'v1.13.8' }), fileOf(shape) + CLOSED];
+  const sound = fileOf({ ...shape, talos: 'v1.13.8' });
+  const raised = fileOf(shape) + CLOSED;
   const world = await operatorWorld(sound);
   await world.apply();
   await makeByHand(world, sound, 'kubelet-bad-setting');

@@ -4,7 +4,8 @@ import type { Cause } from '../../../src/health/diagnose.ts';
 import { updateMachine } from '../../../src/sim/machine/turn.ts';
 import { operatorWorld, type OperatorWorld } from '../../support/example-world.ts';
 
-const [OLD, NEW] = ['00:23:24:00:00:21', '00:23:24:00:00:99'];
+const OLD = '00:23:24:00:00:21';
+const NEW = '00:23:24:00:00:99';
 
 const fileWith = (keys: readonly string[]): string => `ichor: 1
 name: home

@@ -19,7 +19,8 @@ interface Row {
   readonly alert?: string;
 }
 
-const [PLANE, WORKER] = ['node-1', 'node-3'];
+const PLANE = 'node-1';
+const WORKER = 'node-3';
 const RESTART = { kind: 'restart' } as const;
 const on =
   (node: string, ...faults: readonly MachineFault[]) =>
@@ -187,7 +188,8 @@ test.each([
   await make(fleet);
   await fleet.clock.pass(6 * 60_000);
 
-  const [status, doctor] = [await run(fleet, 'status --output json'), await run(fleet, 'doctor --output json')];
+  const status = await run(fleet, 'status --output json');
+  const doctor = await run(fleet, 'doctor --output json');
   const watch = await fleet.watch();
   await watch.looks('home');
   const metrics = await watch.metrics();

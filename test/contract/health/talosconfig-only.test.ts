@@ -138,7 +138,8 @@ test.each<readonly [string, ForeignSetup]>([
 ])('%s is healthy, and no file is written', async (_, setup) => {
   const { ask, folder } = await open(setup);
 
-  const [doctor, status] = [await ask('doctor'), await ask('status')];
+  const doctor = await ask('doctor');
+  const status = await ask('status');
 
   const count = setup.machines.length;
   expect(doctor.text).toContain(`no problem found on ${count} node`);
@@ -164,7 +165,8 @@ test.each([
   for (const name of dead) simulation.power(name, 'off');
   await wait(120_000);
 
-  const [doctor, status] = [await ask('doctor'), await ask('status')];
+  const doctor = await ask('doctor');
+  const status = await ask('status');
 
   expect(doctor.text).toMatch(said);
   expect(status.text).toContain('[node-down]');

@@ -85,7 +85,8 @@ test('installer, ISO, PXE script, kernel and initramfs of a schematic are there 
 });
 
 test('a nocloud node’s installer is another one than a metal node’s, and the factory has both', async () => {
-  const [metal, cloud] = [await submitted({}), await submitted({ platform: 'nocloud' })];
+  const metal = await submitted({});
+  const cloud = await submitted({ platform: 'nocloud' });
   const status = async ({ urls }: ImagePlan): Promise<number> =>
     (await fetch(`${BASE}/v2/${urls.installer.replace(/^[^/]+\//, '').replace(':', '/manifests/')}`)).status;
 
@@ -94,7 +95,8 @@ test('a nocloud node’s installer is another one than a metal node’s, and the
 });
 
 test('an AMD and an Intel machine get schematics of their own, and the factory gives each list back', async () => {
-  const [amd, intel] = [await submitted({ hardware: ['amd'] }), await submitted({ hardware: ['intel'] })];
+  const amd = await submitted({ hardware: ['amd'] });
+  const intel = await submitted({ hardware: ['intel'] });
 
   expect(await client.read(amd.schematicId)).toContain('siderolabs/amd-ucode');
   expect(await client.read(intel.schematicId)).toContain('siderolabs/intel-ucode');
@@ -115,7 +117,9 @@ test('a static network as META is in the schematic that the factory has and on t
       kernelArgs: ['net.ifnames=0'],
     });
   };
-  const [first, again, other] = [await baked('10.2.1.1'), await baked('10.2.1.1'), await baked('10.2.1.2')];
+  const first = await baked('10.2.1.1');
+  const again = await baked('10.2.1.1');
+  const other = await baked('10.2.1.2');
 
   const text = await client.read(first.schematicId);
   const script = await (await fetch(first.urls.pxe)).text();
@@ -158,7 +162,8 @@ test('kernel and initramfs of a version are downloaded and hashed themselves, ag
 });
 
 test('the assets of two versions have the version in their addresses, and the older ones stay beside the newer for going back', async () => {
-  const [older, newer] = [await submitted({ talos: 'v1.13.8' }), await submitted({ talos: 'v1.13.9' })];
+  const older = await submitted({ talos: 'v1.13.8' });
+  const newer = await submitted({ talos: 'v1.13.9' });
 
   const first = await cache.get({ url: older.urls.kernel });
   const second = await cache.get({ url: newer.urls.kernel });

@@ -47,10 +47,8 @@ async function worldWith(...wishes: readonly Wish[]): Promise<OperatorWorld> {
   const world = await operatorWorld({ text }, { inside: (await broughtUp())() });
   await world.withKubernetes(async ({ objects }) => {
     for (const [kind, name, spec] of wishes) {
-      const [apiVersion, metadata] = [
-        kind === 'PodDisruptionBudget' ? 'policy/v1' : 'apps/v1',
-        { namespace: 'default', name },
-      ];
+      const apiVersion = kind === 'PodDisruptionBudget' ? 'policy/v1' : 'apps/v1';
+      const metadata = { namespace: 'default', name };
       const place = { apiVersion, plural: PLURALS[kind], ...metadata };
       await objects.apply(place, { apiVersion, kind, metadata, spec }, { manager: 'test', force: true });
     }

@@ -82,7 +82,8 @@ export function describeEvictions(name: string, connect: (() => EvictionServer) 
     });
 
     test('a budget lets as many go as it can spare, and then says how many it needs', async () => {
-      const [one, two] = [await pod('web', 1), await pod('web', 2)];
+      const one = await pod('web', 1);
+      const two = await pod('web', 2);
       const status = await budget('web', { minAvailable: 1 }, 2);
       const answers = [await evict(one), await evict(two)];
 

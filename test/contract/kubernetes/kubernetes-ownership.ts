@@ -161,10 +161,8 @@ export function describeOwnership(name: string, cluster: (() => ClusterUnderTest
 
     test('containers are told apart by their names', async () => {
       const address = { ...place('web', 'deployments'), apiVersion: 'apps/v1' };
-      const [web, sidecar] = [
-        { name: 'web', image: 'web:1' },
-        { name: 'sidecar', image: 'sidecar:1' },
-      ];
+      const web = { name: 'web', image: 'web:1' };
+      const sidecar = { name: 'sidecar', image: 'sidecar:1' };
       await on((server) => server.apply(address, deployment('web', [web]), { manager: 'one', force: false }));
       await on((server) => server.apply(address, deployment('web', [sidecar]), { manager: 'two', force: false }));
       await on((server) =>
@@ -214,7 +212,8 @@ export function describeOwnership(name: string, cluster: (() => ClusterUnderTest
     });
 
     test('an add-on is applied, applied again without a change, and what it drops is removed', async () => {
-      const [first, second] = [configMap('kept', { a: '1' }), configMap('dropped', { a: '1' })];
+      const first = configMap('kept', { a: '1' });
+      const second = configMap('dropped', { a: '1' });
       const done = { kind: 'applied', leftAlone: [], kept: [] };
 
       expect(await apply({ digest: 'd1', objects: [first, second] })).toEqual(done);

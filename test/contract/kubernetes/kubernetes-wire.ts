@@ -86,11 +86,9 @@ export function describeWire(name: string, server: WireServer | undefined): void
       await putMap('large', value);
       const gzip = { 'accept-encoding': 'gzip' };
 
-      const [packed, plain, small] = [
-        await ask(server, `${MAPS}/large`, gzip),
-        await ask(server, `${MAPS}/large`),
-        await ask(server, `${MAPS}/a`, gzip),
-      ];
+      const packed = await ask(server, `${MAPS}/large`, gzip);
+      const plain = await ask(server, `${MAPS}/large`);
+      const small = await ask(server, `${MAPS}/a`, gzip);
 
       expect([packed, plain, small].map(({ headers }) => headers['content-encoding'])).toEqual([
         'gzip',

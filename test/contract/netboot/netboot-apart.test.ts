@@ -11,7 +11,8 @@ import { bootFrom, serverApart } from '../../support/netboot-in-process.ts';
 const PXE = `${FILE}boot: { primary: pxe }\n`;
 const FILES = { disk: PXE, network: PXE.replaceAll('platform: metal,', 'platform: metal, power: { netboot: true },') };
 const ORDERS = { disk: ['disk', 'network'], network: ['network', 'disk'] } as const;
-const [INSTALLED, SERVED] = ['v1.12.11', 'v1.12.10'] as const;
+const INSTALLED = 'v1.12.11';
+const SERVED = 'v1.12.10';
 const WORKER = { mac: '00:23:24:00:00:21' };
 const saved = once(() => broughtUp(PXE));
 

@@ -46,9 +46,11 @@ function benchOf(
   { cluster, clock, simulation }: { cluster: Cluster; clock: VirtualClock; simulation: Simulation },
   parts: Parameters<typeof simulatedPower>[2],
 ) {
-  const [node, name] = [cluster.nodes[0] as NodeSpec, simulation.names[0] ?? ''];
+  const node = cluster.nodes[0] as NodeSpec;
+  const name = simulation.names[0] ?? '';
   const machine = () => simulation.view(name).machine;
-  let [starts, wasOn] = [0, machine().power];
+  let starts = 0;
+  let wasOn = machine().power;
   simulation.onChange(() => {
     if (machine().power && !wasOn) starts += 1;
     wasOn = machine().power;

@@ -136,11 +136,9 @@ function valuesOf(config: string, talos: string): object {
 }
 
 async function meaningOf(talos: string) {
-  const [render, check, images] = [
-    await run('render --output json'),
-    await run('check --output json'),
-    await run('image urls'),
-  ];
+  const render = await run('render --output json');
+  const check = await run('check --output json');
+  const images = await run('image urls');
   expect(render.code, render.stdout + render.stderr).toBe(0);
   expect(JSON.stringify([render, check, images])).not.toContain('Canary');
 

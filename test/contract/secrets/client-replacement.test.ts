@@ -17,7 +17,8 @@ describe.each([
     const { lab } = await simulatedLab();
     const rotate = `rotate ${secret} --yes --confirm interrupt:${secret},overwrite:secrets`;
     await lab.ichor(`${command} --to ./config`);
-    const [outdated, revoked] = [lab.readFile('secrets.yaml'), lab.readFile('config')];
+    const outdated = lab.readFile('secrets.yaml');
+    const revoked = lab.readFile('config');
     const killed = lab.start(rotate);
     await killed.says(/^cp-1 step-done/);
     await killed.stop('SIGKILL');

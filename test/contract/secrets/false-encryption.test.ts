@@ -8,7 +8,8 @@ import { CommandFolder, runInProcess } from '../../support/cli-in-process.ts';
 import { SOUND } from '../../support/cluster-file.ts';
 import { GitRepository } from '../../support/git-repository.ts';
 
-const [own, other] = [await generateIdentity(), await generateIdentity()];
+const own = await generateIdentity();
+const other = await generateIdentity();
 const BUNDLE = readFileSync('test/fixtures/secrets/d-contract-1.14.yaml', 'utf8');
 const FLUX = '^(data|stringData)$';
 const SECRET = 'kind: Secret\nmetadata:\n  name: db\nstringData:\n  a: hunter2\n';

@@ -13,7 +13,9 @@ import { silentContext } from '../../support/cli-in-process.ts';
 import { fileOf } from '../../support/cluster-shape.ts';
 import { operatorWorld } from '../../support/example-world.ts';
 
-const [own, kim, newcomer] = [await generateIdentity(), await generateIdentity(), await generateIdentity()];
+const own = await generateIdentity();
+const kim = await generateIdentity();
+const newcomer = await generateIdentity();
 const BUNDLE = readFileSync('test/fixtures/secrets/d-contract-1.14.yaml', 'utf8');
 const APP = 'kubernetes/apps/hello/secret.sops.yaml';
 const SECRET = 'apiVersion: v1\nkind: Secret\nmetadata:\n  name: db\n  namespace: default\nstringData:\n  a: hunter2\n';
@@ -148,7 +150,8 @@ test("the key in the cluster opens the Secrets at each step of the guide's repla
   const old: string = parse(await ichor('secrets decrypt flux.sops.yaml')).ageKey;
   const text = `${fileOf({ controlPlanes: 1 })}scheduling: true
 gitops: { flux: { repo: "https://git.example/me/ops", ageKey: { sops: "flux.sops.yaml#ageKey" } } }\n`;
-  const [{ context }, cluster] = [silentContext(clone.folder, { SOPS_AGE_KEY: own.identity }), await loadSound(text)];
+  const { context } = silentContext(clone.folder, { SOPS_AGE_KEY: own.identity });
+  const cluster = await loadSound(text);
   const world = await operatorWorld(text, {
     addonSources: { secret: (one) => addonSources(context, cluster).secret(one) },
   });

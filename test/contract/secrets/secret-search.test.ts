@@ -112,7 +112,8 @@ test('a reference is searched for on any branch, no value reaches Git, and the h
   clone.git('checkout', '-b', 'side');
   clone.commit({ 'run.sh': `login ${CANARY}` });
   clone.git('checkout', 'main');
-  const [git, bin] = [execFileSync('which', ['git'], { encoding: 'utf8' }).trim(), join(clone.folder, '../bin')];
+  const git = execFileSync('which', ['git'], { encoding: 'utf8' }).trim();
+  const bin = join(clone.folder, '../bin');
   clone.write({ '../bin/git': `#!/bin/sh\necho "$*" >>${bin}/calls\nexec ${git} "$@"\n` });
   chmodSync(join(bin, 'git'), 0o755);
   const env = { A: CANARY, PATH: `${bin}:${process.env['PATH']}` };

@@ -72,7 +72,8 @@ export function describeSharedStore(name: string, server: StoreServer): void {
 
     test('simulated machines leave nothing for a real cluster of the same name', async () => {
       const { start, run } = await fresh();
-      const [simulated, real] = [start({ prefix: 'simulated' }), start()];
+      const simulated = start({ prefix: 'simulated' });
+      const real = start();
 
       await run(simulated.journal.append('home', event('netboot', 1)));
       await run(simulated.locks.acquire('home', OWNER));
@@ -87,7 +88,8 @@ export function describeSharedStore(name: string, server: StoreServer): void {
       'a holder that is cut off stops well before another takes over, with clocks %i ms apart',
       async (skewMs) => {
         const { start, run, pass, clock } = await fresh();
-        const [first, second] = [start(), start({ skewMs })];
+        const first = start();
+        const second = start({ skewMs });
         const { lost } = held(await run(first.locks.acquire('home', OWNER)));
         let lostAt = Infinity;
         lost?.addEventListener('abort', () => (lostAt = clock.now()));
@@ -141,7 +143,8 @@ export function describeSharedStore(name: string, server: StoreServer): void {
       const processes = await fresh();
       const join = async (clusters = CLUSTERS) => {
         const store = processes.start();
-        const [busy, problems] = [new Set<string>(), [] as (string | undefined)[]];
+        const busy = new Set<string>();
+        const problems = [] as (string | undefined)[];
         const needs = {
           clusters,
           isBusyWith: (one: string) => busy.has(one),

@@ -27,7 +27,8 @@ export async function drain(lab: Lab, git: GitRepository): Promise<void> {
     40_000,
   );
   await awaitSynced(lab, git);
-  const [budget, policies] = [await witness.get(BUDGET), await syncPolicies(lab)];
+  const budget = await witness.get(BUDGET);
+  const policies = await syncPolicies(lab);
 
   expect.soft((await lab.ichor('reboot w-1 --yes', 4)).text).toContain(CONSENT);
   await operate(lab, `reboot w-1 --yes --confirm ${CONSENT}`, 5);

@@ -31,7 +31,8 @@ export const SETTINGS: object = {
 
 /** A web server whose budget allows no eviction. Git does not manage Argo CD yet. */
 export function firstFiles(): Files {
-  const [metadata, selector] = [{ name: 'greeter' }, { app: 'greeter' }];
+  const metadata = { name: 'greeter' };
+  const selector = { app: 'greeter' };
   const budget = { minAvailable: 1, selector: { matchLabels: selector } };
 
   return {

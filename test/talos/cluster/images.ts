@@ -124,7 +124,8 @@ export function image(name: string, entrypoint: string, ...layers: readonly Laye
 
 export function layerOf(files: Files, below?: string): Layer {
   const part = cachedPart('layer', [files, below], (folder) => {
-    const [tree, archive] = [join(folder, 'tree'), join(folder, 'layer.tar')];
+    const tree = join(folder, 'tree');
+    const archive = join(folder, 'layer.tar');
     if (below !== undefined) execFileSync('cp', ['-a', below, tree]);
     writeFiles(tree, files);
     execFileSync('tar', ['-cf', archive, '--owner=0', '--group=0', '--mode=go+rX', '-C', tree, '.']);

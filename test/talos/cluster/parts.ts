@@ -82,7 +82,8 @@ export const LAYOUT: Files = {
 export function debianFiles(): { readonly system: string; readonly runtime: string } {
   const inputs = [PACKAGES, PLUGINS, UNPACK, LAYOUT, readFileSync('/etc/os-release', 'utf8')];
   const part = cachedPart('debian', inputs, (folder) => {
-    const [system, archives] = [join(folder, 'system'), join(folder, 'archives')];
+    const system = join(folder, 'system');
+    const archives = join(folder, 'archives');
     writeFiles(system, LAYOUT);
     download(archives, PACKAGES, [PLUGINS]);
 

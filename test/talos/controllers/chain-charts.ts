@@ -28,8 +28,10 @@ export async function withStandInCharts(files: Files, site: ChartSite): Promise<
 
   for (const [path, text] of Object.entries(files).filter(([one]) => one.endsWith('/helmrelease.yaml'))) {
     const sourcePath = path.replace('helmrelease', 'ocirepository');
-    const [release, source] = [parse(text), parse(files[sourcePath] ?? '')];
-    const [name, version] = [release.metadata.name, source.spec.ref.tag];
+    const release = parse(text);
+    const source = parse(files[sourcePath] ?? '');
+    const name = release.metadata.name;
+    const version = source.spec.ref.tag;
     execFileSync(helm, ['package', name, `--version=${version}`], { cwd: site.folder });
     const chart = { spec: { chart: name, version, sourceRef: { kind: 'HelmRepository', name } } };
     changed[path] = stringify({ ...release, spec: { ...release.spec, chartRef: undefined, chart } });

@@ -130,7 +130,8 @@ export async function checkDisks(cluster: TestCluster, { node, address, witness 
     'DiscoveredVolumes.block.talos.dev',
     'maintenance',
   )) {
-    const [label, disk] = [String(at(spec, 'partition_label')), `/dev/${String(at(spec, 'parent'))}`];
+    const label = String(at(spec, 'partition_label'));
+    const disk = `/dev/${String(at(spec, 'parent'))}`;
     if (['META', 'STATE', 'EPHEMERAL'].includes(label) && disk !== target)
       throw refusal(
         `${node.name} has the Talos partition ${label} on ${disk}, which Talos would use although the install disk is ${target}`,

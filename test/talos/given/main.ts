@@ -42,7 +42,8 @@ async function main(signal: AbortSignal): Promise<number> {
 }
 
 function readArguments(): { readonly path: string; readonly keepsStack: boolean; readonly request: Request } {
-  const [text, list] = [{ type: 'string' }, { type: 'string', multiple: true }] as const;
+  const text = { type: 'string' } as const;
+  const list = { type: 'string', multiple: true } as const;
   const options = {
     file: { ...text, short: 'f' },
     confirm: list,

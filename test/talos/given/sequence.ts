@@ -132,7 +132,8 @@ async function admit(cluster: TestCluster, request: Request): Promise<Stage> {
 
 /** Returns whether the run can go on. The report is current at every moment, since the run may be killed. */
 async function attempt(scenario: GivenScenario, stage: Stage, isChosen: boolean): Promise<boolean> {
-  const [{ name }, { cluster }] = [scenario, stage];
+  const { name } = scenario;
+  const { cluster } = stage;
   const { outside, progress } = cluster;
   const record = (result: Result, said = `${result.state}: ${result.text}`): void => {
     progress.results[name] = result;

@@ -203,7 +203,8 @@ export class Lab {
   async #audit(run: Run, words: string): Promise<readonly string[]> {
     if (!isOperation(words)) return [];
 
-    const [isAlone, count] = [this.#running === 0, this.#audits.length + 1];
+    const isAlone = this.#running === 0;
+    const count = this.#audits.length + 1;
     this.#running += 1;
     const nodes = existsSync(join(this.#backend.folder, 'cluster.yaml')) ? this.nodes : [];
     const [before, { events, code }] = await Promise.all([storedConfigs(this.witness, nodes), run.ended]);

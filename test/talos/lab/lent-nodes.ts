@@ -15,7 +15,9 @@ const RUNS = 'tmp/lent';
 /** Resolves with the run's exit code. Afterwards the lab's commands and scenarios work on the cluster that the run has made. */
 export async function lendNodes(cluster: RealCluster, flags: readonly string[]): Promise<number> {
   // A resumed run needs the file with its first versions.
-  const [given, made] = [join(cluster.folder, 'given.yaml'), resolve(RUNS, 'lab')];
+  const given = join(cluster.folder, 'given.yaml');
+  const made = resolve(RUNS, 'lab');
+
   if (!existsSync(given)) {
     rmSync(made, { recursive: true, force: true });
     copyFileSync(join(cluster.folder, 'cluster.yaml'), given);
@@ -44,7 +46,8 @@ export async function lendNodes(cluster: RealCluster, flags: readonly string[]):
 /** Gives the lab's folder the secrets and the versions of the run's cluster. */
 export function takeBack(made: string, lab: string): void {
   const read = (folder: string): ClusterFile => parse(readFileSync(join(folder, 'cluster.yaml'), 'utf8'));
-  const [{ talos, kubernetes, scheduling, nodes }, file] = [read(made), read(lab)];
+  const { talos, kubernetes, scheduling, nodes } = read(made);
+  const file = read(lab);
   for (const [name, entry] of Object.entries(file.nodes))
     if (nodes[name]?.['talos'] !== talos) entry['talos'] = nodes[name]?.['talos'];
   writeFileSync(join(lab, 'cluster.yaml'), stringify({ ...file, talos, kubernetes, scheduling }));

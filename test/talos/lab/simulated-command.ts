@@ -83,7 +83,9 @@ const SLOWEST_WRITE_MS = 30_000;
 
 /** Jumps to the next timer when the process has nothing else to do. Unlike the virtual clock, it also waits for files. */
 export function createBusyClock(): Clock & { close(): void } {
-  const [timers, watch] = [new Timers(), watchEventLoop(SLOWEST_WRITE_MS)];
+  const timers = new Timers();
+  const watch = watchEventLoop(SLOWEST_WRITE_MS);
+
   // Commands issue their certificates by the real clock, for a day.
   let now = Date.now() + 3_600_000;
   let state: 'idle' | 'running' | 'closed' = 'idle';

@@ -63,7 +63,8 @@ export const CHANGES: Readonly<Record<string, Move>> = {
     await lab.ichor(APPLY);
   },
   async 'a setting is taken out again'(lab, node) {
-    const [base, before] = [lab.file, await readSysctl(lab, node, 'tcp_fin_timeout')];
+    const base = lab.file;
+    const before = await readSysctl(lab, node, 'tcp_fin_timeout');
     patchNode(lab, node, sysctl('tcp_fin_timeout', '33'));
     await lab.ichor(APPLY);
     lab.write(base);
@@ -78,7 +79,8 @@ export const CHANGES: Readonly<Record<string, Move>> = {
     await killAndRepeat(lab, `${APPLY} --confirm move:${node}`, ACCEPTED);
   },
   async 'a rename, and back'(lab) {
-    const [base, node = ''] = [lab.file, lab.nodes.find((name) => name !== lab.application.pinnedTo)];
+    const base = lab.file;
+    const node = lab.nodes.find((name) => name !== lab.application.pinnedTo) ?? '';
     lab.edit((file) => {
       file.nodes[`${node}-attic`] = file.nodes[node] ?? {};
       delete file.nodes[node];

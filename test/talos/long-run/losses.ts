@@ -61,7 +61,8 @@ export const LOSSES: Readonly<Record<string, Move>> = {
     await cure(APPLY);
   },
   async 'a Kubernetes upgrade, killed, and a restore of the backup from before it'(lab, node) {
-    const [location, version] = [await backUp(lab), `v${KUBERNETES_VERSIONS.newer}`];
+    const location = await backUp(lab);
+    const version = `v${KUBERNETES_VERSIONS.newer}`;
     lab.edit((file) => (file.kubernetes = version));
     await killAndRepeat(lab, APPLY, /step-done: .*kube-apiserver/);
     await lab.application.check();

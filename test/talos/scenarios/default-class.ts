@@ -38,7 +38,8 @@ export const defaultClass: Scenario = {
 
 /** The pod prefers cp-1, so only the class can keep it away from there. */
 async function expectClaimOn(lab: Lab, node: string): Promise<void> {
-  const [claim, pod] = [`${NAMESPACE}/persistentvolumeclaims/notes`, `${NAMESPACE}/pods/notes`];
+  const claim = `${NAMESPACE}/persistentvolumeclaims/notes`;
+  const pod = `${NAMESPACE}/pods/notes`;
   const metadata = { name: 'notes', namespace: 'kube-system' };
   const spec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '10Mi' } } };
   await lab.witness.put(claim, { apiVersion: 'v1', kind: 'PersistentVolumeClaim', metadata, spec });

@@ -102,7 +102,8 @@ async function deploy(lab: Lab, git: SshGit): Promise<void> {
 
 /** The cluster has no shared storage: each node's /tmp stands in for it. */
 async function createClaim(lab: Lab): Promise<void> {
-  const [size, access] = [{ storage: '1Gi' }, { accessModes: ['ReadWriteMany'], storageClassName: '' }];
+  const size = { storage: '1Gi' };
+  const access = { accessModes: ['ReadWriteMany'], storageClassName: '' };
   const head = { apiVersion: 'v1', metadata: { name: 'backups' } };
   const items = [
     { ...head, kind: 'PersistentVolume', spec: { ...access, capacity: size, hostPath: { path: '/tmp' } } },

@@ -82,9 +82,11 @@ export const fluxRebuild: Scenario = {
   async run(lab) {
     if (lab.file['gitops'] === undefined) await installFlux(lab);
     const uid = async (): Promise<unknown> => at(await lab.witness.get(SECRET), 'metadata', 'uid');
-    const [greeting, oldUid] = [await storedGreeting(lab), await uid()];
+    const greeting = await storedGreeting(lab);
+    const oldUid = await uid();
     const rebuild = 'rebuild --yes --confirm destroy:lab,erase:cp-1,erase:w-1';
-    const [text, token] = [lab.readFile('cluster.yaml'), lab.readFile('git.token')];
+    const text = lab.readFile('cluster.yaml');
+    const token = lab.readFile('git.token');
 
     // Only the nodes resolve the server's name.
     lab.writeFile('cluster.yaml', text.replace(SITE.git, SITE.git.replace(SITE.registry.name, SITE.registry.address)));

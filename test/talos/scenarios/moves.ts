@@ -97,7 +97,8 @@ export const movedAlready: Scenario = {
       return lab.real.output('timeout', '15', 'talosctl', '-e', address, '-n', address, ...words.split(' '));
     };
     const cutPower = (): Promise<unknown> => Promise.all(lab.nodes.map((node) => lab.machines.erase(node, [])));
-    const [old, before] = [networkOf(lab), lab.file];
+    const old = networkOf(lab);
+    const before = lab.file;
     editNetwork(lab);
 
     for (const node of lab.nodes) {

@@ -35,7 +35,8 @@ export const deadGateway: Scenario = fallingBack(
   (file) => (file.network['gateway'] = NOWHERE),
 );
 
-const [ROUTER, PLATFORM_ROUTER] = ['10.5.0.2', '10.5.0.3'];
+const ROUTER = '10.5.0.2';
+const PLATFORM_ROUTER = '10.5.0.3';
 
 export const platformGateway: Scenario = {
   name: 'platform-gateway',

@@ -10,7 +10,9 @@ export const twoRuns: Scenario = {
   title: 'of two computers that apply different values at once, one succeeds and the other names it',
   on: {},
   async run(lab) {
-    const [base, values] = [lab.file, ['111', '222']];
+    const base = lab.file;
+    const values = ['111', '222'];
+
     for (const value of values) {
       lab.edit((file) => file.patches.push({ machine: { sysctls: { 'net.ipv4.tcp_fin_timeout': value } } }), base);
       lab.writeFile(`${value}.yaml`, lab.readFile('cluster.yaml'));

@@ -42,7 +42,8 @@ export const singleUpgrade: Scenario = {
   minutes: 40,
   async run(lab) {
     await writeData(lab);
-    const [boots, before] = [lab.vm.boots(), await bootedEntry(lab)];
+    const boots = lab.vm.boots();
+    const before = await bootedEntry(lab);
     editVm(lab, { extensions: ['nvme-cli'] }, 'image');
 
     await lab.ichor(APPLY);
@@ -71,7 +72,8 @@ export const singleBadImage: Scenario = {
   minutes: 40,
   async run(lab) {
     await writeData(lab);
-    const [file, good] = [lab.file, await bootedEntry(lab)];
+    const file = lab.file;
+    const good = await bootedEntry(lab);
     editVm(lab, { kernelArgs: ['rdinit=/missing', 'panic=1'] }, 'image');
     const [failed] = await Promise.all([lab.ichor(APPLY, 3), lab.vm.chooseInBootMenu(good)]).finally(() =>
       lab.write(file),
@@ -100,7 +102,8 @@ export const singleStuckBoot: Scenario = {
   minutes: 60,
   async run(lab) {
     await writeData(lab);
-    const [boots, good] = [lab.vm.boots(), await bootedEntry(lab)];
+    const boots = lab.vm.boots();
+    const good = await bootedEntry(lab);
     editVm(lab, { extensions: ['qemu-guest-agent'] }, 'image');
     const waiting = lab.start(APPLY);
     expect(await waiting.says(/to finish booting/), waiting.said()).toBe(true);
@@ -168,7 +171,8 @@ export const singleRestore: Scenario = {
   minutes: 40,
   async run(lab) {
     await useDataDisk(lab);
-    const [file, data] = [lab.file, await partitionsOn(lab, VM.dataDisk)];
+    const file = lab.file;
+    const data = await partitionsOn(lab, VM.dataDisk);
     const location = await takeBackup(lab);
     await lab.witness.put(configMapPath('too-late'), configMap('too-late'));
     await lab.vm.replaceSystemDisk();

@@ -132,7 +132,8 @@ async function compareWithImport(lab: Lab): Promise<void> {
     await lab.ichor(command);
     return performance.now() - start;
   };
-  const [withFile, without]: [number[], number[]] = [[], []];
+  const withFile: number[] = [];
+  const without: number[] = [];
 
   for (let round = 0; round < ROUNDS; round += 1) {
     withFile.push(await time('doctor -f imported.yaml'));

@@ -20,7 +20,8 @@ export const outdatedBundle: Scenario = {
   title: 'a bundle from before a rotation is called outdated, costs no access, and is replaced by the kept copy',
   on: { controlPlanes: 1 },
   async run(lab) {
-    const [base, before] = [lab.file, lab.readFile('secrets.yaml')];
+    const base = lab.file;
+    const before = lab.readFile('secrets.yaml');
     const { identity, recipient } = await generateIdentity();
     lab.writeFile('home/.config/sops/age/keys.txt', identity);
     lab.edit((file) => Object.assign(file, { backup: { recipients: [recipient] } }));

@@ -17,7 +17,8 @@ export const vmClaims: Scenario = {
   title: 'neither a rename nor two edits take the data from under a pod, or from under a claim unattended',
   on: WITH_VM,
   async run(lab) {
-    const [original, boots] = [lab.file, lab.vm.boots()];
+    const original = lab.file;
+    const boots = lab.vm.boots();
 
     await rename(lab);
     await coverInTwoEdits(lab);
@@ -52,7 +53,8 @@ async function rename(lab: Lab): Promise<void> {
 }
 
 async function coverInTwoEdits(lab: Lab): Promise<void> {
-  const [before, file] = [lab.file, `/var/mnt/${LOCAL_PATH}/kept`];
+  const before = lab.file;
+  const file = `/var/mnt/${LOCAL_PATH}/kept`;
   editVm(lab, { features: { 'local-path': {} } });
   await lab.ichor('apply --yes');
   await lab.vm.createFile(file);
@@ -94,7 +96,8 @@ async function expectLeftToPerson(lab: Lab, claim: string): Promise<void> {
 
 /** A bound claim on the volume of the same name. */
 async function createClaim({ witness }: Lab, name: string): Promise<void> {
-  const [metadata, size] = [{ name, namespace: 'kube-system' }, { storage: '100Mi' }];
+  const metadata = { name, namespace: 'kube-system' };
+  const size = { storage: '100Mi' };
   const common = { accessModes: ['ReadWriteOnce'], storageClassName: '' };
   const matchExpressions = [{ key: 'kubernetes.io/hostname', operator: 'In', values: [VM.name] }];
   await witness.put(volumePath(name), {

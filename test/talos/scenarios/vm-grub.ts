@@ -28,7 +28,9 @@ export const grubArguments: Scenario = {
   on: { ...WITH_BIOS, talos: '1.13.9' },
   isRealOnly: true,
   async run(lab) {
-    const [file, boots] = [lab.file, lab.vm.boots()];
+    const file = lab.file;
+    const boots = lab.vm.boots();
+
     // A config that was first written for Talos 1.11 has this form.
     const install = { grubUseUKICmdline: false, extraKernelArgs: [ARGUMENT] };
     editVm(lab, { patches: [...listAt(nodeEntry(VM.name), 'patches'), { machine: { install } }] });
@@ -57,7 +59,9 @@ export const grubBadImage: Scenario = {
   makesFaults: true,
   minutes: 40,
   async run(lab) {
-    const [file, good, image] = [lab.file, await slotOf(lab), await runningImage(lab)];
+    const file = lab.file;
+    const good = await slotOf(lab);
+    const image = await runningImage(lab);
     editVm(lab, { kernelArgs: ['rdinit=/missing', 'panic=1'] }, 'image');
     const [failed] = await Promise.all([lab.ichor('apply --yes', 3), lab.vm.chooseInBootMenu(good)]).finally(() =>
       lab.write(file),

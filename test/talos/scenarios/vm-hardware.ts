@@ -17,9 +17,11 @@ export const vmHardware: Scenario = {
   minutes: 45,
   // It must come before the scenarios that leave a volume with a `nodeID` key, which no other board can open.
   async run(lab) {
-    const [original, boots] = [lab.file, lab.vm.boots()];
+    const original = lab.file;
+    const boots = lab.vm.boots();
     const file = await volumeWithFile(lab, 'spare', ON_DATA_DISK);
-    const [withVolume, node] = [lab.file, at(await nodeObject(lab, VM.name), 'metadata', 'uid')];
+    const withVolume = lab.file;
+    const node = at(await nodeObject(lab, VM.name), 'metadata', 'uid');
     const expectKept = async (uuid: unknown): Promise<void> => {
       await lab.eventually(async () => expect(await hasFile(lab, file)).toBe(true), BOOT_MS);
       expect(await boardUuid(lab)).toEqual(uuid);

@@ -38,7 +38,8 @@ export const vmRebuild: Scenario = {
   on: WITH_VM,
   async run(lab) {
     const file = await volumeWithFile(lab, 'data', ON_DATA_DISK);
-    const [system, data] = [await partitionsOn(lab, VM.systemDisk), await partitionsOn(lab, VM.dataDisk)];
+    const system = await partitionsOn(lab, VM.systemDisk);
+    const data = await partitionsOn(lab, VM.dataDisk);
     editVm(lab, { STATE: ENCRYPTED }, 'volumes');
 
     await lab.ichor('rebuild --node vm-1 --yes --confirm erase:vm-1');

@@ -23,7 +23,8 @@ export const vmNetbootApart: Scenario = {
     editVm(lab, { boot: { primary: 'pxe' } });
     const serverLog = await startServer(lab);
     if (!fallsBackToNetwork(lab)) await cutPower(lab);
-    const [before, image] = [await partitionsOn(lab, VM.systemDisk), await runningImage(lab)];
+    const before = await partitionsOn(lab, VM.systemDisk);
+    const image = await runningImage(lab);
     const command = 'rebuild --node vm-1 --wipe-disk --yes';
     const consents = new Set((await lab.ichor(command, 4)).text.match(/erase:vm-1[\w/-]*/g));
 

@@ -77,7 +77,8 @@ export const singleOldMedium: Scenario = {
 
 /** One command wipes the disk and brings the node back. That takes one boot of the medium, and one of the disk. */
 async function rebuild(lab: Lab, words: string): Promise<void> {
-  const [boots, before] = [lab.vm.boots(), await partitionsOn(lab, VM.systemDisk)];
+  const boots = lab.vm.boots();
+  const before = await partitionsOn(lab, VM.systemDisk);
   const command = `${words} --wipe-disk --yes`;
   const consents = /--confirm ([\w:,/-]+)/.exec((await lab.ichor(command, 4)).text)?.[1];
 

@@ -41,7 +41,8 @@ export const secureUpgrade: Scenario = {
   async run(lab) {
     await seal(lab);
     await lab.vm.createFile(KEPT);
-    const [boots, partitions] = [lab.vm.boots(), await partitionsOn(lab, VM.systemDisk)];
+    const boots = lab.vm.boots();
+    const partitions = await partitionsOn(lab, VM.systemDisk);
     editVm(lab, { talos: 'v1.14.1' });
     await expectUnsignedRefused(lab);
 

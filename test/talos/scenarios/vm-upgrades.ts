@@ -17,7 +17,8 @@ export const vmUpgrade: Scenario = {
   async run(lab) {
     await deployTenant(lab, 1);
     await lab.eventually(async () => expect(await tenants(lab)).toEqual([{ node: VM.name, isReady: true }]));
-    const [boots, partitions] = [lab.vm.boots(), await partitionsOn(lab, VM.systemDisk)];
+    const boots = lab.vm.boots();
+    const partitions = await partitionsOn(lab, VM.systemDisk);
     editVm(lab, { talos: 'v1.14.1' });
 
     await lab.ichor('apply --yes');
@@ -63,7 +64,8 @@ export const vmRollback: Scenario = {
   async run(lab) {
     editVm(lab, { extensions: [EXTENSION] }, 'image');
     await lab.ichor('apply --yes');
-    const [boots, { talos }] = [lab.vm.boots(), await runningImage(lab)];
+    const boots = lab.vm.boots();
+    const { talos } = await runningImage(lab);
 
     await lab.ichor('rollback vm-1 --yes');
 
@@ -82,7 +84,9 @@ export const vmFailingInstaller: Scenario = {
   title: 'an installer that fails is quoted, the node runs on, and a rollback is refused before any drain',
   on: WITH_VM,
   async run(lab) {
-    const [file, boots, image] = [lab.file, lab.vm.boots(), await runningImage(lab)];
+    const file = lab.file;
+    const boots = lab.vm.boots();
+    const image = await runningImage(lab);
     editVm(lab, { extensions: [OTHER_EXTENSION] }, 'image');
     lab.vm.setFault('installer-fails');
 

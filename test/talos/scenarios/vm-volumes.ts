@@ -110,7 +110,8 @@ export const vmVolumeEdits: Scenario = {
   title: 'a volume changes its type only with consent, and then at once; a rename that does not fit leaves it in use',
   on: WITH_VM,
   async run(lab) {
-    const [original, boots] = [lab.file, lab.vm.boots()];
+    const original = lab.file;
+    const boots = lab.vm.boots();
     const file = '/var/mnt/files/kept';
     const document = { apiVersion: 'v1alpha1', kind: 'UserVolumeConfig', name: 'files' };
     const large = { ...ON_DATA_DISK, size: '5GB' };
@@ -203,7 +204,8 @@ export const vmStateEncryption: Scenario = {
   title: 'encrypting STATE of an installed node is not reported as done, since it takes a rebuild',
   on: WITH_VM,
   async run(lab) {
-    const [file, config] = [lab.file, await configOf(lab, VM.name)];
+    const file = lab.file;
+    const config = await configOf(lab, VM.name);
     editVm(lab, { STATE: ENCRYPTED }, 'volumes');
 
     const outcomes = [await lab.start('apply --yes').ended, await lab.start('plan').ended];

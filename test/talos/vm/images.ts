@@ -72,7 +72,8 @@ export async function publishInstaller(
     'usr/libexec/installer': { copy: await buildReal(`installer-${talos}`) },
     'usr/install/amd64': 'folder',
   });
-  const [uki, loader] = [`${repository}-${talos}-${id}`, `${repository}-loader`];
+  const uki = `${repository}-${talos}-${id}`;
+  const loader = `${repository}-loader`;
   offer(`installer-${talos}`, { link: tools.file });
   offer(uki, { link: (await bootFiles(talos, schematic, isSigned)).uki });
   if (isSigned) sign(join(SYSTEMD_BOOT, 'systemd-bootx64.efi'), join(REGISTRY, 'files', loader));

@@ -43,7 +43,9 @@ export function grubFiles(): string {
 
 /** Returns the folder with the packages' files. apt gets its own lists, so the computer's packages stay as they are. */
 function unpack(folder: string, packages: readonly string[], alone: readonly string[]): string {
-  const [system, apt, archives] = [join(folder, 'system'), join(folder, 'apt'), join(folder, 'apt/archives')];
+  const system = join(folder, 'system');
+  const apt = join(folder, 'apt');
+  const archives = join(folder, 'apt/archives');
   writeFiles(apt, {
     'sources.list': { text: SOURCES },
     status: { text: '' },

@@ -9,7 +9,8 @@ import { FOLDER } from '../cluster/folder.ts';
 import { writeFiles } from '../cluster/parts.ts';
 
 const KEYS = join(FOLDER, 'signer');
-const [KEY, CERTIFICATE] = [join(KEYS, 'key.pem'), join(KEYS, 'certificate.pem')];
+const KEY = join(KEYS, 'key.pem');
+const CERTIFICATE = join(KEYS, 'certificate.pem');
 const OWNER = '5f1e2c3d-7a48-4b69-8c0d-1e2f3a4b5c6d';
 
 /** Talos has measured these when it opens a volume (internal/pkg/secureboot). */

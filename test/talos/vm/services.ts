@@ -21,7 +21,8 @@ function serveFactory(): void {
 
   // Ichor asks for the manifest before a node pulls it through its mirror.
   app.get('/v2/:repository/:id/manifests/:talos', async ({ req }, next) => {
-    const [schematic, firmware] = [factory.schematic(req.param('id')), readRecord()?.vm.firmware ?? 'uefi'];
+    const schematic = factory.schematic(req.param('id'));
+    const firmware = readRecord()?.vm.firmware ?? 'uefi';
     if (schematic !== undefined)
       await publishInstaller(req.param('repository'), parseTalosVersion(req.param('talos')), schematic, firmware);
     return next();

@@ -22,7 +22,8 @@ export function serveSwitch(): void {
   const isOpen = ({ isTagged }: Way): boolean => isTagged || !existsSync(join(VM_FOLDER, 'trunks'));
   const everywhere = SWITCH.cards.flatMap((port) => [true, false].map((isTagged) => ({ port, isTagged })));
   const socket = createSocket({ type: 'udp4', recvBufferSize: 2 ** 22 }, (frame, { port }) => {
-    const [head, rest] = [frame.subarray(0, TAG_AT), frame.subarray(TAG_AT)];
+    const head = frame.subarray(0, TAG_AT);
+    const rest = frame.subarray(TAG_AT);
     if (port === SWITCH.uplink) {
       const known = learned.get(frame.toString('hex', 0, 6));
       for (const way of known !== undefined && isOpen(known) ? [known] : everywhere.filter(isOpen))

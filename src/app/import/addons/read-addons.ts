@@ -48,7 +48,8 @@ export async function readAddons(
       `keep the same version in this file, or remove ${owner.controller} and let Ichor upgrade`,
     );
 
-  const [network, sync] = [readingOf('network.cni'), readingOf('gitops')];
+  const network = readingOf('network.cni');
+  const sync = readingOf('gitops');
   const agent = chooseAgent(network, networkAgents.flatMap(withWorkload));
   const tool = chooseTool(sync, gitOpsTools.flatMap(withWorkload));
 

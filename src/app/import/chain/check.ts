@@ -26,7 +26,8 @@ export async function rehearseChain(host: Host, cluster: Cluster): Promise<reado
 /** Only a chain gives the file a `checkout`. The clone around it is the cluster's repository if it has the cluster's folder. */
 async function readSurroundingClone(host: Host, cluster: Cluster): Promise<GitFiles | undefined> {
   const { checkout, path = '' } = repositoryToRead(cluster) ?? {};
-  const [root, folder] = [findRepositoryRoot(host.cwd), resolveInRepository('', path)];
+  const root = findRepositoryRoot(host.cwd);
+  const folder = resolveInRepository('', path);
   if (checkout !== undefined || root === undefined || root === host.env['HOME'] || !folder) return undefined;
   return isFolder(join(root, folder)) ? readWorkTree(host, root) : undefined;
 }

@@ -130,7 +130,8 @@ function defaultInstaller(talos: string): string {
 
 function generateOptionsFromFlags(flags: GenerateFlags, talos: string) {
   const mirrors = nonEmptyEntries(flags.registryMirror).map((mirror) => {
-    const [host, url] = [mirror.slice(0, mirror.indexOf('=')), mirror.slice(mirror.indexOf('=') + 1)];
+    const host = mirror.slice(0, mirror.indexOf('='));
+    const url = mirror.slice(mirror.indexOf('=') + 1);
     if (!mirror.includes('=')) throw new IchorError('invalid-input', `expected HOST=URL, got "${mirror}"`);
     return [host, url] as const;
   });

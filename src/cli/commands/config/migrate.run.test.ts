@@ -62,7 +62,8 @@ test('a patch for all nodes stays valid for workers, and its control plane setti
 
   expect(code).toBe(0);
   expect(stderr).toContain('KubeAPIServerConfig, KubeProxyConfig: only control planes accept this');
-  const [all, own] = [fileIn('all.yaml'), fileIn('all.controlplane.yaml')];
+  const all = fileIn('all.yaml');
+  const own = fileIn('all.controlplane.yaml');
   expect(own).toContain('# for people');
   expect(refusals({ controlplane: [all, own], worker: [all] })).toEqual([]);
   expect(refusals({ controlplane: [], worker: [own] })).not.toEqual([]);

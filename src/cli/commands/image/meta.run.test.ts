@@ -52,7 +52,8 @@ test('changing the address changes the boot media, but not the installer', async
   const urlsOf = async (keys: string) =>
     JSON.parse((await run(keys, 'image', 'urls', '--output', 'json')).stdout).nodes[0].urls;
 
-  const [before, after] = [await urlsOf(STATIC), await urlsOf(`${STATIC}, address: 10.0.4.102`)];
+  const before = await urlsOf(STATIC);
+  const after = await urlsOf(`${STATIC}, address: 10.0.4.102`);
 
   expect(Object.keys(before).filter((name) => before[name] !== after[name])).toEqual([
     'iso',

@@ -23,7 +23,8 @@ const mountedOn = (at: string) => ({
 function computer(drive: object = {}, env: Readonly<Record<string, string>> = {}) {
   const folder = new CommandFolder();
   onTestFinished(() => folder.remove());
-  const [device, iso] = [folder.path('stick'), folder.path('the cached.iso')] as const;
+  const device = folder.path('stick');
+  const iso = folder.path('the cached.iso');
   writeFileSync(device, '');
   writeFileSync(iso, ISO);
   const blockdevices = [

@@ -19,7 +19,9 @@ export const etcdNearlyFull: Rule = {
   settings: [],
   remedy: ['Run ', cure('ichor etcd defrag'), '.'],
   find: onNodes((node, evidence) => {
-    const [size, quota] = [node.etcd?.sizeBytes ?? 0, node.config?.etcdQuotaBytes ?? Infinity];
+    const size = node.etcd?.sizeBytes ?? 0;
+    const quota = node.config?.etcdQuotaBytes ?? Infinity;
+
     return (
       !hasAlarm(evidence, 'NOSPACE') &&
       size > WARNING_SHARE * quota && {

@@ -66,7 +66,8 @@ export const nodeDown: Rule = {
 function remedyFor({ isControlPlane }: NodeEvidence, evidence: Evidence): Remedy {
   const usual = evidence.accessFlags === undefined ? USUAL : WITHOUT_FILE;
   if (isControlPlane && controlPlaneEvidence(evidence).length === 1) return WITH_ONLY_ETCD;
-  const [isLost, isAway] = [lostQuorum(evidence) !== undefined, isMajorityAway(evidence)];
+  const isLost = lostQuorum(evidence) !== undefined;
+  const isAway = isMajorityAway(evidence);
   if (isLost && isAway) return WITHOUT_QUORUM;
   return isLost || isAway ? CHECKS : usual;
 }

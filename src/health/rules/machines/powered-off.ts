@@ -12,7 +12,8 @@ export const poweredOff: Rule = {
   why: 'Its BMC, smart plug or hypervisor reports the machine as off. `ichor apply` does not power on an installed bare-metal node, since it may be off for a reason.',
   remedy: ['Run ', cure('ichor power on NODE'), '.'],
   find: onAnyNode((node, evidence) => {
-    const [power, vm] = [powerOf(node), node.facts.virtualMachine];
+    const power = powerOf(node);
+    const vm = node.facts.virtualMachine;
     const isStopped = vm?.kind === 'there' && vm.isOurs && !vm.isRunning;
     const device = isStopped ? `Proxmox VM ${vm.vmid}` : power?.state === 'off' && power.device;
 

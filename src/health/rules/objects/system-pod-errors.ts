@@ -50,7 +50,8 @@ function inNetworkPods(evidence: Evidence): readonly Detection[] {
       ({ at, text }) =>
         now - at < withinMs && NETWORK_POD_FAILURE.test(text) && failedForward(text, evidence) === undefined,
     );
-    const [first, last] = [recent[0], recent.at(-1)];
+    const first = recent[0];
+    const last = recent.at(-1);
     if (first === undefined || last === undefined || last.at - first.at < REPEATED_MS) return [];
 
     // Only warn for CoreDNS, which logs the same error for a single domain with dead name servers.

@@ -101,7 +101,8 @@ function ciliumOf({ cluster, inGit }: Survey): Cilium | undefined {
     return isKnown ? { values: held.source.values, place: `Cilium's values in ${held.file}` } : undefined;
   }
 
-  const [wants, release] = [cniWants(cluster.network.cni), cniRelease(cluster)];
+  const wants = cniWants(cluster.network.cni);
+  const release = cniRelease(cluster);
   if (wants?.product === 'cilium')
     return {
       values: merge({ kubeProxyReplacement: !cluster.network.kubeProxy }, wants.values ?? {}),

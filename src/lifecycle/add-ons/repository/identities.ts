@@ -27,7 +27,8 @@ export function identityFindings(survey: Survey): readonly Finding[] {
     const seen = new Map<string, Resource>();
 
     return resources.flatMap((resource): readonly Finding[] => {
-      const [lack, id] = [lackOf(resource.value), idOf(resource.value)];
+      const lack = lackOf(resource.value);
+      const id = idOf(resource.value);
       const first = seen.get(id);
       seen.set(id, first ?? resource);
       const problem = lack ?? (first && repetition(resource, first));

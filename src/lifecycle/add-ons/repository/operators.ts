@@ -46,7 +46,9 @@ export function operatorFindings(survey: Survey): readonly Finding[] {
     const object = build.objects.find(({ fields }) => String(fields['apiVersion']).startsWith(`${group}/`));
     if (object === undefined || mayDeleteObjects(build, survey) || mayGetCrdsElsewhere(operator, survey)) return [];
 
-    const [apiVersion, kind] = [String(object.fields['apiVersion']), String(object.fields['kind'])];
+    const apiVersion = String(object.fields['apiVersion']);
+    const kind = String(object.fields['kind']);
+
     return [
       {
         ...byRule('git-operator-with-objects'),

@@ -34,7 +34,8 @@ export function unreadableFindings(survey: Survey): readonly Finding[] {
 }
 
 function entriesOf({ cluster, inGit, unreadable }: Survey): readonly Entry[] {
-  const [items, cni] = [bootstrapCharts(cluster).filter(isInGit), cniAndRepository(cluster)?.wants];
+  const items = bootstrapCharts(cluster).filter(isInGit);
+  const cni = cniAndRepository(cluster)?.wants;
   const neededBy = (needer: string, problems: readonly UnreadableFile[]): readonly Entry[] =>
     problems.map((problem) => ({ problem, needer }));
 

@@ -267,7 +267,8 @@ function checkIsVoter(step: RebootStep, node: NodeObservation): Judgement | unde
 
 /** Waits for etcd to learn the new peer address; until then the other members dial the old one. */
 function checkPeerAddress(step: RebootStep, { node, facts }: NodeObservation): Judgement | undefined {
-  const [subnets, etcd] = [step.args.peerSubnets ?? [], valueOf(facts.etcd)];
+  const subnets = step.args.peerSubnets ?? [];
+  const etcd = valueOf(facts.etcd);
   if (subnets.length === 0 || etcd?.kind !== 'member') return undefined;
   const isKnown = etcd.self.peerUrls.some((url) => passesSubnetFilter(hostOfUrl(url) ?? '', subnets));
   return isKnown ? undefined : pending(`etcd to list ${node} at its address in ${subnets.join(', ')}`);

@@ -83,7 +83,8 @@ function hasSameSetting(draft: Draft, failing: FailingService, { node, differenc
 }
 
 function judge(step: ServiceStep, observation: Observation): Judgement {
-  const [name, service] = [step.node, step.args.service];
+  const name = step.node;
+  const service = step.args.service;
   const node = nodeIn(observation, name);
   if (node?.reached.kind !== 'secure') return pending(`${name} to answer`);
 

@@ -94,7 +94,8 @@ export class NodeClearing {
   /** Returns a reason not to disrupt the node yet, if any. Otherwise records the cluster's state for later comparison. */
   async whyNotYet(observation: Observation, signal: AbortSignal): Promise<string | undefined> {
     const { node, tools } = this.#deps;
-    const [registered, session] = [registeredNode(node, observation), tools.kubernetes?.()];
+    const registered = registeredNode(node, observation);
+    const session = tools.kubernetes?.();
 
     // Skip the gates once their commands have run: a command may close its own gate, as Ceph's `noout` does.
     if (registered === undefined || session === undefined || this.#commands.haveBegun) return undefined;
@@ -144,7 +145,8 @@ export class NodeClearing {
   /** Names something that was healthy before the disruption and has not recovered yet. */
   async #whyNotRecovered(observation: Observation, signal: AbortSignal): Promise<string | undefined> {
     const { node, tools } = this.#deps;
-    const [registered, session] = [registeredNode(node, observation), tools.kubernetes?.()];
+    const registered = registeredNode(node, observation);
+    const session = tools.kubernetes?.();
     if (this.#workloadsBefore === undefined || registered === undefined || session === undefined) return undefined;
 
     try {
@@ -343,7 +345,9 @@ export class NodeClearing {
 
   /** Call last before the node goes down. From then on it counts as possibly down, regardless of the last observation. */
   async markPossiblyDown({ outage, leavesCluster }: Traits, signal: AbortSignal): Promise<void> {
-    const [name, objects] = [this.#cordonedNode, this.#objects()];
+    const name = this.#cordonedNode;
+    const objects = this.#objects();
+
     if (this.#isCordonedUntilBoot && name !== undefined && objects !== undefined) {
       const staysOff = outage === 'stop' || leavesCluster === true;
       // If this fails, the cordon keeps Ichor's record, so this run or the next lifts it.

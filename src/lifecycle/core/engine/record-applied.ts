@@ -185,9 +185,12 @@ function recordedValues(
 ): AppliedSettings {
   const values = new Map([...(record?.values ?? [])].filter(([node]) => applied.has(node)));
   for (const seen of observation.nodes) {
-    const [config, wanted, marks] = [valueOf(seen.facts.config), rendered.get(seen.node), applied.get(seen.node)];
+    const config = valueOf(seen.facts.config);
+    const wanted = rendered.get(seen.node);
+    const marks = applied.get(seen.node);
     const form = config && wanted && comparedForm(config, wanted, digest);
     if (form === undefined || marks === undefined) continue;
+
     const before = AppliedValues.of(record?.values?.get(recordedName(seen, record)), digest);
     values.set(seen.node, appliedValueEntries({ seen, form, image: images.get(seen.node), before, marks, digest }));
   }
@@ -203,7 +206,8 @@ function unconfirmedMarks(deps: RecordDeps, { nodes }: Observation, before?: App
   const marks = new Map(before?.unconfirmed ?? []);
   for (const seen of nodes) {
     const { node, facts } = seen;
-    const [config, wanted] = [valueOf(facts.config), deps.rendered.get(node)];
+    const config = valueOf(facts.config);
+    const wanted = deps.rendered.get(node);
     if (config === undefined || wanted === undefined) continue;
 
     const added = config.differences.filter(({ change, isInert }) => change === 'added' && isInert !== true);
@@ -239,7 +243,8 @@ function desiredSettingMarks(
 ): readonly string[] {
   const { rendered, digest } = deps;
   return nodes.flatMap(({ node, facts }) => {
-    const [config, wanted] = [valueOf(facts.config), rendered.get(node)];
+    const config = valueOf(facts.config);
+    const wanted = rendered.get(node);
     if (wanted === undefined) return [];
 
     const marks =

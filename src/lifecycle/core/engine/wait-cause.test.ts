@@ -43,7 +43,8 @@ test.each([
   ['another crash', 'panic: tocommit(19)', 'no route to host', undefined],
   ['a crash that is new', undefined, 'panic: tocommit(19)', undefined],
 ])("a reboot's wait ends only when a crash is back: %s", async (_, before, after, endsAfterS) => {
-  let [now, crash] = [0, before];
+  let now = 0;
+  let crash = before;
   const event = () => ({ state: 'Waiting', message: `going to restart forever: exit code 2 (last log "${crash}")` });
   const session = {
     serviceList: async () => [{ id: 'etcd', state: 'Waiting', events: crash === undefined ? [] : [event(), event()] }],

@@ -12,7 +12,8 @@ export function whyCorrectionWaits(
   step: Step,
   { cluster, observation }: Pick<PlanInput, 'cluster' | 'observation'>,
 ): string | undefined {
-  const [node, seen] = [cluster.nodes.find(({ name }) => name === step.node), nodeIn(observation, step.node ?? '')];
+  const node = cluster.nodes.find(({ name }) => name === step.node);
+  const seen = nodeIn(observation, step.node ?? '');
   if (node === undefined || seen === undefined) return undefined;
 
   const installer = traitsOf(step).pulls === 'installer' ? overlookedInstaller(node) : undefined;
@@ -37,7 +38,8 @@ export function whyCorrectionWaits(
  * an ordinary upgrade.
  */
 function runsOtherImage(seen: NodeObservation, installer: string): boolean {
-  const [wanted, schematic] = [parseInstallerImage(installer), valueOf(seen.facts.schematic)];
+  const wanted = parseInstallerImage(installer);
+  const schematic = valueOf(seen.facts.schematic);
   if (wanted.kind === 'factory') return wanted.schematicId !== schematic;
   const recorded = recordedInstaller(seen);
   return recorded === undefined ? schematic !== undefined : parseInstallerImage(recorded).kind === 'factory';

@@ -21,7 +21,8 @@ export function editedSettings(
   settings: readonly ConfigDifference[],
   applied: AppliedValues,
 ): readonly ConfigDifference[] {
-  const [config, wanted] = [valueOf(seen.facts.config), rendered.get(seen.node)];
+  const config = valueOf(seen.facts.config);
+  const wanted = rendered.get(seen.node);
   const form = settings.length > 0 && config && wanted ? comparedForm(config, wanted, digest) : undefined;
   if (form === undefined) return [];
 

@@ -68,7 +68,8 @@ export function isOfFile({ change, mayGo, isInert, wasFound }: ConfigDifference)
 function comparedNodes({ cluster, images, observation, plan }: PendingInput): readonly PendingOnNode[] {
   return cluster.nodes.flatMap((spec) => {
     const { name } = spec;
-    const [seen, image] = [nodeIn(observation, name), images.get(name)];
+    const seen = nodeIn(observation, name);
+    const image = images.get(name);
     const config = seen && valueOf(seen.facts.config);
     if (seen?.reached.kind !== 'secure' || config === undefined) return [];
 
@@ -95,7 +96,8 @@ interface JudgedNode {
 /** Keeps what differs from the record of applied values. Reads the record only if the node differs from the file. */
 async function provenEdits(node: PendingOnNode, input: PendingInput): Promise<JudgedNode> {
   const { name } = node;
-  const [seen, image] = [nodeIn(input.observation, name), input.images.get(name)];
+  const seen = nodeIn(input.observation, name);
+  const image = input.images.get(name);
   if (seen === undefined || !hasEdits(node)) return { proven: node };
 
   const record = await input.readRecord();

@@ -24,7 +24,8 @@ export function isImageNew(seen: NodeObservation, wanted: WantedImage): boolean 
   if (installerRecord(seen)?.image === wanted.installer) return false;
   if (!isFactoryImage(wanted)) return valueOf(facts.config)?.differences.some(isInstallerChange) === true;
 
-  const [named, image] = [valueOf(facts.configKinds), nodeImageDrift(seen, wanted)];
+  const named = valueOf(facts.configKinds);
+  const image = nodeImageDrift(seen, wanted);
   if (named === undefined || image.kind !== 'differs') return false;
 
   const isNamed = [wanted.schematicId, wanted.schematicIdOlder].some(

@@ -50,7 +50,8 @@ function versionsText(difference: ConfigDifference): string | undefined {
   const { from = '', to = '' } = difference;
   if (isOfTalosVersion(difference)) return `Talos ${from} -> ${to}`;
   if (!isKubernetesImage(difference)) return undefined;
-  const [running, wanted] = [imageVersion(from), imageVersion(to)];
+  const running = imageVersion(from);
+  const wanted = imageVersion(to);
   return running && wanted && running !== wanted ? `Kubernetes ${running} -> ${wanted}` : undefined;
 }
 

@@ -13,7 +13,8 @@ import type { Traits } from '../step/traits.ts';
 export function pulledImages(cluster: Cluster, steps: readonly Step[]): readonly RequiredImage[] {
   const nodesPulling = (image: Traits['pulls']): ReadonlySet<string | undefined> =>
     new Set(steps.filter((step) => traitsOf(step).pulls === image).map(({ node }) => node));
-  const [booting, installing] = [nodesPulling('boot-medium'), nodesPulling('installer')];
+  const booting = nodesPulling('boot-medium');
+  const installing = nodesPulling('installer');
 
   return cluster.nodes.flatMap((node) => {
     if (isContainer(node)) return [];

@@ -174,10 +174,12 @@ function ownConsents(step: Step, { cluster, observation }: UnattendedInput): rea
 /** Finds wait steps that are unrelated to any change, so that an unrelated NotReady node does not fail a commit. */
 function idleWaits(steps: readonly Step[]): readonly Step[] {
   const changes = steps.filter((step) => !onlyWaits(step) || traitsOf(step).endsEarlierRun).map(({ id }) => id);
-  const [after, before] = [new Set(changes), new Set(changes)];
+  const after = new Set(changes);
+  const before = new Set(changes);
   for (const { id, waitsFor } of steps) if (waitsFor.some((other) => after.has(other))) after.add(id);
   for (const { id, waitsFor } of steps.toReversed())
     if (before.has(id)) for (const other of waitsFor) before.add(other);
+
   return steps.filter(({ id }) => !after.has(id) && !before.has(id));
 }
 

@@ -64,7 +64,8 @@ function consentsToChange(
 
 /** Returns a positive number for an upgrade, a negative one for a downgrade, and 0 if either text is not a version. */
 function direction(from: string, to: string): number {
-  const [start, end] = [tryParseVersion(from), tryParseVersion(to)];
+  const start = tryParseVersion(from);
+  const end = tryParseVersion(to);
   return start && end ? compareVersions(end, start) : 0;
 }
 

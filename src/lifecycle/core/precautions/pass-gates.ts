@@ -49,7 +49,8 @@ export function planGates(draft: Draft): void {
 
 async function run({ node }: NodeStep, context: StepContext): Promise<ActionOutcome> {
   const { confirmed, gates, observation, signal } = context;
-  const [objects, registered] = [context.kubernetes?.()?.objects, registeredNode(node, observation)];
+  const objects = context.kubernetes?.()?.objects;
+  const registered = registeredNode(node, observation);
   if (objects === undefined || registered === undefined) return { kind: 'retry', why: 'the Kubernetes API' };
 
   const failed = await runAfter({ ...context, objects, node, registeredAs: registered.name });

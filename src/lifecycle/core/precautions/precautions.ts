@@ -117,7 +117,8 @@ function backupBeforeWipe(
 function withStatedRisk(step: Step, loss: EtcdLoss, backup: SaveEtcdArguments | undefined): Step {
   if (!loss.isLastCopy || !loss.steps.includes(step) || (backup !== undefined && !backup.mayBeUnreadable)) return step;
 
-  const [{ destroys }, seen] = [traitsOf(step), loss.nodes.find(({ node }) => node === step.node)];
+  const { destroys } = traitsOf(step);
+  const seen = loss.nodes.find(({ node }) => node === step.node);
   if (destroys === undefined || seen === undefined || !mayHaveEtcd(seen) || isResetting(seen)) return step;
 
   const risk = backup?.holders?.includes(seen.node)

@@ -36,7 +36,8 @@ interface Stores {
 
 /** Opens the record of earlier pod probes. A run that `finishesEarlier` probes even if it has no other step. A store that fails stops no run. */
 export function openProbeMemory({ notes, tools, clock }: Stores, finishesEarlier: boolean): ProbeMemory {
-  let [isRead, isOwn] = [false, false];
+  let isRead = false;
+  let isOwn = false;
   let recalled: Note | undefined;
   const inherit = (note: Note | undefined): void => {
     recalled = note;

@@ -29,7 +29,8 @@ export const uncordon = defineStep<NodeStep>({
 export function planUncordons(draft: Draft, except: readonly string[] = []): void {
   const { cluster, observation } = draft.input;
   for (const { name } of cluster.nodes) {
-    const [seen, holder] = [nodeIn(observation, name), registeredNode(name, observation)?.cordonedBy];
+    const seen = nodeIn(observation, name);
+    const holder = registeredNode(name, observation)?.cordonedBy;
     if (seen === undefined || holder === undefined || except.includes(name)) continue;
 
     uncordon.add(draft, {
@@ -48,7 +49,8 @@ async function run(
   step: NodeStep,
   { kubernetes, expireNodes, observation, signal }: StepContext,
 ): Promise<ActionOutcome> {
-  const [objects, node] = [kubernetes?.()?.objects, registeredNode(step.node, observation)];
+  const objects = kubernetes?.()?.objects;
+  const node = registeredNode(step.node, observation);
   if (objects === undefined || node === undefined) return { kind: 'retry', why: 'the Kubernetes API' };
   await uncordonNode(objects, node.name, { signal });
   expireNodes?.();

@@ -35,7 +35,8 @@ export async function readConfiguredMounts(
   access: Pick<StepContext, 'cluster' | 'reach' | 'observation' | 'signal'>,
 ): Promise<readonly ChangedMount[]> {
   const { cluster, observation } = access;
-  const [spec, seen] = [cluster.nodes.find(({ name }) => name === step.node), nodeIn(observation, step.node ?? '')];
+  const spec = cluster.nodes.find(({ name }) => name === step.node);
+  const seen = nodeIn(observation, step.node ?? '');
   const differences = (seen && valueOf(seen.facts.config))?.differences ?? [];
   const sent = [MACHINE_DISKS, KUBELET_MOUNTS].filter((list) =>
     differences.some((difference) => list.has(difference) && sends(step, difference)),

@@ -129,7 +129,8 @@ async function withStoredData(
   signal: AbortSignal,
 ): Promise<Plan> {
   const { observation, plan } = planned;
-  const [unmounting, access] = [unmountingsIn(plan), { reach, signal }];
+  const unmounting = unmountingsIn(plan);
+  const access = { reach, signal };
   const load = plan.steps.some(isWipe) || unmounting.length > 0 ? await readStoredLoad(observation, access) : undefined;
   const marked = withReplicaWipes(plan, { ...planned, load, confirmed });
   const wiped = await wipedDataWithoutApi(

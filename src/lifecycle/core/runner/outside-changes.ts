@@ -68,9 +68,11 @@ export function overwritesNewValue(step: Step, seen: Observations): boolean {
 
 /** Returns true if the step sends a config, and its node has staged changes that are newer than the approval. Those change no running setting. */
 export function undoesStaging(step: Step, { approved, now }: Observations, hasBegun: boolean): boolean {
-  const [before, after] = [observedConfig(step, approved), observedConfig(step, now)];
+  const before = observedConfig(step, approved);
+  const after = observedConfig(step, now);
   if (before === undefined || kindOf(step).sendsConfig === undefined) return false;
   if (hasBegun && after?.isStagedByIchor === true) return false;
+
   return (after?.unwantedStored ?? []).some(
     (staged) => before.unwantedStored?.some(({ place, to }) => place === staged.place && to === staged.to) !== true,
   );

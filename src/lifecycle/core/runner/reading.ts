@@ -228,11 +228,13 @@ function machinesToAdmit(cluster: Cluster, operation: Operation, observation: Ob
 function preflight({ at }: RunDeps, { node, withoutLease, command }: Operation, input: PlanInput): void {
   const { cluster, observation, admitted } = input;
   if (node !== undefined) {
-    const [named, reached] = [at?.get(node), nodeIn(observation, node)?.reached];
+    const named = at?.get(node);
+    const reached = nodeIn(observation, node)?.reached;
     if (named !== undefined && reached?.kind === 'secure' && reached.address !== named)
       throw new IchorError('refused', `the node ${node} answers at ${reached.address}, not at ${named}`, {
         hint: `${NOTHING_CHANGED} If you mean the machine at ${named}, set its address and MAC in the cluster file. Otherwise omit \`--at\`.`,
       });
+
     identify(cluster, observation, admitted).binding(node);
   }
 

@@ -51,7 +51,8 @@ export function judgeRestarts(node: NodeObservation, { components, before, evide
   if (lagging !== undefined)
     return faulty(`${lagging.part} on ${node.node} (${lagging.why})`, failedRestartHint(node.node, lagging.part));
 
-  const [now = {}, then] = [valueOf(starts), earlier && valueOf(earlier.starts)];
+  const now = valueOf(starts) ?? {};
+  const then = earlier && valueOf(earlier.starts);
   const restarted = components.filter(
     (part) => then !== undefined && now[part] !== undefined && now[part] !== then[part],
   );
@@ -89,6 +90,7 @@ export function steadinessOf(
 }
 
 function failedRestartHint(node: string, component: string): string {
-  const [name, service] = [shellWord(node), shellWord(component)];
+  const name = shellWord(node);
+  const service = shellWord(component);
   return `The config is stored, and ${component} does not come up with it: \`ichor logs ${name} ${service}\` says why. Correct the file and run this again; no further node is changed. If the setting is right, \`ichor reboot ${name}\` restarts the component.`;
 }

@@ -172,7 +172,8 @@ export function detectDowngrade(
   from: string,
   to: string,
 ): VersionDowngrade | undefined {
-  const [start, end] = [tryParseVersion(from), tryParseVersion(to)];
+  const start = tryParseVersion(from);
+  const end = tryParseVersion(to);
   return start && end && compareVersions(end, start) < 0 ? { product, from, to } : undefined;
 }
 

@@ -60,7 +60,8 @@ const RETURN_MS = 30_000;
 const RELEASE_AGAIN_MS = 20_000;
 
 async function release(deps: StepContext, node: OpenNode, address: string): Promise<VipDrill> {
-  const [owner, { signal, report }] = [node.name, deps];
+  const owner = node.name;
+  const { signal, report } = deps;
   const before = { address, owner };
 
   if (hasKubeVip(deps.cluster)) {

@@ -91,7 +91,8 @@ function serverAndKubelet(running: string, wantedKubelet: string): Facts {
   return { kubernetesParts: read(parts, 'test'), notInEffect: read([], 'test') };
 }
 
-const [OLD, NEW] = ['v1.36.1', 'v1.36.3'];
+const OLD = 'v1.36.1';
+const NEW = 'v1.36.3';
 
 testJudge(
   upgradeKubernetes,

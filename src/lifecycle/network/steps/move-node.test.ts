@@ -18,7 +18,8 @@ import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { moveNode } from './move-node.ts';
 
 const LINK: ConfigDifference = { document: 'LinkConfig/primary', path: 'addresses[0]', change: 'changed', place: 'p1' };
-const [FROM, TO] = ['10.0.4.101', '10.0.4.150'];
+const FROM = '10.0.4.101';
+const TO = '10.0.4.150';
 const args = { from: FROM, to: TO, changes: ['link'], places: ['p1'], role: 'controlplane', cni: 'flannel' };
 
 function config(...differences: readonly ConfigDifference[]): Facts {

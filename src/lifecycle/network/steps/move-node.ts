@@ -253,7 +253,8 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
   if (triesHandover(step, seen)) return keepHandover(trial, seen, node, context);
   if (triesConfig(seen)) return keepTriedConfig(node.name, context, { nodeName: name });
 
-  const [to, bootId] = [step.args.to, valueOf(seen.facts.bootId)];
+  const to = step.args.to;
+  const bootId = valueOf(seen.facts.bootId);
   if (bootId === undefined) return { kind: 'retry', why: `${node.name} to report its boot id` };
 
   const places = step.args.places;

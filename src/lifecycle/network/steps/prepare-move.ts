@@ -124,7 +124,8 @@ async function begin(
 ): Promise<ActionOutcome | void> {
   const { session, options } = node;
   const objects = context.kubernetes?.()?.objects;
-  const [name, bootId] = [nodeNameOf(seen), valueOf(seen.facts.bootId)];
+  const name = nodeNameOf(seen);
+  const bootId = valueOf(seen.facts.bootId);
   if (objects === undefined || name === undefined || bootId === undefined)
     return { kind: 'retry', why: 'the Kubernetes API' };
 

@@ -46,7 +46,9 @@ export function planMetaWrites(draft: Draft): void {
     const seen = text === undefined ? undefined : nodeIn(observation, node.name);
     if (text === undefined || seen?.facts.metaNetwork.kind !== 'read' || draft.barred.has(node.name)) continue;
 
-    const [held, { hash, addresses }] = [valueOf(seen.facts.metaNetwork), summaryOf(text)];
+    const held = valueOf(seen.facts.metaNetwork);
+    const { hash, addresses } = summaryOf(text);
+
     // Skip a node whose network is changing: a move writes the META key itself, and other network changes must pass their trial first.
     const isChanging =
       wasPlanned(draft, `move-node/${node.name}`) || networkChanges(seen).length > 0 || triesConfig(seen);

@@ -102,8 +102,10 @@ export const nodeRejoined = defineStep<NodeStep<JoinArguments>>({
     if (judgement.kind === 'replan') return pending(`${step.node} to register with Kubernetes`);
 
     const facts = nodeIn(observation, step.node)?.facts;
-    const [registered, bootId] = [facts && valueOf(facts.kubernetesNode), facts && valueOf(facts.bootId)];
+    const registered = facts && valueOf(facts.kubernetesNode);
+    const bootId = facts && valueOf(facts.bootId);
     const isCurrent = registered != null && bootId !== undefined && hasReportedInBoot(registered, bootId);
+
     return judgement.kind !== 'done' || isCurrent ? judgement : pending(`the kubelet of ${step.node} to report`);
   },
 });

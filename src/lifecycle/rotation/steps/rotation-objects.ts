@@ -59,10 +59,12 @@ export const removeOldToken = defineTask({
   evidence: 'the Secret of the old token is gone',
   needsApi: true,
   async run(_, context) {
-    const [{ objects }, { signal }] = [requireKubernetes(context), context];
+    const { objects } = requireKubernetes(context);
+    const { signal } = context;
     const place = tokenSecret(changeOf(context, 'bootstrap-token').old.key);
     const found = await objects.get(place, { signal });
     if (found === undefined) return undefined;
+
     await objects.remove(place, found.metadata.uid, { signal });
     return `the Secret ${place.name} to be deleted`;
   },
@@ -76,7 +78,8 @@ export const rewriteSecrets = defineTask({
   deadlineMs: 60 * 60_000,
   needsApi: true,
   async run(_, context) {
-    const [{ objects }, { signal }] = [requireKubernetes(context), context];
+    const { objects } = requireKubernetes(context);
+    const { signal } = context;
     const all = await objects.list({ apiVersion: 'v1', plural: 'secrets' }, { signal });
 
     for (const { metadata } of all) {

@@ -56,7 +56,8 @@ async function tryEverywhere(
   change: SecretChange,
   context: StepContext,
 ): Promise<{ readonly seen: string } | { readonly waitingFor: string }> {
-  const [trials, title] = [TRIALS[change.name], SECRET_TITLES[change.name]];
+  const trials = TRIALS[change.name];
+  const title = SECRET_TITLES[change.name];
   if (trials === undefined)
     return { seen: `no node has the old ${title} any more; no server accepts it as a credential` };
 

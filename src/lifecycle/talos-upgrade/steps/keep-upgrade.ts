@@ -40,7 +40,9 @@ export function planKeepUpgrade(draft: Draft, node: NodeSpec): void {
   const observed = nodeIn(observation, node.name);
   if (observed === undefined || draft.barred.has(node.name) || valueOf(observed.facts.mayFallBack) !== true) return;
 
-  const [talos, schematic] = [valueOf(observed.facts.talos), valueOf(observed.facts.schematic)];
+  const talos = valueOf(observed.facts.talos);
+  const schematic = valueOf(observed.facts.schematic);
+
   // After a choice in the boot menu, Talos' fallback mark belongs to the image that was passed over.
   if (talos === undefined || bypassedDefault(observed) !== undefined) return;
 
@@ -71,7 +73,8 @@ function judge(step: KeepStep, observation: Observation): Judgement {
   const node = nodeIn(observation, step.node);
   if (node?.reached.kind !== 'secure') return pending(`${step.node} to answer`);
 
-  const [talos, schematic] = [valueOf(node.facts.talos), valueOf(node.facts.schematic)];
+  const talos = valueOf(node.facts.talos);
+  const schematic = valueOf(node.facts.schematic);
   if (talos === undefined) return pending(`${step.node} to report its Talos image`);
 
   const wanted = step.args.talos;

@@ -75,7 +75,8 @@ export function planInstallerName(draft: Draft, { name }: NodeSpec): void {
   // Plans that earlier releases saved lack this step.
   if (reviewedSteps?.has(`name-installer/${name}`) === false) return;
 
-  const [seen, wanted] = [nodeIn(observation, name), images?.get(name)];
+  const seen = nodeIn(observation, name);
+  const wanted = images?.get(name);
   if (seen === undefined || wanted === undefined || nodeImageDrift(seen, wanted).kind !== 'same') return;
 
   const config = valueOf(seen.facts.config);

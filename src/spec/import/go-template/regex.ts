@@ -22,7 +22,9 @@ function limitOf(count: string): number {
 }
 
 function replaced(pattern: string, text: string, replacement: (match: RegExpExecArray) => string): string {
-  let [result, end] = ['', 0];
+  let result = '';
+  let end = 0;
+
   for (const match of matchesOf(pattern, text)) {
     result += text.slice(end, match.index) + replacement(match);
     requireLength(result.length);

@@ -69,7 +69,8 @@ function siblingOf(before: readonly CommentTarget[], column: number): CommentTar
 
 function commentLines(text: string): readonly CommentLine[] {
   const found: CommentLine[] = [];
-  let [offset, isContent] = [0, false];
+  let offset = 0;
+  let isContent = false;
   const lines = new LineCounter();
   for (let index = text.indexOf('\n'); index >= 0; index = text.indexOf('\n', index + 1)) lines.addNewLine(index + 1);
   lines.lineStarts.unshift(0);

@@ -181,10 +181,8 @@ function leadingPatches(project: Project, bundle: SecretsBundle): readonly Patch
   const commutes = (first: readonly PatchSource[]): boolean =>
     project.nodes.every((node) => {
       try {
-        const [last, early] = [
-          renderAsTalhelper(project, node, bundle),
-          renderAsTalhelper(project, node, bundle, { first }),
-        ];
+        const last = renderAsTalhelper(project, node, bundle);
+        const early = renderAsTalhelper(project, node, bundle, { first });
         return configDifferences('', last, early).every(({ isSameMeaning }) => isSameMeaning);
       } catch (reason) {
         if (reason instanceof IchorError) return false;

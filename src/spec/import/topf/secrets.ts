@@ -71,12 +71,15 @@ export class TopfSecrets {
   referring(open: string, marked: string): string | undefined {
     if (open === marked) return open;
 
-    const [documents, others] = [documentsOf(open), documentsOf(marked)];
-    const [scalars, markers] = [scalarsOf(documents), scalarsOf(others)];
+    const documents = documentsOf(open);
+    const others = documentsOf(marked);
+    const scalars = scalarsOf(documents);
+    const markers = scalarsOf(others);
     if (documents.length === 0 || scalars.length !== markers.length) return undefined;
 
     for (const [index, { scalar, keys }] of scalars.entries()) {
-      const [own, other] = [String(scalar.value), String(markers[index]?.scalar.value)];
+      const own = String(scalar.value);
+      const other = String(markers[index]?.scalar.value);
       if (own === other) continue;
 
       const filled = (part: (variable: SecretVariable) => string): string =>
@@ -95,7 +98,8 @@ export class TopfSecrets {
   ofFile(text: string, encrypted: string | undefined): { readonly open: string; readonly referring: string } {
     if (encrypted === undefined && !text.includes('ref+')) return { open: text, referring: text };
 
-    const [open, referring] = [documentsOf(text), documentsOf(text)];
+    const open = documentsOf(text);
+    const referring = documentsOf(text);
     const inTheClear = new Set(
       scalarsOf(documentsOf(encrypted ?? text)).map(({ scalar, keys }) => JSON.stringify([keys, scalar.value])),
     );

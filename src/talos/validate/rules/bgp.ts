@@ -22,7 +22,8 @@ function neighbors(document: Field, context: RuleContext): void {
   const seen = new Set<string>();
 
   for (const neighbor of list) {
-    const [address, link] = [text(at(neighbor, 'address')), text(at(neighbor, 'link'))];
+    const address = text(at(neighbor, 'address'));
+    const link = text(at(neighbor, 'link'));
     if ((address === '') === (link === '')) context.error(neighbor, 'a neighbour needs either an address or a link');
     else if (seen.has(address + link)) context.error(neighbor, `the neighbour ${quote(address + link)} appears twice`);
     seen.add(address + link);

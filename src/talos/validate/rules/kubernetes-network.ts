@@ -22,7 +22,8 @@ export function kubeNetwork(document: Field, context: RuleContext): void {
     if (!isMask(mask, width)) context.error(mask, `it must be between 1 and ${width}`);
   }
 
-  const [pods, services] = [at(document, 'podSubnets'), at(document, 'serviceSubnets')];
+  const pods = at(document, 'podSubnets');
+  const services = at(document, 'serviceSubnets');
   subnets(pods, (subnet) => podSubnetProblem(subnet, masks[subnet.family]), context);
   subnets(services, serviceSubnetProblem, context);
   if (items(pods).length !== items(services).length)

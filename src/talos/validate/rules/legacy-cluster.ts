@@ -87,7 +87,8 @@ function etcd(field: Field, onControlPlane: boolean, context: RuleContext): void
   }
 
   if (!isSet(at(field, 'ca'))) context.error(at(field, 'ca'), '.cluster.etcd.ca is required');
-  const [subnet, advertised] = [at(field, 'subnet'), at(field, 'advertisedSubnets')];
+  const subnet = at(field, 'subnet');
+  const advertised = at(field, 'advertisedSubnets');
   if (text(subnet) !== '' && items(advertised).length > 0)
     context.error(subnet, 'subnet and advertisedSubnets are mutually exclusive');
 

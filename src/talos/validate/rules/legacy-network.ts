@@ -19,7 +19,8 @@ export function networkDevices(machine: Field, context: RuleContext): void {
 /** Checks that each link belongs to at most one bond or bridge. */
 function members(device: Field, owners: Map<string, string>, context: RuleContext): void {
   const name = text(at(device, 'interface'));
-  const [bond, bridge] = [at(device, 'bond'), at(device, 'bridge')];
+  const bond = at(device, 'bond');
+  const bridge = at(device, 'bridge');
   if (isSet(bond) && isSet(bridge)) context.error(device, 'an interface is a bond or a bridge, not both');
   const links = items(at(isSet(bridge) ? bridge : bond, 'interfaces'));
   if (items(at(bond, 'interfaces')).length > 0 && items(at(bond, 'deviceSelectors')).length > 0)
@@ -34,7 +35,8 @@ function members(device: Field, owners: Map<string, string>, context: RuleContex
 }
 
 function deviceRule(device: Field, owners: ReadonlyMap<string, string>, context: RuleContext): void {
-  const [name, selector] = [at(device, 'interface'), at(device, 'deviceSelector')];
+  const name = at(device, 'interface');
+  const selector = at(device, 'deviceSelector');
   if (text(name) === '' && !isSet(selector)) context.error(device, 'interface or deviceSelector is required');
   if (text(name) !== '' && isSet(selector))
     context.error(selector, 'interface and deviceSelector are mutually exclusive');
@@ -144,7 +146,9 @@ function addresses(holder: Field, context: RuleContext): void {
 
 function addressing(device: Field, owners: ReadonlyMap<string, string>, context: RuleContext): void {
   const name = text(at(device, 'interface'));
-  const [cidr, list, vip] = [at(device, 'cidr'), at(device, 'addresses'), at(device, 'vip')];
+  const cidr = at(device, 'cidr');
+  const list = at(device, 'addresses');
+  const vip = at(device, 'vip');
   const hasAddress = isTrue(at(device, 'dhcp')) || text(cidr) !== '' || items(list).length > 0 || isSet(vip);
 
   if (owners.has(name) && hasAddress)
@@ -161,7 +165,9 @@ function addressing(device: Field, owners: ReadonlyMap<string, string>, context:
 }
 
 function routeRule(route: Field, context: RuleContext): void {
-  const [network, gateway, source] = [at(route, 'network'), at(route, 'gateway'), at(route, 'source')];
+  const network = at(route, 'network');
+  const gateway = at(route, 'gateway');
+  const source = at(route, 'source');
   if (text(network) !== '' && !isCidr(text(network)))
     context.error(network, `${quote(text(network))} is not a network, such as 10.0.0.0/8`);
   if (text(gateway) !== '' && !isIpAddress(text(gateway)))

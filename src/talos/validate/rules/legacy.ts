@@ -43,7 +43,9 @@ export function legacyRule(document: Field, context: RuleContext): void {
 
 function checkDeprecatedFields(machine: Field, context: RuleContext): void {
   if (!since(context, '1.14')) return;
-  const [files, spec] = [at(machine, 'files'), at(machine, 'baseRuntimeSpecOverrides')];
+
+  const files = at(machine, 'files');
+  const spec = at(machine, 'baseRuntimeSpecOverrides');
   if (items(files).length > 0)
     context.warning(files, '.machine.files is deprecated: use the documents that took its place');
   if (entries(spec).length > 0)
@@ -74,7 +76,8 @@ const DISK_TYPES = ['', 'nvme', 'sd', 'hdd', 'ssd'];
 
 function installTarget(field: Field, context: RuleContext): void {
   const selector = at(field, 'diskSelector');
-  const [name, type] = [at(selector, 'name'), at(selector, 'type')];
+  const name = at(selector, 'name');
+  const type = at(selector, 'type');
   if (text(name) !== '')
     context.error(name, 'a disk cannot be selected by its name: use model, serial, size or busPath');
   if (!DISK_TYPES.includes(text(type)))
@@ -92,7 +95,8 @@ function installTarget(field: Field, context: RuleContext): void {
 
 function hostDns(machine: Field, context: RuleContext): void {
   const field = at(machine, 'features', 'hostDNS');
-  const [isEnabled, forwards] = [isTrue(at(field, 'enabled')), isTrue(at(field, 'forwardKubeDNSToHost'))];
+  const isEnabled = isTrue(at(field, 'enabled'));
+  const forwards = isTrue(at(field, 'forwardKubeDNSToHost'));
 
   if (context.mode === 'container' && !since(context, '1.14')) {
     if (!isEnabled) context.error(field, 'in a container, .machine.features.hostDNS must be enabled');

@@ -50,7 +50,8 @@ function tls(document: Field, context: RuleContext): void {
   }
 
   // Before 1.14 the certificate and key are base64-encoded, and Talos parses both.
-  const [crt, key] = [at(identityField, 'crt'), at(identityField, 'key')];
+  const crt = at(identityField, 'crt');
+  const key = at(identityField, 'key');
   if (!isCertificate(decodeBase64(crt))) context.error(crt, 'the client certificate cannot be read');
   if (!isPrivateKey(decodeBase64(key))) context.error(key, 'the client key cannot be read');
 }
@@ -66,7 +67,8 @@ interface PairProblem {
 
 /** Checks a `cert` and `key` pair in plain PEM, the format of 1.14 documents. */
 export function pairProblems(pair: Field): readonly PairProblem[] {
-  const [cert, key] = [at(pair, 'cert'), at(pair, 'key')];
+  const cert = at(pair, 'cert');
+  const key = at(pair, 'key');
   const problems: PairProblem[] = [];
   const note = (field: Field, reason: Reason): void => {
     if (reason !== undefined) problems.push({ field, reason });
@@ -107,7 +109,8 @@ function customization(document: Field, context: RuleContext): void {
 }
 
 function identity(document: Field, context: RuleContext): void {
-  const [id, secret] = [at(document, 'clusterID'), at(document, 'clusterSecret')];
+  const id = at(document, 'clusterID');
+  const secret = at(document, 'clusterSecret');
   if (text(id) === '') context.error(id, 'clusterID is required');
   if (text(secret) === '') context.error(secret, 'clusterSecret is required');
   else if (!isBase64Of(text(secret), 32)) context.error(secret, 'clusterSecret must be 32 bytes in base64');

@@ -219,7 +219,8 @@ function matchesNothing(pattern: string): boolean {
 }
 
 function verifiers(rule: Field, context: RuleContext): void {
-  const [skip, deny] = [isTrue(at(rule, 'skip')), isTrue(at(rule, 'deny'))];
+  const skip = isTrue(at(rule, 'skip'));
+  const deny = isTrue(at(rule, 'deny'));
   const keyless = at(rule, 'keyless');
   const publicKey = at(rule, 'publicKey');
   const hasVerifier = isSet(keyless) || isSet(publicKey);

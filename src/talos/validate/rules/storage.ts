@@ -58,7 +58,8 @@ function sizes(document: Field, context: RuleContext): void {
   const provisioning = at(document, 'provisioning');
   const group = at(provisioning, 'volumeGroup');
   if (text(group) === '') context.error(group, 'provisioning.volumeGroup is required');
-  const [least, most] = [at(provisioning, 'minSize'), at(provisioning, 'maxSize')];
+  const least = at(provisioning, 'minSize');
+  const most = at(provisioning, 'maxSize');
   if (isZero(most)) context.error(most, 'provisioning.maxSize is required');
   if (sizeText(most).startsWith('-')) context.error(most, 'provisioning.maxSize cannot be negative');
   if (isZero(least) || sizeText(most).includes('%')) return;

@@ -161,7 +161,8 @@ function provisioning(field: Field, context: RuleContext, needs: ProvisioningNee
 
 /** Percentages and negative sizes depend on the disk, so they are not compared. */
 function isGreater(minField: Field, maxField: Field): boolean {
-  const [low, high] = [sizeText(minField), sizeText(maxField)];
+  const low = sizeText(minField);
+  const high = sizeText(maxField);
   if (low === '' || high === '' || high.includes('%') || high.startsWith('-')) return false;
   return (parseByteSize(low.replace(/^-/, '')) ?? 0n) > (parseByteSize(high) ?? 0n);
 }

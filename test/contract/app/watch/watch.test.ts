@@ -156,7 +156,8 @@ test('a cluster whose look never ends delays no other, and leaves /healthz alone
 
 test('changed, broken, added and removed files are followed', async () => {
   const fleet = await watchedFleet({ home: 4, lab: 1 });
-  const [home = '', path] = [fleet.texts['home'], (name: string) => join(fleet.folder, name)];
+  const home = fleet.texts['home'] ?? '';
+  const path = (name: string) => join(fleet.folder, name);
   renameSync(path('clusters/lab.yaml'), path('lab.yaml'));
   const watch = await fleet.watch('--alert-after 0');
   await watch.looks('home', 3);

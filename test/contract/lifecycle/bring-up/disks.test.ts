@@ -6,7 +6,8 @@ import { activeText, operatorWorld, type OperatorWorld, type WorldOptions } from
 import { converge } from '../../../../src/lifecycle/apply/converge-operation.ts';
 import { cordonNode } from '../../../../src/kubernetes/drain/cordon.ts';
 
-const [SYSTEM, DATA] = [qemuDiskLink('drive-scsi0'), qemuDiskLink('DATA1')];
+const SYSTEM = qemuDiskLink('drive-scsi0');
+const DATA = qemuDiskLink('DATA1');
 const ENCRYPTION = 'encryption: { provider: luks2, keys: [{ slot: 0, nodeID: {} }] }';
 const VOLUME = `data: { size: 1GB, disk: ${DATA} }`;
 const signal = new AbortController().signal;
@@ -97,7 +98,8 @@ test.each([
   const vm = (disks: string, volumes: string): string =>
     cluster(`platform: nocloud, volumes: { ${volumes} },
       proxmox: { url: "https://atlas:8006", token: { env: T }, node: atlas, vmid: 311, memory: 4GiB, disk: 64GiB, disks: [${disks}] }`);
-  const [small, large] = ['{ name: small, size: 10GiB }', '{ name: large, size: 20GiB }'];
+  const small = '{ name: small, size: 10GiB }';
+  const large = '{ name: large, size: 20GiB }';
   const volume = '{ size: 1GB, disk: { serial: large } }';
 
   const inside = await applied(vm(`${small}, ${large}`, `a: ${volume}`), { proxmox: (made) => ({ ...made, version }) });

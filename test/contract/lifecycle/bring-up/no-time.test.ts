@@ -3,7 +3,8 @@ import { expect, test } from 'vitest';
 import { INIT, machine, site, type Site } from '../../../support/onboarding-site.ts';
 import { machineAt } from '../../../../src/sim/transports/reach.ts';
 
-const [NTP, NTS] = ['time.cloudflare.com', 'time.cloudflare.com:4460'];
+const NTP = 'time.cloudflare.com';
+const NTS = 'time.cloudflare.com:4460';
 
 async function withoutTime(talos: string, server: string): Promise<Site> {
   const own = await site(machine(51, { media: { talos } }));

@@ -49,7 +49,8 @@ const versions = ({ simulation }: OperatorWorld) => [...new Set(simulation.inspe
 
 /** Collects every config that an older Talos runs, and each service of the cluster that it starts. */
 function watchOlder({ simulation }: OperatorWorld, talos: string) {
-  const [configs, services] = [new Set<string>(), new Set<string>()];
+  const configs = new Set<string>();
+  const services = new Set<string>();
   simulation.onChange(() => {
     for (const { run: now } of Object.values(simulation.world().machines)) {
       if (now?.version.text !== talos) continue;

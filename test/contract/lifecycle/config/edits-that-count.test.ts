@@ -23,7 +23,8 @@ describe('what is listed beside a pinned image', () => {
   const { id } = schematicId({ customization: { systemExtensions: { officialExtensions: ['siderolabs/amd-ucode'] } } });
   const stock = 'installer: ghcr.io/siderolabs/installer:v1.13.9';
   const factory = (of: string): string => `factory.talos.dev/metal-installer/${of}:v1.13.9`;
-  const [error, warning] = [['error image-pinned'], ['warning image-pinned']];
+  const error = ['error image-pinned'];
+  const warning = ['warning image-pinned'];
 
   it.each([
     [`image: { ${stock} }`, []],

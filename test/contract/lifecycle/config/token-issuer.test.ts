@@ -2,7 +2,8 @@
 import { expect, test } from 'vitest';
 import { acceptingToken, homeLab } from '../../../support/home-lab.ts';
 
-const [FIRST, VIP] = ['https://10.0.4.11:6443', 'https://10.0.4.100:6443'];
+const FIRST = 'https://10.0.4.11:6443';
+const VIP = 'https://10.0.4.100:6443';
 const CONVERGED = { exit: 0, plan: { steps: [], differences: [] } };
 const confirmed = ['interrupt:cp-1'];
 

@@ -160,7 +160,8 @@ test('a reboot is not done before storage has its copies again', async () => {
 test('a resumed upgrade uncordons its node while storage is degraded', async () => {
   await putLonghorn('Volume', 'data', { status: { robustness: 'degraded' } });
   const text = FILE.replace('role: worker,', 'role: worker, talos: v1.13.9,');
-  const [kill, stop] = [new AbortController(), new AbortController()];
+  const kill = new AbortController();
+  const stop = new AbortController();
   running.simulation.onChange(() => void (running.simulation.view('w-1').machine.run?.installer && kill.abort()));
   await (await operatorWorld(text, { inside: running, confirmed: ['skip:gates'] })).apply(kill.signal);
   await running.clock.advance(600_000);

@@ -48,7 +48,8 @@ test.each(OPERATION_NAMES.filter((name) => !(name in EXCEPTIONS)))(
     const snapshot = await snapshotOf(world);
     await putLease(world);
     const objects = (): string => JSON.stringify(world.simulation.view('cp-1').cluster?.kubernetes.written);
-    const [before, since] = [objects(), world.clock.now()];
+    const before = objects();
+    const since = world.clock.now();
 
     const result = await run(world, name, snapshot);
 
@@ -87,7 +88,8 @@ test('the Node of a dead machine is not removed under a foreign Lease', async ()
 test('a restore takes over an expired Lease, and the Lease that the backup brings back', async () => {
   const world = await open();
   await putLease(world);
-  const [snapshot, lease] = [await snapshotOf(world), await leaseOf(world)];
+  const snapshot = await snapshotOf(world);
+  const lease = await leaseOf(world);
   await world.withKubernetes(async (session) => lease && session.deleteLease(PLACE, lease));
   await putLease(world, 2 * HOUR);
 

@@ -38,7 +38,9 @@ function cluster(controlPlanes: number, dead: readonly string[] = []) {
   };
 }
 
-const [single, three, survivor] = [cluster(1), cluster(3), cluster(3, ['cp-2', 'cp-3'])];
+const single = cluster(1);
+const three = cluster(3);
+const survivor = cluster(3, ['cp-2', 'cp-3']);
 
 /** Stops at the moment at which no living machine has etcd data any more, so a backup that exists then was taken before. */
 async function runUntilErased(world: OperatorWorld, operation: Operation) {
@@ -100,7 +102,8 @@ test.each([
 ])(
   '%s wipes a damaged database with the usual consents, which say so, but not one that the network hides',
   async (_, operation) => {
-    const [damaged, cutOff] = [await survivor.open(), await survivor.open()];
+    const damaged = await survivor.open();
+    const cutOff = await survivor.open();
     for (const method of ['EtcdSnapshot', 'Read'])
       damaged.simulation.faults.add({ machine: 'cp-1', method, fault: { kind: 'end-stream', afterMessages: 9 } });
     const hidden = await operatorWorld(homeCluster({ workers: 1 }), {

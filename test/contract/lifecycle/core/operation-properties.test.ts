@@ -49,7 +49,9 @@ test('with any operation, failed call or killed run, etcd stays one and keeps it
       const world = await operatorWorld({ text }, { inside: restore(), askConsent: async () => true });
       const { simulation, clock } = world;
       const broken = watchEtcd(simulation);
-      let [mayLoseQuorum, hasEnded, isFinished] = [false, false, false];
+      let mayLoseQuorum = false;
+      let hasEnded = false;
+      let isFinished = false;
 
       for (const { name, node, interruption } of attempts) {
         const apply = async (signal = new AbortController().signal) => {

@@ -55,12 +55,14 @@ describe.each(SECRET_NAMES)('with an outdated %s', (secret) => {
   const outdated = once(async () => withOtherSecret((await running()).bundle, secret, (await running()).now));
 
   test.each(OPERATION_NAMES)('%s says so before it changes anything, and sends it to no machine', async (name) => {
-    const [{ restore, snapshot }, bundle] = [await running(), await outdated()];
+    const { restore, snapshot } = await running();
+    const bundle = await outdated();
     const world = await operatorWorld(GROWN, {
       inside: { ...restore(), bundle },
       rotates: name === 'rotate' ? 'talos-ca' : undefined,
     });
-    const [operation, stop] = [anyOperation(name, 'w-1', snapshot), new AbortController()];
+    const operation = anyOperation(name, 'w-1', snapshot);
+    const stop = new AbortController();
     const { key = '', crt = key } = secretIn(bundle, secret) ?? {};
     const { simulation } = world;
     const holders = new Set<string>();

@@ -84,7 +84,8 @@ test.each<[string, Case]>([
 ])('%s', async (_, { text, says, confirmed = [], nodes, prepare }) => {
   const world = await edited(text, { confirmed }, running);
   await prepare?.(world);
-  const [before, work] = [world.changes(), nodes === undefined ? {} : { nodes: new Set(nodes) }];
+  const before = world.changes();
+  const work = nodes === undefined ? {} : { nodes: new Set(nodes) };
 
   const { plan } = await world.using((opened) => opened.plan(work, signal));
   const result = await world.using((opened) => opened.run(operations.apply(work), {}, signal));

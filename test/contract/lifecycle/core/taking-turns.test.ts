@@ -37,10 +37,8 @@ test('a control plane that somebody else drains is waited for, and of two runs t
     // Something was sent, so the Lease is held.
     if (kind === 'step-progress') told ??= before.otherRun();
   };
-  const [one, two] = [
-    await operatorWorld(text, { inside: before, computer: 'one', onEvent }),
-    await operatorWorld(text, { inside: before, computer: 'two', onEvent }),
-  ];
+  const one = await operatorWorld(text, { inside: before, computer: 'one', onEvent });
+  const two = await operatorWorld(text, { inside: before, computer: 'two', onEvent });
   const fewest = fewestVoters(before);
   const image = 'ghcr.io/siderolabs/installer:v1.13.8';
   await before.ask('cp-3', (session) => session.upgrade({ image }));

@@ -7,7 +7,9 @@ import { fileOf } from '../../../support/cluster-shape.ts';
 import { operatorWorld, type OperatorWorld, type WorldOptions } from '../../../support/example-world.ts';
 import { saveWorld } from '../../../support/saved-world.ts';
 
-const [FIRST, PATCH, MINOR] = ['v1.35.1', 'v1.35.4', 'v1.36.3'];
+const FIRST = 'v1.35.1';
+const PATCH = 'v1.35.4';
+const MINOR = 'v1.36.3';
 const PARTS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler', 'kube-proxy', 'kubelet'];
 const FINISHED = { exit: 0, plan: { steps: [], differences: [] } };
 

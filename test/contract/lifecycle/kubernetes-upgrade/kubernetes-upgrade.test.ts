@@ -174,7 +174,8 @@ test('what stands against a later stage is said before Talos is upgraded', async
   const planOf = async (kubernetes: string) =>
     (await (await world({ talos: 'v1.14.1', kubernetes }, { inside: before })).plan()).plan;
 
-  const [ahead, back] = [await planOf('v1.36.3'), await planOf('v1.34.1')];
+  const ahead = await planOf('v1.36.3');
+  const back = await planOf('v1.34.1');
 
   expect(ahead.steps.map(({ kind }) => kind)).toContain('upgrade');
   expect(JSON.stringify(ahead.findings)).toContain('a later stage will be refused: kubelet on cp-1 is started with');

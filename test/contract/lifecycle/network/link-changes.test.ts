@@ -46,7 +46,8 @@ test('a card that joins a bond loses its alias first, and a failed trial leaves 
       `{ name: bond0, bond: { mode: active-backup, deviceSelectors: [{ permanentAddr: "00:23:24:00:00:21" }] }, ${more} }`,
     );
   const world = await edited(bond('vlans: [{ vlanId: 41, addresses: [10.0.4.21/24] }]'));
-  const [before, seen] = [await activeText(world, 'w-1'), new Set<string>()];
+  const before = await activeText(world, 'w-1');
+  const seen = new Set<string>();
   const stop = world.simulation.onChange(() => {
     seen.add(/kind: LinkConfig\nname: (\w+)/.exec(world.simulation.view('w-1').run?.config?.text ?? '')?.[1] ?? 'none');
   });

@@ -39,7 +39,9 @@ async function openLab({
   file = wiring,
   from,
 }: { wiring?: Keys; file?: Keys; from?: { state: ReturnType<Simulation['world']>; now: number } } = {}) {
-  const [folder, clock, cluster] = [new CommandFolder(), createBusyClock(), await loadSound(fileWith(wiring))];
+  const folder = new CommandFolder();
+  const clock = createBusyClock();
+  const cluster = await loadSound(fileWith(wiring));
   if (from !== undefined) await sleep(clock, from.now - clock.now());
   const simulation = createSimulation({
     clock,
@@ -153,10 +155,8 @@ describe('ichor rebuild', () => {
     const { ichor, stop } = await running();
     await stop('w-1');
 
-    const [plain, givenUp] = [
-      await ichor('rebuild --node w-1 --dry-run --output json'),
-      await ichor('rebuild --node w-1 --dry-run --output json --confirm forget:w-1'),
-    ];
+    const plain = await ichor('rebuild --node w-1 --dry-run --output json');
+    const givenUp = await ichor('rebuild --node w-1 --dry-run --output json --confirm forget:w-1');
 
     expect(plain.text).toContain('"id": "power-on/w-1"');
     expect(plain.text).not.toContain('wipe-by-network');

@@ -180,7 +180,8 @@ test('while the endpoint is a lost control plane, the reboots of the workers are
 
 test('before an upgrade a snapshot that ends early is not kept: another member sends it, or no node is upgraded', async () => {
   const text = THREE.replace('v1.12.11', 'v1.13.9');
-  const [one, all] = [memorySnapshots(), memorySnapshots()];
+  const one = memorySnapshots();
+  const all = memorySnapshots();
   const withOne = await edited(text, { snapshots: one.snapshots, confirmed: ['w-1'] }, three);
   const withAll = await edited(text, { snapshots: all.snapshots, confirmed: ['w-1'] }, three);
   withOne.simulation.faults.add(endsEarly('EtcdSnapshot'));

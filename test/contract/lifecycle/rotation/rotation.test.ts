@@ -51,7 +51,8 @@ async function killAtEveryChange(site: SimulatedLab, command: string, afterKill:
   let said = '';
 
   for (let kills = 0; kills < 200; kills += 1) {
-    const [before, bundle] = [stateOf(site), lab.readFile('secrets.yaml')];
+    const before = stateOf(site);
+    const bundle = lab.readFile('secrets.yaml');
     const run = lab.start(command);
     const stopWatching = simulation.onChange(() => {
       if (stateOf(site) !== before) void run.stop('SIGKILL');
@@ -87,7 +88,8 @@ test.each([
       const stored = parseBundle(lab.readFile('secrets.yaml'));
       for (const value of secretValuesOf(stored)) given.add(value);
       const { run } = simulation.view('w-1');
-      const [active, staged] = [run?.config?.text, run?.stored];
+      const active = run?.config?.text;
+      const staged = run?.stored;
       expect(given.has(run?.config?.facts.secrets.trustdToken ?? before.trustdinfo.token)).toBe(true);
 
       // The worst moment for a power cut: the worker has staged a token that no control plane has yet.
@@ -193,7 +195,8 @@ test('a new Talos CA revokes the old talosconfig, and an encrypted bundle stays 
 
 test('a rotation that is refused leaves the bundle as it was', async () => {
   const { lab } = await simulatedLab({ workers: 1 });
-  const [file, bundle] = [lab.file, lab.readFile('secrets.yaml')];
+  const file = lab.file;
+  const bundle = lab.readFile('secrets.yaml');
   const refused = async (command: string, why: RegExp, code = 4): Promise<void> => {
     expect((await lab.ichor(command, code)).text).toMatch(why);
     expect(lab.readFile('secrets.yaml')).toBe(bundle);
@@ -259,7 +262,8 @@ test.each(['1.13.9', '1.14.1'] as const)(
     // The last patch disables discovery.
     lab.edit(({ patches }) => patches.pop());
     await lab.ichor('apply --yes');
-    const [plain, before] = [lab.file, parseBundle(lab.readFile('secrets.yaml'))];
+    const plain = lab.file;
+    const before = parseBundle(lab.readFile('secrets.yaml'));
     const refusal = 'KubeSpan is enabled for cp-1';
 
     lab.edit((file) => Object.assign(file.network, { kubeSpan: true }));

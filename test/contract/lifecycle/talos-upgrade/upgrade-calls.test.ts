@@ -8,7 +8,9 @@ const at = (talos: string, text = FILE): string => text.replace('v1.12.11', talo
 const SINGLE = FILE.replace(line('w-1', 21), '');
 const EXTENSION = 'image: { extensions: [iscsi-tools] }\n';
 const single = (talos: string, more = '') => once(() => broughtUp(at(talos, SINGLE) + more));
-const [on12, on13, on14] = [single('v1.12.11'), single('v1.13.8'), single('v1.14.1')];
+const on12 = single('v1.12.11');
+const on13 = single('v1.13.8');
+const on14 = single('v1.14.1');
 const confirmed = { confirmed: ['cp-1'] };
 const newer = () => edited(at('v1.13.9', SINGLE), confirmed, on13);
 const machineOf = (run: OperatorWorld, node = 'cp-1') => run.simulation.view(node).machine;

@@ -56,7 +56,8 @@ async function killed(
   only = CHANGING,
 ): Promise<RunResult | undefined> {
   const { faults } = world.simulation;
-  const [next, stop] = [faults.next.bind(faults), new AbortController()];
+  const next = faults.next.bind(faults);
+  const stop = new AbortController();
   let calls = 0;
   faults.next = (machine, method) => {
     if (calls >= nth) {
@@ -98,7 +99,7 @@ async function killedAtEveryCall(
         ]),
     );
 
-  for (let [runs, nth] = [0, 1]; runs < 120; runs += 1) {
+  for (let runs = 0, nth = 1; runs < 120; runs += 1) {
     const before = total();
     const result = await killed(world, operation(), nth);
     if (result !== undefined) return result;

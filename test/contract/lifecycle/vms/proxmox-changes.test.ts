@@ -124,7 +124,8 @@ test.each(['20GiB', '80%'])('a larger disk needs no reboot if EPHEMERAL is limit
 test('cores, memory, a PCI device and a TPM wait for the consent to a reboot, and then take one stop', async () => {
   const { edited, machine, admin, calls } = await running();
   const edit = { worker: 'cores: 6, memory: 8GiB, hostpci: [{ mapping: gpu, pcie: true }], tpm: true' };
-  const [{ boots }, updates] = [machine(), calls('update')];
+  const { boots } = machine();
+  const updates = calls('update');
 
   expect(await (await edited(edit)).apply()).toMatchObject({
     exit: 2,

@@ -33,7 +33,8 @@ test('machines are made, one at its fixed address from the first moment, the oth
   const world = await operatorWorld(file(`${CP}\n  w-1: { role: worker, address: dhcp, proxmox: { vmid: 311 } }`));
 
   const result = await world.apply();
-  const [plane, worker] = [await configOf(world, 301), await configOf(world, 311)];
+  const plane = await configOf(world, 301);
+  const worker = await configOf(world, 311);
 
   expect(result, result.message).toMatchObject({ exit: 0 });
   expect([plane['agent'], worker['agent']]).toEqual(['enabled=1', 'enabled=0']);

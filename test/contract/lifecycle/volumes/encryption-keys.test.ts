@@ -11,7 +11,8 @@ test('the only key of an encrypted volume goes only when the node has booted wit
       'serial: S21 } }',
       `serial: S21 } }, image: { secureboot: true }, volumes: { db: { size: 9GB, disk: nvme, encryption: { provider: luks2, keys: [${keys.join()}] } } }`,
     );
-  const [old, next] = ['{ slot: 0, nodeID: {} }', '{ slot: 1, tpm: {} }'];
+  const old = '{ slot: 0, nodeID: {} }';
+  const next = '{ slot: 1, tpm: {} }';
   const first = await operatorWorld({ text: file(old) });
   expect(await first.apply()).toMatchObject({ exit: 0 });
 

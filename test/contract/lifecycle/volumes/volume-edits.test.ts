@@ -343,7 +343,8 @@ test.each(
     ([to]) => to !== 'partition',
   ),
 )('an undeclared neighbour keeps its file when a partition becomes %s', async (to, documents) => {
-  const [neighbour, path] = [document('User', on('N1', 'maxSize: 1GiB'), 'next'), '/var/mnt/next/kept'];
+  const neighbour = document('User', on('N1', 'maxSize: 1GiB'), 'next');
+  const path = '/var/mnt/next/kept';
   const inside = await applied(FORMS.partition + neighbour, { inside: await withFile('partition') });
   inside.simulation.fault('cp-1', { kind: 'file', path });
   await applied(FORMS.partition, { inside });

@@ -91,7 +91,8 @@ test('the plan says why a volume that it offers to erase cannot grow, and the si
 });
 
 test('a volume does not grow into the place of a deleted one, unless that was the last', async () => {
-  const [data, last] = [{ size: '10GB' }, { size: '30GB' }];
+  const data = { size: '10GB' };
+  const last = { size: '30GB' };
   const { ichor, declare, partition } = await clusterWith({ data, gap: { size: '20GB' }, last });
   declare({ data, last });
   await ichor('apply --yes');
