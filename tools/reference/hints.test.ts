@@ -35,3 +35,10 @@ test('no step spells out that nothing was changed, since its run could not corre
 
   expect(spelt).toEqual([]);
 });
+
+test('no remedy spells out where a setting is edited, since the doctor could not reword that for a cluster without a file', () => {
+  const remedies = LINES.filter(({ file, text }) => file.startsWith('health/rules') && /^\s*remedy:/.test(text));
+
+  expect(remedies.length).toBeGreaterThan(100);
+  expect(remedies.filter(({ text }) => /\b(in|from|to) the (cluster )?file\b(?! system)/.test(text))).toEqual([]);
+});

@@ -448,7 +448,7 @@ test.each<[string, Change]>([
 
 test.each([
   ['shop/web-1', /^Correct the image of shop\/web-1 in the pod's manifest.*may lack it\.$/],
-  ['kube-system/web-1', /Correct the image or the mirror in the file/],
+  ['kube-system/web-1', /Correct the image or the mirror in the cluster file/],
 ])('a missing image names its pod %s, and where to correct it', (name, remedy) => {
   const failed = pod(name, 'ErrImagePull', 'failed to resolve reference "c": not found');
 

@@ -1,5 +1,6 @@
 /** Words the remedy for a setting if there is no cluster file: it names the node's own setting, and how to edit it there. */
 import { groupBy, nodeNames } from '../../base/node-names.ts';
+import { THE_FILE, YOUR_PATCHES } from '../file-terms.ts';
 import type { Evidence } from '../evidence.ts';
 import { settingName } from '../origin/match.ts';
 import { questionOf, type Trace, type Written } from '../origin/trace.ts';
@@ -15,6 +16,8 @@ interface Traced extends Trace {
   readonly problem: Problem;
   readonly evidence: Evidence;
 }
+
+const MACHINE_CONFIG = 'the machine config';
 
 /** The rules whose remedy is an edit of the machine config, although they list no setting. */
 const ALSO_EDITS: ReadonlySet<string> = new Set([
@@ -61,10 +64,8 @@ function asEditOfNode(remedy: Parts, edit: RemedyCommand): Parts {
 function inWordsOfConfig(text: string): string {
   return text
     .replaceAll(/`([^`]+)`/g, (whole, key: string) => SETTING_BEHIND_KEY.get(key) ?? whole)
-    .replaceAll(
-      /\b(in|of|from|to|If) (?:the (?:cluster )?file|the patches|a patch)(?! system)\b/g,
-      '$1 the machine config',
-    );
+    .replaceAll(THE_FILE, MACHINE_CONFIG)
+    .replaceAll(YOUR_PATCHES, MACHINE_CONFIG);
 }
 
 /** Nodes with the same settings share a clause. The entries of a list count as one setting, and so does a named document. */

@@ -4,11 +4,12 @@ import { driftOn, needsPrune } from '../../origin/trace.ts';
 import { conditional, inspect, type Remedy } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 const REMEDY: Remedy = [
   'To discard it, run ',
   conditional('ichor apply --prune --node NODE'),
-  '. To keep it, add its settings to the cluster file.',
+  `. To keep it, add its settings to ${THE_FILE}.`,
 ];
 
 export const configStaged: Rule = {

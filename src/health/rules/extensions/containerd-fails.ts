@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { crashesOf, combineFinders, inCrashes, onNodes } from '../../search.ts';
 import { inspect, thenApply } from '../../remedy.ts';
+import { YOUR_PATCHES } from '../../file-terms.ts';
 
 export const containerdFails: Rule = {
   id: 'containerd-fails',
@@ -12,7 +13,7 @@ export const containerdFails: Rule = {
   why: 'A fragment that was added to its config is invalid, or names a snapshotter that is not available. Or its data on the disk is damaged.',
   settings: ['machine.files', 'CRICustomizationConfig', 'machine.baseRuntimeSpecOverrides', 'CRIBaseRuntimeSpecConfig'],
   remedy: [
-    'Remove the containerd config fragment from the patches',
+    `Remove the containerd config fragment from ${YOUR_PATCHES}`,
     thenApply(),
     '. The Talos API works without containerd.',
   ],

@@ -3,6 +3,7 @@ import { lastingFailures } from '../../failing-controllers.ts';
 import { lastQuotedLines, logSinceChange, onNodes } from '../../search.ts';
 import { thenApply } from '../../remedy.ts';
 import { KERNEL_MODULES } from '../settings.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 export const moduleNotLoaded: Rule = {
   id: 'module-not-loaded',
@@ -12,7 +13,7 @@ export const moduleNotLoaded: Rule = {
   why: 'The config lists the module, but its name or a parameter is wrong, or the image lacks the extension that provides it.',
   settings: KERNEL_MODULES,
   remedy: [
-    "Correct the module's name, add its extension to the cluster file, or remove the module",
+    `Correct the module's name, add its extension to ${THE_FILE}, or remove the module`,
     thenApply('. Then run '),
     '.',
   ],

@@ -2,6 +2,7 @@ import type { Rule } from '../../rule.ts';
 import { failedPulls, onAnyNode, podsWithFailedPull } from '../../search.ts';
 import { thenApply } from '../../remedy.ts';
 import { MIRRORS, IMAGES, WORKLOAD_OBJECTS } from '../settings.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 export const imageNotFound: Rule = {
   id: 'image-not-found',
@@ -12,7 +13,7 @@ export const imageNotFound: Rule = {
   why: 'Its name or tag is wrong, or a mirror lacks it. A mirror whose URL has a path needs `overridePath`, and then `/v2` in that path.',
   settings: [...MIRRORS, ...IMAGES],
   objects: { kinds: WORKLOAD_OBJECTS },
-  remedy: "Correct the image or the mirror in the file, or in the pod's manifest.",
+  remedy: `Correct the image or the mirror in ${THE_FILE}, or in the pod's manifest.`,
   texts: { containerd: ['failed to resolve reference …: not found', 'failed to resolve image …: not found'] },
   find: onAnyNode((node, evidence, matches) => {
     const pulls = failedPulls(node, evidence, matches);

@@ -2,6 +2,7 @@ import type { Rule } from '../../rule.ts';
 import { onAnyNode, failedPulls, possibleCausesOfDial } from '../../search.ts';
 import { thenApply } from '../../remedy.ts';
 import { ifQuoted, MIRRORS, HOST_ENTRIES, IMAGES, WORKLOAD_OBJECTS } from '../settings.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 export const registryUnreachable: Rule = {
   id: 'registry-unreachable',
@@ -14,7 +15,7 @@ export const registryUnreachable: Rule = {
   settings: [...MIRRORS, ...ifQuoted(...HOST_ENTRIES), ...IMAGES],
   objects: { kinds: WORKLOAD_OBJECTS },
   remedy: [
-    'Bring the registry back, open the firewall, or correct the mirror in the file',
+    `Bring the registry back, open the firewall, or correct the mirror in ${THE_FILE}`,
     thenApply(' and run '),
     '.',
   ],

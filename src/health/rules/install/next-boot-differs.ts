@@ -2,6 +2,7 @@ import { nextBootText } from '../../../observe/facts/boot-entries.ts';
 import { cure } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 export const nextBootDiffers: Rule = {
   id: 'next-boot-differs',
@@ -11,7 +12,7 @@ export const nextBootDiffers: Rule = {
   title: 'The next boot starts another image',
   why: 'An upgrade has made its image the default. The node has not rebooted yet, or the old image was chosen in the boot menu, which holds for one boot. A power cut starts the new image, even if that does not boot.',
   settings: [],
-  remedy: ['Keep an image that boots in the cluster file, and run ', cure('ichor apply'), '.'],
+  remedy: [`Keep an image that boots in ${THE_FILE}, and run `, cure('ichor apply'), '.'],
   find: onNodes(({ facts: { bootEntries, stage } }) => {
     if (bootEntries === undefined || bootEntries.next === bootEntries.booted) return false;
     // An upgrade or a rollback changes the default just before its reboot.

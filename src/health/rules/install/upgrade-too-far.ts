@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { conditional } from '../../remedy.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 export const upgradeTooFar: Rule = {
   id: 'upgrade-too-far',
@@ -7,7 +8,7 @@ export const upgradeTooFar: Rule = {
   title: 'The installer does not support this upgrade path',
   why: 'One Talos upgrade can span only a few minor versions.',
   remedy: [
-    'Set the target version in the cluster file: ',
+    `Set the target version in ${THE_FILE}: `,
     conditional('ichor apply'),
     ' goes through the versions in between.',
   ],

@@ -1,6 +1,7 @@
 import { conditional, thenApply } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 const TAINT = 'node-role.kubernetes.io/control-plane';
 
@@ -14,9 +15,9 @@ export const allNodesTainted: Rule = {
   why: 'Every Node has the control plane taint, so only pods that tolerate it can be scheduled.',
   settings: ['cluster.allowSchedulingOnControlPlanes', 'KubeNodeConfig.taints'],
   remedy: [
-    'Set `scheduling: true` in the file, or add a worker',
+    `Set \`scheduling: true\` in ${THE_FILE}, or add a worker`,
     thenApply(),
-    '. If the file has that setting already, run ',
+    `. If ${THE_FILE} has that setting already, run `,
     conditional('kubectl taint nodes --all', `${TAINT}-`),
     '.',
   ],

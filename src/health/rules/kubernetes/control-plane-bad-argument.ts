@@ -2,6 +2,7 @@ import type { Rule } from '../../rule.ts';
 import { refusalsOf } from '../../refusals.ts';
 import { thenApply } from '../../remedy.ts';
 import { API_SERVER, CONTROLLER_MANAGER, SCHEDULER, staticPodSettings } from '../settings.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 const REFUSALS = refusalsOf(/^kube-/);
 
@@ -14,7 +15,7 @@ export const controlPlaneBadArgument: Rule = {
   why: 'An entry of its `extraArgs` is misspelt, has a wrong value, or does not exist in this version of Kubernetes.',
   settings: [...API_SERVER, ...CONTROLLER_MANAGER, ...SCHEDULER],
   remedy: [
-    'Correct or remove the argument in the cluster file',
+    `Correct or remove the argument in ${THE_FILE}`,
     thenApply(),
     '. That works while the Kubernetes API is down.',
   ],

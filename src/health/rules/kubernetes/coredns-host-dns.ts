@@ -3,6 +3,7 @@ import type { Rule } from '../../rule.ts';
 import { nodeNamed } from '../../search.ts';
 import { conditional, thenApply } from '../../remedy.ts';
 import { HOST_DNS } from '../settings.ts';
+import { YOUR_PATCHES } from '../../file-terms.ts';
 
 const RECENT_MS = 2 * 60_000;
 
@@ -16,7 +17,7 @@ export const corednsHostDns: Rule = {
   why: "Talos forwards cluster DNS to 169.254.116.108, which Cilium's BPF masquerading does not route.",
   settings: HOST_DNS,
   remedy: [
-    'Set `hostDNS.forwardKubeDNSToHost: false` in a patch: under `machine.features`, or from Talos 1.14 on in ResolverConfig',
+    `Set \`hostDNS.forwardKubeDNSToHost: false\` in ${YOUR_PATCHES}: under \`machine.features\`, or from Talos 1.14 on in ResolverConfig`,
     thenApply('. Run '),
     '.',
   ],

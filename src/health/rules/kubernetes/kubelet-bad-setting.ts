@@ -3,6 +3,7 @@ import { refusalsOf } from '../../refusals.ts';
 import { thenApply } from '../../remedy.ts';
 import { combineFinders, lastQuotedLines, logSinceChange, onNodes } from '../../search.ts';
 import { KUBELET_OPTIONS } from '../settings.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 const REFUSALS = refusalsOf(/^kubelet$/);
 const SPEC_ERROR = /KubeletSpecController.*"(error (?:merging arguments|creating kubelet configuration): .*)"/;
@@ -21,7 +22,7 @@ export const kubeletBadSetting: Rule = {
   title: 'The kubelet rejects a setting',
   why: 'An entry of its `extraArgs` or `extraConfig` is misspelt, has a wrong value, or does not exist in this version of Kubernetes.',
   settings: KUBELET_OPTIONS,
-  remedy: ['Correct or remove the setting in the cluster file', thenApply(), '.'],
+  remedy: [`Correct or remove the setting in ${THE_FILE}`, thenApply(), '.'],
   texts: {
     kubelet: [
       'failed to parse kubelet flag',

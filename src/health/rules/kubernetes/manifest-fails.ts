@@ -2,6 +2,7 @@ import type { Component, Rule } from '../../rule.ts';
 import { lastQuotedLines, logSinceChange, onNodes, possibleCausesOfDial } from '../../search.ts';
 import { thenApply } from '../../remedy.ts';
 import { INLINE_MANIFESTS, EXTRA_MANIFESTS } from '../settings.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 /** These failures are etcd's, whatever the manifests hold. */
 const ETCD_FAILURE = /error creating etcd (client|session)|database space exceeded/;
@@ -15,7 +16,7 @@ export const manifestFails: Rule = {
   title: 'Talos cannot fetch or apply one of its manifests',
   why: 'A URL in `extraManifests` is wrong or unreachable, or an inline manifest is invalid.',
   settings: [...EXTRA_MANIFESTS, ...INLINE_MANIFESTS],
-  remedy: ['Correct or remove the manifest in the file', thenApply(), '.'],
+  remedy: [`Correct or remove the manifest in ${THE_FILE}`, thenApply(), '.'],
   texts: {
     talos: [
       'k8s.ExtraManifestController … error downloading',

@@ -1,8 +1,9 @@
 import { thenApply, type Remedy } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 export const INSTALL_METRICS_SERVER: Remedy = [
-  'Remove a metrics-server that you installed yourself, write `features: { metrics-server: { install: true } }` in the file',
+  `Remove a metrics-server that you installed yourself, write \`features: { metrics-server: { install: true } }\` in ${THE_FILE}`,
   thenApply(),
   '. That also gives the kubelets certificates that it trusts.',
 ];

@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { inFindings } from '../../search.ts';
 import { conditional } from '../../remedy.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 export const nodeLeftOver: Rule = {
   id: 'node-left-over',
@@ -10,6 +11,6 @@ export const nodeLeftOver: Rule = {
   title: 'Kubernetes has a Node that is not in the cluster file',
   why: 'Talos never deletes Nodes. A Node stays behind when a machine is removed or its hostname changes.',
   settings: [],
-  remedy: ['Remove the Node with ', conditional('ichor remove NAME'), ', or add it to the cluster file.'],
+  remedy: ['Remove the Node with ', conditional('ichor remove NAME'), `, or add it to ${THE_FILE}.`],
   find: inFindings('node-unnamed'),
 };

@@ -4,6 +4,7 @@ import type { Evidence, TroubledPod } from '../../evidence.ts';
 import { conditional, inspect, thenApply } from '../../remedy.ts';
 import { taintSettings, WORKLOAD_OBJECTS } from '../settings.ts';
 import { isFaultTaint } from '../../object-facts.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 const CONTROL_PLANE_TAINT = 'node-role.kubernetes.io/control-plane';
 
@@ -17,7 +18,11 @@ export const podUnschedulable: Rule = {
   why: 'The scheduler says why: taints, too little CPU or memory, or a volume on another node. Control planes run no workloads by default.',
   settings: [],
   objects: { kinds: WORKLOAD_OBJECTS },
-  remedy: ['Add a worker, or set `scheduling: true` in the file', thenApply(), ". Otherwise lower the pod's requests."],
+  remedy: [
+    `Add a worker, or set \`scheduling: true\` in ${THE_FILE}`,
+    thenApply(),
+    ". Otherwise lower the pod's requests.",
+  ],
   texts: { other: ['nodes are available'] },
   find(evidence) {
     const unscheduled = onPods(

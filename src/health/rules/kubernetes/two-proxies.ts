@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
 import { cure } from '../../remedy.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 export const twoProxies: Rule = {
   id: 'two-proxies',
@@ -13,7 +14,7 @@ export const twoProxies: Rule = {
   remedy: [
     'Run ',
     cure('kubectl -n kube-system delete daemonset kube-proxy'),
-    ', and keep `kubeProxy: false` in the file.',
+    `, and keep \`kubeProxy: false\` in ${THE_FILE}.`,
   ],
   find: onCluster(
     ({ kubernetes }) =>

@@ -3,6 +3,7 @@ import { conditional } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 import { HOSTNAME } from '../../../talos/settings/rows/network.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 export const hostnameChanged: Rule = {
   id: 'hostname-changed',
@@ -33,7 +34,7 @@ export const hostnameChanged: Rule = {
       remedy: [
         'Run ',
         { ...conditional('ichor apply'), confirm: [`rename:${name}`] },
-        `, which reboots the node as ${wanted}. To keep the new name, rename the node in the cluster file instead.`,
+        `, which reboots the node as ${wanted}. To keep the new name, rename the node in ${THE_FILE} instead.`,
       ],
     };
   }),

@@ -6,12 +6,13 @@ import { controlPlaneEvidence, onAnyNode } from '../../search.ts';
 import { failedDials } from '../../messages/failed-dials.ts';
 import { asUnreachable } from '../unreachable.ts';
 import { conditional, inspect, thenApply, type Remedy } from '../../remedy.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 const CHECKS = ['Check power, cable and console: ', inspect('ichor runbook NODE'), '.'];
 
 const USUAL: Remedy = [
   ...CHECKS,
-  " To replace a dead machine, put the new one's identity in the file",
+  ` To replace a dead machine, put the new one's identity in ${THE_FILE}`,
   thenApply(' and run '),
   '.',
 ];

@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { combineFinders, inFindings, onAnyNode } from '../../search.ts';
 import { inspect } from '../../remedy.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 export const otherMachine: Rule = {
   id: 'other-machine',
@@ -12,7 +13,7 @@ export const otherMachine: Rule = {
   settings: [],
   remedy: [
     inspect('ichor discover'),
-    " shows which machine has which address. Free the address, or correct the node's identity in the file.",
+    ` shows which machine has which address. Free the address, or correct the node's identity in ${THE_FILE}.`,
   ],
   find: combineFinders(
     onAnyNode(({ reached }) => reached.kind === 'mistaken' && { evidence: [`${reached.address}: ${reached.why}`] }),

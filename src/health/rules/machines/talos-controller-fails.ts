@@ -4,6 +4,7 @@ import { conditional, inspect, thenApply } from '../../remedy.ts';
 import { COMPONENTS, type Detection, type Rule } from '../../rule.ts';
 import { isUp, OWN_FAULT } from '../../search.ts';
 import { FIREWALL } from '../settings.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 /** The controllers that put these settings into effect, so that their failure leaves the config unmet. */
 const SETTINGS: Readonly<Record<string, readonly string[]>> = {
@@ -23,7 +24,7 @@ export const talosControllerFails: Rule = {
   why: 'Talos starts it again and again. Until it succeeds, what it manages may not follow the config.',
   settings: [],
   remedy: [
-    'If the error names a setting, correct it in the cluster file',
+    `If the error names a setting, correct it in ${THE_FILE}`,
     thenApply(),
     '. If that setting is right or gone, run ',
     conditional('ichor reboot NODE'),

@@ -3,6 +3,7 @@ import { onNodes } from '../../search.ts';
 import { thenApply } from '../../remedy.ts';
 import { TIME } from '../settings.ts';
 import { timeHint } from '../../../catalog/time.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 export const timeNotSynced: Rule = {
   id: 'time-not-synced',
@@ -21,7 +22,7 @@ export const timeNotSynced: Rule = {
       problem && {
         evidence: [problem.message],
         ...(problem.hint === timeHint(true) && {
-          remedy: [`${problem.hint} Make any edit in the file`, thenApply(), '.'],
+          remedy: [`${problem.hint} Make any edit in ${THE_FILE}`, thenApply(), '.'],
         }),
       }
     );

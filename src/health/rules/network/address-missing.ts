@@ -3,6 +3,7 @@ import { ipsOf, onNodes } from '../../search.ts';
 import { conditional, inspect } from '../../remedy.ts';
 import { staleAddressLines } from './address-changed.ts';
 import { pendingOn } from '../../pending-edits.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 export const addressMissing: Rule = {
   id: 'address-missing',
@@ -39,7 +40,7 @@ export const addressMissing: Rule = {
             severity: 'error',
             mayPass: true,
             remedy: [
-              'Check `link` in the file, and the cable. ',
+              `Check \`link\` in ${THE_FILE}, and the cable. `,
               inspect('ichor discover'),
               ' lists the links of the machine.',
             ],

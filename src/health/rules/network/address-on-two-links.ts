@@ -2,6 +2,7 @@ import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 import { thenApply } from '../../remedy.ts';
 import { linkSettings } from '../settings.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 export const addressOnTwoLinks: Rule = {
   id: 'address-on-two-links',
@@ -10,7 +11,7 @@ export const addressOnTwoLinks: Rule = {
   title: 'One address is on several links',
   why: 'A link selector matches more than one network card, so replies leave by the wrong one.',
   settings: [...linkSettings('addresses'), 'LinkAliasConfig'],
-  remedy: ['Select the link by `mac` in the file', thenApply(), '.'],
+  remedy: [`Select the link by \`mac\` in ${THE_FILE}`, thenApply(), '.'],
   find: onNodes(({ addresses = [] }) => ({
     evidence: addresses.flatMap(({ address, linkName }, index) => {
       const first = addresses.slice(0, index).find((other) => other.address === address);

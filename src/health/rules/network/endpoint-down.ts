@@ -3,15 +3,16 @@ import { namesOf, nodeAt, onCluster, controlPlaneEvidence } from '../../search.t
 import type { ClientFailure } from '../../condition.ts';
 import { thenApply } from '../../remedy.ts';
 import { FIREWALL } from '../settings.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 const FAILURE_TEXTS: Partial<Record<ClientFailure, Pick<Detection, 'message' | 'remedy'>>> = {
   unresolved: {
     message: "This computer cannot resolve the endpoint's name",
-    remedy: 'Add a DNS record for the endpoint, or correct `endpoint` in the cluster file.',
+    remedy: `Add a DNS record for the endpoint, or correct \`endpoint\` in ${THE_FILE}.`,
   },
   name: {
     message: "The certificate at the endpoint lacks the endpoint's name",
-    remedy: ['Add the name to `certSANs` in the file', thenApply(), '.'],
+    remedy: [`Add the name to \`certSANs\` in ${THE_FILE}`, thenApply(), '.'],
   },
   certificate: {
     message: 'The endpoint does not present a valid certificate for this cluster',

@@ -2,6 +2,7 @@ import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 import { thenApply } from '../../remedy.ts';
 import { linkSettings } from '../settings.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 export const linkMissing: Rule = {
   id: 'link-missing',
@@ -10,7 +11,7 @@ export const linkMissing: Rule = {
   title: 'The config names a network link that the node does not have',
   why: 'Talos ignores the settings of a missing link. Names such as eth0 differ between machines, and change with firmware.',
   settings: linkSettings('addresses'),
-  remedy: ['Select the link by `mac` in the file', thenApply(), '.'],
+  remedy: [`Select the link by \`mac\` in ${THE_FILE}`, thenApply(), '.'],
   find: onNodes(({ config, links, isContainer }) => ({
     evidence:
       links === undefined || isContainer

@@ -3,6 +3,7 @@ import { blockedInboundPorts, isLossy } from '../../facts.ts';
 import { ipsOf, nodeAt, onNodes } from '../../search.ts';
 import { thenApply } from '../../remedy.ts';
 import { linkSettings } from '../settings.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 /** The payload size from which a packet counts as full: the smallest MTU that IPv6 allows, minus the headers. */
 const FULL_PACKET = 1_200;
@@ -16,7 +17,7 @@ export const mtuTooLarge: Rule = {
   why: "Connections are established, but stall at the first full-size packet. The node's MTU is larger than the switch, the VLAN or a tunnel carries.",
   settings: linkSettings('mtu'),
   remedy: [
-    'Check the MTU of the links and switch ports of both nodes. Raise it along the path, or lower `mtu` in the file',
+    `Check the MTU of the links and switch ports of both nodes. Raise it along the path, or lower \`mtu\` in ${THE_FILE}`,
     thenApply(' and run '),
     '.',
   ],

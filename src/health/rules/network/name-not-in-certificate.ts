@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { inLogs } from '../../search.ts';
 import { thenApply } from '../../remedy.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 export const nameNotInCertificate: Rule = {
   id: 'name-not-in-certificate',
@@ -9,7 +10,7 @@ export const nameNotInCertificate: Rule = {
   title: "The API's certificate lacks the name that the client connects to",
   why: "The name or address was added after the certificate's names were set.",
   settings: ['cluster.apiServer.certSANs', 'KubeAPIServerConfig.certExtraSANs'],
-  remedy: ['Add the name to `certSANs` in the cluster file', thenApply(), '. No reboot is needed.'],
+  remedy: [`Add the name to \`certSANs\` in ${THE_FILE}`, thenApply(), '. No reboot is needed.'],
   texts: { talos: ['certificate is valid for …, not'] },
   find: inLogs('kubelet', 'controller-runtime'),
 };

@@ -3,6 +3,7 @@ import { blockedInboundPorts, describeService } from '../../facts.ts';
 import { onNodes } from '../../search.ts';
 import { nodeNames } from '../../../base/node-names.ts';
 import { FIREWALL } from '../settings.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 const KUBELET_PORT = 10_250;
 
@@ -14,8 +15,7 @@ export const portBlocked: Rule = {
   title: 'Nodes cannot connect to a port of another node',
   why: 'The node is up, and packets to this port are dropped: by its ingress firewall, by a firewall between the nodes, or by port isolation on the switch.',
   settings: FIREWALL,
-  remedy:
-    "Allow the port between the nodes: in the switch, the hypervisor's firewall, or the NetworkRuleConfig patches of the file.",
+  remedy: `Allow the port between the nodes: in the switch, the hypervisor's firewall, or the NetworkRuleConfig patches of ${THE_FILE}.`,
   texts: { other: ['dial tcp …:2380: i/o timeout'] },
   find: onNodes((node, evidence) => {
     const blocked = blockedInboundPorts(node, evidence);

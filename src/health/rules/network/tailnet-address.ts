@@ -2,6 +2,7 @@ import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 import { thenApply } from '../../remedy.ts';
 import { NODE_IP, ETCD_SUBNETS } from '../settings.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 export const tailnetAddress: Rule = {
   id: 'tailnet-address',
@@ -11,7 +12,7 @@ export const tailnetAddress: Rule = {
   title: "Kubernetes or etcd uses the node's tailnet address",
   why: 'Talos chose the tailnet address because no subnet is pinned. The cluster then fails whenever the tailnet does.',
   settings: [...NODE_IP, ...ETCD_SUBNETS],
-  remedy: ['Set `network.subnet` in the file', thenApply(), '.'],
+  remedy: [`Set \`network.subnet\` in ${THE_FILE}`, thenApply(), '.'],
   find: onNodes(({ addresses = [], facts, wanted }) => ({
     evidence: addresses.flatMap(({ linkName, address }) => {
       const ip = address.replace(/\/.*/, '');

@@ -4,6 +4,7 @@ import { onCluster } from '../../search.ts';
 import type { Evidence } from '../../evidence.ts';
 import type { Rule } from '../../rule.ts';
 import { cure } from '../../remedy.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 export const manifestObjectMissing: Rule = {
   id: 'manifest-object-missing',
@@ -16,7 +17,7 @@ export const manifestObjectMissing: Rule = {
   remedy: [
     'Run ',
     cure('ichor apply'),
-    ', which restores it. If it was deleted on purpose, disable it in the cluster file.',
+    `, which restores it. If it was deleted on purpose, disable it in ${THE_FILE}.`,
   ],
   fails: 'status',
   find: onCluster((evidence) => {

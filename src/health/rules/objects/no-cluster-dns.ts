@@ -1,6 +1,7 @@
 import { inspect, thenApply } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 import { namesOf, onCluster } from '../../search.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 export const noClusterDns: Rule = {
   id: 'no-cluster-dns',
@@ -14,7 +15,7 @@ export const noClusterDns: Rule = {
   why: 'Pods cannot resolve any name, not even those of Services.',
   objects: { kinds: ['Service', 'Deployment'], of: 'coredns' },
   remedy: [
-    "If the kubelet's `clusterDNS` is wrong, correct it. If CoreDNS is off in the file, turn it on or install your own DNS server",
+    `If the kubelet's \`clusterDNS\` is wrong, correct it. If CoreDNS is off in ${THE_FILE}, turn it on or install your own DNS server`,
     thenApply('. Then run '),
     '. Otherwise ',
     inspect('kubectl -n kube-system describe service kube-dns'),

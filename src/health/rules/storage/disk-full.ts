@@ -7,9 +7,10 @@ import { kubeletArgs, kubeletConfig } from '../settings.ts';
 import type { FolderSize } from '../../evidence.ts';
 import { fullMounts } from '../../facts.ts';
 import { removeHostFile } from '../host-files.ts';
+import { YOUR_PATCHES } from '../../file-terms.ts';
 
 const THRESHOLDS = Object.entries(EARLY_IMAGE_CLEARING).map(([key, value]) => `\`${key}: ${value}\``);
-const CLEAR_IMAGES = [`give the kubelet ${THRESHOLDS.join(' and ')} in a patch`, thenApply(), '.'];
+const CLEAR_IMAGES = [`give the kubelet ${THRESHOLDS.join(' and ')} in ${YOUR_PATCHES}`, thenApply(), '.'];
 const ENLARGE = " Otherwise enlarge the disk, or move pods' data to a volume of its own.";
 const IMAGES = '/var/lib/containerd';
 const CONTENTS: ReadonlyMap<string, string> = new Map([

@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { onNodes, ofVolumes } from '../../search.ts';
 import { waitsForInstall } from '../../../observe/symptoms/machine.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 export const volumeFails: Rule = {
   id: 'volume-fails',
@@ -11,7 +12,7 @@ export const volumeFails: Rule = {
   title: 'A volume has failed',
   why: "Talos' message names the reason.",
   settings: ['UserVolumeConfig', 'VolumeConfig'],
-  remedy: "Check the disk, and the volume's size and selector in the cluster file.",
+  remedy: `Check the disk, and the volume's size and selector in ${THE_FILE}.`,
   texts: { talos: ['multiple disks matched … for disk volume'] },
   find: onNodes(({ facts }) =>
     ofVolumes(

@@ -2,6 +2,7 @@ import type { NodeEvidence } from '../../evidence.ts';
 import type { Detection, Rule } from '../../rule.ts';
 import { inVolumes } from '../../search.ts';
 import { inspect, thenApply } from '../../remedy.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 /** The paths that a node's list of disks is certain to have. */
 const WHOLE_DISK = /^\/dev\/((sd|vd|xvd)[a-z]+|nvme\d+n\d+|disk\/by-id\/(?!.*-part\d+$).+)$/;
@@ -16,7 +17,7 @@ export const volumeWithoutDisk: Rule = {
   settings: ['UserVolumeConfig', 'VolumeConfig'],
   remedy: [
     inspect('ichor discover'),
-    " lists the disks. Reconnect a missing disk, or correct the volume's `disk` in the file",
+    ` lists the disks. Reconnect a missing disk, or correct the volume's \`disk\` in ${THE_FILE}`,
     thenApply(),
     '.',
   ],

@@ -3,6 +3,7 @@ import { onCluster } from '../../search.ts';
 import { kubernetesVersions } from '../../facts.ts';
 import { cure, thenApply } from '../../remedy.ts';
 import { activityText } from '../../../kubernetes/version-owners.ts';
+import { THE_FILE } from '../../file-terms.ts';
 
 export const kubernetesUpgradeUnfinished: Rule = {
   id: 'kubernetes-upgrade-unfinished',
@@ -28,7 +29,7 @@ export const kubernetesUpgradeUnfinished: Rule = {
       evidence: behind,
       ...(newer !== undefined && {
         remedy: [
-          `Set \`kubernetes: ${newer}\` in the cluster file, unless you want a downgrade`,
+          `Set \`kubernetes: ${newer}\` in ${THE_FILE}, unless you want a downgrade`,
           thenApply('. Then run '),
           '.',
         ],
