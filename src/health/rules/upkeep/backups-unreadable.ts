@@ -1,6 +1,9 @@
 import type { Rule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
 
+const VOLUME_REMEDY =
+  'Check `backup.to` and its credentials. If the password is missing or wrong, get its file from Git (docs/guide/volume-backup.md).';
+
 export const backupsUnreadable: Rule = {
   id: 'backups-unreadable',
   component: 'upkeep',
@@ -12,6 +15,8 @@ export const backupsUnreadable: Rule = {
   find: onCluster(({ backups, volumeBackups }) => {
     const why = backups?.listed.kind === 'unread' ? backups.listed.why : volumeBackups?.whyUnread;
 
-    return why !== undefined && { evidence: [why] };
+    if (why === undefined) return false;
+
+    return { evidence: [why], ...(backups?.listed.kind !== 'unread' && { remedy: VOLUME_REMEDY }) };
   }),
 };
