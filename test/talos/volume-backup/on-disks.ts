@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { expect } from 'vitest';
 import { publishImages } from '../cluster/images.ts';
-import { VM } from '../cluster/site.ts';
+import { addressOf, VM } from '../cluster/site.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
 import { runStages } from '../lab/stages.ts';
@@ -26,8 +26,12 @@ export const vmVolumeBackup: Scenario = {
 async function installOnDisk(lab: Lab): Promise<void> {
   const keys = await prepareVolumeBackup(lab.real);
   publishImages(join(lab.folder, 'registry'), [await smallResticImage()]);
+  // The stand-in for flannel does not masquerade, so the store needs a route to the pods.
+  await lab.real.output('ip', 'route', 'replace', '10.244.0.0/16', 'via', addressOf(VM.name));
+  await installProvisioner(lab);
+
   lab.edit((file) => {
-    Object.assign(file, keys);
+    Object.assign(file, keys, { features: { 'local-path': {}, 'volume-backup': { install: true } } });
     Object.assign(file.nodes['cp-1'] ?? {}, { features: { 'local-path': false } });
   });
   editVm(lab, { 'local-path-provisioner': ON_DATA_DISK }, 'volumes');
@@ -36,6 +40,21 @@ async function installOnDisk(lab: Lab): Promise<void> {
   await startDiary(lab);
   await lab.eventually(async () => lab.writeFile('diary.sum', await diarySum(lab)), BOOT_MS);
   expect(await runNightlyJob(lab.real, VM.name)).toBe(true);
+}
+
+/** Ichor's test of local-path needs `podImages.test`, which also turns on the pod probe. This machine's pods reach no Service, so that would fail. */
+async function installProvisioner(lab: Lab): Promise<void> {
+  const nodePathMap = [{ node: 'DEFAULT_PATH_FOR_NON_LISTED_NODES', paths: ['/var/mnt/local-path-provisioner'] }];
+  const manifest = lab
+    .readFile('local-path.yaml')
+    .replace("'{}'", `'${JSON.stringify({ nodePathMap })}'`)
+    .replace(
+      '{ name: local-path-storage }',
+      '{ name: local-path-storage, labels: { pod-security.kubernetes.io/enforce: privileged } }',
+    );
+
+  lab.writeFile('provisioner.yaml', manifest);
+  await lab.real.output('kubectl', 'apply', '--filename', 'provisioner.yaml');
 }
 
 async function replaceDisk(lab: Lab): Promise<void> {
@@ -76,7 +95,11 @@ async function startDiary({ witness }: Lab): Promise<void> {
     apiVersion: 'v1',
     kind: 'PersistentVolumeClaim',
     metadata,
-    spec: { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '100Mi' } } },
+    spec: {
+      storageClassName: 'local-path',
+      accessModes: ['ReadWriteOnce'],
+      resources: { requests: { storage: '100Mi' } },
+    },
   });
   await witness.put('/apis/apps/v1/namespaces/default/deployments/diary', {
     apiVersion: 'apps/v1',
