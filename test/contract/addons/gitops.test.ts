@@ -1,5 +1,6 @@
 /** The GitOps tool of the cluster file on simulated machines, as the user sees it. */
 import { expect, test } from 'vitest';
+import { outcomeOf } from '../../../src/lifecycle/core/step/step-kind.ts';
 import type { AddonSources } from '../../../src/addons/sources.ts';
 import { simulatedAddons } from '../../../src/app/runs/addon-sources.ts';
 import { parseObjectPath } from '../../../src/sim/cluster/kinds.ts';
@@ -44,8 +45,9 @@ test('Argo CD is installed after the network, and the run ends after its first s
 
   expect(result.exit, result.message).toBe(0);
   expect(end).toMatchObject({
-    evidence: expect.stringMatching(/first sync is only simulated.*argocd-initial-admin-secret/),
+    evidence: expect.stringContaining('first sync is only simulated'),
   });
+  expect(result.outcomes.map(({ step }) => outcomeOf(step).next).join()).toContain('argocd-initial-admin-secret');
   expect(installed).toContainEqual(
     expect.objectContaining({
       kind: 'Application',

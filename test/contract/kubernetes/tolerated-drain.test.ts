@@ -4,7 +4,7 @@ import { simulatedLab } from '../../support/simulated-lab.ts';
 import { at, dnsNodes, listAt, nodeObject } from '../../talos/lab/facts.ts';
 import type { Lab } from '../../talos/lab/lab.ts';
 
-const TOLERANT = { tolerations: [{ operator: 'Exists' }] };
+const TOLERANT = { tolerations: [{ key: 'node-role.kubernetes.io/control-plane', operator: 'Exists' }] };
 
 /** Starts one pod on the worker, with a budget that never lets it go. */
 async function deployGuarded(lab: Lab, app: string, spec: object): Promise<void> {

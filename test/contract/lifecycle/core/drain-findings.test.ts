@@ -72,7 +72,7 @@ const MAYBE = 'w-1: the data of these claims is on one of its disks, and may be 
 test.each([
   ['an upgrade names storage that is not complete', ['v1.13.8', 'v1.13.9'], ['drain-storage']],
   ['a rename names the volumes that are bound to the name', ['w-1:', 'w-9:'], ['volumes-bound']],
-  ['a smaller volume names the claim on it', ['40GB', '20GB'], ['drain-storage', 'volumes-lost']],
+  ['a smaller volume names the claim on it', ['40GB', '20GB'], ['volume-shrinks', 'drain-storage', 'volumes-lost']],
   ['a change of the network drains nothing', ['1.1.1.1', '9.9.9.9'], []],
 ])('%s', async (_, [from = '', to = ''], rules) => {
   const confirmed = to.includes('w-9') ? ['rename/w-9'] : ['reboot:cp-1'];
