@@ -26,6 +26,7 @@ export const vmVolumeBackup: Scenario = {
 async function installOnDisk(lab: Lab): Promise<void> {
   const keys = await prepareVolumeBackup(lab.real);
   publishImages(join(lab.folder, 'registry'), [await smallResticImage()]);
+
   // The stand-in for flannel does not masquerade, so the store needs a route to the pods.
   await lab.real.output('ip', 'route', 'replace', '10.244.0.0/16', 'via', addressOf(VM.name));
   await installProvisioner(lab);
