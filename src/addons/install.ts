@@ -35,7 +35,7 @@ export interface InstallOptions {
   readonly overwrites: boolean;
   /** Objects that have another owner may be adopted. */
   readonly adopts: boolean;
-  /** Repair the add-on as installed, ignoring changes to the recipe. */
+  /** If this is set, the add-on is repaired as it was installed, and changes to the recipe are ignored. */
   readonly onlyRepairs: boolean;
 }
 
@@ -48,7 +48,7 @@ export interface Installation extends HelmRun, InstallOptions {
   render(): Promise<ChartPreview>;
 }
 
-/** The part of an add-on that comes from its chart or manifests. */
+/** An add-on's core is the part that comes from its chart or manifests. */
 type Core = Pick<Addon, 'objects' | 'retains' | 'releases' | 'installRelease' | 'removeRelease'>;
 
 /** Applies the add-on. Of one that has another owner and is not adopted, only the extra objects and Secrets are applied. */

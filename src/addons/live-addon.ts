@@ -13,24 +13,24 @@ import { isIchorsRevision, isLegacyRecord, releaseOutline, storageOf } from './h
 import { hasUnversionedManifests, type Recipe, installsRelease, runsNoPods } from './recipe.ts';
 
 export interface AddonObject extends FoundObject {
-  /** The last applied manifest, if recorded. */
+  /** This is the last applied manifest, if recorded. */
   readonly applied: Manifest | undefined;
 }
 
 export interface LiveAddon {
   readonly name: string;
   readonly inventory: Inventory | undefined;
-  /** The running revision of the Helm release. */
+  /** This is the running revision of the Helm release. */
   readonly release: HelmRelease | undefined;
-  /** The newest revision, which may be failed or pending. */
+  /** This is the newest revision, which may be failed or pending. */
   readonly latest: HelmRelease | undefined;
-  /** The objects of the Helm release. */
+  /** These are the objects of the Helm release. */
   readonly released: readonly AddonObject[];
-  /** The objects that Ichor applies without Helm. */
+  /** These are the objects that Ichor applies without Helm. */
   readonly plain: readonly AddonObject[];
-  /** The live objects that decide who owns the add-on, such as its workloads. */
+  /** These are the live objects that decide who owns the add-on, such as its workloads. */
   readonly core: readonly LiveObject[];
-  /** The add-on's owner, if that is not Ichor. Also undefined if the add-on is not installed. */
+  /** This is the add-on's owner, if that is not Ichor. It is also undefined if the add-on is not installed. */
   readonly otherOwner: Owner | undefined;
   readonly version: string | undefined;
 }
@@ -41,7 +41,7 @@ export interface AddonQuery {
   readonly recipe: Recipe | undefined;
   /** Git owns the add-on, so its plain objects are not read. CRDs can have megabytes. */
   readonly isLeftToGit?: boolean;
-  /** All workloads of the cluster. */
+  /** These are all workloads of the cluster. */
   readonly workloads: readonly LiveObject[];
 }
 

@@ -20,9 +20,9 @@ import { isEmptyYaml } from '../base/yaml-text.ts';
 import { matchSettings, legacyField } from '../talos/settings/setting.ts';
 import { API_SERVER } from '../talos/settings/rows/control-plane.ts';
 
-/** A patch field, and the document kinds that can replace it. */
+/** Pairs a field of a patch with the document kinds that can replace it. */
 export interface MovedField {
-  /** The field's dotted path, such as `machine.env`. */
+  /** This is the field's dotted path, such as `machine.env`. */
   readonly path: string;
   readonly kinds: readonly string[];
 }
@@ -39,16 +39,16 @@ interface Conversion {
 interface MigratedPatch {
   readonly text: string;
   readonly fields: readonly MovedField[];
-  /** The settings that the documents lack. */
+  /** These are the settings that the documents lack. */
   readonly losses: readonly MigrationNotice[];
   readonly hasControlPlaneDocuments: boolean;
 }
 
-/** The node for which a patch is converted. */
+/** Describes the node for which a patch is converted. */
 interface Target extends Pick<NodeSpec, 'role' | 'patches'> {
-  /** The documents to which the patch is applied. */
+  /** These are the documents to which the patch is applied. */
   readonly baseDocuments: readonly ConfigDocument[];
-  /** The kinds of those documents. */
+  /** These are the kinds of those documents. */
   readonly present: readonly string[];
 }
 
@@ -194,7 +194,10 @@ function migratePatch(text: string, talos: string, except: readonly string[]): M
   }
 }
 
-/** Fields that lose a setting if their migration gives a notice. They are then not migrated: a rejected patch is better than a lost setting. */
+/**
+ * These are fields that lose a setting if their migration gives a notice. They are then not migrated: a rejected patch
+ * is better than a lost setting.
+ */
 const PARTLY_MIGRATED_FIELDS = ['machine.install', 'cluster.discovery'];
 /** This field is never migrated, because the value `false` would delete the document that holds the node's hostname. */
 const STABLE_HOSTNAME = 'machine.features.stableHostname';

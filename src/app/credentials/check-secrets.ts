@@ -27,20 +27,20 @@ import { readTrackedFiles, type TrackedCount } from './tracked-files.ts';
 import type { Cluster } from '../../spec/model.ts';
 
 export interface SecretsCheck {
-  /** A bundle, or a `.sops.yaml`. */
+  /** This is a bundle, or a `.sops.yaml`. */
   readonly file: string | undefined;
-  /** The files of Git's index to read. */
+  /** These are the files of Git's index to read. */
   readonly scope: 'staged' | 'all' | undefined;
 }
 
 export interface Searched {
   readonly files?: TrackedCount;
-  /** The files whose guesses `.gitattributes` has silenced. */
+  /** These are the files whose guesses `.gitattributes` has silenced. */
   readonly accepted?: readonly string[];
-  /** The number of SOPS files whose recipients were read, to compare them with their rules. */
+  /** This is the number of SOPS files whose recipients were read, to compare them with their rules. */
   readonly encrypted: number;
   readonly history?: SearchedHistory;
-  /** The files and references whose secrets are unknown here, and so were not searched for. */
+  /** These are the files and references whose secrets are unknown here, and so were not searched for. */
   readonly unread: readonly string[];
 }
 
@@ -100,16 +100,19 @@ export async function checkSecrets(host: Host, check: SecretsCheck): Promise<Che
 
 interface LoadedClusters {
   readonly clusters: readonly Cluster[];
-  /** The cluster files that could not be loaded. */
+  /** These are the cluster files that could not be loaded. */
   readonly unread: readonly string[];
 }
 
 const NO_CLUSTERS: LoadedClusters = { clusters: [], unread: [] };
 
-/** The files and clusters around what is checked. Each list is read when it is first needed, and only once. */
+/**
+ * The surroundings are the files and clusters around what is checked. Each list is read when it is first needed, and
+ * only once.
+ */
 interface Surroundings extends SecretsCheck {
   readonly host: Host;
-  /** The file at which the search for other files begins. */
+  /** This is the file at which the search for other files begins. */
   readonly start: string;
   readonly listFiles: () => Promise<readonly string[]>;
   readonly loadClusters: () => Promise<LoadedClusters>;
@@ -187,7 +190,7 @@ async function checkBundleFile({ cwd, env }: Host, file: string, { exec, identit
 interface CheckedIndex {
   readonly count: TrackedCount;
   readonly findings: readonly Finding[];
-  /** The files with a finding that is only a guess. */
+  /** These are the files with a finding that is only a guess. */
   readonly suspects: readonly TrackedFile[];
   readonly encrypted: readonly KeyedFile[];
   readonly hasRules: boolean;

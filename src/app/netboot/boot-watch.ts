@@ -27,7 +27,7 @@ export interface BootWatchDeps {
   resetOf(node: string): number | undefined;
   /** Reads the newest records. */
   catchUp(): Promise<unknown>;
-  /** The latest boot of each node, from any of the cluster's boot servers. */
+  /** Returns the latest boot of each node, from any of the cluster's boot servers. */
   latestBoots(): ReadonlyMap<string, BootStart>;
   /** This is called when a node's stage changes. */
   onStage(node: string, address: string, stage: MachineStage): Promise<void>;
@@ -59,9 +59,9 @@ class BootWatcher {
   readonly #isAboutToBeWiped: (node: string) => boolean;
   /** Maps each node that is booting to the address from which it booted. These nodes are polled in every round. */
   readonly #booting = new Map<string, string>();
-  /** The stage that was last reported for each node. */
+  /** This is the stage that was last reported for each node. */
   readonly #reportedStages = new Map<string, MachineStage>();
-  /** The time of each node's last processed boot. */
+  /** This is the time of each node's last processed boot. */
   readonly #processedBootTimes = new Map<string, number>();
   #lastSweepAt: number | undefined;
 

@@ -43,12 +43,12 @@ import { Said } from '../terminal/said.ts';
 export { operations } from '../../lifecycle/subjects.ts';
 
 export interface RunOperationOptions {
-  /** Set if the command has already loaded the cluster file. */
+  /** This is set if the command has already loaded the cluster file. */
   readonly cluster?: Cluster;
   readonly request?: OperateRequest;
-  /** The hint to show if there is no terminal for approval. */
+  /** This is the hint to show if there is no terminal for approval. */
   readonly withoutTerminal?: string;
-  /** The JSON key under which a dry run prints the operation's note on the plan. */
+  /** This is the JSON key under which a dry run prints the operation's note on the plan. */
   readonly noteKey?: string;
   /** If set, this prints the result, replacing the usual events and final summary. */
   readonly printResult?: (result: RunResult) => void;
@@ -92,7 +92,7 @@ interface ScreenRun {
   readonly options: RunOperationOptions;
 }
 
-/** A run that has ended, and what the screen has shown of it. */
+/** Holds a run that has ended, and what the screen has shown of it. */
 interface WatchedRun {
   readonly result: Awaited<ReturnType<typeof operate>>;
   readonly view: RunView;
@@ -165,7 +165,7 @@ async function watchRun(
   return { result, view, drill, closing: { shown, said, lacksApproval } };
 }
 
-/** The `--file` and `--world` flags, for repeating in suggested commands. */
+/** Returns the `--file` and `--world` flags, which suggested commands repeat. */
 function sameFlags({ file, world }: OperationFlags): string {
   const given = Object.entries({ file, world });
   return given.map(([name, value]) => (value === undefined ? '' : ` --${name} ${shellWord(value)}`)).join('');

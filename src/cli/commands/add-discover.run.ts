@@ -35,7 +35,7 @@ interface Request {
   readonly flags: AddFlags;
   readonly name: string;
   readonly mac: string | undefined;
-  /** The node's fields that were set by command-line flags. */
+  /** These are the node's fields that were set by command-line flags. */
   readonly given: Fields;
 }
 
@@ -126,7 +126,7 @@ function availablePrompts(context: IchorContext): Prompts | undefined {
 interface Review {
   readonly prompts: Prompts;
   readonly isInUse: IsInUse;
-  /** The value of `--address`. */
+  /** This is the value of `--address`. */
   readonly address: string | undefined;
 }
 
@@ -161,7 +161,7 @@ function announceDisk(context: IchorContext, node: NodeProposal): void {
 
 type Scan = Pick<FoundMachines, 'machines' | 'skipped'>;
 
-/** What answers in the cluster's subnets and is not in the file. */
+/** Finds the machines that answer in the cluster's subnets and are not in the file. */
 async function findNewMachines(context: IchorContext, cluster: Cluster, flags: AddFlags): Promise<Scan> {
   const subnets = flags.subnet === undefined ? nearRanges(cluster) : [flags.subnet];
   const machines: Survey[] = [];

@@ -93,7 +93,7 @@ interface StatusSources {
   readonly lifecycle: Lifecycle;
   readonly nodes: readonly NodeSpec[];
   readonly early: EarlyNodes;
-  /** The network boot history that the boot servers recorded. */
+  /** This is the network boot history that the boot servers recorded. */
   readonly boots: Timelines;
   readonly diagnoseWithPlans: (evidence: Evidence) => Promise<readonly Cause[]>;
 }
@@ -121,9 +121,9 @@ interface StatusReport extends Pick<
   readonly applications: Awaited<ReturnType<typeof listApplications>>;
   /** The names of the nodes that `--node` selects. */
   readonly selected: ReadonlySet<string>;
-  /** The published form of the observation, with only the selected nodes. */
+  /** This is the published form of the observation, with only the selected nodes. */
   readonly ofSelected: Observation;
-  /** The network boots of the selected nodes, and of machines that are not in the file. */
+  /** These are the network boots of the selected nodes, and of machines that are not in the file. */
   readonly boots: Timelines;
 }
 
@@ -231,7 +231,7 @@ function showsDetails({ verbose, evidence }: StatusFlags): boolean {
 /** Older network boots are not shown. */
 const RECENT_MS = 24 * 3_600_000;
 
-/** Machines that recently contacted a boot server, but do not answer as nodes of the cluster. */
+/** Returns the machines that recently contacted a boot server, but do not answer as nodes of the cluster. */
 function unfinishedBoots(boots: Timelines, { nodes }: Observation): Timelines {
   const configured = new Set(nodes.flatMap(({ node, reached }) => (reached.kind === 'secure' ? [node] : [])));
   return new Map(

@@ -21,22 +21,22 @@ import type { Finding } from '../../spec/finding.ts';
 const PRINTED_LATER =
   'Longhorn uses a wiped disk only after you register it again. The run waits for that, and prints the commands.';
 
-/** The name by which a consent skips the wait for Longhorn's replicas. */
+/** This is the name by which a consent skips the wait for Longhorn's replicas. */
 export const REPLICA_GATE = 'longhorn';
 
 export type IsWiped = (place: ReplicaPlace) => boolean;
 
-/** What a plan takes away from the cluster's storage. */
+/** Lists what a plan takes away from the cluster's storage. */
 export interface StorageLosses {
   readonly wipes: readonly {
     readonly node: string | undefined;
     readonly isWiped: IsWiped;
-    /** True if the run waits for the replicas around this wipe. */
+    /** This is true if the run waits for the replicas around this wipe. */
     readonly awaitsReplicas: boolean;
   }[];
-  /** The Kubernetes Nodes that the plan deletes for good. */
+  /** These are the Kubernetes Nodes that the plan deletes for good. */
   readonly removed: readonly string[];
-  /** The Kubernetes Nodes that the plan installs again on a machine that is blank already. */
+  /** These are the Kubernetes Nodes that the plan installs again on a machine that is blank already. */
   readonly replaced: readonly string[];
 }
 

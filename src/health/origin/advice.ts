@@ -30,7 +30,10 @@ interface Traced extends Trace {
   readonly problem: Problem;
   readonly evidence: Evidence;
   readonly findPlan: FindPlan;
-  /** The work for the cluster's other errors. One run does it all, since a run that leaves a fault may wait for the cluster to be healthy. */
+  /**
+   * This is the work for the cluster's other errors. One run does it all, since a run that leaves a fault may wait for
+   * the cluster to be healthy.
+   */
   readonly elsewhere: Work;
   readonly isBrief: boolean;
 }

@@ -17,7 +17,7 @@ export type Owner =
 
 export const FIELD_MANAGER = 'ichor';
 export const HELM_MANAGER = 'helm';
-/** The annotation that names the add-on on each object that Ichor applies. */
+/** This is the annotation that names the add-on on each object that Ichor applies. */
 export const ADDON_ANNOTATION = RECORDS.addon.name;
 
 /**
@@ -39,7 +39,7 @@ export function ownerOf({ metadata }: Pick<LiveObject, 'metadata'>, { isMarkEnou
   );
 }
 
-/** What an object's metadata says about its owner. */
+/** Holds what an object's metadata says about its owner. */
 interface Marks {
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
@@ -92,7 +92,7 @@ function talosOwner({ annotations, managers }: Marks): Owner | undefined {
   return isInInventory || managers.includes('talos') ? { kind: 'talos' } : undefined;
 }
 
-/** Built-in field managers, which write to objects of every owner. */
+/** These are built-in field managers, which write to objects of every owner. */
 const CONTROLLERS: ReadonlySet<string> = new Set([
   'kube-controller-manager',
   'kube-apiserver',

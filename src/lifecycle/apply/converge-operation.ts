@@ -60,7 +60,7 @@ const HEALTH_TIMEOUT_MS = 10 * 60_000;
 const REBUILT_TIMEOUT_MS = 3 * 60_000;
 
 export interface ConvergeWork {
-  /** The nodes to change. All nodes are still observed. */
+  /** These are the nodes to change. All nodes are still observed. */
   readonly nodes?: ReadonlySet<string> | undefined;
   /** This is set if this run is the last phase of a rebuild. */
   readonly rebuilds?: RebuildScope | undefined;
@@ -117,7 +117,7 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
   };
 }
 
-/** The edits that an earlier unattended run has taken back. */
+/** Lists the edits that an earlier unattended run has taken back. */
 interface EditHold {
   readonly edits: readonly HeldEdit[];
   /** Gets those that the file still has unchanged. */
@@ -301,7 +301,7 @@ function successfulEnding(
   return { exit: 0, message: upText(cluster, conditions, plan) };
 }
 
-/** How a successful run ends if it has nothing to add. */
+/** Returns the last message of a successful run that has nothing to add. */
 export function upMessage({ name }: Pick<Cluster, 'name'>): string {
   return `${name} is up`;
 }
@@ -334,7 +334,7 @@ function causedEnding({ summary, remedy }: Cause): Ending {
  * etcd lease expires.
  */
 const SETTLE_MS = 90_000;
-/** Checks that keep failing for a few seconds after a kubelet starts. */
+/** These are checks that keep failing for a few seconds after a kubelet starts. */
 const POD_CHECKS = new Set(['static-pods', 'control-plane-components', 'kube-proxy', 'coredns']);
 
 /** Decides how long a run waits for health at its end. It ignores advisory rules, and waits for starting pods even if `checksMs` is 0. */

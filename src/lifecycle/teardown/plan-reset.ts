@@ -22,7 +22,10 @@ import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
 export interface ResetWork {
   readonly node: string;
-  /** The targets to wipe: `system-disk`, volumes (`EPHEMERAL`, `u-data`) or disks (`/dev/sdb`). Empty means the config and EPHEMERAL. */
+  /**
+   * These are the targets to wipe: `system-disk`, volumes (`EPHEMERAL`, `u-data`) or disks (`/dev/sdb`). Empty means
+   * the config and EPHEMERAL.
+   */
   readonly what: readonly string[];
   /** Drains the node first, and makes a control plane leave etcd. */
   readonly graceful: boolean;

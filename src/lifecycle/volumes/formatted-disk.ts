@@ -41,7 +41,7 @@ function formatAfterInstall(work: VolumeWork, volume: DeclaredVolume): FormatArg
   return existsAlready || goesToInstallDisk ? {} : formatAmong(work, volume, candidates);
 }
 
-/** The disks that a volume's selector matches. */
+/** Lists the disks that a volume's selector matches. */
 interface Candidates {
   readonly paths: readonly string[];
   readonly disks: readonly ObservedDisk[];

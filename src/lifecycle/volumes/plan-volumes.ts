@@ -117,7 +117,7 @@ function planRunningNodeVolumes(work: VolumeWork, declared: readonly DeclaredVol
   ];
 }
 
-/** A node's volume documents, by what the plan may do with them. */
+/** Sorts a node's volume documents by what the plan may do with them. */
 interface VolumeDocuments {
   /** These documents differ between the node and the file. */
   readonly differing: readonly string[];
@@ -127,7 +127,7 @@ interface VolumeDocuments {
   readonly grows: readonly string[];
   /** These documents differ only in settings that were never in the file. */
   readonly foreign: readonly string[];
-  /** The ready volumes that the safe documents remove or replace. */
+  /** These are the ready volumes that the safe documents remove or replace. */
   readonly old: readonly OldVolume[];
   readonly riskFindings: readonly Finding[];
 }
@@ -278,7 +278,7 @@ function isReadyAsDeclared({ volume, present, change }: VolumeNeed): boolean {
 
 interface DocumentOptions {
   readonly old?: readonly OldVolume[];
-  /** The documents that get `grow`, if they are sent. */
+  /** These are the documents that get `grow`, if they are sent. */
   readonly grows?: readonly string[];
   readonly isLast?: true;
 }

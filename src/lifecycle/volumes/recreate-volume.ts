@@ -147,7 +147,7 @@ function whyWrongSlot({ node, observed }: VolumeWork, id: string): string | unde
   return diskSlotFindings(node, observed, id).find(({ severity }) => severity === 'error')?.message;
 }
 
-/** Explains why the user must recreate the volume manually; undefined if `apply` can do it. */
+/** Explains why the user must recreate the volume manually. The result is undefined if `apply` can do it. */
 function whyOnlyByHand(
   work: VolumeWork,
   need: VolumeNeed,

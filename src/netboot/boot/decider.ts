@@ -22,23 +22,29 @@ export type Standalone = 'keyless' | 'armed';
 
 export interface BootDeciderOptions {
   readonly standalone?: Standalone | undefined;
-  /** The nodes of the current cluster file. */
+  /** Returns the nodes of the current cluster file. */
   directory(): BootDirectory;
-  /** The last known state of the node's disk. */
+  /** Returns the last known state of the node's disk. */
   diskOf(node: string): DiskState;
-  /** The image installed on a node that always boots from the network. It is undefined if it is not downloaded yet. */
+  /**
+   * Returns the image that is installed on a node that always boots from the network. It is undefined if it is not
+   * downloaded yet.
+   */
   diskTarget(node: BootNode): BootTarget | undefined;
-  /** The configured image of a node with `isDeferred`. It is undefined while it is being downloaded. */
+  /** Returns the configured image of a node with `isDeferred`. It is undefined while it is being downloaded. */
   deferredTarget(node: BootNode): BootTarget | undefined;
-  /** Kernel arguments that point the node to its config. If empty, the node waits in maintenance mode. */
+  /**
+   * Returns the kernel arguments that point the node to its config. If there are none, the node waits in maintenance
+   * mode.
+   */
   configArguments(node: string): readonly string[];
   /** Finds the matchbox profile that matches the labels a machine sends. */
   profileFor?(labels: ReadonlyMap<string, string>): MatchboxBoot | undefined;
   /** This says whether the iPXE binary at this path is available. */
   hasFile(path: string): boolean;
-  /** How to treat machines that are not in the cluster file. */
+  /** This says how to treat machines that are not in the cluster file. */
   readonly unknown: 'hold' | 'ignore';
-  /** The boot server's base URL, such as `http://10.0.4.2:8080`. */
+  /** This is the boot server's base URL, such as `http://10.0.4.2:8080`. */
   readonly server: string;
   now(): number;
 }
@@ -55,7 +61,10 @@ export interface BootDecider {
   planFor(client: BootClient): BootPlan;
   /** Returns the iPXE script for a machine. `labels` holds everything that the machine reports about itself, for matching matchbox groups. */
   scriptFor(machine: BootingMachine, labels?: ReadonlyMap<string, string>): BootScript;
-  /** The first script that every machine gets, which chains to the machine's own script. Set `isOffline` for `autoexec.ipxe`. */
+  /**
+   * Returns the first script that every machine gets, which chains to the machine's own script. Set `isOffline` for
+   * `autoexec.ipxe`.
+   */
   leadScript(isOffline?: boolean): string;
 }
 
@@ -211,13 +220,13 @@ function withListedMac(
   return listed === undefined ? labels : new Map(labels).set('mac', listed);
 }
 
-/** The boot instruction for a node in the cluster file. */
+/** Says how a node of the cluster file boots. */
 type BootInstruction =
   | { readonly gives: 'disk' | 'hold'; readonly why: string }
   | {
       readonly gives: 'talos' | 'wipe';
       readonly target: BootTarget;
-      /** Kernel arguments in addition to the image's own. */
+      /** These are kernel arguments in addition to the image's own. */
       readonly args: readonly string[];
       readonly why: string;
       /** This is true if the node must boot the same image as is installed on its disk. */

@@ -1,4 +1,4 @@
-/** What the edits of this boot have left on a node. Plans, runs and `status` all ask here. */
+/** Finds what the edits of this boot have left on a node. Plans, runs and `status` all ask here. */
 import { isSameSubject, type Aftereffect } from '../../talos/aftereffects/aftereffect.ts';
 import { valueOf, type FactValues, type NodeObservation } from './observation.ts';
 

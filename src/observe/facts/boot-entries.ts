@@ -16,7 +16,10 @@ export const NOT_SYSTEMD_BOOT = 'systemd-boot has not started it';
 
 const SYSTEMD_BOOT = '4a67b082-0a4c-41cf-b6c7-440b29bb8c4f';
 
-/** `Talos-v1.14.1.efi`; a second image of that version is `Talos-v1.14.1~1.efi`. systemd-boot reports names in lower case. */
+/**
+ * An entry is named like `Talos-v1.14.1.efi`, and a second image of that version is `Talos-v1.14.1~1.efi`. systemd-boot
+ * reports names in lower case.
+ */
 const ENTRY = /^talos-(v\d+\.\d+\.\d+[^~]*?)(~\d+)?\.efi/i;
 
 const bootedEntryKind = defineKind({
@@ -85,7 +88,7 @@ async function readEntries({ session, options }: FactSource, variable: string): 
   }
 }
 
-/** Talos' images, each once. The reset entries are profiles of the same files. */
+/** Returns each of Talos' images once. The reset entries are profiles of the same files. */
 function entriesAmong(names: readonly string[]): readonly string[] {
   const files = names.flatMap((name) => ENTRY.exec(name)?.[0] ?? []);
   return [...new Set(files.map((file) => file.toLowerCase().replace('talos', 'Talos')))];

@@ -1,4 +1,4 @@
-/** Whether an upgraded node would still fall back to its previous version at the next boot. */
+/** Reads whether an upgraded node would still fall back to its previous version at the next boot. */
 import * as z from 'zod';
 import { defineKind, readAll, type ResourceKind } from '../../talos-api/resources/kind.ts';
 import type { FactReaders } from './fact-reader.ts';
@@ -6,7 +6,7 @@ import { read, unread, type Fact } from './observation.ts';
 import { messageOf } from '../../base/errors.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
 
-/** The META key that holds the previous boot entry (siderolabs/talos pkg/machinery/meta, Upgrade). */
+/** This is the META key that holds the previous boot entry (siderolabs/talos pkg/machinery/meta, Upgrade). */
 const UPGRADE_KEY = 6;
 
 export const metaKeyKind: ResourceKind<{ readonly key: number; readonly value: string }> = defineKind({

@@ -2,11 +2,16 @@
 import { optional } from '../../base/record.ts';
 import { SECRET_NAMES, type SecretName, type SecretsBundle } from '../../talos/secrets-bundle.ts';
 
-/** The result of comparing one node's config with the bundle. A secret that the node lacks, or that a patch sets, is in neither list. */
+/**
+ * Holds the result of comparing one node's config with the bundle. A secret that the node lacks, or that a patch sets,
+ * is in neither list.
+ */
 export interface BundleMatch {
   readonly same: readonly SecretName[];
   readonly different: readonly SecretName[];
-  /** CAs and service account keys that the node accepts, and that neither the bundle nor the cluster file has. */
+  /**
+   * These are CAs and service account keys that the node accepts, and that neither the bundle nor the cluster file has.
+   */
   readonly strays: readonly { readonly secret: SecretName; readonly sha256: string }[];
 }
 
@@ -14,24 +19,27 @@ export interface SecretState {
   readonly name: SecretName;
   /** The state is `unknown` if no node that holds this secret was read. */
   readonly state: 'current' | 'in-rotation' | 'outdated' | 'unknown';
-  /** The nodes that use a different value. */
+  /** These are the nodes that use a different value. */
   readonly differsOn: readonly string[];
 }
 
 export interface BundleState {
-  /** The bundle's path, as the cluster file has it. */
+  /** This is the bundle's path, as the cluster file has it. */
   readonly file: string;
   readonly secrets: readonly SecretState[];
-  /** The `ichor rotate` argument of an unfinished rotation in the bundle. */
+  /** This is the `ichor rotate` argument of an unfinished rotation in the bundle. */
   readonly rotation?: string;
-  /** The newest copy that a rotation has kept on this computer. Only looked up for an outdated bundle. */
+  /** This is the newest copy that a rotation has kept on this computer. It is only looked up for an outdated bundle. */
   readonly copy?: string;
 }
 
 export interface NodeBundleEvidence {
   readonly node: string;
   readonly isControlPlane: boolean;
-  /** The outcome of the TLS handshake with the bundle's Talos CA. It is undefined for a node that is silent or in maintenance mode. */
+  /**
+   * This is the outcome of the TLS handshake with the bundle's Talos CA. It is undefined for a node that is silent or
+   * in maintenance mode.
+   */
   readonly handshake: 'accepted' | 'refused' | undefined;
   readonly match: BundleMatch | undefined;
 }

@@ -23,7 +23,7 @@ export interface ConfigTrial {
   readonly isTried: boolean;
   /** This is true if every tried change matches the cluster file. */
   readonly isWanted: boolean;
-  /** The number of config changes since boot, including reverts from try mode. */
+  /** This is the number of config changes since boot, including reverts from try mode. */
   readonly changes: number;
 }
 

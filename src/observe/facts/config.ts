@@ -56,15 +56,21 @@ import { FIREWALL } from '../../talos/settings/rows/network.ts';
 import { withoutSameMeaning } from '../machine-config/same-meaning.ts';
 
 export interface ConfigReading {
-  /** The node's addresses with prefix lengths. It is called only if etcd's subnets differ. */
+  /** Returns the node's addresses with prefix lengths. It is called only if etcd's subnets differ. */
   readonly addresses?: () => Promise<readonly string[]>;
   readonly wanted: WantedConfig;
   readonly digest: Digest;
-  /** The node's Talos version. It is called only if the configs differ. */
+  /** Returns the node's Talos version. It is called only if the configs differ. */
   readonly talos: () => Promise<string>;
-  /** The prerequisite for its held-back config that the node lacks. It is called only if the node does not run that config yet. */
+  /**
+   * Returns the prerequisite for its held-back config that the node lacks. It is called only if the node does not run
+   * that config yet.
+   */
   readonly whyHeldBack?: () => Promise<string | undefined>;
-  /** The machine's links. It is called only if the configs differ. Without them, link selectors are compared literally. */
+  /**
+   * Returns the machine's links. It is called only if the configs differ. Without them, link selectors are compared
+   * literally.
+   */
   readonly links?: () => Promise<readonly MachineLink[]>;
   /** A container ignores the settings for the install and for Talos' own partitions. */
   readonly isContainer?: boolean;
@@ -75,9 +81,9 @@ export interface ConfigReading {
 }
 
 export interface HeldConfigs {
-  /** The config that the node runs, and any other that it has stored for its next boot. */
+  /** These are the config that the node runs, and any other that it has stored for its next boot. */
   readonly held: readonly string[];
-  /** The cluster file's config in the node's form. It is absent if there is no file. */
+  /** This is the cluster file's config in the node's form. It is absent if there is no file. */
   readonly wanted?: string;
   /** Recognises the settings of the running config that are Talos' defaults. */
   readonly isDefault?: IsDefault | undefined;
@@ -251,7 +257,7 @@ export function annotateRewritten(
   });
 }
 
-/** Compares the config stored for the next boot. Skipped in try mode, which reverts by itself. */
+/** Compares the config stored for the next boot. It is skipped in try mode, which reverts by itself. */
 async function compareStagedConfig(
   nodeConfigs: HeldMachineConfigs,
   running: string,
@@ -288,7 +294,7 @@ interface AnnotationContext {
   readonly talos: string;
   readonly digest: Digest;
   readonly isDefault: IsDefault | undefined;
-  /** The two configs that were compared. */
+  /** These are the two configs that were compared. */
   readonly configs: readonly string[];
   readonly wantedTalos: string | undefined;
 }
@@ -337,7 +343,7 @@ function annotateDifferences(
   return all;
 }
 
-/** The two sides of a comparison: the node's config, and the closest variant of the wanted one. */
+/** Holds the two sides of a comparison: the node's config, and the closest variant of the wanted one. */
 interface Forms {
   readonly running: string;
   readonly nearer: WantedConfig;
@@ -357,7 +363,7 @@ function comparableForms(whole: WantedConfig, active: string): Forms {
 
 interface DigestInputs {
   readonly running: string;
-  /** The chosen variant of the wanted config. */
+  /** This is the chosen variant of the wanted config. */
   readonly config: string;
   readonly digest: Digest;
 }
@@ -454,7 +460,7 @@ const DOCUMENT_WEIGHT = 1_000;
 
 interface ImageNeedsInput {
   readonly running: string;
-  /** The config for the next boot. */
+  /** Returns the config for the next boot. */
   readonly stored: () => Promise<string>;
   readonly wanted: WantedConfig;
   readonly talos: string;

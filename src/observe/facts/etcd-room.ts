@@ -1,4 +1,4 @@
-/** Whether an etcd member has enough room to accept writes again after an alarm. */
+/** Decides whether an etcd member has enough room to accept writes again after an alarm. */
 import { etcdAsFields } from '../../talos/etcd-documents.ts';
 import { ETCD_ANSWER_MS } from '../symptoms/etcd.ts';
 import { alarmsIn } from '../../talos-api/etcd-alarms.ts';
@@ -9,7 +9,7 @@ import type { FactReaders } from './fact-reader.ts';
 import { read, unread } from './observation.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 
-/** etcd's default for `quota-backend-bytes`. */
+/** This is etcd's default for `quota-backend-bytes`. */
 const DEFAULT_QUOTA_BYTES = 2 * 2 ** 30;
 /** Above this share of the quota, the first writes would raise the alarm again. */
 const MAX_QUOTA_SHARE = 0.9;

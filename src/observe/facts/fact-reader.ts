@@ -1,4 +1,4 @@
-/** How a fact is read from a node that answers. */
+/** Defines how a fact is read from a node that answers. */
 import type { LiveObject } from '../../kubernetes/port.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
@@ -7,7 +7,7 @@ import type { MachineSpec } from './machine-spec.ts';
 import type { SecretChange, SecretsBundle } from '../../talos/secrets-bundle.ts';
 
 export interface FactSource {
-  /** The node's spec from the cluster file. */
+  /** This is the node's spec from the cluster file. */
   readonly node?: MachineSpec;
   /** Caches its answers for one observation, so facts that need the same answer cost one call. */
   readonly session: TalosNodeSession;
@@ -15,13 +15,13 @@ export interface FactSource {
   readonly options: CallOptions;
   /** Returns why `/readyz` fails on this machine's API server, or undefined. It is absent if the machine is reached only through another node. */
   readonly askApiServer?: (() => Promise<string | undefined>) | undefined;
-  /** The control plane's Pods, from this machine's API server. It is empty if that does not answer. */
+  /** Reads the control plane's Pods from this machine's API server. The list is empty if that does not answer. */
   readonly readMirrorPods?: (() => Promise<readonly LiveObject[]>) | undefined;
-  /** The rendered config; undefined when there is none to compare with. */
+  /** This is the rendered config. It is undefined when there is none to compare with. */
   readonly wantedConfig?: WantedConfig | undefined;
   /** This is undefined while the cluster has no bundle. */
   readonly bundle?: SecretsBundle | undefined;
-  /** The secrets that this run rotates. */
+  /** These are the secrets that this run rotates. */
   readonly secretChanges?: readonly SecretChange[] | undefined;
 }
 

@@ -8,7 +8,7 @@ export interface PartitionTable {
   readonly diskSizes: ReadonlyMap<string, number>;
 }
 
-/** The space reserved at each end of a disk for the partition table, its backup, and alignment. */
+/** This is the space reserved at each end of a disk for the partition table, its backup, and alignment. */
 const EDGE_BYTES = 2 ** 20;
 
 /**

@@ -8,13 +8,13 @@ import { INSTALLER_IMAGE } from '../../talos/settings/rows/storage.ts';
 
 export interface InstallerState {
   readonly verdict: InstallerVerdict;
-  /** The last installer that is known for the node. */
+  /** This is the last installer that is known for the node. */
   readonly from?: string | undefined;
 }
 
 /**
- * Compares the node's installer with the wanted one. Undefined until the facts are read. A difference needs proof: the installer record on the
- * Node, or a schematic that the node reports.
+ * Compares the node's installer with the wanted one. The result is undefined until the facts are read. A difference
+ * needs proof: the installer record on the Node, or a schematic that the node reports.
  */
 export function installerState(seen: NodeObservation, wanted: string): InstallerState | undefined {
   if (valueOf(seen.facts.kubernetesNode) == null) return undefined;

@@ -37,7 +37,7 @@ export class KubernetesReader {
   readonly #clock: Clock;
   #nodes: readonly KubernetesNode[] = [];
   #preferred: string | undefined;
-  /** The cluster's creation time, cached for the latest answer. */
+  /** This is the cluster's creation time, cached for the latest answer. */
   #creationTime: { readonly of: unknown; readonly at: Promise<number> } | undefined;
   #latest:
     | { readonly key: string; readonly at: number; readonly answer: Promise<Fact<KubernetesObservation>> }
@@ -115,7 +115,10 @@ export class KubernetesReader {
     this.#sessions.clear();
   }
 
-  /** Explains why `/readyz` fails at that address; undefined if it passes. Rejects if there is no answer, since a firewall may be the cause. */
+  /**
+   * Explains why `/readyz` fails at that address. The result is undefined if it passes. Rejects if there is no answer, since a
+   * firewall may be the cause.
+   */
   async whyNotReady(address: string, signal: AbortSignal): Promise<string | undefined> {
     try {
       await this.#sessionAt(address).ready({ signal, timeoutMs: READY_MS });
@@ -218,7 +221,8 @@ export function observationOf(node: KubernetesNode): KubernetesNodeObservation {
     ...optional('upgradedFrom', parseUpgradedFrom(node.annotations)),
     ready,
     ...(ready ? {} : { why }),
-    // `container runtime network not ready: NetworkReady=false reason:NetworkPluginNotReady message:…cni plugin not initialized`
+    // The kubelet says `container runtime network not ready: NetworkReady=false reason:NetworkPluginNotReady
+    // message:…cni plugin not initialized`.
     waitsForCni:
       !ready &&
       /NetworkPluginNotReady|cni plugin not initialized|cni config uninitialized/i.test(condition?.message ?? ''),

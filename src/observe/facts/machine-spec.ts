@@ -11,7 +11,7 @@ export type MachineSpec = Pick<
   readonly address: { readonly kind: 'dhcp' } | { readonly kind: 'static' | 'reserved'; readonly ip: string };
 };
 
-/** The machines that a run works with: the file's nodes, and others that it must count or remove. */
+/** A fleet has the machines that a run works with: the file's nodes, and others that it must count or remove. */
 export interface Fleet extends Pick<Cluster, 'name' | 'limits'> {
   readonly nodes: readonly MachineSpec[];
 }

@@ -29,7 +29,7 @@ export async function readTalosVersion(session: TalosNodeSession, options: CallO
   }
 }
 
-/** Facts that were read when the machine was contacted. */
+/** Holds the facts that were read when the machine was contacted. */
 export interface ContactedMachine {
   readonly status: MachineStatus | undefined;
   readonly talos: string | undefined;

@@ -16,7 +16,7 @@ const memoryModuleKind = defineKind({
 
 /** If one size is unknown, the other is used: a board may lack SMBIOS, and before Talos 1.13 the kernel's total is not served in maintenance mode. */
 export interface MemorySizes {
-  /** The sum of the modules. */
+  /** This is the sum of the modules. */
   readonly installedBytes: number;
   /** This is the kernel's total, which Talos compares with its minimum. */
   readonly usableBytes: number;

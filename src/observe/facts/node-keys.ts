@@ -17,19 +17,23 @@ import { RECORDS } from '../../kubernetes/records.ts';
 type KeyKind = 'labels' | 'annotations' | 'taints';
 type Keys = Readonly<Record<string, string>>;
 export interface NodeKeys extends Readonly<Record<KeyKind, Keys>> {
-  /** The taints that the kubelet has set at registration, and that the wanted config lacks. Nothing manages them once the Node exists. */
+  /**
+   * These are the taints that the kubelet has set at registration, and that the wanted config lacks. Nothing manages
+   * them once the Node exists.
+   */
   readonly registered?: Keys;
 }
 
 export interface NodeDrift {
   /**
-   * `overruled`: the Node has another value, which Talos never changes. `unwritten`: Talos should have written the key but has not. `by-hand`:
-   * a person set a key that no config has. `not-brought`: Talos will not apply the file's value, so `ichor apply` writes it.
+   * With `overruled`, the Node has another value, which Talos never changes. With `unwritten`, Talos should have
+   * written the key but has not. With `by-hand`, a person set a key that no config has. With `not-brought`, Talos will
+   * not apply the file's value, so `ichor apply` writes it.
    */
   readonly kind: 'overruled' | 'unwritten' | 'by-hand' | 'not-brought';
   readonly what: 'label' | 'annotation' | 'taint';
   readonly key: string;
-  /** The values in the config and on the Node. Omitted for annotations, which may hold anything. */
+  /** These are the values in the config and on the Node. It is omitted for annotations, which may hold anything. */
   readonly wanted?: string;
   readonly present?: string;
   readonly writer?: FieldWriter;
@@ -37,7 +41,10 @@ export interface NodeDrift {
   readonly isOwn?: true;
 }
 
-/** The annotation that lists, as JSON, the keys of the taints that Ichor wrote to a Node. Talos tracks its own taints the same way. */
+/**
+ * This is the annotation that lists, as JSON, the keys of the taints that Ichor wrote to a Node. Talos tracks its own
+ * taints the same way.
+ */
 export const OWN_TAINTS = RECORDS.ownedTaints.name;
 
 const WORDS = { labels: 'label', annotations: 'annotation', taints: 'taint' } as const;
@@ -83,7 +90,10 @@ function droppedTaints(running: string, wanted: string): Keys {
   return Object.fromEntries(dropped.map((taint) => [taint.key, taintText(taint)]));
 }
 
-/** A worker's taints that differ from the cluster file. Its kubelet sets them once, at registration, and may not change them. */
+/**
+ * Returns a worker's taints that differ from the cluster file. Its kubelet sets them once, at registration, and may not
+ * change them.
+ */
 function unappliedTaints({ taints }: NodeSpec, registered: Keys, node: KubernetesNode): readonly NodeDrift[] {
   const present = presentKeys(node, 'taints');
   const own = keysIn(node.annotations[OWN_TAINTS]);
@@ -103,7 +113,7 @@ function unappliedTaints({ taints }: NodeSpec, registered: Keys, node: Kubernete
   }));
 }
 
-/** The taints in a cluster file, keyed by worker. */
+/** Maps each worker to its taints in the cluster file. */
 export type WorkerTaints = Readonly<Record<string, Keys>>;
 
 export function workerTaints({ nodes }: Cluster): WorkerTaints {

@@ -116,5 +116,8 @@ export function holderOf(address: string, { nodes }: Observation, asking: string
   return nodes.find((other) => other.node !== asking && addressesOf(other)?.includes(address) === true)?.node;
 }
 
-/** Settings that must change with the node's address. With the old subnets, etcd and the kubelet would have no address to advertise. */
+/**
+ * These are settings that must change with the node's address. With the old subnets, etcd and the kubelet would have no
+ * address to advertise.
+ */
 export const SUBNETS = anyOf(ETCD_SUBNETS, fieldsBelow(ETCD, 'subnet'), fieldsBelow(NODE_IP, 'validSubnets'));

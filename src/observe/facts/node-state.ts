@@ -67,12 +67,13 @@ export function etcdAlarms({ nodes }: Pick<Observation, 'nodes'>): readonly Etcd
   return [...new Set(all)];
 }
 
-/** The tolerated clock skew between two machines. */
+/** This is the tolerated clock skew between two machines. */
 const MAX_CLOCK_SKEW_MS = 10_000;
 
 /**
- * If the node still belongs to a previous cluster, returns when it joined. That is so if its kubelet has joined but has no Node, and both the
- * kubelet's certificate and its start predate the current cluster. Undefined otherwise, or if unknown.
+ * If the node still belongs to a previous cluster, returns when it joined. That is so if its kubelet has joined but has
+ * no Node, and both the kubelet's certificate and its start predate the current cluster. The result is undefined
+ * otherwise, or if unknown.
  */
 export function previousClusterJoinTime(observed: NodeObservation): number | undefined {
   const kubelet = valueOf(observed.facts.kubelet);

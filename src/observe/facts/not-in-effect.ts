@@ -19,16 +19,19 @@ import { type Shown, showValue } from '../../talos/settings/shown.ts';
 import { isKubeletStuck } from './stuck-kubelet.ts';
 
 export interface LaggingComponent {
-  /** The component's name: a service, a static pod, `sysctl NAME`, or a field that a document overrides, such as `machine.sysctls.NAME`. */
+  /**
+   * This is the component's name: a service, a static pod, `sysctl NAME`, or a field that a document overrides, such as
+   * `machine.sysctls.NAME`.
+   */
   readonly part: string;
   readonly why: string;
   /** The value itself was rejected, so a restart does not help. */
   readonly isRefused?: true;
-  /** The name of the kernel parameter, if the kernel lacks its value. */
+  /** This is the name of the kernel parameter, if the kernel lacks its value. */
   readonly parameter?: string;
-  /** Where a config can set that parameter. */
+  /** This says where a config can set that parameter. */
   readonly paths?: readonly string[];
-  /** The path of the config field, if a document overrides it. */
+  /** This is the path of the config field, if a document overrides it. */
   readonly overriddenPath?: string;
   /** The kubelet does not start the component's new version until it restarts itself. */
   readonly needsKubeletRestart?: true;

@@ -50,22 +50,30 @@ export interface Observation {
   readonly v: 1;
   /** The time is in milliseconds since the epoch, by the run's clock. */
   readonly at: number;
-  /** The same moment on the run's monotonic timer. It is absent if the observation was not read from machines. */
+  /**
+   * This is the same moment on the run's monotonic timer. It is absent if the observation was not read from machines.
+   */
   readonly monotonicAt?: number;
-  /** One entry per requested node, in spec order. */
+  /** Each requested node has one entry, in the order of the cluster file. */
   readonly nodes: readonly NodeObservation[];
   readonly kubernetes: Fact<KubernetesObservation>;
-  /** The state of each secret. Present only in a full observation of a cluster that has a bundle. */
+  /** This is the state of each secret. It is present only in a full observation of a cluster that has a bundle. */
   readonly bundle?: BundleState;
   /** This is present only if the cluster file has add-ons to install. */
   readonly platform?: Fact<PlatformObservation>;
-  /** The CNI declared in the GitOps repository, or null. It is read only while the cluster has no CNI. */
+  /** This is the CNI declared in the GitOps repository, or null. It is read only while the cluster has no CNI. */
   readonly cniInGit?: Fact<HeldCniSummary | null>;
   /** This is present only if the file turns away from Talos' flannel, or a migration has begun. */
   readonly flannel?: Fact<FlannelObservation>;
-  /** The status of the objects in Talos' manifests. Present only while the Kubernetes version differs from the cluster file. */
+  /**
+   * This is the status of the objects in Talos' manifests. It is present only while the Kubernetes version differs from
+   * the cluster file.
+   */
   readonly manifests?: Fact<readonly ManifestStatus[]>;
-  /** Objects of Talos' built-in manifests that the cluster lacks, if any. It is read only in a full observation. */
+  /**
+   * These are objects of Talos' built-in manifests that the cluster lacks, if any. It is read only in a full
+   * observation.
+   */
   readonly missingObjects?: Fact<readonly MissingObject[]>;
   /** The configs have kube-proxy switched off, and the DaemonSet that Talos created is still there. */
   readonly hasLeftoverProxy?: true;
@@ -73,29 +81,35 @@ export interface Observation {
   readonly areManifestsDue?: true;
   /** This is read only before an upgrade to a Kubernetes version that removes API resources. */
   readonly removedObjects?: Fact<readonly RemovedObjects[]>;
-  /** Machines that have this cluster's certificates but are not in `nodes`, if any. */
+  /** These are machines that have this cluster's certificates but are not in `nodes`, if any. */
   readonly others?: readonly OtherMachine[];
-  /** The clusters served by each API server and by the endpoint. Present only if the control planes form several etcd clusters. */
+  /**
+   * These are the clusters served by each API server and by the endpoint. It is present only if the control planes form
+   * several etcd clusters.
+   */
   readonly served?: readonly ServedCluster[];
-  /** PodDisruptionBudgets that a run has suspended and not restored, if any. */
+  /** These are PodDisruptionBudgets that a run has suspended and not restored, if any. */
   readonly suspendedBudgets?: readonly SuspendedBudget[];
-  /** Argo CD and Flux objects that a run has paused to suspend a budget, and not resumed, if any. */
+  /** These are Argo CD and Flux objects that a run has paused to suspend a budget, and not resumed, if any. */
   readonly pausedGitOps?: readonly PausedGitOps[];
-  /** The workloads that a restore of volumes has stopped and not started again, if any. */
+  /** These are the workloads that a restore of volumes has stopped and not started again, if any. */
   readonly stoppedWork?: StoppedWork;
   /** The cluster file has the feature `volume-backup`, and the file with its password does not exist. */
   readonly lacksVolumePassword?: true;
   /** This is read only in a full observation, if a node has a used disk that Talos does not use. */
   readonly attachedVolumes?: Fact<readonly AttachedVolume[]>;
-  /** The controllers in the cluster that also upgrade it, if any. */
+  /** These are the controllers in the cluster that also upgrade it, if any. */
   readonly versionOwners?: readonly VersionOwner[];
   /** This is present only if the cluster file names an API load balancer that answers. */
   readonly balancer?: BalancerReport;
-  /** The VIP, if a machine outside the cluster already has it. */
+  /** This is the VIP, if a machine outside the cluster already has it. */
   readonly vipTaken?: string;
 }
 
-/** The result of contacting a machine. `foreign`: its Talos CA is not the bundle's. `mistaken`: it is not the machine in the spec. */
+/**
+ * Says what came of contacting a machine. `foreign` means that its Talos CA is not the bundle's, and `mistaken` that it
+ * is not the machine in the spec.
+ */
 export type Reached =
   | { readonly kind: 'maintenance'; readonly address: string; readonly fingerprint?: string }
   | { readonly kind: 'secure'; readonly address: string; readonly via?: string }
@@ -106,15 +120,18 @@ export type Reached =
       readonly tried: readonly string[];
       readonly code: IchorErrorCode;
       readonly why: string;
-      /** Advice for a machine that answers but accepts no session. */
+      /** This advice is for a machine that answers but accepts no session. */
       readonly hint?: string;
-      /** The Talos port's state at each address tried. It is set only by a thorough observation, or with `probesPorts`. */
+      /**
+       * This is the Talos port's state at each address tried. It is set only by a thorough observation, or with
+       * `probesPorts`.
+       */
       readonly ports?: readonly PortProbeResult[];
-      /** The phases of the machine's absence since it last answered in this run. */
+      /** These are the phases of the machine's absence since it last answered in this run. */
       readonly away?: readonly AwayPhase[];
     };
 
-/** One phase of a machine's absence: it is either up with the Talos port closed, or not responding at all. */
+/** Describes one phase of a machine's absence: it is either up with the Talos port closed, or not responding at all. */
 export interface AwayPhase {
   readonly isUp: boolean;
   /** This is set if no packet for the machine leaves this computer. */
@@ -123,7 +140,7 @@ export interface AwayPhase {
   readonly since: number;
 }
 
-/** The reason given for a worker's unread `etcd` fact. */
+/** This is the reason given for a worker's unread `etcd` fact. */
 export const NO_ETCD_HERE = 'workers carry no etcd';
 
 export interface NodeObservation {
@@ -133,23 +150,23 @@ export interface NodeObservation {
   readonly facts: NodeFacts;
 }
 
-/** The value type of each node fact. `observer/node-facts.ts` lists their readers. */
+/** Gives the value type of each node fact. `observer/node-facts.ts` lists their readers. */
 export interface FactValues {
   readonly identity: MachineIdentity;
-  /** The release that the node reports, without a builder's suffix: `v1.13.9`. */
+  /** This is the release that the node reports, without a builder's suffix: `v1.13.9`. */
   readonly talos: string;
   readonly stage: MachineStage;
-  /** The progress of a running install, or the error of a failed one. */
+  /** This is the progress of a running install, or the error of a failed one. */
   readonly install: InstallObservation;
-  /** Talos' error from a failed first boot after an upgrade. Known only if this run watched the boot. */
+  /** This is Talos' error from a failed first boot after an upgrade. It is known only if this run watched the boot. */
   readonly bootFailure: string;
-  /** The installer image that was written in this boot, and that the next boot starts. */
+  /** This is the installer image that was written in this boot, and that the next boot starts. */
   readonly unbootedImage: string | null;
-  /** With GRUB, unread unless the next boot is known to start another image. */
+  /** With GRUB, this is unread unless the next boot is known to start another image. */
   readonly bootEntries: BootEntries;
   /** This is null if the machine has time. It is read only in maintenance mode. */
   readonly missingTime: MissingTime | null;
-  /** The memory that Talos can use. It is read only in maintenance mode. */
+  /** This is the memory that Talos can use. It is read only in maintenance mode. */
   readonly memoryBytes: number;
   /** This is read only if the cluster file names hardware that needs such a device. */
   readonly pciDevices: readonly PciDevice[];
@@ -158,40 +175,46 @@ export interface FactValues {
   readonly kernelArgs: KernelArguments;
   readonly disks: readonly ObservedDisk[];
   readonly links: readonly ObservedLink[];
-  /** The disk that Talos is installed on; null when it runs from memory. */
+  /** This is the disk that Talos is installed on. It is null when it runs from memory. */
   readonly systemDisk: SystemDisk | null;
-  /** Declared volumes, including Talos' system volumes, and leftover partitions of volumes that are no longer declared. */
+  /**
+   * These are declared volumes, including Talos' system volumes, and leftover partitions of volumes that are no longer
+   * declared.
+   */
   readonly volumes: readonly ObservedVolume[];
   readonly config: ConfigObservation;
   readonly etcd: EtcdObservation;
   readonly services: readonly ServiceObservation[];
-  /** Addresses with prefix lengths, excluding loopback and Kubernetes addresses. */
+  /** These are addresses with prefix lengths, excluding loopback and Kubernetes addresses. */
   readonly addresses: readonly string[];
   readonly kubernetesNode: KubernetesNodeObservation | null;
-  /** Differences between the Node object and the node's config. */
+  /** These are differences between the Node object and the node's config. */
   readonly nodeDrift: readonly NodeDrift[];
   /** This is read only if Kubernetes has no Node for the machine, to find out why. */
   readonly kubelet: KubeletObservation;
-  /** Facts from the hypervisor; null if Ichor does not manage a VM for the node. */
+  /** These facts come from the hypervisor. The value is null if Ichor does not manage a VM for the node. */
   readonly virtualMachine: VmObservation | null;
-  /** The report of the node's BMC or plug. A full observation reads it only for unreachable nodes. */
+  /** This is the report of the node's BMC or plug. A full observation reads it only for unreachable nodes. */
   readonly power: PowerReport;
   /** This is true while a reboot would roll an upgrade back. Talos drops the fallback once the node is running and ready. */
   readonly mayFallBack: boolean;
-  /** True in the first boot after an upgrade. It is read only if the Node's installer record has an image that the node was not yet seen to boot. */
+  /**
+   * This is true in the first boot after an upgrade. It is read only if the Node's installer record has an image that
+   * the node was not yet seen to boot.
+   */
   readonly isUpgradeBoot: boolean;
-  /** The network config stored in the META partition (key 10); null if the node has none. */
+  /** This is the network config stored in the META partition (key 10). It is null if the node has none. */
   readonly metaNetwork: { readonly addresses: readonly string[]; readonly hash: string } | null;
-  /** Changes with each boot: the kernel's boot id, plus Talos' start time in a container. */
+  /** This changes with each boot. It is the kernel's boot id, plus Talos' start time in a container. */
   readonly bootId: string;
   readonly configKinds: {
     readonly kinds: readonly string[];
-    /** The installer's tag in the config. Ichor's upgrades update it; those of talosctl do not. */
+    /** This is the installer's tag in the config. Ichor's upgrades update it; those of talosctl do not. */
     readonly installedWith?: string;
     readonly installerSchematic?: string;
     /**
-     * Talos' defaults for new clusters that this config does not enable (`new-defaults.ts`). Observations from earlier Ichor releases have
-     * neither this field nor `etcd`.
+     * These are Talos' defaults for new clusters that this config does not enable (`new-defaults.ts`). Observations
+     * from earlier Ichor releases have neither this field nor `etcd`.
      */
     readonly lacks?: readonly string[];
     /** This is present only if the config sets etcd's arguments or image. */
@@ -199,9 +222,11 @@ export interface FactValues {
   };
   readonly configTrial: ConfigTrial;
   readonly notInEffect: readonly LaggingComponent[];
-  /** Settings from the cluster file that are in the active config, but not in effect. */
+  /** These are settings from the cluster file that are in the active config, but not in effect. */
   readonly ineffective: readonly IneffectiveSetting[];
-  /** Properties that only an install changes: the architecture, the platform, and a hash of each META entry. */
+  /**
+   * These are properties that only an install changes: the architecture, the platform, and a hash of each META entry.
+   */
   readonly bootMedium: {
     readonly arch: string;
     readonly platform: string;
@@ -211,16 +236,16 @@ export interface FactValues {
   };
   /** This says whether the firmware enforces Secure Boot. */
   readonly secureBoot: boolean;
-  /** The start time of each service and static pod, by the node's clock. */
+  /** This is the start time of each service and static pod, by the node's clock. */
   readonly starts: Readonly<Record<string, number>>;
   /**
-   * The `/readyz` result of the node's API server. Before Talos 1.14 that pod has no probe, so it is Ready regardless. Unread if the node has
-   * no API server, or it is unreachable from here.
+   * This is the `/readyz` result of the node's API server. Before Talos 1.14 that pod has no probe, so it is Ready
+   * regardless. It is unread if the node has no API server, or it is unreachable from here.
    */
   readonly apiServer: { readonly isReady: true } | { readonly isReady: false; readonly why: string };
   /** This says whether the node's etcd database is well below its quota. It is read only during an alarm. */
   readonly hasEtcdRoom: boolean;
-  /** The images and flags of the Kubernetes components on the node. */
+  /** These are the images and flags of the Kubernetes components on the node. */
   readonly kubernetesParts: readonly KubernetesComponentState[];
   readonly bundleMatch: BundleMatch;
   /** This is read only during a rotation. `hasStaged`: the config for the next boot differs from the running one. */
@@ -231,7 +256,7 @@ export interface FactValues {
   };
 }
 
-/** A secret's rotation stage in the running config and in the config for the next boot. */
+/** Holds a secret's rotation stage in the running config and in the config for the next boot. */
 export interface HeldSecret {
   readonly running: Stage | 'other';
   readonly stored: Stage | 'other';
@@ -253,26 +278,26 @@ export type NodeFacts = {
   readonly [Name in LaterFactName]?: Fact<FactValues[Name]>;
 };
 
-/** The settings with which a machine has got no time since its boot. */
+/** Holds the settings with which a machine has got no time since its boot. */
 export interface MissingTime {
-  /** False just after the boot, when that is normal. */
+  /** This is false just after the boot, when that is normal. */
   readonly isOverdue: boolean;
   readonly servers: readonly string[];
   readonly usesNts: boolean;
   readonly nameservers: readonly string[];
-  /** With prefix lengths. */
+  /** The addresses have prefix lengths. */
   readonly addresses: readonly string[];
   readonly gateways: readonly string[];
 }
 
-/** Images on the system disk, by file name: `Talos-v1.14.1.efi`. GRUB's are described in words. */
+/** Lists the images on the system disk by file name, such as `Talos-v1.14.1.efi`. GRUB's are described in words. */
 export interface BootEntries {
   readonly booted: string;
-  /** The boot loader's default. */
+  /** This is the boot loader's default. */
   readonly next: string;
-  /** The images at the last boot through the firmware; a kexec does not update them. */
+  /** These are the images at the last boot through the firmware; a kexec does not update them. */
   readonly menu: readonly string[];
-  /** The installer that has written `next` during this boot. */
+  /** This is the installer that has written `next` during this boot. */
   readonly installer?: string;
   /** This is absent for systemd-boot. */
   readonly loader?: 'grub';
@@ -287,27 +312,27 @@ export interface MachineIdentity {
 
 /** Values that may be secret are replaced (`redact.ts`). */
 export interface KernelArguments {
-  /** The kernel's arguments. */
+  /** These are the kernel's arguments. */
   readonly commandLine: readonly string[];
-  /** `extraKernelArgs` of the running schematic, if the image reports one. */
+  /** These are `extraKernelArgs` of the running schematic, if the image reports one. */
   readonly ofSchematic?: readonly string[];
   /** Identifies the rest of the schematic, regardless of order. */
   readonly contentId?: string;
-  /** The name of that schematic's overlay. */
+  /** This is the name of that schematic's overlay. */
   readonly overlay?: string;
 }
 
 export interface MachineStage {
-  /** Talos' stage name: `maintenance`, `installing`, `booting`, `running`, `rebooting` … */
+  /** This is Talos' stage name: `maintenance`, `installing`, `booting`, `running`, `rebooting` … */
   readonly stage: string;
   readonly ready: boolean;
   readonly unmet: readonly { readonly name: string; readonly reason: string }[];
 }
 
 export interface InstallObservation {
-  /** The progress of the installer pull: `downloading 6 layers (45 MiB/120 MiB) (37.50%)`. */
+  /** This is the progress of the installer pull: `downloading 6 layers (45 MiB/120 MiB) (37.50%)`. */
   readonly pull?: string;
-  /** Talos' error message. */
+  /** This is Talos' error message. */
   readonly failure?: string;
 }
 
@@ -325,23 +350,26 @@ export interface ObservedDisk {
   readonly busPath?: string;
   readonly transport?: string;
   readonly rotational?: boolean;
-  /** Names under /dev/disk. */
+  /** These are names under /dev/disk. */
   readonly symlinks?: readonly string[];
-  /** Recognised data from another system, such as `Ceph OSD on /dev/sdb`. */
+  /** This is recognised data from another system, such as `Ceph OSD on /dev/sdb`. */
   readonly foreign?: readonly string[];
-  /** The disk's partition labels or file systems, without Talos' boot partitions. Empty means that no data could be lost. */
+  /**
+   * These are the disk's partition labels or file systems, without Talos' boot partitions. An empty list means that no
+   * data could be lost.
+   */
   readonly contents: readonly string[];
-  /** The label of an ISO image on the disk, such as `TALOS_V1_14_1`. */
+  /** This is the label of an ISO image on the disk, such as `TALOS_V1_14_1`. */
   readonly isoLabel?: string;
   /** This says whether the partition table shows an operating system. `possible` means that a data disk can look the same. */
   readonly operatingSystem?: 'likely' | 'possible';
   /** Talos has not probed the disk yet, or cannot read it, so an empty `contents` proves nothing. */
   readonly isUnread?: true;
-  /** The largest contiguous free space. It is absent if the node reports no partition offsets. */
+  /** This is the largest contiguous free space. It is absent if the node reports no partition offsets. */
   readonly freeBytes?: number;
-  /** The partitions of its GPT. It is absent if the node reports no partition offsets. */
+  /** These are the partitions of its GPT. It is absent if the node reports no partition offsets. */
   readonly partitions?: readonly PartitionExtent[];
-  /** The active devices on top of it, such as LVM's `dm-0` or the RAID `md127`. */
+  /** These are the active devices on top of it, such as LVM's `dm-0` or the RAID `md127`. */
   readonly heldBy?: readonly string[];
 }
 
@@ -360,15 +388,18 @@ export interface SystemDisk {
 export interface ObservedVolume {
   /** This is a name such as `EPHEMERAL` or `u-data`. It is also the label of the partition. */
   readonly id: string;
-  /** Talos' phase: `ready`, `waiting`, `failed`, `missing`, `located` …; or `undeclared` for a partition without a config document. */
+  /**
+   * This is Talos' phase: `ready`, `waiting`, `failed`, `missing`, `located` …; or `undeclared` for a partition without
+   * a config document.
+   */
   readonly phase: string;
-  /** Talos' error message. */
+  /** This is Talos' error message. */
   readonly error?: string;
   readonly type: string;
   readonly location?: string;
-  /** The disk that holds the partition, such as `/dev/nvme0n1`. */
+  /** This is the disk that holds the partition, such as `/dev/nvme0n1`. */
   readonly disk?: string;
-  /** The partition's GPT UUID, which changes when it is recreated. */
+  /** This is the partition's GPT UUID, which changes when it is recreated. */
   readonly partition?: string;
   readonly sizeBytes?: number;
   readonly filesystem?: string;
@@ -377,16 +408,16 @@ export interface ObservedVolume {
   /** Talos could not write all configured encryption keys into the volume's header. */
   readonly lacksKeys?: true;
   readonly mountedAt?: string;
-  /** Free space directly after the partition, into which it could grow. It is absent if unknown. */
+  /** This is free space directly after the partition, into which it could grow. It is absent if unknown. */
   readonly freeBehindBytes?: number;
-  /** The largest contiguous free space on the disk if this partition were deleted. It is absent if unknown. */
+  /** This is the largest contiguous free space on the disk if this partition were deleted. It is absent if unknown. */
   readonly roomBytes?: number;
 }
 
 export interface ObservedLink {
   readonly name: string;
   readonly mac: string;
-  /** The factory MAC, if it differs from the current one, as in a bond. */
+  /** This is the factory MAC, if it differs from the current one, as in a bond. */
   readonly permanentMac?: string;
   /** The card reports no factory MAC, so only its current one can select it. */
   readonly lacksPermanentMac?: true;
@@ -397,8 +428,8 @@ export interface ObservedLink {
 }
 
 /**
- * The comparison of the running machine config with the rendered one. It holds no secrets: the digest is keyed, and the differences are
- * redacted.
+ * Compares the running machine config with the rendered one. It holds no secrets: the digest is keyed, and the
+ * differences are redacted.
  */
 export interface ConfigObservation extends Remnants {
   readonly digest: string;
@@ -413,27 +444,34 @@ export interface ConfigObservation extends Remnants {
   readonly handover?: Handover & { readonly isKept: boolean };
   /** The config includes all parts that features initially hold back. It is absent if no feature holds any back. */
   readonly hasHeldParts?: true;
-  /** What the node lacks for those parts, and what to do about it. */
+  /** This says what the node lacks for those parts, and what to do about it. */
   readonly heldBackBy?: string;
   /** The config was compared in the Talos 1.14 format, and will be converted to it with its next change. */
   readonly isRewritten?: true;
-  /** The running firewall, if it differs from the spec's. */
+  /** This is the running firewall, if it differs from the spec's. */
   readonly firewall?: EffectiveFirewall;
-  /** Changes staged for the next boot that the spec does not ask for, if any. */
+  /** These are changes staged for the next boot that the spec does not ask for, if any. */
   readonly unwantedStored?: readonly ConfigDifference[];
   /** The config with `unwantedStored` has Ichor's mark. Without it, somebody else has staged it. */
   readonly isStagedByIchor?: true;
-  /** Changes staged for the next boot, if the spec asks for all of them. */
+  /** These are changes staged for the next boot, if the spec asks for all of them. */
   readonly wantedStored?: readonly ConfigDifference[];
-  /** Parts of the config that the node's image needs and that are missing; absent when there are none. */
+  /**
+   * These are parts of the config that the node's image needs and that are missing. It is absent when there are none.
+   */
   readonly lacks?: readonly ConfigDifference[];
-  /** This says whether the config for the next boot has the settings listed in `lacks`. Present only together with `lacks`. */
+  /**
+   * This says whether the config for the next boot has the settings listed in `lacks`. It is present only together with
+   * `lacks`.
+   */
   readonly isStored?: boolean;
-  /** Parts of the config for extensions that the spec no longer names; absent when there are none. */
+  /** These are parts of the config for extensions that the spec no longer names. It is absent when there are none. */
   readonly leftovers?: readonly Leftover[];
-  /** What the differences do to settings that can outlive an edit; absent when there are none. */
+  /** This says what the differences do to settings that can outlive an edit. It is absent when there are none. */
   readonly transitions?: readonly PendingTransition[];
-  /** The volume documents that have a `grow` which Ichor has added; absent when there are none. */
+  /**
+   * These are the volume documents that have a `grow` which Ichor has added. The list is absent when there are none.
+   */
   readonly growing?: readonly string[];
 }
 
@@ -444,7 +482,7 @@ export type EtcdObservation =
       readonly service: string;
       /** The node has left etcd. Talos does not start etcd again until the next boot. */
       readonly hasLeft?: true;
-      /** Talos' message about a service that has failed. */
+      /** This is Talos' message about a service that has failed. */
       readonly problem?: string;
     }
   /** etcd has data or is running, but does not answer. The node must count as a member. */
@@ -466,7 +504,7 @@ export type EtcdObservation =
       readonly alarms?: readonly EtcdAlarmName[];
       /** This is when a learner's etcd started, by the node's clock. */
       readonly learnerSince?: number;
-      /** The minor of etcd whose format the data has. An older etcd does not start on it. */
+      /** This is the minor of etcd whose format the data has. An older etcd does not start on it. */
       readonly storageVersion?: string;
     };
 
@@ -474,17 +512,17 @@ export interface OtherMachine {
   readonly address: string;
   readonly hostname?: string;
   readonly etcd?: EtcdObservation;
-  /** The id of the etcd member whose address this machine has. The machine may be that member. */
+  /** This is the id of the etcd member whose address this machine has. The machine may be that member. */
   readonly memberId?: string;
-  /** The node in the cluster file at whose address the machine was found. */
+  /** This is the node in the cluster file at whose address the machine was found. */
   readonly placeOf?: string;
 }
 
-/** A Kubernetes cluster. Its creation time distinguishes it from others with the same secrets. */
+/** Identifies a Kubernetes cluster. Its creation time distinguishes it from others with the same secrets. */
 export interface ServedCluster {
-  /** The control plane that serves the cluster; absent for the endpoint. */
+  /** This is the control plane that serves the cluster. It is absent for the endpoint. */
   readonly by?: string;
-  /** The cluster's creation time, in milliseconds since the epoch. */
+  /** This is the cluster's creation time, in milliseconds since the epoch. */
   readonly bornAt: number;
   readonly nodes: readonly string[];
 }
@@ -503,7 +541,7 @@ export interface ServiceObservation {
   readonly state: string;
   readonly health: 'healthy' | 'unhealthy' | 'unknown';
   readonly message?: string;
-  /** How often its process has ended by itself since Talos started the service. It is absent if never. */
+  /** This says how often its process has ended by itself since Talos started the service. It is absent if never. */
   readonly exits?: number;
 }
 
@@ -512,13 +550,13 @@ export interface KubeletObservation {
   /** The kubelet has registered since it started, and now reports that its Node does not exist. */
   readonly hasLostNode?: true;
   readonly startedAt: number;
-  /** This is when the kubelet's first certificate was signed; null if it has never joined a cluster. */
+  /** This is when the kubelet's first certificate was signed. It is null if it has never joined a cluster. */
   readonly joinedAt: number | null;
-  /** The current cluster's creation time. It is absent while no API server answers. */
+  /** This is the current cluster's creation time. It is absent while no API server answers. */
   readonly clusterBornAt?: number;
 }
 
-/** What flannel has set up on a node since its boot. */
+/** Says what flannel has set up on a node since its boot. */
 export type FlannelOnNode = 'pods' | 'links' | 'nothing';
 
 export interface FlannelObservation {
@@ -535,11 +573,11 @@ export interface FlannelObservation {
   readonly users?: NetworkUsers;
 }
 
-/** Software that runs in the cluster beside Kubernetes itself. */
+/** Describes the software that runs in the cluster beside Kubernetes itself. */
 export interface PlatformObservation {
-  /** The add-ons that Ichor has installed. */
+  /** These are the add-ons that Ichor has installed. */
   readonly addons: readonly AddonObservation[];
-  /** The add-ons of the cluster file that have another owner. */
+  /** These are the add-ons of the cluster file that have another owner. */
   readonly foreignAddons?: readonly ForeignAddon[];
   readonly networkAgents: readonly RunningProduct[];
   readonly gitOpsTools: readonly RunningProduct[];
@@ -547,15 +585,18 @@ export interface PlatformObservation {
   readonly secondArgoCds?: readonly SecondArgoCd[];
   /** This says whether a DNS server is installed at the address that pods ask. It is absent if that was not read. */
   readonly hasDns?: boolean;
-  /** The add-ons of the bootstrap chain that Git owns by now, installed or not. */
+  /** These are the add-ons of the bootstrap chain that Git owns by now, installed or not. */
   readonly leftToGit?: readonly string[];
-  /** What the roots of Flux or Argo CD have applied, if anything. Certain to be read only in a full observation. */
+  /**
+   * This says what the roots of Flux or Argo CD have applied, if anything. It is certain to be read only in a full
+   * observation.
+   */
   readonly synced?: readonly SyncedRevision[];
 }
 
 export interface KubernetesObservation {
   readonly version: string;
-  /** The control plane address that answered. */
+  /** This is the control plane address that answered. */
   readonly server: string;
   readonly nodes: readonly KubernetesNodeObservation[];
 }
@@ -564,35 +605,35 @@ export interface KubernetesNodeObservation {
   readonly name: string;
   readonly internalIps: readonly string[];
   readonly kubelet: string;
-  /** The boot that this status comes from. A Node stays Ready for 40 s after its machine goes down. */
+  /** This is the boot that this status comes from. A Node stays Ready for 40 s after its machine goes down. */
   readonly bootId?: string;
-  /** The machine's UUID, in lower case. */
+  /** This is the machine's UUID, in lower case. */
   readonly systemUuid?: string;
   /** This is generated by Talos together with the STATE partition. */
   readonly machineId?: string;
   readonly ready: boolean;
-  /** The Ready condition's message when not ready. */
+  /** This is the Ready condition's message when not ready. */
   readonly why?: string;
   /** This is true if the Node is not ready only because no CNI runs yet. */
   readonly waitsForCni: boolean;
   readonly schedulable: boolean;
-  /** The Ichor run that cordoned the Node for a disruption. */
+  /** This is the Ichor run that cordoned the Node for a disruption. */
   readonly cordonedBy?: string;
   /** Talos removes this cordon itself after a boot. */
   readonly isCordonedByTalos?: true;
   /** A run has disrupted the node, and the node's gate checks or gate commands are still pending. */
   readonly areGatesDue?: true;
-  /** The recorded installer. `installer.ts` decides whether the record is still valid. */
+  /** This is the recorded installer. `installer.ts` decides whether the record is still valid. */
   readonly installer?: InstallerRecord;
-  /** The image that the node ran when its last upgrade began. */
+  /** This is the image that the node ran when its last upgrade began. */
   readonly upgradedFrom?: EarlierImage;
   readonly grubFallback?: GrubFallback;
   readonly aftereffects?: AftereffectRecord;
-  /** The flags whose edit Tailscale has ignored, each with a digest of the value that it has kept. */
+  /** These are the flags whose edit Tailscale has ignored, each with a digest of the value that it has kept. */
   readonly tailscaleKept?: Readonly<Record<string, string>>;
-  /** The address and boot id recorded before an address change. */
+  /** These are the address and boot id recorded before an address change. */
   readonly formerPlace?: PreviousAddress;
-  /** The keys of taints that block scheduling, without Kubernetes' own condition taints. */
+  /** These are the keys of taints that block scheduling, without Kubernetes' own condition taints. */
   readonly taints?: readonly string[];
   /** This is when the Node was cordoned, if known, in milliseconds since the epoch. */
   readonly cordonedAt?: number;
@@ -610,7 +651,10 @@ export function unread<T>(why: string): Fact<T> {
   return { kind: 'unread', why };
 }
 
-/** Returns the value of a fact, or undefined when it could not be read. Only for places where "unknown" and "absent" mean the same. */
+/**
+ * Returns the value of a fact, or undefined when it could not be read. It is only for places where "unknown" and
+ * "absent" mean the same.
+ */
 export function valueOf<T>(fact: Fact<T>): T | undefined {
   return fact.kind === 'read' ? fact.value : undefined;
 }

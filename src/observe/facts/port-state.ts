@@ -1,8 +1,8 @@
 /** Explains a port's state to the user. A filtered port, a refused connection and a missing route have different causes and fixes. */
 
 /**
- * `filtered`: no answer at all. `no-host`: a router, a firewall or the local interface reports the host as unreachable. `no-route`: this
- * computer has no route. `barred`: this computer blocks the connection.
+ * `filtered` means no answer at all. With `no-host`, a router, a firewall or the local interface reports the host as
+ * unreachable. With `no-route`, this computer has no route, and with `barred` it blocks the connection.
  */
 export type PortState = 'open' | 'refused' | 'filtered' | 'no-host' | 'no-route' | 'barred';
 

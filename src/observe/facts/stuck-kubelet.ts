@@ -10,7 +10,7 @@ import type { StaticPod } from './static-pods.ts';
 /** The eviction manager logs this every ten seconds while the kubelet's cache has never had its Node. */
 const KNOWS_NO_NODE = /failed to get node info: node \S+ not found/;
 
-/** False again once the kubelet has restarted, so each version of the pod causes at most one restart. */
+/** The result is false again once the kubelet has restarted, so each version of the pod causes at most one restart. */
 export async function isKubeletStuck({ name, wanted, status }: StaticPod, source: ProblemSource): Promise<boolean> {
   // Talos gets no status from such a kubelet, so an ordinary restart of the API server costs no call.
   if (name !== 'kube-apiserver' || status !== undefined) return false;

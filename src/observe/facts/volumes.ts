@@ -71,8 +71,8 @@ function toObservedVolume(status: VolumeStatus, table: Table): ObservedVolume {
 }
 
 /**
- * Returns the form in which a user volume holds its data now; undefined if it holds none. Talos keeps the first `type` of a volume that
- * was changed before it became ready, so its place decides.
+ * Returns the form in which a user volume holds its data now. The result is undefined if it holds none. Talos keeps the first
+ * `type` of a volume that was changed before it became ready, so its place decides.
  */
 export function storedType(volume: ObservedVolume): DeclaredVolume['type'] | undefined {
   const { id, phase, type, location, disk } = volume;

@@ -31,12 +31,15 @@ import { nodeWith } from './node-with-config.ts';
 import type { Redactor } from '../../secrets/redact.ts';
 import { isWithinSetting, settingAt, outermostList } from '../../talos/settings/setting.ts';
 
-/** The redacted configs of the reachable, configured nodes, keyed by name. */
+/** Holds the redacted configs of the reachable, configured nodes, by their names. */
 export type RedactedConfigs = Readonly<Record<string, string>>;
 
 export interface SeenConfigs {
   readonly configs: RedactedConfigs;
-  /** Older configs, migrated to the documents of 1.14. The migration needs their secrets, so it cannot be done later. */
+  /**
+   * These are older configs, migrated to the documents of 1.14. The migration needs their secrets, so it cannot be done
+   * later.
+   */
   readonly rewritten?: RedactedConfigs;
 }
 

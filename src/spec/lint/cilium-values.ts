@@ -98,7 +98,10 @@ export function namesApiAddress(values: Fields): boolean {
     .some((address) => address !== '' && !/localhost|127\.0\.0\.1/.test(String(address)));
 }
 
-/** The address at which Cilium's agents look for the Kubernetes API. The host is empty and the port is NaN if nothing sets them. */
+/**
+ * Holds the address at which Cilium's agents look for the Kubernetes API. The host is empty and the port is NaN if
+ * nothing sets them.
+ */
 interface ApiAddress {
   readonly host: string;
   readonly port: number;

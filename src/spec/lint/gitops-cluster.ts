@@ -14,7 +14,7 @@ import type { Fields } from '../../base/record.ts';
 
 export const gitOpsClusterRule: ConfigRule = { name: 'the GitOps tool can work in this cluster', check };
 
-/** The GitOps tool that the cluster file asks for. */
+/** Describes the GitOps tool that the cluster file asks for. */
 interface Tool {
   readonly title: 'Flux' | 'Argo CD';
   /** This is true if the tool is installed from its published manifests, whose content this rule knows. */

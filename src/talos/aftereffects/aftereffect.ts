@@ -1,4 +1,7 @@
-/** What outlives an edit of the machine config: a restart that completes it, or something that the node keeps until its next boot. */
+/**
+ * Defines what outlives an edit of the machine config: a restart that completes it, or something that the node keeps
+ * until its next boot.
+ */
 import type { Memory } from '../settings/row.ts';
 
 /** A transition is the change of one value that a node keeps after the config has changed. */
@@ -6,12 +9,14 @@ export interface Transition {
   readonly memory: Memory;
   /** This is unique within the memory: `proc.sys.vm.nr_hugepages`, `eth0`. */
   readonly key: string;
-  /** A keyed digest of the value. It is absent if the config does not set the value, and empty if the value is. */
+  /**
+   * This is a keyed digest of the value. It is absent if the config does not set the value, and empty if the value is.
+   */
   readonly from?: string;
   readonly to?: string;
-  /** The values themselves, where a consequence depends on them and they may be shown. */
+  /** These are the values themselves, where a consequence depends on them and they may be shown. */
   readonly shown?: { readonly from?: string; readonly to?: string };
-  /** The text of a kernel value before Talos first wrote it. It is read only if the setting goes. */
+  /** This is the text of a kernel value before Talos first wrote it. It is read only if the setting goes. */
   readonly original?: string;
   /** The kernel has not loaded the module, or has it built in. */
   readonly isUnloaded?: true;

@@ -1,6 +1,7 @@
 /**
- * What the kernel and the kubelet keep of a sysctl or sysfs value. When the setting goes, Talos writes back the text that it first read from the
- * file, and retries for ever if the kernel refuses it (siderolabs/talos v1.14.1 runtime/kernel_param_spec.go).
+ * Says what the kernel and the kubelet keep of a sysctl or sysfs value. When the setting goes, Talos writes back the
+ * text that it first read from the file, and retries for ever if the kernel refuses it (siderolabs/talos v1.14.1
+ * runtime/kernel_param_spec.go).
  */
 import type { Consequence, Transition } from './aftereffect.ts';
 

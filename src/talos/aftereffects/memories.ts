@@ -26,7 +26,10 @@ type Values = Iterable<readonly [key: string, value: string | undefined]>;
 
 interface Behaviour {
   values(config: ReadConfig): Values;
-  /** The setting whose visibility decides whether the consequences get a value. Without it, they get only its digest. */
+  /**
+   * Returns the setting whose visibility decides whether the consequences get a value. Without it, they get only its
+   * digest.
+   */
   placeOf?(key: string): Omit<ValuePlace, 'origin'>;
   /** Adds what only both configs tell, or drops a transition that changes nothing. */
   refine?(transition: Transition, before: ReadConfig, after: ReadConfig): Transition | undefined;

@@ -60,13 +60,13 @@ export async function writeWithChain<Written extends CheckedFile>(
   }
 }
 
-/** A helmfile that the check of the written file has refused. */
+/** Describes a helmfile that the check of the written file has refused. */
 interface Refusal {
   readonly file: string;
   readonly why: string;
 }
 
-/** What the Git repository around the new file says. It is read once for all attempts. */
+/** Holds what the Git repository around the new file says. It is read once for all attempts. */
 interface Repository {
   readonly clone: Clone | undefined;
   readonly documents: readonly GitDocument[];

@@ -55,11 +55,11 @@ import { refetchWhileWaiting } from '../refetch.ts';
 
 export type InstallStep = ClusterStep<
   WantedAddon & {
-    /** The user's next step once the add-on runs. */
+    /** This is the user's next step once the add-on runs. */
     next: string;
     needsNoNetwork?: true;
     runsNoPods?: true;
-    /** The GitOps tool that another step installs, and that this one only gives its repository. */
+    /** This is the GitOps tool that another step installs, and that this one only gives its repository. */
     connects?: string;
     /** The feature cannot work until a node gets its held-back config. */
     isHeldBack?: true;
@@ -71,17 +71,17 @@ export type InstallStep = ClusterStep<
     isUpdate?: true;
     /** An earlier run began to install the GitOps tool, and ended before it could print `next`. */
     isUnfinished?: true;
-    /** The settings that an update changes, if known. */
+    /** These are the settings that an update changes, if known. */
     changes?: readonly string[];
-    /** The old and new versions, if an update changes the version. */
+    /** These are the old and new versions, if an update changes the version. */
     from?: string;
     to?: string;
-    /** In the bootstrap chain: the chart's version, and the commit or file that gives it. */
+    /** In the bootstrap chain, these are the chart's version and the commit or file that gives it. */
     version?: string;
     origin?: string;
     disruptsPods?: true;
     awaitsOnlyAgent?: true;
-    /** Rollback advice, shown if the update fails. */
+    /** This advice on a rollback is shown if the update fails. */
     wayBack?: string;
   }
 >;
@@ -148,13 +148,13 @@ function actionText({ addon, title, isUpdate, from, to, connects }: InstallStep[
   return `${isUpdate === true ? 'update' : 'install'} ${title}${from === undefined ? '' : ` ${from} → ${to}`}`;
 }
 
-/** What the cluster shows of the step's add-on. */
+/** Holds what the cluster shows of the step's add-on. */
 interface SeenAddon {
   readonly observation: Observation;
   readonly platform: PlatformObservation;
   readonly nodes: readonly KubernetesNodeObservation[];
   readonly state: AddonState;
-  /** The workload that runs the add-on's product, if there is one. */
+  /** This is the workload that runs the add-on's product, if there is one. */
   readonly agent: ReturnType<typeof runningProductsFor>[number] | undefined;
 }
 
@@ -276,7 +276,7 @@ function runsText(args: InstallStep['args'], { installed }: AddonState): string 
   return runs + sync;
 }
 
-/** CNIs whose agents Ichor recognises by name, even if an operator creates them. */
+/** These are CNIs whose agents Ichor recognises by name, even if an operator creates them. */
 const RECOGNISED_CNIS: ReadonlySet<string> = new Set(['cilium', 'calico']);
 
 function dueText(args: WantedAddon, state: AddonState): string {

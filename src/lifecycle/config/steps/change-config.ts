@@ -66,13 +66,13 @@ export type ChangeStep = NodeStep<
     restarts: Texts;
     /** Labels, annotations or taints change. */
     writesNode?: true;
-    /** Changes whose effect the node does not report. */
+    /** These are changes whose effect the node does not report. */
     unreported?: Texts;
     changesManifests?: true;
     changesEndpoint?: true;
     changesResolver?: true;
     mends?: true;
-    /** The dead nodes that the restart does not wait for. */
+    /** These are the dead nodes that the restart does not wait for. */
     without?: Texts;
   }
 >;
@@ -340,7 +340,10 @@ function servicesRestartedBy(
   return [...services].filter((name) => role === 'controlplane' || !name.startsWith('kube-'));
 }
 
-/** Components that restart when the config is rewritten for Talos 1.14, since the new documents give them different arguments and files. */
+/**
+ * These are components that restart when the config is rewritten for Talos 1.14, since the new documents give them
+ * different arguments and files.
+ */
 const RESTARTED_BY_REWRITE = ['kubelet', ...STATIC_POD_COMPONENTS];
 
 function isRewritten({ facts }: NodeObservation): boolean {

@@ -28,32 +28,32 @@ export const CONSENT_ACTIONS = [
 
 export type ConsentAction = (typeof CONSENT_ACTIONS)[number];
 
-/** A consent as it is passed to `--confirm`, such as `erase:w-1/nvme0n1`. */
+/** A token is a consent as it is passed to `--confirm`, such as `erase:w-1/nvme0n1`. */
 export type ConsentToken = `${ConsentAction}:${string}`;
 
-/** The given consents, as `ACTION:SUBJECT` strings. */
+/** Holds the given consents, as `ACTION:SUBJECT` strings. */
 export type Confirmed = ReadonlySet<string>;
 
 export interface Consent {
   readonly action: ConsentAction;
-  /** A node, one of its components (`w-1/nvme0n1`), or a cluster-wide item (`gate/ceph`). */
+  /** The subject is a node, one of its components (`w-1/nvme0n1`), or a cluster-wide item (`gate/ceph`). */
   readonly subject: string;
-  /** What is lost or put at risk, as a sentence without a full stop. */
+  /** This is what is lost or put at risk, as a sentence without a full stop. */
   readonly loss: string;
-  /** The data that the node loses, if the consent is about that. */
+  /** This is the data that the node loses, if the consent is about that. */
   readonly erases?: string;
   /** A missing `required` consent refuses the plan, and a missing `optional` one skips part of the work. An `override` is never prompted for. */
   readonly need: 'required' | 'optional' | 'override';
-  /** The affected node. */
+  /** This is the affected node. */
   readonly node?: string;
   /** Suggests an alternative to consenting. */
   readonly hint?: string;
-  /** A broader `--confirm` value that grants this consent along with others in the plan. */
+  /** This is a broader `--confirm` value that grants this consent along with others in the plan. */
   readonly coveredBy?: ConsentToken;
 }
 
 export interface PlannedConsent extends Consent {
-  /** The `--confirm` value that granted the consent; absent if it was not granted. */
+  /** This is the `--confirm` value that granted the consent. It is absent if it was not granted. */
   readonly givenAs?: string;
 }
 

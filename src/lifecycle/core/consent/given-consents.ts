@@ -19,7 +19,7 @@ import {
 import { meaningsOf } from './short-forms.ts';
 import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
-/** The things that a consent can be about. */
+/** Lists the things that a consent can be about. */
 export interface Subjects {
   readonly cluster: string;
   readonly machines: readonly string[];
@@ -29,10 +29,13 @@ export interface Subjects {
 }
 
 export class GivenConsents {
-  /** The granted consents that planners and steps check. Updated as the user answers prompts and as short forms are resolved. */
+  /**
+   * These are the granted consents that planners and steps check. It is updated as the user answers prompts and as
+   * short forms are resolved.
+   */
   readonly words = new Set<string>();
   readonly #meanings = new Map<string, readonly string[]>();
-  /** The consents granted through their `coveredBy` value. */
+  /** These are the consents granted through their `coveredBy` value. */
   readonly #covered = new Set<string>();
 
   constructor(typed: Iterable<string>, nodes: readonly { readonly name: string }[]) {

@@ -1,4 +1,7 @@
-/** Assesses a cluster with the health checks and the cheap health rules. Used by `status`, `watch`, `doctor` and the end of a run. */
+/**
+ * Assesses a cluster with the health checks and the cheap health rules. It is used by `status`, `watch`, `doctor` and
+ * the end of a run.
+ */
 import { monotonic, sleep, type Clock } from '../../../base/system.ts';
 import type { Condition } from '../../../health/condition.ts';
 import { diagnose, type Cause } from '../../../health/diagnose.ts';

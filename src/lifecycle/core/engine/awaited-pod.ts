@@ -11,7 +11,7 @@ import type { StepTools } from '../step/step-context.ts';
 
 type Tools = Pick<StepTools, 'cluster' | 'clock' | 'reach' | 'kubernetes'>;
 
-/** Also the time before the first query, in which most pods become ready. */
+/** The first query also waits this long, and most pods become ready meanwhile. */
 const QUERY_INTERVAL_MS = 15_000;
 const MAX_QUOTE_LENGTH = 240;
 

@@ -63,7 +63,7 @@ interface CountedCrash extends Crash {
 }
 
 interface Followed {
-  /** The result of `markOfNeeds` at the last reading. */
+  /** This is the result of `markOfNeeds` at the last reading. */
   needs: string | undefined;
   crashes: readonly CountedCrash[];
   /** This is set while the component is down although all its dependencies are up. */
@@ -150,7 +150,7 @@ export class BreakWatch {
     return this.#certain;
   }
 
-  /** This is undefined unless the step has failed, and its node answers and shows a break. Never rejects. */
+  /** This is undefined unless the step has failed, and its node answers and shows a break. It never rejects. */
   async explainOutcome(
     outcome: StepOutcome,
     seen: Observation | undefined,

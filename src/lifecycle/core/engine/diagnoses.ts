@@ -11,11 +11,14 @@ export interface Diagnosis extends RunCauses {
   readonly startedAt: number;
 }
 
-/** The least pause between two diagnoses. */
+/** This is the least pause between two diagnoses. */
 export const DIAGNOSIS_PAUSE_MS = 15_000;
 /** The pause doubles up to this while the causes stay the same, since a wait for a person may take an hour. */
 const MAX_PAUSE_MS = 4 * 60_000;
-/** How many diagnoses count for "seen twice". One may fall into the moment in which a crash loop's process runs. */
+/**
+ * This says how many diagnoses count for "seen twice". One may fall into the moment in which a crash loop's process
+ * runs.
+ */
 const KEPT = 4;
 
 export class Diagnoses {

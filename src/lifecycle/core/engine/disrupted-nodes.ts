@@ -6,7 +6,10 @@ import type { Step } from '../step/step.ts';
 import { traitsOf } from '../step/step-kind.ts';
 
 export class DisruptionLog {
-  /** Nodes whose gate commands this run's steps started. Tracked so that their gate records are not mistaken for an earlier run's. */
+  /**
+   * This run's steps have started the gate commands of these nodes, so their gate records must not be mistaken for an
+   * earlier run's.
+   */
   readonly gatedNodes: Set<string> = new Set();
   readonly #remainingStepCounts: Map<string, number>;
   readonly #activeDisruptions = new Map<string, Step>();

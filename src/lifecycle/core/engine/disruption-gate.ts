@@ -13,7 +13,10 @@ export type Clearance =
   | { readonly kind: 'seen'; readonly observation: Observation }
   | { readonly kind: 'wait'; readonly waitingFor: string };
 
-/** The facts to read from each peer. They include the boot id, which is the only way to identify a machine's Node after a rename. */
+/**
+ * These are the facts to read from each peer. They include the boot id, which is the only way to identify a machine's
+ * Node after a rename.
+ */
 const FACTS: Readonly<Record<'controlplane' | 'worker', readonly FactName[]>> = {
   controlplane: ['stage', 'services', 'etcd', 'bootId', 'kubernetesNode', 'notInEffect', 'apiServer'],
   worker: ['stage', 'services', 'bootId', 'kubernetesNode'],

@@ -32,18 +32,21 @@ export interface Engine {
   readonly tools: StepTools;
   readonly clock: Clock;
   readonly emit: Emit;
-  /** The maximum number of concurrent actions. Control planes and workers are counted separately. */
+  /** This is the maximum number of concurrent actions. Control planes and workers are counted separately. */
   readonly parallel: number;
   /** Lengthens a step's pause between polls, given how long nothing has changed. A node's event still ends the pause. Real runs have none. */
   readonly minPauseMs?: ((quietMs: number) => number) | undefined;
   readonly kindOf?: (step: Step) => StepDefinition;
   /** This is true if the step still fits its maintenance window. It is absent if no window applies. */
   readonly isInTime?: (step: Step, observation: Observation) => boolean;
-  /** The Lease that locks out other runs. It is absent if no other program can change the cluster. */
+  /** This is the Lease that locks out other runs. It is absent if no other program can change the cluster. */
   readonly lease?: RunLease | undefined;
   /** Diagnoses the cluster as `status` does. `known` is a fresh observation with its plan. */
   readonly readCauses?: (signal: AbortSignal, known?: Planned) => Promise<RunCauses>;
-  /** The hint after a timeout, for a command that must not simply be repeated. A step's own hint takes precedence. */
+  /**
+   * This is the hint after a timeout, for a command that must not simply be repeated. A step's own hint takes
+   * precedence.
+   */
   readonly deadlineHint?: string;
   /** Gets what the steps change, so that it can be taken back. */
   readonly changes?: ChangeLog | undefined;
@@ -62,7 +65,7 @@ export type StepOutcome =
   | { readonly kind: 'blocked'; readonly step: Step; readonly by: string }
   | { readonly kind: 'interrupted'; readonly step: Step };
 
-/** Resolves when every step has an outcome. A failed step blocks only its dependents. Never rejects. */
+/** Resolves when every step has an outcome. A failed step blocks only its dependents. It never rejects. */
 export async function runSteps(
   engine: Engine,
   steps: readonly Step[],
@@ -96,21 +99,21 @@ export async function runSteps(
 }
 
 /**
- * Limits on concurrent observations. They are high because polling a silent machine is slow but cheap, and must not delay the others. The
- * workers' limit is lower so that they do not crowd out the control planes.
+ * These are limits on concurrent observations. They are high because polling a silent machine is slow but cheap, and
+ * must not delay the others. The workers' limit is lower so that they do not crowd out the control planes.
  */
 const MAX_CONCURRENT_POLLS = { controlplane: 256, worker: 32 } as const;
 
 interface SharedRunState extends RoundState {
   readonly engine: Engine;
   readonly polls: Readonly<Record<NodeSpec['role'], Limiter>>;
-  /** One limiter per role, so that control planes do not queue behind a hundred workers. */
+  /** Each role has its own limiter, so that control planes do not queue behind a hundred workers. */
   readonly actions: Readonly<Record<NodeSpec['role'], Limiter>>;
   readonly joining: JoiningWorkers;
   readonly budgets: BudgetHolds;
   /** Control planes start before the workers. */
   readonly headStart: HeadStart;
-  /** The steps that may download before their turn. */
+  /** These are the steps that may download before their turn. */
   readonly prefetching: ReadonlySet<Step>;
 }
 

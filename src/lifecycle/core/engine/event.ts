@@ -68,21 +68,26 @@ export type EventBody =
       readonly applications?: readonly Application[];
     };
 
-/** The exit codes with which a run can end. */
+/** A run ends with one of these exit codes. */
 export type RunExit = 0 | 1 | 2 | 3 | 4 | 5 | 130;
 
-/** Receives every event in order. Must not throw: a sink has to report its own write errors. */
+/** Receives every event in order. It must not throw: a sink has to report its own write errors. */
 export type EventSink = (event: RunEvent) => void;
 
 export interface NodeDrill {
-  /** The endpoint's longest outage; absent if it was unreachable from this computer before the drill. */
+  /** This is the endpoint's longest outage. It is absent if it was unreachable from this computer before the drill. */
   readonly endpointSilentMs?: number;
-  /** The longest time for which the Node was observed as NotReady. */
+  /** This is the longest time for which the Node was observed as NotReady. */
   readonly notReadyMs: number;
-  /** The longest gap in observing the Node and pods because no API server answered. It is absent if there was no gap. */
+  /**
+   * This is the longest gap in observing the Node and pods because no API server answered. It is absent if there was no
+   * gap.
+   */
   readonly unwatchedMs?: number;
-  /** The pod that was Pending longest, among pods that were not Pending before and could run on another node. */
+  /**
+   * This is the pod that was Pending longest, among pods that were not Pending before and could run on another node.
+   */
   readonly longestPending?: { readonly pod: string; readonly ms: number };
-  /** The time from the reboot until the node, its pods and its volumes had recovered. */
+  /** This is the time from the reboot until the node, its pods and its volumes had recovered. */
   readonly healthyMs: number;
 }

@@ -47,7 +47,7 @@ export interface ClearingDeps extends Pick<Engine, 'clock' | 'tools' | 'observer
   /** This is the name of the node in the file. */
   readonly node: string;
   readonly step: Step;
-  /** The round's steps that have no outcome yet. */
+  /** These are the round's steps that have no outcome yet. */
   readonly open: ReadonlySet<Step>;
   readonly budgets: BudgetHolds;
   readonly disruptions: DisruptionLog;
@@ -64,9 +64,9 @@ export class NodeClearing {
   readonly wipeGate: WipeGate;
   readonly #deps: ClearingDeps;
   readonly #commands: NodeCommands;
-  /** The name of the Node that this step has cordoned. */
+  /** This is the name of the Node that this step has cordoned. */
   #cordonedNode: string | undefined;
-  /** The name of the Node on which this step has noted that the gates are due. */
+  /** This is the name of the Node on which this step has noted that the gates are due. */
   #gatesDueOn: string | undefined;
   #workloadsBefore: WorkloadSnapshot | undefined;
   /** This is true if a user had cordoned the node before this step. */
@@ -74,11 +74,11 @@ export class NodeClearing {
   #mayBeDown = false;
   #hasEvicted = false;
   #hasWaitedForVolumes = false;
-  /** The uids of the Deployments' pods that stop with the undrained node. */
+  /** These are the uids of the Deployments' pods that stop with the undrained node. */
   #undrainedPods: readonly string[] = [];
   /** This is true if the node is cordoned although pods stay on it. Talos lifts that cordon at boot. */
   #isCordonedUntilBoot = false;
-  /** The node's Talos volumes before the disruption; undefined if they could not be read. */
+  /** These are the node's Talos volumes before the disruption. The list is undefined if they could not be read. */
   #volumes: readonly ObservedVolume[] | undefined;
 
   constructor(deps: ClearingDeps) {

@@ -19,7 +19,7 @@ const AFTER_COMMANDS_TIMEOUT_MS = 30_000;
 export class NodeCommands {
   readonly #deps: CommandDeps;
   readonly #startedGates = new Set<string>();
-  /** The name of the Node on which the started commands are recorded. */
+  /** This is the name of the Node on which the started commands are recorded. */
   #registeredAs: string | undefined;
   #haveBegun = false;
 

@@ -43,7 +43,7 @@ export type ApplyStage = 'begun' | 'done';
 
 export interface RecordDeps extends VariableDeps {
   readonly stage: ApplyStage;
-  /** The steps that the run is about to take. */
+  /** These are the steps that the run is about to take. */
   readonly sending?: readonly Step[] | undefined;
   readonly observer: Pick<LiveObserver, 'kubernetes'>;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
@@ -75,11 +75,11 @@ export async function recordApplied(deps: RecordDeps, observation: Observation, 
   }
 }
 
-/** What earlier runs have recorded. */
+/** Holds what earlier runs have recorded. */
 interface History {
-  /** The record in the cluster, if there is one. */
+  /** This is the record in the cluster, if there is one. */
   readonly before: AppliedRecord | undefined;
-  /** The keys of the settings that this computer has sent. */
+  /** These are the keys of the settings that this computer has sent. */
   readonly sent: ReadonlySet<string>;
 }
 
@@ -111,9 +111,9 @@ function updatedRecord(deps: RecordDeps, observation: Observation, history: Hist
 }
 
 interface NodeEntry {
-  /** The marks of the settings that came from the file. */
+  /** These are the marks of the settings that came from the file. */
   readonly applied: ReadonlySet<string>;
-  /** The marks of the settings that the node had already, and that the file does not mention. */
+  /** These are the marks of the settings that the node had already, and that the file does not mention. */
   readonly found: ReadonlySet<string>;
 }
 

@@ -40,7 +40,7 @@ export function needsLease(step: Step): boolean {
   return !onlyWaits(step) && traitsOf(step).helpsLeaseHolder !== true;
 }
 
-/** Explains why no Lease can be written; undefined if one can. */
+/** Explains why no Lease can be written. The result is undefined if one can. */
 export function whyNoLease(observation: Observation): string | undefined {
   const [alarm] = etcdAlarms(observation);
   if (alarm !== undefined) return `etcd has the alarm ${alarm}`;

@@ -17,7 +17,7 @@ export type AskToWait = (reasons: string, signal: AbortSignal) => Promise<boolea
 
 export interface WatchedOutcomes {
   readonly outcomes: readonly StepOutcome[];
-  /** The error that stops the run if the user declines to wait. */
+  /** This is the error that stops the run if the user declines to wait. */
   readonly refusal?: IchorError;
 }
 
@@ -60,7 +60,7 @@ interface WatchDeps {
   readonly clock: Clock;
   readonly emit: Emit;
   readonly steps: readonly Step[];
-  /** The plan's observation. Unlike a step's polls, it has tested the ports of silent nodes. */
+  /** This is the plan's observation. Unlike a step's polls, it has tested the ports of silent nodes. */
   readonly observation: Observation;
   readonly ask: AskToWait | undefined;
   readonly onRefusal: (reason: IchorError) => void;

@@ -1,4 +1,4 @@
-/** The invariants that a step would violate if it started now, beside the steps that are under way. */
+/** Finds the invariants that a step would violate if it started now, beside the steps that are under way. */
 import type { Observation } from '../../../observe/facts/observation.ts';
 import { violationsOfStart, type Violation } from '../plan/invariants.ts';
 import type { Step } from '../step/step.ts';

@@ -30,7 +30,7 @@ import { followHealthWait } from './health-wait.ts';
 import { SECRET } from '../../../talos/settings/shown.ts';
 
 export interface StatusDeps extends ObserverDeps, Pick<VerifyDeps, 'images' | 'minPauseMs'> {
-  /** Finds which API server answers at an address; absent if load balancers are not checked. */
+  /** Finds which API server answers at an address. It is absent if load balancers are not checked. */
   readonly inspectServer?: InspectServer;
   readonly owner: LockOwner;
   readonly notes?: Notes;
@@ -39,7 +39,7 @@ export interface StatusDeps extends ObserverDeps, Pick<VerifyDeps, 'images' | 'm
 
 /** A polling caller can supply cached versions of `findRun` and `readUpkeep`. */
 export interface StatusOptions extends Partial<Pick<AssessDeps, 'findRun' | 'readUpkeep' | 'checksFileSystems'>> {
-  /** Recheck transient faults for a few seconds. Meant for one-off status checks. */
+  /** Recheck transient faults for a few seconds. It is meant for one-off status checks. */
   readonly isPatient?: boolean;
   /** A run is applying the file, so no edit counts as pending. */
   readonly isDuringRun?: boolean;
@@ -206,7 +206,10 @@ export class StatusReader {
     );
   }
 
-  /** The Lease holder, unless its run is known to have ended. It is only informational: a run still acquires the Lease before it changes anything. */
+  /**
+   * This is the Lease holder, unless its run is known to have ended. It is only informational: a run still acquires the
+   * Lease before it changes anything.
+   */
   async leaseHolder(signal: AbortSignal): Promise<string | undefined> {
     const leaseObject = await this.#observer.kubernetes
       .session()

@@ -34,22 +34,27 @@ function awaitsControlPlane({ cluster }: Engine, { reads }: StepDefinition, step
   return cluster.nodes.some(({ name, role }) => name === step.node && role === 'controlplane');
 }
 
-/** The longest poll interval. If watch streams cover everything, polling only catches lost events. */
+/** This is the longest poll interval. If watch streams cover everything, polling only catches lost events. */
 const MAX_PAUSE_MS = 5_000;
-/** A slower poll interval for upgrades and wipes, which take minutes and query every control plane on each poll. */
+/**
+ * This is a slower poll interval for upgrades and wipes, which take minutes and query every control plane on each poll.
+ */
 const AWAY_PAUSE_MS = 1_500;
 /** During a reboot, the pause is this many times the last poll's duration: a node that answers slowly needs its processor for the boot. */
 const BOOT_BACKOFF = 8;
-/** The poll interval for steps that read etcd. Membership has no watch stream, although a promoted learner causes a health event. */
+/**
+ * This is the poll interval for steps that read etcd. Membership has no watch stream, although a promoted learner
+ * causes a health event.
+ */
 const ETCD_PAUSE_MS = 2_000;
 /**
- * The poll interval for steps that read Kubernetes. There is no watch stream for that state, although a node emits an event when its own Node
- * becomes Ready.
+ * This is the poll interval for steps that read Kubernetes. There is no watch stream for that state, although a node
+ * emits an event when its own Node becomes Ready.
  */
 const KUBERNETES_PAUSE_MS = 1_000;
 
 export interface PollTiming {
-  /** The time since a poll last found a change. */
+  /** This is the time since a poll last found a change. */
   readonly quietMs: number;
   /** This says how long the last poll took. */
   readonly pollMs: number;

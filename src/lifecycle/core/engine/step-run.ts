@@ -49,7 +49,7 @@ const QUORUM_RECHECK_MS = 20_000;
 /** A boot server's answer from up to this long ago may explain why a machine is silent. */
 const EARLIER_BOOT_MS = 60 * 60_000;
 const HEAD_START_PAUSE_MS = 50;
-/** The minimum downtime before a node counts as overdue, however short the step's estimate. */
+/** This is the minimum downtime before a node counts as overdue, however short the step's estimate. */
 const MIN_OVERDUE_MS = 3 * 60_000;
 
 type IterationResult =
@@ -63,13 +63,13 @@ type Pending = Extract<Judgement, { readonly kind: 'pending' }>;
 
 export class StepRun {
   readonly #deps: StepRunDeps;
-  /** The start time, shifted to exclude time spent in a queue. */
+  /** This is the start time, shifted to exclude time spent in a queue. */
   #startedAt: number;
   /** Before this time, an observation does not prove that the last call had no effect. */
   #settledAt = 0;
   /** The last observation showed that the call has not taken effect. */
   #isDue = false;
-  /** The observation right before the last call. */
+  /** This is the observation right before the last call. */
   #observationBeforeCall: Observation | undefined;
   #acceptedCalls = 0;
   readonly #claims: ClaimSaver;
@@ -90,7 +90,7 @@ export class StepRun {
   readonly #clearing: NodeClearing;
   /** This is true if the action is prepared but a gate was closed. Only the gates are polled until they open. */
   #isAtGate = false;
-  /** The last observation. */
+  /** This is the last observation. */
   #latestObservation: Observation | undefined;
   /** Releases the action slot. A queued step takes its slot before it observes, so that it acts on a fresh observation. */
   #releaseSlot: ReleaseSlot | undefined;

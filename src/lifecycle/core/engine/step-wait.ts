@@ -1,6 +1,6 @@
 import type { Violation } from '../plan/invariants.ts';
 
-/** The condition that the step waits for while it is not done. */
+/** Describes the condition that the step waits for while it is not done. */
 export interface Wait {
   readonly what: string;
   readonly hint?: string;
@@ -8,13 +8,13 @@ export interface Wait {
   readonly note?: string;
   readonly patienceMs?: number;
   readonly isFault?: true;
-  /** The other nodes that are down, if the step waits for one of them to return. */
+  /** These are the other nodes that are down, if the step waits for one of them to return. */
   readonly nodes?: readonly string[] | undefined;
   /** This is present while the step waits for its turn. It is true if it waits for steps of this run, which does not count towards its deadline. */
   readonly isQueued?: boolean;
 }
 
-/** The wait for recovery, during which pods restart and may pull images, and storage resynchronises. */
+/** This is the wait for recovery, during which pods restart and may pull images, and storage resynchronises. */
 export const RECOVERY_WAIT = {
   hint: 'The node itself is back. No other node is taken down until the cluster has recovered: `kubectl get pods -A` shows what is missing.',
   patienceMs: 45 * 60_000,

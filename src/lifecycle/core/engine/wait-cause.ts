@@ -34,7 +34,7 @@ export interface WaitCause {
 export interface RoundState {
   readonly diagnoses: Diagnoses;
   readonly disruptions: DisruptionLog;
-  /** The steps that have no outcome yet, in dependency order. */
+  /** These are the steps that have no outcome yet, in dependency order. */
   readonly open: Set<Step>;
   /** This is when a step last ended on each node, by the monotonic clock. An earlier diagnosis may show what that step has repaired. */
   readonly endedAt: Map<string | undefined, number>;
@@ -51,7 +51,7 @@ export class WaitCauses {
   readonly #tools: Tools;
   readonly #step: Step;
   readonly #round: RoundState;
-  /** The start of the wait, or the step's last call. */
+  /** This is the start of the wait, or the step's last call. */
   #since: number;
   #beforeCall: Observation | undefined;
   #askedAt: number;
@@ -75,7 +75,10 @@ export class WaitCauses {
     this.#changed = { at: this.#since, key: '' };
   }
 
-  /** What the services of the step's node wait for while it boots. That is no problem in itself, so it is not a cause. */
+  /**
+   * Says what the services of the step's node wait for while it boots. That is no problem in itself, so it is not a
+   * cause.
+   */
   bootNote(seen: Observation | undefined): string | undefined {
     const node = seen && nodeIn(seen, this.#step.node ?? '');
     if (node === undefined || valueOf(node.facts.stage)?.stage !== 'booting') this.#bootWaits = undefined;

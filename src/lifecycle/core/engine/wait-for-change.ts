@@ -4,7 +4,7 @@ import type { NodeEventFeed } from '../../../observe/observer/observer.ts';
 
 export interface PollPause {
   readonly pauseMs: number;
-  /** Debounce delay after a change event. */
+  /** The next check follows this long after a change event. */
   readonly debounceMs?: number;
   readonly feed: NodeEventFeed | undefined;
 }

@@ -29,7 +29,7 @@ export interface VerifyDeps extends Pick<Engine, 'minPauseMs'> {
 /** With a `patienceMs` of zero, the conditions are checked once. */
 export interface VerifyRequest {
   readonly patienceMs: number;
-  /** Nodes that are known to be away. They are neither checked nor waited for. */
+  /** These are nodes that are known to be away. They are neither checked nor waited for. */
   readonly absent?: readonly string[];
   readonly pending?: PendingEdits | undefined;
   /** This is called before each round of checks, with its sessions. */
@@ -42,13 +42,16 @@ export interface VerifyRequest {
 
 export interface VerifyResult {
   readonly conditions: readonly Condition[];
-  /** The sessions of the last check, with their cached responses. */
+  /** These are the sessions of the last check, with their cached responses. */
   readonly input: HealthInput;
   readonly hasWaited: boolean;
 }
 
 const PAUSE_MS = 1_000;
-/** A short timeout for node components. Overlay network links may come up late; anything else that is unready after boot needs a manual fix. */
+/**
+ * This is a short timeout for node components. Overlay network links may come up late; anything else that is unready
+ * after boot needs a manual fix.
+ */
 const COMPONENTS_TIMEOUT_MS = 60_000;
 const COMPONENTS_PAUSE_MS = 5_000;
 

@@ -10,7 +10,7 @@ import type { Step } from '../step/step.ts';
 export interface DisruptionOrder {
   /** This is true for a step that makes its node unavailable. */
   readonly isDisruptive: (step: Step) => boolean;
-  /** The nodes, in disruption order. */
+  /** These are the nodes, in disruption order. */
   readonly nodes: readonly NodeSpec[];
   /** Returns a node's group number. Groups are disrupted one after another. */
   readonly groupOf: (node: string) => number;
@@ -60,7 +60,7 @@ export function orderDisruptions(
 }
 
 interface GroupLimits {
-  /** The previous group, which must recover before this one begins. */
+  /** This is the previous group, which must recover before this one begins. */
   readonly before: readonly NodeDisruption[];
   readonly limit: number;
 }
@@ -76,7 +76,7 @@ function orderGroup(
     startAfter(disruption, index === 0 ? before : planes.slice(index - 1, index), waits);
 
   for (const [index, disruption] of workers.entries()) {
-    // The workers that must have recovered first. Earlier workers are covered transitively.
+    // These are the workers that must have recovered first. Earlier workers are covered transitively.
     const window = workers.slice(Math.max(0, index - 2 * limit + 1), Math.max(0, index - limit + 1));
     startAfter(disruption, window.length > 0 ? window : planes.length > 0 ? planes.slice(-1) : before, waits);
   }
@@ -138,11 +138,11 @@ export function rebootsNode({ impact }: Step): boolean {
 
 const BOOTING: ReadonlySet<Step['impact']> = new Set(['reboot', 'resize', 'upgrade', 'reinstall']);
 
-/** All disruptive steps of one node, and the steps that must follow until the node counts as back. */
+/** Holds all disruptive steps of one node, and the steps that must follow until the node counts as back. */
 interface NodeDisruption {
   readonly node: string;
   readonly role: 'controlplane' | 'worker';
-  /** The node's disruptive steps, in dependency order. */
+  /** These are the node's disruptive steps, in dependency order. */
   readonly disruptive: readonly Step[];
   readonly until: readonly string[];
 }

@@ -89,7 +89,7 @@ function comparedNodes({ cluster, images, observation, plan }: PendingInput): re
 
 interface JudgedNode {
   readonly proven: PendingOnNode;
-  /** The other differences, if the node's record has no values. Each is either an edit or a fault. */
+  /** These are the other differences, if the node's record has no values. Each is either an edit or a fault. */
   readonly undecided?: PendingOnNode;
 }
 

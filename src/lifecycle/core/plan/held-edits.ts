@@ -9,12 +9,12 @@ import type { PlanInput } from '../step/draft.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 
-/** The change of one step that a run has taken back, or has tried to. */
+/** Describes the change of one step that a run has taken back, or has tried to. */
 export interface HeldEdit {
   readonly node: string;
-  /** For the digest of each setting's path, the digest of its value in the file. */
+  /** Maps the digest of each setting's path to the digest of its value in the file. */
   readonly settings: Readonly<Record<string, string>>;
-  /** For an upgrade, the digest of the image or version. */
+  /** For an upgrade, this is the digest of the image or version. */
   readonly target?: string | undefined;
 }
 

@@ -1,4 +1,7 @@
-/** Rules that no plan may ever break. They are checked for the whole plan, and again before each action against a fresh observation. */
+/**
+ * Defines the rules that no plan may ever break. They are checked for the whole plan, and again before each action
+ * against a fresh observation.
+ */
 import { majorityOf } from '../../../base/majority.ts';
 import { plural } from '../../../base/plural.ts';
 import { isNotReady, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
@@ -29,14 +32,14 @@ import { downgradeConsents } from './downgrades.ts';
 import { versionOwnerConsents } from './version-owners.ts';
 
 export interface Violation {
-  /** The nodes that fill a disruption limit although this run has not taken them down. */
+  /** These are the nodes that fill a disruption limit although this run has not taken them down. */
   readonly absent?: readonly string[];
-  /** The invariant's stable kebab-case id, such as `second-bootstrap`. */
+  /** This is the invariant's stable kebab-case id, such as `second-bootstrap`. */
   readonly invariant: string;
   readonly step: string;
   readonly message: string;
   readonly hint?: string;
-  /** The consent that would allow the step despite this violation. */
+  /** This is the consent that would allow the step despite this violation. */
   readonly consent?: Consent;
   /** This is true if other steps of this run, which have their own deadlines, will resolve the violation. */
   readonly endsInThisRun?: boolean;
@@ -46,7 +49,10 @@ export interface InvariantInput {
   readonly cluster: Fleet;
   readonly observation: Observation;
   readonly confirmed: Confirmed;
-  /** Workers that are still joining. A replacement machine that reuses an old name has no Node until it has joined. */
+  /**
+   * These are workers that are still joining. A replacement machine that reuses an old name has no Node until it has
+   * joined.
+   */
   readonly joining?: readonly string[];
 }
 

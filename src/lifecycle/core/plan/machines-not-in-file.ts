@@ -1,4 +1,4 @@
-/** Findings about machines that conflict with the file or are missing from it. */
+/** Reports machines that conflict with the file or are missing from it. */
 import { shellWord } from '../../../base/shell-word.ts';
 import { hasEtcd } from '../../../observe/facts/node-state.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';

@@ -3,7 +3,10 @@ import type { MaintenanceWindow } from '../../../spec/model.ts';
 
 export type WindowState =
   | { readonly kind: 'open' }
-  /** `opensAt` is the start of the next window that is long enough, in epoch milliseconds; absent if there is none. */
+  /**
+   * `opensAt` is the start of the next window that is long enough, in epoch milliseconds. It is absent if there is
+   * none.
+   */
   | { readonly kind: 'closed'; readonly opensAt?: number };
 
 const MINUTE_MS = 60_000;

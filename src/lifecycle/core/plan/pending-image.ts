@@ -13,7 +13,7 @@ import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { lackedArguments, lackedExtensions, nodeImageDrift } from './image-drift.ts';
 import { INSTALLER_IMAGE } from '../../../talos/settings/rows/storage.ts';
 
-/** What the record keeps of an image. A schematic is the same in every Talos version. */
+/** Returns what the record keeps of an image. A schematic is the same in every Talos version. */
 export function imageValue(image: WantedImage): string {
   return isFactoryImage(image) ? image.schematicId : image.installer;
 }

@@ -10,30 +10,35 @@ import { optional } from '../../../base/record.ts';
 export interface Plan {
   readonly v: 1;
   readonly cluster: string;
-  /** A keyed digest of the rendered configs, which detects changes to the spec or secrets since planning. */
+  /** This is a keyed digest of the rendered configs, which detects changes to the spec or secrets since planning. */
   readonly specDigest: string;
   /** The digests cover configs that list each certificate name once. It is absent in plans up to Ichor 0.3. */
   readonly hasUniqueNames?: true;
-  /** A keyed digest of `limits` and `gates`, which control how steps run. It is absent in plans from earlier releases. */
+  /**
+   * This is a keyed digest of `limits` and `gates`, which control how steps run. It is absent in plans from earlier
+   * releases.
+   */
   readonly limitsDigest?: string;
   /** The time is in milliseconds since the epoch, by the run's clock. */
   readonly createdAt: number;
-  /** The steps, in dependency order. */
+  /** These are the steps, in dependency order. */
   readonly steps: readonly Step[];
-  /** Nodes whose running config differs from the spec and that are left alone. */
+  /** These are nodes whose running config differs from the spec and that are left alone. */
   readonly differences: readonly NodeDifference[];
-  /** Steps that wait for a maintenance window. */
+  /** These are steps that wait for a maintenance window. */
   readonly held?: readonly HeldStep[];
-  /** The steps that an unattended run skips; absent for other runs. */
+  /** These are the steps that an unattended run skips. The list is absent for other runs. */
   readonly left?: readonly LeftStep[];
   readonly findings: readonly Finding[];
-  /** Findings that the file accepts; absent when there are none. */
+  /** These are findings that the file accepts. The list is absent when there are none. */
   readonly accepted?: readonly Finding[];
-  /** The required and optional consents; absent if there are none. */
+  /** These are the required and optional consents. The list is absent if there are none. */
   readonly consents?: readonly PlannedConsent[];
-  /** The stages of a multi-stage upgrade. `steps` covers the first stage, and the run then plans the others. */
+  /**
+   * These are the stages of a multi-stage upgrade. `steps` covers the first stage, and the run then plans the others.
+   */
   readonly path?: readonly { readonly part: 'talos' | 'kubernetes'; readonly version: string }[];
-  /** The duration of the critical path, assuming unlimited parallelism. */
+  /** This is the duration of the critical path, assuming unlimited parallelism. */
   readonly estimateMs: number;
 }
 
@@ -47,9 +52,9 @@ export interface LeftStep {
   readonly step: Step;
   /** This says who must act. `cluster` means that the step only waits or depends on an unreachable node, which may resolve itself. */
   readonly to: 'person' | 'cluster';
-  /** The reason, without a full stop. It is absent if the step merely depends on another skipped step. */
+  /** This is the reason, without a full stop. It is absent if the step merely depends on another skipped step. */
   readonly why?: string;
-  /** The `--confirm` values that the step needs. */
+  /** These are the `--confirm` values that the step needs. */
   readonly confirm: readonly string[];
 }
 
@@ -140,7 +145,7 @@ export function preparingSteps(steps: readonly Step[]): readonly Step[] {
   return steps.filter(({ id }) => ids.includes(id));
 }
 
-/** Explains why a saved plan is stale compared with a fresh one; undefined if it is still valid. */
+/** Explains why a saved plan is stale compared with a fresh one. The result is undefined if it is still valid. */
 export function whyPlanIsStale(earlier: Plan, now: Plan): string | undefined {
   if (earlier.cluster !== now.cluster) return `it is a plan for the cluster ${earlier.cluster}`;
   if (earlier.specDigest !== now.specDigest)

@@ -20,7 +20,7 @@ import { activityText } from '../../../kubernetes/version-owners.ts';
 import { whyCorrectionWaits } from './corrections.ts';
 import { upgradeTargetOf, WHY_HELD } from './held-edits.ts';
 
-/** The name of an unattended run in Leases and cordons. */
+/** This is the name of an unattended run in Leases and cordons. */
 export const UNATTENDED_COMMAND = 'ichor watch --apply';
 
 export type UnattendedInput = Pick<PlanInput, 'cluster' | 'observation' | 'heldEdits'>;
@@ -40,7 +40,7 @@ const BARRED_IMPACTS: Readonly<Record<Impact, string | undefined>> = {
   destroys: LOSES_DATA,
 };
 
-/** Traits that bar a step even if it is routine. */
+/** These are traits that bar a step even if it is routine. */
 const BARRED_TRAITS: readonly (readonly [keyof Traits, string])[] = [
   ['startsEtcd', 'it bootstraps etcd'],
   ['goesBack', 'it is a downgrade'],
@@ -143,7 +143,7 @@ function withAllowedOutage(plan: Plan, { cluster, observation }: UnattendedInput
 }
 
 interface Context extends UnattendedInput {
-  /** The required consents of the plan as a whole. */
+  /** These are the required consents of the plan as a whole. */
   readonly required: readonly Consent[];
   readonly left: ReadonlyMap<string, LeftStep>;
 }

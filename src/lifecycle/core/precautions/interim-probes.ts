@@ -8,10 +8,10 @@ import type { ProbeArguments } from './probe-pods.ts';
 export type MakeProbe = (args: ProbeArguments, waitsFor: Texts) => Step;
 
 export interface Rollout {
-  /** The steps that may break traffic. */
+  /** These are the steps that may break traffic. */
   readonly risky: readonly Step[];
   readonly canary: string | undefined;
-  /** The keys of the changes that the canary already has, and that no probe has passed. */
+  /** These are the keys of the changes that the canary already has, and that no probe has passed. */
   readonly unproven: Texts;
 }
 
@@ -44,13 +44,13 @@ export function withInterimProbes(steps: readonly Step[], rollout: Rollout, make
   return ordered;
 }
 
-/** What a probe must have tested before a step may run. */
+/** Says what a probe must have tested before a step may run. */
 interface Proof {
-  /** The repairs that precede the step. */
+  /** These are the repairs that precede the step. */
   readonly repairs: readonly Step[];
   /** A step that is itself a repair does not wait for a probe of other repairs. */
   readonly awaitsRepairs: boolean;
-  /** The canary's steps that precede the step. Only a step on another node has any. */
+  /** These are the canary's steps that precede the step. Only a step on another node has any. */
   readonly canarySteps: readonly Step[];
   /** This is true if the step gives another node a change that the canary got in an earlier run, and that no probe has passed. */
   readonly spreadsUnproven: boolean;
@@ -80,7 +80,7 @@ function proofNeededBy(
 class ProbeCoverage {
   readonly #repairs = new Set<Step>();
   readonly #canarySteps = new Set<Step>();
-  /** The keys of the canary's changes from earlier runs. The first probe of the canary tests them all. */
+  /** These are the keys of the canary's changes from earlier runs. The first probe of the canary tests them all. */
   #unproven: Texts;
 
   constructor(unproven: Texts) {

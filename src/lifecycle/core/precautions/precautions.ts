@@ -17,7 +17,7 @@ import { withProbes } from './with-probes.ts';
 import type { ProbeMemory } from '../step/step-context.ts';
 import { preparingSteps, type Plan } from '../plan/plan.ts';
 
-/** The copies of etcd that a plan erases. */
+/** Describes the copies of etcd that a plan erases. */
 interface EtcdLoss {
   readonly steps: readonly Step[];
   readonly nodes: readonly NodeObservation[];
@@ -152,7 +152,10 @@ function addGates(draft: Draft, steps: readonly Step[]): void {
   });
 }
 
-/** Adds the step that saves the `keep` Secrets before a wipe. Not for a restore, which brings its own, or an install, which has none. */
+/**
+ * Adds the step that saves the `keep` Secrets before a wipe. A restore brings its own Secrets, and an install has none,
+ * so neither gets the step.
+ */
 function addKeptSecrets(draft: Draft, steps: readonly Step[], loss: EtcdLoss): void {
   const { cluster, observation } = draft.input;
   const isWiped = loss.steps.map(traitsOf).some(({ wipes, leavesCluster }) => wipes !== undefined || leavesCluster);

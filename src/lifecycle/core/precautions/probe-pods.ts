@@ -18,9 +18,9 @@ export type ProbeArguments = {
   /** The probes `repair` and `canary` come after that part of the plan, and the other steps wait for them. */
   when: 'before' | 'repair' | 'canary' | 'after';
   mustPass?: true;
-  /** The canary's changes that reach no other node until this probe has passed. */
+  /** These are the canary's changes that reach no other node until this probe has passed. */
   releases?: Texts;
-  /** The nodes that cannot start a pod before their repair. */
+  /** These are the nodes that cannot start a pod before their repair. */
   omits?: Texts;
   /** A part of the plan is judged alone, so it needs the present state even if an earlier run has left a baseline. */
   isFresh?: true;
@@ -137,14 +137,14 @@ async function probeAfter(args: ProbeArguments, context: StepContext, memory: Pr
 interface Attempt {
   readonly results: readonly ProbeResult[];
   readonly faults: readonly ProbeFault[];
-  /** The summary of the results for the user. */
+  /** This is the summary of the results for the user. */
   readonly evidence: string;
   /** This is true if the result is worse than the baseline, or than what must pass, so that waiting may help. */
   readonly mayImprove: boolean;
   readonly isFirst: boolean;
   /** This is true if this try began after `PATIENCE_MS` had passed. */
   readonly isLast: boolean;
-  /** The monotonic time of the first try. */
+  /** This is the monotonic time of the first try. */
   readonly since: number;
 }
 

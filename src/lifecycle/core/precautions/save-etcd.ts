@@ -15,11 +15,14 @@ import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 export type SaveEtcdArguments = {
   occasion: BackupOccasion;
-  /** The nodes that are about to lose their data. It is absent if etcd survives, in which case any member will do. */
+  /**
+   * These are the nodes that are about to lose their data. It is absent if etcd survives, in which case any member will
+   * do.
+   */
   holders?: Texts;
   /** The plan's consents already accept the loss of an unreadable database. */
   mayBeUnreadable?: true;
-  /** The file to write, which this run then restores. It defaults to a new backup. */
+  /** This is the file to write, which this run then restores. It defaults to a new backup. */
   into?: string;
   /** The backup is the last step of a rotation. If just the backup fails, the rotation must not be repeated. */
   isLast?: true;

@@ -1,4 +1,6 @@
-/** What the question before a run must say itself, since a warning above a long plan is easily missed. */
+/**
+ * Collects the facts that the question before a run states itself, since a warning above a long plan is easily missed.
+ */
 import { shellWord } from '../../../base/shell-word.ts';
 import type { Plan } from '../plan/plan.ts';
 import { undoWarning } from './undone-changes.ts';

@@ -1,4 +1,7 @@
-/** What was approved in a run, and which steps of a later plan go beyond it (docs/design/33-approval-bounds-the-run.md). */
+/**
+ * Remembers what was approved in a run, and finds the steps of a later plan that go beyond it
+ * (docs/design/33-approval-bounds-the-run.md).
+ */
 import { nodeIn, type Observation } from '../../../observe/facts/observation.ts';
 import { isDisruption } from '../plan/invariants.ts';
 import { onlyWaits, outcomeOf, traitsOf } from '../step/step-kind.ts';
@@ -18,7 +21,7 @@ import {
 import type { StepOutcome } from '../engine/engine.ts';
 
 export interface Excess {
-  /** The steps that the approval does not cover. */
+  /** These are the steps that the approval does not cover. */
   readonly unapproved: readonly Step[];
   /** These unapproved steps would undo somebody else's change. */
   readonly undoing: readonly Step[];
@@ -26,9 +29,9 @@ export interface Excess {
 
 export class Approval {
   #approved: Reading;
-  /** The steps that this run has begun, by id. */
+  /** These are the steps that this run has begun, by id. */
   readonly #begun = new Map<string, Step>();
-  /** The nodes whose whole config is this run's work. */
+  /** These are the nodes whose whole config is this run's work. */
   readonly #installed = new Set<string>();
   #hasBegunSinceApproval = false;
 

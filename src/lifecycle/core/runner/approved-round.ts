@@ -26,14 +26,14 @@ export interface Session extends Pick<Run, 'parts' | 'request' | 'progress' | 's
   readonly operation: Operation;
   /** This is absent until the first plan is approved. */
   approval?: Approval;
-  /** The ids of the pod probes in the plans that were shown. */
+  /** These are the ids of the pod probes in the plans that were shown. */
   shownProbes?: readonly string[];
-  /** The reading whose plan was shown with the questions for its optional consents. */
+  /** This is the reading whose plan was shown with the questions for its optional consents. */
   shown?: Reading;
   hasWarnedOfLease?: true;
-  /** Consents for which the user was asked. */
+  /** These are consents for which the user was asked. */
   readonly promptedConsents: Set<string>;
-  /** The time spent at prompts since the plan was last compared. */
+  /** This is the time spent at prompts since the plan was last compared. */
   promptedMs: number;
 }
 
@@ -208,7 +208,7 @@ interface ComparedRound {
   /** A run of a saved plan cannot ask anybody, so it is `trimmed` to what was reviewed. */
   readonly verdict: 'approved' | 'trimmed' | 'needs-approval';
   readonly steps: readonly Step[];
-  /** The steps that would undo what somebody else has changed during the run. */
+  /** These are the steps that would undo what somebody else has changed during the run. */
   readonly undoing: readonly Step[];
 }
 

@@ -29,12 +29,12 @@ import { isWorkingVolume } from './mount-guard.ts';
 
 type Tools = Pick<StepTools, 'kubernetes' | 'volumeBackups' | 'reach'>;
 
-/** What one step erases. */
+/** Describes what one step erases. */
 interface Loss {
   readonly step: Step;
   readonly node: string;
   readonly claims: readonly LocalPathClaim[];
-  /** Why no new backup can be taken. */
+  /** This says why no new backup can be taken. */
   readonly whyUnsaved: string | undefined;
 }
 
@@ -108,7 +108,7 @@ function isWhollySaved(loss: Loss, input: PlanInput): boolean {
   return loss.whyUnsaved === undefined && coveredClaims(loss, input).length === loss.claims.length;
 }
 
-/** True for the deletion of a Node whose machine the plan does not wipe, as when it is dead. */
+/** Returns true for the deletion of a Node whose machine the plan does not wipe, as when it is dead. */
 function abandonsNode(step: Step, { steps }: Plan): boolean {
   return traitsOf(step).deletesNode !== undefined && !steps.some((other) => other.node === step.node && isWipe(other));
 }
@@ -246,7 +246,10 @@ function endsKubernetes(step: Step, input: PlanInput): boolean {
   return (isWipe(step) && traitsOf(step).sharesOutage === true) || erasesCluster(step, input);
 }
 
-/** True if the cluster's objects are gone after the step. A restore of etcd, which shares its outage, brings them back. */
+/**
+ * Returns true if the cluster's objects are gone after the step. A restore of etcd, which shares its outage, brings
+ * them back.
+ */
 function erasesCluster(step: Step, { observation }: PlanInput): boolean {
   const { node = '' } = step;
   const { givesUpQuorum, sharesOutage } = traitsOf(step);

@@ -23,7 +23,7 @@ export interface ChangedMount extends Place {
 }
 
 interface Mount {
-  /** The entry of the config that declares it: `machine.disks[0]`. */
+  /** This entry of the config declares the mount, such as `machine.disks[0]`. */
   readonly setting: SettingName;
   readonly source: string;
   readonly path: string;

@@ -103,7 +103,10 @@ export function wipedClaimFindings(
   ];
 }
 
-/** What an install erases of an earlier Talos, such as `EPHEMERAL` and `u-data`. The result is empty for any other step. */
+/**
+ * Returns the volumes of an earlier Talos that an install erases, such as `EPHEMERAL` and `u-data`. The result is empty
+ * for any other step.
+ */
 export function overwrittenVolumes(step: Step): readonly string[] {
   const { enrollsMachine, destroys } = traitsOf(step);
   const losses = enrollsMachine === true ? (destroys?.destroys ?? []) : [];
@@ -134,7 +137,7 @@ export function overwrittenClaimFindings(step: Step, load: ClusterLoad, observat
   );
 }
 
-/** Volumes that pods lose, although their data stays on the disk. */
+/** Describes volumes that pods lose, although their data stays on the disk. */
 export interface Unmounting {
   readonly node: string;
   readonly volumes: readonly string[];
@@ -178,13 +181,13 @@ export function unmountedDataFindings(
 }
 
 interface Loss extends Place {
-  /** The node's name in the cluster file. */
+  /** This is the node's name in the cluster file. */
   readonly name: string;
   /** Follows "the data": `is wiped`. */
   readonly fate: string;
   /** Pods keep their plain host folders. */
   readonly isOfKubelet?: true;
-  /** Whether a wipe's run backs up the local-path PVCs that it has `erased`. */
+  /** This says whether a wipe's run backs up the local-path PVCs that it has `erased`. */
   readonly backup?: ReturnType<typeof claimBackupOf>;
   readonly erased?: readonly string[];
   readonly endsCluster?: boolean | undefined;

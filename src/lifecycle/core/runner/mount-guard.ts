@@ -24,11 +24,11 @@ import { replicasIn } from '../../../health/longhorn/lost-replicas.ts';
 
 type Access = Pick<StepContext, 'cluster' | 'kubernetes' | 'reach' | 'observation' | 'signal'>;
 
-/** What the guard adds to a planned step. */
+/** The guard adds these arguments to a planned step. */
 export type MountArguments = {
-  /** The new volumes that would cover files. */
+  /** These are the new volumes that would cover files. */
   covers?: Texts;
-  /** The claims and folders that lose their data. */
+  /** These are the claims and folders that lose their data. */
   takesFrom?: Texts;
   /** This says why the step is refused now. */
   inUse?: string;
@@ -226,7 +226,7 @@ async function mayHaveFiles(name: string, id: string, access: Access): Promise<b
   return ((await unlessUnread(readContent(name, id, access), access)) ?? 'files') === 'files';
 }
 
-/** What lies at the volume's mount path. `folders` means that the path exists, and has no file. */
+/** Reads what lies at the volume's mount path. `folders` means that the path exists, and has no file. */
 async function readContent(name: string, id: string, access: Access): Promise<'absent' | 'folders' | 'files'> {
   const node = await openNode(name, access);
   if (node === undefined) throw new IchorError('unreachable', `${name} does not answer`);

@@ -27,17 +27,20 @@ import type { HeldEdit } from '../plan/held-edits.ts';
 
 /** `Facts` is the data that the operation reads in addition to the observation. */
 export interface Operation<Facts = unknown> {
-  /** The run's name in the journal, the Lease and cordons: `ichor reboot`. */
+  /** This is the run's name in the journal, the Lease and cordons: `ichor reboot`. */
   readonly command: string;
-  /** The headline of its plan: `destroy the cluster`. The default is the goals of its steps. */
+  /** This is the headline of its plan: `destroy the cluster`. The default is the goals of its steps. */
   readonly goal?: string;
-  /** The node that the user has named. */
+  /** This is the node that the user has named. */
   readonly node?: string;
   /** Allows `node` to be a machine that is not in the file. */
   readonly takesUnlisted?: true;
-  /** How much of the rendered configs the operation sends to nodes. With `none`, feature secrets are not loaded. */
+  /**
+   * This says how much of the rendered configs the operation sends to nodes. With `none`, feature secrets are not
+   * loaded.
+   */
   readonly sends: 'none' | 'parts' | 'configs' | 'configs-if-planned';
-  /** The behaviour if the Lease cannot be written. `runs` warns and continues under the local lock only. */
+  /** This is the behaviour if the Lease cannot be written. `runs` warns and continues under the local lock only. */
   readonly withoutLease: 'runs' | 'refused';
   /** The operation can run before the cluster has secrets. */
   readonly runsWithoutSecrets?: true;
@@ -72,11 +75,11 @@ export interface Operation<Facts = unknown> {
   endsAfter?(plan: Plan): boolean;
   /** The run gets new secrets in `tools.rotation`. */
   readonly rotates?: { readonly secret: string; readonly dropsOld: boolean };
-  /** The file that the run restores. */
+  /** This is the file that the run restores. */
   readonly snapshot?: StepTools['snapshot'];
-  /** The final message if the plan is empty. */
+  /** This is the final message if the plan is empty. */
   readonly idle?: string;
-  /** The hint after Ctrl-C or a timeout, if rerunning the command is not the right advice. */
+  /** This is the hint after Ctrl-C or a timeout, if rerunning the command is not the right advice. */
   readonly stoppedHint?: string;
   /**
    * Reads the operation's extra facts, without changing anything.
@@ -89,7 +92,7 @@ export interface Operation<Facts = unknown> {
    */
   plan(input: PlanInput, facts: Facts): Plan;
   /**
-   * A sentence to print below the plan.
+   * Returns a sentence to print below the plan.
    * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
    */
   note?(input: PlanInput, facts: Facts): string;
@@ -125,7 +128,7 @@ export interface RunDeps extends Pick<
 > {
   readonly cluster: Cluster;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
-  /** The image that each node is to run. */
+  /** This is the image that each node is to run. */
   readonly images: ReadonlyMap<string, WantedImage>;
   readonly consents: GivenConsents;
   /** Returns a plan as it would be saved. */
@@ -133,21 +136,21 @@ export interface RunDeps extends Pick<
   readonly hasNewSecrets?: boolean | undefined;
   readonly reviewedSteps?: PlanInput['reviewedSteps'];
   readonly reviewedSends?: PlanInput['reviewedSends'];
-  /** The cluster's backups, newest first. */
+  /** These are the cluster's backups, newest first. */
   readonly listBackups?: ((signal: AbortSignal) => Promise<readonly ListedBackup[]>) | undefined;
   /** This is set by `--prune`, which also removes node settings that were never in the cluster file. */
   readonly prunes?: boolean | undefined;
-  /** The node addresses given with `--at NODE=IP`, by node name. */
+  /** These are the node addresses given with `--at NODE=IP`, by node name. */
   readonly at?: ReadonlyMap<string, string> | undefined;
   readonly notes?: Notes | undefined;
   readonly gitHistory?: OpenGitHistory | undefined;
   /** Sums a plan up for its event. It needs the cluster file, which a reader of the journal lacks. */
   readonly headlineOf?: ((plan: Plan, observation: Observation) => string) | undefined;
-  /** The host name of this computer. */
+  /** This is the host name of this computer. */
   readonly computer?: string;
   /** Lets the observer and the steps reach machines that the file lacks. */
   readonly admit?: (machines: readonly MachineSpec[]) => void;
-  /** Records the file's settings. Called before they are applied, and again afterwards. */
+  /** Records the file's settings. It is called before they are applied, and again afterwards. */
   readonly recordApplied?: (
     stage: ApplyStage,
     observation: Observation,
@@ -170,13 +173,13 @@ export interface RunDeps extends Pick<
   ) => Promise<Pick<Assessment, 'conditions' | 'causes'> & Partial<Pick<Assessment, 'evidence'>>>;
 }
 
-/** The caller's options and callbacks for a run. */
+/** Holds the caller's options and callbacks for a run. */
 export interface RunRequest {
   /** Overrides the operation's command name. */
   readonly command?: string;
-  /** The Git commit of the cluster file, for the journal. */
+  /** This is the Git commit of the cluster file, for the journal. */
   readonly commit?: string | undefined;
-  /** A plan that was reviewed: it is run exactly like this or not at all. */
+  /** This is a plan that was reviewed: it is run exactly like this or not at all. */
   readonly expected?: Plan;
   /**
    * This is called with a plan before approval, at each later upgrade stage, and before prompting for optional consents. Throw to refuse
@@ -209,34 +212,34 @@ export interface Reading<Facts = unknown> {
   readonly note: string | undefined;
 }
 
-/** One round of an operation. */
+/** Describes one round of an operation. */
 export interface Run<Facts = unknown> extends Reading<Facts> {
-  /** The run's dependencies, such as the cluster, the observer and the step tools. */
+  /** These are the run's dependencies, such as the cluster, the observer and the step tools. */
   readonly parts: RunDeps;
   readonly request: RunRequest;
   readonly engine: Engine;
-  /** The plan's steps that may run now. */
+  /** These are the plan's steps that may run now. */
   readonly steps: readonly Step[];
   readonly progress: Progress;
   readonly signal: AbortSignal;
 }
 
-/** The results that a run has collected so far. */
+/** Holds the results that a run has collected so far. */
 export interface Progress {
-  /** The last plan. */
+  /** This is the last plan. */
   plan?: Plan;
   outcomes: readonly StepOutcome[];
   conditions: readonly Condition[];
-  /** The problems that the health rules found at the end of the run. */
+  /** These are the problems that the health rules found at the end of the run. */
   causes?: Assessment['causes'];
   vipDrill?: VipDrill;
-  /** Files that the run wrote, even if it failed later. */
+  /** These are files that the run wrote, even if it failed later. */
   saved?: readonly SavedFile[];
-  /** Changes from commits that the checkout lacks, which the run has undone or may have. */
+  /** These are changes from commits that the checkout lacks, which the run has undone or may have. */
   undone?: readonly UndoneChange[];
   /** Something that worked before a step was broken after it. */
   hasBreak?: boolean;
-  /** The edits that the run has taken back, or has tried to. */
+  /** These are the edits that the run has taken back, or has tried to. */
   heldEdits?: readonly HeldEdit[];
 }
 
@@ -244,11 +247,11 @@ export interface Ending {
   readonly exit: RunExit;
   readonly message: string;
   readonly hint?: string;
-  /** The suggested next command. It defaults to the one from the steps' outcomes. */
+  /** This is the suggested next command. It defaults to the one from the steps' outcomes. */
   readonly next?: string;
-  /** The applications whose Services ask for their URL to be shown. */
+  /** These are the applications whose Services ask for their URL to be shown. */
   readonly applications?: readonly Application[];
-  /** The error that has ended the run. */
+  /** This is the error that has ended the run. */
   readonly error?: IchorError;
 }
 

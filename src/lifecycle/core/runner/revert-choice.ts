@@ -1,4 +1,4 @@
-/** Chooses which of a round's changes go back after a failure, and in what order. Pure. */
+/** Chooses which of a round's changes go back after a failure, and in what order. It has no side effects. */
 import type { Cluster } from '../../../spec/model.ts';
 import type { Change } from '../engine/change-log.ts';
 import { affectsTraffic } from '../precautions/with-probes.ts';

@@ -167,8 +167,8 @@ function revertSteps({ parts }: Run, reverted: readonly Change[], outcomes: read
 }
 
 /**
- * What is owed once the nodes are back: the cleanup that a failed reboot could not do without Kubernetes, the restarts that had completed the
- * edits, and the round's closing pod test.
+ * Returns the steps that are due once the nodes are back: the cleanup that a failed reboot could not do without
+ * Kubernetes, the restarts that had completed the edits, and the round's closing pod test.
  */
 async function closingSteps(run: Run, { changes }: ChangeLog, reverted: readonly Change[]): Promise<readonly Step[]> {
   const { engine, input, signal } = run;

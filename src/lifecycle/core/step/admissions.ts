@@ -1,4 +1,4 @@
-/** Conditions under which steps may act on a node. */
+/** Defines the conditions under which steps may act on a node. */
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { controlPlanes, type Cluster, type NodeSpec } from '../../../spec/model.ts';
 import { acceptsConfigChanges } from './repairs.ts';

@@ -1,4 +1,7 @@
-/** How a step's action reaches its node. Errors that mean "ask again later" become `retry` here; all others end the step. */
+/**
+ * Connects a step's action to its node. Errors that mean "ask again later" become `retry` here; all others end the
+ * step.
+ */
 import { IchorError } from '../../../base/errors.ts';
 import type { OpenConnection } from '../../../observe/discovery/node-connection.ts';
 import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
@@ -12,7 +15,7 @@ export interface OpenNode {
   readonly name: string;
   readonly session: TalosNodeSession;
   readonly reached: OpenConnection['reached'];
-  /** Call options for `session` that abort with the run. */
+  /** These are call options for `session` that abort with the run. */
   readonly options: CallOptions & { readonly signal: AbortSignal };
 }
 
@@ -30,7 +33,7 @@ export async function openNode(
 }
 
 export interface ChangeOptions {
-  /** Defaults to `secure`, the mode of a configured node. */
+  /** This defaults to `secure`, the mode of a configured node. */
   readonly mode?: Mode;
   /** This is set if the call reboots the node or changes its certificates. The connection is then closed, and the next poll reconnects. */
   readonly goesAway?: boolean;

@@ -17,7 +17,7 @@ export interface ClusterTask {
   readonly kind: string;
   readonly does: string;
   readonly evidence: string;
-  /** The hint shown if the task times out. */
+  /** This is the hint shown if the task times out. */
   readonly hint?: string;
   readonly deadlineMs?: number;
   /** The task first waits until every control plane runs its current config and the API answers. */

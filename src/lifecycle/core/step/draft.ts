@@ -26,12 +26,12 @@ import type { HeldEdit } from '../plan/held-edits.ts';
 export interface Draft {
   readonly input: PlanInput;
   readonly inventory: Inventory;
-  /** Nodes for which nothing may be planned. */
+  /** These are nodes for which nothing may be planned. */
   readonly barred: Set<string>;
   readonly steps: Step[];
   readonly differences: NodeDifference[];
   readonly findings: Finding[];
-  /** The consents that shape the plan. A step's own consents are derived from its traits. */
+  /** These are the consents that shape the plan. A step's own consents are derived from its traits. */
   readonly consents: Consent[];
 }
 
@@ -56,7 +56,7 @@ export function fleetOf({ cluster, admitted = [] }: PlanInput): Fleet {
   return { name: cluster.name, limits: cluster.limits, nodes: [...cluster.nodes, ...admitted] };
 }
 
-/** The fields of a step that a planner supplies. Undefined arguments are dropped. */
+/** A planner supplies these fields of a step. Undefined arguments are dropped. */
 export type Sketch<S extends Step> = Outline &
   Pick<S, 'node'> &
   ({} extends S['args'] ? { readonly args?: AllowUndefined<S['args']> } : { readonly args: AllowUndefined<S['args']> });
@@ -176,29 +176,29 @@ function digestedValue({ facts }: NodeObservation, name: FactName): unknown {
 export interface PlanInput {
   readonly cluster: Cluster;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
-  /** The image that each node should run. Nodes without an entry are never upgraded. */
+  /** This is the image that each node should run. Nodes without an entry are never upgraded. */
   readonly images?: ReadonlyMap<string, WantedImage>;
   readonly observation: Observation;
   readonly now: number;
   readonly digest: Digest;
-  /** The nodes named with `--node`. The planner still plans for all nodes. */
+  /** These are the nodes named with `--node`. The planner still plans for all nodes. */
   readonly selected?: ReadonlySet<string> | undefined;
-  /** Observed machines that are not in the file. */
+  /** These are observed machines that are not in the file. */
   readonly admitted?: readonly MachineSpec[];
   readonly confirmed?: Confirmed;
   /** This is true if the secrets were generated for this run, so no machine can have been in this cluster before. */
   readonly hasNewSecrets?: boolean | undefined;
-  /** The step ids of the saved plan that this run applies. */
+  /** These are the step ids of the saved plan that this run applies. */
   readonly reviewedSteps?: ReadonlySet<string> | undefined;
-  /** The digests of the settings that each step of that plan sends. */
+  /** These are the digests of the settings that each step of that plan sends. */
   readonly reviewedSends?: ReadonlyMap<string, readonly string[]> | undefined;
   /** Nobody reviews this plan. */
   readonly isUnattended?: boolean | undefined;
-  /** The edits that have broken a node, and that this unattended run does not send again. */
+  /** These are the edits that have broken a node, and that this unattended run does not send again. */
   readonly heldEdits?: readonly HeldEdit[] | undefined;
-  /** What rendering the bootstrap chain has shown. Only operations that apply the file render it. */
+  /** This says what rendering the bootstrap chain has shown. Only operations that apply the file render it. */
   readonly chainFindings?: readonly Finding[] | undefined;
-  /** The charts of the chain that the plan may install. */
+  /** These are the charts of the chain that the plan may install. */
   readonly chainSources?: readonly ChainSource[] | undefined;
   /** A boot server that shares this run's state has answered. It is read only before the disk of a network-first node is wiped. */
   readonly hasBootServer?: boolean | undefined;
@@ -207,9 +207,9 @@ export interface PlanInput {
 export interface ChainSource {
   readonly addon: string;
   readonly version?: string;
-  /** The text that follows "from": `commit 1a2b3c4d5e6f in ./`. */
+  /** This is the text that follows "from": `commit 1a2b3c4d5e6f in ./`. */
   readonly origin: string;
-  /** A keyed digest of the chart, version and values, if they come from Git. */
+  /** This is a keyed digest of the chart, version and values, if they come from Git. */
   readonly digest?: string;
 }
 
@@ -218,7 +218,7 @@ export interface NodeDifference {
   readonly differences: readonly ConfigDifference[];
   /** This says why no step resolves these differences. */
   readonly why: string;
-  /** The consents that `why` asks for, if they name nodes. */
+  /** These are the consents that `why` asks for, if they name nodes. */
   readonly confirm?: readonly ConsentToken[];
   /** Both configs have the same effect: the difference is shown but does not count. */
   readonly isInert?: true;
@@ -226,7 +226,7 @@ export interface NodeDifference {
   readonly wasFound?: true;
   /** The node's config is right but not in effect; `from` is the running value. */
   readonly isNotInEffect?: true;
-  /** What the consents in `confirm` accept: `it requires a reboot`. `why` says it too. */
+  /** This says what the consents in `confirm` accept: `it requires a reboot`. `why` says it too. */
   readonly cost?: string;
 }
 

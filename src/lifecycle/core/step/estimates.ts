@@ -11,7 +11,7 @@ export const ESTIMATES_MS = {
   /** The host downloads an ISO of some hundred megabytes first, once for all machines that boot it. */
   createVm: 90_000,
   startVm: 5_000,
-  /** The time from power-on until Talos answers: POST, bootloader, network and Talos startup. */
+  /** This is the time from power-on until Talos answers: POST, bootloader, network and Talos startup. */
   reachMetal: 4 * MINUTE,
   reachVirtual: 1 * MINUTE,
   apply: 5_000,
@@ -24,7 +24,7 @@ export const ESTIMATES_MS = {
   /** This is the time to pull the installer, write the disk and reboot. A server's firmware takes most of it. */
   installMetal: 5 * MINUTE,
   installVirtual: 2 * MINUTE,
-  /** The time to stop the pods, boot through the firmware and become Ready. */
+  /** This is the time to stop the pods, boot through the firmware and become Ready. */
   rebootMetal: 6 * MINUTE,
   rebootVirtual: 2 * MINUTE,
   /** This is the time to drain the node, and to stop its pods and services. */
@@ -44,7 +44,7 @@ export const ESTIMATES_MS = {
   removeAddon: 30_000,
   tryAddon: 30_000,
   probePods: 10_000,
-  /** The time to partition, format and mount a volume. */
+  /** This is the time to partition, format and mount a volume. */
   volumeReady: 10_000,
   remakeVolume: 30_000,
   /** This is the time to drain, reset, reboot, pull the images again and rejoin etcd. */

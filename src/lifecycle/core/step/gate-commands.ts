@@ -11,11 +11,11 @@ import type { GateCommands, StepTools } from './step-context.ts';
 
 export interface GatedNode extends Pick<StepTools, 'gateCommands' | 'confirmed'> {
   readonly objects: ObjectServer;
-  /** The node's name in the file. */
+  /** This is the node's name in the file. */
   readonly node: string;
-  /** The node's name in Kubernetes. */
+  /** This is the node's name in Kubernetes. */
   readonly registeredAs: string;
-  /** The gates that this run has begun, remembered in case the Node is replaced. */
+  /** These are the gates that this run has begun, remembered in case the Node is replaced. */
   readonly begun?: Set<string>;
   readonly signal: AbortSignal;
   report(message: string): void;

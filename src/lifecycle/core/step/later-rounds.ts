@@ -1,4 +1,4 @@
-/** What a planner pass can know about the later rounds of its run. */
+/** Tells a planner pass what can be known about the later rounds of its run. */
 import { controlPlanes } from '../../../spec/model.ts';
 import type { Draft } from './draft.ts';
 import { traitsOf } from './step-kind.ts';

@@ -8,7 +8,7 @@ import { shellWord } from '../../../base/shell-word.ts';
 import type { Step } from './step.ts';
 import { pending, type Judgement } from './step-kind.ts';
 
-/** The node's state before the disruption, which it must reach again. */
+/** Holds the node's state before the disruption, which it must reach again. */
 export interface ExpectedNodeState {
   readonly isVoter: boolean;
   /** The Node is Ready, or lacks only a CNI in a cluster without one. */
@@ -46,7 +46,10 @@ export function checkRecovered(node: NodeObservation, place: ExpectedNodeState):
   );
 }
 
-/** The facts by which a control plane's API server is judged. The engine reads them for every step that reboots one. */
+/**
+ * These are the facts by which a control plane's API server is judged. The engine reads them for every step that
+ * reboots one.
+ */
 export const API_SERVER_FACTS: readonly FactName[] = ['apiServer', 'notInEffect'];
 
 /** After a boot, Talos and the Node are ready before the API server has started. Its pod decides if `/readyz` is out of reach. */

@@ -4,8 +4,9 @@ import type { Texts } from './step.ts';
 /** All fields are optional; `outcomeOf` fills in defaults. Omit the node's name, so that nodes with equal outcomes share a line. */
 export interface Outcome {
   /**
-   * Short imperative phrases, in the order in which they happen: `['drain', 'upgrade', 'reboot']`. It is empty for a step that only waits
-   * or prepares. The default is `describe` without the node's name; nothing for a step without an action.
+   * These are short imperative phrases, in the order in which they happen: `['drain', 'upgrade', 'reboot']`. It is
+   * empty for a step that only waits or prepares. The default is `describe` without the node's name; nothing for a step
+   * without an action.
    */
   readonly does?: Texts;
   /**
@@ -13,43 +14,55 @@ export interface Outcome {
    * and otherwise `change`.
    */
   readonly change?: 'add' | 'change' | 'upgrade' | 'remove';
-  /** Text for the plan's headline: `upgrade Talos v1.13.9 -> v1.14.1`. Equal goals are printed once, with `NODES` replaced by their nodes. */
+  /**
+   * This text goes into the plan's headline: `upgrade Talos v1.13.9 -> v1.14.1`. Equal goals are printed once, with
+   * `NODES` replaced by their nodes.
+   */
   readonly goal?: string | undefined;
   /** The goal only sums up `settings`, so the headline omits it if features account for them all. */
   readonly isGoalOfSettings?: boolean;
-  /** The config document that a phrase of `does` is about. Of a node's phrases about one document, the plan shows the last. */
+  /**
+   * Names the config document that a phrase of `does` is about. Of a node's phrases about one document, the plan shows
+   * the last.
+   */
   readonly documents?: Readonly<Record<string, string>>;
-  /** Changed settings. Each gets a line of its own, with all nodes that have it. */
+  /** These are changed settings. Each gets a line of its own, with all nodes that have it. */
   readonly settings?: Texts | undefined;
-  /** The charts that the step installs, such as `cilium 1.20.5`. Those of one origin share a line. */
+  /** These are the charts that the step installs, such as `cilium 1.20.5`. Those of one origin share a line. */
   readonly charts?: readonly { readonly title: string; readonly origin: string }[] | undefined;
-  /** A node-specific fact, such as the disk model. Shown in brackets after `does`, unless that makes the plan too long. */
+  /**
+   * This is a node-specific fact, such as the disk model. It is shown in brackets after `does`, unless that makes the
+   * plan too long.
+   */
   readonly detail?: string | undefined;
   /** Shows the outcome on the cluster's line, although the step runs on a node. */
   readonly isOfCluster?: boolean;
-  /** The data that is lost. It defaults to the `destroys` trait. */
+  /** This is the data that is lost. It defaults to the `destroys` trait. */
   readonly erases?: Texts | undefined;
-  /** A disk that is overwritten although nothing was recognised on it. It needs no consent, and is listed with the erased data. */
+  /**
+   * This is a disk that is overwritten although nothing was recognised on it. It needs no consent, and is listed with
+   * the erased data.
+   */
   readonly overwrites?: string | undefined;
   /**
-   * What a run prints when the step is done, if its evidence is only of use with `--verbose`: `Talos installed`. `SETTINGS` stands for the
-   * number of changed settings.
+   * This says what a run prints when the step is done, if its evidence is only of use with `--verbose`: `Talos
+   * installed`. `SETTINGS` stands for the number of changed settings.
    */
   readonly finished?: string | undefined;
-  /** An irreversible effect other than data loss: `the old CA is no longer trusted`. */
+  /** This is an irreversible effect other than data loss: `the old CA is no longer trusted`. */
   readonly irreversible?: string | undefined;
   /**
-   * The outage and its duration: `the VIP, for a few seconds`. May use `NODES`. If the step takes its node down, defaults to that node and the
-   * step's estimate.
+   * This is the outage and its duration: `the VIP, for a few seconds`. It may use `NODES`. If the step takes its node
+   * down, defaults to that node and the step's estimate.
    */
   readonly unavailable?: string | false | undefined;
-  /** A precaution that is taken first: `an etcd backup`. */
+  /** This is a precaution that is taken first: `an etcd backup`. */
   readonly before?: string | undefined;
-  /** The command that is printed when the run has succeeded: `ichor kubeconfig`. */
+  /** This is the command that is printed when the run has succeeded: `ichor kubeconfig`. */
   readonly next?: string | undefined;
 }
 
-/** The outcome of a step that only waits or prepares another step. */
+/** This is the outcome of a step that only waits or prepares another step. */
 export const NO_OUTCOME: Outcome = { does: [] };
 
 /** `reboot w-1` becomes `reboot`, and `defragment etcd on cp-1` becomes `defragment etcd`. */

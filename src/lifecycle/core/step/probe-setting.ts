@@ -1,4 +1,4 @@
-/** What a step needs to start the pods of a probe. */
+/** Provides what a step needs to start the pods of a probe. */
 import { podImages } from '../../../addons/index.ts';
 import { messageOf } from '../../../base/errors.ts';
 import type { ProbeSetting } from '../../../health/pod-probe/pods.ts';

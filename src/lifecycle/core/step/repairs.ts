@@ -78,7 +78,10 @@ export function isRepair(step: Step): boolean {
   return traitsOf(step).repairs === true;
 }
 
-/** Also true for any reboot of a node whose kubelet has stopped. Only that cures it, and two such nodes would wait for each other. */
+/**
+ * This is also true for any reboot of a node whose kubelet has stopped. Only that cures it, and two such nodes would
+ * wait for each other.
+ */
 export function isRepairOf(step: Step, observation: Observation): boolean {
   const seen = nodeIn(observation, step.node ?? '');
   return (

@@ -11,7 +11,7 @@ import { laggingComponents } from '../../../observe/facts/not-in-effect.ts';
 import { faulty, pending, type Judgement, type Steadiness } from './step-kind.ts';
 import { HEALTHY_MOMENT_MS } from '../../../observe/symptoms/services.ts';
 
-/** The facts that `judgeRestarts` needs. */
+/** These are the facts that `judgeRestarts` needs. */
 export const RESTART_FACTS: readonly FactName[] = ['notInEffect', 'starts', 'apiServer', 'services'];
 
 /**
@@ -21,15 +21,18 @@ export const RESTART_FACTS: readonly FactName[] = ['notInEffect', 'starts', 'api
 const STEADY_MS = 6_000;
 /** The kubelet is healthy before it starts its container manager, which may refuse a setting. This covers two more health checks. */
 const KUBELET_STEADY_MS = 10_000;
-/** The longer wait if `/readyz` is unreachable from this computer. An API server with a bad argument exits within this time. */
+/**
+ * This is the longer wait if `/readyz` is unreachable from this computer. An API server with a bad argument exits
+ * within this time.
+ */
 const UNPROBED_STEADY_MS = 30_000;
 
 export interface Restarts {
-  /** The components that the change may restart. */
+  /** These are the components that the change may restart. */
   readonly components: readonly string[];
-  /** The observation before this run's call. */
+  /** This is the observation before this run's call. */
   readonly before: Observation | undefined;
-  /** The step's own evidence, to which the restarts are appended. */
+  /** This is the step's own evidence, to which the restarts are appended. */
   readonly evidence: string;
 }
 
@@ -71,7 +74,7 @@ export function judgeRestarts(node: NodeObservation, { components, before, evide
   };
 }
 
-/** How long the components must run without a restart. Needs the facts `starts` and `services`. */
+/** Returns how long the components must run without a restart. It needs the facts `starts` and `services`. */
 export function steadinessOf(
   { node, facts }: NodeObservation,
   components: readonly string[],

@@ -8,17 +8,20 @@ import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 export interface Rotation {
   readonly changes: readonly SecretChange[];
-  /** The bundle's path, as the cluster file has it. */
+  /** This is the bundle's path, as the cluster file has it. */
   readonly file: string;
-  /** The path of the encrypted copy saved with each write. It is undefined for a plain-text bundle without `backup.recipients`. */
+  /**
+   * This is the path of the encrypted copy saved with each write. It is undefined for a plain-text bundle without
+   * `backup.recipients`.
+   */
   readonly copy: string | undefined;
   /** An earlier run has stored the new secrets. */
   readonly isResumed: boolean;
-  /** The secrets that the earlier run skipped. */
+  /** These are the secrets that the earlier run skipped. */
   readonly skipped: readonly SecretName[];
   /** The machines are simulated, and the bundle may belong to real ones. */
   readonly isSimulated: boolean;
-  /** The config that the cluster file gives a node once the rotation has ended. */
+  /** Returns the config that the cluster file gives a node once the rotation has ended. */
   finalConfig(node: string): string | undefined;
   /** Writes these new secrets into the bundle, beside the old ones. */
   store(ids: readonly string[]): Promise<void>;
@@ -27,11 +30,11 @@ export interface Rotation {
   /** Opens connections with credentials other than the run's. */
   readonly talos: TalosConnector;
   readonly kubernetes: KubernetesConnector;
-  /** The run's credentials, which trust both the old and the new Talos CA. */
+  /** These are the run's credentials, which trust both the old and the new Talos CA. */
   readonly talosCredentials: TalosCredentials;
-  /** The CAs of the API servers' certificates. */
+  /** These are the CAs of the API servers' certificates. */
   readonly caPem: string;
-  /** The time to use for certificates; a simulation does not speed it up. */
+  /** This is the time to use for certificates; a simulation does not speed it up. */
   now(): Date;
   readonly random: Random;
 }

@@ -17,24 +17,27 @@ import type { Step, Texts } from './step.ts';
 import { readJobTemplate, runVolumeTask, serverOf } from './volume-task.ts';
 
 const POLL_MS = 1_000;
-/** How long a pod may outlast its grace period. */
+/** This says how long a pod may outlast its grace period. */
 const STOP_MARGIN_MS = 60_000;
 
-/** The PVCs that a step backs up before it erases them, as NAMESPACE/NAME. `runner/claim-backups.ts` adds them to a step of any kind. */
+/**
+ * Returns the PVCs that a step backs up before it erases them, as NAMESPACE/NAME. `runner/claim-backups.ts` adds them
+ * to a step of any kind.
+ */
 export function claimsSavedBy({ args }: Step): Texts {
   const { savesClaims } = args;
 
   return typeof savesClaims === 'object' ? savesClaims : [];
 }
 
-/** The local-path PVCs that a step erases. Only a cluster with the feature has this mark. */
+/** Returns the local-path PVCs that a step erases. Only a cluster with the feature has this mark. */
 export function claimsErasedBy({ args }: Step): Texts {
   const { erasesClaims } = args;
 
   return typeof erasesClaims === 'object' ? erasesClaims : [];
 }
 
-/** Whether the run backs up all PVCs that a step erases, or not all. It is `none` in a cluster without the feature. */
+/** Says whether the run backs up all PVCs that a step erases. The result is `none` in a cluster without the feature. */
 export function claimBackupOf({ args }: Step): 'all' | 'not-all' | 'none' {
   const { claimBackup } = args;
 

@@ -17,7 +17,10 @@ import type { Rotation } from './rotation-tools.ts';
 import type { SnapshotStore } from '../../../store/snapshots.ts';
 import type { Report } from '../../../base/report.ts';
 
-/** Runs the gate checks before or after a node's disruption. Resolves with the reasons why they fail; undefined if they pass. */
+/**
+ * Runs the gate checks before or after a node's disruption. Resolves with the reasons why they fail. It is undefined if
+ * they pass.
+ */
 export type AskGates = (
   about: { readonly node: string; readonly when: 'before' | 'after'; readonly skips: (gate: string) => boolean },
   signal: AbortSignal,
@@ -32,7 +35,7 @@ export interface GateCommands {
   readonly after?: GateCommand;
 }
 
-/** The cluster's boot servers, as far as they share this run's store. */
+/** Represents the cluster's boot servers, as far as they share this run's store. */
 export interface BootServers {
   /** Makes them boot the node from the network, also if they start later. */
   announceWipe(node: string): Promise<void>;
@@ -42,19 +45,19 @@ export interface BootServers {
   follow(node: string, lookBackMs: number): () => { readonly text: string; readonly hint: string } | undefined;
 }
 
-/** The tools shared by all steps of a run. */
+/** All steps of a run share these tools. */
 export interface StepTools {
   readonly cluster: Cluster;
   readonly clock: Clock;
-  /** Connections to nodes, by name. `openNode` and `changeNode` use them. */
+  /** These are connections to nodes, by name. `openNode` and `changeNode` use them. */
   readonly reach: Pick<NodeSessions, 'reach' | 'release' | 'portState' | 'machines' | 'isReachedByPeer'>;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
-  /** The observer's digest function, which lets a step find the settings that the plan names by digest. */
+  /** This is the observer's digest function, which lets a step find the settings that the plan names by digest. */
   readonly digest: Digest;
   /** Removes secrets, and values that are only for the screen, from what a step writes into the cluster for Ichor itself. */
   readonly redactRecord: <T>(value: T) => T;
   readonly confirmed: Confirmed;
-  /** `--reboot-mode`, which overrides each node's own mode. */
+  /** This is `--reboot-mode`, which overrides each node's own mode. */
   readonly rebootMode?: RebootMode | undefined;
   /** Resolves once a new cluster's secrets are generated and included in the `rendered` configs. It is absent if the secrets already exist. */
   readonly secretsMade?: Promise<void>;
@@ -63,7 +66,7 @@ export interface StepTools {
   readonly bootServers?: BootServers | undefined;
   /** Returns a session with the API server that answered last; undefined while none answers. */
   readonly kubernetes?: () => KubernetesSession | undefined;
-  /** A new connection to an API server; the caller closes it. */
+  /** Opens a new connection to an API server, which the caller closes. */
   readonly openApi: (target: { readonly host: string; readonly port: number }) => KubernetesSession;
   /** Receives the result of a VIP drill. */
   readonly onVipMoved?: (drill: VipDrill) => void;
@@ -72,7 +75,7 @@ export interface StepTools {
   readonly addons?: AddonInstaller | undefined;
   /** This is set only during a rotation. */
   readonly rotation?: Rotation | undefined;
-  /** The CNI as the GitOps repository holds it. */
+  /** Reads the CNI as the GitOps repository holds it. */
   readonly cniInGit?: (signal: AbortSignal) => Promise<CniInGit | undefined>;
   /** Runs the gate checks from the cluster file. */
   readonly gates?: AskGates;
@@ -81,29 +84,29 @@ export interface StepTools {
   readonly snapshots: SnapshotStore;
   /** Saves the Secrets that the cluster file lists under `keep`, and resolves with the path of the saved file. */
   readonly saveKept: (signal: AbortSignal) => Promise<string>;
-  /** Absent unless the cluster file has the feature `volume-backup`. */
+  /** This is absent unless the cluster file has the feature `volume-backup`. */
   readonly volumeBackups?: VolumeBackups | undefined;
   readonly probes?: ProbeMemory;
   /** Asks the doctor's rules why a pod probe fails. It is undefined unless they know a cause that lasts. */
   readonly explainProbe?: (results: readonly ProbeResult[], signal: AbortSignal) => Promise<ProbeCause | undefined>;
   /** Records a written file, to be listed at the end of the run's output. */
   readonly noteSaved?: (file: SavedFile) => void;
-  /** The database that etcd starts from. It is absent unless the run restores etcd. */
+  /** This is the database that etcd starts from. It is absent unless the run restores etcd. */
   readonly snapshot?: (StoredDatabase & Partial<DatabaseFile>) | undefined;
 }
 
-/** What a run remembers between its pod probes. */
 export interface ProbeCause {
   readonly message: string;
   readonly hint: string;
 }
 
+/** Holds what a run remembers between its pod probes. */
 export interface ProbeMemory {
-  /** The newest result of each node. A probe that passes is the baseline of the next. */
+  /** This is the newest result of each node. A probe that passes is the baseline of the next. */
   baseline?: readonly ProbeResult[];
-  /** The baseline of an earlier run whose closing probe has not passed. */
+  /** This is the baseline of an earlier run whose closing probe has not passed. */
   inherited?: readonly ProbeResult[] | undefined;
-  /** The canary's changes that no probe has passed yet. `baseline` is set if an earlier run made them. */
+  /** These are the canary's changes that no probe has passed yet. `baseline` is set if an earlier run made them. */
   canary?: { readonly changes: readonly string[]; readonly baseline?: readonly ProbeResult[] } | undefined;
   /** Reads what an earlier run has left, until this run has its own baseline. Call it after an observation, which finds the API server. */
   readonly recall?: () => Promise<void>;
@@ -113,21 +116,21 @@ export interface ProbeMemory {
   isDue?: boolean;
   /** This is when the current probe was first tried, in monotonic time. */
   since?: number | undefined;
-  /** How the last tries have failed, and how many of them in a row. */
+  /** This says how the last tries have failed, and how many of them in a row. */
   repeats?: { readonly faults: string; readonly count: number } | undefined;
-  /** What its peers reached of each node before it tried a new firewall. */
+  /** This says what its peers reached of each node before it tried a new firewall. */
   beforeFirewall?: Readonly<Record<string, readonly ProbeResult[]>>;
 }
 
 export interface SavedFile {
-  /** A label such as `etcd backup`. */
+  /** This is a label such as `etcd backup`. */
   readonly what: string;
   readonly path: string;
 }
 
 export interface StepContext extends StepTools {
   readonly signal: AbortSignal;
-  /** The observation right before the action. */
+  /** This is the observation right before the action. */
   readonly observation: Observation;
   readonly report: Report;
   /** This run's name in what it records in the cluster. */
@@ -136,7 +139,10 @@ export interface StepContext extends StepTools {
   readonly observeAll?: () => Promise<Observation>;
   /** This step, or one that the round has yet to finish, wipes data. */
   readonly precedesWipe?: boolean;
-  /** The result of the action's `prefetch`, which may still be under way. Without one, the action must download by itself. */
+  /**
+   * This is the result of the action's `prefetch`, which may still be under way. Without one, the action must download
+   * by itself.
+   */
   readonly prefetched?: (() => Promise<string | undefined>) | undefined;
   /**
    * Call just before disrupting the node. Rechecks its peers, cordons it and evicts its pods; the engine uncordons it when the step ends.
@@ -157,11 +163,11 @@ export type ActionOutcome =
   /** The node is not ready for the call; nothing has changed. */
   | { readonly kind: 'retry'; readonly why: string };
 
-/** A task on a node for the user, or for a script that follows the events. */
+/** Describes a task on a node for the user, or for a script that follows the events. */
 export interface ManualTask {
   /** Both actions stop the node; `restart` then starts it again. */
   readonly action: 'restart' | 'stop';
-  /** The Talos volumes to empty while the node is stopped: `STATE`, `EPHEMERAL`. */
+  /** These are the Talos volumes to empty while the node is stopped: `STATE`, `EPHEMERAL`. */
   readonly wipe: readonly string[];
 }
 

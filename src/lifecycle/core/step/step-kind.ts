@@ -16,7 +16,10 @@ import { TRAITS_OF_IMPACT, type Traits } from './traits.ts';
 import type { Report } from '../../../base/report.ts';
 import type { OpenNode } from './change-node.ts';
 
-/** The nodes to observe for a step. Disruptive steps use `node-and-control-planes`, since the quorum check needs the other members. */
+/**
+ * A scope names the nodes to observe for a step. Disruptive steps use `node-and-control-planes`, since the quorum check
+ * needs the other members.
+ */
 export type Scope = 'node' | 'control-planes' | 'all' | 'node-and-control-planes';
 
 export type Judgement =
@@ -45,7 +48,7 @@ export type Judgement =
       readonly saysLastWait?: true;
     };
 
-/** A stabilisation period: the step must be judged done for `ms`, with an unchanged `mark`. */
+/** Describes a stabilisation period: the step must be judged done for `ms`, with an unchanged `mark`. */
 export interface Steadiness {
   readonly ms: number;
   readonly waitingFor: string;
@@ -58,14 +61,14 @@ export type Admission =
   | { readonly kind: 'go' }
   | { readonly kind: 'wait'; readonly waitingFor: string; readonly hint?: string };
 
-/** A reason to refuse a step. Without a rule of its own, it is reported as `would-be-refused`. */
+/** An obstacle is a reason to refuse a step. Without a rule of its own, it is reported as `would-be-refused`. */
 export type Obstacle = Pick<Finding, 'message' | 'hint'> & Partial<Pick<Finding, 'rule'>>;
 
 export interface ObstacleContext extends Pick<
   StepContext,
   'cluster' | 'reach' | 'addons' | 'kubernetes' | 'confirmed' | 'observation' | 'signal'
 > {
-  /** All steps of the plan. */
+  /** These are all steps of the plan. */
   readonly steps: readonly Step[];
 }
 
@@ -75,12 +78,15 @@ export type WhileWaiting = (
   signal: AbortSignal,
 ) => Promise<{ readonly hint: string } | undefined>;
 
-/** The behaviour of one step kind. `S` is the type of its steps, including their arguments. */
+/** Defines the behaviour of one step kind. `S` is the type of its steps, including their arguments. */
 export interface StepDefinition<S extends Step = Step> {
   readonly kind: string;
   readonly scope: Scope;
   readonly reads: readonly FactName[];
-  /** Facts to read from the other control planes besides their health, if the scope is `node-and-control-planes`. */
+  /**
+   * These are facts to read from the other control planes besides their health, if the scope is
+   * `node-and-control-planes`.
+   */
   readonly readsOfOthers?: readonly FactName[];
 
   /** The step also needs Kubernetes' view of the nodes. */
@@ -103,17 +109,20 @@ export interface StepDefinition<S extends Step = Step> {
    */
   readonly sendsConfig?: 'first' | 'volumes' | 'other';
   /**
-   * This says why the step is certain to be refused, although the plan's other steps run first. Asked for each plan of `apply`, so it
-   * changes nothing. The action checks again, since the cluster may change meanwhile.
+   * This says why the step is certain to be refused, although the plan's other steps run first. It is asked for each
+   * plan of `apply`, so it changes nothing. The action checks again, since the cluster may change meanwhile.
    */
   obstacles?(step: S, context: ObstacleContext): readonly Obstacle[] | Promise<readonly Obstacle[]>;
-  /** An imperative sentence without full stop. */
+  /** Returns an imperative sentence without a full stop. */
   describe(step: S): string;
-  /** The step's summary in the plan. Defaults are derived from `describe`, the impact and the traits. */
+  /** Returns the step's summary in the plan. Defaults are derived from `describe`, the impact and the traits. */
   outcome?(step: S): Outcome;
   /** `before` is the observation just before the step's last call, if it has made one. `accepted` counts the calls that the node accepted. */
   judge(step: S, observation: Observation, before?: Observation, accepted?: number): Judgement;
-  /** Lets a waiting step ask another controller to try again. It must change no setting. Called once for each run of the step. */
+  /**
+   * Lets a waiting step ask another controller to try again. It must change no setting. It is called once for each run
+   * of the step.
+   */
   whileWaiting?(step: S, tools: StepTools, report: Report): WhileWaiting | undefined;
   /** Runs right before the node gets the config back that it had before this step. */
   beforeRevert?(this: void, step: S, context: StepContext, node: OpenNode): Promise<void>;
@@ -139,13 +148,13 @@ export interface StepKind<S extends Step = Step> extends StepDefinition<S> {
   /** Creates a step of this kind without adding it to the plan. */
   make(draft: Draft, sketch: Sketch<S>): S;
   add(draft: Draft, sketch: Sketch<S>): void;
-  /** The steps of this kind, with their typed arguments. */
+  /** Returns the steps of this kind, with their typed arguments. */
   among(steps: readonly Step[]): readonly S[];
 }
 
 /**
- * The symbol under which a step stores its kind, so that the core needs no registry of kinds. Object copies keep the symbol, and JSON omits
- * it.
+ * This is the symbol under which a step stores its kind, so that the core needs no registry of kinds. Object copies
+ * keep the symbol, and JSON omits it.
  */
 const KIND = Symbol('kind');
 
@@ -203,7 +212,7 @@ export function onlyWaits(step: Step): boolean {
   return traitsOf(step).onlyWaits ?? kindOf(step).action === undefined;
 }
 
-/** The traits that the `givesUpQuorum` argument adds to a step of any kind. */
+/** These are the traits that the `givesUpQuorum` argument adds to a step of any kind. */
 const GIVES_UP_QUORUM: Traits = { givesUpQuorum: true, sharesOutage: true, drains: false };
 
 /** Returns the outcome that the kind declares, with the defaults of `does`, `change` and `erases`. */
@@ -219,7 +228,7 @@ export function outcomeOf(step: Step): Outcome & Required<Pick<Outcome, 'does' |
   };
 }
 
-/** What the step does, without a drain for which there is no other node. */
+/** Returns what the step does, without a drain for which there is no other node. */
 export function shownActions(step: Step): readonly string[] {
   const actions = outcomeOf(step).does.filter((action) => action !== 'drain' || step.args['isUndrained'] !== true);
   const { savesClaims } = step.args;
@@ -245,7 +254,10 @@ export function settlesDifference(step: Step, difference: ConfigDifference, conf
 export interface StepAction<S extends Step = Step> {
   /** `accepted` counts the accepted calls. Without `admit`, the step acts whenever it is due. */
   admit?(step: S, observation: Observation, accepted?: number): Admission;
-  /** This says how long a node may take to show the effect of a call; an earlier observation proves nothing. 5 s when absent. */
+  /**
+   * This says how long a node may take to show the effect of a call; an earlier observation proves nothing. The default
+   * is 5 seconds.
+   */
   readonly settleMs?: number;
   /** Downloads what `run` needs, and resolves with its name. It runs beside the plan's precautions, so it must disturb nothing. */
   prefetch?(step: S, tools: StepTools, signal: AbortSignal): Promise<string | undefined>;

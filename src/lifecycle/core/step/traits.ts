@@ -6,7 +6,7 @@ import type { ConsentAction } from '../consent/consent.ts';
 export interface Traits {
   /** The step may run unattended, unless another trait forbids it (`plan/unattended.ts`). */
   readonly isRoutine?: boolean;
-  /** Why this step of a routine kind may not run unattended. */
+  /** This says why this step of a routine kind may not run unattended. */
   readonly needsPerson?: string | undefined;
   /** The step changes nothing, although its kind has an action. */
   readonly onlyWaits?: boolean;
@@ -17,7 +17,7 @@ export interface Traits {
    * limits do not apply. The operation announces the outage and asks for consent.
    */
   readonly sharesOutage?: boolean;
-  /** The consent needed if the node is the only etcd voter. The default is `reboot`. */
+  /** This is the consent needed if the node is the only etcd voter. The default is `reboot`. */
   readonly outage?: ConsentAction;
   /** The file allows this outage of the only etcd voter. It needs no consent, but a backup that outlives the node. */
   readonly isAllowedOutage?: boolean;
@@ -25,7 +25,9 @@ export interface Traits {
   readonly restartsService?: boolean;
   /** The node's API server restarts, which interrupts an endpoint that no other control plane can take over. */
   readonly restartsApiServer?: boolean;
-  /** Dead nodes that do not count against the disruption limits, since the step stops neither etcd nor a pod. */
+  /**
+   * These are dead nodes that do not count against the disruption limits, since the step stops neither etcd nor a pod.
+   */
   readonly goesOnWithout?: Texts | undefined;
   /** The step changes the pod network or storage, so an unattended run waits for a maintenance window. */
   readonly disruptsPods?: boolean;
@@ -57,23 +59,29 @@ export interface Traits {
   readonly helpsLeaseHolder?: boolean;
   /** A new etcd cluster begins on the node. */
   readonly startsEtcd?: 'empty' | 'restored';
-  /** The backup that etcd starts from. If `revision` is absent, the file does not exist yet, and the surviving members' data is saved to it. */
+  /**
+   * This is the backup that etcd starts from. If `revision` is absent, the file does not exist yet, and the surviving
+   * members' data is saved to it.
+   */
   readonly restores?: { readonly path: string; readonly revision?: number | undefined };
   /** Requests an etcd backup first. A step that erases the last copy of etcd gets one automatically. */
   readonly needsBackup?: BackupOccasion | undefined;
   /** The step safeguards other steps and changes no node. */
   readonly isPrecaution?: boolean;
-  /** The step may break pod traffic, Services or DNS, so the pod probe surrounds the plan. Implied by every restart; `false` says that one is harmless. */
+  /**
+   * The step may break pod traffic, Services or DNS, so the pod probe surrounds the plan. It is implied by every
+   * restart; `false` says that one is harmless.
+   */
   readonly affectsTraffic?: boolean;
   /** The step only judges finished work, so the operation's closing advice holds even if it fails. */
   readonly judgesResult?: boolean;
   /** The rest of the plan depends on the step's result. The round is limited to the preparing steps, and the run then replans. */
   readonly preparesPlan?: boolean;
-  /** The data that the step destroys. Each subject needs a consent. */
+  /** The step destroys this data. Each subject needs a consent. */
   readonly destroys?: Erasure | undefined;
   /** The step downgrades its node, which needs consent. */
   readonly goesBack?: VersionDowngrade | undefined;
-  /** The version that the step's node has before and after it. */
+  /** This is the version that the step's node has before and after it. */
   readonly setsVersion?: { readonly product: 'Talos' | 'Kubernetes'; readonly from: string; readonly to: string };
   /** After a failure, the node's former config undoes the step. An image also needs its kind's `rollback`. */
   readonly isRevertible?: boolean;
@@ -85,25 +93,31 @@ export interface Traits {
   readonly leavesFailedImage?: boolean;
   /** The step takes an upgrade back, which may be the one that another controller is stuck on. */
   readonly revertsUpgrade?: boolean;
-  /** The volumes and disks that lose their data. */
+  /** These are the volumes and disks that lose their data. */
   readonly wipes?: { readonly volumes: Texts; readonly disks: Texts };
-  /** The volumes that pods can no longer use, although their data stays. */
+  /** These are the volumes that pods can no longer use, although their data stays. */
   readonly unmounts?: Texts;
-  /** The volumes that the step takes from their paths without a drain, if only for a moment, and those that it mounts at a new path. */
+  /**
+   * These are the volumes that the step takes from their paths without a drain, if only for a moment, and those that it
+   * mounts at a new path.
+   */
   readonly changesMounts?: { readonly releases: Texts; readonly adds?: Texts; readonly wipesDevice?: boolean };
-  /** The new volumes that hide files at their paths. */
+  /** These are the new volumes that hide files at their paths. */
   readonly covers?: Texts;
-  /** The claims and folders whose data the step unmounts or hides, so that it never runs unattended. */
+  /** These are the claims and folders whose data the step unmounts or hides, so that it never runs unattended. */
   readonly takesFrom?: Texts | undefined;
-  /** The changes that belong to the step and wait for a consent, so that it never runs unattended. */
+  /** These are the changes that belong to the step and wait for a consent, so that it never runs unattended. */
   readonly waitsWith?: Texts | undefined;
   /** The step sends its config after the node's other steps, since it may wait for them. */
   readonly sendsLast?: boolean;
   /** The step erases EPHEMERAL, although it does not list what it `wipes`. */
   readonly erasesEphemeral?: boolean;
-  /** The digests of the settings that the step sends to the node. */
+  /** These are the digests of the settings that the step sends to the node. */
   readonly sends?: Texts | undefined;
-  /** The services and static pods without which the step cannot end. It fails if one of them is in a final state. */
+  /**
+   * These are the services and static pods without which the step cannot end. It fails if one of them is in a final
+   * state.
+   */
   readonly needsComponents?: Texts;
   /** The step may fix a fault, so it does not wait for the faulty components. */
   readonly repairs?: boolean;
@@ -123,9 +137,15 @@ export interface Traits {
   readonly announcesCluster?: boolean;
   /** The step belongs to a cluster rebuild, after the wipes. */
   readonly continuesRebuild?: boolean;
-  /** The product that the step upgrades. `control-plane` means Talos on a serving control plane, which also upgrades etcd. */
+  /**
+   * This is the product that the step upgrades. `control-plane` means Talos on a serving control plane, which also
+   * upgrades etcd.
+   */
   readonly upgrades?: 'kubernetes' | 'talos' | 'control-plane';
-  /** The images that the step makes its machine pull. A machine that gets a boot medium also pulls its installer. */
+  /**
+   * These are the images that the step makes its machine pull. A machine that gets a boot medium also pulls its
+   * installer.
+   */
   readonly pulls?: 'boot-medium' | 'installer' | 'kubernetes';
   /** The step changes the inputs of Talos' manifests, so the manifest sync must wait for it. */
   readonly precedesManifests?: boolean;
@@ -137,27 +157,35 @@ export interface Traits {
   readonly mayBreakAddons?: boolean;
   /** The step waits for an already accepted setting to take effect. */
   readonly verifiesConfig?: boolean;
-  /** The rules of the findings by which an earlier plan of the run says that this step will follow. */
+  /** These are the rules of the findings by which an earlier plan of the run says that this step will follow. */
   readonly announcedBy?: Texts;
-  /** The step's role in providing the pod network. */
+  /** This is the step's role in providing the pod network. */
   readonly cni?: 'install' | 'test' | undefined;
-  /** The add-on that the step applies. `isUnseen` means that the cluster could not be read, and may have it already. */
+  /**
+   * This is the add-on that the step applies. `isUnseen` means that the cluster could not be read, and may have it
+   * already.
+   */
   readonly addon?:
     | { readonly name: string; readonly isUpdate: boolean; readonly isFromGit: boolean; readonly isUnseen: boolean }
     | undefined;
   /** The step makes Talos choose disks for volumes. */
   readonly makesVolumes?: boolean;
-  /** The name of the Node that the step deletes. */
+  /** This is the name of the Node that the step deletes. */
   readonly deletesNode?: string;
   /** The step resets the machine through Talos. */
   readonly resetsNode?: boolean;
   /** The step takes a volume offline while the node stays up, so it waits for replicated storage. */
   readonly takesVolumeDown?: boolean;
-  /** The node lifecycle event that the step covers: the first answer, becoming Ready, or the Node's deletion. */
+  /**
+   * This is the node lifecycle event that the step covers: the first answer, becoming Ready, or the Node's deletion.
+   */
   readonly milestone?: 'answers' | 'joins' | 'is-forgotten';
 }
 
-/** The reason for a backup, which decides how long it is kept. `resumed` means that the run continues an upgrade. */
+/**
+ * This is the reason for a backup, which decides how long it is kept. `resumed` means that the run continues an
+ * upgrade.
+ */
 export type BackupOccasion = 'routine' | 'resumed' | 'wipe' | 'recovery';
 
 export interface VersionDowngrade {
@@ -179,7 +207,7 @@ export function detectDowngrade(
 
 const DOWN = { takesNodeDown: true, drains: true } as const;
 
-/** The default traits of each impact, which a kind may override. */
+/** These are the default traits of each impact, which a kind may override. */
 export const TRAITS_OF_IMPACT: Readonly<Record<Impact, Traits>> = {
   none: {},
   live: {},

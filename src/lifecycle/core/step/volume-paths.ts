@@ -52,7 +52,7 @@ export function pathMatcher(
   return (path) => {
     if (mounts.some((isBelow) => isBelow(path))) return true;
 
-    // A disk, or a partition of it: sdb1, nvme0n1p1, …-part1.
+    // The device may be the disk, or a partition of it: sdb1, nvme0n1p1, …-part1.
     const isOn = (device: string): boolean =>
       path.startsWith(device) &&
       (/\d$/.test(device) ? /^((p|-part)\d+)?$/ : /^((-part)?\d+)?$/).test(path.slice(device.length));

@@ -14,13 +14,16 @@ import type { StepContext } from './step-context.ts';
 const { namespace } = VOLUME_BACKUP_PLACES;
 const PODS = { apiVersion: 'v1', plural: 'pods', namespace } as const;
 const POLL_MS = 1_000;
-/** How long a pod may stay pending, an earlier one take to end, or the API be away. A running task has no limit, since volumes have none. */
+/**
+ * This says how long a pod may stay pending, an earlier one take to end, or the API be away. A running task has no
+ * limit, since volumes have none.
+ */
 const PATIENCE_MS = 5 * 60_000;
 
 export type TaskTools = Pick<StepContext, 'kubernetes' | 'clock' | 'signal'>;
 
 export interface VolumeTask<Task extends keyof VolumeTasks> {
-  /** The node's name in the cluster file. */
+  /** This is the node's name in the cluster file. */
   readonly node: string;
   readonly task: Task;
   readonly items?: readonly VolumeTasks[Task][];
@@ -67,7 +70,7 @@ async function endVolumeTask(node: string, tools: TaskTools): Promise<string | u
   );
 }
 
-/** The pod that the node's CronJob runs. Undefined if the feature is not installed there. */
+/** Reads the pod that the node's CronJob runs. The result is undefined if the feature is not installed there. */
 export async function readJobTemplate(
   server: ObjectServer,
   node: string,
@@ -134,7 +137,7 @@ export function serverOf({ kubernetes }: Pick<StepContext, 'kubernetes'>): Objec
   return server;
 }
 
-/** The password that the cluster's jobs use. */
+/** Reads the password that the cluster's jobs use. */
 export async function readLivePassword(
   context: Pick<StepContext, 'kubernetes' | 'signal'>,
 ): Promise<string | undefined> {

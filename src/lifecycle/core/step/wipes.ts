@@ -4,7 +4,7 @@ import { skippedGates, type Confirmed } from '../consent/consent.ts';
 import { traitsOf } from './step-kind.ts';
 import type { Step } from './step.ts';
 
-/** The arguments that `runner/replica-wipes.ts` adds to a step of any kind. */
+/** `runner/replica-wipes.ts` adds these arguments to a step of any kind. */
 export type WipeMarks = {
   /** The step wipes a disk of replicated storage, in a cluster that goes on. */
   wipesReplicas?: boolean;

@@ -1,4 +1,6 @@
-/** Messages for a different machine answering at a node's address, whether found while planning or while waiting. */
+/**
+ * Words the messages for a different machine at a node's address, whether it is found while planning or while waiting.
+ */
 import type { IchorErrorCode } from '../../../base/errors.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import type { Reached } from '../../../observe/facts/observation.ts';
@@ -10,7 +12,7 @@ export interface WrongMachineMessage {
   readonly rule: 'foreign-node' | 'identity-mismatch';
   readonly message: string;
   readonly hint: string;
-  /** The address of a machine that has other secrets. */
+  /** This is the address of a machine that has other secrets. */
   readonly subject?: string;
 }
 
