@@ -219,6 +219,7 @@ test.each<[string, string, Change, RegExp]>([
     ),
     /^(?!.*ISO).*port 50001.*clock/,
   ],
+  ['a closed API beside nodes that run', 'talos-api-closed', port('refused'), /^(?!.*wipe)/],
   ['in no config', 'forwarding-off', off, /^No config sets it/],
   [
     'an earlier address of the node',

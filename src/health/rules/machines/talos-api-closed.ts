@@ -1,5 +1,6 @@
 import { describePort } from '../../../observe/facts/port-state.ts';
 import { isTrue } from '../../../kubernetes/port.ts';
+import { WIPE_OLD_TALOS } from '../../../reference/start-over.ts';
 import type { Evidence, NodeEvidence } from '../../evidence.ts';
 import type { Rule } from '../../rule.ts';
 import { namesOf, onAnyNode, controlPlaneEvidence } from '../../search.ts';
@@ -12,8 +13,21 @@ const REMEDY = `${WAIT} A worker must reach port 50001 of a control plane. If th
 const WITHOUT_CERTIFICATE =
   "The Node is Ready. If the machine has just restarted, look again in a minute. Otherwise it must reach port 50001 of a control plane. If that port is reachable, check the node's clock on its console.";
 
+const START_OVER = `If its disk has a Talos that you no longer need, wipe it, which destroys that cluster. ${WIPE_OLD_TALOS}`;
+
+/** A wipe is named last, and only where no machine is known to run this cluster. In a run, the machine may just be installing. */
+function remedyFor(evidence: Evidence): string {
+  const isInRun = evidence.run !== undefined || evidence.pending === undefined;
+  const hasCluster =
+    evidence.accessFlags !== undefined ||
+    evidence.kubernetes !== undefined ||
+    evidence.nodes.some(({ reached }) => reached.kind === 'secure');
+
+  return isInRun || hasCluster ? harmlessRemedy(evidence) : `${harmlessRemedy(evidence)} ${START_OVER}`;
+}
+
 /** Nodes with this fault share one remedy, so it mentions workers if any of them is unreachable. */
-function remedyFor({ nodes, kubernetes }: Evidence): string {
+function harmlessRemedy({ nodes, kubernetes }: Evidence): string {
   const silent = nodes.filter(({ reached }) => reached.kind === 'unreachable');
   const isReadyWorker = ({ name, isControlPlane }: NodeEvidence): boolean =>
     !isControlPlane && kubernetes?.nodes.some((one) => one.name === name && isTrue(one.conditions, 'Ready')) === true;

@@ -24,7 +24,7 @@ export function outdatedBundle(bundle: BundleState | undefined): HintedFinding |
     'If the secrets were rotated, pull the current bundle.',
     bundle.copy !== undefined && `The last rotation on this computer kept a copy: ${bundle.copy}.`,
     'If the bundle is lost, `ichor secrets import --from-node ADDRESS --to FILE --age RECIPIENT` reads it back with a talosconfig that works.',
-    isLockedOut && 'For machines that were never in this cluster, see `ichor explain foreign-node`.',
+    isLockedOut && 'To start over on machines that were never in this cluster, see `ichor explain foreign-node`.',
   ];
 
   return {

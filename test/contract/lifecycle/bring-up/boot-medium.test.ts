@@ -20,7 +20,7 @@ test('apply and the doctor name the USB drive, before and after it halts the nod
   expect(await ichor('doctor')).toContain(RULE);
 
   await powerCut();
-  expect(await ichor('doctor', 3)).toContain('USB');
+  expect(await ichor('doctor', 3)).toMatch(/USB[^]*no longer need[^]*destroys that cluster[^]*"Reset system disk"/);
 
   simulation.fault('m51', { kind: 'disk-missing', disk: STICK.name });
   await powerCut();
