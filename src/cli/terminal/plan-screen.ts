@@ -56,7 +56,12 @@ export function renderRisks(screen: PlanScreen): readonly string[] {
 
 /** The missing consents for which no question follows. */
 export function renderOpenConsents(screen: PlanScreen): readonly string[] {
-  return renderSection(screen, 'Needs your consent', risksOf(screen).missingConsents);
+  return renderSection(screen, 'Needs your consent', withoutRepeatedLabels(risksOf(screen).missingConsents));
+}
+
+/** One consent may accept several losses, and stands only beside the first. */
+function withoutRepeatedLabels(rows: readonly RiskRow[]): readonly RiskRow[] {
+  return rows.map((row, index) => (row.label === rows[index - 1]?.label ? { ...row, label: '' } : row));
 }
 
 function renderSection({ columns }: PlanScreen, title: string, rows: readonly RiskRow[]): readonly string[] {
