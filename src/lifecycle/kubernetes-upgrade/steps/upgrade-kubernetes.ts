@@ -289,6 +289,7 @@ function outcome({ args }: ComponentStep): Outcome {
     goal: `${verbOf(args)} Kubernetes ${from} -> ${version}`,
     does: [...subjects].map((subject) => `${verbOf(args)} ${subject}`),
     settings: settingsOf(args),
+    finished: `${version} runs: ${parts.map((part) => part.replace('kube-', '')).join(', ')}`,
   };
 }
 
