@@ -80,6 +80,7 @@ async function startDiary({ witness }: Lab): Promise<void> {
   const script = '[ -e /data/diary ] || head -c 1000000 /dev/urandom >/data/diary; sync; sleep 2147483647';
   const labels = { app: 'diary' };
   const spec = {
+    nodeSelector: { 'kubernetes.io/hostname': VM.name },
     terminationGracePeriodSeconds: 1,
     containers: [
       {
