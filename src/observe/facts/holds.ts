@@ -1,6 +1,6 @@
 /**
  * Decides whether a running node may be changed now. It is used by every step that changes a node's Talos, and to
- * explain remaining differences. Each function returns the reason to wait, or undefined.
+ * explain remaining differences. Each `why…` function returns the reason to wait, or undefined.
  */
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import { registeredNode } from './kubernetes-nodes.ts';

@@ -28,12 +28,12 @@ export class WipeGate {
     return this.#hold('tolerate the wipe', observation, signal, (question) => this.replicas.whyWipeWaits(question));
   }
 
-  /** A rolling wipe is over once the storage has the disk back. Otherwise the last wipe would leave a dead disk without a word. */
+  /** Waits until the storage uses the wiped disk again. Without this wait, nothing would report that the last disk stays unused. */
   whyNotBack(observation: Observation, signal: AbortSignal): Promise<Wait | undefined> {
     return this.#hold('use the wiped disk', observation, signal, (question) => this.replicas.whyDiskNotBack(question));
   }
 
-  /** Adds the cure for a broken disk to the wait for recovery. */
+  /** If the storage reports the wiped disk as broken, adds the way to repair it to the wait's hint. */
   async explain(wait: Wait, signal: AbortSignal): Promise<Wait> {
     if (!wipeMarksOf(this.#deps.step).wipesReplicas) return wait;
 

@@ -27,7 +27,7 @@ interface Span {
   readonly closesAt: number;
 }
 
-/** Returns the open intervals from yesterday until a week ahead, sorted, with overlaps merged. */
+/** Returns the open intervals from yesterday until eight days ahead, sorted, with overlaps merged. */
 function spansAround(windows: readonly MaintenanceWindow[], now: number): readonly Span[] {
   const single = windows.flatMap((window) => {
     const today = Math.floor(wallClock(now, window.timezone) / DAY_MS) * DAY_MS;

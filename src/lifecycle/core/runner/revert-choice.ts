@@ -19,7 +19,7 @@ export function chooseForNodes(changes: readonly Change[]): RevertChoice {
     if (change.broke === undefined) return [];
 
     const isOfNode = ({ step }: Change): boolean => step.node === change.step.node;
-    // A restart only completes the edit before it.
+    // A step that sends no config, such as a restart, has nothing to revert, so the edit before it is the suspect.
     const first = changes.findLastIndex(
       (other, position) => position <= index && isOfNode(other) && wayBackOf(other.step).kind !== 'unconcerned',
     );
