@@ -3,7 +3,7 @@ description: Ichor fails, or says something that is not true.
 body:
   - type: markdown
     attributes:
-      value: Never attach a secrets bundle, machine config, talosconfig, kubeconfig or backup. To report a vulnerability, follow SECURITY.md instead.
+      value: Never attach a secrets bundle, machine config, talosconfig, kubeconfig or backup; docs/sharing.md says which outputs are safe. To report a vulnerability, follow SECURITY.md instead.
   - type: textarea
     id: what
     attributes:
