@@ -18,7 +18,7 @@ const SEARCHES = {
   'start over': 'rebuild',
   ingress: 'https',
   backup: 'backup',
-  'add worker': 'add-node',
+  'how do I add a node': 'add-node',
   'node not ready': 'doctor',
   nvidia: 'hardware-and-features',
   'migrate from talhelper': 'take-over',

@@ -1,6 +1,8 @@
 /** The browser gets these options as source text, so their functions can use nothing from outside. */
 export const SEARCH_OPTIONS = {
   combineWith: 'AND',
+  // Every word must match, so the filler words of a question would hide its answer.
+  processTerm: (term) => (/^(?:how|do|i|to|an?|the|my)$/i.test(term) ? null : term.toLowerCase()),
   fuzzy: (term) => (term.length > 5 ? 0.2 : false),
   // A newcomer wants the guide before the reference, and a guide's beginning before its later sections.
   boostDocument(id, _term, section) {
