@@ -35,8 +35,7 @@ test('every link leads to a page, and to an anchor in it', () => {
       const { pathname, hash } = new URL(link, `https://site.test${page}`);
       const target = pages.get(pathname.replace(/\/$/, '/index.html'));
 
-      if (target === undefined || (hash !== '' && !target.includes(`id="${hash.slice(1)}"`)))
-        broken.push(`${page}: ${link}`);
+      if (target === undefined || (hash !== '' && !target.includes(`id="${hash.slice(1)}"`))) broken.push(`${page}: ${link}`);
     }
 
   assert.deepEqual(broken, []);
@@ -53,15 +52,9 @@ const index = await loadSearchIndex();
 
 for (const [query, guide] of Object.entries(SEARCHES))
   test(`"${query}" finds ${guide}.md`, () => {
-    const found = index
-      .search(query)
-      .slice(0, 3)
-      .map(({ id }) => id);
+    const found = index.search(query).slice(0, 3).map(({ id }) => id);
 
-    assert.ok(
-      found.some((id) => id.includes(`/docs/guide/${guide}.html`)),
-      `the first results are ${found.join(', ')}`,
-    );
+    assert.ok(found.some((id) => id.includes(`/docs/guide/${guide}.html`)), `the first results are ${found.join(', ')}`);
   });
 
 /** The fields and the first options are those of VitePress' search box. */

@@ -15,8 +15,7 @@ const PAGES = [
 ];
 
 /** A code block, a hidden block of the guides' tests, or a link. Matching all three at once keeps the links in code as they are. */
-const PART =
-  /^```(?<language>\w*).*\n(?<code>[^]*?)^```|^<!--[^]*?-->\n|(?<!!)\[(?<text>[^[\]\n]*)\]\((?<link>[^)\s]+)\)/gm;
+const PART = /^```(?<language>\w*).*\n(?<code>[^]*?)^```|^<!--[^]*?-->\n|(?<!!)\[(?<text>[^[\]\n]*)\]\((?<link>[^)\s]+)\)/gm;
 
 rmSync(TARGET, { recursive: true, force: true });
 cpSync(join(ROOT, 'docs/pictures'), join(TARGET, 'docs/pictures'), { recursive: true });

@@ -42,40 +42,40 @@ classes:
     role: worker
     platform: metal
     # Stick first, PXE when it fails, images on the NAS: their hybrid. The stick stays at one Talos while the installers move on.
-    boot: { primary: usb, backup: pxe, server: 'http://10.0.0.5:8080' }
+    boot: { primary: usb, backup: pxe, server: "http://10.0.0.5:8080" }
     # No `net.ifnames=0` any more: links are found by MAC.
 
 nodes:
   tiles-cp-1:
     class: vm-control-plane
     address: { reserved: 10.0.128.11 } # fixed leases of the router
-    mac: 'bc:24:11:5a:10:11'
+    mac: "bc:24:11:5a:10:11"
     proxmox: { node: nuc-g2p-1, vmid: 7211, memory: 5120MiB }
   tiles-cp-2:
     class: vm-control-plane
     address: { reserved: 10.0.128.12 }
-    mac: 'bc:24:11:5a:10:12'
+    mac: "bc:24:11:5a:10:12"
     proxmox: { node: nuc-g2p-2, vmid: 7212, memory: 3000MiB }
   tiles-cp-3:
     class: vm-control-plane
     address: { reserved: 10.0.128.13 }
-    mac: 'bc:24:11:5a:10:13'
+    mac: "bc:24:11:5a:10:13"
     proxmox: { node: nuc-g3p-1, vmid: 7213, memory: 3000MiB }
 
   tiles-wk-1:
     class: vm-worker
     address: { reserved: 10.0.128.21 }
-    mac: 'bc:24:11:5a:10:21'
+    mac: "bc:24:11:5a:10:21"
     proxmox: { node: nuc-g2p-1, vmid: 7221, memory: 4096MiB }
   tiles-wk-2:
     class: vm-worker
     address: { reserved: 10.0.128.22 }
-    mac: 'bc:24:11:5a:10:22'
+    mac: "bc:24:11:5a:10:22"
     proxmox: { node: nuc-g2p-2, vmid: 7222, memory: 6000MiB }
   tiles-wk-3:
     class: vm-worker
     address: { reserved: 10.0.128.23 }
-    mac: 'bc:24:11:5a:10:23'
+    mac: "bc:24:11:5a:10:23"
     proxmox: { node: nuc-g3p-1, vmid: 7223, memory: 10000MiB }
 
   lancer: # GMKtec EVO-X2: Ryzen AI Max+ 395, 128 GB, one NVMe of 2 TB that came with Windows
@@ -84,24 +84,24 @@ nodes:
     # arguments that give the GPU its memory; they were to follow.
     hardware: [amd-strix-halo]
     address: { reserved: 10.0.128.51 }
-    mac: '84:47:09:3c:51:0a'
+    mac: "84:47:09:3c:51:0a"
     # Without a disk of its own this machine took its configuration and stayed in maintenance, Windows untouched, and nothing said
     # so. `wipe` is meant: it overwrites that Windows.
     install: { disk: { type: nvme, serial: LX2TB0051 }, wipe: true }
     # Was a kubelet argument `register-with-taints`.
-    taints: { dedicated: 'heavy:PreferNoSchedule' }
+    taints: { dedicated: "heavy:PreferNoSchedule" }
 
   acebase: # a small Intel machine with a GNSS receiver, elsewhere on the LAN
     class: metal
     hardware: [intel, intel-gpu]
     address: { reserved: 10.0.99.14 }
-    mac: '00:e0:4c:7d:21:0b'
+    mac: "00:e0:4c:7d:21:0b"
     install: { disk: { serial: ACE256G0014 } }
-    taints: { dedicated: 'gnss:NoSchedule' }
+    taints: { dedicated: "gnss:NoSchedule" }
 
 patches:
   - machine:
-      sysctls: { user.max_user_namespaces: '8192' }
+      sysctls: { user.max_user_namespaces: "8192" }
       features:
         # Off, because Cilium masquerades in BPF: with both, pods ask a resolver whose answers never reach them.
         hostDNS: { enabled: true, resolveMemberNames: true, forwardKubeDNSToHost: false }

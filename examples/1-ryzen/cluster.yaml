@@ -31,9 +31,9 @@ nodes:
     platform: metal
     hardware: [amd-strix-halo] # graphics driver, microcode, amd_iommu=off and 128 GiB for the GPU
     address: 192.168.1.194
-    mac: '9c:bf:0d:31:94:01'
+    mac: "9c:bf:0d:31:94:01"
     install: { disk: { type: nvme, serial: NV2TB0194 } }
-    labels: { kubevirt.io/schedulable: 'true' }
+    labels: { kubevirt.io/schedulable: "true" }
     volumes:
       # They wanted 1405 GB and 500 GB and 100 GiB of a "2 TB" disk: 14 GB more than it has. Now the first one takes what is left.
       EPHEMERAL: { minSize: 200GB, maxSize: 200GB, disk: nvme }
@@ -62,13 +62,13 @@ patches:
         extraConfig: { maxPods: 500 }
   # 500 pods do not fit into the /24 that a node gets by default.
   - cluster:
-      controllerManager: { extraArgs: { node-cidr-mask-size-ipv4: '22' } }
+      controllerManager: { extraArgs: { node-cidr-mask-size-ipv4: "22" } }
   - cluster:
       apiServer:
         extraArgs:
           oidc-issuer-url: https://auth.example.com/realms/master
           oidc-client-id: kubernetes
           oidc-username-claim: preferred_username
-          oidc-username-prefix: 'oidc:'
+          oidc-username-prefix: "oidc:"
           oidc-groups-claim: groups
-          oidc-groups-prefix: 'oidc:'
+          oidc-groups-prefix: "oidc:"

@@ -60,27 +60,27 @@ nodes:
     address: 10.2.1.1
     proxmox: { vmid: 1500 }
     # The storage driver finds its VM by this; it must be there when the kubelet registers.
-    patches: [{ machine: { kubelet: { extraArgs: { provider-id: 'proxmox://cluster/1500' } } } }]
+    patches: [{ machine: { kubelet: { extraArgs: { provider-id: "proxmox://cluster/1500" } } } }]
   controlplane1:
     class: control-plane
     address: 10.2.1.2
     proxmox: { vmid: 1501 }
-    patches: [{ machine: { kubelet: { extraArgs: { provider-id: 'proxmox://cluster/1501' } } } }]
+    patches: [{ machine: { kubelet: { extraArgs: { provider-id: "proxmox://cluster/1501" } } } }]
   controlplane2:
     class: control-plane
     address: 10.2.1.3
     proxmox: { vmid: 1502 }
-    patches: [{ machine: { kubelet: { extraArgs: { provider-id: 'proxmox://cluster/1502' } } } }]
+    patches: [{ machine: { kubelet: { extraArgs: { provider-id: "proxmox://cluster/1502" } } } }]
   worker0:
     class: worker
     address: 10.2.2.1
     proxmox: { vmid: 2000 }
-    patches: [{ machine: { kubelet: { extraArgs: { provider-id: 'proxmox://cluster/2000' } } } }]
+    patches: [{ machine: { kubelet: { extraArgs: { provider-id: "proxmox://cluster/2000" } } } }]
   worker1:
     class: worker
     address: 10.2.2.2
     proxmox: { vmid: 2001 }
-    patches: [{ machine: { kubelet: { extraArgs: { provider-id: 'proxmox://cluster/2001' } } } }]
+    patches: [{ machine: { kubelet: { extraArgs: { provider-id: "proxmox://cluster/2001" } } } }]
 
 certSANs: [10.2.3.1, 127.0.0.1]
 

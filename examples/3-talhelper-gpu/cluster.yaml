@@ -31,7 +31,7 @@ classes:
     platform: metal
     hardware: [qemu]
     # Was /dev/sda. The workers have a second disk, and which of the two is sda is not said anywhere: this is the small one.
-    install: { disk: { type: virtio, size: '<= 100GB' } }
+    install: { disk: { type: virtio, size: "<= 100GB" } }
     proxmox: { bridge: vmbr0, storage: local }
 
   control-plane:
@@ -63,7 +63,7 @@ classes:
     proxmox: { cores: 8, memory: 18000MiB, disk: 64GiB, disks: [{ size: 712GiB, storage: zfs1 }] }
     volumes:
       # Was `machine.disks` with /dev/sdb, deprecated. Mounted at /var/mnt/longhorn.
-      longhorn: { minSize: 100GB, grow: true, disk: { match: '!system_disk' } }
+      longhorn: { minSize: 100GB, grow: true, disk: { match: "!system_disk" } }
     patches:
       - machine:
           kubelet:
@@ -76,7 +76,7 @@ classes:
     labels: { node-type: gpu-worker }
     patches:
       - machine:
-          sysctls: { net.core.bpf_jit_harden: '1' } # was given to all nodes; only the NVIDIA modules need it
+          sysctls: { net.core.bpf_jit_harden: "1" } # was given to all nodes; only the NVIDIA modules need it
           files:
             - path: /etc/cri/conf.d/20-customization.part
               permissions: 0o644
@@ -88,10 +88,10 @@ classes:
                       default_runtime_name = "nvidia"
 
 nodes:
-  talos-prod-control-01: { class: control-plane, address: 192.168.10.100, mac: 'ac:24:21:0d:71:01' }
-  talos-prod-control-02: { class: control-plane, address: 192.168.10.101, mac: 'bc:24:11:0d:71:02' }
-  talos-prod-control-03: { class: control-plane, address: 192.168.10.102, mac: '00:a0:98:0d:71:03' }
-  talos-prod-worker-01: { class: worker, address: 192.168.10.111, mac: 'ac:24:21:0d:71:11' }
-  talos-prod-worker-02: { class: worker, address: 192.168.10.112, mac: 'ac:24:21:0d:71:12' }
-  talos-prod-gpu-worker-03: { class: gpu-worker, address: 192.168.10.113, mac: 'ac:24:21:0d:71:13' }
-  talos-prod-gpu-small-worker-04: { class: gpu-worker, address: 192.168.10.114, mac: 'bc:24:11:0d:71:14' }
+  talos-prod-control-01: { class: control-plane, address: 192.168.10.100, mac: "ac:24:21:0d:71:01" }
+  talos-prod-control-02: { class: control-plane, address: 192.168.10.101, mac: "bc:24:11:0d:71:02" }
+  talos-prod-control-03: { class: control-plane, address: 192.168.10.102, mac: "00:a0:98:0d:71:03" }
+  talos-prod-worker-01: { class: worker, address: 192.168.10.111, mac: "ac:24:21:0d:71:11" }
+  talos-prod-worker-02: { class: worker, address: 192.168.10.112, mac: "ac:24:21:0d:71:12" }
+  talos-prod-gpu-worker-03: { class: gpu-worker, address: 192.168.10.113, mac: "ac:24:21:0d:71:13" }
+  talos-prod-gpu-small-worker-04: { class: gpu-worker, address: 192.168.10.114, mac: "bc:24:11:0d:71:14" }

@@ -32,24 +32,14 @@ classes:
   tiny: # three equal mini PCs
     role: controlplane
     platform: metal
-    boot: { primary: pxe, backup: usb, server: 'http://10.0.112.2:8080' } # the USB stick carries iPXE for the days when nobody may touch DHCP
+    boot: { primary: pxe, backup: usb, server: "http://10.0.112.2:8080" } # the USB stick carries iPXE for the days when nobody may touch DHCP
     # Graphics and microcode of AMD: without them these machines freeze. The netboot assets had them, the installer did not, so that
     # they were gone after the install. Both follow from here.
     hardware: [amd-apu]
     image:
       # Once given to iPXE only, so that they were gone after the install; in the schematic they hold for both.
       # `talos.platform` and `talos.config` are no longer written by hand: they follow from how the machine boots.
-      kernelArgs:
-        [
-          init_on_alloc=1,
-          init_on_free=1,
-          slab_nomerge,
-          pti=on,
-          printk.devkmsg=on,
-          console=tty0,
-          console=ttyS0,
-          reboot=k,
-        ]
+      kernelArgs: [init_on_alloc=1, init_on_free=1, slab_nomerge, pti=on, printk.devkmsg=on, console=tty0, console=ttyS0, reboot=k]
     # The install disk was found by a file system label. The install wipes that label, and the second one then finds no disk.
     install: { wipe: true }
 
@@ -57,17 +47,17 @@ nodes:
   controlplane1:
     class: tiny
     address: 10.0.4.101
-    mac: '00:23:24:a1:0c:11' # was pinned to eth0, a name that Talos' predictable names do not give
+    mac: "00:23:24:a1:0c:11" # was pinned to eth0, a name that Talos' predictable names do not give
     install: { disk: { serial: S4X1NF0M300101 } }
   controlplane2:
     class: tiny
     address: 10.0.4.102
-    mac: '00:23:24:a1:0c:12'
+    mac: "00:23:24:a1:0c:12"
     install: { disk: { serial: S4X1NF0M300102 } }
   controlplane3:
     class: tiny
     address: 10.0.4.103
-    mac: '00:23:24:a1:0c:13'
+    mac: "00:23:24:a1:0c:13"
     install: { disk: { serial: S4X1NF0M300103 } }
 
 patches:
@@ -86,13 +76,13 @@ patches:
   - cluster:
       apiServer:
         extraArgs:
-          default-not-ready-toleration-seconds: '60'
-          default-unreachable-toleration-seconds: '60'
+          default-not-ready-toleration-seconds: "60"
+          default-unreachable-toleration-seconds: "60"
   # Metrics of the control plane, for Prometheus.
   - cluster:
       controllerManager: { extraArgs: { bind-address: 0.0.0.0 } }
       scheduler: { extraArgs: { bind-address: 0.0.0.0 } }
-      etcd: { extraArgs: { listen-metrics-urls: 'https://0.0.0.0:2381' } }
+      etcd: { extraArgs: { listen-metrics-urls: "https://0.0.0.0:2381" } }
   # Resets a machine that hangs without a panic. Two minutes: above the toleration of one minute.
   - apiVersion: v1alpha1
     kind: WatchdogTimerConfig

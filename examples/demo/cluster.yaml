@@ -20,7 +20,7 @@ install: { disk: nvme }
 limits: { onFailure: revert } # a change that breaks its node is taken back
 
 nodes:
-  cp-1: { role: controlplane, address: 10.0.4.101, mac: '00:23:24:00:01:01' }
-  cp-2: { role: controlplane, address: 10.0.4.102, mac: '00:23:24:00:01:02' }
-  cp-3: { role: controlplane, address: 10.0.4.103, mac: '00:23:24:00:01:03' }
-  w-1: { role: worker, address: 10.0.4.111, mac: '00:23:24:00:01:11' }
+  cp-1: { role: controlplane, address: 10.0.4.101, mac: "00:23:24:00:01:01" }
+  cp-2: { role: controlplane, address: 10.0.4.102, mac: "00:23:24:00:01:02" }
+  cp-3: { role: controlplane, address: 10.0.4.103, mac: "00:23:24:00:01:03" }
+  w-1: { role: worker, address: 10.0.4.111, mac: "00:23:24:00:01:11" }

@@ -23,7 +23,7 @@ install: { disk: nvme }
 limits: { onFailure: revert } # a change that breaks its node is taken back
 
 nodes:
-  cp-1: { role: controlplane, address: 10.0.4.101, mac: '00:23:24:00:01:01' }
+  cp-1: { role: controlplane, address: 10.0.4.101, mac: "00:23:24:00:01:01" }
 
 patches:
   - { apiVersion: v1alpha1, kind: KubeCoreDNSConfig, enabled: false } # the chain brings CoreDNS

@@ -10,11 +10,7 @@ export default defineConfig({
   base: process.env.SITE_BASE ?? '/',
   srcDir: 'pages',
   head: [['link', { rel: 'icon', href: 'data:,' }]],
-  markdown: {
-    anchor: { slugify: githubSlug },
-    attrs: { disable: true },
-    config: (markdown) => markdown.use(renderLikeGitHub).use(labelCells),
-  },
+  markdown: { anchor: { slugify: githubSlug }, attrs: { disable: true }, config: (markdown) => markdown.use(renderLikeGitHub).use(labelCells) },
   themeConfig: {
     nav: [
       { text: 'Manual', link: '/docs/' },
@@ -69,8 +65,7 @@ function labelCells(markdown) {
     for (const [index, token] of tokens.entries()) {
       if (token.type === 'thead_open') headings = [];
       else if (token.type === 'tr_open') column = 0;
-      else if (token.type === 'th_open')
-        headings.push(tokens[index + 1].children.map(({ content }) => content).join(''));
+      else if (token.type === 'th_open') headings.push(tokens[index + 1].children.map(({ content }) => content).join(''));
       else if (token.type === 'td_open') token.attrSet('data-label', headings[column++]);
     }
   });
@@ -81,7 +76,5 @@ function renderForSearch(source, env, markdown) {
   const { keywords } = INDEX.flatMap(({ pages }) => pages).find(({ path }) => path === env.relativePath) ?? {};
   const html = markdown.render(source, env);
 
-  return keywords === undefined
-    ? html
-    : html.replace(/(<h1.*?>.*?) ?(?=<a class="header-anchor")/, `$1 (${keywords}) `);
+  return keywords === undefined ? html : html.replace(/(<h1.*?>.*?) ?(?=<a class="header-anchor")/, `$1 (${keywords}) `);
 }

@@ -13,7 +13,7 @@ spec:
       containers:
         - name: web
           image: busybox
-          command: [httpd, -f, -p, '8080', -h, /www]
+          command: [httpd, -f, -p, "8080", -h, /www]
           readinessProbe: { tcpSocket: { port: 8080 }, periodSeconds: 2 }
           volumeMounts: [{ name: page, mountPath: /www }]
       volumes: [{ name: page, secret: { secretName: greeter } }]

@@ -19,18 +19,5 @@ spec:
     securityContext:
       capabilities:
         ciliumAgent:
-          [
-            CHOWN,
-            KILL,
-            NET_ADMIN,
-            NET_RAW,
-            IPC_LOCK,
-            SYS_ADMIN,
-            SYS_RESOURCE,
-            DAC_OVERRIDE,
-            FOWNER,
-            SETGID,
-            SETUID,
-            SYSLOG,
-          ]
+          [CHOWN, KILL, NET_ADMIN, NET_RAW, IPC_LOCK, SYS_ADMIN, SYS_RESOURCE, DAC_OVERRIDE, FOWNER, SETGID, SETUID, SYSLOG]
         cleanCiliumState: [NET_ADMIN, SYS_ADMIN, SYS_RESOURCE]
