@@ -21,7 +21,7 @@ const OPEN = 'limits: { windows: [{ hours: "00:00-24:00", timezone: UTC }] }';
 const CLOSED = 'limits: { windows: [{ hours: "03:00-03:01", timezone: UTC }] }';
 
 /** The budget's name alone could come from a refusal, before any node is cordoned. */
-const BLOCKED_DRAIN = 'to go; default/db';
+const BLOCKED_DRAIN = 'evicting 1 pod; default/db';
 
 const TOKEN = 'the-token-of-this-test';
 const PATIENCE_MS = 400_000;
