@@ -17,6 +17,7 @@ import { clockOfRun } from '../../support/fault-schedules.ts';
 import type { Prompts } from '../../../src/cli/onboarding/prompts.ts';
 import { minPauseMs } from '../../support/pacing.ts';
 import { inProcessPorts } from '../../../src/app/environment/in-process-ports.ts';
+import { waitForCryptoJobs } from '../../support/crypto-jobs.ts';
 
 export interface Place {
   readonly simulation: Simulation;
@@ -81,7 +82,7 @@ export function runOnSimulation(args: readonly string[], place: Place): Command 
 /** A busy disk takes seconds to sync a backup, in which the clock would run past every deadline. */
 const SLOWEST_WRITE_MS = 30_000;
 
-/** Jumps to the next timer when the process has nothing else to do. Unlike the virtual clock, it also waits for files. */
+/** Jumps to the next timer when the process has nothing else to do. Unlike the virtual clock, it also waits for files and encryption. */
 export function createBusyClock(): Clock & { close(): void } {
   const timers = new Timers();
   const watch = watchEventLoop(SLOWEST_WRITE_MS);
@@ -90,7 +91,9 @@ export function createBusyClock(): Clock & { close(): void } {
   let now = Date.now() + 3_600_000;
   let state: 'idle' | 'running' | 'closed' = 'idle';
   const tick = async (): Promise<void> => {
-    await watch.settle();
+    do await watch.settle();
+    while (await waitForCryptoJobs());
+
     if (state === 'closed') return;
 
     const next = timers.takeDue(Number.MAX_VALUE);
