@@ -8,7 +8,7 @@ import type { Environment } from '../../src/app/environment/environment.ts';
 import type { Clock } from '../../src/base/system.ts';
 import { applicationFor } from '../../src/cli/application.ts';
 import { renderBundle } from '../../src/secrets/bundle.ts';
-import { watchEventLoop } from '../../src/sim/clock/event-loop.ts';
+import { watchProcess } from './idle-process.ts';
 import { Timers } from '../../src/sim/clock/timers.ts';
 import { createSimulation, type Simulation } from '../../src/sim/simulation.ts';
 import { createInProcessNetwork, type InProcessNetwork } from '../../src/sim/transports/in-process.ts';
@@ -121,16 +121,18 @@ export async function simulatedFleet(
 
 /** Commands issue their certificates by the real clock, for a day. */
 const LIFE_MS = 20 * 3_600_000;
+/** The clock waits this long for a file or an import, and then goes on. */
+const MAX_WAIT_MS = 2_000;
 
 function createSteppedClock() {
   const timers = new Timers();
-  const loop = watchEventLoop();
+  const waitUntilIdle = watchProcess(MAX_WAIT_MS);
   const start = Date.now() + 3_600_000;
   let now = start;
 
   /** Jumps to the next timer whenever the process has nothing else to do. */
   const until = async (isReached: () => boolean): Promise<void> => {
-    for (await loop.settle(); !isReached(); await loop.settle()) {
+    for (await waitUntilIdle(); !isReached(); await waitUntilIdle()) {
       if (now - start > LIFE_MS) throw new Error(`waited in vain for ${isReached.toString()}`);
       const next = timers.takeDue(Number.POSITIVE_INFINITY);
       now = Math.max(now, next?.at ?? now);

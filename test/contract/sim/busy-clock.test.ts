@@ -15,3 +15,16 @@ test('simulated time stands still while WebCrypto works', async () => {
   expect(clock.now()).toBe(start);
   await fired;
 });
+
+test('simulated time stands still while a module is imported', async () => {
+  const clock = createBusyClock();
+  onTestFinished(() => clock.close());
+  const start = clock.now();
+
+  const fired = new Promise<void>((resolve) => clock.setTimer(60_000, resolve));
+  // The query makes each import a new module, which has to be compiled.
+  for (let copy = 0; copy < 20; copy += 1) await import(`../../../src/sim/clock/timers.ts?copy=${copy}`);
+
+  expect(clock.now()).toBe(start);
+  await fired;
+});

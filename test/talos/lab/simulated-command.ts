@@ -1,10 +1,10 @@
 /** Ichor's command line in this process, on a simulation without sockets: several times faster than the built program. */
+import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
 import { createFileStore } from '../../../src/store/file-store.ts';
 import type { Environment } from '../../../src/app/environment/environment.ts';
 import type { Clock } from '../../../src/base/system.ts';
 import { runCommandLine } from '../../../src/cli/application.ts';
-import { watchEventLoop } from '../../../src/sim/clock/event-loop.ts';
 import { Timers } from '../../../src/sim/clock/timers.ts';
 import type { SimulatedProxmox } from '../../../src/sim/proxmox/proxmox.ts';
 import type { Simulation } from '../../../src/sim/simulation.ts';
@@ -17,7 +17,7 @@ import { clockOfRun } from '../../support/fault-schedules.ts';
 import type { Prompts } from '../../../src/cli/onboarding/prompts.ts';
 import { minPauseMs } from '../../support/pacing.ts';
 import { inProcessPorts } from '../../../src/app/environment/in-process-ports.ts';
-import { waitForCryptoJobs } from '../../support/crypto-jobs.ts';
+import { watchProcess } from '../../support/idle-process.ts';
 
 export interface Place {
   readonly simulation: Simulation;
@@ -49,6 +49,7 @@ export interface Place {
 export function runOnSimulation(args: readonly string[], place: Place): Command {
   const { folder, onLine } = place;
   const stop = new AbortController();
+  setMaxListeners(0, stop.signal);
   let isKilled = false;
   const stream = {
     ...(place.columns !== undefined && { isTTY: true, columns: place.columns }),
@@ -82,18 +83,16 @@ export function runOnSimulation(args: readonly string[], place: Place): Command 
 /** A busy disk takes seconds to sync a backup, in which the clock would run past every deadline. */
 const SLOWEST_WRITE_MS = 30_000;
 
-/** Jumps to the next timer when the process has nothing else to do. Unlike the virtual clock, it also waits for files and encryption. */
+/** Jumps to the next timer when the process has nothing else to do. Unlike the virtual clock, it also waits for files, encryption and imports. */
 export function createBusyClock(): Clock & { close(): void } {
   const timers = new Timers();
-  const watch = watchEventLoop(SLOWEST_WRITE_MS);
+  const waitUntilIdle = watchProcess(SLOWEST_WRITE_MS);
 
   // Commands issue their certificates by the real clock, for a day.
   let now = Date.now() + 3_600_000;
   let state: 'idle' | 'running' | 'closed' = 'idle';
   const tick = async (): Promise<void> => {
-    do await watch.settle();
-    while (await waitForCryptoJobs());
-
+    await waitUntilIdle();
     if (state === 'closed') return;
 
     const next = timers.takeDue(Number.MAX_VALUE);
