@@ -13,7 +13,7 @@ const SETUP = ['node', 'tools/run.js', 'tools/test-setup.ts'];
 /** The niceness of what runs beside real Talos. Building and running that takes longest, so it goes first. */
 const BESIDE_TALOS = 5;
 
-/** The tests that depend on Node's own modules (files, keys, sockets), beyond those that the stage `newcomer` runs on the same Node.js. */
+/** The tests that depend on Node's own modules (files, keys, sockets, signals), beyond those that the stage `newcomer` runs on the same Node.js. */
 const OLD_NODE_SUITES = [
   [
     'contract',
@@ -24,6 +24,7 @@ const OLD_NODE_SUITES = [
     'contract/providers/proxmox.test',
     'store',
     'image-factory',
+    'app/watch/watch.test',
   ],
   ['e2e', 'code-cache', 'e2e/netboot'],
 ];
@@ -96,7 +97,7 @@ export const STAGES = [
   {
     name: 'old-node',
     runsBeside: 'talos',
-    onRequest: 'the tests of files, keys and sockets on an older Node.js',
+    onRequest: 'the tests of files, keys, sockets and signals on an older Node.js',
     run: inOrder(installPrograms, testOnOldNode),
   },
   {

@@ -2,6 +2,7 @@
  * Ends a run early without losing its way back. Only the run has a node's former config, so the changes that it has sent are still judged, and
  * taken back if they have broken something. No further change begins.
  */
+import { setMaxListeners } from 'node:events';
 import { ChangeLog } from '../engine/change-log.ts';
 import { runSteps, type StepOutcome } from '../engine/engine.ts';
 import { probePods } from '../precautions/probe-pods.ts';
@@ -19,6 +20,9 @@ export class WindDown {
   constructor(signal: AbortSignal, request: AbortSignal | undefined) {
     this.signal = request === undefined ? signal : AbortSignal.any([signal, this.#stop.signal]);
     this.#request = request;
+
+    // Every call of the run listens to this signal, so many listeners are no sign of a leak.
+    setMaxListeners(0, this.signal);
 
     request?.addEventListener('abort', () => this.#stopIfIdle(), { once: true });
     this.#stopIfIdle();
