@@ -73,6 +73,17 @@ export function configOf(cluster: Cluster, node: NodeSpec): EffectiveConfig | un
   return configs.get(node.name);
 }
 
+/** The node's effective config as it would be without the pin of its address. */
+export function unpinnedConfigOf(cluster: Cluster, node: NodeSpec): EffectiveConfig | undefined {
+  const config = configOf(cluster, node);
+  if (config === undefined || cluster.running !== undefined) return config;
+
+  const { pin } = renderCacheFor(cluster).renderer.render(node, plainImage(node));
+  const { kubelet = config.nodeSubnets, etcd = config.etcdSubnets } = pin?.replaced ?? {};
+
+  return { ...config, nodeSubnets: kubelet, etcdSubnets: etcd };
+}
+
 /** The values of the node's config, each with the feature that set it. Empty if the config cannot be rendered. */
 export function tracedValues(cluster: Cluster, node: NodeSpec): readonly TracedValue[] {
   const { written } = renderCacheFor(cluster);

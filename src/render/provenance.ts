@@ -8,6 +8,7 @@ import type { Cluster, NodeSpec, Origin } from '../spec/model.ts';
 import { plainDocuments, typedDocuments, type Document, type PlainValue } from '../talos/documents-text.ts';
 import { createPatcher } from '../talos/patch/patch.ts';
 import type { ConfigDocument } from '../talos/values/document.ts';
+import { withAddressPin } from './address-pin.ts';
 import { etcdFormForPatch, finalEtcdForm } from './etcd-form.ts';
 import { renderFragments } from './fragments.ts';
 import { layersOf, type RenderInput } from './layers.ts';
@@ -118,6 +119,10 @@ export function replay(input: RenderInput): Replay {
       findValue: createValueLocator(patch, layers.minor),
     });
   }
+
+  const { documents, pin } = withAddressPin(typed, node);
+  const from = ['nodes', node.name, 'address'];
+  if (pin !== undefined) recordLayer(specLayer(cluster, node, from), documents, { from });
 
   return { snapshots };
 }

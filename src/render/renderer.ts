@@ -7,6 +7,7 @@ import { once } from '../base/once.ts';
 import type { MigrationNotice } from '../talos/migrate/migrate.ts';
 import type { Cluster, NodeSpec, Patch } from '../spec/model.ts';
 import type { FeatureGate } from '../catalog/features/feature.ts';
+import type { AddressPin } from '../spec/node-address.ts';
 import { gatesOf, type ResolvedFeature } from '../spec/node-features.ts';
 import { variablesIn } from '../spec/patch-variables.ts';
 import { plainDocuments, typedDocuments, type Document } from '../talos/documents-text.ts';
@@ -22,6 +23,7 @@ import { SharedValues } from '../talos/values/shared-values.ts';
 import type { WriteContext } from '../talos/values/write.ts';
 import { WrittenForms } from '../talos/values/written-forms.ts';
 import type { Emittable } from '../talos/yaml/emit.ts';
+import { withAddressPin } from './address-pin.ts';
 import { etcdFormForPatch, finalEtcdForm } from './etcd-form.ts';
 import { imageNeeds } from './image-needs.ts';
 import { filledPatches, generateInput, settingsOf } from './layers.ts';
@@ -42,6 +44,8 @@ export interface RenderedNode {
   readonly released?: string;
   /** The conditions that a node must meet before it may get the `released` config. */
   readonly gates?: readonly FeatureGate[];
+  /** Present if a lower address would win over the node's `address`. */
+  readonly pin?: AddressPin;
   readonly documents: readonly Document[];
   /** The YAML trees from which `config` is written. */
   readonly trees: readonly Emittable[];
@@ -124,12 +128,7 @@ class TalosRenderer {
     const { context } = patcher;
     const { asDocument, legacyFields = [] } = forms;
     const settings = settingsOf({ ...this.#input, node, image, hasHeldBack, legacyFields }, context.minor);
-    let typed = patcher.applyComposed(
-      this.#base(node),
-      settings.map((setting) =>
-        withSettingErrors(this.#input.cluster, node, setting, () => this.#composeSetting(setting)),
-      ),
-    );
+    let typed = this.#withSettings(node, settings);
     const warnings: string[] = [];
     const losses: MigrationNotice[] = [];
     const conversion = { asDocument, onLoss: (loss: MigrationNotice): void => void losses.push(loss) };
@@ -152,7 +151,7 @@ class TalosRenderer {
     }
 
     if (this.#input.cluster.repeatsCertificateNames !== true) typed = withoutRepeatedNames(typed);
-    const all = finalEtcdForm(typed, node.talos);
+    const { documents: all, pin } = withAddressPin(finalEtcdForm(typed, node.talos), node);
     const writeContext = { ...context, forms: this.#forms };
     const config = encodeTyped(all, writeContext);
     const gates = gatesOf(this.#input.cluster, node).map(({ gate }) => gate);
@@ -162,6 +161,7 @@ class TalosRenderer {
       talos: node.talos,
       config,
       ...(!hasHeldBack && gates.length > 0 && { released: this.render(node, image, forms, true).config, gates }),
+      ...(pin !== undefined && { pin }),
       notices: noticesOf(config, node.talos),
       // Computed lazily, because most callers need only the text.
       get documents() {
@@ -177,6 +177,15 @@ class TalosRenderer {
       losses,
       imageNeeds: (talos) => imageNeeds({ ...this.#input, node, image }, talos),
     };
+  }
+
+  #withSettings(node: NodeSpec, settings: readonly Setting[]): readonly ConfigDocument[] {
+    return this.#patcher.applyComposed(
+      this.#base(node),
+      settings.map((setting) =>
+        withSettingErrors(this.#input.cluster, node, setting, () => this.#composeSetting(setting)),
+      ),
+    );
   }
 
   #base(node: NodeSpec): readonly ConfigDocument[] {

@@ -248,13 +248,13 @@ export async function operatorWorld(
       const made = own.get(node.name);
       if (made === undefined) return [];
 
-      const { imageNeeds, released, gates = [] } = made;
+      const { imageNeeds, released, gates = [], pin } = made;
       const config = options.configs?.get(node.name) ?? options.edit?.(made.config) ?? made.config;
 
       // What another tool made has no other words for it.
       const older = config !== made.config || options.configs?.has(node.name) === true ? () => [] : olderOf(node);
       const others = released === undefined ? {} : { released, gates };
-      const kept = mayHavePlainVar(cluster, node) && { keepsPlainVar: true as const };
+      const kept = { ...(mayHavePlainVar(cluster, node) && { keepsPlainVar: true as const }), ...(pin && { pin }) };
       const defaults = defaultsOf(node);
 
       return [[node.name, { config, talos: node.talos, imageNeeds, older, defaults, ...others, ...kept }]];

@@ -276,11 +276,11 @@ export function wantedConfigs(
       const found = rendered.get(node.name);
       if (found === undefined) return [];
 
-      const { config, released, gates = [], imageNeeds } = found;
+      const { config, released, gates = [], imageNeeds, pin } = found;
       const older = olderOf(node);
       const defaults = defaultsOf(node);
       const others = released === undefined ? {} : { released, gates };
-      const kept = mayHavePlainVar(cluster, node) && { keepsPlainVar: true as const };
+      const kept = { ...(mayHavePlainVar(cluster, node) && { keepsPlainVar: true as const }), ...(pin && { pin }) };
 
       return [[node.name, { config, talos: node.talos, imageNeeds, ephemeral, older, defaults, ...others, ...kept }]];
     }),

@@ -3,13 +3,9 @@ import { IchorError } from '../../base/errors.ts';
 import { readLinks } from '../../observe/facts/identity.ts';
 import { readTalosVersion } from '../../observe/facts/machine.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
-import {
-  hostSubnet,
-  withHandoverMark,
-  withSecondAddress,
-  type Handover,
-} from '../../observe/machine-config/handover.ts';
+import { withHandoverMark, withSecondAddress, type Handover } from '../../observe/machine-config/handover.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
+import { hostSubnet } from '../../spec/node-address.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import { readStoredMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import { addressKind } from '../../talos-api/resources/network.ts';

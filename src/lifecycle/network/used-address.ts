@@ -1,15 +1,16 @@
 /** Reports a node whose Kubernetes or etcd address differs from the file's, such as the DHCP lease of a second network card. */
-import { configOf } from '../../render/configured.ts';
+import { configOf, unpinnedConfigOf } from '../../render/configured.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
-import { otherAddressProblem, staticAddresses } from '../../spec/lint/second-address.ts';
+import { otherAddressProblem } from '../../spec/lint/second-address.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import { staticAddresses } from '../../spec/node-address.ts';
 import { ipOf } from '../../talos/effective/links.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import { handoverOf } from '../../observe/facts/node-moves.ts';
 
-/** Reports a node that uses an unexpected address. Skips static addresses from the cluster file, since `ichor check` reports those. */
+/** Reports a node that uses an unexpected address. Skips what `ichor check` reports already. */
 export function usedAddressFindings(cluster: Cluster, node: NodeSpec, observed: NodeObservation): readonly Finding[] {
   const { facts } = observed;
   const own = wantedIp(node);
@@ -28,11 +29,12 @@ export function usedAddressFindings(cluster: Cluster, node: NodeSpec, observed: 
   const config = byNode.length + byEtcd.length === 0 ? undefined : configOf(cluster, node);
   if (config === undefined) return [];
 
-  const isUnwritten = (ip: string): boolean => !staticAddresses(config).includes(ip);
-  const problem = otherAddressProblem(node, config, {
-    kubelet: byNode.filter(isUnwritten),
-    etcd: byEtcd.filter(isUnwritten),
-  });
+  const written = staticAddresses(config);
+  if (otherAddressProblem(node, config, { kubelet: written, etcd: written }) !== undefined) return [];
+
+  // A node that runs on another address does not get the pin.
+  const unpinned = unpinnedConfigOf(cluster, node) ?? config;
+  const problem = otherAddressProblem(node, unpinned, { kubelet: byNode, etcd: byEtcd });
 
   return problem === undefined ? [] : [findingAboutNode(node, problem)];
 }

@@ -33,6 +33,7 @@ import { leftoversIn } from '../machine-config/extension-leftovers.ts';
 import { closestVariant, fullVariant } from '../machine-config/closest-variant.ts';
 import type { Digest } from '../machine-config/digest.ts';
 import { withEtcdEffects } from '../machine-config/etcd-subnets.ts';
+import { withKeptAddress, withPinEffects } from '../machine-config/kept-address.ts';
 import { inWantedFormat } from '../machine-config/mixed-format.ts';
 import { withImageNeeds } from '../machine-config/image-needs.ts';
 import { remnantsOf } from '../machine-config/remnants.ts';
@@ -56,7 +57,7 @@ import { FIREWALL } from '../../talos/settings/rows/network.ts';
 import { withoutSameMeaning } from '../machine-config/same-meaning.ts';
 
 export interface ConfigReading {
-  /** Returns the node's addresses with prefix lengths. It is called only if etcd's subnets differ. */
+  /** Returns the node's addresses with prefix lengths. It is called only if the subnets of etcd or the kubelet differ. */
   readonly addresses?: () => Promise<readonly string[]>;
   readonly wanted: WantedConfig;
   readonly digest: Digest;
@@ -225,7 +226,8 @@ async function withEffects(
     ephemeral: wanted.ephemeral ?? [],
   };
   const { addresses } = reading;
-  const annotated = await withEtcdEffects(annotateDifferences(relevant, context), { ...context, addresses });
+  const pinned = await withPinEffects(annotateDifferences(relevant, context), { running, wanted, addresses });
+  const annotated = await withEtcdEffects(pinned, { ...context, addresses });
   const transitions = await readTransitions(session, relevant, context, options);
 
   return { differences: withMemoryEffects(annotated, transitions), transitions };
@@ -417,7 +419,7 @@ function compareForms(
 ): Comparison {
   const { config, ephemeral = [], older } = wanted;
   const compare = (rendered: string): Comparison => {
-    const form = withKeptPlainVar(rendered, running, wanted);
+    const form = withKeptAddress(withKeptPlainVar(rendered, running, wanted), running, wanted);
     const configs = { running, wanted: form };
     const growing = growingDocuments(running, form);
     const all = settingDifferences(running, form, ephemeral, { from: origin, to: 'file' }).filter(

@@ -3,6 +3,7 @@
  * listen on.
  */
 import { passesSubnetFilter } from '../../spec/ip.ts';
+import { staticAddresses } from '../../spec/node-address.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { ConfigDifference } from './diff.ts';
@@ -20,12 +21,17 @@ export async function withEtcdEffects(
 ): Promise<readonly ConfigDifference[]> {
   if (addresses === undefined || !differences.some(isEtcdSubnetChange)) return differences;
 
-  const [before = [], after = []] = [running, wanted].map(
-    (text) => effectiveConfig(configValues(text) ?? []).etcdSubnets,
-  );
+  const was = effectiveConfig(configValues(running) ?? []);
+  const will = effectiveConfig(configValues(wanted) ?? []);
+  const before = was.etcdSubnets;
+  const after = will.etcdSubnets;
+  const leaving = staticAddresses(was).filter((ip) => !staticAddresses(will).includes(ip));
 
   // A /32 or /128 address is a VIP, which moves between nodes.
-  const own = (await addresses()).filter((cidr) => !/\/(32|128)$/.test(cidr)).map((cidr) => cidr.replace(/\/\d+$/, ''));
+  const own = (await addresses())
+    .filter((cidr) => !/\/(32|128)$/.test(cidr))
+    .map((cidr) => cidr.replace(/\/\d+$/, ''))
+    .filter((ip) => after.length > 0 || !leaving.includes(ip));
   const advertised = own.filter((ip) => after.length === 0 || passesSubnetFilter(ip, after));
   if (advertised.length === 0 || !advertised.every((ip) => before.length === 0 || passesSubnetFilter(ip, before)))
     return differences;

@@ -3,6 +3,7 @@
  * (etcd/advertised_peer.go), so a control plane holds and advertises both addresses until it boots with the new one. This config is never stored.
  */
 import { isMap, isSeq, type YAMLMap } from 'yaml';
+import { hostSubnet } from '../../spec/node-address.ts';
 import type { ActiveAndStoredConfigs } from '../../talos-api/resources/machine-config.ts';
 import { textsAt } from '../../talos/effective/accessors.ts';
 import { parseConfig } from './canonical.ts';
@@ -58,11 +59,6 @@ export function withSecondAddress(config: string, second: SecondAddress, talos: 
     set('EtcdMemberConfig', ['cluster', 'etcd'], ['advertisedSubnets'], second.advertisedSubnets);
     set('KubeNodeConfig', ['machine', 'kubelet'], ['nodeIP', 'validSubnets'], second.nodeIps.map(hostSubnet));
   });
-}
-
-/** The subnet that has only this address. */
-export function hostSubnet(ip: string): string {
-  return `${ip}/${ip.includes(':') ? 128 : 32}`;
 }
 
 const INTERFACES = ['machine', 'network', 'interfaces'];

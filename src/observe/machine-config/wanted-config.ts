@@ -1,6 +1,7 @@
 /** The rendered machine config of a node, as planning and sending need it. */
 import type { FeatureGate } from '../../catalog/features/feature.ts';
 import type { Fields } from '../../base/record.ts';
+import type { AddressPin } from '../../spec/node-address.ts';
 import type { IsDefault } from './talos-defaults.ts';
 
 /**
@@ -30,6 +31,8 @@ export interface WantedConfig {
   readonly defaults?: (config: string) => IsDefault;
   /** A node that runs with `mount.secure: false` on EPHEMERAL keeps it, unless the file sets that value. */
   readonly keepsPlainVar?: true;
+  /** A node that runs on another address stays there, whatever this pins. */
+  readonly pin?: AddressPin;
   /** Values that change with every render. A running node may have any value in their place. */
   readonly ephemeral?: readonly string[];
   /** The config fragments that the node's image needs, in that Talos version's format. If absent, none are sent. */

@@ -186,7 +186,7 @@ export async function redactedDifferences(
 }
 
 function redactedWanted(wanted: WantedConfig): WantedConfig {
-  const { config, talos: version, released, older, imageNeeds, defaults, keepsPlainVar } = wanted;
+  const { config, talos: version, released, older, imageNeeds, defaults, keepsPlainVar, pin } = wanted;
   return {
     config: redactedConfig(config),
     ...optional('talos', version),
@@ -195,5 +195,6 @@ function redactedWanted(wanted: WantedConfig): WantedConfig {
     ...(imageNeeds === undefined ? {} : { imageNeeds: (talos: string) => imageNeeds(talos).map(redactedDocument) }),
     ...(defaults === undefined ? {} : { defaults }),
     ...optional('keepsPlainVar', keepsPlainVar),
+    ...optional('pin', pin),
   };
 }

@@ -232,8 +232,8 @@ export const NETWORK_RULES = {
   ],
   'other-node-address': [
     'warning',
-    'A node has several addresses, and the kubelet or etcd would not choose the one in `address`.',
-    'Set `nodeIP.validSubnets` and `etcd.advertisedSubnets` in a patch.',
+    'The kubelet or etcd uses another address than the one in `address`: it already ran there, the address is a DHCP lease, or a patch prefers it.',
+    'To move it, set `nodeIP.validSubnets` and `etcd.advertisedSubnets` in a patch.',
     'advice',
   ],
   'overridden-by-patch': [

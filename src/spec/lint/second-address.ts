@@ -1,13 +1,9 @@
-/**
- * If a node has several addresses in one family, Talos gives the kubelet and etcd the lowest in the first subnet of their filters
- * (`NodeIPController`, etcd's `SpecController`).
- */
+/** Reports a node whose kubelet or etcd gets another address than `address`, as when a patch prefers another subnet. */
 import { byRule } from '../../reference/rules/rules.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
-import { ipOf } from '../../talos/effective/links.ts';
 import type { Finding } from '../finding.ts';
-import { filterBySubnets, parseIp } from '../ip.ts';
 import { wantedIp, type NodeSpec } from '../model.ts';
+import { lowerWinner, staticAddresses } from '../node-address.ts';
 import { findingIn, type ConfigRule, type ConfiguredCluster, type Problem } from './rule.ts';
 
 export const secondAddressRule: ConfigRule = {
@@ -31,10 +27,6 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   return [findingIn(cluster, problem, { node, config: [], spec })];
 }
 
-export function staticAddresses({ links }: EffectiveConfig): readonly string[] {
-  return links.flatMap(({ addresses }) => addresses.map(ipOf));
-}
-
 /** Returns undefined if the node's own address is the lowest, or if subnet filters or `node-ip` deliberately override it. */
 export function otherAddressProblem(
   node: NodeSpec,
@@ -45,11 +37,11 @@ export function otherAddressProblem(
   if (own === undefined) return undefined;
 
   const isPinned = 'node-ip' in config.kubernetes.parts.kubelet.args;
-  const kubelet = isPinned ? undefined : lowerAllowedAddress(own, offered.kubelet, config.nodeSubnets);
+  const kubelet = isPinned ? undefined : lowerWinner(own, offered.kubelet, config.nodeSubnets);
 
   // If `advertisedSubnets` is set, etcd advertises every matching address instead of choosing one.
   const choosesOne = node.role === 'controlplane' && config.etcdSubnets.length === 0;
-  const etcd = choosesOne ? lowerAllowedAddress(own, offered.etcd, []) : undefined;
+  const etcd = choosesOne ? lowerWinner(own, offered.etcd, []) : undefined;
   if (kubelet === undefined && etcd === undefined) return undefined;
 
   const uses = [
@@ -65,24 +57,4 @@ export function otherAddressProblem(
     hint: `Set ${uses.map(({ key }) => key).join(' and ')} by patch, to subnets that contain only the intended address.`,
     node: node.name,
   };
-}
-
-function lowerAllowedAddress(
-  own: string,
-  addresses: readonly string[],
-  subnets: readonly string[],
-): string | undefined {
-  const candidates = [own, ...addresses]
-    .filter((ip) => orderKey(ip).length === orderKey(own).length)
-    .filter((ip) => parseIp(ip)?.range() !== 'linkLocal' && parseIp(ip)?.range() !== 'loopback')
-    .toSorted((one, other) => (orderKey(one) < orderKey(other) ? -1 : 1));
-  const allowed = filterBySubnets(candidates, subnets);
-  const [chosen = own] = allowed;
-
-  return allowed.includes(own) && orderKey(chosen) < orderKey(own) ? chosen : undefined;
-}
-
-/** A sort key that has the same length for all addresses of a family. */
-function orderKey(ip: string): string {
-  return (parseIp(ip)?.toByteArray() ?? []).map((byte) => byte.toString(16).padStart(2, '0')).join('');
 }

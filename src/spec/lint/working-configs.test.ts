@@ -43,7 +43,7 @@ test.each([
   ],
   [
     `${secondCard('addresses: [10.0.1.2/24]')}, ${nodeSubnets('10.0.4.0/24, 10.0.1.0/24')}`,
-    nodeSubnets('10.0.0.0/16'),
+    nodeSubnets('10.0.1.0/24, 10.0.4.0/24'),
     'warning other-node-address',
   ],
   [

@@ -3,7 +3,6 @@ import { describe, expect, test } from 'vitest';
 import { once } from '../../../src/base/once.ts';
 import { advance, EMPTY_PROGRESS } from '../../../src/app/views/progress.ts';
 import { renderAll } from '../../../src/observe/machine-config/render-nodes.ts';
-import { loadConfigured } from '../../../src/render/configured.ts';
 import { broughtUp, edited, FILE, line, patched } from '../../support/edited-cluster.ts';
 import { operatorWorld, type OperatorWorld } from '../../support/example-world.ts';
 import { RunLog } from '../../../src/cli/terminal/run-log.ts';
@@ -167,27 +166,6 @@ describe('a database over its quota', () => {
 });
 
 describe('a second address that sorts lower', () => {
-  const second = '{ apiVersion: v1alpha1, kind: DummyLinkConfig, name: extra, addresses: [{ address: 10.0.1.5/32 }] }';
-  const pinned = '{ machine: { kubelet: { nodeIP: { validSubnets: [10.0.4.0/24] } } } }';
-  const onWorker = (patches: string): string => FILE.replace('S21 } }', `S21 } }, patches: [${patches}]`);
-  const findingsOf = async (text: string) =>
-    (await loadConfigured({ path: 'cluster.yaml', readFile: () => text })).findings.filter(
-      ({ node }) => node !== undefined,
-    );
-
-  test('is a warning of the file, and becomes the address of the Node unless that is pinned', async () => {
-    const addressWith = async (text: string) => {
-      const world = await operatorWorld(text);
-      await world.apply();
-      return (await world.kubernetesNodes()).find(({ name }) => name === 'w-1')?.internalIps[0];
-    };
-
-    expect(await findingsOf(onWorker(second))).toMatchObject([{ rule: 'other-node-address', node: 'w-1' }]);
-    expect(await addressWith(onWorker(second))).toBe('10.0.1.5');
-    expect(await findingsOf(onWorker(`${second}, ${pinned}`))).toEqual([]);
-    expect(await addressWith(onWorker(`${second}, ${pinned}`))).toBe('10.0.4.21');
-  });
-
   test('that the file does not know of is a warning of the plan', async () => {
     const world = await operatorWorld(FILE, {
       machine: (made) => ({

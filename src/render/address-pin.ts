@@ -1,0 +1,81 @@
+/** Keeps the kubelet and etcd on a node's `address` where a lower address would win. It follows the patches, which may add addresses or choose. */
+import { fieldsOf, type Fields } from '../base/record.ts';
+import { passesSubnetFilter } from '../spec/ip.ts';
+import { wantedIp, type NodeSpec } from '../spec/model.ts';
+import {
+  filterOf,
+  pinnedFilter,
+  type AddressFilters,
+  type AddressPin,
+  type AddressUser,
+} from '../spec/node-address.ts';
+import { mapDocuments, plainDocuments, typedDocuments } from '../talos/documents-text.ts';
+import { effectiveConfig, type EffectiveConfig } from '../talos/effective/effective-config.ts';
+import { contextFor, type ConfigDocument } from '../talos/values/document.ts';
+
+interface PinnedDocuments {
+  readonly documents: readonly ConfigDocument[];
+  readonly pin?: AddressPin;
+}
+
+export function withAddressPin(documents: readonly ConfigDocument[], node: NodeSpec): PinnedDocuments {
+  const ip = wantedIp(node);
+  const mayHaveOthers = node.links.length > 0 || node.patches.some(({ text }) => /address|cidr/.test(text));
+  if (ip === undefined || !mayHaveOthers) return { documents };
+
+  const context = contextFor(node.talos);
+  const plain = plainDocuments(documents, context);
+  const config = effectiveConfig(plain.map(({ value }) => value));
+  const filters: Partial<Record<AddressUser, readonly string[]>> = {};
+  const replaced: typeof filters = {};
+
+  for (const user of usersOf(node, ip, config)) {
+    const filter = pinnedFilter(ip, filterOf(user, config), { user, config });
+    if (filter === undefined) continue;
+
+    filters[user] = filter;
+    replaced[user] = filterOf(user, config);
+  }
+
+  if (Object.keys(filters).length === 0) return { documents };
+
+  const pinned = mapDocuments(plain, (values) => withAddressFilters(values, filters));
+  return { documents: typedDocuments(pinned, context), pin: { ip, replaced } };
+}
+
+/** Leaves out a component whose address a patch has chosen by other means than its filter. */
+function usersOf({ role }: NodeSpec, ip: string, config: EffectiveConfig): readonly AddressUser[] {
+  const { etcdListenSubnets = [], kubernetes } = config;
+  const users: AddressUser[] = [];
+
+  if (!('node-ip' in kubernetes.parts.kubelet.args)) users.push('kubelet');
+  if (role === 'controlplane' && (etcdListenSubnets.length === 0 || passesSubnetFilter(ip, etcdListenSubnets)))
+    users.push('etcd');
+
+  return users;
+}
+
+/** Sets each filter in the form that the config has, as a document or as a field. An empty filter is removed. */
+export function withAddressFilters(
+  documents: readonly unknown[],
+  { kubelet, etcd }: AddressFilters,
+): readonly Fields[] {
+  const all = documents.map(fieldsOf);
+  const set = (kind: string, legacyParent: readonly string[], path: readonly string[], value: readonly string[]) => {
+    const own = all.findIndex((document) => document['kind'] === kind);
+    const index = own >= 0 ? own : all.findIndex((document) => document['kind'] === undefined);
+    all[index] = withList(all[index], own >= 0 ? path : [...legacyParent, ...path], value);
+  };
+
+  if (kubelet !== undefined) set('KubeNodeConfig', ['machine', 'kubelet'], ['nodeIP', 'validSubnets'], kubelet);
+  if (etcd !== undefined) set('EtcdMemberConfig', ['cluster', 'etcd'], ['advertisedSubnets'], etcd);
+
+  return all;
+}
+
+function withList(parent: unknown, [key = '', ...rest]: readonly string[], list: readonly string[]): Fields {
+  const { [key]: before, ...others } = fieldsOf(parent);
+  const value = rest.length === 0 ? list : withList(before, rest, list);
+
+  return Object.keys(value).length === 0 ? others : { ...fieldsOf(parent), [key]: value };
+}

@@ -1,0 +1,82 @@
+/**
+ * If a node has several addresses in one family, Talos gives the kubelet and etcd the lowest in the first subnet of their filters
+ * (`NodeIPController`, etcd's `SpecController`). This predicts that choice, and gives the filters that force another.
+ */
+import type { EffectiveConfig } from '../talos/effective/effective-config.ts';
+import { ipOf } from '../talos/effective/links.ts';
+import { canonicalIp, filterBySubnets, parseIp, passesSubnetFilter } from './ip.ts';
+
+export type AddressUser = 'kubelet' | 'etcd';
+
+/** The kubelet's `validSubnets` and etcd's `advertisedSubnets`. With an empty list, Talos chooses. */
+export type AddressFilters = { readonly [User in AddressUser]?: readonly string[] };
+
+/** Ichor has set filters, so that a lower address does not win over the one in the cluster file. */
+export interface AddressPin {
+  readonly ip: string;
+  /** The filters that the pin has replaced. */
+  readonly replaced: AddressFilters;
+}
+
+export function staticAddresses({ links }: EffectiveConfig): readonly string[] {
+  return links.flatMap(({ addresses }) => addresses.map(ipOf));
+}
+
+export function filterOf(user: AddressUser, config: EffectiveConfig): readonly string[] {
+  return user === 'kubelet' ? config.nodeSubnets : config.etcdSubnets;
+}
+
+/** The address that Talos chooses among `own` and the others of its family. */
+export function chosenAddress(own: string, others: readonly string[], filter: readonly string[]): string | undefined {
+  const candidates = [own, ...others]
+    .map(canonicalIp)
+    .filter((ip) => isIpv6(ip) === isIpv6(own))
+    .filter((ip) => parseIp(ip)?.range() !== 'linkLocal' && parseIp(ip)?.range() !== 'loopback')
+    .toSorted((one, other) => (orderKey(one) < orderKey(other) ? -1 : 1));
+
+  return filterBySubnets(candidates, filter)[0];
+}
+
+/** The lower address that wins although the filter allows `own` too. */
+export function lowerWinner(own: string, others: readonly string[], filter: readonly string[]): string | undefined {
+  const chosen = chosenAddress(own, others, filter);
+  const isAllowed = filter.length === 0 || passesSubnetFilter(own, filter);
+
+  return isAllowed && chosen !== undefined && orderKey(chosen) < orderKey(own) ? chosen : undefined;
+}
+
+/** The filter that makes Talos choose `ip`. Undefined if it does so anyway, or if the given filter prefers another subnet. */
+export function pinnedFilter(
+  ip: string,
+  filter: readonly string[],
+  { user, config }: { readonly user: AddressUser; readonly config: EffectiveConfig },
+): readonly string[] | undefined {
+  const winner = lowerWinner(ip, staticAddresses(config), filter);
+  if (winner === undefined) return undefined;
+  if (user === 'etcd') return filter.length === 0 ? [hostSubnet(ip)] : undefined;
+
+  // Without a filter, the Node gets one address for each family of the Services.
+  const subnets = filter.length > 0 ? filter : serviceFamilies(config);
+  const index = subnets.findIndex((subnet) => passesSubnetFilter(winner, [subnet]));
+  if (!passesSubnetFilter(ip, [subnets[index] ?? ''])) return undefined;
+
+  return subnets.toSpliced(index, filter.length > 0 ? 0 : 1, hostSubnet(ip));
+}
+
+/** The subnet that has only this address. */
+export function hostSubnet(ip: string): string {
+  return `${ip}/${isIpv6(ip) ? 128 : 32}`;
+}
+
+function serviceFamilies({ kubernetes: { services } }: EffectiveConfig): readonly string[] {
+  return services.length === 0 ? ['0.0.0.0/0'] : services.map((range) => (isIpv6(range) ? '::/0' : '0.0.0.0/0'));
+}
+
+function isIpv6(text: string): boolean {
+  return text.includes(':');
+}
+
+/** A sort key that has the same length for all addresses of a family. */
+function orderKey(ip: string): string {
+  return (parseIp(ip)?.toByteArray() ?? []).map((byte) => byte.toString(16).padStart(2, '0')).join('');
+}
