@@ -135,9 +135,9 @@ async function runQuietly<Flags extends FleetFlags>(
   }
 }
 
-function flagsFor<Flags extends FleetFlags>(flags: Flags, { name, file }: FleetMember): Flags {
+function flagsFor<Flags extends FleetFlags>(flags: Flags, { name, file, sharesBundleWith }: FleetMember): Flags {
   const own = flags.confirm?.flatMap((word) => (word.startsWith(`${name}/`) ? word.slice(name.length + 1) : []));
-  return { ...flags, file, ...(own !== undefined && { confirm: own }) };
+  return { ...flags, file, sharesBundleWith, ...(own !== undefined && { confirm: own }) };
 }
 
 function refuseSingleClusterFlags(flags: FleetFlags): void {

@@ -249,11 +249,16 @@ export function inFindings(...rules: readonly string[]): Finder {
       }));
 }
 
-/** Replaces the remedy `ichor apply` with a restore, if apply would create an empty cluster although a backup exists. */
+/** Replaces the remedy `ichor apply` with a restore, if apply would create an empty cluster in place of a backup or an unfinished restore. */
 export function preferringRestore(find: Finder): Finder {
   return (evidence, matches) => {
-    const backup = evidence.findings.find(({ rule }) => rule === 'backup-exists');
-    const remedy = backup && `${backup.message}. ${backup.hint}`;
+    const former = evidence.findings.find(({ rule }) => rule === 'restore-unfinished' || rule === 'backup-exists');
+    const isEmpty = !evidence.nodes.some(({ facts }) => facts.etcd !== undefined && facts.etcd.kind !== 'none');
+    const remedy =
+      former !== undefined && isEmpty
+        ? `No control plane has etcd data, and ${former.message}. ${former.hint}`
+        : undefined;
+
     return find(evidence, matches).map((detection) => ({ ...detection, ...optional('remedy', remedy) }));
   };
 }

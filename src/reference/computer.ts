@@ -72,6 +72,10 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     'Marks that a run has begun to create the cluster, so that the run which finishes it suggests `ichor kubeconfig`.',
     'Safe.',
   ],
+  'STATE/CLUSTER/etcd-ended': [
+    'Marks that a restore has begun, with its file, or that the cluster was destroyed and has not come up since.',
+    'The bring-up after a destroy may ask for a consent. An unfinished restore is still known by its mark on a node, once it has wiped or installed one.',
+  ],
   'STATE/CLUSTER/rebuild-ending': [
     'Marks that a rebuild started from this computer has reached its last steps.',
     'Safe unless a rebuild is still in progress or was interrupted.',

@@ -58,11 +58,15 @@ export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortFo
   'orphan:NODE/pods': ['A rename although pods are pinned to the old name.'],
   'orphan:NODE/volumes': ['A rename although persistent volumes are bound to the old name.', 'volumes/NODE'],
   'forget:NODE': ['Continuing without an unreachable machine. It must never boot from its old disk again.', 'NODE'],
+  'forget:CLUSTER/etcd': [
+    'Starting an empty etcd although the cluster has a backup, or a restore has not finished. The bring-up that follows `ichor destroy` or `ichor rebuild` needs none.',
+  ],
   'forget:member/NAME': [
     'Removing a dead etcd member if a worker now has its name or, during a restore, if it is not in the cluster file. It must never boot from its old disk again.',
     'member/NAME',
   ],
   'downgrade:NODE': ['A downgrade to an earlier patch release of Talos or Kubernetes.'],
+  'downgrade:commit/COMMIT': ['Applying this commit, although it undoes a change of a commit that the checkout lacks.'],
   'downgrade:NODE/etcd': ['A rollback after which etcd may not start.', 'etcd/NODE'],
   'downgrade:NODE/config': ["A rollback to a Talos version that may reject the node's config.", 'config/NODE'],
   'sync:manifests': [

@@ -231,7 +231,7 @@ export const BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'vip',
-    what: 'A control plane with a running etcd claims the VIP. It releases the VIP on a clean shutdown, or when a new config drops that address or its link. A dead holder blocks the VIP for 60 s.',
+    what: 'A control plane with a running etcd claims the VIP. It releases the VIP on a clean shutdown, or when a new config drops that address or its link. A dead holder blocks the VIP for 60 s, and so does one that leaves etcd.',
     mark: 'read in source',
     source:
       'siderolabs/talos network/operator/vip.go: an election with the default session of etcd/client/v3/concurrency, 60 s; network/operator_spec.go',

@@ -94,7 +94,7 @@ export interface WorldOptions
   extends
     Pick<RunRequest, 'onPlan' | 'askConsent' | 'onNote'>,
     Partial<Pick<LifecycleDeps, 'snapshots' | 'writeKept'>>,
-    Pick<LifecycleDeps, 'gates' | 'gateCommands' | 'notes' | 'bootServers' | 'gitHistory'> {
+    Pick<LifecycleDeps, 'gates' | 'gateCommands' | 'notes' | 'bootServers' | 'gitHistory' | 'listBackups'> {
   /** Machines, clock and secrets of this one, instead of new ones. */
   readonly inside?: WorldMachines;
   /** Runs get a new value for this secret, which the operation `rotate` needs. */
@@ -285,6 +285,7 @@ export async function operatorWorld(
       ...(options.bootServers && { bootServers: options.bootServers }),
       images: wantedImages(cluster),
       gitHistory: options.gitHistory,
+      listBackups: options.listBackups,
       addonSources: { ...simulatedAddons, ...options.addonSources },
       clock: clockOfRun(clock),
       minPauseMs,

@@ -160,6 +160,7 @@ export function recordsPage(): string {
     `Ichor installs no agent. Besides the machine configs, add-ons and Node metadata that the file asks for, it keeps these records, so that any computer can continue a run.
 Objects are in \`kube-system\`, and names with \`ichor.dev/\` are annotations or labels. A ConfigMap states its format in the annotation \`ichor.dev/format\`, and has format 1 without it.
 Ichor refuses a record of a newer format. Until a rebuild has ended, the configs that it has sent hold the \`ExtensionServiceConfig\` \`ichor-rebuild-v1\`.
+Until a restore has ended, the nodes that it has wiped or installed hold one named \`ichor-restore-v1\`, with the backup's name.
 A node between two addresses runs one named \`ichor-move-v1\` until its next boot.`,
     table(
       ['Record', 'On', 'Format', 'Holds', 'Removed'],

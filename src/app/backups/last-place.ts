@@ -6,7 +6,8 @@ import { parseS3Address } from '../../catalog/s3-address.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { Host } from '../environment/host.ts';
-import { LIST_TIMEOUT_MS, listBackupsWithTimeout, openPlace } from './backup-places.ts';
+import { LIST_TIMEOUT_MS, listBackupsWithTimeout, localFolder, openPlace } from './backup-places.ts';
+import { createFolderPlace } from '../../backup/places/folder.ts';
 
 const NOTE = 'last-backup-place';
 
@@ -23,7 +24,7 @@ export async function rememberPlace(
     .catch(() => undefined);
 }
 
-/** The backups in the usual places and the remembered one, newest first. */
+/** The backups in the usual places and the remembered one, newest first. Rejects only if a place cannot be listed and no other has one. */
 export async function listKnownBackups(
   host: Host,
   cluster: Cluster,
@@ -34,7 +35,10 @@ export async function listKnownBackups(
     const signal = timeoutSignal(LIST_TIMEOUT_MS, host.signal);
     return place ? backupsIn(await openPlace({ ...host, signal }, place, cluster), cluster.name) : [];
   };
-  const lists = await Promise.all([listBackupsWithTimeout(host, cluster, environment), remembered().catch(() => [])]);
+  const usual = listBackupsWithTimeout(host, cluster, environment);
+  const local = (): Promise<readonly ListedBackup[]> =>
+    backupsIn(createFolderPlace(localFolder(cluster, environment)), cluster.name);
+  const found = (await Promise.all([usual.catch(local), remembered().catch(() => [])])).flat();
 
-  return lists.flat().toSorted(newestFirst);
+  return found.length === 0 ? usual : found.toSorted(newestFirst);
 }

@@ -2,17 +2,20 @@
 import { readdirSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
-import { fieldsOf, type Fields } from '../../base/record.ts';
+import { fieldsOf, textField, type Fields } from '../../base/record.ts';
 import { isFolder, readTextFile } from '../../base/text-file.ts';
 import { plainYaml, readYamlDocument } from '../../base/yaml-text.ts';
 import { loadFile } from './cluster-file.ts';
 import type { Host } from '../environment/host.ts';
 import { wayInFrom } from './other-files.ts';
+import { readOptionalFile } from '../../secrets/private-file.ts';
 
 export interface FleetMember {
   readonly file: string;
   /** The cluster's name, or the file's path if the name cannot be read. */
   readonly name: string;
+  /** The other clusters of the fleet that have the same secrets bundle. */
+  readonly sharesBundleWith: readonly string[];
 }
 
 /** Returns clusters in the order of `paths`, sorted by path within a folder. Names must be unique, since they key locks, journals and consents. */
@@ -31,12 +34,31 @@ export async function findFleet(host: Host, paths: readonly string[]): Promise<r
       });
   }
 
-  return members;
+  return members.map(({ file, name, bundle }) => {
+    const others = members.filter((other) => other.file !== file && bundle !== undefined && other.bundle === bundle);
+    return { file, name, sharesBundleWith: others.map((other) => other.name) };
+  });
 }
 
-async function memberOf(host: Host, file: string): Promise<FleetMember> {
+async function memberOf(host: Host, file: string): Promise<{ file: string; name: string; bundle: string | undefined }> {
   const loaded = await loadFile(host, file).catch(() => undefined);
-  return { file, name: (loaded?.cluster ?? loaded?.understood)?.name ?? file };
+  const cluster = loaded?.cluster ?? loaded?.understood;
+
+  return {
+    file,
+    name: cluster?.name ?? file,
+    bundle: cluster && (await bundleIdentity(resolve(host.cwd, cluster.secrets))),
+  };
+}
+
+/**
+ * Equal for a bundle and its copies, and needs no key: SOPS keeps an encrypted value as it is when the file's recipients change. A bundle that
+ * is yet to be created, or that takes its values from the environment, is known only by its path.
+ */
+async function bundleIdentity(path: string): Promise<string> {
+  const text = (await readOptionalFile(path).catch(() => undefined)) ?? '';
+  const ca = textField(fieldsOf(fieldsOf(keysOf(text)['certs'])['os']), 'crt') ?? text;
+  return ca === '' || ca.includes('$') ? path : ca;
 }
 
 /** Recognises cluster files without parsing them, so that a file with a syntax error is reported instead of skipped. */

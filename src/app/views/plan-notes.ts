@@ -1,6 +1,6 @@
 /** Chooses the findings that follow a plan as its notes. A finding is left out if the plan or its question says the same. JSON has them all. */
 import { writeNode } from '../../lifecycle/config/index.ts';
-import { traitsOf } from '../../lifecycle/core/index.ts';
+import { consentToken, emptyEtcdToken, traitsOf } from '../../lifecycle/core/index.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { isOnlyNode } from './plan-outages.ts';
 import { isRisk } from './plan-risks.ts';
@@ -10,16 +10,7 @@ import type { PlanViewInput } from './plan-view-input.ts';
 const RANKS = { error: 0, warning: 1, notice: 2 } as const;
 
 export function notesOf(input: PlanViewInput): readonly Finding[] {
-  return input.plan.findings
-    .filter((one) => one.stops !== undefined || !isStated(input, one))
-    .map((one) => withoutAskedHint(input, one));
-}
-
-/** The question before an empty cluster names the command that restores the backup. The note keeps the backup's date. */
-function withoutAskedHint({ willAsk }: PlanViewInput, finding: Finding): Finding {
-  const { hint: _, ...rest } = finding;
-
-  return willAsk === true && finding.rule === 'backup-exists' && finding.subject !== undefined ? rest : finding;
+  return input.plan.findings.filter((one) => one.stops !== undefined || !isStated(input, one));
 }
 
 export function worstFirst(findings: readonly Finding[]): readonly Finding[] {
@@ -38,6 +29,10 @@ function isStated(input: PlanViewInput, finding: Finding): boolean {
   switch (rule) {
     case 'only-voter':
       return losses.includes(message);
+    case 'backup-exists':
+    case 'backups-unread':
+    case 'restore-unfinished':
+      return (plan.consents ?? []).some((one) => consentToken(one) === emptyEtcdToken(input.cluster.name));
     case 'would-be-refused':
       return losses.includes(subject ?? '');
     case 'version-path':

@@ -273,6 +273,8 @@ export function emptyPlanText({ plan, isPartial }: PlanViewInput): string {
   const blockingFindings = barringFindings(plan);
   if (blockingFindings.some(({ rule }) => rule === 'bundle-outdated'))
     return 'Nothing is planned, because the secrets bundle is outdated.';
+  if (blockingFindings.some(({ rule }) => rule === 'bundle-shared'))
+    return 'Nothing is planned, because another cluster has these secrets.';
   if (blockingFindings.some(({ node }) => node !== undefined))
     return `Nothing is planned for ${named(blockingFindings)}: see the errors.`;
   if (blockingFindings.length > 0)

@@ -10,7 +10,7 @@ import {
   consentToken,
   isFirstInstall,
   lossSentences,
-  approvalWarning,
+  undoWarning,
   type Consent,
   type Plan,
 } from '../../lifecycle/core/index.ts';
@@ -82,7 +82,7 @@ export class ConsentQuestions {
     const shown = this.#shown;
     const isLast =
       shown !== undefined && shown.plan.steps.length > 0 && this.#open().every((one) => consents.includes(one));
-    const warning = isLast ? approvalWarning(shown.plan) : undefined;
+    const warning = isLast ? undoWarning(shown.plan) : undefined;
     if (warning !== undefined) say(context, warning);
 
     const covered = consents.filter(({ coveredBy }) => coveredBy !== undefined);

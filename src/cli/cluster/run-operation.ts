@@ -6,7 +6,7 @@ import { shellWord } from '../../base/shell-word.ts';
 import {
   barringFindings,
   isStopped,
-  approvalWarning,
+  undoWarning,
   confirmText,
   consentsToCopy,
   openConsentTokens,
@@ -212,7 +212,7 @@ function createPrompts(
 
     const tokens = consentsToCopy(openConsentTokens(plan));
     const instead = tokens.length === 0 ? withoutTerminal : `To run all of it, add ${confirmText(tokens, '--yes')}.`;
-    return withViewPaused(() => askToRun(context, instead, approvalWarning(plan)));
+    return withViewPaused(() => askToRun(context, instead, undoWarning(plan)));
   };
   const approval = isApproved ? { onPlan } : { onPlan, approve };
   if (!isAsking) return approval;

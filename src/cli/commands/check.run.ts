@@ -13,8 +13,14 @@ import { countFindings, renderFindings } from '../terminal/findings.ts';
 import type { LiveCheck } from './check-live.run.ts';
 import type { CheckFlags } from './check.ts';
 import { repositoryToRead } from '../../spec/gitops.ts';
+import type { FleetMember } from '../../app/project/fleet.ts';
+import { byRule } from '../../reference/rules/rules.ts';
+import { findingAt } from '../../spec/lint/rule.ts';
 
-export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<void> {
+export async function runCheck(
+  this: IchorContext,
+  flags: CheckFlags & Partial<Pick<FleetMember, 'sharesBundleWith'>>,
+): Promise<void> {
   const file = flags.file ?? defaultFile(this.cwd);
   const { cluster, understood, findings: linted, framed } = await loadFile(this, file);
   const isValid = cluster !== undefined && !hasErrors(linted);
@@ -23,6 +29,7 @@ export async function runCheck(this: IchorContext, flags: CheckFlags): Promise<v
     ...(isValid ? await validateConfigs(this, cluster) : await lintConfigsOnly(understood)),
     ...(await expiryFindings(understood)),
     ...(await secretFindings(this, understood)),
+    ...sharedBundleFindings(understood, flags.sharesBundleWith),
     ...(await unexaminedFindings(cluster)),
   ]);
 
@@ -88,6 +95,18 @@ async function secretFindings(context: IchorContext, cluster: Cluster | undefine
   if (cluster === undefined) return [];
   const { clearSecretFindings } = await import('../../app/credentials/clear-secrets.ts');
   return clearSecretFindings(context, cluster);
+}
+
+function sharedBundleFindings(cluster: Cluster | undefined, others: readonly string[] = []): readonly Finding[] {
+  if (cluster === undefined || others.length === 0) return [];
+
+  const problem = {
+    ...byRule('bundle-shared'),
+    message: `${cluster.name} has the same secrets bundle as ${others.join(', ')}`,
+    hint: 'A cluster that has run keeps its bundle. In the file of one that has never run, point `secrets` at a file of its own.',
+  };
+
+  return [findingAt(cluster, problem, ['secrets'])];
 }
 
 async function unexaminedFindings(cluster: Cluster | undefined): Promise<readonly Finding[]> {

@@ -108,6 +108,7 @@ import { inMaintenance } from './machines/in-maintenance.ts';
 import { memoryLow } from './machines/memory-low.ts';
 import { nodeDown } from './machines/node-down.ts';
 import { bundleOutdated } from './machines/bundle-outdated.ts';
+import { bundleShared } from './machines/bundle-shared.ts';
 import { strayCa } from './machines/stray-ca.ts';
 import { otherCluster } from './machines/other-cluster.ts';
 import { otherMachine } from './machines/other-machine.ts';
@@ -191,6 +192,7 @@ import { volumeNotRestored } from './upkeep/volume-not-restored.ts';
 export const RULES: readonly Rule[] = [
   ...COMMON_MESSAGE_RULES,
   bundleOutdated,
+  bundleShared,
   strayCa,
   poweredOff,
   nodeDown,

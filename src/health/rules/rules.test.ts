@@ -110,6 +110,7 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
     all(unreached({ kind: 'maintenance' }), finding('install-disk-missing')),
   ],
   'bundle-outdated': found('bundle-outdated'),
+  'bundle-shared': found('bundle-shared'),
   'volume-type-pending': found('volume-type-pending'),
   'volume-not-encrypted': found('volume-not-encrypted'),
   'stray-ca': found('stray-ca'),

@@ -11,6 +11,7 @@ export const RULES_OF_FILE: ReadonlySet<string> = new Set([
   'address-missing',
   'boot-media-too-old',
   'bundle-outdated',
+  'bundle-shared',
   'change-pending',
   'extension-missing',
   'install-disk-ambiguous',

@@ -1,6 +1,6 @@
 /**
- * Records in the cluster from which commit of the cluster file each change came, and warns if a checkout without that commit would undo it.
- * The record only advises: a cluster without it, a folder that is no repository, and any failure give no warning and stop no run.
+ * Records in the cluster from which commit of the cluster file each change came. A checkout without that commit needs a consent to undo it.
+ * A cluster without the record, a folder that is no repository, and any failure give no warning and stop no run.
  */
 import { dirname } from 'node:path';
 import * as z from 'zod';
@@ -18,6 +18,11 @@ import { titlesText } from '../core/runner/undone-changes.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 import { fingerprintOf, isRewriteOf, type Fingerprint } from './commit-fingerprint.ts';
 import { createdSubjects, fileChanges, type FileChange } from './file-changes.ts';
+import { timeText } from '../../backup/names.ts';
+import { memoizeByObject } from '../../base/once.ts';
+import type { Consent } from '../core/consent/consent.ts';
+import { onlyWaits, traitsOf } from '../core/step/step-kind.ts';
+import type { Step } from '../core/step/step.ts';
 
 const KEY = 'commits.json';
 const MARKS = z.array(z.string()).readonly();
@@ -58,34 +63,67 @@ interface Conflict extends FileChange {
   readonly entry: Entry;
   /** False if that run has created the subject, so that its earlier values are unknown. */
   readonly isReversal: boolean;
+  readonly standing: Standing;
 }
 
-/** A plan that changes nothing reads neither the record nor Git. */
-export async function findUndoneCommits(
+/**
+ * How a checkout relates to a run. `uncommitted`: it has the run's commit, and the run applied further changes from another clone. `unknown`:
+ * its clone is shallow, and nothing tells which of the two commits came first.
+ */
+type Standing = 'included' | 'older' | 'uncommitted' | 'unknown';
+
+/** Adds the finding and the consent of an outdated checkout. A plan that changes nothing reads neither the record nor Git. */
+export async function withUndoneCommits(
   deps: RunDeps,
-  { steps }: Plan,
+  plan: Plan,
   signal: AbortSignal,
   input: PlanInput,
-): Promise<readonly Finding[]> {
-  const conflicts = await readConflicts({ parts: deps, input, steps, signal });
-  // One pull brings all commits, so one warning says it all.
-  const [newest] = conflicts;
-  if (newest === undefined) return [];
+): Promise<Plan> {
+  const conflicts = await readConflicts({ parts: deps, input, steps: plan.steps, signal });
+  const certain = conflicts.filter(({ isReversal }) => isReversal);
+  const named = certain.length > 0 ? certain : conflicts;
+  const [newest] = named;
+  if (newest === undefined) return plan;
 
-  const { entry, isReversal } = newest;
-  const when = `${new Date(entry.at).toISOString().slice(0, 16).replace('T', ' ')} UTC`;
+  const finding = behindFinding(newest, named);
+  const undone = conflicts.find(
+    ({ standing, subject }) => standing === 'older' && plan.steps.some((step) => isChangeOf(step, subject)),
+  );
+  const checkout = undone && checkoutOf(deps);
+  if (undone === undefined || checkout === undefined) return { ...plan, findings: [...plan.findings, finding] };
+
+  // The consent names this checkout, so that one which is left in a pipeline allows no later accident.
+  const consent: Consent = {
+    action: 'downgrade',
+    subject: `commit/${shortCommit(checkout.commit)}`,
+    loss: `this checkout lacks ${sourceText(undone.entry)}, and takes the cluster back to before it`,
+    need: 'required',
+    hint: 'Bring the checkout up to date.',
+  };
+
+  return { ...plan, findings: [...plan.findings, finding], consents: [...(plan.consents ?? []), consent] };
+}
+
+function isChangeOf(step: Step, subject: string): boolean {
+  const { addon, cleansUp, isPrecaution } = traitsOf(step);
+  if (addon !== undefined) return subject === `addon/${addon.name}`;
+
+  return subject === `node/${step.node}` && !onlyWaits(step) && cleansUp !== true && isPrecaution !== true;
+}
+
+/** One pull brings all commits, so one warning says it all. */
+function behindFinding({ entry, isReversal, standing }: Conflict, conflicts: readonly Conflict[]): Finding {
   const others = conflicts.some((one) => one.entry !== entry) ? ', and earlier changes' : '';
+  const lack = standing === 'unknown' ? 'which this shallow clone cannot show' : 'which this checkout lacks';
 
-  return [
-    {
-      ...byRule('file-behind'),
-      message: `the file ${isReversal ? 'would' : 'may'} undo what ${entry.computer} applied on ${when} from ${sourceText(entry)}${others}, which this checkout lacks: ${titlesText(conflicts)}`,
-      subject: titlesText(conflicts),
-      hint: entry.isDirty
-        ? 'Run `git pull`, and plan again. If that brings nothing, those changes are not pushed yet.'
-        : 'Run `git pull`, and plan again. If that brings nothing, the commit is not pushed yet, or was dropped.',
-    },
-  ];
+  return {
+    ...byRule('file-behind'),
+    message: `the file ${isReversal ? 'would' : 'may'} undo what ${entry.computer} applied on ${timeText(entry.at)} from ${sourceText(entry)}${others}, ${lack}: ${titlesText(conflicts)}`,
+    subject: titlesText(conflicts),
+    hint: entry.isDirty
+      ? 'Run `git pull`, and plan again. If that brings nothing, those changes are not pushed yet.'
+      : 'Run `git pull`, and plan again. If that brings nothing, the commit is not pushed yet, or was dropped.',
+  };
 }
 
 /** Notes what the round is about to undo. Call it before the first step, so that a run that fails reports it too. */
@@ -93,7 +131,10 @@ export async function noteUndoing(run: Run): Promise<void> {
   if (!run.plan.findings.some(({ rule }) => rule === 'file-behind')) return;
 
   const { undone = [] } = run.progress;
-  const added = (await readConflicts(run))
+  const conflicts = await readConflicts(run);
+  const hasReversal = conflicts.some(({ isReversal }) => isReversal);
+  const added = conflicts
+    .filter(({ isReversal }) => isReversal === hasReversal)
     .filter((change) => !hasSetting(undone, change))
     .map(({ subject, setting, title, entry, isReversal }) => {
       const origin = `${entry.computer} applied from ${sourceText(entry)}`;
@@ -118,7 +159,7 @@ function hasSetting(changes: readonly Setting[], { subject, setting }: Setting):
   return changes.some((one) => one.subject === subject && one.setting === setting);
 }
 
-/** Those with the newest run first. If there are reversals, it returns only them. */
+/** Those with the newest run first. */
 async function readConflicts(round: Pick<Run, 'parts' | 'input' | 'steps' | 'signal'>): Promise<readonly Conflict[]> {
   const { parts: deps, input, steps, signal } = round;
   const changes = fileChanges(input, steps);
@@ -130,11 +171,7 @@ async function readConflicts(round: Pick<Run, 'parts' | 'input' | 'steps' | 'sig
 
   const entries = await readEntries(server, signal).catch((): readonly Entry[] => []);
   signal.throwIfAborted();
-  const verdicts = new Map<Entry, boolean>();
-  const lacks = (entry: Entry): boolean => {
-    if (!verdicts.has(entry)) verdicts.set(entry, isMissing(entry, entries, checkout));
-    return verdicts.get(entry) === true;
-  };
+  const standingTo = memoizeByObject((entry: Entry) => standingOf(checkout, entry, entries));
   const conflicts = changes.flatMap((change): readonly Conflict[] => {
     const reversal = markFor(deps, [change.subject, change.setting, change.to]);
     const subject = markFor(deps, [change.subject]);
@@ -143,16 +180,13 @@ async function readConflicts(round: Pick<Run, 'parts' | 'input' | 'steps' | 'sig
 
     // A setting belongs to the last run that has set it. A checkout that has that run's commit may change it freely.
     const entry = entries.findLast((one) => opposed.includes(one) || one.results?.includes(running) === true);
-    if (entry === undefined || !lacks(entry)) return [];
+    if (entry === undefined || standingTo(entry) === 'included') return [];
 
     const isReversal = entry.reversals.includes(reversal) || entry.results?.includes(running) === true;
-    return [{ ...change, entry, isReversal }];
+    return [{ ...change, entry, isReversal, standing: standingTo(entry) }];
   });
-  const reversals = conflicts.filter(({ isReversal }) => isReversal);
 
-  return (reversals.length > 0 ? reversals : conflicts).toSorted(
-    (left, right) => entries.indexOf(right.entry) - entries.indexOf(left.entry),
-  );
+  return conflicts.toSorted((left, right) => entries.indexOf(right.entry) - entries.indexOf(left.entry));
 }
 
 /**
@@ -192,7 +226,9 @@ export async function recordCommit({ parts: deps, input, steps, signal }: Run): 
     // The user has gone on without such a commit. If it was dropped, every later change of its nodes would get a warning.
     const earlier = entries
       .filter((one) => one !== same)
-      .map((one) => (one.created.length > 0 && isMissing(one, entries, checkout) ? { ...one, created: [] } : one));
+      .map((one) =>
+        one.created.length > 0 && standingOf(checkout, one, entries) !== 'included' ? { ...one, created: [] } : one,
+      );
     const data = { [KEY]: JSON.stringify([...earlier, entry].slice(-MAX_ENTRIES)) };
     await putRecord(server, RECORDS.commits, { data }, { signal, timeoutMs: TIMEOUT_MS });
 
@@ -203,16 +239,31 @@ export async function recordCommit({ parts: deps, input, steps, signal }: Run): 
 }
 
 /** Uncommitted changes of another clone count as missing until this one has a later commit of the files. */
-function isMissing(entry: Entry, entries: readonly Entry[], checkout: Checkout): boolean {
-  if (entry.commit === checkout.commit) return entry.isDirty && entry.clone !== checkout.clone;
-  return hasCommit(entry, entries, checkout) === false;
+function standingOf(checkout: Checkout, entry: Entry, entries: readonly Entry[]): Standing {
+  if (entry.commit === checkout.commit)
+    return entry.isDirty && entry.clone !== checkout.clone ? 'uncommitted' : 'included';
+
+  const isIncluded = hasCommit(entry, entries, checkout);
+  if (isIncluded === undefined) return 'unknown';
+  return isIncluded ? 'included' : 'older';
 }
 
-/** Whether the history has the entry's commit, under any id. Undefined if Git cannot tell. */
+/** Whether the history has the entry's commit, under any id. Undefined if that cannot be told. */
 function hasCommit(entry: Entry, entries: readonly Entry[], checkout: Checkout): boolean | undefined {
   const descendants = entries.filter(({ ancestors = [] }) => ancestors.includes(entry.commit));
   if ([entry, ...descendants].some((one) => isInHistory(one, checkout))) return true;
-  return checkout.history.ancestry(entry.commit).kind === 'known' ? false : undefined;
+
+  return checkout.history.ancestry(entry.commit).kind === 'known' ? false : comesAfter(entry, entries, checkout);
+}
+
+/** A shallow clone has no history to ask, so the record's order decides, and then the times of the two commits. */
+function comesAfter(entry: Entry, entries: readonly Entry[], checkout: Checkout): boolean | undefined {
+  const earlier = entries.slice(0, entries.indexOf(entry)).map(({ commit }) => commit);
+  if ([...earlier, ...(entry.ancestors ?? [])].includes(checkout.commit)) return false;
+
+  const own = ownFingerprint(checkout)?.committedAt;
+  const other = entry.fingerprint?.committedAt;
+  return own === undefined || other === undefined || own === other ? undefined : own > other;
 }
 
 function isInHistory({ commit, fingerprint }: Entry, { history, files, mark }: Checkout): boolean {

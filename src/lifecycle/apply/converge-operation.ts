@@ -18,7 +18,7 @@ import {
   withCheckoutBehind,
   withUnsyncedRoot,
 } from '../add-ons/index.ts';
-import { findUnusedBackup } from '../bring-up/index.ts';
+import { withFormerData } from '../bring-up/index.ts';
 import { notInEffectText } from '../config/index.ts';
 import type { AssessTimeouts } from '../core/engine/assess.ts';
 import { runSteps, type Engine, type StepOutcome } from '../core/engine/engine.ts';
@@ -33,7 +33,7 @@ import { criticalPathMs } from '../core/step/estimates.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
 import { keepDrained, recordInstallers } from '../talos-upgrade/index.ts';
 import { rebuildMarkOn, clearEndingNote, writeEndingNote, removeMarks, type RebuildScope } from '../teardown/index.ts';
-import { confirmUndone, findUndoneCommits, noteUndoing, recordCommit } from './applied-commits.ts';
+import { confirmUndone, noteUndoing, recordCommit, withUndoneCommits } from './applied-commits.ts';
 import { awaitEffects } from './await-effects.ts';
 import { findCausedFault, noteSentSettings } from './caused-faults.ts';
 import { changedClause } from '../core/runner/changes-made.ts';
@@ -53,6 +53,9 @@ import { asWritten } from '../../observe/machine-config/as-written.ts';
 import { hasUndecidedFailure } from '../../health/failing-controllers.ts';
 import { isObstacle } from '../../health/run-causes.ts';
 import { unchangedEdits, withHeldEdits, type HeldEdit } from '../core/plan/held-edits.ts';
+import { valueOf } from '../../observe/facts/observation.ts';
+import { clearEtcdNote } from '../core/runner/etcd-note.ts';
+import { findCutNodePorts } from '../network/index.ts';
 
 /** This says how long to wait after the last step for components that start on their own, such as CoreDNS. */
 const HEALTH_TIMEOUT_MS = 10 * 60_000;
@@ -72,14 +75,14 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
     sends: 'configs',
     withoutLease: 'runs',
     converges: true,
-    completeInput: withChainFindings,
+    completeInput: async (deps, input, signal) =>
+      withFormerData(deps, await withChainFindings(deps, input, signal), signal),
+    review: withUndoneCommits,
     checkFiles: findRepositoryProblems,
     readFindings: async (deps, plan, signal, input) => [
-      // A rebuild is meant to give an empty cluster, so unused backups are not reported.
-      ...(rebuilds === undefined ? await findUnusedBackup(deps, plan, signal, input.observation) : []),
       ...findCheckoutBehind(deps, plan, input.observation),
       ...(await findUnusableCredentials(deps)),
-      ...(await findUndoneCommits(deps, plan, signal, input)),
+      ...(await findCutNodePorts(deps, plan, signal, input)),
       ...(await findFirstSyncProblems(deps, plan, signal, input)),
     ],
     plan: (given) =>
@@ -110,6 +113,7 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
         // The run that finishes a new cluster may have had no step that tells the runner to do this.
         if (!mayHaveGatheredDns(run) && (await isNewCluster(run))) await spreadDns(run);
         await endRebuild(run, { nodes, rebuilds });
+        if (nodes === undefined) await endRestore(run);
       }
 
       return withKubeconfigHint(run, withCheckoutBehind(run, withRebootForGrowth(run, withFailedProbe(run, ending))));
@@ -170,6 +174,16 @@ async function endRebuild({ parts: deps, input, signal }: Run, { nodes, rebuilds
     await writeEndingNote(deps.notes, rebuilds === 'node' ? marked[0] : undefined);
   await removeMarks(deps.tools, marked);
   await clearEndingNote(deps.notes);
+}
+
+/** A cluster that `apply` has brought into line needs the rest of an interrupted restore no longer. */
+async function endRestore({ parts: deps, input: { observation }, signal }: Run): Promise<void> {
+  const marked = observation.nodes.flatMap(({ node, facts }) => (valueOf(facts.config)?.restoredFrom ? node : []));
+
+  // The restore may still be running on another computer.
+  if (marked.length > 0) await deps.lease?.acquire(observation, signal);
+  await removeMarks(deps.tools, marked);
+  await clearEtcdNote(deps.notes);
 }
 
 async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promise<readonly StepOutcome[]> {

@@ -3,4 +3,4 @@ export { converge, convergeUnattended, upMessage } from './converge-operation.ts
 export { INSTALL_ONLY, TAINTS_IN_EFFECT } from './differences.ts';
 export { planCluster } from './planner.ts';
 export { dryRunOn, verdictOf } from './node-validation.ts';
-export { findUndoneCommits, noteUndoing } from './applied-commits.ts';
+export { noteUndoing, withUndoneCommits } from './applied-commits.ts';

@@ -21,6 +21,7 @@ import { type NodeSpec, controlPlanes } from '../../spec/model.ts';
 import {
   bootMediaFindings,
   emptyEndpointFindings,
+  formerDataFindings,
   noTimeFindings,
   observationFindings,
   newClusterFindings,
@@ -66,7 +67,7 @@ import {
   planKubernetesUpgrade,
   planManifestSync,
 } from '../kubernetes-upgrade/index.ts';
-import { blockedJoinFindings, planFormerRoles, takeoverFindings } from '../membership/index.ts';
+import { blockedJoinFindings, planFormerRoles, strangeEtcdFindings, takeoverFindings } from '../membership/index.ts';
 import {
   closedPortStops,
   planMetaWrites,
@@ -103,6 +104,7 @@ import { traitsOf } from '../core/step/step-kind.ts';
 import { requestConsentOfOwners, versionOwnerFindings } from '../core/plan/version-owners.ts';
 import { planWhatStays } from './what-stays.ts';
 import { cniLinkFindings } from './cni-links.ts';
+import { sharedBundle } from '../core/plan/bundle.ts';
 
 /** Adds steps to the draft or puts them in order, and returns what the user should know. */
 type Pass = (
@@ -119,6 +121,7 @@ const PASSES: readonly Pass[] = [
   forEachNode(planArrival),
   forEachNode(planKeepUpgrade),
   planBringUp,
+  formerDataFindings,
   blockedJoinFindings,
   (_, { findings }) => findings,
   (draft, { images }) => planUpgrades({ ...draft, input: { ...draft.input, images } }),
@@ -194,10 +197,14 @@ function planWith(given: PlanInput, rebooted: readonly string[]): Plan {
   const input = { ...given, observation: withClusterDefaults(given.observation) };
   const { cluster, observation, rendered } = input;
   const draft = draftOf(input);
+  const shared = sharedBundle(cluster, observation);
+  if (shared !== undefined) return planOf({ ...draft, findings: [shared] });
+
   draft.findings.push(
     ...observationFindings(cluster, observation, rendered, input.confirmed),
     ...inventoryFindings(cluster, observation, draft.inventory),
     ...takeoverFindings(draft),
+    ...strangeEtcdFindings(draft),
     ...hostFindings(cluster, observation),
     ...olderMemberFindings(draft),
     ...oldTalosFindings(input),

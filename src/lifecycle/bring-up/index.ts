@@ -15,7 +15,7 @@ import { waitConfigured } from './steps/wait-configured.ts';
 
 export { assertBootable, installerIn, secureBootFindings } from './secure-boot.ts';
 export { planArrival } from './arrival.ts';
-export { findUnusedBackup } from './backup-findings.ts';
+export { formerDataFindings, withFormerData } from './lost-data.ts';
 export { bootMediaFindings, refuseUselessMedia, resetMediaFindings } from './boot-media.ts';
 export { etcdVolumes } from './etcd-checks.ts';
 export { mayClusterExist } from './existing-cluster.ts';

@@ -12,7 +12,14 @@ import {
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { isKept, planReboot } from './kept-machines.ts';
-import { etcdText, hasLeftEtcd, isAbandonedLearner, isVoter, readyText } from '../../observe/facts/node-state.ts';
+import {
+  etcdText,
+  hasEtcd,
+  hasLeftEtcd,
+  isAbandonedLearner,
+  isVoter,
+  readyText,
+} from '../../observe/facts/node-state.ts';
 import { knownIpsIn } from '../../observe/facts/known-ips.ts';
 import { optional } from '../../base/record.ts';
 import { etcdStarters } from '../../spec/etcd-starter.ts';
@@ -23,6 +30,7 @@ import { nodeReady } from './steps/node-ready.ts';
 import { leaveEtcd } from './steps/leave-etcd.ts';
 import { joinEtcd } from './steps/join-etcd.ts';
 import { kubernetesApi } from './steps/kubernetes-api.ts';
+import { emptyEtcdConsent } from './lost-data.ts';
 
 export function planBringUp(draft: Draft): void {
   if (!canComeUp(draft)) return;
@@ -30,10 +38,14 @@ export function planBringUp(draft: Draft): void {
   planKubernetes(draft);
 }
 
-/** True if etcd exists or a control plane can bootstrap it. Otherwise the plan would wait forever. */
+/** True if the file's control planes have etcd, or can join or bootstrap it. Otherwise the plan would wait forever. */
 function canComeUp(draft: Draft): boolean {
   const first = starterOf(draft);
-  return draft.inventory.etcd.existenceEvidence !== undefined || (first !== undefined && !draft.barred.has(first.name));
+  if (draft.inventory.etcd.existenceEvidence === undefined) return first !== undefined && !draft.barred.has(first.name);
+
+  const { cluster, observation } = draft.input;
+  const mayJoin = controlPlanes(cluster).some(({ name }) => !draft.barred.has(name));
+  return mayJoin || observation.kubernetes.kind === 'read' || observation.nodes.some(hasEtcd);
 }
 
 /** A saved plan keeps its choice. The endpoint's control plane yields to the first in the file if this run may not touch it. */
@@ -125,9 +137,11 @@ function planBootstrap(draft: Draft, first: NodeSpec, planes: readonly NodeSpec[
   if (observed === undefined || draft.barred.has(first.name)) return;
 
   const names = planes.map((node) => node.name);
+  const confirmed = names.filter((name) => isGoneForGood(draft, name));
+  const others = names.filter((name) => !confirmed.includes(name));
   bootstrapEtcd.add(draft, {
     node: first.name,
-    args: { controlPlanes: names, confirmed: names.filter((name) => isGoneForGood(draft, name)) },
+    args: { controlPlanes: names, confirmed, lacksConsent: lacksLaterConsent(draft, others) || undefined },
     because: 'no control plane was seen to have etcd data or membership',
     preconditions: ['every control plane was read in one observation', 'none of them has etcd data or membership'],
     facts: planes.flatMap((node) => {
@@ -138,6 +152,23 @@ function planBootstrap(draft: Draft, first: NodeSpec, planes: readonly NodeSpec[
     waitingFor: `etcd on ${first.name} to be a healthy voter`,
     estimateMs: ESTIMATES_MS.bootstrap,
   });
+}
+
+/**
+ * Asks for the consent to give the former data up, once these control planes are known to be empty. One that is only switched off usually has
+ * its data, so until then the step is planned, and stops before it acts: the result is true in that case.
+ */
+function lacksLaterConsent(draft: Draft, planes: readonly string[]): boolean {
+  const consent = emptyEtcdConsent(draft.input);
+  if (consent === undefined) return false;
+
+  const areEmpty = planes.every((name) => {
+    const seen = nodeIn(draft.input.observation, name);
+    return (seen && valueOf(seen.facts.etcd))?.kind === 'none' || wasPlanned(draft, `create-vm/${name}`);
+  });
+  const isGiven = requestConsent(draft, { ...consent, need: areEmpty ? 'required' : 'override' });
+
+  return !isGiven && !areEmpty;
 }
 
 /** True if the user declared this control plane lost. A machine in maintenance mode needs no consent: its etcd is read later. */

@@ -24,7 +24,6 @@ export {
 } from './cluster-defaults.ts';
 export { changeText, isSendable, isRegistrationOnlyTaint, networkChanges } from './config-differences.ts';
 export { missingFiles, settingsWithImage, upgradeAwaitedBy } from './component-settings.ts';
-export { deleteKubeVipPod } from './end-kube-vip.ts';
 export { kubeVipDelayFinding } from './held-vip.ts';
 export {
   contentGaps,
@@ -35,7 +34,6 @@ export {
   type NodeImageDrift,
 } from '../core/plan/image-drift.ts';
 export { changesForInstaller } from './installer-settings.ts';
-export { endRelease, moveVipAway } from './move-vip.ts';
 export { EFFECT_FACTS, firecrackerFindings, notInEffectOn, notInEffectText, planReadBacks } from './not-in-effect.ts';
 export { oneConfigAtATime } from './one-config-at-a-time.ts';
 export {

@@ -17,7 +17,7 @@ import { traitsOf } from '../core/step/step-kind.ts';
 import type { Step } from '../core/step/step.ts';
 import { refuseIfStaged } from '../core/step/stored-config.ts';
 import { recordAftereffects } from './aftereffects.ts';
-import { endRelease, moveVipAway } from './move-vip.ts';
+import { endRelease, moveVipAway } from '../core/step/move-vip.ts';
 import { recordIgnoredEdits } from './ignored-edits.ts';
 import { refuseSilentTimeServers, timeServersIn } from './time-servers.ts';
 

@@ -34,7 +34,7 @@ async function watchReboot({ parts, input, steps, signal }: Run, node: string): 
   const [boot] = restartNode.among(steps);
 
   return {
-    onCalled: (step) => step === boot && watch.begin(),
+    onCalled: (step) => (step === boot ? watch.begin() : undefined),
     async end(outcomes) {
       const drill = await watch.end();
       if (outcomes.some(({ kind, step }) => kind === 'done' && step === boot)) parts.emit({ kind: 'drill', drill });

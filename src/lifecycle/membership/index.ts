@@ -11,5 +11,6 @@ export {
   takeoverFindings,
 } from './left-behind.ts';
 export { stalePeerFindings } from './stale-peer.ts';
+export { strangeEtcdFindings } from './strange-etcd.ts';
 
 export const MEMBERSHIP_STEPS: readonly StepDefinition[] = [removeMember, deleteNode];

@@ -53,7 +53,7 @@ export function closedPortStops(draft: Draft): readonly Finding[] {
   });
 }
 
-function firewallChange({ input, steps: all }: Draft, node: NodeSpec): FirewallChange {
+export function firewallChange({ input, steps: all }: Pick<Draft, 'input' | 'steps'>, node: NodeSpec): FirewallChange {
   const own = all.filter((step) => step.node === node.name);
   const seen = nodeIn(input.observation, node.name);
   const config = seen && valueOf(seen.facts.config);

@@ -9,6 +9,7 @@ import { writeMeta } from './steps/write-meta.ts';
 
 export { withSharedReboots } from './shared-reboot.ts';
 export { closedPortStops } from './closed-ports.ts';
+export { findCutNodePorts } from './node-ports.ts';
 export { renumberingFindings } from './changed-addresses.ts';
 export { rangeFindings } from './changed-ranges.ts';
 export { checkLinks, mayGetName } from './link-checks.ts';

@@ -6,8 +6,8 @@ import { IchorError } from '../../base/errors.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { converge, findUndoneCommits, noteUndoing, upMessage } from '../apply/index.ts';
-import { applyConfig } from '../bring-up/index.ts';
+import { converge, noteUndoing, upMessage, withUndoneCommits } from '../apply/index.ts';
+import { applyConfig, withFormerData } from '../bring-up/index.ts';
 import { runSteps, type StepOutcome } from '../core/engine/engine.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import { planOnNode } from '../core/plan/on-node.ts';
@@ -124,10 +124,12 @@ function createRebuildOperation(
     withoutLease: 'runs',
     converges: true,
     async completeInput(deps, observed, signal) {
-      const input = await withChainFindings(deps, observed, signal);
+      const withChain = await withChainFindings(deps, observed, signal);
+      // Only a rebuild of the whole cluster is meant to give an empty one.
+      const input = node === undefined ? withChain : await withFormerData(deps, withChain, signal);
       return wipeDisk && !rebuildStateOf(deps).isBuilding ? withBootServer(deps, input, node, signal) : input;
     },
-    readFindings: findUndoneCommits,
+    review: withUndoneCommits,
     checkFiles: (deps, plan, signal) => findRepositoryProblems(deps, plan, signal, node === undefined),
     goesOn: isWiping,
     stoppedHint: `Run the same command again${again ? ', without --again' : ''}${node === undefined ? '' : `, and without a consent \`forget:${node}\``}. It continues, and wipes nothing that is already rebuilt.`,

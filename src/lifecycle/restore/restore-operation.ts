@@ -13,7 +13,7 @@ import { ERROR_CODES, IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { knownIpsIn } from '../../observe/facts/known-ips.ts';
 import { hasEtcd } from '../../observe/facts/node-state.ts';
-import { nodeIn } from '../../observe/facts/observation.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { controlPlaneAtEndpoint } from '../../spec/etcd-starter.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -29,6 +29,10 @@ import { readRecoverySource, recoveryNote } from './recovery-source.ts';
 import { volumesAfterInstall } from '../volumes/index.ts';
 import { isOtherKubernetesCa, unknownCertificates } from './old-cas.ts';
 import { NOTHING_CHANGED } from '../../base/no-change.ts';
+import { applyConfig, resetEtcd } from '../bring-up/index.ts';
+import { clearEtcdNote } from '../core/runner/etcd-note.ts';
+import type { Step } from '../core/step/step.ts';
+import { removeMarks } from '../teardown/index.ts';
 
 export interface RestoreFacts {
   /** The result of verifying the etcd database that will be restored. */
@@ -47,8 +51,7 @@ export function restore({ snapshot }: { readonly snapshot: StoredDatabase }): Op
     // Load the configs only if a new machine needs one. Otherwise a problem with a feature's secret or a patch could needlessly fail the restore.
     sends: 'configs-if-planned',
     withoutLease: 'runs',
-    stoppedHint:
-      'Run the same command again: it restarts the restore. Do not run `ichor apply` first, which may start an empty cluster.',
+    stoppedHint: 'Run the same command again: it restarts the restore.',
     read: async (deps, input, signal) => ({
       look: await requireIntactDatabase(snapshot),
       planes: await readControlPlanes(deps, input, signal),
@@ -76,8 +79,12 @@ export function recover({ snapshot }: { readonly snapshot: DatabaseFile }): Oper
     }),
     plan: (input, facts) => planWith(input, facts, { path, isRecovery: true }),
     note: ({ observation }, facts) => recoveryNote(path, facts, observation),
-    end({ input, plan }) {
+    async end(run) {
+      await endRestore(run);
+
+      const { input, plan } = run;
       const rest = lostEndpointHint(input, plan);
+
       return {
         exit: 0,
         message: `etcd runs again, with the data of ${path}`,
@@ -119,7 +126,7 @@ function planWith(
   const isCurrent = (id: string): boolean => configs.some((config) => config.includes(`${id}.`));
   const backup = { path: isUnsaved ? 'the surviving database' : path, contents };
 
-  return planRestore(input, {
+  const plan = planRestore(input, {
     path,
     isRecovery,
     choice,
@@ -139,13 +146,39 @@ function planWith(
       ...nodeFindings(input, look),
     ],
   });
+
+  return {
+    ...plan,
+    steps: plan.steps.map((step) => (leavesMark(step) ? { ...step, args: { ...step.args, restores: path } } : step)),
+  };
+}
+
+/** The steps after which a node has a config and no etcd. Without a mark, another computer would take it for a new one. */
+function leavesMark({ kind }: Step): boolean {
+  return kind === resetEtcd.kind || kind === applyConfig.kind;
+}
+
+/** The data is back, so a mark that cannot be removed fails nothing: `status` shows it, and `apply` removes it. */
+async function endRestore({ parts: { tools, notes }, input, progress }: Run<RestoreFacts>): Promise<void> {
+  const earlier = input.observation.nodes.flatMap(({ node, facts }) =>
+    valueOf(facts.config)?.restoredFrom ? node : [],
+  );
+  const own = progress.outcomes.flatMap(({ kind, step }) =>
+    kind === 'done' && leavesMark(step) ? (step.node ?? []) : [],
+  );
+
+  await removeMarks(tools, [...new Set([...earlier, ...own])]).catch(() => undefined);
+  await clearEtcdNote(notes);
 }
 
 /** How long to wait for pods. A restored Node has the backup's Ready status before its kubelet has started any. */
 const PODS_TIMEOUT_MS = 2 * 60_000;
 
 /** Builds the restore's result. Steps that need a new plan are left to `ichor apply`, since another round would restart the restore. */
-async function end({ parts: deps, input, plan, facts, progress, signal }: Run<RestoreFacts>): Promise<Ending> {
+async function end(run: Run<RestoreFacts>): Promise<Ending> {
+  await endRestore(run);
+
+  const { parts: deps, input, plan, facts, progress, signal } = run;
   const message = `${deps.cluster.name} runs with the data ${sourceText(facts.look)}`;
   const open = progress.outcomes.flatMap(({ kind, step }) => (kind === 'replanned' ? (step.node ?? []) : []));
   if (open.length > 0)

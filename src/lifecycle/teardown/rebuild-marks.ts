@@ -1,11 +1,10 @@
-/** Removes the marks in the nodes' configs that show an unfinished rebuild. After that, the next `ichor rebuild` wipes the nodes again. */
+/** Removes the marks in the nodes' configs that show an unfinished rebuild or restore. After that, the next `ichor rebuild` wipes the nodes again. */
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { sleep, withDeadline } from '../../base/system.ts';
-import { readActiveAndStoredConfigs } from '../../talos-api/resources/machine-config.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
-import { rebuildScopeIn, withoutRebuildMark, type RebuildScope } from '../../observe/machine-config/rebuild-mark.ts';
+import { withoutRunMarks, type RebuildScope } from '../../observe/machine-config/run-marks.ts';
 import { openNode } from '../core/step/change-node.ts';
-import { sendConfig } from '../core/step/send-config.ts';
+import { editBothConfigs } from '../core/step/send-config.ts';
 import type { StepTools } from '../core/step/step-context.ts';
 import type { Notes } from '../../store/notes.ts';
 
@@ -85,7 +84,7 @@ async function removeMark(tools: Tools, name: string, signal: AbortSignal): Prom
     await sleep(tools.clock, PAUSE_MS, signal).catch(() => undefined);
   }
 
-  throw new IchorError('unreachable', `${name} may still have the mark of an unfinished rebuild: ${why}`, {
+  throw new IchorError('unreachable', `${name} may still have the mark of an unfinished rebuild or restore: ${why}`, {
     hint: 'Run `ichor apply`: it removes the mark, and wipes nothing.',
   });
 }
@@ -93,14 +92,7 @@ async function removeMark(tools: Tools, name: string, signal: AbortSignal): Prom
 /** Returns true if the node has no mark. Otherwise removes the mark, preserving any staged config, and returns false. */
 async function checkOrRemoveMark({ reach }: Tools, name: string, signal: AbortSignal): Promise<boolean> {
   const node = await openNode(name, { reach, signal });
-  const configs = node && (await readActiveAndStoredConfigs(node.session, node.options));
-  if (node === undefined || configs === undefined) throw new IchorError('unreachable', 'it does not answer');
+  if (node === undefined) throw new IchorError('unreachable', 'it does not answer');
 
-  const active = configs.active.text;
-  const stored = configs.persistent?.text ?? configs.active.text;
-  if ((rebuildScopeIn(active) ?? rebuildScopeIn(stored)) === undefined) return true;
-
-  await sendConfig(node, withoutRebuildMark(active), 'no-reboot');
-  if (stored !== active) await sendConfig(node, withoutRebuildMark(stored), 'staged');
-  return false;
+  return !(await editBothConfigs(node, withoutRunMarks));
 }

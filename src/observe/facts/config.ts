@@ -11,7 +11,7 @@ import {
   type ActiveAndStoredConfigs as HeldMachineConfigs,
 } from '../../talos-api/resources/machine-config.ts';
 import { growingDocuments, isAddedGrow } from '../machine-config/added-grow.ts';
-import { rebuildScopeIn, withoutRebuildMark } from '../machine-config/rebuild-mark.ts';
+import { rebuildScopeIn, restoredFileIn, withoutRunMarks } from '../machine-config/run-marks.ts';
 import { canonicalConfig } from '../machine-config/canonical.ts';
 import {
   diffConfigs,
@@ -115,18 +115,20 @@ export async function readConfig(
     };
 
   const rebuiltFor = rebuildScopeIn(nodeConfigs.active.text);
-  if (rebuiltFor === undefined) return compareNodeConfigs(session, nodeConfigs, reading, options);
+  const restoredFrom = restoredFileIn(nodeConfigs.active.text);
+  if ((rebuiltFor ?? restoredFrom) === undefined) return compareNodeConfigs(session, nodeConfigs, reading, options);
 
-  // The rebuild mark is not a setting, so leave it out of the comparison.
-  const active = { ...nodeConfigs.active, text: withoutRebuildMark(nodeConfigs.active.text) };
+  // A mark is not a setting, so leave it out of the comparison.
+  const active = { ...nodeConfigs.active, text: withoutRunMarks(nodeConfigs.active.text) };
   const persistent = nodeConfigs.persistent && {
     ...nodeConfigs.persistent,
-    text: withoutRebuildMark(nodeConfigs.persistent.text),
+    text: withoutRunMarks(nodeConfigs.persistent.text),
   };
 
   return {
     ...(await compareNodeConfigs(session, { active, ...(persistent && { persistent }) }, reading, options)),
-    rebuiltFor,
+    ...optional('rebuiltFor', rebuiltFor),
+    ...optional('restoredFrom', restoredFrom),
   };
 }
 

@@ -22,7 +22,7 @@ import type { Remnants } from '../machine-config/remnants.ts';
 import type { Leftover } from '../machine-config/extension-leftovers.ts';
 import type { VmObservation } from '../../providers/proxmox/machines.ts';
 import type { Handover } from '../machine-config/handover.ts';
-import type { RebuildScope } from '../machine-config/rebuild-mark.ts';
+import type { RebuildScope } from '../machine-config/run-marks.ts';
 import type { ConfigTrial } from './config-trial.ts';
 import type { KubernetesComponentState } from './kubernetes-components.ts';
 import type { LaggingComponent } from './not-in-effect.ts';
@@ -83,6 +83,8 @@ export interface Observation {
   readonly removedObjects?: Fact<readonly RemovedObjects[]>;
   /** These are machines that have this cluster's certificates but are not in `nodes`, if any. */
   readonly others?: readonly OtherMachine[];
+  /** Another cluster that has the same secrets. Its machines and its Kubernetes are left out of the observation. */
+  readonly bundleOwner?: { readonly cluster: string; readonly controlPlanes: readonly string[] };
   /**
    * These are the clusters served by each API server and by the endpoint. It is present only if the control planes form
    * several etcd clusters.
@@ -437,6 +439,8 @@ export interface ConfigObservation extends Remnants {
   readonly differences: readonly ConfigDifference[];
   /** This is set if the config comes from an unfinished rebuild. */
   readonly rebuiltFor?: RebuildScope;
+  /** The backup of an unfinished restore. */
+  readonly restoredFrom?: string;
   /**
    * This is set while the node is between two addresses. The other fields then describe its stored config. `isKept` means that it will not
    * roll back.
@@ -512,6 +516,8 @@ export interface OtherMachine {
   readonly address: string;
   readonly hostname?: string;
   readonly etcd?: EtcdObservation;
+  /** The cluster's name in the machine's config. */
+  readonly cluster?: string;
   /** This is the id of the etcd member whose address this machine has. The machine may be that member. */
   readonly memberId?: string;
   /** This is the node in the cluster file at whose address the machine was found. */

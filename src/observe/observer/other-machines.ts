@@ -11,7 +11,7 @@ import { connectToMachine, connectViaControlPlane, type ConnectResult } from '..
 import type { NodeSessions, NodeSessionsOptions } from '../discovery/node-sessions.ts';
 import { readEtcd } from '../facts/etcd.ts';
 import { compareIdentity } from '../facts/identity.ts';
-import { isVoter } from '../facts/node-state.ts';
+import { hasEtcd, isVoter } from '../facts/node-state.ts';
 import {
   valueOf,
   type EtcdMember,
@@ -22,6 +22,10 @@ import {
 } from '../facts/observation.ts';
 import { isFullObservation, type ObservationPass } from './passes.ts';
 import type { EndpointDeps } from './existing-etcd.ts';
+import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
+import { configValues } from '../../talos/config-values.ts';
+import { textAt } from '../../talos/effective/accessors.ts';
+import { withoutOtherCluster } from './other-cluster.ts';
 
 interface Search extends NodeSessionsOptions, Pick<EndpointDeps, 'secretsMade'> {
   readonly reach: NodeSessions;
@@ -36,6 +40,7 @@ export function otherMachinesPass(deps: Omit<Search, 'reach' | 'signal'>): Obser
     const others = [
       ...(await findUnobservedMembers(seen, search)),
       ...(await etcdHolders(seen, search)),
+      ...(await controlPlanesBehindEndpoint(seen, search)),
       // While Kubernetes answers, such machines already show up as Nodes.
       ...(seen.kubernetes.kind === 'read' ? [] : await Promise.all(seen.nodes.map((one) => occupantOf(one, search)))),
     ].flat();
@@ -43,7 +48,7 @@ export function otherMachinesPass(deps: Omit<Search, 'reach' | 'signal'>): Obser
 
     // Drop `vipTaken`, on the assumption that one of these machines holds the VIP.
     const { vipTaken: _, ...rest } = seen;
-    return { ...rest, others };
+    return withoutOtherCluster({ ...rest, others }, deps.cluster);
   };
 }
 
@@ -96,6 +101,29 @@ async function etcdHolders({ nodes, kubernetes }: Observation, search: Search): 
   return found.filter(({ etcd }) => etcd?.kind !== 'none');
 }
 
+/** The control planes of a cluster that answers at the endpoint, although no node of the file has etcd. */
+async function controlPlanesBehindEndpoint(
+  { nodes, kubernetes }: Observation,
+  search: Search,
+): Promise<readonly OtherMachine[]> {
+  if (nodes.some(hasEtcd)) return [];
+
+  const { connector, credentials, signal } = search;
+  const asked = new Set(
+    nodes.flatMap(({ reached }) =>
+      reached.kind === 'unreachable' ? reached.tried : reached.kind === 'mistaken' ? [] : reached.address,
+    ),
+  );
+  const found = (valueOf(kubernetes)?.nodes ?? []).map(async ({ name, isControlPlane, internalIps: [address] }) => {
+    if (isControlPlane !== true || address === undefined || asked.has(address)) return [];
+
+    const attempt = await connectToMachine({ connector, credentials, name, address }, signal);
+    return attempt.kind === 'closed' ? [] : readOtherMachine(attempt, signal);
+  });
+
+  return (await Promise.all(found)).flat().filter(({ etcd }) => etcd?.kind === 'member');
+}
+
 /** Another machine of this cluster at the address of a node. */
 async function occupantOf({ node: name, reached }: NodeObservation, search: Search): Promise<readonly OtherMachine[]> {
   const { connector, credentials, signal } = search;
@@ -121,8 +149,21 @@ async function readOtherMachine(
   connection: ConnectResult & { readonly kind: 'met' },
   signal: AbortSignal,
 ): Promise<OtherMachine> {
-  const etcd = await askForEtcd(connection.session, signal).finally(() => connection.session.close());
-  return { address: connection.address, ...optional('hostname', connection.identity.hostname), etcd };
+  const { session, address, identity } = connection;
+  const [etcd, cluster] = await Promise.all([askForEtcd(session, signal), askForClusterName(session, signal)]).finally(
+    () => session.close(),
+  );
+
+  return { address, ...optional('hostname', identity.hostname), etcd, ...optional('cluster', cluster) };
+}
+
+async function askForClusterName(session: TalosNodeSession, signal: AbortSignal): Promise<string | undefined> {
+  const config = await readActiveMachineConfig(session, { signal }).catch(() => void signal.throwIfAborted());
+  const documents = (config && configValues(config.text)) ?? [];
+
+  return documents.flatMap(
+    (document) => textAt(document, 'cluster', 'clusterName') ?? textAt(document, 'clusterName') ?? [],
+  )[0];
 }
 
 async function askForEtcd(session: TalosNodeSession, signal: AbortSignal): Promise<EtcdObservation> {

@@ -7,6 +7,16 @@ export const RUN_BUNDLE_RULES = {
     'The secrets on the nodes differ from those in the bundle, so no config is sent.',
     'Pull the current bundle, or read it back with `ichor secrets import --from-node`.',
   ],
+  'bundle-shared': [
+    'error',
+    'Two clusters have the same secrets bundle, so the nodes of one would join the other.',
+    'A cluster that has run keeps the bundle. Give the new one its own.',
+  ],
+  'etcd-not-of-file': [
+    'error',
+    'A control plane would join an etcd that has a running member which the cluster file lacks.',
+    'List every running control plane in the file.',
+  ],
   'bundle-outdated-unused': [
     'warning',
     'The bundle is outdated, but this operation needs none of the outdated secrets.',

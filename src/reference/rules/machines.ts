@@ -246,7 +246,7 @@ export const MACHINE_RULES = {
   ],
   'file-behind': [
     'warning',
-    'The file would undo a change that was applied from a commit which this checkout lacks.',
+    'The file would undo a change that was applied from a commit which this checkout lacks. That needs a consent, unless the change was never committed, or a shallow clone cannot tell which commit is older.',
     'Run `git pull`, and plan again.',
     'in-plan',
   ],

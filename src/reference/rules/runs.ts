@@ -228,8 +228,14 @@ export const RUN_RULES = {
   ],
   'backup-exists': [
     'warning',
-    'The run creates a new, empty cluster, and a cluster of this name has a backup.',
-    'Run `ichor restore` instead if you want its data.',
+    'No control plane shows etcd data, and a cluster of this name has a backup.',
+    'Run `ichor restore` if you want its data. An empty cluster needs `--confirm forget:CLUSTER/etcd`.',
+    'in-plan',
+  ],
+  'restore-unfinished': [
+    'warning',
+    'A restore was interrupted.',
+    'Run it again. An empty cluster needs `--confirm forget:CLUSTER/etcd`.',
     'in-plan',
   ],
   'backups-unread': [
@@ -242,6 +248,12 @@ export const RUN_RULES = {
     'warning',
     'The run creates a new, empty cluster, and stops the pods on nodes of the old cluster.',
     'Stop if a control plane may still have etcd data.',
+    'in-plan',
+  ],
+  'node-port-closed': [
+    'warning',
+    "The new firewall closes a Service's NodePort for clients that could reach it.",
+    'Open the port with a NetworkRuleConfig.',
     'in-plan',
   ],
   'node-disk-pressure': [

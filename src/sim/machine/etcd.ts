@@ -15,7 +15,13 @@ import {
   memberRemovalError,
   type EtcdMember,
 } from '../cluster/etcd.ts';
-import { NO_KUBERNETES, updateNode, withoutObjects, type KubernetesCluster } from '../cluster/kubernetes.ts';
+import {
+  NO_KUBERNETES,
+  updateNode,
+  withoutObjects,
+  type KubernetesCluster,
+  withoutVips,
+} from '../cluster/kubernetes.ts';
 import { defaultEtcdImage, learnerPromotionMs, workerRefusesBootstrapAsUnimplemented } from '../versions.ts';
 import { addressesOf } from './etcd-peers.ts';
 import { advertisedIp, listenSubnetsOf, peerUrlOf } from './follow-place.ts';
@@ -335,7 +341,10 @@ export function dropMember(turn: Turn): void {
   const member = cluster === undefined ? undefined : memberOf(cluster.etcd, turn.name);
   if (cluster === undefined || member === undefined) return;
 
-  updateCluster(turn, { ...cluster, etcd: removeMember(cluster.etcd, member.id) });
+  // A former member cannot resign from the VIP's election, so the others wait for its lease to expire.
+  const kubernetes = withoutVips(cluster.kubernetes, turn.name, turn.now + turn.latencies.vipLease);
+  updateCluster(turn, { ...cluster, kubernetes, etcd: removeMember(cluster.etcd, member.id) });
+
   const { installation } = machineOf(turn);
   if (installation === undefined) return;
 

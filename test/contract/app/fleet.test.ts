@@ -89,3 +89,25 @@ test('two files of one name are refused', async () => {
 
   expect(await ichor('check fleet', 1)).toContain('both describe staging');
 });
+
+test.each([
+  ['one file', 'staging.secrets.yaml', ['bundle-shared']],
+  ['a copy', 'copy.yaml', ['bundle-shared']],
+  ['a file that is yet to be created', 'new.yaml', []],
+])('`check` of two clusters whose bundles are %s', async (_, secrets, rules) => {
+  lab.writeFile('fleet/copy.yaml', `# Copied\n${lab.readFile('fleet/staging.secrets.yaml')}`);
+  lab.writeFile(
+    'fleet/lab.yaml',
+    lab
+      .readFile('fleet/production.yaml')
+      .replace('name: production', 'name: lab')
+      .replace('production.secrets.yaml', secrets),
+  );
+
+  const { clusters } = JSON.parse(await ichor('check fleet/staging.yaml fleet/lab.yaml --output json', rules.length));
+
+  for (const { output } of clusters)
+    expect(
+      output.findings.flatMap((one: { rule: string; severity: string }) => (one.severity === 'error' ? one.rule : [])),
+    ).toEqual(rules);
+});

@@ -8,7 +8,7 @@ import { partsOf, upgradeKubernetes } from '../../../src/lifecycle/kubernetes-up
 import { bindStep } from '../../../src/lifecycle/subjects.ts';
 import { diffConfigs, type ConfigDifference } from '../../../src/observe/machine-config/diff.ts';
 import { isImageOf } from '../../../src/observe/machine-config/kubernetes-images.ts';
-import { withoutRebuildMark } from '../../../src/observe/machine-config/rebuild-mark.ts';
+import { withoutRunMarks } from '../../../src/observe/machine-config/run-marks.ts';
 import type { Witness } from './backend.ts';
 
 export type StoredConfigs = ReadonlyMap<string, string>;
@@ -18,7 +18,7 @@ export async function storedConfigs(witness: Witness, nodes: readonly string[]):
   const entries = nodes.map(async (node) => {
     const all = await witness.resources(node, 'config', 'MachineConfigs.config.talos.dev').catch(() => []);
     const stored = all.find(({ id }) => id === 'persistent') ?? all.find(({ id }) => id === 'v1alpha1');
-    return stored === undefined ? [] : [[node, withoutRebuildMark(String(stored.spec))] as const];
+    return stored === undefined ? [] : [[node, withoutRunMarks(String(stored.spec))] as const];
   });
   return new Map((await Promise.all(entries)).flat());
 }

@@ -85,6 +85,7 @@ import { otherRole, restoreAtEndpoint, sharedAddress } from './identities.ts';
 import { laws, oldFiles, singleLaws } from '../laws/laws.ts';
 import { argoCd } from '../argocd/argocd.ts';
 import { moreRevertsOfThree, revertsAlone, revertsOfThree } from './reverts.ts';
+import { copiedFolder, killedRestore, vipFirst } from './safe-defaults.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
   bringUp,
@@ -105,6 +106,8 @@ export const SCENARIOS: readonly Scenario[] = [
   firewallTrial,
   wrongClusterDns,
   removeControlPlane,
+  copiedFolder,
+  vipFirst,
   sharedAddress,
   otherRole,
 
@@ -160,6 +163,7 @@ export const SCENARIOS: readonly Scenario[] = [
   laws,
   readBacks,
   killedBringUp,
+  killedRestore,
   rotateAll,
   outdatedBundle,
   abandonedRotation,

@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { combineFinders, onCluster } from '../../search.ts';
+import { combineFinders, controlPlaneEvidence, isUp, onCluster } from '../../search.ts';
 import { cure } from '../../remedy.ts';
 
 export const runUnfinished: Rule = {
@@ -12,6 +12,26 @@ export const runUnfinished: Rule = {
   severity: 'warning',
   find: combineFinders(
     onCluster(({ leftovers = [] }) => ({ evidence: leftovers, normalDuring: ['run'] })),
+    onCluster((evidence) => {
+      const { findings, nodes } = evidence;
+      const restore = findings.find(({ rule }) => rule === 'restore-unfinished');
+
+      // While the control planes wait for a bootstrap, the rule for that names the restore.
+      const isNamed =
+        nodes.every(({ facts }) => (facts.etcd?.kind ?? 'none') === 'none') &&
+        controlPlaneEvidence(evidence).some(isUp);
+
+      return (
+        restore !== undefined &&
+        !isNamed && {
+          subject: 'restore',
+          evidence: [restore.message],
+          summary: () => 'A restore has not finished',
+          remedy: `${restore.hint} To keep the data that etcd has now, run \`ichor apply\`.`,
+          normalDuring: ['run'],
+        }
+      );
+    }),
     onCluster(
       ({ bundle }) =>
         bundle?.rotation !== undefined && {

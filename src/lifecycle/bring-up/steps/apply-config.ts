@@ -20,7 +20,7 @@ import {
 import { withEndpoint } from '../../../observe/machine-config/edit-config.ts';
 import { withKubernetesAtMost } from '../../../observe/machine-config/kubernetes-images.ts';
 import { withoutDefaults } from '../../../observe/machine-config/new-defaults.ts';
-import { withRebuildMark, type RebuildScope } from '../../../observe/machine-config/rebuild-mark.ts';
+import { withRebuildMark, withRestoreMark, type RebuildScope } from '../../../observe/machine-config/run-marks.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
 import type { ApplyRequest } from '../../../talos-api/port-node.ts';
 import { readAll } from '../../../talos-api/resources/kind.ts';
@@ -58,6 +58,8 @@ type ApplyStep = NodeStep<
     kubernetes?: string;
     without?: Texts;
     rebuilds?: RebuildScope;
+    /** The backup to name in the config's restore mark. */
+    restores?: string;
     mayRun?: true;
     form?: string;
     /** The Talos of an old boot medium, for the plan's readers. The step asks the machine itself. */
@@ -256,12 +258,14 @@ function requestsFor(step: ApplyStep, tools: StepTools, machine: Machine | undef
 const UNTIL_REBOOT_MS = 24 * 60 * 60_000;
 
 export function configToInstall({ node, args }: ApplyStep, tools: StepTools): string {
-  const { kubernetes = '', without = [], form, endpoint, rebuilds } = args;
+  const { kubernetes = '', without = [], form, endpoint, rebuilds, restores } = args;
   const wanted = renderedConfig(tools, node);
   const whole = withKubernetesAtMost((form && configFor(form, wanted)) ?? wanted.config, kubernetes);
   const talos = form ?? specOf(tools, node).talos;
   const joining = endpoint === undefined ? whole : withEndpoint(whole, endpoint, talos);
   const own = withoutDefaults(joining, without, talos);
+
+  if (restores !== undefined) return withRestoreMark(own, restores);
 
   return rebuilds === undefined ? own : withRebuildMark(own, rebuilds);
 }

@@ -13,8 +13,8 @@ import { type NodeStep, type Step, type Texts } from '../../core/step/step.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import { confirmText, type ConsentToken } from '../../core/consent/consent.ts';
 
-/** `confirmed` lists the control planes that the user has declared permanently lost. */
-export type BootstrapArguments = { controlPlanes: Texts; confirmed: Texts };
+/** `confirmed` lists the control planes that the user has declared permanently lost. With `lacksConsent`, the step may only find etcd, and not start it. */
+export type BootstrapArguments = { controlPlanes: Texts; confirmed: Texts; lacksConsent?: true };
 
 type BootstrapStep = NodeStep<BootstrapArguments>;
 
@@ -116,6 +116,9 @@ function judge(step: BootstrapStep, observation: Observation, before?: Observati
       `etcd on ${step.node} to answer (${etcd.why})`,
       `\`ichor status --node ${step.node}\` shows the state of its etcd service.`,
     );
+
+  if (step.args.lacksConsent && admitBootstrap(step, observation).kind === 'go')
+    return { kind: 'replan', why: 'no control plane has etcd data, and an empty cluster needs your consent' };
 
   const failure = etcdServiceFailure(node);
   if (failure !== undefined)

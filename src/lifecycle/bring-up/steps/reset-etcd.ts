@@ -1,14 +1,16 @@
 /** Wipes the volume that holds a control plane's etcd data, so that the node can start a new etcd cluster or join one. Keeps the config. */
-import { onNode } from '../../core/step/change-node.ts';
+import { onNode, type OpenNode } from '../../core/step/change-node.ts';
 import { sendPower } from '../../core/step/node-power.ts';
 import { nodeIn, type Observation } from '../../../observe/facts/observation.ts';
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
 import { whenIdle } from '../../core/step/admissions.ts';
 import { defineStep, done, due, failed, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { Erasure, NodeStep, Texts } from '../../core/step/step.ts';
+import { withRestoreMark } from '../../../observe/machine-config/run-marks.ts';
+import { editBothConfigs } from '../../core/step/send-config.ts';
 
-/** `endsEtcd` means that the plan discards the whole etcd cluster, so quorum need not be kept. */
-type ResetEtcdStep = NodeStep<Erasure & { volumes: Texts; endsEtcd?: true }>;
+/** `endsEtcd` means that the plan discards the whole etcd cluster, so quorum need not be kept. `restores` is the backup that takes its place. */
+type ResetEtcdStep = NodeStep<Erasure & { volumes: Texts; endsEtcd?: true; restores?: string }>;
 
 export const resetEtcd = defineStep<ResetEtcdStep>({
   kind: 'reset-etcd',
@@ -32,7 +34,9 @@ export const resetEtcd = defineStep<ResetEtcdStep>({
     settleMs: 30_000,
     admit: whenIdle,
     run: onNode(
-      ({ args }, context, node) => {
+      async ({ args }, context, node) => {
+        if (args.restores !== undefined) await markRestore(node, args.restores, context.signal);
+
         // The reset is not graceful: without quorum, nothing can be drained and no member can leave.
         const partitions = args.volumes.map((label) => ({ label, wipe: true }));
         return sendPower(node, context, { kind: 'reset', reset: { graceful: false, reboot: true, partitions } });
@@ -41,6 +45,15 @@ export const resetEtcd = defineStep<ResetEtcdStep>({
     ),
   },
 });
+
+/** A node that takes no config, such as one with a full disk, is wiped all the same: this computer has its own note of the restore. */
+async function markRestore(node: OpenNode, file: string, signal: AbortSignal): Promise<void> {
+  try {
+    await editBothConfigs(node, (config) => withRestoreMark(config, file));
+  } catch {
+    signal.throwIfAborted();
+  }
+}
 
 function judge(step: ResetEtcdStep, observation: Observation, before?: Observation): Judgement {
   const node = nodeIn(observation, step.node);

@@ -58,7 +58,7 @@ import { TAILSCALE_SERVICE } from '../../../talos/settings/rows/host.ts';
 import { INSTALL_KERNEL_ARGUMENTS } from '../../../talos/settings/rows/storage.ts';
 import { correctedImages } from '../corrected-images.ts';
 import { repairsApart } from '../lasting-changes.ts';
-import { moveVipAway } from '../move-vip.ts';
+import { moveVipAway } from '../../core/step/move-vip.ts';
 import { RolloutOrder } from '../rollout-order.ts';
 
 export type ChangeStep = NodeStep<

@@ -102,6 +102,11 @@ export function offlineMoveToken(cluster: string): ConsentToken {
   return `move:${cluster}/offline`;
 }
 
+/** Returns the `--confirm` value that starts an empty etcd in place of a backup or an unfinished restore. */
+export function emptyEtcdToken(cluster: string): ConsentToken {
+  return `forget:${cluster}/etcd`;
+}
+
 /** Returns the fields of the consent with which a user accepts that the node loses this data. */
 export function dataLoss(node: string, erases: string): Pick<Consent, 'node' | 'loss' | 'erases'> {
   return { node, loss: `${node} would lose ${erases}`, erases };

@@ -6,6 +6,7 @@ import type { Finding } from '../../../spec/finding.ts';
 import {
   confirmText,
   CONSENT_ACTIONS,
+  emptyEtcdToken,
   ERASE_KEPT,
   offlineMoveToken,
   SKIP_GATES,
@@ -134,11 +135,17 @@ function hasAction(token: string): boolean {
 }
 
 function namesSomething(token: string, { cluster, machines, addons, gates, factories }: Subjects): boolean {
-  if ([SKIP_GATES, SKIP_WINDOW, SYNC_MANIFESTS, ERASE_KEPT, offlineMoveToken(cluster)].includes(token)) return true;
+  if (
+    [SKIP_GATES, SKIP_WINDOW, SYNC_MANIFESTS, ERASE_KEPT, offlineMoveToken(cluster), emptyEtcdToken(cluster)].includes(
+      token,
+    )
+  )
+    return true;
 
   const [action = '', subject = ''] = token.split(/:(.*)/s);
   const [head = '', name = '', ...more] = subject.split('/');
   if (head === 'addon' && ['adopt', 'downgrade'].includes(action) && addons.includes(name)) return true;
+  if (action === 'downgrade' && head === 'commit') return /^[\da-f]{12}$/.test(name);
   if (action === 'erase' && head === 'pvc' && more.length === 1) return true;
   if (action === 'overwrite' && head === 'version') return ['talos', 'kubernetes'].includes(name);
 

@@ -51,7 +51,7 @@ export interface Engine {
   /** Gets what the steps change, so that it can be taken back. */
   readonly changes?: ChangeLog | undefined;
   /** This is called when a step's request was accepted or may have arrived. */
-  readonly onCalled?: (step: Step) => void;
+  readonly onCalled?: (step: Step) => void | Promise<void>;
 }
 
 /** Emits an event with a header and sequence number; `about` names its step and node. */

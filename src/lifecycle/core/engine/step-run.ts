@@ -11,7 +11,7 @@ import type { Engine, StepOutcome } from './engine.ts';
 import type { HeadStart } from './control-planes-first.ts';
 import type { JoiningWorkers } from './joining-workers.ts';
 import { NodeClearing } from './node-clearing.ts';
-import { countsTowardDisruptionLimit } from '../plan/invariants.ts';
+import { takesControlPlaneAway, countsTowardDisruptionLimit } from '../plan/invariants.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
 import type { ReleaseSlot, Limiter } from '../../../observe/discovery/concurrency-limit.ts';
 import { monotonicTime, nodeIn, type Observation } from '../../../observe/facts/observation.ts';
@@ -29,6 +29,7 @@ import { OwnerWait } from './owner-wait.ts';
 import { breakError, BreakWatch } from './break-watch.ts';
 import { BrokenError } from '../step/way-back.ts';
 import { createError, deadlineError, isLostReply, judgedError } from './step-errors.ts';
+import { vacateVip } from '../step/move-vip.ts';
 
 export interface StepRunDeps extends RoundState, Pick<StepContext, 'prefetched'> {
   readonly engine: Engine;
@@ -425,6 +426,9 @@ export class StepRun {
     if (unsaved !== undefined) return unsaved;
     if ((await engine.changes?.keepFormerConfig(step, signal)) === false) return `${step.node} to report its config`;
 
+    if (this.#acceptedCalls === 0 && takesControlPlaneAway(step, engine.cluster, observation))
+      await vacateVip(step.node, context);
+
     await this.#breaks.noteBefore(observation, signal);
     await engine.lease?.prepareFor(step);
     await this.#causes.noteCrashes(observation, signal);
@@ -458,9 +462,8 @@ export class StepRun {
 
   async #noteCall(signal: AbortSignal): Promise<void> {
     const { engine, step } = this.#deps;
-    engine.onCalled?.(step);
     this.#breaks.noteCall();
-    await engine.changes?.noteCall(step, this.#breaks, signal);
+    await Promise.all([engine.onCalled?.(step), engine.changes?.noteCall(step, this.#breaks, signal)]);
   }
 
   #mayCall(): boolean {

@@ -1,4 +1,4 @@
-/** Has the shared messages about an outdated bundle, an unfinished rotation and stray CAs. */
+/** Has the shared messages about an outdated or shared bundle, an unfinished rotation and stray CAs. */
 import { IchorError } from '../../../base/errors.ts';
 import { plural } from '../../../base/plural.ts';
 import { isOutdated, outdatedSecrets, type BundleState } from '../../../observe/facts/bundle-state.ts';
@@ -7,6 +7,8 @@ import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import { SECRET_TITLES, type SecretName } from '../../../talos/secrets-bundle.ts';
 import { NOTHING_CHANGED } from '../../../base/no-change.ts';
+import { visibleText } from '../../../base/visible-text.ts';
+import type { Cluster } from '../../../spec/model.ts';
 
 type HintedFinding = Finding & { readonly hint: string };
 
@@ -31,6 +33,29 @@ export function outdatedBundle(bundle: BundleState | undefined): HintedFinding |
     ...byRule('bundle-outdated'),
     message: `${bundle.file} is outdated${isLockedOut ? ', or belongs to another cluster' : ''}: ${nodeListWithVerb(nodes, 'use')} a different ${titles}`,
     hint: hints.filter(Boolean).join(' '),
+  };
+}
+
+/** Only a file whose machines are all blank is told to generate a bundle. A cluster that has run with this one would be locked out. */
+export function sharedBundle(
+  { name, secrets }: Cluster,
+  { bundleOwner, nodes }: Observation,
+): HintedFinding | undefined {
+  if (bundleOwner === undefined) return undefined;
+
+  const owner = visibleText(bundleOwner.cluster);
+  const planes = visibleText(bundleOwner.controlPlanes.join(', '));
+  const isBlank = nodes.every(
+    ({ reached, facts }) => reached.kind === 'maintenance' || valueOf(facts.virtualMachine)?.kind === 'absent',
+  );
+  const ownAdvice = isBlank
+    ? `If ${name} is a new cluster, it needs its own: point \`secrets\` at a file that does not exist yet, and run \`ichor secrets generate\`.`
+    : `Keep the bundle if ${name} has ever run with it, and switch its control planes on. A new cluster needs its own.`;
+
+  return {
+    ...byRule('bundle-shared'),
+    message: `${secrets} has the secrets of another cluster, ${owner}, which runs on ${planes}`,
+    hint: `${ownAdvice} To rename ${owner} instead, add its control planes to this file.`,
   };
 }
 

@@ -5,9 +5,10 @@ import { RULES } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { Plan } from './plan.ts';
 
-/** These rules are about the Git checkout, or about an upgrade that has not begun, and not about the cluster. */
+/** These rules are about the Git checkout, an upgrade that has not begun or a run that has not ended, and not about the cluster. */
 const NOT_OF_CLUSTER: ReadonlySet<string> = new Set([
   'file-behind',
+  'restore-unfinished',
   'checkout-behind',
   'checkout-not-compared',
   'gitops-not-pushed',

@@ -115,6 +115,16 @@ export function isDisruption(step: Step, observation: Observation): boolean {
   return etcdOf(observation).voters.some((voter) => voter.node === step.node) || isRegistered(step.node, observation);
 }
 
+/** A network change does not count: its node stays up, and it sends a config of its own in try mode. */
+export function takesControlPlaneAway(
+  step: Step,
+  cluster: Fleet,
+  observation: Observation,
+): step is Step & { readonly node: string } {
+  const isPlane = controlPlanes(cluster).some(({ name }) => name === step.node);
+  return isPlane && step.impact !== 'network' && isDisruption(step, observation);
+}
+
 /**
  * Returns true if the step is subject to the disruption limits. That includes service restarts, so that a kubelet or API server cannot
  * fail on all nodes at once.

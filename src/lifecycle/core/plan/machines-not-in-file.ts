@@ -8,6 +8,8 @@ import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { Cluster } from '../../../spec/model.ts';
 import { findingAboutNode } from '../step/node-finding.ts';
+import { visibleText } from '../../../base/visible-text.ts';
+import { runningMachineOf } from '../../../observe/inventory/etcd.ts';
 
 export function inventoryFindings(
   cluster: Cluster,
@@ -18,12 +20,19 @@ export function inventoryFindings(
     const conflict = inventory.bindings.find(({ spec }) => spec === node)?.conflict;
     return conflict === undefined ? [] : findingAboutNode(node, { severity: 'error', ...conflict });
   });
-  return [...conflicts, ...inventory.unlisted.map(unlistedFinding), ...unlistedEtcdFindings(observation)];
+  return [
+    ...conflicts,
+    ...inventory.unlisted.map((machine) => unlistedFinding(machine, otherClusterOf(machine, cluster, observation))),
+    ...unlistedEtcdFindings(observation),
+  ];
 }
 
 /** Reports a machine that is not in the file. An unlisted etcd member has its own rule, because it still counts towards quorum. */
-function unlistedFinding({ name, member, registered }: UnlistedMachine): Finding {
-  const hint = `If somebody else has added it, run \`git pull\`. Otherwise add it to the cluster file. Only if it is no longer wanted, \`ichor remove ${shellWord(name)}\` wipes it.`;
+function unlistedFinding({ name, member, registered }: UnlistedMachine, otherCluster: string | undefined): Finding {
+  const hint =
+    otherCluster !== undefined
+      ? `${name} belongs to the cluster ${otherCluster}, which has the same secrets. Manage it with the file of that cluster, or add it to this one.`
+      : `If somebody else has added it, run \`git pull\`. Otherwise add it to the cluster file. Only if it is no longer wanted, \`ichor remove ${shellWord(name)}\` wipes it.`;
   if (member !== undefined) {
     const message = `${name} is a member of etcd, but not in the file`;
     return { ...byRule('etcd-member-unnamed'), message, hint };
@@ -31,6 +40,13 @@ function unlistedFinding({ name, member, registered }: UnlistedMachine): Finding
 
   const message = `${name} is a Node of the cluster, but not in the file${registered?.ready === true ? '' : '. While it is not Ready, it counts towards `limits.maxUnavailable`, and other workers may wait for it'}`;
   return { ...byRule('node-unnamed'), message, hint };
+}
+
+/** The cluster's name on the machine, or for a worker on its control planes, if that is not the file's. */
+function otherClusterOf({ member }: UnlistedMachine, file: Cluster, observation: Observation): string | undefined {
+  const planes = member === undefined ? (observation.others ?? []) : [runningMachineOf(member, observation)];
+  const [name] = planes.flatMap((plane) => plane?.cluster ?? []);
+  return name === undefined || name === file.name ? undefined : visibleText(name);
 }
 
 function unlistedEtcdFindings({ nodes, others = [] }: Observation): readonly Finding[] {

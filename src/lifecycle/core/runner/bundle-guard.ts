@@ -3,14 +3,14 @@ import { isOutdated, outdatedSecrets, type SecretState } from '../../../observe/
 import type { Observation } from '../../../observe/facts/observation.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
 import { controlPlanes, type Cluster } from '../../../spec/model.ts';
-import { bundleRefusal, outdatedBundle, strayCas, unfinishedRotation } from '../plan/bundle.ts';
+import { bundleRefusal, outdatedBundle, sharedBundle, strayCas, unfinishedRotation } from '../plan/bundle.ts';
 import { isDisruption } from '../plan/invariants.ts';
 import type { Plan } from '../plan/plan.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Operation, RunDeps } from './operation.ts';
 
 export interface BundleGuard {
-  /** Throws if the operation relies on an outdated secret. Runs first, since other checks would misreport that as a fault of the nodes. */
+  /** Throws if the operation relies on an outdated secret, or on those of another cluster. Runs first, since other checks would misreport that as a fault of the nodes. */
   admit(observation: Observation): void;
   /** Returns the plan with the findings about the bundle first. Throws if a step relies on a secret that is outdated or in rotation. */
   review(plan: Plan, observation: Observation): Plan;
@@ -20,8 +20,12 @@ export interface BundleGuard {
 export function operationGuard({ cluster, prunes }: RunDeps, operation: Operation): BundleGuard {
   return {
     admit(observation) {
+      const shared = sharedBundle(cluster, observation);
+      if (shared !== undefined && !operation.runsWithoutSecrets) throw bundleRefusal(shared);
+
       const outdated = outdatedBundle(observation.bundle);
       if (outdated === undefined) return;
+
       const needsAll = operation.sends === 'configs' || operation.rotates !== undefined;
       if (needsAll || (lacksAccess(cluster, observation) && !operation.runsWithoutSecrets))
         throw bundleRefusal(outdated);

@@ -51,6 +51,8 @@ export interface Operation<Facts = unknown> {
    * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
    */
   completeInput?(deps: RunDeps, input: PlanInput, signal: AbortSignal): Promise<PlanInput>;
+  /** Adds the findings and consents that take further reads, before the runner adds its own. */
+  review?(deps: RunDeps, plan: Plan, signal: AbortSignal, input: PlanInput): Promise<Plan>;
   /**
    * Reads further findings for the plan, once its steps are known.
    * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.

@@ -80,6 +80,7 @@ export async function readOperation<Facts>(
   const review: Review = { deps, operation, input, signal, converges, mayRefuse, isForDrift, isPreview };
 
   let plan = bundleGuard.review(operation.plan(input, facts), observation);
+  plan = (await operation.review?.(deps, plan, signal, input)) ?? plan;
   plan = await withRunnableSteps(plan, review);
   plan = await withSafeguards(plan, review, probes);
   plan = await withLiveFindings(plan, review);
@@ -172,7 +173,8 @@ async function readPlanInput(deps: RunDeps, operation: Operation, signal: AbortS
   const first = await observe(cluster.nodes);
 
   // A converging operation admits no unlisted members: its changes wait until the file lists them.
-  const admitted = operation.converges ? [] : machinesToAdmit(cluster, operation, first);
+  const admitted =
+    operation.converges || first.bundleOwner !== undefined ? [] : machinesToAdmit(cluster, operation, first);
   deps.admit?.(admitted);
   const observation = admitted.length === 0 ? first : await observe([...cluster.nodes, ...admitted]);
   const { digest } = tools;

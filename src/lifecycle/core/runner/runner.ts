@@ -20,6 +20,7 @@ import { withChangesNamed } from './changes-made.ts';
 import { mayHaveGatheredDns, spreadDns } from './spread-dns.ts';
 import { lostWayBackHint, revertRound, withLateBreaks } from './revert-round.ts';
 import { WindDown } from './wind-down.ts';
+import { noteCall, noteRound } from './etcd-note.ts';
 
 /** Several rounds may be needed, since some facts can be read only after an earlier round has reached the machine. */
 const MAX_ROUNDS = 5;
@@ -116,7 +117,10 @@ async function nextRun(session: Session, called: Set<Step>): Promise<Run> {
   const engine = {
     ...parts,
     cluster: fleetOf(reading.input),
-    onCalled: (step: Step) => void called.add(step),
+    onCalled(step: Step) {
+      called.add(step);
+      return noteCall(parts, step);
+    },
     ...optional('deadlineHint', operation.stoppedHint),
   };
 
@@ -128,6 +132,7 @@ type RoundResult = { readonly kind: 'ended'; readonly ending: Ending } | { reado
 
 async function runRound({ operation, approval }: Session, run: Run, windDown: WindDown): Promise<RoundResult> {
   const { parts, plan, steps, progress, signal } = run;
+  await noteRound(run);
   if (plan.steps.length === 0)
     return endedWith(
       operation.idle === undefined ? await endRun(operation, run) : { exit: 0, message: operation.idle },
@@ -199,9 +204,8 @@ async function perform(operation: Operation, run: Run, preparing: readonly Step[
   if (operation.perform !== undefined) return operation.perform(run);
 
   const measurement = await operation.measure?.(run);
-  const onCalled = (step: Step): void => {
-    engine.onCalled?.(step);
-    measurement?.onCalled(step);
+  const onCalled = async (step: Step): Promise<void> => {
+    await Promise.all([engine.onCalled?.(step), measurement?.onCalled(step)]);
   };
   const outcomes = await runSteps({ ...engine, onCalled }, steps, signal);
   await measurement?.end(outcomes);

@@ -16,8 +16,10 @@ export interface UndoneChange {
 
 const MAX_TITLES = 5;
 
-/** Returns the sentence that opens the question for approval. */
-export function undoWarning({ findings }: Pick<Plan, 'findings'>): string | undefined {
+/** Returns the sentence that opens the question for approval, unless a consent states the loss. */
+export function undoWarning({ findings, consents = [] }: Pick<Plan, 'findings' | 'consents'>): string | undefined {
+  if (consents.some(({ action, subject }) => action === 'downgrade' && subject.startsWith('commit/'))) return undefined;
+
   const titles = findings.find(({ rule }) => rule === 'file-behind')?.subject;
   return titles && `You risk undoing changes that this checkout lacks: ${titles}.`;
 }

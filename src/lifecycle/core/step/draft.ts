@@ -22,6 +22,7 @@ import {
 import type { Fleet, MachineSpec } from '../../../observe/facts/machine-spec.ts';
 import { digestedForm } from '../../../observe/machine-config/digested-form.ts';
 import type { HeldEdit } from '../plan/held-edits.ts';
+import type { ListedBackup } from '../../../backup/names.ts';
 
 export interface Draft {
   readonly input: PlanInput;
@@ -202,7 +203,14 @@ export interface PlanInput {
   readonly chainSources?: readonly ChainSource[] | undefined;
   /** A boot server that shares this run's state has answered. It is read only before the disk of a network-first node is wiped. */
   readonly hasBootServer?: boolean | undefined;
+  readonly formerData?: FormerData | undefined;
 }
+
+/** The data that an empty etcd would take the place of. */
+export type FormerData =
+  | { readonly kind: 'restore'; readonly file: string }
+  | { readonly kind: 'backup'; readonly backup: ListedBackup }
+  | { readonly kind: 'unknown'; readonly why: string };
 
 export interface ChainSource {
   readonly addon: string;

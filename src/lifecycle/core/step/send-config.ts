@@ -47,6 +47,20 @@ export async function sendConfig(
   await session.applyConfiguration({ config, mode }, options);
 }
 
+/** Makes an edit that has no effect on the node to its running config, and to the one that is staged. Returns false if neither needed it. */
+export async function editBothConfigs(node: OpenNode, edit: (config: string) => string): Promise<boolean> {
+  const configs = await readActiveAndStoredConfigs(node.session, node.options);
+  if (configs === undefined) throw new IchorError('failed', `${node.name} has no active config`);
+
+  const active = configs.active.text;
+  const stored = configs.persistent?.text ?? active;
+  if (edit(active) === active && edit(stored) === stored) return false;
+
+  await sendConfig(node, edit(active), 'no-reboot');
+  if (stored !== active) await sendConfig(node, edit(stored), 'staged');
+  return true;
+}
+
 /** Throws if the node is in try mode, because sending any config, even as a dry run, would make the tried config permanent. Returns the configs that it read. */
 export async function refuseDuringTry(
   { name, session, options }: Pick<OpenNode, 'name' | 'session' | 'options'>,

@@ -13,7 +13,7 @@ import { hasKubeVip } from '../../../spec/vip.ts';
 import { readAll } from '../../../talos-api/resources/kind.ts';
 import { isInTryMode, readActiveAndStoredConfigs } from '../../../talos-api/resources/machine-config.ts';
 import { addressKind } from '../../../talos-api/resources/network.ts';
-import { deleteKubeVipPod } from '../../config/index.ts';
+import { deleteKubeVipPod } from '../../core/step/end-kube-vip.ts';
 import { whenRunning } from '../../core/step/admissions.ts';
 import { onNode, openNode, type OpenNode } from '../../core/step/change-node.ts';
 import { TRY_MS, tryConfig } from '../../core/step/send-config.ts';

@@ -11,7 +11,7 @@ import {
 import { canonicalConfig } from '../../../observe/machine-config/canonical.ts';
 import { isAtLeast, STAGES, withStage } from '../../../observe/machine-config/secret-stages.ts';
 import { readStoredMachineConfig } from '../../../talos-api/resources/machine-config.ts';
-import { endRelease, moveVipAway } from '../../config/index.ts';
+import { endRelease, moveVipAway } from '../../core/step/move-vip.ts';
 import { unknownTalosCaMessage } from '../../core/plan/bundle.ts';
 import { whenIdle } from '../../core/step/admissions.ts';
 import { onNode, type OpenNode } from '../../core/step/change-node.ts';

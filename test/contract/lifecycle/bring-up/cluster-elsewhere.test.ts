@@ -2,6 +2,7 @@
 import { describe, expect, test } from 'vitest';
 import { fileOf } from '../../../support/cluster-shape.ts';
 import { operatorWorld, type OperatorWorld } from '../../../support/example-world.ts';
+import { operations } from '../../../../src/lifecycle/subjects.ts';
 
 const SPARE = { mac: '00:23:24:00:00:03', address: '10.0.4.103' };
 
@@ -17,45 +18,89 @@ async function running(): Promise<OperatorWorld> {
 
 /** The same machines, with a file that names the third one only. */
 function onlyTheSpare(inside: OperatorWorld, cutOff: readonly string[] = []): Promise<OperatorWorld> {
-  const text = fileOf({ controlPlanes: 1, nodes: { 'cp-1': SPARE } }).replace('cp-1:', 'cp-9:');
-  return operatorWorld(text, { inside, cutOff });
+  return operatorWorld(spareFile(), { inside, cutOff });
+}
+
+function spareFile(): string {
+  return fileOf({ controlPlanes: 1, nodes: { 'cp-1': SPARE } }).replace('cp-1:', 'cp-9:');
 }
 
 describe('a cluster that runs on machines which the file does not name', () => {
-  test('gets no second etcd: a new control plane joins the one that its endpoint shows', async () => {
+  test.each([
+    ['its endpoint shows it', []],
+    ['a search meets it', ['10.0.4.100']],
+    ['only its endpoint answers', ['10.0.4.101', '10.0.4.102']],
+  ])('gets neither a second etcd nor a new member, if %s', async (_, cutOff) => {
     const before = await running();
-    const simulated = await onlyTheSpare(before);
+    const simulated = await onlyTheSpare(before, cutOff);
 
     const { plan } = await simulated.plan();
     const result = await simulated.apply();
 
-    expect(plan.steps.map(({ id }) => id)).toEqual([
-      'apply-config/cp-9',
-      'wait-configured/cp-9',
-      'join-etcd/cp-9',
-      'node-ready/cp-9',
-    ]);
+    expect(plan.findings).toContainEqual(expect.objectContaining({ rule: 'etcd-not-of-file', node: 'cp-9' }));
+    expect(plan.findings.map(({ rule }) => rule)).not.toContain('vip-taken');
+    expect(result).toMatchObject({ exit: 4, outcomes: [] });
     expect(before.births()).toBe(1);
-    expect(result).toMatchObject({
-      exit: 4,
-      message: expect.stringMatching(/^changed cp-9; cp-[12] is a member of etcd, but not in the file$/),
-    });
   });
 
-  test('nor where the endpoint shows nothing: its machines are met by a search', async () => {
+  test.each([
+    ['the same endpoint', '10.0.4.100'],
+    ['its own endpoint', '10.0.4.99'],
+  ])('is left alone by a copy of its folder with another name and %s', async (_, vip) => {
     const before = await running();
-    const simulated = await onlyTheSpare(before, ['10.0.4.100']);
+    const text = spareFile()
+      .replace(/^name: .*/m, 'name: lab')
+      .replaceAll('10.0.4.100', vip);
+    const copy = await operatorWorld(text, { inside: before });
+    const changes = before.changes();
 
-    const { plan } = await simulated.plan();
+    const results = [await copy.apply(), await copy.work({ verb: 'remove', node: 'cp-1' })];
+    const { plan, observation } = await copy.plan();
+    const { causes } = await copy.status();
 
-    expect(plan.steps.map(({ id }) => id)).toContain('join-etcd/cp-9');
-    expect(plan.findings.map(({ rule, message }) => `${rule}: ${message}`)).toEqual(
-      expect.arrayContaining([
-        'etcd-member-unnamed: cp-1 is a member of etcd, but not in the file',
-        'etcd-member-unnamed: cp-2 is a member of etcd, but not in the file',
-      ]),
+    expect(results).toMatchObject([
+      { outcomes: [], exit: 4 },
+      { outcomes: [], exit: 4 },
+    ]);
+    expect(before.changes()).toEqual(changes);
+    expect(observation.bundleOwner).toEqual({ cluster: before.cluster.name, controlPlanes: ['cp-1', 'cp-2'] });
+    expect(plan).toMatchObject({
+      steps: [],
+      findings: [{ rule: 'bundle-shared', hint: expect.stringContaining('secrets generate') }],
+    });
+    expect(causes.map(({ rule }) => rule)).toEqual(['bundle-shared']);
+
+    before.simulation.power('cp-3', 'off');
+    expect((await copy.plan()).plan.findings).toMatchObject([
+      { rule: 'bundle-shared', hint: expect.not.stringContaining('generate') },
+    ]);
+  });
+
+  test('can still be renamed', async () => {
+    const before = await running();
+    const renamed = await operatorWorld(fileOf({ controlPlanes: 3 }).replace(/^name: .*/m, 'name: lab'), {
+      inside: before,
+    });
+
+    const { plan } = await renamed.plan();
+
+    expect(plan.findings.filter(({ severity }) => severity === 'error')).toEqual([]);
+    expect(plan.steps.map(({ id }) => id)).toContain('join-etcd/cp-3');
+  });
+
+  test('keeps a member whose rebuild could not join again', async () => {
+    const before = await operatorWorld({ controlPlanes: 3 });
+    await before.apply();
+    const shorter = await operatorWorld(
+      { controlPlanes: 2 },
+      { inside: before, confirmed: ['erase:cp-2', 'skip:way-back/cp-2'] },
     );
-    expect(plan.findings.map(({ rule }) => rule)).not.toContain('vip-taken');
+
+    const result = await shorter.using((opened) =>
+      opened.run(operations.rebuild({ node: 'cp-2' }), {}, new AbortController().signal),
+    );
+
+    expect(result).toMatchObject({ exit: 4, outcomes: [] });
   });
 
   test('a control plane that was taken out of the file is an error at once, not a wait for health', async () => {

@@ -1,4 +1,4 @@
-/** Two people apply one cluster file from their own clones, in sequence. A plan warns if it would undo what its clone lacks. */
+/** Two people apply one cluster file from their own clones, in sequence. A clone needs a consent to undo what it lacks. */
 import { cpSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
@@ -7,7 +7,7 @@ import { shortCommit } from '../../../../src/base/git-history.ts';
 import { stderrColours } from '../../../../src/cli/output.ts';
 import { renderEnding } from '../../../../src/cli/terminal/run-ending.ts';
 import { getRecord, putRecord, RECORDS, removeRecord } from '../../../../src/kubernetes/records.ts';
-import { approvalWarning } from '../../../../src/lifecycle/core/index.ts';
+import { consentToken } from '../../../../src/lifecycle/core/index.ts';
 import { operations } from '../../../../src/lifecycle/subjects.ts';
 import { CommandFolder, silentContext } from '../../../support/cli-in-process.ts';
 import { FILE, line } from '../../../support/edited-cluster.ts';
@@ -60,12 +60,16 @@ const REWRITES: readonly (readonly [string, string, (value: string) => unknown])
 
 describe('two clones of one cluster file', { timeout: 300_000 }, () => {
   let inside: OperatorWorld | undefined;
-  const command = async ({ folder: cwd }: { readonly folder: string }): Promise<OperatorWorld> => {
+  const command = async (
+    { folder: cwd }: { readonly folder: string },
+    confirmed: readonly string[] = [],
+  ): Promise<OperatorWorld> => {
     const read = (name: string): string => readFileSync(join(cwd, name), 'utf8');
     const world = await operatorWorld(
       { text: read('cluster.yaml'), files: { 'tuning.yaml': read('tuning.yaml') } },
       {
         ...(inside && { inside }),
+        confirmed,
         computer: cwd === bob.folder ? 'bob' : 'anna',
         gitHistory: gitHistories({ cwd, env: { PATH: process.env['PATH'] } }),
       },
@@ -74,7 +78,26 @@ describe('two clones of one cluster file', { timeout: 300_000 }, () => {
 
     return world;
   };
-  const apply = async (clone: GitRepository) => expect(await (await command(clone)).apply()).toMatchObject({ exit: 0 });
+  const goingBack = (clone: GitRepository) => [
+    `downgrade:commit/${shortCommit(clone.git('rev-list', '-1', 'HEAD', '--', '*.yaml').trim())}`,
+  ];
+  const apply = async (clone: GitRepository, confirmed?: readonly string[]) =>
+    expect(await (await command(clone, confirmed)).apply()).toMatchObject({ exit: 0 });
+  const consents = async (clone: GitRepository) =>
+    ((await (await command(clone)).plan()).plan.consents ?? []).map(consentToken);
+  let clones = 0;
+  const shallowClone = (revision: string) => {
+    bob.git('branch', '--force', 'job', revision);
+    const clone = new GitRepository(
+      folder.path(`job-${(clones += 1)}`),
+      '--depth=1',
+      '--branch=job',
+      `file://${bob.folder}`,
+    );
+    clone.clock = tick;
+
+    return clone;
+  };
   const warnings = async (clone: { readonly folder: string }, operation = operations.apply()) => {
     const { plan } = await (await command(clone)).using((opened) => opened.preview(operation, signal));
     return plan.findings.filter(({ rule }) => rule === 'file-behind').map(({ message, hint }) => `${message}. ${hint}`);
@@ -98,6 +121,12 @@ describe('two clones of one cluster file', { timeout: 300_000 }, () => {
     );
 
     expect(await warnings(anna)).toEqual([warning]);
+    expect(await (await command(anna)).apply()).toMatchObject({
+      exit: 4,
+      outcomes: [],
+      error: { tokens: goingBack(anna) },
+    });
+
     anna.git('fetch', '--quiet');
     expect(await warnings(anna, operations.rebuildAll())).toEqual([warning]);
   });
@@ -111,7 +140,7 @@ describe('two clones of one cluster file', { timeout: 300_000 }, () => {
     anna.git('reset', '--quiet', '--hard', 'origin/main');
   });
 
-  test('neither a shallow clone nor a folder without a repository gets a warning', async () => {
+  test('neither a new commit in a shallow clone nor a folder without a repository gets a warning', async () => {
     const shallow = new GitRepository(folder.path('shallow'), '--depth=1', `file://${bob.folder}`);
     shallow.commit(swappiness('10'));
     expect(await warnings(shallow)).toEqual([]);
@@ -180,21 +209,21 @@ describe('two clones of one cluster file', { timeout: 300_000 }, () => {
   test('a later run on a setting ends the warning about a commit that was never pushed', async () => {
     await apply(bob);
     anna.commit(swappiness('47'));
-    await apply(anna);
+    await apply(anna, goingBack(anna));
     expect(await warnings(bob)).toEqual([expect.stringContaining('would undo what anna')]);
 
     bob.commit(swappiness('48'));
-    await apply(bob);
+    await apply(bob, goingBack(bob));
     bob.commit(swappiness('50'));
 
     expect(await warnings(bob)).toEqual([]);
     catchUp();
   });
 
-  test('a stale run names what it undoes in its question and its last line, whose advice brings it back', async () => {
+  test('a stale run names what it undoes in its last line, whose advice brings it back', async () => {
     const colours = stderrColours(silentContext(anna.folder).context);
     const lastLine = async () => {
-      const result = await (await command(anna)).apply();
+      const result = await (await command(anna, goingBack(anna))).apply();
       expect(result.exit).toBe(0);
       return renderEnding(result, { colours }).split('\n').at(-1);
     };
@@ -203,7 +232,6 @@ describe('two clones of one cluster file', { timeout: 300_000 }, () => {
     await apply(bob);
     anna.commit({ 'cluster.yaml': `# Our cluster\n${CLUSTER}` });
 
-    expect(approvalWarning((await (await command(anna)).plan()).plan)).toContain('vm.swappiness');
     expect(await lastLine()).toMatch(
       new RegExp(`^This run undid what bob applied from commit ${commit}: .*vm.swappiness.*git pull.*ichor apply`),
     );
@@ -213,6 +241,43 @@ describe('two clones of one cluster file', { timeout: 300_000 }, () => {
     expect(await lastLine()).not.toContain('This run');
     expect((await (await command(bob)).plan()).plan.steps).toEqual([]);
     catchUp();
+  });
+
+  test('a shallow clone is older by the record or by its time, and is only warned where neither tells', async () => {
+    const unapplied = bob.commit(swappiness('70'));
+    // The clock of this commit is ahead, so only the record shows that it came first.
+    seconds += 3600;
+    const ahead = bob.commit(swappiness('71'));
+    await apply(shallowClone(ahead));
+    seconds -= 3600;
+    bob.clock = () => seconds + 60;
+    const simultaneous = bob.commit(swappiness('72'));
+    const newest = bob.commit(swappiness('73'));
+    bob.clock = tick;
+    seconds += 7200;
+    const first = shallowClone(newest);
+    await apply(first, goingBack(first));
+
+    for (const older of [unapplied, ahead].map(shallowClone)) expect(await consents(older)).toEqual(goingBack(older));
+    expect(await consents(shallowClone(simultaneous))).toEqual([]);
+    expect(await warnings(shallowClone(simultaneous))).toHaveLength(1);
+
+    const edited = shallowClone(newest);
+    edited.write(swappiness('71'));
+    expect([await consents(edited), await warnings(edited)]).toEqual([[], []]);
+
+    bob.git('revert', '--no-edit', 'HEAD');
+    await apply(shallowClone('HEAD'));
+  });
+
+  test('after a shallow clone has gone back on purpose, the newer commit needs no consent', async () => {
+    const commits = ['80', '81'].map((value) => bob.commit(swappiness(value)));
+    const job = shallowClone(commits[0] ?? '');
+    await apply(job);
+    await apply(shallowClone('HEAD'));
+    await apply(job, goingBack(job));
+
+    await apply(shallowClone('HEAD'));
   });
 
   test('an older Kubernetes version is recognised, although no step is planned for it', async () => {

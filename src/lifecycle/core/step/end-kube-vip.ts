@@ -1,8 +1,8 @@
 /** Makes kube-vip release the VIP by deleting its pod. The pod releases the Lease as it stops, and the DaemonSet creates a new pod. */
-import { IchorError } from '../../base/errors.ts';
-import { map, objects, text } from '../../kubernetes/objects.ts';
-import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
-import { NOTHING_CHANGED } from '../../base/no-change.ts';
+import { IchorError } from '../../../base/errors.ts';
+import { map, objects, text } from '../../../kubernetes/objects.ts';
+import type { KubernetesSession, LiveObject } from '../../../kubernetes/port.ts';
+import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 export async function deleteKubeVipPod({ objects: server }: KubernetesSession, node: string, signal: AbortSignal) {
   const place = { apiVersion: 'v1', plural: 'pods', namespace: 'kube-system' };
