@@ -10,7 +10,8 @@ import { atRunningVersion, featureRecipe } from './feature-recipe.ts';
 import type { GitChart } from './git/held-chart.ts';
 import { fluxRecipe } from './flux.ts';
 import { podImages } from './pod-images.ts';
-import type { Recipe, RecipeProof } from './recipe.ts';
+import type { Recipe, RecipeProof, SecretRecipe } from './recipe.ts';
+import { unnamedKeys } from './secrets.ts';
 import type { RunningAddon } from '../kubernetes/addons/observe.ts';
 import { chainRecipes } from './chain/recipes.ts';
 import { withPortablePaths } from './portable-paths.ts';
@@ -116,7 +117,16 @@ export function migratedDigest(
 
 function literalText(recipe: Recipe): string {
   const { product, version, digestedSource: source = recipe.source, contents, objects, secrets, item } = recipe;
-  return JSON.stringify({ product, version, source, contents, objects, secrets, inGit: item?.inGit });
+  const digested = secrets?.map(digestedSecret);
+
+  return JSON.stringify({ product, version, source, contents, objects, secrets: digested, inGit: item?.inGit });
+}
+
+/** Recorded digests have an unnamed key as the variable of that name. */
+function digestedSecret(secret: SecretRecipe): SecretRecipe {
+  const variables = unnamedKeys(secret).map((key) => [key, { env: key }]);
+
+  return variables.length === 0 ? secret : { ...secret, data: { ...secret.data, ...Object.fromEntries(variables) } };
 }
 
 /** The digests, keyed by add-on name. */

@@ -46,7 +46,7 @@ export async function secretToApply(
   const present = texts(live ?? {}, 'data');
   const text = { ...secret.text, ...secret.fromEnvironment?.(sources.env ?? {}) };
   const content = await contentOf({ ...secret, text }, (reference) => sources.secret(reference));
-  const data = { ...content.data };
+  const data = { ...content.data, ...keptValues(secret, present, sources) };
 
   for (const [key, error] of content.unread) {
     if (present[key] === undefined) throw error;
@@ -55,6 +55,33 @@ export async function secretToApply(
 
   for (const key of secret.passwords) data[key] = present[key] ?? toBase64(sources.password());
   return secretManifest(secret, data);
+}
+
+/** The keys that the add-on needs, and for which the cluster file names no value. */
+export function unnamedKeys({ data = {} }: SecretRecipe): readonly string[] {
+  return Object.keys(data).filter((key) => data[key] === undefined);
+}
+
+/** Unnamed keys keep their live values, and so does the store that they belong to. A simulation gets samples. */
+function keptValues(
+  secret: SecretRecipe,
+  present: SecretContent['data'],
+  sources: AddonSources,
+): SecretContent['data'] {
+  const unnamed = unnamedKeys(secret);
+  if (unnamed.length === 0) return {};
+
+  const lacking = unnamed.filter((key) => present[key] === undefined);
+  if (lacking.length > 0 && sources.isSimulated !== true)
+    throw new IchorError(
+      'secret-unavailable',
+      `Secret ${secret.namespace}/${secret.name} lacks ${lacking.join(' and ')}, and the cluster file names no value`,
+      { hint: 'Set `backup.s3.accessKeyId` and `backup.s3.secretAccessKey`.' },
+    );
+
+  const kept = Object.entries(present).filter(([key]) => secret.data?.[key] === undefined);
+
+  return Object.fromEntries([...lacking.map((key) => [key, toBase64('sample')]), ...kept]);
 }
 
 /** True if the two base64 values of a Secret's key differ only in what was saved along with a password, such as a line break. */
@@ -80,6 +107,8 @@ async function contentOf(secret: SecretRecipe, resolve: Resolve): Promise<Secret
   const unread = new Map<string, IchorError>();
 
   for (const key of Object.keys({ ...references, ...data })) {
+    if (unnamedKeys(secret).includes(key)) continue;
+
     try {
       const value = await (references[key] ? resolve(references[key]) : withSecrets(data[key], file, resolve));
       values[key] = typeof value === 'string' ? value : JSON.stringify(value);

@@ -4,7 +4,7 @@ import type { SnapshotOccasion } from '../store/snapshots.ts';
 import { removeBackup } from './missing-key.ts';
 import { backupsIn, timeForName } from './names.ts';
 import type { BackupPlace } from './places/port.ts';
-import { openBackupWriter, type BackupSettings, type TakenBackup } from './write-backup.ts';
+import { openBackupWriter, writeVerified, type BackupSettings, type TakenBackup } from './write-backup.ts';
 
 const COPIES_TO_KEEP = 3;
 /** Matches the file names that may be pruned. `.db` is for earlier Ichor versions, which saved a bare snapshot. */
@@ -22,6 +22,12 @@ export async function saveAutomaticCopy(
   const name = basename(taken.location);
   if (PRUNABLE_NAME.test(name) && taken.manifest.missingKey === undefined) await pruneCopies(settings.place, name);
   return taken;
+}
+
+/** Copies a saved backup to another place, reads it back, and prunes the older copies there. */
+export async function copyAutomaticCopy(name: string, from: BackupPlace, to: BackupPlace): Promise<void> {
+  await writeVerified(to, { name }, from.read(name));
+  await pruneCopies(to, name);
 }
 
 function suffixFor({ isBeforeRecovery, isBeforeWipe, isResumed }: SnapshotOccasion): string {

@@ -46,23 +46,42 @@ export async function openBackupWriter(settings: BackupSettings): Promise<Backup
         if (made.missingKey !== undefined) await markMissingKey(place, name, made.missingKey);
       },
     });
-    const sent = new StreamHasher();
-    const stored = new StreamHasher();
-    await place.write(name, sent.through(recipients.length === 0 ? tar : await encryptAgeStream(tar, recipients)));
+    const file = {
+      name,
+      get isMissingKey() {
+        return manifest?.missingKey !== undefined;
+      },
+    };
+    const chunks = recipients.length === 0 ? tar : await encryptAgeStream(tar, recipients);
+    const sizeBytes = await writeVerified(place, file, chunks, signal);
     if (manifest === undefined) throw new IchorError('internal', 'the backup has no manifest');
 
-    for await (const _ of stored.through(place.read(name))) signal.throwIfAborted();
-    if (stored.digest() === sent.digest()) return { location, sizeBytes: sent.sizeBytes, recipients, manifest };
-
-    const isDeleted = await removeBackup(place, { name, isMissingKey: manifest.missingKey !== undefined });
-    throw new IchorError(
-      'failed',
-      `${location} failed verification: the data read back differs from the data written`,
-      {
-        hint: `${isDeleted ? 'The damaged backup was deleted' : 'The damaged backup is locked and cannot be deleted'}. Check that storage, or choose another backup destination.`,
-      },
-    );
+    return { location, sizeBytes, recipients, manifest };
   };
+}
+
+/** Resolves with the size once the stored file has been read back. A file that differs is deleted. */
+export async function writeVerified(
+  place: BackupPlace,
+  file: Parameters<typeof removeBackup>[1],
+  chunks: AsyncIterable<Uint8Array>,
+  signal?: AbortSignal,
+): Promise<number> {
+  const sent = new StreamHasher();
+  const stored = new StreamHasher();
+  await place.write(file.name, sent.through(chunks));
+
+  for await (const _ of stored.through(place.read(file.name))) signal?.throwIfAborted();
+  if (stored.digest() === sent.digest()) return sent.sizeBytes;
+
+  const isDeleted = await removeBackup(place, file);
+  throw new IchorError(
+    'failed',
+    `${place.locate(file.name)} failed verification: the data read back differs from the data written`,
+    {
+      hint: `${isDeleted ? 'The damaged backup was deleted' : 'The damaged backup is locked and cannot be deleted'}. Check that storage, or choose another backup destination.`,
+    },
+  );
 }
 
 async function chooseName({ place, now, nameAt }: BackupSettings) {

@@ -4,7 +4,10 @@ import { IchorError } from '../base/errors.ts';
 /** Returns undefined if the text is not an S3 address. The prefix has no leading or trailing slashes, and may be empty. */
 export function parseS3Address(text: string): { readonly bucket: string; readonly prefix: string } | undefined {
   const [, bucket, prefix = ''] = /^s3:\/\/([^/\s]+)(?:\/+(.*?)\/*)?$/.exec(text) ?? [];
-  return bucket === undefined ? undefined : { bucket, prefix };
+  // A URL loses such a segment, but a listing's prefix would not.
+  const segments = prefix.split('/').filter((segment) => segment !== '.');
+
+  return bucket === undefined ? undefined : { bucket, prefix: segments.join('/') };
 }
 
 export interface S3Store {

@@ -89,7 +89,7 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     'Safe once the current bundle is committed and pushed.',
   ],
   'STATE/snapshots/CLUSTER/': [
-    'The backups that Ichor takes before upgrades, restores, recoveries and wipes. All other backups also go here unless `backup.to` is set. Backups are encrypted if the secrets bundle is encrypted or `backup.recipients` is set.',
+    'The backups that Ichor takes before upgrades, restores, recoveries and wipes. An encrypted backup from before an upgrade is copied to `backup.to`. All other backups go here unless `backup.to` is set. Backups are encrypted if the secrets bundle is encrypted or `backup.recipients` is set.',
     'You lose these backups, which may be the only copy.',
   ],
   'CACHE/images/': ['Downloaded ISOs, kernels and other boot assets.', 'Ichor downloads them again.'],

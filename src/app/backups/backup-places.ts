@@ -1,4 +1,5 @@
 /** Locates a cluster's backups: the destination that a flag or the cluster file names, and the local state folder. */
+import { existsSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, resolve } from 'node:path';
 import { backupsIn, newestFirst, type ListedBackup } from '../../backup/names.ts';
 import { createFolderPlace } from '../../backup/places/folder.ts';
@@ -7,6 +8,7 @@ import { IchorError } from '../../base/errors.ts';
 import { describeFileError } from '../../base/file-trouble.ts';
 import { timeoutSignal } from '../../base/system.ts';
 import { readTextFile } from '../../base/text-file.ts';
+import { asFolderLocation, backupLocationProblem } from '../../catalog/backup-location.ts';
 import { parseS3Address, resolveS3Store } from '../../catalog/s3-address.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { parseSecretReference } from '../../spec/secret-reference.ts';
@@ -17,8 +19,7 @@ import { resolverOf } from '../credentials/references.ts';
 import type { Fetch } from '../../images/http.ts';
 import { resolveCredential } from '../../secrets/reference.ts';
 
-type BackupEnvironment = Pick<Environment, 'stateFolder' | 'volume' | 'simulated' | 'isStateLostWithPod'> &
-  Partial<Pick<Environment, 'store'>>;
+type BackupEnvironment = Pick<Environment, 'stateFolder' | 'volume' | 'simulated' | 'isStateLostWithPod'>;
 
 /** Lists all backups, newest first, including the automatic copies from before upgrades and recoveries. Rejects if a location cannot be listed. */
 export async function listBackups(
@@ -27,8 +28,8 @@ export async function listBackups(
   environment: BackupEnvironment,
 ): Promise<readonly ListedBackup[]> {
   const named = new Set([defaultBackupLocation(cluster, environment), localFolder(cluster, environment)]);
-  const ofPods = environment.store?.isShared === true ? podCopyLocation(cluster, environment) : undefined;
-  if (ofPods !== undefined) named.add(ofPods);
+  const ofRuns = copyLocation(cluster, environment);
+  if (ofRuns !== undefined) named.add(ofRuns);
   const lists = [...named].map(async (name) => backupsIn(await openPlace(host, name, cluster), cluster.name));
   return (await Promise.all(lists)).flat().toSorted(newestFirst);
 }
@@ -75,11 +76,20 @@ export function durableBackupLocation(cluster: Cluster, environment: BackupEnvir
   return named;
 }
 
-/** Where Ichor stores automatic etcd copies when it runs in a pod. A relative folder is not used, because it would be inside the pod. */
-function podCopyLocation(cluster: Cluster, { simulated }: BackupEnvironment): string | undefined {
+/** The place below `backup.to` for automatic etcd copies. Undefined without that key, and for simulated machines. */
+export function copyLocation(cluster: Cluster, { simulated }: BackupEnvironment): string | undefined {
   const to = simulated === undefined ? cluster.backup?.to : undefined;
-  if (to === undefined || (parseS3Address(to) === undefined && !isAbsolute(to))) return undefined;
-  return `${to.replace(/\/+$/, '')}/snapshots/${toPathSegment(cluster.name)}`;
+  return to === undefined ? undefined : copiesBelow(to, cluster);
+}
+
+export function copiesBelow(location: string, { name }: Cluster): string {
+  return `${location.replace(/\/+$/, '')}/snapshots/${toPathSegment(name)}`;
+}
+
+/** A pod does not use a relative folder, because that would be inside the pod. */
+function podCopyLocation(cluster: Cluster, environment: BackupEnvironment): string | undefined {
+  const named = copyLocation(cluster, environment);
+  return named !== undefined && (parseS3Address(named) !== undefined || isAbsolute(named)) ? named : undefined;
 }
 
 /** The error for a backup that would be lost with the pod. The fix is in the message, not a hint, because steps quote the message. */
@@ -97,17 +107,23 @@ export async function openLocation(
   cluster: Cluster | undefined,
 ): Promise<{ readonly place: BackupPlace; readonly name: string }> {
   const folder = parseS3Address(location)?.prefix === '' ? location : dirname(location);
-  return { place: await openPlace(host, folder, cluster), name: basename(location) };
+  const isLocalFile = existsSync(resolve(host.cwd, location));
+
+  return {
+    place: await openPlace(host, isLocalFile ? asFolderLocation(folder) : folder, cluster),
+    name: basename(location),
+  };
 }
 
 export async function openPlace(host: Host, named: string, cluster: Cluster | undefined): Promise<BackupPlace> {
-  const address = parseS3Address(named);
-  if (address === undefined) {
-    if (!/^\w+:\/\//.test(named)) return createFolderPlace(resolve(host.cwd, named), named);
-    throw new IchorError('invalid-input', `${named} is not a valid backup location`, {
-      hint: 'Specify a folder, or s3://BUCKET/PREFIX. Set the S3 endpoint in `backup.s3.endpoint` or AWS_ENDPOINT_URL.',
+  const problem = backupLocationProblem(named);
+  if (problem !== undefined)
+    throw new IchorError('invalid-input', `${named} is not a valid backup location: ${problem}`, {
+      hint: 'For a folder of this name, write ./ before it. Without a cluster file, set the S3 endpoint in AWS_ENDPOINT_URL.',
     });
-  }
+
+  const address = parseS3Address(named);
+  if (address === undefined) return createFolderPlace(resolve(host.cwd, named), named);
 
   const { endpoint, region } = resolveS3Store(cluster?.backup?.s3, host.env);
   const accessKeyId = await resolveS3Credential(host, cluster, 'accessKeyId');

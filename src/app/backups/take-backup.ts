@@ -16,10 +16,11 @@ import type { Host } from '../environment/host.ts';
 import type { Environment } from '../environment/environment.ts';
 import { openAccess, type At } from '../nodes/access.ts';
 import { findMissingKey, openIncludedBundle } from './backup-keys.ts';
-import { durableBackupLocation, openPlace, openPlaceForCopies } from './backup-places.ts';
+import { copyLocation, durableBackupLocation, openPlace, openPlaceForCopies } from './backup-places.ts';
 import { collectProject } from './backup-project.ts';
 import { rememberPlace } from './last-place.ts';
 import { openPlaceOffCluster } from './off-cluster.ts';
+import { saveSecondCopy } from './second-copy.ts';
 
 export interface BackupRequest {
   /** A folder or `s3://BUCKET/PREFIX`. Defaults to `backup.to`. */
@@ -106,7 +107,14 @@ export async function takeAutomaticCopy(
   const place = await open(host, cluster, environment, isEncrypted);
   const settings = await collectSettings(host, subject, isEncrypted && !isThrowaway);
   const { location, manifest } = await saveAutomaticCopy(snapshot, occasion, { ...settings, place, recipients });
-  if (manifest.missingKey === undefined) return location;
+  if (manifest.missingKey === undefined) {
+    const to = copyLocation(cluster, environment);
+    const isRoutine = occasion.isBeforeRecovery !== true && occasion.isBeforeWipe !== true;
+    if (to !== undefined && isEncrypted && isRoutine && !isThrowaway)
+      await saveSecondCopy(host, cluster, { from: place, saved: location, to });
+
+    return location;
+  }
 
   const error = new MissingKeyError(location, cluster.secrets, manifest.missingKey);
   if (occasion.isBeforeRecovery !== true) throw error;

@@ -38,7 +38,10 @@ export interface FeatureChart {
 
 export interface FeatureSecretObject {
   readonly name: string;
-  /** Options as written in the cluster file. References are resolved when the Secret is applied. Maps and lists become JSON. */
+  /**
+   * Options as written in the cluster file. References are resolved when the Secret is applied. Maps and lists become JSON. A key whose
+   * value is undefined keeps what the cluster has.
+   */
   readonly data: FeatureDocument;
   /** Further values, read from the environment when the Secret is applied. They are not part of the digest, so all computers get the same plan. */
   readonly fromEnvironment?: (env: Readonly<Record<string, string | undefined>>) => Readonly<Record<string, string>>;

@@ -133,11 +133,7 @@ function recipientOf(backup: BackupSpec | undefined, version = LAST_RELEASE): st
 function addonOf(use: FeatureUse): FeatureAddon {
   const namespace = namespaceOf(use);
   const version = addonInstallOptions(use.options)?.version ?? LAST_RELEASE;
-  const {
-    ca,
-    accessKeyId = { env: 'AWS_ACCESS_KEY_ID' },
-    secretAccessKey = { env: 'AWS_SECRET_ACCESS_KEY' },
-  } = use.cluster.backup?.s3 ?? {};
+  const { ca, accessKeyId, secretAccessKey } = use.cluster.backup?.s3 ?? {};
   const pod = { metadata: { labels: LABELS }, spec: backupPodSpec(use, version) };
 
   return {

@@ -1,5 +1,6 @@
 /** Backs up local-path's PVCs with restic, by one CronJob for each node. The bucket and its keys come from `backup` in the cluster file. */
 import { createHash } from 'node:crypto';
+import { posix } from 'node:path';
 import { byRule } from '../../reference/rules/rules.ts';
 import { parseS3Address, resolveS3Store } from '../s3-address.ts';
 import { addonInstallOptions, type FeatureAddon } from './addon.ts';
@@ -51,9 +52,14 @@ export const VOLUME_BACKUP: FeatureDefinition = {
   source: 'https://restic.readthedocs.io',
 };
 
-/** The restic repository of a cluster, as an address below `backup.to`. */
+/** The restic repository of a cluster, as an address below `backup.to`. Empty and `.` segments are dropped, as restic does. */
 export function volumeRepositoryOf(cluster: string, backupTo: string): string {
-  return `${backupTo.replace(/\/+$/, '')}/volumes/${cluster}`;
+  return `s3://${posix.join(backupTo.replace('s3://', ''), 'volumes', cluster)}`;
+}
+
+/** restic reads the repository as a URL, and the kubelet expands `$(NAME)` and `$$` before that. */
+function resticPathOf(repository: string): string {
+  return repository.replace('s3://', '').replaceAll(/[%#?]|\$(?=[($])/g, encodeURIComponent);
 }
 
 /** A CronJob's name has at most 52 characters. */
@@ -102,11 +108,7 @@ function addonOf(uses: readonly [FeatureUse, ...FeatureUse[]]): FeatureAddon {
   const version = addonInstallOptions(options)?.version ?? RESTIC_VERSION;
   const served = uses.filter(({ node }) => node.optionsOf?.('local-path') !== undefined);
   const [first = uses[0]] = served;
-  const {
-    ca,
-    accessKeyId = { env: 'AWS_ACCESS_KEY_ID' },
-    secretAccessKey = { env: 'AWS_SECRET_ACCESS_KEY' },
-  } = cluster.backup?.s3 ?? {};
+  const { ca, accessKeyId, secretAccessKey } = cluster.backup?.s3 ?? {};
 
   const keys = {
     name: secret,
@@ -220,7 +222,7 @@ function variablesOf({ cluster, node, options }: FeatureUse, { task, isFirst }: 
     NODE: node.name,
     VOLUME: localPathFolder(node.optionsOf?.('local-path') ?? {}),
     REPORT: '/dev/termination-log',
-    S3_PATH: volumeRepositoryOf(cluster.name, to).replace('s3://', '').replaceAll(/\/+/g, '/'),
+    S3_PATH: resticPathOf(volumeRepositoryOf(cluster.name, to)),
     // Settings that come from the environment instead of the cluster file are in the Secret.
     ...(s3?.endpoint !== undefined && { S3_ENDPOINT: s3.endpoint }),
     ...(s3?.region !== undefined && { AWS_DEFAULT_REGION: s3.region }),

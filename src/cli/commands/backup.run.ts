@@ -1,12 +1,18 @@
 /** The code of `ichor backup`. */
 import { findMissingKeyInBackup } from '../../app/backups/backup-keys.ts';
-import { listBackups, localFolder, openPlace, defaultBackupLocation } from '../../app/backups/backup-places.ts';
+import {
+  copiesBelow,
+  listBackups,
+  localFolder,
+  openPlace,
+  defaultBackupLocation,
+} from '../../app/backups/backup-places.ts';
 import { pruneBackups } from '../../app/backups/prune-backups.ts';
 import { takeBackup } from '../../app/backups/take-backup.ts';
 import { openVolumeBackups } from '../../app/backups/volume-backups.ts';
 import { requireIntactDatabase } from '../../backup/database-file.ts';
 import { missingKeyText } from '../../backup/missing-key.ts';
-import { backupsIn } from '../../backup/names.ts';
+import { backupsIn, newestFirst } from '../../backup/names.ts';
 import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
 import { requireCluster } from '../cluster-file.ts';
@@ -48,7 +54,9 @@ export async function runList(this: IchorContext, flags: ListFlags): Promise<voi
   const environment = openEnvironment(this, flags);
   const from = async (named: string) => {
     const cluster = await clusterIfThere(this, flags.file);
-    return backupsIn(await openPlace(this, named, cluster), cluster?.name);
+    const places = cluster === undefined ? [named] : [named, copiesBelow(named, cluster)];
+    const lists = places.map(async (place) => backupsIn(await openPlace(this, place, cluster), cluster?.name));
+    return (await Promise.all(lists)).flat().toSorted(newestFirst);
   };
   const cluster = flags.from === undefined ? await requireCluster(this, flags.file) : undefined;
   const backups = await (cluster === undefined ? from(flags.from ?? '') : listBackups(this, cluster, environment));

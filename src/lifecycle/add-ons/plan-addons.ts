@@ -37,6 +37,7 @@ import { restartAddon } from './steps/restart-addon.ts';
 import { planAddonTest, isHeldBack } from './steps/try-addon.ts';
 import { chainFindings } from './chain-findings.ts';
 import { gitOpsToolOf, leavesCniToUser } from '../../spec/bootstrap/roles.ts';
+import { unnamedKeyFindings } from './unnamed-keys.ts';
 import { releaseNameFindings } from './argocd-release.ts';
 
 export function planAddons(draft: Draft): readonly Finding[] {
@@ -80,6 +81,7 @@ function planAddon(draft: Draft, recipe: Recipe): readonly Finding[] {
   const update = planUpdate(draft, recipe, wanted, state);
   const findings = [
     ...unresolvedAddonFindings(wanted, state),
+    ...unnamedKeyFindings(recipe, state, draft.input),
     ...releaseNameFindings(recipe, wanted, observation),
     ...update.findings,
   ].map((one) => findingAt(cluster, one, path));

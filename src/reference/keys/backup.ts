@@ -33,8 +33,18 @@ export const BACKUP_KEYS: KeyEntries = {
     's3-ca.pem',
     'none',
   ],
-  'backup.s3.accessKeyId': ['The access key id.', '$AWS_ACCESS_KEY_ID', '{ env: S3_KEY_ID }', 'none'],
-  'backup.s3.secretAccessKey': ['The secret access key.', '$AWS_SECRET_ACCESS_KEY', '{ env: S3_SECRET }', 'none'],
+  'backup.s3.accessKeyId': [
+    'The access key id. A backup job in the cluster needs it in the file.',
+    '$AWS_ACCESS_KEY_ID',
+    '{ env: S3_KEY_ID }',
+    'none',
+  ],
+  'backup.s3.secretAccessKey': [
+    'The secret access key. A backup job in the cluster needs it in the file.',
+    '$AWS_SECRET_ACCESS_KEY',
+    '{ env: S3_SECRET }',
+    'none',
+  ],
   'backup.recipients': [
     'Additional age public keys that can decrypt backups, besides those of the secrets bundle.',
     'none',

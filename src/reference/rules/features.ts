@@ -19,6 +19,12 @@ export const FEATURE_RULES = {
     'Use an endpoint that pods reach, or a later build of talos-backup.',
     'advice',
   ],
+  'backup-keys-unnamed': [
+    'error or warning',
+    "A backup job needs the bucket's keys, and the file does not name them. It is a warning if the cluster already has keys, which it keeps.",
+    'Set `backup.s3.accessKeyId` and `backup.s3.secretAccessKey` to a key for that bucket alone.',
+    'in-plan',
+  ],
   'feature-install': [
     'error',
     'This feature has no add-on, or Ichor cannot install its add-on.',

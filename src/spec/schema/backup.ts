@@ -1,5 +1,6 @@
 /** The `backup` key: where backups go, how many are kept, and the maximum age of the latest backup. */
 import * as z from 'zod';
+import { backupLocationProblem } from '../../catalog/backup-location.ts';
 import { secretReference } from './scalars.ts';
 
 const PLACE = 'expected a folder, or s3://BUCKET/PREFIX';
@@ -12,7 +13,10 @@ const count = z.int('expected a whole number').min(1, 'at least 1').optional();
 export const backup = z.strictObject({
   to: z
     .string(PLACE)
-    .regex(/^(?:s3:\/\/[^/\s]+(?:\/.*)?|(?!\w+:\/\/).+)$/, PLACE)
+    .superRefine((text, context) => {
+      const message = backupLocationProblem(text);
+      if (message !== undefined) context.addIssue({ code: 'custom', message });
+    })
     .optional(),
   s3: z
     .strictObject({

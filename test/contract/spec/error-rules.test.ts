@@ -19,7 +19,7 @@ const NOT_OF_CHECK = {
     'hardware-architecture',
     'secureboot-grub',
   ],
-  plan: ['no-identity', 'talos-known-bad'],
+  plan: ['backup-keys-unnamed', 'no-identity', 'talos-known-bad'],
 };
 
 test('every rule about the file that can be an error has a row', () => {

@@ -188,6 +188,7 @@ async function readPlanInput(deps: RunDeps, operation: Operation, signal: AbortS
     digest,
     confirmed: consents.words,
     hasNewSecrets: deps.hasNewSecrets,
+    isSimulated: tools.addons?.sources.isSimulated,
     reviewedSteps: deps.reviewedSteps,
     reviewedSends: deps.reviewedSends,
     isUnattended: operation.isUnattended,

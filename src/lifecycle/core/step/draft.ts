@@ -189,6 +189,8 @@ export interface PlanInput {
   readonly confirmed?: Confirmed;
   /** This is true if the secrets were generated for this run, so no machine can have been in this cluster before. */
   readonly hasNewSecrets?: boolean | undefined;
+  /** Add-ons get samples in place of secrets. */
+  readonly isSimulated?: boolean | undefined;
   /** These are the step ids of the saved plan that this run applies. */
   readonly reviewedSteps?: ReadonlySet<string> | undefined;
   /** These are the digests of the settings that each step of that plan sends. */
