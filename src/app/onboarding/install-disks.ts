@@ -62,8 +62,12 @@ export function usedDisksFor({
  * The disk to propose, if there is one. A USB drive is never proposed: it may be a boot medium that Talos does not recognize. Nor is a disk
  * that looks empty in a used machine: it may hold a format that Talos does not know, and `apply` would ask for no consent.
  */
-export function proposedDisk(machine: Survey, used: UsedDisks): DiskOption | undefined {
-  const options = diskOptions(machine);
+export function proposedDisk(
+  machine: Survey,
+  used: UsedDisks,
+  isAllowed: (disk: ObservedDisk) => boolean = () => true,
+): DiskOption | undefined {
+  const options = diskOptions(machine).filter(({ disk }) => isAllowed(disk));
   if (machine.systemDisk !== undefined) return options[0];
 
   const internal = options.filter(({ disk }) => disk.transport !== 'usb');

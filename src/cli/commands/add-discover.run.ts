@@ -1,18 +1,23 @@
 /** Implements `ichor add` for a machine in maintenance mode. */
 import { resolve } from 'node:path';
 import { findMachines, isAddressInUse, startOverHint, type FoundMachines } from '../../app/onboarding/find-machines.ts';
+import { diskForInherited, replacingSelector } from '../../app/onboarding/inherited-disk.ts';
 import { noDiskMessage, proposedDisk, usedDisksFor } from '../../app/onboarding/install-disks.ts';
 import { nodeComments, nodeFields } from '../../app/onboarding/proposal-file.ts';
 import { lacksDisk, proposeNode, type NodeProposal } from '../../app/onboarding/proposal.ts';
 import { IchorError } from '../../base/errors.ts';
 import { optional, type Fields } from '../../base/record.ts';
 import { readTextFile } from '../../base/text-file.ts';
+import { isDiskAt, resolveInstallTarget } from '../../lifecycle/volumes/index.ts';
 import { knownAddresses, nearRanges } from '../../observe/discovery/subnet-scan.ts';
 import type { Survey } from '../../observe/discovery/survey.ts';
 import { compareIdentity } from '../../observe/facts/identity.ts';
+import { configOf } from '../../render/configured.ts';
 import { addNode, type NewNode } from '../../spec/edit-nodes.ts';
+import { sharedDiskProblem } from '../../spec/lint/volumes.ts';
 import { loadCluster } from '../../spec/load.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
+import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import { canAsk } from '../cluster/approval.ts';
 import type { IchorContext } from '../context.ts';
 import { reviewNode } from '../onboarding/review-node.ts';
@@ -49,10 +54,19 @@ export async function nodeFromMachine(context: IchorContext, cluster: Cluster, r
   // Skip the interactive review with --class or --disk: the proposal ignores these flags, so it would not match what is written.
   const isReviewed = prompts !== undefined && flags.disk === undefined && flags.class === undefined;
   const usedDisks = usedDisksFor({ isAllowed: flags.usedDisks, isReviewed });
-  const proposed = {
+  const plain = {
     ...proposeNode(machine, { name: request.name, role: flags.role ?? 'worker', talos: cluster.talos, usedDisks }),
     ...optional('address', flags.address),
   };
+  const entry = { hasClass: flags.class !== undefined, overrides: isReviewed ? {} : fieldsFromFlags(request, machine) };
+  const inherited =
+    flags.disk === undefined && machine.platform !== 'container'
+      ? await resolveNode(context, cluster, entryOf(cluster, { ...plain, disk: undefined }, entry))
+      : undefined;
+  const proposed =
+    inherited?.config === undefined
+      ? plain
+      : { ...plain, disk: diskForInherited(machine, inherited.config, usedDisks) };
   const isInUse = (ip: string): Promise<boolean> => isAddressInUse(openEnvironment(context, flags), ip, context.signal);
   const node = isReviewed
     ? await reviewProposal(cluster, proposed, { prompts, isInUse, address: flags.address })
@@ -63,8 +77,7 @@ export async function nodeFromMachine(context: IchorContext, cluster: Cluster, r
   if (keepsAddress(node)) say(context, DHCP_NOTE);
   else if (node.address !== proposed.address) say(context, `${node.address} must lie outside your DHCP pool.`);
 
-  const overrides = isReviewed ? {} : fieldsFromFlags(request, machine);
-  return fileEntry(context, cluster, node, { hasClass: flags.class !== undefined, overrides });
+  return fileEntry(context, cluster, node, entry);
 }
 
 /** Returns the new machines that match `--mac`, and shows them. If none matches, it shows all new machines. */
@@ -84,18 +97,30 @@ function fieldsFromFlags({ given }: Request, { platform }: Survey): Fields {
   return platform === 'container' ? withoutMac : given;
 }
 
+interface EntryOptions {
+  readonly hasClass: boolean;
+  readonly overrides: Fields;
+}
+
+/** The proposal as a node's entry, without its links. */
+function entryOf({ talos, network }: Cluster, node: NodeProposal, { hasClass, overrides }: EntryOptions): NewNode {
+  const { role, links: _, ...discovered } = nodeFields(node, { subnet: network.subnet, talos });
+
+  return { name: node.name, fields: { ...(!hasClass && { role }), ...discovered, ...overrides } };
+}
+
 /** Writes the proposal as a node's entry, without what its class decides. Warns if the machine has too little memory for its role. */
 async function fileEntry(
   context: IchorContext,
   cluster: Cluster,
   node: NodeProposal,
-  { hasClass, overrides }: { readonly hasClass: boolean; readonly overrides: Fields },
+  options: EntryOptions,
 ): Promise<NewNode> {
   const { talos, network } = cluster;
-  const { role, links, ...discovered } = nodeFields(node, { subnet: network.subnet, talos });
-  const fields = { ...(!hasClass && { role }), ...discovered, ...overrides };
+  const { links } = nodeFields(node, { subnet: network.subnet, talos });
+  const { fields } = await entryWithDisk(context, cluster, node, options);
 
-  const resolved = await resolveNode(context, cluster, { name: node.name, fields });
+  const resolved = (await resolveNode(context, cluster, { name: node.name, fields }))?.spec;
   for (const line of memoryWarnings({ ...node, role: resolved?.role ?? node.role })) say(context, line);
 
   // A proposal must not replace the links that the user has written for a class.
@@ -108,15 +133,53 @@ async function fileEntry(
   };
 }
 
-/** Returns the new node with all that it inherits. The result is undefined if the file would not load, which the caller reports later. */
-async function resolveNode({ cwd }: IchorContext, { file }: Cluster, node: NewNode): Promise<NodeSpec | undefined> {
+/** Writes as little as it takes to select the proposed disk: nothing, its selector, or a selector that replaces the inherited one. */
+async function entryWithDisk(
+  context: IchorContext,
+  cluster: Cluster,
+  node: NodeProposal,
+  options: EntryOptions,
+): Promise<NewNode> {
+  const own = entryOf(cluster, node, options);
+  const bare = entryOf(cluster, { ...node, disk: undefined }, options);
+  const { machine, disk: chosen } = node;
+  const inherited = await resolveNode(context, cluster, bare);
+  if (chosen === undefined || 'install' in options.overrides || inherited?.config === undefined) return own;
+
+  const disk = replacingSelector(chosen.selector, inherited.spec);
+  const replacing = { ...own, fields: { ...own.fields, install: { disk } } };
+
+  for (const entry of [bare, own, replacing]) {
+    const config = (await resolveNode(context, cluster, entry))?.config;
+    const found = config && resolveInstallTarget(config.install, machine.disks);
+    if (found?.kind === 'unjudged' && entry !== bare) return entry;
+    if (config === undefined || found?.kind !== 'found' || found.disk !== chosen.disk) continue;
+    if (!config.userDisks?.some((path) => isDiskAt(chosen.disk, path))) return entry;
+
+    const { message, hint } = sharedDiskProblem(node.name, chosen.disk.devPath);
+    throw new IchorError('invalid-input', message, { hint: `Nothing was written. ${hint}` });
+  }
+
+  throw new IchorError('invalid-input', `${node.name} inherits an install disk that rules out ${chosen.disk.devPath}`, {
+    hint: 'Nothing was written. Correct the patch or class that selects the disk; `ichor discover` shows the selectors.',
+  });
+}
+
+interface ResolvedNode {
+  readonly spec: NodeSpec;
+  readonly config: EffectiveConfig | undefined;
+}
+
+/** Returns the new node with all that it inherits. The result is undefined if the file cannot be understood, which the caller reports later. */
+async function resolveNode({ cwd }: IchorContext, { file }: Cluster, node: NewNode): Promise<ResolvedNode | undefined> {
   const read = (path: string): string => readTextFile(resolve(cwd, path), path);
-  const { cluster } = await loadCluster({
+  const { understood } = await loadCluster({
     path: file,
     readFile: (path) => (path === file ? addNode(read(path), node) : read(path)),
   });
+  const spec = understood?.nodes.find(({ name }) => name === node.name);
 
-  return cluster?.nodes.find(({ name }) => name === node.name);
+  return understood && spec && { spec, config: configOf(understood, spec) };
 }
 
 function availablePrompts(context: IchorContext): Prompts | undefined {

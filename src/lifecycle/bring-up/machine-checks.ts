@@ -40,6 +40,7 @@ import {
   diskSlotFindings,
   nodeIdFindings,
   resolveInstallDisk,
+  sharedDiskFindings,
   volumeFindings,
   willInstall,
   type InstallingNode,
@@ -191,6 +192,7 @@ export function installDiskFindings(cluster: Cluster, { node, observed, config }
         }),
       ];
     case 'found':
+      return sharedDiskFindings({ node, observed, config }).map(about);
     case 'unread':
     case 'unjudged':
     case 'none':

@@ -10,7 +10,8 @@ export { displacedVolumeFindings, newDirectoryFindings } from './directory-findi
 export { diskSlotFindings } from './disk-slots.ts';
 export { lockedFinding, nodeIdFindings } from './encryption-keys.ts';
 export { installLosses, installsToDisk, volumesAfterInstall, willInstall } from './install-data-loss.ts';
-export { contentLinkOf, installDiskText, resolveInstallDisk } from './install-disk.ts';
+export { sharedDiskFindings } from './volume-checks.ts';
+export { contentLinkOf, installDiskText, isDiskAt, resolveInstallDisk, resolveInstallTarget } from './install-disk.ts';
 export { noRoomFinding, placeVolumes } from './new-volumes.ts';
 export { planVolumes } from './plan-volumes.ts';
 export { hasSystemVolumesLeft, planSystemVolumeWipe } from './steps/wipe-system-volumes.ts';

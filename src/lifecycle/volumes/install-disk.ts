@@ -6,6 +6,7 @@ import { describeDisk } from '../../images/disks/disk.ts';
 import { resolveDiskSelector } from '../../images/disks/selector.ts';
 import type { DiskSelector } from '../../spec/model.ts';
 import type { ObservedDisk } from '../../observe/facts/observation.ts';
+import type { InstallTarget } from '../../talos/effective/storage.ts';
 import { installTargetOf } from './install-target.ts';
 import { contentLinkIn } from '../../spec/lint/disk-choice.ts';
 
@@ -23,7 +24,10 @@ export type InstallDisk =
 
 /** `config` must be the rendered config, since patches may change the disk. */
 export function resolveInstallDisk(config: string, disks: readonly ObservedDisk[]): InstallDisk {
-  const target = installTargetOf(config);
+  return resolveInstallTarget(installTargetOf(config), disks);
+}
+
+export function resolveInstallTarget(target: InstallTarget, disks: readonly ObservedDisk[]): InstallDisk {
   switch (target.kind) {
     case 'none':
       return target;
@@ -71,11 +75,15 @@ function resolveSelector(selector: DiskSelector | string, disks: readonly Observ
     : { kind: 'ambiguous', disks: found };
 }
 
+export function isDiskAt({ devPath, symlinks = [] }: ObservedDisk, path: string): boolean {
+  return devPath === path || symlinks.includes(path);
+}
+
 const LINKS = '/dev/disk/';
 
 function resolvePath(path: string, disks: readonly ObservedDisk[]): InstallDisk {
   const usable = disks.filter((disk) => !disk.readonly && !disk.cdrom);
-  const disk = usable.find(({ devPath, symlinks = [] }) => devPath === path || symlinks.includes(path));
+  const disk = usable.find((one) => isDiskAt(one, path));
   if (disk) return { kind: 'found', disk };
   if (path.startsWith(LINKS) && disks.every(({ symlinks = [] }) => symlinks.length === 0))
     return { kind: 'unread', why: `the links of its disks, of which ${path} must be one` };

@@ -16,7 +16,8 @@ import { kernelNameIn } from '../../spec/lint/disk-choice.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
-import { resolveInstallDisk } from './install-disk.ts';
+import { isDiskAt, resolveInstallDisk } from './install-disk.ts';
+import { sharedDiskProblem } from '../../spec/lint/volumes.ts';
 import { hasWrongFormat } from './used-disk.ts';
 import { nameOfDocument } from '../../talos/settings/setting.ts';
 import { ISO_RESET_ENTRY } from '../../reference/start-over.ts';
@@ -34,7 +35,7 @@ export function volumeFindings(cluster: Cluster, installing: InstallingNode): re
   const { node, observed, config } = installing;
   const disks = valueOf(observed.facts.disks);
   if (disks === undefined || node.platform === 'container') return [];
-  if (observed.reached.kind === 'secure') return installDiskMoved(installing);
+  if (observed.reached.kind === 'secure') return [...installDiskMoved(installing), ...sharedDiskFindings(installing)];
   if (observed.reached.kind !== 'maintenance') return [];
 
   const target = installTarget(config, observed, disks);
@@ -59,6 +60,19 @@ function userDiskFindings({ node, config }: InstallingNode, disks: readonly Obse
       message: `${node.name}: \`machine.disks\` uses ${path}, which the machine does not have`,
       hint: 'Correct its `device`. `ichor discover` lists the disks.',
     }));
+}
+
+/** Reports an install disk that `machine.disks` also names, by whatever link or selector. */
+export function sharedDiskFindings({ node, observed, config }: InstallingNode): readonly VolumeFinding[] {
+  if (!config.includes('disks')) return [];
+
+  const chosen = resolveInstallDisk(config, valueOf(observed.facts.disks) ?? []);
+  if (chosen.kind !== 'found') return [];
+
+  const { userDisks = [] } = effectiveConfig(configValues(config) ?? []);
+  const isShared = userDisks.some((path) => isDiskAt(chosen.disk, path));
+
+  return isShared ? [sharedDiskProblem(node.name, chosen.disk.devPath)] : [];
 }
 
 /** Reports a running node whose `install.disk` does not select its system disk, since the next install would go to the wrong disk. */

@@ -37,6 +37,11 @@ export const DISK_RULES = {
     'A CEL expression selects the install disk, which needs Talos 1.14.',
     'Select by `serial`, `wwid`, `model`, `type` or `size`.',
   ],
+  'install-disk-has-data': [
+    'error',
+    'The install disk is also a device of `machine.disks`.',
+    'Set `install.disk` to another disk.',
+  ],
   'install-disk-never': ['error', 'No disk can match the expression for the install disk.', 'Correct the expression.'],
   'install-disk-on-vm': [
     'warning',

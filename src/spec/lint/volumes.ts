@@ -1,9 +1,11 @@
 /** Checks volume disk selectors that are missing, use unstable names, match no disk, or choose a disk with no free space. */
+import { optional } from '../../base/record.ts';
 import { directoryPatchText } from '../../catalog/features/documents.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
+import { diskPathOf } from '../../talos/disk-path.ts';
 import type { EffectiveConfig } from '../../talos/effective/effective-config.ts';
-import type { EffectiveVolume } from '../../talos/effective/storage.ts';
+import type { EffectiveVolume, InstallTarget } from '../../talos/effective/storage.ts';
 import type { Finding } from '../finding.ts';
 import { isVirtual } from '../is-virtual.ts';
 import type { NodeSpec } from '../model.ts';
@@ -45,16 +47,34 @@ function checkVolumes(cluster: ConfiguredCluster, node: NodeSpec): readonly Find
 
 /** Talos resolves a device of `machine.disks` at every boot, so two disks that trade names also trade their mounts. */
 function checkUserDisks(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding[] {
-  return (cluster.configOf(node)?.userDisks ?? []).flatMap((path) => {
+  const config = cluster.configOf(node);
+
+  return (config?.userDisks ?? []).flatMap((path): readonly Finding[] => {
+    const place = () => ({ node: node.name, ...optional('where', userDiskPosition(cluster, node, path)) });
+    if (path === installPathOf(config?.install)) return [{ ...sharedDiskProblem(node.name, path), ...place() }];
+
     const subject = `\`machine.disks\` of \`${node.name}\``;
     const problem = nvmeOnVmProblem(cluster, node, subject, { path }) ?? kernelNameProblem(node, subject, { path });
     if (problem === undefined) return [];
 
     const hint =
       'Write the disk’s link in /dev/disk/by-id/ as its `device`. `talosctl get disks -o yaml` lists these links.';
-    const where = userDiskPosition(cluster, node, path);
-    return [{ ...problem, hint, node: node.name, ...(where && { where }) }];
+    return [{ ...problem, hint, ...place() }];
   });
+}
+
+export function sharedDiskProblem(node: string, device: string): Problem {
+  return {
+    ...byRule('install-disk-has-data'),
+    message: `${device} is the install disk of \`${node}\`, and \`machine.disks\` names it too: the install would overwrite its data`,
+    hint: 'Set `install.disk` to another disk, or correct the `device`. `ichor discover` lists the disks.',
+  };
+}
+
+function installPathOf(target: InstallTarget | undefined): string | undefined {
+  if (target?.kind === 'expression') return diskPathOf(target.match);
+
+  return target?.kind === 'path' ? target.path : undefined;
 }
 
 function userDiskPosition(cluster: ConfiguredCluster, node: NodeSpec, device: string): Finding['where'] {

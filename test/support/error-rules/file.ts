@@ -100,6 +100,11 @@ export const FILE_ROWS: Rows = {
     'w: { install: { disk: { serial: null, match: "!disk.rotational" } } }',
     'talos: v1.14.1',
   ],
+  'install-disk-has-data': [
+    RISK,
+    'w: { install: { disk: /dev/sdb }, patches: [{ machine: { disks: [{ device: /dev/sdb, partitions: [{ mountpoint: /var/mnt/a }] }] } }] }',
+    'w: { install: { disk: /dev/sda }, patches: [{ machine: { disks: [{ device: /dev/sdb, partitions: [{ mountpoint: /var/mnt/a }] }] } }] }',
+  ],
   'install-disk-never': [
     BREAKS,
     'talos: v1.14.1, w: { install: { disk: { serial: null, match: disk.transport == "scsi" } } }',
