@@ -60,6 +60,12 @@ export function firmwareOrder(policy: BootPolicy, isNetworkFirst = false): reado
   return [...new Set(order.map((medium) => FIRMWARE_NAMES[medium]))];
 }
 
+/** Reads a label such as `TALOS_V1_13_9`. */
+export function versionOfIsoLabel(label = ''): string | undefined {
+  const numbers = /^TALOS_V(\d+_\d+_\d+)/.exec(label)?.[1];
+  return numbers && `v${numbers.replaceAll('_', '.')}`;
+}
+
 /** True if the schematic removes `HALT_ARGUMENT`. */
 export function isHaltRemoved(kernelArgs: readonly string[]): boolean {
   return kernelArgs.some((argument) => argument === `-${HALT_ARGUMENT}` || argument === `-${HALT_ARGUMENT}=1`);

@@ -13,18 +13,23 @@ import { renderHelp } from './front-page.ts';
 import { withNodeAddressLookup, withNodeFirst } from './node-argument.ts';
 import { fitHelp } from './terminal/help.ts';
 import { VERSION } from './version.ts';
+import { findWorldArgument } from './world-argument.ts';
 import { forCluster, type Output } from './output.ts';
 
 /** Runs a command line, given the arguments after `ichor`. */
 export async function runCommandLine(typed: readonly string[], context: IchorContext): Promise<void> {
   const words = withNodeFirst(typed);
+  const { world, others = words } = findWorldArgument(words) ?? {};
+  const hasOwnFlag = world === undefined || hasFlag(await routesFor(words), words, 'world');
   const own: IchorContext = {
     ...context,
     words,
+    ...(world !== undefined && words[0] !== 'sim' && { world }),
+    ...(!hasOwnFlag && { env: { ...context.env, ICHOR_WORLD: world } }),
     clusterFiles: new Set(),
     say: (text) => context.say(forCluster(own, text)),
   };
-  await run(await applicationFor(words, own), words, own);
+  await run(await applicationFor(words, own), hasOwnFlag ? words : others, own);
 }
 
 /**
@@ -35,15 +40,7 @@ export async function applicationFor(
   words: readonly string[],
   context?: Output & { readonly cwd?: string },
 ): Promise<Application<IchorContext>> {
-  const wanted = words.find((word) => !word.startsWith('-'));
-  const routes: Record<string, Target> = Object.fromEntries(
-    Object.entries(BRIEFS).map(([name, brief]) => [name, stubCommand(brief)]),
-  );
-  if (wanted !== undefined && isCommand(wanted)) routes[wanted] = withFormattedHelp(await COMMANDS[wanted](), wanted);
-  const root: RouteMap<IchorContext> = buildRouteMap({
-    routes,
-    docs: { brief: 'Talos Linux clusters from one file', hideRoute: { __complete: true } },
-  });
+  const root = await routesFor(words);
   const text = failureTexts(words, (flag) => hasFlag(root, words, flag), context);
 
   return buildApplication(
@@ -57,6 +54,19 @@ export async function applicationFor(
       localization: { loadText: () => text },
     },
   );
+}
+
+async function routesFor(words: readonly string[]): Promise<RouteMap<IchorContext>> {
+  const wanted = words.find((word) => !word.startsWith('-'));
+  const routes: Record<string, Target> = Object.fromEntries(
+    Object.entries(BRIEFS).map(([name, brief]) => [name, stubCommand(brief)]),
+  );
+  if (wanted !== undefined && isCommand(wanted)) routes[wanted] = withFormattedHelp(await COMMANDS[wanted](), wanted);
+
+  return buildRouteMap({
+    routes,
+    docs: { brief: 'Talos Linux clusters from one file', hideRoute: { __complete: true } },
+  });
 }
 
 /** True if the command that the arguments select accepts the flag. */

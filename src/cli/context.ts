@@ -36,6 +36,8 @@ export interface IchorContext extends CommandContext, Host {
   readonly fileWarnings?: FileWarnings;
   /** The command line after `ichor`. */
   readonly words?: readonly string[];
+  /** The value of `--world`, which suggested commands repeat. */
+  readonly world?: string;
   /** Reads everything from standard input. */
   readStdin(maxBytes?: number): Promise<string>;
   /**

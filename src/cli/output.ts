@@ -5,7 +5,7 @@ import { safeJson, safeText } from './terminal/safe-text.ts';
 import { wrapText } from './terminal/wrap.ts';
 import { resolve } from 'node:path';
 import { defaultFile } from '../app/project/default-file.ts';
-import { withClusterNamed } from '../app/views/cluster-commands.ts';
+import { withClusterNamed, withWorldNamed } from '../app/views/cluster-commands.ts';
 import { replaceFile } from '../base/written-file.ts';
 
 export type Output = Pick<IchorContext, 'process' | 'redactor'>;
@@ -35,12 +35,15 @@ export function printProse(context: IchorContext, text: string): void {
 
 /** Names the cluster in the commands of a message. A command that has read several cluster files names each one itself. */
 export function forCluster(
-  { clusterFiles, cwd = '.' }: Partial<Pick<IchorContext, 'clusterFiles' | 'cwd'>>,
+  { clusterFiles, cwd = '.', world }: Partial<Pick<IchorContext, 'clusterFiles' | 'cwd' | 'world'>>,
   text: string,
 ): string {
   const [file, ...others] = clusterFiles ?? [];
-  if (file === undefined || others.length > 0) return text;
-  return withClusterNamed(text, resolve(cwd, file) === resolve(cwd, defaultFile(cwd)) ? undefined : file);
+  if (file === undefined || others.length > 0) return withWorldNamed(text, world);
+
+  const named = resolve(cwd, file) === resolve(cwd, defaultFile(cwd)) ? undefined : file;
+
+  return withWorldNamed(withClusterNamed(text, named), world);
 }
 
 /** The terminal's width, or undefined if the stream is not a terminal. */

@@ -14,3 +14,25 @@ test.each([
 
   expect((await folder.run(['explain', 'no-such-term', '-f', file])).stderr).toContain(command);
 });
+
+test('a suggested command repeats --world', async () => {
+  writeFileSync(folder.path('cluster.yaml'), fileOf({ controlPlanes: 1, workers: 0 }));
+
+  const { stderr } = await folder.run(['explain', 'no-such-term', '--world', 'world.json']);
+
+  expect(stderr).toContain('`ichor explain LIST --world world.json`');
+});
+
+test.each([
+  ['kubeconfig'],
+  ['talosconfig'],
+  ['render'],
+  ['secrets', 'check'],
+  ['image', 'download'],
+  ['export', 'balancer'],
+])('`ichor %s` accepts --world', async (...words) => {
+  const flagless = await folder.run([...words, '--no-such-flag']);
+
+  expect(await folder.run([...words, '--world', 'world.json', '--no-such-flag'])).toEqual(flagless);
+  expect(await folder.run([...words, '--world=world.json', '--no-such-flag'])).toEqual(flagless);
+});

@@ -177,6 +177,8 @@ export interface NodeEvidence extends Partial<NodeReadings> {
     readonly kernelArgs?: readonly string[];
     /** The file has a use for an attached boot medium, or Ichor sets the boot order itself. */
     readonly keepsBootMedium?: true;
+    /** What the file lets the node boot besides its disk. */
+    readonly bootsFrom?: readonly ('drive' | 'network')[];
     /** The file's settings that can cause one of the node's faults, or that hold a secret. Only the doctor reads them. */
     readonly settings?: readonly FileSetting[];
   };

@@ -2,7 +2,7 @@
 
 /** Descriptions by variable name. A test checks that every variable the source reads is listed. */
 export const VARIABLES: Readonly<Record<string, string>> = {
-  ICHOR_WORLD: 'The world file of a running simulator, as `--world`.',
+  ICHOR_WORLD: 'The world file of a running simulator, as `--world`, which every command accepts.',
   ICHOR_STORE:
     '`kubernetes:NAMESPACE` keeps locks, journals and boot records in [a shared store](../guide/replicas.md). Default: `files`.',
   'ICHOR_STORE_KUBECONFIG, ICHOR_STORE_CONTEXT': "The kubeconfig and context of that store's API server.",
@@ -75,6 +75,10 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
   'STATE/CLUSTER/etcd-ended': [
     'Marks that a restore has begun, with its file, or that the cluster was destroyed and has not come up since.',
     'The bring-up after a destroy may ask for a consent. An unfinished restore is still known by its mark on a node, once it has wiped or installed one.',
+  ],
+  'STATE/CLUSTER/rebuild-wipes': [
+    'The nodes that `ichor rebuild --node` has wiped, and that have not come back yet.',
+    'Safe unless such a rebuild is still in progress or was interrupted.',
   ],
   'STATE/CLUSTER/rebuild-ending': [
     'Marks that a rebuild started from this computer has reached its last steps.',

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { withClusterNamed, commandFor } from './cluster-commands.ts';
+import { withClusterNamed, commandFor, withWorldNamed } from './cluster-commands.ts';
 import { RULES } from '../../health/rules/all.ts';
 
 test.each([
@@ -22,6 +22,20 @@ test.each([
 ])('%j with the file %s is %j, also the second time', (text, file, named) => {
   expect(withClusterNamed(text, file)).toBe(named);
   expect(withClusterNamed(named, file)).toBe(named);
+});
+
+test.each([
+  ['Run `ichor apply`.', 'Run `ichor apply --world w.json`.'],
+  [
+    'Next: ichor talosconfig && ichor kubeconfig',
+    'Next: ichor talosconfig --world w.json && ichor kubeconfig --world w.json',
+  ],
+  ['`ichor kubectl -- get pods`', '`ichor kubectl --world w.json -- get pods`'],
+  ['first:\n    ichor render > all.txt', 'first:\n    ichor render --world w.json > all.txt'],
+  ['`ichor help all`, `ichor sim`, `kubectl logs`', '`ichor help all`, `ichor sim`, `kubectl logs`'],
+])('%j in a simulation is %j, also the second time', (text, named) => {
+  expect(withWorldNamed(text, 'w.json')).toBe(named);
+  expect(withWorldNamed(named, 'w.json')).toBe(named);
 });
 
 test('no rule prints a command that depends on a current context, except for a node without a config', () => {

@@ -35,3 +35,30 @@ export function commandFor(command: string, file: string | undefined): string {
   const namesFile = / (-f|--file)[ =]/.test(own) || own.includes(` ${shellWord(file)}`);
   return namesFile ? command : `${own} -f ${shellWord(file)}${command.slice(end)}`;
 }
+
+/** The commands that start a simulation of their own, or only print help. */
+const WITHOUT_WORLD = /^ichor (sim|rehearse|completion|help|-)/;
+
+/** Makes the commands in a message act on the simulation that it is about. `world` is undefined for real machines. */
+export function withWorldNamed(text: string, world: string | undefined): string {
+  if (world === undefined) return text;
+
+  return text
+    .replaceAll(QUOTED_COMMAND, (_, command: string) => `\`${inWorld(command, world)}\``)
+    .replaceAll(
+      /^( {2,}|Next: )(ichor [^`\n]*[^`\n.:])$/gm,
+      (_, lead: string, command: string) => lead + inWorld(command, world),
+    );
+}
+
+export function inWorld(line: string, world: string): string {
+  const commands = line.split(' && ').map((command) => {
+    const end = command.search(/ (--|[>|#]) |$/);
+    const own = command.slice(0, end);
+    if (!own.startsWith('ichor ') || WITHOUT_WORLD.test(own) || / --world[ =]/.test(own)) return command;
+
+    return `${own} --world ${shellWord(world)}${command.slice(end)}`;
+  });
+
+  return commands.join(' && ');
+}

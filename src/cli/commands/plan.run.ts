@@ -12,6 +12,7 @@ import { withDeferredWarnings, exitOnErrors, requireClusterAndWarn } from '../cl
 import { firstCauseLines } from '../cluster/first-cause.ts';
 import { concurrentRunLines } from '../cluster/other-run.ts';
 import { renderAllConsents } from '../terminal/plan.ts';
+import { withWorldNamed } from '../../app/views/cluster-commands.ts';
 import { printPreview, withWarningsAsNotes } from '../cluster/show-plan.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
@@ -125,7 +126,7 @@ export function printPlan(context: IchorContext, flags: PlanFlags, made: PlanRep
     printPreview(context, flags, { ...made, isPartial: selected.length < cluster.nodes.length }, { more, remarks });
 
     const consents = renderAllConsents(made);
-    if (consents !== undefined) print(context, `\n${consents}`);
+    if (consents !== undefined) print(context, withWorldNamed(`\n${consents}`, context.world));
   }
 
   const code = planExitCode(plan, observation, images.length > 0);

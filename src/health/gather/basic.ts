@@ -28,7 +28,7 @@ import { readSpotChecks, spotCheckedNodes, withOtherNameServers } from './spot-c
 import { readShutdowns } from './shutdowns.ts';
 import { volumeId } from '../conditions/volumes-ready.ts';
 import { formerAddress } from '../../observe/facts/node-moves.ts';
-import { mediaOf } from '../../catalog/boot.ts';
+import { isNetwork, mediaOf } from '../../catalog/boot.ts';
 import { isSilentMachine } from '../../observe/discovery/silences.ts';
 import { readVolumeBackups } from './volume-backups.ts';
 
@@ -199,12 +199,20 @@ function baseNodeEvidence(
       ...(encrypted.length > 0 && { encrypted }),
       ...optional('kernelArgs', image?.kernelArgs),
       ...(keepsBootMedium(spec) && { keepsBootMedium: true }),
+      ...(bootsFrom(spec).length > 0 && { bootsFrom: bootsFrom(spec) }),
     },
     reached,
     facts: Object.fromEntries(
       Object.entries(facts).flatMap(([name, fact]) => (fact.kind === 'read' ? [[name, fact.value]] : [])),
     ),
   };
+}
+
+function bootsFrom({ boot, power, proxmox }: NodeSpec): readonly ('drive' | 'network')[] {
+  const media = mediaOf(boot, power?.netboot === true);
+  const hasDrive = media.includes('usb') || (media.includes('iso') && proxmox?.api === undefined);
+
+  return [...(hasDrive ? (['drive'] as const) : []), ...(media.some(isNetwork) ? (['network'] as const) : [])];
 }
 
 function keepsBootMedium({ boot, proxmox }: NodeSpec): boolean {

@@ -174,6 +174,7 @@ import { bootStuck } from './machines/boot-stuck.ts';
 import { COMMON_MESSAGE_RULES } from './common-messages.ts';
 import { CLUSTER_SERVICE_RULES } from './cluster-services.ts';
 import { talosControllerPanics } from './machines/talos-controller-panics.ts';
+import { bootedOlderTalos } from './install/booted-older-talos.ts';
 import { nextBootDiffers } from './install/next-boot-differs.ts';
 import { versionOwnerBehind } from './upkeep/version-owner-behind.ts';
 import { bootMediumAttached } from './install/boot-medium-attached.ts';
@@ -306,6 +307,7 @@ export const RULES: readonly Rule[] = [
   platformDiffers,
   talosVersionDiffers,
   nextBootDiffers,
+  bootedOlderTalos,
   bootMediumAttached,
   bootMediaTooOld,
   kernelArgumentMissing,

@@ -310,6 +310,15 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
   'wipes-at-every-boot': both(booted, 'talos.experimental.wipe=system', 'quiet'),
   'platform-differs': both(booted, 'talos.platform=nocloud', 'quiet'),
   'talos-version-differs': both((talos) => facts({ talos }), 'v1.12.4', undefined),
+  'booted-older-talos': both(
+    (installedWith) =>
+      all(
+        inside('wanted', { bootsFrom: ['network'] }),
+        facts({ talos: 'v1.11.5', configKinds: { kinds: [], installedWith } }),
+      ),
+    'v1.12.7',
+    'v1.11.5',
+  ),
   'next-boot-differs': both((next) => facts({ bootEntries: { booted: 'a.efi', next, menu: [] } }), 'b.efi', 'a.efi'),
   'boot-medium-attached': both(
     (isoLabel) =>

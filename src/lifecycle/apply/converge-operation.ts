@@ -32,12 +32,20 @@ import type { Ending, Operation, Run, RunDeps } from '../core/runner/operation.t
 import { criticalPathMs } from '../core/step/estimates.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
 import { keepDrained, recordInstallers } from '../talos-upgrade/index.ts';
-import { rebuildMarkOn, clearEndingNote, writeEndingNote, removeMarks, type RebuildScope } from '../teardown/index.ts';
+import {
+  rebuildMarkOn,
+  clearEndingNote,
+  forgetWipes,
+  writeEndingNote,
+  removeMarks,
+  type RebuildScope,
+} from '../teardown/index.ts';
 import { confirmUndone, noteUndoing, recordCommit, withUndoneCommits } from './applied-commits.ts';
 import { awaitEffects } from './await-effects.ts';
 import { findCausedFault, noteSentSettings } from './caused-faults.ts';
 import { changedClause } from '../core/runner/changes-made.ts';
 import { withFailedProbe } from './failed-probe.ts';
+import { withStaleMedia } from './stale-media.ts';
 import { withRebootForGrowth } from './growing-volumes.ts';
 import { endBeforeTransport, powersClusterOff, refusePartialMove } from './move-house.ts';
 import { validateOnNodes } from './node-validation.ts';
@@ -116,7 +124,10 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
         if (nodes === undefined) await endRestore(run);
       }
 
-      return withKubeconfigHint(run, withCheckoutBehind(run, withRebootForGrowth(run, withFailedProbe(run, ending))));
+      return withKubeconfigHint(
+        run,
+        withCheckoutBehind(run, withRebootForGrowth(run, withFailedProbe(run, withStaleMedia(run, ending)))),
+      );
     },
   };
 }
@@ -174,6 +185,7 @@ async function endRebuild({ parts: deps, input, signal }: Run, { nodes, rebuilds
     await writeEndingNote(deps.notes, rebuilds === 'node' ? marked[0] : undefined);
   await removeMarks(deps.tools, marked);
   await clearEndingNote(deps.notes);
+  await forgetWipes(deps.notes, input.observation);
 }
 
 /** A cluster that `apply` has brought into line needs the rest of an interrupted restore no longer. */

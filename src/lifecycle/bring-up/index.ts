@@ -22,7 +22,7 @@ export { mayClusterExist } from './existing-cluster.ts';
 export { emptyEndpointFindings, moveEndpointHint, onlyWayToEtcd } from './joins-at-endpoint.ts';
 export { newClusterFindings } from './kept-machines.ts';
 export { installDiskFindings, observationFindings } from './machine-checks.ts';
-export { mediumFindings, nextMedium, outdatedMediaFindings } from './next-medium.ts';
+export { mediumFindings, nextMedium, outdatedMediaFindings, staleMediaAdvice } from './next-medium.ts';
 export { noTimeFindings } from './no-time.ts';
 export { planBringUp } from './plan-bring-up.ts';
 export { applyConfig, configToInstall, validateInstall } from './steps/apply-config.ts';

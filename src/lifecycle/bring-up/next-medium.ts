@@ -1,7 +1,7 @@
 /** Predicts the Talos that a running node boots once its disk is blank, and says so before a wipe or an upgrade. */
 import { groupBy } from '../../base/node-names.ts';
-import { isNetwork, mediaOf } from '../../catalog/boot.ts';
-import { isAtLeastMinor, minorOf } from '../../catalog/version.ts';
+import { isHaltRemoved, isNetwork, mediaOf, versionOfIsoLabel } from '../../catalog/boot.ts';
+import { compareVersions, isAtLeastMinor, minorOf } from '../../catalog/version.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -20,12 +20,11 @@ export function nextMedium({ observation }: Pick<Input, 'observation'>, node: No
   return (isDriveFirst ? attachedVersion({ observation }, node) : undefined) ?? node.boot.media?.talos;
 }
 
-/** Reads a label such as `TALOS_V1_13_9`. Ichor itself changes the ISO of a VM that it makes. */
+/** Ichor itself changes the ISO of a VM that it makes. */
 function attachedVersion({ observation }: Pick<Input, 'observation'>, node: NodeSpec): string | undefined {
   const seen = node.proxmox?.api === undefined ? nodeIn(observation, node.name) : undefined;
-  const labels = ((seen && valueOf(seen.facts.disks)) ?? []).map(({ isoLabel = '' }) => isoLabel);
-  const [numbers] = labels.flatMap((label) => /^TALOS_V(\d+_\d+_\d+)/.exec(label)?.[1] ?? []);
-  return numbers && `v${numbers.replaceAll('_', '.')}`;
+  const disks = (seen && valueOf(seen.facts.disks)) ?? [];
+  return disks.flatMap(({ isoLabel }) => versionOfIsoLabel(isoLabel) ?? [])[0];
 }
 
 function whyUseless(medium: string, { rendered }: Input, node: NodeSpec): string | undefined {
@@ -85,26 +84,61 @@ export function outdatedMediaFindings(input: PlanInput, lastTalos: ReadonlyMap<s
       const medium = (name === BOOT_SERVER ? undefined : drive) ?? runs;
       return isAtLeastMinor(medium, minorOf(end))
         ? []
-        : { node: node.name, name, why: whyUseless(medium, input, node) };
+        : { node: node.name, name, why: whyUseless(medium, input, node), mayBoot: bootingMedia(node).includes(name) };
     });
   });
   return [...groupBy(outdated, ({ why = '' }) => why)].map(([why, media]): Finding => {
-    const names = [...groupBy(media, ({ name }) => name)].map(
-      ([name, own]) => `the ${name} of ${nodesText(own.map(({ node }) => node))}`,
-    );
+    const harmless = media.some(({ mayBoot }) => mayBoot)
+      ? `Update them afterwards: ${COLD_BOOT}.`
+      : 'Ichor can still install a node from the old Talos.';
+
     return {
       rule: 'boot-media-outdated',
       severity: why === '' ? 'notice' : 'warning',
-      message: `the upgrade outdates ${names.join(', and ')}`,
-      hint:
-        why === ''
-          ? 'Ichor can still install a node from the old Talos.'
-          : `The old Talos cannot install a node: ${why}. ${NEW_MEDIA}`,
+      message: `the upgrade outdates ${mediaText(media)}`,
+      hint: why === '' ? harmless : `The old Talos cannot install a node: ${why}. ${NEW_MEDIA}`,
     };
   });
 }
 
+/** Says what to update after an upgrade of these nodes. Undefined if none of them would boot an older Talos. */
+export function staleMediaAdvice(input: Pick<Input, 'observation'>, nodes: readonly NodeSpec[]): string | undefined {
+  const stale = nodes.flatMap((node) => {
+    const drive = attachedVersion(input, node) ?? node.boot.media?.talos;
+    const isDriveCurrent = drive !== undefined && compareVersions(drive, node.talos) >= 0;
+
+    return bootingMedia(node)
+      .filter((name) => name === BOOT_SERVER || !isDriveCurrent)
+      .map((name) => ({ node: node.name, name }));
+  });
+  if (stale.length === 0) return undefined;
+
+  const ways = [
+    stale.some(({ name }) => name !== BOOT_SERVER) && '`ichor image usb` writes a new drive.',
+    stale.some(({ name }) => name === BOOT_SERVER) &&
+      'A boot server needs the current cluster file (`git pull` there), or new files from `ichor export netboot`.',
+    nodes.some(({ boot }) => boot.media?.talos !== undefined) && 'Raise `boot.media.talos` first.',
+  ];
+
+  return [`Now update ${mediaText(stale)}: ${COLD_BOOT}.`, ...ways.filter(Boolean)].join(' ');
+}
+
+function mediaText(media: readonly { readonly node: string; readonly name: string }[]): string {
+  return [...groupBy(media, ({ name }) => name)]
+    .map(([name, own]) => `the ${name} of ${nodesText(own.map(({ node }) => node))}`)
+    .join(', and ');
+}
+
+const COLD_BOOT = 'a medium that comes before the disk starts the older Talos at the next cold boot';
 const BOOT_SERVER = 'boot server';
+
+/** Leaves out a medium that is only the fallback, unless it is a drive that was made to start an installed machine. */
+function bootingMedia(node: NodeSpec): readonly string[] {
+  const { backup, ...boot } = node.boot;
+  const mayBackupBoot = backup !== undefined && !isNetwork(backup) && isHaltRemoved(node.image.kernelArgs);
+
+  return declaredMedia(mayBackupBoot ? node : { ...node, boot });
+}
 
 function declaredMedia({ boot, proxmox }: NodeSpec): readonly string[] {
   const media = mediaOf(boot);

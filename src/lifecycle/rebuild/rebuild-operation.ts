@@ -18,6 +18,9 @@ import { specOf } from '../core/step/change-node.ts';
 import { draftOf, type PlanInput, requestConsent } from '../core/step/draft.ts';
 import {
   buildAnew,
+  noteWipeBegun,
+  noteWipeDone,
+  wasWiped,
   rebuildMarkOn,
   assertNotesWritable,
   oldOsdFindings,
@@ -43,6 +46,7 @@ import {
   type CheckoutVerdict,
 } from '../add-ons/index.ts';
 import { memoizeByObject } from '../../base/once.ts';
+import { traitsOf } from '../core/step/step-kind.ts';
 import { validateBeforeWipe } from './validate-before-wipe.ts';
 import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
@@ -61,6 +65,8 @@ export interface Facts extends Readonly<RebuildState> {
   readonly chainFindings?: readonly Finding[];
   readonly chainSources?: ChainReading['chainSources'];
   readonly checkout?: CheckoutVerdict;
+  /** An earlier rebuild may have wiped the node. */
+  readonly mayBeInstalling?: boolean;
 }
 
 /** State carried between the rounds of a run. */
@@ -94,10 +100,10 @@ export function rebuildAll({
 
 export function rebuild({ node, ...work }: RebuildWork & { readonly node: string }): Operation<Facts> {
   const teardown = { isRebuilt: true, off: false, wholeDisk: work.wipeDisk === true };
-  return createRebuildOperation(node, work, (input) =>
+  return createRebuildOperation(node, work, (input, { mayBeInstalling = false }) =>
     planOnNode(input, node, (draft) => {
       const before = draft.steps.length;
-      planNodeTeardown(draft, specOf(input, node), teardown);
+      planNodeTeardown(draft, specOf(input, node), { ...teardown, mayBeInstalling });
       if (draft.steps.length > before) draft.findings.push(...announceBuild(draft, node));
     }),
   );
@@ -132,28 +138,17 @@ function createRebuildOperation(
     review: withUndoneCommits,
     checkFiles: (deps, plan, signal) => findRepositoryProblems(deps, plan, signal, node === undefined),
     goesOn: isWiping,
-    stoppedHint: `Run the same command again${again ? ', without --again' : ''}${node === undefined ? '' : `, and without a consent \`forget:${node}\``}. It continues, and wipes nothing that is already rebuilt.`,
+    stoppedHint: `Run the same command again${again ? ', without --again' : ''}. It continues, and wipes nothing that is already rebuilt.`,
     async read(deps, input, signal) {
       if (node !== undefined) refuseDuringClusterRebuild(input);
       const memory = rebuildStateOf(deps);
       if (!memory.isBuilding && !again && (await hasUnfinishedRebuild(deps, input, node)))
         memory.isBuilding = memory.isResumed = true;
-      if (memory.isBuilding || node !== undefined) return { ...memory, outliving: [] };
+      if (memory.isBuilding) return { ...memory, outliving: [] };
+      if (node !== undefined)
+        return { ...memory, outliving: [], mayBeInstalling: !again && (await wasWiped(deps.notes, input, node)) };
 
-      const outliving = [
-        ...(await readNotReinstalled(deps, input, signal)),
-        ...(await readOutliving(deps, input, signal)),
-      ];
-      const { chainFindings = [], chainSources } = await readChainBeforeWipe(deps, input.observation, signal);
-
-      return {
-        ...memory,
-        outliving,
-        chainFindings,
-        chainSources,
-        checkout: await checkCheckout(deps, input.observation, signal),
-        cniInGit: await readCniFact(deps.tools.cniInGit, signal),
-      };
+      return { ...memory, ...(await readBeforeClusterWipe(deps, input, signal)) };
     },
     plan(input, facts) {
       const observation = { ...input.observation, ...optional('cniInGit', facts.cniInGit) };
@@ -170,6 +165,23 @@ function createRebuildOperation(
     },
     perform: (run) => perform(run, { node, memory: rebuildStateOf(run.parts), building: building(run.input) }),
     end: async (run) => endingOf(await building(run.input).end(run), run, node),
+  };
+}
+
+async function readBeforeClusterWipe(
+  deps: RunDeps,
+  input: PlanInput,
+  signal: AbortSignal,
+): Promise<Omit<Facts, keyof RebuildState>> {
+  const outliving = [...(await readNotReinstalled(deps, input, signal)), ...(await readOutliving(deps, input, signal))];
+  const { chainFindings = [], chainSources } = await readChainBeforeWipe(deps, input.observation, signal);
+
+  return {
+    outliving,
+    chainFindings,
+    chainSources,
+    checkout: await checkCheckout(deps, input.observation, signal),
+    cniInGit: await readCniFact(deps.tools.cniInGit, signal),
   };
 }
 
@@ -254,6 +266,8 @@ async function perform(
   const { input, engine, plan, steps, request, progress, signal } = run;
   if (!isWiping(plan)) {
     memory.isBuilding = true;
+    if (node !== undefined) await noteWipeDone(run.parts.notes, node);
+
     return (
       (await building.perform?.({ ...run, engine: { ...engine, tools: withSavedSecrets(engine.tools, memory) } })) ?? []
     );
@@ -263,6 +277,8 @@ async function perform(
   await validateBeforeWipe(run, build);
   await noteUndoing(run);
   await assertNotesWritable(run.parts.notes);
+  if (node !== undefined && steps.some((step) => traitsOf(step).destroys))
+    await noteWipeBegun(run.parts.notes, input.observation, node);
 
   // The installers and ISOs must exist before the first wipe.
   await request.prepare?.(build, signal);

@@ -39,6 +39,7 @@ import { curableArguments, planLackedArguments } from './kernel-arguments.ts';
 import { etcd36Obstacles } from './old-talos.ts';
 import { overlayFindings } from './overlay.ts';
 import { unbootedImageFindings } from './resumed-upgrade.ts';
+import { sealedKeyObstacles } from './signing-keys.ts';
 import { upgrade, type UpgradeStep } from './steps/upgrade.ts';
 import { findBadDefault, planRevert } from './last-good-image.ts';
 import { secureBootFindings } from '../bring-up/index.ts';
@@ -76,6 +77,7 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
     const signature = secureBootFindings(node, observed, wanted.installer);
     const refusals = [
       ...signature.filter(({ severity }) => severity === 'error'),
+      ...sealedKeyObstacles(node, observed, { installer: wanted.installer, config: removal.config }),
       ...versionIncompatibilities(draft, observed, wanted),
       ...lostDefaultRuntime(removal),
       ...staleInstaller(draft, observed, wanted),

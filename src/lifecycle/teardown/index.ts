@@ -3,6 +3,7 @@ import type { StepDefinition } from '../core/step/step-kind.ts';
 import { awaitMachine, buildAnew, removeRebuildMarks } from './steps/await-machine.ts';
 import { resetNode } from './steps/reset-node.ts';
 
+export { forgetWipes, noteWipeBegun, noteWipeDone, wasWiped } from './wiped-nodes.ts';
 export { destroy, destroyAll } from './destroy-operation.ts';
 export { nextInstallFindings, nextMediumFindings } from './next-install.ts';
 export { withBootServer } from './read-boot-server.ts';

@@ -28,6 +28,8 @@ export interface Teardown {
   readonly off: boolean;
   /** Wipes the whole system disk of bare-metal machines, not only their config and data. */
   readonly wholeDisk: boolean;
+  /** A silent machine is not taken for dead, because an earlier rebuild may have wiped it. */
+  readonly mayBeInstalling?: boolean;
 }
 
 /**
@@ -114,7 +116,8 @@ export function planUnreachableMachine(draft: Draft, node: NodeSpec, work: Teard
   const { reached } = seen;
   const machine = ownVm(draft, node);
   const because = 'why' in reached ? `${name} does not answer: ${reached.why}` : `${name} is starting or stopping`;
-  const alternative = machine !== undefined && isRebuilt ? unseenDiskText(name, machine) : otherwise;
+  const mayReplace = machine !== undefined && isRebuilt && work.mayBeInstalling !== true;
+  const alternative = mayReplace ? unseenDiskText(name, machine) : otherwise;
   const hint =
     `\`ichor runbook ${shellWord(name)}\` has the steps for a machine that does not answer. ${alternative}`.trim();
   const before = draft.steps.length;

@@ -39,6 +39,14 @@ function planNodeRebuild(draft: Draft, node: NodeSpec, work: Teardown): void {
 
   refuseLastCopy(draft, node, 'rebuild');
   if (state === 'half-wiped') return planSystemVolumeWipe(draft, node.name);
+  if (work.mayBeInstalling === true && !isSettled(draft.inventory.binding(node.name).seen))
+    return planUnreachableMachine(
+      draft,
+      node,
+      work,
+      'It may be installing after an earlier rebuild, so it is not wiped unseen. If its console shows that it is dead, add `--again`.',
+    );
+
   if (state === 'unseen') return planDeadOrSilent(draft, node, work);
 
   checkReachableAfterWipe(draft, node, work);

@@ -5,6 +5,7 @@ import { readActiveMachineConfig } from '../../talos-api/resources/machine-confi
 import { configValues } from '../../talos/config-values.ts';
 import { documentsOf } from '../../talos/effective/documents.ts';
 import { etcdOf } from '../../talos/effective/effective-config.ts';
+import { sealedVolumes } from '../../talos/effective/host.ts';
 import { lackedDefaults } from '../machine-config/new-defaults.ts';
 import { textAt } from '../../talos/effective/accessors.ts';
 import type { FactReaders } from './fact-reader.ts';
@@ -28,7 +29,8 @@ export const configKindsFact: FactReaders<'configKinds'> = {
     const etcd = etcdOf(documentsOf(documents));
     const own = etcd.args.length === 0 && etcd.image === undefined ? {} : { etcd };
     const lacks = lackedDefaults(config.text);
+    const sealed = sealedVolumes(documentsOf(documents));
 
-    return read({ kinds, ...installed, lacks, ...own }, 'MachineConfigs');
+    return read({ kinds, ...installed, lacks, ...own, ...(sealed.length > 0 && { sealed }) }, 'MachineConfigs');
   },
 };

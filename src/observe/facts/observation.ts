@@ -214,6 +214,8 @@ export interface FactValues {
     /** This is the installer's tag in the config. Ichor's upgrades update it; those of talosctl do not. */
     readonly installedWith?: string;
     readonly installerSchematic?: string;
+    /** The volumes that have a TPM key. */
+    readonly sealed?: readonly { readonly name: string; readonly hasOtherKey: boolean }[];
     /**
      * These are Talos' defaults for new clusters that this config does not enable (`new-defaults.ts`). Observations
      * from earlier Ichor releases have neither this field nor `etcd`.

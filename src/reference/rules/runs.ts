@@ -54,6 +54,11 @@ export const RUN_RULES = {
     'The node always boots from the network, so its boot server must serve the new version.',
     'Run `ichor export netboot` after the upgrade, unless you use `ichor serve netboot`.',
   ],
+  'installer-other-keys': [
+    'error',
+    'The new installer has other signing keys than the running image, and a volume has only a TPM key, which it could not unseal.',
+    'First add a second key to the volume, apply it, and reboot the node.',
+  ],
   'budget-unknown': [
     'warning',
     '`--confirm` names a PodDisruptionBudget that does not exist.',

@@ -10,7 +10,7 @@ import { ViewApi, type ViewSources } from './answers.ts';
 import { errorNote } from './cluster-view.ts';
 import { guardRequests, requireToken, type Access } from './guard.ts';
 import { embeddedFile } from '../../base/executable.ts';
-import { withClusterNamed } from '../../app/views/cluster-commands.ts';
+import { inWorld, withClusterNamed, withWorldNamed } from '../../app/views/cluster-commands.ts';
 
 /** The only static files that are served. tools/build-ui.js puts them beside the program. */
 const FILES = {
@@ -49,12 +49,10 @@ export const ROUTES: Readonly<Record<string, Route>> = {
 /** The access guard does not apply to routes that were registered earlier, such as `/metrics`. */
 export function mountView(app: Hono, access: Access, sources: ViewSources): void {
   const answers = new ViewApi(sources);
-  const send = async (context: Context, answer: () => unknown, file?: string): Promise<Response> => {
+  const send = async (context: Context, answer: () => unknown, named = (text: string) => text): Promise<Response> => {
     const [status, shown] = sources.redactor.redactJson(await outcomeOf(answer));
     // The page renders text safely, but bidirectional control characters still need escaping.
-    const body = JSON.stringify(shown, (_, one: unknown) =>
-      typeof one === 'string' ? withEscapes(file === undefined ? one : withClusterNamed(one, file)) : one,
-    );
+    const body = JSON.stringify(shown, (_, one: unknown) => (typeof one === 'string' ? withEscapes(named(one)) : one));
     const etag = `"${createHash('sha256').update(body).digest('base64url')}"`;
     const headers = { etag, 'ichor-time': String(Math.round(sources.environment.clock.now())) };
     if (status === 200 && context.req.header('if-none-match')?.endsWith(etag)) return context.body(null, 304, headers);
@@ -68,8 +66,8 @@ export function mountView(app: Hono, access: Access, sources: ViewSources): void
     app.get(`/api/${path}`, (context) => {
       const names = { cluster: '', id: '', ...context.req.param() };
       // Logs and configs are shown as they are.
-      const file = /\/(logs|config)$/.test(path) ? undefined : sources.watch.state(names.cluster)?.file;
-      return send(context, () => route(answers, names, context.req.query()), file);
+      const named = /\/(logs|config)$/.test(path) ? undefined : commandNamer(sources, names.cluster);
+      return send(context, () => route(answers, names, context.req.query()), named);
     });
 
   for (const [path, [name, type]] of Object.entries(FILES))
@@ -83,6 +81,18 @@ export function mountView(app: Hono, access: Access, sources: ViewSources): void
         Promise.reject(new IchorError('not-found', 'the web view is not built', { hint: 'Run `npm run build`.' })),
       );
     });
+}
+
+/** Makes the commands in a text act on this cluster, and on its simulation if it is one. A text may also be just a command. */
+function commandNamer({ watch, environment: { simulated } }: ViewSources, cluster: string): (text: string) => string {
+  const file = watch.state(cluster)?.file;
+
+  return (text) => {
+    const named = file === undefined ? text : withClusterNamed(text, file);
+    const isCommand = /^ichor \S+ [^`\n]*[^`\n.]$/.test(named) && named.includes(file ?? '.yaml');
+
+    return isCommand && simulated !== undefined ? inWorld(named, simulated) : withWorldNamed(named, simulated);
+  };
 }
 
 type Outcome = readonly [ContentfulStatusCode, unknown];

@@ -87,6 +87,13 @@ export function effectiveHost(config: ConfigDocuments): EffectiveHost {
   };
 }
 
+/** The volumes that have a TPM key. */
+export function sealedVolumes(config: ConfigDocuments): readonly { name: string; hasOtherKey: boolean }[] {
+  return encryptedVolumes(config)
+    .filter(({ keys }) => keys.includes('tpm'))
+    .map(({ name, keys }) => ({ name, hasOtherKey: keys.some((key) => key !== 'tpm') }));
+}
+
 function encryptedVolumes({ legacy, all }: ConfigDocuments): readonly EncryptedVolume[] {
   const older = Object.entries(mapAt(legacy, 'machine', 'systemDiskEncryption')).map(([name, encryption]) => ({
     name: name.toUpperCase(),

@@ -349,7 +349,7 @@ test('an alert has its start, and stays in the list when it has ended', async ()
   const [{ since }] = during.alerts;
   expect(during.alerts[0]).toMatchObject({ name: 'ClusterUnreachable', word: 'critical', mayBeOlder: false });
   expect(since).toBeGreaterThan(offAt);
-  expect(doctor.causes[0].remedy).toContain(`\`ichor runbook node-0 -f ${HOME}\``);
+  expect(doctor.causes[0].remedy).toContain(`\`ichor runbook node-0 -f ${HOME} --world `);
   expect(cluster.nodes).toMatchObject([{ address: '10.20.0.10', macs: ['00:23:24:00:00:0a'] }]);
   expect((await view.json('clusters/home/alerts')).alerts).toContainEqual(
     expect.objectContaining({ since, word: 'resolved' }),

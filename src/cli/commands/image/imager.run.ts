@@ -82,7 +82,7 @@ function notesOn(commands: readonly NodeCommand[]): readonly string[] {
     ...placeholders.map((word) => `Replace ${word} with the container image of that extension.`),
     ...(commands.some(({ secureboot }) => secureboot)
       ? [
-          "Put your own Secure Boot keys into ./secureboot (`talosctl gen secureboot`). The machine's firmware must trust them.",
+          "Put your own Secure Boot keys into ./secureboot (`talosctl gen secureboot uki -o secureboot`, and the same with `pcr`). The machine's firmware must trust them.",
         ]
       : []),
     `Push ${outputs.join(' or ')} to a registry that the nodes can reach, and set \`image.installer\` to it, with its digest.`,

@@ -2,6 +2,7 @@ import { comparableVersion } from '../../../catalog/builds.ts';
 import type { Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 import { cure } from '../../remedy.ts';
+import { olderBootOf } from './booted-older-talos.ts';
 import { aheadOfFile, isNewer } from '../../newer-versions.ts';
 
 export const talosVersionDiffers: Rule = {
@@ -17,8 +18,14 @@ export const talosVersionDiffers: Rule = {
     cure('ichor apply'),
     '. If the node comes back with the old version again, put the disk first in the boot order, and read the console.',
   ],
-  find: onNodes(({ facts: { talos }, wanted }, all) => {
-    if (talos === undefined || talos === comparableVersion(wanted.talos)) return false;
+  find: onNodes((node, all) => {
+    const {
+      facts: { talos },
+      wanted,
+    } = node;
+    if (talos === undefined || talos === comparableVersion(wanted.talos) || olderBootOf(node) !== undefined)
+      return false;
+
     const evidence = [`it runs ${talos}, but the cluster file specifies ${wanted.talos}`];
     return isNewer(talos, comparableVersion(wanted.talos)) ? aheadOfFile(all, 'Talos', talos, evidence) : { evidence };
   }),

@@ -142,6 +142,33 @@ describe('ichor rebuild', () => {
     expect(text).toContain('is not running for this cluster on this computer');
   });
 
+  it('waits for a silent machine that an earlier rebuild has wiped, also with `forget`', async () => {
+    const { ichor, succeeds, stop, folder, simulation } = await running();
+    const rebuild = 'rebuild --node w-1 --confirm erase:w-1,forget:w-1';
+    let hasLeft = false;
+    const first = runOnSimulation('rebuild --node w-1 --yes --confirm erase:w-1'.split(' '), {
+      simulation,
+      folder: folder.path(),
+      onLine() {
+        if (hasLeft && simulation.view('w-1').run?.config !== undefined) first.kill('SIGKILL');
+        hasLeft ||= simulation.view('w-1').run?.config === undefined;
+      },
+    });
+    await first.ended;
+    await stop('w-1');
+
+    const repeated = await ichor(`${rebuild} --dry-run --output json`);
+    const again = await ichor(`${rebuild} --again --dry-run --output json`);
+
+    expect(repeated.text).toContain('"id": "await-machine/w-1"');
+    expect(repeated.text).not.toContain('wipe-by-network');
+    expect(again.text).toContain('"id": "wipe-by-network/w-1"');
+
+    await succeeds(`${rebuild} --yes`);
+    await stop('w-1');
+    expect((await ichor(`${rebuild} --dry-run --output json`)).text).toContain('"id": "wipe-by-network/w-1"');
+  });
+
   it('names the plug that cycles the power for a wipe from the network', async () => {
     const { ichor, stop } = await running({ wiring });
     await stop('w-1');

@@ -1,0 +1,43 @@
+import { compareVersions, tryParseVersion } from '../../../catalog/version.ts';
+import { versionOfIsoLabel } from '../../../catalog/boot.ts';
+import type { NodeEvidence } from '../../evidence.ts';
+import { cure } from '../../remedy.ts';
+import type { Rule } from '../../rule.ts';
+import { onNodes } from '../../search.ts';
+
+export const bootedOlderTalos: Rule = {
+  id: 'booted-older-talos',
+  component: 'upkeep',
+  reads: ['observation'],
+  fails: 'status',
+  normalDuring: ['run'],
+  title: 'The node runs an older Talos than was installed',
+  why: 'A drive or boot server that comes before the disk starts its own Talos at each cold boot, whatever an upgrade has installed. An older Talos may be unable to read the config or the data of etcd.',
+  remedy: [
+    'Give the boot server the current cluster file (`git pull` there), write the drive again, or put the disk first in the boot order. Then run ',
+    cure('ichor apply'),
+    '.',
+  ],
+  find: onNodes((node) => {
+    const evidence = olderBootOf(node);
+    return evidence !== undefined && { evidence: [evidence] };
+  }),
+};
+
+/** An install and each of Ichor's upgrades leave their version in the node's config. */
+export function olderBootOf({ facts, wanted }: NodeEvidence): string | undefined {
+  const { talos, disks = [], configKinds } = facts;
+  const installed = configKinds?.installedWith ?? '';
+  if (talos === undefined || tryParseVersion(installed) === undefined) return undefined;
+  if ([installed, wanted.talos].some((version) => compareVersions(talos, version) >= 0)) return undefined;
+
+  const drives = disks.filter(({ isoLabel }) => versionOfIsoLabel(isoLabel) !== undefined);
+  const drive = drives.find(({ isoLabel }) => versionOfIsoLabel(isoLabel) === talos);
+  const runs = `it runs ${talos}, although ${installed} was installed`;
+  if (drive !== undefined) return `${runs}, and ${drive.devPath} holds ${drive.isoLabel}`;
+
+  // A label of another version clears the drive.
+  const media = (wanted.bootsFrom ?? []).filter((medium) => medium === 'network' || drives.length === 0);
+
+  return media.length === 0 ? undefined : `${runs}, and it can boot from its ${media.join(' or its ')}`;
+}
