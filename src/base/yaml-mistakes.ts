@@ -34,13 +34,32 @@ export function describeYamlError(
   if (error.code === 'RESOURCE_EXHAUSTION')
     return { ...place, message: error.message, hint: 'Use fewer aliases and less nesting, or split the file.' };
 
+  const message = `not valid YAML: ${causeOf(error)}`;
+  if (['BAD_ALIAS', 'TAG_RESOLVE_FAILED'].includes(error.code))
+    return { ...place, message, hint: 'If the value is a text that begins with `*`, `&` or `!`, put it in quotes.' };
+
   return (
     explainBrokenYaml(text, before.length) ?? {
       ...place,
-      message: `not valid YAML: ${error.message}`,
+      message,
       hint: 'Check the indentation and the quotes near that line, and look for an unclosed `{` or `[` above it.',
     }
   );
+}
+
+/** The causes whose wording by the parser quotes the text. */
+const UNQUOTED_CAUSES: Readonly<Record<string, string>> = {
+  BAD_ALIAS: 'an alias (`*`) has no complete anchor (`&`) before it',
+  BAD_COLLECTION_TYPE: 'a tag (`!`) does not fit its value',
+  BAD_DIRECTIVE: 'a line that begins with `%` is no valid directive',
+  BAD_DQ_ESCAPE: 'a string has an invalid escape',
+  BAD_SCALAR_START: 'a value that begins with a special character needs quotes',
+  TAG_RESOLVE_FAILED: 'a tag (`!`) is unknown, or does not fit its value',
+};
+
+/** The cause of a parser's error, without any of the text, which may be a secret. The parser puts its other quotes after a colon. */
+export function causeOf({ code, message }: { readonly code: string; readonly message: string }): string {
+  return UNQUOTED_CAUSES[code] ?? message.replace(/(?: at line \d+, column \d+|(?<=\w): ).*/s, '');
 }
 
 /** Finds no-break spaces and similar characters outside comments. They are allowed between non-ASCII characters, since some scripts need them. */

@@ -18,7 +18,7 @@ test('exponentially expanding aliases are refused with an error that names the l
   );
 
   expect(messages(`a0: &a0 [1]\n${levels.join('\n')}\n`).join()).toContain('more than 200,000 values');
-  expect(messages('a: &a [*a]\n').join()).toContain('*a is inside its own anchor &a');
+  expect(messages('a: &a [*a]\n').join()).toContain('no complete anchor');
 });
 
 test.each([YAML_LIMITS.levels + 1, 1000, 20_000])(

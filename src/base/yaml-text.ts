@@ -15,6 +15,7 @@ import {
   YAMLParseError,
 } from 'yaml';
 import type { Document, DocumentOptions, Node, ParseOptions, ScalarTag, SchemaOptions, Tags, YAMLMap } from 'yaml';
+import { causeOf } from './yaml-mistakes.ts';
 
 /** The limits for one YAML file. Stated in docs/reference/behaviour/files-and-plans.md. */
 export const YAML_LIMITS = {
@@ -28,14 +29,17 @@ export const YAML_LIMITS = {
 
 export type YamlOptions = ParseOptions & DocumentOptions & SchemaOptions;
 
-/** Like the yaml library's `parseDocument`: errors are returned in `errors`, not thrown. */
+/** The library's search for duplicate keys is quadratic, and the warnings that it prints quote the text. */
+const OWN_REPORTS = { uniqueKeys: false, logLevel: 'error' } as const;
+
+/** Like the yaml library's `parseDocument`: errors are returned in `errors`, not thrown. They quote nothing of the text. */
 export function readYamlDocument(text: string, options: YamlOptions = {}): Document.Parsed {
-  return withStructureErrors(parseDocument(text, { ...options, uniqueKeys: false }), options);
+  return withStructureErrors(parseDocument(text, { ...options, ...OWN_REPORTS }), options);
 }
 
 /** Like the yaml library's `parseAllDocuments`; an empty text has no documents. */
 export function readYamlDocuments(text: string, options: YamlOptions = {}): readonly Document.Parsed[] {
-  const documents = parseAllDocuments(text, { ...options, uniqueKeys: false });
+  const documents = parseAllDocuments(text, { ...options, ...OWN_REPORTS });
   return [...documents].map((document) => withStructureErrors(document, options));
 }
 
@@ -59,6 +63,15 @@ export function sizeMistake(text: string): { readonly message: string; readonly 
   }
 
   return undefined;
+}
+
+const CORE_TAG = /^!!(?:str|int|float|bool|null|map|seq|binary|timestamp|merge)$/;
+
+/** The parser drops an unknown tag, and with it a value such as `!secret` that was meant as a text. */
+export function unknownTags(text: string, { warnings }: Document): readonly YAMLParseError[] {
+  return warnings
+    .filter(({ code, pos }) => code === 'TAG_RESOLVE_FAILED' && !CORE_TAG.test(text.slice(...pos)))
+    .map(({ code, pos }) => new YAMLParseError(pos, code, 'unknown tag'));
 }
 
 /** Converts an error-free document, or one of its nodes, to plain values. An anchor may be used as often as `YAML_LIMITS` allows. */
@@ -152,6 +165,7 @@ function withStructureErrors(document: Document.Parsed, options: YamlOptions): D
   const walk = new StructureChecker(options.uniqueKeys !== false);
   walk.sizeOf(document.contents, 1);
   document.errors.push(...walk.errors);
+  for (const error of document.errors) error.message = causeOf(error);
   document.errors.sort((left, right) => left.pos[0] - right.pos[0]);
 
   return document;
@@ -195,14 +209,8 @@ class StructureChecker {
 
   #aliasSize(alias: Node & { readonly source: string }): number {
     const at = sourceRange(alias);
-    // An alias without an anchor is reported later, when the document is converted to values.
-    if (!this.#anchors.has(alias.source)) return 1;
-
     const size = this.#anchors.get(alias.source);
-    if (size === undefined)
-      return this.#stop(
-        new YAMLParseError(at, 'BAD_ALIAS', `*${alias.source} is inside its own anchor &${alias.source}`),
-      );
+    if (size === undefined) return this.#stop(new YAMLParseError(at, 'BAD_ALIAS', 'no complete anchor'));
 
     this.#aliasedValueCount += size;
     if (this.#aliasedValueCount <= YAML_LIMITS.aliasedValues) return size;

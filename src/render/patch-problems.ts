@@ -17,11 +17,18 @@ export function unknownPatchKeys(patch: Patch, node: NodeSpec): readonly Finding
     return [
       {
         ...byRule('patch-unknown-key'),
-        message: `Talos ${node.talos} has no key \`${pathText(problem.path)}\`${problem.document?.kind === 'v1alpha1' ? '' : ` in ${problem.document?.kind}`}`,
+        message: `Talos ${node.talos} has no key \`${pathText([...problem.path.slice(0, -1), shownKey(key, patch)])}\`${problem.document?.kind === 'v1alpha1' ? '' : ` in ${problem.document?.kind}`}`,
         node: node.name,
         ...(problem.hint === undefined ? {} : { hint: problem.hint }),
         ...(where === undefined ? {} : { where }),
       },
     ];
   });
+}
+
+/** In `{password:a,b}`, YAML takes both halves of the value for keys. Only a word that was written with its colon is quoted whole. */
+function shownKey(key: string, { text }: Patch): string {
+  const isWrittenAsKey = ['', '"', "'", ' '].some((end) => text.includes(`${key}${end}:`));
+
+  return isWrittenAsKey && !/[:=]/.test(key) ? key : `${/^[\w.-]+[:=]/.exec(key)?.[0] ?? ''}…`;
 }

@@ -2,9 +2,9 @@
  * Extracts a bundle from a control plane's machine config (formats 1.11 to 1.15, or the `get machineconfig` resource), a Kubernetes PKI folder
  * or a Terraform state.
  */
+import { readYamlDocuments } from '../base/yaml-text.ts';
 import { isRecord } from '../base/record.ts';
 import { join } from 'node:path';
-import { parseAllDocuments } from 'yaml';
 import { IchorError } from '../base/errors.ts';
 import { parsePem } from '../pki/pem.ts';
 import type { Random } from '../base/system.ts';
@@ -91,8 +91,8 @@ export async function bundleFromKubernetesPki(folder: string, options: Kubernete
  * names (`bootstrap_token`, `k8s_aggregator`, `cert` for `crt`).
  */
 export function bundleFromTerraform(text: string, file: string): SecretsBundle {
-  const [document] = parseAllDocuments(text);
-  const value: unknown = document !== undefined && 'toJS' in document ? document.toJS() : undefined;
+  const [document] = readYamlDocuments(text);
+  const value: unknown = document?.errors.length === 0 ? document.toJS() : undefined;
   const secrets = findMachineSecrets(value);
   if (secrets === undefined) {
     throw new IchorError('invalid-input', `${file} holds no machine_secrets of the Talos provider`, {
@@ -145,8 +145,7 @@ type Document = Readonly<Record<string, unknown>>;
 
 function readDocuments(text: string, file: string): readonly Document[] {
   const documents: Document[] = [];
-  for (const document of parseAllDocuments(text)) {
-    if (!('toJS' in document)) continue;
+  for (const document of readYamlDocuments(text)) {
     if (document.errors.length > 0) throw new IchorError('invalid-input', `${file} cannot be parsed as YAML`);
 
     const value: unknown = document.toJS();

@@ -6,6 +6,9 @@ const LINES_AFTER = 1;
 /** Longer lines (large flow maps, binary files) are cropped around the position. */
 const MAX_COLUMNS = 160;
 
+/** Stands for a character that no excerpt may show. Unicode assigns nothing to it. */
+export const MASK = '\uFFFF';
+
 /** Returns undefined if the position is outside the text. Values that start at a position in `secrets` are hidden. */
 export function codeFrame(
   text: string,
@@ -13,8 +16,11 @@ export function codeFrame(
   secrets: readonly SourcePosition[] = [],
 ): string | undefined {
   const lines = maskSecrets(text.split(/\r?\n/), secrets);
-  const from = where.column <= MAX_COLUMNS ? 0 : where.column - 1 - MAX_COLUMNS / 2;
-  if (lines[where.line - 1] === undefined) return undefined;
+  const marked = lines[where.line - 1];
+  if (marked === undefined) return undefined;
+
+  const column = shownColumn(marked, where.column);
+  const from = column <= MAX_COLUMNS ? 0 : column - 1 - MAX_COLUMNS / 2;
 
   const first = Math.max(1, where.line - LINES_BEFORE);
   const last = Math.min(lines.length, where.line + LINES_AFTER);
@@ -23,13 +29,25 @@ export function codeFrame(
 
   for (let number = first; number <= last; number += 1) {
     shown.push(
-      `${number === where.line ? '>' : ' '} ${String(number).padStart(width)} | ${cropLine(lines[number - 1] ?? '', from)}`.trimEnd(),
+      `${number === where.line ? '>' : ' '} ${String(number).padStart(width)} | ${cropLine(withoutMasks(lines[number - 1] ?? ''), from)}`.trimEnd(),
     );
     if (number === where.line)
-      shown.push(`  ${' '.repeat(width)} | ${' '.repeat(where.column - 1 - from + (from > 0 ? 1 : 0))}^`);
+      shown.push(`  ${' '.repeat(width)} | ${' '.repeat(column - 1 - from + (from > 0 ? 1 : 0))}^`);
   }
 
   return shown.join('\n');
+}
+
+function withoutMasks(line: string): string {
+  return line.replaceAll(/\uFFFF+(?: +\uFFFF+)*/g, '(hidden)');
+}
+
+/** A position within a hidden part moves to its start. */
+function shownColumn(line: string, column: number): number {
+  const before = line.slice(0, column - 1).padEnd(column - 1);
+  const start = line[column - 1] === MASK ? before.replace(/\uFFFF[\uFFFF ]*$/, '') : before;
+
+  return withoutMasks(start).length + 1;
 }
 
 function cropLine(line: string, from: number): string {
@@ -49,10 +67,10 @@ function maskSecrets(lines: readonly string[], secrets: readonly SourcePosition[
   for (const { line, column } of secrets) {
     const text = lines[line - 1];
     if (text === undefined) continue;
-    result[line - 1] = `${text.slice(0, column - 1)}(hidden)`;
+    result[line - 1] = `${(result[line - 1] ?? '').slice(0, column - 1)}${MASK}`;
     const margin = indentOf(text);
     for (let below = line; below < lines.length && indentOf(lines[below] ?? '') > margin; below += 1)
-      result[below] = `${' '.repeat(margin + 2)}(hidden)`;
+      result[below] = `${' '.repeat(margin + 2)}${MASK}`;
   }
 
   return result;

@@ -7,6 +7,7 @@ import { invisibleCharacters } from '../base/yaml-mistakes.ts';
 import type { RuleId } from '../reference/rules/rules.ts';
 import { markAccepted } from './accept.ts';
 import { assembleCluster } from './assemble.ts';
+import { maskedLayer, maskedPatch } from './excerpt.ts';
 import type { Finding } from './finding.ts';
 import { withMistakesCorrected, dropFollowOnFindings } from './follow-on.ts';
 import { codeFrame } from './frame.ts';
@@ -36,9 +37,10 @@ export async function loadCluster(options: LoadOptions): Promise<LoadResult> {
   const sources = new Map<string, string>();
   const readFile = recordingReader(options.readFile, sources);
   const layers = readLayers(options.path, readFile);
+  const excerptSource = maskingReader(sources, new Set(sources.keys()));
   const found: Finding[] = [...layers.findings];
   if (layers.tree === undefined) {
-    const inOrder = (findings: readonly Finding[]): readonly Finding[] => framed(findings, sources);
+    const inOrder = (findings: readonly Finding[]): readonly Finding[] => framed(findings, sources, excerptSource);
     return { findings: inOrder(found), framed: inOrder };
   }
 
@@ -80,6 +82,7 @@ export async function loadCluster(options: LoadOptions): Promise<LoadResult> {
         classless: assembled.classless,
       }),
       sources,
+      excerptSource,
       hidden,
     );
   found.push(...invisibleCharacterFindings(sources, found));
@@ -102,6 +105,24 @@ function recordingReader(readFile: ReadFile, sources: Map<string, string>): Read
     const text = readFile(path);
     if (text !== undefined) sources.set(path, text);
     return text;
+  };
+}
+
+/** The text of a file as an excerpt may show it. */
+type ExcerptSource = (file: string, showsValues: boolean) => string | undefined;
+
+/** Any file that is read after the `layers` is a patch. */
+function maskingReader(sources: ReadonlyMap<string, string>, layers: ReadonlySet<string>): ExcerptSource {
+  const known = new Map<string, string>();
+
+  return (file, showsValues) => {
+    const text = sources.get(file);
+    if (text === undefined) return undefined;
+
+    const key = `${showsValues} ${file}`;
+    const masked = known.get(key) ?? (layers.has(file) ? maskedLayer : maskedPatch)(text, showsValues);
+    known.set(key, masked);
+    return masked;
   };
 }
 
@@ -188,6 +209,7 @@ async function makeCluster(
 function framed(
   found: readonly Finding[],
   sources: ReadonlyMap<string, string>,
+  excerptSource: ExcerptSource,
   hidden: readonly SourcePosition[] = [],
 ): readonly Finding[] {
   const seen = new Set<string>();
@@ -198,10 +220,13 @@ function framed(
   const files = [...sources.keys()];
   const secrets = [...hidden, ...unique.flatMap(({ rule, where }) => (where && isSecretRule(rule) ? [where] : []))];
 
+  // The table cannot judge the value of a key that Talos does not know, which may be a misspelt or misplaced secret.
+  const uncertain = new Set(unique.flatMap(({ rule, where }) => (rule === 'patch-unknown-key' ? where?.file : [])));
+
   return unique
     .toSorted((left, right) => comparePlaces(files, left, right))
     .map((finding) => {
-      const text = finding.where === undefined ? undefined : sources.get(finding.where.file);
+      const text = finding.where && excerptSource(finding.where.file, !uncertain.has(finding.where.file));
       const frame =
         finding.where === undefined || text === undefined
           ? undefined

@@ -3,7 +3,7 @@ import { LineCounter, isAlias, isCollection, isMap, isNode, isPair, isScalar, is
 import type { Document, Node, Pair, YAMLMap, YAMLSeq } from 'yaml';
 import type { SourcePosition } from '../base/errors.ts';
 import { describeYamlError } from '../base/yaml-mistakes.ts';
-import { OCTAL, plainYaml, readYamlDocument, sizeMistake } from '../base/yaml-text.ts';
+import { OCTAL, plainYaml, readYamlDocument, sizeMistake, unknownTags } from '../base/yaml-text.ts';
 import { byRule } from '../reference/rules/rules.ts';
 import type { Finding } from './finding.ts';
 import type { Layer, Origin, WrittenPatch } from './model.ts';
@@ -67,8 +67,8 @@ export function parseTree(file: string, text: string, outer: Layer): ParsedFile 
   if (first !== undefined) return { findings: [syntaxFinding(parseContext, first)] };
 
   for (const error of document.errors) findings.push(syntaxFinding(parseContext, error));
-  const aliasFindings = unresolvedAliasFindings(parseContext);
-  if (aliasFindings.length > 0) return { findings: aliasFindings };
+  const tags = unknownTags(text, document);
+  if (tags.length > 0) return { findings: tags.map((error) => syntaxFinding(parseContext, error)) };
 
   const root = document.contents;
   if (!isMap(root)) {
@@ -83,21 +83,6 @@ export function parseTree(file: string, text: string, outer: Layer): ParsedFile 
   }
 
   return { tree: mapTree(parseContext, root, []), findings };
-}
-
-/** Reports aliases without an anchor. The parser ignores them, so their values would be silently missing. */
-function unresolvedAliasFindings(parseContext: ParseContext): readonly Finding[] {
-  const findings: Finding[] = [];
-  visit(parseContext.document, {
-    Alias(_, alias) {
-      if (alias.resolve(parseContext.document) !== undefined) return;
-      const where = positionOf(parseContext, alias.range?.[0] ?? 0);
-      const message = `*${alias.source} has no anchor: there is no &${alias.source} before it`;
-      findings.push({ ...byRule('yaml-syntax'), message, where });
-    },
-  });
-
-  return findings;
 }
 
 function syntaxFinding(

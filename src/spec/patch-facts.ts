@@ -5,7 +5,7 @@
 import { LineCounter, type YAMLParseError } from 'yaml';
 import type { SourcePosition } from '../base/errors.ts';
 import { describeYamlError } from '../base/yaml-mistakes.ts';
-import { plainYaml, readYamlDocuments } from '../base/yaml-text.ts';
+import { plainYaml, readYamlDocuments, unknownTags } from '../base/yaml-text.ts';
 import { isRecord, mapAt, valueAt } from '../talos/effective/accessors.ts';
 import type { NodeSpec, Patch, WrittenPatch } from './model.ts';
 import { offsetIn } from './parse-tree.ts';
@@ -62,7 +62,7 @@ export function factsOf(patch: Patch): PatchFacts {
 
   const lines = new LineCounter();
   for (const document of readYamlDocuments(patch.text, { lineCounter: lines, prettyErrors: false, merge: true })) {
-    const error = document.errors[0];
+    const error = document.errors[0] ?? unknownTags(patch.text, document)[0];
     if (error !== undefined) {
       broken.push(brokenPatch(patch, error));
       continue;

@@ -1,6 +1,6 @@
 /** The `variables:` key declares secrets that patches refer to as `${NAME}`. They are not substituted until configs are rendered. */
-import { parseAllDocuments, visit } from 'yaml';
-import { scalarsAsWritten } from '../base/yaml-text.ts';
+import { visit } from 'yaml';
+import { readYamlDocuments, scalarsAsWritten } from '../base/yaml-text.ts';
 import type { ResolvedFeature } from './node-features.ts';
 import type { NodeSpec } from './model.ts';
 
@@ -16,8 +16,8 @@ export function variablesIn(resolved: readonly ResolvedFeature[]): ReadonlyMap<s
 export function filledPatch(text: string, variables: ReadonlyMap<string, string>): string {
   if (variables.size === 0 || ![...variables.keys()].some((name) => text.includes(`\${${name}}`))) return text;
 
-  const documents = parseAllDocuments(text, { prettyErrors: false, customTags: scalarsAsWritten });
-  if ('empty' in documents || documents.some(({ errors }) => errors.length > 0)) return text;
+  const documents = readYamlDocuments(text, { prettyErrors: false, customTags: scalarsAsWritten });
+  if (documents.some(({ errors }) => errors.length > 0)) return text;
 
   for (const document of documents)
     visit(document, {

@@ -86,7 +86,7 @@ function documentsOf(
   } catch {
     return none({
       ...byRule('yaml-syntax'),
-      message: `values file ${path} has an alias without an anchor`,
+      message: `values file ${path} has a merge key (\`<<\`) whose value is no map`,
     });
   }
 

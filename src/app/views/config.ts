@@ -8,7 +8,8 @@ import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { sampleOf, samplesFor, secretsOf } from '../../spec/node-features.ts';
 import type { Host } from '../environment/host.ts';
 import { throwawayBundle } from '../credentials/secrets.ts';
-import { isDiskSelector, mayReview, SECRET, shownArgument } from '../../talos/settings/shown.ts';
+import { LEGACY_KIND } from '../../talos/settings/setting.ts';
+import { hasFreeName, isDiskSelector, mayReview, SECRET, shownArgument } from '../../talos/settings/shown.ts';
 
 export interface ConfigLine {
   readonly text: string;
@@ -39,6 +40,7 @@ export async function shownConfig(host: Host, cluster: Cluster, node: NodeSpec):
 
 function withHiddenValues(config: string, isMadeUp: (text: string) => boolean): string {
   const texts = parseAllDocuments(config).map((document) => {
+    const kind = String(document.get('kind') ?? LEGACY_KIND);
     dropComments(document);
     visit(document, {
       Collection: (_, collection) => dropComments(collection),
@@ -50,7 +52,8 @@ function withHiddenValues(config: string, isMadeUp: (text: string) => boolean): 
         const keys = above.flatMap((one) => (isPair(one) && isScalar(one.key) ? String(one.key.value) : []));
         const text = String(value);
         const plain = isDiskSelector(keys) ? text : shownArgument(text);
-        const shown = mayReview(keys, text) && !isMadeUp(text) ? plain : SECRET;
+        const shown =
+          mayReview(hasFreeName({ document: kind, keys }) ? [] : keys, text) && !isMadeUp(text) ? plain : SECRET;
         if (shown !== text) Object.assign(scalar, { value: shown, type: 'PLAIN', tag: undefined });
       },
     });

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { diffConfigs, settingDifferences } from '../../observe/machine-config/diff.ts';
+import { digestedForm } from '../../observe/machine-config/digested-form.ts';
 import { settingDiffs } from './setting-diff.ts';
 
 const config = (cluster: object = {}, machine: object = {}): string =>
@@ -60,4 +61,54 @@ test.each([
 
 test('the summaries that saved plans hash stay as they were', () => {
   expect(diffConfigs(file('a'), file('b', 0o600)).map(({ to }) => to)).toEqual(['384', '(secret)']);
+});
+
+test.each([
+  ['nodeLabels', 'example.com/environment'],
+  ['nodeLabels', 'example.com/auth'],
+  ['nodeAnnotations', 'example.com/token-issuer'],
+  ['sysctls', 'kernel.keys.maxkeys'],
+])('the file’s own %s.%s is shown, and hashed as before', (map, name) => {
+  const [before = '', after = ''] = ['staging', 'production'].map((value) => config({}, { [map]: { [name]: value } }));
+
+  expect(shown(config(), after)).toContain('production');
+  expect(shown(before, after)).toContain('staging -> production');
+  expect(shown(before, config())).not.toContain('staging');
+  for (const differences of [settingDifferences(before, after), diffConfigs(before, after)])
+    expect(JSON.stringify(differences.map(digestedForm))).toMatch(/"from":"\(secret\)","to":"\(secret\)"/);
+});
+
+test('a new document shows its labels whatever their names, and is hashed as before', () => {
+  const node = { apiVersion: 'v1alpha1', kind: 'KubeNodeConfig', labels: { 'example.com/auth': 'oidc' } };
+  const differences = settingDifferences(config(), `${config()}---\n${stringify(node)}`);
+
+  expect(settingDiffs(differences)[0]?.text).toContain('oidc');
+  expect(JSON.stringify(differences.map(digestedForm))).not.toContain('oidc');
+});
+
+const pod = (name: string, container: object = {}) => ({
+  metadata: { name },
+  spec: { containers: [{ name: 'main', image: 'a:1', command: ['sleep'], args: ['10000'], ...container }] },
+});
+const pods = (...list: object[]): string => config({}, { pods: list });
+
+test.each([
+  [{ args: ['20000'] }, 'machine.pods[b].spec.containers[main].args: (secret) -> [20000]'],
+  [{ image: 'a:2' }, 'machine.pods[b].spec.containers[main].image: a:1 -> a:2'],
+  [{ args: ['-pcanary'] }, 'change machine.pods[b].spec.containers[main].args (value not shown)'],
+  [{ args: ['--password', 'canary'] }, 'change machine.pods[b].spec.containers[main].args (value not shown)'],
+])('a static pod shows only what differs: %j', (edit, text) => {
+  const before = pods(pod('a'), pod('b'));
+  const after = pods(pod('b', edit), pod('a'));
+
+  expect(shown(before, after)).toBe(text);
+  expect(JSON.stringify(settingDifferences(before, after).map(digestedForm))).not.toMatch(/parts|args: \[/);
+});
+
+test('a static pod in a document of its own shows a new argument, unless it may follow a secret’s flag', () => {
+  const withArguments = (...args: string[]): string =>
+    `${config()}---\n${stringify({ apiVersion: 'v1alpha1', kind: 'KubeStaticPodConfig', name: 'a', pod: pod('a', { args }) })}`;
+
+  expect(shown(withArguments('10000'), withArguments('20000'))).toContain('args: + 20000, - (value not shown)');
+  expect(shown(withArguments('--token', 'a'), withArguments('--token', 'canary'))).not.toContain('canary');
 });

@@ -2,6 +2,7 @@
 import { groupBy } from '../../base/node-names.ts';
 import { notInEffectText } from '../../lifecycle/config/index.ts';
 import { shownName, withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { withItemsMatched } from '../../observe/machine-config/named-items.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { isNotInEffect } from '../../talos/settings/outside-config.ts';
 import { OF_CONTROL_PLANE } from '../../talos/settings/rows/control-plane.ts';
@@ -22,7 +23,7 @@ const HIDDEN = '(value not shown)';
 export function settingDiffs(differences: readonly ConfigDifference[]): readonly SettingDiff[] {
   const keyOf = (one: ConfigDifference): string => (isEntry(one) ? `list ${plainName(one)}` : settingText(one));
 
-  return [...groupBy(differences, keyOf).values()].map((alike) => ({
+  return [...groupBy(withItemsMatched(differences), keyOf).values()].map((alike) => ({
     name: plainName(alike[0]),
     text: isEntry(alike[0]) ? listText(alike) : settingText(alike[0]),
     differences: alike,

@@ -12,6 +12,8 @@ import { generateBundle } from '../../secrets/bundle.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { sampleFeatures } from '../../app/project/features.ts';
+import { groupBy } from '../../base/node-names.ts';
+import { withItemsMatched } from '../../observe/machine-config/named-items.ts';
 import { renderAll } from '../../observe/machine-config/render-nodes.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
@@ -87,8 +89,9 @@ function text({ differences, only }: DiffResult, colours: ReturnType<typeof stdo
     nodes.length === 0 ? [] : [`Only in ${file}: ${nodes.join(', ')}`],
   );
   let node = '';
+  const matched = [...groupBy(differences, (one) => one.node).values()].flatMap(withItemsMatched);
 
-  for (const difference of differences.map(withContentShown)) {
+  for (const difference of matched.map(withContentShown)) {
     if (difference.node !== node) lines.push(`${colours.bold(difference.node)}:`);
     node = difference.node;
     const place = [difference.document, difference.path].filter((part) => part !== '').join(' ');

@@ -18,11 +18,10 @@ export interface ObjectReference {
 export function readManifests(text: string, source: string): readonly Manifest[] {
   return kubernetesDocuments(text).flatMap((document, index) => {
     const [error] = document.errors;
-    // Omit the parser's message: it quotes the text, which may be a Secret.
     if (error !== undefined)
       throw new IchorError(
         'invalid-input',
-        `${source}: not YAML (line ${error.linePos?.[0].line ?? '?'}: ${error.code})`,
+        `${source}: not YAML (line ${text.slice(0, error.pos[0]).split('\n').length}: ${error.code})`,
       );
 
     return manifestsIn(document.toJS({ maxAliasCount: 1_000 }), `${source}, document ${index + 1}`);

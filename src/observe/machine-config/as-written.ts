@@ -34,7 +34,12 @@ export function asWritten(cluster: Cluster, node: string, difference: ConfigDiff
 
   const { content, ...shown } = withContentShown(difference);
   const parts = content?.settings?.map((setting) => ({ ...shown, ...setting })) ?? [];
-  const kept = { ...optional('lines', content?.lines), ...optional('variable', content?.variable) };
+  const kept = {
+    ...optional('lines', content?.lines),
+    ...optional('variable', content?.variable),
+    ...optional('item', content?.item),
+    ...optional('parts', content?.parts),
+  };
   const whole = Object.keys(kept).length === 0 ? shown : { ...shown, content: kept };
 
   return (parts.length === 0 ? [whole] : parts).map((part) => renamed(cluster, spec, part));

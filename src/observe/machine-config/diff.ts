@@ -9,6 +9,7 @@ import { etcdAsDocuments, etcdAsFields, isEtcdDocument } from '../../talos/etcd-
 import { canonicalJson } from './digest.ts';
 import { parseConfig, withWantedEphemerals, type Documents } from './canonical.ts';
 import { SUCCESSORS } from '../../talos/settings/successors.ts';
+import { editedItem, namesakeOf, type ItemPart } from './named-items.ts';
 import { digestedForm, withDigestedForm } from './digested-form.ts';
 import {
   SECRET,
@@ -17,6 +18,9 @@ import {
   type Shown,
   type Origin,
   type ValuePlace,
+  hasFreeName,
+  isPlainCommand,
+  showFrozen,
   showValue,
 } from '../../talos/settings/shown.ts';
 import { wholeDocument, listOfEntry, settingLabel } from '../../talos/settings/setting.ts';
@@ -41,6 +45,10 @@ export interface ConfigDifference {
     readonly variable?: string;
     /** The single settings of a document that comes or goes, if it stands for v1alpha1 fields. Removed ones have no value. */
     readonly settings?: readonly { readonly path: string; readonly to?: string }[];
+    /** The name of a list's item that one difference removes and another adds again. */
+    readonly item?: string;
+    /** What differs within that item. Only the difference that adds it has this. */
+    readonly parts?: readonly ItemPart[];
   };
   /** The difference has no effect on the running node. */
   readonly isInert?: true;
@@ -114,7 +122,8 @@ export function diffConfigs(
 ): readonly ConfigDifference[] {
   return settingDifferences(running, wanted, ephemeral).map((difference) => {
     const { place: _place, content: _content, ...summary } = difference;
-    return withDigestedForm(summary, { ...summary, ...optional('from', digestedForm(difference).from) });
+    const { from, to } = digestedForm(difference);
+    return withDigestedForm(summary, { ...summary, ...optional('from', from), ...optional('to', to) });
   });
 }
 
@@ -246,11 +255,11 @@ function walkConfigs(
   for (const document of new Set([...before.keys(), ...after.keys()])) {
     const place = settingId(document, []);
     if (!after.has(document)) {
-      const content = documentContent(document, before.get(document), { side: 'from', origin: origins.from });
+      const content = documentValues(document, before.get(document), { side: 'from', origin: origins.from });
       if (take({ document, path: '', change: 'removed', ...content, place })) changed.set(document, undefined);
     } else if (!before.has(document)) {
       const added = after.get(document);
-      const content = documentContent(document, added, { side: 'to', origin: origins.to });
+      const content = documentValues(document, added, { side: 'to', origin: origins.to });
       if (take({ document, path: '', change: 'added', ...content, place })) changed.set(document, added);
     } else {
       const one = before.get(document);
@@ -273,6 +282,7 @@ interface SettingPath {
   readonly keys: readonly string[];
   /** The path with each list entry's identifying key. */
   readonly steps: readonly string[];
+  readonly isInPlainCommand?: boolean;
 }
 
 type Sides = readonly [running: unknown, wanted: unknown];
@@ -326,10 +336,12 @@ function walkList(
   if (new Set(before).size < before.length || new Set(after).size < after.length) return undefined;
 
   let isChanged = false;
+  const isInPlainCommand = [running, wanted].every((words) => isPlainCommand(place, words));
   const at = (index: number, key: string): SettingPath => ({
     ...place,
     path: [...place.path, `[${index}]`],
     steps: [...place.steps, `[${key}]`],
+    isInPlainCommand,
   });
   const taken = wanted.flatMap((entry, index) => {
     const key = after[index] ?? '';
@@ -340,7 +352,7 @@ function walkList(
       return [next];
     }
 
-    if (!take(difference(at(index, key), 'added', [undefined, entry]))) return [];
+    if (!take(difference(at(index, key), 'added', [undefined, entry], namesakeOf(entry, wanted, running)))) return [];
 
     isChanged = true;
     return [entry];
@@ -348,7 +360,7 @@ function walkList(
   const left = running.filter((entry, index) => {
     const key = before[index] ?? '';
     if (after.includes(key)) return false;
-    const goes = take(difference(at(index, key), 'removed', [entry, undefined]));
+    const goes = take(difference(at(index, key), 'removed', [entry, undefined], namesakeOf(entry, running, wanted)));
     isChanged ||= goes;
     return !goes;
   });
@@ -360,7 +372,7 @@ function walkList(
   return isChanged ? [...taken, ...left] : running;
 }
 
-/** The key that identifies a list entry. */
+/** The key that identifies a list entry. It is a part of the ids that `ichor-applied` holds, so it must never change. */
 export function entryKey(entry: unknown): string {
   const [variable] = (typeof entry === 'string' && /^[A-Za-z_]\w*(?==)/.exec(entry)) || [];
   if (variable !== undefined) return `${variable}=`;
@@ -379,13 +391,25 @@ export const IDENTIFYING: readonly string[] = [
   'vlanId',
 ];
 
-function difference(place: SettingPath, change: ConfigDifference['change'], sides: Sides): SettingDifference {
+/** `namesake` is the other list's item of the same name, if that name is no key of the entries. */
+function difference(
+  place: SettingPath,
+  change: ConfigDifference['change'],
+  sides: Sides,
+  namesake?: unknown,
+): SettingDifference {
   const { document, origins, path, steps } = place;
-  const values = describeSides(place, change, sides);
 
-  // Only a value from a node can be hidden by the table.
-  const isOfFiles = origins.from === 'file' && origins.to === 'file';
-  const forDigests = isOfFiles ? values : describeSides({ ...place, origins: BOTH_OF_FILES }, change, sides);
+  // Where the file has a label, its former value is no more secret than the new one.
+  const isOwnName = change === 'changed' && origins.to === 'file' && hasFreeName(place);
+  const shown = describeSides(isOwnName ? { ...place, origins: BOTH_OF_FILES } : place, change, sides, showValue);
+  const item = namesake === undefined ? undefined : editedItem(place, namesake, sides[1]);
+  const values = item === undefined ? shown : { ...shown, content: { ...shown.content, ...item } };
+
+  const forDigests = {
+    ...describeSides(place, change, sides, showFrozen),
+    ...describeSides({ ...place, origins: BOTH_OF_FILES }, change, sides, showFrozen),
+  };
 
   return {
     document,
@@ -397,23 +421,24 @@ function difference(place: SettingPath, change: ConfigDifference['change'], side
 }
 
 function describeSides(
-  { document, keys, origins }: SettingPath,
+  { document, keys, origins, isInPlainCommand = false }: SettingPath,
   change: ConfigDifference['change'],
   [from, to]: Sides,
+  show: typeof showValue,
 ): Pick<SettingDifference, 'from' | 'to' | 'content'> {
-  const before = { document, keys, origin: origins.from };
-  const after = { document, keys, origin: origins.to };
+  const before = { document, keys, origin: origins.from, isInPlainCommand };
+  const after = { document, keys, origin: origins.to, isInPlainCommand };
 
   const content = {
-    ...optional('from', contentOf(before, from)),
-    ...optional('to', contentOf(after, to)),
+    ...optional('from', contentOf(before, from, show)),
+    ...optional('to', contentOf(after, to, show)),
     ...optional('lines', changedLinesText(keys, from, to)),
     ...optional('variable', keys.at(-1) === 'environment' ? variableOf(to ?? from) : undefined),
   };
 
   return {
-    ...(change !== 'added' && { from: showValue(before, from) }),
-    ...(change !== 'removed' && { to: showValue(after, to) }),
+    ...(change !== 'added' && { from: show(before, from) }),
+    ...(change !== 'removed' && { to: show(after, to) }),
     ...(Object.keys(content).length > 0 && { content }),
   };
 }
@@ -431,14 +456,25 @@ export function shownName(difference: ConfigDifference): string {
 }
 
 /** Undefined if the summary says as much. */
-function contentOf(place: ValuePlace, value: unknown): Shown | undefined {
+function contentOf(place: ValuePlace, value: unknown, show: typeof showValue): Shown | undefined {
   if (value === undefined || value === null || value === '') return undefined;
 
-  const summary = showValue(place, value);
+  const summary = show(place, value);
   if (typeof value === 'object' && !summary.startsWith('(')) return undefined;
 
-  const content = showValue(place, value, 'content');
+  const content = show(place, value, 'content');
   return content === SECRET || content === summary ? undefined : content;
+}
+
+interface DocumentSide {
+  readonly side: 'from' | 'to';
+  readonly origin: Origin;
+}
+
+function documentValues(document: string, value: unknown, side: DocumentSide): Pick<ConfigDifference, 'content'> {
+  const described = (show: typeof showValue) => documentContent(document, value, side, show);
+
+  return withDigestedForm(described(showValue), described(showFrozen));
 }
 
 /**
@@ -448,20 +484,21 @@ function contentOf(place: ValuePlace, value: unknown): Shown | undefined {
 function documentContent(
   document: string,
   value: unknown,
-  { side, origin }: { readonly side: 'from' | 'to'; readonly origin: Origin },
+  { side, origin }: DocumentSide,
+  show: typeof showValue,
 ): Pick<ConfigDifference, 'content'> {
   const { apiVersion: _, kind, name: __, ...fields } = fieldsOf(withoutEmpty(value));
   if (typeof kind !== 'string' || 'manifest' in fields || Object.keys(fields).length === 0) return {};
 
   const isShown = mayShowDocument(kind) && (side === 'to' || FIREWALL.has(wholeDocument(document)));
-  const whole = isShown ? { [side]: showValue({ document, keys: [], origin }, fields, 'content') } : undefined;
+  const whole = isShown ? { [side]: show({ document, keys: [], origin }, fields, 'content') } : undefined;
   if (!SUCCESSORS.some((successor) => successor.kind === document))
     return whole === undefined ? {} : { content: whole };
 
   const settings: { path: string; to?: string }[] = [];
   const root = { document, origins: { from: origin, to: origin }, path: [], keys: [], steps: [] };
   walk(root, [undefined, fields], (setting) => {
-    const { path, to = SECRET } = withContentShown<ConfigDifference>(setting);
+    const { path, to = SECRET } = withContentShown(show === showFrozen ? digestedForm(setting) : setting);
     settings.push(side === 'from' ? { path } : { path, to: isShown ? to : SECRET });
     return false;
   });

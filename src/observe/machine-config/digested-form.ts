@@ -1,6 +1,6 @@
 /**
- * Saved plans and the record `ichor-commits` hold keyed digests of a difference's values, as earlier releases described them. Where the table of
- * settings hides more than those did, a difference carries the earlier description under a symbol, which no JSON and no message contains.
+ * Saved plans and the record `ichor-commits` hold keyed digests of a difference's values, as earlier releases described them. Where Ichor now
+ * shows more or less than those did, a difference carries the earlier description under a symbol, which no JSON and no message contains.
  */
 import type { ConfigDifference } from './diff.ts';
 
@@ -22,5 +22,6 @@ export function digestedForm(difference: ConfigDifference): ConfigDifference {
   // The values of a setting that is newer than Ichor were never described.
   if (typeof describe !== 'function' || difference.isUnknown === true) return difference;
 
-  return { ...difference, ...describe() };
+  const { content: _shown, ...rest } = difference;
+  return { ...rest, ...describe() };
 }

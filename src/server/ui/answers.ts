@@ -25,6 +25,7 @@ import {
 } from './cluster-view.ts';
 import type * as model from './model.ts';
 import { logView, nodeView } from './node-view.ts';
+import { withItemsMatched } from '../../observe/machine-config/named-items.ts';
 import { differenceOf } from './plan-edits.ts';
 import { planView } from './plan-view.ts';
 import { ExpiringCache } from './recent.ts';
@@ -217,7 +218,7 @@ export class ViewApi {
 
     return {
       lines: ((await known.get(node)) ?? []).map(({ text, origin }) => ({ text, origin })),
-      differences: (valueOf(facts.config)?.differences ?? [])
+      differences: withItemsMatched(valueOf(facts.config)?.differences ?? [])
         .filter(({ isInert }) => isInert !== true)
         .map(differenceOf),
     };

@@ -8,6 +8,7 @@ import { namesIn, type PlanViewInput } from '../../app/views/plan-view-input.ts'
 import { groupBy } from '../../base/node-names.ts';
 import { outcomeOf, pendingDifferences, sends, traitsOf, type Step } from '../../lifecycle/core/index.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
+import { withItemsMatched } from '../../observe/machine-config/named-items.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
 import { withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { Difference, PlanView } from './model.ts';
@@ -184,7 +185,7 @@ export class PlanEdits {
 
   #settings(node: string, differences: readonly ConfigDifference[]): readonly Edit[] {
     const { cluster } = this.#input;
-    return differences.flatMap((difference) => {
+    return withItemsMatched(differences).flatMap((difference) => {
       const lines = linesOfSetting({ cluster, bundle: this.#bundle }, node, difference);
       return asWritten(cluster, node, difference).map((one) => ({ shown: differenceOf(one), lines }));
     });

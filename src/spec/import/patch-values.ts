@@ -30,12 +30,16 @@ function valuesOfOperation(operation: unknown, index: number): readonly PatchVal
   const pointer = isRecord(operation) ? operation['path'] : undefined;
   if (!isRecord(operation) || typeof pointer !== 'string') return [];
 
-  const keys = pointer
+  const keys = keysOfPointer(pointer);
+  return valuesBelow(LEGACY_KIND, operation['value'], { steps: [index, 'value'], keys, parents: [] });
+}
+
+/** The keys in the `path` of a JSON patch, without list indexes. */
+export function keysOfPointer(pointer: string): readonly string[] {
+  return pointer
     .split('/')
     .filter((step) => !/^(?:-|\d*)$/.test(step))
     .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'));
-
-  return valuesBelow(LEGACY_KIND, operation['value'], { steps: [index, 'value'], keys, parents: [] });
 }
 
 function valuesBelow(document: string, value: unknown, place: Place): readonly PatchValue[] {

@@ -2,7 +2,8 @@
  * Replaces secrets in imported patches with `${NAME}`, and declares their sources under `variables`. Secrets stay in plaintext only in keys
  * that accept no reference, such as addresses and names.
  */
-import { isAlias, isScalar, parseAllDocuments, visit, type Document, type Scalar } from 'yaml';
+import { isAlias, isScalar, visit, type Document, type Scalar } from 'yaml';
+import { readYamlDocuments } from '../../base/yaml-text.ts';
 import { isSecretVariable } from '../../base/secret-guesses.ts';
 import { isWithinSetting, settingLabel, type SettingName } from '../../talos/settings/setting.ts';
 import { visibilityOf } from '../../talos/settings/table.ts';
@@ -164,8 +165,8 @@ function patchWithReferences(patch: DraftPatch, node: string, names: VariableNam
 
 /** Parses all scalars as strings, so that an all-digit passphrase is not read as a number. */
 function withVariablesForSecrets(patch: DraftPatch, node: string, names: VariableNames): string {
-  const documents = parseAllDocuments(patch.text, { schema: 'failsafe', prettyErrors: false, uniqueKeys: false });
-  if ('empty' in documents || documents.some(({ errors }) => errors.length > 0)) return patch.text;
+  const documents = readYamlDocuments(patch.text, { schema: 'failsafe', prettyErrors: false, uniqueKeys: false });
+  if (documents.some(({ errors }) => errors.length > 0)) return patch.text;
 
   let isChanged = false;
 

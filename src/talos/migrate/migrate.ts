@@ -2,17 +2,9 @@
  * Moves v1alpha1 fields of a user's patch or config into the documents that replaced them. Moved fields keep their comments, and other fields
  * are untouched.
  */
-import {
-  Document as YamlDocument,
-  isAlias,
-  isDocument,
-  isMap,
-  isNode,
-  LineCounter,
-  parseAllDocuments,
-  visit,
-} from 'yaml';
+import { Document as YamlDocument, isAlias, isDocument, isMap, isNode, LineCounter, visit } from 'yaml';
 import type { Document, Node } from 'yaml';
+import { readYamlDocuments } from '../../base/yaml-text.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { releaseWithTables, type TalosMinor } from '../../catalog/versions.ts';
@@ -382,17 +374,19 @@ function splitDocuments(text: string): readonly Piece[] {
 }
 
 function parseSource(source: string, lines: LineCounter): readonly Document.Parsed[] {
-  const documents = parseAllDocuments(source, {
+  const documents = readYamlDocuments(source, {
     version: '1.1',
     merge: false,
     lineCounter: lines,
     keepSourceTokens: true,
     uniqueKeys: false,
   });
-  if ('empty' in documents) return [];
 
   const problem = documents.flatMap(({ errors }) => errors)[0];
-  if (problem !== undefined) throw new IchorError('invalid-input', `the text is not valid YAML: ${problem.message}`);
+  if (problem !== undefined) {
+    const { line } = lines.linePos(problem.pos[0]);
+    throw new IchorError('invalid-input', `the text is not valid YAML (line ${line}): ${problem.message}`);
+  }
 
   return documents.filter((document) => isDocument(document));
 }

@@ -165,7 +165,7 @@ function resolveTagged(text: string, tag: string, line: number): Resolved {
   if (tag === `tag:yaml.org,2002:${resolved.kind}`) return resolved;
   if (tag === 'tag:yaml.org,2002:float' && resolved.kind === 'int')
     return { kind: 'float', value: Number(resolved.value) };
-  throw yamlError(`has the tag ${tag} on ${JSON.stringify(text)}`, line);
+  throw yamlError('has a tag that is unknown, or does not fit its value', line);
 }
 
 function aliasOf(node: ParsedNode, reading: ParseContext): SchematicNode {

@@ -10,8 +10,16 @@ export const SECRET = '(secret)';
 
 const MAX_SHOWN_LENGTH = 160;
 
-/** The verdict of the table on a single value. No guess can lift a refusal. */
-export type MayLeave = (path: readonly string[], value: unknown) => boolean;
+export interface Verdicts {
+  /** The verdict of the table on a single value. No guess can lift a refusal. */
+  readonly mayLeave: (path: readonly string[], value: unknown) => boolean;
+  /** True if the names on the path say nothing about the value, so that only its content is judged. Never true for a digest. */
+  readonly ignoresNames: (path: readonly string[]) => boolean;
+}
+
+function judgedNames(path: readonly string[], table: Verdicts): readonly string[] {
+  return table.ignoresNames(path) ? [] : path;
+}
 
 /** `path` holds the keys from the document root, without list indexes. */
 export function mayShow(path: readonly string[], value: string): boolean {
@@ -47,10 +55,10 @@ function isPublicField(path: readonly string[], value: string): boolean {
 }
 
 /** A single value for a reviewer: itself, the part of it that is no secret, or `SECRET`. */
-function shownValue(path: readonly string[], value: unknown, mayLeave: MayLeave): string {
+function shownValue(path: readonly string[], value: unknown, table: Verdicts): string {
   const text = String(value);
-  if (!mayLeave(path, value)) return shownFile(path, text) ?? SECRET;
-  if (!mayReview(path, text)) return shownUrl(path, text) ?? shownFile(path, text) ?? SECRET;
+  if (!table.mayLeave(path, value)) return shownFile(path, text) ?? SECRET;
+  if (!mayReview(judgedNames(path, table), text)) return shownUrl(path, text) ?? shownFile(path, text) ?? SECRET;
   return typeof value === 'number' && /^(permissions|mode|defaultMode)$/.test(path.at(-1) ?? '')
     ? `0o${value.toString(8)}`
     : text || '""';
@@ -120,42 +128,43 @@ function isContainerList(key: string | undefined): boolean {
 }
 
 /** Shows only the program, since any argument may be a password. */
-function shownCommand(path: readonly string[], [program, ...rest]: readonly unknown[], mayLeave: MayLeave): string {
-  if (!mayLeave(path, program)) return SECRET;
+function shownCommand(path: readonly string[], [program, ...rest]: readonly unknown[], table: Verdicts): string {
+  if (!table.mayLeave(path, program)) return SECRET;
 
   const isPlain = typeof program === 'string' && /^[\w./-]+$/.test(program) && mayShow(path.slice(0, -2), program);
   return isPlain ? `[${program}${rest.length === 0 ? '' : `, ${SECRET}`}]` : SECRET;
 }
 
 /** A value on one line, with `SECRET` for each part that may be one. Nothing is escaped, so that the redactor finds the values that it knows. */
-export function guessedContent(path: readonly string[], value: unknown, mayLeave: MayLeave): string {
-  if (typeof value === 'string' && isClaimFlag(path) && mayShow([], value) && mayLeave(path, value)) return value;
+export function guessedContent(path: readonly string[], value: unknown, table: Verdicts): string {
+  if (typeof value === 'string' && isClaimFlag(path) && mayShow([], value) && table.mayLeave(path, value)) return value;
 
-  return contentText(path, value, mayLeave);
+  return contentText(path, value, table);
 }
 
-function contentText(path: readonly string[], value: unknown, mayLeave: MayLeave): string {
-  if (typeof value !== 'object' || value === null) return shownValue(path, value, mayLeave);
+function contentText(path: readonly string[], value: unknown, table: Verdicts): string {
+  if (typeof value !== 'object' || value === null) return shownValue(path, value, table);
 
   const below = withoutContainers([...path, '']);
 
   if (Array.isArray(value)) {
-    if (path.at(-1) === 'command' && isContainerList(path.at(-2))) return shownCommand(path, value, mayLeave);
+    if (table.ignoresNames(path)) return `[${value.map((item) => contentText(path, item, table)).join(', ')}]`;
+    if (path.at(-1) === 'command' && isContainerList(path.at(-2))) return shownCommand(path, value, table);
 
     const isListed = path.at(-1) === 'extraManifests' || isPublicField(path, '') || !isSecretPath(below.slice(0, -1));
-    return isListed ? `[${value.map((item) => contentText(path, item, mayLeave)).join(', ')}]` : SECRET;
+    return isListed ? `[${value.map((item) => contentText(path, item, table)).join(', ')}]` : SECRET;
   }
 
   if (isSecretPath(below)) return SECRET;
 
   const entries = isRecord(value) ? Object.entries(value) : [];
-  return `{${entries.map(([key, inner]) => `${key}: ${contentText([...path, key], inner, mayLeave)}`).join(', ')}}`;
+  return `{${entries.map(([key, inner]) => `${key}: ${contentText([...path, key], inner, table)}`).join(', ')}}`;
 }
 
 /** A value for `from` and `to`. Maps and lists are summarised, unless they are simple and cannot contain a secret. */
-export function guessedSummary(path: readonly string[], value: unknown, mayLeave: MayLeave): string {
+export function guessedSummary(path: readonly string[], value: unknown, table: Verdicts): string {
   const isShown = (keys: readonly string[], leaf: unknown): boolean =>
-    mayLeave(keys, leaf) && mayShow(keys, String(leaf));
+    table.mayLeave(keys, leaf) && mayShow(judgedNames(keys, table), String(leaf));
 
   if (path.includes('inlineManifests') && typeof value === 'object') return manifestNames(value);
 

@@ -3,8 +3,11 @@
  * net. Values that a reference has filled are known by value, so the redactor removes them afterwards, wherever they are quoted.
  */
 import { isRecord } from '../../base/record.ts';
-import { guessedContent, guessedSummary, mayShow, SECRET, type MayLeave } from './guesses.ts';
-import { settingAt } from './setting.ts';
+import { mayNameSecret, mentionsSecret } from '../../base/secret-guesses.ts';
+import { guessedContent, guessedSummary, mayReview, mayShow, SECRET, type Verdicts } from './guesses.ts';
+import { SYSCTLS } from './rows/host.ts';
+import { NODE_ANNOTATIONS, NODE_LABELS, POD_COMMANDS } from './rows/kubelet.ts';
+import { anyOf, settingAt } from './setting.ts';
 import { visibilityOf } from './table.ts';
 
 export { changedLinesText, isDiskSelector, mayReview, mayShowDocument, SECRET, shownArgument } from './guesses.ts';
@@ -23,6 +26,8 @@ export interface ValuePlace {
   /** The keys from the document's root, without the indexes of lists. */
   readonly keys: readonly string[];
   readonly origin: Origin;
+  /** The value is, or is a part of, a list for which `isPlainCommand` holds. */
+  readonly isInPlainCommand?: boolean;
 }
 
 /**
@@ -30,10 +35,51 @@ export interface ValuePlace {
  * full, on one line.
  */
 export function showValue(place: ValuePlace, value: unknown, form: 'summary' | 'content' = 'summary'): Shown {
-  const mayLeave: MayLeave = (keys, leaf) => isAllowedByTable({ ...place, keys }, leaf);
+  const ignoresNames: Verdicts['ignoresNames'] = (keys) =>
+    place.origin === 'file' && (place.isInPlainCommand === true || hasFreeName({ ...place, keys }));
+
+  return described(place, value, form, ignoresNames);
+}
+
+/** The value as saved plans and the record `ichor-commits` hash it. Its result must never change. */
+export function showFrozen(place: ValuePlace, value: unknown, form: 'summary' | 'content' = 'summary'): Shown {
+  return described(place, value, form, () => false);
+}
+
+function described(
+  place: ValuePlace,
+  value: unknown,
+  form: 'summary' | 'content',
+  ignoresNames: Verdicts['ignoresNames'],
+): Shown {
+  const mayLeave: Verdicts['mayLeave'] = (keys, leaf) => isAllowedByTable({ ...place, keys }, leaf);
   const describe = form === 'summary' ? guessedSummary : guessedContent;
 
-  return asShown(describe(place.keys, value, mayLeave));
+  return asShown(describe(place.keys, value, { mayLeave, ignoresNames }));
+}
+
+const FREELY_NAMED = anyOf(NODE_LABELS, NODE_ANNOTATIONS, SYSCTLS);
+
+/** True for a label, an annotation or a sysctl. A name such as `kernel.keys.maxkeys` says nothing about its value. */
+export function hasFreeName({ document, keys }: Omit<ValuePlace, 'origin'>): boolean {
+  return FREELY_NAMED.has(settingAt(document, keys));
+}
+
+/** True for a container's command or arguments, unless one of them speaks of a secret: the next one may be its value. */
+export function isPlainCommand({ document, keys }: Omit<ValuePlace, 'origin'>, words: unknown): boolean {
+  const maySpeakOfSecret = (word: unknown): boolean =>
+    mentionsSecret(String(word)) || /(?:^|\s)-[apu]|pass|key|auth/i.test(String(word));
+
+  return Array.isArray(words) && POD_COMMANDS.is(settingAt(document, keys)) && !words.some(maySpeakOfSecret);
+}
+
+/** True if an excerpt of a patch may show this single value. */
+export function isQuotable(place: Omit<ValuePlace, 'origin'>, value: unknown): boolean {
+  if (place.keys.at(-1) === '$patch') return value === 'delete';
+  if (!isAllowedByTable({ ...place, origin: 'node' }, value)) return false;
+  if (typeof value === 'boolean' || hasFreeName(place)) return mayReview([], String(value));
+
+  return mayReview(place.keys, String(value)) && !mayNameSecret(place.keys.at(-1) ?? '');
 }
 
 /** What stands for a value that may not be shown. */

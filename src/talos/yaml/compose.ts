@@ -126,8 +126,8 @@ class Composer {
 
   #alias(name: string, at: NodePosition): AliasNode {
     const target = this.#anchors.get(name);
-    if (target === undefined) throw malformed(`unknown anchor ${JSON.stringify(name)}`, at.line);
-    if (target === 'open') throw malformed(`the anchor ${JSON.stringify(name)} contains itself`, at.line);
+    if (target === undefined) throw malformed('an alias (`*`) has no anchor (`&`) before it', at.line);
+    if (target === 'open') throw malformed('an anchor contains itself', at.line);
 
     this.#aliased += this.#sizes.get(name) ?? 1;
     if (this.#aliased > YAML_LIMITS.aliasedValues)
@@ -157,7 +157,7 @@ class Composer {
   #tagOf(handle: string, suffix: string): string {
     if (handle === '') return suffix;
     const prefix = this.#handles.get(handle);
-    if (prefix === undefined) this.#fail(`the tag handle ${handle} is not declared`);
+    if (prefix === undefined) this.#fail('a tag handle is not declared');
     return prefix + suffix;
   }
 
@@ -325,7 +325,7 @@ function scalarNode(text: string, isPlain: boolean, { tag, at }: Properties, min
   const resolved = resolveTagged(text, tag);
   if (resolved !== undefined) return { kind: 'scalar', at, text, resolved };
 
-  return invalidScalarNode(text, at, `the tag ${tag} does not fit ${JSON.stringify(text)}`);
+  return invalidScalarNode(text, at, `the tag ${tag} does not fit its value`);
 }
 
 function invalidScalarNode(text: string, at: NodePosition, why: string): ScalarNode {

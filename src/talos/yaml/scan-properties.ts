@@ -67,7 +67,7 @@ function scanUri(cursor: Cursor, head: string, isVerbatim: boolean, rules: ScanR
   }
 
   if (rules.hasStrictTags && !isVerbatim && !isBlankOrEnd(cursor.code()) && cursor.code() < 0x7f)
-    cursor.fail(`a tag cannot hold ${cursor.character()}`);
+    cursor.fail('a tag has an invalid character');
   if (!hasTag) cursor.fail('a tag is not complete');
   return uri;
 }
@@ -105,7 +105,7 @@ export function scanDirective(cursor: Cursor, rules: ScanRules): Directive {
 
   if (name === 'YAML') directive = { kind: 'version', version: scanVersion(cursor) };
   else if (name === 'TAG') directive = scanTagDirective(cursor, rules);
-  else cursor.fail(`there is no directive ${name}`);
+  else cursor.fail('a line that begins with `%` is no valid directive');
 
   cursor.skipBlanks();
   if (cursor.character() === '#') cursor.skipLine();

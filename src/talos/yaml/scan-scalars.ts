@@ -181,7 +181,7 @@ function scanEscape(cursor: Cursor): string {
   // Unlike JSON, go-yaml does not accept the escape `\/`.
   const plain = Object.hasOwn(ESCAPES, letter) ? ESCAPES[letter] : undefined;
   const count = HEX_DIGITS[letter] ?? 0;
-  if (plain === undefined && count === 0) cursor.fail(`there is no escape \\${letter}`);
+  if (plain === undefined && count === 0) cursor.fail('a string has an invalid escape');
   cursor.skip(2);
   if (plain !== undefined) return plain;
 

@@ -92,7 +92,7 @@ class Scanner implements TokenSource {
     if (cursor.isAtMarker()) return this.#marker(character === '-' ? 'document-start' : 'document-end');
     if (this.#isIndicator(character)) return this.#indicator(character);
 
-    if (!this.#beginsPlain(character)) cursor.fail(`a token cannot begin with ${JSON.stringify(character)}`);
+    if (!this.#beginsPlain(character)) cursor.fail('a value that begins with a special character needs quotes');
     this.#possibleKey();
     this.#isKeyAllowed = false;
     const at = this.#position();

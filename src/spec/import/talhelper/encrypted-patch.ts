@@ -1,6 +1,6 @@
 /** Imports a SOPS-encrypted patch. Each encrypted value becomes a reference into the file, and the rest is inlined. */
-import { isMap, isPair, isScalar, isSeq, parseAllDocuments, parseDocument, visit, type Node, type Pair } from 'yaml';
-import { scalarsAsWritten } from '../../../base/yaml-text.ts';
+import { isMap, isPair, isScalar, isSeq, parseDocument, visit, type Node, type Pair } from 'yaml';
+import { readYamlDocuments, scalarsAsWritten } from '../../../base/yaml-text.ts';
 import { filledPatch } from '../../patch-variables.ts';
 import type { SecretVariable } from '../secret-variables.ts';
 import { sameValues } from './patch-text.ts';
@@ -27,8 +27,8 @@ export function patchWithReferences(
   { file, text, encrypted }: EncryptedFile,
   isTaken: (name: string) => boolean,
 ): PatchWithReferences | undefined {
-  const documents = parseAllDocuments(text, { prettyErrors: false, customTags: scalarsAsWritten });
-  const [document] = 'empty' in documents ? [] : documents;
+  const documents = readYamlDocuments(text, { prettyErrors: false, customTags: scalarsAsWritten });
+  const [document] = documents.length === 0 ? [] : documents;
   if (document === undefined || documents.length > 1 || document.errors.length > 0 || /\$\{?\w|\{\{/.test(text))
     return undefined;
 

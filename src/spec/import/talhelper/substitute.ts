@@ -2,7 +2,8 @@
  * Parses `talenv.yaml` files and substitutes `${NAME}` as talhelper does (`pkg/substitute`). The syntax comes from a8m/envsubst.
  * Unset and empty variables are errors.
  */
-import { parseAllDocuments, visit } from 'yaml';
+import { visit } from 'yaml';
+import { readYamlDocuments } from '../../../base/yaml-text.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { describeYamlError } from '../../../base/yaml-mistakes.ts';
 
@@ -51,8 +52,8 @@ function expandEarlierVariables(value: string, above: Variables): string {
 
 /** Strips comments, because a `$` in them would be read as a variable. Scalars keep their style. */
 export function withoutComments(text: string, file: string): string {
-  const documents = parseAllDocuments(text, { schema: 'failsafe', prettyErrors: false, uniqueKeys: false });
-  if ('empty' in documents) return '';
+  const documents = readYamlDocuments(text, { schema: 'failsafe', prettyErrors: false, uniqueKeys: false });
+  if (documents.length === 0) return '';
 
   return documents
     .map((document, index) => {

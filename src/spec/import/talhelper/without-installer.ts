@@ -1,6 +1,6 @@
 /** Removes the installer from a patch. The cluster file derives it from `image:`, so that it follows the Talos version. */
-import { isMap, parseAllDocuments } from 'yaml';
-import { scalarsAsWritten } from '../../../base/yaml-text.ts';
+import { isMap } from 'yaml';
+import { readYamlDocuments, scalarsAsWritten } from '../../../base/yaml-text.ts';
 import type { DraftPatch } from '../draft.ts';
 import { isTemplate } from './made.ts';
 
@@ -8,8 +8,8 @@ import { isTemplate } from './made.ts';
 export function withoutInstaller(patch: DraftPatch): DraftPatch | undefined {
   if (!/install/.test(patch.text) || !/image/.test(patch.text) || isTemplate(patch.text)) return patch;
 
-  const documents = parseAllDocuments(patch.text, { prettyErrors: false, customTags: scalarsAsWritten });
-  if ('empty' in documents || documents.some(({ errors }) => errors.length > 0)) return patch;
+  const documents = readYamlDocuments(patch.text, { prettyErrors: false, customTags: scalarsAsWritten });
+  if (documents.some(({ errors }) => errors.length > 0)) return patch;
 
   let isChanged = false;
   const kept = documents.filter((document) => {

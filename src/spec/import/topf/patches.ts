@@ -1,7 +1,7 @@
 /** Builds a node's topf patches in two forms: as topf applies them, and as they are written to the cluster file. */
-import { isMap, parseAllDocuments, type Document } from 'yaml';
+import { isMap, type Document } from 'yaml';
 import { IchorError } from '../../../base/errors.ts';
-import { scalarsAsWritten } from '../../../base/yaml-text.ts';
+import { readYamlDocuments, scalarsAsWritten } from '../../../base/yaml-text.ts';
 import { documentName } from '../../../talos/config-values.ts';
 import { isRecord } from '../../patch-facts.ts';
 import type { DraftPatch } from '../draft.ts';
@@ -127,8 +127,8 @@ export function withoutSettings(
   text: string,
   shouldRemove: (document: string, path: readonly string[]) => boolean,
 ): string {
-  const documents = parseAllDocuments(text, { prettyErrors: false, customTags: scalarsAsWritten });
-  if ('empty' in documents || documents.some(({ errors }) => errors.length > 0)) return text;
+  const documents = readYamlDocuments(text, { prettyErrors: false, customTags: scalarsAsWritten });
+  if (documents.some(({ errors }) => errors.length > 0)) return text;
 
   let isChanged = false;
   const prune = (holder: unknown, name: string, path: readonly string[]): void => {

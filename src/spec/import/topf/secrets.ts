@@ -2,8 +2,8 @@
  * Converts a topf project's secrets (encrypted values, vals `ref+…`, `env`) to references. Each template is run again with markers instead of
  * secrets. Any scalar that differs contains a secret, however the template transformed it.
  */
-import { isScalar, parseAllDocuments, visit, type Document, type Scalar } from 'yaml';
-import { scalarsAsWritten } from '../../../base/yaml-text.ts';
+import { isScalar, visit, type Document, type Scalar } from 'yaml';
+import { readYamlDocuments, scalarsAsWritten } from '../../../base/yaml-text.ts';
 import { isRecord } from '../../patch-facts.ts';
 import type { SecretVariable } from '../secret-variables.ts';
 
@@ -178,8 +178,8 @@ function isCiphertext(value: unknown): boolean {
 }
 
 function documentsOf(text: string): readonly Document[] {
-  const documents = parseAllDocuments(text, { prettyErrors: false, customTags: scalarsAsWritten });
-  return 'empty' in documents || documents.some(({ errors }) => errors.length > 0) ? [] : documents;
+  const documents = readYamlDocuments(text, { prettyErrors: false, customTags: scalarsAsWritten });
+  return documents.some(({ errors }) => errors.length > 0) ? [] : documents;
 }
 
 function textOf(documents: readonly Document[]): string {

@@ -49,6 +49,8 @@ const STATIC_PODS = matchSettings('machine.pods', 'KubeStaticPodConfig');
 const POD = matchSettings('machine.pods', 'KubeStaticPodConfig.pod');
 const POD_CONTAINERS = fieldsBelow(POD, 'spec.containers', 'spec.initContainers');
 
+export const POD_COMMANDS = fieldsBelow(POD_CONTAINERS, 'command', 'args');
+
 export const KUBELET_ROWS: readonly Row[] = [
   {
     setting: anyOf(KUBELET_FIELDS, KUBELET_DOCUMENT),
