@@ -1,13 +1,20 @@
-/** Runs a real etcd on loopback from a snapshot for a few seconds. The data folder is private, and is removed when etcd exits. */
+/** Runs a real etcd on loopback from a snapshot for a few seconds. The data folder is private, and is removed when etcd exits, or by the next command after a kill. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdir, mkdtemp, rm, statfs, writeFile } from 'node:fs/promises';
+import { mkdir, rm, statfs, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as z from 'zod';
 import { IchorError } from '../base/errors.ts';
 import { monotonic, sleep, timeoutSignal, type Clock } from '../base/system.ts';
+import {
+  createScratchFolder,
+  MEMORY_FOLDER,
+  noteProgram,
+  REHEARSAL_SCRATCH,
+  removeAbandonedFolders,
+} from '../store/scratch-folder.ts';
 import type { WholeSnapshot } from './verify-snapshot.ts';
 
 export interface EtcdTrialOptions {
@@ -29,11 +36,12 @@ export interface EtcdTrialResult {
 
 /** The startup timeout is long, because etcd reads the whole database before it answers. */
 const START_TIMEOUT_MS = 5 * 60_000;
-const MEMORY_FOLDER = '/dev/shm';
 const INDEX = Buffer.from('consistent_index');
 
 export async function tryInEtcd(trial: EtcdTrialOptions): Promise<EtcdTrialResult> {
-  const folder = await mkdtemp(join(await scratchFolder(trial.snapshot.sizeBytes), 'ichor-rehearsal-'));
+  removeAbandonedFolders(REHEARSAL_SCRATCH);
+
+  const folder = createScratchFolder(await scratchFolder(trial.snapshot.sizeBytes), REHEARSAL_SCRATCH);
   try {
     await mkdir(join(folder, 'member', 'snap'), { recursive: true, mode: 0o700 });
     await writeFile(join(folder, 'member', 'snap', 'db'), zeroConsistentIndex(trial.chunks), { mode: 0o600 });
@@ -90,6 +98,8 @@ async function serve(folder: string, { program, keys, clock, signal }: EtcdTrial
     .then(() => (hasEnded = true));
 
   try {
+    if (etcd.pid !== undefined) noteProgram(folder, etcd.pid);
+
     const until = monotonic(clock) + START_TIMEOUT_MS;
     for (;;) {
       const served = await queryEtcd(client, keys, signal).catch(() => undefined);

@@ -46,6 +46,7 @@ import type { Emit } from './core/engine/engine.ts';
 import { createEmitter } from './core/engine/event-emitter.ts';
 import type { EventSink } from './core/engine/event.ts';
 import { recordApplied } from './core/engine/record-applied.ts';
+import { mayHaveHadVariables } from './core/engine/variables-without-api.ts';
 import { RunLease } from './core/engine/run-lease.ts';
 import { LEASE_PLACE, StatusReader, type StatusOptions, type StatusDeps } from './core/engine/status.ts';
 import { waitForChange, type PollPause } from './core/engine/wait-for-change.ts';
@@ -57,7 +58,8 @@ import { runOperation } from './core/runner/runner.ts';
 import type { AskGates, GateCommands, StepTools } from './core/step/step-context.ts';
 import { bindPlan } from './subjects.ts';
 import type { Redactor } from '../secrets/redact.ts';
-import { retiredVariablesPass, type VariableDeps } from '../observe/observer/retired-variables.ts';
+import { retiredVariablesPass } from '../observe/observer/retired-variables.ts';
+import { noteVariables, recordVariables, type VariableDeps } from '../observe/observer/variable-record.ts';
 import { withObjectGates } from './core/precautions/object-gates.ts';
 import { versionOwnersPass } from '../observe/observer/version-owners.ts';
 import type { BootServers } from './core/step/step-context.ts';
@@ -225,6 +227,11 @@ function createRunLease(deps: LifecycleDeps, observer: LiveObserver, emit: Emit)
     cluster: deps.cluster.name,
     clock: deps.clock,
     lock: createLeaseLock(deps, observer),
+    // Any operation that holds the Lease may send a config.
+    async onHeld(signal) {
+      const objects = observer.kubernetes.session()?.objects;
+      await (objects && recordVariables(deps, objects, signal).catch(() => signal.throwIfAborted()));
+    },
     findServer: (signal) => observer.kubernetes.readAgain(signal),
     report: (message) => emit({ kind: 'step-progress', message }),
   });
@@ -258,7 +265,7 @@ function openObserver(
   return withPasses(createObserver({ ...deps, onConfigs: (node, configs) => configSecrets.learn(node, configs) }), [
     registeredAddressesPass(deps.cluster),
     ...(deps.issuer === undefined ? [] : [deps.issuer.pass]),
-    retiredVariablesPass(deps, configSecrets),
+    retiredVariablesPass({ ...deps, mayHaveHadVariables }, configSecrets),
     bundlePass(deps),
     powerObservationPass(deps),
     endpointObservationPass(deps),
@@ -306,11 +313,12 @@ async function readKeptFrom(
 
 /** Holds the store's lock for the whole run, and releases the Lease that the runner has taken. */
 async function runWithLock(
-  { cluster, locks, owner }: LifecycleDeps,
+  deps: LifecycleDeps,
   lease: RunLease,
   signal: AbortSignal,
   task: (signal: AbortSignal) => Promise<RunResult>,
 ): Promise<RunResult> {
+  const { cluster, locks, owner } = deps;
   const attempt = await locks.acquire(cluster.name, owner, signal);
   if (attempt.kind === 'taken') {
     const { command, pid, host } = attempt.owner;
@@ -324,6 +332,7 @@ async function runWithLock(
   allowManyListeners(lockSignal);
 
   try {
+    await noteVariables(deps);
     const result = await task(lockSignal);
     return result.exit === 130 && lost?.aborted === true ? { ...result, message: messageOf(lost.reason) } : result;
   } finally {

@@ -64,6 +64,10 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     'Keyed digests of the settings that this computer has sent.',
     'Safe while the cluster has the ConfigMap `ichor-applied`.',
   ],
+  'STATE/CLUSTER/sent-variables.json': [
+    'The length and a keyed digest of the values of `variables` that this computer has sent.',
+    'Safe once an apply has ended while Kubernetes was up: the ConfigMap `ichor-variables` then has them.',
+  ],
   'STATE/CLUSTER/last-backup-place': [
     'The folder or bucket of the last `ichor backup --to`.',
     'Advice to restore may name an older backup.',
@@ -103,8 +107,8 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
   ],
   'CACHE/code/': ['Compiled code, for a faster start.', 'Ichor compiles it again.'],
   '$XDG_RUNTIME_DIR, /dev/shm or the temporary directory': [
-    '15-minute credentials, while `ichor kubectl` or `ichor talosctl` runs.',
-    'Ichor deletes them when the program ends.',
+    '15-minute credentials, while `ichor kubectl` or `ichor talosctl` runs, and the decrypted database of `ichor restore --rehearse`.',
+    'Ichor deletes them when the program ends, or at the next run if it was killed.',
   ],
   'the temporary directory': [
     'Charts, Git clones and rehearsals, while a command needs them.',

@@ -2,12 +2,19 @@
 import { replaceQuotedSecrets } from '../base/secret-guesses.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import { decodePem } from './bundle.ts';
+import { isOrdinaryWord, passwordLikeWords } from '../base/ordinary-words.ts';
 import { SecretMatcher, type Match, MIN_DISTINCT_LENGTH } from './secret-matcher.ts';
 
 export const REDACTED = '<redacted>';
 
 export interface Redactor {
   add(secrets: Iterable<string>): void;
+  /** Adds a text that an import has encrypted as a precaution. If it is one ordinary word, only `redactStrictly` replaces it. */
+  addPrecaution(text: string): void;
+  /** True for such an ordinary word. */
+  isHarmless(value: string): boolean;
+  /** Adds values that a reference has filled before, or probably fills on a node. Harmless ones are left out. */
+  addFormer(values: Iterable<string>): void;
   /** Declares names that are public and that users must be able to copy. They stay whole even if a secret is a part of them. */
   keepReadable(names: Iterable<string>): void;
   /** Redacts a message. An ordinary word is replaced only where it stands alone, and not in a command to copy. */
@@ -16,6 +23,8 @@ export interface Redactor {
   redactJson<T>(value: T): T;
   /** Declares values that the user may see on a screen, and that nothing which Ichor stores or sends may hold. `digest` must be keyed. */
   withhold(values: Iterable<string>, digest: (text: string) => string): void;
+  /** Like `withhold`, but the screen gets the digest too. For values of which Ichor cannot tell whether a variable has filled them. */
+  conceal(values: Iterable<string>, digest: (text: string) => string): void;
   /** Like `redactJson`, for a journal, a record, a report or a webhook. Each withheld value becomes its digest, so that equal values stay equal. */
   redactForStorage<T>(value: T): T;
   /** Replaces every occurrence of a known value. For a config, where even an ordinary word may be a password. */
@@ -39,6 +48,9 @@ const DIGEST_DIGITS = 12;
 export function createRedactor(values: Iterable<string> = []): Redactor {
   const secrets = new SecretMatcher();
   const withheld = new SecretMatcher();
+  const concealed = new SecretMatcher();
+  const harmless = new Set<string>();
+  const harmlessForms = new SecretMatcher();
   const publicNames = new Set(['true', 'false', 'null', REDACTED, '(secret)', ...KUBERNETES_NAMES]);
   let digestOfWithheld: ((text: string) => string) | undefined;
 
@@ -48,35 +60,54 @@ export function createRedactor(values: Iterable<string> = []): Redactor {
       return !isPartOfNumber(text, match) && !isWithinName(text, match, publicNames);
     });
 
-  const redact = (text: string, isIdentifier: boolean): string =>
-    replaceQuotedSecrets(replaceMatches(text, matchesIn(secrets, text, isIdentifier)), REDACTED);
+  const withDigests = (matcher: SecretMatcher, text: string, isIdentifier: boolean): string =>
+    replaceMatches(text, matchesIn(matcher, text, isIdentifier), (found) =>
+      digestMark(digestOfWithheld?.(found) ?? ''),
+    );
 
-  const redactForStorage = (text: string, isIdentifier: boolean): string => {
-    const redacted = redact(text, isIdentifier);
-    const replacement = (found: string): string => digestMark(digestOfWithheld?.(found) ?? '');
-    return replaceMatches(redacted, matchesIn(withheld, redacted, isIdentifier), replacement);
+  const redact = (text: string, isIdentifier: boolean): string => {
+    const redacted = replaceQuotedSecrets(replaceMatches(text, matchesIn(secrets, text, isIdentifier)), REDACTED);
+    return withDigests(concealed, redacted, isIdentifier);
   };
+
+  const redactForStorage = (text: string, isIdentifier: boolean): string =>
+    withDigests(withheld, redact(text, isIdentifier), isIdentifier);
 
   const add = (added: Iterable<string>): void => {
     for (const secret of added) secrets.add(secret.trim());
   };
   add(values);
 
+  const isHarmless = (value: string): boolean => harmless.has(value.trim());
+  const everyMatch = (text: string): readonly Match[] =>
+    [...secrets.find(text), ...harmlessForms.find(text)].toSorted((left, right) => left.start - right.start);
+
+  const addDigested = (matcher: SecretMatcher, texts: Iterable<string>, digest: (text: string) => string): void => {
+    // A service that watches several clusters keeps the first key, so that a value has one digest for as long as it runs.
+    digestOfWithheld ??= digest;
+    for (const text of texts) if (!isHarmless(text)) matcher.add(text.trim());
+  };
+
   return {
     add,
+    addPrecaution(text) {
+      if (!isOrdinaryWord(text.trim())) return add([text, ...passwordLikeWords(text)]);
+
+      harmless.add(text.trim());
+      harmlessForms.add(text.trim());
+    },
+    isHarmless,
+    addFormer: (former) => add([...former].filter((value) => !isHarmless(value))),
     keepReadable(names) {
       for (const name of names) publicNames.add(name);
     },
-    withhold(texts, digest) {
-      // A service that watches several clusters keeps the first key, so that a value has one digest for as long as it runs.
-      digestOfWithheld ??= digest;
-      for (const text of texts) withheld.add(text.trim());
-    },
+    withhold: (texts, digest) => addDigested(withheld, texts, digest),
+    conceal: (texts, digest) => addDigested(concealed, texts, digest),
     redact: (text) => redact(text, false),
     redactJson: (value) => mapStrings(value, false, byKindOfText(redact)),
     redactForStorage: (value) => mapStrings(value, false, byKindOfText(redactForStorage)),
-    redactStrictly: (text) => replaceMatches(text, secrets.find(text)),
-    holdsSecret: (text) => secrets.find(text).length > 0,
+    redactStrictly: (text) => replaceMatches(text, everyMatch(text)),
+    holdsSecret: (text) => everyMatch(text).length > 0,
   };
 }
 
@@ -84,9 +115,11 @@ function byKindOfText(change: (text: string, isIdentifier: boolean) => string): 
   return (text, isValue) => change(text, !isValue && IDENTIFIER.test(text));
 }
 
+export const DIGEST_START = '<digest:';
+
 /** What stands for a value with this digest. */
 export function digestMark(digest: string): string {
-  return `<digest:${digest.slice(0, DIGEST_DIGITS)}>`;
+  return `${DIGEST_START}${digest.slice(0, DIGEST_DIGITS)}>`;
 }
 
 /** All secret values of a bundle. Certificates and the cluster id are public. */

@@ -34,7 +34,11 @@ export interface SecretResolver {
 }
 
 /** The redactor learns each value before the caller gets it. */
-export function createSecretResolver(options: SecretResolverOptions, redactor: Pick<Redactor, 'add'>): SecretResolver {
+export function createSecretResolver(
+  options: SecretResolverOptions,
+  redactor: Pick<Redactor, 'add' | 'addPrecaution'>,
+  isPrecaution: (reference: SecretReference) => boolean = () => false,
+): SecretResolver {
   const resolved = new Map<string, Promise<string>>();
   const opened = new Map<string, Promise<OpenedSops>>();
   const open = (path: string): Promise<OpenedSops> => onceFor(opened, path, () => openReferenced(path, options));
@@ -47,7 +51,9 @@ export function createSecretResolver(options: SecretResolverOptions, redactor: P
     }
 
     refuseLarger(MAX_SECRET_BYTES, value, `the secret ${describeReference(reference)}`);
-    redactor.add([...new Set([value, barePassword(value)])]);
+    if (isPrecaution(reference)) redactor.addPrecaution(value);
+    else redactor.add([...new Set([value, barePassword(value)])]);
+
     return value;
   };
 

@@ -2,11 +2,10 @@
  * A temporary credentials file for one run of another program. It is on tmpfs if possible, readable only by its owner, and deleted when the
  * program ends. The next run removes files left by a killed one.
  */
-import { lstatSync, mkdtempSync, readdirSync, rmSync, statfsSync, writeFileSync } from 'node:fs';
+import { rmSync, statfsSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { isProcessAlive } from '../base/file-lock.ts';
-import { wallClock } from '../base/system.ts';
+import { createScratchFolder, MEMORY_FOLDER, removeAbandonedFolders } from './scratch-folder.ts';
 
 /** The lifetime of the credentials. Older files are useless and can be removed. */
 export const CREDENTIALS_TTL_MS = 15 * 60_000;
@@ -22,7 +21,7 @@ export interface CredentialsFileOptions {
   readonly folders?: readonly string[];
 }
 
-const PREFIX = 'ichor-credentials-';
+const SCRATCH = { prefix: 'ichor-credentials-', maxAgeMs: CREDENTIALS_TTL_MS };
 /** The file system type of tmpfs, from linux/magic.h. */
 const TMPFS = 0x01021994;
 
@@ -30,11 +29,10 @@ export function writeCredentialsFile(
   content: string,
   { env, folders = defaultFolders(env) }: CredentialsFileOptions,
 ): CredentialsFile {
-  for (const folder of folders) removeAbandonedFiles(folder);
+  removeAbandonedFolders(SCRATCH, folders);
   const place = folders.find(isInMemory) ?? tmpdir();
 
-  // The pid in the name lets a later run detect that the file is abandoned.
-  const own = mkdtempSync(join(place, `${PREFIX}${process.pid}-`));
+  const own = createScratchFolder(place, SCRATCH);
   const path = join(own, 'config');
   writeFileSync(path, content, { mode: 0o600, flag: 'wx' });
   return { path, remove: () => rmSync(own, { recursive: true, force: true }) };
@@ -42,7 +40,7 @@ export function writeCredentialsFile(
 
 function defaultFolders(env: CredentialsFileOptions['env']): readonly string[] {
   const { XDG_RUNTIME_DIR: runtime = '' } = env;
-  return [...(runtime === '' ? [] : [runtime]), '/dev/shm', tmpdir()];
+  return [...(runtime === '' ? [] : [runtime]), MEMORY_FOLDER, tmpdir()];
 }
 
 function isInMemory(folder: string): boolean {
@@ -50,29 +48,5 @@ function isInMemory(folder: string): boolean {
     return statfsSync(folder).type === TMPFS;
   } catch {
     return false;
-  }
-}
-
-function removeAbandonedFiles(folder: string): void {
-  for (const name of namesIn(folder)) {
-    const pid = new RegExp(`^${PREFIX}(\\d+)-`).exec(name)?.[1];
-    if (pid === undefined) continue;
-
-    const path = join(folder, name);
-    const found = lstatSync(path, { throwIfNoEntry: false });
-
-    // Skip other users' files.
-    if (found?.isDirectory() !== true || found.uid !== process.getuid?.()) continue;
-
-    if (!isProcessAlive(Number(pid)) || wallClock.now() - found.mtimeMs > CREDENTIALS_TTL_MS)
-      rmSync(path, { recursive: true, force: true });
-  }
-}
-
-function namesIn(folder: string): readonly string[] {
-  try {
-    return readdirSync(folder);
-  } catch {
-    return [];
   }
 }

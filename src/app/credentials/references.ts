@@ -9,6 +9,7 @@ import {
   type SecretResolverOptions,
 } from '../../secrets/reference.ts';
 import { createSystemSources } from '../../secrets/system-sources.ts';
+import { precautionsOf } from '../../spec/import/precautions.ts';
 import { wantedIp, type Cluster, type SecretReference } from '../../spec/model.ts';
 import { secretSourcesOf, type SecretSource } from '../../spec/secret-sources.ts';
 import { volumePasswordOf } from '../../spec/volume-backup.ts';
@@ -24,10 +25,15 @@ function systemSourcesOf(host: SecretHost, { file }: Pick<Cluster, 'file'>): Sec
   return createSystemSources({ ...host, folder: dirname(resolve(host.cwd, file)) });
 }
 
-export function resolverOf(host: SecretHost, cluster: Pick<Cluster, 'file'>): SecretResolver {
+const precautionsByCluster = memoizeByObject(precautionsOf);
+
+export function resolverOf(host: SecretHost, cluster: Cluster | Pick<Cluster, 'file'>): SecretResolver {
   const sources = systemSourcesOf(host, cluster);
+  const isPrecaution = (reference: SecretReference): boolean =>
+    'nodes' in cluster && precautionsByCluster(cluster).some((one) => isDeepStrictEqual(one, reference));
+
   // Resolve against the working directory: the loader has already prefixed reference paths with the cluster file's folder.
-  return createSecretResolver({ ...sources, folder: resolve(host.cwd) }, host.redactor);
+  return createSecretResolver({ ...sources, folder: resolve(host.cwd) }, host.redactor, isPrecaution);
 }
 
 /** True if resolving the reference runs no command and uses nothing up, so that a check may do it unasked. */

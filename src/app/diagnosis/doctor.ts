@@ -5,7 +5,8 @@ import { withDeadline } from '../../base/system.ts';
 import type { Evidence } from '../../health/evidence.ts';
 import { gatherEvidence } from '../../health/gather/gather.ts';
 import { digestOfBundle } from '../../observe/machine-config/digest.ts';
-import { variablesInLogs } from '../../observe/observer/retired-variables.ts';
+import { markedWords } from '../../observe/observer/retired-variables.ts';
+import { readMarks, readNotedMarks } from '../../observe/observer/variable-record.ts';
 import { decodePem } from '../../secrets/bundle.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { Host } from '../environment/host.ts';
@@ -79,7 +80,7 @@ export async function examine(
     });
     const basics = { ...evidence, podImage: probe.image };
     const gathered = await gatherEvidence(basics, { ...options, sessions: lifecycle.sessions }, host.signal);
-    await hideVariablesInLogs(host, gathered, bundle, lifecycle.sessions.kubernetes()?.objects);
+    await hideVariablesInLogs(host, gathered, session, lifecycle.sessions.kubernetes()?.objects);
     const costed = await withWipeCosts(gathered, observation, lifecycle.sessions.kubernetes(), host.signal);
     const traced = await withOrigins(costed, { cluster, bundle, sessions: lifecycle.sessions }, host.signal);
 
@@ -91,22 +92,18 @@ export async function examine(
   return planCures(host, { cluster, environment, at, bundle, silences, isDuringRun }, examined);
 }
 
-/** Without the cluster's record, the redactor knows only the values that the file or a node's config has now. */
+/** Without the cluster's record, the redactor knows only the values that the file or a node's config has now, and those sent from here. */
 async function hideVariablesInLogs(
   { redactor, signal }: Host,
   { nodes, kubernetes }: Evidence,
-  bundle: SecretsBundle,
+  { bundle, cluster, environment }: Examination & { readonly bundle: SecretsBundle },
   objects: ObjectServer | undefined,
 ): Promise<void> {
-  if (kubernetes === undefined || objects === undefined) return;
-
   const lines = nodes.flatMap(({ logs = {} }) => Object.values(logs).flat()).map(({ text }) => text);
-  const found = await variablesInLogs(lines, objects, digestOfBundle(bundle), signal).catch(() => {
-    signal.throwIfAborted();
-    return [];
-  });
+  const recorded = await (kubernetes && objects && readMarks(objects, signal).catch(() => signal.throwIfAborted()));
+  const marks = new Set([...(recorded ?? []), ...(await readNotedMarks(environment.store.notes(cluster.name)))]);
 
-  redactor.add(found);
+  redactor.addFormer(markedWords(lines, marks, digestOfBundle(bundle)));
 }
 
 interface Examined extends Examination {

@@ -61,6 +61,7 @@ import { withValuesInFiles } from './addons/values-files.ts';
 import { renovateNotes } from '../../spec/import/renovate-comments.ts';
 import { withAddonComments } from './addons/version-comments.ts';
 import { importWithValidKeys } from './valid-keys.ts';
+import { UNREAD_RECORD_NOTE, UNVERIFIED_KEYS } from '../../spec/import/unverified-values.ts';
 import { valueAt } from '../../spec/patch-facts.ts';
 import { FROM_BUNDLE } from '../../talos/settings/rows/keys.ts';
 
@@ -99,6 +100,8 @@ export interface ConfigsInput {
   readonly encryptedValues?: readonly SecretVariable[];
   /** What variables have filled in a running cluster, by its own record. */
   readonly variableValues?: readonly string[];
+  /** Variables may have filled values of the running cluster, and its record cannot say which. */
+  readonly isRecordUnread?: boolean;
   /** Set only when importing a running cluster. */
   readonly addons?: RunningAddons;
   readonly notes?: readonly ImportNote[];
@@ -121,11 +124,19 @@ export async function importConfigs(input: ConfigsInput, tools: ImportTools): Pr
   const bundle = hasBundle ? own : await sampleBundle(FALLBACK_VERSIONS.talos, tools.random);
   const images = await imagesOf(configs, input, tools);
   const rendering = { bundle, hasBundle, variables: input.variables ?? [], readFile: tools.readFile };
-  const notes = [...working, images].flatMap((part) => part.notes);
+  const notes = [
+    ...[...working, images].flatMap((part) => part.notes),
+    ...(input.isRecordUnread === true ? [UNREAD_RECORD_NOTE] : []),
+  ];
   const { source, paths, encryptedValues: encrypted } = input;
   const options = { secrets: paths.bundle, source, encrypted, imageOf: images.imageOf };
+  const unverifiedKeys = input.isRecordUnread === true ? UNVERIFIED_KEYS : [];
   const imported = await importWithValidKeys(async (asPatches) => {
-    const made = await draftWithoutConflictingKeys(configs, { ...options, asPatches }, rendering);
+    const made = await draftWithoutConflictingKeys(
+      configs,
+      { ...options, asPatches: [...unverifiedKeys, ...asPatches] },
+      rendering,
+    );
     const { cluster, ...report } = await completeDraft(
       made,
       { ...input, configs, notes: [...(input.notes ?? []), ...notes] },
@@ -179,6 +190,21 @@ function unknownFieldsOf(configs: readonly MachineConfig[]): readonly UnknownSet
     .filter((setting) => !isWholeDocument(setting));
 }
 
+function draftWithReferences(made: ConfigsDraft, input: ConfigsInput, bundle: SecretsBundle) {
+  const { configs, paths } = input;
+  const documents = configs.flatMap((config) => config.documents);
+
+  return withReferences(withLiterals(withSecretNamesInPatches(made.draft, made.configs, input), documents), {
+    secret: [...(input.variables ?? []), ...bundleVariables(bundle, paths)],
+    nonSecret: [],
+    variableValues: input.variableValues ?? [],
+    isRecordUnread: input.isRecordUnread === true,
+    isOfConfigs: true,
+    unknownFields: unknownFieldsOf(configs),
+    ...(paths.variables !== undefined && { targetFile: paths.variables }),
+  });
+}
+
 /** Adds patch files, references and add-ons, then checks the file and compares its configs with the old ones. */
 async function completeDraft(
   made: ConfigsDraft,
@@ -191,19 +217,7 @@ async function completeDraft(
   const files = withPatchFiles(made.draft, input.patchFiles ?? [], (node, text) =>
     patchChangesConfig(made.configs.get(node), text),
   );
-  const referring = withReferences(
-    withLiterals(
-      withSecretNamesInPatches(files.draft, made.configs, input.variableValues ?? []),
-      configs.flatMap(({ documents }) => documents),
-    ),
-    {
-      secret: [...(input.variables ?? []), ...bundleVariables(bundle, input.paths)],
-      nonSecret: [],
-      variableValues: input.variableValues ?? [],
-      unknownFields: unknownFieldsOf(configs),
-      ...(input.paths.variables !== undefined && { targetFile: input.paths.variables }),
-    },
-  );
+  const referring = draftWithReferences({ ...made, draft: files.draft }, input, bundle);
   const secrets = [
     ...(input.secrets ?? []),
     ...(input.encryptedValues ?? []).flatMap(({ value = '' }) => (value.length > 7 ? [value] : [])),

@@ -48,12 +48,9 @@ export async function readCluster(access: ClusterAccess): Promise<Omit<ConfigsIn
     reason: `it could not be read (${why})${likely}. If a node is missing from the cluster file, add it with --nodes`,
   }));
   const input = toConfigsInput(nodes, [...notes, ...missingNotes(missing, access)]);
-  const [addons, variableValues] = await Promise.all([
-    readRunningAddons(access, nodes),
-    readVariableValues(access, nodes),
-  ]);
+  const [addons, recorded] = await Promise.all([readRunningAddons(access, nodes), readVariableValues(access, nodes)]);
 
-  return { ...input, addons, variableValues };
+  return { ...input, addons, ...recorded };
 }
 
 export async function surveyCluster(access: ClusterAccess): Promise<Survey> {

@@ -1,31 +1,62 @@
 /** Finds the values that variables have filled in a cluster that Ichor has run before, so that a new import makes them variables again. */
 import { IchorError } from '../../base/errors.ts';
-import { digestOfBundle } from '../../observe/machine-config/digest.ts';
+import type { KubernetesSession } from '../../kubernetes/port.ts';
+import { provesNoRecord } from '../../lifecycle/core/index.ts';
+import { markOf } from '../../observe/machine-config/applied-settings.ts';
+import { settingId } from '../../observe/machine-config/diff.ts';
+import { digestOfBundle, type Digest } from '../../observe/machine-config/digest.ts';
+import { readRecord } from '../../observe/observer/former-settings.ts';
 import { variablesInValues } from '../../observe/observer/retired-variables.ts';
+import { readMarks } from '../../observe/observer/variable-record.ts';
+import { isHarmlessFile } from '../../spec/import/harmless-files.ts';
 import { valuesOfPatch } from '../../spec/import/patch-values.ts';
+import { LEGACY_KIND } from '../../talos/settings/setting.ts';
 import { visibilityOf } from '../../talos/settings/table.ts';
-import { accessBundleOf, withKubernetes, type ClusterAccess } from './cluster-access.ts';
-import type { RunningNode } from './read-node.ts';
+import { accessBundleOf, withKubernetes, withTalosSession, type ClusterAccess } from './cluster-access.ts';
+import type { ConfigsInput } from './from-configs.ts';
+import type { ReachedNode } from './list-nodes.ts';
 
-/** Empty if no API server answers, since only the cluster has the record. Settings that are not public are encrypted anyway. */
+type RecordedValues = Pick<ConfigsInput, 'variableValues' | 'isRecordUnread'>;
+
+/** Searches only what the import would leave readable. */
 export async function readVariableValues(
   access: ClusterAccess,
-  nodes: readonly RunningNode[],
-): Promise<readonly string[]> {
+  nodes: readonly ReachedNode[],
+): Promise<RecordedValues> {
   const values = nodes.flatMap(({ config }) => config.documents).flatMap(({ value }) => valuesOfPatch(value));
-  const publicValues = values.filter(({ setting }) => visibilityOf(setting) === 'public');
-  const texts = new Set([...publicValues.map(({ text }) => text), ...values.flatMap(({ keys }) => keys)]);
+  const readable = values.filter((value) => visibilityOf(value.setting) === 'public' || isHarmlessFile(value));
+  const texts = new Set([...readable.map(({ text }) => text), ...values.flatMap(({ keys }) => keys)]);
+  const planes = nodes.filter((node) => node.config.role === 'controlplane');
 
-  for (const { config } of nodes.filter((node) => node.config.role === 'controlplane')) {
+  for (const { config } of planes) {
     try {
       const digest = digestOfBundle(accessBundleOf(config));
-      return await withKubernetes(access, config, ({ objects }) =>
-        variablesInValues([...texts], objects, digest, access.signal),
-      );
+      const marks = await withKubernetes(access, config, (session) => readUsableMarks(session, digest, access.signal));
+      return marks === undefined
+        ? { isRecordUnread: true }
+        : { variableValues: variablesInValues([...texts], marks, digest) };
     } catch (failure) {
       if (!(failure instanceof IchorError) || access.signal.aborted) throw failure;
     }
   }
 
-  return [];
+  for (const { target, via } of planes)
+    if (await withTalosSession(access, target, via, (session) => provesNoRecord(session, access.signal))) return {};
+
+  return { isRecordUnread: true };
+}
+
+/** Undefined if another key has made them. The key comes from the node, and is the wrong one after a rotation of the cluster secret. */
+async function readUsableMarks(
+  session: KubernetesSession,
+  digest: Digest,
+  signal: AbortSignal,
+): Promise<readonly string[] | undefined> {
+  const marks = await readMarks(session.objects, signal);
+  if (marks.length === 0) return marks;
+
+  const inEveryConfig = markOf(digest, settingId(LEGACY_KIND, []));
+  const applied = (await readRecord(session, signal))?.applied.values() ?? [];
+
+  return [...applied].some((ofNode) => ofNode.has(inEveryConfig)) ? marks : undefined;
 }

@@ -280,6 +280,8 @@ export function emptyPlanText({ plan, isPartial }: PlanViewInput): string {
   if (blockingFindings.length > 0)
     return 'Nothing to do on the listed nodes, but the cluster does not fully match the cluster file: see the errors.';
 
+  if (hasUnseenChanges(plan)) return 'An encrypted file has changed. Its steps cannot be planned offline.';
+
   const unread = plan.findings.filter(({ rule }) => rule === 'config-unread');
   if (unread.length > 0)
     return `Nothing to do as far as Ichor can see: the config of ${named(unread)} could not be read.`;
@@ -293,4 +295,9 @@ export function emptyPlanText({ plan, isPartial }: PlanViewInput): string {
   const matches = `Nothing to do: every ${isPartial === true ? 'selected ' : ''}node matches the file.`;
   const isBehind = plan.findings.some(({ rule }) => rule === 'checkout-behind');
   return isBehind ? `${matches} The checkout is behind the cluster, so Git may have a newer file.` : matches;
+}
+
+/** True for an offline plan that cannot see into a changed SOPS file. */
+export function hasUnseenChanges({ findings }: PlanViewInput['plan']): boolean {
+  return findings.some(({ rule }) => rule === 'sops-file-changed');
 }

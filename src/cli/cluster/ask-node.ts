@@ -6,6 +6,7 @@ import { requireCluster } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import type { FileFlags, WorldFlags } from '../flags.ts';
 import { openEnvironment } from '../world.ts';
+import { watchFormerValues } from '../../app/nodes/former-values.ts';
 import { openNode } from '../../app/nodes/open-node.ts';
 import { openBundle } from '../../app/credentials/secrets.ts';
 import { openAccess } from '../../app/nodes/access.ts';
@@ -16,6 +17,8 @@ export interface ConnectedNode {
   readonly node: string;
   readonly session: TalosNodeSession;
   readonly clock: Clock;
+  /** Prepares the redactor for a log. The returned function must see each line before it is printed. */
+  readonly watchLog: () => Promise<(line: string) => void>;
 }
 
 export async function askNode<T>(
@@ -30,12 +33,14 @@ export async function askNode<T>(
   const environment = openEnvironment(context, flags);
   const bundle = await openBundle(context, cluster);
   if (environment.simulated === undefined) await learnClusterSecrets(context, cluster);
-  const { way } = await openAccess(context, { cluster, bundle, environment, at: flags.at });
+  const { way, credentials } = await openAccess(context, { cluster, bundle, environment, at: flags.at });
   const reach = new NodeSessions(way);
 
   try {
     const { session } = await openNode(reach, cluster, node, context.signal);
-    return await task({ node, session, clock: environment.clock });
+    const watchLog = () =>
+      watchFormerValues(context, { cluster, bundle, environment, credentials, reach, node, session });
+    return await task({ node, session, clock: environment.clock, watchLog });
   } finally {
     reach.close();
   }

@@ -7,7 +7,8 @@ import type { LogsFlags } from './logs.ts';
 
 export async function runEvents(this: IchorContext, flags: LogsFlags, node: string): Promise<void> {
   const { follow, tail = -1 } = flags;
-  await askNode(this, flags, node, async ({ session, clock }) => {
+  await askNode(this, flags, node, async ({ session, clock, watchLog }) => {
+    const learn = await watchLog();
     const events = readHistory((signal) => session.events({ tailEvents: tail }, { signal }), {
       clock,
       follow,
@@ -16,8 +17,11 @@ export async function runEvents(this: IchorContext, flags: LogsFlags, node: stri
     const print = async (): Promise<void> => {
       for await (const event of events) {
         if (event.payload.kind === 'hello') continue;
+
         const { id, actorId, payload } = event;
         const at = eventTime(id);
+        learn(renderEvent(event));
+
         if (flags.output === 'json')
           printJsonLine(this, { node, id, ...(at === undefined ? {} : { at }), actorId, ...payload });
         else printMachineText(this, renderEvent(event));

@@ -1,8 +1,8 @@
 /** Checks the hints of importers and exporters: every flag in a hint must exist on the command that the hint names. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { expect, it } from 'vitest';
-import { runInProcess } from '../../../test/support/cli-in-process.ts';
+import { expect, it, onTestFinished } from 'vitest';
+import { CommandFolder, runInProcess } from '../../../test/support/cli-in-process.ts';
 
 const IMPORTS = ['talhelper', 'talosctl', 'matchbox', 'terraform', 'nodes'];
 const OF_CONFIGS = ['talosctl', 'matchbox', 'terraform'];
@@ -63,4 +63,24 @@ it.each(TEXTS)('%s', async (files, commands) => {
   }
 
   expect(missing).toEqual([]);
+});
+
+it.each([
+  [
+    'talhelper',
+    'endpoint: https://10.0.4.11:6443\nnodes: [{ hostname: a, ipAddress: 10.0.4.11, installDisk: /dev/sda, controlPlane: true }]',
+  ],
+  ['topf', 'clusterEndpoint: https://10.0.4.11:6443\nnodes: [{ host: a, ip: 10.0.4.11, role: control-plane }]'],
+])('a broken .sops.yaml does not stop an import of %s that encrypts nothing', async (tool, keys) => {
+  const project = new CommandFolder();
+  onTestFinished(() => project.remove());
+  writeFileSync(
+    project.path('old.yaml'),
+    `clusterName: t\ntalosVersion: v1.14.1\nkubernetesVersion: v1.36.3\n${keys}\n`,
+  );
+  writeFileSync(project.path('.sops.yaml'), 'creation_rules: [{ agp: age1 }]\n');
+
+  await project.run(['import', tool, 'old.yaml', '--to', 'cluster.yaml', '--offline']);
+
+  expect(existsSync(project.path('cluster.yaml'))).toBe(true);
 });

@@ -28,7 +28,7 @@ import type { IchorContext } from '../context.ts';
 import { print, printJson, say } from '../output.ts';
 import type { ImportLiveFlags } from './import.ts';
 import { openEnvironment } from '../world.ts';
-import { REDACTED } from '../../secrets/redact.ts';
+import { DIGEST_START, REDACTED } from '../../secrets/redact.ts';
 import { samplesFor } from '../../spec/node-features.ts';
 import { SECRET, leavesOfDocument } from '../../talos/settings/shown.ts';
 import { shellWord } from '../../base/shell-word.ts';
@@ -155,7 +155,7 @@ function placeOf({ place = '' }: ConfigDifference): string {
 function looksSecret({ config }: RunningConfig, difference: ConfigDifference): boolean {
   const text = JSON.stringify(patchesFor(config, [placeOf(difference)]));
 
-  return text.includes(SECRET) || text.includes(REDACTED);
+  return [SECRET, REDACTED, DIGEST_START].some((mark) => text.includes(mark));
 }
 
 /** Free text, and a value that may be a former variable's, is written into the cluster file only if the user has named the setting. */

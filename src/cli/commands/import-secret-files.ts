@@ -9,6 +9,7 @@ import { createBundle } from '../../secrets/bundle-file.ts';
 import { createPrivateFile, readOptionalFile } from '../../secrets/private-file.ts';
 import { findCreationRule } from '../../secrets/sops/creation-rules.ts';
 import { encryptSops, type SopsEncryption } from '../../secrets/sops/file.ts';
+import { VARIABLES_FILE } from '../../spec/import/precautions.ts';
 import type { SecretVariable } from '../../spec/import/secret-variables.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { IchorContext } from '../context.ts';
@@ -17,9 +18,6 @@ import { requireSealed } from '../../secrets/readable.ts';
 import { identitiesOf } from '../../app/credentials/secrets.ts';
 import { onlyFor } from '../../secrets/sops/key-rule.ts';
 import { reportAccess } from '../../app/credentials/file-access.ts';
-
-/** The file for secrets that are not part of the bundle format. */
-export const VARIABLES_FILE = 'variables.sops.yaml';
 
 export function variablesFile(bundle: string): string {
   return join(dirname(bundle), VARIABLES_FILE);
@@ -64,8 +62,14 @@ export async function writeSecretFiles(
   if (others !== undefined) await writeEncryptedFile(context, beside, { text: others, count: variables.length });
 }
 
+/** A rule that cannot be read counts, so that its fault is reported only if there is something to encrypt. */
 export async function canEncrypt(context: IchorContext, { file, age }: SecretsTarget): Promise<boolean> {
-  return age !== undefined || (await findCreationRule(resolve(context.cwd, file), readOptionalFile)) !== undefined;
+  if (age !== undefined) return true;
+
+  return findCreationRule(resolve(context.cwd, file), readOptionalFile).then(
+    (rule) => rule !== undefined,
+    () => true,
+  );
 }
 
 /** Writes only the variables file, without a bundle. */

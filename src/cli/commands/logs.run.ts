@@ -6,7 +6,7 @@ import { renderTable } from '../terminal/table.ts';
 import type { LogsFlags } from './logs.ts';
 
 export async function runLogs(this: IchorContext, flags: LogsFlags, node: string, name?: string): Promise<void> {
-  await askNode(this, flags, node, async ({ session }) => {
+  await askNode(this, flags, node, async ({ session, watchLog }) => {
     const logs = await listLogs(session, node, this.signal);
     if (name === undefined) return printLogs(this, flags, logs);
 
@@ -15,8 +15,10 @@ export async function runLogs(this: IchorContext, flags: LogsFlags, node: string
       follow: flags.follow,
       ...(flags.tail === undefined ? {} : { tailLines: flags.tail }),
     };
+    const learn = await watchLog();
     const print = async (): Promise<void> => {
       for await (const line of session.logs(request, { signal: this.signal })) {
+        learn(line);
         if (flags.output === 'json') printJsonLine(this, { node, log: name, line });
         else printMachineText(this, line);
       }

@@ -191,3 +191,32 @@ test('a plan shows outcomes and their warnings, and counts advice; --verbose sho
   expect(verbose.stdout).toMatch(/# +NODE +STEP +IMPACT +AFTER +BECAUSE/);
   expect(verbose.stderr).toContain('null-removes-nothing');
 });
+
+test('a changed SOPS file is named without its key, and the plan exits with 2', async () => {
+  const encrypted = (data: string): void =>
+    writeFileSync(
+      join(folder, 'variables.sops.yaml'),
+      `TEXT: ENC[AES256_GCM,data:${data},iv:aa==,tag:aa==,type:str]\nsops:\n  mac: ENC[AES256_GCM,data:${data},iv:aa==,tag:aa==,type:str]\n  version: 3.10.0\n`,
+    );
+  const plan = (...more: readonly string[]) => ichor('plan', '--offline', '--since', ...more);
+  write(
+    'variables: { TEXT: { sops: "variables.sops.yaml#TEXT" } }\npatches: [{ machine: { env: { A: "${TEXT}" } } }]\n',
+  );
+  encrypted('b2xk');
+  git('add', '.');
+  git('commit', '-qm', 'a variable');
+  expect(await plan('HEAD')).toMatchObject({ code: 0 });
+
+  encrypted('bmV3');
+
+  for (const output of ['text', 'markdown', 'json']) {
+    const { code, stdout, stderr } = await plan('HEAD', '-o', output);
+    expect(code).toBe(2);
+    expect(output === 'text' ? stderr : stdout).toContain('variables.sops.yaml');
+    expect(stdout).not.toMatch(/nothing to/i);
+  }
+
+  expect(await plan('HEAD', '--until', 'HEAD')).toMatchObject({ code: 0 });
+  git('commit', '-qam', 'a new value');
+  expect(await plan('HEAD~', '--until', 'HEAD')).toMatchObject({ code: 2 });
+});

@@ -1,4 +1,6 @@
 /** `ichor plan --offline`: plans without network or secrets, from a saved `ichor status` observation or an earlier revision of the file. */
+import { existsSync } from 'node:fs';
+import { relative, resolve } from 'node:path';
 import { loadFile, selectNodes } from '../../app/project/cluster-file.ts';
 import { sampleFeatures } from '../../app/project/features.ts';
 import { verifyCluster } from '../../app/project/verify.ts';
@@ -28,6 +30,11 @@ import { withNodesOf, type SeenCluster } from '../../observe/observer/offline-no
 import { recompareConfigs } from '../../observe/observer/offline.ts';
 import { withEffectiveNetwork } from '../../render/configured.ts';
 import { sampleBundle } from '../../secrets/sample-bundle.ts';
+import { isSopsText } from '../../secrets/sops/file.ts';
+import { readTextFile } from '../../base/text-file.ts';
+import { byRule } from '../../reference/rules/rules.ts';
+import type { Finding } from '../../spec/finding.ts';
+import { encryptableFilesOf } from '../../spec/secret-sources.ts';
 import type { LoadResult } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
@@ -86,13 +93,35 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
   const judged = withConsequences(chosen, input, { canStop: true });
   const partialPlan = withoutRefusedWork(withConsents(withPrecautions(judged, input), input, given), input);
   const isDisruptive = partialPlan.steps.some((step) => isDisruption(step, observation));
-  const plan = isDisruptive
-    ? { ...partialPlan, findings: [...partialPlan.findings, DRAIN_UNCHECKED_NOTICE] }
-    : partialPlan;
+  const unseen = [...changedSopsFindings(context, flags, cluster), ...(isDisruptive ? [DRAIN_UNCHECKED_NOTICE] : [])];
+  const plan = { ...partialPlan, findings: [...partialPlan.findings, ...unseen] };
   const configs = selected.map(({ name }) => redactedConfig(rendered.get(name)?.config ?? ''));
   const notCompared = [...new Set(configs.flatMap((config) => redactedPaths(config))), ...addons.notCompared];
   const ofBundle = configs.flatMap((config) => redactedPaths(config, isBundleField));
   printPlan(context, flags, { cluster, selected, observation, plan, secrets: 'not compared', notCompared, ofBundle });
+}
+
+/** Compares the ciphertext, which needs no key. A file that Git ignores is in no revision. */
+function changedSopsFindings(context: IchorContext, { since, until }: PlanFlags, cluster: Cluster): readonly Finding[] {
+  if (since === undefined) return [];
+
+  const hasChanged = (file: string): boolean => {
+    const before = readAtRevision(context, since, file);
+    const after = until === undefined ? readFromWorkingCopy(context, file) : readAtRevision(context, until, file);
+    if (![before, after].some((text) => text !== undefined && isSopsText(text))) return false;
+    if (before === undefined)
+      return runGitSync(['-C', context.cwd, 'check-ignore', '--quiet', '--', file], process.env).status === 1;
+
+    return before.replaceAll('\r', '').trim() !== after?.replaceAll('\r', '').trim();
+  };
+
+  return encryptableFilesOf(cluster)
+    .filter(hasChanged)
+    .map((file) => ({
+      ...byRule('sops-file-changed'),
+      message: `${file} has changed since ${since}, and an offline plan cannot see how`,
+      hint: 'Run `ichor plan` with the key against the cluster: a new value may restart a service or reboot a node.',
+    }));
 }
 
 function validateOfflineFlags({ observation, since, out, prune }: PlanFlags): void {
@@ -151,6 +180,10 @@ function loadAtRevision(
     : loadFile(context, file, (_, named) => readAtRevision(context, revision, named));
 }
 
+function readFromWorkingCopy({ cwd }: IchorContext, file: string): string | undefined {
+  return existsSync(resolve(cwd, file)) ? readTextFile(resolve(cwd, file), file) : undefined;
+}
+
 /** Returns undefined if the file does not exist at that revision. */
 function readAtRevision({ cwd }: IchorContext, revision: string, path: string): string | undefined {
   const git = (...args: readonly string[]) => runGitSync(['-C', cwd, ...args], process.env);
@@ -165,6 +198,6 @@ function readAtRevision({ cwd }: IchorContext, revision: string, path: string): 
       hint: 'In a shallow clone, fetch the revision first: `git fetch --depth 1 origin main`, then pass `FETCH_HEAD`.',
     });
 
-  const shown = git('show', `${known.stdout.trim()}:./${path}`);
+  const shown = git('show', `${known.stdout.trim()}:./${relative(cwd, resolve(cwd, path))}`);
   return shown.status === 0 ? shown.stdout : undefined;
 }

@@ -1,6 +1,7 @@
 import { hasBundle, openBundle, throwawayBundle } from '../../app/credentials/secrets.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
 import { openLifecycle } from '../../app/runs/session.ts';
+import { hasUnseenChanges } from '../../app/views/plan-outcomes.ts';
 import { imageDifferences } from '../../app/views/images.ts';
 import { ERROR_CODES, IchorError } from '../../base/errors.ts';
 import { barringFindings, isEmpty, isStopped, kindOf, type Plan, type Step } from '../../lifecycle/core/index.ts';
@@ -147,7 +148,7 @@ function planExitCode(plan: Plan, { nodes }: Observation, runsOtherImages: boole
   if (nodes.every(isSilent)) return ERROR_CODES.unreachable.exit;
   if (barringFindings(plan).length > 0) return ERROR_CODES.refused.exit;
 
-  return !isEmpty(plan) || runsOtherImages ? ERROR_CODES['changes-pending'].exit : 0;
+  return !isEmpty(plan) || runsOtherImages || hasUnseenChanges(plan) ? ERROR_CODES['changes-pending'].exit : 0;
 }
 
 function planWithoutSecrets(cluster: Cluster): IchorError {

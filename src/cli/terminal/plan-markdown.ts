@@ -2,6 +2,7 @@
  * Formats a plan as Markdown for a pull request comment. Text from the file or machines goes in code spans, so that it cannot break the table
  * or @-mention anyone.
  */
+import { hasUnseenChanges } from '../../app/views/plan-outcomes.ts';
 import { renderDuration } from '../../base/duration.ts';
 import { counted } from '../../base/plural.ts';
 import { pendingDifferences, type Plan, type Step } from '../../lifecycle/core/index.ts';
@@ -13,7 +14,8 @@ export function renderPlanMarkdown(plan: Plan, describe: (step: Step) => string)
   const { steps, findings, estimateMs, held = [] } = plan;
   const differences = pendingDifferences(plan);
   const count = counted(steps.length, 'step');
-  const title = steps.length === 0 ? 'nothing to run' : `${count}, about ${renderDuration(estimateMs)}`;
+  const withoutSteps = hasUnseenChanges(plan) ? 'an encrypted file has changed' : 'nothing to run';
+  const title = steps.length === 0 ? withoutSteps : `${count}, about ${renderDuration(estimateMs)}`;
 
   return [
     `### Plan for ${code(plan.cluster)}: ${title}`,

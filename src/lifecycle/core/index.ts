@@ -73,3 +73,4 @@ export { refusalUnderPods } from './runner/mount-guard.ts';
 export { nodeObjectName, volumeAt } from './step/volume-paths.ts';
 export { isEditPending, upgradeTargetOf, type HeldEdit } from './plan/held-edits.ts';
 export { emptyEtcdToken } from './consent/consent.ts';
+export { mayHaveHadVariables, provesNoRecord } from './engine/variables-without-api.ts';

@@ -51,7 +51,7 @@ export class ConfigSecrets {
     const foreign = configs.held.flatMap(leavesOfConfig).filter((leaf) => !inFile.has(settingText(leaf)));
 
     redactor.add(foreign.filter((leaf) => visibilityOfLeaf(leaf) === 'secret').map(({ text }) => text));
-    redactor.add(this.#filledByReferences(ofFile, foreign));
+    redactor.addFormer(this.#filledByReferences(ofFile, foreign));
 
     const publicTexts = ofFile.filter(isPublic).flatMap(textsOfLeaf).join('\n');
     const isNotPublic = (text: string): boolean => isQuotable(text) && !publicTexts.includes(text);

@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import type { LiveObject, ObjectServer } from '../../kubernetes/port.ts';
 import { createDigest } from '../machine-config/digest.ts';
-import { recordVariables, variablesInLogs } from './retired-variables.ts';
+import { markedWords } from './retired-variables.ts';
+import { readMarks, recordVariables } from './variable-record.ts';
 
 const NEVER = new AbortController().signal;
 const digest = createDigest('key');
@@ -24,5 +25,5 @@ test.each([
   for (const value of ['old.example', 'new.example'])
     await recordVariables({ variables: [value], digest }, objects, NEVER);
 
-  expect(await variablesInLogs([line], objects, digest, NEVER)).toEqual(values);
+  expect(markedWords([line], new Set(await readMarks(objects, NEVER)), digest)).toEqual(values);
 });

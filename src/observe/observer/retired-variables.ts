@@ -1,8 +1,7 @@
 /** Lets the redactor recognise a value after its variable has left the file or changed. The cluster keeps a keyed digest of each sent value. */
 import { rethrowIfNewerFormat } from '../../base/format-version.ts';
-import { texts } from '../../kubernetes/objects.ts';
-import type { ObjectServer } from '../../kubernetes/port.ts';
-import { getRecord, putRecord, RECORDS } from '../../kubernetes/records.ts';
+import type { Cluster } from '../../spec/model.ts';
+import type { NodeSessions } from '../discovery/node-sessions.ts';
 import type { Redactor } from '../../secrets/redact.ts';
 import { valueOf, type NodeObservation } from '../facts/observation.ts';
 import type { Digest } from '../machine-config/digest.ts';
@@ -11,42 +10,36 @@ import { isFullObservation, type ObservationPass } from './passes.ts';
 import { laggingComponents } from '../facts/not-in-effect.ts';
 import type { ConfigSecrets } from './config-secrets.ts';
 import { settingLabel } from '../../talos/settings/setting.ts';
+import { markOf, readMarks, readNotedMarks, type VariableDeps } from './variable-record.ts';
 
-export interface VariableDeps {
-  /** The current values of the file's variables. Samples are left out. */
-  readonly variables?: readonly string[];
-  readonly digest: Digest;
-}
-
-const MAX_RETIRED = 50;
-
-export async function recordVariables(
-  { variables = [], digest }: VariableDeps,
-  objects: ObjectServer,
-  signal: AbortSignal,
-): Promise<void> {
-  if (variables.length === 0) return;
-  const before = await readMarks(objects, signal);
-  const current = variables.map((value) => markOf(value, digest));
-  if (current.every((mark) => before.includes(mark))) return;
-  const retired = before.filter((mark) => !current.includes(mark)).slice(0, MAX_RETIRED);
-  await putRecord(objects, RECORDS.variables, { data: { marks: [...current, ...retired].join(' ') } }, { signal });
+export interface UnreadRecord {
+  readonly cluster: Cluster;
+  readonly reach: Pick<NodeSessions, 'reach'>;
+  /** The marks that this computer has noted. */
+  readonly noted: readonly string[];
 }
 
 interface PassDeps extends VariableDeps {
+  readonly cluster: Cluster;
+  /** Asked only while no API server answers. */
+  readonly mayHaveHadVariables: (record: UnreadRecord, signal: AbortSignal) => Promise<boolean>;
   readonly redactor: Redactor;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
 }
 
 /**
  * Compares what the nodes have and the file lacks with the record. A match is hidden everywhere. If the record cannot be read, any of these values
- * may be a former secret, so all are kept out of what is stored or sent.
+ * may be a former secret, so all are shown and stored only as digests.
  */
 export function retiredVariablesPass(deps: PassDeps, configSecrets: ConfigSecrets): ObservationPass {
-  const { variables = [], digest, redactor, rendered } = deps;
+  const { variables = [], cluster, digest, redactor, rendered } = deps;
   const wanted = (): readonly WantedConfig[] =>
     [...rendered.values()].filter(({ followsNode }) => followsNode !== true);
   const isInFile = (value: string): boolean => wanted().some(({ config }) => config.includes(value));
+
+  // A run that breaks the API server has read the record before.
+  let marks: readonly string[] | undefined;
+  let mayHaveHad: boolean | undefined;
 
   return async (seen, { observer, request, signal }) => {
     const unexplained = configSecrets.takeUnexplained();
@@ -54,22 +47,29 @@ export function retiredVariablesPass(deps: PassDeps, configSecrets: ConfigSecret
     if (quoted.size === 0) return seen;
 
     const session = seen.kubernetes.kind === 'unread' ? undefined : observer.kubernetes.session();
-    const marks = await (session && readMarks(session.objects, signal).catch(rethrowIfNewerFormat));
+    marks = (await (session && readMarks(session.objects, signal).catch(rethrowIfNewerFormat))) ?? marks;
     signal.throwIfAborted();
 
-    const retired = new Set(marks);
+    const noted = await readNotedMarks(deps.notes);
+    const retired = new Set([...(marks ?? []), ...noted]);
     for (const value of variables) retired.delete(markOf(value, digest));
     const found = [...quoted].flatMap((text) => markedParts(text, retired, digest));
 
     // A value that the file now has in the clear is no secret any more.
-    redactor.add(found.filter((value) => !isInFile(value)));
+    redactor.addFormer(found.filter((value) => !isInFile(value)));
 
     // Without a file, the digests' key comes from a node, and is the wrong one after a rotation. Only a match proves it right.
     const isKeyUnproven = wanted().length === 0 && retired.size > 0 && found.length === 0;
-    if (marks === undefined || isKeyUnproven) {
-      const lingering = seen.nodes.flatMap(valuesStillInEffect).filter((value) => !isInFile(value));
-      redactor.withhold([...unexplained, ...lingering], digest);
-    }
+    if (marks !== undefined && !isKeyUnproven) return seen;
+
+    const lingering = seen.nodes.flatMap(valuesStillInEffect).filter((value) => !isInFile(value));
+    redactor.withhold([...unexplained, ...lingering], digest);
+
+    const doubtful = [...unexplained.filter((value) => !isInFile(value)), ...lingering];
+    if (doubtful.length === 0) return seen;
+
+    mayHaveHad ??= isKeyUnproven || (await deps.mayHaveHadVariables({ cluster, reach: observer.reach, noted }, signal));
+    if (mayHaveHad) redactor.conceal(doubtful, digest);
 
     return seen;
   };
@@ -102,29 +102,22 @@ function markedParts(text: string, marks: ReadonlySet<string>, digest: Digest): 
   return parts.filter((part) => marks.has(markOf(part, digest)));
 }
 
-/** The values of variables, present or former, that are a part of these values of a config. */
-export async function variablesInValues(
+/** The marked values that are a part of these values of a config. */
+export function variablesInValues(
   values: readonly string[],
-  objects: ObjectServer,
+  marks: readonly string[],
   digest: Digest,
-  signal: AbortSignal,
-): Promise<readonly string[]> {
-  const marks = new Set(await readMarks(objects, signal));
+): readonly string[] {
+  const known = new Set(marks);
 
-  return [...new Set(values.flatMap((text) => markedParts(text, marks, digest)))];
+  return [...new Set(values.flatMap((text) => markedParts(text, known, digest)))];
 }
 
 /**
  * The values of variables that these log lines quote, present or former. A log outlives an edit: Talos logs a search domain or a time server when
  * it sets one. Logs are long, so only whole words and runs of words are compared.
  */
-export async function variablesInLogs(
-  lines: readonly string[],
-  objects: ObjectServer,
-  digest: Digest,
-  signal: AbortSignal,
-): Promise<readonly string[]> {
-  const marks = new Set(await readMarks(objects, signal));
+export function markedWords(lines: readonly string[], marks: ReadonlySet<string>, digest: Digest): readonly string[] {
   const lengths = lengthsOf(marks);
   const candidates = new Set(lines.flatMap((line) => partsBetweenWords(line, lengths)));
 
@@ -146,13 +139,4 @@ function partsBetweenWords(line: string, lengths: readonly number[]): readonly s
 
 function lengthsOf(marks: ReadonlySet<string>): readonly number[] {
   return [...new Set([...marks].map((mark) => Number.parseInt(mark, 10)))];
-}
-
-function markOf(value: string, digest: Digest): string {
-  return `${value.length}:${digest(`variable ${value}`).slice(0, 16)}`;
-}
-
-async function readMarks(objects: ObjectServer, signal: AbortSignal): Promise<readonly string[]> {
-  const found = await getRecord(objects, RECORDS.variables, { signal });
-  return texts(found ?? {}, 'data')['marks']?.match(/\d+:\w+/g) ?? [];
 }

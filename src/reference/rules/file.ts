@@ -98,6 +98,12 @@ export const FILE_RULES = {
     'Write `${NAME}` in the patch, and a secret reference under `variables`.',
     'advice',
   ],
+  'sops-file-changed': [
+    'warning',
+    'A SOPS file that the cluster file refers to differs between the revisions of an offline plan. The plan exits with 2.',
+    'Run `ichor plan` with the key against the cluster.',
+    'in-plan',
+  ],
   'texts-not-examined': [
     'notice',
     'A patch takes a whole text from a SOPS file that cannot be decrypted here, so no rule has examined that text.',

@@ -3,13 +3,14 @@ import { stringify } from 'yaml';
 import { textAt, textsAt } from '../../talos/effective/accessors.ts';
 import type { DraftNode, DraftPatch, SpecDraft } from './draft.ts';
 import type { MachineConfig } from './machine-configs.ts';
+import type { KnownVariables } from './secret-variables.ts';
 
 export function withSecretNamesInPatches(
   draft: SpecDraft,
   configs: ReadonlyMap<string, MachineConfig>,
-  variableValues: readonly string[],
+  { variableValues = [], isRecordUnread = false }: Pick<KnownVariables, 'variableValues' | 'isRecordUnread'>,
 ): SpecDraft {
-  const isSecret = (name: string): boolean => variableValues.some((value) => name.includes(value));
+  const isSecret = (name: string): boolean => isRecordUnread || variableValues.some((value) => name.includes(value));
 
   const moveNames = (node: DraftNode): DraftNode => {
     const names = textsAt(node.values, 'certSANs');

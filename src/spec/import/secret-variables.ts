@@ -12,7 +12,9 @@ import { VARIABLES } from '../patch-variables.ts';
 import { sameJson, type DraftPatch, type SpecDraft } from './draft.ts';
 import type { ImportNote } from './note.ts';
 import { plainDocuments, type PlainMap } from './plain-yaml.ts';
-import { variableNameFor } from './variable-names.ts';
+import { isHarmlessFile } from './harmless-files.ts';
+import { unverifiedKey, unverifiedName, unverifiedValue } from './unverified-values.ts';
+import { UNVERIFIED_PREFIX, variableNameFor } from './variable-names.ts';
 import { hiddenPartsOfClearValue, hiddenPartsOfForeignValue, type HiddenPart } from './hidden-values.ts';
 import { valuesOfPatch, type PatchValue } from './patch-values.ts';
 
@@ -49,6 +51,10 @@ export interface KnownVariables {
   readonly decryptedTexts?: readonly string[];
   /** What variables have filled before, which is hidden in public settings too. */
   readonly variableValues?: readonly string[];
+  /** The record of those values could not be read. */
+  readonly isRecordUnread?: boolean;
+  /** Foreign patches come from machine configs, and not from a file that their owner has chosen to encrypt. */
+  readonly isOfConfigs?: boolean;
   /** The fields that a newer Talos has added to a known document. They are not public, even if that document is. */
   readonly unknownFields?: readonly SettingName[];
 }
@@ -94,7 +100,14 @@ export function variableNotes(variables: readonly SecretVariable[]): readonly Im
     const place = `variables.${name}`;
 
     if (file !== undefined && setting !== undefined)
-      return [{ kind: 'encrypted', place, what: setting, reason: howToMakeReadable(file) }];
+      return [
+        {
+          kind: 'encrypted',
+          place,
+          what: name.startsWith(UNVERIFIED_PREFIX) ? `${setting} (a variable may have filled it)` : setting,
+          reason: howToMakeReadable(file),
+        },
+      ];
 
     if (file !== undefined || reference !== undefined || value === undefined) return [];
 
@@ -176,19 +189,18 @@ function withVariablesForSecrets(patch: DraftPatch, node: string, names: Variabl
       const scalar = isAlias(found) ? found.resolve(document) : found;
       if (!isScalar(scalar) || scalar.value !== value.text) continue;
 
+      const isPlainNumber = patch.isForeign === true && isNumber(scalar, value) && names.isRecordUnread;
       const isForeign = names.isDecrypted(value.text) || (patch.isForeign === true && !isNumber(scalar, value));
-      const isPublic = visibilityOf(value.setting) === 'public';
-      const parts = isForeign
-        ? [
-            ...hiddenPartsOfForeignValue(value, names.isUnknown(value)),
-            ...(isPublic ? names.variableValuesIn(value) : []),
-          ]
-        : [...hiddenPartsOfClearValue(value), ...names.secretsOfClearFiles(value.text)];
+      const parts = isPlainNumber
+        ? unverifiedValue(value).filter(({ text }) => /^[1-9]\d*$/.test(text))
+        : isForeign
+          ? names.foreignParts(value)
+          : [...hiddenPartsOfClearValue(value), ...names.secretsOfClearFiles(value.text)];
       if (parts.length === 0) continue;
 
       scalar.value = textWithReferences(value, parts, (part) => names.nameFor(part, node, value));
       // Quote the reference, so that the value stays a string even if it looks like a number.
-      if (scalar.type === 'PLAIN') scalar.type = 'QUOTE_DOUBLE';
+      if (scalar.type === 'PLAIN' && !isPlainNumber) scalar.type = 'QUOTE_DOUBLE';
       delete scalar.source;
       isChanged = true;
     }
@@ -210,7 +222,7 @@ function replaceInKeys(document: Document, node: string, names: VariableNames): 
       if (!isScalar(key) || below === undefined) return;
 
       const asValue = { ...below, text: String(key.value) };
-      const parts = names.variableValuesIn(asValue);
+      const parts = names.isRecordUnread ? unverifiedKey(asValue) : names.variableValuesIn(asValue);
       if (parts.length === 0) return;
 
       key.value = textWithReferences(asValue, parts, (part) => names.nameFor(part, node, asValue));
@@ -252,6 +264,8 @@ const MIN_VALUE_LENGTH = 4;
 const COMMON_VALUE = /^(?:true|false|none|null|\d{1,7}|\d*[.:/][\d.:/]*|[a-z]{1,7})$/;
 
 class VariableNames {
+  readonly isRecordUnread: boolean;
+  readonly #isOfConfigs: boolean;
   readonly #known: readonly SecretVariable[];
   readonly #nonSecret: readonly SecretVariable[];
   readonly #targetFile: string | undefined;
@@ -269,6 +283,8 @@ class VariableNames {
 
     // Longest first, because one value may contain another.
     this.#known = secret.toSorted((left, right) => (right.value?.length ?? 0) - (left.value?.length ?? 0));
+    this.isRecordUnread = known.isRecordUnread === true;
+    this.#isOfConfigs = known.isOfConfigs === true;
     this.#nonSecret = nonSecret;
     this.#targetFile = targetFile;
     this.#variableValues = variableValues;
@@ -301,7 +317,20 @@ class VariableNames {
     return this.#decryptedTexts.length > 0;
   }
 
-  isUnknown({ setting }: PatchValue): boolean {
+  /** What is hidden of a value that the user has not written in the clear. */
+  foreignParts(value: PatchValue): readonly HiddenPart[] {
+    const isHarmless = this.#isOfConfigs && isHarmlessFile(value);
+    const own = isHarmless ? hiddenPartsOfClearValue(value) : hiddenPartsOfForeignValue(value, this.#isUnknown(value));
+    if (!this.isRecordUnread)
+      return isHarmless || visibilityOf(value.setting) === 'public' ? [...own, ...this.variableValuesIn(value)] : own;
+
+    // The usual name is made of the names around the value, which may be hidden too.
+    const [whole] = unverifiedValue(value);
+    const isHiddenAnyway = whole === undefined || own.some(({ text }) => text === whole.text);
+    return isHiddenAnyway ? own.map(({ text }) => ({ text, name: unverifiedName(value, '') })) : [whole];
+  }
+
+  #isUnknown({ setting }: PatchValue): boolean {
     return this.#unknownFields.some((field) => isWithinSetting(setting, field));
   }
 

@@ -8,6 +8,9 @@ const GENERIC_KEYS = new Set(
   ),
 );
 
+/** Begins the name of a value that is encrypted only because the record of variables could not be read. */
+export const UNVERIFIED_PREFIX = 'UNVERIFIED_';
+
 /** An environment variable keeps its name. Any other value is named after its key and its nearest named parent: `WG0_PRIVATE_KEY`, `UPSMON_CONF_CONTENT`. */
 export function variableNameFor(value: PatchValue): string {
   const variable = environmentVariableOf(value);

@@ -1,5 +1,5 @@
 /** Each source of the schema, and each kind of reference × each output. The canaries are resolved as for real machines, since a simulation would use sample values. */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { generateIdentity, identityToRecipient } from 'age-encryption';
 import { expect, onTestFinished, test } from 'vitest';
@@ -328,3 +328,122 @@ test.each(['1', 'home', 'node', 'live', 'config', 'apply', 'reboot', '10.20.0.77
     if (value !== '1' && value !== 'home') await ichor('plan --offline --observation seen.json', 0);
   },
 );
+
+/** No API server answers, while the nodes and etcd run. */
+function withoutKubernetes(environment: Environment): Environment {
+  const { ports } = environment;
+  if (ports?.kubernetes === undefined) throw new Error('the simulation has no Kubernetes port');
+
+  const { kubernetes } = ports;
+  const connect: typeof kubernetes.connect = (target, credentials) =>
+    kubernetes.connect({ ...target, port: 1 }, credentials);
+  return asReal({ ...environment, ports: { ...ports, kubernetes: { ...kubernetes, connect } } });
+}
+
+type Lab = Awaited<ReturnType<typeof homeLab>>;
+
+/** Continues on a computer that has never run Ichor. */
+function forgetState({ folder }: Lab): void {
+  rmSync(join(folder, 'state'), { recursive: true });
+}
+
+async function importCluster(lab: Lab, to: string) {
+  const recipient = await identityToRecipient(lab.options.env['SOPS_AGE_KEY'] ?? '');
+  const { exit, text } = await lab.type(
+    `import cluster --talosconfig talosconfig --age ${recipient} --to ${to}/cluster.yaml`,
+  );
+  expect(exit, text).toBe(0);
+
+  return { text, file: lab.read(`${to}/cluster.yaml`) };
+}
+
+test('while the record cannot be read, no value that a variable may have filled is printed or imported', async () => {
+  const lab = await homeLab('env');
+  const { ichor, type, write, read, texts, simulation } = lab;
+  const more = `  - { apiVersion: v1alpha1, kind: RegistryMirrorConfig, name: "r.\${DOMAIN}", endpoints: [{ url: "https://m.\${DOMAIN}" }] }
+  - { apiVersion: v1alpha1, kind: KubeletConfig, config: { maxPods: 1234 }, extraArgs: { provider-id: "\${DOMAIN}" } }
+`;
+  write('clusters/home.yaml', read('clusters/home.yaml') + more);
+  await lab.setValues({ DOMAIN: 'canary1.example' });
+  await ichor('apply --yes', 0);
+  await ichor('talosconfig --to talosconfig', 0);
+  expect((await importCluster(lab, 'up')).file).not.toMatch(/canary|UNVERIFIED/i);
+
+  simulation.fault('node-0', { kind: 'kernel-log', line: 'site is canary1.example' });
+  write('clusters/home.yaml', texts['home'] ?? '');
+  forgetState(lab);
+  lab.options.around = withoutKubernetes;
+
+  for (const words of ['plan --prune', 'plan --prune -o json', 'status', 'doctor', 'import live node-0'])
+    expect.soft((await type(`${words} -f clusters/home.yaml`)).text, words).not.toMatch(CANARY);
+  expect(await ichor('dmesg node-0', 0)).toContain('site is <digest:');
+
+  const { text, file } = await importCluster(lab, 'down');
+  expect(text + file).not.toMatch(/canary|1234/i);
+  expect(text).toContain('UNVERIFIED_');
+
+  lab.options.around = asReal;
+  expect(await type('plan -f down/cluster.yaml')).toMatchObject({ exit: 0 });
+});
+
+test('a cluster that never had a variable is shown and imported as ever while Kubernetes is down', async () => {
+  const lab = await homeLab('env');
+  const { ichor, write, texts } = lab;
+  write('clusters/home.yaml', `${texts['home']}labels: { site: plain.example }\n`);
+  await ichor('apply --yes', 0);
+  await ichor('talosconfig --to talosconfig', 0);
+  write('clusters/home.yaml', texts['home'] ?? '');
+  lab.options.around = withoutKubernetes;
+
+  expect((await lab.type('plan -f clusters/home.yaml')).text).toContain('plain.example');
+  expect((await importCluster(lab, 'down')).file).toContain('site: plain.example');
+});
+
+test.each([asReal, withoutKubernetes])(
+  'a value that was sent stays out of the logs on any computer: %o',
+  async (around) => {
+    const lab = await homeLab('env');
+    const { ichor, setValues, simulation } = lab;
+    await setValues({ DOMAIN: 'canary1.example' });
+    await ichor('apply --yes', 0);
+
+    await setValues({ DOMAIN: 'canary2.example' });
+    lab.options.around = around;
+    await lab.type('apply --yes -f clusters/home.yaml');
+    expect(JSON.stringify(simulation.world())).toContain('talos.canary2.example');
+
+    simulation.fault('node-0', { kind: 'kernel-log', line: 'site is canary2.example' });
+
+    await setValues({ DOMAIN: 'canary3.example' });
+    lab.options.around = asReal;
+    await ichor('apply --yes --prune', 0);
+    forgetState(lab);
+
+    expect(await ichor('dmesg node-0', 0)).toContain('site is <redacted>');
+  },
+);
+
+test('an import’s precaution hides no ordinary word, and leaves the usual files readable', async () => {
+  const lab = await homeLab('env');
+  const { ichor, type, write, texts, simulation } = lab;
+  const args = ['manager', '--services', '6443', 'eth0', 'canary5x'];
+  const env = [{ name: 'DB_PASSWORD', value: 'sunshine' }];
+  const container = { name: 'kube-vip', image: 'ghcr.io/kube-vip/kube-vip:v1.0.0', args, env };
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'vip' }, spec: { containers: [container] } };
+  const patches = [
+    { apiVersion: 'v1alpha1', kind: 'KubeStaticPodConfig', name: 'vip', pod },
+    { apiVersion: 'v1alpha1', kind: 'UdevRulesConfig', rules: ['SUBSYSTEM=="drm", GROUP="44"'] },
+  ];
+  write('clusters/home.yaml', `${texts['home']}patches: ${JSON.stringify(patches)}\n`);
+  await ichor('apply --yes', 0);
+  await ichor('talosconfig --to talosconfig', 0);
+  const { file } = await importCluster(lab, 'new');
+  expect(file).toContain('GROUP="44"');
+  expect(await type('apply --yes -f new/cluster.yaml')).toMatchObject({ exit: 0 });
+
+  simulation.fault('node-0', { kind: 'kernel-log', line: `${args.join(' ')} sunshine` });
+
+  expect((await type('dmesg node-0 -f new/cluster.yaml')).text).toContain(
+    'manager --services 6443 eth0 <redacted> <redacted>',
+  );
+});

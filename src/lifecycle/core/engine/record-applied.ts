@@ -2,7 +2,6 @@
  * Records in the cluster which applied settings came from the file and which were already on the nodes. Later runs use this to distinguish a
  * setting deleted from the file from one added on a node.
  */
-import type { Notes } from '../../../store/notes.ts';
 import { comparedForm } from '../../../observe/machine-config/compared-form.ts';
 import {
   confirmedMarks,
@@ -31,7 +30,7 @@ import {
 } from '../../../observe/observer/former-settings.ts';
 import { noteSentSettings, readSentSettings, sentSettingKey } from '../../../observe/observer/sent-settings.ts';
 import { putRecord, RECORDS } from '../../../kubernetes/records.ts';
-import { recordVariables, type VariableDeps } from '../../../observe/observer/retired-variables.ts';
+import { recordVariables, type VariableDeps } from '../../../observe/observer/variable-record.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { WantedImage } from '../../../images/drift.ts';
 import type { Step } from '../step/step.ts';
@@ -48,7 +47,6 @@ export interface RecordDeps extends VariableDeps {
   readonly observer: Pick<LiveObserver, 'kubernetes'>;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
   readonly images: ReadonlyMap<string, WantedImage>;
-  readonly notes?: Notes;
 }
 
 /** Records which settings came from the file. Ignores errors: without the record, deleted settings are just reported instead of removed. */

@@ -19,6 +19,8 @@ export interface RunLeaseDeps {
   readonly lock: Pick<LeaseLock, 'take' | 'release' | 'holder' | 'latest' | 'overrideNext'>;
   /** Points the lock at an API server that answers, if there is one. */
   readonly findServer?: (signal: AbortSignal) => Promise<void>;
+  /** Runs once the Lease is held, before any step. */
+  readonly onHeld?: (signal: AbortSignal) => Promise<void>;
   readonly report: (message: string) => void;
 }
 
@@ -79,8 +81,10 @@ export class RunLease {
     for (let answeredAt = monotonic(clock); ; await sleep(clock, PAUSE_MS, signal)) {
       const attempt = await this.#takeAtAnyServer(signal);
       const now = monotonic(clock);
-      if (attempt.kind === 'held')
+      if (attempt.kind === 'held') {
+        await this.#deps.onHeld?.(signal);
         return { kind: 'held', releasedBy: other !== undefined && now < other.expiresAt ? other.holder : undefined };
+      }
 
       if (attempt.kind === 'taken') {
         const waitingFor = this.#awaitHolder(attempt);
