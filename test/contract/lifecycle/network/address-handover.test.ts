@@ -8,6 +8,11 @@ import { saveWorld, type WorldMachines } from '../../../support/saved-world.ts';
 const CONVERGED = { exit: 0, plan: { steps: [], differences: [] } };
 const NEW = '192.168.7';
 const hints = ['10.0.4.11', '10.0.4.12', '10.0.4.13'];
+const WITH_STORAGE = {
+  patches: [
+    { apiVersion: 'v1alpha1', kind: 'DummyLinkConfig', name: 'storage', addresses: [{ address: '10.0.3.5/24' }] },
+  ],
+};
 const OFFLINE = { hints, confirmed: ['move:home/offline'] };
 
 let saved: () => WorldMachines;
@@ -92,6 +97,17 @@ describe('a control plane gets a new address', () => {
     expectNodePortsAtOwnAddresses(inside);
   });
 
+  test.each([1, 2])('beside a lower address, after a run that was stopped at call %i', async (calls) => {
+    const lab = { nodes: { 'cp-3': { ...WITH_STORAGE, address: '10.0.4.33' } } };
+    const before = await running({ nodes: { 'cp-3': WITH_STORAGE } });
+    const inside = await interrupted(calls, lab, { confirmed, inside: before });
+
+    const result = await (await homeLab(lab, { inside, confirmed })).apply();
+
+    expect(result, result.message).toMatchObject(CONVERGED);
+    expect(peerUrls(inside).slice(2)).toEqual(['https://10.0.4.33:2380']);
+  });
+
   test.each([
     ['from DHCP', { nodes: { 'cp-3': { address: { reserved: '10.0.4.13' } } } }],
     ['on Talos 1.11', { talos: 'v1.11.6', nodes: { 'cp-3': {} } }],
@@ -121,6 +137,7 @@ describe('a cluster moves house', () => {
 
   test.each<[string, (net: string) => HomeLab]>([
     ['one node with its address in META', () => ({ planes: 1, nodes: { 'cp-1': { image: { staticAddress: true } } } })],
+    ['a lower address on another link', () => ({ nodes: { 'cp-2': WITH_STORAGE } })],
     ['three control planes and a worker', () => ({ talos: 'v1.14.1', workers: 1 })],
     [
       "a reserved address, and etcd's subnet in a patch",
