@@ -312,3 +312,28 @@ describe.each(['v1.13.9', 'v1.14.1'])('the install disk on Talos %s', (talos) =>
     expect(findings.filter(({ rule }) => rule === 'overridden-by-patch')).toEqual([]);
   });
 });
+
+it.each([undefined, '10.0.4.11/32', '10.0.4.0/24'])(
+  'a config with a lower second address and the filter %s is imported unchanged',
+  async (subnet) => {
+    const interfaces = [
+      { interface: 'eth0', addresses: ['10.0.4.11/24'] },
+      { interface: 'eth1', addresses: ['10.0.3.11/24'] },
+    ];
+    const filters = {
+      machine: { kubelet: { nodeIP: { validSubnets: [subnet] } } },
+      cluster: { etcd: { advertisedSubnets: [subnet] } },
+    };
+    const patches = [{ machine: { network: { interfaces } } }, ...(subnet === undefined ? [] : [filters])];
+
+    const { changed, text } = await importOf(
+      generated(
+        'v1.11.6',
+        patches.map((patch) => stringify(patch)),
+      ),
+    );
+
+    expect(changed).toEqual([]);
+    expect(text.includes('advertisedSubnets')).toBe(subnet === '10.0.4.0/24');
+  },
+);

@@ -16,6 +16,7 @@ import { jsonText } from '../../spec/import/draft.ts';
 import { mapDocuments, type Document } from '../../talos/documents-text.ts';
 import { etcdAsFields } from '../../talos/etcd-documents.ts';
 import { splitNewerDocuments } from '../../observe/machine-config/newer-documents.ts';
+import { withoutNewPin } from './without-pin.ts';
 
 /** If no format can be rendered, the renderer throws the error for the node's own Talos version. */
 export function createFormRenderer(
@@ -41,7 +42,7 @@ export function createFormRenderer(
           newerKinds.size === 0
             ? []
             : renderer.render(node, image, forms).documents.filter(({ kind = '' }) => newerKinds.has(kind));
-        const documents = mapDocuments([...form.documents, ...newer], etcdAsFields);
+        const documents = mapDocuments([...withoutNewPin(form, original), ...newer], etcdAsFields);
 
         return [{ documents, distance: distance(documents, original) }];
       } catch (reason) {

@@ -1,5 +1,6 @@
 import { existsSync, statSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative, resolve } from 'node:path';
+import { withoutNewPin } from '../../app/import/without-pin.ts';
 import { withChainFindings } from '../../app/import/chain/check.ts';
 import { writeWithChain } from '../../app/import/chain/propose.ts';
 import type { ImportTools } from '../../app/import/from-configs.ts';
@@ -258,11 +259,14 @@ function differencesOf(cluster: Cluster, { project, imported, bundle }: Comparis
   ];
   const rendered = renderAll(cluster, { bundle, features });
 
-  return imported.nodes.flatMap(({ name, source }) =>
-    configDifferences(
+  return imported.nodes.flatMap(({ name, source }) => {
+    const original = renderAsTalhelper(project, source, bundle);
+    const own = rendered.get(name);
+
+    return configDifferences(
       name,
-      migrateToDocuments(renderAsTalhelper(project, source, bundle), project.talos),
-      migrateToDocuments(rendered.get(name)?.documents ?? [], project.talos),
-    ),
-  );
+      migrateToDocuments(original, project.talos),
+      migrateToDocuments(own === undefined ? [] : withoutNewPin(own, original), project.talos),
+    );
+  });
 }
