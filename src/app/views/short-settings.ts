@@ -4,6 +4,8 @@ import { changeText, needText } from '../../lifecycle/config/index.ts';
 import { outcomeOf, sends, type Step } from '../../lifecycle/core/index.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { matchedItem } from '../../observe/machine-config/named-items.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { actsOn, plainName } from './setting-diff.ts';
 
@@ -14,7 +16,10 @@ export type Wordings = ReadonlyMap<string, readonly string[]>;
 
 export function wordingsOf(cluster: Cluster, { node, facts }: NodeObservation): Wordings {
   const differences = valueOf(facts.config)?.differences ?? [];
-  return new Map(differences.map((one) => [changeText(one), asWritten(cluster, node, one).map(changeText)]));
+  const worded = (one: ConfigDifference): readonly string[] =>
+    matchedItem(one, differences).flatMap((part) => asWritten(cluster, node, part).map(changeText));
+
+  return new Map(differences.map((one) => [changeText(one), worded(one)]));
 }
 
 /** How many settings a step changes, as its plan has counted them. Those that the node only stores do not count. */
@@ -33,7 +38,12 @@ export function changedSettingCount(
 
 export function reworded(text: string, wordings: Wordings | undefined): string {
   if (wordings === undefined || wordings.size === 0) return text;
-  return text.replaceAll(new RegExp(anyOf([...wordings.keys()]), 'g'), (one) => wordings.get(one)?.join(', ') ?? one);
+
+  // The removal of an edited item has no words, and takes its comma along.
+  return text.replaceAll(new RegExp(`(, )?(${anyOf([...wordings.keys()])})`, 'g'), (_, comma = '', one: string) => {
+    const words = wordings.get(one) ?? [one];
+    return words.length === 0 ? '' : `${comma}${words.join(', ')}`;
+  });
 }
 
 /** A long list of the step's settings loses its values, or becomes their number if it is still too long. */

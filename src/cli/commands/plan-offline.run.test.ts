@@ -220,3 +220,23 @@ test('a changed SOPS file is named without its key, and the plan exits with 2', 
   git('commit', '-qam', 'a new value');
   expect(await plan('HEAD~', '--until', 'HEAD')).toMatchObject({ code: 2 });
 });
+
+test.each(['text', 'markdown'])(
+  'a plan as %s shows a label whatever its name, and only the edit of a pod',
+  async (output) => {
+    const file = (word: string): string => {
+      const spec = { containers: [{ name: 'main', image: 'unchanged:1', args: [word] }] };
+      const pods = [{ apiVersion: 'v1', kind: 'Pod', metadata: { name: 'helper' }, spec }];
+      return `labels: { example.com/auth: ${word}-label }\npatches: ${JSON.stringify([{ machine: { pods } }])}\n`;
+    };
+    write(file('first'));
+    git('commit', '--allow-empty', '-qam', 'a pod');
+    write(file('second'));
+
+    const { stdout } = await ichor('plan', '--offline', '--since', 'HEAD', '-o', output);
+
+    expect(stdout).toMatch(/containers\[main\]\.args.*second/);
+    expect(stdout).toContain('second-label');
+    expect(stdout).not.toMatch(/unchanged:1|Not compared.*example\.com|, ,/);
+  },
+);

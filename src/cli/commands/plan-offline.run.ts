@@ -39,6 +39,7 @@ import type { LoadResult } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { isBundleField } from '../../talos/settings/secret-fields.ts';
+import { hasFreeName } from '../../talos/settings/shown.ts';
 import { exitOnErrors, requireClusterAndWarn } from '../cluster-file.ts';
 import type { IchorContext } from '../context.ts';
 import { readObservationFile } from '../observation-file.ts';
@@ -96,7 +97,12 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
   const unseen = [...changedSopsFindings(context, flags, cluster), ...(isDisruptive ? [DRAIN_UNCHECKED_NOTICE] : [])];
   const plan = { ...partialPlan, findings: [...partialPlan.findings, ...unseen] };
   const configs = selected.map(({ name }) => redactedConfig(rendered.get(name)?.config ?? ''));
-  const notCompared = [...new Set(configs.flatMap((config) => redactedPaths(config))), ...addons.notCompared];
+  const isUncompared = (document: string, keys: readonly string[]): boolean =>
+    flags.since === undefined || !hasFreeName({ document, keys });
+  const notCompared = [
+    ...new Set(configs.flatMap((config) => redactedPaths(config, isUncompared))),
+    ...addons.notCompared,
+  ];
   const ofBundle = configs.flatMap((config) => redactedPaths(config, isBundleField));
   printPlan(context, flags, { cluster, selected, observation, plan, secrets: 'not compared', notCompared, ofBundle });
 }

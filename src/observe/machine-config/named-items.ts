@@ -50,17 +50,21 @@ export function editedItem(place: ItemPlace, namesake: unknown, added: unknown):
 export function withItemsMatched<Difference extends ConfigDifference>(
   differences: readonly Difference[],
 ): readonly Difference[] {
-  const hasOtherHalf = (one: Difference): boolean =>
-    differences.some((other) => other.content?.item === one.content?.item && other.change !== one.change);
+  return differences.flatMap((one) => matchedItem(one, differences));
+}
 
-  return differences.flatMap((one) => {
-    if (one.content?.item === undefined || !hasOtherHalf(one)) return [one];
+/** What one of these differences becomes. The removal of an edited item becomes nothing. */
+export function matchedItem<Difference extends ConfigDifference>(
+  one: Difference,
+  differences: readonly Difference[],
+): readonly Difference[] {
+  const { item, parts = [] } = one.content ?? {};
+  const isOtherHalf = ({ content, change }: Difference): boolean => content?.item === item && change !== one.change;
+  if (item === undefined || !differences.some(isOtherHalf)) return [one];
 
-    const { item, parts = [] } = one.content;
-    const list = outermostList(one).path;
-    const hidden = { from: undefined, to: undefined, content: undefined };
-    return parts.map((part) => ({ ...one, ...hidden, ...part, path: `${list}[${item}].${part.path}` }));
-  });
+  const list = outermostList(one).path;
+  const hidden = { from: undefined, to: undefined, content: undefined };
+  return parts.map((part) => ({ ...one, ...hidden, ...part, path: `${list}[${item}].${part.path}` }));
 }
 
 /** The values that differ between two versions of an item. */
