@@ -150,7 +150,7 @@ class TalosRenderer {
       warnings.push(...relevant.map(({ message }) => prefixWithPosition(patch, message)));
     }
 
-    if (this.#input.cluster.repeatsCertificateNames !== true) typed = withoutRepeatedNames(typed);
+    typed = withoutRepeatedNames(typed);
     const { documents: all, pin } = withAddressPin(finalEtcdForm(typed, node.talos), node);
     const writeContext = { ...context, forms: this.#forms };
     const config = encodeTyped(all, writeContext);

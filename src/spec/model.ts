@@ -351,8 +351,6 @@ export interface Cluster {
   /** True if workloads may run on control planes (`scheduling: true`). */
   readonly scheduleOnControlPlanes: boolean;
   readonly certSANs: readonly string[];
-  /** Renders repeated certificate names as Ichor 0.3 did. Set only to run a plan that it saved. */
-  readonly repeatsCertificateNames?: boolean;
   readonly limits: Limits;
   readonly gates?: readonly Gate[];
   readonly accept?: readonly Acceptance[];

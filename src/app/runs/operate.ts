@@ -62,7 +62,7 @@ export async function operate(
       ? await openOrDraftBundle(host, cluster, request.protection)
       : await prepareRotation(host, place, await bundleFor(host, cluster, operation), operation);
   let isKept = keep === undefined;
-  const session = { ...place, ...secrets, cluster: asPlanned(cluster, request.expected), command: operation.command };
+  const session = { ...place, ...secrets, cluster, command: operation.command };
   const configs = (await plansConfigs(host, session, operation)) ? 'sent' : CONFIGS[operation.sends];
   const isSimulated = environment.simulated !== undefined;
   const access = { fetch: environment.fetchImages, confirmed, ask: request.ask, isSimulated };
@@ -90,11 +90,6 @@ export async function operate(
   if (keep === undefined || !isKept) return result;
 
   return { ...result, saved: [{ what: 'cluster secrets', path: cluster.secrets }, ...(result.saved ?? [])] };
-}
-
-/** A saved plan runs with the configs that its digests cover. */
-function asPlanned(cluster: Cluster, saved: Plan | undefined): Cluster {
-  return saved === undefined || saved.hasUniqueNames ? cluster : { ...cluster, repeatsCertificateNames: true };
 }
 
 function bundleFor(host: Host, cluster: Cluster, { runsWithoutSecrets }: Operation): ReturnType<typeof openBundle> {

@@ -9,6 +9,7 @@ import { powerOnStep } from '../../lifecycle/power/index.ts';
 import { isOff } from '../../lifecycle/vms/index.ts';
 import type { NodeObservation, Observation } from '../../observe/facts/observation.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
+import { savedPlan } from '../plan-file.ts';
 import { withDeferredWarnings, exitOnErrors, requireClusterAndWarn } from '../cluster-file.ts';
 import { firstCauseLines } from '../cluster/first-cause.ts';
 import { concurrentRunLines } from '../cluster/other-run.ts';
@@ -69,7 +70,7 @@ async function makePlan(context: IchorContext, flags: PlanFlags): Promise<void> 
     const { observation, plan } = await lifecycle
       .plan(flags.node === undefined ? {} : { nodes }, context.signal)
       .finally(() => early.end());
-    if (flags.out !== undefined) await writeJsonFile(context, flags.out, plan);
+    if (flags.out !== undefined) await writeJsonFile(context, flags.out, savedPlan(plan));
 
     const remarks = isThrowaway ? [temporarySecretsText(cluster)] : [];
     remarks.push(...(await concurrentRunLines(context, lifecycle)));

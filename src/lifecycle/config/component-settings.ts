@@ -41,7 +41,7 @@ export function upgradeAwaitedBy(
   // These changes have an order of their own, and every version accepts them.
   if (isIssuerChange(difference) || isRegistrationOnlyTaint('controlplane', difference)) return undefined;
 
-  return isReviewedEarlier(draft, observed.node, difference) ? undefined : component;
+  return component;
 }
 
 export function settingsWithImage(
@@ -119,9 +119,4 @@ export function missingFiles(draft: Draft, observed: NodeObservation): readonly 
     const index = entryIndex(difference);
     return index === undefined ? read.length > 0 : read.includes(index);
   });
-}
-
-/** A saved plan of an earlier release runs as it was reviewed. */
-function isReviewedEarlier({ input }: Draft, node: string, { place = '' }: ConfigDifference): boolean {
-  return input.reviewedSends?.get(`change-config/${node}`)?.includes(place) === true;
 }

@@ -52,7 +52,7 @@ interface NodeEdits {
 }
 
 function planRestart(draft: Draft, kind: Restart, { node, seen, edits }: NodeEdits): readonly Finding[] {
-  const { cluster, observation, reviewedSteps } = draft.input;
+  const { cluster, observation } = draft.input;
   const causing = edits.filter(({ effects }) => effects.some((one) => one.kind === kind));
   const all = [...aftereffectsOn(seen), ...causing.flatMap(({ effects }) => effects)];
   const settings = [...new Set(all.flatMap((one) => (one.kind === kind ? one.text : [])))];
@@ -74,8 +74,7 @@ function planRestart(draft: Draft, kind: Restart, { node, seen, edits }: NodeEdi
   const isPossible =
     clusterAcceptsWrites(observation) && (kind === 'restart-dns' || !whyClusterNotReady(cluster, observation));
 
-  // A plan that an earlier release has saved lacks the step. The record keeps it for the next run.
-  if (!isPossible || reviewedSteps?.has(step.id) === false) return [postponedFinding(node, kind, settings)];
+  if (!isPossible) return [postponedFinding(node, kind, settings)];
 
   draft.steps.splice(0, Infinity, ...withStepAfter(draft.steps, step, causing.at(-1)?.step));
   return [];

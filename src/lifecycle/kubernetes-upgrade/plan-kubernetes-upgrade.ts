@@ -67,7 +67,7 @@ export function planKubernetesUpgrade(draft: Draft, version: string): readonly F
   const pulls = planPulls(draft, { due, version, before });
   let last = pulls;
 
-  for (const change of changesOf(due, draft.input.reviewedSteps)) {
+  for (const change of changesOf(due)) {
     const step = changeStep(draft, { change, version, after: last });
     draft.steps.push(step);
     last = [step.id];

@@ -28,14 +28,9 @@ export type Change<C> = readonly [C, ...C[]];
  */
 export function changesOf<C extends Component>(
   due: readonly C[],
-  reviewedSteps: ReadonlySet<string> = new Set(),
 ): readonly Change<C>[] {
   const first = due.every(keepsMinor) ? [] : due.filter(({ name }) => name === 'kube-apiserver');
-  const changes = [...byNode(first), ...byNode(due.filter((component) => !first.includes(component)))];
-  // Plans of Ichor 0.3 and earlier have a step for each component, and a saved plan runs as it was reviewed.
-  const hasOwnStep = ({ node, name }: C): boolean => reviewedSteps.has(`upgrade-kubernetes/${node.name}/${name}`);
-  if (!changes.some((change) => change.length > 1 && change.every(hasOwnStep))) return changes;
-  return COMPONENT_ORDER.flatMap((component) => byNode(due.filter(({ name }) => name === component)));
+  return [...byNode(first), ...byNode(due.filter((component) => !first.includes(component)))];
 }
 
 function byNode<C extends Component>(components: readonly C[]): readonly Change<C>[] {

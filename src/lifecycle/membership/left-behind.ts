@@ -67,9 +67,6 @@ function returnsInOtherRole({ spec, seen, registered }: Binding): boolean {
 
 /** A worker may not remove the labels, the taint and the cordon of a control plane. Claims are bound to the Node's name, so they stay valid. */
 function addNodeRenewal(draft: Draft, { name }: NodeSpec): void {
-  // A plan that an earlier release has saved lacks the step.
-  if (draft.input.reviewedSteps?.has(`delete-node/${name}`) === false) return;
-
   deleteNode.add(draft, {
     node: name,
     args: { name, isRenewed: true },

@@ -12,12 +12,12 @@ export function bootText({ bootChanges }: BootChanges): string {
   return bootChanges === undefined ? '' : ` that also applies ${bootChanges.join(', ')}`;
 }
 
-export function withSharedReboots({ steps, input: { reviewedSteps } }: Draft): readonly Step[] {
+export function withSharedReboots({ steps }: Draft): readonly Step[] {
   let shared: readonly Step[] = steps;
   for (const { id, node, args } of rebootForConfig.among(steps)) {
     const host = rebootingStepOf(steps, node);
-    // A plan that an earlier release has saved runs as it was reviewed. New subnets of etcd need that step's own wait.
-    if (host === undefined || reviewedSteps?.has(id) === true || args.peerSubnets !== undefined) continue;
+    // New subnets of etcd need that step's own wait.
+    if (host === undefined || args.peerSubnets !== undefined) continue;
 
     const taken: BootChanges = { bootChanges: args.changes, bootPlaces: args.places };
     shared = withoutSteps(shared, (step) => step.id !== id).map((step) =>

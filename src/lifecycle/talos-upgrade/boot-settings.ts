@@ -14,7 +14,7 @@ import { overlayGuards } from './overlay-guards.ts';
 export interface BootSettings {
   /** The changes that the upgrade makes. */
   readonly changes: readonly ConfigDifference[];
-  /** The changes without which the boot may not finish, or is not safe. A saved plan of an earlier release may have another step for them. */
+  /** The changes without which the boot may not finish, or is not safe. */
   readonly needed: readonly ConfigDifference[];
   /** Those of `needed` that only the new Talos takes. They are sent during its first boot, which waits for them. */
   readonly late: readonly ConfigDifference[];
@@ -42,7 +42,7 @@ export function bootSettings(
   const isShared = takesRebootChanges(draft, observed);
 
   return {
-    changes: [...withoutReviewedElsewhere(draft, observed.node, needed), ...(isShared ? due : [])],
+    changes: [...needed, ...(isShared ? due : [])],
     needed: [...needed, ...(isShared && changesExtensions ? due.filter(configuresExtensions) : [])],
     late: canStage(observed) ? [] : needed,
     held: isShared || !changesExtensions ? [] : due.filter(configuresExtensions),
@@ -76,18 +76,4 @@ function configuresExtensions(difference: ConfigDifference): boolean {
   return [MACHINE_FILES, CONTAINERD_FILES, RUNTIME_SPEC, UDEV_RULES, KERNEL_MODULES].some((setting) =>
     setting.has(difference),
   );
-}
-
-/** A saved plan keeps its steps. One that has nothing else to send then finds its changes in effect. */
-function withoutReviewedElsewhere(
-  { input }: Draft,
-  node: string,
-  needed: readonly ConfigDifference[],
-): readonly ConfigDifference[] {
-  const kept = [...(input.reviewedSends ?? [])].flatMap(([id, places]) => {
-    const [kind, own] = id.split('/');
-    const isEmptied = places.every((place) => needed.some((one) => one.place === place));
-    return kind !== 'upgrade' && own === node && isEmptied ? places : [];
-  });
-  return needed.filter(({ place = '' }) => !kept.includes(place));
 }

@@ -9,8 +9,6 @@ import { ejectIso, insertIso, runsFromDisk } from './steps/change-iso.ts';
 /** Call it once the node's other steps are planned: it comes after them, since each change of a VM outdates the digest that the next sends. */
 export function planIsoEjection(draft: Draft, { name, proxmox }: NodeSpec): void {
   if (proxmox?.api === undefined || proxmox.vmid === undefined || draft.barred.has(name)) return;
-  // Plans that earlier releases saved lack this step.
-  if (draft.input.reviewedSteps?.has(`eject-iso/${name}`) === false) return;
 
   const binding = draft.inventory.bindings.find(({ spec }) => spec.name === name);
   if (binding === undefined) return;

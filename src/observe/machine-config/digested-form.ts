@@ -1,5 +1,5 @@
 /**
- * Saved plans and the record `ichor-commits` hold keyed digests of a difference's values, as earlier releases described them. Where Ichor now
+ * The record `ichor-commits` holds keyed digests of a difference's values, as earlier releases described them. Where Ichor now
  * shows more or less than those did, a difference carries the earlier description under a symbol, which no JSON and no message contains.
  */
 import type { ConfigDifference } from './diff.ts';

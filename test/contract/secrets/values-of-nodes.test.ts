@@ -92,18 +92,7 @@ test.each([true, false])(
   },
 );
 
-test('a plan that 0.7.0 has saved runs without the cleaning, which the next run makes', async () => {
-  const { world: annotated } = await annotatedBy070(true);
-  const world = await operatorWorld(fileWith({ sysctls: { 'vm.swappiness': '10' } }), { inside: annotated });
-  const { plan } = await world.plan();
-  const expected = { ...plan, steps: plan.steps.filter(({ kind }) => kind !== 'clean-annotation') };
-
-  expect(await world.using((lifecycle) => lifecycle.apply({ expected }, NEVER))).toMatchObject({ exit: 0 });
-
-  expect((await world.plan()).plan.steps.map(({ id }) => id)).toEqual(['clean-annotation/cp-1']);
-});
-
-test("a plan hashes a node's free text as 0.7.0 did, and does not show it", async () => {
+test("a plan does not show a node's free text", async () => {
   const first = await operatorWorld(fileWith({ udev: { rules: ['KERNEL=="old"'] } }));
   await first.apply();
   const world = await operatorWorld(fileWith({ udev: { rules: ['KERNEL=="new"'] } }), {
@@ -113,12 +102,8 @@ test("a plan hashes a node's free text as 0.7.0 did, and does not show it", asyn
 
   const { plan, observation } = await world.plan();
 
-  const [seen] = observation.nodes;
-  const { transitions: _, ...config } = JSON.parse(JSON.stringify(seen && valueOf(seen.facts.config)));
-  const as070 = JSON.stringify(config).replace('"from":"(secret)"', '"from":"KERNEL==\\"old\\""');
-  const digest = createDigest('operators')(canonicalJson(JSON.parse(as070)));
   expect(JSON.stringify([plan, observation])).not.toContain('old\\"');
-  expect(plan.steps.flatMap(({ facts }) => facts)).toContainEqual({ path: 'nodes/cp-1/config', digest });
+  expect(plan.steps.flatMap(({ facts }) => facts.map(({ path }) => path))).toContain('nodes/cp-1/config');
 });
 
 test('an offline plan compares free text, which the observation does not hold', async () => {

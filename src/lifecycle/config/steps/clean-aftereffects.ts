@@ -26,13 +26,10 @@ export const cleanAnnotation = defineStep<CleanStep>({
 });
 
 export function planAnnotationCleaning(draft: Draft): void {
-  const { cluster, observation, reviewedSteps } = draft.input;
+  const { cluster, observation } = draft.input;
 
   for (const { name } of cluster.nodes) {
     if (draft.barred.has(name) || hasClearValues(observation, name) !== true) continue;
-
-    // A plan that 0.7.0 has saved lacks the step, which the next run then makes.
-    if (reviewedSteps?.has(`${cleanAnnotation.kind}/${name}`) === false) continue;
 
     cleanAnnotation.add(draft, {
       node: name,

@@ -12,13 +12,8 @@ export interface Plan {
   readonly cluster: string;
   /** This is a keyed digest of the rendered configs, which detects changes to the spec or secrets since planning. */
   readonly specDigest: string;
-  /** The digests cover configs that list each certificate name once. It is absent in plans up to Ichor 0.3. */
-  readonly hasUniqueNames?: true;
-  /**
-   * This is a keyed digest of `limits` and `gates`, which control how steps run. It is absent in plans from earlier
-   * releases.
-   */
-  readonly limitsDigest?: string;
+  /** A keyed digest of `limits` and `gates`, which control how steps run. */
+  readonly limitsDigest: string;
   /** The time is in milliseconds since the epoch, by the run's clock. */
   readonly createdAt: number;
   /** These are the steps, in dependency order. */
@@ -149,10 +144,10 @@ export function preparingSteps(steps: readonly Step[]): readonly Step[] {
 export function whyPlanIsStale(earlier: Plan, now: Plan): string | undefined {
   if (earlier.cluster !== now.cluster) return `it is a plan for the cluster ${earlier.cluster}`;
   if (earlier.specDigest !== now.specDigest)
-    return 'the file or the secrets have changed since, or this release of Ichor renders other configs';
-  if ((earlier.limitsDigest ?? now.limitsDigest) !== now.limitsDigest) return '`limits` or `gates` have changed since';
+    return 'the file or the secrets have changed since';
+  if (earlier.limitsDigest !== now.limitsDigest) return '`limits` or `gates` have changed since';
 
-  // Include held steps, whose window may have opened since. Exclude precautions, which earlier releases did not list.
+  // Include held steps, whose window may have opened since. Exclude precautions, which the run takes whatever the file lists.
   const allOf = ({ steps, held = [] }: Plan): readonly Step[] => [
     ...withoutPrecautions(steps),
     ...held.map(({ step }) => step),

@@ -1,5 +1,4 @@
 /** Holds a plan under construction. It collects steps, and fills in their ids, reasons and digests. */
-import { optional } from '../../../base/record.ts';
 import { canonicalJson } from '../../../observe/machine-config/digest.ts';
 import { valueOf, type FactName, type NodeObservation, unread } from '../../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
@@ -20,7 +19,6 @@ import {
   confirmText,
 } from '../consent/consent.ts';
 import type { Fleet, MachineSpec } from '../../../observe/facts/machine-spec.ts';
-import { digestedForm } from '../../../observe/machine-config/digested-form.ts';
 import type { HeldEdit } from '../plan/held-edits.ts';
 import type { ListedBackup } from '../../../backup/names.ts';
 
@@ -118,7 +116,7 @@ export function reachedDigest(draft: Draft, observed: NodeObservation): FactDige
   return { path: `nodes/${observed.node}/reached`, digest: draft.input.digest(observed.reached.kind) };
 }
 
-/** Saved plans store these digests. They cover any text in a fact, so rewording that text makes older plans stale. */
+/** Digests the facts that a step rests on. A saved plan is stale once one of them differs. */
 export function factDigests(
   draft: Draft,
   observed: NodeObservation,
@@ -126,52 +124,8 @@ export function factDigests(
 ): readonly FactDigest[] {
   return names.map((name) => ({
     path: `nodes/${observed.node}/${name}`,
-    digest: draft.input.digest(canonicalJson(digestedValue(observed, name) ?? null)),
+    digest: draft.input.digest(canonicalJson(valueOf<unknown>(observed.facts[name] ?? unread('absent')) ?? null)),
   }));
-}
-
-/** Leaves out the fields that earlier releases did not observe, so that their saved plans stay valid. */
-function digestedValue({ facts }: NodeObservation, name: FactName): unknown {
-  if (name === 'config' && facts.config.kind === 'read') {
-    const {
-      heldBackBy: _,
-      firewall: __,
-      transitions: _t,
-      tailscale: _s,
-      leftObjects: _o,
-      ...earlier
-    } = facts.config.value;
-    const { differences, lacks, unwantedStored, wantedStored } = earlier;
-    const summaries = (all: readonly ConfigDifference[] | undefined) =>
-      all?.map(digestedForm).map(({ content: _content, ...summary }) => summary);
-
-    return {
-      ...earlier,
-      differences: summaries(differences),
-      ...optional('lacks', summaries(lacks)),
-      ...optional('unwantedStored', summaries(unwantedStored)),
-      ...optional('wantedStored', summaries(wantedStored)),
-    };
-  }
-
-  const machine = name === 'virtualMachine' ? valueOf(facts.virtualMachine) : undefined;
-  if (machine?.kind === 'there') {
-    const { largerDisks: _, ...earlier } = machine;
-    return earlier;
-  }
-
-  const etcd = name === 'etcd' ? valueOf(facts.etcd) : undefined;
-  if (etcd !== undefined && etcd.kind !== 'none') {
-    const { storageVersion: _, ...earlier } = etcd;
-    return earlier;
-  }
-
-  if (name !== 'disks') return valueOf<unknown>(facts[name] ?? unread('absent'));
-
-  return valueOf(facts.disks)?.map((disk) => {
-    const { partitions: _, heldBy: __, isoLabel: ___, operatingSystem: ____, ...earlier } = disk;
-    return earlier;
-  });
 }
 
 export interface PlanInput {

@@ -66,14 +66,11 @@ export const nameInstaller = defineStep<NodeStep<{ installer: string }>>({
 
 /** tuppr refuses a node whose config names another schematic than it runs, as after a rollback or an upgrade by talosctl. */
 export function planInstallerName(draft: Draft, { name }: NodeSpec): void {
-  const { observation, images, reviewedSteps } = draft.input;
+  const { observation, images } = draft.input;
   const isOfTuppr = observation.versionOwners?.some(
     ({ controller, product }) => controller === 'tuppr' && product === 'Talos',
   );
   if (isOfTuppr !== true || draft.barred.has(name) || registeredNode(name, observation) === undefined) return;
-
-  // Plans that earlier releases saved lack this step.
-  if (reviewedSteps?.has(`name-installer/${name}`) === false) return;
 
   const seen = nodeIn(observation, name);
   const wanted = images?.get(name);

@@ -93,17 +93,6 @@ test('an edit waits for the window together with its restart', async () => {
   expect(held.map(({ step }) => step.id)).toEqual(['change-config/w-1', 'restart-service/w-1/kubelet']);
 });
 
-test('a plan that 0.6.0 has saved without the restart still runs, and the next run makes it', async () => {
-  const { edit } = await cluster('v1.14.1', []);
-  const world = await edit([hugePages(64)]);
-  const { plan } = await world.plan();
-  const expected = { ...plan, steps: plan.steps.filter(({ id }) => id === 'change-config/w-1') };
-
-  expect(await world.using((one) => one.apply({ expected }, NEVER))).toMatchObject({ exit: 0 });
-
-  expect((await planOf(world)).ids).toEqual(['restart-service/w-1/kubelet']);
-});
-
 test.each(VERSIONS)("pods resolve outside names after the host's resolver is turned off, on %s", async (talos) => {
   const { edit } = await cluster(talos, []);
   const world = await edit([], { patches: [WITHOUT_HOST] }, { confirmed: ['interrupt:cp-1'] });

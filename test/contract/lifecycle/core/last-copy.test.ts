@@ -149,7 +149,7 @@ test('kept Secrets that cannot be saved hold only the wipe of their last copy, a
   expect(await reset(three)).toMatchObject({ exit: 0 });
 });
 
-test('a plan that an earlier release saved without its backup step is still accepted', async () => {
+test('a saved plan is compared without its backup step', async () => {
   const { plan } = await (await three.open({}, 'image: { extensions: [iscsi-tools] }\n')).plan();
 
   expect(plan.steps[1]?.kind).toBe('save-etcd');

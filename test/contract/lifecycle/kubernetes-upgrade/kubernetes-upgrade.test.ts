@@ -307,7 +307,7 @@ test('an object that GitOps owns, or whose field somebody has changed, stays as 
   expect(await imageOf(after, 'kube-proxy')).toBe('registry.k8s.io/kube-proxy:v1.35.4');
 });
 
-test('an argument that would block the upgrade goes with it, or first in a saved plan of an earlier release', async () => {
+test('an argument that would block the upgrade goes with it', async () => {
   const patch = '{ machine: { kubelet: { extraArgs: { pod-infra-container-image: example.org/pause } } } }';
   const before = await world({ kubernetes: 'v1.34.3', patch });
   await before.apply();
@@ -315,22 +315,9 @@ test('an argument that would block the upgrade goes with it, or first in a saved
 
   const { plan } = await after.plan();
   const step = plan.steps.find(({ id }) => id === 'upgrade-kubernetes/cp-1/components');
-  const reviewedSends = new Map([['change-config/cp-1', step?.args['places'] as string[]]]);
-  const saved = { ...converge(), plan: (input: PlanInput) => planCluster({ ...input, reviewedSends }) };
-  const shown: Plan[] = [];
-  const request = { onPlan: (one: Plan) => void shown.push(one), approve: () => Promise.resolve(false) };
-  await after.using((opened) => opened.run(saved, request, new AbortController().signal));
 
   expect(plan.steps.map(({ kind }) => kind)).not.toContain('change-config');
   expect(String(step?.args['changes'])).toContain('pod-infra-container-image');
-  expect(shown[0]).toMatchObject({
-    steps: [{ id: 'probe-pods/before' }, { id: 'change-config/cp-1' }, { id: 'probe-pods/after' }],
-    differences: [],
-    findings: [
-      { severity: 'notice', message: expect.stringMatching(/v1.35.4 follows.*pod-infra-container-image/) },
-      { rule: 'later-patch-release' },
-    ],
-  });
 });
 
 test('a way over several minors warns of etcd at once, shows each later stage, and saves etcd before each Talos', async () => {
@@ -388,17 +375,15 @@ test('a kube-proxy that is left to its owner stops the way before it is too old'
   });
 });
 
-test('a reviewed plan is not run with other limits, and one of an earlier release still is', async () => {
+test('a reviewed plan is not run with other limits', async () => {
   const before = await world({ kubernetes: 'v1.36.3', workers: 2 });
   const { plan } = await before.plan();
   const after = await world({ kubernetes: 'v1.36.3', workers: 2, limits: '{ maxUnavailable: 2 }' }, { inside: before });
   const run = (expected: typeof plan) =>
     after.using((opened) => opened.apply({ command: 'ichor apply', expected }, new AbortController().signal));
-  const { limitsDigest: _, ...earlier } = plan;
 
   expect(await run(plan)).toMatchObject({
     exit: 4,
     message: expect.stringContaining('`limits` or `gates` have changed'),
   });
-  expect(await run(earlier)).toMatchObject({ exit: 0 });
 });

@@ -153,18 +153,6 @@ describe('a setting that needs a reboot', () => {
     expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
     expect(bootsOf(run).map((boots, index) => boots - (before[index] ?? 0))).toEqual([0, 1, 1, 1]);
   });
-
-  test('keeps its own reboot in a plan that an earlier release has saved', async () => {
-    const run = await world({ at, withEnv: ['w-1'] }, { inside: (await running())(), confirmed });
-    const earlier = {
-      ...operations.apply(),
-      plan: (input: PlanInput) => planCluster({ ...input, reviewedSteps: new Set(['reboot-for-config/w-1']) }),
-    };
-
-    const { plan } = await run.using((opened) => opened.preview(earlier, new AbortController().signal));
-
-    expect(plan.steps.map(({ id }) => id)).toContain('reboot-for-config/w-1');
-  });
 });
 
 test('a control plane that goes from a fixed address to DHCP moves like any other', async () => {

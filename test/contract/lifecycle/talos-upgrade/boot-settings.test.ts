@@ -157,28 +157,6 @@ test('a setting waits for the reboot of a later stage', async () => {
   expect(result, result.message).toMatchObject({ exit: 0 });
 });
 
-test('a saved plan that sends the document after the boot keeps its steps, and gains no setting', async () => {
-  const world = await edited(file('v1.13.9'), file('v1.13.9', withImage(['tailscale'], SERVICE, ENV)));
-  const { plan: now } = await world.plan();
-  const needed = now.steps.find(({ kind }) => kind === 'upgrade')?.args['neededPlaces'] as string[];
-
-  // The settings of each step as 0.6.0 planned them.
-  const reviewedSends = new Map([
-    ['upgrade/w-1', []],
-    ['change-config/w-1', needed],
-  ]);
-  const apply = converge();
-  const saved = { ...apply, plan: (input) => apply.plan({ ...input, reviewedSends }, undefined) } as typeof apply;
-  await submitByHand(world, { customization: { systemExtensions: { officialExtensions: ['siderolabs/tailscale'] } } });
-
-  const result = await world.using((opened) => opened.run(saved, {}, signal));
-
-  expect(result.outcomes.map(({ step }) => step.id)).toEqual(
-    expect.arrayContaining(['upgrade/w-1', 'change-config/w-1']),
-  );
-  expect(result, result.message).toMatchObject({ exit: 2, plan: { differences: [{ confirm: ['reboot:w-1'] }] } });
-});
-
 describe('the subnets that keep etcd and the kubelet off a tailnet', () => {
   const LAN = ['10.0.4.0/24'];
   const ETCD = { cluster: { etcd: { advertisedSubnets: LAN } } };
