@@ -154,7 +154,7 @@ export function createLifecycle(given: LifecycleDeps): Lifecycle {
 type DepsWithIssuer = LifecycleDeps & { readonly issuer: IssuerKeeper | undefined };
 
 function assembleLifecycle(deps: DepsWithIssuer): Lifecycle {
-  const consents = new GivenConsents(deps.confirmed ?? [], deps.cluster.nodes);
+  const consents = new GivenConsents(deps.confirmed ?? []);
   const sources = deps.addonSources && readingRepositoryOnce(deps.addonSources);
   const cniInGit = createCniReader(deps.cluster, sources);
   const addons = sources && new AddonInstaller(sources, deps.clock, deps.digest);

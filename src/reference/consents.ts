@@ -1,109 +1,73 @@
 /** Every form of value that `--confirm` accepts. A test checks that each action in `lifecycle/core/consent/consent.ts` has an entry. */
 
-/** `shortForm` is the legacy spelling from early versions; newer consents have none. */
-export const CONSENTS: Readonly<Record<string, readonly [allows: string, shortForm?: string]>> = {
-  'erase:NODE': [
+export const CONSENTS: Readonly<Record<string, string>> = {
+  'erase:NODE':
     'A reset, removal or recovery that wipes the config or data of the node, or an install over an earlier Talos.',
-    'NODE',
-  ],
-  'erase:NODE/DISK': [
+  'erase:NODE/DISK':
     'Wiping that disk, installing Talos or creating a volume over the data on it, or deleting it with its VM (`scsi1`).',
-    'NODE/DISK',
-  ],
-  'erase:NODE/VOLUME': ['Erasing and recreating that volume, such as `u-data` or `EPHEMERAL`.', 'NODE/VOLUME'],
-  'erase:NODE/etcd': ['Wiping what may be the last copy of etcd.', 'NODE/etcd'],
-  'erase:pvc/NAMESPACE/NAME': ['Replacing the files of that PVC by a backup. They are backed up first.'],
-  'erase:kept-secrets': ['Wiping the last control plane although the Secrets under `keep` could not be saved.', 'keep'],
-  'destroy:CLUSTER': [
+  'erase:NODE/VOLUME': 'Erasing and recreating that volume, such as `u-data` or `EPHEMERAL`.',
+  'erase:NODE/etcd': 'Wiping what may be the last copy of etcd.',
+  'erase:pvc/NAMESPACE/NAME': 'Replacing the files of that PVC by a backup. They are backed up first.',
+  'erase:kept-secrets': 'Wiping the last control plane although the Secrets under `keep` could not be saved.',
+  'destroy:CLUSTER':
     'Destroying the whole cluster with `ichor destroy` or `ichor rebuild`: etcd loses its quorum and its data.',
-  ],
-  'destroy:CLUSTER/system-disks': [
+  'destroy:CLUSTER/system-disks':
     "Destroying the whole cluster, erasing every system disk that the plan lists, and rebooting the rebuilt nodes for their upgrade. It covers no data disk. In a terminal, type the cluster's name instead.",
-  ],
-  'skip:way-back/NODE': [
+  'skip:way-back/NODE':
     'A wipe although Ichor cannot verify that the machine will come back in maintenance mode, or a reset after which it cannot be installed.',
-  ],
-  'reboot:NODE': [
+  'reboot:NODE':
     'A reboot to apply a changed setting or new VM hardware, any reboot of the only control plane, or a reboot while the Kubernetes API is down.',
-    'NODE',
-  ],
-  'stop:NODE': [
+  'stop:NODE':
     'A shutdown of the only control plane, a shutdown while the Kubernetes API is down, or a boot from a USB drive or ISO that halts the node.',
-    'NODE',
-  ],
-  'start:NODE': ['Powering the machine on during `apply`, although it may have been shut down on purpose.'],
-  'interrupt:NODE': ['A network change on the only control plane.', 'NODE'],
-  'interrupt:pod-network': [
+  'start:NODE': 'Powering the machine on during `apply`, although it may have been shut down on purpose.',
+  'interrupt:NODE': 'A network change on the only control plane.',
+  'interrupt:pod-network':
     'The move from flannel to another CNI. Pods, Services and DNS are down until every node has rebooted.',
-  ],
-  'interrupt:SECRET': [
+  'interrupt:SECRET':
     'The interruptions and revocations that `ichor rotate SECRET` causes. `interrupt:all` is for `ichor rotate all`.',
-  ],
-  'overwrite:secrets': ['Rotating secrets on simulated machines. This rewrites the real secrets bundle.'],
-  'forget:KEY': [
+  'overwrite:secrets': 'Rotating secrets on simulated machines. This rewrites the real secrets bundle.',
+  'forget:KEY':
     'Deleting an old encryption key for Secrets, such as `key2`. Snapshots that Ichor does not know about may still need it.',
-  ],
-  'install:NODE': [
+  'install:NODE':
     'An upgrade to the installer image in the cluster file, if Ichor cannot tell whether the node already runs that image, or has recorded it as another version. With GRUB: installing the running image again for kernel arguments that the node lacks, or an upgrade although Ichor cannot tell which image is the default.',
-  ],
-  'adopt:NODE/installer': [
+  'adopt:NODE/installer':
     "Recording that the node already runs the cluster file's installer image, instead of upgrading it.",
-  ],
-  'send:KIND': [
+  'send:KIND':
     'Changing a document kind or a field, such as `machine.x`, when Ichor does not know how the change affects a running node.',
-  ],
-  'move:NODE': ['A new address for a running node.', 'NODE'],
-  'move:CLUSTER/offline': ['Storing an untried network for the next boot of all nodes, and powering the cluster off.'],
-  'rename:NODE': ['A new name for a running node.', 'rename/NODE'],
-  'orphan:NODE/pods': ['A rename although pods are pinned to the old name.'],
-  'orphan:NODE/volumes': ['A rename although persistent volumes are bound to the old name.', 'volumes/NODE'],
-  'forget:NODE': ['Continuing without an unreachable machine. It must never boot from its old disk again.', 'NODE'],
-  'forget:CLUSTER/etcd': [
+  'move:NODE': 'A new address for a running node.',
+  'move:CLUSTER/offline': 'Storing an untried network for the next boot of all nodes, and powering the cluster off.',
+  'rename:NODE': 'A new name for a running node.',
+  'orphan:NODE/pods': 'A rename although pods are pinned to the old name.',
+  'orphan:NODE/volumes': 'A rename although persistent volumes are bound to the old name.',
+  'forget:NODE': 'Continuing without an unreachable machine. It must never boot from its old disk again.',
+  'forget:CLUSTER/etcd':
     'Starting an empty etcd although the cluster has a backup, or a restore has not finished. The bring-up that follows `ichor destroy` or `ichor rebuild` needs none.',
-  ],
-  'forget:member/NAME': [
+  'forget:member/NAME':
     'Removing a dead etcd member if a worker now has its name or, during a restore, if it is not in the cluster file. It must never boot from its old disk again.',
-    'member/NAME',
-  ],
-  'downgrade:NODE': ['A downgrade to an earlier patch release of Talos or Kubernetes.'],
-  'downgrade:commit/COMMIT': ['Applying this commit, although it undoes a change of a commit that the checkout lacks.'],
-  'downgrade:NODE/etcd': ['A rollback after which etcd may not start.', 'etcd/NODE'],
-  'downgrade:NODE/config': ["A rollback to a Talos version that may reject the node's config.", 'config/NODE'],
-  'sync:manifests': [
-    'Updating the objects that Talos created in the cluster, such as kube-proxy and CoreDNS.',
-    'manifests',
-  ],
-  'remove:addon/NAME': [
+  'downgrade:NODE': 'A downgrade to an earlier patch release of Talos or Kubernetes.',
+  'downgrade:commit/COMMIT': 'Applying this commit, although it undoes a change of a commit that the checkout lacks.',
+  'downgrade:NODE/etcd': 'A rollback after which etcd may not start.',
+  'downgrade:NODE/config': "A rollback to a Talos version that may reject the node's config.",
+  'sync:manifests': 'Updating the objects that Talos created in the cluster, such as kube-proxy and CoreDNS.',
+  'remove:addon/NAME':
     "Removing an add-on or a feature that is no longer in the cluster file. A feature's inline manifest leaves the configs, and its objects stay.",
-    'NAME',
-  ],
-  'adopt:addon/NAME': [
+  'adopt:addon/NAME':
     "Taking over an add-on from its current owner. The cluster file's version and values replace the running ones.",
-  ],
-  'downgrade:addon/NAME': ['Installing an older version of an add-on than the running one.'],
-  'overwrite:addon/NAME': ['Overwriting fields of an add-on that someone else has changed.', 'NAME'],
-  'overwrite:version/PRODUCT': [
+  'downgrade:addon/NAME': 'Installing an older version of an add-on than the running one.',
+  'overwrite:addon/NAME': 'Overwriting fields of an add-on that someone else has changed.',
+  'overwrite:version/PRODUCT':
     'A new version of `talos` or `kubernetes`, although tuppr or the system-upgrade-controller would undo it.',
-  ],
-  'suspend:budget/NAMESPACE/NAME': ['Suspending a PodDisruptionBudget while a node is down.', 'budget/NAMESPACE/NAME'],
-  'skip:gate/NAME': [
+  'suspend:budget/NAMESPACE/NAME': 'Suspending a PodDisruptionBudget while a node is down.',
+  'skip:gate/NAME':
     "Not waiting for `longhorn`, `ceph`, `cnpg`, `tuppr`, `system-upgrade-controller` or one of the cluster file's `gates`.",
-  ],
-  'skip:gates': [
-    'Not waiting for any gate. A run that wipes disks can then erase the last replica of a volume.',
-    'gates',
-  ],
-  'skip:bootstrap-check': [
+  'skip:gates': 'Not waiting for any gate. A run that wipes disks can then erase the last replica of a volume.',
+  'skip:bootstrap-check':
     'A rebuild whose bootstrap chain could not be rendered first, or comes from an outdated checkout.',
-  ],
-  'skip:window': ['Not waiting for a maintenance window.', 'window'],
-  'overwrite:etcd': [
+  'skip:window': 'Not waiting for a maintenance window.',
+  'overwrite:etcd':
     'Restoring a backup over a running cluster. Everything that Kubernetes has stored since the backup is lost.',
-  ],
-  'skip:backup/NODE': ['A wipe or restore although the etcd database of that node could not be saved.', 'unsaved/NODE'],
-  'skip:volume-backup/NODE': ['Erasing or replacing the files of PVCs on that node without a new backup of them.'],
-  'adopt:NODE': [
-    'Taking over a Proxmox VM that Ichor has not created. Ichor then changes it to match the cluster file.',
-  ],
-  'publish:HOST': ['Submitting a schematic with addresses or secrets to a public Image Factory.', 'HOST'],
+  'skip:backup/NODE': 'A wipe or restore although the etcd database of that node could not be saved.',
+  'skip:volume-backup/NODE': 'Erasing or replacing the files of PVCs on that node without a new backup of them.',
+  'adopt:NODE': 'Taking over a Proxmox VM that Ichor has not created. Ichor then changes it to match the cluster file.',
+  'publish:HOST': 'Submitting a schematic with addresses or secrets to a public Image Factory.',
 };

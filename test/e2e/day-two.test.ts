@@ -104,7 +104,7 @@ test('a taint is written to the Node; a setting that needs a reboot waits until 
   expect(await ichor(2, 'plan --offline --observation seen.json')).toContain('taint slow=PreferNoSchedule');
   const said = await ichor(2, 'apply --yes');
   const rebootsBefore = await calls('Reboot');
-  await ichor(0, 'apply --yes --confirm w-2');
+  await ichor(0, 'apply --yes --confirm reboot:w-2');
 
   expect(said).toContain('it requires a reboot');
   expect((await nodes()).find(({ name }) => name === 'w-2')?.taints).toMatchObject([{ key: 'slow' }]);
@@ -128,7 +128,7 @@ test('one node gets an extension past a budget, which is named before and put ba
 
   const plan = await ichor(2, 'plan');
   await ichor(4, 'apply --yes');
-  const said = await ichor(0, 'apply --yes --confirm budget/default/db');
+  const said = await ichor(0, 'apply --yes --confirm suspend:budget/default/db');
 
   expect(plan).toContain('--confirm suspend:budget/default/db');
   expect(plan).toMatch(/default\/db\S* .*no other node/);
@@ -166,11 +166,11 @@ test('Kubernetes is upgraded without a reboot, and the plan names the manifests 
 test('a node gets another address and name only when asked, and has one Node afterwards', async () => {
   edit('10.0.4.122', '10.0.4.132');
   expect(await ichor(4, 'apply --yes')).toContain('--confirm move:w-2');
-  await ichor(0, 'apply --yes --confirm w-2');
+  await ichor(0, 'apply --yes --confirm move:w-2');
   edit('w-2:', 'w-9:');
-  expect(await ichor(4, 'remove w-2 --confirm w-2 --yes')).toContain('the file calls w-9');
+  expect(await ichor(4, 'remove w-2 --confirm erase:w-2 --yes')).toContain('the file calls w-9');
 
-  await ichor(0, 'apply --yes --confirm rename/w-9');
+  await ichor(0, 'apply --yes --confirm rename:w-9');
 
   const moved = (await nodes()).filter(({ internalIps }) => internalIps.includes('10.0.4.132'));
   expect(moved.map(({ name }) => name)).toEqual(['w-9']);
@@ -180,7 +180,7 @@ test('a reset needs the name, ends in maintenance, and apply installs the node a
   const refused = await ichor(4, 'reset w-1 --no-graceful --yes');
   const resetsBefore = await calls('Reset');
 
-  await ichor(0, 'reset w-1 --confirm w-1 --yes');
+  await ichor(0, 'reset w-1 --confirm erase:w-1 --yes');
   const status = await ichor(3, 'status');
   await ichor(0, 'apply --yes');
 
@@ -203,7 +203,7 @@ test('what somebody has changed on a node is drift, until `import live` takes it
 });
 
 test('a control plane is removed from etcd, Kubernetes and the file', async () => {
-  await ichor(0, 'remove cp-3 --confirm cp-3 --edit --yes');
+  await ichor(0, 'remove cp-3 --confirm erase:cp-3 --edit --yes');
 
   expect((await nodes()).map(({ name }) => name)).not.toContain('cp-3');
   expect(await machine('cp-3')).toMatchObject({ stage: 'off', isVoter: false });
@@ -266,13 +266,13 @@ test('a dead node is removed although another one has its address now', async ()
   edit('10.0.4.132', '10.0.4.121');
 
   // Its last check would wait for the dead one.
-  const run = sandbox.start(['apply', '--yes', '--confirm', 'w-9'], { ICHOR_WORLD: simulator.world });
+  const run = sandbox.start(['apply', '--yes', '--confirm', 'move:w-9'], { ICHOR_WORLD: simulator.world });
   await run.waitFor('✓ w-9');
   run.process.kill('SIGINT');
   await run.ended;
 
   expect(await ichor(4, 'plan')).toContain('ichor remove w-1');
-  await ichor(0, 'remove w-1 --confirm w-1 --yes');
+  await ichor(0, 'remove w-1 --confirm forget:w-1 --yes');
 
   expect((await nodes()).map(({ name }) => name)).toEqual(['cp-1', 'cp-2', 'w-9']);
   expect(await machine('w-2')).toMatchObject({ stage: 'running', nodeReady: true });

@@ -25,7 +25,16 @@ function write(more: string): void {
 
 function apply(...more: readonly string[]): RunningCli {
   // Of a single control plane the name is asked for.
-  return sandbox.start(['apply', '--yes', '--verbose', '--confirm', 'cp-1', ...more, '--world', simulator.world]);
+  return sandbox.start([
+    'apply',
+    '--yes',
+    '--verbose',
+    '--confirm',
+    'reboot:cp-1',
+    ...more,
+    '--world',
+    simulator.world,
+  ]);
 }
 
 it('image and documents go in one apply, also when it is killed in between', async () => {

@@ -25,7 +25,7 @@ test('a node is installed, changed, upgraded, backed up and restored, and then m
   writeFileSync(sandbox.path('cluster.yaml'), `${file}patches: [{ machine: { sysctls: { vm.swappiness: "10" } } }]\n`);
   expect(await ichor('plan', 2)).toContain('vm.swappiness');
 
-  await ichor('apply --yes --confirm cp-1');
+  await ichor('apply --yes --confirm reboot:cp-1');
   const { location } = JSON.parse(await ichor('backup --output json'));
   await ichor(`restore ${location} --yes --confirm overwrite:etcd,erase:cp-1`);
 

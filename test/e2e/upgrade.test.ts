@@ -161,7 +161,7 @@ describe('a running cluster whose file changes', () => {
 
     const shown = await alone.run(['plan', '--world', other.world]);
     const refused = await alone.run(['apply', '--yes', '--world', other.world]);
-    const confirmed = await alone.run(['apply', '--yes', '--confirm', 'cp-1', '--world', other.world]);
+    const confirmed = await alone.run(['apply', '--yes', '--confirm', 'reboot:cp-1', '--world', other.world]);
     const { calls } = await other.inspect();
     await other.stop();
     alone.remove();

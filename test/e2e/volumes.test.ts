@@ -75,7 +75,7 @@ describe('volumes of one node, one after another', () => {
 
   it('an install over Ceph is refused until the disk is named', async () => {
     const refused = await apply();
-    const done = await apply('--confirm', 'cp-1/sda');
+    const done = await apply('--confirm', 'erase:cp-1/sda');
 
     expect([refused.code, refused.stderr]).toEqual([4, expect.stringMatching(/cp-1 +Ceph OSD on \/dev\/sda/)]);
     expect(refused.stderr).toContain('--confirm erase:cp-1/sda');
@@ -107,12 +107,12 @@ describe('volumes of one node, one after another', () => {
     const refused = await apply();
     await simulator.rule({ machine: 'cp-1', method: 'BlockDeviceWipe', nth: 1, fault: { kind: 'reply-held' } });
 
-    const killed = start('apply', '--yes', '--plaintext', '--confirm', 'cp-1/u-data');
+    const killed = start('apply', '--yes', '--plaintext', '--confirm', 'erase:cp-1/u-data');
     await simulator.hits(1, killed);
     killed.process.kill('SIGKILL');
     await killed.ended;
     await simulator.clear();
-    const done = await apply('--confirm', 'cp-1/u-data');
+    const done = await apply('--confirm', 'erase:cp-1/u-data');
     const plan = await start('plan').ended;
 
     expect([refused.code, refused.stderr]).toEqual([
@@ -128,8 +128,8 @@ describe('volumes of one node, one after another', () => {
   it('a volume that would find no room costs nothing: the one that is there stays, and a new one is not begun', async () => {
     spec(`      data: { size: 42GB, disk: nvme }\n      more: { size: 2GB, disk: nvme }`);
     await write('data');
-    const larger = await apply('--confirm', 'cp-1/u-data');
-    const wiped = await start('wipe', 'cp-1', 'data', '--yes', '--confirm', 'cp-1/u-data').ended;
+    const larger = await apply('--confirm', 'erase:cp-1/u-data');
+    const wiped = await start('wipe', 'cp-1', 'data', '--yes', '--confirm', 'erase:cp-1/u-data').ended;
     spec(
       `      data: { size: 20GB, disk: nvme }\n      more: { size: 2GB, disk: nvme }\n      third: { size: 30GB, disk: nvme }`,
     );
@@ -162,13 +162,13 @@ describe('volumes of one node, one after another', () => {
     const refused = await wipe('--yes');
     await simulator.rule({ machine: 'cp-1', method: 'BlockDeviceWipe', nth: 1, fault: { kind: 'reply-held' } });
 
-    const killed = start('wipe', 'cp-1', 'data', '--yes', '--confirm', 'cp-1/u-data');
+    const killed = start('wipe', 'cp-1', 'data', '--yes', '--confirm', 'erase:cp-1/u-data');
     await simulator.hits(1, killed);
     killed.process.kill('SIGKILL');
     await killed.ended;
     await simulator.clear();
-    const done = await wipe('--yes', '--confirm', 'cp-1/u-data');
-    const again = await wipe('--yes', '--confirm', 'cp-1/u-data', '--output', 'json');
+    const done = await wipe('--yes', '--confirm', 'erase:cp-1/u-data');
+    const again = await wipe('--yes', '--confirm', 'erase:cp-1/u-data', '--output', 'json');
     const other = await start('wipe', 'cp-1', 'more', '--dry-run').ended;
 
     expect([dry.code, dry.stdout]).toEqual([
@@ -195,7 +195,7 @@ describe('volumes of one node, one after another', () => {
     const fault = { kind: 'refused', code: 'FailedPrecondition', message };
     await simulator.rule({ machine: 'cp-1', method: 'BlockDeviceWipe', fault });
 
-    const refused = await wipe('--yes', '--confirm', 'cp-1/u-data');
+    const refused = await wipe('--yes', '--confirm', 'erase:cp-1/u-data');
     await simulator.clear();
 
     expect([refused.code, refused.stderr]).toEqual([4, expect.stringContaining('is mounted or in use')]);

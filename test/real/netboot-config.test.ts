@@ -232,7 +232,7 @@ describe.skipIf(program === undefined || reason !== undefined)('machines with fi
     expect(stranger).not.toContain(HAS_CONFIG);
 
     // Anybody can read at the factory where the config server is, which the signed image says.
-    await run('apply', '--yes', '--confirm', 'factory.talos.dev', '--world', simulator.world);
+    await run('apply', '--yes', '--confirm', 'publish:factory.talos.dev', '--world', simulator.world);
     const ended = await Promise.all(
       restarted.map(async (machine, index) => {
         const { node } = MACHINES[index] ?? {};

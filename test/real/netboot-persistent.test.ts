@@ -84,14 +84,14 @@ describe.skipIf(reason !== undefined)('a node that boots from the network at eve
     await world.powerCycle('cp-1');
     await hasGiven(4);
 
-    await apply('apply', '--confirm', 'cp-1');
+    await apply('apply', '--confirm', 'reboot:cp-1');
 
     expect(given().slice(3)).toEqual([`cp-1 has ${OLD} on its disk`, `cp-1 has ${NEW} on its disk`]);
     expect(await runs()).toBe(NEW);
   });
 
   it('it gets the version before after a rollback', async () => {
-    await apply('rollback', 'cp-1', '--confirm', 'cp-1');
+    await apply('rollback', 'cp-1', '--confirm', 'reboot:cp-1');
 
     expect(given().at(-1)).toBe(`cp-1 has ${OLD} on its disk`);
     expect(await runs()).toBe(OLD);

@@ -88,7 +88,9 @@ const EXTENSION = 'iscsi-tools';
 /** From the imported cluster.yaml on: an empty plan, an extension, a worker, the next Talos minor, the next Kubernetes, an empty plan. */
 export async function live(folder: CommandFolder, cluster: ForeignCluster, life: Life): Promise<void> {
   // The only control plane of a cluster is not rebooted without a consent.
-  const confirmed = cluster.setup.machines.filter(({ role }) => role === 'controlplane').map(({ name }) => name);
+  const confirmed = cluster.setup.machines
+    .filter(({ role }) => role === 'controlplane')
+    .map(({ name }) => `reboot:${name}`);
   const open = () => worldOf(folder, cluster, { ...life, confirmed: confirmed.length === 1 ? confirmed : [] });
   const apply = async (what: string): Promise<OperatorWorld> => {
     const checked = await folder.run(['check']);

@@ -131,7 +131,7 @@ export class SmallWorld implements Observer {
   }
 
   /** The tools that steps get. No step of this world dials a node. */
-  tools(consents = new GivenConsents([], [])): StepTools {
+  tools(consents = new GivenConsents([])): StepTools {
     return {
       cluster: this.#cluster,
       clock: this.#clock,
@@ -156,7 +156,7 @@ export class SmallWorld implements Observer {
 
   /** The parts of a run that this world provides. */
   parts(confirmed: readonly string[] = []): Pick<RunDeps, 'tools' | 'consents' | 'kindOf'> {
-    const consents = new GivenConsents(confirmed, this.#cluster.nodes);
+    const consents = new GivenConsents(confirmed);
     return { consents, tools: this.tools(consents), kindOf: this.kindOf };
   }
 

@@ -44,19 +44,12 @@ The plan includes the work that the consents allow, and one question covers them
 Without a terminal, the last hint has all the consents that are missing, except a \`skip:\`, which you have to add yourself.
 With \`--yes\`, in a script and with a saved plan, it takes consents only from \`--confirm\`. \`--yes\` approves the plan and gives no consent.`,
     fenced('sh', ['ichor apply --yes --confirm reboot:cp-1,erase:w-1/nvme0n1']),
-    '`ichor plan` and a refusal print the consents that are missing, and `--dry-run` ends with the whole command, unless that would break a node. In JSON they are in `plan.consents`. A consent that names nothing in the cluster is a warning.',
+    '`ichor plan` and a refusal print the consents that are missing, and `--dry-run` ends with the whole command, unless that would break a node. In JSON they are in `plan.consents`. A consent that names nothing in the cluster is a warning, and a value without an action, such as `cp-1`, is refused.',
     table(
-      ['`--confirm`', 'Allows', 'Short form'],
-      Object.entries(CONSENTS).map(([word, [allows, short]]) => [
-        code(word),
-        allows,
-        short === undefined ? '' : code(short),
-      ]),
+      ['`--confirm`', 'Allows'],
+      Object.entries(CONSENTS).map(([word, allows]) => [code(word), allows]),
     ),
     'Ichor never asks whether to `skip`, `suspend`, `sync`, `overwrite` or `orphan`, or to lose the kept Secrets. The message about the obstacle names the consent.',
-    '## Short forms',
-    `A bare node name gives one kind of consent in a run. If the plan needs several for that node, such as a reboot and a move, Ichor refuses and prints the full forms.
-\`reboot\` and \`interrupt\` count as one kind. The name of a node always means that node, even if it is \`gates\` or \`longhorn\`.`,
   );
 }
 

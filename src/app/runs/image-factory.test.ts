@@ -42,7 +42,7 @@ test("without a terminal, publishing an address needs `--confirm` with the facto
     wants,
     access: { isRehearsal: true, fetch: createSimFactories(wallClock).fetch },
   });
-  const published = await prepare({ wants, access: { confirmed: ['factory.talos.dev'] } });
+  const published = await prepare({ wants, access: { confirmed: ['publish:factory.talos.dev'] } });
 
   expect(refused).toMatchObject({
     code: 'refused',

@@ -72,7 +72,7 @@ export async function prepareFactoryImages(
 async function confirmPublication(user: Host, access: FactoryAccess, { host, lines }: Publication): Promise<void> {
   const what = `anybody who knows the id of a schematic can read it at ${host}. These parts may have to stay private:\n${lines.map((line) => `  ${line}`).join('\n')}`;
   if (access.isRehearsal === true) return user.say(`\`ichor apply\` will ask you first: ${what}`);
-  if (access.confirmed?.some((word) => word === host || word === `publish:${host}`) === true) return;
+  if (access.confirmed?.includes(`publish:${host}`) === true) return;
 
   const hint = `To publish them, add --confirm publish:${host}. To keep them private, remove them from the image, or use your own factory: \`image: {factory: URL}\`.`;
   if (access.ask === undefined) throw new IchorError('refused', `no schematic was submitted: ${what}`, { hint });

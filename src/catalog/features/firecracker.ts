@@ -69,7 +69,7 @@ export const KATA_FIRECRACKER: FeatureDefinition = {
   ],
   stays: ['the scratch file or the thin pool stays in its volume until you wipe that'],
   notes: [
-    'The order matters: if the devmapper pool or a configured scratch_file is missing, neither containerd nor the node starts. Ichor holds back the containerd config until the prerequisites exist; the next `ichor apply` then applies it, with a reboot of the node up to Talos 1.13 (`--confirm NODE`), and a restart of containerd from 1.14 on. Ichor never sets scratch_file, so a missing scratch file only keeps kata-fc pods from starting.',
+    'The order matters: if the devmapper pool or a configured scratch_file is missing, neither containerd nor the node starts. Ichor holds back the containerd config until the prerequisites exist; the next `ichor apply` then applies it, with a reboot of the node up to Talos 1.13 (`--confirm reboot:NODE`), and a restart of containerd from 1.14 on. Ichor never sets scratch_file, so a missing scratch file only keeps kata-fc pods from starting.',
     'With `after: VOLUME`, the scratch file is /var/mnt/VOLUME/containerd-blockfile/scratch. Using a subfolder of the mount does not help at boot, because containerd does not wait for user volumes. If containerd starts first, kata-fc pods wait until it restarts. Without a volume the file is on EPHEMERAL, which is always mounted first.',
     'The long-running container of the scratch pod must not mount the volume, or Talos cannot unmount it.',
     'discard_unpacked_layers is set to false: a second snapshotter unpacks the same layers again. This includes the pause image, which must be pulled again.',

@@ -18,7 +18,7 @@ export const REFERENCE_LISTS = ['keys', 'rules', 'consents'];
 export function referenceList(term: string): readonly (readonly [string, string])[] | undefined {
   if (term === 'keys') return allKeys().map(({ name, description }) => [name, firstSentence(description)]);
   if (term === 'rules') return [...RULES].map(([name, { meaning }]) => [name, firstSentence(meaning)]);
-  return term === 'consents' ? Object.entries(CONSENTS).map(([word, [allows]]) => [word, allows]) : undefined;
+  return term === 'consents' ? Object.entries(CONSENTS) : undefined;
 }
 
 /**
@@ -131,7 +131,7 @@ function doctorAnswers(name: string): readonly Answer[] {
 function consentAnswers(term: string): readonly Answer[] {
   const [action] = term.split(':');
   const forms = Object.entries(CONSENTS).filter(([word]) => word.startsWith(`${action}:`));
-  const lines = forms.map(([word, [allows]]) => `--confirm ${word}: ${allows}`);
+  const lines = forms.map(([word, allows]) => `--confirm ${word}: ${allows}`);
   return forms.length === 0 ? [] : [{ kind: 'consent', title: action ?? term, lines }];
 }
 

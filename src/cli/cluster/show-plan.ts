@@ -94,7 +94,7 @@ function planText(context: IchorContext, stream: OutputStream, flags: PlanViewFl
     plan: context.redactor.redactJson(shown.plan),
     colours: stream === context.process.stdout ? stdoutColours(context) : stderrColours(context),
     columns: columnsOf(stream),
-    confirmed: new GivenConsents(flags.confirm ?? [], shown.cluster.nodes).words,
+    confirmed: new GivenConsents(flags.confirm ?? []).words,
     isVerbose: flags.verbose,
     ...countUnprintedWarnings(context, shown.plan),
   });

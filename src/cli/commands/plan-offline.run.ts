@@ -78,7 +78,7 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
     digest,
     areConfigsUnredacted: flags.since !== undefined,
   });
-  const given = new GivenConsents(flags.confirm ?? [], cluster.nodes);
+  const given = new GivenConsents(flags.confirm ?? []);
   const input = {
     cluster,
     rendered,

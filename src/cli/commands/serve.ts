@@ -155,7 +155,7 @@ const netboot = buildCommand<ServeNetbootFlags, [string?], IchorContext>({
         brief: 'Submit schematics to this public Image Factory without asking',
         optional: true,
         variadic: ',',
-        placeholder: 'HOST',
+        placeholder: 'publish:HOST',
       },
       ...outputFlag,
     },

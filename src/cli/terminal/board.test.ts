@@ -112,6 +112,7 @@ describe('progress of a run', () => {
       v: 1,
       cluster: 'home',
       specDigest: 'd',
+      limitsDigest: '',
       createdAt: 0,
       steps: [],
       differences: [],

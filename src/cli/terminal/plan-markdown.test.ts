@@ -22,6 +22,7 @@ const plan: Plan = {
   v: 1,
   cluster: 'home',
   specDigest: '',
+  limitsDigest: '',
   createdAt: 0,
   steps: [
     step,

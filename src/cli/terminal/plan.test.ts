@@ -37,7 +37,15 @@ function applyStep(args: StepArguments): Step {
 }
 
 function rendered(args: StepArguments): string {
-  const plan = { v: 1, cluster: 'home', specDigest: '', createdAt: 0, differences: [], findings: [] } as const;
+  const plan = {
+    v: 1,
+    cluster: 'home',
+    specDigest: '',
+    limitsDigest: '',
+    createdAt: 0,
+    differences: [],
+    findings: [],
+  } as const;
   const steps = [applyStep(args)];
   return render({ ...plan, steps, estimateMs: 5_000 }, true);
 }
@@ -52,6 +60,7 @@ test('an empty plan is reported as a success only if no node was left out or unr
     v: 1,
     cluster: 'home',
     specDigest: '',
+    limitsDigest: '',
     createdAt: 0,
     steps: [],
     differences: [],
@@ -77,6 +86,7 @@ test('settings that predate the file are listed below an empty plan, once for al
     v: 1,
     cluster: 'home',
     specDigest: '',
+    limitsDigest: '',
     createdAt: 0,
     steps: [],
     findings: [],
@@ -120,6 +130,7 @@ const EMPTY = {
   v: 1,
   cluster: 'home',
   specDigest: '',
+  limitsDigest: '',
   createdAt: 0,
   differences: [],
   findings: [],

@@ -26,9 +26,7 @@ export type Change<C> = readonly [C, ...C[]];
  * Returns the changes in the order in which they run; `due` is in the order of the nodes. For a new minor all API servers go first: the other
  * components reach any of them through KubePrism, and must not be a minor ahead.
  */
-export function changesOf<C extends Component>(
-  due: readonly C[],
-): readonly Change<C>[] {
+export function changesOf<C extends Component>(due: readonly C[]): readonly Change<C>[] {
   const first = due.every(keepsMinor) ? [] : due.filter(({ name }) => name === 'kube-apiserver');
   return [...byNode(first), ...byNode(due.filter((component) => !first.includes(component)))];
 }

@@ -43,7 +43,7 @@ describe('the plan', () => {
   test('a node whose `install.disk` does not select its system disk is not upgraded', async () => {
     const nodes = { 'w-1': { install: { device: '/dev/sdb', wipe: false } } };
     const on = bench(smallCluster({ controlPlanes: 1, workers: 1, nodes }));
-    on.confirmed = ['cp-1'];
+    on.confirmed = ['reboot:cp-1'];
     const parts = partsOf(on);
     const disks = ['nvme0n1', 'sdb'].map((name) => ({
       name,

@@ -33,7 +33,7 @@ describe('the run', () => {
 
     const plan = await planOf(on);
     const refused = await run(on);
-    on.confirmed = ['cp-1'];
+    on.confirmed = ['reboot:cp-1'];
     const done = await run(on);
 
     expect(plan.findings).toMatchObject([

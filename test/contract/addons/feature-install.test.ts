@@ -45,7 +45,7 @@ test('features are installed once their nodes are ready, tried by use, and remov
   expect(plan.steps).toEqual([]);
 
   const asked = await (await withFeatures(others, { inside: world })).plan();
-  const removed = await withFeatures(others, { inside: world, confirmed: ['local-path'] });
+  const removed = await withFeatures(others, { inside: world, confirmed: ['remove:addon/local-path'] });
   const removal = await removed.apply();
 
   expect(asked.plan.findings).toContainEqual(
@@ -108,7 +108,10 @@ test('GPUs, storage and the tailnet are tried by use on two nodes, and Longhorn 
   const { longhorn: _, ...others } = OF_PAIR;
   const without = PAIR.replace('FEATURES', Object.values(others).join(', '));
   const asked = await (await operatorWorld(without, { inside: world })).plan();
-  const removed = await operatorWorld(without, { inside: world, confirmed: ['longhorn', 'cp-1', 'manifests'] });
+  const removed = await operatorWorld(without, {
+    inside: world,
+    confirmed: ['remove:addon/longhorn', 'reboot:cp-1', 'sync:manifests'],
+  });
   const removal = await removed.apply();
   const done = removed.events.flatMap((event) => (event.kind === 'step-done' ? [event.step] : []));
 
@@ -124,7 +127,10 @@ test('GPUs, storage and the tailnet are tried by use on two nodes, and Longhorn 
   const bare = PAIR.replace('features: { FEATURES }\n', '');
   const left = await (await operatorWorld(bare, { inside: world })).plan();
   const names = ['nvidia', 'proxmox-csi', 'tailscale'];
-  const cleared = await operatorWorld(bare, { inside: world, confirmed: [...names, 'cp-1', 'manifests'] });
+  const cleared = await operatorWorld(bare, {
+    inside: world,
+    confirmed: [...names.map((name) => `remove:addon/${name}`), 'reboot:cp-1', 'sync:manifests'],
+  });
   const clearing = await cleared.apply();
   const steps = cleared.events.flatMap((event) => (event.kind === 'step-done' ? [event.step ?? ''] : []));
   const isRemoval = (step: string): boolean => step.startsWith('remove-addon/');

@@ -55,7 +55,7 @@ test('the snapshotter is held back until the scratch file is on its volume, then
   const prepared = await featureOf(world);
   const { plan: unconfirmed } = await world.plan();
   expect(
-    await (await operatorWorld(file('v1.13.9', PATCHES), { inside: world, confirmed: ['ryzen'] })).apply(),
+    await (await operatorWorld(file('v1.13.9', PATCHES), { inside: world, confirmed: ['reboot:ryzen'] })).apply(),
   ).toMatchObject({ exit: 0 });
 
   const enabled = { condition: await featureOf(world), containerd: await containerdOf(world) };

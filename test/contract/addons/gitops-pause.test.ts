@@ -145,7 +145,7 @@ beforeAll(async () => {
 });
 
 async function reboot(signal = new AbortController().signal): Promise<RunResult> {
-  const confirmed = ['budget/default/db', 'budget/default/queue'];
+  const confirmed = ['suspend:budget/default/db', 'suspend:budget/default/queue'];
   const sure = await operatorWorld({ controlPlanes: 1, workers: 2 }, { inside: home, confirmed });
   const work = { verb: 'reboot', node: 'w-1' } as const;
   return sure.using((opened) => opened.run(operationOf(work), {}, signal));

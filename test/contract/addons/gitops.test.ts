@@ -110,7 +110,7 @@ test('a tool that the file does not name any more is named, and goes after a con
   await before.apply();
 
   const asked = await (await withTool('', 'flannel', { inside: before })).plan();
-  const confirmed = await withTool('', 'flannel', { inside: before, confirmed: ['gitops'] });
+  const confirmed = await withTool('', 'flannel', { inside: before, confirmed: ['remove:addon/gitops'] });
   const result = await confirmed.apply();
   const { plan } = await confirmed.plan();
   const left = installedIn(confirmed)

@@ -91,7 +91,7 @@ test('a running cluster changes from the VIP of Talos to kube-vip and back, and 
     }),
   );
 
-  const back = await operatorWorld(SPEC, { inside: first, confirmed: ['kube-vip'] });
+  const back = await operatorWorld(SPEC, { inside: first, confirmed: ['remove:addon/kube-vip'] });
   const removal = await back.apply();
   end();
   expect(removal.exit, removal.message).toBe(0);

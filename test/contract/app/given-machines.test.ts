@@ -60,7 +60,7 @@ test("the lab's container and machine pass every scenario, and the lab can use t
 test('a run that is stopped in each scenario goes on there, and a run with other secrets is refused', async () => {
   const lab = await openLab({ workers: 1 });
   const given = await handOver(lab);
-  const request = { confirm: ['cp-1', 'w-1'] };
+  const request = { confirm: ['erase:cp-1', 'erase:w-1'] };
 
   for (const name of ['bring-up', 'changes', 'reboot', 'restore']) {
     const stop = new AbortController();

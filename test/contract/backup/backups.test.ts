@@ -196,11 +196,11 @@ test('a restore brings back a lost bundle, and sets the running cluster back onl
   const bundle = readFileSync(world.path('secrets.yaml'), 'utf8');
   rmSync(world.path('secrets.yaml'));
 
-  const { text } = await world.lab.ichor(`restore ${location} --yes --confirm cp-1`, 4);
+  const { text } = await world.lab.ichor(`restore ${location} --yes --confirm erase:cp-1`, 4);
 
   expect(text).toContain('--confirm overwrite:etcd');
   expect(readFileSync(world.path('secrets.yaml'), 'utf8')).toBe(bundle);
-  expect((await world.lab.ichor(`recover --snapshot ${location} --yes --confirm cp-1`, 4)).text).toContain(
+  expect((await world.lab.ichor(`recover --snapshot ${location} --yes --confirm erase:cp-1`, 4)).text).toContain(
     'nothing to recover',
   );
 });

@@ -138,7 +138,7 @@ test('a rebooted control plane is back when its API server serves, and its drain
   expect(await lab.witness.get('/readyz', 'cp-3')).toBe('ok');
   expect(announcedHarm(run, 'cp-3')).toEqual([]);
 
-  const removal = await lab.ichor('remove cp-3 --yes --confirm cp-3 --edit');
+  const removal = await lab.ichor('remove cp-3 --yes --confirm erase:cp-3 --edit');
   expect([announcedHarm(removal, 'cp-3'), announcedHarm(removal, 'w-1')]).toEqual([['lost-file'], []]);
 });
 

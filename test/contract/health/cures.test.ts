@@ -46,7 +46,7 @@ test('a node that was removed, alive or dead, raises no alarm while its pods are
   expect(await rules()).toEqual(['etcd-two-members']);
   expect(await lab.witness.get('/api/v1/namespaces/kube-system/pods/kube-apiserver-cp-3')).toBeDefined();
 
-  await lab.ichor('remove cp-2 --yes --edit --confirm cp-2');
+  await lab.ichor('remove cp-2 --yes --edit --confirm erase:cp-2');
   expect(await rules()).toEqual([]);
   await lab.ichor('status');
 });

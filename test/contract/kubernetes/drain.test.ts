@@ -130,7 +130,7 @@ describe('a worker that is rebooted', () => {
 
   test('goes all the same when that budget is confirmed: it is out for that time, and then as before', async () => {
     const place = { apiVersion: 'policy/v1', plural: 'poddisruptionbudgets', namespace: 'default', name: 'db' };
-    const confirmed = ['budget/default/db'];
+    const confirmed = ['suspend:budget/default/db'];
     const sure = await operatorWorld({ controlPlanes: 1, workers: 2 }, { inside: home, confirmed });
     const before = await home.clock.run(session.objects.get(place));
     const work = { verb: 'reboot', node: 'w-2' } as const;
@@ -154,7 +154,7 @@ describe('a worker that is rebooted', () => {
   });
 
   test('a confirmed budget stays in force for a node without its pods, and one that does not exist is named', async () => {
-    const confirmed = ['cp-1', 'budget/default/db', 'budget/default/typo'];
+    const confirmed = ['reboot:cp-1', 'suspend:budget/default/db', 'suspend:budget/default/typo'];
     const sure = await operatorWorld({ controlPlanes: 1, workers: 2 }, { inside: home, confirmed });
     const work = { verb: 'reboot', node: 'cp-1' } as const;
     let isTouched = false;

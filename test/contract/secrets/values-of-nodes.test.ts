@@ -4,7 +4,6 @@ import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { convergeUnattended } from '../../../src/lifecycle/apply/index.ts';
-import { canonicalJson, createDigest } from '../../../src/observe/machine-config/digest.ts';
 import { valueOf } from '../../../src/observe/facts/observation.ts';
 import { fileOf } from '../../support/cluster-shape.ts';
 import { operatorWorld, type OperatorWorld } from '../../support/example-world.ts';

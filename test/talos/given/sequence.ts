@@ -2,7 +2,6 @@
 import { writeFileSync } from 'node:fs';
 import { IchorError, messageOf } from '../../../src/base/errors.ts';
 import { compareVersions } from '../../../src/catalog/version.ts';
-import { GivenConsents } from '../../../src/lifecycle/core/consent/given-consents.ts';
 import {
   checkDisks,
   findBlankNodes,
@@ -89,10 +88,9 @@ async function admit(cluster: TestCluster, request: Request): Promise<Stage> {
   if (blank.length === nodes.length) cluster.progress = cluster.noProgress();
   refuseOtherStack(cluster);
   cluster.writeFile();
-  const { words } = new GivenConsents(request.confirm, nodes);
 
   // Other consents would switch off checks that the run is meant to test.
-  const confirmFlags = [...words]
+  const confirmFlags = request.confirm
     .filter((word) => /^(?:erase|publish|install|reboot):/.test(word))
     .map((word) => `--confirm=${word}`);
   const atFlags = blank.flatMap(({ node, address }) =>
@@ -110,7 +108,7 @@ async function admit(cluster: TestCluster, request: Request): Promise<Stage> {
     const { text } = await cluster.ichor(['apply', '--dry-run', '--output', 'json', ...atFlags], [2, 4]);
     const { plan } = JSON.parse(/^\{$[^]*?^\}$/m.exec(text)?.[0] ?? '{}');
     if (plan === undefined) throw new IchorError('refused', `Ichor makes no plan for the test cluster:\n${text}`);
-    requireConsents(cluster, plan, blank, words);
+    requireConsents(cluster, plan, blank, new Set(request.confirm));
     cluster.progress.results['bring-up'] = { state: 'interrupted', text: 'some nodes are blank' };
   }
 

@@ -94,7 +94,7 @@ export const CHANGES: Readonly<Record<string, Move>> = {
     await lab.addNodes('w-1');
     await lab.ichor(APPLY);
     await lab.application.check();
-    await lab.ichor('remove w-1 --yes --confirm w-1 --edit');
+    await lab.ichor('remove w-1 --yes --confirm erase:w-1 --edit');
   },
   async 'a worker gets a new address and a new name'(lab) {
     await lab.addNodes('w-2');
@@ -105,7 +105,7 @@ export const CHANGES: Readonly<Record<string, Move>> = {
     lab.write(parse(stringify(lab.file).replace('w-2:', 'w-2-shed:')));
     await lab.ichor(`${APPLY} --confirm rename:w-2-shed`);
     await lab.application.check();
-    await lab.ichor('remove w-2-shed --yes --confirm w-2-shed --edit');
+    await lab.ichor('remove w-2-shed --yes --confirm erase:w-2-shed --edit');
   },
   async 'a move to another house, killed and cancelled'(lab) {
     const base = lab.file;
@@ -140,7 +140,11 @@ export const CHANGES: Readonly<Record<string, Move>> = {
     const run = lab.start(`reboot ${node} --yes`);
     await run.says(/step-started/);
     const other = lab.nodes.find((name) => name !== node);
-    const commands = ['etcd defrag', `shutdown ${other} --confirm ${other}`, `reset ${other} --confirm erase:${other}`];
+    const commands = [
+      'etcd defrag',
+      `shutdown ${other} --confirm stop:${other}`,
+      `reset ${other} --confirm erase:${other}`,
+    ];
     const refused = commands.map((command, index) => lab.start(`${command} --yes`, `other-${index}`).ended);
     for (const { code, text } of await Promise.all(refused)) expect(code, text).toBe(4);
     expect(await run.ended).toMatchObject({ code: 0 });

@@ -29,13 +29,13 @@ export const LOSSES: Readonly<Record<string, Move>> = {
     expect(await run.ended).toMatchObject({ code: 0 });
   },
   async 'a shutdown of one node, and an edit before it is back'(lab, node) {
-    await lab.ichor(`shutdown ${node} --yes --confirm ${node}`);
+    await lab.ichor(`shutdown ${node} --yes --confirm stop:${node}`);
     editNode(lab, node, { annotations: { 'example.org/fan': 'new' } });
     await lab.machines.start(node);
     await lab.ichor(APPLY);
   },
   async 'shutdown --all, and the cold start'(lab) {
-    await lab.ichor(`shutdown --all --yes --confirm ${lab.file['name']}`);
+    await lab.ichor('shutdown --all --yes');
     await startAndRecover(lab, lab.nodes);
   },
   async 'a dead machine is replaced'(lab, node) {
@@ -44,7 +44,7 @@ export const LOSSES: Readonly<Record<string, Move>> = {
     await lab.ichor(APPLY);
   },
   async 'a control plane is removed, and joins again'(lab, node) {
-    await lab.ichor(`remove ${node} --yes --confirm ${node} --edit`);
+    await lab.ichor(`remove ${node} --yes --confirm erase:${node} --edit`);
     await lab.application.check();
     await lab.addNodes(node);
     await killAndRepeat(lab, APPLY, /step-progress: accepted/);
@@ -103,7 +103,7 @@ export const LAST: Readonly<Record<string, Move>> = {
   },
   async 'a new Secrets key, and the old one dropped'(lab) {
     const folder = dirname(await backUp(lab));
-    const consents = '--yes --confirm interrupt:secrets-key,overwrite:secrets,cp-1';
+    const consents = '--yes --confirm interrupt:secrets-key,overwrite:secrets,reboot:cp-1';
     await lab.ichor(`rotate secrets-key ${consents}`);
     await lab.ichor(`rotate secrets-key --drop-old ${consents}`, 4);
     for (const name of readdirSync(folder)) if (name.includes('.tar')) rmSync(join(folder, name));

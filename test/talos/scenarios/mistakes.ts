@@ -163,7 +163,7 @@ export const fullEtcd: Scenario = {
     const patches = [{ cluster: { etcd: { extraArgs: { 'quota-backend-bytes': '100000' } } } }];
     lab.edit((file) => Object.assign(file.nodes['cp-1'] ?? {}, { patches }));
 
-    await lab.ichorUntil('apply --yes --confirm cp-1', /NOSPACE/, 300_000);
+    await lab.ichorUntil('apply --yes --confirm reboot:cp-1', /NOSPACE/, 300_000);
 
     await expect(write()).rejects.toThrow();
     const status = await lab.start('status').ended;
@@ -171,7 +171,7 @@ export const fullEtcd: Scenario = {
     expect(status.code).not.toBe(0);
 
     lab.write(good);
-    await lab.ichor('apply --yes --confirm cp-1');
+    await lab.ichor('apply --yes --confirm reboot:cp-1');
 
     expect(await configOf(lab, 'cp-1')).not.toContain('quota-backend-bytes');
     await write();

@@ -18,7 +18,7 @@ export const recovery: Scenario = {
     await lab.wait(15_000);
     expect((await lab.start('status').ended).code).not.toBe(0);
 
-    await lab.ichor('recover --snapshot saved.db --yes --confirm cp-1,cp-2,cp-3');
+    await lab.ichor('recover --snapshot saved.db --yes --confirm erase:cp-1,forget:cp-2,forget:cp-3');
     await Promise.all(['cp-2', 'cp-3'].map((node) => lab.machines.start(node)));
     await lab.ichor('apply --yes');
 

@@ -16,10 +16,10 @@ export const removeWorker: Scenario = {
     await lab.ichor('apply --yes');
     await guardPodOnSecondWorker(lab);
 
-    expect((await lab.ichor('remove w-2 --yes --confirm w-2', 4)).text).toContain('default/guarded never allows');
+    expect((await lab.ichor('remove w-2 --yes --confirm erase:w-2', 4)).text).toContain('default/guarded never allows');
     expect(await readyPods(lab)).toEqual(['w-2']);
 
-    await lab.ichor('remove w-2 --yes --confirm w-2 --confirm budget/default/guarded --edit');
+    await lab.ichor('remove w-2 --yes --confirm erase:w-2 --confirm suspend:budget/default/guarded --edit');
 
     expect(lab.nodes).not.toContain('w-2');
     expect(at(await lab.witness.get(BUDGET), 'spec')).toEqual({
@@ -37,7 +37,7 @@ export const removeControlPlane: Scenario = {
   title: 'a control plane leaves etcd and Kubernetes, and joins again as a blank machine',
   on: { controlPlanes: 3 },
   async run(lab) {
-    await lab.ichor('remove cp-1 --yes --confirm cp-1 --edit');
+    await lab.ichor('remove cp-1 --yes --confirm erase:cp-1 --edit');
 
     expect(await lab.witness.etcdVoters('cp-2')).toEqual(['cp-2', 'cp-3']);
     expect(await lab.witness.get('/api/v1/nodes/cp-1', 'cp-2')).toBeUndefined();

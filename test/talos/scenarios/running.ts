@@ -54,7 +54,7 @@ export const clearNoSpace: Scenario = {
       expect(member.usedBytes).toBeLessThan(8e6);
     });
     lab.edit((file) => file.patches.push({ cluster: { etcd: { extraArgs: { 'quota-backend-bytes': '16000000' } } } }));
-    await lab.ichorUntil('apply --yes --confirm cp-1', /NOSPACE/, 300_000);
+    await lab.ichorUntil('apply --yes --confirm reboot:cp-1', /NOSPACE/, 300_000);
     expect((await lab.ichor('etcd alarms', 3)).text).toContain('cp-1: etcd has the alarm NOSPACE');
     expect((await lab.ichor('etcd status', 3)).text).toMatch(/cp-1 .* leader .* \d{3}% of 16.0 MB/);
 

@@ -79,7 +79,7 @@ export const controlPlaneSettings: Scenario = lifeOf(
 export const rebootSetting: Scenario = lifeOf(
   'reboot-setting',
   "a part of containerd's configuration, which takes a reboot,",
-  { on: {}, confirm: 'w-1' },
+  { on: {}, confirm: 'reboot:w-1' },
   [
     {
       values: ['4', '5'],
@@ -98,7 +98,7 @@ export const rebootSetting: Scenario = lifeOf(
 export const manifestSetting: Scenario = lifeOf(
   'manifest-setting',
   'an inline manifest',
-  { on: {}, confirm: 'manifests' },
+  { on: {}, confirm: 'sync:manifests' },
   [
     {
       values: ['first', 'second'],

@@ -57,7 +57,7 @@ export const rewrite: Scenario = {
     await lab.ichor('plan');
     lab.edit((file) => file.patches.push({ apiVersion: 'v1alpha1', kind: 'KubeletConfig', config: { maxPods: 130 } }));
 
-    await lab.ichor('apply --yes --confirm manifests');
+    await lab.ichor('apply --yes --confirm sync:manifests');
 
     for (const node of lab.nodes) {
       const config = await configOf(lab, node);

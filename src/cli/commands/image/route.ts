@@ -184,7 +184,7 @@ const usb = buildCommand<UsbFlags, [string?], IchorContext>({
       confirm: {
         kind: 'parsed',
         parse: String,
-        brief: 'Confirm without a prompt: the device to erase, and any public Image Factory to submit to',
+        brief: 'Confirm without a prompt: the device to erase, and publish:HOST to submit to a public Image Factory',
         optional: true,
         variadic: ',',
         placeholder: 'NAME',

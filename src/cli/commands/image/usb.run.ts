@@ -56,7 +56,7 @@ export async function writeUsb(
 ): Promise<void> {
   const { cluster, node } = await selectImage(context, flags, name);
   const { confirm = [] } = flags;
-  const publish = confirm.filter((word) => word.replace(/^publish:/, '') === factoryHost(node));
+  const publish = confirm.filter((word) => word === `publish:${factoryHost(node)}`);
   const erase = confirm.filter((word) => !publish.includes(word));
   const order = { flags, name, consents: { publish, erase }, hasWorld: Boolean(context.env['ICHOR_WORLD']) };
   const devices = await readBlockDevices(system.run, downloadCommand(order));

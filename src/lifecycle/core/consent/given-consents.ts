@@ -1,6 +1,5 @@
 /** Matches the user's `--confirm` values and prompt answers against the consents that plans need. Only this file sees the values as typed. */
 import { IchorError } from '../../../base/errors.ts';
-import { optional } from '../../../base/record.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import {
@@ -15,10 +14,12 @@ import {
   systemDisksToken,
   consentToken,
   type Consent,
+  type ConsentToken,
   type PlannedConsent,
 } from './consent.ts';
-import { meaningsOf } from './short-forms.ts';
 import { NOTHING_CHANGED } from '../../../base/no-change.ts';
+
+const FIXED_CONSENTS: readonly ConsentToken[] = [SKIP_GATES, SKIP_WINDOW, SYNC_MANIFESTS, ERASE_KEPT];
 
 /** Lists the things that a consent can be about. */
 export interface Subjects {
@@ -30,22 +31,20 @@ export interface Subjects {
 }
 
 export class GivenConsents {
-  /**
-   * These are the granted consents that planners and steps check. It is updated as the user answers prompts and as
-   * short forms are resolved.
-   */
+  /** The granted consents, which planners and steps check. It grows as the user answers prompts. */
   readonly words = new Set<string>();
-  readonly #meanings = new Map<string, readonly string[]>();
-  /** These are the consents granted through their `coveredBy` value. */
+  readonly #given: Set<string>;
+  /** The consents granted through their `coveredBy` value. */
   readonly #covered = new Set<string>();
 
-  constructor(typed: Iterable<string>, nodes: readonly { readonly name: string }[]) {
-    const names = new Set(nodes.map(({ name }) => name));
-    for (const token of typed) this.#setMeanings(token, hasAction(token) ? [token] : meaningsOf(token, names));
+  constructor(typed: Iterable<string>) {
+    this.#given = new Set(typed);
+    this.#updateWords();
   }
 
   grant(consent: Consent): void {
-    this.#setMeanings(consentToken(consent), [consentToken(consent)]);
+    this.#given.add(consentToken(consent));
+    this.#updateWords();
   }
 
   /** Runs `task` as if these missing consents were given. They are missing again afterwards. */
@@ -54,7 +53,7 @@ export class GivenConsents {
     try {
       return await task();
     } finally {
-      for (const consent of consents) this.#meanings.delete(consentToken(consent));
+      for (const consent of consents) this.#given.delete(consentToken(consent));
       this.#updateWords();
     }
   }
@@ -63,46 +62,41 @@ export class GivenConsents {
   match(consents: readonly Consent[]): readonly PlannedConsent[] {
     return consents.map((consent) => {
       const token = consentToken(consent);
-      if (consent.coveredBy !== undefined && this.#meanings.has(consent.coveredBy)) {
+      if (consent.coveredBy !== undefined && this.#given.has(consent.coveredBy)) {
         this.#covered.add(token);
         this.words.add(token);
         return { ...consent, givenAs: consent.coveredBy };
       }
 
-      const typed = this.#meanings.has(token) ? token : [...this.#meanings].find(([, all]) => all.includes(token))?.[0];
-      return { ...consent, ...optional('givenAs', typed) };
+      return this.#given.has(token) ? { ...consent, givenAs: token } : consent;
     });
   }
 
-  /** Resolves each bare name to one kind of consent for the run. Returns an error if the plan makes a name ambiguous. */
-  settle(consents: readonly Consent[]): IchorError | undefined {
-    for (const [typed, meanings] of this.#meanings) {
-      const meant = consents.filter((consent) => meanings.includes(consentToken(consent)));
-      const words = [...new Set(meant.map(consentToken))];
-      const kinds = new Set(words.map(consentGroup));
+  /** Returns the refusal of values without an action, such as a bare `cp-1`. Its hint has the full forms that fit this plan. */
+  refusalOfBareValues(consents: readonly Consent[]): IchorError | undefined {
+    const bare = [...this.#given].filter((typed) => !typed.includes(':'));
+    if (bare.length === 0) return undefined;
 
-      if (kinds.size === 1)
-        this.#setMeanings(
-          typed,
-          meanings.filter((token) => kinds.has(consentGroup(token))),
-        );
+    const known = [...consents.map(consentToken), ...FIXED_CONSENTS];
+    const fitting = known.filter((token) => bare.some((typed) => mentions(token, typed)));
+    const advice =
+      fitting.length > 0
+        ? `Write each consent that you mean in full: ${confirmText(fitting)}.`
+        : 'Write it as ACTION:SUBJECT. `ichor explain consents` lists the forms.';
 
-      if (kinds.size > 1)
-        return new IchorError(
-          'refused',
-          `\`--confirm ${typed}\` would allow ${words.length} different things: ${meant.map(({ loss }) => loss).join('; ')}`,
-          { hint: `${NOTHING_CHANGED} List the consents that you want to give: ${confirmText(words)}.` },
-        );
-    }
-    return undefined;
+    return new IchorError('refused', `\`--confirm ${bare.join(',')}\` does not say which action it allows`, {
+      hint: `${NOTHING_CHANGED} ${advice}`,
+    });
   }
 
   /** Warns about values that name nothing in the cluster. Valid but unused values pass, since they may be left over from a finished run. */
   unknownWords(subjects: Subjects, consents: readonly Consent[]): readonly Finding[] {
     const needed = new Set<string>(consents.map(consentToken));
-    return [...this.#meanings]
-      .filter(([, meanings]) => !meanings.some((token) => needed.has(token) || namesSomething(token, subjects)))
-      .map(([typed]) => ({
+    return [...this.#given]
+      .filter(
+        (typed) => typed.includes(':') && !needed.has(typed) && !(hasAction(typed) && namesSomething(typed, subjects)),
+      )
+      .map((typed) => ({
         ...byRule('confirm-unknown'),
         message: `\`--confirm ${typed}\` has no effect: it matches nothing in this cluster`,
         hint: hasAction(typed)
@@ -111,23 +105,16 @@ export class GivenConsents {
       }));
   }
 
-  #setMeanings(typed: string, meanings: readonly string[]): void {
-    this.#meanings.set(typed, meanings);
-    this.#updateWords();
-  }
-
   #updateWords(): void {
     this.words.clear();
-    for (const token of [...this.#meanings.values(), ...this.#covered].flat()) this.words.add(token);
+    for (const token of [...this.#given, ...this.#covered]) this.words.add(token);
   }
 }
 
-/**
- * Returns the group in which a consent is counted. `interrupt` and `reboot` count as one kind: on the only control plane, both risk a few
- * minutes of downtime.
- */
-function consentGroup(token: string): string {
-  return token.replace(/^interrupt:/, 'reboot:');
+/** True if every part of `typed` is a part of the consent, in any order. */
+function mentions(token: ConsentToken, typed: string): boolean {
+  const parts = token.split(/[:/]/);
+  return typed.split('/').every((part) => parts.includes(part));
 }
 
 function hasAction(token: string): boolean {
@@ -135,11 +122,7 @@ function hasAction(token: string): boolean {
 }
 
 function namesSomething(token: string, { cluster, machines, addons, gates, factories }: Subjects): boolean {
-  if (
-    [SKIP_GATES, SKIP_WINDOW, SYNC_MANIFESTS, ERASE_KEPT, offlineMoveToken(cluster), emptyEtcdToken(cluster)].includes(
-      token,
-    )
-  )
+  if ([...FIXED_CONSENTS, offlineMoveToken(cluster), emptyEtcdToken(cluster)].some((known) => known === token))
     return true;
 
   const [action = '', subject = ''] = token.split(/:(.*)/s);

@@ -143,8 +143,7 @@ export function preparingSteps(steps: readonly Step[]): readonly Step[] {
 /** Explains why a saved plan is stale compared with a fresh one. The result is undefined if it is still valid. */
 export function whyPlanIsStale(earlier: Plan, now: Plan): string | undefined {
   if (earlier.cluster !== now.cluster) return `it is a plan for the cluster ${earlier.cluster}`;
-  if (earlier.specDigest !== now.specDigest)
-    return 'the file or the secrets have changed since';
+  if (earlier.specDigest !== now.specDigest) return 'the file or the secrets have changed since';
   if (earlier.limitsDigest !== now.limitsDigest) return '`limits` or `gates` have changed since';
 
   // Include held steps, whose window may have opened since. Exclude precautions, which the run takes whatever the file lists.

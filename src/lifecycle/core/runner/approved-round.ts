@@ -86,8 +86,8 @@ async function planWithOptionalConsents(session: Session, known: Reading | undef
   const { parts, operation, request, signal } = session;
   for (let reading = known; ; reading = undefined) {
     reading ??= await readOperation(parts, operation, signal);
-    const ambiguous = parts.consents.settle(reading.plan.consents ?? []);
-    if (ambiguous !== undefined) throw ambiguous;
+    const refusal = parts.consents.refusalOfBareValues(reading.plan.consents ?? []);
+    if (refusal !== undefined) throw refusal;
 
     const first = missingConsents(session, reading, 'optional');
     if (first.length === 0 || request.askConsent === undefined || request.expected !== undefined) return reading;
@@ -123,7 +123,6 @@ async function readWithOffers(
     });
   if (reading === undefined || reading.plan.steps.length === 0 || refusalOf(reading.plan) !== undefined)
     return undefined;
-  if (parts.consents.settle(reading.plan.consents ?? []) !== undefined) return undefined;
 
   const tokens = new Set(offers.map(consentToken));
   const more = missingConsents(session, reading, 'optional').filter((consent) => !tokens.has(consentToken(consent)));

@@ -255,11 +255,11 @@ export function withConsents(plan: Plan, input: PlanInput, given: GivenConsents)
   if (!all.some(({ action }) => action === 'publish')) all.push(...publishConsents(input, plan.steps));
   const distinct = [...new Map(all.map((consent) => [`${consentToken(consent)} ${consent.loss}`, consent])).values()];
   const consents = given.match(coverSystemDisks(distinct, plan.steps, input));
-  const ambiguous = given.settle(consents);
+  const refusal = given.refusalOfBareValues(consents);
   const findings = [
     ...plan.findings,
     ...(given.words.size === 0 ? [] : given.unknownWords(consentSubjects(input), consents)),
-    ...(ambiguous === undefined ? [] : [wouldBeRefused(ambiguous)]),
+    ...(refusal === undefined ? [] : [wouldBeRefused(refusal)]),
   ];
 
   return { ...plan, findings, ...(consents.length > 0 && { consents }) };

@@ -24,7 +24,7 @@ const CANARY = 'limits: { canary: w-1 }\n';
 
 test('a canary that is away holds the upgrade and the settings of the others', async () => {
   const text = `${patched('{ machine: { sysctls: { vm.swappiness: "1" } } }')}${CANARY}`.replace('v1.12.11', 'v1.13.9');
-  const run = await edited(text, { confirmed: ['cp-1'] });
+  const run = await edited(text, { confirmed: ['reboot:cp-1'] });
   run.simulation.power('w-1', 'off');
 
   const { plan } = await run.plan();
@@ -37,7 +37,7 @@ test('a canary that has the new Talos and is not Ready yet holds the others', as
   const text = `${FILE}${CANARY}`.replace('v1.12.11', 'v1.13.9');
   const stop = new AbortController();
   const first = await edited(text, {
-    confirmed: ['cp-1'],
+    confirmed: ['reboot:cp-1'],
     onEvent: (event) => event.kind === 'step-waiting' && event.what.includes('w-1 to be Ready (') && stop.abort(),
   });
   await first.apply(stop.signal);
@@ -61,7 +61,7 @@ const WAVE = 'limits: { waves: [{ nodes: [w-1] }] }\n';
 test('a node of an earlier wave that is away holds the later waves, and they follow when it is back', async () => {
   const text = `${patched('{ machine: { sysctls: { vm.swappiness: "1" } } }')}${WAVE}`.replace('v1.12.11', 'v1.13.9');
   const run = await edited(text, {
-    confirmed: ['cp-1'],
+    confirmed: ['reboot:cp-1'],
     onEvent: (event) => event.kind === 'step-waiting' && run.simulation.power('w-1', 'on'),
   });
   run.simulation.power('w-1', 'off');
@@ -79,7 +79,7 @@ test('a node of an earlier wave that is away holds the later waves, and they fol
 test('a node of an earlier wave that has the new Talos and is not Ready yet holds the later waves', async () => {
   const stop = new AbortController();
   const first = await edited(`${FILE}${WAVE}`.replace('v1.12.11', 'v1.13.9'), {
-    confirmed: ['cp-1'],
+    confirmed: ['reboot:cp-1'],
     onEvent: (event) => event.kind === 'step-waiting' && event.what.includes('w-1 to be Ready (') && stop.abort(),
   });
   await first.apply(stop.signal);
@@ -122,7 +122,7 @@ test.each([
   ['rename-node', TWO_WORKERS.replace('w-2:', 'w-9:')],
   ['apply-volumes', `${TWO_WORKERS}patches: [${VOLUME}]\n`],
 ])('a node of an earlier wave that is away holds %s', async (kind, text) => {
-  const options = { confirmed: ['w-2', 'rename/w-9'] };
+  const options = { confirmed: ['move:w-2', 'rename:w-9'] };
   const run = await edited(`${text}${WAVE}`, options, withTwoWorkers);
   const kinds = ({ steps }: Plan) => steps.flatMap((step) => (step.node === 'w-1' ? [] : step.kind));
   const before = await run.plan();
@@ -210,7 +210,7 @@ test.each(['{}', '{ canary: w-1 }'])(
     });
 
     const result = await (
-      await operatorWorld({ text: text('v: "4"', 'v1.13.9') }, { inside: first, confirmed: ['cp-1'] })
+      await operatorWorld({ text: text('v: "4"', 'v1.13.9') }, { inside: first, confirmed: ['reboot:cp-1'] })
     ).apply();
 
     expect(result, result.message).toMatchObject({ exit: 0 });

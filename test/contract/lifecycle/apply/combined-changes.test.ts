@@ -24,7 +24,7 @@ test.each([
 });
 
 test('nodes that are added with a newer Kubernetes join with the running one, and are upgraded with the others', async () => {
-  const run = await edited(NEWER + line('cp-2', 12) + line('w-2', 22), { confirmed: ['cp-1'] });
+  const run = await edited(NEWER + line('cp-2', 12) + line('w-2', 22), { confirmed: ['reboot:cp-1'] });
   for (const name of ['cp-2', 'w-2']) addSpareMachine(run, name, name);
   const versions = new Map<string, Set<string>>();
   run.simulation.onChange(() => {
@@ -51,7 +51,7 @@ test.each([
   ['Kubernetes', NEWER, 'cp-1', 'w-1'],
   ['Talos', FILE.replace('v1.12.11', 'v1.14.1'), 'w-1', 'cp-1'],
 ])('a run on one node ends after the first stage of %s, and says whom it waits for', async (_, text, node, other) => {
-  const run = await edited(text, { confirmed: ['cp-1'] });
+  const run = await edited(text, { confirmed: ['reboot:cp-1'] });
 
   const result = await run.using((opened) =>
     opened.apply({ command: 'ichor apply', nodes: new Set([node]) }, new AbortController().signal),
@@ -87,7 +87,7 @@ test('nodes are sent to the address of kube-vip only when that may have it', asy
 
   const waiting = await unnamed.apply();
   const config = await activeText(unnamed, 'w-1');
-  const result = await (await operatorWorld({ text }, { inside: unnamed, confirmed: ['cp-1'] })).apply();
+  const result = await (await operatorWorld({ text }, { inside: unnamed, confirmed: ['reboot:cp-1'] })).apply();
 
   expect(waiting).toMatchObject({ exit: 4, outcomes: [] });
   expect(JSON.stringify(waiting.plan?.differences)).toContain('once a control plane has the VIP 10.0.4.99');
@@ -96,7 +96,7 @@ test('nodes are sent to the address of kube-vip only when that may have it', asy
 });
 
 test('the control plane that is the endpoint is not removed, and its reboot says so', async () => {
-  const run = await edited(FILE + line('cp-2', 12), { confirmed: ['cp-1'] }, withTwoPlanes);
+  const run = await edited(FILE + line('cp-2', 12), { confirmed: ['erase:cp-1'] }, withTwoPlanes);
 
   const removed = await run.work({ verb: 'remove', node: 'cp-1', keepsDisk: false });
   const { findings } = await run.preview({ verb: 'reboot', node: 'cp-1' });
@@ -151,7 +151,7 @@ test('the only control plane is replaced: the plan warns of an empty cluster, an
   await before.ask('cp-1', (session) => snapshot.save(session.etcdSnapshot({})));
   before.simulation.power('cp-1', 'off');
   const text = FILE.replace('00:00:11"', '00:00:51"').replace('S11', 'S51');
-  const run = await operatorWorld({ text }, { inside: before, confirmed: ['cp-1'] });
+  const run = await operatorWorld({ text }, { inside: before, confirmed: ['erase:cp-1'] });
   addSpareMachine(run, 'cp-1', 'spare');
   await run.clock.advance(120_000);
 
@@ -247,7 +247,7 @@ test('a first run that fails after Kubernetes has come up records what the file 
 });
 
 test('a wiped system disk is not wiped again', async () => {
-  const run = await edited(FILE, { confirmed: ['w-1', 'w-1/sda'] });
+  const run = await edited(FILE, { confirmed: ['erase:w-1', 'erase:w-1/sda'] });
   const work = { verb: 'reset', node: 'w-1', what: ['system-disk'], graceful: true, off: false } as const;
   expect(await run.work(work)).toMatchObject({ exit: 0 });
 

@@ -112,7 +112,7 @@ describe.each(['v1.13.9', 'v1.14.1'])('containers with Talos %s', (talos) => {
   test('a change that needs a reboot is stored, and runs after the restart', async () => {
     const rest = 'patches: [{ machine: { files: [{ path: /var/a, op: create, permissions: 420, content: a }] } }]';
     current = file({ talos, worker: `, ${rest}` });
-    const world = await edit(current, { confirmed: ['w-1'] });
+    const world = await edit(current, { confirmed: ['reboot:w-1'] });
 
     expect(await world.apply()).toMatchObject({ exit: 0 });
 
@@ -121,7 +121,7 @@ describe.each(['v1.13.9', 'v1.14.1'])('containers with Talos %s', (talos) => {
   });
 
   test('a reset takes a control plane out of etcd before it asks for the wipe, and `apply` brings it back', async () => {
-    const world = await edit(undefined, { confirmed: ['cp-3'] });
+    const world = await edit(undefined, { confirmed: ['erase:cp-3'] });
 
     const result = await world.work({ verb: 'reset', node: 'cp-3', what: [], graceful: true, off: false });
 
@@ -145,7 +145,7 @@ describe.each(['v1.13.9', 'v1.14.1'])('containers with Talos %s', (talos) => {
   });
 
   test('a recovery asks to empty /var of the survivor, and to restart the worker', async () => {
-    const world = await edit(undefined, { confirmed: ['cp-1', 'cp-2', 'cp-3'] });
+    const world = await edit(undefined, { confirmed: ['erase:cp-1', 'forget:cp-2', 'forget:cp-3'] });
     for (const name of ['cp-2', 'cp-3'])
       home.simulation.fault(name, { kind: 'recreate', wipe: ['STATE', 'EPHEMERAL'] });
     const request = { snapshot: createMemoryDatabaseFile('saved.db') };
@@ -179,7 +179,7 @@ describe.each(['v1.13.9', 'v1.14.1'])('containers with Talos %s', (talos) => {
   });
 
   test('a removed node is wiped and stays stopped; Talos was never asked for what it cannot do', async () => {
-    const world = await edit(undefined, { confirmed: ['w-1'] });
+    const world = await edit(undefined, { confirmed: ['erase:w-1'] });
 
     expect(await world.work({ verb: 'remove', node: 'w-1', keepsDisk: false })).toMatchObject({ exit: 0 });
 

@@ -25,7 +25,7 @@ nodes:
 }
 
 function world(text: string, options: WorldOptions = {}): Promise<OperatorWorld> {
-  return operatorWorld({ text }, { ...options, confirmed: [...(options.confirmed ?? []), 'cp-1'] });
+  return operatorWorld({ text }, { ...options, confirmed: [...(options.confirmed ?? []), 'reboot:cp-1'] });
 }
 
 /** A window of every day that opens so many minutes from now. */
@@ -80,7 +80,7 @@ describe('outside of its maintenance window', () => {
     const newer = await world(file('v1.13.10', limits, more), { inside: before });
     const late = await newer.apply();
     const begun = callsInTurn(before, 'Upgrade').filter((call) => call.endsWith(' 2'));
-    const now = await world(file('v1.13.10', limits, more), { inside: before, confirmed: ['window'] });
+    const now = await world(file('v1.13.10', limits, more), { inside: before, confirmed: ['skip:window'] });
     const rest = await now.apply();
 
     expect(late).toMatchObject({ exit: 2, message: expect.stringContaining('maintenance window') });

@@ -64,9 +64,9 @@ limits: { ${limits.join(', ')} }
 nodes:
 ${NODES.map(node).join('\n')}
 `;
-  const renames = NODES.flatMap((name) => [`rename/${name}`, `rename/new-${name}`]);
+  const renames = NODES.flatMap((name) => [`rename:${name}`, `rename:new-${name}`]);
   const downgrades = NODES.flatMap((name) => [`downgrade:${name}`, `downgrade:new-${name}`]);
-  const confirmed = ['budget/default/db', ...renames, ...downgrades];
+  const confirmed = ['suspend:budget/default/db', ...renames, ...downgrades];
 
   return operatorWorld({ text, path: 'cluster.yaml' }, { ...options, confirmed });
 }

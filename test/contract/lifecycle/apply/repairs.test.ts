@@ -53,7 +53,7 @@ test.each([
 });
 
 test('a quota that etcd is over is raised one member at a time, and the alarm is cleared', async () => {
-  const run = await threePlanes(LARGER_QUOTA, { confirmed: PLANES });
+  const run = await threePlanes(LARGER_QUOTA, { confirmed: PLANES.map((name) => `reboot:${name}`) });
   run.simulation.fault('cp-1', { kind: 'etcd-size', fileBytes: 3 * GIB, usedBytes: 3 * GIB });
   const quorums = new Set<boolean>();
   run.simulation.onChange(() =>
@@ -67,7 +67,7 @@ test('a quota that etcd is over is raised one member at a time, and the alarm is
 });
 
 test('a repair that would stop a running member is refused where etcd cannot do without it', async () => {
-  const run = await threePlanes(LARGER_QUOTA, { confirmed: PLANES });
+  const run = await threePlanes(LARGER_QUOTA, { confirmed: PLANES.map((name) => `reboot:${name}`) });
   run.simulation.fault('cp-1', { kind: 'etcd-size', fileBytes: 3 * GIB, usedBytes: 3 * GIB });
   run.simulation.power('cp-3', 'off');
 

@@ -24,7 +24,7 @@ nodes:
 test('a change that needs a reboot reboots a slow machine once', async () => {
   const before = await world('', { latencies: { ...latencies, etcdPull: 6_000, kubeletPull: 9_000 } });
   expect(await before.apply()).toMatchObject({ exit: 0 });
-  const after = await world('{ machine: { env: { GODEBUG: x } } }', { inside: before, confirmed: ['w-1'] });
+  const after = await world('{ machine: { env: { GODEBUG: x } } }', { inside: before, confirmed: ['reboot:w-1'] });
 
   const result = await after.apply();
 

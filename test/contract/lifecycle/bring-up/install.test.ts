@@ -47,7 +47,7 @@ describe('a disk with data on it', () => {
   );
 
   test('is written over when its name was confirmed', async () => {
-    const world = await oneNode([EMPTY, USED], '/dev/disk/by-id/ata-OLD', { confirmed: ['cp-1/sdb'] });
+    const world = await oneNode([EMPTY, USED], '/dev/disk/by-id/ata-OLD', { confirmed: ['erase:cp-1/sdb'] });
 
     const result = await world.apply();
 

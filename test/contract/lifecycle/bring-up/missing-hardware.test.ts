@@ -31,7 +31,7 @@ test.each([
 ])('%s stops an install, an upgrade and a rebuild of a machine without it', async (_, text, device) => {
   const { signal } = new AbortController();
   const stopped = { exit: 4, outcomes: [], message: expect.stringContaining(`reports no PCI device of ${device}`) };
-  const running = await edited(text, { confirmed: ['w-1'] });
+  const running = await edited(text, { confirmed: ['erase:w-1'] });
 
   expect(await (await booted(text, BARE)).apply()).toMatchObject(stopped);
   expect(await running.apply()).toMatchObject(stopped);

@@ -127,7 +127,7 @@ test('what takes a reboot waits until the node is named, is stored, and then the
 
   const left = await unnamed.apply();
   const bootsBefore = unnamed.simulation.view('cp-1').machine.boots;
-  const named = await world({ patches }, { inside: before, confirmed: ['cp-1'] });
+  const named = await world({ patches }, { inside: before, confirmed: ['reboot:cp-1'] });
   const { plan } = await named.plan();
   const done = await named.apply();
 
@@ -176,7 +176,7 @@ test('`--prune` counts for its own run: what it left for want of a reboot is not
   );
   await plain.ask('cp-1', (session) => session.applyConfiguration({ config: live, mode: 'no-reboot' }));
   const pruning = await world({}, { inside: plain, prunes: true });
-  const confirming = await world({}, { inside: plain, confirmed: ['cp-1'] });
+  const confirming = await world({}, { inside: plain, confirmed: ['reboot:cp-1'] });
 
   const left = await pruning.apply();
   const later = await confirming.apply();
@@ -194,7 +194,7 @@ test('an upgrade brings confirmed changes that need a reboot along: they need no
   await before.apply();
   const boots = before.simulation.view('cp-1').machine.boots;
   const patches = ['{ machine: { env: { GODEBUG: x } } }'];
-  const after = await world({ talos: 'v1.13.9', kubernetes, patches }, { inside: before, confirmed: ['cp-1'] });
+  const after = await world({ talos: 'v1.13.9', kubernetes, patches }, { inside: before, confirmed: ['reboot:cp-1'] });
 
   const { plan } = await after.plan();
   const result = await after.apply();
@@ -213,7 +213,7 @@ test('an upgrade goes on without a change that only the new version knows, and t
   const before = await world({ talos: 'v1.12.11', kubernetes });
   await before.apply();
   const patches = ['{ apiVersion: v1alpha1, kind: EnvironmentConfig, variables: { GODEBUG: x } }'];
-  const after = await world({ talos: 'v1.13.9', kubernetes, patches }, { inside: before, confirmed: ['cp-1'] });
+  const after = await world({ talos: 'v1.13.9', kubernetes, patches }, { inside: before, confirmed: ['reboot:cp-1'] });
 
   const result = await after.apply();
 

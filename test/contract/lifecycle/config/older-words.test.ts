@@ -28,7 +28,7 @@ nodes:
   cp-1: { role: controlplane, platform: metal, address: 10.0.4.101, mac: "00:23:24:00:00:01", install: { disk: { serial: S1 } } }
   w-1: { role: worker, platform: metal, address: 10.0.4.111, mac: "00:23:24:00:00:11", install: { disk: { serial: S11 } } }
 patches:${patches}`;
-  return operatorWorld({ text, path: 'cluster.yaml' }, { confirmed: ['cp-1'], ...options });
+  return operatorWorld({ text, path: 'cluster.yaml' }, { confirmed: ['reboot:cp-1'], ...options });
 }
 
 test('from 1.13 to 1.14 with patches of the kubelet and the API server: upgrades alone, and later changes reach the nodes', async () => {
@@ -82,7 +82,7 @@ test('the same with patches that are written as documents of 1.14 in the same ch
   expect(await activeText(changed, 'cp-1')).toContain('- identity: {}');
   expect(left.findings.map(({ rule }) => rule)).toContain('manifest-behind');
 
-  const synced = await patchedWorld('v1.14.1', patches('4'), { inside: before, confirmed: ['manifests'] });
+  const synced = await patchedWorld('v1.14.1', patches('4'), { inside: before, confirmed: ['sync:manifests'] });
   expect(await synced.apply()).toMatchObject({ exit: 0 });
   expect((await changed.plan()).plan.findings.map(({ rule }) => rule)).not.toContain('manifest-behind');
 });
@@ -91,7 +91,7 @@ test('a node that came up with 1.11 takes a document of 1.12 and nothing else', 
   const text = (talos: string): string => FILE.replace('v1.12.11', talos);
   const before = await operatorWorld({ text: text('v1.11.6') });
   await before.apply();
-  await (await operatorWorld({ text: text('v1.12.11') }, { inside: before, confirmed: ['cp-1'] })).apply();
+  await (await operatorWorld({ text: text('v1.12.11') }, { inside: before, confirmed: ['reboot:cp-1'] })).apply();
   const mirror =
     '{ apiVersion: v1alpha1, kind: RegistryMirrorConfig, name: docker.io, endpoints: [{ url: "https://m.example" }] }';
   const changed = await operatorWorld({ text: patched(mirror) }, { inside: before });
@@ -149,7 +149,7 @@ test('a machine that waits in an older Talos does not hold the later stages of t
   addSpareMachine(await operatorWorld({ text: spare }, { inside: first }), 'w-2', 'w-2');
   const run = await operatorWorld(
     { text: spare.replace('v1.12.11', 'v1.14.1').replace(/(w-2: \{)/, `$1 patches: [${onlyOfNext}],`) },
-    { inside: first, confirmed: ['cp-1'] },
+    { inside: first, confirmed: ['reboot:cp-1'] },
   );
   await run.clock.advance(2 * 60_000);
 

@@ -4,7 +4,7 @@ import { operatorWorld } from '../../../support/example-world.ts';
 import { edited, FILE, patched, rulesOf } from '../../../support/edited-cluster.ts';
 
 test('CoreDNS that is switched off is said to stay', async () => {
-  const run = await edited(patched('{ cluster: { coreDNS: { disabled: true } } }'), { confirmed: ['manifests'] });
+  const run = await edited(patched('{ cluster: { coreDNS: { disabled: true } } }'), { confirmed: ['sync:manifests'] });
 
   expect(await rulesOf(run)).toContain('manifest-stays');
 });
@@ -17,7 +17,7 @@ test('a new inline manifest needs no confirmation; taken out of the file it is a
 
   const place = { apiVersion: 'v1', plural: 'configmaps', namespace: 'default', name: 'x' };
   expect(await first.withKubernetes(({ objects }) => objects.get(place))).toBeDefined();
-  const confirmed = await operatorWorld({ text: FILE }, { inside: first, confirmed: ['manifests'] });
+  const confirmed = await operatorWorld({ text: FILE }, { inside: first, confirmed: ['sync:manifests'] });
 
   const result = await (await operatorWorld({ text: FILE }, { inside: first })).apply();
 
@@ -34,8 +34,13 @@ test.each(['v1.12.11', 'v1.14.1'])('%s: Cilium gives the services back only when
   expect(await first.apply()).toMatchObject({ exit: 0 });
 
   const held = await (await operatorWorld({ text: file('') }, { inside: first })).apply();
-  const done = await (await operatorWorld({ text: file('') }, { inside: first, confirmed: ['manifests'] })).apply();
-  const off = await operatorWorld({ text: file('kubeProxy: false,') }, { inside: first, confirmed: ['manifests'] });
+  const done = await (
+    await operatorWorld({ text: file('') }, { inside: first, confirmed: ['sync:manifests'] })
+  ).apply();
+  const off = await operatorWorld(
+    { text: file('kubeProxy: false,') },
+    { inside: first, confirmed: ['sync:manifests'] },
+  );
   const ids = done.outcomes.map(({ step }) => step.id);
 
   expect(held.outcomes).toEqual([]);

@@ -27,7 +27,7 @@ patches: ${patches}
 async function killed(): Promise<OperatorWorld> {
   const before = await world('[]');
   await before.apply();
-  const run = await world('[{ machine: { env: { GODEBUG: x } } }]', { inside: before, confirmed: ['w-1'] });
+  const run = await world('[{ machine: { env: { GODEBUG: x } } }]', { inside: before, confirmed: ['reboot:w-1'] });
   const stop = new AbortController();
   const off = before.simulation.onChange(() => {
     const { run } = before.simulation.view('w-1');
@@ -68,7 +68,7 @@ test('the next run leaves the node out because of an error, and a reboot brings 
   await wrong.clock.advance(5 * 60_000);
   const booted = await activeText(before, 'w-1');
 
-  const after = await world('[]', { inside: before, confirmed: ['w-1'] });
+  const after = await world('[]', { inside: before, confirmed: ['reboot:w-1'] });
   const result = await after.apply();
 
   expect(refused).toMatchObject({ exit: 4, message: expect.stringContaining('the file says 10.0.4.112') });
@@ -81,7 +81,10 @@ test.each([
   ['a live change', 'env: { GODEBUG: x }, sysctls: { vm.max_map_count: "262144" }', 'vm.max_map_count'],
   ['another change for the reboot', 'env: { GODEBUG: x, no_proxy: nas }', 'no_proxy'],
 ])('the file still wants it, and %s too: the next run makes both', async (_, settings, word) => {
-  const after = await world(`[{ machine: { ${settings} } }]`, { inside: await killed(), confirmed: ['cp-1', 'w-1'] });
+  const after = await world(`[{ machine: { ${settings} } }]`, {
+    inside: await killed(),
+    confirmed: ['reboot:cp-1', 'reboot:w-1'],
+  });
 
   const result = await after.apply();
 
@@ -91,7 +94,10 @@ test.each([
 });
 
 test('the file is the same: the next run only reboots', async () => {
-  const after = await world('[{ machine: { env: { GODEBUG: x } } }]', { inside: await killed(), confirmed: ['w-1'] });
+  const after = await world('[{ machine: { env: { GODEBUG: x } } }]', {
+    inside: await killed(),
+    confirmed: ['reboot:w-1'],
+  });
 
   expect((await after.plan()).plan.steps.map(({ id }) => id)).toEqual(probed(['reboot-for-config/w-1']));
 });

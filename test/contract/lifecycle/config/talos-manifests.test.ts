@@ -37,7 +37,7 @@ test('settings of kube-proxy and manifests in the config reach their objects, an
     objects.apply(configMap('theirs'), theirs, { manager: 'kubectl-edit', force: true }),
   );
   const changed = await world('two', '3', { inside: before });
-  const asked = await world('two', '3', { inside: before, confirmed: ['manifests'] });
+  const asked = await world('two', '3', { inside: before, confirmed: ['sync:manifests'] });
 
   const { plan } = await changed.plan();
   const { plan: ofManifests } = await (await world('two', '2', { inside: before })).plan();
@@ -67,7 +67,7 @@ test('a run that is stopped after the configs leaves the objects to the next, wh
   const stop = new AbortController();
   const stopped = await world('two', '2', {
     inside: before,
-    confirmed: ['manifests'],
+    confirmed: ['sync:manifests'],
     onEvent: ({ kind, node }) => (kind === 'step-done' && node !== undefined ? stop.abort() : undefined),
   });
   const next = await world('two', '2', { inside: before });

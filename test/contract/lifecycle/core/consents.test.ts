@@ -9,16 +9,16 @@ const NEEDS_REBOOT = `${FILE.replace('w-1: { role', 'w-1: { patches: [{ machine:
 const ALSO_MOVED = NEEDS_REBOOT.replace('address: 10.0.4.21', 'address: 10.0.4.31');
 const RESET = { verb: 'reset', node: 'w-1' } as const;
 
-test.each(['w-1', 'reboot:w-1'])('%s allows the one reboot that the plan needs, and the plan says so', async (word) => {
-  const run = await edited(NEEDS_REBOOT, { confirmed: [word] });
+test('a consent allows the one reboot that the plan needs, and the plan says so', async () => {
+  const run = await edited(NEEDS_REBOOT, { confirmed: ['reboot:w-1'] });
 
   const { plan } = await run.plan();
 
-  expect(plan.consents).toMatchObject([{ action: 'reboot', subject: 'w-1', givenAs: word }]);
+  expect(plan.consents).toMatchObject([{ action: 'reboot', subject: 'w-1', givenAs: 'reboot:w-1' }]);
   expect(await run.apply()).toMatchObject({ exit: 0 });
 });
 
-test('a bare name is refused where it would allow a reboot and a move', async () => {
+test('a bare name is refused with the full forms', async () => {
   const run = await edited(ALSO_MOVED, { confirmed: ['w-1'] });
 
   expect(await run.apply()).toMatchObject({
@@ -38,13 +38,13 @@ test('the consent to a reboot moves nothing; both consents together do both', as
 });
 
 test('a word that names nothing is a warning; one that this plan has no use for is none', async () => {
-  const words = ['no-such-word', 'rebot:w-1', 'erase:w-9', 'skip:gate/cepf', 'w-1', 'skip:gate/ceph', 'window'];
+  const words = ['rebot:w-1', 'erase:w-9', 'skip:gate/cepf', 'reboot:w-1', 'skip:gate/ceph', 'skip:window'];
   const run = await edited(FILE, { confirmed: words });
 
   const { findings } = (await run.plan()).plan;
 
   expect(findings.filter(({ rule }) => rule === 'confirm-unknown').map(({ message }) => message)).toEqual(
-    words.slice(0, 4).map((word) => expect.stringContaining(`--confirm ${word}\``)),
+    words.slice(0, 3).map((word) => expect.stringContaining(`--confirm ${word}\``)),
   );
 });
 

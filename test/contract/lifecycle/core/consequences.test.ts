@@ -12,7 +12,7 @@ import { operatorShell } from '../../../support/operator-shell.ts';
 import type { DatabaseFile } from '../../../../src/backup/database-file.ts';
 
 const { signal } = new AbortController();
-const confirmed = ['destroy:lab', 'lab', 'reboot:cp'];
+const confirmed = ['destroy:lab', 'reboot:cp'];
 
 const file = (...variations: readonly string[]): string =>
   variedFile('w: null, scheduling: true, talos: v1.14.2, secrets: secrets.yaml', ...variations);
@@ -201,7 +201,7 @@ describe('on a running cluster', () => {
   });
 
   test('a shutdown goes ahead', async () => {
-    const world = await change([AGENT, NEXT, FLUX, NO_DNS], { confirmed: ['shutdown:lab', 'lab'] });
+    const world = await change([AGENT, NEXT, FLUX, NO_DNS], { confirmed: [] });
 
     expect(await run(world, operations.shutdownAll())).toMatchObject({ exit: 0 });
   });

@@ -75,7 +75,7 @@ test.each([
   ['a smaller volume names the claim on it', ['40GB', '20GB'], ['volume-shrinks', 'drain-storage', 'volumes-lost']],
   ['a change of the network drains nothing', ['1.1.1.1', '9.9.9.9'], []],
 ])('%s', async (_, [from = '', to = ''], rules) => {
-  const confirmed = to.includes('w-9') ? ['rename/w-9'] : ['reboot:cp-1'];
+  const confirmed = to.includes('w-9') ? ['rename:w-9'] : ['reboot:cp-1'];
   const changed = await operatorWorld({ text: FILE.replace(from, to) }, { inside: running, confirmed });
 
   const { plan } = await changed.plan();
@@ -133,7 +133,7 @@ test('a plan warns of a machine that has not got the address that is reserved fo
 
 test('a volume is not wiped while storage lacks copies', async () => {
   const text = FILE.replace('40GB', '20GB');
-  const changed = await operatorWorld({ text }, { inside: running, confirmed: ['w-1/u-db'] });
+  const changed = await operatorWorld({ text }, { inside: running, confirmed: ['erase:w-1/u-db'] });
 
   const result = await changed.apply();
 

@@ -21,7 +21,7 @@ async function withDead(names: string[], text: string, confirmed: string[] = [])
 test.each(['w-2', 'cp-4'])('removing %s leaves the control plane alone that still has its address', async (name) => {
   const text =
     THREE.replace('10.0.4.13', '10.0.4.17') + line(name, 13).replace(':00:13', ':00:99').replace('S13', 'S9');
-  const run = await edited(text, { confirmed: [name] }, three);
+  const run = await edited(text, { confirmed: [`erase:${name}`, `forget:${name}`] }, three);
 
   expect(await run.work(remove(name))).toMatchObject({ exit: 0, outcomes: [] });
 });
@@ -34,7 +34,7 @@ test('a node is seen to be off although another one has the address that it is t
 });
 
 test.each(['cp-3', 'w-1'])('without a majority %s is not called removed', async (name) => {
-  const run = await withDead(['cp-2', 'cp-3'], THREE, [name]);
+  const run = await withDead(['cp-2', 'cp-3'], THREE, [`erase:${name}`, `forget:${name}`]);
 
   expect(await run.work(remove(name))).toMatchObject({
     exit: 5,
@@ -44,7 +44,7 @@ test.each(['cp-3', 'w-1'])('without a majority %s is not called removed', async 
 });
 
 test('the last control plane that is left keeps its etcd data unless that is named', async () => {
-  const run = await withDead(['cp-2', 'cp-3'], THREE, ['cp-1']);
+  const run = await withDead(['cp-2', 'cp-3'], THREE, ['erase:cp-1']);
 
   expect(await run.work(reset('cp-1', true))).toMatchObject({
     exit: 4,
@@ -56,7 +56,7 @@ test('the last control plane that is left keeps its etcd data unless that is nam
     hint: expect.stringContaining('--confirm erase:cp-1/etcd'),
   });
 
-  const named = await operatorWorld({ text: THREE }, { inside: run, confirmed: ['cp-1', 'cp-1/etcd'] });
+  const named = await operatorWorld({ text: THREE }, { inside: run, confirmed: ['erase:cp-1', 'erase:cp-1/etcd'] });
   expect(await named.work(reset('cp-1'))).toMatchObject({ exit: 0 });
   expect(JSON.stringify(named.events)).toContain('no pod is evicted');
 });
@@ -80,7 +80,7 @@ test('control planes that are off are not said to be empty', async () => {
 });
 
 test('the plan says that a dead member keeps a new control plane out', async () => {
-  const before = await edited(THREE, { confirmed: ['w-1'] }, three);
+  const before = await edited(THREE, { confirmed: ['erase:w-1'] }, three);
   await before.work(reset('w-1', true));
   before.simulation.fault('cp-3', { kind: 'dead' });
   const text = THREE.replace('w-1: { role: worker', 'cp-4: { role: controlplane');
@@ -93,7 +93,7 @@ test('the plan says that a dead member keeps a new control plane out', async () 
 });
 
 test('a member that runs is not removed while the file looks for it at a wrong address', async () => {
-  const run = await edited(THREE.replace(line('cp-3', 13), line('cp-3', 14)), { confirmed: ['cp-3'] }, three);
+  const run = await edited(THREE.replace(line('cp-3', 13), line('cp-3', 14)), { confirmed: ['forget:cp-3'] }, three);
 
   expect(await run.work(remove('cp-3'))).toMatchObject({
     exit: 4,
@@ -105,7 +105,7 @@ test.each([
   ['a mistyped MAC', THREE.replace(':00:21', ':00:99')],
   ['a mistyped MAC and address', THREE.replace(':00:21', ':00:99').replace('10.0.4.21', '10.0.4.22')],
 ])('a worker that runs is neither removed nor called off with %s in the file', async (_, text) => {
-  const run = await edited(text, { confirmed: ['w-1'] }, three);
+  const run = await edited(text, { confirmed: ['forget:w-1'] }, three);
 
   expect(await run.work(remove('w-1'))).toMatchObject({
     exit: 4,
@@ -121,7 +121,7 @@ test('a node that is yet to join does not hold up the removal of the one whose a
   const successor = line('w-2', 21).replace(':00:21', ':00:99').replace('S21', 'S9');
   const run = await edited(
     THREE.replace('10.0.4.21', '10.0.4.22') + successor,
-    { confirmed: ['w-1'], hints: ['10.0.4.21'] },
+    { confirmed: ['erase:w-1'], hints: ['10.0.4.21'] },
     three,
   );
 
@@ -129,7 +129,7 @@ test('a node that is yet to join does not hold up the removal of the one whose a
 });
 
 test('data that a reset of STATE has left is neither called wiped nor missing', async () => {
-  const run = await edited(FILE, { confirmed: ['cp-1'] });
+  const run = await edited(FILE, { confirmed: ['erase:cp-1'] });
   expect(await run.work({ ...reset('cp-1'), what: ['STATE'] })).toMatchObject({ exit: 0 });
 
   expect(await run.work(reset('cp-1'))).toMatchObject({ exit: 4, message: expect.stringContaining('EPHEMERAL stays') });
@@ -139,7 +139,7 @@ test('data that a reset of STATE has left is neither called wiped nor missing', 
 });
 
 test('a node is not wiped when `--at` names another machine', async () => {
-  const run = await edited(THREE, { confirmed: ['w-1'], at: new Map([['w-1', '10.0.4.13']]) }, three);
+  const run = await edited(THREE, { confirmed: ['erase:w-1'], at: new Map([['w-1', '10.0.4.13']]) }, three);
 
   expect(await run.work(reset('w-1'))).toMatchObject({
     exit: 4,
@@ -149,7 +149,7 @@ test('a node is not wiped when `--at` names another machine', async () => {
 });
 
 test('a node whose Talos API alone is broken is neither removed nor called off', async () => {
-  const run = await edited(THREE, { confirmed: ['cp-3'] }, three);
+  const run = await edited(THREE, { confirmed: ['forget:cp-3'] }, three);
   run.simulation.faults.add({ machine: 'cp-3', fault: { kind: 'broken' } });
 
   expect(await run.work(remove('cp-3'))).toMatchObject({ exit: 4, message: expect.stringContaining('still runs') });
@@ -160,10 +160,10 @@ test('a node whose Talos API alone is broken is neither removed nor called off',
 });
 
 test('a reset does not take the new machine for the node that still runs', async () => {
-  const before = await edited(THREE, { confirmed: ['cp-3'] }, three);
+  const before = await edited(THREE, { confirmed: ['erase:cp-3'] }, three);
   await before.work(reset('cp-3', true));
   const text = FILE.replace(':00:21', ':00:13').replace('S21', 'S13') + line('cp-2', 12);
-  const run = await operatorWorld({ text }, { inside: before, confirmed: ['w-1'] });
+  const run = await operatorWorld({ text }, { inside: before, confirmed: ['erase:w-1'] });
 
   expect(await run.work(reset('w-1'))).toMatchObject({
     exit: 4,
@@ -178,10 +178,10 @@ test('a reset says that the node will wait in a Talos that is too old for the fi
 });
 
 test('without Kubernetes, a new machine is not taken for the node that still runs at its address', async () => {
-  const before = await edited(THREE, { confirmed: ['cp-3'] }, three);
+  const before = await edited(THREE, { confirmed: ['erase:cp-3'] }, three);
   await before.work(reset('cp-3', true));
   const text = FILE.replace(':00:21', ':00:13').replace('S21', 'S13') + line('cp-2', 12);
-  const run = await operatorWorld({ text }, { inside: before, confirmed: ['w-1'], isWithoutKubernetes: true });
+  const run = await operatorWorld({ text }, { inside: before, confirmed: ['erase:w-1'], isWithoutKubernetes: true });
 
   const { plan } = await run.plan();
 
@@ -198,7 +198,7 @@ test('without Kubernetes, a new machine is not taken for the node that still run
 });
 
 test('a recovery installs no new machine beside the control plane that still runs', async () => {
-  const before = await edited(THREE, { confirmed: ['w-1'] }, three);
+  const before = await edited(THREE, { confirmed: ['erase:w-1'] }, three);
   await before.work(reset('w-1', true));
   for (const name of ['cp-2', 'cp-3']) before.simulation.fault(name, { kind: 'dead' });
   await before.clock.advance(120_000);

@@ -104,7 +104,7 @@ test('a lost majority: etcd begins again with the saved database, also when the 
   await simulated.clock.advance(30_000);
   const confirmed = await operatorWorld(
     { ...options },
-    { ...options, inside: simulated, confirmed: ['cp-1', 'cp-2', 'cp-3'] },
+    { ...options, inside: simulated, confirmed: ['erase:cp-1', 'forget:cp-2', 'forget:cp-3'] },
   );
   const snapshot = createMemoryDatabaseFile('saved.db');
   const recover = (signal: AbortSignal, on = confirmed) =>

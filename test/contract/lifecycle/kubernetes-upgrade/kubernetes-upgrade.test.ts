@@ -1,9 +1,5 @@
 /** A Kubernetes upgrade over the simulated Talos and Kubernetes APIs: its order, what stops it, and that any run continues the one before. */
 import { expect, test } from 'vitest';
-import { converge } from '../../../../src/lifecycle/apply/index.ts';
-import { planCluster } from '../../../../src/lifecycle/apply/planner.ts';
-import type { Plan } from '../../../../src/lifecycle/core/plan/plan.ts';
-import type { PlanInput } from '../../../../src/lifecycle/core/step/draft.ts';
 import {
   activeText,
   operatorWorld,
@@ -187,13 +183,13 @@ test('the only control plane does not go back to an etcd that cannot read its da
   const before = await world({ kubernetes: 'v1.36.3' });
   await before.apply();
   const newer = (...confirmed: string[]) =>
-    world({ talos: 'v1.14.1', kubernetes: 'v1.37.0' }, { inside: before, confirmed: ['cp-1', ...confirmed] });
+    world({ talos: 'v1.14.1', kubernetes: 'v1.37.0' }, { inside: before, confirmed: ['reboot:cp-1', ...confirmed] });
   expect(await (await newer()).apply()).toMatchObject({ exit: 0 });
 
   const work = { verb: 'rollback', node: 'cp-1' } as const;
 
   const refused = await (await newer()).work(work);
-  const sure = await newer('etcd/cp-1');
+  const sure = await newer('downgrade:cp-1/etcd');
   const { findings } = await sure.preview(work);
   const done = await sure.work(work);
 
@@ -329,7 +325,7 @@ test('a way over several minors warns of etcd at once, shows each later stage, a
     { talos: 'v1.14.1', kubernetes: 'v1.35.4' },
     {
       inside: before,
-      confirmed: ['cp-1'],
+      confirmed: ['reboot:cp-1'],
       onPlan: ({ steps }) => stages.push(`${steps[0]?.kind}`),
       snapshots: {
         async save(chunks) {

@@ -43,7 +43,9 @@ test.each([
 
     const unconfirmed = await (await world(to, { inside: before })).apply();
     const deaf = before.simulation.views().filter((view) => !listensAtPeerUrl(view));
-    const result = await (await world(to, { inside: before, confirmed: PLANES })).apply();
+    const result = await (
+      await world(to, { inside: before, confirmed: PLANES.map((name) => `reboot:${name}`) })
+    ).apply();
 
     expect([unconfirmed.exit, deaf]).toEqual([reboots === 0 ? 0 : 2, []]);
     expect(result, result.message).toMatchObject({ exit: 0 });

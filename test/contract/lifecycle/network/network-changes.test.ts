@@ -62,7 +62,7 @@ describe.each(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'])('Talos %s', (talos)
     const wish = { talos, planes: 1, workers: talos === 'v1.13.9' ? 1 : 0 };
     const before = await world(wish);
     await before.apply();
-    const after = await world({ ...wish, nameserver: '9.9.9.9' }, { inside: before, confirmed: ['cp-1'] });
+    const after = await world({ ...wish, nameserver: '9.9.9.9' }, { inside: before, confirmed: ['interrupt:cp-1'] });
     const nodes = after.cluster.nodes.map(({ name }) => name);
 
     const { plan } = await after.plan();
@@ -87,7 +87,7 @@ test('a wrong gateway is not tried beside the old one, on a cluster that has no 
   const before = await world({ planes: 1 });
   await before.apply();
   await before.forgetApplied();
-  const after = await world({ planes: 1, gateway: '10.0.4.254' }, { inside: before, confirmed: ['cp-1'] });
+  const after = await world({ planes: 1, gateway: '10.0.4.254' }, { inside: before, confirmed: ['interrupt:cp-1'] });
 
   expect(await after.apply()).toMatchObject({ exit: 3, message: expect.stringContaining('back on its old network') });
 });
@@ -104,7 +104,10 @@ test.each([
   const before = await world({ planes: 1, patches: [patch] });
   await before.apply();
 
-  const after = await world({ planes: 1, patches: [patch], ...change }, { inside: before, confirmed: ['cp-1'] });
+  const after = await world(
+    { planes: 1, patches: [patch], ...change },
+    { inside: before, confirmed: ['interrupt:cp-1'] },
+  );
 
   expect(await after.apply()).toMatchObject({ exit: 3, message: expect.stringContaining(why) });
 });
@@ -115,7 +118,7 @@ test('a --prune that fails leaves what was found on the node as no drift', async
   await found.forgetApplied();
   const file = { planes: 1, patches: [BLOCK, SYSCTL] };
 
-  const pruned = await (await world(file, { inside: found, confirmed: ['cp-1'], prunes: true })).apply();
+  const pruned = await (await world(file, { inside: found, confirmed: ['interrupt:cp-1'], prunes: true })).apply();
   const { plan } = await (await world(file, { inside: found })).plan();
 
   expect(pruned.exit).toBe(3);

@@ -1,10 +1,7 @@
 /** Running nodes whose address in the file has changed: by itself nothing moves; a node that was named moves, and everybody knows it at its new address. */
 import { beforeAll, describe, expect, test } from 'vitest';
 import { once } from '../../../../src/base/once.ts';
-import { planCluster } from '../../../../src/lifecycle/apply/index.ts';
 import { outcomeOf } from '../../../../src/lifecycle/core/index.ts';
-import type { PlanInput } from '../../../../src/lifecycle/core/step/draft.ts';
-import { operations } from '../../../../src/lifecycle/subjects.ts';
 import type { MachineView } from '../../../../src/sim/machine/view.ts';
 import { activeText, operatorWorld, type OperatorWorld, type WorldOptions } from '../../../support/example-world.ts';
 import { saveWorld, type WorldMachines } from '../../../support/saved-world.ts';
@@ -89,7 +86,7 @@ describe('nodes of a running cluster get another address', () => {
     const at = { 'cp-2': '10.0.4.150', 'w-1': '10.0.4.151' };
     const boots = before.simulation.views().map(({ machine }) => machine.boots);
     const unnamed = await world({ at }, { inside: before });
-    const named = await world({ at }, { inside: before, confirmed: ['cp-2', 'w-1'] });
+    const named = await world({ at }, { inside: before, confirmed: ['move:cp-2', 'move:w-1'] });
 
     const refused = await unnamed.apply();
     const { plan } = await named.plan();
@@ -113,7 +110,7 @@ describe('nodes of a running cluster get another address', () => {
     const hints = ['10.0.4.111'];
     const moved = await world(
       { at, network: THERE, endpoint: '10.0.5.100' },
-      { inside: before, confirmed: names, hints },
+      { inside: before, confirmed: names.map((name) => `move:${name}`), hints },
     );
 
     const result = await moved.apply();
@@ -162,7 +159,7 @@ test('a control plane that goes from a fixed address to DHCP moves like any othe
   const { boots } = before.simulation.view('cp-2').machine;
 
   const refused = await (await world(wish, { inside: before })).apply();
-  const result = await (await world(wish, { inside: before, confirmed: ['cp-2'] })).apply();
+  const result = await (await world(wish, { inside: before, confirmed: ['move:cp-2'] })).apply();
 
   const [leased] = before.simulation.view('cp-2').node?.addresses ?? [];
   expect(refused).toMatchObject({ exit: 4, hint: expect.stringContaining('--confirm move:cp-2') });
@@ -181,7 +178,7 @@ test.each(['v1.11.6', 'v1.13.9', 'v1.14.1'])(
 
     const waiting = await unnamed.apply();
     const configs = await Promise.all(['cp-1', 'w-1'].map((name) => activeText(before, name)));
-    const result = await (await world(wish, { inside: before, confirmed: ['cp-1'] })).apply();
+    const result = await (await world(wish, { inside: before, confirmed: ['move:cp-1'] })).apply();
 
     expect(waiting).toMatchObject({ exit: 4, outcomes: [] });
     expect(waiting.plan?.findings.map(({ rule }) => rule)).not.toContain('issuer-changes');
@@ -228,7 +225,7 @@ describe('a run that moves a worker is killed', () => {
       { planes: 1, at, ...wish },
       {
         inside: saved(),
-        confirmed: ['w-1'],
+        confirmed: ['move:w-1'],
         onEvent(event) {
           if (event.kind === 'step-progress' && event.message === 'accepted') accepted += 1;
           if (accepted === calls) stop.abort();
@@ -264,7 +261,7 @@ describe('a run that moves a worker is killed', () => {
     const first = await killed(2);
     const { boots } = first.simulation.view('w-1').machine;
     const network = HERE.replace('gateway: 10.0.4.1,', 'gateway: 10.0.4.254,');
-    const back = await (await world({ planes: 1, network }, { inside: first, confirmed: ['w-1'] })).apply();
+    const back = await (await world({ planes: 1, network }, { inside: first, confirmed: ['move:w-1'] })).apply();
 
     const result = await (await world({ planes: 1, at }, { inside: first })).apply();
 
@@ -275,7 +272,10 @@ describe('a run that moves a worker is killed', () => {
 
   test('while it tries a wrong gateway too: it goes back, and moves with the right one', async () => {
     const wrong = HERE.replace('gateway: 10.0.4.1,', 'gateway: 10.0.4.254,');
-    const next = await world({ planes: 1, at }, { inside: await killed(1, { network: wrong }), confirmed: ['w-1'] });
+    const next = await world(
+      { planes: 1, at },
+      { inside: await killed(1, { network: wrong }), confirmed: ['move:w-1'] },
+    );
 
     const result = await next.apply();
 
@@ -293,8 +293,8 @@ test('a node gets another name when that is asked for: another Node with the lab
       { metadata: { labels: { rack: 'a7' } }, spec: { taints: [{ key: 'slow', effect: 'PreferNoSchedule' }] } },
     ),
   );
-  const plain = await world({ workers: 0, names: { 'cp-2': 'east' } }, { inside: before, confirmed: ['east'] });
-  const asked = await world({ workers: 0, names: { 'cp-2': 'east' } }, { inside: before, confirmed: ['rename/east'] });
+  const plain = await world({ workers: 0, names: { 'cp-2': 'east' } }, { inside: before, confirmed: ['move:east'] });
+  const asked = await world({ workers: 0, names: { 'cp-2': 'east' } }, { inside: before, confirmed: ['rename:east'] });
 
   const { plan } = await plain.plan();
   const result = await asked.apply();
@@ -315,7 +315,7 @@ test('a node that gets another name and another address at once keeps nothing of
   const before = await world({ planes: 1, nameserver: '1.1.1.1, 1.0.0.1' });
   await before.apply();
   const wish = { planes: 1, names: { 'w-1': 'east' }, at: { 'w-1': '10.0.4.150' } };
-  const after = await world(wish, { inside: before, confirmed: ['rename/east', 'east', 'cp-1'] });
+  const after = await world(wish, { inside: before, confirmed: ['rename:east', 'move:east', 'move:cp-1'] });
 
   const result = await after.apply();
 
@@ -331,7 +331,7 @@ test('a run is killed after it has rebooted a node with another name, and the fi
     { planes: 1, names: { 'w-1': 'east' } },
     {
       inside: before,
-      confirmed: ['rename/east'],
+      confirmed: ['rename:east'],
       onEvent(event) {
         if (event.kind === 'step-progress' && event.message === 'accepted') stop.abort();
       },
@@ -342,13 +342,13 @@ test('a run is killed after it has rebooted a node with another name, and the fi
   await before.clock.advance(10 * 60_000);
   const both = await before.kubernetesNodes();
   const plain = await world({ planes: 1 }, { inside: before });
-  const asked = await world({ planes: 1 }, { inside: before, confirmed: ['rename/w-1'] });
+  const asked = await world({ planes: 1 }, { inside: before, confirmed: ['rename:w-1'] });
 
   const hour = (hours: number): string => new Date(before.clock.now() + hours * 3_600_000).toISOString().slice(11, 16);
   const limits = `{ windows: [{ hours: "${hour(5)}-${hour(8)}", timezone: UTC }] }`;
 
   const { plan } = await plain.plan();
-  const early = await (await world({ planes: 1, limits }, { inside: before, confirmed: ['rename/w-1'] })).apply();
+  const early = await (await world({ planes: 1, limits }, { inside: before, confirmed: ['rename:w-1'] })).apply();
   const result = await asked.apply();
 
   expect(early).toMatchObject({ exit: 2, message: expect.stringContaining('maintenance window') });
@@ -366,7 +366,7 @@ test('two running nodes whose names were swapped in the file are not taken for e
   const before = await world({ planes: 1, workers: 2 });
   await before.apply();
   const names = { 'w-1': 'w-2', 'w-2': 'w-1' };
-  const confirmed = ['rename/w-1', 'rename/w-2'];
+  const confirmed = ['rename:w-1', 'rename:w-2'];
   const swapped = await world({ planes: 1, workers: 2, names }, { inside: before, confirmed });
   const changes = swapped.changes();
 
@@ -388,7 +388,7 @@ test('two running nodes whose names were swapped in the file are not taken for e
 
   const free = await world(
     { planes: 1, workers: 2, names: { 'w-1': 'spare' } },
-    { inside: before, confirmed: ['rename/spare'] },
+    { inside: before, confirmed: ['rename:spare'] },
   );
   const half = await world(
     { planes: 1, workers: 2, names: { 'w-1': 'spare', 'w-2': 'w-1' } },
@@ -407,7 +407,7 @@ test('a rename is killed before its reboot: a plain reboot is refused, and the o
     { planes: 1, names: { 'w-1': 'east' } },
     {
       inside: before,
-      confirmed: ['rename/east'],
+      confirmed: ['rename:east'],
       onEvent(event) {
         if (event.kind === 'step-progress' && event.message.includes('has stored its new config')) stop.abort();
       },
@@ -431,7 +431,7 @@ test('a rename is killed after its reboot and taken back: the old Node does not 
     { ...cluster, names: { 'w-2': 'east' } },
     {
       inside: before,
-      confirmed: ['rename/east'],
+      confirmed: ['rename:east'],
       onEvent(event) {
         if (event.kind === 'step-progress' && event.message === 'accepted') stop.abort();
       },

@@ -16,7 +16,7 @@ test('a worker is not rebooted without a confirmation, and never for a drill', a
 });
 
 test('a confirmed reboot that does not end gives no advice to repeat it', async () => {
-  const run = await edited(FILE, { confirmed: ['w-1'] });
+  const run = await edited(FILE, { confirmed: ['reboot:w-1'] });
   run.simulation.power('cp-1', 'off');
 
   const { exit, hint } = await run.work(REBOOT);
@@ -41,7 +41,7 @@ test.each([
   ['cp-1', true],
   ['w-1', false],
 ])('a drill of %s says whether there was a time without an API server to ask', async (node, isUnwatched) => {
-  const run = await edited(FILE, { confirmed: ['cp-1'] });
+  const run = await edited(FILE, { confirmed: ['reboot:cp-1'] });
 
   expect(await run.work({ verb: 'drill', node })).toMatchObject({ exit: 0 });
 

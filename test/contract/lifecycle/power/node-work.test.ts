@@ -114,7 +114,7 @@ describe('a reset', () => {
   beforeAll(async () => {
     home = await operatorWorld({ controlPlanes: 3, workers: 1 });
     await home.apply();
-    const confirmed = ['cp-2', 'w-1'];
+    const confirmed = ['stop:cp-2', 'stop:w-1'];
     sure = await operatorWorld({ controlPlanes: 3, workers: 1 }, { inside: home, confirmed });
   });
 
@@ -161,7 +161,10 @@ describe('a node is removed', () => {
   const remove = (node: string, keepsDisk = false) => ask(home, { verb: 'remove', node, keepsDisk });
 
   beforeAll(async () => {
-    home = await operatorWorld({ controlPlanes: 3, workers: 1 }, { confirmed: ['cp-2', 'cp-3', 'w-1'] });
+    home = await operatorWorld(
+      { controlPlanes: 3, workers: 1 },
+      { confirmed: ['erase:cp-2', 'erase:cp-3', 'erase:w-1'] },
+    );
     await home.apply();
   });
 
@@ -204,7 +207,7 @@ test('a control plane that is gone for good is taken off the lists of the others
   const home = await operatorWorld({ controlPlanes: 3 });
   await home.apply();
   home.simulation.power('cp-3', 'off');
-  const sure = await operatorWorld({ controlPlanes: 3 }, { inside: home, confirmed: ['cp-3'] });
+  const sure = await operatorWorld({ controlPlanes: 3 }, { inside: home, confirmed: ['forget:cp-3'] });
   const work = { verb: 'remove', node: 'cp-3', keepsDisk: false } as const;
 
   const refused = await ask(home, work);
@@ -224,7 +227,7 @@ test('a control plane that is gone for good is taken off the lists of the others
 test('the only control plane reboots when that was confirmed, and not before', async () => {
   const alone = await operatorWorld({ controlPlanes: 1 });
   await alone.apply();
-  const sure = await operatorWorld({ controlPlanes: 1 }, { inside: alone, confirmed: ['cp-1'] });
+  const sure = await operatorWorld({ controlPlanes: 1 }, { inside: alone, confirmed: ['reboot:cp-1'] });
 
   const refused = await ask(alone, { verb: 'reboot', node: 'cp-1' });
   const result = await ask(sure, { verb: 'reboot', node: 'cp-1' });
@@ -235,7 +238,7 @@ test('the only control plane reboots when that was confirmed, and not before', a
 });
 
 test('a control plane that was removed with its disk is told why it does not join again, and the way out works', async () => {
-  const home = await operatorWorld({ controlPlanes: 3 }, { confirmed: ['cp-3'] });
+  const home = await operatorWorld({ controlPlanes: 3 }, { confirmed: ['erase:cp-3'] });
   await home.apply();
   await ask(home, { verb: 'remove', node: 'cp-3', keepsDisk: true });
   home.simulation.power('cp-3', 'on');
@@ -252,7 +255,7 @@ test('a control plane that was removed with its disk is told why it does not joi
 });
 
 test('a removal that was killed after its drain does not open the node for pods again', async () => {
-  const home = await operatorWorld({ controlPlanes: 1, workers: 1 }, { confirmed: ['w-1'] });
+  const home = await operatorWorld({ controlPlanes: 1, workers: 1 }, { confirmed: ['erase:w-1'] });
   await home.apply();
   const patch = { metadata: { annotations: { [CORDONED_BY]: 'a killed run' } }, spec: { unschedulable: true } };
   editNode(home.simulation, 'w-1', patch, 'ichor');
@@ -269,7 +272,7 @@ test('a removal that was killed after its drain does not open the node for pods 
 test('a wipe of the only copy of etcd says so, and ends when the node has booted', async () => {
   const alone = await operatorWorld({ controlPlanes: 1 });
   await alone.apply();
-  const sure = await operatorWorld({ controlPlanes: 1 }, { inside: alone, confirmed: ['cp-1'] });
+  const sure = await operatorWorld({ controlPlanes: 1 }, { inside: alone, confirmed: ['erase:cp-1'] });
   const work = { verb: 'reset', node: 'cp-1', what: ['EPHEMERAL'], graceful: false, off: false } as const;
 
   const refused = await ask(alone, work);

@@ -94,7 +94,10 @@ describe('a rebuild with workers that were kept', () => {
 });
 
 test('a control plane that was kept with its etcd while the others were wiped: nothing is bootstrapped, confirmed or not, and it is said what to do; emptied, the cluster is born again', async () => {
-  const simulated = await rebuilt({ controlPlanes: 3, confirmed: ['cp-1', 'cp-2', 'cp-3'] }, ['cp-1', 'cp-3']);
+  const simulated = await rebuilt({ controlPlanes: 3, confirmed: ['forget:cp-1', 'forget:cp-2', 'forget:cp-3'] }, [
+    'cp-1',
+    'cp-3',
+  ]);
   const stop = new AbortController();
   simulated.clock.setTimer(3 * 60_000, () => stop.abort());
 

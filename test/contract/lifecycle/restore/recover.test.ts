@@ -15,6 +15,7 @@ import { operations } from '../../../../src/lifecycle/subjects.ts';
 
 const THREE = FILE + line('cp-2', 12) + line('cp-3', 13);
 const PLANES = ['cp-1', 'cp-2', 'cp-3'];
+const ERASED = PLANES.map((name) => `erase:${name}`);
 const three = once(() => broughtUp(THREE));
 const endsEarly = (method: string, machine = 'cp-1') =>
   ({ machine, method, fault: { kind: 'end-stream', afterMessages: 9 } }) as const;
@@ -28,7 +29,11 @@ function memorySnapshots() {
 /** cp-2 and cp-3 are gone. `earlier` is a snapshot from before. */
 async function lostMajority(confirmed: readonly string[] = []) {
   const { kept, snapshots } = memorySnapshots();
-  const run = await edited(THREE, { confirmed: [...PLANES, ...confirmed], snapshots }, three);
+  const run = await edited(
+    THREE,
+    { confirmed: [...ERASED, 'forget:cp-2', 'forget:cp-3', ...confirmed], snapshots },
+    three,
+  );
   const earlier = await run.ask('cp-1', (session) => bytesOf(session.etcdSnapshot({})));
   for (const name of ['cp-2', 'cp-3']) run.simulation.fault(name, { kind: 'dead' });
   await run.clock.advance(30_000);
@@ -81,9 +86,9 @@ test("when the survivor's snapshot ends early with OK, etcd's own file is saved 
 test('a survivor whose database cannot be read is wiped only with a confirmation, and only for another snapshot', async () => {
   const outcomes = [];
   for (const [hasFile, confirmed] of [
-    [false, ['unsaved/cp-1']],
+    [false, ['skip:backup/cp-1']],
     [true, []],
-    [true, ['unsaved/cp-1']],
+    [true, ['skip:backup/cp-1']],
   ] as const) {
     const { run, earlier, recover, calls } = await lostMajority(confirmed);
     for (const method of ['EtcdSnapshot', 'Read']) run.simulation.faults.add(endsEarly(method));
@@ -121,7 +126,7 @@ test.each([
 ])(
   'a snapshot whose %s Talos refuses ends the run at once, and the next run can take another',
   async (_, spoil, why) => {
-    const { run, earlier, recover, calls } = await lostMajority(['unsaved/cp-1']);
+    const { run, earlier, recover, calls } = await lostMajority(['skip:backup/cp-1']);
     const good = createMemoryDatabaseFile('saved.db', earlier);
     const since = run.clock.now();
 
@@ -152,7 +157,7 @@ test('a recovery that is killed during the wipe and run again at once resets the
 test('a worker that is newer than the snapshot registers again in the same run', async () => {
   const before = await edited(FILE);
   const earlier = await before.ask('cp-1', (session) => bytesOf(session.etcdSnapshot({})));
-  const run = await operatorWorld({ text: FILE + line('w-2', 22) }, { inside: before, confirmed: ['cp-1'] });
+  const run = await operatorWorld({ text: FILE + line('w-2', 22) }, { inside: before, confirmed: ['erase:cp-1'] });
   addSpareMachine(run, 'w-2', 'w-2');
   expect(await run.apply()).toMatchObject({ exit: 0 });
 
@@ -167,7 +172,7 @@ test('a worker that is newer than the snapshot registers again in the same run',
 });
 
 test('while the endpoint is a lost control plane, the reboots of the workers are the next step', async () => {
-  const run = await edited(THREE, { confirmed: PLANES }, three);
+  const run = await edited(THREE, { confirmed: [...ERASED, 'forget:cp-1', 'forget:cp-3'] }, three);
   for (const name of ['cp-1', 'cp-3']) run.simulation.fault(name, { kind: 'dead' });
   await run.clock.advance(30_000);
   const recover = operations.recover({ snapshot: createMemoryDatabaseFile('saved.db') });
@@ -182,8 +187,8 @@ test('before an upgrade a snapshot that ends early is not kept: another member s
   const text = THREE.replace('v1.12.11', 'v1.13.9');
   const one = memorySnapshots();
   const all = memorySnapshots();
-  const withOne = await edited(text, { snapshots: one.snapshots, confirmed: ['w-1'] }, three);
-  const withAll = await edited(text, { snapshots: all.snapshots, confirmed: ['w-1'] }, three);
+  const withOne = await edited(text, { snapshots: one.snapshots, confirmed: ['reboot:w-1'] }, three);
+  const withAll = await edited(text, { snapshots: all.snapshots, confirmed: ['reboot:w-1'] }, three);
   withOne.simulation.faults.add(endsEarly('EtcdSnapshot'));
   for (const name of PLANES) withAll.simulation.faults.add(endsEarly('EtcdSnapshot', name));
 

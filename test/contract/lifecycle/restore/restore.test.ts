@@ -93,7 +93,6 @@ test.each([
     'cp-1',
     '`--confirm erase:cp-2` erases it instead',
   ],
-  ['a consent in its short form chooses too', TEXT, ['cp-3'], 'cp-3', ''],
   ['among several consents it loses least', TEXT, ['erase:cp-1', 'erase:cp-3'], 'cp-3', ''],
   ['without discovery it is the endpoint', UNDISCOVERED, [], 'cp-1', 'only at the endpoint'],
 ])('the erased control plane: %s', async (...[, text, confirmed, erased, said]) => {

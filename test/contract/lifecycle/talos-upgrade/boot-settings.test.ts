@@ -1,7 +1,6 @@
 /** A new image boots with the settings that belong to it, whoever wrote them. */
 import { describe, expect, test } from 'vitest';
 import { convergeUnattended } from '../../../../src/lifecycle/apply/converge-operation.ts';
-import { converge } from '../../../../src/lifecycle/apply/index.ts';
 import type { Plan } from '../../../../src/lifecycle/core/plan/plan.ts';
 import { configValues } from '../../../../src/talos/config-values.ts';
 import { fileOf } from '../../../support/cluster-shape.ts';

@@ -10,7 +10,7 @@ const withCanary = once(() => broughtUp(WITH_CANARY));
 
 /** Stopped while the canary is in a first boot that fails. */
 async function stopped(): Promise<OperatorWorld> {
-  const run = await edited(WITH_CANARY.replace('v1.13.8', 'v1.13.9'), { confirmed: ['cp-1'] }, withCanary);
+  const run = await edited(WITH_CANARY.replace('v1.13.8', 'v1.13.9'), { confirmed: ['reboot:cp-1'] }, withCanary);
   run.simulation.fault('w-1', { kind: 'boot-fails', talos: 'v1.13.9', message: 'no such disk' });
   const stop = new AbortController();
   run.simulation.onChange(
@@ -32,7 +32,7 @@ test.each([
   ['v1.13.7', ['downgrade:cp-1', 'downgrade:w-1', 'downgrade:w-2']],
 ])('with %s in the file by then, the next run tells why the canary goes back, and goes on', async (talos, words) => {
   const text = WITH_CANARY.replace('v1.13.8', talos);
-  const run = await operatorWorld({ text }, { inside: await stopped(), confirmed: ['cp-1', ...words] });
+  const run = await operatorWorld({ text }, { inside: await stopped(), confirmed: ['reboot:cp-1', ...words] });
 
   const result = await run.apply();
 
@@ -56,7 +56,7 @@ test.each([
   const file = FILE.replace('v1.12.11', talos);
   const run = await edited(
     file,
-    { confirmed: ['w-1'] },
+    { confirmed: ['erase:w-1'] },
     once(() => broughtUp(file)),
   );
   const work = { verb: 'reset', node: 'w-1', what: ['EPHEMERAL'], graceful: false, off: false } as const;
@@ -71,7 +71,7 @@ const three = `${FILE}${line('cp-2', 12)}${line('cp-3', 13)}`;
 const withThree = once(() => broughtUp(three));
 
 test('a dead member of etcd is named although a worker of the file has its address', async () => {
-  const before = await edited(three, { confirmed: ['cp-3'] }, withThree);
+  const before = await edited(three, { confirmed: ['erase:cp-3'] }, withThree);
   await before.work({ verb: 'reset', node: 'cp-3', what: [], graceful: false, off: false });
 
   const run = await operatorWorld({ text: three.replace(line('cp-3', 13), line('w-3', 13)) }, { inside: before });
@@ -82,12 +82,12 @@ test('a dead member of etcd is named although a worker of the file has its addre
 });
 
 test('a dead member whose name a worker has is named, and taken off the list on request', async () => {
-  const before = await edited(three, { confirmed: ['cp-3'] }, withThree);
+  const before = await edited(three, { confirmed: ['erase:cp-3'] }, withThree);
   await before.work({ verb: 'reset', node: 'cp-3', what: [], graceful: false, off: false });
   const text = three.replace('cp-3: { role: controlplane', 'cp-3: { role: worker');
 
   const { plan } = await (await operatorWorld({ text }, { inside: before })).plan();
-  const result = await (await operatorWorld({ text }, { inside: before, confirmed: ['member/cp-3'] })).apply();
+  const result = await (await operatorWorld({ text }, { inside: before, confirmed: ['forget:member/cp-3'] })).apply();
 
   expect(plan.steps.map(({ kind }) => kind)).not.toContain('remove-member');
   expect(plan.findings).toContainEqual(
@@ -96,10 +96,10 @@ test('a dead member whose name a worker has is named, and taken off the list on 
   expect(result.exit, result.message).toBe(0);
 });
 
-test.each([[[]], [['cp-3']]])(
+test.each([[[]], [['forget:cp-3']]])(
   'a running member is not removed for a former worker that wants its address (confirmed: %j)',
   async (confirmed) => {
-    const before = await edited(three, { confirmed: ['w-1'] }, withThree);
+    const before = await edited(three, { confirmed: ['erase:w-1'] }, withThree);
     await before.work({ verb: 'reset', node: 'w-1', what: [], graceful: true, off: false });
     const text = three
       .replace(line('cp-3', 13), '')
@@ -116,14 +116,14 @@ test.each([[[]], [['cp-3']]])(
 );
 
 test('a dead member is taken off the list after the worker with its name has joined', async () => {
-  const before = await edited(three, { confirmed: ['cp-3'] }, withThree);
+  const before = await edited(three, { confirmed: ['erase:cp-3'] }, withThree);
   await before.work({ verb: 'reset', node: 'cp-3', what: [], graceful: false, off: false });
   const text = three.replace('cp-3: { role: controlplane', 'cp-3: { role: worker');
-  const joined = await operatorWorld({ text }, { inside: before, confirmed: ['cp-3'] });
+  const joined = await operatorWorld({ text }, { inside: before, confirmed: ['erase:cp-3'] });
   await joined.apply();
   expect(await rulesOf(joined)).toContain('etcd-member-unnamed');
 
-  const result = await (await operatorWorld({ text }, { inside: joined, confirmed: ['member/cp-3'] })).apply();
+  const result = await (await operatorWorld({ text }, { inside: joined, confirmed: ['forget:member/cp-3'] })).apply();
 
   expect(result.exit, result.message).toBe(0);
 });
@@ -138,9 +138,12 @@ describe('without a Kubernetes API, a member that runs stays one', () => {
       );
 
   async function without(text: string): Promise<OperatorWorld> {
-    const before = await edited(three, { confirmed: ['w-1'] }, withThree);
+    const before = await edited(three, { confirmed: ['erase:w-1'] }, withThree);
     await before.work({ verb: 'reset', node: 'w-1', what: [], graceful: true, off: false });
-    return operatorWorld({ text }, { inside: before, confirmed: ['cp-3', 'member/cp-3'], isWithoutKubernetes: true });
+    return operatorWorld(
+      { text },
+      { inside: before, confirmed: ['forget:cp-3', 'forget:member/cp-3'], isWithoutKubernetes: true },
+    );
   }
 
   test.each([
@@ -157,11 +160,11 @@ describe('without a Kubernetes API, a member that runs stays one', () => {
 });
 
 test('`remove` does not tell to wipe a machine that is another node by now', async () => {
-  const before = await edited(FILE, { confirmed: ['w-1'] });
+  const before = await edited(FILE, { confirmed: ['erase:w-1'] });
   await before.work({ verb: 'reset', node: 'w-1', what: [], graceful: false, off: false });
   const text = FILE.replace('w-1: {', 'w-2: {').replace('10.0.4.21', '10.0.4.22');
   const gone = line('w-1', 21).replace(':00:21', ':00:99').replace('S21', 'S99');
-  const run = await operatorWorld({ text: text + gone }, { inside: before, confirmed: ['w-1'] });
+  const run = await operatorWorld({ text: text + gone }, { inside: before, confirmed: ['forget:w-1'] });
 
   const result = await run.work({ verb: 'remove', node: 'w-1', keepsDisk: false });
 
@@ -182,7 +185,7 @@ test('`--node` does not go on while the first boot of the canary fails', async (
 
 test('a dead worker counts for the limit, and holds an upgrade of Kubernetes, also when it has left the file', async () => {
   const text = WITH_CANARY.replace(line('w-1', 21), '').replace('limits: { canary: w-1 }', '');
-  const run = await edited(text.replace('v1.13.8', 'v1.13.9'), { confirmed: ['cp-1'] }, withCanary);
+  const run = await edited(text.replace('v1.13.8', 'v1.13.9'), { confirmed: ['reboot:cp-1'] }, withCanary);
   run.simulation.fault('w-1', { kind: 'dead' });
   await run.clock.advance(120_000);
   const newer = await operatorWorld({ text: text.replace('v1.33.6', 'v1.33.7') }, { inside: run });

@@ -61,7 +61,7 @@ function node(name: string, role: string, number: number): string {
 
 function world(wish: Wish, options: WorldOptions = {}): Promise<OperatorWorld> {
   // The only voter of etcd goes because it is named.
-  return operatorWorld({ text: spec(wish), path: 'cluster.yaml' }, { confirmed: ['cp-1'], ...options });
+  return operatorWorld({ text: spec(wish), path: 'cluster.yaml' }, { confirmed: ['reboot:cp-1'], ...options });
 }
 
 const MINORS = [

@@ -11,7 +11,7 @@ const single = (talos: string, more = '') => once(() => broughtUp(at(talos, SING
 const on12 = single('v1.12.11');
 const on13 = single('v1.13.8');
 const on14 = single('v1.14.1');
-const confirmed = { confirmed: ['cp-1'] };
+const confirmed = { confirmed: ['reboot:cp-1'] };
 const newer = () => edited(at('v1.13.9', SINGLE), confirmed, on13);
 const machineOf = (run: OperatorWorld, node = 'cp-1') => run.simulation.view(node).machine;
 const calls = (run: OperatorWorld, method: string, node = 'cp-1') =>

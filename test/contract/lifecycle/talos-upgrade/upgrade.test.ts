@@ -236,7 +236,7 @@ describe('a node that does not come back as it should', () => {
   test('the first boot of the new version fails: the node goes back, the run ends there and says why', async () => {
     const on = await world({ planes: 1 }, { latencies: { bootPause: 20_000 } });
     await on.apply();
-    const newer = await world({ talos: 'v1.13.9', planes: 1 }, { inside: on, confirmed: ['cp-1'] });
+    const newer = await world({ talos: 'v1.13.9', planes: 1 }, { inside: on, confirmed: ['reboot:cp-1'] });
     const message = 'open /var/etc/app.conf: read-only file system';
     on.simulation.fault('cp-1', { kind: 'boot-fails', talos: 'v1.13.9', message });
 
@@ -291,7 +291,10 @@ describe.each([
   test('the config stays in the words of before, and only what somebody changed in the file counts as a difference', async () => {
     const before = await world({ talos: from, kubernetes: 'v1.34.1', planes: 1 });
     await before.apply();
-    const after = await world({ talos: to, kubernetes: 'v1.34.1', planes: 1 }, { inside: before, confirmed: ['cp-1'] });
+    const after = await world(
+      { talos: to, kubernetes: 'v1.34.1', planes: 1 },
+      { inside: before, confirmed: ['reboot:cp-1'] },
+    );
 
     const result = await after.apply();
     const image = '{}\npatches: [{ machine: { sysctls: { vm.swappiness: "61" } } }]';

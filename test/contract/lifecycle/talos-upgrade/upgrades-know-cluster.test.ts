@@ -12,7 +12,9 @@ test.each([
   ['Talos', FILE.replace('v1.12.11', 'v1.12.9')],
   ['Kubernetes', FILE.replace('v1.33.6', 'v1.33.4')],
 ])('a file that is behind in %s is a downgrade, which only its own word allows', async (product, text) => {
-  const refused = await edited(text, { confirmed: ['cp-1', 'w-1', 'etcd/cp-1', 'config/w-1'] });
+  const refused = await edited(text, {
+    confirmed: ['reboot:cp-1', 'reboot:w-1', 'downgrade:cp-1/etcd', 'downgrade:w-1/config'],
+  });
   const before = refused.changes();
 
   const { plan } = await refused.plan();

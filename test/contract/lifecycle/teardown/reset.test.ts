@@ -28,8 +28,8 @@ function diskWith(run: OperatorWorld, node: string, label: string): string | und
 test('a reset of the system disk lists the disk of EPHEMERAL too, and wipes it only when that is confirmed', async () => {
   const look = await edited(TEXT, {}, saved);
   const [system, big, third] = ['STATE', 'u-data', 'u-other'].map((label) => diskWith(look, 'w-1', label));
-  const half = await edited(TEXT, { confirmed: [`w-1/${system}`] }, saved);
-  const whole = await edited(TEXT, { confirmed: [`w-1/${system}`, `w-1/${big}`] }, saved);
+  const half = await edited(TEXT, { confirmed: [`erase:w-1/${system}`] }, saved);
+  const whole = await edited(TEXT, { confirmed: [`erase:w-1/${system}`, `erase:w-1/${big}`] }, saved);
 
   const refused = await half.work(reset('w-1', ['system-disk']));
   const result = await whole.work(reset('w-1', ['system-disk']));
@@ -49,7 +49,7 @@ test('a reset of the system disk lists the disk of EPHEMERAL too, and wipes it o
 test("the disk that has the only control plane's EPHEMERAL is the only copy of etcd, and another disk is not", async () => {
   const look = await edited(TEXT, {}, saved);
   const [big, third] = ['u-data', 'u-other'].map((label) => diskWith(look, 'cp-1', label));
-  const run = await edited(TEXT, { confirmed: ['cp-1', `cp-1/${big}`] }, saved);
+  const run = await edited(TEXT, { confirmed: ['erase:cp-1', `erase:cp-1/${big}`] }, saved);
   const lossesOf = async (disk?: string) =>
     (await run.preview(reset('cp-1', [`${disk}`]))).steps.at(-1)?.args['destroys'];
 
@@ -67,7 +67,7 @@ test.each([
   ['EPHEMERAL stays', 'EPHEMERAL', true, 'has rebooted instead of switching off'],
   ['EPHEMERAL stays in maintenance', 'EPHEMERAL', false, 'still has EPHEMERAL as before'],
 ])('a wipe that fails after the API has stopped is no success: %s', async (_, label, off, message) => {
-  const run = await edited(TEXT, { confirmed: ['w-1'], latencies: { firmware: 150_000 } }, saved);
+  const run = await edited(TEXT, { confirmed: ['erase:w-1'], latencies: { firmware: 150_000 } }, saved);
   const disk = diskWith(run, 'w-1', label) ?? '';
   const { boots } = run.simulation.view('w-1').machine;
 

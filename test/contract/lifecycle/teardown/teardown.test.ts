@@ -213,7 +213,10 @@ interface Refusal {
 const failing = (message: string) => (): Promise<never> => Promise.reject(new Error(message));
 
 const REFUSALS: Readonly<Record<string, Refusal>> = {
-  'without the consent about the cluster': { options: { confirmed: NODES }, says: /--confirm destroy:home`/ },
+  'without the consent about the cluster': {
+    options: { confirmed: CONSENTS.slice(1) },
+    says: /--confirm destroy:home`/,
+  },
   'without the consent about one machine': {
     options: { confirmed: CONSENTS.slice(0, -1) },
     says: /--confirm erase:w-1`/,

@@ -167,7 +167,7 @@ describe('volumes of a running node', () => {
     const smaller = volume('data', size(20)) + volume('other', size(5));
 
     const refused = await (await changed(before, smaller)).apply();
-    const byNode = await (await changed(before, smaller, { confirmed: ['cp-1'] })).apply();
+    const byNode = await (await changed(before, smaller, { confirmed: ['erase:cp-1'] })).apply();
 
     expect(refused).toMatchObject({
       exit: 4,
@@ -178,7 +178,7 @@ describe('volumes of a running node', () => {
     expect(volumesOn(before)).toContain('u-data ready 40.0');
 
     const booted = boots(before);
-    const world = await changed(before, smaller, { confirmed: ['cp-1/u-data'] });
+    const world = await changed(before, smaller, { confirmed: ['erase:cp-1/u-data'] });
     const result = await world.apply();
 
     expect(result, result.message).toMatchObject({ exit: 0 });
@@ -194,7 +194,7 @@ describe('volumes of a running node', () => {
     const wanted = volume('a', size(5), LUKS) + volume('b', size(4));
 
     const { plan } = await (await changed(before, wanted)).plan();
-    const half = await (await changed(before, wanted, { confirmed: ['cp-1/u-a'] })).apply();
+    const half = await (await changed(before, wanted, { confirmed: ['erase:cp-1/u-a'] })).apply();
 
     expect(plan.steps.map(({ id, waitsFor }) => [id, waitsFor])).toEqual([
       ['remake-volume/cp-1/u-a', []],
@@ -243,7 +243,7 @@ describe('EPHEMERAL made again', () => {
     async () => {
       const before = await simulated('', { controlPlanes: 3 });
       await before.apply();
-      const names = ['cp-1/EPHEMERAL', 'cp-2/EPHEMERAL', 'cp-3/EPHEMERAL'];
+      const names = ['erase:cp-1/EPHEMERAL', 'erase:cp-2/EPHEMERAL', 'erase:cp-3/EPHEMERAL'];
       const world = await changed(before, ephemeral('maxSize: 20GiB'), { confirmed: names });
       let fewest = 3;
       world.simulation.onChange(() => {
@@ -292,7 +292,9 @@ describe('EPHEMERAL made again', () => {
   test('the only control plane is never reset for it', async () => {
     const before = await simulated('');
     await before.apply();
-    const world = await changed(before, ephemeral('maxSize: 20GiB'), { confirmed: ['cp-1/EPHEMERAL', 'cp-1'] });
+    const world = await changed(before, ephemeral('maxSize: 20GiB'), {
+      confirmed: ['erase:cp-1/EPHEMERAL', 'erase:cp-1'],
+    });
 
     const result = await world.apply();
 
@@ -316,7 +318,7 @@ describe('a volume that is wiped', () => {
       const old = findPartition(before.simulation.view('cp-1').machine, 'u-data')?.partition.uuid;
       const booted = boots(before);
       const file = volume('data', size(10)) + volume('other', size(6));
-      const world = await changed(before, file, { talos, confirmed: ['cp-1/u-data'] });
+      const world = await changed(before, file, { talos, confirmed: ['erase:cp-1/u-data'] });
 
       const first = await wipe(world, 'cp-1', 'data');
       const second = await wipe(world, 'cp-1', 'data');
@@ -330,7 +332,7 @@ describe('a volume that is wiped', () => {
   );
 
   test('EPHEMERAL of a control plane is wiped by a graceful reset: it leaves etcd and is a voter again', async () => {
-    const before = await simulated('', { controlPlanes: 3, confirmed: ['cp-2/EPHEMERAL'] });
+    const before = await simulated('', { controlPlanes: 3, confirmed: ['erase:cp-2/EPHEMERAL'] });
     await before.apply();
     const old = findPartition(before.simulation.view('cp-2').machine, 'EPHEMERAL')?.partition.uuid;
 
@@ -354,7 +356,7 @@ describe('volumes and a run that is killed', () => {
     const before = await simulated(volume('data', size(40)));
     await before.apply();
     const smaller = volume('data', size(20));
-    const world = await changed(before, smaller, { confirmed: ['cp-1/u-data'] });
+    const world = await changed(before, smaller, { confirmed: ['erase:cp-1/u-data'] });
     before.simulation.faults.add({ machine: 'cp-1', method, nth, fault: { kind: 'reply-held' } });
     const stop = new AbortController();
     before.simulation.faults.onHit(() => stop.abort());
@@ -373,7 +375,7 @@ describe('volumes and a run that is killed', () => {
     await before.apply();
     before.simulation.faults.add({ machine: 'cp-1', method: 'BlockDeviceWipe', nth: 1, fault: { kind } });
 
-    const world = await changed(before, volume('data', size(20)), { confirmed: ['cp-1/u-data'] });
+    const world = await changed(before, volume('data', size(20)), { confirmed: ['erase:cp-1/u-data'] });
     const result = await world.apply();
 
     expect(result, result.message).toMatchObject({ exit: 0 });
@@ -394,7 +396,7 @@ describe('disks that were used before', () => {
   ] as const)('an install over %s takes the name of the disk, that of the node is not enough', async (kind, what) => {
     const options: WorldOptions = { machine: (made) => ({ ...made, disks: holding('sda', kind) }) };
     const refused = await simulated('', options);
-    const byNode = await simulated('', { ...options, confirmed: ['cp-1'] });
+    const byNode = await simulated('', { ...options, confirmed: ['erase:cp-1'] });
 
     for (const world of [refused, byNode])
       expect(await world.apply()).toMatchObject({
@@ -405,7 +407,7 @@ describe('disks that were used before', () => {
 
     expect(refused.simulation.faults.calls.get('cp-1 ApplyConfiguration')).toBeUndefined();
 
-    const { plan } = await (await simulated('', { ...options, confirmed: ['cp-1/sda'], inside: refused })).plan();
+    const { plan } = await (await simulated('', { ...options, confirmed: ['erase:cp-1/sda'], inside: refused })).plan();
     expect(plan.steps.find(({ kind: of }) => of === 'apply-config')?.impact).toBe('destroys');
   });
 
