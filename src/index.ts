@@ -1,12 +1,18 @@
-/** The public API of the `ichor` package, covered by semantic versioning. The methods of an `Operation` are deprecated for callers. */
+/** The public API of the `ichor` package, covered by semantic versioning. */
 export { IchorError, ERROR_CODES, type IchorErrorCode, type SourcePosition } from './base/errors.ts';
-export { loadConfigured as loadCluster } from './render/configured.ts';
-export { hasErrors, type LoadResult } from './spec/load.ts';
-export type { Finding } from './spec/finding.ts';
-export type { Cluster, NodeSpec } from './spec/model.ts';
-export { renderCluster, type RenderClusterOptions } from './app/project/render-cluster.ts';
-export { renderNode, type RenderedNode } from './render/render.ts';
-export type { RenderInput } from './render/layers.ts';
+export {
+  hasErrors,
+  loadCluster,
+  planImage,
+  renderCluster,
+  renderNode,
+  type Finding,
+  type LoadResult,
+  type RenderClusterOptions,
+  type RenderedNode,
+  type RenderInput,
+} from './app/library/files.ts';
+export type { Cluster, NodeSpec } from './spec/public-cluster.ts';
 export { generateConfig, type GeneratedConfig } from './talos/generate/generate.ts';
 export type { GenerateInput, GenerateOptions } from './talos/generate/input.ts';
 export { patchConfig, type PatchedText, type PatchOptions, type PatchWarning } from './talos/patch/patch.ts';
@@ -16,17 +22,13 @@ export type { SecretsBundle } from './talos/secrets-bundle.ts';
 export { generateBundle, parseBundle, renderBundle } from './secrets/bundle.ts';
 export { loadBundle, type LoadBundleOptions, type LoadedBundle } from './secrets/bundle-file.ts';
 export { schematicId, parseSchematic, VANILLA_SCHEMATIC_ID } from './talos/schematic/schematic.ts';
-export { planImage } from './images/plan-image.ts';
 export {
   openCluster,
+  operations,
   type OpenCluster,
   type OpenOptions,
+  type Operation,
   type PlanOptions,
   type RunOptions,
-} from './app/runs/open-cluster.ts';
-export { operations } from './lifecycle/subjects.ts';
-export type { Operation, RunResult } from './lifecycle/core/index.ts';
-export type { Consent, PlannedConsent } from './lifecycle/core/index.ts';
-export type { RunEvent } from './lifecycle/core/index.ts';
-export type { Observation } from './observe/facts/observation.ts';
-export type { Plan } from './lifecycle/core/index.ts';
+} from './app/library/cluster.ts';
+export type { Consent, Observation, Plan, PlannedConsent, RunEvent, RunResult } from './app/library/results.ts';

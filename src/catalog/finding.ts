@@ -4,7 +4,7 @@ import type { RuleId } from '../reference/rules/rules.ts';
 export interface CatalogFinding {
   readonly severity: 'error' | 'warning' | 'notice';
   /** A stable rule id in kebab-case, such as `extension-renamed`. */
-  readonly rule: FindingRule;
+  readonly rule: RuleId;
   readonly message: string;
   readonly hint?: string;
   /** A page or file where the fact can be read. */
@@ -12,9 +12,3 @@ export interface CatalogFinding {
   /** The failure is certain if the machine turns out to be no VM. */
   readonly certain?: 'on-bare-metal';
 }
-
-/** One of Ichor's rule ids. Callers of the library may also use their own. */
-export type FindingRule = RuleId | ('isClosed' extends keyof RuleIdChecks ? never : string & {});
-
-/** Empty in the package. `tools/closed-rule-ids.d.ts` extends it for Ichor's own type check. */
-export interface RuleIdChecks {}

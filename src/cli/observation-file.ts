@@ -4,13 +4,12 @@ import { IchorError, messageOf } from '../base/errors.ts';
 import type { WorkerTaints } from '../observe/facts/node-keys.ts';
 import type { Observation } from '../observe/facts/observation.ts';
 import type { SeenAddons } from '../observe/observer/offline-addons.ts';
-import { factsUnread } from '../observe/observer/node-facts.ts';
 import type { SeenConfigs } from '../observe/observer/offline.ts';
 import { refuseNewerFormat } from '../base/format-version.ts';
 import { isRecord } from '../base/record.ts';
 import { readTextFile } from '../base/text-file.ts';
 import { writeJsonFile } from './output.ts';
-import { fromPublished, toPublished } from '../observe/inventory/published.ts';
+import { upgradeObservation } from '../observe/observer/stored-observation.ts';
 import type { IchorContext } from './context.ts';
 
 export interface ObservationFile extends SeenConfigs {
@@ -24,7 +23,7 @@ export interface ObservationFile extends SeenConfigs {
 }
 
 export function writeObservationFile(context: IchorContext, file: string, content: ObservationFile): Promise<void> {
-  return writeJsonFile(context, file, { ...content, observation: toPublished(content.observation) });
+  return writeJsonFile(context, file, content);
 }
 
 /** The size limit for an observation file. Each node adds 10 to 13 KB. */
@@ -46,15 +45,9 @@ export function readObservationFile(cwd: string, file: string, cluster: string):
 
   refuseNewerFormat(value, file, 1);
   if (!isObservationFile(value)) return refuse('expected {"v": 1, "cluster": …, "observation": …, "configs": {…}}');
-  if (value.cluster === cluster) return { ...value, observation: withAllFacts(fromPublished(value.observation)) };
+  if (value.cluster === cluster) return { ...value, observation: upgradeObservation(value.observation) };
 
   throw new IchorError('invalid-input', `${file} is an observation of the cluster ${value.cluster}, not of ${cluster}`);
-}
-
-/** Marks missing facts as unread. An older Ichor did not record all of them. */
-function withAllFacts(observation: Observation): Observation {
-  const unread = factsUnread('it is not in the observation');
-  return { ...observation, nodes: observation.nodes.map((node) => ({ ...node, facts: { ...unread, ...node.facts } })) };
 }
 
 function isNode(node: unknown): boolean {

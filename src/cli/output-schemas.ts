@@ -37,6 +37,14 @@ const step = z.looseObject({
   waitingFor: text,
   estimateMs: count,
 });
+const consent = z.looseObject({
+  action: text,
+  subject: text,
+  loss: text,
+  need: z.enum(['required', 'optional', 'override']),
+  node: text.optional(),
+  givenAs: text.optional(),
+});
 const plan = z.looseObject({
   v: z.literal(1),
   cluster: text,
@@ -45,6 +53,7 @@ const plan = z.looseObject({
   steps: z.array(step),
   differences: z.array(z.looseObject({})),
   findings,
+  consents: z.array(consent).optional(),
   estimateMs: count,
 });
 const observation = z.looseObject({ v: z.literal(1), at: count, nodes });
@@ -332,6 +341,7 @@ export const SHAPES = {
   Place: place,
   Finding: finding,
   Step: step,
+  Consent: consent,
   Plan: plan,
   Observation: observation,
   Condition: condition,

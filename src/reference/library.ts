@@ -59,3 +59,33 @@ export const OPERATIONS: Readonly<Record<string, readonly [parameters: string, c
   clearAlarms: ['', 'etcd alarms --clear'],
   rotate: ['{ secret, dropsOld? }', 'rotate'],
 };
+
+/** The promised fields of the types that Ichor's own code shares with its callers. A test compares their names with `api/`. */
+export const FIELDS: Readonly<Record<string, string>> = {
+  SourcePosition: 'file: string; line: number; column: number',
+  GenerateInput:
+    'clusterName: string; endpoint: string; talos: string; bundle: SecretsBundle; kubernetes?: string; options?: GenerateOptions',
+  GenerateOptions:
+    'installDisk?: string; installImage?: string; dnsDomain?: string; certSANs?: string[]; podSubnets?: string[]; serviceSubnets?: string[]',
+  GeneratedConfig: 'controlplane: string; worker: string; warnings: PatchWarning[]',
+  PatchedText: 'text: string; warnings: PatchWarning[]; notices: ConfigFinding[]',
+  PatchWarning: 'path: string; message: string',
+  ValidateOptions: "talos: string; mode: 'metal' | 'cloud' | 'container'; strict?: boolean",
+  Validation: 'load: ConfigFinding[]; errors: ConfigFinding[]; warnings: ConfigFinding[]; notices: ConfigFinding[]',
+  ConfigFinding: "severity: 'error' | 'warning' | 'notice'; message: string; hint?: string; path: (string | number)[]",
+  GenerateBundleOptions: 'talos: string; now: Date; random: { bytes(length: number): Uint8Array }',
+  LoadBundleOptions: 'path: string; identities: () => Promise<{ keys: string[], looked: string[] }>',
+  LoadedBundle: 'bundle: SecretsBundle; path: string; isEncrypted: boolean; warnings: string[]',
+  SchematicIdentity: 'id: string; canonical: string',
+};
+
+export const SIM_FIELDS: Readonly<Record<string, string>> = {
+  RunSimulatorOptions:
+    'machines: MachineDefinition[]; speed: number; worldFile?: string; seed?: string; latencies?: Partial<Latencies>',
+  RunningSimulator: 'simulation: Simulation; close(): Promise<void>',
+  SimulationOptions: 'machines: MachineDefinition[]; clock: VirtualClock; seed: string; latencies?: Partial<Latencies>',
+  VirtualClockOptions: 'startMs?: number',
+  VirtualClock: 'advance(ms: number): Promise<void>',
+  SocketsOptions: 'simulation: Simulation; speed: number; worldFile?: string',
+  SocketDoor: 'settled(): Promise<void>; close(): Promise<void>',
+};

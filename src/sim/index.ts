@@ -4,7 +4,7 @@ export { DEFAULT_LATENCIES, type Latencies } from './latencies.ts';
 export { createSimulation, type MachineSummary, type Simulation, type SimulationOptions } from './simulation.ts';
 export { createSimFactories, type SimFactories } from './factory/factories.ts';
 export { createVirtualClock, type VirtualClock, type VirtualClockOptions } from './virtual-clock.ts';
-export { machinesFor, type MachinesOptions } from './from-cluster.ts';
+export { machinesFor, type MachinesOptions } from './public-machines.ts';
 export { runSimulator, type RunningSimulator, type RunSimulatorOptions } from './run.ts';
 export { openSockets, type SocketDoor, type SocketsOptions } from './transports/sockets.ts';
 export {

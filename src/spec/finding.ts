@@ -1,11 +1,11 @@
 /** A problem or notice about a user's file, with its position. `check` lists all findings at once. */
 import type { SourcePosition } from '../base/errors.ts';
-import type { FindingRule } from '../catalog/finding.ts';
+import type { RuleId } from '../reference/rules/rules.ts';
 
 export interface Finding {
   readonly severity: 'error' | 'warning' | 'notice';
   /** The rule's stable, kebab-case id, such as `address-outside-subnet`. */
-  readonly rule: FindingRule;
+  readonly rule: RuleId;
   /** Describes the problem, its subject and its cause. */
   readonly message: string;
   /** The suggested fix or next step. */

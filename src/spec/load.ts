@@ -95,7 +95,7 @@ export async function loadCluster(options: LoadOptions): Promise<LoadResult> {
   };
 }
 
-export function hasErrors(findings: readonly Finding[]): boolean {
+export function hasErrors(findings: readonly Pick<Finding, 'severity'>[]): boolean {
   return findings.some(({ severity }) => severity === 'error');
 }
 

@@ -1,4 +1,4 @@
-// `npm run gen:api`: records the package's public types in api/, and compiles the programs of earlier releases against them.
+// `npm run gen:api`: records the package's public types in api/.
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { CompilerState, Extractor, ExtractorConfig } from '@microsoft/api-extractor';
@@ -9,8 +9,7 @@ const ENTRIES = { ichor: join(WORK, 'lib/index.d.ts'), 'ichor-sim': join(WORK, '
 const SILENT = { default: { logLevel: 'none' } };
 
 rmSync(WORK, { recursive: true, force: true });
-for (const project of ['tools/api', 'test/fixtures/callers'])
-  run(process.execPath, ['node_modules/typescript/bin/tsc', '-p', project]);
+run(process.execPath, ['node_modules/typescript/bin/tsc', '-p', 'tools/api']);
 
 const configs = Object.entries(ENTRIES).map(([name, entry]) => configFor(name, entry));
 const compilerState = CompilerState.create(configs[0], { additionalEntryPoints: Object.values(ENTRIES) });
@@ -41,7 +40,7 @@ function configFor(name, entry) {
         reportFileName: name,
         reportFolder: WORK,
         reportTempFolder: WORK,
-        // Most public types have no export of their own: callers reach them through Plan, Observation and Cluster.
+        // Some public types have no export of their own: callers reach them through other types.
         includeForgottenExports: true,
       },
       messages: { extractorMessageReporting: SILENT, tsdocMessageReporting: SILENT },

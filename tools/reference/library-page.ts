@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { operations } from '../../src/lifecycle/subjects.ts';
-import { EXPORTS, OPERATIONS } from '../../src/reference/library.ts';
+import { EXPORTS, FIELDS, OPERATIONS, SIM_FIELDS } from '../../src/reference/library.ts';
 import { code, fenced, link, page, table } from './markdown.ts';
 
 export interface Export {
@@ -29,16 +29,17 @@ export function exportsOf(entry: string): readonly Export[] {
 }
 
 export function libraryPage(): string {
-  const opened = readFileSync('src/app/runs/open-cluster.ts', 'utf8').match(
-    /^(?:\/\*\*.*\*\/\n)?export interface [^]*?^\}/gm,
-  );
   return page(
     'The library',
     "`import 'ichor'` runs the same operations as the command line, with the same checks. [The guide](../guide/library.md) has an example, and the package has the full TypeScript types.",
     '## ichor',
     exportTables('src/index.ts'),
+    'Values have more fields than this page names. Any release may change those.',
+    '## Cluster files, configs and images',
+    declarationsIn('src/spec/public-cluster.ts', 'src/app/library/files.ts'),
+    fieldTable(FIELDS),
     '## An open cluster',
-    fenced('ts', [(opened ?? []).join('\n\n').replaceAll(/^export /gm, '')]),
+    declarationsIn('src/app/library/cluster.ts', 'src/app/library/results.ts'),
     '## Operations',
     'Pass one to `cluster.plan` or `cluster.run`.',
     table(
@@ -56,6 +57,24 @@ export function libraryPage(): string {
     '## ichor/sim',
     'Simulated Talos machines, for the tests of other programs.',
     exportTables('src/sim/index.ts'),
+    fieldTable(SIM_FIELDS),
+  );
+}
+
+/** The exported types of these files, with their comments. */
+function declarationsIn(...files: readonly string[]): string {
+  const declarations = files.flatMap(
+    (file) =>
+      readFileSync(file, 'utf8').match(/^(?:\/\*\*.*\*\/\n)?export (?:interface|type) [^]*?^(?:\}|  >;)/gm) ?? [],
+  );
+
+  return fenced('ts', [declarations.join('\n\n').replaceAll(/^export /gm, '')]);
+}
+
+function fieldTable(fields: Readonly<Record<string, string>>): string {
+  return table(
+    ['Type', 'Fields'],
+    Object.entries(fields).map(([name, shape]) => [code(name), code(shape)]),
   );
 }
 

@@ -19,39 +19,26 @@ import { createRedactor } from '../../secrets/redact.ts';
 import { redactedResult, redactError, redactingCallbacks } from './library-exits.ts';
 
 export interface OpenOptions extends Partial<Pick<Host, 'cwd' | 'env' | 'signal' | 'say'>>, Pick<ClusterTarget, 'at'> {
-  /** Default: `cluster.yaml`. */
   readonly file?: string;
-  /** The world file of a running simulator, whose machines are used instead of real ones. */
   readonly world?: string;
 }
 
-export interface PlanOptions {
-  /** Consents, as `--confirm` takes them. */
+interface PlanOptions {
   readonly confirm?: readonly string[];
-  /** Equivalent to `--prune`. */
   readonly prune?: boolean;
 }
 
-export interface RunOptions extends PlanOptions, Omit<OperateRequest, 'assumesNoConsent'> {
-  /** Gets every event, in order. It must not throw. */
+interface RunOptions extends PlanOptions, Omit<OperateRequest, 'assumesNoConsent'> {
   readonly onEvent?: EventSink;
 }
 
-/** A handle to a cluster. It holds no connections between calls, so it needs no closing. */
+/** `app/library/cluster.ts` describes each member, with the types that callers see. */
 export interface OpenCluster {
   readonly spec: Cluster;
-  /** Observes all machines, and checks the cluster's health. The plan is that of `operations.apply()`. */
   status(): ReturnType<Lifecycle['status']>;
-  /** Equivalent to `--dry-run`. */
   plan(operation: Operation, options?: PlanOptions): Promise<Pick<Reading, 'plan' | 'note'>>;
-  /**
-   * Runs the operation, approving the plan automatically unless `approve` is given. Refusals and failures are returned as results with the
-   * CLI's exit code.
-   */
   run(operation: Operation, options?: RunOptions): Promise<RunResult>;
-  /** Equivalent to `ichor backup`. */
   backup(request?: Omit<BackupRequest, 'at'>): Promise<TakenBackup>;
-  /** A backup or a snapshot on this computer, for `operations.restore` and `operations.recover`. */
   snapshot(path: string): DatabaseFile;
 }
 

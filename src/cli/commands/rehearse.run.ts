@@ -12,7 +12,6 @@ import type { Condition } from '../../health/condition.ts';
 import { imageOf } from '../../images/node-image.ts';
 import type { RunRequest } from '../../lifecycle/core/index.ts';
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
-import { toPublished } from '../../observe/inventory/published.ts';
 import { withEffectiveNetwork, configOf } from '../../render/configured.ts';
 import { createSimFactories, type SimFactories } from '../../sim/factory/factories.ts';
 import { simulatedInfrastructure, type SimulatedInfrastructure } from '../../sim/proxmox/from-cluster.ts';
@@ -227,8 +226,7 @@ async function printStatus(
   const screen = { colours: stdoutColours(context), columns: columnsOf(context.process.stdout) };
 
   // Print a single JSON line, like the preceding events.
-  if (flags.output === 'json')
-    printJsonLine(context, { kind: 'status', observation: toPublished(observation), conditions });
+  if (flags.output === 'json') printJsonLine(context, { kind: 'status', observation, conditions });
   else printProse(context, renderStatus({ causes, cluster, observation, conditions, ...screen }));
 
   return conditions;

@@ -17,7 +17,6 @@ import { writeObservationFile } from '../observation-file.ts';
 import { renderPresentDisks } from '../terminal/disks.ts';
 import { renderStatusScreen } from '../terminal/status-screen.ts';
 import type { StatusFlags } from './status.ts';
-import { toPublished } from '../../observe/inventory/published.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
 import type { Cause } from '../../health/diagnose.ts';
 import type { Evidence } from '../../health/evidence.ts';
@@ -121,7 +120,7 @@ interface StatusReport extends Pick<
   readonly applications: Awaited<ReturnType<typeof listApplications>>;
   /** The names of the nodes that `--node` selects. */
   readonly selected: ReadonlySet<string>;
-  /** This is the published form of the observation, with only the selected nodes. */
+  /** The observation with only the selected nodes. */
   readonly ofSelected: Observation;
   /** These are the network boots of the selected nodes, and of machines that are not in the file. */
   readonly boots: Timelines;
@@ -142,7 +141,6 @@ async function readStatusReport(
   const session = lifecycle.sessions.kubernetes();
   const applications = showsDetails(flags) ? await listApplications(session, observation, signal) : [];
   const selected = new Set(nodes.map(({ name }) => name));
-  const published = toPublished(observation);
 
   return {
     observation,
@@ -152,7 +150,7 @@ async function readStatusReport(
     unreadyWorkloads: evidence.kubernetes?.unreadyWorkloads ?? [],
     applications,
     selected,
-    ofSelected: { ...published, nodes: published.nodes.filter(({ node }) => selected.has(node)) },
+    ofSelected: { ...observation, nodes: observation.nodes.filter(({ node }) => selected.has(node)) },
     boots: new Map([...boots].filter(([, { node }]) => node === undefined || selected.has(node))),
   };
 }

@@ -186,7 +186,6 @@ function configuredArgs(draft: Draft, node: NodeSpec, observed: NodeObservation)
   return {
     installs: installsToDisk(node),
     ...(disk === undefined ? {} : { disk: disk.devPath }),
-    ...optional('diskSerial', disk?.serial),
     ...optional('diskMatch', identity && identityExpression(identity)),
   };
 }

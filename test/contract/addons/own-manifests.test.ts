@@ -5,7 +5,6 @@ import { addonsOfSimulation } from '../../../src/app/runs/addon-sources.ts';
 import { jsonValue } from '../../../src/cli/output.ts';
 import { readManifests } from '../../../src/kubernetes/addons/manifests.ts';
 import { workerTaints } from '../../../src/observe/facts/node-keys.ts';
-import { toPublished } from '../../../src/observe/inventory/published.ts';
 import { generateIdentity } from '../../../src/secrets/age.ts';
 import { CommandFolder, silentContext } from '../../support/cli-in-process.ts';
 import { loadSound } from '../../support/cluster-file.ts';
@@ -100,7 +99,7 @@ test('simulated machines get the manifest and the saved Secrets, and an offline 
     const file = {
       v: 1,
       cluster: 'home',
-      observation: toPublished(observation),
+      observation,
       taints: workerTaints(cluster),
       ...seen,
       addons,

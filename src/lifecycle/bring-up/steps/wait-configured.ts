@@ -14,8 +14,8 @@ import { defineStep, done, pending, type Judgement } from '../../core/step/step-
 import type { NodeStep } from '../../core/step/step.ts';
 import { resolveDiskSelector } from '../../../images/disks/selector.ts';
 
-/** `disk`, the device name at the time of the plan, and `diskSerial` are for the plan's readers. `diskMatch` finds that disk again after the reboot. */
-export type WaitStep = NodeStep<{ installs: boolean; disk?: string; diskSerial?: string; diskMatch?: string }>;
+/** `disk`, the device name at the time of the plan, is for the plan's readers. `diskMatch` finds that disk again after the reboot. */
+export type WaitStep = NodeStep<{ installs: boolean; disk?: string; diskMatch?: string }>;
 
 export const waitConfigured = defineStep<WaitStep>({
   kind: 'wait-configured',

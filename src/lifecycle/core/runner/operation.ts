@@ -46,34 +46,19 @@ export interface Operation<Facts = unknown> {
   readonly runsWithoutSecrets?: true;
   /** The operation is replanned and rerun until its plan is empty. */
   readonly converges?: true;
-  /**
-   * Adds what a subject must read before any plan of this operation is made.
-   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
-   */
+  /** Adds what a subject must read before any plan of this operation is made. */
   completeInput?(deps: RunDeps, input: PlanInput, signal: AbortSignal): Promise<PlanInput>;
   /** Adds the findings and consents that take further reads, before the runner adds its own. */
   review?(deps: RunDeps, plan: Plan, signal: AbortSignal, input: PlanInput): Promise<Plan>;
-  /**
-   * Reads further findings for the plan, once its steps are known.
-   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
-   */
+  /** Reads further findings for the plan, once its steps are known. */
   readFindings?(deps: RunDeps, plan: Plan, signal: AbortSignal, input: PlanInput): Promise<readonly Finding[]>;
-  /**
-   * Works like `readFindings`, for files that say nothing of the cluster's state. A plan that only measures drift does not read them.
-   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
-   */
+  /** Works like `readFindings`, for files that say nothing of the cluster's state. A plan that only measures drift does not read them. */
   checkFiles?(deps: RunDeps, plan: Plan, signal: AbortSignal): Promise<readonly Finding[]>;
   /** Restricts each plan to the steps that `plan/unattended.ts` allows. */
   readonly isUnattended?: true;
-  /**
-   * This is true if another round must be planned after this plan has run.
-   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
-   */
+  /** This is true if another round must be planned after this plan has run. */
   goesOn?(plan: Plan): boolean;
-  /**
-   * This is true if a converging operation ends after this plan, because nothing can be observed afterwards.
-   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
-   */
+  /** This is true if a converging operation ends after this plan, because nothing can be observed afterwards. */
   endsAfter?(plan: Plan): boolean;
   /** The run gets new secrets in `tools.rotation`. */
   readonly rotates?: { readonly secret: string; readonly dropsOld: boolean };
@@ -83,40 +68,19 @@ export interface Operation<Facts = unknown> {
   readonly idle?: string;
   /** This is the hint after Ctrl-C or a timeout, if rerunning the command is not the right advice. */
   readonly stoppedHint?: string;
-  /**
-   * Reads the operation's extra facts, without changing anything.
-   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
-   */
+  /** Reads the operation's extra facts, without changing anything. */
   read?(deps: RunDeps, input: PlanInput, signal: AbortSignal): Promise<Facts>;
-  /**
-   * Throws if the operation is impossible. An empty plan means that it is done already.
-   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
-   */
+  /** Throws if the operation is impossible. An empty plan means that it is done already. */
   plan(input: PlanInput, facts: Facts): Plan;
-  /**
-   * Returns a sentence to print below the plan.
-   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
-   */
+  /** Returns a sentence to print below the plan. */
   note?(input: PlanInput, facts: Facts): string;
-  /**
-   * Starts a read-only measurement that runs alongside the steps.
-   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
-   */
+  /** Starts a read-only measurement that runs alongside the steps. */
   measure?(run: Run<Facts>): Promise<Measurement>;
-  /**
-   * Overrides how the steps are run. Never put a precaution here, because the plan would not show it.
-   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
-   */
+  /** Overrides how the steps are run. Never put a precaution here, because the plan would not show it. */
   perform?(run: Run<Facts>): Promise<readonly StepOutcome[]>;
-  /**
-   * This is called after a round in which a step has failed, once its changes are taken back as far as they can be.
-   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
-   */
+  /** This is called after a round in which a step has failed, once its changes are taken back as far as they can be. */
   afterFailure?(run: Run<Facts>, outcomes: readonly StepOutcome[]): Promise<void>;
-  /**
-   * Produces the run's result. It is called only if no step has failed.
-   * @deprecated For the runner only. Pass the operation to `cluster.plan` or `cluster.run`.
-   */
+  /** Produces the run's result. It is called only if no step has failed. */
   end(run: Run<Facts>): Ending | Promise<Ending>;
 }
 

@@ -9,7 +9,6 @@ import type { MachineSpec } from '../../../observe/facts/machine-spec.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { hostnameOf } from '../../../observe/inventory/binding.ts';
 import { identify } from '../../../observe/inventory/inventory.ts';
-import { toPublished } from '../../../observe/inventory/published.ts';
 import { machineNamed, specOfUnlisted, unlistedMachines } from '../../../observe/inventory/unlisted.ts';
 import { ALL_FACTS } from '../../../observe/observer/node-facts.ts';
 import type { Finding } from '../../../spec/finding.ts';
@@ -65,7 +64,7 @@ export async function readOperation<Facts>(
 ): Promise<Reading<Facts>> {
   const input = await readPlanInput(deps, operation, signal);
   const { observation } = input;
-  emit({ kind: 'observed', nodes: toPublished(observation).nodes, complete: true });
+  emit({ kind: 'observed', nodes: observation.nodes, complete: true });
   bundleGuard.admit(observation);
   preflight(deps, operation, input);
 

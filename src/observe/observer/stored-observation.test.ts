@@ -1,7 +1,8 @@
 import { expect, test } from 'vitest';
 import { maintenance, secure, seen } from '../../../test/support/step-table.ts';
 import { read } from '../facts/observation.ts';
-import { fromPublished, toPublished, type PublishedObservation } from './published.ts';
+import { separateEtcds } from '../inventory/etcd.ts';
+import { upgradeObservation, type StoredObservation } from './stored-observation.ts';
 
 function alone(name: string) {
   const self = { id: name, hostname: name, learner: false, peerUrls: [] };
@@ -10,7 +11,7 @@ function alone(name: string) {
   });
 }
 
-const FIRST_FORM: PublishedObservation = {
+const FIRST_FORM: StoredObservation = {
   ...seen(),
   nodes: [alone('cp-1'), alone('cp-2'), { ...maintenance('w-1'), occupant: { address: '10.0.4.21', hostname: 'old' } }],
   etcdElsewhere: [{ kind: 'silent', service: 'unknown', why: '10.0.4.9: no answer' }],
@@ -21,9 +22,14 @@ const FIRST_FORM: PublishedObservation = {
   ],
 };
 
-test('an observation in the original version 1 format is read without loss, and written with the same keys', () => {
-  const written = toPublished(fromPublished(FIRST_FORM));
+test('an observation in its first form is read without loss', () => {
+  const observation = upgradeObservation(FIRST_FORM);
 
-  expect(written).toMatchObject(FIRST_FORM);
-  expect(toPublished(fromPublished(written))).toEqual(written);
+  expect(observation.others).toMatchObject([
+    { address: '10.0.4.21', hostname: 'old', placeOf: 'w-1' },
+    { etcd: FIRST_FORM.etcdElsewhere?.[0] },
+    { memberId: '00000000000000a3' },
+  ]);
+  expect(separateEtcds(observation)).toMatchObject(FIRST_FORM.separateEtcds ?? []);
+  expect(upgradeObservation(observation)).toEqual(observation);
 });

@@ -1,0 +1,44 @@
+/** Reads the observations of earlier releases, which described the machines outside the cluster file with other keys. */
+import { optional } from '../../base/record.ts';
+import type { EtcdObservation, NodeObservation, Observation, OtherMachine } from '../facts/observation.ts';
+import type { SeparateEtcd } from '../inventory/etcd.ts';
+import { factsUnread } from './node-facts.ts';
+
+export interface StoredObservation extends Observation {
+  readonly nodes: readonly (NodeObservation & {
+    readonly occupant?: { readonly address: string; readonly hostname: string };
+  })[];
+  readonly etcdElsewhere?: readonly EtcdObservation[];
+  readonly runningMembers?: readonly string[];
+  readonly separateEtcds?: readonly SeparateEtcd[];
+}
+
+/** A fact that was not recorded is marked as unread. The earlier keys mostly lack the addresses. */
+export function upgradeObservation(stored: StoredObservation): Observation {
+  const { etcdElsewhere = [], runningMembers = [], separateEtcds: clusters = [], ...observation } = stored;
+  const address = 'an unknown address';
+  const others = stored.others ?? [
+    ...stored.nodes.flatMap(({ node, occupant }): OtherMachine[] => (occupant ? [{ ...occupant, placeOf: node }] : [])),
+    ...etcdElsewhere.map((etcd) => ({ address, etcd })),
+    ...runningMembers.map((memberId) => ({ address, memberId })),
+  ];
+  const served =
+    stored.served ??
+    clusters.flatMap(({ nodes: [by = ''], kubernetes, isBehindEndpoint }) =>
+      kubernetes === undefined ? [] : [{ ...kubernetes, by }, ...(isBehindEndpoint ? [kubernetes] : [])],
+    );
+
+  const unread = factsUnread('it is not in the observation');
+  const nodes = stored.nodes.map(({ occupant: _, ...node }) => ({ ...node, facts: { ...unread, ...node.facts } }));
+
+  return {
+    ...observation,
+    nodes,
+    ...optional('others', unlessEmpty(others)),
+    ...optional('served', unlessEmpty(served)),
+  };
+}
+
+function unlessEmpty<T>(list: readonly T[]): readonly T[] | undefined {
+  return list.length === 0 ? undefined : list;
+}
