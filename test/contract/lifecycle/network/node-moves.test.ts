@@ -178,7 +178,7 @@ test.each(['v1.11.6', 'v1.13.9', 'v1.14.1'])(
 
     const waiting = await unnamed.apply();
     const configs = await Promise.all(['cp-1', 'w-1'].map((name) => activeText(before, name)));
-    const result = await (await world(wish, { inside: before, confirmed: ['move:cp-1'] })).apply();
+    const result = await (await world(wish, { inside: before, confirmed: ['interrupt:cp-1'] })).apply();
 
     expect(waiting).toMatchObject({ exit: 4, outcomes: [] });
     expect(waiting.plan?.findings.map(({ rule }) => rule)).not.toContain('issuer-changes');
@@ -315,7 +315,7 @@ test('a node that gets another name and another address at once keeps nothing of
   const before = await world({ planes: 1, nameserver: '1.1.1.1, 1.0.0.1' });
   await before.apply();
   const wish = { planes: 1, names: { 'w-1': 'east' }, at: { 'w-1': '10.0.4.150' } };
-  const after = await world(wish, { inside: before, confirmed: ['rename:east', 'move:east', 'move:cp-1'] });
+  const after = await world(wish, { inside: before, confirmed: ['rename:east', 'move:east', 'interrupt:cp-1'] });
 
   const result = await after.apply();
 

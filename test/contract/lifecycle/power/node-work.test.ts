@@ -114,7 +114,7 @@ describe('a reset', () => {
   beforeAll(async () => {
     home = await operatorWorld({ controlPlanes: 3, workers: 1 });
     await home.apply();
-    const confirmed = ['stop:cp-2', 'stop:w-1'];
+    const confirmed = ['erase:cp-2', 'erase:w-1'];
     sure = await operatorWorld({ controlPlanes: 3, workers: 1 }, { inside: home, confirmed });
   });
 
