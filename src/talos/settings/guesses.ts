@@ -1,6 +1,6 @@
 /**
- * The guesses at which values of a machine config look secret, by their keys and their content. They are frozen: saved plans and the record
- * `ichor-commits` hash their results, so any change makes those stale. Only `shown.ts` imports them. To hide a setting, give it a row in the table.
+ * The guesses at which values of a machine config look secret, by their keys and their content. They are frozen: the record
+ * `ichor-commits` hashes their results, so after a change it would miss a reversal. Only `shown.ts` imports them. To hide a setting, give it a row in the table.
  */
 import { groupBy } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
@@ -34,12 +34,12 @@ function isSecretPath(path: readonly string[]): boolean {
   return path.some((key, index) => mayContainSecrets(key) && !(key === 'username' && index < path.length - 1));
 }
 
-/** The API server's flags that say how a token names its user. They look like logins to `mayShow`, whose result saved plans hash. */
+/** The API server's flags that say how a token names its user. They look like logins to `mayShow`, whose result `ichor-commits` hashes. */
 function isClaimFlag(path: readonly string[]): boolean {
   return path.at(-2) === 'extraArgs' && /^oidc-username-(claim|prefix)$/.test(path.at(-1) ?? '');
 }
 
-/** Like `mayShow`, plus what a reviewer needs and that function must go on hiding, since saved plans hash its result. */
+/** Like `mayShow`, plus what a reviewer needs and that function must go on hiding, since `ichor-commits` hashes its result. */
 export function mayReview(path: readonly string[], value: string): boolean {
   if (/^(true|false)$/.test(value) || (isDiskSelector(path) && !value.includes('\n'))) return true;
   return mayShow(withoutContainers(isPublicField(path, value) ? path.slice(0, -1) : path), value);

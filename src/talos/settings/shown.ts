@@ -41,7 +41,7 @@ export function showValue(place: ValuePlace, value: unknown, form: 'summary' | '
   return described(place, value, form, ignoresNames);
 }
 
-/** The value as saved plans and the record `ichor-commits` hash it. Its result must never change. */
+/** The value as the record `ichor-commits` hashes it. Its result must never change. */
 export function showFrozen(place: ValuePlace, value: unknown, form: 'summary' | 'content' = 'summary'): Shown {
   return described(place, value, form, () => false);
 }
