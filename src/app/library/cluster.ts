@@ -40,8 +40,6 @@ export interface RunOptions extends PlanOptions {
   readonly approve?: (plan: Plan) => Promise<boolean>;
   /** Asked for the consents that `confirm` lacks. */
   readonly askConsent?: (consents: readonly Consent[]) => Promise<boolean>;
-  /** A result of `plan`, which is run exactly like this or not at all. */
-  readonly expected?: Plan;
   /** How the secrets of a new cluster are stored. */
   readonly protection?:
     | { readonly kind: 'recipients'; readonly recipients: readonly string[] }

@@ -87,7 +87,7 @@ test('nodes are sent to the address of kube-vip only when that may have it', asy
 
   const waiting = await unnamed.apply();
   const config = await activeText(unnamed, 'w-1');
-  const result = await (await operatorWorld({ text }, { inside: unnamed, confirmed: ['reboot:cp-1'] })).apply();
+  const result = await (await operatorWorld({ text }, { inside: unnamed, confirmed: ['interrupt:cp-1'] })).apply();
 
   expect(waiting).toMatchObject({ exit: 4, outcomes: [] });
   expect(JSON.stringify(waiting.plan?.differences)).toContain('once a control plane has the VIP 10.0.4.99');
