@@ -17,7 +17,7 @@ import { withoutPrecautions, type LeftStep, type Plan } from './plan.ts';
 import { refusalOfSteps } from './refusal.ts';
 import { awaitedOwner } from './version-owners.ts';
 import { activityText } from '../../../kubernetes/version-owners.ts';
-import { whyCorrectionWaits } from './corrections.ts';
+import { whyCorrectionWaits } from '../corrections/waiting-corrections.ts';
 import { upgradeTargetOf, WHY_HELD } from './held-edits.ts';
 
 /** This is the name of an unattended run in Leases and cordons. */

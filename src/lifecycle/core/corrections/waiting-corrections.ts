@@ -2,7 +2,7 @@
 import { parseInstallerImage } from '../../../images/urls.ts';
 import { recordedInstaller } from '../../../observe/facts/installer.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../../observe/facts/observation.ts';
-import { omittedSettings, overlookedInstaller } from '../../../spec/misread-patches.ts';
+import { omittedSettings, overlookedInstaller } from './misread-patches.ts';
 import { settlesDifference, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { PlanInput } from '../step/draft.ts';

@@ -2,13 +2,13 @@
  * Finds the patches that Ichor misread up to 0.6.0. An unchanged file may plan their correction, which nobody has reviewed in a commit, so one
  * that reboots a node or changes an address or a mount must not run unattended.
  */
-import { LOCAL_PATH_VOLUME } from '../catalog/features/local-path.ts';
-import { disablesDefaultDhcp } from '../talos/effective/entries.ts';
-import { mountingPatch } from './kubelet-mounts.ts';
-import type { NodeSpec } from './model.ts';
-import { createPatchReader } from './patch-facts.ts';
-import { patchedInstaller } from './patched-installer.ts';
-import { patchedValues, patchesMention } from './patched.ts';
+import { LOCAL_PATH_VOLUME } from '../../../catalog/features/local-path.ts';
+import { disablesDefaultDhcp } from '../../../talos/effective/entries.ts';
+import { mountingPatch } from '../../../spec/kubelet-mounts.ts';
+import type { NodeSpec } from '../../../spec/model.ts';
+import { createPatchReader } from '../../../spec/patch-facts.ts';
+import { patchedInstaller } from '../../../spec/patched-installer.ts';
+import { patchedValues, patchesMention } from '../../../spec/patched.ts';
 
 /** A word that made a feature leave a setting out, even from within a comment, and a part of that setting's name. */
 const SUPPRESSING_WORDS = [
