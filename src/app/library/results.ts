@@ -84,7 +84,7 @@ export interface RunResult {
   /** The last plan. */
   readonly plan?: Plan;
   readonly outcomes: readonly (
-    | { readonly kind: 'done' | 'skipped'; readonly step: Step }
+    | { readonly kind: 'done' | 'skipped' | 'replanned' | 'blocked' | 'interrupted'; readonly step: Step }
     | { readonly kind: 'failed'; readonly step: Step; readonly error: IchorError }
   )[];
   readonly conditions: readonly Condition[];

@@ -18,12 +18,12 @@ test('a consent allows the one reboot that the plan needs, and the plan says so'
   expect(await run.apply()).toMatchObject({ exit: 0 });
 });
 
-test('a bare name is refused with the full forms', async () => {
+test('a bare name is refused with the full form', async () => {
   const run = await edited(ALSO_MOVED, { confirmed: ['w-1'] });
 
   expect(await run.apply()).toMatchObject({
     exit: 4,
-    hint: expect.stringContaining('`--confirm move:w-1,reboot:w-1`'),
+    hint: expect.stringContaining('`--confirm move:w-1`'),
   });
   expect(run.changes()).toEqual([]);
 });
