@@ -47,6 +47,7 @@ function rendered(args: StepArguments): string {
     findings: [],
   } as const;
   const steps = [applyStep(args)];
+
   return render({ ...plan, steps, estimateMs: 5_000 }, true);
 }
 

@@ -29,7 +29,7 @@ export function upgradeObservation(stored: StoredObservation): Observation {
     );
 
   const unread = factsUnread('it is not in the observation');
-  const nodes = stored.nodes.map(({ occupant: _, ...node }) => ({ ...node, facts: { ...unread, ...node.facts } }));
+  const nodes = stored.nodes.map(({ node, reached, facts }) => ({ node, reached, facts: { ...unread, ...facts } }));
 
   return {
     ...observation,
