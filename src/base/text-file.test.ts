@@ -16,8 +16,6 @@ test.each<readonly [string, string | Buffer, string]>([
   ['other scripts are text', 'name: Größe 日本\n', 'name: Größe 日本\n'],
   ['UTF-16 of PowerShell and Notepad', Buffer.from('\uFEFFname: ä\r\n', 'utf16le'), 'name: ä\r\n'],
   ['UTF-16 with its high bytes first', swapped('\uFEFFname: ä\n'), 'name: ä\n'],
-  ['UTF-16 without a mark', Buffer.from('name: ä\n', 'utf16le'), 'name: ä\n'],
-  ['UTF-16 without a mark, high bytes first', swapped('name: ä\n'), 'name: ä\n'],
   ['line ends of an old Mac', 'name: a\rtalos: b\r', 'name: a\ntalos: b\n'],
   ['an empty file', '', ''],
 ])('%s', (_what, content, text) => {
@@ -30,7 +28,10 @@ test.each<readonly [string, Buffer]>([
   ['file is a binary file', Buffer.from('name: a\0b\n')],
   ['file is not UTF-8 text: line 2 has a character from a legacy code page', Buffer.from([0x6e, 0x0a, 0xe9, 0x0a])],
   ['file is damaged UTF-16 text', Buffer.from([0xff, 0xfe, 0x6e, 0x00, 0x6e])],
-  ['file is UTF-32', Buffer.from([0x6e, 0, 0, 0, 0x6e, 0, 0, 0])],
+  ['UTF-32', Buffer.from([0x6e, 0, 0, 0, 0x6e, 0, 0, 0])],
+  ['UTF-32', Buffer.from([0xff, 0xfe, 0, 0, 0x6e, 0, 0, 0])],
+  ['UTF-16 without a byte order mark', Buffer.from('name: a\n', 'utf16le')],
+  ['UTF-16 without a byte order mark', swapped('name: ä\n')],
 ])('decoding fails with "%s"', (message, content) => {
   expect(() => decodeText(content, 'file')).toThrow(message);
 });

@@ -1,5 +1,7 @@
 /** The only module that reads users' files and decodes them as text. A file that is not text is refused with a message that says what it is. */
+import { isUtf8 } from 'node:buffer';
 import { closeSync, constants, fstatSync, openSync, readSync, statSync, type Stats } from 'node:fs';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { IchorError } from './errors.ts';
 
 /** The size limit. For scale, a cluster file with a thousand nodes has half a megabyte. */
@@ -17,9 +19,9 @@ export function readTextFile(path: string, named: string = path, maxBytes: numbe
 }
 
 /** As `readTextFile`, but undefined when there is no such file. */
-export function readTextFileIfThere(path: string, named: string = path): string | undefined {
+export function readTextFileIfThere(path: string, named: string = path, decode = decodeText): string | undefined {
   try {
-    return readTextFile(path, named);
+    return decode(readFileBytes(path, named), named);
   } catch (reason) {
     if (reason instanceof Error && 'code' in reason && (reason.code === 'ENOENT' || reason.code === 'ENOTDIR'))
       return undefined;
@@ -118,68 +120,51 @@ function readSome(handle: number, chunk: Buffer): number | undefined {
   }
 }
 
-/**
- * Decodes UTF-8 and UTF-16, with or without a byte order mark, and converts CR line endings. A legacy code page cannot be detected reliably,
- * so it is refused with the number of the first invalid line.
- */
+/** Decodes UTF-8, or the encoding that a byte order mark names, and converts CR line endings. Invalid bytes are refused. */
 export function decodeText(bytes: Uint8Array, named: string): string {
-  const encoding = encodingOf(bytes);
-  if (encoding === 'utf-32') throw notTextError(named, 'is UTF-32', SAVE_AS);
+  const encoding = getBOMEncoding(bytes) ?? 'utf-8';
 
   let text: string;
   try {
     text = new TextDecoder(encoding, { fatal: true }).decode(bytes);
   } catch {
-    if (encoding !== 'utf-8')
-      throw notTextError(named, `is damaged ${encoding.slice(0, 6).toUpperCase()} text`, SAVE_AS);
-    if (bytes.includes(0)) throw notTextError(named, 'is a binary file', WRONG_FILE_HINT);
-
-    const hint = `${SAVE_AS} From a Windows code page: iconv -f WINDOWS-1252 -t UTF-8.`;
-    throw notTextError(
-      named,
-      `is not UTF-8 text: line ${lineOfBadByte(bytes)} has a character from a legacy code page`,
-      hint,
-    );
+    if (encoding !== 'utf-8') throw notTextError(named, 'is damaged UTF-16 text', SAVE_AS);
+    throw bytes.includes(0) ? zeroBytesError(named) : new CodePageError(named, lineOfBadByte(bytes));
   }
 
-  if (text.includes('\0')) throw notTextError(named, 'is a binary file', WRONG_FILE_HINT);
+  if (text.includes('\0')) throw zeroBytesError(named);
 
   return text.includes('\n') ? text : text.replaceAll('\r', '\n');
 }
 
 const SAVE_AS = 'Save it as UTF-8.';
 
-type Encoding = 'utf-8' | 'utf-16le' | 'utf-16be' | 'utf-32';
+export class CodePageError extends IchorError {
+  readonly line: number;
 
-/** Detects the encoding by the byte order mark, or else by the zero bytes of a leading ASCII character (YAML 1.2.2, section 5.2). */
-function encodingOf([a = 1, b = 1, c = 1, d = 1]: Uint8Array): Encoding {
-  if (a === 0xff && b === 0xfe) return c === 0 && d === 0 ? 'utf-32' : 'utf-16le';
-  if (a === 0xfe && b === 0xff) return 'utf-16be';
-  if (a === 0 && b === 0) return c === 0xfe || (c === 0 && d !== 0) ? 'utf-32' : 'utf-8';
-  if (b === 0 && c === 0 && d === 0) return 'utf-32';
-  if (a !== 0 && b === 0) return 'utf-16le';
-  if (a === 0 && b !== 0) return 'utf-16be';
+  constructor(named: string, line: number) {
+    super('invalid-input', codePageText(named, `line ${line}`), {
+      hint: `${SAVE_AS} From a Windows code page: iconv -f WINDOWS-1252 -t UTF-8.`,
+    });
+    this.line = line;
+  }
+}
 
-  return 'utf-8';
+export function codePageText(named: string, place: string): string {
+  return `${named} is not UTF-8 text: ${place} has a character from a legacy code page`;
 }
 
 function lineOfBadByte(bytes: Uint8Array): number {
-  const decoder = new TextDecoder('utf-8', { fatal: true });
-  let line = 1;
-  let start = 0;
+  const lines = Buffer.from(bytes).toString('latin1').split('\n');
+  return lines.findIndex((line) => !isUtf8(Buffer.from(line, 'latin1'))) + 1;
+}
 
-  for (;;) {
-    const end = bytes.indexOf(0x0a, start);
-    try {
-      decoder.decode(bytes.subarray(start, end === -1 ? undefined : end));
-    } catch {
-      return line;
-    }
-
-    if (end === -1) return line;
-
-    [line, start] = [line + 1, end + 1];
-  }
+function zeroBytesError(named: string): IchorError {
+  return notTextError(
+    named,
+    'is a binary file, UTF-32, or UTF-16 without a byte order mark',
+    'If it is the file you mean, save it as UTF-8.',
+  );
 }
 
 function notTextError(named: string, what: string, hint: string): IchorError {

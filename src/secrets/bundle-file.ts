@@ -1,9 +1,9 @@
 /** Loads and creates the cluster's bundle file. A new bundle never overwrites an existing one, and is encrypted before it is written. */
 import { basename } from 'node:path';
+import { decodeStoredText } from './stored-text.ts';
 import { IchorError } from '../base/errors.ts';
 import type { Random } from '../base/system.ts';
 import type { Finding } from '../spec/finding.ts';
-import { decodeText } from '../base/text-file.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import { decryptAge, generateIdentity } from './age.ts';
 import { missingKeyHint, type Identities } from './identities.ts';
@@ -103,7 +103,7 @@ export async function readBundle(text: string, options: LoadBundleOptions, isOnD
       });
 
     return {
-      bundle: parseBundle(decodeText(plain, path), path),
+      bundle: parseBundle(decodeStoredText(plain, path), path),
       path,
       origin: 'loaded',
       isEncrypted: true,

@@ -5,9 +5,10 @@
 import { existsSync } from 'node:fs';
 import { extname } from 'node:path';
 import { stringify } from 'yaml';
+import { decodeStoredText } from './stored-text.ts';
 import { IchorError } from '../base/errors.ts';
 import { describeFileError } from '../base/file-trouble.ts';
-import { decodeText, readFileBytes } from '../base/text-file.ts';
+import { readFileBytes } from '../base/text-file.ts';
 import type { Random } from '../base/system.ts';
 import { decryptAge, encryptAge, isAgeFile } from './age.ts';
 import { withFileEditLock } from './change-alone.ts';
@@ -86,7 +87,7 @@ export async function encryptFile(options: EncryptFileOptions): Promise<Encrypte
   refuseNameOfOtherFormat(path, `Run \`${sopsEncryptCommand(path)}\`.`);
 
   const encryption = await encryptionOf(options);
-  if (isYaml(path)) return encryptYaml(decodeText(content, path), encryption, options);
+  if (isYaml(path)) return encryptYaml(decodeStoredText(content, path), encryption, options);
   if (encryption.recipients.length === 0)
     throw new IchorError('invalid-input', `${path} is no YAML file, and Ichor encrypts other files only for age keys`, {
       hint: `Pass one with --age, or run \`${sopsEncryptCommand(path)}\`.`,
@@ -346,7 +347,7 @@ function readBytes(path: string): Uint8Array {
 /** Returns undefined for binary content. */
 function textOf(content: Uint8Array): string | undefined {
   try {
-    return decodeText(content, 'the file');
+    return decodeStoredText(content, 'the file');
   } catch {
     return undefined;
   }

@@ -4,13 +4,14 @@ import { IchorError } from '../base/errors.ts';
 import { describeFileError } from '../base/file-trouble.ts';
 import { readTextFileIfThere } from '../base/text-file.ts';
 import { createFile, makeFolder, replaceFile } from '../base/written-file.ts';
+import { decodeStoredText } from './stored-text.ts';
 
 const OWNER_ONLY = 0o600;
 
 /** Undefined when there is no such file. */
 export async function readOptionalFile(path: string): Promise<string | undefined> {
   try {
-    return readTextFileIfThere(path);
+    return readTextFileIfThere(path, path, decodeStoredText);
   } catch (cause) {
     if (cause instanceof IchorError) throw cause;
     throw new IchorError('invalid-input', `${path} cannot be read: ${describeFileError(cause)}`, { cause });

@@ -11,7 +11,7 @@ import { IchorError, messageOf } from '../../base/errors.ts';
 import { runGit, runProgram } from '../../base/git.ts';
 import { optional } from '../../base/record.ts';
 import { timeoutSignal, wallClock } from '../../base/system.ts';
-import { decodeText, readFileBytes } from '../../base/text-file.ts';
+import { CodePageError, codePageText, decodeText, readFileBytes } from '../../base/text-file.ts';
 import { readOnDemand } from './deferred-files.ts';
 import { pathIn, type GitFiles, type UndecodedFile } from './held-chart.ts';
 import { retryDownload } from '../../base/network-policy.ts';
@@ -99,15 +99,11 @@ export function readGitFiles(folder: string, paths: readonly string[]): GitFiles
       bytes = readFileBytes(join(folder, file), 'it');
       files.set(file, decodeText(bytes, 'it'));
     } catch (reason) {
-      const why = messageOf(reason);
-      const line = /\bline (\d+) /.exec(why)?.[1];
       const hint = (reason instanceof IchorError ? reason.hint : undefined) ?? 'Check its permissions.';
-      const problem = {
-        file,
-        why: why.replace(/\bline \d+ /, 'this line '),
-        hint,
-        ...(line && { line: Number(line) }),
-      };
+      const problem =
+        reason instanceof CodePageError
+          ? { file, why: codePageText('it', 'this line'), hint, line: reason.line }
+          : { file, why: messageOf(reason), hint };
       const sketch = bytes && Buffer.from(bytes).toString('latin1').replaceAll('\0', '');
       unreadable.set(file, { problem, ...optional('sketch', sketch) });
     }

@@ -1,11 +1,12 @@
 /** Decides whether a backup is good, meaning that a cluster restored from the backup alone can decrypt its Secrets. */
 import { posix } from 'node:path';
+import { decodeStoredText } from '../../secrets/stored-text.ts';
 import type { Archive, Project } from '../../backup/archive.ts';
 import type { UsedKey } from '../../backup/contents.ts';
 import type { WholeDatabase } from '../../backup/database-file.ts';
 import { tryDecryptionKeys, type DecryptionKey, type KeyFit } from '../../backup/stored-secret.ts';
 import { IchorError } from '../../base/errors.ts';
-import { decodeText, readTextFileIfThere } from '../../base/text-file.ts';
+import { readTextFileIfThere } from '../../base/text-file.ts';
 import { readBundle } from '../../secrets/bundle-file.ts';
 import { loadCluster } from '../../spec/load.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
@@ -91,7 +92,7 @@ export async function openArchivedKeys(
 
   const readFile = (name: string): string | undefined => {
     const file = files.find(({ path, namedAs }) => namedAs === name || path === posix.normalize(name));
-    return file && decodeText(file.content, name);
+    return file && decodeStoredText(file.content, name);
   };
 
   return { bundle, cluster: (await loadCluster({ path: manifest.clusterFile, readFile })).cluster };
@@ -107,7 +108,7 @@ export async function openIncludedBundle(
   if (file === undefined) return undefined;
 
   const options = { path: `the backup's ${file.path}`, env: host.env, identities: identitiesOf(host, cluster) };
-  const text = decodeText(file.content, options.path);
+  const text = decodeStoredText(file.content, options.path);
 
   // A vals reference can run commands, so resolve references only if the backup's bundle is identical to the operator's own.
   const own = cluster && bundleFile(host, cluster);

@@ -1,8 +1,8 @@
 /** Reads the files of the next commit from Git's index, not the working tree. It covers the whole repository from any of its folders. */
 import { relative, resolve } from 'node:path';
+import { decodeStoredText } from '../../secrets/stored-text.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { runGit } from '../../base/git.ts';
-import { decodeText } from '../../base/text-file.ts';
 import type { TrackedFile } from '../../secrets/plaintext.ts';
 import { readBlobs, type BlobPart, type GitPlace } from '../project/git-blobs.ts';
 import { realPathOf } from '../project/repository.ts';
@@ -76,8 +76,7 @@ function textOfBlob(bytes: Buffer): string | undefined {
   if (!bytes.subarray(0, 8000).includes(0)) return bytes.toString();
   try {
     // PowerShell redirects output as UTF-16.
-    const text = decodeText(bytes, 'the file');
-    return text.includes('\0') ? undefined : text;
+    return decodeStoredText(bytes, 'the file');
   } catch {
     return undefined;
   }

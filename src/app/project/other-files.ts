@@ -1,6 +1,7 @@
 /** Looks at files and folders for what `spec/other-file.ts` recognises. */
 import { closeSync, openSync, readdirSync, readSync, statSync } from 'node:fs';
 import { join, resolve } from 'node:path';
+import { getBOMEncoding } from '@exodus/bytes/encoding-lite.js';
 import { otherFile, refuseOtherFile, type Expected, type FileKind, type OtherFile } from '../../spec/other-file.ts';
 
 const HEAD_BYTES = 512 * 1024;
@@ -21,9 +22,9 @@ export function recogniseFile(cwd: string, file: string): OtherFile | undefined 
     const head = Buffer.alloc(Math.min(stats.size, HEAD_BYTES));
     readSync(handle, head);
 
-    // PowerShell redirects output as UTF-16.
-    const text = head.toString(head[0] === 0xff && head[1] === 0xfe ? 'utf16le' : 'latin1');
-    return otherFile(file, text.replace(/^(\uFEFF|\u00EF\u00BB\u00BF)/, ''));
+    // Not `decodeText`: the head may end inside a character, and binary files are recognised too.
+    const encoding = getBOMEncoding(head);
+    return otherFile(file, encoding === null ? head.toString('latin1') : new TextDecoder(encoding).decode(head));
   } catch {
     // The command that needs the file reports why it cannot be read.
     return undefined;
