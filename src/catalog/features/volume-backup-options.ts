@@ -10,8 +10,6 @@ const PERIODS = ['hourly', 'daily', 'weekly', 'monthly', 'yearly'];
 /** The PVCs with which `apply` tests a provisioner. */
 const TEST_CLAIMS = 'kube-system/ichor-test-*';
 
-const HOUR_MS = 3_600_000;
-const DAY_MS = 24 * HOUR_MS;
 const NAMED_SCHEDULES: Readonly<Record<string, string>> = {
   '@hourly': '0 * * * *',
   '@daily': '0 0 * * *',
@@ -24,18 +22,10 @@ export function scheduleOf(options: FeatureOptions): string {
   return textOption(options, 'schedule') ?? NIGHTLY;
 }
 
-/** The age from which a backup is overdue: the longest pause that such a schedule can have, and time for the job to run. */
-export function overdueAfterMs(options: FeatureOptions): number {
+/** The schedule as five fields, also if it is given by a name such as `@daily`. */
+export function cronFieldsOf(options: FeatureOptions): string {
   const schedule = scheduleOf(options);
-  const [, hour, day, month, weekday] = (NAMED_SCHEDULES[schedule] ?? schedule)
-    .split(/ +/)
-    .map((field) => field !== '*');
-
-  if (month) return 367 * DAY_MS;
-  if (day) return 63 * DAY_MS;
-  if (weekday) return 8 * DAY_MS;
-
-  return hour ? 30 * HOUR_MS : 3 * HOUR_MS;
+  return NAMED_SCHEDULES[schedule] ?? schedule;
 }
 
 /** The flags of `restic forget`. */
@@ -60,14 +50,13 @@ export function isExcludedClaim(options: FeatureOptions, claim: string): boolean
 }
 
 export function lintVolumeBackupOptions(options: FeatureOptions): readonly FeatureRemark[] {
-  const schedule = scheduleOf(options);
   const retention = Object.entries(mapOption(options, 'retention'));
   const wrongPeriod = retention.find(([period, count]) => !PERIODS.includes(period) || !isCount(count));
   const wrongClaim = textsOption(options, 'exclude').find((entry) => !/^[a-z0-9*-]+(\/[a-z0-9.*-]+)?$/.test(entry));
   const error = byRule('feature-option-value');
 
   return [
-    !isCronSchedule(NAMED_SCHEDULES[schedule] ?? schedule) && {
+    !isCronSchedule(cronFieldsOf(options)) && {
       ...error,
       option: 'schedule',
       message: '`schedule` is not a cron schedule',

@@ -2,7 +2,7 @@
 import { historiesOf, parseHistoryMark, presentBackup, unrestoredHistory } from '../../backup/volumes/histories.ts';
 import type { VolumeBackup } from '../../backup/volumes/port.ts';
 import { groupBy } from '../../base/node-names.ts';
-import { isExcludedClaim, overdueAfterMs } from '../../catalog/features/volume-backup-options.ts';
+import { isExcludedClaim } from '../../catalog/features/volume-backup-options.ts';
 import { backupJobName, VOLUME_BACKUP_PLACES } from '../../catalog/features/volume-backup.ts';
 import { map, text } from '../../kubernetes/objects.ts';
 import { podStateOf, type PodState } from '../../kubernetes/pod-state.ts';
@@ -13,6 +13,7 @@ import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import type { Fact, Observation } from '../../observe/facts/observation.ts';
 import { backedUpNode, coverageOf, type Coverage } from '../../spec/volume-backup.ts';
 import type { HealthInput } from '../check.ts';
+import { overdueAfterMs } from './overdue-backup.ts';
 
 export interface VolumeBackupEvidence {
   /** Why the backups cannot be listed. `claims` is empty then. */
@@ -140,6 +141,7 @@ async function readClaim(
   // A folder that was empty at the last run has had no chance since then.
   const since =
     mark === undefined && job?.state?.kind === 'succeeded' ? Math.max(lastChance, job.startedAt ?? 0) : lastChance;
+  const overdueAt = since + overdueAfterMs(backedUpNode(cluster, name)?.options ?? {}, since);
 
   return [
     {
@@ -148,7 +150,7 @@ async function readClaim(
       coverage,
       folder: folder?.kind,
       backedUpAt,
-      overdueAt: job && since + overdueAfterMs(backedUpNode(cluster, name)?.options ?? {}),
+      overdueAt: job && Number.isFinite(overdueAt) ? overdueAt : undefined,
       unrestored: lost && { history: lost.history, takenAt: lost.takenAt },
     },
   ];
@@ -166,7 +168,7 @@ function lostInRebuild(
     const histories = historiesOf(own, claim, bornAt);
     const last = histories.find(({ isReplaced }) => !isReplaced)?.newest;
     const options = backedUpNode(input.cluster, last?.node ?? '')?.options ?? {};
-    const wasInUse = last !== undefined && endedAt - last.takenAt <= overdueAfterMs(options);
+    const wasInUse = last !== undefined && endedAt - last.takenAt <= overdueAfterMs(options, last.takenAt);
     if (!wasInUse || isExcludedClaim(options, claim) || own.some(({ since }) => since > bornAt)) return [];
 
     const { history, takenAt } = unrestoredHistory(histories, undefined)?.newest ?? last;
