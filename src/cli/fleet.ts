@@ -1,8 +1,8 @@
 /** Runs a single-cluster command on each cluster of a fleet. */
+import pLimit from 'p-limit';
 import { findFleet, type FleetMember } from '../app/project/fleet.ts';
 import { IchorError, messageOf } from '../base/errors.ts';
 import { fieldsOf, type Fields } from '../base/record.ts';
-import { createLimiter } from '../observe/discovery/concurrency-limit.ts';
 import type { IchorContext } from './context.ts';
 import { Exit, exitCodeOf, renderFailure } from './failure.ts';
 import type { FleetFlags, FleetVerb, Run } from './file-argument.ts';
@@ -39,9 +39,9 @@ export async function runFleet<Flags extends FleetFlags>(
   if (verb === 'apply' && flags.dryRun !== true) return applyInTurn(call, inOrder(found, flags.order, hasFolder));
 
   const hasDetails = flags.details === true && flags.output !== 'json';
-  const limit = createLimiter(hasDetails ? 1 : PARALLEL);
+  const limit = pLimit(hasDetails ? 1 : PARALLEL);
   const results = await Promise.all(
-    found.map((one) => limit.run(() => (hasDetails ? runWithOutput(call, one) : runQuietly(call, one)))),
+    found.map((one) => limit(() => (hasDetails ? runWithOutput(call, one) : runQuietly(call, one)))),
   );
 
   if (flags.output === 'json')

@@ -1,6 +1,6 @@
 /** Finds and reads every node of a running cluster, starting from a talosconfig. */
+import pLimit from 'p-limit';
 import { IchorError, messageOf } from '../../base/errors.ts';
-import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
 import { inspectCertificate } from '../../pki/inspect.ts';
 import { effectiveConfigOf } from '../../spec/import/config-keys.ts';
 import type { MachineConfig } from '../../spec/import/machine-configs.ts';
@@ -59,7 +59,7 @@ export async function surveyCluster(access: ClusterAccess): Promise<Survey> {
   let silent: readonly SilentNode[] = [];
   const { vips } = effectiveConfigOf(entry.config);
   const isUnread = (one: ListedNode): boolean => !nodes.some((node) => isEntryOf(one, node));
-  const limit = createLimiter(PARALLEL);
+  const limit = pLimit(PARALLEL);
   const read = async (one: ListedNode): Promise<ReachedNode | SilentNode> => {
     const known = silent.find((other) => isSameNode(one, other));
     // One list may have a node's old address, and another its new one.
@@ -72,7 +72,7 @@ export async function surveyCluster(access: ClusterAccess): Promise<Survey> {
     // A VIP leads to whichever node holds it now.
     const own = named.map((one) => ({ ...one, addresses: one.addresses.filter((ip) => !vips.includes(ip)) }));
     const fresh = merged(own.filter(({ name }) => !vips.includes(name)).filter(isUnread));
-    const answers = await Promise.all(fresh.map((one) => limit.run(() => read(one))));
+    const answers = await Promise.all(fresh.map((one) => limit(() => read(one))));
     for (const found of answers)
       if ('config' in found && !nodes.some((node) => isSameMachine(node, found))) nodes.push(found);
     silent = merged([...silent, ...answers.flatMap((one) => ('why' in one ? one : []))]).filter(isUnread);

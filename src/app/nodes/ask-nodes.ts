@@ -1,6 +1,6 @@
 /** Runs the same query on several nodes in parallel. Unreachable nodes are listed in the result instead of failing the call. */
+import pLimit from 'p-limit';
 import { messageOf } from '../../base/errors.ts';
-import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
 import { NodeSessions } from '../../observe/discovery/node-sessions.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
@@ -23,7 +23,7 @@ export async function askNodes<T>(
   if (nodes.length === 0) return { answers: [], silent: [] };
 
   const reach = new NodeSessions((await openAccess(host, request)).way);
-  const limiter = createLimiter(32);
+  const limiter = pLimit(32);
   const ask = async (
     node: NodeSpec,
   ): Promise<{ readonly answer: T } | { readonly node: string; readonly why: string }> => {
@@ -39,7 +39,7 @@ export async function askNodes<T>(
       return { node: node.name, why: messageOf(reason) };
     }
   };
-  const results = await Promise.all(nodes.map((node) => limiter.run(() => ask(node)))).finally(() => reach.close());
+  const results = await Promise.all(nodes.map((node) => limiter(() => ask(node)))).finally(() => reach.close());
 
   return {
     answers: results.flatMap((one) => ('answer' in one ? [one.answer] : [])),

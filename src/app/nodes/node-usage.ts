@@ -1,10 +1,10 @@
 /** Reads fast-changing data on demand: node load, uptime and pods. */
+import pLimit from 'p-limit';
 import { KUBERNETES_API_PORT } from '../../base/kubernetes-port.ts';
 import { IchorError } from '../../base/errors.ts';
 import type { TroubledPod, WarningEvent } from '../../health/evidence.ts';
 import { toTroubledPod, warningOf } from '../../health/gather/kubernetes.ts';
 import { createSocketKubernetesConnector } from '../../kubernetes/sockets.ts';
-import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { TALOS_API_PORT, type CallOptions, type TalosNodeSession } from '../../talos-api/port.ts';
 import type { Mount } from '../../talos-api/port-node.ts';
@@ -67,9 +67,9 @@ export async function readLoads(
       .catch(() => undefined)
       .finally(() => session.close());
   };
-  const limiter = createLimiter(PARALLEL);
+  const limiter = pLimit(PARALLEL);
 
-  return new Map(await Promise.all(nodes.map(async (node) => [node, await limiter.run(() => read(node))] as const)));
+  return new Map(await Promise.all(nodes.map(async (node) => [node, await limiter(() => read(node))] as const)));
 }
 
 export interface NodePods {

@@ -1,9 +1,9 @@
 /** Polls one cluster. Secrets are opened and configs rendered once, and connections stay open between polls. */
+import pLimit from 'p-limit';
 import { backupsIn, newestFirst, type ListedBackup } from '../../backup/names.ts';
 import type { BackupPlace } from '../../backup/places/port.ts';
 import { messageOf } from '../../base/errors.ts';
 import { monotonic } from '../../base/system.ts';
-import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
 import { read, unread, valueOf, type Fact, type Observation } from '../../observe/facts/observation.ts';
 import { identify } from '../../observe/inventory/inventory.ts';
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
@@ -122,7 +122,7 @@ export class WatchSession {
       this.#localExpiries = { at, expiries: [...bundleExpiries(this.#opened), ...ofClients] };
     }
 
-    const limiter = createLimiter(PARALLEL);
+    const limiter = pLimit(PARALLEL);
     const seen = new Map(observation.nodes.map((one) => [one.node, one]));
     const readings = cluster.nodes.flatMap((node) => {
       const now = seen.get(node.name);
@@ -132,7 +132,7 @@ export class WatchSession {
       const boot = valueOf(now.facts.bootId);
       if (before !== undefined && before.boot === boot && at - before.at < CERTIFICATES_MS) return [];
 
-      return limiter.run(async () => {
+      return limiter(async () => {
         const session = await lifecycle.sessions.talos(node.name, signal);
         const options = { now: environment.clock.now(), signal };
         const expiries = session && (await expiriesOfNode(node, session, options).catch(() => undefined));

@@ -1,8 +1,8 @@
 /** Checks that the scheduler, the controllers and the kubelets are actually working. A ready pod does not prove that. */
+import pLimit from 'p-limit';
 import { messageOf } from '../../base/errors.ts';
 import { groupBy } from '../../base/node-names.ts';
 import type { LiveObject } from '../../kubernetes/port.ts';
-import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
 import { listAt, textAt, textsAt, valueAt } from '../../talos/effective/accessors.ts';
 import type { Deletion, ObjectReadings } from '../object-evidence.ts';
 import type { KubernetesSource } from './kubernetes.ts';
@@ -125,19 +125,17 @@ export async function readKubelets({
   silentNodes = [],
 }: KubernetesSource): Promise<Partial<ObjectReadings>> {
   const ready = (await list('nodes')).filter((node) => textAt(conditionOf(node, 'Ready'), 'status') === 'True');
-  const limit = createLimiter(PARALLEL);
+  const limit = pLimit(PARALLEL);
   const asked = ready.filter(({ metadata }) => !silentNodes.includes(metadata.name));
   const options = { signal, timeoutMs: KUBELET_MS };
   const answers = asked.map(({ metadata: { name: node } }) =>
-    limit
-      .run(async () => {
-        await session.kubeletHealthy(node, options);
-        await session.dialKubelet?.(node, options);
-      })
-      .then(
-        () => [],
-        (reason: unknown) => [{ node, error: messageOf(reason) }],
-      ),
+    limit(async () => {
+      await session.kubeletHealthy(node, options);
+      await session.dialKubelet?.(node, options);
+    }).then(
+      () => [],
+      (reason: unknown) => [{ node, error: messageOf(reason) }],
+    ),
   );
   const kubeletErrors = (await Promise.all(answers)).flat();
 

@@ -1,8 +1,8 @@
 /** Adds the doctor-only sources to the evidence of `status`, continuing past failed reads. Only the probe writes anything. */
+import pLimit from 'p-limit';
 import { onceFor } from '../../base/once.ts';
 import { optional } from '../../base/record.ts';
 import type { Clock } from '../../base/system.ts';
-import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
 import { withReadCache } from '../../observe/observer/cached-session.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
@@ -72,11 +72,11 @@ export async function gatherEvidence(
       unread.push(`${place}: ${what}: ${messageOf(reason)}`);
     },
   };
-  const limit = createLimiter(PARALLEL);
+  const limit = pLimit(PARALLEL);
 
   // Read both concurrently, so that the nodes' TCP tables show the API server's calls to the kubelets.
   const [nodes, kubernetes] = await Promise.all([
-    Promise.all(basics.nodes.map((known) => limit.run(() => gatherNode(known, gathering)))),
+    Promise.all(basics.nodes.map((known) => limit(() => gatherNode(known, gathering)))),
     gatherKubernetes(gathering),
   ]);
   const probe = await gatherProbe(gathering);
@@ -133,7 +133,7 @@ async function gatherKubernetes({
   if (basics.kubernetes === undefined || session === undefined) return undefined;
 
   const options = { signal, timeoutMs: CALL_MS };
-  const limit = createLimiter(PARALLEL);
+  const limit = pLimit(PARALLEL);
   const logs = new Map<string, ReturnType<typeof readPodLog>>();
   const source: KubernetesSource = {
     session,
@@ -146,7 +146,7 @@ async function gatherKubernetes({
     podLog(name, pod) {
       const node = basics.nodes.find((one) => isUp(one) && (one.facts.kubernetesNode?.name ?? one.name) === name);
       return onceFor(logs, pod, () =>
-        limit.run(async () => readPodLog(node && (await sessionOf(node.name)), pod, options)),
+        limit(async () => readPodLog(node && (await sessionOf(node.name)), pod, options)),
       );
     },
     onUnread: onUnread('Kubernetes'),

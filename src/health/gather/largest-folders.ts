@@ -1,6 +1,6 @@
 /** Measures what fills a full disk. Each folder has its own call, so that a huge one or a hanging mount does not hide the others. */
+import pLimit from 'p-limit';
 import { withDeadline } from '../../base/system.ts';
-import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
 import type { FileEntry } from '../../talos-api/port-node.ts';
 import type { FolderSize, NodeEvidence, NodeReadings } from '../evidence.ts';
 import { fullMounts } from '../facts.ts';
@@ -25,7 +25,7 @@ export async function readLargestFolders(
   const mounted = new Set(node.mounts?.map(({ mountedOn }) => mountedOn));
   const deadline = withDeadline(clock, MEASURING_MS, signal);
   const options = { signal: deadline.signal, timeoutMs: MEASURING_MS };
-  const limit = createLimiter(PARALLEL);
+  const limit = pLimit(PARALLEL);
   const entriesOf = async (folder: string): Promise<readonly FileEntry[]> => {
     const own = ((await session.listFiles(folder, options)) ?? []).filter(({ path }) => !mounted.has(path));
     return (
@@ -39,7 +39,7 @@ export async function readLargestFolders(
 
   try {
     const entries = (await Promise.all([...roots].map(entriesOf))).flat();
-    const all = await Promise.all(entries.map((entry) => limit.run(() => measure(entry))));
+    const all = await Promise.all(entries.map((entry) => limit(() => measure(entry))));
     signal.throwIfAborted();
     const measured = all
       .filter(({ sizeBytes }) => sizeBytes !== undefined)

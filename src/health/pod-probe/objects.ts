@@ -1,7 +1,7 @@
 /** Creates, finds and removes the objects of one probe. */
+import pLimit from 'p-limit';
 import type { LiveObject, Manifest, ObjectSelection, ObjectServer } from '../../kubernetes/port.ts';
 import { RECORD_NAMESPACE as namespace, RECORDS } from '../../kubernetes/records.ts';
-import { createLimiter } from '../../observe/discovery/concurrency-limit.ts';
 import { timeAt } from '../gather/object-fields.ts';
 import { LIFETIME_MS } from './manifests.ts';
 
@@ -21,7 +21,7 @@ export class ProbeObjects {
   readonly #server: ObjectServer;
   readonly #name: string;
   readonly #signal: AbortSignal;
-  readonly #limit = createLimiter(PARALLEL);
+  readonly #limit = pLimit(PARALLEL);
   #owner: LiveObject | undefined;
 
   constructor(server: ObjectServer, name: string, signal: AbortSignal) {
@@ -40,7 +40,7 @@ export class ProbeObjects {
       ],
     };
     const object = { ...manifest, metadata: { name, namespace, labels: { [LABEL]: this.#name }, ...owned } };
-    const answer = await this.#limit.run(() =>
+    const answer = await this.#limit(() =>
       this.#server.apply(
         { ...PODS, ...KINDS[manifest.kind], name },
         object,
@@ -77,7 +77,7 @@ export class ProbeObjects {
               metadata.labels?.[LABEL] === this.#name || timeAt(metadata, 'creationTimestamp') < expired,
           )
           .map(({ metadata: { name, uid } }) =>
-            this.#limit.run(() => this.#server.remove({ ...kind, name }, uid, { timeoutMs })),
+            this.#limit(() => this.#server.remove({ ...kind, name }, uid, { timeoutMs })),
           ),
       );
     }

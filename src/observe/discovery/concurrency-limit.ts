@@ -1,4 +1,4 @@
-/** Limits the number of concurrent tasks. Waiting tasks start in FIFO order. */
+/** The engine's slots, given out in FIFO order. Unlike with `p-limit`, a slot can be taken without waiting, and a wait can be aborted. */
 
 /** Releases the slot. Call it once. */
 export type ReleaseSlot = () => void;

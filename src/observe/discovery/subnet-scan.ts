@@ -1,9 +1,9 @@
 /** The bounded search of the subnet for machines on Talos' port. */
 import ipaddr from 'ipaddr.js';
+import pLimit from 'p-limit';
 import { IchorError } from '../../base/errors.ts';
 import { isInside } from '../../spec/ip.ts';
 import { wantedIp, type Cluster } from '../../spec/model.ts';
-import { createLimiter } from './concurrency-limit.ts';
 import type { PortProbe } from './tcp-probe.ts';
 
 /** The size of a /22. Larger networks are scanned in blocks, because a full scan takes minutes and overflows the kernel's neighbour table. */
@@ -18,9 +18,9 @@ export async function scanSubnet(
   port: number,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const limiter = createLimiter(SCAN_PARALLEL);
+  const limiter = pLimit(SCAN_PARALLEL);
   const hosts = hostsOf(subnet);
-  const open = await Promise.all(hosts.map((host) => limiter.run(() => probe.look(host, port, signal))));
+  const open = await Promise.all(hosts.map((host) => limiter(() => probe.look(host, port, signal))));
   signal.throwIfAborted();
   return hosts.filter((_, index) => open[index] === 'open');
 }

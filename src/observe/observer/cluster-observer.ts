@@ -2,6 +2,7 @@
  * Observes the cluster, reading all nodes in parallel. Each fact has its source, or the reason why it is unread. An unreachable machine is
  * never an error here.
  */
+import pLimit from 'p-limit';
 import { messageOf } from '../../base/errors.ts';
 import { once } from '../../base/once.ts';
 import { monotonic } from '../../base/system.ts';
@@ -20,7 +21,6 @@ import { KubeletReader } from './kubelet.ts';
 import { readNodeDrift } from '../facts/node-drift.ts';
 import { KubernetesReader, kubernetesNodeOf } from '../facts/kubernetes.ts';
 import { RecentReads } from './recent-reads.ts';
-import { createLimiter } from '../discovery/concurrency-limit.ts';
 import {
   read,
   unread,
@@ -138,7 +138,7 @@ interface Reader {
 async function observe(reader: Reader, request: ObserveRequest, signal: AbortSignal): Promise<Observation> {
   const { clock, parallel } = reader.deps;
   const startedAt = monotonic(clock);
-  const limiter = createLimiter(parallel);
+  const limiter = pLimit(Math.max(1, parallel));
   const { others } = request;
   const visit = (spec: MachineSpec): NodeReadContext => {
     const own = others === undefined || others.than === spec.name ? request : { ...request, facts: others.facts };
@@ -146,8 +146,8 @@ async function observe(reader: Reader, request: ObserveRequest, signal: AbortSig
   };
   const specs = reader.reach.machines().filter((node) => request.nodes.includes(node.name));
   const [direct, machines] = await Promise.all([
-    Promise.all(specs.map((node) => limiter.run(() => observeWithBootEvents(visit(node))))),
-    Promise.all(specs.map((node) => limiter.run(() => observeMachine(visit(node))))),
+    Promise.all(specs.map((node) => limiter(() => observeWithBootEvents(visit(node))))),
+    Promise.all(specs.map((node) => limiter(() => observeMachine(visit(node))))),
   ]);
   const nodes = await Promise.all(specs.map((spec, index) => retryUnreachable(visit(spec), direct[index])));
   const kubernetes = request.kubernetes

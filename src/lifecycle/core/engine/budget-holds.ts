@@ -1,10 +1,10 @@
 /** Suspends disruption budgets, and pauses their GitOps sync, from the first drain that needs it until the last such node is back. */
+import pLimit from 'p-limit';
 import { pauseGitOps, resumeGitOps } from '../../../kubernetes/pause-gitops.ts';
 import { budgetOf, budgetSelectsPod } from '../../../kubernetes/drain/budgets.ts';
 import { placedPod } from '../../../kubernetes/drain/pods.ts';
 import { findBudget, resumeBudget, suspendBudget } from '../../../kubernetes/drain/suspend.ts';
 import type { NamespacedName, ObjectServer } from '../../../kubernetes/port.ts';
-import { createLimiter } from '../../../observe/discovery/concurrency-limit.ts';
 
 /** Lists the budgets that the user named with `--confirm suspend:budget/NAMESPACE/NAME`. */
 export function confirmedBudgets(confirmed: ReadonlySet<string>): readonly NamespacedName[] {
@@ -18,7 +18,7 @@ export class BudgetHolds {
   readonly #budgets: readonly NamespacedName[];
   readonly #nodes = new Set<string>();
   /** Serialises the calls, so that one node does not restore a budget that another has just suspended. */
-  readonly #turn = createLimiter(1);
+  readonly #turn = pLimit(1);
 
   constructor(confirmed: ReadonlySet<string>) {
     this.#budgets = confirmedBudgets(confirmed);
@@ -26,7 +26,7 @@ export class BudgetHolds {
 
   /** Suspends the confirmed budgets that cover pods on a cordoned node. Returns what was suspended or paused. */
   take(objects: ObjectServer, node: string, holder: string, signal: AbortSignal): Promise<readonly string[]> {
-    return this.#turn.run(async () => {
+    return this.#turn(async () => {
       const taken: string[] = [];
       for (const place of this.#budgets) {
         const budget = await findBudget(objects, place, { signal });
@@ -58,7 +58,7 @@ export class BudgetHolds {
   }
 
   release(objects: ObjectServer, node: string, signal: AbortSignal): Promise<void> {
-    return this.#turn.run(async () => {
+    return this.#turn(async () => {
       if (this.#nodes.size === 1 && this.#nodes.has(node)) {
         for (const place of this.#budgets) await resumeBudget(objects, place, { signal });
         await resumeGitOps(objects, { signal });
