@@ -1,5 +1,6 @@
 /** Makes Flux or Argo CD fetch at once. Neither watches its Secrets or the Git server, so its status would still describe the last attempt. */
-import { monotonic, sleep, type Clock } from '../base/system.ts';
+import { pollUntil } from '../base/poll.ts';
+import { monotonic, type Clock } from '../base/system.ts';
 import { map } from '../kubernetes/objects.ts';
 import type { FoundObject } from '../kubernetes/addons/kinds.ts';
 import type { LiveObject, ObjectAddress, ObjectServer } from '../kubernetes/port.ts';
@@ -29,11 +30,11 @@ export async function syncNow(
 
   for (const kind of [...KINDS, 'ApplicationSet']) {
     const ofKind = objects.filter(({ reference }) => reference.kind === kind);
-    for (const address of await requestSync(server, ofKind, mark, signal))
-      while (!isRequestHandled(await server.get(address, { signal }), mark)) {
-        if (monotonic(clock) >= deadline) return false;
-        await sleep(clock, 1_000, signal);
-      }
+    for (const address of await requestSync(server, ofKind, mark, signal)) {
+      const isHandled = async (): Promise<boolean> => isRequestHandled(await server.get(address, { signal }), mark);
+      const withinMs = deadline - monotonic(clock);
+      if (!(await pollUntil(isHandled, Boolean, { clock, signal, withinMs, pauseMs: 1_000 }))) return false;
+    }
   }
 
   return true;

@@ -6,8 +6,9 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import * as z from 'zod';
+import { pollUntil } from '../base/poll.ts';
 import { IchorError } from '../base/errors.ts';
-import { monotonic, sleep, timeoutSignal, type Clock } from '../base/system.ts';
+import { timeoutSignal, type Clock } from '../base/system.ts';
 import {
   createScratchFolder,
   MEMORY_FOLDER,
@@ -100,13 +101,14 @@ async function serve(folder: string, { program, keys, clock, signal }: EtcdTrial
   try {
     if (etcd.pid !== undefined) noteProgram(folder, etcd.pid);
 
-    const until = monotonic(clock) + START_TIMEOUT_MS;
-    for (;;) {
-      const served = await queryEtcd(client, keys, signal).catch(() => undefined);
-      if (served !== undefined) return served;
-      if (hasEnded || monotonic(clock) > until) throw notServedError(program, log);
-      await sleep(clock, 200, signal);
-    }
+    const served = await pollUntil(
+      () => queryEtcd(client, keys, signal).catch(() => undefined),
+      (answer) => answer !== undefined || hasEnded,
+      { clock, signal, withinMs: START_TIMEOUT_MS, pauseMs: 200 },
+    );
+    if (served === undefined) throw notServedError(program, log);
+
+    return served;
   } finally {
     etcd.kill('SIGKILL');
     await ended;

@@ -2,9 +2,10 @@
 import { readFile, rm } from 'node:fs/promises';
 import { hostname } from 'node:os';
 import { dirname, join } from 'node:path';
+import { pollUntil } from '../base/poll.ts';
 import { IchorError } from '../base/errors.ts';
 import { tryFileLock } from '../base/file-lock.ts';
-import { wallClock, sleep } from '../base/system.ts';
+import { wallClock } from '../base/system.ts';
 import { makeFolder, replaceFile } from '../base/written-file.ts';
 import { createFileJournal } from './file-journal.ts';
 import { createFileLocks, isOwnerGone } from './file-lock.ts';
@@ -55,18 +56,19 @@ function createFileRecords(directory: string): Records {
 }
 
 const PAUSE_MS = 20;
-const ATTEMPTS = 1_500;
+const LOCK_WAIT_MS = 30_000;
 
 async function whileLocked<Result>(path: string, task: () => Promise<Result>): Promise<Result> {
   await makeFolder(dirname(path), { mode: 0o700, hint: 'Set XDG_STATE_HOME to a writable folder.' });
   const clock = wallClock;
   const owner = { pid: process.pid, host: hostname(), since: clock.now(), command: 'ichor' };
 
-  for (let attempt = 1; attempt <= ATTEMPTS; attempt += 1) {
-    const lock = await tryFileLock(`${path}.lock`, owner, isOwnerGone({ directory: dirname(path), host: owner.host }));
-    if (lock.kind === 'held') return task().finally(lock.release);
-    await sleep(clock, PAUSE_MS);
-  }
+  const lock = await pollUntil(
+    () => tryFileLock(`${path}.lock`, owner, isOwnerGone({ directory: dirname(path), host: owner.host })),
+    ({ kind }) => kind === 'held',
+    { clock, withinMs: LOCK_WAIT_MS, pauseMs: PAUSE_MS },
+  );
+  if (lock.kind === 'held') return task().finally(lock.release);
 
   throw new IchorError('refused', `${path} cannot be changed: another process keeps it locked`, {
     hint: `If no other Ichor is running, delete ${path}.lock.`,

@@ -1,8 +1,8 @@
 /** What Cilium's upgrade guide asks for around an update. */
+import { pollUntil } from '../../base/poll.ts';
 import { acceptedClasses, oldCrdsText, upgradeGuideOf } from '../../addons/cilium-gateway.ts';
 import { isDowngrade, type VersionChange } from '../../addons/upgrade-path.ts';
 import { IchorError } from '../../base/errors.ts';
-import { sleep } from '../../base/system.ts';
 import { minorOf } from '../../catalog/version.ts';
 import type { AddonPreview } from '../../kubernetes/addons/observe.ts';
 import type { ObjectServer } from '../../kubernetes/port.ts';
@@ -17,7 +17,7 @@ import type { Obstacle } from '../core/step/step-kind.ts';
 import { addonState } from './addon-state.ts';
 
 /** A new operator first waits for the old one's lease. */
-const ACCEPTANCE = { tries: 24, pauseMs: 5_000 };
+const ACCEPTANCE = { withinMs: 120_000, pauseMs: 5_000 };
 
 export function newMinorFindings(product: string, change: VersionChange | undefined): readonly Finding[] {
   if (product !== 'cilium' || change === undefined || isDowngrade(change)) return [];
@@ -55,17 +55,16 @@ export async function requireAccepted(
   server: ObjectServer,
   { clock, signal }: StepContext,
 ): Promise<void> {
-  for (let tries = 1; ; tries++) {
+  const findLost = async (): Promise<string | undefined> => {
     const accepted = await acceptedClasses(server, signal);
-    const lost = names.find((name) => !accepted.includes(name));
-    if (lost === undefined) return;
-    if (tries === ACCEPTANCE.tries)
-      throw new IchorError('failed', `Cilium no longer accepts the GatewayClass ${lost} since its update`, {
-        hint: `\`kubectl describe gatewayclass ${lost}\` and the log of cilium-operator say why. Fix that and restart the operator, or undo the update. The next run does not check this again.`,
-      });
+    return names.find((name) => !accepted.includes(name));
+  };
+  const lost = await pollUntil(findLost, (name) => name === undefined, { clock, signal, ...ACCEPTANCE });
+  if (lost === undefined) return;
 
-    await sleep(clock, ACCEPTANCE.pauseMs, signal);
-  }
+  throw new IchorError('failed', `Cilium no longer accepts the GatewayClass ${lost} since its update`, {
+    hint: `\`kubectl describe gatewayclass ${lost}\` and the log of cilium-operator say why. Fix that and restart the operator, or undo the update. The next run does not check this again.`,
+  });
 }
 
 /**

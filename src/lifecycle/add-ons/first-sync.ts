@@ -1,4 +1,5 @@
 /** Around the install of the GitOps tool: what would keep its first sync from succeeding, and the applications that it brings. */
+import { pollUntil } from '../../base/poll.ts';
 import { readApplications, type Application } from '../../kubernetes/addons/applications.ts';
 import { SHOW_URL_LABEL } from '../../kubernetes/records.ts';
 import type { PushState } from '../../base/git-history.ts';
@@ -138,13 +139,12 @@ async function awaitConnections(
   awaited: readonly string[],
 ): Promise<readonly Application[]> {
   const network = tools.addons?.sources.isSimulated === true ? undefined : tools.reach;
-  const deadline = monotonic(clock) + CONNECTION_TIMEOUT_MS;
-  const connect = async (one: Application): Promise<Application> => {
-    const tested = await withConnectionTest(one, network, signal);
-    if (tested.unready === one.unready || !awaited.includes(one.name) || monotonic(clock) >= deadline) return tested;
-    await sleep(clock, POLL_MS, signal);
-    return connect(one);
-  };
+  const connect = (one: Application): Promise<Application> =>
+    pollUntil(
+      () => withConnectionTest(one, network, signal),
+      (tested) => tested.unready === one.unready || !awaited.includes(one.name),
+      { clock, signal, withinMs: CONNECTION_TIMEOUT_MS, pauseMs: POLL_MS },
+    );
 
   return Promise.all(all.map((one) => connect(one)));
 }

@@ -1,6 +1,7 @@
 /** Takes a volume out of use on a running node. Talos changes a ready volume only after its document has been removed. */
+import { pollUntil } from '../../base/poll.ts';
 import { IchorError } from '../../base/errors.ts';
-import { monotonic, sleep, type Clock } from '../../base/system.ts';
+import { type Clock } from '../../base/system.ts';
 import type { ObservedVolume } from '../../observe/facts/observation.ts';
 import { readVolumes } from '../../observe/facts/volumes.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
@@ -24,14 +25,11 @@ const POLL_MS = 1_000;
 /** Throws if the volume stays in use. The node then has its old document again, since the new one would take effect at the next boot. */
 export async function releaseVolume(node: OpenNode, clock: Clock, release: Release): Promise<void> {
   const before = await removeVolumeDocument(node, release.document);
-  const until = monotonic(clock) + RELEASE_MS;
-  let obstacle = await tryRelease(node, release);
-
-  while (obstacle !== undefined && monotonic(clock) < until) {
-    await sleep(clock, POLL_MS, node.options.signal);
-    obstacle = await tryRelease(node, release);
-  }
-
+  const obstacle = await pollUntil(
+    () => tryRelease(node, release),
+    (found) => found === undefined,
+    { clock, signal: node.options.signal, withinMs: RELEASE_MS, pauseMs: POLL_MS },
+  );
   if (obstacle === undefined) return;
 
   if (before !== undefined) await sendConfig(node, before, 'no-reboot');

@@ -1,8 +1,9 @@
 /** Helpers shared by the power methods: deadlines, errors that name the device, and HTTP with Basic or Digest authentication. */
 import { createHash, randomUUID } from 'node:crypto';
+import { pollUntil } from '../../base/poll.ts';
 import { IchorError, messageOf, type IchorErrorCode } from '../../base/errors.ts';
 import { fieldsOf, optional, type Fields } from '../../base/record.ts';
-import { monotonic, sleep, withDeadline, type Clock } from '../../base/system.ts';
+import { withDeadline, type Clock } from '../../base/system.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import { socketKey } from '../../base/world.ts';
 import type { Device, DeviceKind } from '../../spec/power.ts';
@@ -74,20 +75,14 @@ export async function callWithDeadline<T>(
 }
 
 /** Polls until `condition` is true, for at most `ms`: every second at first, then every five seconds. */
-export async function pollUntilTrue(
+export function pollUntilTrue(
   clock: Clock,
   ms: number,
   signal: AbortSignal,
   condition: () => Promise<boolean>,
 ): Promise<boolean> {
-  const start = monotonic(clock);
-  while (!(await condition())) {
-    const spent = monotonic(clock) - start;
-    if (spent >= ms) return false;
-    await sleep(clock, spent < 15_000 ? 1_000 : 5_000, signal);
-  }
-
-  return true;
+  const pauseMs = (spentMs: number): number => (spentMs < 15_000 ? 1_000 : 5_000);
+  return pollUntil(condition, Boolean, { clock, signal, withinMs: ms, pauseMs });
 }
 
 export function parseJson(text: string): Fields | undefined {

@@ -1,6 +1,6 @@
 /** Proxmox calls that change a VM, each awaited until its task ends. Callers must have verified the VM's identity. */
+import { pollUntil } from '../../base/poll.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
-import { monotonic, sleep } from '../../base/system.ts';
 import { editedOptions, type HardwareEdit } from './hardware.ts';
 import { read, type VmReading, type VmContext } from './observe-vm.ts';
 import type { TaskId, VmUpdate } from './port.ts';
@@ -50,19 +50,16 @@ export async function stop(work: VmContext, host: string, isGraceful = false): P
  */
 export async function awaitPower(work: VmContext, host: string, isRunning: boolean): Promise<void> {
   const { clock, vmid, signal } = work;
-  const end = monotonic(clock) + TASK_TIMEOUT_MS;
+  const hasPower = async (): Promise<boolean> => (await requireVm(work)).machine.isRunning === isRunning;
+  if (await pollUntil(hasPower, Boolean, { clock, signal, withinMs: TASK_TIMEOUT_MS, pauseMs: POLL_MS })) return;
 
-  while ((await requireVm(work)).machine.isRunning !== isRunning) {
-    if (monotonic(clock) >= end)
-      throw new IchorError(
-        'failed',
-        `VM ${vmid} on ${host} has not ${isRunning ? 'started' : 'stopped'} after 10 minutes`,
-        {
-          hint: 'Check the console and tasks of the VM in Proxmox, then run the command again.',
-        },
-      );
-    await sleep(clock, POLL_MS, signal);
-  }
+  throw new IchorError(
+    'failed',
+    `VM ${vmid} on ${host} has not ${isRunning ? 'started' : 'stopped'} after 10 minutes`,
+    {
+      hint: 'Check the console and tasks of the VM in Proxmox, then run the command again.',
+    },
+  );
 }
 
 export async function requireVm(work: VmContext): Promise<VmReading> {

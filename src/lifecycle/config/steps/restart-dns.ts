@@ -2,9 +2,9 @@
  * Replaces a node's DNS pods after its name servers have changed, since a pod keeps the resolv.conf that it started with. They go one at a time,
  * so the others answer meanwhile. A replacement that starts on a node without the edit is replaced again by that node's step.
  */
+import { pollUntil } from '../../../base/poll.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { counted } from '../../../base/plural.ts';
-import { monotonic, sleep } from '../../../base/system.ts';
 import { readDnsServers } from '../../../health/cluster-dns.ts';
 import { readDnsPlacement, type DnsPod } from '../../../health/dns-placement.ts';
 import { nodeIn, valueOf } from '../../../observe/facts/observation.ts';
@@ -74,15 +74,16 @@ async function awaitReplacement(
   pod: DnsPod,
   whyNotReplaced: (pod: DnsPod) => Promise<string | undefined>,
 ): Promise<void> {
-  const deadline = monotonic(clock) + POD_TIMEOUT_MS;
-  for (let why = await whyNotReplaced(pod); why !== undefined; why = await whyNotReplaced(pod)) {
-    if (monotonic(clock) > deadline) {
-      const message = `the DNS pod ${pod.name} could not be replaced: ${why}`;
-      const hint =
-        'Pods may resolve no outside names until it is. `ichor doctor` looks for the cause, and `ichor apply` tries again.';
-      // A blocked eviction has broken nothing.
-      throw why === NOT_READY ? new BrokenError(message, { hint }) : new IchorError('failed', message, { hint });
-    }
-    await sleep(clock, POLL_MS, signal);
-  }
+  const why = await pollUntil(
+    () => whyNotReplaced(pod),
+    (found) => found === undefined,
+    { clock, signal, withinMs: POD_TIMEOUT_MS, pauseMs: POLL_MS },
+  );
+  if (why === undefined) return;
+
+  const message = `the DNS pod ${pod.name} could not be replaced: ${why}`;
+  const hint =
+    'Pods may resolve no outside names until it is. `ichor doctor` looks for the cause, and `ichor apply` tries again.';
+  // A blocked eviction has broken nothing.
+  throw why === NOT_READY ? new BrokenError(message, { hint }) : new IchorError('failed', message, { hint });
 }

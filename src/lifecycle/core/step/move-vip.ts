@@ -2,6 +2,7 @@
  * Moves the VIP off a control plane that is about to go away, or whose API server is about to restart. Talos keeps it there during a restart,
  * and a member that has left etcd blocks it for a minute.
  */
+import { pollUntil } from '../../../base/poll.ts';
 import { monotonic, sleep } from '../../../base/system.ts';
 import { isVoter } from '../../../observe/facts/node-state.ts';
 import { nodeIn } from '../../../observe/facts/observation.ts';
@@ -67,8 +68,8 @@ export async function vacateVip(name: string, context: StepContext): Promise<voi
     await moveVipAway(node, context, BRIEF_RELEASE_MS);
 
     const own = before?.active.text;
-    const until = monotonic(clock) + MOVE_MS;
-    while ((await readRunningConfig(node)) !== own && monotonic(clock) < until) await sleep(clock, PAUSE_MS, signal);
+    const isRestored = async (): Promise<boolean> => (await readRunningConfig(node)) === own;
+    await pollUntil(isRestored, Boolean, { clock, signal, withinMs: MOVE_MS, pauseMs: PAUSE_MS });
 
     // A staged config that is older than the running one would look like the way back from a try.
     const staged = before?.persistent?.text ?? own;
