@@ -50,7 +50,7 @@ function distanceTo(wanted: string, candidate: string): number | undefined {
   return isPart ? 1 + distance / longer : undefined;
 }
 
-/** Optimal string alignment: insertions, deletions, replacements and swaps of neighbours each cost one. */
+/** Optimal string alignment: insertions, deletions, replacements and swaps of neighbours each cost one. Plain Levenshtein counts a swap twice. */
 function editDistance(left: string, right: string): number {
   let beforeLast: readonly number[] = [];
   let last: readonly number[] = Array.from({ length: right.length + 1 }, (_, index) => index);

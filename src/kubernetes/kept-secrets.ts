@@ -1,4 +1,5 @@
 /** Reads Secrets that must outlive the cluster, such as sealing keys. Returns them and their namespaces in a form that another cluster accepts. */
+import { matchesGlob } from '../base/glob.ts';
 import { IchorError } from '../base/errors.ts';
 import { map, text } from './objects.ts';
 import type { LiveObject, Manifest, ObjectServer } from './port.ts';
@@ -16,7 +17,7 @@ export async function readKeptSecrets(
   const found = new Map<string, LiveObject>();
 
   for (const pattern of patterns) {
-    const own = (secrets ?? []).filter((secret) => matches(pattern, namespacedName(secret)));
+    const own = (secrets ?? []).filter((secret) => matchesGlob(pattern, namespacedName(secret)));
     if (own.length === 0)
       throw new IchorError('not-found', `the cluster has no Secret ${pattern}, so nothing was saved`, {
         hint: 'Write each entry of `keep.secrets` as NAMESPACE/NAME. `kubectl get secrets -A` lists all Secrets.',
@@ -28,11 +29,6 @@ export async function readKeptSecrets(
   return [...(namespaces ?? []).filter(({ metadata }) => used.has(metadata.name)), ...found.values()].map(
     toPortableManifest,
   );
-}
-
-function matches(pattern: string, place: string): boolean {
-  const parts = pattern.split('*').map((part) => part.replaceAll(/[.*+?^${}()|[\]\\]/g, String.raw`\$&`));
-  return new RegExp(`^${parts.join('.*')}$`).test(place);
 }
 
 function namespacedName({ metadata: { namespace = '', name } }: LiveObject): string {

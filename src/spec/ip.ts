@@ -27,7 +27,7 @@ export function parseCidr(text: string): Cidr | undefined {
 }
 
 export function contains(network: Cidr, ip: Ip): boolean {
-  return network.ip.kind() === ip.kind() && matches(ip, network);
+  return network.ip.kind() === ip.kind() && ip.match(network.ip, network.prefix);
 }
 
 /** Like `contains`, for strings. Returns false if either is invalid. */
@@ -91,13 +91,6 @@ export function canonicalIp(text: string): string {
 
 export function bitsOf(ip: Ip): number {
   return ip.kind() === 'ipv4' ? 32 : 128;
-}
-
-function matches(ip: Ip, network: Cidr): boolean {
-  const own = network.ip.toByteArray();
-  return ip
-    .toByteArray()
-    .every((byte, index) => ((byte ^ (own[index] ?? 0)) & byteMask(network.prefix - index * 8)) === 0);
 }
 
 function byteMask(bitsLeft: number): number {

@@ -1,4 +1,5 @@
 /** Finds the charts that Argo CD renders: in Applications, and in ApplicationSets whose only variables are repository folders. */
+import { matchesGlob } from '../../base/glob.ts';
 import { fieldsOf, isRecord, listField, optional, textField, type Fields } from '../../base/record.ts';
 import { merge } from '../../base/merge.ts';
 import {
@@ -130,17 +131,9 @@ function matchesDirectoryPatterns(folder: string, patterns: readonly Fields[]): 
   const parts = folder.split('/');
   const matching = patterns.filter((pattern) => {
     const wanted = (textField(pattern, 'path') ?? '').split('/');
-    return wanted.length === parts.length && wanted.every((part, index) => matchesPath(parts[index] ?? '', part));
+    return wanted.length === parts.length && wanted.every((part, index) => matchesGlob(part, parts[index] ?? ''));
   });
   return matching.length > 0 && matching.every((pattern) => pattern['exclude'] !== true);
-}
-
-function matchesPath(name: string, pattern: string): boolean {
-  const [first = '', ...rest] = pattern.split('*');
-  const last = rest.at(-1);
-  return last === undefined
-    ? name === first
-    : name.startsWith(first) && name.endsWith(last) && name.length >= first.length + last.length;
 }
 
 interface ValuesContext {

@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { matchesGlob } from '../../base/glob.ts';
 import { decimalAndBinarySize } from '../../base/byte-size.ts';
 import { renderDiskBar } from './bar.ts';
 import { planDiskBudget, type BudgetVolume } from './budget.ts';
 import type { DiskFacts } from './disk.ts';
-import { matchesGlob } from './expression.ts';
 import { foreignContent, summarizeContents } from './foreign.ts';
 import { lintInstallDiskSize } from './install-disk.ts';
 import { describeResolvedDisk, resolveDiskSelector } from './selector.ts';

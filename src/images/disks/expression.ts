@@ -5,6 +5,7 @@
 import { CelScalar, celEnv, celFunc, celUint, isCelError, parse, plan } from '@bufbuild/cel';
 import { strings } from '@bufbuild/cel/ext';
 import type { CelInput } from '@bufbuild/cel';
+import { matchesGlob } from '../../base/glob.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { createMemo } from '../../base/once.ts';
 import type { DiskFacts } from './disk.ts';
@@ -121,16 +122,6 @@ const UNITS: Bindings = Object.fromEntries(
     [`${prefix}iB`, celUint(1024n ** BigInt(index + 1))] as const,
   ]),
 );
-
-/** Matches like github.com/ryanuber/go-glob, which Talos uses: only `*` is special, and it matches any text, including slashes. */
-export function matchesGlob(pattern: string, value: string): boolean {
-  return new RegExp(`^${pattern.split('*').map(escapeForRegex).join('.*')}$`, 'su').test(value);
-}
-
-/** Escapes only regex syntax characters, because the `u` flag rejects unneeded escapes. */
-function escapeForRegex(character: string): string {
-  return character.replaceAll(/[.*+?^${}()|[\]\\/]/g, String.raw`\$&`);
-}
 
 function expressionError(expression: string, why: string): IchorError {
   return new IchorError('invalid-input', `the disk expression ${JSON.stringify(expression)}: ${why}`, {

@@ -1,10 +1,11 @@
 /** Resolves a disk selector against a machine's disks, before anything is written. */
+import { matchesGlob } from '../../base/glob.ts';
 import { IchorError } from '../../base/errors.ts';
 import type { DiskSelector } from '../../spec/model.ts';
 import { parseSize } from '../../spec/size.ts';
 import { describeDisk } from './disk.ts';
 import type { DiskFacts } from './disk.ts';
-import { evaluateDiskExpression, matchesGlob } from './expression.ts';
+import { evaluateDiskExpression } from './expression.ts';
 import { describeChoices } from './identity.ts';
 
 export type ResolvedDisk =

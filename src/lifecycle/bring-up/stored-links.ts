@@ -3,8 +3,8 @@
  * document, or the installed Talos would not enter maintenance mode (docs/design/38). Pure.
  */
 import { stringify } from 'yaml';
+import { matchesGlob } from '../../base/glob.ts';
 import { fieldsOf, listField, optional, textField, type Fields } from '../../base/record.ts';
-import { matchesGlob } from '../../images/disks/expression.ts';
 import type { Link } from '../../talos-api/resources/links.ts';
 import { configValues, documentName } from '../../talos/config-values.ts';
 import { mapAt } from '../../talos/effective/accessors.ts';

@@ -2,6 +2,7 @@
  * Checks a node's network config against the machine's actual links before sending it. A static address on a missing link would disconnect the
  * machine permanently.
  */
+import { matchesGlob } from '../../base/glob.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import type { ObservedLink } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -15,7 +16,6 @@ import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { PRIMARY_ALIAS } from '../../spec/network/wanted-links.ts';
 import { textAt } from '../../talos/effective/accessors.ts';
 import { describeSelector, type EffectiveLink } from '../../talos/effective/links.ts';
-import { matchesGlob } from '../../images/disks/expression.ts';
 import { isAliasMissing } from './missing-alias.ts';
 import { patchedValues } from '../../spec/patched.ts';
 

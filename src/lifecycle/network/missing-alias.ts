@@ -1,6 +1,6 @@
 /** Proves from a machine's MAC addresses that no card will get an alias. Other properties of a card, such as its driver, count as unknown. */
 import { CelScalar, celEnv, celFunc, parse, plan } from '@bufbuild/cel';
-import { matchesGlob } from '../../images/disks/expression.ts';
+import { matchesGlob } from '../../base/glob.ts';
 import type { ObservedLink } from '../../observe/facts/observation.ts';
 import { textAt, type ConfigRecord } from '../../talos/effective/accessors.ts';
 import { aliasFor } from '../../talos/effective/link-alias.ts';
