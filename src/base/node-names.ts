@@ -10,17 +10,30 @@ const MAX_WORDS = 6;
  * rollout order.
  */
 export function nodeNames(names: readonly string[], total?: number): string {
-  if (names.length === total && total > MIN_RANGE_LENGTH) return `all ${total} nodes`;
+  const { words, more } = shortened(names, total);
+  return more === 0 ? words.join(' ') : `${words.join(' ')} and ${more} more`;
+}
 
-  const plain = names.join(' ');
-  if (plain.length <= SHORT_LIST) return plain;
+/** As `nodeNames`, for a sentence: `cp-2, cp-3 and cp-1`. */
+export function nodesInProse(names: readonly string[], total?: number): string {
+  const { words, more } = shortened(names, total);
+  return joinWithAnd(more === 0 ? words : [...words, `${more} more`]);
+}
+
+export function joinWithAnd(items: readonly string[]): string {
+  return items.length < 2 ? items.join('') : `${items.slice(0, -1).join(', ')} and ${items.at(-1)}`;
+}
+
+function shortened(names: readonly string[], total?: number): { words: readonly string[]; more: number } {
+  if (names.length === total && total > MIN_RANGE_LENGTH) return { words: [`all ${total} nodes`], more: 0 };
+  if (names.join(' ').length <= SHORT_LIST) return { words: names, more: 0 };
 
   const words = [...groupBy(names, (name) => NUMBERED.exec(name)?.[1] ?? `${name} `)].flatMap(([prefix, group]) =>
     group.length < MIN_RANGE_LENGTH ? group : `${prefix}[${ranges(group.map((name) => name.slice(prefix.length)))}]`,
   );
-  if (words.length <= MAX_WORDS) return words.join(' ');
+  if (words.length <= MAX_WORDS) return { words, more: 0 };
 
-  return `${names.slice(0, MIN_RANGE_LENGTH).join(' ')} and ${names.length - MIN_RANGE_LENGTH} more`;
+  return { words: names.slice(0, MIN_RANGE_LENGTH), more: names.length - MIN_RANGE_LENGTH };
 }
 
 const NUMBERED = /^(.*\D)\d{1,9}$/;

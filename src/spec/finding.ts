@@ -29,6 +29,15 @@ export interface Finding {
   readonly causedBy?: readonly string[];
   /** The ids of the steps that would fail or be refused. Unless a window holds them, the plan has no steps, and its run ends before any change. */
   readonly stops?: readonly string[];
+  /** The outage that the finding predicts, which a plan lists with its others. */
+  readonly outage?: Outage;
+}
+
+export interface Outage {
+  /** Such as `the Kubernetes API`. */
+  readonly what: string;
+  /** Such as `until the cluster is back`. */
+  readonly when: string;
 }
 
 /** The premise of a failure. The file cannot show it, so a plan looks for it in the observation. */

@@ -1,17 +1,17 @@
 /** Rewords a plan for a person who is about to be asked for its consents, and so needs no `--confirm` flag. */
 import { consentToken, type Plan } from '../../lifecycle/core/index.ts';
 
-const FLAG = /(run (?:this|it) again with |add |[:,] )?`(?:ichor apply )?--confirm ([^`]+)`/g;
+/** What `confirmText` writes. A hint uses it as a noun, so another noun can take its place, or ends with it after a colon. */
+const FLAG = /(: )?`(?:ichor apply )?--confirm ([^`]+)`/g;
 
 /** Flags stay where no question will come for them, such as those of overrides. */
 export function withoutAskedFlags(plan: Plan): Plan {
   const asked = new Set<string>((plan.consents ?? []).filter(({ need }) => need !== 'override').map(consentToken));
   const reword = (text: string): string =>
-    text.replaceAll(FLAG, (whole: string, lead: string | undefined, tokens: string, at: number) => {
+    text.replaceAll(FLAG, (whole: string, colon: string | undefined, tokens: string, at: number) => {
       if (!tokens.split(',').every((token) => asked.has(token))) return whole;
-      if (lead === undefined) return at === 0 || text.slice(0, at).endsWith('. ') ? 'Answering yes' : 'answering yes';
-      if (!/^[:,]/.test(lead)) return 'answer yes';
-      return at + whole.length === text.length ? '' : `${lead}answering yes`;
+      if (colon !== undefined) return at + whole.length === text.length ? '' : `${colon}your consent`;
+      return at === 0 || text.slice(0, at).endsWith('. ') ? 'Your consent' : 'your consent';
     });
 
   return {

@@ -1,5 +1,5 @@
 /** Summarises a plan as a headline, plus one row per group of nodes with the same outcome. */
-import { groupBy, replaceNodeName } from '../../base/node-names.ts';
+import { joinWithAnd, groupBy, replaceNodeName } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
 import { applyConfig, kubernetesApi } from '../../lifecycle/bring-up/index.ts';
 import {
@@ -13,23 +13,39 @@ import {
   type Step,
 } from '../../lifecycle/core/index.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { listedSettingsOf, settingLines, settingsOf, sharedNote } from './plan-settings.ts';
+import { listedSettingsOf, settingLines, settingsOf, sharedEffect, type SettingLine } from './plan-settings.ts';
 import { namesIn, withNodes, type PlanViewInput } from './plan-view-input.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
 import { plainName } from './setting-diff.ts';
-import { laterStages, stageName, stageText } from './plan-stages.ts';
+import { laterStages, stageName } from './plan-stages.ts';
 
-type Change = NonNullable<Outcome['change']>;
+export type Change = NonNullable<Outcome['change']>;
 
-export interface OutcomeRow {
-  /** Absent if nothing changes, or if the row continues the previous one. */
+export interface SettingRow extends Omit<SettingLine, 'node'> {
+  readonly nodes: readonly string[];
+}
+
+export interface WorkRow {
+  /** Absent if the row only waits. */
   readonly change?: Change;
-  /** The names that the row applies to. Empty if the row continues the previous one. */
-  readonly names: string;
-  readonly text: string;
-  readonly note?: string | undefined;
-  /** True for the "and N more settings" row that ends a truncated list. */
-  readonly isAside?: true;
+  /** In the order of the rollout. Absent for the cluster as a whole. */
+  readonly nodes?: readonly string[] | undefined;
+  /** Imperative phrases, in the order in which they happen. */
+  readonly actions: readonly string[];
+  /** How many nodes go down at a time, if they take turns. */
+  readonly atOnce?: number | undefined;
+}
+
+export interface ChartRow {
+  readonly origin: string;
+  readonly titles: readonly string[];
+}
+
+export interface Outcomes {
+  readonly settings: readonly SettingRow[];
+  /** The number of settings that a long list leaves out. */
+  readonly moreSettings: number;
+  readonly work: readonly WorkRow[];
 }
 
 /** Change kinds in priority order. A node with several kinds is marked with the first. */
@@ -55,10 +71,10 @@ function stepsHeadline(input: PlanViewInput): string {
     own: listedSettingsOf(input, step),
   }));
   const features = new Set(changes.flatMap(({ own }) => own.flatMap(({ feature }) => feature ?? [])));
-  const goals = changes.flatMap(({ goal, isGoalOfSettings, node, own }) => {
+  const goals = changes.flatMap(({ goal, isGoalOfSettings, installs, goalIfReplaced, node, own }) => {
     const isOfFeatures = isGoalOfSettings && own.length > 0 && own.every(({ feature }) => feature !== undefined);
-    if (goal === undefined || isOfFeatures || features.has(goal.replace(/^install /, ''))) return [];
-    return { text: removed.has(node ?? '') ? goal.replace(/^add /, 'replace ') : goal, node };
+    if (goal === undefined || isOfFeatures || features.has(installs ?? '')) return [];
+    return { text: removed.has(node ?? '') ? (goalIfReplaced ?? goal) : goal, node };
   });
 
   // Do not count settings that a goal or a feature already covers, such as an image's extensions.
@@ -71,7 +87,7 @@ function stepsHeadline(input: PlanViewInput): string {
   const settings = new Set(changes.flatMap(textsOf).filter((text) => !covered.has(text)));
   const parts = [
     ...withNodes(input, goals),
-    ...(features.size > 0 ? [`set up ${[...features].join(', ').replace(/, (?=[^,]*$)/, ' and ')}`] : []),
+    ...(features.size > 0 ? [`set up ${joinWithAnd([...features])}`] : []),
     ...(settings.size > 0 ? [`change ${counted(settings.size, 'setting')}`] : []),
   ];
   const all = parts.length > 0 ? parts : [...new Set(plan.steps.flatMap(shownActions))];
@@ -80,48 +96,21 @@ function stepsHeadline(input: PlanViewInput): string {
   return all.length <= 3 ? all.join(', ') : `${all.slice(0, 2).join(', ')}, and ${all.length - 2} more changes`;
 }
 
-export function outcomeRows(input: PlanViewInput): readonly OutcomeRow[] {
-  const { settings, work, waits } = outcomeParts(input);
-  const rows = [
-    ...settings,
-    ...work,
-    ...chartRows(input),
-    ...laterStages(input).map((stage): OutcomeRow => ({ change: 'upgrade', names: 'then', text: stageText(stage) })),
-  ];
-
-  return rows.length > 0 ? withNamesOnce([...rows, ...resumedBringUpRows(input)]) : waits();
-}
-
-/** The rows of changed settings, and those whose text is a list of actions. `waits` is for a plan that has neither. */
-export function outcomeParts(input: PlanViewInput): {
-  readonly settings: readonly OutcomeRow[];
-  readonly work: readonly OutcomeRow[];
-  readonly waits: () => readonly OutcomeRow[];
-} {
+export function outcomesOf(input: PlanViewInput): Outcomes {
   const detailed = nodeRows(input, true);
   return {
-    settings: settingRows(input),
+    ...settingRows(input),
     work: [...(detailed.length <= MAX_DETAILED_ROWS ? detailed : nodeRows(input, false)), ...clusterRows(input)],
-    waits: () => waitRows(input),
   };
 }
 
-/** A row continues the one above if it has the same mark and names. */
-function withNamesOnce(rows: readonly OutcomeRow[]): readonly OutcomeRow[] {
-  return rows.map((row, index) => {
-    const { change, ...rest } = row;
-    const above = rows[index - 1];
-    return above?.names === row.names && above.change === change ? { ...rest, names: '' } : row;
-  });
-}
-
 /** The waits are most of a bring-up that is resumed after the bootstrap. */
-function resumedBringUpRows({ plan: { steps } }: PlanViewInput): readonly OutcomeRow[] {
+export function resumedBringUpRows({ plan: { steps } }: PlanViewInput): readonly WorkRow[] {
   if (kubernetesApi.among(steps).length === 0 || steps.some((step) => traitsOf(step).startsEtcd)) return [];
-  return [{ names: 'cluster', text: 'wait for the Kubernetes API and the Nodes' }];
+  return [{ actions: ['wait for the Kubernetes API and the Nodes'] }];
 }
 
-function nodeRows(input: PlanViewInput, hasDetails: boolean): readonly OutcomeRow[] {
+function nodeRows(input: PlanViewInput, hasDetails: boolean): readonly WorkRow[] {
   const { plan, cluster, observation } = input;
   const own = plan.steps.filter((step) => !isOfCluster(step) && outcomeOf(step).does.length > 0);
   const nodeOutcomes = [...groupBy(own, ({ node = '' }) => node)].map(([node, steps]) => {
@@ -134,44 +123,44 @@ function nodeRows(input: PlanViewInput, hasDetails: boolean): readonly OutcomeRo
     const turn = down && { role, atOnce };
     return { node, ...mergeOutcomes(input, steps, hasDetails), turn, order: down ? own.indexOf(down) : 0 };
   });
-  const shown = nodeOutcomes.filter(({ text }) => text !== '');
+  const shown = nodeOutcomes.filter(({ actions }) => actions.length > 0);
+  const groups = groupBy(shown, ({ change, actions, turn }) => JSON.stringify([change, actions, turn]));
 
-  return [...groupBy(shown, ({ change, text, turn }) => JSON.stringify([change, text, turn])).values()].map((alike) => {
-    const [{ change, text, turn }] = alike;
-    const names = alike.toSorted((left, right) => left.order - right.order).map(({ node }) => node);
-    const isInTurns = turn !== undefined && names.length > turn.atOnce;
-    const note = isInTurns ? `${turn.atOnce === 1 ? 'one' : turn.atOnce} at a time` : undefined;
-    return { change, names: namesIn(input, names), text, note };
+  return [...groups.values()].map((alike) => {
+    const [{ change, actions, turn }] = alike;
+    const nodes = alike.toSorted((left, right) => left.order - right.order).map(({ node }) => node);
+    const isInTurns = turn !== undefined && nodes.length > turn.atOnce;
+    return { change, nodes, actions, atOnce: isInTurns ? turn.atOnce : undefined };
   });
 }
 
-function clusterRows(input: PlanViewInput): readonly OutcomeRow[] {
+function clusterRows(input: PlanViewInput): readonly WorkRow[] {
   const steps = input.plan.steps.filter((step) => isOfCluster(step) && outcomeOf(step).does.length > 0);
-  return [...groupBy(steps, (step) => outcomeOf(step).change === 'remove').values()]
-    .map((alike) => mergeOutcomes(input, alike, true))
-    .map(({ change, text }) => ({ change, names: 'cluster', text }));
+  const groups = groupBy(steps, (step) => outcomeOf(step).change === 'remove');
+
+  return [...groups.values()].map((alike) => mergeOutcomes(input, alike, true));
 }
 
 /** Says which versions the plan installs, and where they come from. */
-export function chartRows({ plan }: PlanViewInput): readonly OutcomeRow[] {
+export function chartRows({ plan }: PlanViewInput): readonly ChartRow[] {
   const charts = plan.steps.flatMap((step) => outcomeOf(step).charts ?? []);
   return [...groupBy(charts, ({ origin }) => origin)].map(([origin, alike]) => ({
-    names: '',
-    text: `from ${origin}: ${alike.map(({ title }) => title).join(', ')}`,
+    origin,
+    titles: alike.map(({ title }) => title),
   }));
 }
 
 /** Rows for a plan that only waits. */
-function waitRows(input: PlanViewInput): readonly OutcomeRow[] {
+export function waitRows(input: PlanViewInput): readonly WorkRow[] {
   const last = [...groupBy(input.plan.steps, ({ node }) => node).values()].flatMap((steps) => steps.at(-1) ?? []);
   const textOf = ({ node, waitingFor }: Step): string =>
     `wait for ${node === undefined ? waitingFor : replaceNodeName(waitingFor, node, 'NODE')}`;
 
   return [...groupBy(last, textOf)].map(([text, steps]) => {
-    const names = steps.map(({ node }) => node ?? 'cluster');
+    const nodes = steps.flatMap(({ node }) => node ?? []);
     return {
-      names: namesIn(input, names),
-      text: text.replaceAll('NODE', 'it').replace('Node it', 'its Node'),
+      nodes: nodes.length === 0 ? undefined : nodes,
+      actions: [text.replaceAll('NODE', 'it').replace('Node it', 'its Node')],
     };
   });
 }
@@ -185,15 +174,15 @@ function mergeOutcomes(
   input: PlanViewInput,
   steps: readonly Step[],
   hasDetails: boolean,
-): { readonly change: Change; readonly text: string } {
+): { readonly change: Change; readonly actions: readonly string[] } {
   const outcomes = withDocumentsOnce(input, steps);
-  const texts = outcomes.map(
-    ({ does, detail }) => `${does.join(', ')}${hasDetails && detail !== undefined ? ` (${detail})` : ''}`,
+  const phrases = outcomes.map(({ does, detail }) =>
+    hasDetails && detail !== undefined ? does.with(-1, `${does.at(-1)} (${detail})`) : does,
   );
 
   return {
     change: CHANGES.find((change) => outcomes.some((outcome) => outcome.change === change)) ?? 'change',
-    text: [...new Set(texts)].join(', '),
+    actions: [...groupBy(phrases, String).values()].flatMap(([first]) => first),
   };
 }
 
@@ -217,31 +206,21 @@ function withDocumentsOnce(input: PlanViewInput, steps: readonly Step[]): readon
   return outcomes.filter(({ does }) => does.length > 0).toSorted((left, right) => left.place - right.place);
 }
 
-function settingRows(input: PlanViewInput): readonly OutcomeRow[] {
-  const all = [...groupBy(settingLines(input), ({ text }) => text).values()].map((alike) => ({
-    ...alike[0],
-    count: new Set(alike.map(({ node }) => node)).size,
-    note: sharedNote(alike.map(({ note }) => note)),
-    names: namesIn(
-      input,
-      alike.map(({ node }) => node),
-    ),
-  }));
+function settingRows(input: PlanViewInput): Omit<Outcomes, 'work'> {
+  const all = [...groupBy(settingLines(input), ({ text }) => text).values()].map((alike): SettingRow => {
+    const [{ node: _, ...line }] = alike;
+    const nodes = [...new Set(alike.map(({ node }) => node))];
+    return { ...line, nodes, effect: sharedEffect(alike.map(({ effect }) => effect)) };
+  });
 
   // What most nodes share comes first, so that a node's own settings stand next to its restart.
-  const lines = [...groupBy(all, ({ names }) => names).values()]
-    .toSorted(([left], [right]) => right.count - left.count)
+  const lines = [...groupBy(all, ({ nodes }) => namesIn(input, nodes)).values()]
+    .toSorted(([left], [right]) => right.nodes.length - left.nodes.length)
     .flat();
   const beyond = lines.slice(MAX_SETTINGS).filter(({ isEssential }) => !isEssential);
   const cut = new Set(input.isVerbose === true || beyond.length === 1 ? [] : beyond);
-  const rows = lines.filter((line) => !cut.has(line));
 
-  return [
-    ...rows.map(({ names, text, note }): OutcomeRow => ({ change: 'change', names, text, note })),
-    ...(cut.size === 0
-      ? []
-      : [{ names: '', text: `and ${cut.size} more settings (--verbose shows them)`, isAside: true } as const]),
-  ];
+  return { settings: lines.filter((line) => !cut.has(line)), moreSettings: cut.size };
 }
 
 /** Finding rules that mean part of the cluster file is not in effect. The rules in `NOT_OBSERVED` mean that this could not be checked. */

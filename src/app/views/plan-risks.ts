@@ -21,9 +21,9 @@ import {
 } from '../../lifecycle/core/index.ts';
 import { nodeIn } from '../../observe/facts/observation.ts';
 import { etcdOf } from '../../observe/inventory/etcd.ts';
-import type { Finding } from '../../spec/finding.ts';
+import type { Finding, Outage } from '../../spec/finding.ts';
 import { type ObjectGate, controlPlanes, wantedIp, type Gate } from '../../spec/model.ts';
-import { namesIn, withNodes, type PlanViewInput } from './plan-view-input.ts';
+import { withNodes, type PlanViewInput } from './plan-view-input.ts';
 import { summarizeContents } from '../../images/disks/foreign.ts';
 import { shownArgument } from '../../talos/settings/shown.ts';
 import { downSteps, downtimes, isApiOutage, lossText } from './plan-outages.ts';
@@ -38,53 +38,75 @@ export function isRisk({ rule }: Finding): boolean {
   return IRREVERSIBLE_RULES.has(rule) || rule === OUTAGE_RULE;
 }
 
-export interface RiskRow {
-  /** Nodes, a gate or a flag. Empty in a row that continues the one above. */
+export interface Erasure {
+  /** `cluster` stands for data of no single node. */
+  readonly nodes: readonly string[];
+  readonly losses: readonly string[];
+  /** The `--confirm` flag that is missing, unless a question follows. */
+  readonly flag: string | undefined;
+  readonly isConfirmed: boolean;
+}
+
+export interface ConsentRow {
+  /** The `--confirm` flag or the consent. */
   readonly label: string;
   readonly text: string;
-  readonly note?: string | undefined;
+}
+
+export interface GateRow {
+  readonly name: string;
+  /** Empty if the gate is skipped. */
+  readonly parts: readonly GatePart[];
+}
+
+export interface GatePart {
+  readonly role: 'check' | 'before' | 'after';
+  readonly text: string;
+}
+
+export interface NodeOutage {
+  readonly nodes: readonly string[] | 'each';
+  readonly when: string;
+}
+
+export interface Outages {
+  readonly ofNodes: readonly NodeOutage[];
+  readonly others: readonly Outage[];
+  /** The effect on the Kubernetes API, if it is certain. */
+  readonly api: { readonly staysAvailable: boolean; readonly text: string } | undefined;
 }
 
 export interface Risks {
-  readonly erased: readonly RiskRow[];
+  readonly erased: readonly Erasure[];
   readonly irreversible: readonly string[];
-  readonly unavailable: readonly string[];
+  readonly outages: Outages;
   readonly before: readonly string[];
-  readonly gates: readonly RiskRow[];
-  readonly missingConsents: readonly RiskRow[];
-  readonly givenConsents: readonly RiskRow[];
+  readonly gates: readonly GateRow[];
+  readonly missingConsents: readonly ConsentRow[];
+  readonly givenConsents: readonly ConsentRow[];
 }
 
 export function risksOf(input: PlanViewInput): Risks {
-  const sentences = (texts: readonly string[]): readonly string[] => texts.map((text) => text.replace(/\.?$/, '.'));
   return {
     erased: erasedRows(input),
-    irreversible: sentences(irreversible(input)),
-    unavailable: sentences(unavailable(input)),
-    before: sentences(risksDeclaredBySteps(input, 'before')),
+    irreversible: irreversible(input),
+    outages: outagesOf(input),
+    before: declaredTexts(input, 'before'),
     gates: gateRows(input),
     missingConsents: consentRows(input, false),
     givenConsents: consentRows(input, true),
   };
 }
 
-function risksDeclaredBySteps(input: PlanViewInput, part: 'before' | 'irreversible'): readonly string[] {
-  const all = declaredTexts(input, part);
-  return all.length === 0 ? [] : [all.join('; ')];
-}
-
-export function declaredTexts(
-  input: PlanViewInput,
-  part: 'before' | 'irreversible' | 'unavailable',
-): readonly string[] {
+function declaredTexts(input: PlanViewInput, part: 'before' | 'irreversible'): readonly string[] {
   const texts = input.plan.steps.flatMap((step) => {
     const text = outcomeOf(step)[part];
-    return typeof text === 'string' ? { text, node: step.node } : [];
+    return text === undefined ? [] : { text, node: step.node };
   });
   return withNodes(input, texts);
 }
 
-function erasedRows(input: PlanViewInput): readonly RiskRow[] {
+function erasedRows(input: PlanViewInput): readonly Erasure[] {
   const ofSteps = input.plan.steps.flatMap((step) => {
     const { erases = [] } = outcomeOf(step);
     const text = summarizeContents(erases)
@@ -103,16 +125,16 @@ function erasedRows(input: PlanViewInput): readonly RiskRow[] {
   const losses = [...ofSteps, ...further, ...overwritten];
   const keyOf = ({ text, consents }: (typeof losses)[number]): string => `${consents.every(isConsentGiven)} ${text}`;
 
-  return [...groupBy(losses, keyOf).values()].flatMap((alike) => {
-    const names = alike.map(({ node }) => node);
+  return [...groupBy(losses, keyOf).values()].map((alike) => {
     const consents = alike.flatMap((loss) => loss.consents);
     const missing = consents.filter((consent) => !isConsentGiven(consent));
-    const flag = isAsked(input, missing) ? undefined : confirmFlagFor(missing);
-    const note = missing.length > 0 ? flag : consents.length > 0 ? 'confirmed' : undefined;
 
-    return alike[0].text
-      .split('\n')
-      .map((text, index) => (index === 0 ? { label: namesIn(input, names), text, note } : { label: '', text }));
+    return {
+      nodes: alike.map(({ node }) => node),
+      losses: alike[0].text.split('\n'),
+      flag: missing.length === 0 || isAsked(input, missing) ? undefined : confirmFlagFor(missing),
+      isConfirmed: consents.length > 0 && missing.length === 0,
+    };
   });
 }
 
@@ -167,7 +189,7 @@ function confirmFlagFor(planned: readonly PlannedConsent[]): string {
  * Builds the rows for either the given or the missing consents. A loss gets no row if it stands elsewhere: in the table of erased data, in the
  * question that follows, beside the change that waits for it, as a step, or among the outages.
  */
-function consentRows(input: PlanViewInput, areGiven: boolean): readonly RiskRow[] {
+function consentRows(input: PlanViewInput, areGiven: boolean): readonly ConsentRow[] {
   const { plan, isVerbose } = input;
   const shown = (plan.consents ?? []).filter((one) => isConsentGiven(one) === areGiven);
   if (areGiven && isVerbose === true)
@@ -201,61 +223,68 @@ function irreversible(input: PlanViewInput): readonly string[] {
   const own = findings.filter(
     ({ rule, message }) => IRREVERSIBLE_RULES.has(rule) && !consents.some(({ loss }) => loss === message),
   );
+  const declared = declaredTexts(input, 'irreversible');
 
   return [
-    ...risksDeclaredBySteps(input, 'irreversible'),
+    ...(declared.length === 0 ? [] : [declared.join('; ')]),
     ...own.flatMap(({ message, hint }) => [message, hint ?? []].flat()),
   ];
 }
 
-function unavailable(input: PlanViewInput): readonly string[] {
-  const { phrases, gaps, api } = outagesOf(input);
-  const texts = [...phrases, ...gaps.map((gap) => gap.replace(' is unavailable', ','))];
-  return texts.length === 0 ? [] : [texts.join('; '), ...(api === undefined ? [] : [api])];
-}
-
-/** A phrase names what is unavailable, and then for how long. The gaps and `api` are sentences. */
-export function outagesOf(input: PlanViewInput): {
-  readonly phrases: readonly string[];
-  readonly gaps: readonly string[];
-  readonly api: string | undefined;
-} {
+function outagesOf(input: PlanViewInput): Outages {
   const { plan, cluster } = input;
   // The consent that is still missing says this outage.
   const stated = plan.consents?.find((one) => isApiOutage(one) && !isConsentGiven(one))?.node;
   const down = downSteps(input).filter(({ node }) => node !== stated);
   const outages = downtimes(input).filter(({ node }) => node !== stated);
-  const ofNodes = [...groupBy(outages, ({ ms }) => ms)].map(([ms, alike]) => {
+  const ofNodes = [...groupBy(outages, ({ ms }) => ms)].map(([ms, alike]): NodeOutage => {
     const names = alike.map(({ node }) => node);
     if (ms !== Infinity && names.length > 1 && names.length === cluster.nodes.length)
-      return `each node for about ${roughDuration(ms)}`;
+      return { nodes: 'each', when: `for about ${roughDuration(ms)}` };
 
     const isRemoved = names.every((name) =>
       plan.steps.some((step) => step.node === name && traitsOf(step).deletesNode),
     );
-    if (ms === Infinity && isRemoved) return `${namesIn(input, names)} for good`;
+    if (ms === Infinity && isRemoved) return { nodes: names, when: 'for good' };
 
-    const time =
+    const when =
       ms === Infinity ? 'until reinstalled' : `for about ${roughDuration(ms)}${names.length > 1 ? ' each' : ''}`;
-    return `${namesIn(input, names)} ${time}`;
+    return { nodes: names, when };
   });
-  const gaps = plan.findings.filter(({ rule }) => rule === OUTAGE_RULE).map(({ message }) => message);
-  const phrases = [...ofNodes, ...declaredTexts(input, 'unavailable')];
 
-  return { phrases, gaps, api: phrases.length + gaps.length === 0 ? undefined : apiText(input, down, gaps.length > 0) };
+  const gaps = plan.findings.flatMap(({ outage }) => outage ?? []);
+  const others = [...declaredOutages(input), ...gaps];
+  const hasOutages = ofNodes.length + others.length > 0;
+
+  return { ofNodes, others, api: hasOutages ? apiEffect(input, down, gaps.length > 0) : undefined };
+}
+
+function declaredOutages(input: PlanViewInput): readonly Outage[] {
+  const declared = input.plan.steps.flatMap((step) => {
+    const { unavailable } = outcomeOf(step);
+    return unavailable ? { text: unavailable.what, when: unavailable.when, node: step.node } : [];
+  });
+
+  return [...groupBy(declared, ({ when }) => when)].flatMap(([when, alike]) =>
+    withNodes(input, alike).map((what) => ({ what, when })),
+  );
 }
 
 /** Describes the plan's effect on the Kubernetes API. Undefined if there is nothing certain to say. */
-function apiText(
+function apiEffect(
   { plan, cluster, observation }: PlanViewInput,
   down: readonly Step[],
   hasGaps: boolean,
-): string | undefined {
+): Outages['api'] {
   const planes = controlPlanes(cluster).filter(({ name }) => down.some(({ node }) => node === name));
   const { size, voters } = etcdOf(observation);
   const [first] = planes;
   if (first === undefined) return undefined;
-  if (size === 1) return `${first.name} is the only control plane, so the Kubernetes API is down too`;
+  if (size === 1)
+    return {
+      staysAvailable: false,
+      text: `${first.name} is the only control plane, so the Kubernetes API is down too`,
+    };
 
   const { host } = cluster.endpoint;
   const addressOf = (name: string): string | undefined => {
@@ -264,42 +293,44 @@ function apiText(
   };
   const endpoint = planes.find((node) => [wantedIp(node), addressOf(node.name)].includes(host));
   if (endpoint !== undefined)
-    return `The Kubernetes API at ${host} is down while ${endpoint.name}, the endpoint, is down`;
+    return {
+      staysAvailable: false,
+      text: `The Kubernetes API at ${host} is down while ${endpoint.name}, the endpoint, is down`,
+    };
 
   const isRoutine = plan.steps.every((step) => {
     const { startsEtcd, leavesCluster } = traitsOf(step);
-    return startsEtcd === undefined && leavesCluster !== true && typeof outcomeOf(step).unavailable !== 'string';
+    return startsEtcd === undefined && leavesCluster !== true && !outcomeOf(step).unavailable;
   });
   const hasSpare = voters.filter(({ healthy }) => healthy).length > majorityOf(size);
 
-  return isRoutine && hasSpare && !hasGaps ? 'The Kubernetes API stays available' : undefined;
+  return isRoutine && hasSpare && !hasGaps
+    ? { staysAvailable: true, text: 'The Kubernetes API stays available' }
+    : undefined;
 }
 
 /** Lists the gates, because approving the plan lets their commands run on this computer. */
-function gateRows({ plan, cluster, observation, confirmed = new Set() }: PlanViewInput): readonly RiskRow[] {
+function gateRows({ plan, cluster, observation, confirmed = new Set() }: PlanViewInput): readonly GateRow[] {
   if (!plan.steps.some((step) => isDisruption(step, observation) || step.kind === checkGates.kind)) return [];
 
   const isSkipped = skippedGates(confirmed);
-  return (cluster.gates ?? []).flatMap((gate) =>
-    (isSkipped(gate.name) ? ['skipped'] : gateTexts(gate)).map((text, index) => ({
-      label: index === 0 ? gate.name : '',
-      text,
-    })),
-  );
+  return (cluster.gates ?? []).map((gate) => ({ name: gate.name, parts: isSkipped(gate.name) ? [] : gateParts(gate) }));
 }
 
 /** Describes a gate, hiding URL credentials, queries and the values of arguments such as `--token=`. */
-function gateTexts(gate: Gate): readonly string[] {
+function gateParts(gate: Gate): readonly GatePart[] {
   const command = (words: readonly string[]): string =>
     words.map((word) => shellWord(shownArgument(word.replace(/(?<=:\/\/)[^/\s]*@/, '')))).join(' ');
   const url = 'http' in gate ? new URL(gate.http) : undefined;
+  const part = (role: GatePart['role'], text: string | undefined): readonly GatePart[] =>
+    text === undefined ? [] : [{ role, text }];
 
   return [
-    ...(url === undefined ? [] : [`check: GET ${url.origin}${url.pathname}`]),
-    ...('command' in gate ? [`check: ${command(gate.command)}`] : []),
-    ...('object' in gate ? [`check: ${objectGateText(gate.object)}`] : []),
-    ...(gate.before === undefined ? [] : [`before: ${command(gate.before)}`]),
-    ...(gate.after === undefined ? [] : [`after: ${command(gate.after)}`]),
+    ...part('check', url && `GET ${url.origin}${url.pathname}`),
+    ...part('check', 'command' in gate ? command(gate.command) : undefined),
+    ...part('check', 'object' in gate ? objectGateText(gate.object) : undefined),
+    ...part('before', gate.before && command(gate.before)),
+    ...part('after', gate.after && command(gate.after)),
   ];
 }
 

@@ -13,7 +13,7 @@ import { featureImage, featuresOf } from '../../spec/node-features.ts';
 import { accessTexts, mayDecideAccess } from './access-settings.ts';
 import type { PlanViewInput } from './plan-view-input.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
-import { actsOn, plainName, settingDiffs } from './setting-diff.ts';
+import { type SettingWords, actsOn, plainName, settingDiffs } from './setting-diff.ts';
 import { isWithinSetting, settingLabel } from '../../talos/settings/setting.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { OF_CONTROL_PLANE } from '../../talos/settings/rows/control-plane.ts';
@@ -29,12 +29,22 @@ export interface StepSetting {
   readonly isWithImage?: boolean;
 }
 
-export interface SettingLine {
+const EFFECT_NOTES = {
+  none: 'no effect',
+  live: 'no restart',
+  restart: 'needs a restart',
+  reboot: 'needs a reboot',
+  installer: 'at the next upgrade',
+} as const;
+
+/** When a changed setting takes effect. */
+export type SettingEffect = keyof typeof EFFECT_NOTES;
+
+export interface SettingLine extends SettingWords {
   readonly node: string;
   /** The setting. Lines with the same name count as one edit. */
   readonly name: string;
-  readonly text: string;
-  readonly note?: string | undefined;
+  readonly effect?: SettingEffect | undefined;
   /** A long list never cuts this line. */
   readonly isEssential: boolean;
 }
@@ -49,7 +59,7 @@ export function settingLines(input: PlanViewInput): readonly SettingLine[] {
     return [
       ...featureLines(node, acting),
       ...ownLines(input, node, acting),
-      ...ownLines(input, node, stored).map((line) => ({ ...line, note: 'no effect' })),
+      ...ownLines(input, node, stored).map((line) => ({ ...line, effect: 'none' as const })),
     ];
   });
 }
@@ -92,7 +102,7 @@ function featureLines(node: string, settings: readonly StepSetting[]): readonly 
       ...(extensions.length === 0 ? [] : [`extension${extensions.length > 1 ? 's' : ''} ${extensions.join(', ')}`]),
     ];
 
-    return { node, name: feature, text: `set up ${feature}: ${parts.join('; ')}`, isEssential: true };
+    return { node, name: feature, text: `set up ${feature}: ${parts.join('; ')}`, isAction: true, isEssential: true };
   });
 }
 
@@ -113,17 +123,17 @@ function ownLines({ cluster }: PlanViewInput, node: string, settings: readonly S
       return asWritten(cluster, node, difference).map((one) => [one, setting] as const);
     }),
   );
-  const diffs = settingDiffs([...written.keys()]).map(({ name, text, differences }): SettingLine => {
-    const notes = differences.map((one) => (written.get(one)?.isWithImage === true ? undefined : effectOf(one)));
-    return { node, name, text, note: sharedNote(notes), isEssential: differences.some(mayDecideAccess) };
+  const diffs = settingDiffs([...written.keys()]).map(({ differences, ...words }): SettingLine => {
+    const effects = differences.map((one) => (written.get(one)?.isWithImage === true ? undefined : effectOf(one)));
+    return { node, ...words, effect: sharedEffect(effects), isEssential: differences.some(mayDecideAccess) };
   });
 
   return [...worded, ...diffs];
 }
 
 /** An edit that takes effect in several ways gets no note: the lines of its nodes say what restarts. */
-export function sharedNote(notes: readonly (string | undefined)[]): string | undefined {
-  return new Set(notes).size === 1 ? notes[0] : undefined;
+export function sharedEffect(effects: readonly (SettingEffect | undefined)[]): SettingEffect | undefined {
+  return new Set(effects).size === 1 ? effects[0] : undefined;
 }
 
 /** Lists the settings that a step changes. The step has only the new value, so the old value and the effect come from the observation. */
@@ -207,12 +217,11 @@ const tracesOf = memoizeByObject((cluster: PlanViewInput['cluster']) => {
   };
 });
 
-export function effectOf({ effect }: ConfigDifference): string | undefined {
-  const notes: Readonly<Record<string, string>> = {
-    live: 'no restart',
-    restart: 'needs a restart',
-    reboot: 'needs a reboot',
-    installer: 'at the next upgrade',
-  };
-  return notes[effect?.kind ?? ''];
+export function effectOf({ effect }: ConfigDifference): SettingEffect | undefined {
+  return (['live', 'restart', 'reboot', 'installer'] as const).find((kind) => kind === effect?.kind);
+}
+
+/** The effect in a few words, for a table's column. */
+export function effectNote(effect: SettingEffect | undefined): string | undefined {
+  return effect && EFFECT_NOTES[effect];
 }

@@ -3,7 +3,7 @@ import { tagOf } from '../../catalog/version.ts';
 import { ESTIMATES_MS, traitsOf, type Plan } from '../../lifecycle/core/index.ts';
 import type { PlanViewInput } from './plan-view-input.ts';
 
-type Stage = NonNullable<Plan['path']>[number];
+export type Stage = NonNullable<Plan['path']>[number];
 
 export function laterStages({ plan, cluster }: Pick<PlanViewInput, 'plan' | 'cluster'>): readonly Stage[] {
   const { steps, findings, path } = plan;
@@ -19,11 +19,6 @@ export function beginsPath({ steps, path }: Plan): boolean {
 
 export function stageName({ part, version }: Stage): string {
   return `${part === 'talos' ? 'Talos' : 'Kubernetes'} ${version}`;
-}
-
-export function stageText(stage: Stage): string {
-  const work = stage.part === 'talos' ? 'drain, upgrade, reboot' : 'restart the control plane and the kubelets';
-  return `${stageName(stage)}: ${work}`;
 }
 
 /** The time of the plan and of its later stages. A stage takes as long as the first one if that upgrades the same product. */

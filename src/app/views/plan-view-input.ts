@@ -29,10 +29,14 @@ export interface PlanViewInput {
   readonly hasPrintedWarnings?: boolean;
 }
 
-export function namesIn({ cluster }: Pick<PlanViewInput, 'cluster'>, nodes: readonly string[]): string {
+export function namesIn(
+  { cluster }: Pick<PlanViewInput, 'cluster'>,
+  nodes: readonly string[],
+  format = nodeNames,
+): string {
   const names = [...new Set(nodes)];
   const listed = new Set(cluster.nodes.map(({ name }) => name));
-  return nodeNames(names, names.every((name) => listed.has(name)) ? listed.size : undefined);
+  return format(names, names.every((name) => listed.has(name)) ? listed.size : undefined);
 }
 
 /** Deduplicates the texts, and replaces `NODES` with the names of the nodes that share each text. */

@@ -8,9 +8,16 @@ import { isNotInEffect } from '../../talos/settings/outside-config.ts';
 import { OF_CONTROL_PLANE } from '../../talos/settings/rows/control-plane.ts';
 import { SECRET } from '../../talos/settings/shown.ts';
 
-export interface SettingDiff {
-  readonly name: string;
+export interface SettingWords {
   readonly text: string;
+  /** The text begins with a verb, as in `add NAME`. */
+  readonly isAction?: boolean;
+  /** The values, if one replaces another and both can be shown. */
+  readonly values?: { readonly from: string; readonly to: string };
+}
+
+export interface SettingDiff extends SettingWords {
+  readonly name: string;
   readonly differences: readonly ConfigDifference[];
 }
 
@@ -21,11 +28,11 @@ const HIDDEN = '(value not shown)';
 
 /** `differences` have the names that `asWritten` gives them. The entries of one list share a text: `certSANs: + new, - old`. */
 export function settingDiffs(differences: readonly ConfigDifference[]): readonly SettingDiff[] {
-  const keyOf = (one: ConfigDifference): string => (isEntry(one) ? `list ${plainName(one)}` : settingText(one));
+  const keyOf = (one: ConfigDifference): string => (isEntry(one) ? `list ${plainName(one)}` : settingWords(one).text);
 
   return [...groupBy(withItemsMatched(differences), keyOf).values()].map((alike) => ({
     name: plainName(alike[0]),
-    text: isEntry(alike[0]) ? listText(alike) : settingText(alike[0]),
+    ...(isEntry(alike[0]) ? { text: listText(alike) } : settingWords(alike[0])),
     differences: alike,
   }));
 }
@@ -59,21 +66,21 @@ function listText(entries: readonly [ConfigDifference, ...ConfigDifference[]]): 
   return `${plainName(entries[0])}: ${parts.join(', ') || 'another order'}`;
 }
 
-function settingText(difference: ConfigDifference): string {
+function settingWords(difference: ConfigDifference): SettingWords {
   const { change, from, to } = withContentShown(difference);
-  if (isNotInEffect(difference)) return notInEffectText(difference);
+  if (isNotInEffect(difference)) return { text: notInEffectText(difference) };
 
   const name = plainName(difference);
+  const action = (text: string): SettingWords => ({ text, isAction: true });
   const shown = (value: string | undefined): string => (value === undefined || value === SECRET ? '' : `: ${value}`);
-  if (change === 'removed') return `remove ${name}${shown(from)}`;
-  if (change === 'added') return `add ${name}${to === SECRET ? ' (value not shown)' : shown(to)}`;
+  if (change === 'removed') return action(`remove ${name}${shown(from)}`);
+  if (change === 'added') return action(`add ${name}${to === SECRET ? ` ${HIDDEN}` : shown(to)}`);
 
   const lines = difference.content?.lines;
-  if (lines !== undefined) return `change ${name} (${lines}; text not shown)`;
+  if (lines !== undefined) return action(`change ${name} (${lines}; text not shown)`);
 
   // The user's own text is shown, even if the one that it replaces is not.
-  if (from === SECRET && to !== undefined && to !== SECRET) return `${name}: ${from} -> ${to}`;
+  if (from === undefined || to === undefined || to === SECRET || from === to) return action(`change ${name} ${HIDDEN}`);
 
-  const isShown = from !== to && [from, to].every((value) => value !== undefined && value !== SECRET);
-  return isShown ? `${name}: ${from} -> ${to}` : `change ${name} (value not shown)`;
+  return { text: `${name}: ${from} -> ${to}`, values: { from, to } };
 }

@@ -1,8 +1,9 @@
 /** The outcomes and risks of a plan, laid out for a terminal. */
-import { planHeadline, outcomeRows, type OutcomeRow } from '../../app/views/plan-outcomes.ts';
-import { risksOf, type RiskRow } from '../../app/views/plan-risks.ts';
+import { planHeadline } from '../../app/views/plan-outcomes.ts';
+import { risksOf } from '../../app/views/plan-risks.ts';
 import type { PlanViewInput } from '../../app/views/plan-view-input.ts';
 import type { Colours } from '../output.ts';
+import { erasureRows, gateRows, outageTexts, outcomeRows, type OutcomeRow, type RiskRow } from './plan-rows.ts';
 import { renderRows } from './rows.ts';
 
 export interface PlanScreen extends PlanViewInput {
@@ -39,16 +40,17 @@ export function renderRisks(screen: PlanScreen): readonly string[] {
   const { colours, columns } = screen;
   const risks = risksOf(screen);
   const section = (title: string, rows: readonly RiskRow[]): readonly string[] => renderSection(screen, title, rows);
+  const erased = risks.erased.flatMap((erasure) => erasureRows(screen, erasure));
   const facts = [
     ...factLines(colours.red('Cannot be undone:'), risks.irreversible),
-    ...factLines('Unavailable:', risks.unavailable),
-    ...factLines('Before:', risks.before),
+    ...factLines('Unavailable:', outageTexts(screen, risks.outages)),
+    ...factLines('Before:', risks.before.length === 0 ? [] : [risks.before.join('; ')]),
   ];
 
   return [
-    ...section(colours.red('Data that will be erased'), withFittingNotes(risks.erased, columns)),
+    ...section(colours.red('Data that will be erased'), withFittingNotes(erased, columns)),
     ...(facts.length === 0 ? [] : [facts.join('\n')]),
-    ...section('Gates, for each node that goes down', risks.gates),
+    ...section('Gates, for each node that goes down', risks.gates.flatMap(gateRows)),
     ...renderOpenConsents(screen),
     ...section('Confirmed', risks.givenConsents),
   ];
@@ -92,5 +94,5 @@ function withFittingNotes(rows: readonly RiskRow[], columns = Infinity): readonl
 }
 
 function factLines(label: string, texts: readonly string[]): readonly string[] {
-  return texts.length === 0 ? [] : [[label, ...texts].join(' ')];
+  return texts.length === 0 ? [] : [[label, ...texts.map((text) => text.replace(/\.?$/, '.'))].join(' ')];
 }

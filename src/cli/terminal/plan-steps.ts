@@ -2,6 +2,7 @@
 import { chartRows } from '../../app/views/plan-outcomes.ts';
 import { kindOf, type Impact, type Plan } from '../../lifecycle/core/index.ts';
 import type { Colours } from '../output.ts';
+import { chartText } from './plan-rows.ts';
 import type { PlanScreen } from './plan-screen.ts';
 import { renderRows } from './rows.ts';
 import { textWidth } from './safe-text.ts';
@@ -10,7 +11,7 @@ import { renderProseTable } from './table.ts';
 /** Returns one string per paragraph. */
 export function renderSteps(screen: PlanScreen): readonly string[] {
   const { plan } = screen;
-  const charts = chartRows(screen).map(({ text }) => `  ${text}`);
+  const charts = chartRows(screen).map((row) => `  ${chartText(row)}`);
 
   return [
     renderTable(screen),

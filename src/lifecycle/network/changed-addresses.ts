@@ -99,7 +99,7 @@ function moveBlocker(
     message: where,
     // Show the hint only once, since it covers all the nodes.
     ...(first === `move:${node.name}` && {
-      hint: `To move the node, run this again with ${confirmText([...missingConsents, ...reboots])}: one node after another is drained, tries its new address, and reboots.${reboots.length === 0 ? '' : ' Other changes in the file need the `reboot` consents; a node that moves still reboots only once.'} Otherwise restore the old address in the cluster file.`,
+      hint: `Moving the node needs ${confirmText([...missingConsents, ...reboots])}: one node after another is drained, tries its new address, and reboots.${reboots.length === 0 ? '' : ' Other changes in the file need the `reboot` consents; a node that moves still reboots only once.'} Otherwise restore the old address in the cluster file.`,
     }),
   });
 }

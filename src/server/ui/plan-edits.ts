@@ -2,10 +2,9 @@
 import { componentsOf, type Component } from '../../app/outdated/components.ts';
 import { compare, isExact } from '../../app/outdated/updates.ts';
 import { linesOfKey, linesOfSetting } from '../../observe/machine-config/edited-lines.ts';
-import { listed } from '../../app/views/plan-sentences.ts';
-import { effectOf } from '../../app/views/plan-settings.ts';
+import { effectNote, effectOf } from '../../app/views/plan-settings.ts';
 import { namesIn, type PlanViewInput } from '../../app/views/plan-view-input.ts';
-import { groupBy } from '../../base/node-names.ts';
+import { nodesInProse, groupBy } from '../../base/node-names.ts';
 import { outcomeOf, pendingDifferences, sends, traitsOf, type Step } from '../../lifecycle/core/index.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { withItemsMatched } from '../../observe/machine-config/named-items.ts';
@@ -75,11 +74,10 @@ export class PlanEdits {
 
     return [
       ...[...groups.values()].map((alike) => ({
-        nodes: listed(
-          namesIn(
-            this.#input,
-            alike.map(({ node }) => node),
-          ),
+        nodes: namesIn(
+          this.#input,
+          alike.map(({ node }) => node),
+          nodesInProse,
         ),
         why: alike[0].why,
         settings: alike[0].edits.map(({ shown }, index) => ({
@@ -233,6 +231,6 @@ export function differenceOf(difference: ConfigDifference): Difference {
     change,
     from,
     to,
-    effect: effectOf(difference),
+    effect: effectNote(effectOf(difference)),
   };
 }

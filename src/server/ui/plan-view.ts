@@ -2,7 +2,6 @@
 import { planHeadline, emptyPlanText } from '../../app/views/plan-outcomes.ts';
 import { notesOf, worstFirst } from '../../app/views/plan-notes.ts';
 import { totalEstimateMs } from '../../app/views/plan-stages.ts';
-import { consequencesOf, outcomeSentences } from '../../app/views/plan-sentences.ts';
 import type { OpenedClusterContext } from '../../app/watch/session.ts';
 import { PlanEdits } from './plan-edits.ts';
 import type { PlanViewInput } from '../../app/views/plan-view-input.ts';
@@ -23,6 +22,7 @@ import {
   type Step,
 } from '../../lifecycle/core/index.ts';
 import type { Badge, Note, PlanView, Tone } from './model.ts';
+import { consequencesOf, outcomeSentences } from './plan-sentences.ts';
 
 /** Nodes of the cluster that do not answer. Their steps are only a precaution: they install a machine that comes back blank. */
 function silentNodes({ steps }: Plan): readonly string[] {

@@ -1,11 +1,10 @@
 /** Builds the timelines of runs and network boots, from the same events that the terminal shows. */
 import { BOOT_TEXTS, bootsFromNetwork, nameOfMachine } from '../../app/views/boots.ts';
 import { advance, CLUSTER_ROW, EMPTY_PROGRESS, withoutPrefix, type StepProgress } from '../../app/views/progress.ts';
-import { listed } from '../../app/views/plan-sentences.ts';
 import { describeEvent, isWorthShowing } from '../../app/views/run-events.ts';
 import { boardRows } from '../../app/views/run-rows.ts';
 import { shortCommit } from '../../base/git-history.ts';
-import { groupBy, nodeNames } from '../../base/node-names.ts';
+import { nodesInProse, groupBy } from '../../base/node-names.ts';
 import {
   kindOf,
   makesChange,
@@ -81,9 +80,7 @@ export function runChanges(events: readonly RunEvent[]): string | undefined {
         ? undefined
         : Object.entries(VERBS).find(([change]) => own.some((step) => outcomeOf(step).change === change))?.[1],
     ),
-  ].flatMap(([verb, alike]) =>
-    verb === undefined ? [] : `${verb} ${listed(nodeNames(alike.map(([node = '']) => node)))}`,
-  );
+  ].flatMap(([verb, alike]) => (verb === undefined ? [] : `${verb} ${nodesInProse(alike.map(([node = '']) => node))}`));
   if (parts.length > 0) return `The run ${parts.join(', and ')}.`;
 
   return steps.length > 0 ? 'The run changed objects in the cluster, and no node.' : 'The run changed nothing.';

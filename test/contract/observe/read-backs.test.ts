@@ -1,6 +1,7 @@
 /** "Every node matches the file" is observed, and a plan claims nothing about what it could not see. */
 import { describe, expect, test } from 'vitest';
-import { planHeadline, emptyPlanText, outcomeRows } from '../../../src/app/views/plan-outcomes.ts';
+import { outcomeRows } from '../../../src/cli/terminal/plan-rows.ts';
+import { planHeadline, emptyPlanText } from '../../../src/app/views/plan-outcomes.ts';
 import { pendingDifferences } from '../../../src/lifecycle/core/plan/plan.ts';
 import { apiServerAt } from '../../../src/sim/transports/reach.ts';
 import { broughtUp, edited, FILE, patched, rulesOf } from '../../support/edited-cluster.ts';

@@ -125,6 +125,7 @@ export const installAddon = defineStep<InstallStep>({
     return {
       change: args.isUpdate === true ? 'change' : 'add',
       goal: text,
+      installs: args.isUpdate === true ? undefined : args.title,
       does: args.product === 'cilium' && args.to !== undefined ? ['pull the new images', text] : [text],
       charts,
       settings: args.changes?.map((change) => `${args.title}: ${change}`),

@@ -371,7 +371,7 @@ function outcome({ impact, args }: ApplyStep): Outcome {
   if (mayRun === true)
     return {
       goal: 'wait for NODES',
-      does: ['then update it', 'or set it up again if it comes back blank'],
+      does: ['then update it, or set it up again if it comes back blank'],
     };
 
   // `/dev/sda: WD Black, serial 2TB1, 2000.4 GB (1863.0 GiB); holds STATE`
@@ -381,6 +381,7 @@ function outcome({ impact, args }: ApplyStep): Outcome {
   return {
     change: 'add',
     goal: 'add NODES',
+    goalIfReplaced: 'replace NODES',
     does: [
       impact === 'live' ? 'apply the machine config' : install,
       ...(args.medium === undefined ? [] : [`use the boot image’s Talos ${args.medium} only to install`]),

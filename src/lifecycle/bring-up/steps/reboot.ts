@@ -19,7 +19,12 @@ export const reboot = defineStep<RebootStep>({
   readsKubernetes: true,
   // Allows for stopping the old pods, slow server firmware, and becoming Ready.
   deadlineMs: 30 * 60_000,
-  outcome: () => ({ change: 'add', goal: 'add NODES', does: ['reboot into the new cluster (no drain, volumes stay)'] }),
+  outcome: () => ({
+    change: 'add',
+    goal: 'add NODES',
+    goalIfReplaced: 'replace NODES',
+    does: ['reboot into the new cluster (no drain, volumes stay)'],
+  }),
   describe: (step) => `reboot ${step.node} into the new cluster`,
   judge,
   action: {

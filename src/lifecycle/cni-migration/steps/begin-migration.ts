@@ -29,7 +29,10 @@ export const beginMigration = defineStep<BeginStep>({
     goal: migrationGoal(title),
     does: installer === 'ichor' ? [`pull the images of ${title}`] : [],
     irreversible: `Ichor cannot go back to flannel once ${title} is installed`,
-    unavailable: reboots.length > 0 && `all pods, Services and DNS, for about ${roughDuration(outageMs)}`,
+    unavailable: reboots.length > 0 && {
+      what: 'all pods, Services and DNS',
+      when: `for about ${roughDuration(outageMs)}`,
+    },
   }),
   judge: (step, _observation, _before, accepted = 0) =>
     accepted > 0 ? done('the migration is recorded, so any later run continues it') : due(step.waitingFor),

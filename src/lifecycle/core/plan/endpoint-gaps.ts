@@ -19,11 +19,15 @@ export function endpointGapFindings(
   if (alone === undefined || count === 0) return [];
 
   const why = planes.length === 1 ? 'the only control plane' : 'the endpoint';
+  const what = 'the Kubernetes API';
+  const when = `${plural(count, 'once', `${count} times`)}, for 20 to 50 s: the API server restarts on ${alone.name}, which is ${why}${keepsPods ? '. Pods keep running' : ''}`;
+
   return [
     {
       ...byRule('endpoint-gap'),
-      message: `the Kubernetes API is unavailable ${plural(count, 'once', `${count} times`)}, for 20 to 50 s: the API server restarts on ${alone.name}, which is ${why}${keepsPods ? '. Pods keep running' : ''}`,
+      message: `${what} is unavailable ${when}`,
       node: alone.name,
+      outage: { what, when },
     },
   ];
 }

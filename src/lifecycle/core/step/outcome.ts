@@ -1,4 +1,5 @@
 /** Describes a step's effect for the operator. The plan display uses only these outcomes, never step kinds. */
+import type { Outage } from '../../../spec/finding.ts';
 import type { Texts } from './step.ts';
 
 /** All fields are optional; `outcomeOf` fills in defaults. Omit the node's name, so that nodes with equal outcomes share a line. */
@@ -21,6 +22,10 @@ export interface Outcome {
   readonly goal?: string | undefined;
   /** The goal only sums up `settings`, so the headline omits it if features account for them all. */
   readonly isGoalOfSettings?: boolean;
+  /** The goal if the plan also removes the node. */
+  readonly goalIfReplaced?: string;
+  /** The add-on that the goal installs. The headline omits the goal if it names a feature of that name. */
+  readonly installs?: string | undefined;
   /**
    * Names the config document that a phrase of `does` is about. Of a node's phrases about one document, the plan shows
    * the last.
@@ -55,7 +60,7 @@ export interface Outcome {
    * This is the outage and its duration: `the VIP, for a few seconds`. It may use `NODES`. If the step takes its node
    * down, defaults to that node and the step's estimate.
    */
-  readonly unavailable?: string | false | undefined;
+  readonly unavailable?: Outage | false | undefined;
   /** This is a precaution that is taken first: `an etcd backup`. */
   readonly before?: string | undefined;
   /** This is the command that is printed when the run has succeeded: `ichor kubeconfig`. */

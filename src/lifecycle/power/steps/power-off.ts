@@ -48,7 +48,7 @@ export const powerOffStep = defineStep<NodeStep<CutArguments & { isSoft: boolean
       ...(powerCutTraits(step).drains === true ? ['drain'] : []),
       `${step.args.isSoft ? 'shut down' : 'cut the power'} by ${step.args.by}`,
     ],
-    unavailable: step.args.was === 'secure' && 'the node, until it is powered on',
+    unavailable: step.args.was === 'secure' && { what: 'the node', when: 'until it is powered on' },
   }),
   judge: judgeOff,
   action: {

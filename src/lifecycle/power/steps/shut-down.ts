@@ -36,7 +36,7 @@ export const shutDown = defineStep<ShutdownStep>({
     change: 'remove',
     goal: 'power off NODES',
     does: args.force ? ['power off without a drain'] : ['drain', 'power off'],
-    unavailable: 'NODES, until powered on again',
+    unavailable: { what: 'NODES', when: 'until powered on again' },
   }),
   describe: (step) => `power off ${step.node}${step.args.force ? ', without a drain' : ''}`,
   judge(step, observation, before) {

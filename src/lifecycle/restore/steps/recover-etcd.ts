@@ -16,7 +16,10 @@ export const recoverEtcd = defineStep<RecoverStep>({
     goal: 'recover etcd',
     isOfCluster: true,
     does: [`restore etcd on ${node} from ${args.snapshot}`],
-    unavailable: args.stopsPods && 'the Kubernetes API and every pod on the control planes, until the cluster is back',
+    unavailable: args.stopsPods && {
+      what: 'the Kubernetes API and every pod on the control planes',
+      when: 'until the cluster is back',
+    },
   }),
   describe: (step) => `restore etcd on ${step.node} from ${step.args.snapshot}`,
   judge,

@@ -60,7 +60,7 @@ export const rebootWatchers = defineStep<NodeStep<{ role?: string; isForCa?: tru
   // The outage of the control planes lasts longer, and `recover-etcd` names it.
   outcome: ({ args }) => ({
     does: [args.isForCa ? 'reboot again for the new CA' : 'reboot without a drain'],
-    unavailable: args.role !== 'controlplane' && 'every pod on each worker, while it reboots',
+    unavailable: args.role !== 'controlplane' && { what: 'every pod on each worker', when: 'while it reboots' },
   }),
   judge({ node }, observation, before) {
     const seen = nodeIn(observation, node);

@@ -43,7 +43,7 @@ export const rebootForEtcdCa = defineStep<NodeStep>({
   describe: ({ node }) => `reboot ${node} with the new etcd CA`,
   outcome: () => ({
     does: ['reboot together, without a drain'],
-    unavailable: 'etcd and the Kubernetes API, until most control planes have rebooted',
+    unavailable: { what: 'etcd and the Kubernetes API', when: 'until most control planes have rebooted' },
   }),
   judge: (step, observation, before) => judgeBoot({ name: step.node, id: 'etcd-ca', observation, before }),
   action: {

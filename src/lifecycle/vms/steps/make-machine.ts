@@ -28,6 +28,7 @@ export const createVm = defineStep<MachineStep>({
   outcome: ({ args }) => ({
     change: 'add',
     goal: 'add NODES',
+    goalIfReplaced: 'replace NODES',
     does: [`create VM on ${args.host}`],
     detail: args.hardware?.split(', ').slice(0, 2).join(', '),
   }),

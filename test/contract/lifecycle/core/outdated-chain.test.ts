@@ -1,10 +1,11 @@
 /** One cluster and one clone that falls behind it, in sequence: what a plan shows, when a rebuild stops, and what the doctor finds. */
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { chartText, outcomeRows } from '../../../../src/cli/terminal/plan-rows.ts';
 import { readCheckout } from '../../../../src/addons/git/repository.ts';
 import { findMissingChainItems } from '../../../../src/app/diagnosis/chain-items.ts';
 import { gitHistories } from '../../../../src/app/project/git-history.ts';
 import { addonSources } from '../../../../src/app/runs/addon-sources.ts';
-import { outcomeRows, chartRows, emptyPlanText } from '../../../../src/app/views/plan-outcomes.ts';
+import { chartRows, emptyPlanText } from '../../../../src/app/views/plan-outcomes.ts';
 import { shortCommit } from '../../../../src/base/git-history.ts';
 import { merge } from '../../../../src/base/merge.ts';
 import { encodeHelmRelease, readHelmHistory } from '../../../../src/kubernetes/helm-releases.ts';
@@ -45,7 +46,7 @@ async function inClone(clone: GitRepository, options: ChainOptions = {}, keys = 
 const dryRun = (world: OperatorWorld) => world.using((opened) => opened.preview(operations.rebuildAll(), signal));
 const rebuild = (world: OperatorWorld) => world.using((opened) => opened.run(operations.rebuildAll(), {}, signal));
 const shownCharts = (world: OperatorWorld, previewed: Awaited<ReturnType<OperatorWorld['plan']>>) =>
-  chartRows({ ...previewed, cluster: world.cluster }).map(({ text }) => text);
+  chartRows({ ...previewed, cluster: world.cluster }).map(chartText);
 
 test('the plan of a bring-up shows each version and its origin', async () => {
   const cache = '{ name: cache, chart: "oci://charts.example/cache", version: 2.0.1 }';

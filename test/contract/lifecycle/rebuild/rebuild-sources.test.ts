@@ -1,5 +1,6 @@
 /** What a rebuild checks before its wipe if the file has a CNI and `gitops`, but no `bootstrap`. */
 import { beforeAll, expect, test } from 'vitest';
+import { chartText } from '../../../../src/cli/terminal/plan-rows.ts';
 import type { AddonSources } from '../../../../src/addons/sources.ts';
 import { chartRows } from '../../../../src/app/views/plan-outcomes.ts';
 import { IchorError } from '../../../../src/base/errors.ts';
@@ -41,7 +42,7 @@ async function dryRun(keys: string, sources: Partial<AddonSources> = {}) {
   const { findings, consents = [] } = previewed.plan;
 
   return {
-    charts: chartRows({ ...previewed, cluster: world.cluster }).map(({ text }) => text),
+    charts: chartRows({ ...previewed, cluster: world.cluster }).map(chartText),
     warnings: findings.filter(({ rule }) => /^(rebuild|bootstrap)-/.test(rule)).map(({ message }) => message),
     isStopped: findings.some(({ stops }) => stops) || consents.some(({ subject }) => subject === 'bootstrap-check'),
   };

@@ -109,9 +109,10 @@ test.each([
   expect(plan.findings.some(({ rule }) => rule === 'volumes-lost')).toBe(erased === 'cp-1');
   expect(note).toContain(said);
   expect(note?.includes('would lose less')).toBe(said !== '');
-  expect([...new Set(plan.steps.flatMap((step) => outcomeOf(step).unavailable || []))]).toEqual([
-    'the Kubernetes API and every pod on the control planes, until the cluster is back',
-    'every pod on each worker, while it reboots',
+  const outages = plan.steps.flatMap((step) => outcomeOf(step).unavailable || []);
+  expect([...new Set(outages.map(({ what }) => what))]).toEqual([
+    'the Kubernetes API and every pod on the control planes',
+    'every pod on each worker',
   ]);
 });
 
