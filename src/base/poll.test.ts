@@ -15,16 +15,16 @@ function jumpingClock(): Clock {
 }
 
 test.each([
-  ['a state that is there needs no pause', 0, 100, 10, 0],
-  ['the first reading that is done ends the wait', 25, 100, 10, 30],
-  ['the last reading is taken when the time is up', Infinity, 100, 10, 100],
-  ['without time there is one reading', Infinity, 0, 10, 0],
-  ['the pause may grow', 25, 100, (spentMs: number) => spentMs + 10, 30],
-])('%s', async (_what, doneAt, withinMs, pauseMs, lastAt) => {
+  ['a state that is there needs no pause', 0, { withinMs: 100, pauseMs: 10 }, 0],
+  ['the first reading that is done ends the wait', 25, { withinMs: 100, pauseMs: 10 }, 30],
+  ['the last reading is taken when the time is up', Infinity, { withinMs: 100, pauseMs: 10 }, 100],
+  ['without time there is one reading', Infinity, { withinMs: 0, pauseMs: 10 }, 0],
+  ['the pause may grow', 25, { withinMs: 100, pauseMs: (spentMs: number) => spentMs + 10 }, 30],
+])('%s', async (_what, doneAt, times, lastAt) => {
   const clock = jumpingClock();
   const read = async () => clock.now();
 
-  expect(await pollUntil(read, (at) => at >= doneAt, { clock, withinMs, pauseMs })).toBe(lastAt);
+  expect(await pollUntil(read, (at) => at >= doneAt, { clock, ...times })).toBe(lastAt);
 });
 
 test('an abort ends the wait with its reason', async () => {

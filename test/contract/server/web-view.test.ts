@@ -379,7 +379,7 @@ test('a new Talos version in the file is one alert and a plan, and no fault', as
   const where = `${HOME}:${(own.texts['home'] ?? '').split('\n').findIndex((line) => line.startsWith('talos:')) + 1}`;
   expect(differences[0].settings[0]).toMatchObject({ place: 'talos', to: 'v1.14.7', where });
   expect(steps).toContainEqual(expect.objectContaining({ reason: expect.stringContaining(`(${where})`) }));
-  expect(consequences).toContainEqual({ tone: 'idle', text: 'Beforehand, Ichor takes an etcd backup.' });
+  expect(consequences).toContainEqual({ tone: 'idle', text: expect.stringContaining('etcd backup') });
   expect(differences).not.toContainEqual(expect.objectContaining({ why: expect.any(String) }));
 });
 

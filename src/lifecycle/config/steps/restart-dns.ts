@@ -84,6 +84,7 @@ async function awaitReplacement(
   const message = `the DNS pod ${pod.name} could not be replaced: ${why}`;
   const hint =
     'Pods may resolve no outside names until it is. `ichor doctor` looks for the cause, and `ichor apply` tries again.';
+
   // A blocked eviction has broken nothing.
   throw why === NOT_READY ? new BrokenError(message, { hint }) : new IchorError('failed', message, { hint });
 }

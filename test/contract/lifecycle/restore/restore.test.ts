@@ -109,6 +109,7 @@ test.each([
   expect(plan.findings.some(({ rule }) => rule === 'volumes-lost')).toBe(erased === 'cp-1');
   expect(note).toContain(said);
   expect(note?.includes('would lose less')).toBe(said !== '');
+
   const outages = plan.steps.flatMap((step) => outcomeOf(step).unavailable || []);
   expect([...new Set(outages.map(({ what }) => what))]).toEqual([
     'the Kubernetes API and every pod on the control planes',
