@@ -72,7 +72,7 @@ test('the same fault on several nodes is one cause', () => {
 
 test('powered-off control planes explain the lost quorum and the unreachable API server', () => {
   const alone = all(facts({ etcd: { kind: 'silent' } }, 'cp-1'), problem('etcd-majority', '', 'etcd', 'cp-1'));
-  const noApi = cluster({ kubernetes: undefined, unread: ['Kubernetes: no answer'] });
+  const noApi = cluster({ kubernetes: undefined, whyNoKubernetes: 'no answer' });
 
   expect(outline(port('no-host', 'cp-2'), port('no-host', 'cp-3'), alone, noApi)).toEqual([
     ['node-down cp-2 cp-3', 'etcd-no-quorum', 'api-server-down'],

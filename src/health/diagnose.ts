@@ -20,7 +20,6 @@ import { resolveRemedies, type Remedy, type RemedyCommand } from './remedy.ts';
 import { adviseByOrigin } from './origin/advice.ts';
 import { differencesBeside } from './origin/differences.ts';
 import { cureKey } from './origin/undo.ts';
-import { upgradeEvidence } from './older-reports.ts';
 import { MAY_BE_EDIT, mayBeEdit } from './possible-edits.ts';
 import { isRepeatedFinding } from './rules/upkeep/plan-finding.ts';
 import { withAccess } from './without-file/commands.ts';
@@ -62,11 +61,10 @@ export interface DiagnosisOptions {
 
 /** Returns errors before warnings, each in boot order. */
 export function diagnose(
-  report: Evidence,
+  evidence: Evidence,
   rules: readonly Rule[] = RULES,
   { isBrief = false }: DiagnosisOptions = {},
 ): readonly Cause[] {
-  const evidence = upgradeEvidence(report);
   const roots = findRoots(evidence, rules);
   const problems = problemsAmong(roots);
   const advise = adviseByOrigin(problems, evidence, (request) => evidence.plannedCures?.[cureKey(request)], isBrief);
@@ -121,8 +119,7 @@ export function findProblems(evidence: Evidence): readonly Problem[] {
 }
 
 /** The runs whose plans `diagnose` looks for in `plannedCures`. */
-export function requestedCures(report: Evidence): readonly CureRequest[] {
-  const evidence = upgradeEvidence(report);
+export function requestedCures(evidence: Evidence): readonly CureRequest[] {
   const problems = findProblems(evidence);
   const requests = new Map<string, CureRequest>();
   const advise = adviseByOrigin(problems, evidence, (request) => void requests.set(cureKey(request), request));

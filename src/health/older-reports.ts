@@ -1,5 +1,5 @@
 /**
- * Reports and journals of Ichor 0.3 and earlier have some facts only in sentences. This module recovers the fields from those releases' wording,
+ * Reports of Ichor 0.3 and earlier have some facts only in sentences. This module recovers the fields from those releases' wording,
  * which can no longer change. Data that has the fields passes unchanged.
  */
 import { optional } from '../base/record.ts';
@@ -29,7 +29,7 @@ export function upgradeEvidence(evidence: Evidence): Evidence {
   };
 }
 
-export function upgradeCondition(condition: Condition): Condition {
+function upgradeCondition(condition: Condition): Condition {
   if (condition.nodes !== undefined) return condition;
 
   const { name, state, message, evidence, hint } = condition;

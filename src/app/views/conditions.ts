@@ -1,7 +1,6 @@
 /** Groups health checks for display into failures, the symptoms of those failures, and counts of the remaining checks. */
 import type { Condition } from '../../health/condition.ts';
 import { restatedChecks, type Cause } from '../../health/diagnose.ts';
-import { upgradeCondition } from '../../health/older-reports.ts';
 import { conditionLabel } from '../../health/condition-labels.ts';
 
 /** Checks whose failure is shown as a symptom, not a cause, when the node's diagnostics already explain it. */
@@ -25,8 +24,7 @@ export function listedCauses(causes: readonly Cause[]): readonly Cause[] {
 }
 
 /** Groups conditions for display, omitting failures that a cause already reports. */
-export function sortConditions(given: readonly Condition[], causes: readonly Cause[] = []): SortedConditions {
-  const conditions = given.map(upgradeCondition);
+export function sortConditions(conditions: readonly Condition[], causes: readonly Cause[] = []): SortedConditions {
   const restated = restatedChecks(causes, conditions);
   const symptoms = symptomsIn(conditions);
   const partly = conditions.filter((one) => one.state === 'running' && one.isNotChecked !== true).length;

@@ -9,6 +9,7 @@ import { findNetbootSymptomsInMessage } from '../../catalog/netboot-symptoms.ts'
 import { diagnose, explain } from '../../health/diagnose.ts';
 import type { Evidence } from '../../health/evidence.ts';
 import { COMPUTER } from '../../health/messages/signs.ts';
+import { upgradeEvidence } from '../../health/older-reports.ts';
 import { openExaminedCluster } from '../cluster/examined-cluster.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
@@ -90,7 +91,7 @@ function diagnoseReportFile(
 
   try {
     // The report's plans are those of an earlier file and cluster.
-    return diagnoseAndRender(context, { ...report, plannedCures: undefined }, flags);
+    return diagnoseAndRender(context, { ...upgradeEvidence(report), plannedCures: undefined }, flags);
   } catch (cause) {
     if (!(cause instanceof TypeError || cause instanceof RangeError)) throw cause;
     throw new IchorError('invalid-input', `${file} is a damaged report: a value is missing or has the wrong type`, {

@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { diagnose } from '../diagnose.ts';
+import { upgradeEvidence } from '../older-reports.ts';
 import type { Evidence } from '../evidence.ts';
 import type { Rule } from '../rule.ts';
 import { RULES } from '../rules/all.ts';
@@ -8,7 +9,7 @@ import { RULES_OF_FILE, rulesWithoutFile, WITHOUT_FILE } from './rules.ts';
 
 const FOLDER = 'test/fixtures/doctor';
 const accessFlags = ['--talosconfig', 'talosconfig'];
-const reportOf = (file: string): Evidence => JSON.parse(readFileSync(`${FOLDER}/${file}`, 'utf8'));
+const reportOf = (file: string): Evidence => upgradeEvidence(JSON.parse(readFileSync(`${FOLDER}/${file}`, 'utf8')));
 
 it('the tables name only rules that exist', () => {
   const ids = new Set(RULES.map(({ id }) => id));

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { diagnose } from '../../../src/health/diagnose.ts';
+import { upgradeEvidence } from '../../../src/health/older-reports.ts';
 import { fault, HEAL, scenarioFaults, SIMULATED_FAULTS } from '../../support/cure-faults.ts';
 import { cureLab } from '../../support/cure-lab.ts';
 import { advisedCommands, askDoctor, followAdvice } from '../../talos/lab/advice.ts';
@@ -30,7 +31,7 @@ test.each(SIMULATED_FAULTS)('no problem is left after %s and the advice for it',
 test.each(scenarioFaults.flatMap(({ row, ...rest }) => (typeof row === 'string' ? { ...rest, report: row } : [])))(
   'the real report of $name gets the advice that its scenario follows',
   ({ report, advice }) => {
-    const [cause] = diagnose(JSON.parse(readFileSync(`test/fixtures/doctor/${report}.json`, 'utf8')));
+    const [cause] = diagnose(upgradeEvidence(JSON.parse(readFileSync(`test/fixtures/doctor/${report}.json`, 'utf8'))));
 
     expect(advisedCommands(cause, advice).flat()).not.toContain('NAME');
   },

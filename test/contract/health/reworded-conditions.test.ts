@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { sortConditions } from '../../../src/app/views/conditions.ts';
 import { diagnose } from '../../../src/health/diagnose.ts';
+import { upgradeEvidence } from '../../../src/health/older-reports.ts';
 import type { Evidence } from '../../../src/health/evidence.ts';
 import type { MachineFault } from '../../../src/sim/faults.ts';
 import { cureLab } from '../../support/cure-lab.ts';
@@ -50,5 +51,5 @@ test.each<readonly [string, readonly string[], MachineFault]>([
   const older = changed(report, (key, value) => (NEWER_FIELDS.has(key) ? undefined : value));
 
   expect(decisionsOn(reworded)).toEqual(decisionsOn(report));
-  expect(decisionsOn(older)).toEqual(decisionsOn(report));
+  expect(decisionsOn(upgradeEvidence(older))).toEqual(decisionsOn(report));
 });
