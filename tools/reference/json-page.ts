@@ -20,7 +20,7 @@ export function jsonPage(): string {
   return page(
     'JSON output',
     `With \`--output json\`, a command prints data on standard output and messages on standard error. Every value has \`"v": 1\`.
-The fields on this page stay; any version can add others. \`schema/output.schema.json\` has the same as a JSON Schema, with one definition per command.
+The fields on this page [keep working](../../CHANGELOG.md#what-keeps-working). Any other field may change or go, and any version can add some. \`schema/output.schema.json\` has the same as a JSON Schema, with one definition per command.
 \`?\` marks a field that can be absent. Times are milliseconds since the epoch.`,
     '## Commands',
     table(
