@@ -76,3 +76,22 @@ export const BREAKING_EDITS = {
     cause: /cannot resolve the names of Services/,
   },
 } as const satisfies Record<string, BreakingEdit>;
+
+/** Edits with which everything keeps running, and the cluster no longer works. `lost` matches what Ichor says has failed. */
+export const SILENT_EDITS = {
+  schedulerName: {
+    patch: { cluster: { scheduler: { config: { profiles: [{ schedulerName: 'bin-packing' }] } } } },
+    mark: 'bin-packing',
+    lost: /schedul/,
+  },
+  servingCertificate: {
+    patch: kubeletConfig({ serverTLSBootstrap: true }),
+    mark: 'serverTLSBootstrap',
+    lost: /log/,
+  },
+  evictionThreshold: {
+    patch: kubeletConfig({ evictionHard: { 'nodefs.available': '99.9%' } }),
+    mark: '99.9%',
+    lost: /pressure/i,
+  },
+} as const;

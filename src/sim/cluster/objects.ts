@@ -70,9 +70,16 @@ function nodeObject(node: KubernetesNode, snapshot: ClusterSnapshot): Kubernetes
       allocatable: resources,
       conditions: nodeConditions(node, { readiness, hasDiskPressure, now }),
       nodeInfo: nodeInfo(node, snapshot),
+      images: [SANDBOX_IMAGE],
     },
   };
 }
+
+/** The one image that every Node lists. */
+const SANDBOX_IMAGE = {
+  names: [`registry.k8s.io/pause@sha256:${'0'.repeat(64)}`, 'registry.k8s.io/pause:3.10'],
+  sizeBytes: 320_368,
+};
 
 /** Whether the Node has disk pressure. Always false while the kubelet is down, because the kubelet reports this condition. */
 export function isUnderPressure(node: KubernetesNode, { world }: ClusterSnapshot): boolean {

@@ -7,6 +7,7 @@ import { nodesLeftOnFlannel } from './flannel.ts';
 import { storedObjects } from './manifests.ts';
 import { hasLostResolver } from './pod-resolver.ts';
 import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
+import { pullProblem } from '../machine/pull-problem.ts';
 
 /** Returns an empty status if the pod is not a probe or the probe passes. */
 export function probeStatus(snapshot: ClusterSnapshot, pod: KubernetesObject): Tree {
@@ -16,6 +17,20 @@ export function probeStatus(snapshot: ClusterSnapshot, pod: KubernetesObject): T
   return message === ''
     ? {}
     : { phase: 'Failed', containerStatuses: [{ state: { terminated: { exitCode: 1, message } } }] };
+}
+
+/** The status of a pod that pulls at every start, and cannot. Empty for any other pod. */
+export function pullStatus({ cluster, world }: ClusterSnapshot, pod: KubernetesObject): Tree {
+  const [container] = listAt(pod, 'spec', 'containers');
+  const machine = world.machines[cluster.kubernetes.nodes[textAt(pod, 'spec', 'nodeName') ?? '']?.machine ?? ''];
+  if (machine === undefined || textAt(container, 'imagePullPolicy') !== 'Always') return {};
+
+  const documents = machine.run?.config?.facts.documents ?? [];
+  const message = pullProblem(textAt(container, 'image') ?? '', machine.missingImages, documents);
+
+  return message === undefined
+    ? {}
+    : { phase: 'Pending', containerStatuses: [{ state: { waiting: { reason: 'ErrImagePull', message } } }] };
 }
 
 /** The words of one of the pod's environment variables. */

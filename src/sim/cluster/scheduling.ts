@@ -8,6 +8,8 @@ import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 
 /** Picks the least loaded node that fits. Undefined if none fits, so the pod stays Pending. `pods` lists all existing pods. */
 export function schedulePod(snapshot: ClusterSnapshot, pod: Tree, pods: readonly Tree[]): KubernetesNode | undefined {
+  if (!hasDefaultProfile(snapshot)) return undefined;
+
   const fitting = Object.values(snapshot.cluster.kubernetes.nodes).filter(
     (node) => mayRunOn(snapshot, pod, node) && hasRoom(snapshot, pod, node, pods),
   );
@@ -23,11 +25,34 @@ export function schedulePod(snapshot: ClusterSnapshot, pod: Tree, pods: readonly
   return fitting.toSorted((one, other) => loadOf(one) - loadOf(other) || (one.name < other.name ? -1 : 1))[0];
 }
 
+/** A scheduler ignores the pods of a name that none of its profiles has. The Lease is assumed to stay with one that still has the default. */
+function hasDefaultProfile({ cluster, world }: ClusterSnapshot): boolean {
+  return Object.values(cluster.kubernetes.nodes).some(({ machine }) => {
+    const run = world.machines[machine]?.run;
+    const profiles = listAt(run?.config?.facts.components['kube-scheduler'].rest, 'config', 'profiles');
+    const names = profiles.map((profile) => textAt(profile, 'schedulerName') ?? DEFAULT_SCHEDULER);
+
+    return run?.staticPods['kube-scheduler'] !== undefined && (names.length === 0 || names.includes(DEFAULT_SCHEDULER));
+  });
+}
+
+const DEFAULT_SCHEDULER = 'default-scheduler';
+
+/** The one form of node affinity that is simulated: a list of node names. */
+function isAmongNamedNodes(pod: Tree, node: KubernetesNode): boolean {
+  const required = treeAt(pod, 'spec', 'affinity', 'nodeAffinity', 'requiredDuringSchedulingIgnoredDuringExecution');
+
+  return listAt(required, 'nodeSelectorTerms')
+    .flatMap((term) => listAt(term, 'matchFields'))
+    .every((field) => listAt(field, 'values').includes(node.name));
+}
+
 function mayRunOn(snapshot: ClusterSnapshot, pod: Tree, node: KubernetesNode): boolean {
   const pinned = hostsOfVolumes(snapshot, pod);
   return (
     isNodeReadyForPod(snapshot, pod, node) &&
     (!node.unschedulable || isTolerated(pod, UNSCHEDULABLE)) &&
+    isAmongNamedNodes(pod, node) &&
     hasDevicesFor(snapshot, pod, node) &&
     hasProvisioners(snapshot, pod, node) &&
     pinned.every((host) => host === node.labels['kubernetes.io/hostname']) &&

@@ -13,7 +13,7 @@ import { podObject, timeText, type ClusterSnapshot, type KubernetesObject } from
 import { matchesPlacement, isNodeReadyForPod, schedulePod } from './scheduling.ts';
 import { isSystemWorkload } from './system-pods.ts';
 import { countsOf } from './workload-counts.ts';
-import { probeStatus } from './probe-pods.ts';
+import { probeStatus, pullStatus } from './probe-pods.ts';
 import { withResolver } from './pod-resolver.ts';
 import { ciliumCrashesOn } from './cilium.ts';
 
@@ -234,8 +234,12 @@ function withStatus(snapshot: ClusterSnapshot, pod: KubernetesObject): Kubernete
     isRunning && hasCompleted(pod, snapshot.now) ? { ...COMPLETED_STATUS, ...probeStatus(snapshot, pod) } : {};
   const state = { waiting: { reason: 'CrashLoopBackOff', message: 'back-off 40s restarting failed container' } };
   const looping = crash && { containerStatuses: [{ name: crash.container, ready: false, restartCount: 3, state }] };
+  const unpulled = isStarted ? pullStatus(snapshot, pod) : {};
 
-  return { ...pod, status: { ...treeAt(basePod, 'status'), ...over, ...looping, ...treeAt(pod, 'status') } };
+  return {
+    ...pod,
+    status: { ...treeAt(basePod, 'status'), ...over, ...looping, ...unpulled, ...treeAt(pod, 'status') },
+  };
 }
 
 /** The container and the last log line of a pod that is made to crash. */

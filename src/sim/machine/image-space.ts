@@ -3,7 +3,7 @@
  * checks for less than 15 % free every ten seconds, but collects images only every five minutes. So DiskPressure comes first unless the
  * collection threshold is set below its default.
  */
-import { at, numberAt, type Tree } from './tree.ts';
+import { at, numberAt, textAt, type Tree } from './tree.ts';
 import type { Machine } from './state.ts';
 import { findPartition } from './volumes.ts';
 
@@ -30,16 +30,16 @@ export function imageSpace(machine: Machine): ImageSpace {
   const sizeBytes = findPartition(machine, 'EPHEMERAL')?.partition.size ?? 0;
   const { unusedBytes = 0, pulling } = machine.imageLoad ?? {};
   const needed = BASE_USAGE_BYTES + 2 * (pulling?.sizeBytes ?? 0);
-  const { high, low } = imageThresholds(machine.run?.config?.facts.documents ?? []);
+  const { high, low, eviction } = imageThresholds(machine.run?.config?.facts.documents ?? []);
   const isCleared = high < EVICTION_PERCENT && needed + unusedBytes >= (sizeBytes * high) / 100;
   const kept = isCleared ? Math.max(0, Math.min(unusedBytes, (sizeBytes * low) / 100 - needed)) : unusedBytes;
   const usedBytes = Math.min(sizeBytes, needed + kept);
 
-  return { sizeBytes, usedBytes, isUnderPressure: usedBytes > (sizeBytes * EVICTION_PERCENT) / 100 };
+  return { sizeBytes, usedBytes, isUnderPressure: usedBytes > (sizeBytes * eviction) / 100 };
 }
 
-/** The image garbage collection thresholds, in per cent of the file system. */
-function imageThresholds(documents: readonly Tree[]): { readonly high: number; readonly low: number } {
+/** The thresholds of the image garbage collection and of eviction, in used per cent of the file system. */
+function imageThresholds(documents: readonly Tree[]): Readonly<Record<'high' | 'low' | 'eviction', number>> {
   const configs = documents.map((document) =>
     at(document, 'kind') === 'KubeletConfig'
       ? at(document, 'config')
@@ -47,6 +47,11 @@ function imageThresholds(documents: readonly Tree[]): { readonly high: number; r
   );
   const last = (key: string): number | undefined =>
     configs.map((config) => numberAt(config, key)).findLast((value) => value !== undefined);
+  const free = configs.map((config) => textAt(config, 'evictionHard', 'nodefs.available')).findLast(Boolean);
 
-  return { high: last('imageGCHighThresholdPercent') ?? 85, low: last('imageGCLowThresholdPercent') ?? 80 };
+  return {
+    high: last('imageGCHighThresholdPercent') ?? 85,
+    low: last('imageGCLowThresholdPercent') ?? 80,
+    eviction: Math.min(EVICTION_PERCENT, free?.endsWith('%') === true ? 100 - Number.parseFloat(free) : 100),
+  };
 }

@@ -22,7 +22,9 @@ func registry(args []string) error {
 			return
 		}
 		file := filepath.Join(folder, path)
-		if name := filepath.Base(path); strings.HasPrefix(name, "sha256:") {
+		// A registry knows a digest only below a repository that it has.
+		_, missing := os.Stat(filepath.Dir(filepath.Dir(file)))
+		if name := filepath.Base(path); strings.HasPrefix(name, "sha256:") && missing == nil {
 			file = filepath.Join(folder, "blobs", name)
 		}
 		if manifest, err := readManifest(path, file); err == nil {
