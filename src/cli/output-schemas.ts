@@ -212,6 +212,20 @@ export const OUTPUTS = {
     ),
     written: z.array(z.looseObject({ name: text, version: text, file: text, sharedWith: z.array(text).optional() })),
     unread: text.optional(),
+    upgrades: z.array(
+      z.looseObject({
+        name: text,
+        kind: z.enum(['patch', 'minor']),
+        version: text,
+        state: z.enum(['ready', 'blocked', 'unknown']),
+        blockers: z.array(finding),
+        warnings: z.array(finding),
+        outage: z.array(text),
+        estimateMs: count.optional(),
+        whyUnknown: text.optional(),
+      }),
+    ),
+    notExamined: z.array(text),
   }),
   certificates: z.looseObject({
     certificates: z.array(

@@ -38,6 +38,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   ],
   outdated: [
     ['ichor outdated', 'Show what can be upgraded'],
+    ['ichor outdated --talosconfig ~/.talos/config', 'Ask any Talos cluster what blocks its upgrade'],
     ['ichor outdated talos --write --patch', "Write Talos' newest patch release into the file"],
   ],
   status: [

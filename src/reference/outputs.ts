@@ -13,7 +13,8 @@ const OUTPUT_SUMMARIES: Readonly<Record<string, string>> = {
   render: 'The machine config of each node.',
   plan: 'The plan, with its steps, differences, consents and findings, and the image of each node.',
   apply: RUN,
-  outdated: 'The versions of each component before any edit, the age of the release list, and what was written.',
+  outdated:
+    'The versions of each component before any edit, the age of the release list, what was written, and whether the cluster is ready for the next upgrades.',
   status: 'The observed state of each node, and every health check.',
   logs: "One record per log line. If no log is named, the list of the node's logs.",
   dmesg: 'One record per line of the kernel log.',

@@ -36,7 +36,9 @@ export interface Survey {
 
 const PARALLEL = 16;
 
-export async function readCluster(access: ClusterAccess): Promise<Omit<ConfigsInput, 'paths'>> {
+export async function readCluster(
+  access: ClusterAccess,
+): Promise<Omit<ConfigsInput, 'paths'> & { readonly missingNodes: readonly string[] }> {
   const { nodes, silent, unread } = await surveyCluster(access);
   const missing = silent.filter(({ role, name }) => role !== undefined || access.nodes.includes(name));
   const others = silent.filter((one) => !missing.includes(one)).map(({ name }) => name);
@@ -50,7 +52,7 @@ export async function readCluster(access: ClusterAccess): Promise<Omit<ConfigsIn
   const input = toConfigsInput(nodes, [...notes, ...missingNotes(missing, access)]);
   const [addons, recorded] = await Promise.all([readRunningAddons(access, nodes), readVariableValues(access, nodes)]);
 
-  return { ...input, addons, ...recorded };
+  return { ...input, addons, ...recorded, missingNodes: missing.map(({ name }) => name) };
 }
 
 export async function surveyCluster(access: ClusterAccess): Promise<Survey> {

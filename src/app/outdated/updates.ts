@@ -77,7 +77,7 @@ export function compare(left: string, right: string): number {
     : left.replace(/^v/, '').localeCompare(right.replace(/^v/, ''), 'en', { numeric: true });
 }
 
-const STABLE = /^v?\d+(\.\d+){2,3}$/;
+export const STABLE: RegExp = /^v?\d+(\.\d+){2,3}$/;
 
 function majorOf(version: string): string | undefined {
   return /\d+/.exec(version)?.[0];
@@ -88,7 +88,7 @@ function seriesOf(version: string): string | undefined {
 }
 
 /** The versions in the file and in the cluster, oldest first. */
-function currentVersions({ file, running, fallback }: Component): readonly string[] {
+export function currentVersions({ file, running, fallback }: Component): readonly string[] {
   const known = [file ?? [], running].flat();
   return (known.length > 0 ? known : [fallback ?? '']).filter(isExact).toSorted(compare);
 }

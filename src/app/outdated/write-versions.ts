@@ -92,7 +92,7 @@ function newComments(
   return comments;
 }
 
-function changeAt(cluster: Cluster, path: Path, keys: readonly string[], value: string): ValueChange {
+export function changeAt(cluster: Cluster, path: Path, keys: readonly string[], value: string): ValueChange {
   const where = cluster.originOf(path)?.where;
   if (where !== undefined) return { where, keys, value };
   if (path.length === 0)

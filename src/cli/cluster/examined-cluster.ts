@@ -12,6 +12,7 @@ import type { IchorContext } from '../context.ts';
 import type { FileFlags, TalosconfigFlags, WorldFlags } from '../flags.ts';
 import { openEnvironment } from '../world.ts';
 import { NoClusterFile } from '../../app/project/cluster-file.ts';
+import type { Cluster } from '../../spec/model.ts';
 
 export interface ExaminedCluster extends RunningCluster {
   /** Takes the given talosconfig for the user's own, so that its expiry is reported. */
@@ -23,19 +24,9 @@ export async function openExaminedCluster(
   flags: FileFlags & TalosconfigFlags & WorldFlags,
 ): Promise<ExaminedCluster> {
   const { talosconfig, endpoints } = flags;
-  const choice = [
-    ...(flags.context === undefined ? [] : ['--context', flags.context]),
-    ...(endpoints === undefined ? [] : ['--endpoints', endpoints.join(',')]),
-  ];
+  const choice = talosconfigChoice(flags);
   if (talosconfig === undefined) {
-    if (choice.length > 0)
-      throw new IchorError('invalid-input', `${choice[0]} has no effect without --talosconfig`, {
-        hint: 'Add --talosconfig FILE.',
-      });
-
-    const cluster = await requireCluster(context, flags.file).catch((reason: unknown) =>
-      nameTalosconfig(context, reason),
-    );
+    const cluster = await requireClusterOrTalosconfig(context, flags);
     const environment = openEnvironment(context, flags);
 
     return {
@@ -47,15 +38,6 @@ export async function openExaminedCluster(
     };
   }
 
-  if (flags.file !== undefined)
-    throw new IchorError(
-      'invalid-input',
-      `--talosconfig takes the place of the cluster file, but ${flags.file} was specified too`,
-      {
-        hint: 'Specify only one of them.',
-      },
-    );
-
   // The importer is loaded only by a command that needs it.
   const [{ readTalosContext }, { openRunningCluster }] = await Promise.all([
     import('../../app/import/talos-context.ts'),
@@ -66,6 +48,39 @@ export async function openExaminedCluster(
   const request = { context: chosen, endpoints, flags: ['--talosconfig', talosconfig, ...choice] };
 
   return { context: own, ...(await openRunningCluster(own, { ...request, environment: openEnvironment(own, flags) })) };
+}
+
+/** Returns the flags that choose within the talosconfig. Throws if the flags contradict each other. */
+export function talosconfigChoice({
+  talosconfig,
+  context,
+  endpoints,
+  file,
+}: FileFlags & TalosconfigFlags): readonly string[] {
+  const choice = [
+    ...(context === undefined ? [] : ['--context', context]),
+    ...(endpoints === undefined ? [] : ['--endpoints', endpoints.join(',')]),
+  ];
+  if (talosconfig === undefined && choice.length > 0)
+    throw new IchorError('invalid-input', `${choice[0]} has no effect without --talosconfig`, {
+      hint: 'Add --talosconfig FILE.',
+    });
+
+  if (talosconfig !== undefined && file !== undefined)
+    throw new IchorError(
+      'invalid-input',
+      `--talosconfig takes the place of the cluster file, but ${file} was specified too`,
+      {
+        hint: 'Specify only one of them.',
+      },
+    );
+
+  return choice;
+}
+
+/** Loads the cluster file. If there is none, the error names --talosconfig. */
+export function requireClusterOrTalosconfig(context: IchorContext, { file }: FileFlags): Promise<Cluster> {
+  return requireCluster(context, file).catch((reason: unknown) => nameTalosconfig(context, reason));
 }
 
 function nameTalosconfig(context: IchorContext, reason: unknown): never {

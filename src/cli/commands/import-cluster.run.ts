@@ -6,13 +6,9 @@ import { openProxmox } from '../../app/runs/proxmox.ts';
 import { IchorError } from '../../base/errors.ts';
 import { counted } from '../../base/plural.ts';
 import { shellWord } from '../../base/shell-word.ts';
-import { wallClock } from '../../base/system.ts';
-import { createSocketKubernetesConnector } from '../../kubernetes/sockets.ts';
-import { decodePem } from '../../secrets/bundle.ts';
 import { apiOf } from '../../spec/assemble-virtual-machine.ts';
 import { proxmox as proxmoxSchema } from '../../spec/schema/proxmox.ts';
 import type { ProxmoxApi } from '../../spec/virtual-machine.ts';
-import { createTalosConnector } from '../../talos-api/sockets.ts';
 import type { IchorContext } from '../context.ts';
 import { say } from '../output.ts';
 import { openEnvironment } from '../world.ts';
@@ -20,33 +16,25 @@ import { DEFAULT_SECRETS, refuseUnwritable, writeImport } from './import-configs
 import { endImport, clusterFileFolder } from './import-output.ts';
 import type { ImportClusterFlags } from './import.ts';
 import { resolverOf } from '../../app/credentials/references.ts';
-import { wayInFrom } from '../../app/project/other-files.ts';
 import { readTalosContext } from '../../app/import/talos-context.ts';
+import { talosconfigAccess } from '../cluster/talosconfig-access.ts';
 
 export async function runImportCluster(this: IchorContext, given: ImportClusterFlags): Promise<void> {
   const { to = defaultFile(this.cwd) } = given;
   const secretsTo =
     given.secretsTo ?? relative(this.cwd, resolve(clusterFileFolder(this, { ...given, to }), DEFAULT_SECRETS));
   const flags = { ...given, to, secretsTo, reveal: false, offline: true };
-  const { ca, crt, key, endpoints, nodes = [], proxy } = await readTalosContext(this, flags);
+  const chosen = await readTalosContext(this, flags);
+  const { proxy } = chosen;
   await refuseUnwritable(this, flags);
   const environment = openEnvironment({ ...this, env: { ICHOR_PROXY: proxy, ...this.env } }, flags);
   if (proxy !== undefined && this.env['ICHOR_PROXY'] === undefined)
     say(this, 'Using the `proxy-url` of the talosconfig. For other commands, set ICHOR_PROXY to it.');
   const api = proxmoxApiOf(flags);
   const proxmox = api && (await openProxmox(this, environment, { api, resolver: resolverOf(this, { file: to }) }));
-  const input = await readCluster({
-    talos: environment.ports?.talos ?? createTalosConnector(environment),
-    kubernetes: environment.ports?.kubernetes ?? createSocketKubernetesConnector(environment),
-    credentials: { caPem: decodePem(ca), certPem: decodePem(crt), keyPem: decodePem(key) },
-    endpoints: flags.endpoints ?? [...endpoints, ...nodes],
-    nodes: flags.nodes ?? [],
-    skipsUnreachable: flags.skipUnreachable,
-    otherWayIn: () => wayInFrom(this.cwd, '.', ['talhelper', 'topf', 'controlplane', 'bundle']),
-    now: wallClock.date(),
-    random: this.random,
-    signal: this.signal,
-  });
+  const input = await readCluster(
+    talosconfigAccess(this, environment, chosen, { ...flags, skipsUnreachable: flags.skipUnreachable }),
+  );
   say(this, `Read ${counted(input.configs.length, 'node')}; nothing was changed on them.`);
   const placed = proxmox && (await withVirtualMachines(input.configs, proxmox, this.signal));
   const report = await writeImport(this, flags, {

@@ -3,9 +3,18 @@ import { buildCommand } from '@stricli/core';
 import { BRIEFS } from '../commands.ts';
 import type { IchorContext } from '../context.ts';
 import { docsOf } from '../docs.ts';
-import { fileFlag, outputFlag, worldFlag, type FileFlags, type OutputFlags, type WorldFlags } from '../flags.ts';
+import {
+  fileFlag,
+  outputFlag,
+  talosconfigFlags,
+  worldFlag,
+  type FileFlags,
+  type OutputFlags,
+  type TalosconfigFlags,
+  type WorldFlags,
+} from '../flags.ts';
 
-export interface OutdatedFlags extends FileFlags, OutputFlags, WorldFlags {
+export interface OutdatedFlags extends FileFlags, TalosconfigFlags, OutputFlags, WorldFlags {
   readonly write: boolean;
   readonly patch: boolean;
   readonly offline: boolean;
@@ -16,6 +25,7 @@ export const outdatedCommand = buildCommand<OutdatedFlags, string[], IchorContex
   parameters: {
     flags: {
       ...fileFlag,
+      ...talosconfigFlags,
       write: { kind: 'boolean', brief: 'Write the newest compatible versions into the file', default: false },
       patch: { kind: 'boolean', brief: 'Consider only patch releases as updates', default: false },
       offline: {
@@ -39,6 +49,7 @@ export const outdatedCommand = buildCommand<OutdatedFlags, string[], IchorContex
   docs: docsOf(
     BRIEFS.outdated,
     'For each component it shows the running version, the version in the cluster file, the newest patch release, and the newest version compatible with the other components. It never changes the cluster.',
+    'If the cluster answers, it also says whether it is ready for the newest patch release and the next minor of Talos and of Kubernetes, or what blocks them. With --talosconfig that needs no cluster file, and stores no secret.',
     'Exit code 0: no update is known, or --write has run. 2: there are updates. 4: the new versions would make this or another cluster file invalid.',
   ),
 });

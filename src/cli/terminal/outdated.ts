@@ -4,6 +4,13 @@ import { compare, isExact, type Update } from '../../app/outdated/updates.ts';
 import type { WrittenVersion } from '../../app/outdated/write-versions.ts';
 import { counted } from '../../base/plural.ts';
 import { renderTable } from './table.ts';
+import type { Readiness } from '../../app/outdated/readiness.ts';
+import { roughDuration } from '../../base/duration.ts';
+import { visibleText } from '../../base/visible-text.ts';
+import { isApiOutage, lossText } from '../../app/views/plan-outages.ts';
+import { risksOf } from '../../app/views/plan-risks.ts';
+import { totalEstimateMs } from '../../app/views/plan-stages.ts';
+import { outageTexts } from './plan-rows.ts';
 
 export interface OutdatedRow extends Update {
   readonly name: string;
@@ -15,35 +22,100 @@ export interface OutdatedRow extends Update {
   readonly knowledge: ReleaseProvenance;
 }
 
+export interface ReadinessRow extends Omit<Readiness, 'planned'> {
+  /** What is down meanwhile, in sentences. */
+  readonly outage: readonly string[];
+  readonly estimateMs: number | undefined;
+}
+
+export function readinessRow({ planned, ...readiness }: Readiness): ReadinessRow {
+  if (planned === undefined || planned.plan.steps.length === 0)
+    return { ...readiness, outage: [], estimateMs: undefined };
+
+  const ofApi = (planned.plan.consents ?? []).filter(isApiOutage).map((consent) => `${lossText(planned, consent)}.`);
+
+  return {
+    ...readiness,
+    outage: [...outageTexts(planned, risksOf(planned).outages), ...ofApi],
+    estimateMs: totalEstimateMs(planned),
+  };
+}
+
 interface OutdatedReport {
   readonly components: readonly OutdatedRow[];
   readonly written: readonly WrittenVersion[];
   /** The reason why some running versions could not be read. */
   readonly unread: string | undefined;
+  readonly upgrades: readonly ReadinessRow[];
+  readonly notExamined: readonly string[];
+  readonly hasFile: boolean;
 }
 
-export function renderOutdated({ components, written, unread }: OutdatedReport, now: number): string {
+export function renderOutdated(report: OutdatedReport, now: number): string {
+  const { components, written, unread, upgrades, notExamined, hasFile } = report;
   const rows = components.map((row) => [
     titleOf(row, components),
     row.running.join(', ') || '-',
-    row.file ?? '-',
+    ...(hasFile ? [row.file ?? '-'] : []),
     row.patch ?? '-',
     compatibleCell(row),
   ]);
   const gaps = [
     ...(unread === undefined ? [] : [`Could not read all running versions: ${unread}.`]),
+    ...(notExamined.length === 0 ? [] : [`Not examined: ${notExamined.join('; ')}.`]),
     ...ageNotes(components, now),
   ];
 
   return [
-    [renderTable(['COMPONENT', 'RUNNING', 'FILE', 'PATCH', 'COMPATIBLE'], rows)],
-    components.flatMap(notesOf),
+    [renderTable(['COMPONENT', 'RUNNING', ...(hasFile ? ['FILE'] : []), 'PATCH', 'COMPATIBLE'], rows)],
+    upgrades.map(renderReadiness),
+    components.flatMap((row) => notesOf(hasFile ? row : { ...row, notWritable: undefined }, upgrades)),
     gaps,
-    closingLines(components, written),
+    hasFile ? closingLines(components, written) : closingWithoutFile(report),
   ]
     .map((lines) => [...new Set(lines)].join('\n'))
     .filter(Boolean)
     .join('\n\n');
+}
+
+/** A screen has room for this many findings of one upgrade. */
+const MAX_FINDINGS = 3;
+const MARKS = { ready: '✓', blocked: '✗', unknown: '?' } as const;
+
+function renderReadiness({
+  name,
+  version,
+  state,
+  blockers,
+  warnings,
+  outage,
+  estimateMs,
+  whyUnknown,
+}: ReadinessRow): string {
+  const time = state === 'ready' && estimateMs !== undefined ? `, about ${roughDuration(estimateMs)}` : '';
+  const verdict = state === 'unknown' ? `not known, since ${whyUnknown}` : `${state}${time}`;
+  const findings = state === 'blocked' ? blockers : warnings;
+  const more = findings.length - MAX_FINDINGS;
+
+  return [
+    `${MARKS[state]} ${name} ${version}: ${verdict}`,
+    ...(state === 'blocked' || outage.length === 0 ? [] : [`    Unavailable: ${outage.join(' ')}`]),
+    ...findings
+      .slice(0, MAX_FINDINGS)
+      .flatMap(({ message, rule, hint }) => [
+        `    ${state === 'blocked' ? '' : 'warning: '}${visibleText(message)} [${rule}]`,
+        ...(hint === undefined || state !== 'blocked' ? [] : [`      hint: ${visibleText(hint)}`]),
+      ]),
+    ...(more > 0 ? [`    and ${more} more, which --output json lists`] : []),
+  ].join('\n');
+}
+
+function closingWithoutFile({ components, upgrades }: OutdatedReport): readonly string[] {
+  const hasUpdate = upgrades.length > 0 || components.some(({ isOutdated }) => isOutdated);
+
+  return [
+    hasUpdate ? 'Nothing was changed. After `ichor import cluster`, Ichor can run an upgrade.' : 'No update is known.',
+  ];
 }
 
 function titleOf({ name, nodes = [] }: OutdatedRow, all: readonly OutdatedRow[]): string {
@@ -57,18 +129,16 @@ function compatibleCell({ patch, compatible, isNewMajor, notTested }: OutdatedRo
   return `${compatible ?? '-'}${marks.length === 0 ? '' : ` (${marks.join(', ')})`}`;
 }
 
-function notesOf({
-  name,
-  latest,
-  compatible,
-  heldBack,
-  isOutdated,
-  isNewMajor,
-  notTested,
-  notWritable,
-}: OutdatedRow): readonly string[] {
+function notesOf(
+  { name, latest, compatible, heldBack, isOutdated, isNewMajor, notTested, notWritable }: OutdatedRow,
+  upgrades: readonly ReadinessRow[],
+): readonly string[] {
+  const isBlocked = upgrades.some(
+    (one) => one.name === name && one.version === heldBack?.version && one.state === 'blocked',
+  );
+
   return [
-    heldBack !== undefined && `${name} ${heldBack.version} is held back: ${heldBack.why}.`,
+    heldBack !== undefined && !isBlocked && `${name} ${heldBack.version} is held back: ${heldBack.why}.`,
     isNewMajor && `${name} ${compatible} is a new major version, which may need other values: read its upgrade notes.`,
     ...notTested,
     notWritable !== undefined && (isOutdated || latest === undefined) && `--write skips ${name}: ${notWritable}.`,
