@@ -18,11 +18,13 @@ import { benchTalosUpgrade } from './talos-upgrade.ts';
 import { benchVolumeMemory } from './volume-memory.ts';
 import { benchVolumeRestore } from './volume-restore.ts';
 import { benchHistory } from './history.ts';
+import { benchPatches } from './patches.ts';
 
 const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> = {
   small: benchSmall,
   binary: benchBinary,
   render: benchRender,
+  patches: benchPatches,
   'bring-up': benchBringUp,
   running: benchRunning,
   repository: benchRepository,

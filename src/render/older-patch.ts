@@ -13,9 +13,9 @@ import type { ConfigDocument } from '../talos/values/document.ts';
 import type { WriteContext } from '../talos/values/write.ts';
 import { deletedKinds, deletesAnything } from '../spec/deleted-documents.ts';
 import { adaptLegacyFields } from './fitted-patch.ts';
-import { isShadowed, withFieldsJoined } from './split-fields.ts';
+import { isShadowed, mayBeShadowed, withFieldsJoined } from './split-fields.ts';
 import { patchedValues, patchesKey } from '../spec/patched.ts';
-import { once } from '../base/once.ts';
+import { memoizeByObject, once } from '../base/once.ts';
 import { isEmptyYaml } from '../base/yaml-text.ts';
 import { matchSettings, legacyField } from '../talos/settings/setting.ts';
 import { API_SERVER } from '../talos/settings/rows/control-plane.ts';
@@ -51,6 +51,15 @@ interface Target extends Pick<NodeSpec, 'role' | 'patches'> {
   /** These are the kinds of those documents. */
   readonly present: readonly string[];
 }
+
+/** The patches of a node that are migrated whole. */
+interface WholePatches {
+  /** Each with its position among the node's patches. */
+  readonly patches: readonly (readonly [Patch, number])[];
+  readonly addedKinds: ReadonlySet<string>;
+}
+
+const wholePatchesOf = memoizeByObject<readonly Patch[], Map<string, WholePatches>>(() => new Map());
 
 export class OlderPatches {
   readonly #talos: string;
@@ -113,27 +122,47 @@ export class OlderPatches {
    * in the config, or in a patch that is migrated whole, replaces, excludes or overrides the field.
    */
   #migrationRule(patch: Patch, text: string, target: Target): (field: MovedField) => boolean {
-    const { patches } = target;
     const isWhole = this.#isMigratedWhole(text, target);
     const lossyPaths = this.#migrate(text, [])
       .losses.map(({ path }) => path)
       .filter((path) => PARTLY_MIGRATED_FIELDS.includes(path));
-    const wholePatches = once(() => patches.filter((other) => this.#isMigratedWhole(other.text, target)));
+    const position = target.patches.indexOf(patch);
+    const whole = once(() => this.#wholePatches(target));
 
-    const isExcluded = ({ path }: MovedField): boolean => {
-      const added = wholePatches().flatMap((other) => this.#migrate(other.text, []).fields);
-      return [...target.present, ...added.flatMap(({ kinds }) => kinds)].some((kind) => excludesField(kind, path));
-    };
+    const isExcluded = ({ path }: MovedField): boolean =>
+      [...target.present, ...whole().addedKinds].some((kind) => excludesField(kind, path));
     const isOverridden = ({ path }: MovedField): boolean =>
-      wholePatches().some(
-        (other) => other !== patch && isShadowed(path, patch, other, patches.indexOf(other) > patches.indexOf(patch)),
-      );
+      mayBeShadowed(path) &&
+      whole().patches.some(([other, index]) => other !== patch && isShadowed(path, patch, other, index > position));
 
     return (field) =>
       (isWhole && !needsLegacyHeaders(field, target)) ||
       isReplaced(field, target) ||
       (!isDocumentDeleted(field, target) && !lossyPaths.includes(field.path) && isExcluded(field)) ||
       isOverridden(field);
+  }
+
+  /** Each patch of a node asks for this, and the answer changes only with the kinds of documents that the config has. */
+  #wholePatches(target: Target): WholePatches {
+    const known = wholePatchesOf(target.patches);
+    const key = [this.#talos, target.role, ...new Set(target.present)].join(' ');
+    const found = known.get(key) ?? this.#findWholePatches(target);
+    known.set(key, found);
+
+    return found;
+  }
+
+  #findWholePatches(target: Target): WholePatches {
+    const moved = target.patches.flatMap((other, index) =>
+      this.#isMigratedWhole(other.text, target)
+        ? this.#migrate(other.text, []).fields.map((field) => ({ ...field, other, index }))
+        : [],
+    );
+
+    return {
+      addedKinds: new Set(moved.flatMap(({ kinds }) => kinds)),
+      patches: [...new Map(moved.map(({ other, index }) => [other, index]))],
+    };
   }
 
   #isMigratedWhole(text: string, target: Target): boolean {

@@ -54,6 +54,10 @@ const SHADOWED_FIELDS: Readonly<Record<string, 'value of key' | 'entry of key' |
   'machine.udev.rules': 'whole',
 };
 
+export function mayBeShadowed(field: string): boolean {
+  return field in SHADOWED_FIELDS;
+}
+
 /** True if Talos would ignore a part of the field in `patch`, because the same field of `converted` has become a document. */
 export function isShadowed(field: string, patch: Patch, converted: Patch, isConvertedLater: boolean): boolean {
   const extent = SHADOWED_FIELDS[field];
