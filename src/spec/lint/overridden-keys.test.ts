@@ -28,6 +28,12 @@ describe.each(['v1.13.9', 'v1.14.1'])('on Talos %s', (talos) => {
     ['notice', 'install.wipe', 'install: { wipe: false }', '{ machine: { install: { wipe: true } } }'],
     ['notice', 'labels.rack', 'labels: { rack: a }', '{ machine: { nodeLabels: { rack: b } } }'],
     ['notice', 'nameservers', 'network: { nameservers: [9.9.9.9] }', document('ResolverConfig', '$patch: delete')],
+    [
+      'notice',
+      'nameservers',
+      'network: { nameservers: [9.9.9.9] }',
+      '{ machine: { network: { nameservers: [10.0.4.2] } } }',
+    ],
     ['notice', 'volumes.data', VOLUME, sized('30GiB')],
     ['notice', 'hardware', 'hardware: [mayastor]', '{ machine: { sysctls: { vm.nr_hugepages: "512" } } }'],
   ])('a %s names `%s` and the patch that disagrees: %s %s', async (severity, key, keys, patch) => {

@@ -1,6 +1,7 @@
 /**
  * Reports a key of the cluster file and a patch that disagree, whichever of them wins. The config is compared before and after the patches,
- * so a value that a patch only repeats, adds to or moves into another form is no finding. `overridden-network.ts` has the primary link.
+ * so a value that a patch only repeats or moves into another form is no finding, nor one that it adds, unless the order decides.
+ * `overridden-network.ts` has the primary link.
  */
 import { isDeepStrictEqual } from 'node:util';
 import type { SourcePosition } from '../../base/errors.ts';
@@ -13,6 +14,7 @@ import { factsOf, valueAt, type PatchDocument } from '../patch-facts.ts';
 import type { Path } from '../tree.ts';
 import { keysOf, type PatchableKey, type PatchableValue } from './patchable-keys.ts';
 import { firstSourcePosition, type ConfigRule, type ConfiguredCluster } from './rule.ts';
+import { plural } from '../../base/plural.ts';
 
 export const overriddenKeysRule: ConfigRule = {
   name: 'no patch disagrees with a key of the file',
@@ -91,7 +93,8 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
     if (written === undefined) return [];
 
     const title = keyAt(key.name, written);
-    const conflict = patchWins(patched, key, title) ?? keyWins(patched, key, title);
+    const conflict =
+      patchWins(patched, key, title) ?? keyWins(patched, key, title) ?? keyComesFirst(patched, key, title);
     if (conflict === undefined) return [];
 
     const { message, hint, where } = conflict;
@@ -132,6 +135,26 @@ function keyWins({ node, config, documents }: PatchedNode, key: PatchableKey, ti
     message: `\`${field.path.join('.')}\` of a patch has no effect on \`${node.name}\`: ${title} overrides it`,
     hint: 'The key wins. Remove the setting from the patch, or change the key.',
     where: field.where,
+  };
+}
+
+/** Talos appends a patch's list to the key's, so its entries are only a fallback. */
+function keyComesFirst(
+  { node, config, history, documents }: PatchedNode,
+  key: PatchableKey,
+  title: string,
+): Conflict | undefined {
+  if (key.isOrdered !== true) return undefined;
+
+  const first = key.read(history.after(0));
+  const given = key.read(config);
+  const added = given.filter((value) => !first.includes(value));
+  if (first.length === 0 || added.length === 0 || given[0] !== first[0]) return undefined;
+
+  return {
+    message: `a patch appends ${added.join(', ')} to ${title} on \`${node.name}\`, so ${first.join(', ')} ${plural(first.length, 'is', 'are')} asked first`,
+    hint: 'Write all of them into the key, in the order in which they are to be asked, and remove them from the patch.',
+    where: lastField(documents, key)?.where,
   };
 }
 

@@ -24,6 +24,8 @@ export interface PatchableKey {
   readonly fields: readonly FieldPath[];
   /** True if the wrong value costs a disk or a network. */
   readonly isVital?: true;
+  /** True if the values are tried in their order. */
+  readonly isOrdered?: true;
   /** One of the many settings that the key makes. Its value is not shown, since it may be a secret. */
   readonly part?: string;
   /** True if a field says what the key says, although it is rendered in other words. */
@@ -247,11 +249,13 @@ function networkKeys(node: NodeSpec): readonly PatchableKey[] {
   return [
     {
       ...own(node, 'nameservers'),
+      isOrdered: true,
       read: ({ nameservers }) => nameservers,
       fields: [legacy('machine.network.nameservers'), ['ResolverConfig', 'nameservers']],
     },
     {
       ...own(node, 'timeservers'),
+      isOrdered: true,
       read: ({ timeservers }) => timeservers,
       fields: [legacy('machine.time.servers'), ['TimeSyncConfig', 'ntp', 'servers']],
     },
