@@ -59,9 +59,12 @@ export const HELP_GROUPS: Readonly<Record<string, Readonly<Record<'common' | 'ra
   Start: { common: ['init', 'import', 'check', 'rehearse'], rare: ['secrets', 'discover'] },
   Change: { common: ['plan', 'apply'], rare: ['outdated', 'rebuild', 'destroy', 'diff', 'render'] },
   Look: { common: ['status', 'doctor', 'logs', 'ui'], rare: ['watch', 'dmesg', 'services', 'events'] },
-  'One node': { common: ['reboot', 'power', 'remove'], rare: ['shutdown', 'rollback', 'reset', 'wipe', 'runbook'] },
+  'One node': {
+    common: ['add', 'reboot', 'power', 'remove'],
+    rare: ['shutdown', 'rollback', 'reset', 'wipe', 'runbook'],
+  },
   Protect: { common: ['backup', 'restore', 'rotate'], rare: ['recover', 'certificates', 'etcd', 'drill'] },
-  Boot: { common: ['image', 'serve'], rare: ['add'] },
+  Boot: { common: ['image', 'serve'], rare: [] },
   Tools: {
     common: ['explain', 'kubeconfig'],
     rare: ['talosconfig', 'kubectl', 'talosctl', 'export', 'config', 'sim', 'completion'],

@@ -58,6 +58,8 @@ function forFailedSteps({ outcomes, message, hint = '' }: RunResult): Words | un
 
 function forPlan(result: RunResult, { shown, lacksApproval }: Screen): Words | undefined {
   if (shown === undefined) return undefined;
+  if (result.error instanceof MissingConsents && shown.willAsk === true && result.outcomes.length === 0)
+    return { message: 'cancelled; nothing was changed', hint: undefined };
   if (result.error instanceof MissingConsents) return forMissingConsents(result.error, shown, lacksApproval);
 
   return forRefusal(result, shown) ?? forError(result, shown) ?? forPendingChanges(result, shown);
