@@ -98,8 +98,18 @@ export type ProbeResult =
       readonly node: string;
       /** The Nodes whose server pods were called. */
       readonly peers: readonly string[];
-      /** The failed tests: `pod:NODE`, `large:NODE`, `service`, `api`, `dns` or `upstream`. */
+      /** The failed tests: `pod:NODE`, `large:NODE`, `service`, `api`, `dns`, `upstream`, `schedule`, `log` or `pull:REGISTRY`. */
       readonly failed: readonly string[];
+      /** The error of a failed test, where it has one. */
+      readonly errors?: Readonly<Record<string, string>>;
+      /** The registries through which an image was resolved. */
+      readonly pulled?: readonly string[];
     }
-  /** `stuck`: the Node did not run the pod. `untested`: the pod was refused, or its image is unusable. */
-  | { readonly kind: 'stuck' | 'untested'; readonly node: string; readonly why: string };
+  /** `stuck`: the Node did not run the pod. `untested`: the pod was refused, its image is unusable, or there is no verdict. */
+  | {
+      readonly kind: 'stuck' | 'untested';
+      readonly node: string;
+      readonly why: string;
+      /** Why there is no verdict: the pod was still starting, or the API did not answer. */
+      readonly open?: 'starting' | 'unread';
+    };

@@ -1,11 +1,17 @@
 /** Compares the pod probes before and after a run. Pure. */
 import { groupBy, nodeNames } from '../../base/node-names.ts';
 import type { ProbeResult } from '../object-evidence.ts';
+import { optional } from '../../base/record.ts';
+import { condenseMessage } from '../../observe/symptoms/problem.ts';
 
 export interface ProbeFault {
   readonly node: string;
   /** `broke`: it worked before the run. `old`: it failed then too. `unknown`: nothing was tested then. */
   readonly history: 'broke' | 'old' | 'unknown';
+  /** As in a result's `failed`, or `start`. */
+  readonly test: string;
+  /** The error, if the test has one. */
+  readonly why?: string;
   /** What pods on the node cannot do: `reach a new Service`. */
   readonly what: string;
 }
@@ -17,6 +23,9 @@ const TESTS: Readonly<Record<string, string>> = {
   api: 'reach the Kubernetes API',
   dns: 'resolve the names of Services',
   upstream: 'resolve external names',
+  schedule: 'be scheduled',
+  log: 'have their logs read',
+  pull: 'get images from',
 };
 
 /** A test runs only after this one has passed. */
@@ -29,10 +38,17 @@ export function probeFaults(before: readonly ProbeResult[], after: readonly Prob
   return after.flatMap((result): readonly ProbeFault[] => {
     const { node } = result;
     if (result.kind === 'tested')
-      return result.failed.map((test) => ({ node, history: historyOf(test, node, before), what: describe(test) }));
-    // A refused pod or a missing image says nothing about the network, but a node that no longer starts pods does.
-    const hasStopped = result.kind === 'stuck' && tested.some((earlier) => earlier.node === node);
-    return hasStopped ? [{ node, history: 'broke', what: `start (${result.why})` }] : [];
+      return result.failed.map((test) => ({
+        node,
+        test,
+        history: historyOf(test, node, before),
+        what: describe(test),
+        ...optional('why', result.errors?.[test]),
+      }));
+
+    // A node that ran the test before has failed, whatever keeps it from that now.
+    const hasStopped = result.open === undefined && tested.some((earlier) => earlier.node === node);
+    return hasStopped ? [{ node, test: 'start', history: 'broke', what: 'start', why: result.why }] : [];
   });
 }
 
@@ -42,6 +58,8 @@ function historyOf(test: string, node: string, all: readonly ProbeResult[]): Pro
 
   const [kind = '', peer] = test.split(':');
   const own = before.find((earlier) => earlier.node === node);
+  if (kind === 'pull') return own?.pulled?.includes(test.slice('pull:'.length)) === true ? 'broke' : 'old';
+
   const kindsOf = (tests: readonly string[]) => tests.map((one) => one.split(':')[0]);
   const everywhere = before.flatMap(({ failed }) => failed);
   if (BALANCED.has(kind) && kindsOf(everywhere).includes('pod')) return 'old';
@@ -55,16 +73,22 @@ function historyOf(test: string, node: string, all: readonly ProbeResult[]): Pro
   return all.some((one) => one.kind === 'untested' && [node, peer].includes(one.node)) ? 'unknown' : 'broke';
 }
 
+/** True for a test of the pod network, of Services or of DNS. These depend on other nodes too. */
+export function isTrafficTest(test: string): boolean {
+  return !['start', 'schedule', 'log', 'pull'].includes(test.split(':')[0] ?? '');
+}
+
 function describe(test: string): string {
   const [kind = '', ...peer] = test.split(':');
-  return [TESTS[kind] ?? kind, ...peer].join(' ');
+  return [TESTS[kind] ?? kind, peer.join(':')].join(' ').trim();
 }
 
 const MAX_FAULTS = 3;
 
-export function faultsText(faults: readonly Pick<ProbeFault, 'node' | 'what'>[]): string {
+export function faultsText(faults: readonly Pick<ProbeFault, 'node' | 'what' | 'why'>[]): string {
   const texts = [...groupBy(faults, ({ what }) => what)].map(
-    ([what, alike]) => `pods on ${nodeNames(alike.map(({ node }) => node))} cannot ${what}`,
+    ([what, alike]) =>
+      `pods on ${nodeNames(alike.map(({ node }) => node))} cannot ${what}${alike[0].why === undefined ? '' : ` (${condenseMessage(alike[0].why)})`}`,
   );
   const more = texts.length > MAX_FAULTS ? ` (and ${texts.length - MAX_FAULTS} more)` : '';
   return `${texts.slice(0, MAX_FAULTS).join('; ')}${more}`;

@@ -13,10 +13,16 @@ import { probeFaults } from './comparison.ts';
 export interface FailedTest {
   readonly node: string;
   readonly what: string;
+  /** It had failed before the run too. */
+  readonly isOld?: boolean | undefined;
+  /** The settings and lines of the change that the failure followed, if the nodes have kept it. */
+  readonly suspects?: string | undefined;
 }
 
 const KEY = 'failed.json';
-const FAILED_TESTS = z.array(z.object({ node: z.string(), what: z.string() }));
+const FAILED_TESTS = z.array(
+  z.object({ node: z.string(), what: z.string(), isOld: z.boolean().optional(), suspects: z.string().optional() }),
+);
 const TIMEOUT_MS = 10_000;
 
 export async function readFailedTests(objects: ObjectServer, signal: AbortSignal): Promise<readonly FailedTest[]> {
@@ -35,7 +41,7 @@ export async function recordFailedTests(
   const options = { signal, timeoutMs: TIMEOUT_MS };
   if (tests.length === 0) return removeRecord(objects, RECORDS.probeFailure, options);
 
-  const text = JSON.stringify(tests.map(({ node, what }) => ({ node, what })));
+  const text = JSON.stringify(tests.map(({ node, what, isOld, suspects }) => ({ node, what, isOld, suspects })));
   return putRecord(objects, RECORDS.probeFailure, { data: { [KEY]: text } }, options);
 }
 

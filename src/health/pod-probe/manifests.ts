@@ -2,7 +2,7 @@
 import { isIPv6 } from 'node:net';
 import { expiringJob, testPod } from '../../kubernetes/addons/test-pod.ts';
 import type { Manifest } from '../../kubernetes/port.ts';
-import { RECORDS } from '../../kubernetes/records.ts';
+import { RECORD_NAMESPACE, RECORDS } from '../../kubernetes/records.ts';
 
 export interface ProbeSpec {
   /** The probe's name, unique within the cluster. */
@@ -46,25 +46,40 @@ export interface Targets {
   readonly peers: readonly { readonly node: string; readonly ip: string }[];
   /** Without it, only the peers are called. */
   readonly serviceIp: string | undefined;
+  /** The pod is left to the scheduler, which may choose only its node. */
+  readonly isScheduled?: boolean;
 }
 
 export function clientPod(
   { name, image }: ProbeSpec,
   nodeName: string,
   index: number,
-  { peers, serviceIp }: Targets,
+  { peers, serviceIp, isScheduled = false }: Targets,
 ): Manifest {
   const env = [
     { name: 'PEERS', value: peers.map(({ node, ip }) => `${node}=${urlOf(ip)}`).join(' ') },
     { name: 'SERVICE', value: serviceIp === undefined ? '' : urlOf(serviceIp) },
+    { name: 'NAME', value: `${name}.${RECORD_NAMESPACE}` },
   ];
+  const nodeSelectorTerms = [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: [nodeName] }] }];
+  const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } };
+
   return testPod({
-    name: `${name}-client-${index}`,
+    name: `${name}-${isScheduled ? 'placed' : 'client'}-${index}`,
     image,
     script: CLIENT_SCRIPT,
-    spec: { ...POD, nodeName },
+    spec: { ...POD, ...(isScheduled ? { affinity } : { nodeName }) },
     container: { ...CONTAINER, env },
   });
+}
+
+/**
+ * Makes the node ask the registry for an image that it already has. The reference has a digest, so no tag moves and no layer is fetched. The
+ * command does not exist, so nothing of the image runs.
+ */
+export function pullPod({ name }: ProbeSpec, nodeName: string, index: number, image: string): Manifest {
+  const container = { ...CONTAINER, imagePullPolicy: 'Always', command: ['/ichor-pull-test'] };
+  return testPod({ name: `${name}-pull-${index}`, image, script: '', spec: { ...POD, nodeName }, container });
 }
 
 export interface Port {
@@ -141,7 +156,7 @@ done
 if [ -n "$SERVICE" ]; then
   try service get "$SERVICE/small" &
   try api timeout 6 nc -w 3 "$KUBERNETES_SERVICE_HOST" "$KUBERNETES_SERVICE_PORT" &
-  { try dns resolves "kubernetes.default.\${zone%.}." '^Name:' && try upstream resolves "$HOSTNAME.invalid." 'NXDOMAIN\\|^Name:'; } &
+  { try dns resolves "$NAME.\${zone%.}." '^Name:' && try upstream resolves "$HOSTNAME.invalid." 'NXDOMAIN\\|^Name:'; } &
 fi
 ${SCRIPT_END}`;
 

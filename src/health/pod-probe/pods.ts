@@ -1,5 +1,5 @@
 /** Runs the pods of a probe, reads their results, and removes them. */
-import { messageOf } from '../../base/errors.ts';
+import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import type { LiveObject, Manifest, ObjectServer } from '../../kubernetes/port.ts';
 import { listAt, textAt, valueAt } from '../../talos/effective/accessors.ts';
@@ -14,6 +14,8 @@ export interface ProbeSetting extends ProbeSpec {
   readonly signal: AbortSignal;
   /** Called if the objects could not be removed. They then expire. */
   readonly onLeftover: (reason: unknown) => void;
+  /** How long to wait for a pod that its node ignores or fails to start. One that is visibly starting always gets 90 seconds. */
+  readonly stuckMs?: number | undefined;
 }
 
 /** If the API refuses an object, each of the nodes is `untested`. Rejects only when aborted. */
@@ -29,10 +31,15 @@ export async function withProbeObjects(
     return await test(objects);
   } catch (reason) {
     probe.signal.throwIfAborted();
-    return nodes.map((node) => ({ kind: 'untested', node, why: refusalText(messageOf(reason)) }));
+    const why = refusalText(messageOf(reason));
+    return nodes.map((node) => ({ kind: 'untested', node, why, ...(isUnanswered(reason) && { open: 'unread' }) }));
   } finally {
     await objects.remove().catch(probe.onLeftover);
   }
+}
+
+export function isUnanswered(reason: unknown): boolean {
+  return reason instanceof IchorError && ['unreachable', 'deadline', 'interrupted'].includes(reason.code);
 }
 
 const ROUND_MS = 90_000;
@@ -40,31 +47,52 @@ const POLL_MS = 1_000;
 
 /** Waits until every pod is done or has failed, or until the timeout. Returns the pods in the given order. */
 export async function runPods(
-  { clock, signal }: ProbeSetting,
+  probe: ProbeSetting,
   objects: ProbeObjects,
   manifests: readonly Manifest[],
   isDone: (pod: LiveObject) => boolean,
 ): Promise<readonly LiveObject[]> {
+  return awaitPods(probe, objects, await createPods(objects, manifests), { isDone });
+}
+
+export async function createPods(
+  objects: ProbeObjects,
+  manifests: readonly Manifest[],
+): Promise<readonly LiveObject[]> {
   const creations = manifests.map((manifest) => objects.create(manifest));
   // Let all creations settle first, so that none is in flight when a failure triggers cleanup.
   await Promise.allSettled(creations);
-  let pods = await Promise.all(creations);
-  const until = monotonic(clock) + ROUND_MS;
+  return Promise.all(creations);
+}
 
-  while (!pods.every((pod) => isDone(pod) || hasPodFailed(pod)) && monotonic(clock) < until) {
+export async function awaitPods(
+  { clock, signal, stuckMs = ROUND_MS }: ProbeSetting,
+  objects: ProbeObjects,
+  created: readonly LiveObject[],
+  { isDone, withinMs = ROUND_MS }: { readonly isDone: (pod: LiveObject) => boolean; readonly withinMs?: number },
+): Promise<readonly LiveObject[]> {
+  const since = monotonic(clock);
+  let pods = created;
+
+  for (;;) {
+    const open = pods.filter((pod) => !isDone(pod) && !hasPodFailed(pod));
+    const waitedMs = monotonic(clock) - since;
+    if (open.length === 0 || waitedMs >= withinMs) return pods;
+
+    const events = waitedMs >= stuckMs ? await objects.events() : undefined;
+    if (events !== undefined && open.every((pod) => notRunResult(pod, events).kind === 'stuck')) return pods;
+
     await sleep(clock, POLL_MS, signal);
     const live = new Map((await objects.pods()).map((pod) => [pod.metadata.name, pod]));
     pods = pods.map((pod) => live.get(pod.metadata.name) ?? pod);
   }
-
-  return pods;
 }
 
 export function nodeOf(pod: LiveObject): string {
   return textAt(pod, 'spec', 'nodeName') ?? '';
 }
 
-function stateOf(pod: LiveObject, state: 'waiting' | 'running' | 'terminated'): unknown {
+export function stateOf(pod: LiveObject, state: 'waiting' | 'running' | 'terminated'): unknown {
   return valueAt(listAt(pod, 'status', 'containerStatuses')[0], 'state', state);
 }
 
@@ -87,7 +115,7 @@ export function hasVerdict(pod: LiveObject): boolean {
 function hasPodFailed(pod: LiveObject): boolean {
   return (
     textAt(pod, 'status', 'phase') === 'Failed' ||
-    /Image|CrashLoop/.test(textAt(stateOf(pod, 'waiting'), 'reason') ?? '')
+    /Image|CrashLoop|ContainerError|ContainerConfigError/.test(textAt(stateOf(pod, 'waiting'), 'reason') ?? '')
   );
 }
 
@@ -102,8 +130,11 @@ export function notRunResult(pod: LiveObject, events: readonly LiveObject[]): Pr
   );
   const isIgnored = listAt(pod, 'status', 'containerStatuses').length === 0;
 
+  const isStuck = !hasPodFailed(pod) && (warning !== undefined || isIgnored);
+
   return {
-    kind: !hasPodFailed(pod) && (warning !== undefined || isIgnored) ? 'stuck' : 'untested',
+    kind: isStuck ? 'stuck' : 'untested',
+    ...(!isStuck && !hasPodFailed(pod) && { open: 'starting' }),
     node: nodeOf(pod),
     why:
       messages.find(Boolean)?.trim() ??

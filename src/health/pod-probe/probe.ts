@@ -1,10 +1,15 @@
-/** The pod probe: a server pod and a client pod on each node test the pod network, Services and DNS. */
-import { textAt } from '../../talos/effective/accessors.ts';
+/**
+ * The pod probe does what an application does. On each node a server pod starts, and the scheduler places a client, which calls its peers and
+ * a new Service, and looks that Service up by name. The server's log is read through the API server.
+ */
+import { listAt, textAt } from '../../talos/effective/accessors.ts';
 import type { ProbeResult } from '../object-evidence.ts';
 import { forgetPassedTests } from './failure-record.ts';
 import { clientPod, serverPod, serverService } from './manifests.ts';
 import type { ProbeObjects } from './objects.ts';
 import {
+  awaitPods,
+  createPods,
   failuresOf,
   hasVerdict,
   ipOf,
@@ -15,12 +20,18 @@ import {
   withProbeObjects,
   type ProbeSetting,
 } from './pods.ts';
+import { messageOf } from '../../base/errors.ts';
+import type { KubernetesSession, LiveObject, Manifest } from '../../kubernetes/port.ts';
+import { runPulls, type PullTest } from './pulls.ts';
 
 export interface Probe extends ProbeSetting {
   /** The names of the Nodes to test from. */
   readonly nodes: readonly string[];
-  /** Leaves out Services and DNS, which a new cluster may get only after its CNI. */
+  /** Leaves out the scheduler, logs, Services and DNS, which a new cluster may get only after its CNI. */
   readonly isOnlyForPods?: boolean;
+  /** Reads a pod's log through the API server. Without it, that is not tested. */
+  readonly podLog?: KubernetesSession['podLog'] | undefined;
+  readonly pulls?: readonly PullTest[] | undefined;
 }
 
 /** Returns a result for each node, and forgets the recorded failures that have ended. Rejects only when aborted. */
@@ -45,27 +56,93 @@ async function runNetworkTests(probe: Probe, objects: ProbeObjects): Promise<rea
     isServing,
   );
   const serving = servers.filter(isServing).map((pod) => ({ node: nodeOf(pod), ip: ipOf(pod) }));
-  const clients = await runPods(
-    probe,
-    objects,
-    serving.map(({ node }, index) => clientPod(probe, node, index, { peers: peersOf(serving, index), serviceIp })),
-    hasVerdict,
-  );
+  const pullTests = (probe.pulls ?? []).filter(({ node }) => serving.some((server) => server.node === node));
+  const clientOf = (index: number, isScheduled: boolean): Manifest =>
+    clientPod(probe, serving[index]?.node ?? '', index, { peers: peersOf(serving, index), serviceIp, isScheduled });
+
+  const running = [
+    runClients(probe, objects, serving.length, clientOf),
+    runPulls(probe, objects, pullTests),
+    logErrors(probe, servers.filter(isServing)),
+  ] as const;
+
+  // No request may be in flight when a failure starts the cleanup.
+  await Promise.allSettled(running);
+  const [clients, pulls, logs] = await Promise.all(running);
   const events = await objects.events();
 
   return [
     ...servers.filter((pod) => !isServing(pod)).map((pod) => notRunResult(pod, events)),
-    ...clients.map((pod, index): ProbeResult =>
-      hasVerdict(pod)
-        ? {
-            kind: 'tested',
-            node: nodeOf(pod),
-            peers: peersOf(serving, index).map(({ node }) => node),
-            failed: failuresOf(pod),
-          }
-        : notRunResult(pod, events),
-    ),
+    ...clients.map(({ pod, isIgnored }, index): ProbeResult => {
+      if (!hasVerdict(pod)) return notRunResult(pod, events);
+
+      const node = nodeOf(pod);
+      const own = pulls.filter((pull) => pull.node === node);
+      const pulled = own.flatMap(({ registry, error }) => (error === undefined ? registry : []));
+      const errors = Object.fromEntries(
+        [['log', logs[index]], ...own.map(({ registry, error }) => [`pull:${registry}`, error])].filter(
+          ([, error]) => error !== undefined,
+        ),
+      );
+
+      return {
+        kind: 'tested',
+        node,
+        peers: peersOf(serving, index).map((peer) => peer.node),
+        failed: [...failuresOf(pod), ...(isIgnored ? ['schedule'] : []), ...Object.keys(errors)],
+        ...(Object.keys(errors).length > 0 && { errors }),
+        ...(pulled.length > 0 && { pulled }),
+      };
+    }),
   ];
+}
+
+/** A scheduler answers within a second. One that has just been restarted gets further tries. */
+const SCHEDULING_MS = 10_000;
+
+/** A client that the scheduler ignores, or finds no room for, is replaced by one that is bound to its node, so that the other tests still run. */
+async function runClients(
+  probe: Probe,
+  objects: ProbeObjects,
+  count: number,
+  clientOf: (index: number, isScheduled: boolean) => Manifest,
+): Promise<readonly { readonly pod: LiveObject; readonly isIgnored: boolean }[]> {
+  const manifests = Array.from({ length: count }, (_, index) => clientOf(index, probe.isOnlyForPods !== true));
+  const isAnswered = (pod: LiveObject): boolean =>
+    nodeOf(pod) !== '' || listAt(pod, 'status', 'conditions').some((one) => textAt(one, 'reason') === 'Unschedulable');
+  const offered = await awaitPods({ ...probe, stuckMs: undefined }, objects, await createPods(objects, manifests), {
+    isDone: isAnswered,
+    withinMs: SCHEDULING_MS,
+  });
+
+  const bound: LiveObject[] = [];
+  for (const [index, pod] of offered.entries())
+    bound.push(nodeOf(pod) === '' ? await objects.create(clientOf(index, false)) : pod);
+
+  const pods = await awaitPods(probe, objects, bound, { isDone: hasVerdict });
+  return pods.map((pod, index) => ({ pod, isIgnored: !isAnswered(offered[index] ?? pod) }));
+}
+
+const LOG_TIMEOUT_MS = 10_000;
+
+/** Returns the error of each pod whose log cannot be read in two tries. Go quotes the URL before the cause, and that has the pod's random name. */
+function logErrors(
+  { podLog, isOnlyForPods, signal }: Probe,
+  pods: readonly LiveObject[],
+): Promise<readonly (string | undefined)[]> {
+  if (podLog === undefined || isOnlyForPods === true) return Promise.resolve([]);
+
+  const errors = pods.map(({ metadata: { name, namespace = '' } }) => {
+    const read = (): Promise<string> => podLog({ name, namespace }, { signal, timeoutMs: LOG_TIMEOUT_MS });
+    return read()
+      .catch(read)
+      .then(
+        () => undefined,
+        (reason: unknown) => messageOf(reason).split('": ').at(-1),
+      );
+  });
+
+  return Promise.all(errors);
 }
 
 const MAX_PEERS = 6;

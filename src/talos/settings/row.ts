@@ -14,7 +14,12 @@ export interface Row {
   /** What shows the setting in effect. Without one, Ichor knows only that the node has accepted it. */
   readonly readBack?: ReadBackSource;
   readonly visibility?: Visibility;
+  /** What a run tests after a change. Default: `pods`. */
+  readonly test?: SettingTest;
 }
+
+/** `registries` is the pod test, and also that images still resolve. */
+export type SettingTest = 'none' | 'pods' | 'registries';
 
 export type Visibility =
   /** The value describes the machine, and may be shown and stored. */

@@ -5,7 +5,7 @@
  */
 import { createMemo } from '../../base/once.ts';
 import { effectForVersion, NETWORK, REBOOT, restart, type ChangeEffect } from './effect.ts';
-import type { Memory, ReadBackSource, Row, Visibility } from './row.ts';
+import type { Memory, ReadBackSource, Row, SettingTest, Visibility } from './row.ts';
 import { CONTROL_PLANE_ROWS, ETCD_ADVERTISED_SUBNETS } from './rows/control-plane.ts';
 import { EXTENSION_SERVICES, HOST_ROWS, NFS_MOUNT_FILE } from './rows/host.ts';
 import { KEY_ROWS } from './rows/keys.ts';
@@ -22,6 +22,7 @@ import {
   withoutIndexes,
   type SettingName,
 } from './setting.ts';
+import { TEST_ROWS } from './rows/tests.ts';
 
 export const ROWS: readonly Row[] = [
   ...HOST_ROWS,
@@ -32,6 +33,7 @@ export const ROWS: readonly Row[] = [
   ...CONTROL_PLANE_ROWS,
   ...MANIFEST_ROWS,
   ...KEY_ROWS,
+  ...TEST_ROWS,
 ];
 
 export interface ConfigFieldChange extends SettingName {
@@ -80,6 +82,11 @@ export function mayBeCredential(setting: SettingName): boolean {
   const secretRows = ROWS.filter(({ visibility }) => visibility === 'secret');
 
   return visibilityOf(setting) !== 'public' || secretRows.some((row) => row.setting.overlaps(setting));
+}
+
+/** A setting without a row gets every test. */
+export function testOf(setting: SettingName): SettingTest {
+  return columnOf(setting, 'test') ?? (rowOf(setting) === undefined ? 'registries' : 'pods');
 }
 
 export function memoryOf(setting: SettingName): Memory | undefined {
