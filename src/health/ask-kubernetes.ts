@@ -12,6 +12,6 @@ export async function askKubernetes(
     return await question(input.kubernetes.session);
   } catch (reason) {
     input.signal.throwIfAborted();
-    return failed(messageOf(reason));
+    return { ...failed(messageOf(reason)), isUnread: true };
   }
 }

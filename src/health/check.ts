@@ -30,6 +30,8 @@ export interface HealthInput {
    * until the cluster is healthy.
    */
   readonly isThorough?: boolean;
+  /** Runs only the checks with these names. */
+  readonly only?: ReadonlySet<string> | undefined;
   /** Absent in a run, whose checks expect everything that the file says. */
   readonly pending?: PendingEdits | undefined;
   /** Milliseconds since the epoch, to tell work in progress from a stall. */

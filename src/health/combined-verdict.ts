@@ -22,10 +22,22 @@ export function combineNodeAnswers(
   const all = [...lines, ...evidence];
   const [first] = lines;
   if (first !== undefined)
-    return { ...failed(withMore(first, lines.length), all), nodes: problems.map(({ node }) => node) };
+    return {
+      ...failed(withMore(first, lines.length), all),
+      nodes: problems.map(({ node }) => node),
+      ...unreadNodesOf(answers),
+    };
+
   if (silent.length > 0) return undecided(silent, answers.length, all);
 
   return succeeded(`${answers.length} of ${answers.length} nodes`, all);
+}
+
+export function unreadNodesOf(answers: readonly NodeAnswer<unknown>[]): Pick<Verdict, 'unreadNodes'> {
+  const unreadNodes = answers.flatMap(({ kind, node }) =>
+    kind === 'unasked' && node.kind === 'open' ? node.spec.name : [],
+  );
+  return unreadNodes.length === 0 ? {} : { unreadNodes };
 }
 
 /** An undecided verdict. `silent` names the unreachable nodes, and Kubernetes if it is unreachable too. */

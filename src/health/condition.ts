@@ -22,6 +22,10 @@ export interface Condition {
   readonly evidence: readonly string[];
   /** The nodes on which the condition is not met; empty if it does not judge single nodes. Absent in data from Ichor 0.3 and earlier. */
   readonly nodes?: readonly string[];
+  /** Those of `nodes` that answer, and on which the check could not read what it needs. */
+  readonly unreadNodes?: readonly string[];
+  /** The check has failed because a request to Kubernetes has. */
+  readonly isUnread?: true;
   /** The nodes that have the very problem that `message` and `hint` describe. */
   readonly explainedNodes?: readonly string[];
   /** The lines of `evidence` about objects that are not in the wanted state. */

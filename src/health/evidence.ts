@@ -40,6 +40,8 @@ export interface Evidence {
   readonly sentFromHere?: readonly string[];
   /** Descriptions of the work that earlier runs left unfinished. */
   readonly leftovers?: readonly string[];
+  /** The workloads that a restore has stopped, and not started again. */
+  readonly stoppedWorkloads?: readonly string[];
   /** The nodes that still have pods on flannel. Present only during a migration. */
   readonly nodesOnFlannel?: readonly string[] | undefined;
   /** When `ichor apply` would upgrade Kubernetes: now, or in a maintenance window. Absent if it would not upgrade. */
@@ -151,6 +153,8 @@ export interface ActiveRun {
   readonly holder: string;
   /** The nodes that the run disrupts; `any` if unknown. */
   readonly nodes: readonly string[] | 'any';
+  /** The run creates the cluster, so nothing is down that was up. */
+  readonly isBringUp?: true;
 }
 
 export interface BackupEvidence {
@@ -321,6 +325,8 @@ export interface KubernetesEvidence extends Partial<ObjectReadings> {
   readonly pods: readonly TroubledPod[];
   /** The pod tests that failed after a change, and have not passed since. */
   readonly failedTests?: readonly FailedTest[];
+  /** The tests that failed at the end of the last run, and had failed before it too. */
+  readonly olderFailedTests?: readonly FailedTest[];
   /** Recent warning events. */
   readonly events: readonly WarningEvent[];
   /** The unapproved requests of kubelets that lack their serving certificate. */
@@ -391,4 +397,6 @@ export interface WarningEvent {
   readonly reason: string;
   readonly message: string;
   readonly node?: string;
+  /** For a PVC, the namespace of the provisioner that reports the event. */
+  readonly provisionerNamespace?: string;
 }

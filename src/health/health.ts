@@ -76,7 +76,7 @@ const PREREQUISITE_CHECKS: ReadonlySet<string> = new Set(
 export async function checkHealth(input: HealthInput): Promise<readonly Condition[]> {
   const conditions: Condition[] = [];
   const all = [...HEALTH_CHECKS, ...capabilityChecks(input)].filter(
-    ({ name }) => input.cluster.running === undefined || !CHECKS_OF_FILE.has(name),
+    ({ name }) => (input.cluster.running === undefined || !CHECKS_OF_FILE.has(name)) && input.only?.has(name) !== false,
   );
 
   for (const stage of STAGES) {

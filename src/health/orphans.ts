@@ -13,7 +13,7 @@ export function isOrphanedPod(nodeName: string | undefined, nodes: readonly { re
   return Boolean(nodeName) && !nodes.some(({ name }) => name === nodeName);
 }
 
-/** True if the event's object is gone or replaced, or now has the pods that it failed to create. `subjects` are all objects of its kind. */
+/** True if the event's object is gone or replaced, or now has the pods or the volume that it failed to create. `subjects` are all objects of its kind. */
 export function isPastEvent(event: LiveObject, subjects: readonly LiveObject[]): boolean {
   const about = (key: string): string | undefined => textAt(event, 'involvedObject', key);
   const subject = subjects.find(
@@ -24,6 +24,7 @@ export function isPastEvent(event: LiveObject, subjects: readonly LiveObject[]):
   // The kubelet reports a static pod under the hash of its manifest, not under the UID of its mirror pod.
   const ids = [subject.metadata.uid, subject.metadata.annotations?.['kubernetes.io/config.mirror']];
   if (about('uid') !== undefined && !ids.includes(about('uid'))) return true;
+  if (textAt(event, 'reason') === 'ProvisioningFailed') return textAt(subject, 'status', 'phase') === 'Bound';
 
   return textAt(event, 'reason') === 'FailedCreate' && !lacksPods(subject);
 }

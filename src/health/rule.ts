@@ -130,6 +130,8 @@ export interface Rule {
   readonly settings?: readonly SettingPattern[];
   /** The objects of Talos' manifests or of an add-on that can cause the fault if somebody edits them. */
   readonly objects?: ObjectPattern;
+  /** No machine config can produce the fault, so it takes no change back. */
+  readonly isOfObject?: true;
   /** Replaces `remedy` if neither the file nor the node's config has such a setting. */
   readonly withoutSetting?: Remedy;
   /** What is left to do once the setting is corrected, wherever it came from. It begins with a space. */
@@ -138,6 +140,11 @@ export interface Rule {
   readonly renews?: string;
   /** Parts of error messages; `…` stands for anything. Case does not matter. A phrase that others print too needs a sign in `messages/signs.ts`. */
   readonly texts?: Readonly<Partial<Record<MessageSource, readonly string[]>>>;
+  /**
+   * Says why finding nothing proves nothing, for the cluster or for a node. Default: the node does not answer, or the Kubernetes API does
+   * not.
+   */
+  readonly whyUnknown?: (evidence: Evidence, node: NodeEvidence | undefined) => string | false;
   /** Absent if the fault shows only in a command's error message. */
   readonly find?: Finder;
 }
@@ -171,6 +178,7 @@ export interface Detection {
   readonly produces?: readonly string[];
   readonly settings?: readonly SettingPattern[];
   readonly objects?: ObjectPattern;
+  readonly isOfObject?: true;
   readonly withoutSetting?: Remedy;
   readonly renews?: string | undefined;
   /** The user's objects that are at fault, such as `ResourceQuota kube-system/small`. An inline manifest of the file may define them. */

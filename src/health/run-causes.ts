@@ -1,7 +1,9 @@
 /** The doctor's causes as a plan or a waiting run needs them: which are obstacles, and which of those no wait ends. Pure. */
-import { diagnose, type Cause, type Fault } from './diagnose.ts';
+import { diagnose, findProblems, type Cause, type Fault } from './diagnose.ts';
 import type { Evidence } from './evidence.ts';
 import { RULES } from './rules/all.ts';
+import { pathOf } from './origin/trace.ts';
+import type { SettingName } from '../talos/settings/setting.ts';
 
 /** A service or static pod that stays down until a command repairs its node. */
 export interface FinalState {
@@ -77,10 +79,23 @@ export function causesBesideGap({ all, unusual }: RunCauses): readonly Cause[] {
   return all.filter(({ rule }) => !OF_GAPS.has(rule) || unusual.some((other) => other.rule === rule));
 }
 
+export interface CauseOfProbe {
+  readonly cause: Cause;
+  /** The settings that can produce it. */
+  readonly settings: readonly SettingName[];
+  /** It lies in an object of the cluster, so no machine config has produced it. */
+  readonly isOfObject: boolean;
+}
+
 /** The cause of a failed pod probe, if a rule knows one that does not end by itself. */
-export function probeCauseOf(evidence: Evidence): Cause | undefined {
+export function probeCauseOf(evidence: Evidence): CauseOfProbe | undefined {
   const isOfProbe = ({ rule }: Fault): boolean => RULES.find(({ id }) => id === rule)?.reads?.join() === 'probe';
-  return runCausesOf(evidence).unusual.find(
-    (cause) => cause.mayPass !== true && !isOfProbe(cause) && cause.consequences.some(isOfProbe),
+  const cause = runCausesOf(evidence).unusual.find(
+    (one) => one.mayPass !== true && !isOfProbe(one) && one.consequences.some(isOfProbe),
   );
+  const [found] = findProblems(evidence).find(([{ rule }]) => rule.id === cause?.rule) ?? [];
+  if (cause === undefined) return undefined;
+
+  const settings = (found?.settings ?? found?.rule.settings ?? []).map(pathOf);
+  return { cause, settings, isOfObject: (found?.isOfObject ?? found?.rule.isOfObject) === true };
 }

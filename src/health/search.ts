@@ -288,3 +288,10 @@ export function nodesWithSameValue(
 export function onNodesWhere(test: (node: NodeEvidence) => boolean, find: Finder): Finder {
   return (evidence, matches) => find({ ...evidence, nodes: evidence.nodes.filter(test) }, matches);
 }
+
+/** The default of a rule's `whyUnknown`. */
+export function whyOutOfReach({ kubernetes }: Evidence, node: NodeEvidence | undefined): string | false {
+  if (node !== undefined) return !isUp(node) && 'the node does not answer';
+
+  return kubernetes === undefined && 'the Kubernetes API does not answer';
+}

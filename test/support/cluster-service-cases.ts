@@ -346,6 +346,7 @@ export const CLUSTER_SERVICE_CASES: Readonly<Record<string, readonly Change[]>> 
   'pod-traffic-fails': probed('pod:cp-1', 'large:cp-1'),
   'pod-transfers-stall': probed('large:cp-1', 'pod:cp-1'),
   'service-traffic-fails': probed('service', 'dns'),
+  'pods-not-managed': probed('schedule', 'dns'),
   'pod-dns-fails': probed('dns', 'upstream'),
   'upstream-dns-fails': probed('upstream', 'dns'),
   'probe-not-run': each(

@@ -25,7 +25,11 @@ export function ProtectionPage({ cluster }: { readonly cluster: string }) {
               ['Location', ({ location }) => location, 'mono dim fill wide'],
             ]}
             textOf={({ source, location }) => `${source} ${location}`}
-            empty="There is no backup. `ichor backup` takes one."
+            empty={
+              place === undefined
+                ? 'It is not known which backups there are.'
+                : 'There is no backup. `ichor backup` takes one.'
+            }
           />
           <Certificates certificates={certificates} />
         </>

@@ -2,7 +2,6 @@
 import { resolve } from 'node:path';
 import { parse } from 'yaml';
 import { shellWord } from '../../base/shell-word.ts';
-import { valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { inspectCertificate, isIssuedBy } from '../../pki/inspect.ts';
 import { secretIn } from '../../secrets/bundle-notes.ts';
 import { decodePem } from '../../secrets/bundle.ts';
@@ -111,7 +110,7 @@ export function nodeExpiries(
   );
 }
 
-export async function expiriesOfNode(
+async function expiriesOfNode(
   { name: place, role }: NodeSpec,
   session: TalosNodeSession,
   { now, signal }: { readonly now: number; readonly signal: AbortSignal },
@@ -124,27 +123,4 @@ export async function expiriesOfNode(
     renewal: RENEWALS[renewal],
     fix: `ichor reboot ${shellWord(place)}`,
   }));
-}
-
-/** Node certificates renew automatically or last a year from boot, so only nodes with this much uptime are queried. */
-const MIN_UPTIME_TO_CHECK_MS = 300 * DAY_MS;
-
-/** The certificates that may be close to expiry. */
-export async function watchedExpiries(
-  host: Host,
-  way: AccessRequest,
-  observation: Observation,
-): Promise<readonly Expiry[]> {
-  const { cluster, environment } = way;
-  const old = cluster.nodes.filter(({ name }) => {
-    const starts = observation.nodes.find(({ node }) => node === name)?.facts.starts;
-    return ((starts && valueOf(starts))?.['kubelet'] ?? Infinity) < environment.clock.now() - MIN_UPTIME_TO_CHECK_MS;
-  });
-
-  return [
-    ...bundleExpiries(way),
-    // A client config that cannot be read is reported by `ichor check --live`, and must not hide the other certificates.
-    ...(await clientExpiries(host, way, observation.bundle).catch(() => [])),
-    ...(old.length === 0 ? [] : (await nodeExpiries(host, way, old)).answers.flat()),
-  ];
 }

@@ -27,7 +27,12 @@ function systemSourcesOf(host: SecretHost, { file }: Pick<Cluster, 'file'>): Sec
 
 const precautionsByCluster = memoizeByObject(precautionsOf);
 
-export function resolverOf(host: SecretHost, cluster: Cluster | Pick<Cluster, 'file'>): SecretResolver {
+export function resolverOf(
+  host: SecretHost & Pick<Host, 'keptSecrets'>,
+  cluster: Cluster | Pick<Cluster, 'file'>,
+): SecretResolver {
+  if (host.keptSecrets !== undefined) return host.keptSecrets;
+
   const sources = systemSourcesOf(host, cluster);
   const isPrecaution = (reference: SecretReference): boolean =>
     'nodes' in cluster && precautionsByCluster(cluster).some((one) => isDeepStrictEqual(one, reference));

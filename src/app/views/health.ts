@@ -2,7 +2,8 @@
 import { counted } from '../../base/plural.ts';
 import type { Condition } from '../../health/condition.ts';
 import type { Cause } from '../../health/diagnose.ts';
-import { isHealthy } from '../../health/health.ts';
+import type { ActiveRun } from '../../health/evidence.ts';
+import { worstOpenItem } from '../../health/open-item.ts';
 import { etcdAlarms, provesQuorum } from '../../observe/facts/node-state.ts';
 import { valueOf, type Fact, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
@@ -16,26 +17,31 @@ export interface HealthViewInput {
   readonly observation: Observation;
   readonly conditions: readonly Condition[];
   readonly causes: readonly Cause[];
+  readonly run?: ActiveRun | undefined;
 }
 
 export interface Health {
-  readonly word: 'healthy' | 'not ready' | 'degraded' | 'unreachable' | 'not installed';
+  /** `healthy`, `degraded`, `not installed` … */
+  readonly word: string;
   readonly tone: Tone;
   /** `4 of 5 nodes ready` */
   readonly count: string;
 }
 
-export function healthOf({ observation: { nodes, kubernetes }, conditions, causes }: HealthViewInput): Health {
+export function healthOf({ observation: { nodes, kubernetes }, conditions, causes, run }: HealthViewInput): Health {
   const ready = nodes.filter(isReady).length;
   const all = counted(nodes.length, 'node');
 
   // Only Kubernetes knows which nodes are ready.
   const answering = nodes.filter(({ reached }) => reached.kind !== 'unreachable').length;
   const count = kubernetes.kind === 'read' ? `${ready} of ${all} ready` : `${answering} of ${all} reachable`;
+  if (run?.isBringUp === true) return { word: 'coming up', tone: 'warning', count };
   if (nodes.every(({ reached }) => reached.kind === 'maintenance'))
     return { word: 'not installed', tone: 'warning', count };
   if (nodes.every(({ reached }) => reached.kind !== 'secure')) return { word: 'unreachable', tone: 'bad', count };
-  if (!isHealthy({ conditions, causes })) return { word: 'degraded', tone: 'bad', count };
+
+  const open = worstOpenItem({ conditions, causes });
+  if (open !== undefined) return { word: open.word, tone: open.severity === 'error' ? 'bad' : 'warning', count };
 
   // A member of the cluster that is away has failed a check, so any other absent node is yet to be installed.
   const isRecovering = causes.some(({ rule }) => rule === 'api-restarted');
@@ -96,12 +102,13 @@ function isReady({ reached, facts }: NodeObservation): boolean {
 const STATES: Readonly<Record<string, string>> = { 'powered-off': 'powered off', 'vm-missing': 'no VM' };
 
 function stateOf(
-  { conditions, causes }: HealthViewInput,
+  { conditions, causes, run }: HealthViewInput,
   { node, reached, facts }: NodeObservation,
 ): Pick<NodeRow, 'state' | 'tone'> {
   if (reached.kind === 'maintenance') return { state: 'maintenance', tone: 'warning' };
 
-  const isExpected = !conditions.some(({ name, state }) => name === 'talos-api' && state === 'succeeded');
+  const isExpected =
+    run?.isBringUp !== true && !conditions.some(({ name, state }) => name === 'talos-api' && state === 'succeeded');
   if (reached.kind !== 'secure')
     return {
       state: causes.flatMap(({ rule, nodes }) => (nodes.includes(node) ? (STATES[rule] ?? []) : []))[0] ?? reached.kind,

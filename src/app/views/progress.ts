@@ -13,7 +13,7 @@ export const ACCEPTED = 'accepted';
 
 export interface StepProgress {
   readonly row: string;
-  readonly state: 'waiting' | 'working' | 'done' | 'failed' | 'blocked';
+  readonly state: 'waiting' | 'working' | 'done' | 'unproven' | 'failed' | 'blocked';
   readonly text: string;
   /** Absent for a step that no plan has announced. */
   readonly step?: Step | undefined;
@@ -74,6 +74,8 @@ export function advance(progress: Progress, event: RunEvent): Progress {
     case 'step-progress':
       return event.message === ACCEPTED ? progress : set('working', event.message.split('\n', 1).join(''));
     case 'step-done': {
+      if (event.isUnproven === true) return { ...set('unproven', event.evidence), stepsDone: progress.stepsDone + 1 };
+
       const { finished } = progress.steps.get(event.step ?? '') ?? {};
       const text = finished === undefined ? short(event.evidence) : [finished, event.remark ?? []].flat().join(', ');
       return { ...set('done', text), stepsDone: progress.stepsDone + 1 };

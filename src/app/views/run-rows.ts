@@ -16,7 +16,7 @@ export interface BoardRow {
 const MAX_RESULTS = 2;
 
 /** Sort order of step states, most important first. */
-export const RANKS = { failed: 0, working: 1, blocked: 2, waiting: 3, done: 4 } as const;
+export const RANKS = { failed: 0, working: 1, blocked: 2, waiting: 3, unproven: 4, done: 4 } as const;
 
 export function boardRows(progress: Progress, now: number): readonly BoardRow[] {
   const rows = [...groupBy(progress.steps.values(), ({ row }) => row)]
@@ -80,10 +80,13 @@ function doneText(steps: readonly StepProgress[]): string {
 }
 
 function waitText({ steps }: Progress, { step }: StepProgress): string {
-  const ahead = (step?.waitsFor ?? []).flatMap((id) => steps.get(id) ?? []).filter(({ state }) => state !== 'done');
+  const ahead = (step?.waitsFor ?? [])
+    .flatMap((id) => steps.get(id) ?? [])
+    .filter(({ state }) => RANKS[state] < RANKS.done);
   const isAtWork = (name: string): boolean =>
     [...steps.values()].some(({ row, state }) => row === name && state === 'working');
   const nodes = [...new Set(ahead.map(({ row }) => row))].filter((name) => name !== CLUSTER_ROW && isAtWork(name));
   if (nodes.length > 0) return `waiting for ${nodeNames(nodes)}`;
+
   return `waiting for ${ahead.find(({ row }) => row === CLUSTER_ROW)?.step?.waitingFor ?? 'its turn'}`;
 }

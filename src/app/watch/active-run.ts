@@ -5,7 +5,7 @@ import type { Condition } from '../../health/condition.ts';
 import type { ActiveRun } from '../../health/evidence.ts';
 import { RECORD_NAMESPACE, RECORDS } from '../../kubernetes/records.ts';
 import { applyConfig } from '../../lifecycle/bring-up/index.ts';
-import { isEmpty, type Plan, type RunEvent } from '../../lifecycle/core/index.ts';
+import { isEmpty, traitsOf, type Plan, type RunEvent } from '../../lifecycle/core/index.ts';
 import type { Lifecycle } from '../../lifecycle/lifecycle.ts';
 import { bindEvent } from '../../lifecycle/subjects.ts';
 import { valueOf, type Observation } from '../../observe/facts/observation.ts';
@@ -62,7 +62,7 @@ export class RunFinder {
     if (journaled === undefined || leased === undefined) return journaled ?? leased;
     const cordoned = leased.nodes === 'any' ? [] : leased.nodes;
     const nodes = journaled.nodes === 'any' ? 'any' : [...new Set([...cordoned, ...journaled.nodes])];
-    return { holder: leased.holder, nodes };
+    return { ...journaled, holder: leased.holder, nodes };
   }
 
   async #byLease(lifecycle: PolledCluster['lifecycle'], { kubernetes, nodes }: Observation, signal: AbortSignal) {
@@ -158,6 +158,11 @@ function activeRunFromEvents(events: readonly RunEvent[], now: number): ActiveRu
     steps.some((one) => one.node === node && !ended.has(one.id)) ||
     now - (events.findLast((one) => one.node === node)?.time ?? 0) < SETTLE_MS;
   const nodes = [...touched].filter((node) => node !== undefined).filter(isAway);
+  const isBringUp = steps.some((step) => traitsOf(step).startsEtcd === 'empty');
 
-  return { holder: `\`${started.command}\``, nodes: touched.has(undefined) ? 'any' : nodes };
+  return {
+    holder: `\`${started.command}\``,
+    nodes: touched.has(undefined) ? 'any' : nodes,
+    ...(isBringUp && { isBringUp }),
+  };
 }

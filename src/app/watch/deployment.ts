@@ -1,6 +1,7 @@
 /** The Kubernetes objects that run replicas of `ichor watch`. Pure. */
 import type { Manifest } from '../../kubernetes/port.ts';
 import { STORE_RIGHTS } from '../../store/kubernetes/rights.ts';
+import { WIND_DOWN_SECONDS } from './wind-down-time.ts';
 
 export interface DeploymentOptions {
   readonly namespace: string;
@@ -120,7 +121,7 @@ function podOf(options: DeploymentOptions): object {
     // Service links would inject variables that start with ICHOR_.
     enableServiceLinks: false,
     // Gives a stopped run time to undo its temporary changes.
-    terminationGracePeriodSeconds: 60,
+    terminationGracePeriodSeconds: WIND_DOWN_SECONDS,
     securityContext: {
       runAsNonRoot: true,
       runAsUser: USER,

@@ -1,15 +1,12 @@
 /** Maps a cluster's causes, checks and drift to alerts. Metrics, alert rules, the log and webhooks all use this list. */
-import { hasVolumeBackup } from '../../spec/volume-backup.ts';
 import { withClusterNamed } from '../views/cluster-commands.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { driftOf, driftText, isRollingOut } from './drift.ts';
 import { troubleText, type ClusterState, type Problem, type PollResult, type Trouble } from './state.ts';
 import { isOutdated, outdatedSecrets } from '../../observe/facts/bundle-state.ts';
-import { controlPlanes } from '../../spec/model.ts';
 import type { Cause, Fault } from '../../health/diagnose.ts';
 import { listedCauses } from '../views/conditions.ts';
-import { unsyncedIn } from '../views/gitops.ts';
 import { remedyText } from '../../health/remedy.ts';
 import { gitopsNotInSync, syncFaults } from '../../health/rules/kubernetes/gitops-not-in-sync.ts';
 
@@ -58,55 +55,6 @@ export function problemsOf(state: ClusterState): readonly Problem[] {
   );
 
   return [...own, ...seen, ...reported];
-}
-
-/** True if the state has enough data to resolve the problem. For example, drift cannot be judged on an unreachable node. */
-export function canResolveProblem(
-  { poll: result, reports, polledAt }: ClusterState,
-  { name, node, subject, reportedBy }: Problem,
-): boolean {
-  if (reportedBy !== undefined) return !(reportedBy in reports) || reports[reportedBy] !== undefined;
-  if (name === 'FileInvalid') return polledAt !== undefined;
-  if (result === undefined) return false;
-
-  const seen = node === undefined ? undefined : nodeIn(result.observation, node);
-  // The node was removed from the file.
-  if (node !== undefined && seen === undefined) return true;
-
-  // Before the cluster existed, a node that is not installed yet counted as down.
-  if (name === 'NodeDown' && node !== undefined && isNewNode(result, node)) return true;
-
-  const isUp = seen === undefined ? !isUnreachable(result) : seen.reached.kind === 'secure';
-  if (name === 'BundleOutdated')
-    return controlPlanes(result.spec).some(
-      (plane) => nodeIn(result.observation, plane.name)?.facts.bundleMatch.kind === 'read',
-    );
-
-  if (isHiddenByBundle(result, { name, node })) return false;
-  if (name === 'BackupOld') return result.backups.kind === 'read';
-  if (name === 'VolumeBackupFailed' || name === 'VolumeNotRestored') return areVolumeBackupsRead(result) && isUp;
-  if (name === 'EtcdNearlyFull')
-    return result.evidence.nodes.some((one) => one.name === node && one.etcd !== undefined);
-  if (name === 'StorageUnhealthy') return result.evidence.kubernetes?.storage !== undefined && result.run === undefined;
-  if (name === 'GitOpsNotInSync') return isSyncFaultOver(result, subject);
-  if (['RunUnfinished', 'ProblemFound'].includes(name)) return isUp && result.evidence.kubernetes !== undefined;
-  if (name === 'NodeNotReady') return isUp && seen?.facts.kubernetesNode.kind === 'read';
-  if (name === 'CheckFailed') return isUp && result.conditions.find((one) => one.name === subject)?.state !== 'running';
-  if (name === 'Drift') return isUp && (seen?.facts.config ?? result.observation.kubernetes).kind === 'read';
-
-  return isUp || !['NodeDown', 'CertificateExpiring'].includes(name);
-}
-
-function areVolumeBackupsRead({ spec, evidence: { volumeBackups } }: PollResult): boolean {
-  return !hasVolumeBackup(spec) || (volumeBackups !== undefined && volumeBackups.whyUnread === undefined);
-}
-
-/** An object that is being tried again may still fail, and a check that could not list the objects proves nothing. */
-function isSyncFaultOver({ conditions }: PollResult, subject: string | undefined): boolean {
-  const isChecked = conditions.some(
-    ({ name, state }) => name === 'gitops' && state !== 'running' && state !== 'failed',
-  );
-  return isChecked && !unsyncedIn(conditions).some(({ object, state }) => object === subject && state !== 'suspended');
 }
 
 export function isUnreachable({ observation }: PollResult): boolean {

@@ -55,7 +55,9 @@ export const diskPressure: HealthCheck = {
       const [first = ''] = worst.map(describeDiskPressure);
       const message = withMore(first, worst.length);
 
-      return worst.some(({ node }) => hasDiskPressure(node)) ? failed(message, evidence) : waiting(message, evidence);
+      const pressed = worst.flatMap(({ node }) => (hasDiskPressure(node) ? node.name : []));
+
+      return pressed.length > 0 ? { ...failed(message, evidence), nodes: pressed } : waiting(message, evidence);
     }),
 };
 
@@ -65,7 +67,9 @@ export const diskPressure: HealthCheck = {
  */
 function isDiskEvent({ reason, message }: KubernetesEvent): boolean {
   if (reason === 'EvictionThresholdMet') return /ephemeral-storage|inodes/.test(message);
-  return reason === 'FreeDiskSpaceFailed' || reason === 'ImageGCFailed';
+
+  // The collection also fails while the container runtime is down.
+  return reason === 'FreeDiskSpaceFailed' || (reason === 'ImageGCFailed' && /free|space/i.test(message));
 }
 
 /** True if a repeated pull started more often than it finished. A crashing container also pulls repeatedly, but succeeds each time. */
@@ -134,7 +138,7 @@ function remedyOf({ pull, ephemeralBytes }: LowDiskNode): string {
   }
 
   const thresholds = Object.entries(EARLY_IMAGE_CLEARING).map(([key, value]) => `${key}: ${value}`);
-  return `make the kubelet remove unused images earlier (${thresholds.join(', ')}), and check what else fills /var`;
+  return `make the kubelet remove unused images earlier (${thresholds.join(', ')}), and check what else fills /var. If the disk has room, correct its \`evictionHard\`, which names what must stay free`;
 }
 
 function describeEventChain({ node, evictions, pull, longhorn }: LowDiskNode): readonly string[] {

@@ -12,7 +12,7 @@ import {
 import { askEach, controlPlaneNodes } from '../every-node.ts';
 import { readNodeProblems } from '../../observe/symptoms/node-problems.ts';
 import { hintFor, type NodeProblem } from '../../observe/symptoms/problem.ts';
-import { undecided, unreachableNames } from '../combined-verdict.ts';
+import { undecided, unreachableNames, unreadNodesOf } from '../combined-verdict.ts';
 import { explainMissingLeader, readMemberView } from '../../observe/symptoms/quorum.ts';
 
 export const noDiagnostics: HealthCheck = {
@@ -34,7 +34,8 @@ export const noDiagnostics: HealthCheck = {
     const worst =
       found.find(({ problem }) => problem.refused !== undefined) ??
       found.find(({ problem }) => problem.kind !== 'label');
-    if (worst === undefined && unasked[0] !== undefined) return { ...failed(unasked[0], evidence), nodes };
+    if (worst === undefined && unasked[0] !== undefined)
+      return { ...failed(unasked[0], evidence), nodes, ...unreadNodesOf(answers) };
 
     const first = worst ?? found[0];
     const silent = unreachableNames(input.nodes);
@@ -45,7 +46,7 @@ export const noDiagnostics: HealthCheck = {
           `${answers.length} of ${answers.length} nodes`,
           answers.map(({ node }) => `${node.spec.name}: OK`),
         )
-      : { ...verdictOf(first, found, evidence), nodes };
+      : { ...verdictOf(first, found, evidence), nodes, ...unreadNodesOf(answers) };
   },
 };
 

@@ -31,6 +31,7 @@ import { formerAddress } from '../../observe/facts/node-moves.ts';
 import { isNetwork, mediaOf } from '../../catalog/boot.ts';
 import { isSilentMachine } from '../../observe/discovery/silences.ts';
 import { readVolumeBackups } from './volume-backups.ts';
+import type { SecretResolver } from '../../secrets/reference.ts';
 
 /** Backup and certificate data, read outside the nodes. */
 export interface Upkeep {
@@ -38,6 +39,26 @@ export interface Upkeep {
   /** Absent without the feature `volume-backup`. */
   readonly volumeBackups?: Fact<readonly VolumeBackup[]> | undefined;
   readonly certificates: readonly Expiry[];
+}
+
+/** What a view may choose about the reading of backups and certificates. */
+export interface UpkeepRequest {
+  /** Reads all of them, and not only those about which a rule may have something to say. */
+  readonly isThorough?: boolean;
+  /** Lent by a caller that polls, so that what changes slowly is not read each time. */
+  readonly cache?: UpkeepCache;
+}
+
+/** The times are those of the monotonic clock. */
+export interface UpkeepCache {
+  /** Has the store's credentials. */
+  secrets?: SecretResolver | undefined;
+  local?: { readonly at: number; readonly expiries: readonly Expiry[] };
+  readonly nodes: Map<
+    string,
+    { readonly at: number; readonly boot: string | undefined; readonly expiries: readonly Expiry[] }
+  >;
+  volumes?: { readonly at: number; readonly listed: Fact<readonly VolumeBackup[]> };
 }
 
 export interface ObservedState extends Pick<
@@ -260,23 +281,22 @@ function changedAddonObjects({ platform }: Observation): Evidence['changedObject
   return changed.length === 0 ? undefined : changed;
 }
 
-function unfinishedWork(observation: Observation): Pick<Evidence, 'leftovers' | 'nodesOnFlannel'> {
-  const leftovers = leftoversIn(observation);
+function unfinishedWork(observation: Observation): Pick<Evidence, 'leftovers' | 'stoppedWorkloads' | 'nodesOnFlannel'> {
+  const stoppedWorkloads = Object.keys(observation.stoppedWork?.workloads ?? {}).map(visibleText);
+  const left = { leftovers: leftoversIn(observation), ...(stoppedWorkloads.length > 0 && { stoppedWorkloads }) };
   const flannel = observation.flannel && valueOf(observation.flannel);
-  if (flannel?.begun === undefined) return { leftovers };
-  return { leftovers, nodesOnFlannel: Object.keys(flannel.nodes).filter((node) => flannel.nodes[node] === 'pods') };
+  if (flannel?.begun === undefined) return left;
+  return { ...left, nodesOnFlannel: Object.keys(flannel.nodes).filter((node) => flannel.nodes[node] === 'pods') };
 }
 
 function leftoversIn({
   nodes,
   suspendedBudgets = [],
   pausedGitOps = [],
-  stoppedWork,
   areManifestsDue,
 }: Observation): readonly string[] {
   return [
     ...suspendedBudgets.map(({ namespace, name }) => `the PodDisruptionBudget ${namespace}/${name} is suspended`),
-    ...Object.keys(stoppedWork?.workloads ?? {}).map((title) => `${visibleText(title)} is stopped for a restore`),
     ...pausedGitOps.map(({ object }) => `${object} is paused`),
     ...(areManifestsDue ? ["Talos' manifests have changed, but their objects have not been updated"] : []),
     ...nodes

@@ -51,6 +51,10 @@ export async function readBacklog({ list, now }: KubernetesSource): Promise<Part
       isActive(pod) &&
       textAt(pod, 'spec', 'schedulerName') === 'default-scheduler' &&
       !textAt(pod, 'spec', 'nodeName') &&
+      // The scheduler leaves no mark on a pod while it waits for its volume.
+      !listAt(pod, 'spec', 'volumes').some((volume) =>
+        ['persistentVolumeClaim', 'ephemeral'].some((key) => valueAt(volume, key) !== undefined),
+      ) &&
       (textAt(conditionOf(pod, 'PodScheduled'), 'reason') ?? 'SchedulerError') === 'SchedulerError',
   );
   const unseen = workloads.filter(

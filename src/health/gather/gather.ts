@@ -182,5 +182,7 @@ async function gatherProbe({
     return [];
   });
 
-  return nodes.length === 0 ? undefined : runProbe({ ...probe, server, nodes, clock, signal });
+  return nodes.length === 0
+    ? undefined
+    : runProbe({ ...probe, server, podLog: sessions.kubernetes()?.podLog, nodes, clock, signal });
 }

@@ -24,7 +24,12 @@ export async function readKubernetes(
   const { now } = source;
   const list = (plural: Plural): Promise<readonly LiveObject[]> => emptyOnFailure(source, plural, source.list(plural));
   const [pods, events, budgets] = await Promise.all([list('pods'), list('events'), list('poddisruptionbudgets')]);
-  const warnings = events.flatMap((event) => warningOf(event, now) ?? []);
+  const warnings = events.flatMap((event) => {
+    const warning = warningOf(event, now);
+    return warning === undefined
+      ? []
+      : { ...warning, ...optional('provisionerNamespace', provisionerNamespaceOf(event, pods)) };
+  });
   const troubled = pods.flatMap((pod) => toTroubledPod(pod, warnings, now) ?? []).slice(0, MAX_PODS);
 
   return {
@@ -32,6 +37,14 @@ export async function readKubernetes(
     events: warnings,
     tightBudgets: budgets.filter(allowsNoDisruption).map(nameOf),
   };
+}
+
+/** A provisioner signs its events as DRIVER_POD_ID. */
+function provisionerNamespaceOf(event: LiveObject, pods: readonly LiveObject[]): string | undefined {
+  if (textAt(event, 'involvedObject', 'kind') !== 'PersistentVolumeClaim') return undefined;
+
+  const [, name] = textAt(event, 'source', 'component')?.split('_') ?? [];
+  return pods.find(({ metadata }) => metadata.name === name)?.metadata.namespace;
 }
 
 export function warningOf(event: LiveObject, now: number): WarningEvent | undefined {

@@ -10,6 +10,7 @@ const API_VERSIONS = {
   nodes: 'v1',
   namespaces: 'v1',
   services: 'v1',
+  persistentvolumeclaims: 'v1',
   deployments: 'apps/v1',
   daemonsets: 'apps/v1',
   statefulsets: 'apps/v1',
@@ -36,6 +37,7 @@ const EVENT_SUBJECTS: ReadonlyMap<string | undefined, Plural> = new Map([
   ['StatefulSet', 'statefulsets'],
   ['ReplicaSet', 'replicasets'],
   ['Job', 'jobs'],
+  ['PersistentVolumeClaim', 'persistentvolumeclaims'],
 ]);
 
 export function createLists(objects: ObjectServer, options: KubernetesCallOptions): List {

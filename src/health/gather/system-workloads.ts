@@ -58,7 +58,9 @@ export async function readSystemWorkloads(
     readStorage(session.objects, { now, signal }).catch((reason: unknown) => void source.onUnread('storage', reason)),
     emptyOnFailure(source, 'the last pod test', readFailedTests(session.objects, signal)),
   ]);
-  const failedTests = recorded.filter(({ node }) => nodes.some(({ name }) => name === node));
+  const tests = recorded.filter(({ node }) => nodes.some(({ name }) => name === node));
+  const failedTests = tests.filter(({ isOld }) => isOld !== true);
+  const olderFailedTests = tests.filter(({ isOld }) => isOld === true);
   const { servers, ...workloads } = found ?? { servers: [] };
   const dnsPlacement = await readDnsPlacement(session.objects, servers, nodes, signal).catch(
     (reason: unknown) => void source.onUnread('DNS pods', reason),
@@ -79,6 +81,7 @@ export async function readSystemWorkloads(
     ...optional('dnsPlacement', dnsPlacement),
     ...optional('storage', storage),
     ...(failedTests.length > 0 && { failedTests }),
+    ...(olderFailedTests.length > 0 && { olderFailedTests }),
     ...(await readHeldPods(source, nodes)),
     pods: [],
     events: [],

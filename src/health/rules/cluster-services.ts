@@ -57,6 +57,8 @@ import { longhornNodeGone } from './storage/longhorn-node-gone.ts';
 import { diskErrors } from './storage/disk-errors.ts';
 import { podsOnDeadNode } from './kubernetes/pods-on-dead-node.ts';
 import { nodeOutOfService } from './kubernetes/node-out-of-service.ts';
+import { podsNotManaged } from './traffic/pods-not-managed.ts';
+import { podTestFails } from './traffic/pod-test-fails.ts';
 
 export const CLUSTER_SERVICE_RULES: readonly Rule[] = [
   manifestObjectMissing,
@@ -99,8 +101,10 @@ export const CLUSTER_SERVICE_RULES: readonly Rule[] = [
   podTrafficFails,
   podTransfersStall,
   serviceTrafficFails,
+  podsNotManaged,
   podDnsFails,
   podTestFailed,
+  podTestFails,
   upstreamDnsFails,
   nicHangs,
   kernelRepeatsError,

@@ -208,6 +208,7 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
     HOUR,
     1_000,
   ),
+  'pod-test-fails': both((olderFailedTests) => kube({ olderFailedTests }), [{ node: 'w-1', what: 'start' }], []),
   'pod-test-failed': both((failedTests) => kube({ failedTests }), [{ node: 'w-1', what: 'reach a new Service' }], []),
   'kubelet-stopped': both(
     (state) => service('kubelet', state, 'cannot delete running task kubelet'),

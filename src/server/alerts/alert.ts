@@ -1,5 +1,5 @@
 /** Tracks alerts: problems that persist and are not caused by a run. */
-import { canResolveProblem } from '../../app/watch/problems.ts';
+import { canResolveProblem } from '../../app/watch/resolution.ts';
 import type { ClusterState, Problem } from '../../app/watch/state.ts';
 import { fieldsOf } from '../../base/record.ts';
 

@@ -27,7 +27,7 @@ import type * as model from './model.ts';
 import { logView, nodeView } from './node-view.ts';
 import { withItemsMatched } from '../../observe/machine-config/named-items.ts';
 import { differenceOf } from './plan-edits.ts';
-import { planView } from './plan-view.ts';
+import { planView, withInvalidFile } from './plan-view.ts';
 import { ExpiringCache } from './recent.ts';
 import { bootsView } from './run-view.ts';
 import { RunReader } from './runs.ts';
@@ -149,7 +149,9 @@ export class ViewApi {
 
   async plan(name: string): Promise<model.PlanView> {
     const { state, poll, opened } = await this.#requirePoll(name);
-    const view = planView(poll, opened.bundle);
+    const planned = planView(poll, opened.bundle);
+    const view = state.fileError === undefined ? planned : withInvalidFile(planned);
+
     return { ...view, notes: [...stalenessNotes(state), ...reportedNotes(state), ...applyNotes(state), ...view.notes] };
   }
 

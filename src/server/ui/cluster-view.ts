@@ -29,12 +29,14 @@ import type {
   RunSummary,
   UpdateView,
 } from './model.ts';
-import { planBadge } from './plan-view.ts';
+import { INVALID_FILE, planBadge } from './plan-view.ts';
 import { memoizeByObject } from '../../base/once.ts';
 import { isNewer } from '../../health/newer-versions.ts';
+import { worstOpenItem } from '../../health/open-item.ts';
+import { hasVolumeBackup } from '../../spec/volume-backup.ts';
 
-function healthViewInput({ spec, observation, conditions, causes }: PollResult): HealthViewInput {
-  return { cluster: spec, observation, conditions, causes };
+function healthViewInput({ spec, observation, conditions, causes, run }: PollResult): HealthViewInput {
+  return { cluster: spec, observation, conditions, causes, run };
 }
 
 const observedNodes = memoizeByObject((result: PollResult): readonly NodeSummary[] => {
@@ -161,10 +163,12 @@ function rolloutOf({ revision, apply }: ClusterState): ClusterSummary['rollout']
     : { commit, word: 'watched', tone: 'idle', message: `The cluster is compared with commit ${commit}.` };
 }
 
+const BRING_UP: Note = { tone: 'busy', text: 'A run is bringing the cluster up. It reports what goes wrong.' };
+
 function notesOf(state: ClusterState): readonly Note[] {
   const all = [
     ...stalenessNotes(state),
-    ...(state.poll === undefined ? [] : observedNotes(state.poll)),
+    ...(state.poll === undefined ? [] : state.poll.run?.isBringUp === true ? [BRING_UP] : observedNotes(state.poll)),
     ...reportedNotes(state),
   ];
   return all.toSorted((left, right) => Number(right.tone === 'bad') - Number(left.tone === 'bad'));
@@ -193,10 +197,10 @@ export function clusterSummary(state: ClusterState, run: RunSummary | undefined)
     nodes: { good: having('good'), warning: having('warning'), bad: having('bad'), idle: having('idle') },
     talos: versions('talos'),
     kubernetes: versions('kubernetes'),
-    plan: result && planBadge(result),
+    plan: result && (state.fileError === undefined ? planBadge(result) : INVALID_FILE),
     rollout: rolloutOf(state),
     lostQuorum,
-    cause: lostQuorum ?? notesOf(state)[0]?.text,
+    cause: lostQuorum ?? headlineCause(state),
     backupAt: result && goodBackups(valueOf(result.backups) ?? [])[0]?.takenAt,
     backupSchedule: schedule && { word: schedule.word, tone: schedule.tone },
     observedAt: result?.observation.at,
@@ -205,9 +209,17 @@ export function clusterSummary(state: ClusterState, run: RunSummary | undefined)
   };
 }
 
+/** Among warnings, the one that the headline names comes first. */
+function headlineCause(state: ClusterState): string | undefined {
+  const notes = notesOf(state);
+  const open = state.poll && worstOpenItem(state.poll);
+
+  return (notes.find(({ tone, text }) => tone === 'bad' || text === open?.summary) ?? notes[0])?.text;
+}
+
 /** Overrides the health badge after an error, so that a stale observation does not look current. */
 function errorBadge({ spec, error }: ClusterState): Badge | undefined {
-  if (spec === undefined) return { word: 'invalid file', tone: 'bad' };
+  if (spec === undefined) return INVALID_FILE;
   return error === undefined ? undefined : { word: 'not observed', tone: 'bad' };
 }
 
@@ -215,8 +227,8 @@ const CHECKS: Readonly<Record<Condition['state'], Badge>> = {
   succeeded: { word: 'passed', tone: 'good' },
   failed: { word: 'failed', tone: 'bad' },
   waiting: { word: 'waiting', tone: 'warning' },
-  // `running` means that the check passed on the reachable nodes.
-  running: { word: 'passed', tone: 'good' },
+  // The check has passed only on the nodes that answer.
+  running: { word: 'partly checked', tone: 'idle' },
   skipped: { word: 'skipped', tone: 'idle' },
 };
 const IN_PROGRESS: Badge = { word: 'in progress', tone: 'idle' };
@@ -320,6 +332,15 @@ const NO_VOLUMES: Note = {
   hint: 'Back up the files of your claims with another tool, such as VolSync, Velero or Longhorn.',
 };
 
+const PROTECTION_RULES: ReadonlySet<string> = new Set([
+  'backup-old',
+  'certificate-expires',
+  'talosconfig-expires',
+  'volume-backup-failed',
+  'volume-not-covered',
+  'volume-not-restored',
+]);
+
 export function protectionView(result: PollResult): ProtectionView {
   const { backups, certificates, causes, observation } = result;
   const { tone, text, hint } = scheduleOf(result);
@@ -347,11 +368,9 @@ export function protectionView(result: PollResult): ProtectionView {
       ...(backups.kind === 'read'
         ? []
         : [{ tone: 'bad' as const, text: `The backups cannot be listed: ${backups.why}.` }]),
-      ...causes
-        .filter(({ rule }) => ['backup-old', 'certificate-expires', 'talosconfig-expires'].includes(rule))
-        .map(causeNote),
+      ...causes.filter(({ rule }) => PROTECTION_RULES.has(rule)).map(causeNote),
       { tone, text, hint },
-      NO_VOLUMES,
+      ...(hasVolumeBackup(result.spec) ? [] : [NO_VOLUMES]),
       ...(away.length === 0
         ? []
         : [{ tone: 'idle' as const, text: `The certificates of ${nodeNames(away)} cannot be read now.` }]),

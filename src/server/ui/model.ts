@@ -349,6 +349,7 @@ export interface BootsView {
 }
 
 export interface ProtectionView {
+  /** Undefined if the backups cannot be listed. */
   readonly place: string | undefined;
   readonly backups: readonly {
     readonly takenAt: number;

@@ -15,6 +15,7 @@ import {
   awaitedNodes,
   barringFindings,
   isEmpty,
+  isStopped,
   kindOf,
   pendingDifferences,
   type Impact,
@@ -43,10 +44,13 @@ function neededSteps({ plan, observation }: PollResult): readonly Step[] {
   return known.some(({ impact }) => impact !== 'none') ? known : [];
 }
 
+export const INVALID_FILE: Badge = { word: 'invalid file', tone: 'bad' };
+
 /** Shows `in sync` only if every node was compared. */
 export function planBadge(result: PollResult): Badge {
   const { plan, observation } = result;
   const needed = neededSteps(result);
+  if (isStopped(plan)) return { word: 'blocked', tone: 'bad' };
   if (needed.length > 0) return { word: `${counted(needed.length, 'step')} to run`, tone: 'warning' };
   if (plan.held !== undefined) return { word: 'waits for its window', tone: 'warning' };
   if (plan.steps.length > 0 && pendingDifferences(plan).length === 0)
@@ -66,6 +70,16 @@ export function planBadge(result: PollResult): Badge {
 type Bundle = OpenedClusterContext['bundle'];
 
 const views = new WeakMap<PollResult, PlanView>();
+
+/** What the plan of the last valid file says would not be true of the present one. */
+export function withInvalidFile(view: PlanView): PlanView {
+  return {
+    ...view,
+    headline: 'The cluster file has an error, so nothing can be planned.',
+    tone: 'bad',
+    command: undefined,
+  };
+}
 
 /** The bundle is needed only to trace settings to their lines. */
 export function planView(result: PollResult, bundle: Bundle): PlanView {
@@ -87,7 +101,7 @@ function buildPlanView(result: PollResult, bundle: Bundle): PlanView {
     headline: hasSteps && neededSteps(result).length === 0 ? silentHeadline(silent, plan) : headlineOf(input),
     tone,
     duration: hasSteps && awaitedNodes(plan.steps).length === 0 ? roughDuration(totalEstimateMs(input)) : undefined,
-    command: hasSteps ? `ichor apply --file ${shellWord(cluster.file)}` : undefined,
+    command: hasSteps && !isStopped(plan) ? `ichor apply --file ${shellWord(cluster.file)}` : undefined,
     outcomes: outcomeSentences(input),
     consequences: consequencesOf(input),
     differences: edits.differences(),
@@ -110,6 +124,7 @@ function buildPlanView(result: PollResult, bundle: Bundle): PlanView {
 }
 
 function headlineOf(input: PlanViewInput): string {
+  if (isStopped(input.plan)) return 'A run would stop before its first change: see the errors.';
   if (input.plan.steps.length > 0) return planHeadline(input).replace(/^./, (first) => first.toUpperCase());
   return isEmpty(input.plan) ? emptyPlanText(input) : 'Nothing runs now, but the cluster differs from the file.';
 }

@@ -123,6 +123,7 @@ export function runSummary(
 }
 
 const STEPS: Readonly<Record<StepProgress['state'], Badge>> = {
+  unproven: { word: 'not proven', tone: 'warning' },
   waiting: { word: 'waiting', tone: 'idle' },
   working: { word: 'running', tone: 'busy' },
   done: { word: 'done', tone: 'good' },

@@ -2,7 +2,8 @@
 import { beforeAll, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { healthOf } from '../../../src/app/views/health.ts';
-import { canResolveProblem, problemsOf } from '../../../src/app/watch/problems.ts';
+import { problemsOf } from '../../../src/app/watch/problems.ts';
+import { canResolveProblem } from '../../../src/app/watch/resolution.ts';
 import { findPendingEdits } from '../../../src/lifecycle/core/plan/find-pending-edits.ts';
 import { operatorWorld, type OperatorWorld } from '../../support/example-world.ts';
 import { merged } from '../../support/key-files.ts';

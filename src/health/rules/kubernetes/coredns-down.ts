@@ -49,6 +49,7 @@ export const corednsDown: Rule = {
       return {
         ...found,
         ...OWN_FAULT,
+        isOfObject: true,
         remedy: ['Run ', cure('kubectl -n kube-system scale deployment coredns --replicas=2'), '.'],
       };
 

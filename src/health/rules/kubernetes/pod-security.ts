@@ -17,10 +17,13 @@ export const podSecurity: Rule = {
   find: ({ kubernetes }, matches) =>
     (kubernetes?.events ?? [])
       .filter(({ object, message }) => matches(message) && !hasRecovered(object, kubernetes))
-      .map(({ object, message }) => ({
+      .map(({ object, message, provisionerNamespace = 'NAME' }) => ({
         evidence: [`${object}: ${condenseMessage(message.replace(/.*(?=violates)/, ''))}`],
         ...confinedTo([object.replace(/^\S+ /, '')]),
-        remedy: remedyFor(object.split(/[ /]/)[1] ?? 'NAME'),
+        // The pod that is refused for a PVC is its provisioner's.
+        remedy: remedyFor(
+          object.startsWith('PersistentVolumeClaim ') ? provisionerNamespace : (object.split(/[ /]/)[1] ?? 'NAME'),
+        ),
       })),
 };
 

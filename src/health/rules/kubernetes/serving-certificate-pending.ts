@@ -37,7 +37,7 @@ function remedyFor(request: string): Remedy {
   return [
     'Approve the request with ',
     conditional('kubectl certificate approve', request),
-    ', and install kubelet-serving-cert-approver so that renewals work. Or remove `rotate-server-certificates`',
+    ', and install kubelet-serving-cert-approver so that renewals work. Or remove `rotate-server-certificates` or `serverTLSBootstrap`',
     thenApply(),
     '.',
   ];

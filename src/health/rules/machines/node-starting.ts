@@ -1,9 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { controlPlaneEvidence, onNodes } from '../../search.ts';
 import { inspect } from '../../remedy.ts';
-
-/** How long a boot counts as the explanation for a node's faults. */
-const BOOT_MS = 5 * 60_000;
+import { isStarting } from '../../../observe/facts/node-state.ts';
 
 /** A firewall spares open connections, so a closed port shows first when a member boots. */
 const BEHIND_FIREWALL = [
@@ -21,20 +19,17 @@ export const nodeStarting: Rule = {
   remedy: 'Wait a few minutes.',
   severity: 'warning',
   find: onNodes(({ facts: { stage, etcd, starts = {} }, now }, evidence) => {
-    if (stage === undefined || (stage.stage === 'running' && stage.ready)) return false;
+    if (stage === undefined || !isStarting(stage, starts, now ?? evidence.at)) return false;
 
-    const upMs = (now ?? evidence.at) - Math.min(...Object.values(starts));
     const mayBeBlocked =
       etcd?.kind === 'silent' &&
       etcd.service === 'Running' &&
       evidence.sources?.includes('connections') === false &&
       controlPlaneEvidence(evidence).some(({ config }) => config?.hasFirewall === true);
 
-    return (
-      (stage.stage === 'installing' || Math.abs(upMs) < BOOT_MS) && {
-        evidence: [`its stage is ${stage.stage}, and Talos does not report it as ready yet`],
-        ...(mayBeBlocked && { remedy: BEHIND_FIREWALL }),
-      }
-    );
+    return {
+      evidence: [`its stage is ${stage.stage}, and Talos does not report it as ready yet`],
+      ...(mayBeBlocked && { remedy: BEHIND_FIREWALL }),
+    };
   }),
 };

@@ -8,6 +8,7 @@ export const agentSkipsNodes: Rule = {
   follows: ['machine', 'kubelet', 'controllers'],
   reads: ['system-workloads'],
   normalDuring: ['boot', 'run'],
+  isOfObject: true,
   title: "kube-proxy or the CNI's agent is not scheduled on every node",
   why: 'A node selector, an affinity or a missing toleration keeps its DaemonSet off some nodes. Service rules or routes on those nodes are no longer updated.',
   objects: { kinds: ['DaemonSet'] },

@@ -13,6 +13,7 @@ export const corefileEdited: Rule = {
   produces: ['pod-dns-fails', 'upstream-dns-fails'],
   reads: ['objects'],
   severity: 'warning',
+  isOfObject: true,
   title: "Talos' Corefile was edited by hand",
   why: 'CoreDNS stays Ready with a Corefile that answers wrongly, so only a lookup from a pod shows a mistake.',
   objects: { kinds: ['ConfigMap'], of: 'coredns' },

@@ -8,6 +8,7 @@ export const corefileInvalid: Rule = {
   component: 'services',
   produces: ['pod-dns-fails', 'upstream-dns-fails'],
   reads: ['objects'],
+  isOfObject: true,
   title: 'CoreDNS rejects its changed Corefile',
   why: 'Running pods keep the previous Corefile. Each new pod crashes.',
   objects: { kinds: ['ConfigMap'], of: 'coredns' },

@@ -9,6 +9,7 @@ export const dnsServiceBroken: Rule = {
   follows: ['machine', 'images', 'kubelet', 'manifests', 'permissions', 'controllers', 'cni', 'workloads'],
   reads: ['objects'],
   normalDuring: ['boot', 'run'],
+  isOfObject: true,
   title: 'The Service kube-dns does not route to CoreDNS',
   why: 'Pods send every DNS query to this Service, so they cannot resolve any name.',
   objects: { kinds: ['Service', 'Deployment'], of: 'coredns' },

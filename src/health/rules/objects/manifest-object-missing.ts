@@ -11,6 +11,7 @@ export const manifestObjectMissing: Rule = {
   component: 'manifests',
   reads: ['observation', 'system-workloads'],
   normalDuring: ['boot', 'run'],
+  isOfObject: true,
   title: "An object of Talos' own manifests is missing",
   why: 'Talos creates kube-proxy, CoreDNS, flannel and their permissions once. From 1.13 on, it does not recreate deleted objects.',
   objects: { kinds: [] },

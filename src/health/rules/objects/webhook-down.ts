@@ -9,6 +9,7 @@ export const webhookDown: Rule = {
   follows: ['machine', 'link', 'peers', 'images', 'kubelet', 'cni'],
   reads: ['objects'],
   normalDuring: ['boot', 'run'],
+  isOfObject: true,
   title: 'An admission webhook does not answer',
   why: 'Its `failurePolicy` is Fail, so the API server refuses every request that the webhook matches.',
   remedy:

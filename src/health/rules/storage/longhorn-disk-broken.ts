@@ -1,6 +1,7 @@
 import { inspect } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 import { inCures } from '../storage-health.ts';
+import { whyStorageUnknown } from '../unread.ts';
 
 export const longhornDiskBroken: Rule = {
   id: 'longhorn-disk-broken',
@@ -17,5 +18,6 @@ export const longhornDiskBroken: Rule = {
     ' prints the commands, unless they would delete a last replica.',
   ],
   texts: { other: ["record diskUUID doesn't match the one on the disk"] },
+  whyUnknown: whyStorageUnknown,
   find: inCures('broken-disk'),
 };

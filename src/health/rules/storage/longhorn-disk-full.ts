@@ -1,6 +1,7 @@
 import { withMore } from '../../combined-verdict.ts';
 import type { Rule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
+import { whyStorageUnknown } from '../unread.ts';
 
 export const longhornDiskFull: Rule = {
   id: 'longhorn-disk-full',
@@ -13,6 +14,7 @@ export const longhornDiskFull: Rule = {
   why: 'Its free space is below the minimum, or all of it is promised to replicas. It is an error if no disk is left for a new volume or a rebuild.',
   remedy: 'Delete snapshots or volumes that you no longer need, or enlarge the disk, or add one.',
   texts: { other: ['is not schedulable for more replica'] },
+  whyUnknown: whyStorageUnknown,
   find: onCluster(({ kubernetes }) => {
     const ready = (kubernetes?.storage?.longhorn?.disks ?? []).filter(({ notReady }) => notReady === undefined);
     const lines = ready.flatMap(({ path, node, whyFull }) =>

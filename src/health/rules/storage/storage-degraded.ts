@@ -1,5 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { byStorage, curesOfKind, remedyOf } from '../storage-health.ts';
+import { whyStorageUnknown } from '../unread.ts';
 
 const WAIT = 'Bring back or replace any node or disk that is missing, and let it recover.';
 
@@ -13,6 +14,7 @@ export const storageDegraded: Rule = {
   why: 'Longhorn, Ceph or CloudNativePG lacks a copy, is recovering, is nearly full, or does not report its health. No run takes a node down meanwhile.',
   remedy: WAIT,
   texts: { assumed: ['PG_DEGRADED', 'Degraded data redundancy'] },
+  whyUnknown: whyStorageUnknown,
   find(evidence) {
     const troubles = (evidence.kubernetes?.storage?.troubles ?? []).filter(
       ({ isOutage, isOtherError }) => !isOutage && isOtherError !== true,

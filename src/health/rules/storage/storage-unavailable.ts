@@ -2,6 +2,7 @@ import type { StorageTrouble } from '../../../kubernetes/gates/storage.ts';
 import type { Evidence } from '../../evidence.ts';
 import type { Rule } from '../../rule.ts';
 import { byStorage } from '../storage-health.ts';
+import { whyStorageUnknown } from '../unread.ts';
 
 const ADVICE = {
   longhorn:
@@ -25,6 +26,7 @@ export const storageUnavailable: Rule = {
   why: 'Longhorn, Ceph or CloudNativePG reports an error, or data that pods cannot read or write. No run takes a node down meanwhile.',
   remedy: 'If it is full, add a disk or delete data. Otherwise bring back its nodes and disks, and delete no replica.',
   texts: { assumed: ['OSD_FULL', 'full osd(s)', 'PG_AVAILABILITY'] },
+  whyUnknown: whyStorageUnknown,
   find(evidence) {
     const troubles = evidence.kubernetes?.storage?.troubles ?? [];
     const reported = troubles.filter(({ isOutage }) => isOutage);

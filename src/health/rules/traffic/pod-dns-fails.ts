@@ -12,5 +12,5 @@ export const podDnsFails: Rule = {
   settings: FIREWALL,
   objects: { kinds: [...POD_OBJECTS, 'Service'], of: 'coredns' },
   remedy: 'Check the Corefile, and any network policies or firewalls that filter UDP port 53.',
-  find: failedTests({ dns: 'a pod cannot resolve kubernetes.default' }),
+  find: failedTests({ dns: 'a pod cannot resolve the name of a new Service' }),
 };

@@ -1,5 +1,5 @@
 import { faultsText } from '../../pod-probe/comparison.ts';
-import { inspect } from '../../remedy.ts';
+import { conditional, inspect } from '../../remedy.ts';
 import { COMPONENTS, type Rule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
 
@@ -21,6 +21,17 @@ export const podTestFailed: Rule = {
 
     // `status` lists no consequences, and must name the command that ends this.
     const isDoctor = sources?.includes('logs') !== false;
-    return { evidence: [faultsText(failed)], ...(!isDoctor && { follows: [] }) };
+    const suspects = failed[0]?.suspects;
+    const undo = [
+      `It began with the change of ${suspects}. Undo that in the file, and run `,
+      conditional('ichor apply'),
+      '.',
+    ];
+
+    return {
+      evidence: [faultsText(failed)],
+      ...(!isDoctor && { follows: [] }),
+      ...(suspects !== undefined && { remedy: undo }),
+    };
   }),
 };

@@ -11,6 +11,7 @@ export const backupOld: Rule = {
   why: 'A restore loses everything written since the backup.',
   remedy: ['Run ', cure('ichor backup'), '.'],
   severity: 'warning',
+  whyUnknown: ({ backups }) => backups?.listed.kind === 'unread' && backups.listed.why,
   find: onCluster(({ backups, at }) => {
     if (backups?.maxAgeMs === undefined || backups.listed.kind === 'unread') return false;
 

@@ -12,6 +12,7 @@ export const backupsUnreadable: Rule = {
   why: 'Their age is unknown, and a restore could not read them from this computer.',
   remedy: 'Check `backup.to` and its credentials.',
   severity: 'warning',
+  whyUnknown: () => false,
   find: onCluster(({ backups, volumeBackups }) => {
     const why = backups?.listed.kind === 'unread' ? backups.listed.why : volumeBackups?.whyUnread;
 

@@ -1,6 +1,7 @@
 import type { Rule } from '../../rule.ts';
 import { expiryText } from '../../expiry.ts';
 import { cure, inspect } from '../../remedy.ts';
+import { isUp } from '../../search.ts';
 
 export const certificateExpires: Rule = {
   id: 'certificate-expires',
@@ -10,6 +11,7 @@ export const certificateExpires: Rule = {
   why: 'TLS connections that use an expired certificate fail.',
   remedy: [inspect('ichor certificates'), ' lists all certificates.'],
   severity: 'warning',
+  whyUnknown: ({ nodes }, node) => !(node === undefined ? nodes : [node]).some(isUp) && 'the node does not answer',
   find: ({ certificates = [] }) =>
     certificates
       // The talosconfig has a rule of its own.

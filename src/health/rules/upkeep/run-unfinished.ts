@@ -11,7 +11,11 @@ export const runUnfinished: Rule = {
   remedy: ['Run ', cure('ichor apply'), '.'],
   severity: 'warning',
   find: combineFinders(
-    onCluster(({ leftovers = [] }) => ({ evidence: leftovers, normalDuring: ['run'] })),
+    onCluster(({ stoppedWorkloads = [], leftovers = [] }) => ({
+      evidence: [...stoppedWorkloads.map((title) => `${title} is stopped for a restore`), ...leftovers],
+      normalDuring: ['run'],
+      ...(stoppedWorkloads.length > 0 && { severity: 'error', fails: 'status' }),
+    })),
     onCluster((evidence) => {
       const { findings, nodes } = evidence;
       const restore = findings.find(({ rule }) => rule === 'restore-unfinished');

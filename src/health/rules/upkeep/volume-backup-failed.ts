@@ -4,6 +4,7 @@ import { VOLUME_BACKUP_PLACES } from '../../../catalog/features/volume-backup.ts
 import type { ClaimEvidence, JobEvidence } from '../../gather/volume-backups.ts';
 import { conditional, type Remedy } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
+import { whyVolumesUnknown } from '../unread.ts';
 
 export const volumeBackupFailed: Rule = {
   id: 'volume-backup-failed',
@@ -13,6 +14,7 @@ export const volumeBackupFailed: Rule = {
   why: 'A dead disk would take everything that was written since the last backup.',
   remedy: 'Fix the cause. The job runs again at its next time.',
   severity: 'warning',
+  whyUnknown: whyVolumesUnknown,
   find: ({ volumeBackups, at }) =>
     (volumeBackups?.jobs ?? []).flatMap((job) => {
       const claims = volumeBackups?.claims.filter(({ node, coverage }) => node === job.node && coverage === 'covered');

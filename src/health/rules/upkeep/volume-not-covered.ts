@@ -1,6 +1,7 @@
 import { conditional } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
+import { whyVolumesUnknown } from '../unread.ts';
 
 export const volumeNotCovered: Rule = {
   id: 'volume-not-covered',
@@ -15,6 +16,7 @@ export const volumeNotCovered: Rule = {
     '.',
   ],
   severity: 'warning',
+  whyUnknown: whyVolumesUnknown,
   find: onCluster(({ volumeBackups, nodes }) => {
     const evidence = (volumeBackups?.claims ?? [])
       .filter(({ coverage, node }) => coverage === 'elsewhere' && nodes.some(({ name }) => name === node))

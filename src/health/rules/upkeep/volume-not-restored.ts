@@ -3,6 +3,7 @@ import { restoreArguments } from '../../../backup/volumes/histories.ts';
 import { conditional } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
+import { whyVolumesUnknown } from '../unread.ts';
 
 export const volumeNotRestored: Rule = {
   id: 'volume-not-restored',
@@ -12,6 +13,7 @@ export const volumeNotRestored: Rule = {
   why: 'Its folder is new, as after a rebuild or on a new disk, so the application runs without its former files.',
   remedy: ['Run ', conditional('ichor restore --volumes NAMESPACE/NAME'), '.'],
   severity: 'warning',
+  whyUnknown: whyVolumesUnknown,
   find: onCluster(({ volumeBackups }) => {
     const lost = (volumeBackups?.claims ?? []).flatMap(({ claim, node, unrestored }) =>
       unrestored === undefined ? [] : { claim, isAbsent: node === undefined, ...unrestored },

@@ -71,12 +71,13 @@ test('a later commit is applied without the held edit, which goes out once its v
   expect(node.config()).toContain('512Mi');
 }, 600_000);
 
-test('without the key the edit stays, and the fix names the key', async () => {
+test('with `onFailure: stop` the edit stays, and the alert says so', async () => {
   const node = await watchedNode();
-  node.commit('', BREAKING);
+  node.commit('limits: { onFailure: stop }', BREAKING);
 
-  const log = await node.watchUntil(/limits.onFailure: revert/);
+  const log = await node.watchUntil(/apply-failed/);
 
+  expect(log).toContain('onFailure: stop');
   expect(log).not.toContain('To retry');
   expect(node.config()).toContain('512MB');
 }, 600_000);

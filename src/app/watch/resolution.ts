@@ -1,0 +1,72 @@
+/** Says when an alert ends: when its result is good, or its subject is gone. */
+import { memoizeByObject } from '../../base/once.ts';
+import { resultsOf } from '../../health/judge.ts';
+import type { HealthResult } from '../../health/results.ts';
+import { outdatedSecrets } from '../../observe/facts/bundle-state.ts';
+import { unsyncedIn } from '../views/gitops.ts';
+import { isUnreachable } from './problems.ts';
+import type { ClusterState, PollResult, Problem } from './state.ts';
+
+const DRIFT = 'matches-file';
+const SYNCED = 'object-synced';
+
+/** The result that an alert is about, unless that is the rule in its `cause`. A failed check has its name in `subject`. */
+const RESULT_IDS: Readonly<Record<string, string>> = {
+  NodeDown: 'talos-api',
+  NodeNotReady: 'nodes-ready',
+  Drift: DRIFT,
+  GitOpsNotInSync: SYNCED,
+};
+
+/** For a problem that the last poll does not show. Not showing it proves nothing while its result is unknown, or hidden by another fault. */
+export function canResolveProblem({ poll, reports, polledAt }: ClusterState, problem: Problem): boolean {
+  const { name, node, subject, cause, reportedBy } = problem;
+  if (reportedBy !== undefined) return !(reportedBy in reports) || reports[reportedBy] !== undefined;
+  if (name === 'FileInvalid') return polledAt !== undefined;
+  if (poll === undefined) return false;
+  if (name === 'ClusterUnreachable') return !isUnreachable(poll);
+  if (node !== undefined && !poll.spec.nodes.some((spec) => spec.name === node)) return true;
+
+  const isOwn = (result: HealthResult): boolean =>
+    name === 'CheckFailed'
+      ? result.id === subject
+      : result.id === (RESULT_IDS[name] ?? cause) && isAbout(result, problem);
+
+  return resultsOfPoll(poll).every((result) => !isOwn(result) || result.state === 'good');
+}
+
+/** A result without a node or a subject holds for all of them. */
+function isAbout(result: HealthResult, { node, subject = '', cause }: Problem): boolean {
+  const subjects = [subject, subject.replace(`${cause}/`, '')];
+  const isOfSubject = result.subject === undefined || subject === cause || subjects.includes(result.subject);
+
+  return isOfSubject && [undefined, node].includes(result.node);
+}
+
+const resultsOfPoll = memoizeByObject((poll: PollResult): readonly HealthResult[] => [
+  ...resultsOf(poll),
+  ...driftResults(poll),
+  ...syncResults(poll),
+]);
+
+/** Lists what could not be compared with the file. */
+function driftResults({ observation: { nodes, kubernetes, bundle } }: PollResult): readonly HealthResult[] {
+  const why = 'it was not compared with the file';
+  if (outdatedSecrets(bundle).length > 0) return [{ id: DRIFT, state: 'unknown', why }];
+
+  const unread = nodes.filter(({ facts }) => facts.config.kind !== 'read');
+  return [
+    ...unread.map(({ node }): HealthResult => ({ id: DRIFT, node, state: 'unknown', why })),
+    ...(kubernetes.kind === 'read' ? [] : [{ id: DRIFT, state: 'unknown' as const, why }]),
+  ];
+}
+
+/** An object that is being tried again may still fail, and a check that could not list the objects proves nothing. */
+function syncResults({ conditions }: PollResult): readonly HealthResult[] {
+  const { state, message: why = '' } = conditions.find(({ name }) => name === 'gitops') ?? {};
+  if (state === undefined || state === 'running' || state === 'failed') return [{ id: SYNCED, state: 'unknown', why }];
+
+  return unsyncedIn(conditions)
+    .filter((object) => object.state !== 'suspended')
+    .map((object) => ({ id: SYNCED, subject: object.object, state: 'unknown', why: object.why }));
+}

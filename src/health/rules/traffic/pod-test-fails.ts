@@ -1,0 +1,20 @@
+import { faultsText } from '../../pod-probe/comparison.ts';
+import { inspect } from '../../remedy.ts';
+import { COMPONENTS, type Rule } from '../../rule.ts';
+import { onCluster } from '../../search.ts';
+
+export const podTestFails: Rule = {
+  id: 'pod-test-fails',
+  component: 'lookups',
+  follows: COMPONENTS.slice(COMPONENTS.indexOf('machine'), COMPONENTS.indexOf('lookups') + 1),
+  reads: ['system-workloads'],
+  severity: 'warning',
+  title: 'The pod test failed before and after the last change',
+  why: 'The change is not the cause, so it has stayed. No health check sees such a fault, and no test has passed since.',
+  remedy: [inspect('ichor doctor --probe'), ' repeats the test and looks for the cause. A test that passes ends this.'],
+  find: onCluster(({ kubernetes, probe }) => {
+    const failed = faultsText(kubernetes?.olderFailedTests ?? []);
+
+    return probe === undefined && failed !== '' && { evidence: [failed], summary: () => failed.replace(/^p/, 'P') };
+  }),
+};

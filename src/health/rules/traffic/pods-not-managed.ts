@@ -1,0 +1,18 @@
+import { failedTests } from '../paths.ts';
+import { inspect } from '../../remedy.ts';
+import type { Rule } from '../../rule.ts';
+
+export const podsNotManaged: Rule = {
+  id: 'pods-not-managed',
+  component: 'lookups',
+  follows: ['link', 'peers', 'kubelet', 'control-plane', 'api', 'permissions', 'controllers', 'node'],
+  reads: ['probe'],
+  title: 'A new pod is not scheduled, or its log cannot be read',
+  why: 'No scheduler takes pods of `default-scheduler`, or the API server cannot call the kubelet.',
+  settings: ['cluster.scheduler', 'KubeSchedulerConfig'],
+  remedy: [inspect('ichor logs NODE kube-scheduler'), ' and `kubectl logs` of any pod show why.'],
+  find: failedTests({
+    schedule: 'no scheduler has placed a pod',
+    log: "a pod's log cannot be read through the API server",
+  }),
+};
