@@ -26,8 +26,6 @@ network:
 # Hands-free recovery: a stick or an ISO does not stop a machine that is installed. `check` says what that costs when it boots first.
 image: { kernelArgs: [-talos.halt_if_installed] }
 
-limits: { onFailure: revert } # a change that breaks its node is taken back
-
 classes:
   vm:
     platform: nocloud

@@ -23,8 +23,6 @@ network:
 scheduling: true
 certSANs: [nuc, nuc.tailnet.example, 192.168.1.130] # the balancer, for those who come that way
 
-limits: { onFailure: revert } # a change that breaks its node is taken back
-
 nodes:
   talos-192-168-1-194: # storage pins workloads to this name, so it stays
     role: controlplane

@@ -24,8 +24,6 @@ network:
   cni: cilium # its k8sServiceHost was the VIP, which has no owner before etcd runs: now localhost:7445, which needs neither
   kubeProxy: false
 
-limits: { onFailure: revert } # a change that breaks its node is taken back
-
 classes:
   vm:
     platform: nocloud

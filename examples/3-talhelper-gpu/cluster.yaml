@@ -24,8 +24,6 @@ network:
 
 certSANs: [192.168.10.199]
 
-limits: { onFailure: revert } # a change that breaks its node is taken back
-
 classes:
   vm:
     platform: metal

@@ -26,8 +26,6 @@ network:
 scheduling: true
 certSANs: [10.0.4.100]
 
-limits: { onFailure: revert } # a change that breaks its node is taken back
-
 classes:
   tiny: # three equal mini PCs
     role: controlplane

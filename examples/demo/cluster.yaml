@@ -17,8 +17,6 @@ network:
 
 install: { disk: nvme }
 
-limits: { onFailure: revert } # a change that breaks its node is taken back
-
 nodes:
   cp-1: { role: controlplane, address: 10.0.4.101, mac: "00:23:24:00:01:01" }
   cp-2: { role: controlplane, address: 10.0.4.102, mac: "00:23:24:00:01:02" }

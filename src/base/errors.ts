@@ -87,6 +87,9 @@ export class ReplyError extends IchorError {
   }
 }
 
+/** This computer could not fetch something, so nothing was sent to the cluster, and no response of it is missing. */
+export class DownloadError extends IchorError {}
+
 /** The message of any thrown value, without a stack. */
 export function messageOf(reason: unknown): string {
   // Node.js reports a host with several failed addresses as an error without a message.

@@ -46,7 +46,7 @@ export function runEvent(plan: z.ZodType): z.ZodType {
         isDetail: z.literal(true).optional(),
         manual: z.looseObject({ action: z.enum(['restart', 'stop']), wipe: z.array(text) }).optional(),
       },
-      'step-done': { evidence: text, tookMs: count, remark: text.optional() },
+      'step-done': { evidence: text, tookMs: count, remark: text.optional(), isUnproven: z.literal(true).optional() },
       'step-skipped': { evidence: text },
       'step-replanned': { why: text },
       'step-blocked': { by: text },

@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import type { ChildProcess } from 'node:child_process';
 import { constants, homedir } from 'node:os';
 import { stripVTControlCharacters } from 'node:util';
-import { systemRandom } from '../base/system.ts';
+import { monotonic, systemRandom, wallClock } from '../base/system.ts';
 import { IchorError } from '../base/errors.ts';
 import { renderFailure } from './failure.ts';
 import { readTextStream } from '../base/text-file.ts';
@@ -11,11 +11,19 @@ import type { IchorContext } from './context.ts';
 import { say } from './output.ts';
 import { createRedactor } from '../secrets/redact.ts';
 
+/** `npm run`, `sudo` and `timeout` pass a signal on that the program has also got itself. A second one counts only after this time. */
+const REPEAT_MS = 1_000;
+/** Enough to release the lock and say what is left. */
+const LAST_WORDS_MS = 2_000;
+/** The errors of an output that nobody reads any more: a closed pipe or terminal. */
+const NO_READER = ['EPIPE', 'EIO', 'ERR_STREAM_DESTROYED'];
+
 export function createProcessContext(): IchorContext {
   const interrupt = new AbortController();
   // Disable Node's listener limit: every open call adds a listener, so hundreds are normal.
   setMaxListeners(0, interrupt.signal);
-  let interrupts = 0;
+  const stopNow = new AbortController();
+  let interruptedAt: number | undefined;
   const children = new Set<ChildProcess>();
   const onSignal = (signal: NodeJS.Signals): void => {
     // The terminal sends Ctrl-C to child programs itself. Forward the other signals.
@@ -24,10 +32,14 @@ export function createProcessContext(): IchorContext {
       return;
     }
 
-    interrupts += 1;
-    // The second signal ends the program at once. No cleanup is needed: the next run continues from any state.
-    if (interrupts > 1) process.exit(130);
-    interrupt.abort(new IchorError('interrupted', 'stopped by the user'));
+    const reason = new IchorError('interrupted', 'stopped by the user');
+    interruptedAt ??= monotonic(wallClock);
+    interrupt.abort(reason);
+    if (signal === 'SIGHUP' || monotonic(wallClock) - interruptedAt < REPEAT_MS) return;
+
+    // The next run continues from any state, so only the last words are waited for.
+    stopNow.abort(reason);
+    setTimeout(() => process.exit(130), LAST_WORDS_MS).unref();
   };
   process.on('SIGINT', onSignal);
   process.on('SIGTERM', onSignal);
@@ -36,7 +48,7 @@ export function createProcessContext(): IchorContext {
   process.on('SIGHUP', onSignal);
   // `ichor … | head` closes the pipe, and nobody reads the rest. The run stops at its next safe point, and the exit code stays the same.
   const onClosedPipe = (reason: NodeJS.ErrnoException): void => {
-    if (reason.code !== 'EPIPE' && reason.code !== 'ERR_STREAM_DESTROYED') {
+    if (!NO_READER.includes(reason.code ?? '')) {
       // The cause is usually a full disk. Fail, since the output is lost.
       process.stderr.write(`${renderFailure(reason)}\n`);
       process.exit(1);
@@ -62,6 +74,7 @@ export function createProcessContext(): IchorContext {
     random: systemRandom,
     redactor: createRedactor(),
     signal: interrupt.signal,
+    stopNow: stopNow.signal,
     say(text) {
       say(this, text);
     },

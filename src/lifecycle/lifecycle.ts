@@ -366,6 +366,7 @@ function runDepsOf(deps: LifecycleDeps, observer: LiveObserver, emit: Emit, cons
       powerOf: deps.powerOf,
       bootServers: deps.bootServers,
       kubernetes: () => observer.kubernetes.session(),
+      readResults: (only, seen, signal) => status.results(only, seen, signal),
       explainProbe: (results, signal) => status.probeCause(results, sessionsOf(observer), signal),
       expireNodes: () => observer.kubernetes.expire(),
       ...(gates === undefined ? {} : { gates }),

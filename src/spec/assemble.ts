@@ -76,7 +76,7 @@ function limitsOf(written: DocumentInput['limits'], nodes: readonly NodeSpec[]):
   return {
     maxUnavailable,
     ...(upgradeOnlyControlPlane === 'unattended' && { upgradeOnlyControlPlane }),
-    ...(onFailure === 'revert' && { onFailure }),
+    ...(onFailure !== 'stop' && { onFailure: 'revert' }),
     ...(canary === undefined ? {} : { canary }),
     ...(waves === undefined ? {} : { waves: waves.map((wave) => waveOf(wave, nodes)) }),
     ...(windows === undefined ? {} : { windows: windows.map(readWindow) }),

@@ -39,8 +39,6 @@ export interface TemplateOptions {
 export const PLACEHOLDER_MAC = '00:00:00:00:';
 export const PLACEHOLDER_SERIAL = 'CHANGE-ME';
 
-export const REVERT_LINE = 'limits: { onFailure: revert } # a change that breaks its node is taken back';
-
 /** Used in clusters without workers. MetalLB does not announce from nodes with this label, which Talos gives to control planes. */
 export const LOAD_BALANCER_LINE =
   'labels: { node.kubernetes.io/exclude-from-external-load-balancers: null } # and serve load balancers';
@@ -85,8 +83,6 @@ export function renderTemplate(options: TemplateOptions): string {
     ...(workers.length > 0
       ? []
       : ['scheduling: true # there are no workers: control planes run the workloads', LOAD_BALANCER_LINE, '']),
-    REVERT_LINE,
-    '',
     'classes: # what machines have in common',
     '  metal:',
     '    platform: metal',

@@ -61,7 +61,7 @@ import type { TalosCredentials, TalosNodeSession } from '../../src/talos-api/por
 import { silentContext } from './cli-in-process.ts';
 import { fileOf, type Shape } from './cluster-shape.ts';
 import { disruptingOnce } from './disrupting-once.ts';
-import { clockOfRun, fileOfSchedule, refuseRevertInSchedule, traceEvent } from './fault-schedules.ts';
+import { clockOfRun, refuseRevertInSchedule, traceEvent } from './fault-schedules.ts';
 import type { WorldMachines } from './saved-world.ts';
 import type { Operation, RunRequest, RunResult } from '../../src/lifecycle/core/runner/operation.ts';
 import { operations, type Operations } from '../../src/lifecycle/subjects.ts';
@@ -194,7 +194,7 @@ export async function operatorWorld(
   options: WorldOptions = {},
 ): Promise<OperatorWorld> {
   const given = typeof file === 'string' ? { text: file } : 'text' in file ? file : { text: fileOf(file) };
-  const source = { ...given, text: fileOfSchedule(given.text) };
+  const source = given;
   const cluster = await loadedFiles(JSON.stringify(source), () => loadFile(source));
   const { computer = 'here' } = options;
   const clock = options.inside?.clock ?? createVirtualClock();

@@ -63,15 +63,6 @@ const SLOWEST_S: Partial<Record<keyof Latencies, number>> = {
 
 let isInSchedule = false;
 
-/** Every schedule runs with `limits.onFailure: revert`. */
-export function fileOfSchedule(text: string): string {
-  if (!isInSchedule || text.includes('onFailure')) return text;
-
-  return /^limits: \{/m.test(text)
-    ? text.replace(/^limits: \{/m, '$& onFailure: revert,')
-    : `${text}\nlimits: { onFailure: revert }\n`;
-}
-
 /** The changes of a schedule are all sound, so no fault may make a run take one back. */
 export function refuseRevertInSchedule(events: readonly RunEvent[]): void {
   const revert = events.find(({ step }) => step?.startsWith('revert/'));

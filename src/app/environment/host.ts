@@ -1,6 +1,7 @@
 /** The environment that the calling program provides: the CLI, the server, or a user of the library. */
 import type { Random } from '../../base/system.ts';
 import type { Redactor } from '../../secrets/redact.ts';
+import type { SecretResolver } from '../../secrets/reference.ts';
 
 export interface Host {
   readonly env: Readonly<Record<string, string | undefined>>;
@@ -10,6 +11,10 @@ export interface Host {
   readonly random: Random;
   /** On abort, work stops at the next safe point and reports how to resume. */
   readonly signal: AbortSignal;
+  /** If set, `signal` only winds a run down, so that it still judges what it has sent. This one stops it at once. */
+  readonly stopNow?: AbortSignal;
+  /** Set for work that is repeated, so that no secret's command runs each time. */
+  readonly keptSecrets?: SecretResolver;
   /** Receives warnings and progress messages for the user. */
   say(text: string): void;
   /** Takes a warning about the user's files that can wait for the notes of a plan. Without it, `say` gets the warning. */

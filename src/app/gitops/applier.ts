@@ -290,7 +290,7 @@ class Decision {
   #wayBackText(): string {
     return this.#context.poll.spec.limits.onFailure === 'revert'
       ? 'The log says what the run has taken back.'
-      : 'A change that breaks a node stays, unless the file has `limits.onFailure: revert`.';
+      : 'A change that breaks a node stays, since the file has `limits.onFailure: stop`.';
   }
 
   #heldEditStatus({ message }: Hold): StatusReport {

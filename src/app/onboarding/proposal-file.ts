@@ -6,7 +6,7 @@ import { fieldLines, nodeBlock } from '../../spec/edit-nodes.ts';
 import { isInside, parseCidr } from '../../spec/ip.ts';
 import { SCHEMA_LINE } from '../../spec/schema-url.ts';
 import { tagOf } from '../../catalog/version.ts';
-import { kubernetesFor, LOAD_BALANCER_LINE, REVERT_LINE, podNetworkLines } from '../../spec/template.ts';
+import { kubernetesFor, LOAD_BALANCER_LINE, podNetworkLines } from '../../spec/template.ts';
 import { bootExtensions, bootSchematic } from './boot-image.ts';
 import { dataVolumeFields, localPathLines } from './data-volume.ts';
 import { schedulesOnControlPlanes, type ClusterProposal, type NodeProposal } from './proposal.ts';
@@ -44,8 +44,6 @@ export function proposalText(proposal: ClusterProposal): string {
     ...(schedulesOnControlPlanes(proposal)
       ? ['scheduling: true # control planes run workloads too', LOAD_BALANCER_LINE, '']
       : []),
-    REVERT_LINE,
-    '',
     ...localPathLines(proposal),
     ...(shared === undefined
       ? []

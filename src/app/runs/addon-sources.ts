@@ -7,7 +7,7 @@ import { HELM_COMMANDS, helmOutput, ROLE_FLAG } from '../../sim/cluster/helm.ts'
 import { fetchRepository, type GitFetchOptions } from '../../addons/git/repository.ts';
 import { podImages } from '../../addons/pod-images.ts';
 import type { AddonSources } from '../../addons/sources.ts';
-import { IchorError, messageOf } from '../../base/errors.ts';
+import { DownloadError, IchorError, messageOf } from '../../base/errors.ts';
 import { fieldsOf, type Fields } from '../../base/record.ts';
 import { readManifests } from '../../kubernetes/addons/manifests.ts';
 import type { KubernetesCredentials, KubernetesTarget, Manifest } from '../../kubernetes/port.ts';
@@ -87,12 +87,14 @@ export function addonSources(
       if (confinement !== undefined) refuseFinding(manifestLocationFinding(confinement, place));
       if (!isAddress(place)) return readManifestFile(host, manifestSource(cluster, place), sources);
 
-      const response = await request(webFetch(host), place, { signal });
+      const response = await request(webFetch(host), place, { signal }).catch((reason: unknown) => {
+        throw signal.aborted ? reason : downloadError(reason);
+      });
       if (response.ok) return response.text();
 
       await response.body?.cancel();
       throw new IchorError('not-found', `${place} answered ${response.status}`, {
-        hint: 'Check the version in the cluster file. Without internet, download the manifest and use its local path instead of the URL.',
+        hint: `Check the version in the cluster file. ${WITHOUT_INTERNET}`,
       });
     },
   };
@@ -170,6 +172,17 @@ function localSecrets(host: Host, cluster: Cluster): NonNullable<AddonSources['l
       return real.secret(reference);
     },
   };
+}
+
+const WITHOUT_INTERNET = 'Without internet, download the manifest and use its local path instead of the URL.';
+
+function downloadError(reason: unknown): DownloadError {
+  const code = reason instanceof IchorError ? reason.code : 'unreachable';
+
+  return new DownloadError(code, `this computer cannot download ${messageOf(reason)}`, {
+    cause: reason,
+    hint: `Check its network. ${WITHOUT_INTERNET}`,
+  });
 }
 
 export const simulatedAddons: AddonSources = {

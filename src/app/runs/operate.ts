@@ -69,6 +69,7 @@ export async function operate(
   const provideImages = request.submit === false ? undefined : createStepPreparation(host, cluster, access);
   const run: RunRequest = {
     ...request,
+    ...(host.stopNow && { windDown: AbortSignal.any([host.signal, request.windDown ?? host.signal]) }),
     onPlan(plan, note, observation) {
       if (!isKept) refuseNewSecrets(cluster, plan);
       if (configs !== 'sent' && applyConfig.among(plan.steps).length > 0)
@@ -85,7 +86,9 @@ export async function operate(
       isKept = true;
     },
   };
-  const result = await withLifecycle(host, { ...session, configs }, (one) => one.run(operation, run, host.signal));
+  const result = await withLifecycle(host, { ...session, configs }, (one) =>
+    one.run(operation, run, host.stopNow ?? host.signal),
+  );
   if (!isKept && result.plan !== undefined) refuseNewSecrets(cluster, result.plan);
   if (keep === undefined || !isKept) return result;
 

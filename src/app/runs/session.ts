@@ -190,7 +190,8 @@ function bundleDeps(
     hasNewSecrets: false,
     // A bundle that comes from a node needs no comparison with the nodes.
     ...(request.cluster.running === undefined && { bundle, findBundleCopy: () => newestBundleCopy(request) }),
-    readUpkeep: (observation, signal) => readUpkeep({ ...host, signal }, { ...request, bundle }, observation),
+    readUpkeep: (observation, signal, wanted) =>
+      readUpkeep({ ...host, signal }, { ...request, bundle }, observation, wanted),
   };
 }
 

@@ -12,6 +12,8 @@ import { isObstacle } from '../../health/run-causes.ts';
 const STALLED_MS = 2 * 60_000;
 const DIAGNOSIS_TIMEOUT_MS = 60_000;
 const MAX_CAUSES = 3;
+/** While this step waits for its pods, nothing has been changed yet, and the doctor's reading costs no time. */
+const FIRST_TEST = 'probe-pods/before';
 
 export class RunDoctor {
   readonly #context: IchorContext;
@@ -19,7 +21,10 @@ export class RunDoctor {
   readonly #print: (text: string) => void;
   readonly #stalled = new Set<string | undefined>();
   readonly #printed = new Set<string>();
+  readonly #old = new Set<string>();
   readonly #ended = new AbortController();
+  readonly #changesBegin = new AbortController();
+  #notingOldCauses: Promise<void> | undefined;
   #pendingDiagnosis: Promise<void> | undefined;
 
   /** Each cause is printed once. */
@@ -31,6 +36,8 @@ export class RunDoctor {
 
   /** Runs the doctor in the background, once per stalled step. */
   follow(event: RunEvent): void {
+    if (event.step === FIRST_TEST && event.kind === 'step-started') this.#noteOldCauses();
+    if (event.step === FIRST_TEST && event.kind === 'step-done') this.#changesBegin.abort();
     if (event.kind !== 'step-waiting' || this.#pendingDiagnosis !== undefined || this.#stalled.has(event.step)) return;
     if (event.sinceMs < Math.max(2 * event.expectedMs, STALLED_MS)) return;
 
@@ -45,34 +52,45 @@ export class RunDoctor {
   /** Cancels any diagnosis that `follow` started. */
   async stop(): Promise<void> {
     this.#ended.abort();
-    await this.#pendingDiagnosis;
+    await Promise.all([this.#pendingDiagnosis, this.#notingOldCauses]);
   }
 
   /** Runs the doctor and prints new causes. */
   async reportCauses(signal: AbortSignal): Promise<void> {
+    const causes = (await this.#diagnose(signal)).filter((cause) => !this.#old.has(keyOf(cause)));
+    const newCauses = causes.slice(0, MAX_CAUSES).filter((cause) => !this.#printed.has(keyOf(cause)));
+    for (const cause of newCauses) this.#printed.add(keyOf(cause));
+
+    const colours = stderrColours(this.#context);
+    if (newCauses.length > 0)
+      this.#print(['The doctor found:', ...newCauses.map((cause) => renderCause(cause, colours))].join('\n'));
+  }
+
+  /** What was wrong before the run, and fails no run, has no bearing on this one. */
+  #noteOldCauses(): void {
+    const signal = AbortSignal.any([this.#ended.signal, this.#changesBegin.signal, this.#context.signal]);
+
+    this.#notingOldCauses ??= this.#diagnose(signal).then((causes) => {
+      for (const cause of causes) if (cause.fails !== 'run') this.#old.add(keyOf(cause));
+    });
+  }
+
+  /** A diagnosis that fails finds nothing, since the run prints its own message anyway. */
+  async #diagnose(signal: AbortSignal): Promise<readonly Cause[]> {
     const deadline = withDeadline(this.#target.environment.clock, DIAGNOSIS_TIMEOUT_MS, signal);
     try {
       const { diagnose, examine } = await import('../../app/diagnosis/doctor.ts');
-      const causes = diagnose(
-        await examine({ ...this.#context, signal: deadline.signal, say() {} }, { ...this.#target, isDuringRun: true }),
-      );
-      const keyOf = ({ rule, nodes }: Cause): string => [rule, ...nodes].join(' ');
-      const newCauses = causes
-        .filter(isObstacle)
-        .slice(0, MAX_CAUSES)
-        .filter((cause) => !this.#printed.has(keyOf(cause)));
-      for (const cause of newCauses) this.#printed.add(keyOf(cause));
+      const host = { ...this.#context, signal: deadline.signal, say() {} };
 
-      if (newCauses.length > 0)
-        this.#print(
-          ['The doctor found:', ...newCauses.map((cause) => renderCause(cause, stderrColours(this.#context)))].join(
-            '\n',
-          ),
-        );
+      return diagnose(await examine(host, { ...this.#target, isDuringRun: true })).filter(isObstacle);
     } catch {
-      // Ignore the doctor's failure: the run prints its own message anyway.
+      return [];
     } finally {
       deadline.dispose();
     }
   }
+}
+
+function keyOf({ rule, nodes, subject = '' }: Cause): string {
+  return [rule, subject, ...nodes].join(' ');
 }

@@ -159,7 +159,11 @@ async function watchRun(
       view.close();
     }),
   );
-  if (result.exit === 3 || result.exit === 5) await doctor?.reportCauses(context.signal);
+
+  // Once a change has gone back and the cluster is sound again, whatever the doctor finds has another cause.
+  const failures = result.outcomes.filter(({ kind, step }) => kind !== 'done' && /^(revert|repeat)\//.test(step.id));
+  const isHealed = result.heldEdits !== undefined && failures.length === 0;
+  if ((result.exit === 3 || result.exit === 5) && !isHealed) await doctor?.reportCauses(context.signal);
 
   const lacksApproval = request.approve !== undefined && request.askConsent === undefined;
   return { result, view, drill, closing: { shown, said, lacksApproval } };

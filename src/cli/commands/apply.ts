@@ -64,7 +64,8 @@ export const applyCommand = buildCommand<ApplyFlags, string[], IchorContext>({
     BRIEFS.apply,
     'It reads every machine, shows the plan, asks, and runs it: it installs new nodes, bootstraps etcd, applies config changes, creates volumes, and upgrades Talos and Kubernetes. Control planes go one at a time.',
     'A config change that needs a reboot waits for `--confirm reboot:NODE`.',
-    'Ctrl-C is safe. Run the command again to continue; after a successful run it does nothing.',
+    'A change after which something no longer works is taken back.',
+    'After Ctrl-C no further change begins, and those that were sent are still tested. A second Ctrl-C stops at once. Run the command again to continue; after a successful run it does nothing.',
     'Exit code 0: done or nothing to do. 1: invalid input. 2: a running config differs. 3: failed on a node. 4: refused. 5: unreachable or timed out. 130: interrupted.',
   ),
 });

@@ -62,6 +62,7 @@ function layOut(rows: readonly BoardRow[], { columns, colours }: View): readonly
     working: colours.cyan('●'),
     waiting: colours.dim('○'),
     done: colours.green('✓'),
+    unproven: colours.yellow('!'),
     failed: colours.red('✗'),
     blocked: colours.yellow('–'),
   };

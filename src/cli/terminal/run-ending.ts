@@ -5,6 +5,7 @@ import { outcomeOf, undoneText, type RunResult } from '../../lifecycle/core/inde
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { Colours } from '../output.ts';
 import { renderConditions } from './conditions.ts';
+import { worstOpenItem } from '../../health/open-item.ts';
 
 export interface EndingView {
   readonly colours: Colours;
@@ -17,11 +18,13 @@ export interface EndingView {
 }
 
 export function renderEnding(result: RunResult, view: EndingView): string {
-  const { exit, message, hint, conditions, saved = [] } = result;
+  const { exit, message, hint, conditions, hasBreak, saved = [] } = result;
   const { colours, nodes } = view;
 
-  // Skip a failed condition that the result message already quotes.
-  const others = conditions.filter((condition) => isPassedOrSkipped(condition) || !message.includes(condition.message));
+  // Skip a failed condition that the result message already quotes. After a break, passed checks would read as the verdict.
+  const others = conditions.filter((condition) =>
+    isPassedOrSkipped(condition) ? hasBreak !== true : !message.includes(condition.message),
+  );
   const word =
     exit === 0 ? colours.green('done') : exit === 2 ? colours.yellow('changes pending') : colours.red('not done');
 
@@ -52,12 +55,14 @@ function applicationLine({ name, url, unready }: NonNullable<RunResult['applicat
   return `${name} is not reachable yet${url === undefined ? '' : ` at ${url}`}: ${unready}`;
 }
 
-/** Suggests the next commands. By default, suggests nothing after a failure (its hint does that) or after a run with nothing to do. */
-function suggestNextCommands({ exit, next, hint, outcomes }: RunResult): readonly string[] {
-  if (next !== undefined) return [next];
-  if (exit !== 0 || outcomes.length === 0) return [];
+/** Suggests the next commands. After a failure, the hint does that. */
+function suggestNextCommands(result: RunResult): readonly string[] {
+  const { exit, outcomes } = result;
+  if (result.next !== undefined) return [result.next];
+  if (exit !== 0) return [];
+
   const declared = outcomes.flatMap(({ kind, step }) => (kind === 'done' ? (outcomeOf(step).next ?? []) : []));
-  return declared.length > 0 || hint !== undefined ? [...new Set(declared)] : ['ichor status'];
+  return [...new Set([worstOpenItem(result)?.next ?? [], declared].flat())];
 }
 
 /** `5 of 5 nodes Ready, Talos v1.13.9, Kubernetes v1.36.3` */

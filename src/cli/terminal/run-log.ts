@@ -32,7 +32,8 @@ export class RunLog {
 
     const name = event.node ?? CLUSTER_ROW;
     const time = elapsedPrefix(progress, event.time);
-    if (event.kind === 'step-done' && !this.#isVerbose) return `${time} ✓ ${name}  ${text}`;
+    if (event.kind === 'step-done' && !this.#isVerbose)
+      return `${time} ${event.isUnproven === true ? '!' : '✓'} ${name}  ${text}`;
 
     const isNamed = event.node !== undefined && text.startsWith(`${event.node} `);
     const who = event.step === undefined || isNamed ? '' : `${name}: `;

@@ -1,6 +1,7 @@
 /** Generates systemd units and container commands that run the boot server or `ichor watch` as a service. Does no I/O. */
 import { IchorError } from '../../base/errors.ts';
 import { shellWord } from '../../base/shell-word.ts';
+import { WIND_DOWN_SECONDS } from '../../app/watch/wind-down-time.ts';
 
 export interface ServiceRecipe {
   readonly cluster: string;
@@ -131,7 +132,7 @@ Restart=always
 RestartSec=10
 # A run that is stopped puts back what it has changed for a while.
 KillMode=mixed
-TimeoutStopSec=60
+TimeoutStopSec=${WIND_DOWN_SECONDS}
 UMask=0077
 CapabilityBoundingSet=
 NoNewPrivileges=yes

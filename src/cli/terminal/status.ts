@@ -8,6 +8,7 @@ import { textWidth } from './safe-text.ts';
 import { renderTable } from './table.ts';
 import { renderVolumes, type VolumeView } from './volume-table.ts';
 import { wrapText } from './wrap.ts';
+import { worstOpenItem } from '../../health/open-item.ts';
 
 export interface StatusView extends HealthViewInput, VolumeView {
   /** The nodes to list in the tables. Default: all. */
@@ -25,7 +26,15 @@ const MIN_COLUMNS = 6;
 export function renderStatus(view: StatusView): string {
   const { observation, selected, columns } = view;
   const nodes = observation.nodes.filter(({ node }) => selected?.has(node) !== false);
-  const parts = [renderHeadline(view), renderNodes(view, nodes), renderVolumes(nodes, view) ?? [], renderCauses(view)];
+  const next = worstOpenItem(view)?.next;
+  const parts = [
+    renderHeadline(view),
+    renderNodes(view, nodes),
+    renderVolumes(nodes, view) ?? [],
+    renderCauses(view),
+    next === undefined ? [] : `Next: ${next}`,
+  ];
+
   return wrapText(parts.flat().join('\n\n'), columns);
 }
 

@@ -44,7 +44,6 @@ import { confirmUndone, noteUndoing, recordCommit, withUndoneCommits } from './a
 import { awaitEffects } from './await-effects.ts';
 import { findCausedFault, noteSentSettings } from './caused-faults.ts';
 import { changedClause } from '../core/runner/changes-made.ts';
-import { withFailedProbe } from './failed-probe.ts';
 import { withStaleMedia } from './stale-media.ts';
 import { withRebootForGrowth } from './growing-volumes.ts';
 import { endBeforeTransport, powersClusterOff, refusePartialMove } from './move-house.ts';
@@ -64,6 +63,7 @@ import { unchangedEdits, withHeldEdits, type HeldEdit } from '../core/plan/held-
 import { valueOf } from '../../observe/facts/observation.ts';
 import { clearEtcdNote } from '../core/runner/etcd-note.ts';
 import { findCutNodePorts } from '../network/index.ts';
+import { worstOpenItem } from '../../health/open-item.ts';
 
 /** This says how long to wait after the last step for components that start on their own, such as CoreDNS. */
 const HEALTH_TIMEOUT_MS = 10 * 60_000;
@@ -124,10 +124,7 @@ export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
         if (nodes === undefined) await endRestore(run);
       }
 
-      return withKubeconfigHint(
-        run,
-        withCheckoutBehind(run, withRebootForGrowth(run, withFailedProbe(run, withStaleMedia(run, ending)))),
-      );
+      return withKubeconfigHint(run, withCheckoutBehind(run, withRebootForGrowth(run, withStaleMedia(run, ending))));
     },
   };
 }
@@ -323,6 +320,13 @@ function successfulEnding(
     return { exit: 0, message: `${cluster.name} is not ready yet: ${awaited.message}` };
   if (faultText !== undefined)
     return withChanged(run, { exit: 0, message: `${cluster.name} is degraded: ${faultText}` });
+
+  const open = worstOpenItem({ conditions: [], causes: causes.filter(({ severity }) => severity === 'warning') });
+  if (open !== undefined)
+    return {
+      exit: 0,
+      message: `${cluster.name} matches the file, but ${open.summary.replace(/^./, (first) => first.toLowerCase()).replace(/\.$/, '')}`,
+    };
 
   return { exit: 0, message: upText(cluster, conditions, plan) };
 }

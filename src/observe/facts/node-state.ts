@@ -1,6 +1,7 @@
 /** Derives a node's state from its observation, and formats it as reasons for a plan's steps. */
 import type { EtcdAlarmName } from '../../talos-api/etcd-alarms.ts';
 import { NO_ETCD_HERE, valueOf, type EtcdObservation, type NodeObservation, type Observation } from './observation.ts';
+import type { MachineStage } from './observation.ts';
 
 export function isConfigured(observed: NodeObservation): boolean {
   if (observed.reached.kind !== 'secure') return false;
@@ -142,4 +143,18 @@ export function hiddenEtcdText(names: readonly string[]): string {
 /** Returns true if the machine is on, although its Talos API does not answer. */
 export function hasOpenPort({ reached }: NodeObservation): boolean {
   return reached.kind === 'unreachable' && reached.ports?.some(({ state }) => state === 'open') === true;
+}
+
+/** How long a boot counts as the explanation for a node's faults. */
+const BOOT_MS = 5 * 60_000;
+
+/** True for a node that installs, or that has booted lately and is not ready yet. `starts` are the start times of its services. */
+export function isStarting(
+  stage: MachineStage | undefined,
+  starts: Readonly<Record<string, number>> | undefined,
+  now: number,
+): boolean {
+  if (stage === undefined || (stage.stage === 'running' && stage.ready)) return false;
+
+  return stage.stage === 'installing' || Math.abs(now - Math.min(...Object.values(starts ?? {}))) < BOOT_MS;
 }

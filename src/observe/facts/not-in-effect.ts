@@ -35,6 +35,8 @@ export interface LaggingComponent {
   readonly overriddenPath?: string;
   /** The kubelet does not start the component's new version until it restarts itself. */
   readonly needsKubeletRestart?: true;
+  /** Its container has ended, and the kubelet pauses before the next start. */
+  readonly isPaused?: true;
 }
 
 export const notInEffectFact: FactReaders<'notInEffect' | 'starts' | 'apiServer'> = {
@@ -221,7 +223,12 @@ async function laggingStaticPods(
     if (why === undefined) continue;
 
     const isStuck = await isKubeletStuck(pod, { ...source, services });
-    lagging.push(isStuck ? { part: pod.name, why: WHY_STUCK, needsKubeletRestart: true } : { part: pod.name, why });
+    const isPaused = pod.status?.hasEnded === true || why.includes('CrashLoopBackOff');
+    lagging.push(
+      isStuck
+        ? { part: pod.name, why: WHY_STUCK, needsKubeletRestart: true }
+        : { part: pod.name, why, ...(isPaused && { isPaused }) },
+    );
   }
 
   return lagging;

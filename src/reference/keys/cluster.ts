@@ -115,9 +115,9 @@ export const CLUSTER_KEYS: KeyEntries = {
     'none',
   ],
   'limits.onFailure': [
-    'With `revert`, a run takes back a change that breaks its node or the pod test, and waits until the node is sound again. With `stop`, the change stays.',
-    '`stop`',
-    'revert',
+    'With `revert`, a run takes back a change after which something fails that worked before. With `stop`, the change stays.',
+    '`revert`',
+    'stop',
     'none',
   ],
   'limits.upgradeOnlyControlPlane': [

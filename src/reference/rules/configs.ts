@@ -208,7 +208,7 @@ export const CONFIG_RULES = {
   ],
   'way-back': [
     'notice',
-    'With `limits.onFailure: revert`, the plan says which changes a failure takes back, and which it cannot.',
+    'The plan has a change that cannot be taken back if it breaks something.',
     'Apply a change that cannot be taken back by itself, and while you can watch it.',
   ],
   'setting-stays': [

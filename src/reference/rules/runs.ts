@@ -255,6 +255,12 @@ export const RUN_RULES = {
     'Stop if a control plane may still have etcd data.',
     'in-plan',
   ],
+  'change-untested': [
+    'warning',
+    'No pod can run before the change, so Ichor cannot tell afterwards whether the change has broken pods.',
+    'Repair the cluster first, if the change can wait.',
+    'in-plan',
+  ],
   'node-port-closed': [
     'warning',
     "The new firewall closes a Service's NodePort for clients that could reach it.",

@@ -33,7 +33,7 @@ export function specText(spec: FactoredSpec): string {
   ];
   const heading = (name: string, comment = ''): readonly string[] =>
     withRemarks([`${name}:${comment}`], placedRemarks(remarksWithin(remarks, name), {}).own, '');
-  const values: typeof spec.values = { limits: { onFailure: 'revert' }, ...spec.values };
+  const { values } = spec;
 
   for (const group of ORDER) {
     const keys = group.filter((key) => values[key] !== undefined);

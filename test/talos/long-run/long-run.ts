@@ -24,7 +24,7 @@ export const longRun: Scenario = {
       .filter(isChosen)
       .filter(({ title }) => lab.isReal || !(title in POD_FAULTS || title in POD_FAULTS_ALONE));
     const wrong: string[] = [];
-    lab.edit((file) => Object.assign(file, { scheduling: true, limits: { onFailure: 'revert' } }));
+    lab.edit((file) => Object.assign(file, { scheduling: true }));
     await lab.ichor('apply --yes');
     await lab.application.check();
 

@@ -86,6 +86,7 @@ import { laws, oldFiles, singleLaws } from '../laws/laws.ts';
 import { argoCd } from '../argocd/argocd.ts';
 import { moreRevertsOfThree, revertsAlone, revertsOfThree } from './reverts.ts';
 import { copiedFolder, killedRestore, vipFirst } from './safe-defaults.ts';
+import { furtherMistakes, knownMistakes, soundEdits } from './silent-breaks.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
   bringUp,
@@ -170,6 +171,9 @@ export const SCENARIOS: readonly Scenario[] = [
   clearNoSpace,
   refusedApiServerArgument,
   revertsAlone,
+  knownMistakes,
+  furtherMistakes,
+  soundEdits,
   rewrite,
   kubernetesArguments,
   defaultClass,

@@ -20,6 +20,7 @@ export const wrongClusterDns: Scenario = {
   async run(lab) {
     const base = lab.file;
     const node = lab.nodes.at(-1) ?? '';
+    lab.edit((file) => (file['limits'] = { onFailure: 'stop' }));
     patchNode(lab, node, { machine: { kubelet: { clusterDNS: ['10.96.0.53'] } } });
     const broken = new RegExp(`the test pods to pass \\(pods on ${node} cannot resolve`);
     await lab.ichorUntil('apply --yes', broken);

@@ -1,4 +1,4 @@
-/** Edits that `check` passes and that break a node. With `limits.onFailure: revert`, each is taken back without a person's help. */
+/** Edits that `check` passes and that break a node. Each is taken back without a person's help. */
 import { expect } from 'vitest';
 import { BREAKING_EDITS, type BreakingEdit } from '../../support/breaking-edits.ts';
 import { configOf, expectHealthy } from '../lab/facts.ts';
@@ -40,10 +40,9 @@ function revertScenario(name: string, controlPlanes: number, trials: readonly Tr
     minutes: 45,
     async run(lab) {
       const base = lab.file;
-      const good = { ...base, limits: { onFailure: 'revert' } };
 
       for (const [edit, by] of trials) {
-        lab.edit((file) => file.patches.push(edit.patch), good);
+        lab.edit((file) => file.patches.push(edit.patch), base);
         await lab.ichor('check');
         lab.application.allow('outage');
 

@@ -128,7 +128,7 @@ export const singleStuckBoot: Scenario = {
 
 export const singleFailedImage: Scenario = {
   name: 'single-failed-image',
-  title: 'with `limits.onFailure: revert`, an image whose boot waits for an extension is rolled back by the run itself',
+  title: 'an image whose boot waits for an extension is rolled back by the run itself',
   on: ALONE,
   makesFaults: true,
   minutes: 60,
@@ -136,7 +136,6 @@ export const singleFailedImage: Scenario = {
     await writeData(lab);
     const base = lab.file;
     const good = await bootedEntry(lab);
-    lab.edit((file) => (file['limits'] = { onFailure: 'revert' }));
     editVm(lab, { extensions: ['qemu-guest-agent'] }, 'image');
 
     const { text } = await lab.ichor(APPLY, 3);

@@ -96,6 +96,9 @@ export function followRun(operator: Operator, args: readonly string[], log: (lin
       }),
     stop(signal) {
       child.kill(signal ?? 'SIGINT');
+
+      // A run that winds down gets a second Ctrl-C, which counts only after a second.
+      listeners.add((line) => /no further change begins/.test(line) && setTimeout(() => child.kill('SIGINT'), 1_200));
       return ended;
     },
   };

@@ -27,7 +27,7 @@ import { changeText, isSendable, isRegistrationOnlyTaint } from '../config-diffe
 import { factDigests, type Draft, type Sketch } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { checkSettingsInEffect } from '../../core/step/read-backs.ts';
-import { isRepair, acceptsConfigChanges, isSentAsRepair } from '../../core/step/repairs.ts';
+import { isRepair, acceptsConfigChanges, clusterAcceptsWrites, isSentAsRepair } from '../../core/step/repairs.ts';
 import { judgeRestarts, RESTART_FACTS } from '../../core/step/restarts.ts';
 import { failingServices, planServiceWaits } from './service-ready.ts';
 import {
@@ -51,7 +51,7 @@ import { upgradeAwaitedBy } from '../component-settings.ts';
 import { sendPlannedChanges } from '../planned-changes.ts';
 import { splitRestarts } from '../split-restarts.ts';
 import { restartStuckKubelet } from '../stuck-api-server.ts';
-import { confirmingComponent } from '../../../talos/settings/table.ts';
+import { confirmingComponent, testOf } from '../../../talos/settings/table.ts';
 import { settingLabel } from '../../../talos/settings/setting.ts';
 import { KUBELET_DOCUMENT } from '../../../talos/settings/rows/kubelet.ts';
 import { TAILSCALE_SERVICE } from '../../../talos/settings/rows/host.ts';
@@ -60,6 +60,7 @@ import { correctedImages } from '../corrected-images.ts';
 import { repairsApart } from '../lasting-changes.ts';
 import { moveVipAway } from '../../core/step/move-vip.ts';
 import { RolloutOrder } from '../rollout-order.ts';
+import { OF_CONTROL_PLANE } from '../../../talos/settings/rows/control-plane.ts';
 
 export type ChangeStep = NodeStep<
   ConfigChanges & {
@@ -71,6 +72,8 @@ export type ChangeStep = NodeStep<
     changesManifests?: true;
     changesEndpoint?: true;
     changesResolver?: true;
+    /** The changes restart nothing, and can break pods all the same. */
+    affectsPods?: true;
     mends?: true;
     /** These are the dead nodes that the restart does not wait for. */
     without?: Texts;
@@ -90,7 +93,7 @@ export const changeConfig = defineStep<ChangeStep>({
     isIndependent: impact === 'live',
     mayBreakAddons: true,
     precedesManifests: args.changesManifests === true,
-    ...((args.changesEndpoint ?? args.changesResolver) && { affectsTraffic: true }),
+    ...((args.changesEndpoint ?? args.changesResolver ?? args.affectsPods) && { affectsTraffic: true }),
     isRoutine: true,
     isRevertible: true,
     sends: args.places,
@@ -246,6 +249,7 @@ export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<
       restarts,
       ...(differences.some((difference) => confirmingComponent(difference) === 'node') && { writesNode: true }),
       ...(isCompletedBy('restart-dns', observed, differences) && { changesResolver: true }),
+      ...(restarts.length === 0 && mayAffectPods(draft, node, differences) && { affectsPods: true }),
       ...(unreported.length > 0 && { unreported: unreported.map(shownChange) }),
       ...(node.role === 'controlplane' &&
         differences.some((difference) => needsManifestSync(draft, difference)) && { changesManifests: true }),
@@ -263,6 +267,13 @@ export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<
     waitingFor: `the changes to be in effect on ${node.name}`,
     estimateMs: changeMs(restarts),
   };
+}
+
+/** A change that needs no restart also goes out while no pod can be tested. A worker only stores the settings of the control plane. */
+function mayAffectPods({ input }: Draft, { role }: NodeSpec, differences: readonly ConfigDifference[]): boolean {
+  const own = differences.filter((difference) => role === 'controlplane' || !OF_CONTROL_PLANE.has(difference));
+
+  return clusterAcceptsWrites(input.observation) && own.some((difference) => testOf(difference) !== 'none');
 }
 
 function isCompletedBy(kind: Restart, observed: NodeObservation, differences: readonly ConfigDifference[]): boolean {

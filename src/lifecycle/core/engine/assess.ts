@@ -21,6 +21,7 @@ import { ESTIMATES_MS } from '../step/estimates.ts';
 import type { PendingEdits } from '../../../health/pending-edits.ts';
 import { notePossibleEdits } from '../../../health/possible-edits.ts';
 import { clusterFindings } from '../plan/cluster-findings.ts';
+import { optional } from '../../../base/record.ts';
 
 export interface Planned {
   readonly observation: Observation;
@@ -31,6 +32,8 @@ export interface Assessment extends Planned {
   readonly conditions: readonly Condition[];
   readonly evidence: Evidence;
   readonly causes: readonly Cause[];
+  /** Absent unless the backups of etcd were listed. */
+  readonly backups?: Upkeep['backups'];
 }
 
 export interface AssessDeps {
@@ -103,7 +106,14 @@ export async function assessOnce(deps: AssessDeps, checksMs: number, known?: Pla
     sealedNodes: sealedNodes(input.cluster, observation),
   });
 
-  return { observation, plan, conditions, evidence, causes: diagnose(evidence) };
+  return {
+    observation,
+    plan,
+    conditions,
+    evidence,
+    causes: diagnose(evidence),
+    ...optional('backups', upkeep?.backups),
+  };
 }
 
 function closedWindows(cluster: Cluster, { at }: Observation): Evidence['closedWindows'] {

@@ -1,6 +1,6 @@
 /**
- * Finds out whether a step has broken its node. One rule covers all components: what the step has restarted, was sound before, and has crashed
- * the same way three times while all that it needs was up, has failed.
+ * Finds out whether a step has broken its node. One rule covers all components: what the step has affected, and was sound before, has failed
+ * once it has crashed the same way three times, or has stayed down throughout the grace period, while all that it needs was up.
  */
 import { IchorError } from '../../../base/errors.ts';
 import { monotonic } from '../../../base/system.ts';
@@ -19,17 +19,18 @@ import {
   BOOT,
   COMPONENT_FACTS,
   CORE_COMPONENTS,
-  componentsRestartedBy,
+  componentsAffectedBy,
   lacksEtcdPeers,
   markOfNeeds,
   NODE,
   stateOfComponent,
 } from '../step/components.ts';
 import type { Step, Texts } from '../step/step.ts';
-import { BrokenError, revertsOnFailure } from '../step/way-back.ts';
+import { BrokenError, GRACE_MS, revertsOnFailure } from '../step/way-back.ts';
 import type { Engine, StepOutcome } from './engine.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import { causeText } from '../../../health/run-causes.ts';
+import { isRepair } from '../step/repairs.ts';
 
 /** A break is something that worked before a step and fails after it. */
 export interface Break {
@@ -42,7 +43,6 @@ export interface Break {
 
 /** Talos restarts a service after five seconds. */
 export const READING_PAUSE_MS = 5_000;
-export const WAITING_IS_USELESS = 'Waiting does not help. ';
 const FATAL_CRASHES = 3;
 /** After a boot, a service may crash for this long while it waits for something that Ichor cannot observe. */
 const BOOT_CRASH_SPAN_MS = 45_000;
@@ -52,7 +52,7 @@ const EXTENSION_CRASH_SPAN_MS = 60_000;
 const QUIET_MS = 60_000;
 /** Talos' controllers act on a config within seconds. */
 const REFUSED_MS = 60_000;
-/** A component without crashes counts as broken only after this long, and only once its step has failed. */
+/** The grace period of a boot, and of an API server that is visibly starting. */
 const DOWN_MS = 5 * 60_000;
 /** This matches a component that is still pulling its image, which may take any time on a slow connection. */
 const PULLING = /Preparing|ContainerCreating/;
@@ -115,13 +115,34 @@ export class BreakWatch {
     return this.#latest !== undefined && [...this.#followed.values()].some(isSuspect);
   }
 
-  /** Call it right before the step's call. If the node cannot be read, nothing counts as sound, and so nothing can break. */
-  async noteBefore(seen: Observation, signal: AbortSignal): Promise<void> {
-    const components = componentsRestartedBy(this.#step);
-    if (this.#hasCalled || components.length === 0) return;
+  /** True while the API server runs for the first time with its new config, and is not ready yet. */
+  get isStarting(): boolean {
+    const followed = this.#followed.get('kube-apiserver');
+    const facts = this.#latest?.facts;
+    if (followed?.down === undefined || followed.crashes.length > 0 || facts === undefined) return false;
+
+    return valueOf(facts.starts)?.['kube-apiserver'] !== undefined && valueOf(facts.apiServer)?.isReady !== true;
+  }
+
+  /** Names a component that was sound before the step, and that this observation shows down. The step itself judges a node that reboots. */
+  whyNotBack(seen: Observation): string | undefined {
+    const node = nodeIn(seen, this.#node);
+    if (node === undefined || !this.#hasCalled || rebootsNode(this.#step) || isRepair(this.#step)) return undefined;
+
+    return this.followed.flatMap((name) => {
+      const state = stateOfComponent(node, name);
+      return state.kind === 'down' ? `${name} on ${this.#node} (${state.why})` : [];
+    })[0];
+  }
+
+  /** Call it right before the step's call. False if the node could not be read, so that nothing would count as sound. */
+  async noteBefore(seen: Observation, signal: AbortSignal): Promise<boolean> {
+    const components = componentsAffectedBy(this.#step);
+    if (this.#hasCalled || components.length === 0) return true;
 
     this.#before = seen;
     this.#followed = new Map();
+    let isRead = false;
 
     await this.#tryTo(signal, async () => {
       const node = await this.#withComponentFacts(seen, signal);
@@ -133,7 +154,10 @@ export class BreakWatch {
       this.#soundBefore = [...new Set([...CORE_COMPONENTS, ...components])].filter(isSound);
       this.#knownIds = new Set(await readEarlierIds(source, sound));
       this.#followed = new Map(sound.map((name) => [name, { needs: markOfNeeds(node, name), crashes: [] }]));
+      isRead = true;
     });
+
+    return isRead;
   }
 
   noteCall(): void {
@@ -205,6 +229,14 @@ export class BreakWatch {
         hint: hintFor(this.#node, { hint: '`ichor logs NODE controller-runtime` says why.' }),
       };
 
+    if (traitsOf(this.#step).upgrades === undefined && component !== BOOT) {
+      const isSlow =
+        rebootsNode(this.#step) || component.startsWith('ext-') || (component === 'kube-apiserver' && this.isStarting);
+      const isPulling = rebootsNode(this.#step) && PULLING.test(down.why);
+      if (!isPulling && !isPaused(this.#latest, component) && downMs >= (isSlow ? DOWN_MS : GRACE_MS))
+        return this.#downBreak(component, followed, down.why);
+    }
+
     // Without a way back, waiting is the cure: Talos boots the former image after 70 minutes.
     const stuckMs = monotonic(this.#deps.clock) - (this.#stuckSince ?? Infinity);
     const endsBoot = component === BOOT && revertsOnFailure(this.#deps.cluster) && stuckMs >= DOWN_MS;
@@ -220,7 +252,13 @@ export class BreakWatch {
     if (problem === undefined && traitsOf(this.#step).upgrades !== undefined && PULLING.test(down.why))
       return undefined;
 
-    const why = (component === BOOT && this.#bootWaits.join('; ')) || down.why;
+    return this.#downBreak(component, followed, (component === BOOT && this.#bootWaits.join('; ')) || down.why);
+  }
+
+  #downBreak(component: string, { problem }: Followed, why: string): Break {
+    if (problem !== undefined && problem.kind !== 'crash' && component !== BOOT)
+      return this.#breakOf(component, problem);
+
     return {
       component,
       message: `${component} does not ${component === BOOT ? 'end' : 'come up'}: ${why}`,
@@ -252,6 +290,7 @@ export class BreakWatch {
   async #read(seen: Observation | undefined, signal: AbortSignal): Promise<void> {
     if (!this.#hasCalled || this.#followed.size === 0) return;
 
+    const wasStarting = this.isStarting;
     this.#readAt = monotonic(this.#deps.clock);
     this.#latest = undefined;
 
@@ -261,6 +300,10 @@ export class BreakWatch {
 
       await this.#update(node, seen?.nodes ?? [], signal);
       this.#latest = node;
+
+      // The time of a start does not count towards the grace period that follows it.
+      const server = this.#followed.get('kube-apiserver');
+      if (wasStarting && !this.isStarting && server?.down) server.down = { ...server.down, since: this.#readAt };
     });
 
     // Nothing is known of the time in which the node was away.
@@ -333,6 +376,11 @@ async function readProblems(source: ProblemSource): Promise<readonly NodeProblem
   return found.flat();
 }
 
+/** A controller that has crashed along with its API server waits for the kubelet. Only its own crashes say whether it is broken. */
+function isPaused(node: NodeObservation, component: string): boolean {
+  return laggingComponents(node).some((lagging) => lagging.part === component && lagging.isPaused === true);
+}
+
 function hasComponentFacts({ facts }: NodeObservation): boolean {
   return [facts.stage, facts.bootId, facts.services, facts.notInEffect, facts.starts].every(
     (fact) => valueOf<unknown>(fact) !== undefined,
@@ -355,10 +403,8 @@ export async function breakError(
   signal: AbortSignal,
 ): Promise<IchorError> {
   const causes = await readCauses?.(signal).catch(() => undefined);
-  const cause = causes?.all.find(
-    ({ nodes, summary }) => nodes.includes(node) && summary.includes(`${broke.component} keeps crashing`),
-  );
+  const cause = causes?.final.find((state) => state.node === node && state.component === broke.component)?.cause;
   const message = cause === undefined ? `${node}: ${broke.message}` : causeText(cause);
 
-  return new IchorError('failed', message, { hint: `${WAITING_IS_USELESS}${cause?.remedy ?? broke.hint}` });
+  return new IchorError('failed', message, { hint: cause?.remedy ?? broke.hint });
 }

@@ -40,6 +40,22 @@ export class ChangeLog {
     return this.changes.filter(({ former }) => former !== undefined);
   }
 
+  /** The changes that are watched. What crashes after a later restart of a node's components is judged by that later step. */
+  get newestOfNodes(): readonly Change[] {
+    const watched = this.changes.filter(({ watch }) => watch.followed.length > 0);
+    return [...new Map(watched.map((change) => [change.step.node, change])).values()];
+  }
+
+  /** True if a change that can be taken back was sent, or is being sent. */
+  get hasWayBack(): boolean {
+    return [...this.#formerConfigs.keys()].some((step) => this.#isSent(step));
+  }
+
+  /** A step that reboots may still be draining its node, so only its call counts. Any other sends its config at once. */
+  #isSent(step: Step): boolean {
+    return this.#formerConfigs.has(step) && (this.#changes.has(step) || !rebootsNode(step));
+  }
+
   /** Runs a step. If the run winds down, the step is interrupted, unless it has sent a change that has a way back, or judges those changes. */
   async runStep<T>(step: Step, signal: AbortSignal, run: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const windDown = this.#windDown;
@@ -47,7 +63,7 @@ export class ChangeLog {
 
     const leftOut = new AbortController();
     const leaveOut = (): void => {
-      if (this.#changes.get(step)?.former === undefined) leftOut.abort(windDown.reason);
+      if (!this.#isSent(step)) leftOut.abort(windDown.reason);
     };
 
     if (windDown.aborted) leaveOut();

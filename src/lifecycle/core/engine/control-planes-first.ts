@@ -2,7 +2,9 @@
  * Lets the control planes of a plan begin before its workers: the whole cluster waits for their etcd, and a hundred workers that are
  * installed at the same moment would only slow them down. Workers can wait: none is needed before etcd has its voters.
  */
-import { monotonic, type Clock } from '../../../base/system.ts';
+import { monotonic, sleep, type Clock } from '../../../base/system.ts';
+import type { StepDefinition } from '../step/step-kind.ts';
+import type { StepReport } from './step-report.ts';
 
 /** This says how long workers wait after all control planes have begun. */
 const LEAD_MS = 1_000;
@@ -31,5 +33,26 @@ export class HeadStart {
     const now = monotonic(this.#clock);
     if (this.#pendingStepIds.size > 0) return now - this.#startedAt >= MAX_WAIT_MS;
     return this.#begunAt === undefined || now - this.#begunAt >= LEAD_MS;
+  }
+}
+
+const HEAD_START_PAUSE_MS = 50;
+
+interface Starter {
+  readonly engine: { readonly clock: Clock };
+  readonly headStart: HeadStart;
+  readonly kind: StepDefinition;
+  readonly role: string;
+}
+
+/** Workers do not even poll during the head start, since a hundred of them would delay the control planes. */
+export async function letControlPlanesBegin(
+  { engine, headStart, kind, role }: Starter,
+  report: StepReport,
+  signal: AbortSignal,
+): Promise<void> {
+  while (role === 'worker' && kind.action !== undefined && !headStart.isOver()) {
+    report.waitForTurn('its turn: the control planes go first');
+    await sleep(engine.clock, HEAD_START_PAUSE_MS, signal);
   }
 }

@@ -51,7 +51,14 @@ export type EventBody =
       readonly isDetail?: true;
     }
   /** `remark` is the part of the evidence that the plan could not know, such as the restarts that were seen. */
-  | { readonly kind: 'step-done'; readonly evidence: string; readonly tookMs: number; readonly remark?: string }
+  | {
+      readonly kind: 'step-done';
+      readonly evidence: string;
+      readonly tookMs: number;
+      readonly remark?: string;
+      /** The step's test has not passed. That stops nothing, since it did not pass before the change either. */
+      readonly isUnproven?: true;
+    }
   | { readonly kind: 'step-skipped'; readonly evidence: string }
   /** The step cannot succeed under this plan. The run replans when the other steps have ended. */
   | { readonly kind: 'step-replanned'; readonly why: string }

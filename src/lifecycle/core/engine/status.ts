@@ -1,6 +1,6 @@
 /** Connects the assessment of a cluster to the observer, for `status` and for the end of a run. */
 import type { ActiveRun } from '../../../health/evidence.ts';
-import type { Upkeep } from '../../../health/gather/basic.ts';
+import type { Upkeep, UpkeepRequest } from '../../../health/gather/basic.ts';
 import { prefetchSpotChecks } from '../../../health/gather/spot-checks.ts';
 import { RECORD_NAMESPACE, RECORDS } from '../../../kubernetes/records.ts';
 import type { InspectServer } from '../../../kubernetes/inspect-server.ts';
@@ -28,17 +28,20 @@ import { nodesSentFromHere } from './record-applied.ts';
 import { Diagnoses } from './diagnoses.ts';
 import { followHealthWait } from './health-wait.ts';
 import { SECRET } from '../../../talos/settings/shown.ts';
+import { resultsOfChecks, type HealthResult } from '../../../health/results.ts';
+import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
 
 export interface StatusDeps extends ObserverDeps, Pick<VerifyDeps, 'images' | 'minPauseMs'> {
   /** Finds which API server answers at an address. It is absent if load balancers are not checked. */
   readonly inspectServer?: InspectServer;
   readonly owner: LockOwner;
   readonly notes?: Notes;
-  readonly readUpkeep?: (observation: Observation, signal: AbortSignal) => Promise<Upkeep>;
+  readonly readUpkeep?: (observation: Observation, signal: AbortSignal, request?: UpkeepRequest) => Promise<Upkeep>;
 }
 
-/** A polling caller can supply cached versions of `findRun` and `readUpkeep`. */
-export interface StatusOptions extends Partial<Pick<AssessDeps, 'findRun' | 'readUpkeep' | 'checksFileSystems'>> {
+/** A caller that polls can pass `findRun`, since it sees a run's heartbeats come. */
+export interface StatusOptions extends Partial<Pick<AssessDeps, 'findRun' | 'checksFileSystems'>> {
+  readonly upkeep?: UpkeepRequest;
   /** Recheck transient faults for a few seconds. It is meant for one-off status checks. */
   readonly isPatient?: boolean;
   /** A run is applying the file, so no edit counts as pending. */
@@ -69,7 +72,7 @@ export class StatusReader {
 
   async status(
     read: AssessDeps['read'],
-    { isPatient, isDuringRun, hasSamples = false, ...own }: StatusOptions,
+    { isPatient, isDuringRun, hasSamples = false, upkeep, ...own }: StatusOptions,
     signal: AbortSignal,
   ): Promise<Assessment> {
     const findRun = ({ observation }: Planned): Promise<ActiveRun | undefined> => this.#activeRun(observation, signal);
@@ -87,7 +90,7 @@ export class StatusReader {
       cache.clear();
       return read();
     };
-    const deps = { ...this.#readers(signal), read: readAnew, findRun, ...pending, ...own };
+    const deps = { ...this.#readers(signal, upkeep), read: readAnew, findRun, ...pending, ...own };
     const found = await askingEndpointAhead(this.#deps, signal, () =>
       cache.during(() => assess(deps, patience, signal)),
     );
@@ -131,6 +134,18 @@ export class StatusReader {
     return runCausesOf({ ...evidence, pending: await this.#pendingEdits(known ?? seen, false, signal) });
   }
 
+  /** Runs these checks once, and emits nothing. `seen` tells the names of the Nodes. */
+  async results(only: ReadonlySet<string>, seen: Observation, signal: AbortSignal): Promise<readonly HealthResult[]> {
+    const { conditions } = await this.#check({ patienceMs: 0, only, onChange() {} }, signal);
+    const nodes = this.#deps.cluster.nodes.map(({ name, role }) => ({
+      name,
+      registeredAs: registeredNode(name, seen)?.name,
+      isControlPlane: role === 'controlplane',
+    }));
+
+    return resultsOfChecks(conditions, nodes);
+  }
+
   /** Diagnoses a failed pod probe from all of the doctor's evidence. */
   async probeCause(
     probe: readonly ProbeResult[],
@@ -143,11 +158,14 @@ export class StatusReader {
     const onSecrets = (values: readonly string[]): void => void secrets.push(...values.filter(Boolean));
     const options = { sessions, clock: this.#deps.clock, findings: [], onSecrets };
     const evidence = await gatherEvidence((await this.#basics(signal)).evidence, options, signal);
-    const cause = probeCauseOf({ ...evidence, probe, sources: [...DOCTOR_SOURCES, 'probe'] });
+    const found = probeCauseOf({ ...evidence, probe, sources: [...DOCTOR_SOURCES, 'probe'] });
 
     // The run's redactor does not know a secret that somebody has set on a node.
     const hidden = (text: string): string => secrets.reduce((rest, secret) => rest.replaceAll(secret, SECRET), text);
-    return cause && { message: hidden(`${causeText(cause)} [${cause.rule}]`), hint: hidden(cause.remedy) };
+    if (found === undefined) return undefined;
+
+    const { cause, ...origin } = found;
+    return { message: hidden(`${causeText(cause)} [${cause.rule}]`), hint: hidden(cause.remedy), ...origin };
   }
 
   async #basics(signal: AbortSignal, known?: Planned): Promise<Assessment> {
@@ -231,13 +249,13 @@ export class StatusReader {
     return { holder, nodes: cordoned.length > 0 ? cordoned : 'any' };
   }
 
-  #readers(signal: AbortSignal): Pick<AssessDeps, 'clock' | 'verify' | 'readUpkeep'> {
+  #readers(signal: AbortSignal, upkeep?: UpkeepRequest): Pick<AssessDeps, 'clock' | 'verify' | 'readUpkeep'> {
     return {
       clock: this.#deps.clock,
       // Only the sessions of the last round are read further, and only a single round is known to be the last.
       verify: (patienceMs, pending) =>
         this.#verify({ patienceMs, pending, onInput: patienceMs === 0 ? prefetchSpotChecks : undefined }, signal),
-      readUpkeep: async (observation) => this.#deps.readUpkeep?.(observation, signal),
+      readUpkeep: async (observation) => this.#deps.readUpkeep?.(observation, signal, upkeep),
     };
   }
 }

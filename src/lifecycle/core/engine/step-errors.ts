@@ -1,5 +1,5 @@
 /** Defines the errors with which a step's loop ends, and those that do not end it. */
-import { IchorError, type IchorErrorCode } from '../../../base/errors.ts';
+import { DownloadError, IchorError, type IchorErrorCode } from '../../../base/errors.ts';
 import type { Judgement, StepDefinition } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { Engine } from './engine.ts';
@@ -36,6 +36,8 @@ export function judgedError(
  * closes the session of an unresponsive node.
  */
 export function isLostReply(reason: unknown): boolean {
+  if (reason instanceof DownloadError) return false;
+
   return reason instanceof IchorError && ['unreachable', 'deadline', 'interrupted'].includes(reason.code);
 }
 

@@ -6,6 +6,7 @@ import { traitsOf, type StepDefinition } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { Engine } from './engine.ts';
 import { ALL_FACTS } from '../../../observe/observer/node-facts.ts';
+import { waitForChange } from './wait-for-change.ts';
 
 /** A step polls the other control planes every second or two, so it reads only these health facts from them. */
 const HEALTH_FACTS: readonly FactName[] = ['stage', 'services', 'etcd', 'kubernetesNode'];
@@ -91,4 +92,22 @@ export function namesInScope(engine: Engine, kind: StepDefinition, step: Step): 
   return engine.cluster.nodes
     .filter((node) => kind.scope === 'all' || node.role === 'controlplane' || (isAlsoOwn && node.name === step.node))
     .map((node) => node.name);
+}
+
+export type LastPoll = Omit<Parameters<typeof pauseMs>[1], 'isFollowed'>;
+
+/** Sleeps until a change event arrives or the next poll is due. */
+export function waitForNextPoll(
+  { engine, kind, step }: { readonly engine: Engine; readonly kind: StepDefinition; readonly step: Step },
+  last: LastPoll,
+  leftMs: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const feed = engine.observer.follow?.(namesInScope(engine, kind, step));
+  const pause = Math.max(
+    pauseMs(kind, { ...last, isFollowed: feed?.isComplete === true }),
+    engine.minPauseMs?.(last.quietMs) ?? 0,
+  );
+
+  return waitForChange(engine.clock, { pauseMs: Math.min(pause, leftMs), feed }, signal);
 }

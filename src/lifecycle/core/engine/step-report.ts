@@ -151,12 +151,18 @@ export class StepReport {
   /** The evidence of the step's action, if it has given one, takes the place of the judgement's. */
   finish(
     { evidence: judged, remark }: { readonly evidence: string; readonly remark?: string },
-    ofAction: string | undefined,
+    ofAction: { readonly evidence?: string; readonly isUnproven?: true } | undefined,
     tookMs: number,
   ): StepOutcome {
-    const evidence = ofAction ?? judged;
+    const evidence = ofAction?.evidence ?? judged;
     if (this.#isAnnounced) {
-      this.emit({ kind: 'step-done', evidence, tookMs, ...(remark !== undefined && { remark }) });
+      this.emit({
+        kind: 'step-done',
+        evidence,
+        tookMs,
+        ...(remark !== undefined && { remark }),
+        ...(ofAction?.isUnproven && { isUnproven: true }),
+      });
       return { kind: 'done', step: this.#step };
     }
 

@@ -2,34 +2,44 @@
 import { hasSecondNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import { assertNever, IchorError, messageOf } from '../../../base/errors.ts';
 import { optional } from '../../../base/record.ts';
-import { monotonic, sleep } from '../../../base/system.ts';
+import { monotonic } from '../../../base/system.ts';
 import { AwaitedPod } from './awaited-pod.ts';
 import type { BudgetHolds } from './budget-holds.ts';
 import { ClaimSaver } from './claim-saver.ts';
 import { observeBeforeDisruption, type Clearance } from './disruption-gate.ts';
 import type { Engine, StepOutcome } from './engine.ts';
-import type { HeadStart } from './control-planes-first.ts';
+import { letControlPlanesBegin, type HeadStart } from './control-planes-first.ts';
 import type { JoiningWorkers } from './joining-workers.ts';
 import { NodeClearing } from './node-clearing.ts';
 import { takesControlPlaneAway, countsTowardDisruptionLimit } from '../plan/invariants.ts';
 import type { NodeSpec } from '../../../spec/model.ts';
 import type { ReleaseSlot, Limiter } from '../../../observe/discovery/concurrency-limit.ts';
 import { monotonicTime, nodeIn, type Observation } from '../../../observe/facts/observation.ts';
-import { namesInScope, pauseMs, observeRequestFor, wholeRequest } from './step-polling.ts';
+import { observeRequestFor, waitForNextPoll, wholeRequest, type LastPoll } from './step-polling.ts';
 import { StepReport } from './step-report.ts';
-import { createWait, turnWait, type Wait } from './step-wait.ts';
+import { createWait, type Wait } from './step-wait.ts';
 import { deadEndError, WaitCauses, type RoundState } from './wait-cause.ts';
-import { waitForChange } from './wait-for-change.ts';
 import type { Step } from '../step/step.ts';
-import type { ActionOutcome, BootServers, Clearing, StepContext } from '../step/step-context.ts';
-import { traitsOf, type Judgement, type StepAction, type StepDefinition } from '../step/step-kind.ts';
+import type { ActionOutcome, Clearing, StepContext } from '../step/step-context.ts';
+import {
+  traitsOf,
+  type Judgement,
+  type StepAction,
+  type StepDefinition,
+  type WhileWaiting,
+} from '../step/step-kind.ts';
 import { startViolations } from './start-violations.ts';
-import { SteadinessWatch } from './steadiness.ts';
+import { isTestedNext, SteadinessWatch } from './steadiness.ts';
 import { OwnerWait } from './owner-wait.ts';
 import { breakError, BreakWatch } from './break-watch.ts';
-import { BrokenError } from '../step/way-back.ts';
-import { createError, deadlineError, isLostReply, judgedError } from './step-errors.ts';
+import { BrokenError, wayBackOf } from '../step/way-back.ts';
+import { deadlineError, isLostReply, judgedError } from './step-errors.ts';
 import { vacateVip } from '../step/move-vip.ts';
+import { endBackOff } from '../step/end-back-off.ts';
+import { BootNews } from './boot-news.ts';
+import { viewOfRound } from './round-view.ts';
+import { StartLimits } from './start-limits.ts';
+import { Standstill } from './standstill.ts';
 
 export interface StepRunDeps extends RoundState, Pick<StepContext, 'prefetched'> {
   readonly engine: Engine;
@@ -45,11 +55,6 @@ export interface StepRunDeps extends RoundState, Pick<StepContext, 'prefetched'>
 
 /** A node gets this long to show the effect of a call. */
 const SETTLE_MS = 5_000;
-/** This says how long to recheck quorum before refusing the step, since a member with a lost or late response counts as down. */
-const QUORUM_RECHECK_MS = 20_000;
-/** A boot server's answer from up to this long ago may explain why a machine is silent. */
-const EARLIER_BOOT_MS = 60 * 60_000;
-const HEAD_START_PAUSE_MS = 50;
 /** This is the minimum downtime before a node counts as overdue, however short the step's estimate. */
 const MIN_OVERDUE_MS = 3 * 60_000;
 
@@ -74,20 +79,21 @@ export class StepRun {
   #observationBeforeCall: Observation | undefined;
   #acceptedCalls = 0;
   readonly #claims: ClaimSaver;
-  #evidence: string | undefined;
+  #accepted: Extract<ActionOutcome, { readonly kind: 'accepted' }> | undefined;
+  readonly #endBackOff: WhileWaiting;
   readonly #report: StepReport;
   readonly #steadiness = new SteadinessWatch();
+  readonly #standstill = new Standstill();
   readonly #ownerWait = new OwnerWait();
   #lastSeen = '';
   readonly #causes: WaitCauses;
   readonly #breaks: BreakWatch;
   readonly #awaitedPod: AwaitedPod;
   readonly #whileWaiting: ReturnType<NonNullable<StepDefinition['whileWaiting']>>;
-  readonly #bootAnswer: ReturnType<BootServers['follow']> | undefined;
+  readonly #bootNews: BootNews;
   /** This is when something was last seen to change. */
   #changedAt: number;
-  /** This is when the quorum check began to fail. */
-  #quorumFailingSince: number | undefined;
+  readonly #limits: StartLimits;
   readonly #clearing: NodeClearing;
   /** This is true if the action is prepared but a gate was closed. Only the gates are polled until they open. */
   #isAtGate = false;
@@ -104,14 +110,13 @@ export class StepRun {
     this.#causes = new WaitCauses(deps.engine.tools, deps.step, deps);
     this.#breaks = new BreakWatch(deps.engine, deps.step);
     this.#awaitedPod = new AwaitedPod(deps.engine.tools);
+    this.#limits = new StartLimits(deps, this.#report.title);
+    this.#bootNews = new BootNews(deps.engine.tools.bootServers, deps.step);
 
-    // The boot that such a step waits for may have begun before the run.
-    const { milestone, preparesPlan } = traitsOf(deps.step);
-    const lookBackMs = milestone === 'answers' || preparesPlan === true ? EARLIER_BOOT_MS : 0;
-    this.#bootAnswer = deps.engine.tools.bootServers?.follow(deps.step.node ?? '', lookBackMs);
     const report = this.#report.progress;
     const { engine, step } = deps;
     this.#whileWaiting = deps.kind.whileWaiting?.(step, engine.tools, report);
+    this.#endBackOff = endBackOff(step.node ?? '', engine.tools, report);
     this.#clearing = new NodeClearing({ ...engine, ...deps, node: step.node ?? '', report });
     this.#claims = new ClaimSaver(step, this.#clearing);
   }
@@ -129,7 +134,7 @@ export class StepRun {
 
   async #runToEnd(signal: AbortSignal): Promise<StepOutcome> {
     try {
-      await this.#letControlPlanesBegin(signal);
+      await letControlPlanesBegin(this.#deps, this.#report, signal);
       return await this.#loop(signal);
     } catch (reason) {
       if (signal.aborted) return { kind: 'interrupted', step: this.#deps.step };
@@ -166,7 +171,7 @@ export class StepRun {
         continue;
       }
 
-      const known = this.#withBootAnswer(turn.wait);
+      const known = this.#bootNews.addTo(turn.wait, this.#latestObservation);
       const cause = await this.#causes.current(known, this.#latestObservation, this.#isDue, signal);
       const podNote = await this.#awaitedPod.note(known.what, this.#latestObservation, signal);
       const wait = { ...optional('note', this.#causes.bootNote(this.#latestObservation) ?? podNote), ...known };
@@ -176,7 +181,8 @@ export class StepRun {
       if (broke !== undefined) return this.#report.fail(await breakError(engine, this.#deps.step, broke, signal));
 
       const spent = monotonic(engine.clock) - this.#startedAt - this.#claims.tookMs;
-      if (spent >= kind.deadlineMs) return this.#report.fail(deadlineError(this.#deps, wait, spent, cause));
+      const isStill = this.#standstill.hasLasted(cause && this.#markOfWait(wait), monotonic(engine.clock));
+      if (spent >= kind.deadlineMs || isStill) return this.#report.fail(deadlineError(this.#deps, wait, spent, cause));
 
       this.#report.wait(wait.what, cause, wait.isQueued !== undefined, wait.note);
       this.#report.noteOverdue(wait, spent);
@@ -194,28 +200,18 @@ export class StepRun {
       // A precaution has verified its own result, so there is no effect to wait for.
       if (this.#acceptedCalls > accepted && traitsOf(this.#deps.step).isPrecaution === true) continue;
 
-      await this.#waitForNextPoll(monotonic(engine.clock) - polledAt, kind.deadlineMs - spent, signal);
+      await waitForNextPoll(this.#deps, this.#pollState(polledAt), kind.deadlineMs - spent, signal);
       if (wait.isQueued === true || this.#ownerWait.isWaiting) this.#startedAt += monotonic(engine.clock) - polledAt;
     }
   }
 
-  /** Adds to the wait what the boot server has seen. It is the only source of news about a machine that is still unreachable. */
-  #withBootAnswer(wait: Wait): Wait {
-    const seen = this.#latestObservation && nodeIn(this.#latestObservation, this.#deps.step.node ?? '');
-    const answer = seen?.reached.kind === 'unreachable' && wait.isQueued === undefined && this.#bootAnswer?.();
-    if (!answer) return wait;
-    // The hint of a reset guesses at what the answer tells for certain.
-    const own = traitsOf(this.#deps.step).resetsNode === true ? '' : (wait.hint ?? '');
-    return { ...wait, note: answer.text, hint: `${answer.hint} ${own}`.trim() };
-  }
+  /** Undefined for a wait for a person, a machine that is away, another step or controller, or one with a limit of its own. */
+  #markOfWait({ what, note, isQueued, patienceMs }: Wait): string | undefined {
+    const isOfOthers =
+      isQueued !== undefined || this.#settledAt === Infinity || this.#ownerWait.isWaiting || this.#isAtGate;
+    const hasOwnLimit = patienceMs !== undefined || traitsOf(this.#deps.step).upgrades !== undefined;
 
-  /** Workers do not even poll during the head start, since a hundred of them would delay the control planes. */
-  async #letControlPlanesBegin(signal: AbortSignal): Promise<void> {
-    const { engine, headStart, kind, role } = this.#deps;
-    while (role === 'worker' && kind.action !== undefined && !headStart.isOver()) {
-      this.#report.waitForTurn('its turn: the control planes go first');
-      await sleep(engine.clock, HEAD_START_PAUSE_MS, signal);
-    }
+    return isOfOthers || hasOwnLimit || this.#isAway() ? undefined : `${what} ${note}`;
   }
 
   async #observeAndAct(signal: AbortSignal): Promise<IterationResult> {
@@ -246,7 +242,7 @@ export class StepRun {
     const held = hasBegun ? undefined : this.#ownerWait.judge(step, observation, engine.tools.confirmed);
     const judgement = held ?? kind.judge(step, observation, this.#observationBeforeCall, this.#acceptedCalls);
 
-    const unsteady = this.#steadiness.whyNotYet(judgement, monotonicTime(observation));
+    const unsteady = this.#steadiness.whyNotYet(judgement, monotonicTime(observation), isTestedNext(this.#deps));
     if (judgement.kind === 'done') this.#isDue = false;
     if (unsteady !== undefined) return { kind: 'wait', wait: createWait(unsteady) };
 
@@ -270,11 +266,17 @@ export class StepRun {
 
   /** Ends a step that is done, once the cluster has recovered from it. */
   async #finish(judgement: Done, observation: Observation, signal: AbortSignal): Promise<IterationResult> {
+    const down = this.#breaks.whyNotBack(observation);
+    if (down !== undefined) {
+      await this.#endBackOff(observation, signal);
+      return { kind: 'wait', wait: { ...createWait(down), isFault: true } };
+    }
+
     const wait = await this.#clearing.finish(observation, this.#isAway(), signal);
     if (wait !== undefined) return { kind: 'wait', wait };
 
     const tookMs = monotonic(this.#deps.engine.clock) - this.#startedAt;
-    return { kind: 'end', outcome: this.#report.finish(judgement, this.#evidence, tookMs) };
+    return { kind: 'end', outcome: this.#report.finish(judgement, this.#accepted, tookMs) };
   }
 
   /** A step that is waiting for its turn is not announced, since it would seem to have started. */
@@ -333,7 +335,7 @@ export class StepRun {
     if (this.#missesWindow(observation)) return this.#deferToNextPlan('too little of its maintenance window is left');
 
     // No await between here and `begin`, or two concurrent steps could both pass the limit check.
-    const limit = this.#checkLimits(clearance.observation);
+    const limit = this.#limits.whyNotNow(clearance.observation);
     if (limit !== undefined) return { kind: 'wait', wait: limit };
 
     this.#releaseSlot ??= this.#deps.actions.tryEnter();
@@ -365,7 +367,7 @@ export class StepRun {
   async #clearNode(observation: Observation, signal: AbortSignal, whenEmpty?: () => Promise<void>): Promise<Clearing> {
     const whyNotNow = async (): Promise<string | undefined> => {
       const clearance = await this.#observePeers(observation, signal);
-      return clearance.kind === 'wait' ? clearance.waitingFor : this.#checkLimits(clearance.observation)?.what;
+      return clearance.kind === 'wait' ? clearance.waitingFor : this.#limits.whyNotNow(clearance.observation)?.what;
     };
     const before = (await whyNotNow()) ?? (await this.#checkGates(observation, signal));
     if (before !== undefined) return { kind: 'retry', why: before };
@@ -390,21 +392,6 @@ export class StepRun {
     return why;
   }
 
-  /** Returns undefined if the step may act now. Throws if a violation is permanent. */
-  #checkLimits(observation: Observation): Wait | undefined {
-    const violations = startViolations(this.#deps, observation);
-    const permanent = violations.find(({ invariant }) => invariant !== 'max-unavailable');
-    const now = monotonic(this.#deps.engine.clock);
-    this.#quorumFailingSince =
-      permanent?.invariant.startsWith('quorum') === true ? (this.#quorumFailingSince ?? now) : undefined;
-    if (permanent && this.#quorumFailingSince !== undefined && now - this.#quorumFailingSince < QUORUM_RECHECK_MS)
-      return createWait(`etcd to tolerate losing a member: ${permanent.message}`, permanent.hint);
-    if (permanent) throw createError('refused', `${this.#report.title}: ${permanent.message}`, permanent.hint);
-
-    const [limit] = violations;
-    return limit && turnWait(limit);
-  }
-
   /** Runs the action and returns the next wait reason. */
   async #call(action: StepAction, observation: Observation, signal: AbortSignal): Promise<string> {
     const { engine, step } = this.#deps;
@@ -416,6 +403,7 @@ export class StepRun {
       signal,
       observation,
       holder: engine.lease?.holder,
+      round: engine.changes && viewOfRound(engine, engine.changes, this.#deps.open),
       precedesWipe: this.#clearing.precedesWipe,
       prefetched: this.#deps.prefetched,
       observeAll: () => engine.observer.observe(wholeRequest(engine), signal),
@@ -429,7 +417,11 @@ export class StepRun {
     if (this.#acceptedCalls === 0 && takesControlPlaneAway(step, engine.cluster, observation))
       await vacateVip(step.node, context);
 
-    await this.#breaks.noteBefore(observation, signal);
+    // A repair goes out whatever can be read, since it is never taken back.
+    const isRead = await this.#breaks.noteBefore(observation, signal);
+    if (!isRead && ['config', 'version'].includes(wayBackOf(step).kind))
+      return `${step.node} to report the state of its services`;
+
     await engine.lease?.prepareFor(step);
     await this.#causes.noteCrashes(observation, signal);
     let outcome: ActionOutcome;
@@ -451,10 +443,10 @@ export class StepRun {
 
     this.#acceptedCalls += 1;
     this.#causes.noteCall(observation);
-    this.#evidence = outcome.kind === 'accepted' ? outcome.evidence : undefined;
+    this.#accepted = outcome.kind === 'accepted' ? outcome : undefined;
     this.#settledAt = outcome.kind === 'manual' ? Infinity : monotonic(engine.clock) + (action.settleMs ?? SETTLE_MS);
     if (outcome.kind === 'manual') this.#report.ask(outcome, observation);
-    else if (this.#evidence === undefined) this.#report.progress('accepted');
+    else if (this.#accepted?.evidence === undefined) this.#report.progress('accepted');
     await this.#noteCall(signal);
 
     return step.waitingFor;
@@ -464,6 +456,18 @@ export class StepRun {
     const { engine, step } = this.#deps;
     this.#breaks.noteCall();
     await Promise.all([engine.onCalled?.(step), engine.changes?.noteCall(step, this.#breaks, signal)]);
+  }
+
+  #pollState(polledAt: number): LastPoll {
+    const { engine, kind, step } = this.#deps;
+    const now = monotonic(engine.clock);
+
+    return {
+      pollMs: now - polledAt,
+      quietMs: now - this.#changedAt,
+      mayAct: kind.action !== undefined && this.#mayCall(),
+      awaitsBoot: ['reboot', 'upgrade'].includes(step.impact) && this.#acceptedCalls > 0 && !this.#isAway(),
+    };
   }
 
   #mayCall(): boolean {
@@ -491,20 +495,5 @@ export class StepRun {
 
     this.#lastSeen = seen;
     return observation;
-  }
-
-  /** Sleeps until a change event arrives or the next poll is due. */
-  #waitForNextPoll(pollMs: number, leftMs: number, signal: AbortSignal): Promise<void> {
-    const { engine, kind, step } = this.#deps;
-    const feed = engine.observer.follow?.(namesInScope(engine, kind, step));
-    const mayAct = kind.action !== undefined && this.#mayCall();
-    const quietMs = monotonic(engine.clock) - this.#changedAt;
-    const awaitsBoot = ['reboot', 'upgrade'].includes(step.impact) && this.#acceptedCalls > 0 && !this.#isAway();
-    const pause = Math.max(
-      pauseMs(kind, { quietMs, pollMs, mayAct, awaitsBoot, isFollowed: feed?.isComplete === true }),
-      engine.minPauseMs?.(quietMs) ?? 0,
-    );
-
-    return waitForChange(engine.clock, { pauseMs: Math.min(pause, leftMs), feed }, signal);
   }
 }

@@ -32,6 +32,7 @@ export interface VerifyRequest {
   /** These are nodes that are known to be away. They are neither checked nor waited for. */
   readonly absent?: readonly string[];
   readonly pending?: PendingEdits | undefined;
+  readonly only?: HealthInput['only'];
   /** This is called before each round of checks, with its sessions. */
   readonly onInput?: ((input: HealthInput) => void) | undefined;
   /** This is asked after each round that fails. True ends the wait. */
@@ -71,7 +72,13 @@ export async function verifyHealth(
     if (ofFile.kubernetes.kind === 'open') runningDns ??= await readRunningDns(ofFile);
 
     const dns = runningDns ?? configuredDns(deps.cluster);
-    const input = { ...ofFile, cluster: withRunningEndpoint(ofFile.cluster, pending), dns, pending };
+    const input = {
+      ...ofFile,
+      cluster: withRunningEndpoint(ofFile.cluster, pending),
+      dns,
+      pending,
+      only: request.only,
+    };
     request.onInput?.(input);
     const conditions = await checkHealth({ ...input, isThorough: request.patienceMs === 0, now: deps.clock.now() });
 

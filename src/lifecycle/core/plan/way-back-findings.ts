@@ -1,4 +1,4 @@
-/** Says in a plan which of its changes a failure would take back, and which it cannot. */
+/** Says in a plan which of its changes a failure cannot take back. */
 import { groupBy } from '../../../base/node-names.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
@@ -20,13 +20,10 @@ export function wayBackFindings(cluster: Cluster, steps: readonly Step[]): reado
   const trials = steps.filter((step) => step.impact === 'network' && wayBackOf(step).kind === 'unconcerned');
   const hasSync = steps.some((step) => traitsOf(step).syncsManifests);
 
-  const promises = [
-    configs.length > 0 &&
-      `Ichor reverts the config change on ${nodesOf(configs)} if it breaks the node or the pod test`,
-    versions.length > 0 && `Ichor rolls the upgrade back on a node that it breaks (${nodesOf(versions)})`,
+  const partial = [
     versions.some(bringsEtcdMinor) &&
       'the upgrade brings a new minor of etcd, so it cannot be reverted once the last control plane has it',
-    trials.length > 0 && `Ichor reverts the network change on ${nodesOf(trials)} only while it tries that change`,
+    trials.length > 0 && `the network change on ${nodesOf(trials)} cannot be reverted once it has passed its trial`,
     hasSync &&
       configs.some((step) => traitsOf(step).precedesManifests) &&
       "a change of Talos' manifests cannot be reverted once they are synced",
@@ -44,7 +41,7 @@ export function wayBackFindings(cluster: Cluster, steps: readonly Step[]): reado
     return `on ${nodesOf(alike.map(({ step }) => step))}, "${title}"${more} cannot be reverted, since ${why}`;
   });
 
-  return [...promises, ...limits].flatMap((message) => (message === false ? [] : { ...byRule('way-back'), message }));
+  return [...partial, ...limits].flatMap((message) => (message === false ? [] : { ...byRule('way-back'), message }));
 }
 
 function bringsEtcdMinor(step: Step): boolean {

@@ -1,9 +1,10 @@
-/** Puts a pod probe between a plan's repairs or its canary, and the changes that follow them. The planner's order stays. */
+/** Puts a pod probe between a plan's repairs, its canary or the first node of a role, and the changes that follow them. The planner's order stays. */
 import { ancestorsOf } from '../plan/disruption-order.ts';
 import { isRepair } from '../step/repairs.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step, Texts } from '../step/step.ts';
-import type { ProbeArguments } from './probe-pods.ts';
+import type { ProbeArguments } from './probe-arguments.ts';
+import { wayBackOf } from '../step/way-back.ts';
 
 export type MakeProbe = (args: ProbeArguments, waitsFor: Texts) => Step;
 
@@ -13,19 +14,19 @@ export interface Rollout {
   readonly canary: string | undefined;
   /** These are the keys of the changes that the canary already has, and that no probe has passed. */
   readonly unproven: Texts;
+  /** The first node of each role that gets a change. */
+  readonly firstNodes: Texts;
 }
 
 /** Makes each risky step wait for a probe of the repairs and the canary's changes before it. Adds a probe only where no earlier one covers them. */
 export function withInterimProbes(steps: readonly Step[], rollout: Rollout, makeProbe: MakeProbe): readonly Step[] {
-  if (rollout.canary === undefined && !rollout.risky.some(isRepair)) return steps;
-
   const ancestors = ancestorsOf(steps);
   const coverage = new ProbeCoverage(rollout.unproven);
   const ordered: Step[] = [];
   let lastProbe: Texts = [];
 
-  for (const step of steps) {
-    const proof = proofNeededBy(step, rollout, ancestors.get(step.id));
+  for (const [index, step] of steps.entries()) {
+    const proof = proofNeededBy(step, rollout, { before: steps.slice(0, index), ancestorIds: ancestors.get(step.id) });
     if (proof === undefined) {
       ordered.push(step);
       continue;
@@ -33,7 +34,9 @@ export function withInterimProbes(steps: readonly Step[], rollout: Rollout, make
 
     const missingProbe = coverage.cover(proof);
     if (missingProbe !== undefined) {
-      const probe = makeProbe(missingProbe, [...step.waitsFor, ...lastProbe]);
+      const skipsTraffic = missingProbe.when === 'first' && steps.slice(index).some(completesTraffic);
+      const waitsFor = [...step.waitsFor, ...proof.firstSteps.map(({ id }) => id), ...lastProbe];
+      const probe = makeProbe({ ...missingProbe, ...(skipsTraffic && { skipsTraffic }) }, [...new Set(waitsFor)]);
       ordered.push(probe);
       lastProbe = [probe.id];
     }
@@ -44,6 +47,23 @@ export function withInterimProbes(steps: readonly Step[], rollout: Rollout, make
   return ordered;
 }
 
+/** True for a step that an earlier change may need before traffic works again: an add-on, Talos' manifests, new DNS pods or a node's network. */
+function completesTraffic(step: Step): boolean {
+  const { addon, syncsManifests, completesEdit } = traitsOf(step);
+  return addon !== undefined || syncsManifests === true || completesEdit === true || step.impact === 'network';
+}
+
+/** True for a step that brings a running node a new config or a new Talos. Kubernetes' upgrade goes by components, and is tested after each minor. */
+export function isRolledOut(step: Step): boolean {
+  const { upgrades, completesEdit, followsBoot } = traitsOf(step);
+  const isChange =
+    wayBackOf(step).kind === 'config' ||
+    completesEdit === true ||
+    (upgrades !== undefined && upgrades !== 'kubernetes');
+
+  return isChange && step.node !== undefined && followsBoot !== true && !isRepair(step);
+}
+
 /** Says what a probe must have tested before a step may run. */
 interface Proof {
   /** These are the repairs that precede the step. */
@@ -52,6 +72,8 @@ interface Proof {
   readonly awaitsRepairs: boolean;
   /** These are the canary's steps that precede the step. Only a step on another node has any. */
   readonly canarySteps: readonly Step[];
+  /** The steps of the first nodes that precede the step, without those on its own node. */
+  readonly firstSteps: readonly Step[];
   /** This is true if the step gives another node a change that the canary got in an earlier run, and that no probe has passed. */
   readonly spreadsUnproven: boolean;
 }
@@ -59,8 +81,11 @@ interface Proof {
 /** Returns undefined if the step waits for no probe. */
 function proofNeededBy(
   step: Step,
-  { risky, canary, unproven }: Rollout,
-  ancestorIds: ReadonlySet<string> = new Set(),
+  { risky, canary, unproven, firstNodes }: Rollout,
+  {
+    before,
+    ancestorIds = new Set(),
+  }: { readonly before: readonly Step[]; readonly ancestorIds: ReadonlySet<string> | undefined },
 ): Proof | undefined {
   if (!risky.includes(step)) return undefined;
 
@@ -72,14 +97,19 @@ function proofNeededBy(
   const canarySteps = followsCanary ? earlier.filter(({ node }) => node === canary) : [];
   const spreadsUnproven = followsCanary && !isRepair(step) && changeKeys(step).some((key) => unproven.includes(key));
 
-  const mustWait = awaitsRepairs || canarySteps.length > 0 || spreadsUnproven;
-  return mustWait ? { repairs, awaitsRepairs, canarySteps, spreadsUnproven } : undefined;
+  const isOfFirstNode = (other: Step): boolean =>
+    other.node !== step.node && firstNodes.includes(other.node ?? '') && risky.includes(other) && isRolledOut(other);
+  const firstSteps = isRolledOut(step) ? before.filter(isOfFirstNode) : [];
+
+  const mustWait = awaitsRepairs || canarySteps.length + firstSteps.length > 0 || spreadsUnproven;
+  return mustWait ? { repairs, awaitsRepairs, canarySteps, firstSteps, spreadsUnproven } : undefined;
 }
 
 /** Remembers what the probes that are planned so far will have tested. */
 class ProbeCoverage {
   readonly #repairs = new Set<Step>();
   readonly #canarySteps = new Set<Step>();
+  readonly #firstSteps = new Set<Step>();
   /** These are the keys of the canary's changes from earlier runs. The first probe of the canary tests them all. */
   #unproven: Texts;
 
@@ -88,14 +118,16 @@ class ProbeCoverage {
   }
 
   /** Returns the arguments of the probe that `proof` still lacks, if any, and counts that probe as planned. */
-  cover({ repairs, awaitsRepairs, canarySteps, spreadsUnproven }: Proof): ProbeArguments | undefined {
+  cover({ repairs, awaitsRepairs, canarySteps, firstSteps, spreadsUnproven }: Proof): ProbeArguments | undefined {
     const testsRepair = awaitsRepairs && repairs.some((step) => !this.#repairs.has(step));
     const testsCanary =
       canarySteps.some((step) => !this.#canarySteps.has(step)) || (spreadsUnproven && this.#unproven.length > 0);
-    if (!testsRepair && !testsCanary) return undefined;
+    const testsFirst = firstSteps.some((step) => !this.#firstSteps.has(step));
+    if (!testsRepair && !testsCanary && !testsFirst) return undefined;
 
     for (const step of repairs) this.#repairs.add(step);
-    if (!testsCanary) return { when: 'repair' };
+    for (const step of firstSteps) this.#firstSteps.add(step);
+    if (!testsCanary) return { when: testsRepair ? 'repair' : 'first' };
 
     const releases = [...new Set([...this.#unproven, ...canarySteps.flatMap(changeKeys)])];
     for (const step of canarySteps) this.#canarySteps.add(step);

@@ -88,6 +88,11 @@ export function openProbeMemory({ notes, tools, clock }: Stores, finishesEarlier
   return memory;
 }
 
+export async function keepBaseline(memory: ProbeMemory): Promise<void> {
+  memory.isDue = true;
+  await memory.keep?.(memory.inherited ?? memory.baseline ?? []);
+}
+
 /** Reads the record. It is empty if there is none, and undefined if the cluster cannot be read. */
 async function readRecord(objects: ObjectServer | undefined): Promise<string | undefined> {
   if (objects === undefined) return undefined;

@@ -3,7 +3,8 @@ import { EMPTY_KUBERNETES } from '../../../../test/support/empty-kubernetes.ts';
 import type { Manifest } from '../../../kubernetes/port.ts';
 import type { StepContext } from '../step/step-context.ts';
 import type { ClusterStep } from '../step/step.ts';
-import { probePods, type ProbeArguments } from './probe-pods.ts';
+import type { ProbeArguments } from './probe-arguments.ts';
+import { probePods } from './probe-pods.ts';
 
 const NOT_CHECKED = { kind: 'accepted', evidence: expect.stringContaining('not checked') };
 

@@ -8,13 +8,18 @@ import { isRepair } from '../step/repairs.ts';
 import type { ProbeMemory } from '../step/step-context.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import { changeKeys, withInterimProbes, type MakeProbe, type Rollout } from './interim-probes.ts';
-import { probePods, type ProbeArguments } from './probe-pods.ts';
+import { changeKeys, isRolledOut, withInterimProbes, type MakeProbe, type Rollout } from './interim-probes.ts';
+import { firstNodesOf, sparedTests, pullingNodes } from './expected-tests.ts';
+import type { ProbeArguments } from './probe-arguments.ts';
+import { probePods } from './probe-pods.ts';
+import { byRule } from '../../../reference/rules/rules.ts';
+import type { Finding } from '../../../spec/finding.ts';
+import { readyNodes } from '../step/probe-setting.ts';
 import { saveEtcd } from './save-etcd.ts';
 
 /**
  * Adds the pod probes to a plan. Each round of a run ends with a probe, which is the next round's baseline, so an upgrade path stops at
- * the stage that breaks something. A rollout of the file is also probed after its repairs and after the canary.
+ * the stage that breaks something. A rollout of the file is also probed after its repairs, and after the first node of each role.
  */
 export function withProbes(plan: Plan, input: PlanInput, memory: ProbeMemory = {}, isRollout = true): Plan {
   const risky = plan.steps.filter(affectsTraffic);
@@ -25,15 +30,34 @@ export function withProbes(plan: Plan, input: PlanInput, memory: ProbeMemory = {
     risky,
     canary: hasInterimProbes ? input.cluster.limits.canary : undefined,
     unproven: memory.canary?.changes ?? [],
+    firstNodes: firstNodesOf(risky.filter(isRolledOut), input),
   };
   const makeProbe = probeMaker(input, risky);
 
   let steps = hasInterimProbes ? withInterimProbes(plan.steps, rollout, makeProbe) : plan.steps;
-  if (memory.baseline === undefined && canTakeBaseline(plan, input, risky))
+  const needsBaseline = memory.baseline === undefined || pullingNodes(risky, input).length > 0;
+  if (needsBaseline && canTakeBaseline(plan, input, risky))
     steps = afterBaseline(steps, makeProbe(baselineArguments(steps, rollout, input), []));
   steps = [...steps, makeProbe(finalArguments(plan, rollout, memory), lastStepIds(steps))];
 
-  return { ...plan, steps, estimateMs: criticalPathMs(steps) };
+  const findings = [
+    ...plan.findings,
+    ...(isRollout && memory.baseline === undefined ? untestedFindings(risky, input) : []),
+  ];
+
+  return { ...plan, steps, findings, estimateMs: criticalPathMs(steps) };
+}
+
+function untestedFindings(risky: readonly Step[], { observation }: PlanInput): readonly Finding[] {
+  const why = whyNoLease(observation) ?? (readyNodes(observation).length === 0 ? 'no Node is Ready' : undefined);
+  if (why === undefined || !risky.some(isRolledOut)) return [];
+
+  return [
+    {
+      ...byRule('change-untested'),
+      message: `no pod can be tested before the change, since ${why}. Only a component that fails shows that it broke something`,
+    },
+  ];
 }
 
 function canTakeBaseline(plan: Plan, { observation }: PlanInput, risky: readonly Step[]): boolean {
@@ -46,7 +70,14 @@ function baselineArguments(steps: readonly Step[], rollout: Rollout, input: Plan
     stepsOnCanary(rollout).length > 0 || probePods.among(steps).some(({ args }) => args.when === 'repair');
   const omits = nodesWithoutKubelet(input, rollout.risky);
 
-  return { when: 'before', ...(isFresh && { isFresh }), ...(omits.length > 0 && { omits }) };
+  const pullsOn = pullingNodes(rollout.risky, input);
+
+  return {
+    when: 'before',
+    ...(isFresh && { isFresh }),
+    ...(omits.length > 0 && { omits }),
+    ...(pullsOn.length > 0 && { pullsOn }),
+  };
 }
 
 /** Returns the arguments of the probe that runs after all other steps. */
@@ -83,6 +114,7 @@ function lastStepIds(steps: readonly Step[]): readonly string[] {
 function probeMaker(input: PlanInput, risky: readonly Step[]): MakeProbe {
   const draft = draftOf(input);
   const counts = new Map<string, number>();
+  const spares = sparedTests(risky, input);
 
   return (args, waitsFor) => {
     const count = (counts.get(args.when) ?? 0) + 1;
@@ -91,7 +123,7 @@ function probeMaker(input: PlanInput, risky: readonly Step[]): MakeProbe {
 
     return probePods.make(draft, {
       item: count === 1 ? args.when : `${args.when}-${count}`,
-      args: { ...args, ...(followsRepair && { followsRepair }) },
+      args: { ...args, ...(followsRepair && { followsRepair }), ...(spares.length > 0 && { spares }) },
       because:
         risky.length === 0
           ? 'an earlier change has not passed its test yet'

@@ -18,6 +18,7 @@ import type { EventBody } from '../engine/event.ts';
 import { refusalUnderPods } from './mount-guard.ts';
 import { Approval, isHighImpact } from './approval.ts';
 import { NOTHING_CHANGED } from '../../../base/no-change.ts';
+import { awaitStartingNodes } from './starting-nodes.ts';
 
 /** No other run can have begun and ended during a prompt that is shorter than this. */
 const BRIEF_PROMPT_MS = 1_000;
@@ -86,6 +87,8 @@ async function planWithOptionalConsents(session: Session, known: Reading | undef
   const { parts, operation, request, signal } = session;
   for (let reading = known; ; reading = undefined) {
     reading ??= await readOperation(parts, operation, signal);
+    if (session.approval === undefined && (await awaitStartingNodes(session, reading))) continue;
+
     const refusal = parts.consents.refusalOfBareValues(reading.plan.consents ?? []);
     if (refusal !== undefined) throw refusal;
 

@@ -13,7 +13,7 @@ export interface RevertChoice {
   readonly kept: readonly { readonly step: Step; readonly why: string }[];
 }
 
-/** Chooses, for each node that has broken, the step that broke it and the node's later steps. */
+/** Chooses, for each node that has broken, the step that broke it and the node's later steps. A config change goes back on all nodes that got it. */
 export function chooseForNodes(changes: readonly Change[]): RevertChoice {
   const suspects = changes.flatMap((change, index) => {
     if (change.broke === undefined) return [];
@@ -27,7 +27,12 @@ export function chooseForNodes(changes: readonly Change[]): RevertChoice {
     return first < 0 ? [] : changes.slice(first).filter(isOfNode);
   });
 
-  return choose(changes, new Set(suspects), { takesVersions: true });
+  const placesOf = ({ step }: Change): readonly string[] =>
+    wayBackOf(step).kind === 'config' ? (traitsOf(step).sends ?? []) : [];
+  const places = new Set(suspects.flatMap(placesOf));
+  const alike = changes.filter((change) => placesOf(change).some((place) => places.has(place)));
+
+  return choose(changes, new Set([...suspects, ...alike]), { takesVersions: true });
 }
 
 /** Chooses all config changes after a failed pod test, if one of them can affect pods at all. */

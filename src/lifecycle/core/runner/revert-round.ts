@@ -1,10 +1,10 @@
-/** Takes back what a failed round has broken, if the file asks for that, and says what the nodes are left with. */
+/** Takes back what a failed round has broken, unless the file says `stop`, and says what the nodes are left with. */
 import { sleep } from '../../../base/system.ts';
 import { nodeIn } from '../../../observe/facts/observation.ts';
 import { BOTH_OF_NODE, settingDifferences } from '../../../observe/machine-config/diff.ts';
 import { mayBeCredential } from '../../../talos/settings/table.ts';
 import { settingLabel } from '../../../talos/settings/setting.ts';
-import { breakError, READING_PAUSE_MS, WAITING_IS_USELESS } from '../engine/break-watch.ts';
+import { breakError, READING_PAUSE_MS } from '../engine/break-watch.ts';
 import type { Change, ChangeLog } from '../engine/change-log.ts';
 import { runSteps, type StepOutcome } from '../engine/engine.ts';
 import { StepReport } from '../engine/step-report.ts';
@@ -24,8 +24,7 @@ import { planLeftovers } from '../precautions/leftovers.ts';
 import { draftOf } from '../step/draft.ts';
 import { visibleText } from '../../../base/visible-text.ts';
 import { COMPONENT_FACTS, stateOfComponent } from '../step/components.ts';
-
-const KEY_HINT = 'With `limits.onFailure: revert` in the cluster file, Ichor takes such a change back by itself.';
+import { readFailedTests, recordFailedTests } from '../../../health/pod-probe/failure-record.ts';
 
 /**
  * Turns late crashes into failed outcomes. A component may crash only after its step has ended, as a controller does when it becomes the
@@ -40,7 +39,8 @@ export async function withLateBreaks(
 
   const judged = outcomes.map(async (outcome): Promise<StepOutcome> => {
     const change = log.changes.find(({ step }) => step === outcome.step);
-    if (outcome.kind !== 'done' || change === undefined || hasLaterRestart(change, log)) return outcome;
+    if (outcome.kind !== 'done' || change === undefined || change.broke !== undefined) return outcome;
+    if (!log.newestOfNodes.includes(change)) return outcome;
 
     do {
       change.broke = await change.watch.follow(undefined, signal);
@@ -58,13 +58,6 @@ export async function withLateBreaks(
     if (signal.aborted) return outcomes;
     throw reason;
   });
-}
-
-/** What crashes after a later restart of the node's components is judged by that later step. */
-function hasLaterRestart(change: Change, { changes }: ChangeLog): boolean {
-  return changes
-    .slice(changes.indexOf(change) + 1)
-    .some(({ step, watch }) => step.node === change.step.node && watch.followed.length > 0);
 }
 
 /** Returns true if the round has seen something broken that worked before it. */
@@ -91,8 +84,18 @@ export async function revertRound(
 
   const isOfNodes = log.changes.some(({ broke }) => broke !== undefined);
   const choice = isOfNodes ? chooseForNodes(log.changes) : chooseForCluster(log.changes);
-  if (!revertsOnFailure(run.parts.cluster))
-    return choice.reverted.length === 0 ? failure : withHints(failure, [failure.hint, KEY_HINT]);
+  const suspects = suspectedSettings(
+    run.input,
+    choice.reverted.map(({ step }) => step),
+    failure.message,
+  );
+  if (!revertsOnFailure(run.parts.cluster)) {
+    await recordSuspects(run, suspects);
+    return withHints(failure, [
+      suspects !== '' && `Undo the change of ${suspects} in the file, and run \`ichor apply\`.`,
+      failure.hint,
+    ]);
+  }
 
   const doubt = isOfNodes ? undefined : await whyPodTestMayMislead(run);
   if (doubt !== undefined)
@@ -110,10 +113,23 @@ export async function revertRound(
   run.progress.outcomes = [...run.progress.outcomes, ...results];
   run.signal.throwIfAborted();
 
-  const steps = choice.reverted.map(({ step }) => step);
-  const suspects = suspectedSettings(run.input, steps, failure.message);
-
   return describeResult(failure, { choice, log, results, suspects, followsRun });
+}
+
+/** Lets the advice of a later `status` or doctor begin at this change. */
+async function recordSuspects({ parts, signal }: Run, suspects: string): Promise<void> {
+  const server = parts.tools.kubernetes?.()?.objects;
+  if (server === undefined || suspects === '') return;
+
+  await readFailedTests(server, signal)
+    .then((tests) =>
+      recordFailedTests(
+        server,
+        tests.map((test) => ({ suspects, ...test })),
+        signal,
+      ),
+    )
+    .catch(() => signal.throwIfAborted());
 }
 
 /** Tells the user of an interrupted run what becomes of the changes that only this run could have reverted. Returns undefined if there are none. */
@@ -210,25 +226,29 @@ function describeResult(failure: Ending, { choice, log, results, suspects, follo
   const keeping = log.changes.filter((change) => !back.includes(change) && sharesEdit(change, choice.reverted));
   const how = back.some(({ step }) => kindOf(step).rollback !== undefined) ? ', by a rollback of the image' : '';
 
+  const isCleared = isComplete && error !== undefined;
+
   // Advice on how to examine a crash is of no use once the crash is gone.
   const isCrashGone = isComplete && back.some(({ broke }) => broke !== undefined) && choice.kept.length === 0;
 
   const sentences = [
     failure.message,
     back.length > 0 && `The change was taken back on ${changedNodesText(back)}${how}`,
-    error && `${isComplete ? 'The cluster is not sound again' : 'The way back has failed'}: ${error.message}`,
+    error &&
+      `${isComplete ? 'The cluster is not sound again, so the change was probably not the cause' : 'The way back has failed'}: ${error.message}`,
   ];
 
   return withHints({ ...failure, message: sentences.filter(Boolean).join('. ') }, [
+    isCleared
+      ? 'The file still has the edit.'
+      : `Undo or correct ${suspects === '' ? 'the edit' : suspects} in the file before the next \`ichor apply\`.`,
     isComplete && keeping.length === 0 && !followsRun && 'No node has the change.',
     followsRun && 'What an earlier run has changed stays.',
     isComplete && keeping.length > 0 && `The change stays on ${changedNodesText(keeping)}.`,
     !isComplete && `The way back is not tried again, and the change may still be on ${changedNodesText(keeping)}.`,
     ...keptTexts(choice),
     ...credentialTexts(back),
-    error?.hint ?? (!isCrashGone && failure.hint?.replace(WAITING_IS_USELESS, '')),
-    suspects !== '' && `Suspected: ${suspects}.`,
-    'The file still has the edit, so correct it before the next `ichor apply`.',
+    error?.hint ?? (!isCrashGone && failure.hint),
   ]);
 }
 

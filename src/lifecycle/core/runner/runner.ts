@@ -40,7 +40,7 @@ export async function runOperation(
   request: RunRequest,
   interrupt: AbortSignal,
 ): Promise<RunResult> {
-  const windDown = new WindDown(interrupt, request.windDown);
+  const windDown = new WindDown(interrupt, request);
   const { signal } = windDown;
   const progress: Progress = { outcomes: [], conditions: [] };
   deps.emit({
@@ -74,6 +74,8 @@ export async function runOperation(
       ? { exit: 130, message: 'stopped', hint: lostWayBackHint(windDown.log, progress) ?? hint }
       : endingForError(reason),
   );
+  windDown.close();
+
   const ending = withChangesNamed(ended, progress.outcomes, called);
   const { error: _, next: __, ...summary } = ending;
   const hints = [ending.hint, undoneText(progress.undone)].filter(Boolean);

@@ -8,24 +8,37 @@ import { runSteps, type StepOutcome } from '../engine/engine.ts';
 import { probePods } from '../precautions/probe-pods.ts';
 import type { StepTools } from '../step/step-context.ts';
 import { traitsOf } from '../step/step-kind.ts';
-import type { Run } from './operation.ts';
+import type { Run, RunRequest } from './operation.ts';
+
+const WINDING_DOWN =
+  'Stopping: no further change begins. What was sent is still tested, and taken back if it has broken something. A second Ctrl-C or SIGTERM stops at once, and leaves it in place.';
 
 export class WindDown {
   /** This is the run's signal. A request to wind down aborts it as soon as no change is still waiting to be tested. */
   readonly signal: AbortSignal;
   readonly #request: AbortSignal | undefined;
   readonly #stop = new AbortController();
+  readonly #onRequest: () => void;
   #log: ChangeLog | undefined;
 
-  constructor(signal: AbortSignal, request: AbortSignal | undefined) {
+  constructor(signal: AbortSignal, { windDown: request, onNote }: Pick<RunRequest, 'windDown' | 'onNote'>) {
     this.signal = request === undefined ? signal : AbortSignal.any([signal, this.#stop.signal]);
     this.#request = request;
 
     // Every call of the run listens to this signal, so many listeners are no sign of a leak.
     setMaxListeners(0, this.signal);
 
-    request?.addEventListener('abort', () => this.#stopIfIdle(), { once: true });
+    this.#onRequest = () => {
+      this.#stopIfIdle();
+      if (!this.signal.aborted) onNote?.(WINDING_DOWN);
+    };
+    request?.addEventListener('abort', this.#onRequest, { once: true });
     this.#stopIfIdle();
+  }
+
+  /** Call it when the run has ended. A watcher's request outlives its runs. */
+  close(): void {
+    this.#request?.removeEventListener('abort', this.#onRequest);
   }
 
   /** Returns the log of the round in progress. */
@@ -51,7 +64,7 @@ export class WindDown {
     const blocked = outcomes.flatMap(({ kind, step }) => (kind === 'blocked' ? step : []));
     const tests = probePods.among(blocked).filter((step) => traitsOf(step).judgesResult);
     const results = await runSteps(
-      run.engine,
+      { ...run.engine, changes: this.#log },
       tests.map((step) => ({ ...step, waitsFor: [] })),
       this.signal,
     );
@@ -60,6 +73,6 @@ export class WindDown {
   }
 
   #stopIfIdle(): void {
-    if (this.#request?.aborted === true && !this.#log?.revertible.length) this.#stop.abort(this.#request.reason);
+    if (this.#request?.aborted === true && this.#log?.hasWayBack !== true) this.#stop.abort(this.#request.reason);
   }
 }

@@ -53,6 +53,17 @@ export function componentsRestartedBy(step: Step): Texts {
   ];
 }
 
+/** Also returns those that go down with them: the kubelet with containerd, and the controllers with their API server. */
+export function componentsAffectedBy(step: Step): Texts {
+  const restarted = componentsRestartedBy(step);
+  const dependents = [
+    ...(restarted.includes('cri') ? ['kubelet', NODE] : []),
+    ...(restarted.includes('kube-apiserver') ? STATIC_POD_COMPONENTS : []),
+  ];
+
+  return [...new Set([...restarted, ...dependents])];
+}
+
 export function stateOfComponent(node: NodeObservation, component: string): ComponentState {
   const { stage, kubernetesNode, services, starts, notInEffect } = node.facts;
 

@@ -5,14 +5,14 @@
 import type { Report } from '../../../base/report.ts';
 import { monotonicTime, nodeIn } from '../../../observe/facts/observation.ts';
 import { openNode } from './change-node.ts';
-import { markOfNeeds, stateOfComponent } from './components.ts';
+import { markOfNeeds } from './components.ts';
 import type { StepTools } from './step-context.ts';
 import type { WhileWaiting } from './step-kind.ts';
+import { laggingComponents } from '../../../observe/facts/not-in-effect.ts';
 
 const CONTROLLERS = ['kube-controller-manager', 'kube-scheduler'];
-const BACKS_OFF = /CrashLoopBackOff|it has ended/;
-/** Talos' report of a pod may be 15 seconds old, and a short pause ends by itself. */
-const PATIENCE_MS = 20_000;
+/** A pause that is about to end is left alone. */
+const PATIENCE_MS = 5_000;
 
 /** Restarts the kubelet at most once. A failed call fails no step, since the pause ends anyway. */
 export function endBackOff(name: string, { reach }: Pick<StepTools, 'reach'>, report: Report): WhileWaiting {
@@ -23,10 +23,9 @@ export function endBackOff(name: string, { reach }: Pick<StepTools, 'reach'>, re
     const seen = nodeIn(observation, name);
     if (seen === undefined || hasRestarted) return undefined;
 
-    const paused = CONTROLLERS.filter((controller) => {
-      const state = stateOfComponent(seen, controller);
-      return state.kind === 'down' && BACKS_OFF.test(state.why) && markOfNeeds(seen, controller) !== undefined;
-    });
+    const paused = laggingComponents(seen).flatMap(({ part, isPaused }) =>
+      isPaused && CONTROLLERS.includes(part) && markOfNeeds(seen, part) !== undefined ? part : [],
+    );
     since = paused.length === 0 ? undefined : (since ?? monotonicTime(observation));
     if (since === undefined || monotonicTime(observation) - since < PATIENCE_MS) return undefined;
 

@@ -1,18 +1,29 @@
 /** Provides what a step needs to start the pods of a probe. */
 import { podImages } from '../../../addons/index.ts';
 import { messageOf } from '../../../base/errors.ts';
-import type { ProbeSetting } from '../../../health/pod-probe/pods.ts';
+import type { Probe } from '../../../health/pod-probe/probe.ts';
 import { valueOf, type KubernetesNodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import type { StepContext } from './step-context.ts';
 
 /** Returns undefined while no API server answers. */
-export function probeSetting(context: StepContext): ProbeSetting | undefined {
+export function probeSetting(context: StepContext): Omit<Probe, 'nodes'> | undefined {
   const { cluster, clock, signal, report } = context;
   const server = context.kubernetes?.()?.objects;
   const name = `ichor-probe-${Math.round(clock.now()).toString(36)}`;
   const onLeftover = (reason: unknown): void =>
     report(`the test pods could not be removed (${messageOf(reason)}); they expire in five minutes`);
-  return server && { name, image: podImages(cluster).test, server, clock, signal, onLeftover };
+
+  return (
+    server && {
+      name,
+      image: podImages(cluster).test,
+      server,
+      podLog: context.kubernetes?.()?.podLog,
+      clock,
+      signal,
+      onLeftover,
+    }
+  );
 }
 
 /** Returns the Nodes that can run a pod. `machine` is the name in the cluster file. */

@@ -21,6 +21,8 @@ export const RESTART_FACTS: readonly FactName[] = ['notInEffect', 'starts', 'api
 const STEADY_MS = 6_000;
 /** The kubelet is healthy before it starts its container manager, which may refuse a setting. This covers two more health checks. */
 const KUBELET_STEADY_MS = 10_000;
+/** A pod test that follows shows more than that wait would. */
+const TESTED_KUBELET_STEADY_MS = 1_000;
 /**
  * This is the longer wait if `/readyz` is unreachable from this computer. An API server with a bad argument exits
  * within this time.
@@ -87,6 +89,7 @@ export function steadinessOf(
       isUnprobed ? UNPROBED_STEADY_MS : 0,
       hasCrashed === true ? HEALTHY_MOMENT_MS : 0,
     ),
+    ...(components.join() === 'kubelet' && hasCrashed !== true && { testedMs: TESTED_KUBELET_STEADY_MS }),
     waitingFor: `${components.join(', ')} on ${node} to keep running`,
     mark: JSON.stringify([isUnprobed, components.map((part) => valueOf(facts.starts)?.[part])]),
   };

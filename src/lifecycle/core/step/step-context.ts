@@ -16,6 +16,11 @@ import type { PowerLookup } from '../../../providers/power/machines.ts';
 import type { Rotation } from './rotation-tools.ts';
 import type { SnapshotStore } from '../../../store/snapshots.ts';
 import type { Report } from '../../../base/report.ts';
+import type { IchorError } from '../../../base/errors.ts';
+import type { PullTest } from '../../../health/pod-probe/pulls.ts';
+import type { HealthResult } from '../../../health/results.ts';
+import type { CauseOfProbe } from '../../../health/run-causes.ts';
+import type { SettingName } from '../../../talos/settings/setting.ts';
 
 /**
  * Runs the gate checks before or after a node's disruption. Resolves with the reasons why they fail. It is undefined if
@@ -87,6 +92,12 @@ export interface StepTools {
   /** This is absent unless the cluster file has the feature `volume-backup`. */
   readonly volumeBackups?: VolumeBackups | undefined;
   readonly probes?: ProbeMemory;
+  /** Runs these health checks once. `seen` tells the names of the Nodes. */
+  readonly readResults?: (
+    only: ReadonlySet<string>,
+    seen: Observation,
+    signal: AbortSignal,
+  ) => Promise<readonly HealthResult[]>;
   /** Asks the doctor's rules why a pod probe fails. It is undefined unless they know a cause that lasts. */
   readonly explainProbe?: (results: readonly ProbeResult[], signal: AbortSignal) => Promise<ProbeCause | undefined>;
   /** Records a written file, to be listed at the end of the run's output. */
@@ -95,7 +106,7 @@ export interface StepTools {
   readonly snapshot?: (StoredDatabase & Partial<DatabaseFile>) | undefined;
 }
 
-export interface ProbeCause {
+export interface ProbeCause extends Omit<CauseOfProbe, 'cause'> {
   readonly message: string;
   readonly hint: string;
 }
@@ -114,12 +125,38 @@ export interface ProbeMemory {
   readonly keep?: (baseline: readonly ProbeResult[]) => Promise<void>;
   /** No closing probe has followed the baseline yet, as when a round was cut short. */
   isDue?: boolean;
-  /** This is when the current probe was first tried, in monotonic time. */
-  since?: number | undefined;
-  /** This says how the last tries have failed, and how many of them in a row. */
-  repeats?: { readonly faults: string; readonly count: number } | undefined;
+  /** The results of the health checks before the first change that has not passed its closing probe. */
+  checks?: readonly HealthResult[] | undefined;
+  /** The images that the baseline has resolved, which later probes ask for again. */
+  pulls?: readonly PullTest[] | undefined;
+  /** The nodes that were changed since the baseline. */
+  changed?: readonly string[] | undefined;
+  /** The tries of the probe that is in progress. */
+  tries?: ProbeTries | undefined;
   /** This says what its peers reached of each node before it tried a new firewall. */
   beforeFirewall?: Readonly<Record<string, readonly ProbeResult[]>>;
+}
+
+export interface ProbeTries {
+  /** The start of the first try, in monotonic time. */
+  readonly since: number;
+  readonly count: number;
+  /** For each fault of the last try: since when, and in how many tries in a row, it was seen. */
+  readonly faults: ReadonlyMap<string, { readonly since: number; readonly count: number }>;
+}
+
+/** What a step sees of the other steps of its round. */
+export interface RoundView {
+  /** The nodes that have got a change. */
+  readonly changed: readonly string[];
+  /** The nodes that are still to get a change which can be taken back. */
+  readonly toChange: readonly string[];
+  /** The settings that were sent, as far as the nodes have shown them. */
+  sentSettings(): readonly SettingName[];
+  /** Reads the changed nodes, if that is due. Resolves with the error of a component that has broken meanwhile. */
+  findBreak(signal: AbortSignal): Promise<IchorError | undefined>;
+  /** A component of a changed node is starting for the first time. */
+  isStarting(): boolean;
 }
 
 export interface SavedFile {
@@ -133,6 +170,8 @@ export interface StepContext extends StepTools {
   /** This is the observation right before the action. */
   readonly observation: Observation;
   readonly report: Report;
+  /** Absent unless the run applies the cluster file. */
+  readonly round?: RoundView | undefined;
   /** This run's name in what it records in the cluster. */
   readonly holder?: string | undefined;
   /** Reads all facts of all nodes, for a guard that a planner shares. */
@@ -156,8 +195,8 @@ export type Clearing =
   { readonly kind: 'cleared'; readonly isDrained: boolean } | { readonly kind: 'retry'; readonly why: string };
 
 export type ActionOutcome =
-  /** `evidence` describes a result that only the action can observe. */
-  | { readonly kind: 'accepted'; readonly evidence?: string }
+  /** `evidence` describes a result that only the action can observe. `isUnproven`: a test has not passed, and stops nothing. */
+  | { readonly kind: 'accepted'; readonly evidence?: string; readonly isUnproven?: true }
   /** The user must do the task, and is asked once. `instruction` is an imperative without a full stop. */
   | { readonly kind: 'manual'; readonly task: ManualTask; readonly instruction: string }
   /** The node is not ready for the call; nothing has changed. */

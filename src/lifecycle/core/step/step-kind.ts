@@ -50,6 +50,8 @@ export type Judgement =
 
 /** Describes a stabilisation period: the step must be judged done for `ms`, with an unchanged `mark`. */
 export interface Steadiness {
+  /** Replaces `ms` if a test follows the step, which watches the node meanwhile. */
+  readonly testedMs?: number;
   readonly ms: number;
   readonly waitingFor: string;
   /** Changes if the watched component restarts between two observations. */

@@ -73,6 +73,8 @@ export interface Traits {
    * restart; `false` says that one is harmless.
    */
   readonly affectsTraffic?: boolean;
+  /** The step tests the changes that it waits for, and watches their nodes meanwhile. */
+  readonly testsChanges?: boolean;
   /** The step only judges finished work, so the operation's closing advice holds even if it fails. */
   readonly judgesResult?: boolean;
   /** The rest of the plan depends on the step's result. The round is limited to the preparing steps, and the run then replans. */

@@ -15,6 +15,9 @@ export type WayBack =
   /** The step sends no config, or reverts its own change. */
   | { readonly kind: 'unconcerned' };
 
+/** How long something that worked before a change may fail before it counts as broken. A certificate's approver may take a minute. */
+export const GRACE_MS = 100_000;
+
 export function revertsOnFailure({ limits }: Pick<Cluster, 'limits'>): boolean {
   return limits.onFailure === 'revert';
 }

@@ -1,4 +1,4 @@
-/** A change that breaks its node or the pod test ends the run early, and with `limits.onFailure: revert` it is taken back. */
+/** A change that breaks its node or the pod test ends the run early, and is taken back. */
 import { describe, expect, test } from 'vitest';
 import { once } from '../../../../src/base/once.ts';
 import type { RunEvent } from '../../../../src/lifecycle/core/index.ts';
@@ -10,7 +10,7 @@ import { operatorWorld, type OperatorWorld, type WorldOptions } from '../../../s
 import { advance, EMPTY_PROGRESS } from '../../../../src/app/views/progress.ts';
 
 const MINUTE = 60_000;
-const KEY = 'limits: { onFailure: revert }\n';
+const STOP = 'limits: { onFailure: stop }\n';
 const PAIR = FILE.replace('v1.12.11', 'v1.14.1').replace('v1.33.6', 'v1.35.4');
 const FILES = { pair: PAIR, three: `${PAIR}${line('cp-2', 12)}${line('cp-3', 13)}` };
 const SAVED = { pair: once(() => broughtUp(FILES.pair)), three: once(() => broughtUp(FILES.three)) };
@@ -49,13 +49,13 @@ function timeOf({ events }: OperatorWorld, kind: RunEvent['kind'], step: RegExp)
 
 describe.each(['pair', 'three'] as const)('on the cluster "%s"', (shape) => {
   test.each(EDITS)('the edit "%s" is taken back, and stays pending', async (_, edit) => {
-    const world = await edited(withPatches(`${FILES[shape]}${KEY}`, edit.patch), REBOOTS, SAVED[shape]);
+    const world = await edited(withPatches(FILES[shape], edit.patch), REBOOTS, SAVED[shape]);
     const before = await configOf(world, 'cp-1');
-    const promise = (await world.plan()).plan.findings.find(({ rule }) => rule === 'way-back');
+    const limits = (await world.plan()).plan.findings.filter(({ rule }) => rule === 'way-back');
 
     const { exit, message, hint } = await world.apply();
 
-    expect(promise?.message).toMatch(/^Ichor reverts the config change on .* if it breaks/);
+    expect(limits).toEqual([]);
     expect(message).toMatch(edit.cause);
     expect(message).toMatch(/The change was taken back on [^:]*$/);
     expect([exit, hint]).toEqual([3, expect.stringContaining('No node has the change.')]);
@@ -67,27 +67,27 @@ describe.each(['pair', 'three'] as const)('on the cluster "%s"', (shape) => {
 
     const { plan } = await world.plan();
     expect(plan.steps.filter(({ args }) => 'places' in args)).not.toEqual([]);
-    const former = await operatorWorld({ text: `${FILES[shape]}${KEY}` }, { inside: world });
+    const former = await operatorWorld({ text: FILES[shape] }, { inside: world });
     expect((await former.plan()).plan).toMatchObject({ steps: [], differences: [] });
   });
 });
 
 test.each(EDITS.filter(([, { breaks }]) => breaks !== 'DNS'))(
-  'without the key, the edit "%s" ends the run within minutes, stays, and the failure names the key',
+  'with `onFailure: stop`, the edit "%s" ends the run within minutes, and stays',
   async (_, edit) => {
-    const world = await edited(withPatches(FILES.three, edit.patch), REBOOTS, SAVED.three);
+    const world = await edited(withPatches(`${FILES.three}${STOP}`, edit.patch), REBOOTS, SAVED.three);
 
     const { exit, message, hint } = await world.apply();
 
     const tookMs = timeOf(world, 'step-failed', /config/) - timeOf(world, 'step-started', /config/);
     expect(tookMs).toBeLessThan((edit.needsReboot === true ? 3 : 2) * MINUTE);
-    expect([exit, message, hint]).toEqual([3, expect.stringMatching(edit.cause), expect.stringContaining('onFailure')]);
+    expect([exit, message, hint]).toEqual([3, expect.stringMatching(edit.cause), expect.stringContaining('Undo')]);
     expect(await nodesWith(world, edit.mark)).toEqual(['cp-1']);
   },
 );
 
 test('the log of the crash is reported before the revert replaces its pod', async () => {
-  const world = await edited(withPatches(`${PAIR}${KEY}`, auditFormat.patch), {}, SAVED.pair);
+  const world = await edited(withPatches(PAIR, auditFormat.patch), {}, SAVED.pair);
 
   await world.apply();
 
@@ -97,20 +97,19 @@ test('the log of the crash is reported before the revert replaces its pod', asyn
   });
 });
 
-test("a node's own failure takes back only that node, and the end names those that keep the change", async () => {
+test('a setting that breaks a later node goes back on all nodes that got it', async () => {
   const large = { machine: { kubelet: { extraConfig: { systemReserved: { memory: '512Mi' } } } } };
-  const text = onNode(withPatches(`${FILES.three}${KEY}`, large), 'cp-3', reservation.patch);
+  const text = onNode(withPatches(FILES.three, large), 'cp-3', reservation.patch);
   const world = await edited(text, {}, SAVED.three);
 
-  const { message, hint } = await world.apply();
+  expect((await world.apply()).exit).toBe(3);
 
-  expect(message).toContain('The change was taken back on cp-3');
-  expect(hint).toMatch(/The change stays on cp-1.*cp-2/);
-  expect(await nodesWith(world, 'systemReserved')).toEqual(['cp-1', 'cp-2']);
+  expect(revertedNodes(world)).toEqual(['cp-3', 'cp-2', 'cp-1']);
+  expect(await nodesWith(world, 'systemReserved')).toEqual([]);
 });
 
 test('the board counts the steps of the way back, and still shows the failed step', async () => {
-  const world = await edited(withPatches(`${PAIR}${KEY}`, reservation.patch), {}, SAVED.pair);
+  const world = await edited(withPatches(PAIR, reservation.patch), {}, SAVED.pair);
   await world.apply();
 
   let progress = EMPTY_PROGRESS;
@@ -121,7 +120,7 @@ test('the board counts the steps of the way back, and still shows the failed ste
 });
 
 test('a failed pod test takes the change back on all nodes, in reverse order and one at a time', async () => {
-  const world = await edited(withPatches(`${FILES.three}${KEY}`, dnsAddress.patch), {}, SAVED.three);
+  const world = await edited(onNode(withPatches(FILES.three, SOUND), 'w-1', dnsAddress.patch), {}, SAVED.three);
 
   await world.apply();
 
@@ -132,10 +131,13 @@ test('a failed pod test takes the change back on all nodes, in reverse order and
 });
 
 test('a correction is not taken back for what an earlier run has broken', async () => {
-  const first = await edited(withPatches(PAIR, dnsAddress.patch), {}, SAVED.pair);
-  expect((await first.apply()).hint).toContain('limits.onFailure: revert');
+  const first = await edited(onNode(`${PAIR}${STOP}`, 'w-1', dnsAddress.patch), {}, SAVED.pair);
+  expect((await first.apply()).exit).toBe(3);
   const more = { machine: { kubelet: { extraConfig: { maxPods: 99 } } } };
-  const second = await operatorWorld({ text: withPatches(`${PAIR}${KEY}`, dnsAddress.patch, more) }, { inside: first });
+  const second = await operatorWorld(
+    { text: onNode(withPatches(PAIR, more), 'w-1', dnsAddress.patch) },
+    { inside: first },
+  );
 
   expect((await second.apply()).exit).toBe(3);
 
@@ -143,10 +145,10 @@ test('a correction is not taken back for what an earlier run has broken', async 
 });
 
 test('a repair goes in a step of its own, which the plan names and no failure takes back', async () => {
-  const first = await edited(onNode(PAIR, 'w-1', reservation.patch), {}, SAVED.pair);
+  const first = await edited(onNode(`${PAIR}${STOP}`, 'w-1', reservation.patch), {}, SAVED.pair);
   await first.apply();
   const patch = { machine: { ...Object(BREAKING_EDITS.evictionSignal.patch).machine, nodeLabels: { tier: 'db' } } };
-  const second = await operatorWorld({ text: onNode(`${PAIR}${KEY}`, 'w-1', patch) }, { inside: first });
+  const second = await operatorWorld({ text: onNode(PAIR, 'w-1', patch) }, { inside: first });
 
   const { plan } = await second.plan();
   const { exit } = await second.apply();
@@ -161,7 +163,7 @@ test.each([
   ['a volume', { apiVersion: 'v1alpha1', kind: 'UserVolumeConfig', name: 'data', volumeType: 'directory' }, 'a volume'],
   ['a minor of etcd', { cluster: { etcd: { image: 'registry.k8s.io/etcd:v3.9.0' } } }, 'a new minor of etcd'],
 ])('the plan says that %s cannot be taken back', async (_, patch, why) => {
-  const world = await edited(withPatches(`${PAIR}${KEY}`, patch), REBOOTS, SAVED.pair);
+  const world = await edited(withPatches(PAIR, patch), REBOOTS, SAVED.pair);
 
   const { findings } = (await world.plan()).plan;
 
@@ -169,20 +171,18 @@ test.each([
 });
 
 test.each([
-  ['v1.35.5', /^Ichor rolls the upgrade back on a node that it breaks/],
-  ['v1.36.3', /cannot be reverted, since a new minor of Kubernetes/],
-])('the plan says whether an upgrade of Kubernetes to %s can be taken back', async (version, message) => {
-  const world = await edited(`${PAIR.replace('v1.35.4', version)}${KEY}`, {}, SAVED.pair);
+  ['v1.35.5', 0],
+  ['v1.36.3', 1],
+])('the plan names an upgrade of Kubernetes to %s only if it cannot be taken back', async (version, count) => {
+  const world = await edited(PAIR.replace('v1.35.4', version), {}, SAVED.pair);
 
   const { findings } = (await world.plan()).plan;
 
-  expect(findings.filter(({ rule }) => rule === 'way-back')).toMatchObject([
-    { message: expect.stringMatching(message) },
-  ]);
+  expect(findings.filter(({ rule }) => rule === 'way-back')).toHaveLength(count);
 });
 
 test('after a revert, the records are those of a cluster that has never had the edit', async () => {
-  const world = await edited(withPatches(`${PAIR}${KEY}`, reservation.patch), {}, SAVED.pair);
+  const world = await edited(withPatches(PAIR, reservation.patch), {}, SAVED.pair);
   const pendingEdits = async () => (await world.status()).evidence.pending;
   const before = await pendingEdits();
 
@@ -200,10 +200,10 @@ test('a revert that restores a credential says so, and does not show it', async 
     username: 'me',
     password,
   });
-  const first = await edited(withPatches(`${PAIR}${KEY}`, login('the-old-password')), {}, SAVED.pair);
+  const first = await edited(withPatches(PAIR, login('the-old-password')), {}, SAVED.pair);
   expect((await first.apply()).exit).toBe(0);
 
-  const text = withPatches(`${PAIR}${KEY}`, login('the-new-password'), BREAKING_EDITS.messageSize.patch);
+  const text = withPatches(PAIR, login('the-new-password'), BREAKING_EDITS.messageSize.patch);
   const second = await operatorWorld({ text }, { inside: first });
 
   const { hint } = await second.apply();
@@ -233,7 +233,7 @@ const SENT = /^step-progress change-config\S+ accepted/;
 
 test('an interruption takes nothing back', async () => {
   const stop = new AbortController();
-  const world = await withEventAt(withPatches(`${FILES.three}${KEY}`, reservation.patch), SENT, () => stop.abort());
+  const world = await withEventAt(withPatches(FILES.three, reservation.patch), SENT, () => stop.abort());
 
   const { exit, hint } = await world.apply(stop.signal);
 
@@ -244,7 +244,7 @@ test('an interruption takes nothing back', async () => {
 
 test('an interruption after the failure says that the change stays, and does not advise the same file', async () => {
   const stop = new AbortController();
-  const text = withPatches(`${FILES.three}${KEY}`, reservation.patch);
+  const text = withPatches(FILES.three, reservation.patch);
   const world = await withEventAt(text, /^step-failed/, () => stop.abort());
 
   const { hint } = await world.apply(stop.signal);
@@ -254,7 +254,7 @@ test('an interruption after the failure says that the change stays, and does not
 
 test('a run that goes on after an interruption takes its own changes back, and says that the earlier ones stay', async () => {
   const stop = new AbortController();
-  const text = withPatches(`${FILES.three}${KEY}`, dnsAddress.patch);
+  const text = withPatches(FILES.three, dnsAddress.patch);
   const first = await withEventAt(text, /^step-done change-config\/cp-1/, () => stop.abort());
   await first.apply(stop.signal);
   const second = await operatorWorld({ text }, { inside: first });
@@ -272,7 +272,7 @@ test.each([
   ['broken DNS', dnsAddress.patch, dnsAddress.mark, 3],
 ])('a run that winds down after %s judges the changed node, and changes no other', async (_, patch, mark, exit) => {
   const windDown = new AbortController();
-  const world = await withEventAt(withPatches(`${FILES.three}${KEY}`, patch), /^step-waiting change-config/, () =>
+  const world = await withEventAt(withPatches(FILES.three, patch), /^step-waiting change-config/, () =>
     windDown.abort(),
   );
 
@@ -293,7 +293,7 @@ test.each([
   ['while it changes', SENT, 'cp-1'],
   ['during the pod test', /^step-done change-config\/w-1/, 'w-1'],
 ])('a node that dies %s makes no sound change go back', async (_, at, node) => {
-  const text = withPatches(`${FILES.three}${KEY}`, SOUND);
+  const text = withPatches(FILES.three, SOUND);
   const world = await withEventAt(text, at, ({ simulation }) => simulation.fault(node, { kind: 'dead' }));
 
   expect((await world.apply()).exit).not.toBe(0);
@@ -302,7 +302,7 @@ test.each([
 });
 
 test('the way back does not cost etcd its quorum, and is not tried again', async () => {
-  const text = withPatches(`${WITH_NEW_ETCD}${KEY}`, dnsAddress.patch);
+  const text = onNode(WITH_NEW_ETCD, 'w-1', dnsAddress.patch);
   const kill = ({ simulation }: OperatorWorld): void => simulation.fault('cp-1', { kind: 'dead' });
   const world = await withEventAt(text, /^step-done revert\/reboot-for-config/, kill, REBOOTS);
 
@@ -323,7 +323,7 @@ test('with eightfold latencies, sound changes of every component stay, and a slo
   const extraArgs = { v: '2' };
   const components = { apiServer: { extraArgs }, controllerManager: { extraArgs }, scheduler: { extraArgs } };
   const text = withPatches(
-    `${WITH_NEW_ETCD}${KEY}`,
+    WITH_NEW_ETCD,
     SOUND,
     { cluster: components },
     { ...BREAKING_EDITS.messageSize.patch, content: '[grpc]\n  max_recv_message_size = 16777216\n' },

@@ -1,0 +1,32 @@
+/** Shows a step that tests changes what the other steps of its round have changed. */
+import { BOTH_OF_NODE, settingDifferences } from '../../../observe/machine-config/diff.ts';
+import type { RoundView } from '../step/step-context.ts';
+import type { Step } from '../step/step.ts';
+import { wayBackOf } from '../step/way-back.ts';
+import { breakError } from './break-watch.ts';
+import type { ChangeLog } from './change-log.ts';
+import type { Engine } from './engine.ts';
+
+/** `open` are the steps without an outcome. Those watch their nodes themselves. */
+export function viewOfRound(engine: Engine, log: ChangeLog, open: ReadonlySet<Step>): RoundView {
+  const nodesOf = (steps: readonly Step[]): readonly string[] => [...new Set(steps.flatMap(({ node }) => node ?? []))];
+  const ended = log.newestOfNodes.filter(({ step }) => !open.has(step));
+
+  return {
+    changed: nodesOf(log.changes.map(({ step }) => step)),
+    toChange: nodesOf([...open].filter((step) => ['config', 'version'].includes(wayBackOf(step).kind))),
+    sentSettings: () =>
+      log.changes.flatMap(({ former, left }) =>
+        former && left ? settingDifferences(former, left, [], BOTH_OF_NODE) : [],
+      ),
+    isStarting: () => ended.some(({ watch }) => watch.isStarting),
+    async findBreak(signal) {
+      await Promise.all(
+        ended.map(async (change) => void (change.broke ??= await change.watch.follow(undefined, signal))),
+      );
+
+      const { step, broke } = ended.find((change) => change.broke !== undefined) ?? {};
+      return step && broke && breakError(engine, step, broke, signal);
+    },
+  };
+}

@@ -1,0 +1,58 @@
+/** What Ctrl-C, SIGTERM and a closed terminal do to a run that has sent a change. */
+import { writeFileSync } from 'node:fs';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { readActiveMachineConfig } from '../../src/talos-api/resources/machine-config.ts';
+import { SILENT_EDITS } from '../support/breaking-edits.ts';
+import { Sandbox, startSimulator, type RunningCli, type Simulator } from '../support/cli.ts';
+import { homeCluster } from '../support/home-cluster.ts';
+import { withTalos } from '../support/simulator-apis.ts';
+
+const { patch, mark } = SILENT_EDITS.servingCertificate;
+const sandbox = new Sandbox();
+let simulator: Simulator;
+
+beforeAll(async () => {
+  writeFileSync(sandbox.path('cluster.yaml'), homeCluster());
+  await sandbox.writeSecrets();
+  simulator = await startSimulator(sandbox, 'cluster.yaml', { speed: 30 });
+  expect((await apply().ended).code).toBe(0);
+
+  writeFileSync(sandbox.path('cluster.yaml'), `${homeCluster()}patches: ${JSON.stringify([patch])}\n`);
+});
+
+afterAll(async () => {
+  await simulator.stop();
+  sandbox.remove();
+});
+
+function apply(): RunningCli {
+  return sandbox.start(['apply', '--yes', '--plaintext', '--output', 'json'], { ICHOR_WORLD: simulator.world });
+}
+
+async function hasEdit(): Promise<boolean | undefined> {
+  const config = await withTalos({ sandbox, simulator, host: '10.0.4.101' }, (session) =>
+    readActiveMachineConfig(session, {}),
+  );
+
+  return config?.text.includes(mark);
+}
+
+test.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)('after one %s, the change is still taken back', async (signal) => {
+  const run = apply();
+  await run.waitFor('"message":"accepted"');
+
+  run.process.kill(signal);
+
+  expect([(await run.ended).code, await hasEdit()]).toEqual([3, false]);
+});
+
+test('a second Ctrl-C stops at once', async () => {
+  const run = apply();
+  await run.waitFor('"message":"accepted"');
+
+  // Those within the first second count as one.
+  const pressing = setInterval(() => run.process.kill('SIGINT'), 100);
+  const { code } = await run.ended.finally(() => clearInterval(pressing));
+
+  expect([code, await hasEdit()]).toEqual([130, true]);
+});
