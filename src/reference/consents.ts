@@ -7,7 +7,9 @@ export const CONSENTS: Readonly<Record<string, string>> = {
     'Wiping that disk, installing Talos or creating a volume over the data on it, or deleting it with its VM (`scsi1`).',
   'erase:NODE/VOLUME': 'Erasing and recreating that volume, such as `u-data` or `EPHEMERAL`.',
   'erase:NODE/etcd': 'Wiping what may be the last copy of etcd.',
-  'erase:pvc/NAMESPACE/NAME': 'Replacing the files of that PVC by a backup. They are backed up first.',
+  'erase:pvc/NAMESPACE/NAME':
+    'Replacing the files of that PVC by a backup. They are backed up first. A PVC whose node has left is created again.',
+  'erase:pvc/all': 'The same for every PVC that the plan of `ichor restore --volumes all` lists.',
   'erase:kept-secrets': 'Wiping the last control plane although the Secrets under `keep` could not be saved.',
   'destroy:CLUSTER':
     'Destroying the whole cluster with `ichor destroy` or `ichor rebuild`: etcd loses its quorum and its data.',

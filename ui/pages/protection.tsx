@@ -10,7 +10,7 @@ import { decimalSize } from '../../src/base/byte-size.ts';
 export function ProtectionPage({ cluster }: { readonly cluster: string }) {
   return (
     <Loaded live={useLive<ProtectionView>(pathOf('clusters', cluster, 'protection'), 5_000)}>
-      {({ notes, backups, certificates, place }) => (
+      {({ notes, backups, volumes, certificates, place }) => (
         <>
           <Notes notes={notes} />
           <Table
@@ -31,6 +31,20 @@ export function ProtectionPage({ cluster }: { readonly cluster: string }) {
                 : 'There is no backup. `ichor backup` takes one.'
             }
           />
+          {volumes && (
+            <Table
+              title="PVCs"
+              items={volumes}
+              columns={[
+                ['PVC', ({ claim }) => claim, 'name'],
+                ['Node', ({ node }) => node ?? ''],
+                ['State', (one) => <State of={one} />, 'tight'],
+                ['Last backup', ({ backedUpAt }) => (backedUpAt ? <RelativeTime at={backedUpAt} /> : 'none'), 'tight'],
+              ]}
+              textOf={({ claim, node = '', word }) => `${claim} ${node} ${word}`}
+              empty="There is no local-path PVC."
+            />
+          )}
           <Certificates certificates={certificates} />
         </>
       )}

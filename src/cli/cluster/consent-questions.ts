@@ -85,7 +85,7 @@ export class ConsentQuestions {
     const warning = isLast ? undoWarning(shown.plan) : undefined;
     if (warning !== undefined) say(context, warning);
 
-    const covered = consents.filter(({ coveredBy }) => coveredBy !== undefined);
+    const covered = consents.filter(({ coveredBy }) => coveredBy?.startsWith('destroy:'));
     const answer =
       covered.length > 0
         ? await askForName(context, this.#cluster, covered)

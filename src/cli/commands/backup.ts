@@ -96,7 +96,7 @@ export const restoreCommand = buildCommand<RestoreFlags, [string?], IchorContext
       volumes: {
         kind: 'parsed',
         parse: String,
-        brief: 'Restore the files of these PVCs instead of etcd: NAMESPACE/NAME, a namespace, or all',
+        brief: 'Restore the files of these PVCs instead of etcd: NAMESPACE/NAME, a namespace, or all (the lost ones)',
         optional: true,
         variadic: ',',
         placeholder: 'PVC',
@@ -112,7 +112,7 @@ export const restoreCommand = buildCommand<RestoreFlags, [string?], IchorContext
       history: {
         kind: 'parsed',
         parse: String,
-        brief: 'With --volumes: the history to take, for a PVC that has several; `ichor backup list` shows them',
+        brief: 'With --volumes: the history to take, also that of another PVC; `ichor backup list` shows them',
         optional: true,
         variadic: ',',
         placeholder: 'ID',

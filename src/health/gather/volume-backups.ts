@@ -19,6 +19,8 @@ export interface VolumeBackupEvidence {
   /** Why the backups cannot be listed. `claims` is empty then. */
   readonly whyUnread?: string | undefined;
   readonly claims: readonly ClaimEvidence[];
+  /** The PVCs that have backups, and do not exist. */
+  readonly unclaimed?: readonly string[];
   readonly jobs: readonly JobEvidence[];
 }
 
@@ -71,9 +73,27 @@ export async function readVolumeBackups(
   const known = { input, observation, jobs, backups: listed.value };
   const present = await Promise.all(bound.map((claim) => readClaim(claim, known)));
   const others = listed.value.filter((backup) => !bound.some(({ claim }) => claim === backup.claim));
-  const absent = others.length === 0 ? [] : lostInRebuild(others, await session.bornAt({ signal }), known);
+  if (others.length === 0) return { claims: present.flat(), jobs };
 
-  return { claims: [...present.flat(), ...absent], jobs };
+  const unclaimed = await listUnclaimed(others, input, session.objects);
+  const unbound = others.filter(({ claim }) => !unclaimed.includes(claim));
+
+  return {
+    claims: [...present.flat(), ...lostInRebuild(unbound, await session.bornAt({ signal }), known)],
+    unclaimed,
+    jobs,
+  };
+}
+
+async function listUnclaimed(
+  backups: readonly VolumeBackup[],
+  { signal }: HealthInput,
+  server: ObjectServer,
+): Promise<readonly string[]> {
+  const claims = await server.list({ apiVersion: 'v1', plural: 'persistentvolumeclaims' }, { signal });
+  const names = new Set(claims.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
+
+  return [...new Set(backups.map(({ claim }) => claim))].filter((claim) => !names.has(claim)).toSorted();
 }
 
 async function readJobs({ cluster, signal }: HealthInput, server: ObjectServer): Promise<readonly JobEvidence[]> {
@@ -130,7 +150,8 @@ async function readClaim(
   const folder = await reading?.catch(() => void signal.throwIfAborted());
   const mark = folder?.kind === 'files' ? parseHistoryMark(folder.mark) : undefined;
   const histories = historiesOf(backups, claim);
-  const backedUpAt = (folder === undefined ? histories[0]?.newest : presentBackup(backups, claim, mark))?.takenAt;
+  const latest = histories.find(({ isReplaced }) => !isReplaced)?.newest;
+  const backedUpAt = (folder === undefined ? latest : presentBackup(backups, claim, mark))?.takenAt;
 
   // A node that has left the file has taken its folders with it.
   const lost = folder !== undefined || node === undefined ? unrestoredHistory(histories, mark)?.newest : undefined;

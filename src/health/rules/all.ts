@@ -187,6 +187,8 @@ import { hostnameChanged } from './machines/hostname-changed.ts';
 import { addressChanged } from './network/address-changed.ts';
 import { corefileEdited } from './objects/corefile-edited.ts';
 import { volumeBackupFailed } from './upkeep/volume-backup-failed.ts';
+import { volumeBackupUnclaimed } from './upkeep/volume-backup-unclaimed.ts';
+import { volumesOnDeadNode } from './upkeep/volumes-on-dead-node.ts';
 import { volumeNotCovered } from './upkeep/volume-not-covered.ts';
 import { volumeNotRestored } from './upkeep/volume-not-restored.ts';
 
@@ -359,6 +361,8 @@ export const RULES: readonly Rule[] = [
   volumeBackupFailed,
   volumeNotCovered,
   volumeNotRestored,
+  volumeBackupUnclaimed,
+  volumesOnDeadNode,
   chainItemMissing,
   certificateExpires,
   inventoryConflict,

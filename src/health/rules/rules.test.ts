@@ -431,6 +431,12 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
     { history: '0a1b2c3d', takenAt: NOW },
     undefined,
   ),
+  'volume-backup-unclaimed': both(
+    (unclaimed) => cluster({ volumeBackups: { claims: [], jobs: [], unclaimed } }),
+    ['default/notes'],
+    [],
+  ),
+  'volumes-on-dead-node': [all(volumeBackups({}), port('no-host')), volumeBackups({})],
   'chain-item-missing': both(
     (missingChainItems) => cluster({ missingChainItems }),
     [{ name: 'spegel', listedIn: 'helmfile.yaml', lacking: 'the checkout' }],

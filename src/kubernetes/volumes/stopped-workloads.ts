@@ -3,11 +3,13 @@
  * later run can put it back.
  */
 import { fieldsOf, listField } from '../../base/record.ts';
+import { placedPod, podName, type PlacedPod } from '../drain/pods.ts';
 import { deploymentOf, map, objects, text } from '../objects.ts';
 import { pauseGitOps, resumeGitOps } from '../pause-gitops.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectAddress, ObjectServer } from '../port.ts';
 import { getRecord, putRecord, RECORDS, removeRecord } from '../records.ts';
 import { listClaimUsers } from './local-path-claims.ts';
+import { isPlacementPod } from './placement-pods.ts';
 
 /** The field of `spec` that stops each kind, and its value then. */
 const STOPPABLE = {
@@ -25,59 +27,88 @@ export interface StoppedWork {
   readonly nodes: readonly string[];
 }
 
+/** A workload or a pod that uses PVCs. */
 export interface ClaimUse {
-  /** The titles of the workloads that `stopWorkloads` can stop. */
-  readonly workloads: readonly string[];
-  /** Why something else that uses a PVC cannot be stopped, each as a clause. */
-  readonly obstacles: readonly string[];
+  readonly title: string;
+  readonly claims: readonly string[];
+  /** Why it can be neither stopped nor awaited. */
+  readonly obstacle?: UseObstacle | undefined;
 }
 
-export async function readClaimUse(
+export interface UseObstacle {
+  readonly why: string;
+  readonly hint: string;
+}
+
+/** A workload with several pods has an entry for each. */
+export async function readClaimUses(
   server: ObjectServer,
   claims: readonly string[],
   options: KubernetesCallOptions,
-): Promise<ClaimUse> {
-  const workloads = new Set(await listCronJobsUsing(server, claims, options));
-  const obstacles = new Set<string>();
+): Promise<readonly ClaimUse[]> {
+  const uses = [...(await listCronJobsUsing(server, claims, options))];
 
   for (const pod of await listClaimUsers(server, claims, options)) {
-    const { kind = 'Pod', name = pod.name } = pod.controller ?? {};
-    const title = `${kind} ${pod.namespace}/${name}`;
-    if (pod.endsBy !== undefined || workloads.has(title)) continue;
+    if (pod.endsBy !== undefined || isPlacementPod(pod)) continue;
 
+    const title = titleOf(pod);
     const address = addressOf(title);
-    const workload = address && (await server.get(address, options));
-    const why = workload === undefined ? 'cannot be scaled down' : whyNotScalable(workload);
-
-    if (why === undefined) workloads.add(title);
-    else obstacles.add(`${title} ${why}`);
+    const obstacle = isJob({ title }) ? undefined : obstacleOf(title, address && (await server.get(address, options)));
+    uses.push({ title, claims: pod.claims.map((name) => `${pod.namespace}/${name}`), obstacle });
   }
 
-  return { workloads: [...workloads].toSorted(), obstacles: [...obstacles] };
+  return uses;
+}
+
+/** A Job is not stopped. It ends by itself. */
+export function isJob({ title }: Pick<ClaimUse, 'title'>): boolean {
+  return title.startsWith('Job ');
+}
+
+/** The titles for `stopWorkloads`. */
+export function stoppableTitles(uses: readonly ClaimUse[]): readonly string[] {
+  return [...new Set(uses.map(({ title }) => title).filter(stoppableKind))].toSorted();
+}
+
+function titleOf(pod: PlacedPod): string {
+  const { kind = 'Pod', name = pod.name } = pod.controller ?? {};
+
+  return `${kind} ${pod.namespace}/${name}`;
 }
 
 async function listCronJobsUsing(
   server: ObjectServer,
   claims: readonly string[],
   options: KubernetesCallOptions,
-): Promise<readonly string[]> {
+): Promise<readonly ClaimUse[]> {
   const { apiVersion, plural } = STOPPABLE.CronJob;
 
   return (await server.list({ apiVersion, plural }, options)).flatMap((job) => {
     const { namespace, name } = job.metadata;
     const pod = map(map(map(map(map(job, 'spec'), 'jobTemplate'), 'spec'), 'template'), 'spec');
-    const mounted = objects(pod['volumes']).map((volume) => text(map(volume, 'persistentVolumeClaim'), 'claimName'));
+    const mounted = objects(pod['volumes'])
+      .map((volume) => `${namespace}/${text(map(volume, 'persistentVolumeClaim'), 'claimName') ?? ''}`)
+      .filter((claim) => claims.includes(claim));
 
-    return mounted.some((claim) => claims.includes(`${namespace}/${claim}`)) ? `CronJob ${namespace}/${name}` : [];
+    return mounted.length > 0 ? { title: `CronJob ${namespace}/${name}`, claims: mounted } : [];
   });
 }
 
-function whyNotScalable(workload: LiveObject): string | undefined {
-  const retention = map(map(workload, 'spec'), 'persistentVolumeClaimRetentionPolicy');
-  if (text(retention, 'whenScaled') === 'Delete') return 'would delete its PVCs if it were scaled down';
+function obstacleOf(title: string, workload: LiveObject | undefined): UseObstacle | undefined {
+  const hint = 'Stop its pods yourself, and keep the PVC. Then run this again.';
+  if (workload === undefined) return { why: `${title} cannot be scaled down`, hint };
+
+  if (text(map(map(workload, 'spec'), 'persistentVolumeClaimRetentionPolicy'), 'whenScaled') === 'Delete')
+    return {
+      why: `${title} would delete its PVCs if it were scaled down`,
+      hint: 'Set its `persistentVolumeClaimRetentionPolicy.whenScaled` to `Retain`, and run this again.',
+    };
 
   const owner = objects(workload.metadata['ownerReferences']).find((reference) => reference['controller'] === true);
-  return owner && `belongs to the ${text(owner, 'kind')} ${text(owner, 'name')}, whose operator would start it again`;
+  if (owner === undefined) return undefined;
+
+  const operator = `${text(owner, 'kind')} ${text(owner, 'name')}`;
+  return { why: `${title} belongs to the ${operator}, whose operator would start it again`, hint };
 }
 
 /** Pauses the GitOps objects that manage the workloads, and stops them. Calling it again keeps the values from before the first call. */
@@ -100,6 +131,30 @@ export async function stopWorkloads(
     await pauseGitOps(server, object, by, options);
     await server.merge(address, { spec: { [field]: stopped } }, options);
   }
+}
+
+/**
+ * The pods of stopped Deployments that have not ended, on these Nodes. A Deployment would start their successors beside them, even with
+ * `Recreate`. A StatefulSet waits by itself.
+ */
+export async function listLingeringPods(
+  server: ObjectServer,
+  hosts: readonly string[],
+  options: KubernetesCallOptions,
+): Promise<readonly string[]> {
+  const { workloads = {} } = (await readStoppedWork(server, options)) ?? {};
+  const titles = Object.keys(workloads).filter((title) => stoppableKind(title) === STOPPABLE.Deployment);
+
+  const lists = (await findWorkloads(server, titles, options))
+    .filter(({ object }) => map(object, 'spec')['replicas'] === 0)
+    .map(async ({ title, address: { namespace = '' } }) =>
+      (await server.list({ apiVersion: 'v1', plural: 'pods', namespace }, options))
+        .map(placedPod)
+        .filter((pod) => titleOf(pod) === title && hosts.includes(pod.node ?? ''))
+        .filter(({ phase }) => phase !== 'Succeeded' && phase !== 'Failed'),
+    );
+
+  return (await Promise.all(lists)).flat().map(podName);
 }
 
 /** Gives each workload its former value, unless somebody has started it meanwhile. Then it resumes GitOps, and removes the record. */

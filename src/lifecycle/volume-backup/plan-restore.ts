@@ -1,229 +1,132 @@
-/** Plans a restore of PVCs: chooses each one's backup and node, and orders the steps. */
+/** Plans a restore of PVCs: orders its steps, and asks for its consents. */
 import { timeText } from '../../backup/names.ts';
-import {
-  chooseBackup,
-  historiesOf,
-  parseHistoryMark,
-  restoreArguments,
-  type BackupChoice,
-} from '../../backup/volumes/histories.ts';
-import type { VolumeBackup } from '../../backup/volumes/port.ts';
-import { decimalSize } from '../../base/byte-size.ts';
-import { IchorError } from '../../base/errors.ts';
-import { NOTHING_CHANGED } from '../../base/no-change.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { optional } from '../../base/record.ts';
-import { shellWord } from '../../base/shell-word.ts';
-import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
-import { byRule } from '../../reference/rules/rules.ts';
-import type { Finding } from '../../spec/finding.ts';
-import { takesWorkloads } from '../../spec/node-features.ts';
-import { backedUpNode } from '../../spec/volume-backup.ts';
-import { dataLoss } from '../core/consent/consent.ts';
+import { map, text } from '../../kubernetes/objects.ts';
+import { isJob, stoppableTitles, type ClaimUse } from '../../kubernetes/volumes/stopped-workloads.ts';
+import { dataLoss, ERASE_PVCS, type Consent } from '../core/consent/consent.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import type { Plan } from '../core/plan/plan.ts';
 import { startStopped } from '../core/precautions/start-workloads.ts';
-import { specOf } from '../core/step/change-node.ts';
 import { draftOf, requestConsent, type Draft, type PlanInput } from '../core/step/draft.ts';
 import { skipSaveToken } from '../core/step/save-claims.ts';
 import type { Texts } from '../core/step/step.ts';
-import type { RestoreTarget, VolumeRestoreFacts, VolumeSelection } from './read-restore.ts';
-import { bindClaim } from './steps/bind-claim.ts';
-import {
-  fetchVolumes,
-  inUseError,
-  presentFilesText,
-  saveReplaced,
-  stopUsers,
-  swapVolumes,
-} from './steps/restore-steps.ts';
+import { chooseRestores, type ChosenRestore } from './choose-backups.ts';
+import type { VolumeRestoreFacts, VolumeSelection } from './read-restore.ts';
+import { bindClaims, replaceClaim, unboundManifest } from './steps/bind-claims.ts';
+import { awaitJobs, fetchVolumes, proveStore, saveReplaced, stopUsers, swapVolumes } from './steps/restore-steps.ts';
 
-/** One PVC that the plan restores. */
-interface Restored {
-  readonly claim: string;
-  readonly node: string;
-  readonly backup: VolumeBackup;
-  readonly isUnbound: boolean;
+interface Restored extends ChosenRestore {
+  /** Undefined until the scheduler has placed it. */
+  readonly node: string | undefined;
   /** Its folder has files, or may get them from a pod before the swap. */
   readonly isReplaced: boolean;
 }
 
-/** Throws unless every PVC that the user has named can be restored. Of a namespace or of all, those that cannot are left out with a warning. */
+/** A PVC that cannot be restored is left out with a warning. Throws if that leaves none. */
 export function planVolumeRestore(input: PlanInput, selection: VolumeSelection, facts: VolumeRestoreFacts): Plan {
   const draft = draftOf(input);
-  const choices = facts.targets.map((target) => ({ ...target, choice: choiceFor(target, selection, facts) }));
-  refuseUnknownHistories(selection, facts);
+  const { chosen, findings } = chooseRestores(input.cluster, selection, facts);
+  draft.findings.push(...findings);
 
-  const restored: Restored[] = [];
-  for (const { claim, place, choice } of choices) {
-    const obstacle = place.kind === 'unusable' ? place : choice.kind === 'none' ? noBackup(selection) : undefined;
+  const uses = facts.uses.filter(({ claims }) => chosen.some(({ claim }) => claims.includes(claim)));
+  const restored = chosen.map((one): Restored => {
+    const { place } = one;
+    if (place.kind === 'folder') return { ...one, node: place.node, isReplaced: place.folder.kind === 'files' };
 
-    if (obstacle !== undefined) draft.findings.push(leftOut(claim, obstacle, selection));
-    else if (choice.kind === 'chosen') restored.push(restoredAt({ claim, place }, choice.backup, input, facts));
-  }
+    // A waiting pod starts as soon as its PVC is bound.
+    return { ...one, node: undefined, isReplaced: place.kind === 'stranded' || uses.length > 0 };
+  });
 
-  const usable = choices.filter(({ place }) => place.kind !== 'unusable');
-  if (usable.some(({ choice }) => choice.kind === 'open')) throw openChoiceError(usable, selection);
+  const cover = selection.volumes.includes('all') ? ERASE_PVCS : undefined;
+  for (const one of restored.filter(({ isReplaced }) => isReplaced))
+    requestConsent(draft, { ...consentFor(one), ...optional('coveredBy', cover) });
 
-  const [first] = draft.findings;
-  if (restored.length === 0 && first !== undefined)
-    throw new IchorError('refused', first.message, optional('hint', first.hint));
-  if (facts.use.obstacles.length > 0) throw inUseError(facts.use.obstacles);
-
-  addSteps(draft, restored, facts.use.workloads);
+  addBinding(draft, restored);
+  addSteps(draft, restored, uses);
   return planOf(draft);
 }
 
-function choiceFor(
-  { claim, place }: RestoreTarget,
-  selection: VolumeSelection,
-  { backups }: VolumeRestoreFacts,
-): BackupChoice {
-  const { time, histories: named = [] } = selection;
-  const mark =
-    place.kind === 'folder' && place.folder.kind === 'files' ? parseHistoryMark(place.folder.mark) : undefined;
+function consentFor({ claim, node, place }: Restored): Consent {
+  const consent = { action: 'erase', subject: `pvc/${claim}`, need: 'required' } as const;
+  if (node !== undefined) return { ...consent, ...dataLoss(node, `the present files of the PVC ${claim}`) };
 
-  // A named history that had no backup at that time must not give way to another.
-  const own = named.filter((id) => backups.some((backup) => backup.claim === claim && backup.history === id));
-  const histories = historiesOf(backups, claim, time).filter(({ id }) => own.length === 0 || own.includes(id));
-
-  return chooseBackup(histories, named, mark);
+  return place.kind === 'stranded'
+    ? { ...consent, loss: `the PVC ${claim} is deleted and created again, since ${place.host} has left the cluster` }
+    : { ...consent, loss: `the PVC ${claim} would lose what is written to it before the restore` };
 }
 
-function refuseUnknownHistories({ histories = [] }: VolumeSelection, { backups, targets }: VolumeRestoreFacts): void {
-  const own = backups.filter((backup) => targets.some(({ claim }) => claim === backup.claim));
-  const unknown = histories.find((id) => !own.some(({ history }) => history === id));
-
-  if (unknown !== undefined)
-    throw new IchorError('not-found', `none of these PVCs has the history ${unknown}`, {
-      hint: '`ichor backup list` shows the histories of each PVC.',
-    });
+function claimsOf(some: readonly Restored[]): Texts {
+  return some.map(({ claim }) => claim);
 }
 
-interface Obstacle {
-  readonly why: string;
-  readonly hint: string;
+/** The steps of one phase wait for all earlier ones. */
+function nextPhase({ steps }: Draft, estimateMs: number, waitingFor: string) {
+  const waitsFor = steps.map(({ id }) => id);
+
+  return { because: 'you requested the restore', impact: 'live' as const, waitsFor, estimateMs, waitingFor };
 }
 
-function noBackup({ time }: VolumeSelection): Obstacle {
-  return {
-    why: time === undefined ? 'it has no complete backup' : `it has no complete backup up to ${timeText(time)}`,
-    hint: '`ichor backup list` shows the backups of each PVC.',
-  };
+function addBinding(draft: Draft, restored: readonly Restored[]): void {
+  const replacing = nextPhase(draft, 5_000, 'the old PVC to go');
+  for (const { claim, place } of restored) {
+    if (place.kind !== 'stranded') continue;
+
+    const { object } = place;
+    const manifest = JSON.stringify(unboundManifest(object));
+    const volume = text(map(object, 'spec'), 'volumeName') ?? '';
+    replaceClaim.add(draft, { ...replacing, item: claim, args: { claim, uid: object.metadata.uid, manifest, volume } });
+  }
+
+  const claims = claimsOf(restored.filter(({ node }) => node === undefined));
+  if (claims.length > 0)
+    bindClaims.add(draft, { ...nextPhase(draft, 10_000, 'the PVCs to get a folder'), args: { claims } });
 }
 
-function leftOut(claim: string, { why, hint }: Obstacle, { volumes }: VolumeSelection): Finding {
-  const message = `${claim} cannot be restored: ${why}`;
-  if (volumes.includes(claim)) throw new IchorError('refused', message, { hint });
+function addSteps(draft: Draft, restored: readonly Restored[], uses: readonly ClaimUse[]): void {
+  const { confirmed, observation } = draft.input;
+  const claims = claimsOf(restored);
 
-  return { ...byRule('volume-restore-leaves-out'), message, hint };
-}
+  // A node fetches all its PVCs in one task, so one PVC without a node makes one group of all.
+  const isPlaced = restored.every(({ node }) => node !== undefined);
+  const groups = [...groupBy(restored, ({ node }) => (isPlaced ? node : undefined))].map(([node, own]) => ({
+    where: optional('node', node),
+    own,
+    replaced: claimsOf(own.filter(({ isReplaced }) => isReplaced)),
+    isSaved: node === undefined || confirmed?.has(skipSaveToken(node)) !== true,
+  }));
+  const saved = groups.filter(({ replaced, isSaved }) => isSaved && replaced.length > 0);
 
-function openChoiceError(
-  choices: readonly { readonly claim: string; readonly choice: BackupChoice }[],
-  { time }: VolumeSelection,
-): IchorError {
-  const lines = choices.flatMap(({ claim, choice }) =>
-    choice.kind === 'open'
-      ? choice.histories.map(({ id, newest }) => {
-          const facts = [`last backup ${timeText(newest.takenAt)}`, decimalSize(newest.sizeBytes), `on ${newest.node}`];
-          return `  ${claim}  ${id}  ${facts.join(', ')}`;
-        })
-      : [],
-  );
-  const suggested = choices.flatMap(({ choice }) => {
-    if (choice.kind === 'none') return [];
-    return choice.kind === 'open' ? choice.suggested.newest : choice.backup;
-  });
-  const until = time === undefined ? [] : ['--time', new Date(time).toISOString()];
-  const command = ['ichor', ...restoreArguments(suggested), ...until].map(shellWord).join(' ');
-
-  return new IchorError(
-    'refused',
-    ['a PVC began afresh after a loss, so it has several histories:', ...lines].join('\n'),
-    {
-      hint: `${NOTHING_CHANGED} Choose with --history. This restores the files that were lost first: \`${command}\``,
-    },
-  );
-}
-
-function restoredAt(
-  { claim, place }: RestoreTarget,
-  backup: VolumeBackup,
-  { cluster, observation }: PlanInput,
-  { use }: VolumeRestoreFacts,
-): Restored {
-  if (place.kind === 'folder')
-    return { claim, backup, node: place.node, isUnbound: false, isReplaced: place.folder.kind === 'files' };
-
-  const open = cluster.nodes
-    .map(({ name }) => name)
-    .filter((name) => backedUpNode(cluster, name) !== undefined && registeredNode(name, observation)?.ready === true);
-  const withWorkloads = open.filter((name) => takesWorkloads(cluster, specOf({ cluster }, name)));
-  const selected = place.kind === 'unbound' ? place.node : undefined;
-  const node = selected ?? open.find((name) => name === backup.node) ?? withWorkloads[0] ?? open[0];
-  if (node === undefined)
-    throw new IchorError('refused', `${claim} cannot be restored: no node with volume-backup is Ready`, {
-      hint: '`ichor status` shows the nodes.',
-    });
-
-  // Its waiting pod starts as soon as it is bound.
-  return { claim, backup, node, isUnbound: true, isReplaced: use.workloads.length > 0 };
-}
-
-function addSteps(draft: Draft, restored: readonly Restored[], workloads: Texts): void {
-  const byNode = [...groupBy(restored, ({ node }) => node)];
-  const nodes = byNode.map(([node]) => node);
-  const claimsOf = (some: readonly Restored[]): Texts => some.map(({ claim }) => claim);
-
-  /** The steps of one phase wait for all earlier ones. */
-  const nextPhase = (estimateMs: number) => ({
-    because: 'you requested the restore',
-    impact: 'live' as const,
-    waitsFor: draft.steps.map(({ id }) => id),
-    estimateMs,
-  });
-
-  const binding = nextPhase(10_000);
-  for (const { node, claim } of restored.filter(({ isUnbound }) => isUnbound))
-    bindClaim.add(draft, { ...binding, node, item: claim, args: { claim }, waitingFor: `${claim} to get a folder` });
-
-  const fetching = nextPhase(30_000);
-  for (const [node, own] of byNode) {
+  const fetching = nextPhase(draft, 30_000, 'restic');
+  for (const { where, own } of groups) {
     const backups = own.map(({ backup }) => backup.id);
-    const times = own.map(({ backup }) => timeText(backup.takenAt));
-    fetchVolumes.add(draft, {
-      ...fetching,
-      node,
-      args: { claims: claimsOf(own), backups, times },
-      waitingFor: 'restic',
-    });
+    const histories = own.map(({ history }) => history);
+    const args = { claims: claimsOf(own), backups, histories, times: own.map(backupText) };
+    fetchVolumes.add(draft, { ...fetching, ...where, args });
   }
 
-  const stopped = [...new Set([...Object.keys(draft.input.observation.stoppedWork?.workloads ?? {}), ...workloads])];
-  const stopping = { claims: claimsOf(restored), workloads: stopped, nodes };
-  stopUsers.add(draft, { ...nextPhase(10_000), args: stopping, waitingFor: 'the pods to stop' });
+  const proving = nextPhase(draft, 5_000, 'the store');
+  for (const { where, replaced } of saved) proveStore.add(draft, { ...proving, ...where, args: { claims: replaced } });
 
-  const saving = nextPhase(15_000);
-  for (const [node, own] of byNode) {
-    const claims = claimsOf(own.filter(({ isReplaced }) => isReplaced));
-    if (claims.length > 0 && draft.input.confirmed?.has(skipSaveToken(node)) !== true)
-      saveReplaced.add(draft, { ...saving, node, args: { claims }, waitingFor: 'the backup of the present files' });
-  }
+  const jobs = [...new Set(uses.filter(isJob).map(({ title }) => title))];
+  if (jobs.length > 0) awaitJobs.add(draft, { ...nextPhase(draft, 60_000, 'the Jobs to end'), args: { claims, jobs } });
 
-  const swapping = nextPhase(5_000);
-  for (const [node, own] of byNode) {
-    const replaced = claimsOf(own.filter(({ isReplaced }) => isReplaced));
-    swapVolumes.add(draft, { ...swapping, node, args: { claims: claimsOf(own), replaced }, waitingFor: 'the swap' });
+  const workloads = [...new Set([...Object.keys(observation.stoppedWork?.workloads ?? {}), ...stoppableTitles(uses)])];
+  stopUsers.add(draft, { ...nextPhase(draft, 10_000, 'the pods to stop'), args: { claims, workloads } });
 
-    for (const claim of replaced) {
-      const loss = dataLoss(node, presentFilesText(claim));
-      requestConsent(draft, { action: 'erase', subject: `pvc/${claim}`, ...loss, need: 'required' });
-    }
-  }
+  const saving = nextPhase(draft, 15_000, 'the backup of the present files');
+  for (const { where, replaced } of saved) saveReplaced.add(draft, { ...saving, ...where, args: { claims: replaced } });
+
+  const swapping = nextPhase(draft, 5_000, 'the swap');
+  for (const { where, own, replaced } of groups)
+    swapVolumes.add(draft, { ...swapping, ...where, args: { claims: claimsOf(own), replaced } });
 
   // A killed run may have left its task on another node.
-  const others = draft.input.observation.stoppedWork?.nodes.filter((node) => !nodes.includes(node));
-  const starting = { workloads: stopped, nodes: others };
-  startStopped.add(draft, { ...nextPhase(5_000), args: starting, waitingFor: 'the workloads to be started again' });
+  const nodes = observation.stoppedWork?.nodes.filter((name) => !restored.some(({ node }) => node === name));
+  const starting = nextPhase(draft, 5_000, 'the workloads to be started again');
+  startStopped.add(draft, { ...starting, args: { workloads, nodes } });
+}
+
+function backupText({ claim, backup }: Restored): string {
+  return `${backup.claim === claim ? '' : `${backup.claim} of `}${timeText(backup.takenAt)}`;
 }

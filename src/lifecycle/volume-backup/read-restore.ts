@@ -2,33 +2,36 @@
 import type { VolumeBackup } from '../../backup/volumes/port.ts';
 import { IchorError } from '../../base/errors.ts';
 import { map, text } from '../../kubernetes/objects.ts';
+import type { LiveObject } from '../../kubernetes/port.ts';
 import { claimAddress, listLocalPathClaims, type LocalPathClaim } from '../../kubernetes/volumes/local-path-claims.ts';
-import { readClaimUse, type ClaimUse } from '../../kubernetes/volumes/stopped-workloads.ts';
+import { readClaimUses, type ClaimUse } from '../../kubernetes/volumes/stopped-workloads.ts';
 import { readClaimFolder, type ClaimFolder } from '../../observe/facts/claim-folder.ts';
 import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 import { backedUpNode, coverageOf } from '../../spec/volume-backup.ts';
 import type { RunDeps } from '../core/runner/operation.ts';
 import { openNode } from '../core/step/change-node.ts';
+import { nodeOfHost } from '../core/step/claim-places.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 import type { StepContext } from '../core/step/step-context.ts';
-import { nodeObjectName } from '../core/step/volume-paths.ts';
 import { serverOf } from '../core/step/volume-task.ts';
-import { SELECTED_NODE } from './steps/bind-claim.ts';
 
 export interface VolumeSelection {
-  /** `NAMESPACE/NAME`, `NAMESPACE` or `all`. */
+  /** `NAMESPACE/NAME`, `NAMESPACE` or `all`, which is the lost PVCs unless `time` is given. */
   readonly volumes: readonly string[];
   /** Takes the newest backup up to this time, in milliseconds since the epoch. */
   readonly time?: number | undefined;
-  /** The ids of the histories to restore from, for the PVCs that have several. */
+  /** The ids of the histories to restore from, for the PVCs that have several. One PVC takes any PVC's history. */
   readonly histories?: readonly string[] | undefined;
 }
 
 /** Where a PVC's files would go. */
 export type RestorePlace =
   | { readonly kind: 'folder'; readonly node: string; readonly folder: ClaimFolder }
-  /** It waits for its first pod. `node` is set if the scheduler has chosen one. */
-  | { readonly kind: 'unbound'; readonly node: string | undefined }
+  /** It waits for its first pod. */
+  | { readonly kind: 'unbound' }
+  /** Its folder was on a node that has left the cluster. */
+  | { readonly kind: 'stranded'; readonly host: string; readonly object: LiveObject }
+  | { readonly kind: 'absent' }
   | { readonly kind: 'unusable'; readonly why: string; readonly hint: string };
 
 export interface RestoreTarget {
@@ -39,11 +42,11 @@ export interface RestoreTarget {
 export interface VolumeRestoreFacts {
   readonly backups: readonly VolumeBackup[];
   readonly targets: readonly RestoreTarget[];
-  readonly use: ClaimUse;
+  readonly uses: readonly ClaimUse[];
 }
 
 export async function readVolumeRestore(
-  { volumes }: VolumeSelection,
+  selection: VolumeSelection,
   { tools }: RunDeps,
   input: PlanInput,
   signal: AbortSignal,
@@ -54,18 +57,26 @@ export async function readVolumeRestore(
     });
 
   const backups = await tools.volumeBackups.list(signal);
-  const claims = selectClaims(volumes, [...new Set(backups.map(({ claim }) => claim))].toSorted());
+  const known = [...new Set(backups.map(({ claim }) => claim))].toSorted();
+  const claims = takesAnyHistory(selection) ? selection.volumes : selectClaims(selection.volumes, known);
   const bound = await listLocalPathClaims(serverOf(tools), { signal });
 
   const reads = claims.map(async (claim): Promise<RestoreTarget> => {
     const own = bound.find((one) => one.claim === claim);
     const access = { ...tools, signal };
-    return { claim, place: await (own ? readBoundPlace(own, input, access) : readUnboundPlace(claim, input, access)) };
+    return { claim, place: await (own ? readBoundPlace(own, input, access) : readUnboundPlace(claim, access)) };
   });
   const targets = await Promise.all(reads);
-  const usable = targets.filter(({ place }) => place.kind !== 'unusable').map(({ claim }) => claim);
+  const usable = targets
+    .filter(({ place }) => place.kind !== 'unusable' && place.kind !== 'absent')
+    .map(({ claim }) => claim);
 
-  return { backups, targets, use: await readClaimUse(serverOf(tools), usable, { signal }) };
+  return { backups, targets, uses: await readClaimUses(serverOf(tools), usable, { signal }) };
+}
+
+/** One PVC and one history leave no doubt what goes where. */
+export function takesAnyHistory({ volumes, histories = [] }: VolumeSelection): boolean {
+  return volumes.length === 1 && histories.length === 1 && /^[a-z0-9-]+\/[a-z0-9.-]+$/.test(volumes.join());
 }
 
 /** Throws if an entry matches no PVC that has a backup. */
@@ -80,7 +91,7 @@ function selectClaims(entries: readonly string[], known: readonly string[]): rea
     hint:
       known.length === 0
         ? 'The first backups are taken at night. `kubectl -n volume-backup create job first --from=cronjob/backup-NODE` takes them now.'
-        : `Write NAMESPACE/NAME, a namespace or \`all\`. These PVCs have backups: ${known.join(', ')}.`,
+        : `Write NAMESPACE/NAME, a namespace or \`all\`. These PVCs have backups: ${known.join(', ')}. With --history, one PVC takes the backup of another.`,
   });
 }
 
@@ -89,17 +100,15 @@ type Access = Pick<StepContext, 'kubernetes' | 'reach' | 'signal'>;
 async function readBoundPlace(claim: LocalPathClaim, input: PlanInput, access: Access): Promise<RestorePlace> {
   const { cluster, observation } = input;
   const node = nodeOfHost(claim.host, input);
-  const open =
-    node !== undefined && registeredNode(node, observation)?.ready ? await openNode(node, access) : undefined;
+  if (node === undefined) return readStrandedPlace(claim, access);
 
-  if (node === undefined || open === undefined) {
-    const deletion = `kubectl -n ${claim.claim.replace('/', ' delete pvc ')}`;
+  const open = registeredNode(node, observation)?.ready ? await openNode(node, access) : undefined;
+  if (open === undefined)
     return {
       kind: 'unusable',
-      why: `its folder is on ${claim.host}, which is ${node === undefined ? 'not in the cluster file' : 'not Ready'}`,
-      hint: `If that node is gone for good, delete the PVC (\`${deletion}\`) and its pods, and create them again, as GitOps does by itself.`,
+      why: `its folder is on ${claim.host}, which is not Ready`,
+      hint: `If that node is gone for good, run \`ichor remove ${node}\`, and then this again.`,
     };
-  }
 
   // An excluded PVC may have backups from before.
   const { folder } = backedUpNode(cluster, node) ?? {};
@@ -113,15 +122,24 @@ async function readBoundPlace(claim: LocalPathClaim, input: PlanInput, access: A
   return { kind: 'folder', node, folder: await readClaimFolder(open.session, claim.path, open.options) };
 }
 
-async function readUnboundPlace(claim: string, input: PlanInput, access: Access): Promise<RestorePlace> {
+async function readStrandedPlace({ claim, host }: LocalPathClaim, access: Access): Promise<RestorePlace> {
   const { signal } = access;
-  const found = await serverOf(access).get(claimAddress(claim), { signal });
-  if (found === undefined)
+  const nodes = await serverOf(access).list({ apiVersion: 'v1', plural: 'nodes' }, { signal });
+  if (nodes.some(({ metadata }) => [metadata.name, metadata.labels?.['kubernetes.io/hostname']].includes(host)))
     return {
       kind: 'unusable',
-      why: 'the cluster has no such PVC',
-      hint: 'A backup has only the files. Create the PVC, or wait until GitOps has.',
+      why: `its folder is on ${host}, which is not in the cluster file`,
+      hint: `If that node is gone for good, run \`kubectl delete node ${host}\`, and then this again.`,
     };
+
+  const object = await serverOf(access).get(claimAddress(claim), { signal });
+  return object === undefined ? { kind: 'absent' } : { kind: 'stranded', host, object };
+}
+
+async function readUnboundPlace(claim: string, access: Access): Promise<RestorePlace> {
+  const { signal } = access;
+  const found = await serverOf(access).get(claimAddress(claim), { signal });
+  if (found === undefined) return { kind: 'absent' };
 
   const spec = map(found, 'spec');
   const classes = (await access.kubernetes?.()?.storageClasses({ signal })) ?? [];
@@ -133,9 +151,5 @@ async function readUnboundPlace(claim: string, input: PlanInput, access: Access)
       hint: 'Get the files with restic itself, as docs/guide/volume-backup.md shows.',
     };
 
-  return { kind: 'unbound', node: nodeOfHost(found.metadata.annotations?.[SELECTED_NODE], input) };
-}
-
-function nodeOfHost(host: string | undefined, { cluster, observation }: PlanInput): string | undefined {
-  return cluster.nodes.find(({ name }) => nodeObjectName(name, observation) === host)?.name;
+  return { kind: 'unbound' };
 }

@@ -2,16 +2,17 @@
 import { ERROR_CODES } from '../../base/errors.ts';
 import { monotonic, sleep, withDeadline } from '../../base/system.ts';
 import { listUnreadyWorkloads } from '../../kubernetes/volumes/stopped-workloads.ts';
-import { runSteps } from '../core/engine/engine.ts';
+import { runSteps, type StepOutcome } from '../core/engine/engine.ts';
 import { startStopped } from '../core/precautions/start-workloads.ts';
 import type { Ending, Operation, Run } from '../core/runner/operation.ts';
 import { serverOf } from '../core/step/volume-task.ts';
 import { planVolumeRestore } from './plan-restore.ts';
 import { readVolumeRestore, type VolumeRestoreFacts, type VolumeSelection } from './read-restore.ts';
-import { fetchVolumes, saveReplaced, swapVolumes } from './steps/restore-steps.ts';
+import { bindClaims, withoutFolder } from './steps/bind-claims.ts';
+import { fetchVolumes, placedClaims, saveReplaced, swapVolumes } from './steps/restore-steps.ts';
 
-/** How long putting the workloads back may take after a failure or Ctrl-C. */
-const PUT_BACK_MS = 2 * 60_000;
+/** How long putting the workloads back may take after a failure or Ctrl-C. Their old pods must end first. */
+const PUT_BACK_MS = 10 * 60_000;
 const READY_MS = 2 * 60_000;
 const POLL_MS = 1_000;
 
@@ -26,7 +27,7 @@ export function restoreVolumes(selection: VolumeSelection): Operation<VolumeRest
     read: (deps, input, signal) => readVolumeRestore(selection, deps, input, signal),
     plan: (input, facts) => planVolumeRestore(input, selection, facts),
     async perform(run) {
-      const outcomes = await runSteps(run.engine, run.steps, run.signal);
+      const outcomes = await runRestore(run);
       if (outcomes.some(({ kind }) => kind !== 'done')) await putBack(run);
 
       return outcomes;
@@ -35,14 +36,36 @@ export function restoreVolumes(selection: VolumeSelection): Operation<VolumeRest
   };
 }
 
+/** Binds the PVCs first, and then restores those that have got a folder. */
+async function runRestore({
+  engine,
+  steps,
+  parts,
+  input,
+  signal,
+}: Run<VolumeRestoreFacts>): Promise<readonly StepOutcome[]> {
+  const [binding] = bindClaims.among(steps);
+  if (binding === undefined) return runSteps(engine, steps, signal);
+
+  const first = steps.slice(0, steps.indexOf(binding) + 1);
+  const outcomes = await runSteps(engine, first, signal);
+  if (outcomes.some(({ kind }) => kind !== 'done')) return outcomes;
+
+  const { cluster, observation } = input;
+  const unplaced = await withoutFolder(binding.args.claims, { ...parts.tools, cluster, observation, signal });
+  const rest = steps.slice(first.length).map((step) => ({
+    ...step,
+    waitsFor: step.waitsFor.filter((id) => !first.some((done) => done.id === id)),
+    args: { ...step.args, unplaced },
+  }));
+
+  return [...outcomes, ...(await runSteps(engine, rest, signal))];
+}
+
 /** Runs the plan's last step alone, also after Ctrl-C. It then clears every node of the restore first. */
 async function putBack({ engine, steps, parts, request }: Run<VolumeRestoreFacts>): Promise<void> {
-  const nodes = fetchVolumes.among(steps).map(({ node }) => node);
-  const last = startStopped.among(steps).map((step) => ({
-    ...step,
-    waitsFor: [],
-    args: { ...step.args, nodes: [...nodes, ...(step.args.nodes ?? [])] },
-  }));
+  const claims = fetchVolumes.among(steps).flatMap(({ args }) => args.claims);
+  const last = startStopped.among(steps).map((step) => ({ ...step, waitsFor: [], args: { ...step.args, claims } }));
   const deadline = withDeadline(parts.clock, PUT_BACK_MS);
 
   try {
@@ -55,9 +78,24 @@ async function putBack({ engine, steps, parts, request }: Run<VolumeRestoreFacts
 }
 
 async function end(run: Run<VolumeRestoreFacts>): Promise<Ending> {
-  const { steps } = run;
-  const claims = swapVolumes.among(steps).flatMap(({ args }) => args.claims);
-  const message = `restored ${claims.join(', ')}`;
+  const { steps, plan, progress } = run;
+  const swaps = swapVolumes.among(progress.outcomes.map(({ step }) => step));
+  const message = `restored ${swaps.flatMap(({ args }) => placedClaims(args)).join(', ') || 'no PVC'}`;
+
+  const unplaced = swaps.flatMap(({ args }) => args.unplaced ?? []);
+  const leftOut = [
+    ...plan.findings.filter(({ rule }) => rule === 'volume-restore-leaves-out'),
+    ...unplaced.map((claim) => ({
+      message: `${claim} cannot be restored: it got no folder on any node`,
+      hint: '`kubectl describe pvc` and the events of its namespace show why. Then run this again.',
+    })),
+  ];
+  if (leftOut.length > 0)
+    return {
+      exit: ERROR_CODES.failed.exit,
+      message: `${message}, but ${leftOut.map((one) => one.message).join('; ')}`,
+      hint: [...new Set(leftOut.map(({ hint }) => hint))].join(' '),
+    };
 
   const unready = await awaitWorkloads(run);
   if (unready.length > 0)

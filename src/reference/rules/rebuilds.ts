@@ -92,7 +92,7 @@ export const REBUILD_RULES = {
   'volumes-backed-up': [
     'notice',
     'The run erases local-path PVCs, and backs them up once more after their pods have stopped.',
-    '`ichor restore --volumes` brings their files back afterwards.',
+    '`ichor restore --volumes all` brings their files back afterwards.',
   ],
   'volumes-not-backed-up': [
     'warning',
@@ -100,9 +100,14 @@ export const REBUILD_RULES = {
     'Check that the backups that it names are new enough.',
     'in-plan',
   ],
+  'volume-backups-unclaimed': [
+    'notice',
+    'A restore of a namespace or of all PVCs has found backups whose PVC does not exist.',
+    'Create the PVC, or restore into another one with `--history`.',
+  ],
   'volume-restore-leaves-out': [
     'warning',
-    'A restore of a namespace or of all PVCs leaves one out, because it has no backup of that time or no folder to restore into.',
+    'A restore leaves a PVC out, and so ends as failed. It has no backup of that time or no folder, or Ichor cannot stop what uses it.',
     'Follow the hint, and restore that PVC afterwards.',
     'in-plan',
   ],

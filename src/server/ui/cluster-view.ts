@@ -31,6 +31,7 @@ import type {
 } from './model.ts';
 import { INVALID_FILE, planBadge } from './plan-view.ts';
 import { memoizeByObject } from '../../base/once.ts';
+import type { ClaimEvidence } from '../../health/gather/volume-backups.ts';
 import { isNewer } from '../../health/newer-versions.ts';
 import { worstOpenItem } from '../../health/open-item.ts';
 import { hasVolumeBackup } from '../../spec/volume-backup.ts';
@@ -339,7 +340,34 @@ const PROTECTION_RULES: ReadonlySet<string> = new Set([
   'volume-backup-failed',
   'volume-not-covered',
   'volume-not-restored',
+  'volume-backup-unclaimed',
+  'volumes-on-dead-node',
 ]);
+
+function claimBadge(
+  { coverage, folder, backedUpAt, overdueAt = Infinity, unrestored }: ClaimEvidence,
+  now: number,
+): Badge {
+  if (unrestored !== undefined) return { word: 'not restored', tone: 'warning' };
+  if (coverage !== 'covered') return { word: 'not covered', tone: 'warning' };
+  if (folder === 'empty') return { word: 'empty', tone: 'idle' };
+  if (backedUpAt === undefined) return { word: 'no backup', tone: 'warning' };
+
+  return now > overdueAt ? { word: 'overdue', tone: 'warning' } : { word: 'saved', tone: 'good' };
+}
+
+function volumeRows({ evidence: { volumeBackups, at } }: PollResult): ProtectionView['volumes'] {
+  if (volumeBackups === undefined || volumeBackups.whyUnread !== undefined) return undefined;
+
+  return volumeBackups.claims
+    .map((one) => ({
+      claim: one.claim,
+      node: one.node,
+      backedUpAt: one.unrestored?.takenAt ?? one.backedUpAt,
+      ...claimBadge(one, at),
+    }))
+    .toSorted((left, right) => left.claim.localeCompare(right.claim));
+}
 
 export function protectionView(result: PollResult): ProtectionView {
   const { backups, certificates, causes, observation } = result;
@@ -354,6 +382,7 @@ export function protectionView(result: PollResult): ProtectionView {
       source: `${TAKEN_BY[source]}${isMissingKey === true ? ' (key missing)' : ''}`,
       location,
     })),
+    volumes: volumeRows(result),
     certificates: certificates
       .map(({ name, source, place, state, expiresAt, renewal, fix }) => ({
         name,

@@ -357,6 +357,14 @@ export interface ProtectionView {
     readonly source: string;
     readonly location: string;
   }[];
+  /** The local-path PVCs. Undefined without the feature `volume-backup`, or while they cannot be read. */
+  readonly volumes:
+    | readonly (Badge & {
+        readonly claim: string;
+        readonly node: string | undefined;
+        readonly backedUpAt: number | undefined;
+      })[]
+    | undefined;
   readonly certificates: readonly (Badge & {
     readonly name: string;
     readonly place: string;

@@ -67,10 +67,10 @@ async function replaceDisk(lab: Lab): Promise<void> {
 
 async function restoreOnDisk(lab: Lab): Promise<void> {
   const said = (await lab.ichor('apply --yes --output text')).text.replaceAll(/\s+/g, ' ');
-  const [command = ''] = /restore --volumes default\/diary --history [0-9a-f]{8}/.exec(said) ?? [];
+  const [command = ''] = /restore --volumes all/.exec(said) ?? [];
   expect(command, said).not.toBe('');
 
-  await lab.ichor(`${command} --yes --confirm erase:pvc/default/diary --output text`);
+  await lab.ichor(`${command} --yes --confirm erase:pvc/all --output text`);
 
   expect(await diarySum(lab)).toBe(lab.readFile('diary.sum'));
 }

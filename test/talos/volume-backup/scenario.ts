@@ -156,8 +156,7 @@ async function rebuild(lab: Lab): Promise<void> {
 }
 
 async function followPrintedCommand(lab: Lab, said: string, sums: string): Promise<void> {
-  const [command = ''] =
-    /restore --volumes default\/notes( --history [0-9a-f]{8})?/.exec(said.replaceAll(/\s+/g, ' ')) ?? [];
+  const [command = ''] = /restore --volumes all/.exec(said.replaceAll(/\s+/g, ' ')) ?? [];
   expect(command, said).not.toBe('');
 
   await lab.ichor(`${command} ${ERASE} --output text`);

@@ -79,6 +79,7 @@ export function confirmText(tokens: readonly ConsentToken[], command = ''): stri
 export const SYNC_MANIFESTS = 'sync:manifests';
 export const SKIP_WINDOW = 'skip:window';
 export const SKIP_GATES = 'skip:gates';
+export const ERASE_PVCS: ConsentToken = 'erase:pvc/all';
 export const ERASE_KEPT = 'erase:kept-secrets';
 
 /** Returns a predicate that is true for the gates that the user chose to skip. */

@@ -129,7 +129,7 @@ function namesSomething(token: string, { cluster, machines, addons, gates, facto
   const [head = '', name = '', ...more] = subject.split('/');
   if (head === 'addon' && ['adopt', 'downgrade'].includes(action) && addons.includes(name)) return true;
   if (action === 'downgrade' && head === 'commit') return /^[\da-f]{12}$/.test(name);
-  if (action === 'erase' && head === 'pvc' && more.length === 1) return true;
+  if (action === 'erase' && head === 'pvc' && (more.length === 1 || name === 'all')) return true;
   if (action === 'overwrite' && head === 'version') return ['talos', 'kubernetes'].includes(name);
 
   switch (action) {

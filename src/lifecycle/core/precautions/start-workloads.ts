@@ -1,16 +1,19 @@
 /** Starts the workloads that a restore of volumes has stopped. That restore ends with this step, and so does the next run after a kill. */
 import { IchorError } from '../../../base/errors.ts';
 import { visibleText } from '../../../base/visible-text.ts';
-import { startWorkloads } from '../../../kubernetes/volumes/stopped-workloads.ts';
+import { removePlacementPods } from '../../../kubernetes/volumes/placement-pods.ts';
+import { listLingeringPods, startWorkloads } from '../../../kubernetes/volumes/stopped-workloads.ts';
 import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import { readClaimPlaces } from '../step/claim-places.ts';
 import type { Draft } from '../step/draft.ts';
 import type { StepContext } from '../step/step-context.ts';
 import { defineStep, done, due, pending } from '../step/step-kind.ts';
 import type { ClusterStep, Texts } from '../step/step.ts';
+import { nodeObjectName } from '../step/volume-paths.ts';
 import { readJobTemplate, runVolumeTask, serverOf } from '../step/volume-task.ts';
 
-/** `nodes` may still have a task or fetched files of the restore. */
-type StartStep = ClusterStep<{ workloads: Texts; nodes?: Texts }>;
+/** `nodes`, and the nodes of `claims`, may still have a task or fetched files of the restore. */
+type StartStep = ClusterStep<{ workloads: Texts; nodes?: Texts; claims?: Texts }>;
 
 export const startStopped = defineStep<StartStep>({
   kind: 'start-workloads',
@@ -28,10 +31,21 @@ export const startStopped = defineStep<StartStep>({
   },
   action: {
     async run({ args }, context) {
-      const isReady = (node: string): boolean => registeredNode(node, context.observation)?.ready === true;
-      for (const node of (args.nodes ?? []).filter(isReady)) await tidyUp(node, context);
+      const { signal, observation, cluster } = context;
+      const server = serverOf(context);
+      const ready = cluster.nodes.map(({ name }) => name).filter((name) => registeredNode(name, observation)?.ready);
 
-      await startWorkloads(serverOf(context), { signal: context.signal });
+      // A pod on a dead node never ends, and its PVC keeps a successor from every other node.
+      const hosts = ready.map((node) => nodeObjectName(node, observation));
+      const lingering = await listLingeringPods(server, hosts, { signal });
+      if (lingering.length > 0) return { kind: 'retry', why: `${lingering.join(', ')} to stop` };
+
+      const { nodes = [], claims = [] } = args;
+      const touched = [...nodes, ...(await readClaimPlaces(claims, context)).map(({ node }) => node)];
+      for (const node of ready.filter((name) => touched.includes(name))) await tidyUp(node, context);
+
+      await removePlacementPods(server, claims, { signal });
+      await startWorkloads(server, { signal });
       return { kind: 'accepted', evidence: 'nothing is stopped or paused any more' };
     },
   },

@@ -196,7 +196,8 @@ async function noteUnrestoredClaims({ parts, input, plan, steps, progress, signa
   const found = await parts
     .assess({ observation: input.observation, plan }, atOnce, signal)
     .catch(() => void signal.throwIfAborted());
-  const unrestored = found?.causes.filter(({ rule }) => rule === 'volume-not-restored') ?? [];
+  const unrestored =
+    found?.causes.filter(({ rule }) => rule === 'volume-not-restored' || rule === 'volume-backup-unclaimed') ?? [];
   if (unrestored.length > 0) progress.causes = unrestored;
 }
 

@@ -2,21 +2,29 @@
  * The steps of a restore of PVCs, in their order. The files are fetched while the applications still run, and every node has saved its present
  * files before any node swaps a folder. Each step verifies its own result, and every run repeats it.
  */
-import { posix } from 'node:path';
 import { IchorError } from '../../../base/errors.ts';
+import { groupBy } from '../../../base/node-names.ts';
 import { podName } from '../../../kubernetes/drain/pods.ts';
-import { listClaimUsers, listLocalPathClaims } from '../../../kubernetes/volumes/local-path-claims.ts';
-import { readClaimUse, stopWorkloads } from '../../../kubernetes/volumes/stopped-workloads.ts';
+import { listClaimUsers } from '../../../kubernetes/volumes/local-path-claims.ts';
+import { isPlacementPod, removePlacementPods } from '../../../kubernetes/volumes/placement-pods.ts';
+import {
+  isJob,
+  readClaimUses,
+  stoppableTitles,
+  stopWorkloads,
+  type UseObstacle,
+} from '../../../kubernetes/volumes/stopped-workloads.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
 import { confirmText } from '../../core/consent/consent.ts';
+import { readClaimPlaces, type ClaimPlace } from '../../core/step/claim-places.ts';
 import { NO_OUTCOME } from '../../core/step/outcome.ts';
 import { skipSaveToken } from '../../core/step/save-claims.ts';
 import type { StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due, type Judgement } from '../../core/step/step-kind.ts';
-import type { ClusterStep, NodeStep, Step, Texts } from '../../core/step/step.ts';
+import type { ClusterStep, Step, Texts } from '../../core/step/step.ts';
 import { runVolumeTask, serverOf } from '../../core/step/volume-task.ts';
 
-const ACTS_ONCE = {
+export const ACTS_ONCE = {
   scope: 'control-planes',
   reads: [],
   readsKubernetes: true,
@@ -28,8 +36,14 @@ const ACTS_ONCE = {
 
 const UNCHANGED = 'No file was changed.';
 
-/** `backups` has a snapshot's id for each of `claims`, and `times` its time in words. */
-type FetchStep = NodeStep<{ claims: Texts; backups: Texts; times: Texts }>;
+/**
+ * A step about PVCs has no node if the scheduler has yet to place one of them. It then goes through their nodes in turn. `unplaced` are those
+ * that got no folder, and are left out.
+ */
+type ClaimArguments = { claims: Texts; unplaced?: Texts };
+
+/** For each of `claims`: a snapshot's id, the history that the folder goes on with, and the backup in words. */
+type FetchStep = Step<ClaimArguments & { backups: Texts; histories: Texts; times: Texts }>;
 
 /** A file system needs about one block for each file beside its bytes. */
 const BLOCK_BYTES = 4_096;
@@ -37,37 +51,77 @@ const BLOCK_BYTES = 4_096;
 export const fetchVolumes = defineStep<FetchStep>({
   ...ACTS_ONCE,
   kind: 'fetch-volumes',
-  describe: ({ node, args }) => `fetch and verify the backup of ${args.claims.join(', ')} on ${node}`,
+  describe: ({ node, args }) => `fetch and verify the backup of ${claimsText(args, node)}`,
   outcome: ({ args }) => ({ does: args.claims.map((claim, index) => `restore ${claim} from ${args.times[index]}`) }),
   action: {
-    async run({ node, args }, context) {
+    async run({ args }, context) {
       const backups = (await context.volumeBackups?.list(context.signal).catch(asFailure)) ?? [];
-      const folders = await foldersOf(args.claims, context);
 
-      const items = folders.map((folder, index) => {
+      const itemOf = ({ claim, folder }: ClaimPlace) => {
+        const index = args.claims.indexOf(claim);
         const backup = backups.find(({ id }) => id === args.backups[index]);
         if (backup === undefined)
-          throw new IchorError('world-moved', `the backup of ${args.claims[index]} was removed after the plan`, {
+          throw new IchorError('world-moved', `the backup of ${claim} was removed after the plan`, {
             hint: `${UNCHANGED} Run this again.`,
           });
 
         const neededKiB = Math.ceil((backup.sizeBytes + backup.entries * BLOCK_BYTES) / 1_024);
-        return [folder, backup.id, backup.folder, backup.history, neededKiB] as const;
-      });
+        return [folder, backup.id, backup.folder, args.histories[index] ?? backup.history, neededKiB] as const;
+      };
 
-      const why = await runVolumeTask({ node, task: 'fetch', items }, context);
-      if (why === undefined) return { kind: 'accepted', evidence: 'the backup is fetched and verified' };
+      for (const [node, places] of await placesByNode(args, context)) {
+        const why = await runVolumeTask({ node, task: 'fetch', items: places.map(itemOf) }, context);
+        if (why !== undefined)
+          throw new IchorError('failed', `the backup could not be fetched on ${node}: ${why}`, {
+            hint: `${UNCHANGED} Fix the cause, and run this again.`,
+          });
+      }
 
-      throw new IchorError('failed', `the backup could not be fetched on ${node}: ${why}`, {
-        hint: `${UNCHANGED} Fix the cause, and run this again.`,
-      });
+      return { kind: 'accepted', evidence: 'the backup is fetched and verified' };
     },
   },
 });
 
-type StopStep = ClusterStep<{ claims: Texts; workloads: Texts; nodes: Texts }>;
+/** Fetching only reads. A full store or a dead lock would otherwise show when the applications are stopped already. */
+export const proveStore = defineStep<Step<ClaimArguments>>({
+  ...ACTS_ONCE,
+  kind: 'prove-store',
+  describe: ({ node }) => `test that the store takes a backup${node === undefined ? '' : ` from ${node}`}`,
+  outcome: () => NO_OUTCOME,
+  action: {
+    async run({ args }, context) {
+      for (const [node] of await placesToSave(args, context)) {
+        const why = await runVolumeTask({ node, task: 'prove' }, context);
+        if (why !== undefined) throw unsavedError(node, why);
+      }
 
-export const stopUsers = defineStep<StopStep>({
+      return { kind: 'accepted', evidence: 'the store takes a backup' };
+    },
+  },
+});
+
+/** The applications keep running meanwhile. Only the CronJobs are suspended, so that no further Job begins. */
+export const awaitJobs = defineStep<ClusterStep<ClaimArguments & { jobs: Texts }>>({
+  ...ACTS_ONCE,
+  kind: 'await-jobs',
+  deadlineMs: 60 * 60_000,
+  describe: ({ args }) => `wait for the end of ${args.jobs.join(', ')}`,
+  action: {
+    async run({ args }, context) {
+      const { signal, holder = 'ichor' } = context;
+      const places = await placesByNode(args, context);
+      const uses = await readClaimUses(serverOf(context), placedClaims(args), { signal });
+
+      const titles = stoppableTitles(uses).filter((title) => title.startsWith('CronJob '));
+      await stopWorkloads(serverOf(context), { by: holder, titles, nodes: [...places.keys()] }, { signal });
+
+      const job = uses.find(isJob);
+      return job ? { kind: 'retry', why: `${job.title} to end` } : { kind: 'accepted', evidence: 'no Job runs' };
+    },
+  },
+});
+
+export const stopUsers = defineStep<ClusterStep<ClaimArguments & { workloads: Texts }>>({
   ...ACTS_ONCE,
   kind: 'stop-workloads',
   deadlineMs: 10 * 60_000,
@@ -80,89 +134,113 @@ export const stopUsers = defineStep<StopStep>({
     async run({ args }, context) {
       const { signal, holder = 'ichor' } = context;
       const server = serverOf(context);
+      const claims = placedClaims(args);
 
       // A pod may have appeared since the plan, as one does that GitOps has just created.
-      const { workloads, obstacles } = await readClaimUse(server, args.claims, { signal });
-      if (obstacles.length > 0) throw inUseError(obstacles);
+      const uses = await readClaimUses(server, claims, { signal });
+      const [obstacle] = uses.flatMap((use) => use.obstacle ?? []);
+      if (obstacle !== undefined) throw inUseError(obstacle);
 
-      await stopWorkloads(server, { by: holder, titles: workloads, nodes: args.nodes }, { signal });
+      const nodes = [...(await placesByNode(args, context)).keys()];
+      await stopWorkloads(server, { by: holder, titles: stoppableTitles(uses), nodes }, { signal });
 
-      const users = await listClaimUsers(server, args.claims, { signal });
-      if (users.length > 0) return { kind: 'retry', why: `${users.map(podName).join(', ')} to stop` };
+      const users = await listClaimUsers(server, claims, { signal });
+      if (users.length === 0) return { kind: 'accepted', evidence: 'no pod uses the PVCs' };
 
-      return { kind: 'accepted', evidence: 'no pod uses the PVCs' };
+      // A killed run may have left one.
+      if (users.some(isPlacementPod)) await removePlacementPods(server, claims, { signal });
+      return { kind: 'retry', why: `${users.map(podName).join(', ')} to stop` };
     },
   },
 });
 
-export function inUseError(obstacles: readonly string[]): IchorError {
-  return new IchorError('refused', `a PVC is in use by what Ichor cannot stop: ${obstacles.join('; ')}`, {
-    hint: `${UNCHANGED} Stop those pods yourself, and keep the PVC. Then run this again.`,
+export const IN_USE = 'in use by what Ichor cannot stop';
+
+function inUseError({ why, hint }: UseObstacle): IchorError {
+  return new IchorError('refused', `a PVC is ${IN_USE}: ${why}`, { hint: `${UNCHANGED} ${hint}` });
+}
+
+export const saveReplaced = defineStep<Step<ClaimArguments>>({
+  ...ACTS_ONCE,
+  kind: 'save-replaced-files',
+  describe: ({ node, args }) => `back up the present files of ${claimsText(args, node)}`,
+  outcome: () => ({ does: [], before: 'a backup of the files that are replaced' }),
+  action: {
+    async run({ args }, context) {
+      for (const [node, places] of await placesToSave(args, context)) {
+        const items = places.map(({ folder }) => [folder, 'before-restore'] as const);
+
+        const why = await runVolumeTask({ node, task: 'save', items }, context);
+        if (why !== undefined) throw unsavedError(node, why);
+      }
+
+      return { kind: 'accepted', evidence: 'the present files are saved as a history of their own' };
+    },
+  },
+});
+
+function unsavedError(node: string, why: string): IchorError {
+  return new IchorError('failed', `the present files on ${node} could not be backed up: ${why}`, {
+    hint: `${UNCHANGED} Fix the cause, and run this again. To replace them without a backup, add ${confirmText([skipSaveToken(node)])}.`,
   });
 }
 
-export const saveReplaced = defineStep<NodeStep<{ claims: Texts }>>({
-  ...ACTS_ONCE,
-  kind: 'save-replaced-files',
-  describe: ({ node, args }) => `back up the present files of ${args.claims.join(', ')} on ${node}`,
-  outcome: () => ({ does: [], before: 'a backup of the files that are replaced' }),
-  action: {
-    async run({ node, args }, context) {
-      const items = (await foldersOf(args.claims, context)).map((folder) => [folder, 'before-restore'] as const);
-
-      const why = await runVolumeTask({ node, task: 'save', items }, context);
-      if (why === undefined)
-        return { kind: 'accepted', evidence: 'the present files are saved as a history of their own' };
-
-      throw new IchorError('failed', `the present files on ${node} could not be backed up: ${why}`, {
-        hint: `${UNCHANGED} Fix the cause, and run this again. To replace them without a backup, add ${confirmText([skipSaveToken(node)])}.`,
-      });
-    },
-  },
-});
-
 /** `replaced` are those of `claims` whose present files the user has given up. */
-type SwapStep = NodeStep<{ claims: Texts; replaced: Texts }>;
+type SwapStep = Step<ClaimArguments & { replaced: Texts }>;
 
 export const swapVolumes = defineStep<SwapStep>({
   ...ACTS_ONCE,
   kind: 'swap-volumes',
-  describe: ({ node, args }) => `swap in the restored files of ${args.claims.join(', ')} on ${node}`,
+  describe: ({ node, args }) => `swap in the restored files of ${claimsText(args, node)}`,
   // The plan shows the replaced files by their consents.
   outcome: () => NO_OUTCOME,
   action: {
-    async run({ node, args }, context) {
-      const users = await listClaimUsers(serverOf(context), args.claims, { signal: context.signal });
-      if (users.length > 0) throw inUseError(users.map((pod) => `the pod ${podName(pod)} has started meanwhile`));
+    async run({ args }, context) {
+      for (const [node, places] of await placesByNode(args, context)) {
+        const claims = places.map(({ claim }) => claim);
+        const [user] = await listClaimUsers(serverOf(context), claims, { signal: context.signal });
+        if (user !== undefined)
+          throw inUseError({
+            why: `the pod ${podName(user)} has started meanwhile`,
+            hint: 'Stop what starts it, and keep the PVC. Then run this again.',
+          });
 
-      const folders = await foldersOf(args.claims, context);
-      const isReplaced = (index: number): boolean => args.replaced.includes(args.claims[index] ?? '');
-      const items = folders.map((folder, index) => [folder, isReplaced(index) ? 'replace' : 'keep'] as const);
+        const items = places.map(
+          ({ claim, folder }) => [folder, args.replaced.includes(claim) ? 'replace' : 'keep'] as const,
+        );
+        const why = await runVolumeTask({ node, task: 'swap', items }, context);
+        if (why !== undefined)
+          throw new IchorError('failed', `the restored files could not be swapped in on ${node}: ${why}`, {
+            hint: 'Each PVC has either all its former files, or all the restored ones. Run this again.',
+          });
+      }
 
-      const why = await runVolumeTask({ node, task: 'swap', items }, context);
-      if (why === undefined) return { kind: 'accepted', evidence: 'the PVCs have the restored files' };
-
-      throw new IchorError('failed', `the restored files could not be swapped in on ${node}: ${why}`, {
-        hint: 'Each PVC has either all its former files, or all the restored ones. Run this again.',
-      });
+      return { kind: 'accepted', evidence: 'the PVCs have the restored files' };
     },
   },
 });
 
-export function presentFilesText(claim: string): string {
-  return `the present files of the PVC ${claim}`;
+function claimsText({ claims }: ClaimArguments, node: string | undefined): string {
+  return `${claims.join(', ')}${node === undefined ? '' : ` on ${node}`}`;
 }
 
-/** The names of the PVCs' folders, in their order. */
-async function foldersOf(claims: Texts, context: StepContext): Promise<readonly string[]> {
-  const bound = await listLocalPathClaims(serverOf(context), { signal: context.signal });
+export function placedClaims({ claims, unplaced = [] }: ClaimArguments): Texts {
+  return claims.filter((claim) => !unplaced.includes(claim));
+}
 
-  return claims.map((name) => {
-    const found = bound.find(({ claim }) => claim === name);
-    if (found !== undefined) return posix.basename(found.path);
+async function placesByNode(args: ClaimArguments, context: StepContext) {
+  const claims = placedClaims(args);
+  const places = await readClaimPlaces(claims, context);
 
-    throw new IchorError('world-moved', `the PVC ${name} was deleted after the plan`, { hint: 'Run this again.' });
-  });
+  const gone = claims.find((name) => !places.some(({ claim }) => claim === name));
+  if (gone !== undefined)
+    throw new IchorError('world-moved', `the PVC ${gone} was deleted after the plan`, { hint: 'Run this again.' });
+
+  return groupBy(places, ({ node }) => node);
+}
+
+async function placesToSave(args: ClaimArguments, context: StepContext) {
+  return [...(await placesByNode(args, context))].filter(([node]) => !context.confirmed.has(skipSaveToken(node)));
 }
 
 /** The engine would take an unreachable store for a lost reply of the cluster, and try again. */

@@ -89,6 +89,9 @@ test('a PVC that runs without its former files takes the headline of every view,
 
   for (const { text } of [status, apply]) expect(text).toMatch(/^Next: ichor restore --volumes /m);
   expect((await watch.view('fleet')).clusters).toMatchObject([{ word: 'data not restored', tone: 'warning' }]);
+  expect((await watch.view('clusters/home/protection')).volumes).toMatchObject([
+    { claim: 'default/notes', node: 'node-0', word: 'not restored' },
+  ]);
 });
 
 test('backups that cannot be listed are unknown, and an old one stays old meanwhile', async () => {

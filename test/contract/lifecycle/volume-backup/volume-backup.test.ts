@@ -30,6 +30,7 @@ const HOUR = 3_600_000;
 const DEPLOYMENT = { apiVersion: 'apps/v1', plural: 'deployments', namespace: 'default', name: 'notes' };
 
 const restore = (more = {}) => operations.restoreVolumes({ volumes: ['default/notes'], ...more });
+const restoreAll = () => restore({ volumes: ['all'] });
 const wipe = () => operations.reset({ node: NODE, what: ['EPHEMERAL'] });
 const run = (world: OperatorWorld, operation: Operation) => runConsenting(world, operation, signal);
 const replicas = async (world: OperatorWorld) =>
@@ -186,8 +187,7 @@ describe('a run that erases a PVC', () => {
 
     expect(plan.findings.map(({ message }) => message).join()).toContain('default/notes (0 minutes old)');
     expect(result.exit, result.message).toBe(0);
-    const [, history = ''] = /--volumes default\/notes --history (\w+)/.exec(JSON.stringify(result.causes)) ?? [];
-    expect(history).not.toBe('');
+    expect(JSON.stringify(result.causes)).toContain('ichor restore --volumes all');
 
     // The application starts afresh, after a rebuild on another node, and a night passes.
     const [node, id] = name === 'a rebuild' ? ['cp-1', '2222'] : [NODE, '1111'];
@@ -195,14 +195,11 @@ describe('a run that erases a PVC', () => {
     setFiles(world, node, folder, { note: 'fresh' });
     await passNight(world, node);
     expect(await volumeCauses(world)).toMatchObject([
-      { rule: 'volume-not-restored', remedy: expect.stringContaining(history) },
+      { rule: 'volume-not-restored', remedy: expect.stringContaining('--volumes all') },
     ]);
-    expect(await run(world, restore())).toMatchObject({
-      exit: 4,
-      hint: expect.stringContaining(`--history ${history}`),
-    });
+    expect(await run(world, restore())).toMatchObject({ exit: 4, hint: expect.stringContaining('--history') });
 
-    expect(await run(world, restore({ histories: [history] }))).toMatchObject({ exit: 0 });
+    expect(await run(world, restoreAll())).toMatchObject({ exit: 0 });
     expect(filesIn(world, node, folder)).toMatchObject({ note: 'after the night' });
     expect(await volumeCauses(world)).toEqual([]);
   });
@@ -226,9 +223,12 @@ describe('a run that erases a PVC', () => {
     expect(files()).toEqual({});
   });
 
-  test('still names the first history after a second loss, until a restore settles it', async () => {
+  test('still takes the first history after a second loss, until a restore settles it', async () => {
     const { world, write } = await withNotes();
-    const named = async () => /--history (\w+)/.exec(JSON.stringify(await volumeCauses(world)))?.[1];
+    const named = async () => {
+      const { plan } = await world.using((opened) => opened.preview(restoreAll(), signal));
+      return plan.steps.find(({ kind }) => kind === 'fetch-volumes')?.args['histories']?.toString();
+    };
 
     await run(world, wipe());
     const first = await named();
