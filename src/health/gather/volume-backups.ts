@@ -27,7 +27,7 @@ export interface VolumeBackupEvidence {
 export interface ClaimEvidence {
   /** NAMESPACE/NAME */
   readonly claim: string;
-  /** Absent for a PVC that had backups before the cluster was rebuilt, and has no folder now. */
+  /** Absent for a PVC that has backups, and no folder now. */
   readonly node?: string;
   readonly coverage: Coverage;
   /** Absent if the node could not be asked. */
@@ -75,25 +75,30 @@ export async function readVolumeBackups(
   const others = listed.value.filter((backup) => !bound.some(({ claim }) => claim === backup.claim));
   if (others.length === 0) return { claims: present.flat(), jobs };
 
-  const unclaimed = await listUnclaimed(others, input, session.objects);
-  const unbound = others.filter(({ claim }) => !unclaimed.includes(claim));
+  const objects = await session.objects.list({ apiVersion: 'v1', plural: 'persistentvolumeclaims' }, { signal });
+  const claims = new Map(objects.map((one) => [`${one.metadata.namespace}/${one.metadata.name}`, one]));
+  const names = [...new Set(others.map(({ claim }) => claim))].toSorted();
+  const unclaimed = names.filter((claim) => !claims.has(claim));
+  const unbound = names.filter((name) => {
+    const claim = claims.get(name);
+    return claim !== undefined && text(map(claim, 'spec'), 'volumeName') === undefined;
+  });
 
-  return {
-    claims: [...present.flat(), ...lostInRebuild(unbound, await session.bornAt({ signal }), known)],
-    unclaimed,
-    jobs,
-  };
+  const elsewhere = others.filter(({ claim }) => claims.has(claim) && !unbound.includes(claim));
+  const lost = [
+    ...unbound.flatMap((claim) => unboundClaim(claim, known)),
+    ...lostInRebuild(elsewhere, await session.bornAt({ signal }), known),
+  ];
+
+  return { claims: [...present.flat(), ...lost], unclaimed, jobs };
 }
 
-async function listUnclaimed(
-  backups: readonly VolumeBackup[],
-  { signal }: HealthInput,
-  server: ObjectServer,
-): Promise<readonly string[]> {
-  const claims = await server.list({ apiVersion: 'v1', plural: 'persistentvolumeclaims' }, { signal });
-  const names = new Set(claims.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
+/** A PVC without a volume has none of the files that were backed up. */
+function unboundClaim(claim: string, { input, backups }: Known): readonly ClaimEvidence[] {
+  const lost = unrestoredHistory(historiesOf(backups, claim), undefined)?.newest;
+  if (lost === undefined || coverageOf(input.cluster, lost.node, { claim, path: '' }) === 'excluded') return [];
 
-  return [...new Set(backups.map(({ claim }) => claim))].filter((claim) => !names.has(claim)).toSorted();
+  return [{ claim, coverage: 'covered', unrestored: { history: lost.history, takenAt: lost.takenAt } }];
 }
 
 async function readJobs({ cluster, signal }: HealthInput, server: ObjectServer): Promise<readonly JobEvidence[]> {

@@ -5,6 +5,7 @@ import { listUnreadyWorkloads } from '../../kubernetes/volumes/stopped-workloads
 import { runSteps, type StepOutcome } from '../core/engine/engine.ts';
 import { startStopped } from '../core/precautions/start-workloads.ts';
 import type { Ending, Operation, Run } from '../core/runner/operation.ts';
+import type { Step } from '../core/step/step.ts';
 import { serverOf } from '../core/step/volume-task.ts';
 import { planVolumeRestore } from './plan-restore.ts';
 import { readVolumeRestore, type VolumeRestoreFacts, type VolumeSelection } from './read-restore.ts';
@@ -53,9 +54,11 @@ async function runRestore({
 
   const { cluster, observation } = input;
   const unplaced = await withoutFolder(binding.args.claims, { ...parts.tools, cluster, observation, signal });
-  const rest = steps.slice(first.length).map((step) => ({
+  const isAnyPlaced = swapVolumes.among(steps).some(({ args }) => placedClaims({ ...args, unplaced }).length > 0);
+  const due: readonly Step[] = isAnyPlaced ? steps.slice(first.length) : startStopped.among(steps);
+  const rest = due.map((step) => ({
     ...step,
-    waitsFor: step.waitsFor.filter((id) => !first.some((done) => done.id === id)),
+    waitsFor: step.waitsFor.filter((id) => due.some((other) => other.id === id)),
     args: { ...step.args, unplaced },
   }));
 
@@ -80,9 +83,12 @@ async function putBack({ engine, steps, parts, request }: Run<VolumeRestoreFacts
 async function end(run: Run<VolumeRestoreFacts>): Promise<Ending> {
   const { steps, plan, progress } = run;
   const swaps = swapVolumes.among(progress.outcomes.map(({ step }) => step));
-  const message = `restored ${swaps.flatMap(({ args }) => placedClaims(args)).join(', ') || 'no PVC'}`;
+  const restored = swaps.flatMap(({ args }) => placedClaims(args));
+  const message = `restored ${restored.join(', ') || 'no PVC'}`;
 
-  const unplaced = swaps.flatMap(({ args }) => args.unplaced ?? []);
+  const unplaced = bindClaims
+    .among(steps)
+    .flatMap(({ args }) => args.claims.filter((claim) => !restored.includes(claim)));
   const leftOut = [
     ...plan.findings.filter(({ rule }) => rule === 'volume-restore-leaves-out'),
     ...unplaced.map((claim) => ({

@@ -75,6 +75,7 @@ export const replaceClaim = defineStep<ReplaceStep>({
 export const bindClaims = defineStep<ClusterStep<{ claims: Texts }>>({
   ...ACTS_ONCE,
   kind: 'bind-claims',
+  deadlineMs: 60 * 60_000,
   describe: ({ args }) => `let the scheduler place ${args.claims.join(', ')}`,
   action: {
     async run({ args }, context) {

@@ -198,10 +198,22 @@ test.each([
   expect(result.exit, result.message).toBe(exit);
   expect(filesIn(world, 'cp-1', 'pvc-new_default_notes')['note']).toBe(exit === 0 ? 'notes' : undefined);
   expect(noteOf(world, 'wiki')).toBe('wiki');
+  expect((await causesOf(world)).some(({ rule }) => rule === 'volume-not-restored')).toBe(exit !== 0);
   await world.withKubernetes(async ({ objects }) => {
     expect(await objects.get({ ...CLAIMS, name: 'notes' })).toHaveProperty('spec', {});
     expect((await objects.list(PODS)).flatMap((pod) => placedPod(pod).claims)).not.toContain('notes');
   });
+});
+
+test('no step of a restore runs for a PVC that gets no folder', async () => {
+  const world = await withSaved('notes');
+  await remove(world, VOLUMES, 'pvc-notes');
+  putVolume(world, 'notes', 'retired', 'pvc-notes');
+
+  const { exit, outcomes } = await runConsenting(world, restore('all'), signal);
+
+  expect(exit).toBe(3);
+  expect(outcomes.map(({ step }) => step.kind)).toEqual(['replace-claim', 'bind-claims', 'start-workloads']);
 });
 
 test('status names the PVCs of a dead node, with the ages of their backups', async () => {
