@@ -5,6 +5,7 @@ import type { Proof } from '../kubernetes/addons/proof.ts';
 import { testPod } from '../kubernetes/addons/test-pod.ts';
 import { map, objects as listOf, text } from '../kubernetes/objects.ts';
 import type { LiveObject, Manifest } from '../kubernetes/port.ts';
+import { IchorError } from '../base/errors.ts';
 import { fieldsOf, isRecord, optional } from '../base/record.ts';
 import { locateChart } from '../spec/chart-mirror.ts';
 import type { InstalledFeature } from '../spec/node-features.ts';
@@ -108,11 +109,11 @@ function buildProof(name: string, proof: FeatureProof, { image, nodes }: ProofTa
 
   if ('pod' in proof) {
     const { namespace, pod } = proof;
-    const metadata = { ...fieldsOf(pod['metadata']), name: `ichor-test-${name}`, namespace };
-    const spec = { ...fieldsOf(pod['spec']), activeDeadlineSeconds: 600 };
-    const own = { apiVersion: 'v1', kind: 'Pod', metadata, spec };
+    const own = ownTestPod(`ichor-test-${name}`, namespace, pod);
     return { what, nodes: nodes.slice(0, 1), of: () => ({ name, namespace, rounds: [() => [own]] }) };
   }
+
+  if ('pods' in proof) return { what, nodes, of: (names) => proofOnEachNode(name, proof, names) };
 
   const { scripts, storageClass, moves } = proof;
   const claimOf = (index: number): string => `ichor-test-${name}-${index}`;
@@ -136,6 +137,35 @@ function buildProof(name: string, proof: FeatureProof, { image, nodes }: ProofTa
   });
 
   return { what, nodes, of };
+}
+
+function ownTestPod(name: string, namespace: string, pod: FeatureDocument): Manifest {
+  const metadata = { ...fieldsOf(pod['metadata']), name, namespace };
+
+  return { apiVersion: 'v1', kind: 'Pod', metadata, spec: { ...fieldsOf(pod['spec']), activeDeadlineSeconds: 600 } };
+}
+
+/** Throws for a Node that the feature knows by another name, since no pod of it could run there. */
+function proofOnEachNode(
+  name: string,
+  { namespace, pods }: Extract<FeatureProof, { readonly pods: unknown }>,
+  names: readonly string[],
+): Proof {
+  const unknown = names.find((tested) => !pods.some(({ node }) => node === tested));
+  if (unknown !== undefined)
+    throw new IchorError(
+      'failed',
+      `${name} cannot run on the Node ${unknown}, which has another name in the cluster file`,
+      {
+        hint: `Name that node ${unknown} in the file, and run this again.`,
+      },
+    );
+
+  const own = pods.flatMap(({ node, spec }, index) =>
+    names.includes(node) ? ownTestPod(`ichor-test-${name}-${index}`, namespace, { spec }) : [],
+  );
+
+  return { name, namespace, rounds: [() => own.slice(0, 1), () => own.slice(1)] };
 }
 
 /** The messages that the pods wrote to /dev/termination-log. */

@@ -78,6 +78,7 @@ const USE: FeatureUse = {
   options: {},
   node: {
     name: 'a',
+    kubernetesName: 'a' as FeatureUse['node']['kubernetesName'],
     role: 'worker',
     talos: NEWEST,
     platform: 'metal',

@@ -253,7 +253,10 @@ export const OUTPUTS = {
   ...Object.fromEntries(OPERATION_COMMANDS.map((name) => [name, operationOutput])),
   recover: z.union([z.looseObject({ plan, source: text }), event]),
   restore: z.union([z.looseObject({ plan, source: text }), z.looseObject({ backup: backupSummary, rehearsal }), event]),
-  'backup create': z.looseObject({ location: text, sizeBytes: count, recipients: texts, manifest: z.looseObject({}) }),
+  'backup create': z.union([
+    z.looseObject({ location: text, sizeBytes: count, recipients: texts, manifest: z.looseObject({}) }),
+    event,
+  ]),
   'backup list': z.looseObject({
     backups: z.array(listedBackup),
     volumes: z.array(volumeBackup).optional(),

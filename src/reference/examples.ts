@@ -97,6 +97,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
   'backup create': [
     ['ichor backup', 'Back up to the destination in the cluster file'],
     ['ichor backup --to s3://backups/home', 'Back up to a bucket'],
+    ['ichor backup --volumes', 'Back up the PVCs now'],
   ],
   'backup list': [['ichor backup list', 'List all backups with their age']],
   'backup verify': [['ichor backup verify backups/home-2026-03-04T05-06-07Z.tar.age', 'Check one backup']],

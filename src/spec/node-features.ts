@@ -1,4 +1,5 @@
 /** Resolves a node's features against the catalogue, including their image requirements and secret references. No secret is read here. */
+import { kubernetesNameOf } from './kubernetes-name.ts';
 import { isHostOfCluster } from './own-hosts.ts';
 import { isRecord } from '../base/record.ts';
 import { addonInstallOptions, type FeatureAddon, type AddonInstallOptions } from '../catalog/features/addon.ts';
@@ -163,6 +164,7 @@ function featureContext(cluster: Cluster, node: NodeSpec, feature: Feature): Omi
   return {
     node: {
       name: node.name,
+      kubernetesName: kubernetesNameOf(node),
       role: node.role,
       talos: node.talos,
       platform: node.platform,

@@ -3,6 +3,7 @@
  * has a small tmpfs as its volume, in a mount namespace of its own.
  */
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,7 +14,7 @@ import { historiesOf } from '../../src/backup/volumes/histories.ts';
 import { WrongPasswordError } from '../../src/backup/volumes/port.ts';
 import { ResticReader } from '../../src/backup/volumes/restic-snapshots.ts';
 import { volumeBackupsOf } from '../../src/backup/volumes/snapshot-tags.ts';
-import { HISTORY_MARK, volumeTaskCommand } from '../../src/catalog/features/volume-backup-script.ts';
+import { HISTORY_MARK, HISTORY_MARKS, volumeTaskCommand } from '../../src/catalog/features/volume-backup-script.ts';
 import { installedFeatures } from '../../src/spec/node-features.ts';
 import { describeVolumeTasks, NOTES, restoreInto } from '../contract/backup/volume-tasks.ts';
 import { fileWithBackups } from '../support/backed-up-volumes.ts';
@@ -31,6 +32,7 @@ const canRun =
   restic !== undefined &&
   hasPrograms('busybox', 'flock', 'unshare', 'nsenter', 'setpriv') &&
   needs(process.getuid?.() === 0, 'needs root, to mount a volume and to restore owners');
+const MIB = 2 ** 20;
 const PASSWORD = 'a-password-for-tests';
 
 describe.skipIf(!canRun)('volume-backup with real restic', { timeout: 240_000 }, () => {
@@ -105,6 +107,7 @@ describe.skipIf(!canRun)('volume-backup with real restic', { timeout: 240_000 },
     const reader = new ResticReader();
 
     return {
+      volume,
       path,
       start,
       runWith,
@@ -179,11 +182,15 @@ describe.skipIf(!canRun)('volume-backup with real restic', { timeout: 240_000 },
     const volume = await openVolume();
     for (const stage of present) await volume.write(`.ichor/${stage}/${NOTES}`, { note: stage });
     if (files !== undefined) await volume.write(NOTES, files);
+    await volume.write(HISTORY_MARKS, { [NOTES]: 'old' });
+    await volume.write('.ichor/ready/marks', { [NOTES]: 'ready' });
 
     expect(await volume.run('tidy')).toBeUndefined();
 
     expect(await volume.read(NOTES)).toEqual({ note: expected });
-    expect(fs.readdirSync(volume.path('.ichor'), { recursive: true })).toEqual(['old']);
+    expect(await volume.read(HISTORY_MARKS)).toEqual({ [NOTES]: expected });
+    expect(fs.readdirSync(volume.path('.ichor')).toSorted()).toEqual(['marks', 'old']);
+    expect(await volume.read('.ichor/old')).toEqual({});
   });
 
   test('the lock of a killed restic does not stop the next night', async () => {
@@ -200,6 +207,72 @@ describe.skipIf(!canRun)('volume-backup with real restic', { timeout: 240_000 },
 
     expect(await locks()).toEqual([]);
     expect(await volume.backups()).toHaveLength(1);
+  });
+
+  test('a dead lock of another host fails the night by its name, after the backup', async () => {
+    const volume = await openVolume();
+    await volume.write(NOTES, { note: 'kept' });
+    await volume.run('prove');
+    const elsewhere = 'hostname dead-pod && exec restic backup --stdin-from-command -- sleep 20';
+    const killed = volume.start(['/usr/bin/unshare', '--uts', 'sh', '-c', elsewhere]);
+    await poll('the lock', async () => (await (await volume.place('locks')).list())[0], { timeoutMs: 60_000 });
+    killed.kill('SIGKILL');
+    await once(killed, 'close');
+
+    expect(await volume.runWith({ LOCK_WAIT: '0s' }, 'nightly')).toMatch(/already locked by .* on dead-pod/);
+
+    expect(await volume.backups()).toHaveLength(1);
+  });
+
+  test('damage fails every night, and the backups are still taken', async () => {
+    const volume = await openVolume();
+    await volume.write(NOTES, { note: 'kept' });
+    await volume.run('save', [NOTES, 'before-wipe']);
+    const index = await volume.place('index');
+    for (const { name } of await index.list()) await index.remove(name);
+    await volume.write(NOTES, { note: 'changed' });
+
+    for (const _ of ['first', 'second']) expect(await volume.run('nightly')).toContain('the repository is damaged');
+
+    expect(await volume.backups()).toHaveLength(3);
+  });
+
+  test('holes and hard links need no room, and a fetch leaves the kubelet its share of EPHEMERAL', async () => {
+    const volume = await openVolume();
+    await volume.write(NOTES, { film: randomBytes(4 * MIB), image: '' });
+    fs.linkSync(volume.path(NOTES, 'film'), volume.path(NOTES, 'twin'));
+    fs.truncateSync(volume.path(NOTES, 'image'), 100 * MIB);
+    await volume.run('save', [NOTES, 'before-wipe']);
+    const [{ id = '', history = '', usedBytes } = {}] = await volume.backups();
+    expect(usedBytes).toBe(4 * MIB);
+
+    // A directory volume is a mount of the file system that its parent is on.
+    const VOLUME = join(volume.volume, 'directory');
+    await volume.write('directory', {});
+    await once(volume.start(['mount', '--bind', VOLUME, VOLUME]), 'close');
+    const fetch = (neededKiB: number) => volume.runWith({ VOLUME }, 'fetch', [NOTES, id, NOTES, history, neededKiB]);
+    expect(await fetch(4_096)).toBeUndefined();
+
+    await volume.write('other', { large: Buffer.alloc(47 * MIB) });
+    for (const neededKiB of [4_096, 1]) expect(await fetch(neededKiB)).toContain('has no room');
+    expect(fs.readdirSync(volume.path('directory/.ichor'))).toEqual(['marks']);
+  });
+
+  test.each([
+    ['a file that vanishes', 'echo "error: incomplete metadata for db-journal: no such file or directory" >&2; code=3'],
+    ['a slow retry', 'echo "Save(<data/1>) returned error, retrying after 1s: EOF" >&2; sleep 5; code=0'],
+  ])('%s fails nothing', async (_, event) => {
+    const volume = await openVolume();
+    await volume.write(NOTES, { note: 'kept' });
+    const wrapper = `#!/bin/sh\n${restic} "$@" || exit\ncode=0\ncase "$*" in *' backup '*) ${event} ;; esac\nexit $code\n`;
+    await volume.write('bin', { restic: wrapper });
+    fs.chmodSync(volume.path('bin/restic'), 0o755);
+
+    expect(
+      await volume.runWith({ PATH: `${volume.volume}/bin:${bin}` }, 'save', [NOTES, 'before-wipe']),
+    ).toBeUndefined();
+
+    expect(historiesOf(await volume.backups(), 'default/notes')).toHaveLength(1);
   });
 
   test('a backup that could not read every file fails, and does not displace a whole one', async () => {

@@ -18,15 +18,23 @@ export interface HistoryMark {
   readonly since: number;
   /** A restore has filled the folder. */
   readonly isRestored: boolean;
+  /** The folder's name, if it is unknown whether its history began with a loss. */
+  readonly unclearFolder?: string;
 }
 
 /** Undefined unless the text has the form that the feature's script writes. */
 export function parseHistoryMark(text: string): HistoryMark | undefined {
-  const [, history, seconds, origin] = /^([0-9a-f]{8}) (\d{1,12}) [a-z0-9._-]+ (new|restored)$/m.exec(text) ?? [];
+  const [, history, seconds, folder = '', origin] =
+    /^([0-9a-f]{8}) (\d{1,12}) ([a-z0-9._-]+) (new|restored|unknown)$/m.exec(text) ?? [];
 
   return history === undefined
     ? undefined
-    : { history, since: Number(seconds) * 1_000, isRestored: origin === 'restored' };
+    : {
+        history,
+        since: Number(seconds) * 1_000,
+        isRestored: origin === 'restored',
+        ...(origin === 'unknown' && { unclearFolder: folder }),
+      };
 }
 
 /**
@@ -80,7 +88,26 @@ export function unrestoredHistory(histories: readonly History[], mark: HistoryMa
 
   const former = histories.filter(({ id, isReplaced }) => !isReplaced && id !== mark?.history);
 
-  return former.find(({ wasRestored }) => wasRestored) ?? former.at(-1);
+  if (mayGoOnIn(mark?.unclearFolder, former[0])) return undefined;
+
+  return (
+    former.find(
+      ({ wasRestored, newest }, index) =>
+        wasRestored || (newest.isFresh !== true && mayGoOnIn(newest.folder, former[index + 1])),
+    ) ?? former.at(-1)
+  );
+}
+
+/** Without a wipe or a new folder, a history may have ended only because the application deleted its mark. */
+function mayGoOnIn(folder: string | undefined, history: History | undefined): boolean {
+  return history !== undefined && history.newest.folder === folder && history.newest.occasion !== 'before-wipe';
+}
+
+/** The history before the folder's own, if Ichor cannot tell whether its files were lost. */
+export function unclearHistory(histories: readonly History[], mark: HistoryMark | undefined): History | undefined {
+  const former = histories.find(({ id, isReplaced }) => !isReplaced && id !== mark?.history);
+
+  return mayGoOnIn(mark?.unclearFolder, former) ? former : undefined;
 }
 
 /** The newest backup of the files that the folder has now. */

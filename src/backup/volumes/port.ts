@@ -17,9 +17,13 @@ export interface VolumeBackup {
   /** When this folder began or took over the history, in milliseconds since the epoch. */
   readonly since: number;
   readonly occasion: 'scheduled' | 'before-wipe' | 'before-restore';
+  /** Its history is known to have begun in a folder without a past. 0.8.0 also began one when an application deleted its mark. */
+  readonly isFresh?: true;
   /** restic could not read every file. */
   readonly isIncomplete?: true;
   readonly sizeBytes: number;
+  /** The room that the folder took on its disk, where holes and further hard links take none. Absent in backups of 0.8.0. */
+  readonly usedBytes?: number;
   /** The number of files and folders. */
   readonly entries: number;
 }

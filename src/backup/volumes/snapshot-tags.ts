@@ -25,6 +25,7 @@ function volumeBackupOf({ id, fields }: ResticSnapshot): VolumeBackup | undefine
 
   const summary = fieldsOf(fields['summary']);
   const count = (name: string): number => Number(summary[name]) || 0;
+  const usedKiB = Number(/^\/ichor\/used-kib=(\d+)$/.exec(String(listField(fields, 'excludes')[0]))?.[1]);
 
   return {
     id,
@@ -35,8 +36,10 @@ function volumeBackupOf({ id, fields }: ResticSnapshot): VolumeBackup | undefine
     history,
     since: Number(since) * 1_000,
     occasion: (['before-wipe', 'before-restore'] as const).find((tag) => tags.includes(tag)) ?? 'scheduled',
+    ...(tags.includes('fresh') && { isFresh: true }),
     ...(tags.includes('incomplete') && { isIncomplete: true }),
     sizeBytes: count('total_bytes_processed'),
+    ...(usedKiB > 0 && { usedBytes: usedKiB * 1_024 }),
     entries: count('total_files_processed') + count('dirs_new') + count('dirs_changed') + count('dirs_unmodified'),
   };
 }

@@ -1,6 +1,6 @@
 /** Describes a feature's in-cluster add-on: what `install` deploys, how it is tested, and what must precede its removal. */
 import { isRecord, listField, optional, textField } from '../../base/record.ts';
-import type { FeatureDocument, FeatureOptions, FeatureUse } from './feature.ts';
+import type { FeatureDocument, FeatureOptions, FeatureUse, KubernetesName } from './feature.ts';
 
 export interface FeatureAddon {
   /** The upstream chart, fetched at install time. */
@@ -52,6 +52,12 @@ export type FeatureProof =
   | { readonly what: string; readonly apiVersion: string; readonly plural: string }
   /** A single pod, given as a template with `metadata` and `spec`, must succeed. */
   | { readonly what: string; readonly namespace: string; readonly pod: FeatureDocument }
+  /** Each node has its own pod, and all must succeed. The first one runs before the others. */
+  | {
+      readonly what: string;
+      readonly namespace: string;
+      readonly pods: readonly { readonly node: KubernetesName; readonly spec: FeatureDocument }[];
+    }
   /** Pods run in sequence on each node with the feature, and all must succeed. */
   | {
       readonly what: string;
@@ -67,7 +73,7 @@ export type FeatureProof =
       /** The StorageClass of a volume that every pod mounts at /data. */
       readonly storageClass?: string;
       /** Node groups for testing that a volume moves: each pod runs on the next node of its group. If absent, all pods run on one node. */
-      readonly moves?: readonly (readonly string[])[];
+      readonly moves?: readonly (readonly KubernetesName[])[];
     };
 
 /** Prerequisites for removing an add-on's objects from the cluster. */
@@ -114,7 +120,7 @@ export const PERSISTENCE_TEST: readonly string[] = [
 
 /** Keeps a workload on the feature's nodes. It tolerates every taint, because nodes with special hardware often have one. */
 export function featurePlacement(uses: readonly FeatureUse[]): FeatureDocument {
-  const values = uses.map(({ node }) => node.name);
+  const values = uses.map(({ node }) => node.kubernetesName);
   const term = { matchExpressions: [{ key: 'kubernetes.io/hostname', operator: 'In', values }] };
   return {
     affinity: { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms: [term] } } },

@@ -42,8 +42,12 @@ export interface RenderedSettings {
   readonly taints: readonly { readonly key: string; readonly effect: string }[];
 }
 
+/** The name of a node's Node, and its label `kubernetes.io/hostname`. It can differ from the name in the cluster file. */
+export type KubernetesName = string & { readonly brand: 'KubernetesName' };
+
 export interface FeatureNode {
   readonly name: string;
+  readonly kubernetesName: KubernetesName;
   readonly role: 'controlplane' | 'worker';
   readonly talos: string;
   readonly platform: string;

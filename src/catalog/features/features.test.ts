@@ -12,6 +12,7 @@ function use(options: FeatureUse['options'], node: Partial<FeatureUse['node']> =
     options,
     node: {
       name: 'a',
+      kubernetesName: 'a' as FeatureUse['node']['kubernetesName'],
       role: 'worker',
       talos: 'v1.13.9',
       platform: 'metal',

@@ -149,7 +149,7 @@ function nodePathMap(
   if (first === undefined) return [];
   return first.cluster.featureNodeCount === first.cluster.nodeCount
     ? [{ node: 'DEFAULT_PATH_FOR_NON_LISTED_NODES', paths: [localPathFolder(first.options)] }]
-    : uses.map((use) => ({ node: use.node.name, paths: [localPathFolder(use.options)] }));
+    : uses.map((use) => ({ node: use.node.kubernetesName, paths: [localPathFolder(use.options)] }));
 }
 
 /** Installs the upstream manifest, which hard-codes its namespace. */
@@ -242,6 +242,6 @@ function defaultClassFile(uses: readonly FeatureUse[]): FeatureFile {
 /** Without these, the scheduler may choose a node that the provisioner refuses, and the claim would not bind. */
 function topologiesOf(uses: readonly FeatureUse[]): FeatureDocument {
   if (uses.every(isOnAllNodes)) return {};
-  const values = uses.map(({ node }) => node.name);
+  const values = uses.map(({ node }) => node.kubernetesName);
   return { allowedTopologies: [{ matchLabelExpressions: [{ key: 'kubernetes.io/hostname', values }] }] };
 }

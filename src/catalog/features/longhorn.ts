@@ -117,7 +117,7 @@ function longhornAddon(uses: readonly FeatureUse[]): FeatureAddon {
           : 'a volume keeps a file when its pod is replaced',
       scripts: PERSISTENCE_TEST,
       storageClass: 'longhorn',
-      moves: [nodes],
+      moves: [storageNodes(uses).map(({ node }) => node.kubernetesName)],
     },
   };
 }

@@ -77,7 +77,9 @@ export const PROXMOX_CSI: FeatureDefinition = {
         scripts: PERSISTENCE_TEST,
         storageClass: CLASS,
         // A volume on local storage stays with its host.
-        moves: hosts.map((host) => serving.flatMap(({ node }) => (node.proxmox?.host === host ? [node.name] : []))),
+        moves: hosts.map((host) =>
+          serving.flatMap(({ node }) => (node.proxmox?.host === host ? [node.kubernetesName] : [])),
+        ),
       },
     };
   },

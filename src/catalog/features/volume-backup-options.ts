@@ -28,13 +28,16 @@ export function cronFieldsOf(options: FeatureOptions): string {
   return NAMED_SCHEDULES[schedule] ?? schedule;
 }
 
-/** The flags of `restic forget`. */
-export function retentionFlags(options: FeatureOptions): string {
-  const retention = options['retention'] === undefined ? DEFAULT_RETENTION : mapOption(options, 'retention');
+/** The flags of `restic forget`. All nodes share one repository, so each period gets the largest count that any node asks for. */
+export function retentionFlags(ofNodes: readonly FeatureOptions[]): string {
+  const retentions = ofNodes.map((options): FeatureOptions =>
+    options['retention'] === undefined ? DEFAULT_RETENTION : mapOption(options, 'retention'),
+  );
 
-  return Object.entries(retention)
-    .map(([period, count]) => `--keep-${period} ${String(count)}`)
-    .join(' ');
+  return PERIODS.flatMap((period) => {
+    const count = Math.max(...retentions.map((retention) => Number(retention[period] ?? 0)));
+    return count > 0 ? `--keep-${period} ${count}` : [];
+  }).join(' ');
 }
 
 /** Shell patterns for NAMESPACE/NAME. */

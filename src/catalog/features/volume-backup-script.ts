@@ -4,13 +4,26 @@
  *
  * Kubernetes rewrites `$$` and `$(VARIABLE)` in a command, so the script has neither.
  */
+import { EVICTION_THRESHOLD_PERCENT } from '../image-space.ts';
 
-/** The file in a PVC's folder that names its history. It has one line: `HISTORY SINCE FOLDER ORIGIN`. */
+/** The folder in the volume with a mark for each PVC's folder, of the same name. A mark has one line: `HISTORY SINCE FOLDER ORIGIN`. */
+export const HISTORY_MARKS = '.ichor/marks';
+
+/** The file in which Ichor 0.8.0 kept the mark, inside the PVC's folder. */
 export const HISTORY_MARK = '.ichor-history';
+
+/**
+ * A snapshot records the room of its folder as this pattern to exclude, followed by KiB. It matches no file. A tag would do too, but
+ * the retention groups by tags.
+ */
+const ROOM_NOTE = '/ichor/used-kib=';
+
+/** The share of EPHEMERAL that must stay free, in percent. */
+const KUBELET_RESERVE = 100 - Number(EVICTION_THRESHOLD_PERCENT);
 
 /** The items of each task. */
 export interface VolumeTasks {
-  /** Backs up all folders, and applies the retention. */
+  /** Backs up all folders, checks a part of the repository, and applies `RETENTION` unless it is empty. */
   readonly nightly: readonly [];
   /** Creates the repository if needed, and saves and restores a small file. */
   readonly prove: readonly [];
@@ -25,31 +38,43 @@ export interface VolumeTasks {
 
 const SETUP = `set -u
 WORK=$VOLUME/.ichor
-MARK=${HISTORY_MARK}
+MARKS=$VOLUME/${HISTORY_MARKS}
+INNER_MARK=${HISTORY_MARK}
 TMP=$(mktemp -d)
 export RESTIC_REPOSITORY="s3:\${S3_ENDPOINT%/}/$S3_PATH"
-child= has_failed= is_store_lost= keeps_all=
+child= has_failed= is_store_lost= keeps_all= is_filling= speaker=
 : >"$REPORT"
-trap '[ -z "$child" ] || { kill "$child"; wait "$child"; }; exit 143' TERM INT
+trap '[ -z "$child" ] || { kill "$child"; wait "$child"; }; [ -z "$is_filling" ] || discard_fetched; exit 143' TERM INT
 
-report() { printf '%s\\n' "$1" | cut -c1-400 | tee -a "$REPORT" >&2; has_failed=1; }
+report() { printf '%s\\n' "$speaker$1" | cut -c1-400 | tee -a "$REPORT" >&2; has_failed=1; }
 fail() { report "$1"; exit 1; }
 new_id() { od -An -N4 -tx1 /dev/urandom | tr -d ' \\n'; }
 claim_of() { printf '%s' "\${1#*_}" | tr _ /; }
 flush() { sync -f "$VOLUME" || sync; }
 `;
 
-/** restic retries a failing request for 15 minutes, so a watchdog ends it after `PATIENCE` seconds without a success. */
+/**
+ * restic retries a failing request for 15 minutes, and is silent while a retry is under way. So a watchdog ends it only when a request
+ * fails yet again, after `PATIENCE` seconds without a success.
+ */
 const RESTIC = `
 RETRY='returned error, retrying'
 
-watch_retries() {
-  failing=0
-  while [ "$failing" -lt "$PATIENCE" ]; do
-    sleep 1
-    if tail -n 1 "$TMP/err" | grep -q "$RETRY"; then failing=$((failing + 1)); else failing=0; fi
+watch_restic() {
+  failing=0 seen=
+  while sleep 1; do
+    if [ -n "$is_filling" ] && [ "$(usable_kib ${KUBELET_RESERVE + 1})" -le 0 ]; then
+      : >"$TMP/no-room"
+      break
+    fi
+    last=$(tail -n 1 "$TMP/err")
+    case $last in *"$RETRY"*) failing=$((failing + 1)) ;; *) failing=0 ;; esac
+    if [ "$failing" -ge "$PATIENCE" ] && [ "$last" != "$seen" ] && [ "$(grep -cF "\${last%%$RETRY*}$RETRY" "$TMP/err")" -ge 3 ]; then
+      : >"$TMP/gave-up"
+      break
+    fi
+    seen=$last
   done
-  : >"$TMP/gave-up"
   kill "$1" && sleep 5 && kill -9 "$1"
 }
 
@@ -57,7 +82,7 @@ run() {
   : >"$TMP/err"
   restic -o s3.bucket-lookup=path "$@" >"$TMP/out" 2>>"$TMP/err" 9>&- &
   child=$!
-  watch_retries "$child" >/dev/null 2>&1 9>&- &
+  watch_restic "$child" >/dev/null 2>&1 9>&- &
   watchdog=$!
   wait "$child"
   code=$?
@@ -71,6 +96,8 @@ run() {
 reason() {
   if [ -n "$is_store_lost" ]; then
     grep "$RETRY" "$TMP/err" | grep -v 'context canceled' | tail -n 1 | sed "s/^.*$RETRY after [^ ]* /the store fails: /"
+  elif [ "$code" -eq 11 ]; then
+    echo "$(grep -o 'repository is already locked.*' "$TMP/err" | tail -n 1), $(grep 'lock was created' "$TMP/err" | tail -n 1). A dead lock ends after 30 minutes, or with: restic unlock --remove-all"
   else
     grep -i -m 1 'error\\|fatal\\|locked' "$TMP/err" || tail -n 1 "$TMP/err"
   fi
@@ -79,6 +106,7 @@ reason() {
 # A lock counts as stale 30 minutes after its owner has died, so eight waits outlast it.
 run_with_lock() {
   for try in 1 2 3 4 5 6 7 8; do
+    [ "$try" -ne 7 ] || { run list locks --no-lock && cp "$TMP/out" "$TMP/locks"; }
     run unlock || return
     run --retry-lock "$LOCK_WAIT" "$@"
     [ "$code" -eq 11 ] || break
@@ -99,37 +127,55 @@ const FOLDERS = `
 open_volume() {
   cut -d ' ' -f 5 /proc/self/mountinfo | grep -qxF "$VOLUME" || fail "the volume at $VOLUME is not mounted"
   ls "$VOLUME" >/dev/null 2>"$TMP/err" || fail "the volume cannot be read: $(cat "$TMP/err")"
-  mkdir -p "$WORK" 2>/dev/null && chmod 700 "$WORK"
   # The lock is on the folder itself, so that a full or read-only volume can still be backed up.
   exec 9<"$VOLUME"
   flock 9 || fail "$VOLUME cannot be locked"
   cd "$VOLUME" || fail "$VOLUME cannot be entered"
   end_swaps
+  [ -d "$MARKS" ] || take_over_marks
 }
 
 # A folder that cannot be listed counts as having files.
 has_files() {
   [ -e "$1" ] || return 1
   ls -A "$1" >"$TMP/list" 2>&1 || return 0
-  grep -qvxF "$MARK" "$TMP/list"
+  grep -qvxF "$INNER_MARK" "$TMP/list"
 }
 
-# The application can write the mark, so nothing but this pattern is believed.
+# An application can write the inner mark, so nothing but this pattern is believed.
 read_mark() {
   history= since= marked= origin=
-  [ -f "$1/$MARK" ] && [ ! -L "$1/$MARK" ] || return 1
-  head -c 512 "$1/$MARK" | grep -m 1 -E '^[0-9a-f]{8} [0-9]{1,12} [a-z0-9._-]+ (new|restored)$' >"$TMP/mark" || return 1
+  [ -f "$1" ] && [ ! -L "$1" ] || return 1
+  head -c 512 "$1" | grep -m 1 -E '^[0-9a-f]{8} [0-9]{1,12} [a-z0-9._-]+ (new|restored|unknown)$' >"$TMP/mark" || return 1
   read -r history since marked origin <"$TMP/mark"
 }
 
-# The mark gets the owner of the application's files, so that a recursive chmod by the application still succeeds.
 write_mark() {
-  first=$(ls -A "$1" | grep -vxF "$MARK" | head -n 1)
-  rm -f "$WORK/mark"
-  echo "$2" >"$WORK/mark" || return
-  chown "$(stat -c %u:%g "$1/$first")" "$WORK/mark"
-  mv -fT "$WORK/mark" "$1/$MARK" && flush
+  mkdir -p "\${1%/*}" && echo "$2" >"$WORK/mark" && flush && mv -fT "$WORK/mark" "$1" && flush
 }
+
+# An inner mark keeps its history. Whether that began with a loss, or with an application that deleted the mark, is unknown.
+find_mark() {
+  read_mark "$MARKS/$1" && return
+  read_mark "$1/$INNER_MARK" || return
+  [ "$marked" = "$1" ] || since=$(date +%s)
+  [ "$origin" = restored ] || origin=unknown
+}
+
+# A work folder without marks shows that the volume had inner ones. A folder that lacks its own may only have been cleaned.
+take_over_marks() {
+  if [ -d "$WORK" ]; then
+    mkdir -p "$WORK/taken" || return
+    for name in pvc-*_*_*; do
+      has_files "$name" || continue
+      find_mark "$name" || history=$(new_id) since=$(date +%s) origin=unknown
+      echo "$history $since $name $origin" >"$WORK/taken/$name" || return
+    done
+    flush && mv -T "$WORK/taken" "$MARKS"
+  else
+    mkdir -p "$MARKS" && chmod 700 "$WORK"
+  fi
+} 2>/dev/null
 
 # Between the two renames of a swap the folder is missing. The old files then go back.
 end_swaps() {
@@ -144,15 +190,29 @@ end_swaps() {
       rm -rf "$name" && mv "$old" "$name" || fail "$(claim_of "$name"): $old cannot be moved back"
     fi
   done
+  # The mark follows files that were swapped in.
+  for next in "$WORK"/ready/marks/*; do
+    name=\${next##*/}
+    [ -f "$next" ] && [ ! -d "$WORK/ready/$name" ] || continue
+    mkdir -p "$MARKS" && mv -fT "$next" "$MARKS/$name" && flush || fail "$(claim_of "$name"): its mark cannot be written"
+  done
 }
 
-discard_fetched() { rm -rf "$WORK/fetching" "$WORK/ready"; }
+discard_fetched() { rm -rf "$WORK/ready/marks" && rm -rf "$WORK/fetching" "$WORK/ready"; }
 `;
 
 /** Retention groups snapshots by their tags, so each history, each copy of it and each occasion ages by itself. */
 const BACKUP = `
+# restic also ends with 3 for a file that was deleted while it read the folder. Such a snapshot lacks nothing.
+has_only_vanished() {
+  grep -v -e "$RETRY" -e 'operation successful after' -e '^Warning: at least one source file' -e '^$' "$TMP/err" >"$TMP/errors" &&
+    ! grep -qv ': no such file or directory$' "$TMP/errors"
+}
+
 back_up() {
-  run_with_lock backup --host "$NODE" --tag "pvc=$(claim_of "$1"),$2" "$1" && return
+  used=$(du -sk "$1" 2>/dev/null | cut -f 1)
+  run_with_lock backup --host "$NODE" --tag "pvc=$(claim_of "$1"),$2" --exclude "${ROOM_NOTE}$used" "$1" && return
+  [ "$code" -eq 3 ] && has_only_vanished && return
   report "$(claim_of "$1"): $(reason)"
   [ "$code" -eq 3 ] || return 1
   # restic has saved the files that it could read. That snapshot must not take the place of a whole one.
@@ -161,18 +221,50 @@ back_up() {
   return 1
 }
 
-# An empty folder gets no mark, since PostgreSQL and others refuse to start afresh beside any file.
+# On a full volume, an inner mark stays and still serves.
 back_up_history() {
-  if ! has_files "$1"; then
-    rm -f "$1/$MARK"
-    return
-  fi
-  if ! read_mark "$1" || [ "$marked" != "$1" ]; then
-    history=\${history:-$(new_id)} since=$(date +%s)
-    write_mark "$1" "$history $since $1 \${origin:-new}" 2>"$TMP/mark-error" ||
+  has_files "$1" || return 0
+  if ! read_mark "$MARKS/$1"; then
+    find_mark "$1" || history=$(new_id) since=$(date +%s) origin=new
+    write_mark "$MARKS/$1" "$history $since $1 $origin" 2>"$TMP/mark-error" || [ "$marked" = "$1" ] ||
       { report "$(claim_of "$1"): its mark cannot be written: $(head -n 1 "$TMP/mark-error")"; return 1; }
   fi
-  back_up "$1" "history=$history,since=$since\${2:+,$2}"
+  [ ! -s "$MARKS/$1" ] || rm -f "$1/$INNER_MARK" 2>/dev/null
+  tags="history=$history,since=$since"
+  [ "$origin" != new ] || tags="$tags,fresh"
+  back_up "$1" "$tags\${2:+,$2}"
+}
+
+# The check takes no lock, so that no backup waits for it. It can thus meet a prune, and is repeated once that has ended.
+check_part() {
+  run check --no-lock --read-data-subset "$1/28" && return
+  [ -z "$is_store_lost" ] && run_with_lock cat config || { report "the repository was not checked: $(reason)"; return 1; }
+  run check --no-lock --read-data-subset "$1/28" && return
+  if [ -n "$is_store_lost" ]; then
+    report "the repository was not checked: $(reason)"
+  else
+    report "the repository is damaged, and restic check --read-data shows where: $(grep -v -e "$RETRY" -e '^$' "$TMP/err" | head -n 1)"
+  fi
+  return 1
+}
+
+# Each day has its part. A day stays due until its part was found sound.
+check_due_parts() {
+  today=$(($(date +%s) / 86400))
+  day=$(grep -m 1 -xE '[1-9][0-9]{0,6}' "$WORK/checked" 2>/dev/null) && [ "$day" -le "$today" ] || day=$((today - 1))
+  [ "$day" -ge $((today - 28)) ] || day=$((today - 28))
+  while echo "$day" 2>/dev/null >"$WORK/checked"; [ "$day" -lt "$today" ]; do
+    day=$((day + 1))
+    check_part $((day % 28 + 1)) || return
+  done
+}
+
+apply_retention() {
+  run_with_lock forget --group-by tags --keep-within 2d --keep-last 1 $RETENTION --prune && return
+  why=$(reason)
+  # A living restic replaces its lock every five minutes. The retention is then left to the node that still backs up.
+  [ "$code" -eq 11 ] && [ -s "$TMP/locks" ] && run list locks --no-lock && ! grep -qxFf "$TMP/locks" "$TMP/out" && return
+  report "old backups were not removed: $why"
 }
 
 is_excluded() (
@@ -192,11 +284,12 @@ task_nightly() {
     back_up_history "$folder"
     [ -z "$is_store_lost" ] || return
   done
+  for mark in "$MARKS"/*; do
+    [ -e "\${mark##*/}" ] || rm -f "$mark"
+  done
   exec 9<&-
-  [ -z "$keeps_all" ] || return
-  # While another node still backs up, the retention is left to that node.
-  run unlock && run --retry-lock "$LOCK_WAIT" forget --group-by tags --keep-last 1 $RETENTION --prune ||
-    [ "$code" -eq 11 ] || report "old backups were not removed: $(reason)"
+  [ -z "$MAY_CREATE" ] || check_due_parts || return
+  [ -n "$keeps_all" ] || [ -z "$RETENTION" ] || apply_retention
 }
 
 task_save() {
@@ -213,6 +306,7 @@ task_save() {
 }
 
 task_prove() {
+  speaker="$NODE: "
   open_volume
   open_repository
   mkdir "$TMP/test" && cd "$TMP/test" && new_id >file || fail "the test file cannot be written"
@@ -220,7 +314,7 @@ task_prove() {
   saved=$(sed -n 's/^snapshot \\([0-9a-f]*\\) saved$/\\1/p' "$TMP/out")
   run restore --no-lock --target "$TMP/restored" "$saved" || fail "$(reason)"
   cmp file "$TMP/restored/file" || fail "the restored file differs from the saved one"
-  run forget "$saved" || [ "$code" -eq 11 ] || fail "the test's snapshot cannot be removed: $(reason)"
+  run --retry-lock "$LOCK_WAIT" forget "$saved" || [ "$code" -eq 11 ] || fail "the test's snapshot cannot be removed: $(reason)"
 }
 `;
 
@@ -230,13 +324,18 @@ split_item() {
   read -r folder snapshot saved wanted needed <"$TMP/item"
 }
 
-# The kubelet evicts pods when EPHEMERAL has less than a tenth free.
+# The free room. On EPHEMERAL, where the kubelet evicts pods before it is full, the given percentage does not count.
+usable_kib() {
+  set -- "$1" $(stat -f -c '%S %b %a' "$VOLUME")
+  [ "$(stat -c %d "$VOLUME")" = "$(stat -c %d "$VOLUME/..")" ] || set -- 0 "$2" "$3" "$4"
+  echo $(($2 * ($4 - $3 * $1 / 100) / 1024))
+}
+
+# The margin is for restic's cache, and for what the applications write meanwhile.
 require_room() {
   total=0
   for item in "$@"; do total=$((total + \${item##*:})); done
-  set -- $(stat -f -c '%S %b %a' "$VOLUME")
-  free=$(($1 * $3 / 1024))
-  [ "$(stat -c %d "$VOLUME")" != "$(stat -c %d "$VOLUME/..")" ] || free=$((free - $1 * $2 / 10240))
+  free=$(usable_kib ${KUBELET_RESERVE + 2})
   [ "$free" -ge "$total" ] ||
     fail "$VOLUME has no room for the backup beside the present files: it needs $((total / 1024 + 1)) MiB, and $((free > 0 ? free / 1024 : 0)) MiB can be used"
 }
@@ -244,11 +343,17 @@ require_room() {
 fetch_one() {
   split_item "$1"
   run restore --no-lock --verify --sparse --include-xattr 'user.*' --include-xattr 'system.posix_acl_*' \\
-    --target "$WORK/fetching/$folder" "$snapshot" || { report "$(claim_of "$folder"): $(reason)"; return 1; }
+    --target "$WORK/fetching/$folder" "$snapshot"
+  if [ -e "$TMP/no-room" ] || [ "$(usable_kib ${KUBELET_RESERVE + 1})" -le 0 ]; then
+    report "$VOLUME has no room for the backup of $(claim_of "$folder") beside the present files"
+    return 1
+  fi
+  [ "$code" -eq 0 ] || { report "$(claim_of "$folder"): $(reason)"; return 1; }
+  rm -f "$WORK/fetching/$folder/$saved/$INNER_MARK" 2>/dev/null
   # A folder that stays in its history keeps its place there.
-  read_mark "$folder" && [ "$history $marked" = "$wanted $folder" ] || since=$(date +%s)
-  write_mark "$WORK/fetching/$folder/$saved" "$wanted $since $folder restored" &&
-    mv "$WORK/fetching/$folder/$saved" "$WORK/ready/$folder" ||
+  find_mark "$folder" && [ "$history" = "$wanted" ] || since=$(date +%s)
+  mv "$WORK/fetching/$folder/$saved" "$WORK/ready/$folder" &&
+    write_mark "$WORK/ready/marks/$folder" "$wanted $since $folder restored" ||
     { report "$(claim_of "$folder"): the restored files cannot be prepared"; return 1; }
 }
 
@@ -258,6 +363,7 @@ task_fetch() {
   require_room "$@"
   open_repository
   mkdir -p "$WORK/fetching" "$WORK/ready" || fail "$VOLUME cannot be written"
+  is_filling=1
   for item in "$@"; do
     fetch_one "$item" || { discard_fetched; return; }
   done
@@ -267,7 +373,7 @@ task_swap() {
   open_volume
   for item in "$@"; do
     folder=\${item%%:*}
-    [ -d "$WORK/ready/$folder" ] || fail "$(claim_of "$folder"): the restored files are gone"
+    [ -d "$WORK/ready/$folder" ] && [ -f "$WORK/ready/marks/$folder" ] || fail "$(claim_of "$folder"): the restored files are gone"
     [ "\${item##*:}" = replace ] || ! has_files "$folder" || fail "$(claim_of "$folder") has gained files since the plan"
   done
   mkdir -p "$WORK/old" && flush

@@ -58,7 +58,7 @@ export function volumeRepositoryOf(cluster: string, backupTo: string): string {
 }
 
 /** restic reads the repository as a URL, and the kubelet expands `$(NAME)` and `$$` before that. */
-function resticPathOf(repository: string): string {
+export function resticPathOf(repository: string): string {
   return repository.replace('s3://', '').replaceAll(/[%#?]|\$(?=[($])/g, encodeURIComponent);
 }
 
@@ -108,6 +108,9 @@ function addonOf(uses: readonly [FeatureUse, ...FeatureUse[]]): FeatureAddon {
   const version = addonInstallOptions(options)?.version ?? RESTIC_VERSION;
   const served = uses.filter(({ node }) => node.optionsOf?.('local-path') !== undefined);
   const [first = uses[0]] = served;
+  const retention = retentionFlags(uses.map((use) => use.options));
+  const podOf = (use: FeatureUse, task: PodWork['task']): FeatureDocument =>
+    podSpecOf(use, { version, task, retention, isFirst: use === first });
   const { ca, accessKeyId, secretAccessKey } = cluster.backup?.s3 ?? {};
 
   const keys = {
@@ -129,11 +132,11 @@ function addonOf(uses: readonly [FeatureUse, ...FeatureUse[]]): FeatureAddon {
     isPrivileged: true,
     nodes: served.map(({ node }) => node.name),
     secrets: [keys, ...(ca === undefined ? [] : [{ name: STORE_CA, data: { 'ca.crt': { file: ca } } }])],
-    objects: served.map((use) => cronJobOf(use, podSpecOf(use, { version, task: 'nightly', isFirst: use === first }))),
+    objects: served.map((use) => cronJobOf(use, podOf(use, 'nightly'))),
     proof: {
       what: 'restic saves and restores a file',
       namespace,
-      pod: { spec: podSpecOf(first, { version, task: 'prove', isFirst: true }) },
+      pods: served.map((use) => ({ node: use.node.kubernetesName, spec: podOf(use, 'prove') })),
     },
   };
 }
@@ -153,9 +156,9 @@ function cronJobOf({ node, options }: FeatureUse, spec: FeatureDocument): Featur
       concurrencyPolicy: 'Forbid',
       successfulJobsHistoryLimit: 1,
       failedJobsHistoryLimit: 1,
-      // The deadline keeps a hung job from blocking the next night.
+      // There is no deadline, since a first backup over a slow line may take days. restic ends a request that makes no progress.
       jobTemplate: {
-        spec: { backoffLimit: 2, activeDeadlineSeconds: 23 * 3_600, template: { metadata: { labels }, spec } },
+        spec: { backoffLimit: 2, template: { metadata: { labels }, spec } },
       },
     },
   };
@@ -173,6 +176,8 @@ export const JOB_MEMORY = { limitMiB: 1_024, variables: { GOMEMLIMIT: '768MiB', 
 interface PodWork {
   readonly version: string;
   readonly task: 'nightly' | 'prove';
+  readonly retention: string;
+  /** The first node creates the repository, and checks it. */
   readonly isFirst: boolean;
 }
 
@@ -184,7 +189,8 @@ function podSpecOf(use: FeatureUse, work: PodWork): FeatureDocument {
     command: volumeTaskCommand(work.task),
     env: Object.entries(variablesOf(use, work)).map(([name, value]) => ({ name, value })),
     envFrom: [{ secretRef: { name: VOLUME_BACKUP_PLACES.secret } }],
-    resources: { requests: { cpu: '10m', memory: '64Mi' }, limits: { memory: `${JOB_MEMORY.limitMiB / 1_024}Gi` } },
+    // With a request, this critical pod would push an application off a full node.
+    resources: { requests: { cpu: '0', memory: '0' }, limits: { memory: `${JOB_MEMORY.limitMiB / 1_024}Gi` } },
     securityContext: {
       runAsUser: 0,
       allowPrivilegeEscalation: false,
@@ -204,7 +210,9 @@ function podSpecOf(use: FeatureUse, work: PodWork): FeatureDocument {
     restartPolicy: 'Never',
     automountServiceAccountToken: false,
     enableServiceLinks: false,
-    nodeSelector: { 'kubernetes.io/hostname': use.node.name },
+    // Under DiskPressure the kubelet admits only critical pods.
+    priorityClassName: 'system-node-critical',
+    nodeSelector: { 'kubernetes.io/hostname': use.node.kubernetesName },
     tolerations: [{ operator: 'Exists' }],
     containers: [container],
     volumes: [
@@ -215,7 +223,10 @@ function podSpecOf(use: FeatureUse, work: PodWork): FeatureDocument {
   };
 }
 
-function variablesOf({ cluster, node, options }: FeatureUse, { task, isFirst }: PodWork): Record<string, string> {
+function variablesOf(
+  { cluster, node, options }: FeatureUse,
+  { task, retention, isFirst }: PodWork,
+): Record<string, string> {
   const { to = '', s3 } = cluster.backup ?? {};
 
   return {
@@ -229,7 +240,7 @@ function variablesOf({ cluster, node, options }: FeatureUse, { task, isFirst }: 
     ...(s3?.ca !== undefined && { RESTIC_CACERT: `${CA_FOLDER}/ca.crt` }),
     MAY_CREATE: isFirst ? 'yes' : '',
     EXCLUDE: excludedPatterns(options).join(' '),
-    RETENTION: retentionFlags(options),
+    RETENTION: retention,
     ...WAITS[task === 'nightly' ? 'unattended' : 'attended'],
     RESTIC_CACHE_DIR: '/tmp/cache',
     ...JOB_MEMORY.variables,

@@ -1,4 +1,5 @@
 /** Looks up a term among keys, rules, features, the catalogue, Talos documents and schematics. */
+import { kubernetesNameOf } from '../../spec/kubernetes-name.ts';
 import type { FeatureDefinition, FeatureDocument, FeatureNode } from '../../catalog/features/feature.ts';
 import { FEATURES, findFeature } from '../../catalog/features/features.ts';
 import { explainForeignTerm } from '../../catalog/elsewhere.ts';
@@ -187,6 +188,7 @@ const EXAMPLE_CLUSTER = {
 function exampleNode(talos: string): FeatureNode {
   return {
     name: 'node',
+    kubernetesName: kubernetesNameOf({ name: 'node', patches: [] }),
     role: 'worker',
     talos,
     platform: 'metal',

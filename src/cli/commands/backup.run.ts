@@ -32,6 +32,8 @@ import { openEnvironment } from '../world.ts';
 import type { CreateFlags, ListFlags, PruneFlags } from './backup.ts';
 
 export async function runCreate(this: IchorContext, flags: CreateFlags): Promise<void> {
+  if (flags.volumes) return runVolumeBackup(this, flags);
+
   const cluster = await requireCluster(this, flags.file);
   const environment = openEnvironment(this, flags);
   const taken = await takeBackup(this, { cluster, environment }, flags);
@@ -48,6 +50,18 @@ export async function runCreate(this: IchorContext, flags: CreateFlags): Promise
       ? 'warning: this backup is only on this computer. Specify a share or a bucket with `backup.to` or --to.'
       : 'Backups of simulated machines are stored with the simulation’s state, unless you pass --to.',
   );
+}
+
+async function runVolumeBackup(context: IchorContext, flags: CreateFlags): Promise<void> {
+  if (flags.to !== undefined || flags.plaintext)
+    throw new IchorError('invalid-input', `--volumes takes no ${flags.plaintext ? '--plaintext' : '--to'}`, {
+      hint: 'The backups of PVCs are always encrypted, and go to `backup.to` of the cluster file.',
+    });
+
+  const { runOperation } = await import('../cluster/run-operation.ts');
+  const { backUpVolumes } = await import('../../lifecycle/volume-backup/index.ts');
+
+  return runOperation(context, { ...flags, yes: true, dryRun: false, verbose: false }, backUpVolumes());
 }
 
 export async function runList(this: IchorContext, flags: ListFlags): Promise<void> {

@@ -7,7 +7,11 @@ import { fileFlag, outputFlag, worldFlag, type FileFlags, type OutputFlags, type
 import { operationFlags, type OperationFlags } from './operation.ts';
 
 export type BackupFlags = FileFlags & OutputFlags & WorldFlags;
-export type CreateFlags = BackupFlags & { readonly to?: string; readonly plaintext: boolean };
+export type CreateFlags = BackupFlags & {
+  readonly to?: string;
+  readonly plaintext: boolean;
+  readonly volumes: boolean;
+};
 export type ListFlags = FileFlags & OutputFlags & Pick<WorldFlags, 'world'> & { readonly from?: string };
 export type PruneFlags = ListFlags & { readonly dryRun: boolean };
 export type RestoreFlags = OperationFlags & {
@@ -39,6 +43,7 @@ const create = buildCommand<CreateFlags, [], IchorContext>({
       ...fileFlag,
       to: place,
       plaintext: { kind: 'boolean', brief: 'Do not encrypt the backup', default: false },
+      volumes: { kind: 'boolean', brief: 'Back up the files of the PVCs instead of etcd, and wait', default: false },
       ...worldFlag,
       ...outputFlag,
     },
@@ -48,6 +53,7 @@ const create = buildCommand<CreateFlags, [], IchorContext>({
     'Take a backup; `ichor backup` alone does the same',
     'One tar file, encrypted with age for the recipients of the secrets bundle: a verified etcd snapshot, the cluster file with the files that it refers to, and the bundle.',
     'The file is read back after it was written. Nothing in the cluster changes.',
+    'With --volumes it runs the job of the feature volume-backup on each node instead.',
   ),
 });
 

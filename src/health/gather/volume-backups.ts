@@ -1,5 +1,11 @@
 /** Reads how each local-path PVC stands to its backups, and how each node's last backup job has ended. */
-import { historiesOf, parseHistoryMark, presentBackup, unrestoredHistory } from '../../backup/volumes/histories.ts';
+import {
+  historiesOf,
+  parseHistoryMark,
+  presentBackup,
+  unclearHistory,
+  unrestoredHistory,
+} from '../../backup/volumes/histories.ts';
 import type { VolumeBackup } from '../../backup/volumes/port.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { isExcludedClaim } from '../../catalog/features/volume-backup-options.ts';
@@ -38,6 +44,8 @@ export interface ClaimEvidence {
   readonly overdueAt?: number | undefined;
   /** The backup of the files that it had before it began afresh. */
   readonly unrestored?: Pick<VolumeBackup, 'history' | 'takenAt'> | undefined;
+  /** The ids of its present and its former history, if it is unknown whether files were lost between them. */
+  readonly unclear?: readonly [present: string, former: string] | undefined;
 }
 
 export interface JobEvidence {
@@ -161,6 +169,8 @@ async function readClaim(
   // A node that has left the file has taken its folders with it.
   const lost = folder !== undefined || node === undefined ? unrestoredHistory(histories, mark)?.newest : undefined;
 
+  const unclear = unclearHistory(histories, mark);
+
   const job = jobs.find((one) => one.node === name);
   const lastChance = Math.max(backedUpAt ?? 0, mark?.since ?? 0, bound.createdAt, job?.installedAt ?? 0);
 
@@ -178,6 +188,7 @@ async function readClaim(
       backedUpAt,
       overdueAt: job && Number.isFinite(overdueAt) ? overdueAt : undefined,
       unrestored: lost && { history: lost.history, takenAt: lost.takenAt },
+      unclear: mark && unclear && [mark.history, unclear.id],
     },
   ];
 }

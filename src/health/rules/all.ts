@@ -189,6 +189,7 @@ import { corefileEdited } from './objects/corefile-edited.ts';
 import { volumeBackupFailed } from './upkeep/volume-backup-failed.ts';
 import { volumeBackupUnclaimed } from './upkeep/volume-backup-unclaimed.ts';
 import { volumesOnDeadNode } from './upkeep/volumes-on-dead-node.ts';
+import { volumeHistoryUnclear } from './upkeep/volume-history-unclear.ts';
 import { volumeNotCovered } from './upkeep/volume-not-covered.ts';
 import { volumeNotRestored } from './upkeep/volume-not-restored.ts';
 
@@ -363,6 +364,7 @@ export const RULES: readonly Rule[] = [
   volumeNotRestored,
   volumeBackupUnclaimed,
   volumesOnDeadNode,
+  volumeHistoryUnclear,
   chainItemMissing,
   certificateExpires,
   inventoryConflict,

@@ -437,6 +437,7 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
     [],
   ),
   'volumes-on-dead-node': [all(volumeBackups({}), port('no-host')), volumeBackups({})],
+  'volume-history-unclear': both((unclear) => volumeBackups({ unclear }), ['0a1b2c3d', '4e5f6a7b'] as const, undefined),
   'chain-item-missing': both(
     (missingChainItems) => cluster({ missingChainItems }),
     [{ name: 'spegel', listedIn: 'helmfile.yaml', lacking: 'the checkout' }],

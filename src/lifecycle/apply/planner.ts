@@ -2,7 +2,7 @@
  * Computes a plan from the desired cluster and an observation, without clock or I/O. If a fact could not be read, its step is planned anyway,
  * since each step observes again before it acts.
  */
-import { planVolumePassword } from '../volume-backup/index.ts';
+import { planFirstBackups, planVolumePassword } from '../volume-backup/index.ts';
 import { triesConfig } from '../../observe/facts/config-trial.ts';
 import { handoverOf } from '../../observe/facts/node-moves.ts';
 import { rolloutGroupsOf, nodesInRolloutOrder } from '../../observe/facts/node-turns.ts';
@@ -147,6 +147,7 @@ const PASSES: readonly Pass[] = [
   planAddonRemovals,
   (draft) => planAddons(afterFlannel(draft)),
   planVolumePassword,
+  planFirstBackups,
   orderingPass(ciliumBeforeKernel),
   planVolumes,
   newClusterFindings,

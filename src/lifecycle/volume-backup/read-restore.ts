@@ -90,7 +90,7 @@ function selectClaims(entries: readonly string[], known: readonly string[]): rea
   throw new IchorError('not-found', unknown === 'all' ? 'no PVC has a backup' : `${unknown} has no backup`, {
     hint:
       known.length === 0
-        ? 'The first backups are taken at night. `kubectl -n volume-backup create job first --from=cronjob/backup-NODE` takes them now.'
+        ? '`ichor backup --volumes` takes the first backups now.'
         : `Write NAMESPACE/NAME, a namespace or \`all\`. These PVCs have backups: ${known.join(', ')}. With --history, one PVC takes the backup of another.`,
   });
 }

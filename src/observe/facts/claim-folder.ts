@@ -1,5 +1,6 @@
 /** Reads through the Talos API what a PVC's folder holds. It needs no pod, and reads none of the application's files. */
-import { HISTORY_MARK } from '../../catalog/features/volume-backup-script.ts';
+import { posix } from 'node:path';
+import { HISTORY_MARK, HISTORY_MARKS } from '../../catalog/features/volume-backup-script.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 
 export type ClaimFolder =
@@ -7,7 +8,7 @@ export type ClaimFolder =
   /** `mark` is the text of its history's mark. */
   | { readonly kind: 'files'; readonly mark: string };
 
-/** The application can replace the mark by anything. */
+/** The application can replace an inner mark by anything. */
 const MAX_MARK_BYTES = 512;
 
 export async function readClaimFolder(
@@ -15,13 +16,21 @@ export async function readClaimFolder(
   path: string,
   options: CallOptions,
 ): Promise<ClaimFolder> {
-  const markPath = `${path}/${HISTORY_MARK}`;
+  const innerPath = `${path}/${HISTORY_MARK}`;
   const entries = await session.listFiles(path, options);
   if (entries === undefined) return { kind: 'missing' };
-  if (entries.every((entry) => entry.path === markPath)) return { kind: 'empty' };
+  if (entries.every((entry) => entry.path === innerPath)) return { kind: 'empty' };
 
-  const mark = entries.find((entry) => entry.path === markPath && !entry.isFolder && entry.sizeBytes <= MAX_MARK_BYTES);
-  const content = mark && (await session.readFile(markPath, options));
+  const { dir: volume, base: folder } = posix.parse(path);
+  const markPath = posix.join(volume, HISTORY_MARKS, folder);
+  if ((await session.listFiles(markPath, options))?.length)
+    return { kind: 'files', mark: new TextDecoder().decode(await session.readFile(markPath, options)) };
 
-  return { kind: 'files', mark: new TextDecoder().decode(content) };
+  // Until a task has taken over an inner mark, it reads as that task will write it.
+  const inner = entries.find(
+    (entry) => entry.path === innerPath && !entry.isFolder && entry.sizeBytes <= MAX_MARK_BYTES,
+  );
+  const content = inner && (await session.readFile(innerPath, options));
+
+  return { kind: 'files', mark: new TextDecoder().decode(content).replace(/ new$/m, ' unknown') };
 }

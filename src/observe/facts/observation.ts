@@ -14,7 +14,7 @@ import type { SyncedRevision } from '../../kubernetes/addons/synced-revisions.ts
 import type { PreviousAddress } from '../../kubernetes/moved-node.ts';
 import type { ManifestStatus, MissingObject } from '../../kubernetes/bootstrap-manifests.ts';
 import type { IchorErrorCode } from '../../base/errors.ts';
-import type { StoppedWork } from '../../kubernetes/volumes/stopped-workloads.ts';
+import type { VolumeBackupFacts } from './volume-backup.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
 import type { Barrier, PortProbeResult } from './port-state.ts';
 import type { NodeDrift } from './node-keys.ts';
@@ -46,7 +46,7 @@ export type Fact<T> =
   | { readonly kind: 'read'; readonly value: T; readonly source: string }
   | { readonly kind: 'unread'; readonly why: string };
 
-export interface Observation {
+export interface Observation extends VolumeBackupFacts {
   readonly v: 1;
   /** The time is in milliseconds since the epoch, by the run's clock. */
   readonly at: number;
@@ -94,10 +94,6 @@ export interface Observation {
   readonly suspendedBudgets?: readonly SuspendedBudget[];
   /** These are Argo CD and Flux objects that a run has paused to suspend a budget, and not resumed, if any. */
   readonly pausedGitOps?: readonly PausedGitOps[];
-  /** These are the workloads that a restore of volumes has stopped and not started again, if any. */
-  readonly stoppedWork?: StoppedWork;
-  /** The cluster file has the feature `volume-backup`, and the file with its password does not exist. */
-  readonly lacksVolumePassword?: true;
   /** This is read only in a full observation, if a node has a used disk that Talos does not use. */
   readonly attachedVolumes?: Fact<readonly AttachedVolume[]>;
   /** These are the controllers in the cluster that also upgrade it, if any. */

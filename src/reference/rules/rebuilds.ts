@@ -94,6 +94,12 @@ export const REBUILD_RULES = {
     'The run erases local-path PVCs, and backs them up once more after their pods have stopped.',
     '`ichor restore --volumes all` brings their files back afterwards.',
   ],
+  'volume-backups-move': [
+    'warning',
+    'The backups of the PVCs go to another bucket, folder or store, and the earlier ones stay behind.',
+    'Copy the repository’s folder to the new place first, or read the earlier backups with restic.',
+    'in-plan',
+  ],
   'volumes-not-backed-up': [
     'warning',
     'The run erases local-path PVCs of which it takes no new backup.',

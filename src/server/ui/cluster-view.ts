@@ -342,6 +342,7 @@ const PROTECTION_RULES: ReadonlySet<string> = new Set([
   'volume-not-restored',
   'volume-backup-unclaimed',
   'volumes-on-dead-node',
+  'volume-history-unclear',
 ]);
 
 function claimBadge(

@@ -23,7 +23,7 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'volume-backup',
-    what: "A pod of volume-backup does its task at once: a folder's mark names its history, each history has its own retention and keeps its last backup, and an unmounted volume fails. No CronJob starts a pod by itself, and local-path provisions nothing.",
+    what: "A pod of volume-backup does its task at once: a folder's mark names its history, each history has its own retention and keeps its last two days, and an unmounted volume fails. The repository has no locks and no damage, no CronJob starts a pod by itself, and local-path provisions nothing.",
     mark: 'assumed',
     source: "a simplification; the same suite runs the feature's script with restic 0.18.1",
   },

@@ -7,7 +7,7 @@ import { createHash } from 'node:crypto';
 import { posix } from 'node:path';
 import { groupBy } from '../../base/node-names.ts';
 import { isExcludedClaim } from '../../catalog/features/volume-backup-options.ts';
-import { HISTORY_MARK } from '../../catalog/features/volume-backup-script.ts';
+import { HISTORY_MARK, HISTORY_MARKS } from '../../catalog/features/volume-backup-script.ts';
 import { VOLUME_BACKUP } from '../../catalog/features/volume-backup.ts';
 import { listAt, textAt, textMapAt, type Tree } from '../machine/tree.ts';
 import { machineOf, updateMachine, type Turn } from '../machine/turn.ts';
@@ -58,6 +58,9 @@ export function runVolumePod(simulation: Simulation, apiServer: string, path: Ob
 /** How much of an ISO time names each period of restic's retention. A week is counted apart. */
 const PERIOD_LENGTHS: Readonly<Record<string, number>> = { hourly: 13, daily: 10, monthly: 7, yearly: 4 };
 
+const READY = '.ichor/ready';
+const KEPT_WITHIN_MS = 2 * 86_400_000;
+
 class VolumeTask {
   readonly #turn: Turn;
   readonly #variables: Variables;
@@ -81,7 +84,7 @@ class VolumeTask {
     if (task === 'nightly') this.#nightly();
     if (task === 'save') for (const [folder = '', occasion = ''] of items) this.#save(folder, occasion);
     if (task === 'fetch') for (const item of items) this.#fetch(item);
-    if (task === 'tidy') this.#replace('.ichor', {});
+    if (task === 'tidy') this.#replace(READY, {});
 
     return task === 'swap' ? this.#swap(items) : undefined;
   }
@@ -93,6 +96,10 @@ class VolumeTask {
     for (const folder of folders)
       if (/^pvc-.*_.*_/.test(folder) && !isExcludedClaim({ exclude: patterns }, claimOf(folder)))
         this.#saveHistory(folder, []);
+
+    const marks = Object.entries(this.#read(HISTORY_MARKS)).filter(([folder]) => folders.has(folder));
+    this.#replace(HISTORY_MARKS, Object.fromEntries(marks));
+    if (!this.#variables['RETENTION']) return;
 
     const groups = groupBy(this.#turn.world.volumeSnapshots ?? [], ({ fields }) => fields.tags.join());
     const volumeSnapshots = [...groups.values()].flatMap((group) =>
@@ -108,13 +115,13 @@ class VolumeTask {
   }
 
   #saveHistory(folder: string, tags: readonly string[]): void {
-    if (!this.#hasFiles(folder)) return this.#replace(folder, {});
+    if (!this.#hasFiles(folder)) return;
 
-    const [history = this.#newId(folder), former, marked, origin = 'new'] = this.#mark(folder);
-    const since = marked === folder ? former : this.#seconds;
-    this.#replace(folder, { ...this.#read(folder), [HISTORY_MARK]: `${history} ${since} ${folder} ${origin}\n` });
+    const [history = this.#newId(folder), since = this.#seconds, origin = 'new'] = this.#mark(folder);
+    this.#add(HISTORY_MARKS, { [folder]: `${history} ${since} ${folder} ${origin}\n` });
+    this.#replace(folder, withoutInnerMark(this.#read(folder)));
 
-    this.#snapshot(folder, [`history=${history}`, `since=${since}`, ...tags]);
+    this.#snapshot(folder, [`history=${history}`, `since=${since}`, ...(origin === 'new' ? ['fresh'] : []), ...tags]);
   }
 
   #snapshot(folder: string, tags: readonly string[]): void {
@@ -136,28 +143,40 @@ class VolumeTask {
 
   #fetch([folder = '', id, , history]: readonly string[]): void {
     const { files } = this.#turn.world.volumeSnapshots?.find((snapshot) => snapshot.id === id) ?? {};
-    const [present, former, marked] = this.#mark(folder);
-    const since = present === history && marked === folder ? former : this.#seconds;
+    const [present, former] = this.#mark(folder);
+    const since = present === history ? former : this.#seconds;
 
-    this.#replace(`.ichor/ready/${folder}`, { ...files, [HISTORY_MARK]: `${history} ${since} ${folder} restored\n` });
+    this.#replace(`${READY}/${folder}`, withoutInnerMark(files ?? {}));
+    this.#add(`${READY}/marks`, { [folder]: `${history} ${since} ${folder} restored\n` });
   }
 
   #swap(items: readonly (readonly string[])[]): string | undefined {
     for (const [folder = '', present] of items) {
-      if (!this.#hasFiles(`.ichor/ready/${folder}`)) return `${claimOf(folder)}: the restored files are gone`;
+      if (!this.#hasFiles(`${READY}/${folder}`)) return `${claimOf(folder)}: the restored files are gone`;
       if (present !== 'replace' && this.#hasFiles(folder)) return `${claimOf(folder)} has gained files since the plan`;
     }
 
-    for (const [folder = ''] of items) this.#replace(folder, this.#read(`.ichor/ready/${folder}`));
-    this.#replace('.ichor', {});
+    for (const [folder = ''] of items) {
+      this.#replace(folder, this.#read(`${READY}/${folder}`));
+      this.#add(HISTORY_MARKS, { [folder]: this.#read(`${READY}/marks`)[folder] ?? '' });
+    }
+
+    this.#replace(READY, {});
 
     return undefined;
   }
 
+  /** The folder's history, its beginning and its origin. Empty without a mark. */
   #mark(folder: string): readonly string[] {
-    const text = this.#read(folder)[HISTORY_MARK] ?? '';
+    const text = this.#read(HISTORY_MARKS)[folder] ?? this.#read(folder)[HISTORY_MARK]?.replace(/ new$/m, ' unknown');
+    const [, history, since = '', marked, origin = ''] =
+      /^([0-9a-f]{8}) (\d{1,12}) ([a-z0-9._-]+) (new|restored|unknown)$/m.exec(text ?? '') ?? [];
 
-    return /^([0-9a-f]{8}) (\d{1,12}) ([a-z0-9._-]+) (new|restored)$/m.exec(text)?.slice(1) ?? [];
+    return history === undefined ? [] : [history, marked === folder ? since : this.#seconds, origin];
+  }
+
+  #add(folder: string, files: Files): void {
+    this.#replace(folder, { ...this.#read(folder), ...files });
   }
 
   #hasFiles(folder: string): boolean {
@@ -183,14 +202,19 @@ class VolumeTask {
   }
 }
 
+function withoutInnerMark(files: Files): Files {
+  return Object.fromEntries(Object.entries(files).filter(([name]) => name !== HISTORY_MARK));
+}
+
 function claimOf(folder: string): string {
   return folder.split('_').slice(1).join('/');
 }
 
-/** The newest snapshot, and the newest of each of the last periods that the flags of `restic forget` name. */
+/** The snapshots of the two days up to the newest, and the newest of each of the last periods that the flags of `restic forget` name. */
 function retained(group: readonly SimulatedSnapshot[], flags: string): readonly SimulatedSnapshot[] {
   const newestFirst = group.toSorted((one, other) => other.fields.time.localeCompare(one.fields.time));
-  const kept = new Set(newestFirst.slice(0, 1));
+  const latest = Date.parse(newestFirst[0]?.fields.time ?? '');
+  const kept = new Set(newestFirst.filter(({ fields }) => latest - Date.parse(fields.time) < KEPT_WITHIN_MS));
 
   for (const [, period = '', count] of flags.matchAll(/--keep-(\w+) (\d+)/g)) {
     const periods = groupBy(newestFirst, ({ fields: { time } }) =>

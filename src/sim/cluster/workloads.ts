@@ -69,7 +69,7 @@ function reconciledPods(snapshot: ClusterSnapshot, before: Pods): Pods {
   const workloads = podControllers(snapshot);
   const owners = new Set([
     ...workloads.map(({ owner }) => owner['uid']),
-    ...storedObjects(snapshot, 'Job').map(({ metadata }) => metadata['uid']),
+    ...['Job', 'CronJob'].flatMap((kind) => storedObjects(snapshot, kind)).map(({ metadata }) => metadata['uid']),
   ]);
 
   for (const [key, pod] of pods) {

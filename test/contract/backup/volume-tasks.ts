@@ -7,7 +7,7 @@ import {
   unrestoredHistory,
 } from '../../../src/backup/volumes/histories.ts';
 import type { VolumeBackup } from '../../../src/backup/volumes/port.ts';
-import { HISTORY_MARK } from '../../../src/catalog/features/volume-backup-script.ts';
+import { HISTORY_MARK, HISTORY_MARKS } from '../../../src/catalog/features/volume-backup-script.ts';
 
 type Files = Readonly<Record<string, string>>;
 
@@ -38,30 +38,45 @@ export async function restoreInto(
 }
 
 async function markOf(volume: BackedUpVolume, folder: string) {
-  return parseHistoryMark((await volume.read(folder))[HISTORY_MARK] ?? '');
+  return parseHistoryMark((await volume.read(HISTORY_MARKS))[folder] ?? '');
 }
 
 export function describeVolumeTasks(name: string, open: () => Promise<BackedUpVolume>): void {
   describe(`the tasks of volume-backup, ${name}`, { timeout: 240_000 }, () => {
-    test('an application that starts afresh in the same folder never displaces its predecessor', async () => {
+    test('an application that starts afresh on a new disk never displaces its predecessor', async () => {
       const volume = await open();
       await volume.write(NOTES, { note: 'precious' });
       await volume.run('nightly');
 
-      await volume.remove(NOTES);
+      for (const lost of [NOTES, '.ichor']) await volume.remove(lost);
       await volume.write(NOTES, { note: 'precious'.replaceAll(/./g, '0') });
       for (const _ of ['first', 'second']) expect(await volume.run('nightly')).toBeUndefined();
 
-      // The retention has left each history one backup.
+      // Every backup of the last two days is kept.
       const backups = await volume.backups();
       const histories = historiesOf(backups, CLAIM);
       const choice = chooseBackup(histories, [], await markOf(volume, NOTES));
-      expect(backups).toHaveLength(2);
+      expect(backups.map(({ isFresh }) => isFresh)).toEqual([true, true, true]);
       expect(choice).toMatchObject({ kind: 'open', histories: { length: 2 } });
 
       await restoreInto(volume, NOTES, choice.kind === 'open' ? choice.suggested.newest : undefined);
       expect(await volume.read(NOTES)).toMatchObject({ note: 'precious' });
       expect(unrestoredHistory(histories, await markOf(volume, NOTES))).toBeUndefined();
+    });
+
+    test('an inner mark is taken over, and its history outlasts an application that cleans its folder', async () => {
+      const volume = await open();
+      await volume.write(NOTES, { note: 'first', [HISTORY_MARK]: `0123abcd 1700000000 ${NOTES} new\n` });
+      expect(await volume.run('nightly')).toBeUndefined();
+      expect(await volume.read(NOTES)).toEqual({ note: 'first' });
+
+      await volume.remove(NOTES);
+      await volume.write(NOTES, { note: 'second' });
+      expect(await volume.run('nightly')).toBeUndefined();
+
+      const taken = { history: '0123abcd', since: 1_700_000_000_000 };
+      expect(await volume.backups()).toMatchObject([taken, taken]);
+      expect(await volume.read(HISTORY_MARKS)).toEqual({ [NOTES]: `0123abcd 1700000000 ${NOTES} unknown\n` });
     });
 
     test('a folder that a rebuild has left behind never wins over the one that was restored from it', async () => {
@@ -84,10 +99,9 @@ export function describeVolumeTasks(name: string, open: () => Promise<BackedUpVo
       await volume.write('pvc-2222_cache_images', { image: 'large' });
       await volume.run('nightly');
       const before = await volume.backups();
-      const mark = (await volume.read(NOTES))[HISTORY_MARK] ?? '';
 
       await volume.remove(NOTES);
-      await volume.write(NOTES, { [HISTORY_MARK]: mark });
+      await volume.write(NOTES, {});
       expect(await volume.run('nightly')).toBeUndefined();
       expect(await volume.read(NOTES)).toEqual({});
 
@@ -110,7 +124,7 @@ export function describeVolumeTasks(name: string, open: () => Promise<BackedUpVo
       await volume.run('save', [NOTES, 'before-restore']);
       await volume.run('swap', [NOTES, 'replace']);
 
-      expect(Object.keys(await volume.read(NOTES)).toSorted()).toEqual([HISTORY_MARK, 'note']);
+      expect(await volume.read(NOTES)).toEqual({ note: 'good' });
       const histories = historiesOf(await volume.backups(), CLAIM);
       expect(chooseBackup(histories, [], await markOf(volume, NOTES))).toEqual({ kind: 'chosen', backup: good });
 

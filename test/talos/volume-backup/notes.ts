@@ -12,8 +12,8 @@ const PAGES = {
 ln -sf "notes/$name" newest && ln -f "notes/$name" "notes/$name.link"
 sqlite3 notes.db "insert into notes values ('$name')" && echo "added $name"`,
   remove: 'rm -f "$name"',
-  sums: `find . -type f ! -name .ichor-history | sort | xargs sha256sum
-find . -mindepth 1 ! -type d ! -name .ichor-history | sort | xargs stat -c '%N %u:%g %a %h'
+  sums: `find . -type f | sort | xargs sha256sum
+find . -mindepth 1 ! -type d | sort | xargs stat -c '%N %u:%g %a %h'
 find . -type d | sort | xargs stat -c '%n %u:%g %a'
 sqlite3 notes.db 'pragma integrity_check; select * from notes'`,
 };

@@ -1,8 +1,7 @@
 import { ageText, timeText } from '../../../backup/names.ts';
 import { visibleText } from '../../../base/visible-text.ts';
-import { VOLUME_BACKUP_PLACES } from '../../../catalog/features/volume-backup.ts';
 import type { ClaimEvidence, JobEvidence } from '../../gather/volume-backups.ts';
-import { conditional, type Remedy } from '../../remedy.ts';
+import { conditional } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 import { whyVolumesUnknown } from '../unread.ts';
 
@@ -12,7 +11,11 @@ export const volumeBackupFailed: Rule = {
   reads: ['upkeep'],
   title: 'The backup of PVCs has failed or is overdue',
   why: 'A dead disk would take everything that was written since the last backup.',
-  remedy: 'Fix the cause. The job runs again at its next time.',
+  remedy: [
+    'Fix the cause. The job runs again at its next time, or now with ',
+    conditional('ichor backup --volumes'),
+    '.',
+  ],
   severity: 'warning',
   whyUnknown: whyVolumesUnknown,
   find: ({ volumeBackups, at }) =>
@@ -27,7 +30,6 @@ export const volumeBackupFailed: Rule = {
         subject: job.node,
         evidence: lines,
         summary: () => lines.join(' '),
-        remedy: remedyFor(job, at),
       };
     }),
 };
@@ -58,15 +60,4 @@ function stallOf({ name, isSuspended, state }: JobEvidence): readonly string[] {
   if (isSuspended) return [`The CronJob ${name} is suspended.`];
 
   return state?.kind === 'pending' ? [`The job's pod does not start: ${visibleText(state.why ?? 'Pending')}`] : [];
-}
-
-function remedyFor({ name }: JobEvidence, now: number): Remedy {
-  const words = `kubectl -n ${VOLUME_BACKUP_PLACES.namespace} create job`;
-  const command = conditional(
-    words,
-    `--from=cronjob/${name}`,
-    `retry-${Math.floor(now / 3_600_000)}-${name.slice(-40)}`,
-  );
-
-  return ['Fix the cause. The job runs again at its next time, or now with ', command, '.'];
 }

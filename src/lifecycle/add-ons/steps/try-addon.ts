@@ -1,6 +1,7 @@
 /** Tests an add-on with temporary pods, because its own pods being ready does not prove that it works. */
 import type { Recipe } from '../../../addons/recipe.ts';
 import { IchorError } from '../../../base/errors.ts';
+import { kubernetesNameOf } from '../../../spec/kubernetes-name.ts';
 import { gatesOf } from '../../../spec/node-features.ts';
 import { readInventory, writeInventory } from '../../../kubernetes/addons/inventory.ts';
 import { runProof } from '../../../kubernetes/addons/proof.ts';
@@ -119,7 +120,7 @@ export function isHeldBack({ input: { cluster, observation } }: Draft, feature: 
 
 /** Plans the test of an add-on, unless someone else installed it. */
 export function planAddonTest(draft: Draft, { name, title, proof, needsNoNetwork }: Recipe): void {
-  const { observation } = draft.input;
+  const { cluster, observation } = draft.input;
   if (proof === undefined) return;
 
   const installs = draft.steps.filter(({ id }) => id === `install-addon/${name}` || id === `restart-addon/${name}`);
@@ -131,7 +132,10 @@ export function planAddonTest(draft: Draft, { name, title, proof, needsNoNetwork
   const eligible = proof.nodes?.filter((node) => !isHeldBack(draft, name, node));
   if (eligible?.length === 0 && proof.nodes?.length !== 0) return;
 
-  const nodes = (eligible ?? []).map((node) => registeredNode(node, observation)?.name ?? node);
+  const nodes = (eligible ?? []).map((node) => {
+    const spec = cluster.nodes.find((one) => one.name === node);
+    return registeredNode(node, observation)?.name ?? (spec === undefined ? node : kubernetesNameOf(spec));
+  });
   const { gatewayClasses = [] } = (name === 'cni' && isNew && gatewayApiIn(observation)) || {};
   const args = { addon: name, title, what: proof.what, nodes, ...(gatewayClasses.length > 0 && { gatewayClasses }) };
   const untried = untestedNodes({ args }, observation);

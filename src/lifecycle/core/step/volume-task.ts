@@ -9,6 +9,7 @@ import { placedPod } from '../../../kubernetes/drain/pods.ts';
 import { map, objects, text } from '../../../kubernetes/objects.ts';
 import { podStateOf } from '../../../kubernetes/pod-state.ts';
 import type { LiveObject, ObjectServer } from '../../../kubernetes/port.ts';
+import { cronJobPodSpec } from '../../../kubernetes/volumes/backup-jobs.ts';
 import type { StepContext } from './step-context.ts';
 
 const { namespace } = VOLUME_BACKUP_PLACES;
@@ -37,15 +38,59 @@ export async function runVolumeTask<Task extends keyof VolumeTasks>(
   const { signal } = tools;
   const name = `ichor-${backupJobName(node)}`;
   const template = await readJobTemplate(serverOf(tools), node, signal);
-  if (template === undefined) return `${node} has no CronJob of volume-backup yet, which \`ichor apply\` installs`;
+  if (template === undefined) return notInstalledText(node);
 
-  const stuck = await endVolumeTask(node, tools);
+  const stuck = await endPod(name, tools);
   if (stuck !== undefined) return stuck;
 
   const spec = taskPodSpec(template, volumeTaskCommand(task, items));
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace }, spec };
   await serverOf(tools).apply({ ...PODS, name }, pod, { manager: 'ichor', force: true }, { signal });
 
+  const why = await awaitEnd(name, tools);
+  await removePod(name, tools);
+
+  return why;
+}
+
+/**
+ * Runs the node's nightly job now, and leaves the retention to the night. Its pod stays, so that `status` takes it for the job's last
+ * run. Resolves with the reason if it has failed.
+ */
+export async function runBackupJob(
+  node: string,
+  { isAwaited }: { readonly isAwaited: boolean },
+  tools: TaskTools,
+): Promise<string | undefined> {
+  const { signal } = tools;
+  const name = `${backupJobName(node)}-now`;
+  const job = await readCronJob(serverOf(tools), node, signal);
+  if (job === undefined) return notInstalledText(node);
+
+  const stuck = await endPod(name, tools);
+  if (stuck !== undefined) return stuck;
+
+  const { name: jobName, uid } = job.metadata;
+  const metadata = {
+    name,
+    namespace,
+    labels: { [VOLUME_BACKUP_PLACES.jobLabel]: jobName },
+    ownerReferences: [{ apiVersion: 'batch/v1', kind: 'CronJob', name: jobName, uid, controller: true }],
+  };
+  const variables = { ...WAITS[isAwaited ? 'attended' : 'unattended'], RETENTION: '' };
+  const spec = taskPodSpec(cronJobPodSpec(job), volumeTaskCommand('nightly'), variables);
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata, spec };
+  await serverOf(tools).apply({ ...PODS, name }, pod, { manager: 'ichor', force: true }, { signal });
+
+  return isAwaited ? awaitEnd(name, tools) : undefined;
+}
+
+function notInstalledText(node: string): string {
+  return `${node} has no CronJob of volume-backup yet, which \`ichor apply\` installs`;
+}
+
+/** Resolves with the reason if the pod fails. */
+async function awaitEnd(name: string, tools: TaskTools): Promise<string | undefined> {
   const why = await awaitPod(name, tools, (live) => {
     const state = live === undefined ? ({ kind: 'failed', why: 'its pod was deleted' } as const) : podStateOf(live);
     if (state.kind === 'succeeded') return { result: undefined };
@@ -53,14 +98,12 @@ export async function runVolumeTask<Task extends keyof VolumeTasks>(
 
     return state.kind === 'running' ? {} : { stall: `its pod does not start (${state.why ?? 'Pending'})` };
   });
-  await removePod(name, tools);
 
   return why && visibleText(why.split('\n').join('; '));
 }
 
-/** Ends the node's task, if one runs. Resolves with a reason if it is still there. */
-async function endVolumeTask(node: string, tools: TaskTools): Promise<string | undefined> {
-  const name = `ichor-${backupJobName(node)}`;
+/** Ends the pod of an earlier run, if there is one. Resolves with a reason if it is still there. */
+async function endPod(name: string, tools: TaskTools): Promise<string | undefined> {
   await removePod(name, tools);
 
   return awaitPod(name, tools, (live) =>
@@ -76,15 +119,18 @@ export async function readJobTemplate(
   node: string,
   signal: AbortSignal,
 ): Promise<Fields | undefined> {
-  const address = { apiVersion: 'batch/v1', plural: 'cronjobs', namespace, name: backupJobName(node) };
-  const job = await server.get(address, { signal });
+  const job = await readCronJob(server, node, signal);
 
-  return job && map(map(map(map(map(job, 'spec'), 'jobTemplate'), 'spec'), 'template'), 'spec');
+  return job && cronJobPodSpec(job);
 }
 
-function taskPodSpec(template: Fields, command: readonly string[]): Fields {
+function readCronJob(server: ObjectServer, node: string, signal: AbortSignal): Promise<LiveObject | undefined> {
+  return server.get({ apiVersion: 'batch/v1', plural: 'cronjobs', namespace, name: backupJobName(node) }, { signal });
+}
+
+function taskPodSpec(template: Fields, command: readonly string[], variables: Fields = WAITS.attended): Fields {
   const [container = {}] = objects(template['containers']);
-  const own = Object.entries(WAITS.attended).map(([name, value]) => ({ name, value }));
+  const own = Object.entries(variables).map(([name, value]) => ({ name, value }));
   const kept = objects(container['env']).filter((variable) => !own.some(({ name }) => name === variable['name']));
 
   return { ...template, containers: [{ ...container, command, env: [...kept, ...own] }] };

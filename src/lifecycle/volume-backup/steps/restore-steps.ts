@@ -65,7 +65,9 @@ export const fetchVolumes = defineStep<FetchStep>({
             hint: `${UNCHANGED} Run this again.`,
           });
 
-        const neededKiB = Math.ceil((backup.sizeBytes + backup.entries * BLOCK_BYTES) / 1_024);
+        const neededKiB = Math.ceil(
+          Math.min(backup.usedBytes ?? Infinity, backup.sizeBytes + backup.entries * BLOCK_BYTES) / 1_024,
+        );
         return [folder, backup.id, backup.folder, args.histories[index] ?? backup.history, neededKiB] as const;
       };
 

@@ -1,6 +1,7 @@
 /** Which PVCs a restore takes, where they land, and what it does to their workloads, on simulated machines. */
 import { expect, test } from 'vitest';
 import { sleep } from '../../../../src/base/system.ts';
+import { HISTORY_MARKS } from '../../../../src/catalog/features/volume-backup-script.ts';
 import { placedPod } from '../../../../src/kubernetes/drain/pods.ts';
 import { listClaimUsers } from '../../../../src/kubernetes/volumes/local-path-claims.ts';
 import { operations } from '../../../../src/lifecycle/subjects.ts';
@@ -37,6 +38,14 @@ async function withSaved(...names: string[]) {
   await passNight(world, NODE);
 
   return world;
+}
+
+/** The folder loses its files and its mark, as with its disk, and the application writes a new note. */
+function startAfresh(world: OperatorWorld, name: string) {
+  const marks = Object.entries(filesIn(world, NODE, HISTORY_MARKS)).filter(([folder]) => folder !== folderOf(name));
+
+  setFiles(world, NODE, HISTORY_MARKS, Object.fromEntries(marks));
+  setFiles(world, NODE, folderOf(name), { note: 'fresh' });
 }
 
 function remove(world: OperatorWorld, kind: typeof VOLUMES, name: string) {
@@ -83,7 +92,7 @@ test('`all` restores what was lost with one consent, and names what it leaves ou
     hint: expect.stringContaining('--time'),
   });
 
-  for (const name of ['notes', 'wiki']) setFiles(first, NODE, folderOf(name), { note: 'fresh' });
+  for (const name of ['notes', 'wiki']) startAfresh(first, name);
   setFiles(first, NODE, folderOf('sound'), { ...filesIn(first, NODE, folderOf('sound')), note: 'newer' });
   await remove(first, CLAIMS, 'gone');
   await remove(first, VOLUMES, 'pvc-gone');
@@ -98,7 +107,7 @@ test('`all` restores what was lost with one consent, and names what it leaves ou
   expect(['notes', 'wiki', 'sound'].map((name) => noteOf(world, name))).toEqual(['notes', 'wiki', 'newer']);
   expect(await causesOf(world)).toMatchObject([{ rule: 'volume-backup-unclaimed', evidence: ['default/gone'] }]);
 
-  for (const name of ['notes', 'held']) setFiles(world, NODE, folderOf(name), { note: 'fresh' });
+  for (const name of ['notes', 'held']) startAfresh(world, name);
   world.put('/api/v1/namespaces/default/pods/bare', {
     metadata: { name: 'bare', namespace: 'default' },
     spec: { containers: [{ name: 'a' }], volumes: [{ name: 'a', persistentVolumeClaim: { claimName: 'held' } }] },

@@ -1,9 +1,11 @@
 /** The feature `volume-backup` in sequence with the commands that erase and restore PVCs, on simulated machines. */
 import { describe, expect, test } from 'vitest';
+import { historiesOf, unrestoredHistory } from '../../../../src/backup/volumes/histories.ts';
 import { sleep } from '../../../../src/base/system.ts';
 import { convergeUnattended } from '../../../../src/lifecycle/apply/index.ts';
 import type { Operation } from '../../../../src/lifecycle/core/runner/operation.ts';
 import { operations } from '../../../../src/lifecycle/subjects.ts';
+import { backUpVolumes } from '../../../../src/lifecycle/volume-backup/index.ts';
 import { runConsenting } from '../../../support/any-operation.ts';
 import {
   backedUpWorld,
@@ -135,7 +137,7 @@ describe('a restore', () => {
 
       expect(await replicas(world)).toBe(2);
       expect(files()['note']).toBe(step.startsWith('swap') ? 'first' : 'damaged');
-      expect(filesIn(world, NODE, '.ichor')).toEqual({});
+      expect(filesIn(world, NODE, '.ichor/ready')).toEqual({});
       expect((await world.plan()).plan.steps).toEqual([]);
     },
   );
@@ -295,6 +297,74 @@ test('status warns of a failed and of an overdue backup, and is quiet after a go
   failStore(world, undefined);
   await passNight(world, NODE);
   expect(await volumeCauses(world)).toEqual([]);
+});
+
+describe('no good copy is lost', () => {
+  const list = (world: OperatorWorld) => memoryVolumeBackups(world.simulation).list(signal);
+
+  test('a node with a domain is tested and backed up, and the longest retention holds for all', async () => {
+    const own = 'w-1.home.example: { features: { volume-backup: { install: true, retention: { daily: 90 } } },';
+    const world = await backedUpWorld(fileWithBackups('retention: { daily: 1 }', FILE.replace('w-1: {', own)));
+    setFiles(world, 'w-1.home.example', deployWithClaim(world, NODE, 'notes'), { note: 'first' });
+
+    for (const hours of [1, 23, 72]) {
+      await passNight(world, 'w-1.home.example');
+      await world.clock.run(sleep(world.clock, hours * HOUR));
+    }
+
+    await passNight(world, 'w-1.home.example');
+    const before = await list(world);
+    await passNight(world, 'cp-1');
+
+    expect(before.length).toBeGreaterThanOrEqual(3);
+    expect(await list(world)).toHaveLength(before.length);
+  });
+
+  test('turning the feature on starts a backup, and a move names the former place and takes another', async () => {
+    const first = await backedUpWorld(`${FILE}\nfeatures: { local-path: { install: true } }\n`);
+    setFiles(first, NODE, deployWithClaim(first, NODE, 'notes'), { note: 'first' });
+
+    const world = await backedUpWorld(fileWithBackups(), { inside: first });
+    expect(await list(world)).toHaveLength(1);
+
+    const moved = await operatorWorld(fileWithBackups().replace('s3://backups', 's3://other'), { inside: world });
+    expect((await moved.plan()).plan.findings).toContainEqual(
+      expect.objectContaining({ rule: 'volume-backups-move', message: expect.stringContaining('s3://backups/home') }),
+    );
+    expect(await moved.apply()).toMatchObject({ exit: 0 });
+    expect(await list(world)).toHaveLength(2);
+    expect((await moved.plan()).plan).toMatchObject({ steps: [] });
+  });
+
+  test('a backup on request fails with the store, and then ends the warning', async () => {
+    const { world } = await withNotes();
+
+    failStore(world, 'Access Denied');
+    expect(await run(world, backUpVolumes())).toMatchObject({ exit: 3 });
+    expect((await volumeCauses(world)).map(({ rule }) => rule)).toContain('volume-backup-failed');
+
+    failStore(world, undefined);
+    expect(await run(world, backUpVolumes())).toMatchObject({ exit: 0 });
+    expect([(await list(world)).length, await volumeCauses(world)]).toEqual([2, []]);
+  });
+
+  test('two histories with inner marks are both named, and after a wipe the later one comes back', async () => {
+    const world = await backedUpWorld();
+    const folder = deployWithClaim(world, NODE, 'notes');
+
+    for (const [index, history] of ['aaaaaaaa', 'bbbbbbbb'].entries()) {
+      setFiles(world, NODE, '.ichor', {});
+      setFiles(world, NODE, folder, { note: history, '.ichor-history': `${history} ${index + 1} ${folder} new\n` });
+      await passNight(world, NODE);
+    }
+
+    expect(await volumeCauses(world)).toMatchObject([
+      { rule: 'volume-history-unclear', summary: expect.stringMatching(/bbbbbbbb.*aaaaaaaa/) },
+    ]);
+
+    await run(world, wipe());
+    expect(unrestoredHistory(historiesOf(await list(world), 'default/notes'), undefined)?.id).toBe('bbbbbbbb');
+  });
 });
 
 test('removing the feature deletes no backup', async () => {

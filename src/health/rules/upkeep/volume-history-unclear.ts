@@ -1,0 +1,24 @@
+import type { Rule } from '../../rule.ts';
+import { onCluster } from '../../search.ts';
+import { whyVolumesUnknown } from '../unread.ts';
+
+export const volumeHistoryUnclear: Rule = {
+  id: 'volume-history-unclear',
+  component: 'upkeep',
+  reads: ['upkeep'],
+  title: 'A PVC has two histories of backups, and may have lost files',
+  why: 'Ichor 0.8.0 began a new history after a lost disk, and also when an application cleaned its folder.',
+  remedy:
+    'Look at the application’s data. Restore the former history if files are missing, or else delete it (docs/guide/volume-backup.md).',
+  severity: 'warning',
+  whyUnknown: whyVolumesUnknown,
+  find: onCluster(({ volumeBackups }) => {
+    const evidence = (volumeBackups?.claims ?? []).flatMap(({ claim, unclear }) =>
+      unclear === undefined ? [] : `${claim} (now ${unclear[0]}, before that ${unclear[1]})`,
+    );
+    const summary = () =>
+      `Ichor cannot tell whether these PVCs lost files between two histories: ${evidence.join('; ')}.`;
+
+    return evidence.length > 0 && { evidence, summary };
+  }),
+};
