@@ -27,6 +27,8 @@ export interface Finding {
   readonly certain?: Certainty;
   /** The settings that cause the certain failure, as the table of settings spells them. A node that runs them already is not refused anything. */
   readonly causedBy?: readonly string[];
+  /** The plan keeps its steps, but its run goes on only with a consent, or once the cluster has changed. */
+  readonly holdsRun?: true;
   /** The ids of the steps that would fail or be refused. Unless a window holds them, the plan has no steps, and its run ends before any change. */
   readonly stops?: readonly string[];
   /** The outage that the finding predicts, which a plan lists with its others. */

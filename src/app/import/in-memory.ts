@@ -21,8 +21,6 @@ export interface ImportInMemory {
   /** Resolves the file's variables. */
   readonly host: Host;
   readonly readFile: (path: string) => string | undefined;
-  /** What the import had to leave out. */
-  readonly gaps: readonly string[];
   /** Set if nodes were left out, since they do not answer. */
   readonly whyPartial: string | undefined;
 }
@@ -68,8 +66,7 @@ export async function importInMemory(given: Host, access: ClusterAccess): Promis
       hint: '`ichor import cluster` shows all that it cannot take over.',
     });
 
-  const gaps = made.notes.flatMap(({ kind, place, what }) => (kind === 'lost' ? `${what} (${place})` : []));
   const whyPartial = missingNodes.length === 0 ? undefined : `${missingNodes.join(', ')} did not answer`;
 
-  return { cluster: understood, bundle, host, readFile, gaps, whyPartial };
+  return { cluster: understood, bundle, host, readFile, whyPartial };
 }

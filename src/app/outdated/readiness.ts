@@ -62,8 +62,10 @@ export function judgeUpgrades(
 }
 
 function isBlocker(finding: Finding): boolean {
-  const { severity, stops, failsCheck } = finding;
-  return severity === 'error' || stops !== undefined || (failsCheck === true && !isAccepted(finding));
+  const { severity, stops, holdsRun, failsCheck } = finding;
+  return (
+    severity === 'error' || stops !== undefined || holdsRun === true || (failsCheck === true && !isAccepted(finding))
+  );
 }
 
 interface Trial {

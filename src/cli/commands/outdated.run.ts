@@ -61,7 +61,7 @@ export async function runOutdated(this: IchorContext, flags: OutdatedFlags, ...n
   );
   const judgedUpgrades = flags.write ? [] : ((await judge?.(wanted)) ?? []);
   const upgrades = (hasFile ? judgedUpgrades : judgedUpgrades.map(withoutFile)).map(readinessRow);
-  const notExamined = upgrades.length === 0 ? [] : [...source.gaps, ...NEVER_EXAMINED];
+  const notExamined = upgrades.length === 0 ? [] : NEVER_EXAMINED;
   const report = { components, written, unread, upgrades, notExamined };
 
   if (flags.output === 'json') printJson(this, report);
@@ -73,7 +73,6 @@ const NEVER_EXAMINED = ['whether the nodes can pull the new images', 'whether yo
 
 interface Source extends Omit<ClusterToJudge, 'bundle' | 'at'> {
   readonly hasFile: boolean;
-  readonly gaps: readonly string[];
   openBundle(): Promise<SecretsBundle>;
 }
 
@@ -81,7 +80,7 @@ async function openSource(context: IchorContext, flags: OutdatedFlags): Promise<
   talosconfigChoice(flags);
   if (flags.talosconfig === undefined) {
     const cluster = await requireClusterOrTalosconfig(context, flags);
-    const ofFile = { host: context, cluster, readFile: readTextFileIfThere, hasFile: true, gaps: [] };
+    const ofFile = { host: context, cluster, readFile: readTextFileIfThere, hasFile: true };
 
     return { ...ofFile, environment: openEnvironment(context, flags), openBundle: () => openBundle(context, cluster) };
   }

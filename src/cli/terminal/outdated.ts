@@ -32,7 +32,7 @@ export function readinessRow({ planned, ...readiness }: Readiness): ReadinessRow
   if (planned === undefined || planned.plan.steps.length === 0)
     return { ...readiness, outage: [], estimateMs: undefined };
 
-  const ofApi = (planned.plan.consents ?? []).filter(isApiOutage).map((consent) => `${lossText(planned, consent)}.`);
+  const ofApi = (planned.plan.consents ?? []).filter(isApiOutage).map((consent) => lossText(planned, consent));
 
   return {
     ...readiness,
@@ -99,7 +99,7 @@ function renderReadiness({
 
   return [
     `${MARKS[state]} ${name} ${version}: ${verdict}`,
-    ...(state === 'blocked' || outage.length === 0 ? [] : [`    Unavailable: ${outage.join(' ')}`]),
+    ...(state === 'blocked' || outage.length === 0 ? [] : [`    Unavailable: ${outage.join('. ')}`]),
     ...findings
       .slice(0, MAX_FINDINGS)
       .flatMap(({ message, rule, hint }) => [

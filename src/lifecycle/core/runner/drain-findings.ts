@@ -218,7 +218,10 @@ async function storageFindings(
 
   const offer = steps.some(isWipe) ? '' : ' To skip the wait, add `--confirm skip:gates`.';
   const hint = `The run waits until the storage is ready.${offer}`;
-  return [{ ...byRule('drain-storage'), message: `no node or volume can be taken down now: ${why}`, hint }];
+
+  return [
+    { ...byRule('drain-storage'), message: `no node or volume can be taken down now: ${why}`, hint, holdsRun: true },
+  ];
 }
 
 /** Warns about suspended budgets that the run restores first, which the drain preview cannot see. */

@@ -151,7 +151,12 @@ function withBudgetsOpen(plan: Plan): Plan {
   const findings = plan.findings.map((finding) => {
     const { stops, ...open } = finding;
     if (finding.rule !== 'drain-budget' || stops === undefined) return finding;
-    return { ...open, hint: `${finding.hint} Otherwise the run is refused before its first step.` };
+
+    return {
+      ...open,
+      holdsRun: true as const,
+      hint: `${finding.hint} Otherwise the run is refused before its first step.`,
+    };
   });
   return { ...plan, findings };
 }
