@@ -19,7 +19,6 @@ import { errorsByKnownRules } from '../../talos/validate/validate.ts';
 import { splitNewerDocuments, withDocumentsOf, withUserVolumeOf } from './newer-documents.ts';
 import { formsIn } from './running-forms.ts';
 import type { OlderForms } from './wanted-config.ts';
-import { impliedKinds } from './trimmed-disks.ts';
 
 export function renderInput(cluster: Cluster, node: NodeSpec, opened: OpenedSecrets): RenderInput {
   return createInputs(cluster, opened)(node);
@@ -107,8 +106,7 @@ function earlierForms(
 ): readonly string[] {
   return earlierReleases(node.talos).flatMap((talos) =>
     unlessRefused(() => {
-      const { patches, newerKinds: patched } = splitNewerDocuments(node.patches, releaseWithTables(talos).minor);
-      const newerKinds = new Set([...patched, ...(isAtLeastMinor(talos, '1.14') ? [] : impliedKinds(node))]);
+      const { patches, newerKinds } = splitNewerDocuments(node.patches, releaseWithTables(talos).minor);
       const forms = formsOf(
         renderInFormOf(talos, { ...node, patches }, (older) => renderer.render(older, image, { legacyFields })),
       );

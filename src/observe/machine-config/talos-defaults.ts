@@ -10,7 +10,6 @@ import { encodeDocumentsFor } from '../../talos/documents-text.ts';
 import { documentsFor } from '../../talos/generate/generate.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { settingIdsIn, settingDifferences, splitSettingId } from './diff.ts';
-import { impliedKinds } from './trimmed-disks.ts';
 
 /** Whether the wanted config has a setting only as a Talos default. */
 export type IsDefault = (place: string) => boolean;
@@ -38,8 +37,6 @@ function compareWith(node: NodeSpec, configs: readonly string[], wanted: string)
   return (place) => {
     const steps = splitSettingId(place);
     const touches = (other: readonly string[]): boolean => isWithin(steps, other) || isWithin(other, steps);
-    if (impliedKinds(node).includes(steps[0] ?? '')) return false;
-
     return !patchedPaths.some(touches) && own.some((places) => !places.some(touches));
   };
 }
