@@ -45,7 +45,7 @@ test("the lab's container and machine pass every scenario, and the lab can use t
   const before = usersFiles();
   const upgrades = { talos: 'v1.14.1', kubernetes: `v${KUBERNETES_VERSIONS.newer}` };
 
-  expect(await given.run({ confirm: ['erase:cp-1', 'vm-1'], upgrades }), given.said.join('\n')).toBe(0);
+  expect(await given.run({ confirm: ['erase:cp-1', 'erase:vm-1'], upgrades }), given.said.join('\n')).toBe(0);
 
   expect(given.read('report.md')).toMatch(/^7 passed, 2 skipped\.[^]*cp-1 was skipped, since it is a container/m);
   expect(given.read('report.md')).toContain('last pod probe: pod traffic, Services and DNS work on');

@@ -316,7 +316,11 @@ test.each(['1', 'home', 'node', 'live', 'config', 'apply', 'reboot', '10.20.0.77
 
     expect(JSON.parse(read('plan.json'))).toMatchObject({
       cluster: 'home',
-      steps: [{ id: 'change-config/node-0', node: 'node-0', impact: 'live', facts: [{ path: 'nodes/node-0/config' }] }],
+      steps: [
+        { id: 'probe-pods/before' },
+        { id: 'change-config/node-0', node: 'node-0', impact: 'live', facts: [{ path: 'nodes/node-0/config' }] },
+        { id: 'probe-pods/after' },
+      ],
     });
     expect(JSON.parse(events[0] ?? '')).toMatchObject({ v: 1, cluster: 'home', command: 'ichor apply' });
     expect(await ichor('reboot node-0 --dry-run', 2)).toMatch(

@@ -473,7 +473,7 @@ describe('`destroy:CLUSTER/system-disks`', () => {
 
   test.each([
     ['destroy:home', destroyAll(), WORD],
-    ['home', rebuildAll(), WORD],
+    ['destroy:home', rebuildAll(), WORD],
     ['destroy:other/system-disks', destroyAll(), WORD],
     [WORD, rebuild({ node: 'w-1' }), 'erase:w-1'],
     [WORD, destroy({ node: 'w-1' }), 'erase:w-1'],

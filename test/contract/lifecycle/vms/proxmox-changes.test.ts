@@ -286,7 +286,7 @@ describe("a VM without Ichor's mark", () => {
   test('it is neither changed nor deleted until it is adopted, and keeps its description', async () => {
     const { edited, admin } = await running();
     await admin.set(311, { description: 'Managed by Terraform' });
-    const before = await edited(edit, ['erase:w-1', 'w-1']);
+    const before = await edited(edit, ['erase:w-1']);
 
     expect(await before.apply()).toMatchObject({ exit: 2, hint: expect.stringContaining('--confirm adopt:w-1') });
     expect(await before.work({ verb: 'remove', node: 'w-1', deletesVm: true })).toMatchObject({ exit: 4 });
