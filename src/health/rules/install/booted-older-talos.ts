@@ -18,6 +18,7 @@ export const bootedOlderTalos: Rule = {
     cure('ichor apply'),
     '.',
   ],
+  settings: [],
   find: onNodes((node) => {
     const evidence = olderBootOf(node);
     return evidence !== undefined && { evidence: [evidence] };
