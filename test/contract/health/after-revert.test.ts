@@ -8,7 +8,7 @@ import { broughtUp, edited, FILE } from '../../support/edited-cluster.ts';
 import { createMemoryNotes } from '../../support/memory-store.ts';
 import { operatorWorld, type OperatorWorld } from '../../support/example-world.ts';
 
-const KEY = 'limits: { onFailure: revert }\n';
+const STOP = 'limits: { onFailure: stop }\n';
 const PAIR = FILE.replace('v1.12.11', 'v1.14.1').replace('v1.33.6', 'v1.35.4');
 const SAVED = once(() => broughtUp(PAIR));
 const { reservation, dnsAddress, auditFormat } = BREAKING_EDITS;
@@ -17,16 +17,16 @@ function withPatches(text: string, ...patches: readonly object[]): string {
   return `${text}patches:\n${patches.map((patch) => `  - ${JSON.stringify(patch)}\n`).join('')}`;
 }
 
-/** The edit stays on the nodes, since the file does not ask for a revert. */
+/** The edit stays on the nodes, since the file turns reverts off. */
 async function brokenBy(...patches: readonly object[]): Promise<OperatorWorld> {
-  const world = await edited(withPatches(PAIR, ...patches), {}, SAVED);
+  const world = await edited(withPatches(`${PAIR}${STOP}`, ...patches), {}, SAVED);
   expect((await world.apply()).exit).toBe(3);
 
   return world;
 }
 
 test('a `clusterDNS` that was taken back raises no alarm', async () => {
-  const world = await edited(withPatches(`${PAIR}${KEY}`, dnsAddress.patch), {}, SAVED);
+  const world = await edited(withPatches(PAIR, dnsAddress.patch), {}, SAVED);
 
   const ending = await world.apply();
   const status = await world.status();
@@ -95,7 +95,7 @@ test.each([
 
 test('the end of a reverted run names the setting that the crash quotes, with its line', async () => {
   const harmless = { machine: { sysctls: { 'vm.max_map_count': '262144' } } };
-  const text = withPatches(`${PAIR}${KEY}`, harmless, reservation.patch);
+  const text = withPatches(PAIR, harmless, reservation.patch);
   const line = text.trimEnd().split('\n').length;
 
   const { hint } = await (await edited(text, {}, SAVED)).apply();

@@ -225,7 +225,7 @@ test.each(onBoth)('Talos $talos: the printed command undoes $name by hand', ({ s
 
 test.each(onBoth)('Talos $talos: the line and the printed command cure $name by the file', ({ shape, name, consent }) =>
   withCluster(shape, async (world, sound) => {
-    const text = withPatches(sound, FAULTS[name].patch);
+    const text = withPatches(`${sound}limits: { onFailure: stop }\n`, FAULTS[name].patch);
     const faulty = await operatorWorld(text, { inside: world, confirmed: consent.split(' ').slice(2) });
     await faulty.apply();
 

@@ -10,7 +10,11 @@ export const podsNotManaged: Rule = {
   title: 'A new pod is not scheduled, or its log cannot be read',
   why: 'No scheduler takes pods of `default-scheduler`, or the API server cannot call the kubelet.',
   settings: ['cluster.scheduler', 'KubeSchedulerConfig'],
-  remedy: [inspect('ichor logs NODE kube-scheduler'), ' and `kubectl logs` of any pod show why.'],
+  remedy: [
+    'Undo the last change to the scheduler, the kubelet or the API server. ',
+    inspect('ichor logs NODE kube-scheduler'),
+    ' shows the profiles of the scheduler.',
+  ],
   find: failedTests({
     schedule: 'no scheduler has placed a pod',
     log: "a pod's log cannot be read through the API server",

@@ -72,6 +72,7 @@ test('the parts go in order, each on one node after another, and nothing reboots
   expect(plan.findings.map(({ message }) => message)).toEqual([
     expect.stringMatching(/updates .*kube-proxy \(\S+:v1.35.4 → \S+:v1.36.3\)/),
     'Kubernetes v1.36.3 has a later patch release',
+    expect.stringContaining('cannot be reverted, since a new minor of Kubernetes'),
   ]);
   expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
   expect((await after.kubernetesNodes()).map(({ kubeletVersion }) => kubeletVersion)).toEqual(
@@ -298,6 +299,7 @@ test('an object that GitOps owns, or whose field somebody has changed, stays as 
     expect.stringContaining('ConfigMap kube-system/kube-flannel-cfg as it is: kubectl-edit has changed .data'),
     expect.stringContaining('DaemonSet kube-system/kube-proxy as it is: it belongs to Argo CD (Application net)'),
     'Kubernetes v1.36.3 has a later patch release',
+    expect.stringContaining('cannot be reverted, since a new minor of Kubernetes'),
   ]);
   expect(result, result.message).toMatchObject({ exit: 0 });
   expect(await imageOf(after, 'kube-proxy')).toBe('registry.k8s.io/kube-proxy:v1.35.4');
