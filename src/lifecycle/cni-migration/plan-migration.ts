@@ -139,8 +139,8 @@ function settingSketches(draft: Draft, withProxy: boolean): readonly ReturnType<
     if (node === undefined || differences.length === 0 || draft.barred.has(node.name)) return [];
 
     const sketch = configChangeSketch(draft, { node, observed, differences, after: [] });
-    // The user has not consented to a sync of Talos' other manifests.
-    return [{ ...sketch, args: { ...sketch.args, changesManifests: undefined } }];
+    // The user has not consented to a sync of Talos' other manifests. Pods are tested when the objects have followed the setting.
+    return [{ ...sketch, args: { ...sketch.args, changesManifests: undefined, affectsPods: undefined } }];
   });
 }
 

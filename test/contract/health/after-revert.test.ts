@@ -108,7 +108,7 @@ test('the end of a reverted run names the setting that the crash quotes, with it
 });
 
 test('a run says that it has rolled an image back, and does not miss the extension of that image', async () => {
-  const text = `${PAIR.replace('w-1: { ', 'w-1: { image: { extensions: [qemu-guest-agent] }, ')}${KEY}accept: [{ rule: extension-wrong-platform, reason: a test }]\n`;
+  const text = `${PAIR.replace('w-1: { ', 'w-1: { image: { extensions: [qemu-guest-agent] }, ')}accept: [{ rule: extension-wrong-platform, reason: a test }]\n`;
   const world = await edited(text, { confirmed: ['reboot:w-1'] }, SAVED);
 
   const { message, conditions } = await world.apply();

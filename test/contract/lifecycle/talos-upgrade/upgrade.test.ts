@@ -99,7 +99,8 @@ describe('other extensions in the same version', () => {
       return observed === undefined ? undefined : nodeImageDrift(observed, wantedImage(imageOf(after.cluster, node)));
     });
 
-    expect(plan.steps.map(({ id }) => id)).toEqual(probed(['save-etcd', ...IN_TURN.map((name) => `upgrade/${name}`)]));
+    const [first, ...others] = IN_TURN.map((name) => `upgrade/${name}`);
+    expect(plan.steps.map(({ id }) => id)).toEqual(probed(['save-etcd', first, 'probe-pods/first', ...others]));
     expect(plan.steps[2]).toMatchObject({
       args: {
         addedExtensions: ['util-linux-tools'],
@@ -303,7 +304,7 @@ describe.each([
 
     expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [] } });
     expect(pendingDifferences(plan)).toEqual([]);
-    expect(plan.steps.map(({ id, args }) => [id, args['changes']])).toEqual([
+    expect(plan.steps.filter(({ kind }) => kind !== 'probe-pods').map(({ id, args }) => [id, args['changes']])).toEqual([
       ['change-config/cp-1', [expect.stringContaining('machine.sysctls')]],
       ['change-config/w-1', [expect.stringContaining('machine.sysctls')]],
     ]);
