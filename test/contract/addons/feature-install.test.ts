@@ -129,7 +129,7 @@ test('GPUs, storage and the tailnet are tried by use on two nodes, and Longhorn 
   const names = ['nvidia', 'proxmox-csi', 'tailscale'];
   const cleared = await operatorWorld(bare, {
     inside: world,
-    confirmed: [...names.map((name) => `remove:addon/${name}`), 'reboot:cp-1', 'sync:manifests'],
+    confirmed: [...names.map((name) => `remove:addon/${name}`), 'reboot:cp-1', 'interrupt:cp-1', 'sync:manifests'],
   });
   const clearing = await cleared.apply();
   const steps = cleared.events.flatMap((event) => (event.kind === 'step-done' ? [event.step ?? ''] : []));

@@ -157,7 +157,11 @@ describe('environments', () => {
     expect([calls, stage]).toEqual([1, 'maintenance']);
     expect(second).toMatchObject({
       exit: 0,
-      outcomes: [{ kind: 'done', step: { args: { changes: ['machine.sysctls.vm.swappiness = 61'] } } }],
+      outcomes: [
+        { step: { id: 'probe-pods/before' } },
+        { kind: 'done', step: { args: { changes: ['machine.sysctls.vm.swappiness = 61'] } } },
+        { step: { id: 'probe-pods/after' } },
+      ],
       plan: { steps: [], differences: [] },
     });
   });

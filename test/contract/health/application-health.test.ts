@@ -46,12 +46,12 @@ test('DNS that breaks during a run fails that run with its closing advice, and e
 
   const { code, text } = await run.ended;
 
-  expect(text).toMatch(/pods on cp-1 cannot resolve the names of Services. That worked before[^]*Commit /);
+  expect(text).toMatch(/pods on cp-1 cannot resolve the names of Services, although that worked before[^]*Commit /);
   expect(code).toBe(3);
-  expect((await lab.ichor('apply --yes', 3)).text).toContain('That worked before');
+  expect((await lab.ichor('apply --yes', 3)).text).toContain('that worked before');
   expect(await lab.start('apply --yes', 'other').ended).toMatchObject({
     code: 3,
-    text: expect.stringContaining('That worked before'),
+    text: expect.stringContaining('that worked before'),
   });
 
   await scaleDns(lab, 2);
@@ -62,10 +62,11 @@ test('DNS that breaks during a run fails that run with its closing advice, and e
 
 test('a kubelet setting that breaks DNS fails its run, and the run that takes it back passes', async () => {
   const { lab } = await simulatedLab();
+  lab.edit((file) => (file['limits'] = { onFailure: 'stop' }));
   const base = lab.file;
   lab.edit((file) => file.patches.push({ machine: { kubelet: { clusterDNS: ['10.96.0.53'] } } }));
 
-  expect((await lab.ichor('apply --yes', 3)).text).toContain('cannot resolve the names of Services. That worked');
+  expect((await lab.ichor('apply --yes', 3)).text).toContain('cannot resolve the names of Services, although that worked');
   expect((await lab.ichor('status', 3)).text).toContain('`clusterDNS` is wrong, correct it');
   lab.write(base);
   expect(probesOf(await lab.ichor('apply --yes'))).toContain('probe-pods/after');

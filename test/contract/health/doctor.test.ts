@@ -79,11 +79,12 @@ test('the probe passes on a healthy cluster, and leaves nothing behind; leftover
 test('a run that stalls and fails prints the cause once, before its own last words', async () => {
   const { lab, backend } = await blankLab();
   await lab.ichor('apply --yes');
-  lab.edit((file) =>
+  lab.edit((file) => {
+    file['limits'] = { onFailure: 'stop' };
     Object.assign(file.nodes['w-1'] ?? {}, {
       patches: [{ machine: { kubelet: { extraArgs: { 'max-pods': 'many' } } } }],
-    }),
-  );
+    });
+  });
 
   let text = '';
   const code = await backend.ichor(['apply', '--yes'], (line) => (text += `${line}\n`)).ended;

@@ -160,7 +160,7 @@ test('a probe that fails three times for a known cause ends its run, and names t
 
   expect(await run.apply()).toMatchObject({
     exit: 3,
-    message: expect.stringMatching(/That worked before.*\[coredns-down\]/),
+    message: expect.stringMatching(/that worked before.*\[coredns-down\]/),
     hint: expect.stringContaining('--replicas=2'),
   });
   expect(Number(times.get('step-failed')) - Number(times.get('step-started'))).toBeLessThan(120_000);

@@ -209,7 +209,10 @@ export class StepRun {
   #markOfWait({ what, note, isQueued, patienceMs }: Wait): string | undefined {
     const isOfOthers =
       isQueued !== undefined || this.#settledAt === Infinity || this.#ownerWait.isWaiting || this.#isAtGate;
-    const hasOwnLimit = patienceMs !== undefined || traitsOf(this.#deps.step).upgrades !== undefined;
+
+    // Talos itself ends the first boot of an upgrade that does not finish.
+    const { upgrades, endsEarlierRun } = traitsOf(this.#deps.step);
+    const hasOwnLimit = patienceMs !== undefined || upgrades !== undefined || endsEarlierRun === true;
 
     return isOfOthers || hasOwnLimit || this.#isAway() ? undefined : `${what} ${note}`;
   }

@@ -102,10 +102,10 @@ test('what permits an upgrade of the only node permits its rollback, and the ima
 
 test('a watcher whose user has reverted the commit leaves the image that does not finish its boot', async () => {
   const node = await watchedNode();
-  node.commit(`${upgradeLimits('')}\n${HANGS}`);
+  node.commit(`${upgradeLimits('onFailure: stop')}\n${HANGS}`);
   await node.watchUntil(/still waiting for node-0 to finish booting/);
 
-  node.commit(upgradeLimits(''));
+  node.commit(upgradeLimits('onFailure: stop'));
   const log = await node.watchUntil(/apply-(applied|held|failed)/);
 
   expect(log).toContain('apply-applied');

@@ -1,11 +1,12 @@
 /** Which nodes wait for the canary, and for earlier waves. */
 import { expect, test } from 'vitest';
-import type { Plan } from '../../../../src/lifecycle/core/plan/plan.ts';
+import { withoutPrecautions, type Plan } from '../../../../src/lifecycle/core/plan/plan.ts';
 import { once } from '../../../../src/base/once.ts';
 import { setService } from '../../../../src/sim/machine/services.ts';
 import { broughtUp, edited, FILE, line, patched } from '../../../support/edited-cluster.ts';
 import { operatorWorld } from '../../../support/example-world.ts';
 import { probed } from '../../../support/probed.ts';
+import { withoutReverts } from '../../../support/without-reverts.ts';
 
 test('a run on one node says that it goes before the canary', async () => {
   const run = await edited(
@@ -165,7 +166,7 @@ test('a setting that restarts nothing goes wave by wave too', async () => {
 
   const { plan } = await run.plan();
 
-  expect(plan.steps.map(({ node, waitsFor }) => [node, waitsFor])).toEqual([
+  expect(withoutPrecautions(plan.steps).map(({ node, waitsFor }) => [node, waitsFor])).toEqual([
     ['w-2', []],
     ['w-1', ['change-config/w-2']],
     ['cp-1', ['change-config/w-1']],
@@ -181,7 +182,7 @@ test.each(['canary: w-1', 'waves: [{ nodes: [w-1] }]'])(
         .replace('v1.12.11', 'v1.13.9');
     const first = await operatorWorld({ text: text('v: "2"') });
     await first.apply();
-    const wrong = await operatorWorld({ text: text('max-pods: many') }, { inside: first });
+    const wrong = await operatorWorld({ text: withoutReverts(text('max-pods: many')) }, { inside: first });
     const broken = await wrong.using((opened) =>
       opened.apply({ command: 'ichor apply', nodes: new Set(['w-2']) }, new AbortController().signal),
     );
@@ -205,7 +206,7 @@ test.each(['{}', '{ canary: w-1 }'])(
         .replace('v1.12.11', talos);
     const first = await operatorWorld({ text: text('v: "4"') });
     await first.apply();
-    expect(await (await operatorWorld({ text: text('max-pods: many') }, { inside: first })).apply()).toMatchObject({
+    expect(await (await operatorWorld({ text: withoutReverts(text('max-pods: many')) }, { inside: first })).apply()).toMatchObject({
       exit: 3,
     });
 

@@ -67,7 +67,7 @@ describe.each(MINORS)('Talos %s', (talos, kubernetes) => {
     const result = await after.apply();
     const again = await after.plan();
 
-    expect(plan.steps).toMatchObject([{ id: 'change-config/cp-1', impact: 'live' }]);
+    expect(withoutPrecautions(plan.steps)).toMatchObject([{ id: 'change-config/cp-1', impact: 'live' }]);
     expect(result, result.message).toMatchObject({ exit: 0 });
     expect(after.simulation.view('cp-1').run?.config?.facts.sysctls).toMatchObject({ 'vm.max_map_count': '262144' });
     expect(after.simulation.view('cp-1').machine.boots).toBe(boots);
@@ -97,8 +97,8 @@ test('a kubelet with a wrong argument ends the rollout at the first control plan
     ['change-config/cp-2', 'restart', []],
     ['change-config/cp-3', 'restart', ['change-config/cp-2']],
     // It has the VIP.
-    ['change-config/cp-1', 'restart', ['change-config/cp-3']],
-    ['change-config/w-1', 'restart', ['change-config/cp-1']],
+    ['change-config/cp-1', 'restart', ['change-config/cp-3', 'change-config/cp-2']],
+    ['change-config/w-1', 'restart', ['change-config/cp-1', 'change-config/cp-2']],
   ]);
   expect(result).toMatchObject({ exit: 3, message: expect.stringContaining('cp-2: The kubelet rejects a setting') });
   expect(doneSteps(after)).toEqual(['probe-pods/before']);
@@ -157,7 +157,7 @@ test('what is taken out of the file goes, and what somebody has made on the node
   const { plan } = await after.plan();
   const result = await after.apply();
 
-  expect(plan.steps.map(({ args }) => args['changes'])).toEqual([['without machine.sysctls.vm.max_map_count']]);
+  expect(withoutPrecautions(plan.steps).map(({ args }) => args['changes'])).toEqual([['without machine.sysctls.vm.max_map_count']]);
   expect(result).toMatchObject({ exit: 2, hint: expect.stringContaining('it stays') });
   expect(valueAt(await activeDocument(after, 'cp-1'), 'machine', 'sysctls')).toEqual({ 'kernel.panic': '7' });
 

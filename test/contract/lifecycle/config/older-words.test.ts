@@ -5,7 +5,7 @@ import { FILE, line, patched } from '../../../support/edited-cluster.ts';
 import { activeText, operatorWorld, type OperatorWorld, type WorldOptions } from '../../../support/example-world.ts';
 import { saveWorld } from '../../../support/saved-world.ts';
 import { addSpareMachine } from '../../../support/spare-machine.ts';
-import { probed } from '../../../support/probed.ts';
+import { isNoInterimProbe, probed } from '../../../support/probed.ts';
 
 function world(talos: string, verbosity: string, options: WorldOptions = {}, more = ''): Promise<OperatorWorld> {
   const patches = `
@@ -45,12 +45,12 @@ test('from 1.13 to 1.14 with patches of the kubelet and the API server: upgrades
   const added = await larger.apply();
   const left = (await larger.plan()).plan;
 
-  expect(plan.steps.filter(({ kind }) => kind !== 'upgrade' && kind !== 'save-etcd').map(({ id }) => id)).toEqual(
+  expect(plan.steps.filter(({ kind }) => kind !== 'upgrade' && kind !== 'save-etcd').map(({ id }) => id).filter(isNoInterimProbe)).toEqual(
     probed([]),
   );
   expect(upgraded, upgraded.message).toMatchObject({ exit: 0 });
   expect(result, result.message).toMatchObject({ exit: 0 });
-  expect(result.outcomes.map(({ step }) => step.id)).toEqual(probed(['change-config/cp-1', 'change-config/w-1']));
+  expect(result.outcomes.map(({ step }) => step.id).filter(isNoInterimProbe)).toEqual(probed(['change-config/cp-1', 'change-config/w-1']));
   expect(added, added.message).toMatchObject({ exit: 0 });
   expect(left.differences.filter(({ isInert }) => isInert !== true)).toEqual([]);
 });
@@ -70,13 +70,13 @@ test('the same with patches that are written as documents of 1.14 in the same ch
   const result = await changed.apply();
   const left = (await changed.plan()).plan;
 
-  expect(plan.steps.map(({ id }) => id)).toEqual(probed(['save-etcd', 'upgrade/cp-1', 'upgrade/w-1']));
+  expect(plan.steps.map(({ id }) => id).filter(isNoInterimProbe)).toEqual(probed(['save-etcd', 'upgrade/cp-1', 'upgrade/w-1']));
   expect(upgraded, upgraded.message).toMatchObject({ exit: 0 });
   expect(same.steps).toEqual([]);
   expect(same.findings.map(({ rule }) => rule)).not.toContain('config-rewritten');
   expect(findings.map(({ rule }) => rule)).toContain('config-rewritten');
   expect(result, result.message).toMatchObject({ exit: 0 });
-  expect(result.outcomes.map(({ step }) => step.id)).toEqual(probed(['change-config/cp-1', 'change-config/w-1']));
+  expect(result.outcomes.map(({ step }) => step.id).filter(isNoInterimProbe)).toEqual(probed(['change-config/cp-1', 'change-config/w-1']));
   expect(left.steps).toEqual([]);
   expect(left.differences.filter(({ isInert, wasFound }) => isInert !== true && wasFound !== true)).toEqual([]);
   expect(await activeText(changed, 'cp-1')).toContain('- identity: {}');
@@ -99,7 +99,7 @@ test('a node that came up with 1.11 takes a document of 1.12 and nothing else', 
   const { plan } = await changed.plan();
   const result = await changed.apply();
 
-  expect(plan.steps.map(({ args }) => args['changes'])).toEqual([
+  expect(plan.steps.filter(({ kind }) => kind !== 'probe-pods').map(({ args }) => args['changes'])).toEqual([
     ['new RegistryMirrorConfig/docker.io = {endpoints: [{url: https://m.example}]}'],
     ['new RegistryMirrorConfig/docker.io = {endpoints: [{url: https://m.example}]}'],
   ]);

@@ -77,7 +77,7 @@ test.each(OPERATION_NAMES)(
     // A rebuild announces the install that follows its wipes.
     if (name.startsWith('rebuild')) expect([result.exit, asked.length]).toEqual([0, 1]);
     else expect(unshown).toEqual([]);
-    if (name === 'rebuild') expect(ids((await other.plan()).plan)).toEqual(['change-config/w-1']);
+    if (name === 'rebuild') expect(ids((await other.plan()).plan)).toContain('change-config/w-1');
     if (name === 'apply') expect([result.exit, asked.length]).toEqual([4, 2]);
     if (name === 'apply' || name in FAULTS) expect(started(world)).toEqual([]);
   },

@@ -14,7 +14,7 @@ const CANARY = 'limits: { canary: w-1 }\n';
 const kubelet = (settings: string): string => `patches: [{ machine: { kubelet: { ${settings} } } }]\n`;
 const WRONG_DNS = kubelet('clusterDNS: [10.96.0.53]');
 const HARMLESS = kubelet('extraArgs: { v: "2" }');
-const BROKE = { exit: 3, message: expect.stringContaining('names of Services. That worked before') };
+const BROKE = { exit: 3, message: expect.stringContaining('names of Services, although that worked before') };
 
 const next = (inside: OperatorWorld, text: string) => operatorWorld({ text }, { inside });
 const doneIn = ({ outcomes }: RunResult) => outcomes.flatMap(({ kind, step }) => (kind === 'done' ? step.id : []));

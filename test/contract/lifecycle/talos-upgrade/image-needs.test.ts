@@ -14,7 +14,7 @@ import {
   type WorldOptions,
 } from '../../../support/example-world.ts';
 import type { RunResult } from '../../../../src/lifecycle/core/runner/operation.ts';
-import { probed } from '../../../support/probed.ts';
+import { isNoInterimProbe, probed } from '../../../support/probed.ts';
 
 interface Wish {
   readonly talos?: string;
@@ -94,7 +94,7 @@ describe.each(MINORS)('Talos %s', (talos, kubernetes) => {
     const { plan } = await after.plan();
     const result = await after.apply();
 
-    expect(plan.steps.map(({ id }) => id)).toEqual(probed(IN_ORDER));
+    expect(plan.steps.map(({ id }) => id).filter(isNoInterimProbe)).toEqual(probed(IN_ORDER));
     expect(plan.steps[2]?.args['needs']).toContain('ExtensionServiceConfig/tailscale');
     expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [] } });
     expect(evidenceOf(after, 'match-image/cp-1')).toContain('has ExtensionServiceConfig/tailscale, ext-tailscale runs');
