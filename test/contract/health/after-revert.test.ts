@@ -101,9 +101,8 @@ test('the end of a reverted run names the setting that the crash quotes, with it
   const { hint } = await (await edited(text, {}, SAVED)).apply();
 
   expect(hint?.split('\n')).toEqual([
+    `Undo or correct \`KubeletConfig.config.systemReserved.memory\` (cluster.yaml:${line}) in the file before the next \`ichor apply\`.`,
     'No node has the change.',
-    expect.stringMatching(`^Suspected: \`KubeletConfig.config.systemReserved.memory\` \\(\\S+:${line}\\)\\.$`),
-    'The file still has the edit, so correct it before the next `ichor apply`.',
   ]);
 });
 

@@ -4,6 +4,7 @@ import { apiServerAt } from '../../../../src/sim/transports/reach.ts';
 import { broughtUp, edited, FILE, patched } from '../../../support/edited-cluster.ts';
 import { activeText, operatorWorld, type OperatorWorld } from '../../../support/example-world.ts';
 import { PLANES, THREE_PLANES, threePlanes, withPatch } from '../../../support/three-planes.ts';
+import { withoutReverts } from '../../../support/without-reverts.ts';
 
 function evidence({ events }: OperatorWorld, step: string): string | undefined {
   return events.flatMap((event) => (event.kind === 'step-done' && event.step === step ? event.evidence : []))[0];
@@ -40,7 +41,7 @@ test.each([
 });
 
 test('an API server that runs and does not answer keeps its argument from the other control planes, in every run', async () => {
-  const run = await threePlanes(withPatch('{ cluster: { apiServer: { extraArgs: { bind-address: 127.0.0.1 } } } }'));
+  const run = await threePlanes(withoutReverts(withPatch('{ cluster: { apiServer: { extraArgs: { bind-address: 127.0.0.1 } } } }')));
 
   const results = [await run.apply(), await run.apply()];
 

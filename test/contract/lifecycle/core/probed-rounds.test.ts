@@ -1,4 +1,4 @@
-/** The pod probe judges each part of a run: the repairs, the canary, and the rest. */
+/** The pod probe judges each part of a run: the repairs, the canary, and the rest. Reverts are off, so that what a probe finds stays. */
 import { expect, test } from 'vitest';
 import { once } from '../../../../src/base/once.ts';
 import { RECORDS, removeRecord } from '../../../../src/kubernetes/records.ts';
@@ -7,6 +7,7 @@ import type { RunResult } from '../../../../src/lifecycle/core/runner/operation.
 import { broughtUp, edited, FILE, line } from '../../../support/edited-cluster.ts';
 import { activeText, operatorWorld, type OperatorWorld } from '../../../support/example-world.ts';
 import { probed } from '../../../support/probed.ts';
+import { withoutReverts } from '../../../support/without-reverts.ts';
 
 const BASE = `${FILE}${line('w-2', 22)}`;
 const threeNodes = once(() => broughtUp(BASE));
@@ -16,14 +17,15 @@ const WRONG_DNS = kubelet('clusterDNS: [10.96.0.53]');
 const HARMLESS = kubelet('extraArgs: { v: "2" }');
 const BROKE = { exit: 3, message: expect.stringContaining('names of Services, although that worked before') };
 
-const next = (inside: OperatorWorld, text: string) => operatorWorld({ text }, { inside });
+const withFile = (text: string) => edited(withoutReverts(text), {}, threeNodes);
+const next = (inside: OperatorWorld, text: string) => operatorWorld({ text: withoutReverts(text) }, { inside });
 const doneIn = ({ outcomes }: RunResult) => outcomes.flatMap(({ kind, step }) => (kind === 'done' ? step.id : []));
 const probesIn = (result: RunResult) => doneIn(result).filter((id) => id.startsWith('probe-pods'));
 
 /** No baseline is left, as after an edit by hand. */
 async function withDeadKubelet(): Promise<OperatorWorld> {
   const patch = kubelet('extraArgs: { max-pods: many }').trim();
-  const run = await edited(BASE.replace('S21 } }', `S21 } }, ${patch}`), {}, threeNodes);
+  const run = await withFile(BASE.replace('S21 } }', `S21 } }, ${patch}`));
   expect(await run.apply()).toMatchObject({ exit: 3 });
   await run.withKubernetes(({ objects }) => removeRecord(objects, RECORDS.probeBaseline));
   return run;
@@ -45,7 +47,7 @@ test('the probe after a repair is also the one before the next change', async ()
 });
 
 test('a change that breaks the canary reaches no other node, in later runs either, and can be taken back', async () => {
-  const run = await edited(`${BASE}${CANARY}${WRONG_DNS}`, {}, threeNodes);
+  const run = await withFile(`${BASE}${CANARY}${WRONG_DNS}`);
 
   expect(await run.apply()).toMatchObject(BROKE);
   expect(await run.apply()).toMatchObject(BROKE);
@@ -59,7 +61,7 @@ test('a change that breaks the canary reaches no other node, in later runs eithe
 });
 
 test('`status` reports a failed pod test and advises no reboot, until a later test passes', async () => {
-  const run = await edited(`${BASE}${WRONG_DNS}`, {}, threeNodes);
+  const run = await withFile(`${BASE}${WRONG_DNS}`);
   expect(await run.apply()).toMatchObject(BROKE);
 
   const { causes } = await run.status();
@@ -75,14 +77,14 @@ test('`status` reports a failed pod test and advises no reboot, until a later te
 });
 
 test('the correction of a fault on all nodes gets past the canary', async () => {
-  const run = await edited(`${BASE}${WRONG_DNS}`, {}, threeNodes);
+  const run = await withFile(`${BASE}${WRONG_DNS}`);
   expect(await run.apply()).toMatchObject(BROKE);
 
   expect(await (await next(run, `${BASE}${CANARY}`)).apply()).toMatchObject({ exit: 0 });
 });
 
 test("one plan shows all nodes and probes, and a saved plan without the canary's probe runs", async () => {
-  const run = await edited(`${BASE}${CANARY}${HARMLESS}`, {}, threeNodes);
+  const run = await withFile(`${BASE}${CANARY}${HARMLESS}`);
   const { plan } = await run.plan();
   const shown: string[][] = [];
 
@@ -96,7 +98,7 @@ test("one plan shows all nodes and probes, and a saved plan without the canary's
     ),
   );
 
-  const ids = probed(['change-config/w-1', 'probe-pods/canary', 'change-config/cp-1', 'change-config/w-2']);
+  const ids = probed(['change-config/w-1', 'probe-pods/canary', 'change-config/cp-1', 'probe-pods/first', 'change-config/w-2']);
   expect(result, result.message).toMatchObject({ exit: 0 });
   expect(shown).toEqual([ids]);
   expect(doneIn(result)).toEqual(ids);

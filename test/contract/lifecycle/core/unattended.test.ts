@@ -60,7 +60,8 @@ test('without a window a setting is applied, and an upgrade and a reboot are lef
   const patch = 'patches: [{ machine: { sysctls: { vm.max_map_count: "262144" }, env: { A: b } } }]';
   const result = await run(await workersAt('v1.13.9', undefined, patch));
 
-  expect(result.outcomes.map(({ kind, step }) => `${step.id} ${kind}`).toSorted()).toEqual(
+  const changes = result.outcomes.filter(({ step }) => step.kind !== 'probe-pods');
+  expect(changes.map(({ kind, step }) => `${step.id} ${kind}`).toSorted()).toEqual(
     ['cp-1', 'w-1', 'w-2'].map((name) => `change-config/${name} done`),
   );
   expect(classifyRunResult(result, true)).toMatchObject({ kind: 'ended', hasChanged: true });

@@ -3,6 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { extraArgsIn, kubernetesImages } from '../../../../src/observe/machine-config/kubernetes-images.ts';
 import { fileOf } from '../../../support/cluster-shape.ts';
 import { activeText, operatorWorld, type OperatorWorld, type WorldOptions } from '../../../support/example-world.ts';
+import { withoutReverts } from '../../../support/without-reverts.ts';
 
 function file(talos: string, kubernetes: string, ...patches: object[]): string {
   const text = fileOf({ controlPlanes: 1, talos, nodes: { 'cp-1': { patches } } });
@@ -135,7 +136,7 @@ test.each([
   ['kube-apiserver', 'event-ttl', ['soon', '2h'], (extraArgs: object) => server(extraArgs)],
   ['kubelet', 'max-pods', ['many', '120'], (extraArgs: object) => ({ machine: { kubelet: { extraArgs } } })],
 ])('the repair of %s waits for no upgrade', async (component, name, [bad, good], patchOf) => {
-  const broken = await edited(file('v1.14.1', 'v1.35.4'), file('v1.14.1', 'v1.35.4', patchOf({ [name]: bad })));
+  const broken = await edited(file('v1.14.1', 'v1.35.4'), withoutReverts(file('v1.14.1', 'v1.35.4', patchOf({ [name]: bad }))));
   expect((await broken.apply()).exit).not.toBe(0);
   const world = await operatorWorld(file('v1.14.1', 'v1.36.3', patchOf({ [name]: good })), { inside: broken });
 
