@@ -51,6 +51,7 @@ describe('ichor import talhelper', () => {
       ['probe-pods', undefined],
       ['save-etcd', undefined],
       ['upgrade', plain],
+      ['probe-pods', undefined],
       ['upgrade', plain],
       ['probe-pods', undefined],
     ]);

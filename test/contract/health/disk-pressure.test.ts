@@ -80,7 +80,8 @@ describe('a worker with 64 GiB, a cache of images on it, and Longhorn', () => {
       state: 'failed',
       message:
         'w-1 has DiskPressure, and Longhorn uses none of its disks: make the kubelet remove unused images earlier ' +
-        '(imageGCHighThresholdPercent: 70, imageGCLowThresholdPercent: 55), and check what else fills /var',
+        '(imageGCHighThresholdPercent: 70, imageGCLowThresholdPercent: 55), and check what else fills /var. ' +
+        'If the disk has room, correct its `evictionHard`, which names what must stay free',
     });
     expect(during?.evidence.slice(-3)).toEqual([
       'w-1: DiskPressure: kubelet has disk pressure',

@@ -44,7 +44,7 @@ test('a revert ends the wait for a change that never takes effect, and a change 
   const watch = await fleet.watch('--apply --interval 20');
   const notes = (text: string) => watch.logged('note').filter(({ msg }) => msg.includes(text));
   await fleet.clock.until(() => watch.logged('apply-applied').length === 1);
-  const bad = `${fleet.texts['home']}\npatches: [{ cluster: { apiServer: { extraArgs: { bind-address: 127.0.0.1 } } } }]\n`;
+  const bad = `${fleet.texts['home']}\nlimits: { onFailure: stop }\npatches: [{ cluster: { apiServer: { extraArgs: { bind-address: 127.0.0.1 } } } }]\n`;
 
   fleet.write('clusters/home.yaml', bad);
   await fleet.clock.until(() => notes('waiting for kube-apiserver').length > 0);

@@ -54,7 +54,7 @@ describe('outside of its maintenance window', () => {
     const { plan } = await after.plan();
     early = await after.apply();
 
-    expect(plan.steps.map(({ id }) => id).toSorted()).toEqual(
+    expect(plan.steps.filter(({ kind }) => kind !== 'probe-pods').map(({ id }) => id).toSorted()).toEqual(
       ['cp-1', 'w-1', 'w-2'].map((name) => `change-config/${name}`),
     );
     expect(plan.held?.map(({ step }) => step.id)).toEqual(['upgrade/w-2', 'upgrade/w-1', 'upgrade/cp-1']);

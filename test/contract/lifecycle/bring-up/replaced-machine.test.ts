@@ -88,7 +88,7 @@ test('a new control plane at the address of one that was taken out of the file r
   await before.clock.advance(60_000);
 
   const refused = (await (await edited([])).plan()).plan;
-  const { plan } = await (await edited(['cp-3'])).plan();
+  const { plan } = await (await edited(['forget:cp-3'])).plan();
 
   expect(refused.steps.filter(({ node }) => node === 'cp-4')).toEqual([]);
   expect(refused.findings).toContainEqual(

@@ -21,7 +21,7 @@ test.each([
 
   const { plan } = await (await operatorWorld({ text: FILE }, { inside: world })).plan();
 
-  expect(plan.steps).toEqual([]);
+  expect(plan.steps.filter(({ kind }) => kind !== 'probe-pods')).toEqual([]);
   expect(plan.differences).toMatchObject([{ node: 'cp-1', why: expect.stringContaining('--prune') }]);
 });
 

@@ -49,7 +49,7 @@ test('a reset of the system disk lists the disk of EPHEMERAL too, and wipes it o
 test("the disk that has the only control plane's EPHEMERAL is the only copy of etcd, and another disk is not", async () => {
   const look = await edited(TEXT, {}, saved);
   const [big, third] = ['u-data', 'u-other'].map((label) => diskWith(look, 'cp-1', label));
-  const run = await edited(TEXT, { confirmed: ['erase:cp-1', `erase:cp-1/${big}`] }, saved);
+  const run = await edited(TEXT, { confirmed: ['erase:cp-1', 'reboot:cp-1', `erase:cp-1/${big}`] }, saved);
   const lossesOf = async (disk?: string) =>
     (await run.preview(reset('cp-1', [`${disk}`]))).steps.at(-1)?.args['destroys'];
 
