@@ -43,7 +43,8 @@ export function smallCluster(wanted: SmallCluster): Cluster {
     },
     scheduleOnControlPlanes: false,
     certSANs: [],
-    limits: { maxUnavailable: wanted.maxUnavailable ?? 1 },
+    // The small world has no services to compare, and no configs to take back.
+    limits: { maxUnavailable: wanted.maxUnavailable ?? 1, onFailure: 'stop' },
     features: [],
     nodes: [...planes, ...workers].map((node) => ({ ...node, ...wanted.nodes?.[node.name] })),
     originOf: (path) => ({ layer: { kind: 'cluster' }, where: { file: 'cluster.yaml', line: path.length, column: 3 } }),

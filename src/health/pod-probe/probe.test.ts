@@ -7,6 +7,13 @@ import { peersOf, runProbe } from './probe.ts';
 const RUNNING = { phase: 'Running', podIP: '10.244.0.2', containerStatuses: [{ state: { running: {} } }] };
 const usual = ({ metadata }: Manifest): object => (metadata.name.includes('server') ? RUNNING : { phase: 'Succeeded' });
 
+/** Binds a pod to the node that its affinity names. */
+function scheduled(object: Manifest): Manifest {
+  const nodeName = /"values":\["(\w+)"\]/.exec(JSON.stringify(object))?.[1];
+
+  return nodeName === undefined ? object : { ...object, spec: { ...(object['spec'] as object), nodeName } };
+}
+
 /** Probes two nodes against a fake object store, which starts with an expired probe and a running probe. `statusOf` sets each object's status. */
 async function probeWith(statusOf: (object: Manifest) => object, { signal } = new AbortController()) {
   let now = 3_600_000;
@@ -31,7 +38,7 @@ async function probeWith(statusOf: (object: Manifest) => object, { signal } = ne
     ...EMPTY_KUBERNETES.objects,
     apply: async ({ plural }, object) => ({
       kind: 'applied',
-      object: put(plural, { ...object, status: statusOf(object) }),
+      object: put(plural, { ...scheduled(object), status: statusOf(object) }),
     }),
     list: async ({ plural }) => [...stored.values()].filter(({ metadata }) => metadata.uid.startsWith(plural)),
     remove: async (_, uid) => void stored.delete(uid),

@@ -108,7 +108,7 @@ describe('bring-up', () => {
     const on = bench(smallCluster({ controlPlanes: 3 }));
     on.world.machine('cp-3').isSilent = true;
 
-    const result = await run(on, undefined, ['cp-3']);
+    const result = await run(on, undefined, ['forget:cp-3']);
 
     expect(on.world.births).toEqual(['cp-1']);
     expect(result).toMatchObject({ exit: 5, message: expect.stringContaining('cp-3') });

@@ -106,7 +106,7 @@ test('a `kind` that does not match its YAML tag is reported as a load error', ()
   const text = 'apiVersion: v1alpha1\nkind: !!bool HostnameConfig\nname: !!int a\n';
 
   expect(validateConfig(text, { talos: 'v1.14.1', mode: 'metal' }).load).toEqual([
-    expect.objectContaining({ message: expect.stringContaining('does not fit "HostnameConfig"') }),
+    expect.objectContaining({ message: expect.stringContaining('does not fit its value') }),
   ]);
 });
 

@@ -4,7 +4,7 @@ import type { Prompts } from '../../../src/cli/onboarding/prompts.ts';
 import { GitRepository } from '../../support/git-repository.ts';
 import { INIT, machine, site } from '../../support/onboarding-site.ts';
 
-test('the question names the setting, a no keeps it, and --yes says last what it undid', async () => {
+test('an older checkout needs a consent that names the setting, and its run says last what it undid', async () => {
   const { ichor, edit, folder } = await site(machine(51));
   await ichor(`${INIT} 1`);
   const clone = new GitRepository(folder);
@@ -26,8 +26,9 @@ test('the question names the setting, a no keeps it, and --yes says last what it
     select: (question) => Promise.reject(new Error(`unexpected question: ${question}`)),
   };
 
-  await ichor('apply', 4, declining);
+  expect(await ichor('apply', 4, declining)).toMatch(/downgrade:commit[^]*vm\.swappiness/);
+  expect(asked).toEqual(['Allow this and run the plan? [y/N]']);
 
-  expect(asked).toEqual([expect.stringMatching(/^You risk undoing .*vm\.swappiness.* Run this plan\?$/)]);
-  expect(await ichor('apply --yes')).toMatch(/\nThis run undid .*vm\.swappiness.*git pull.*$/);
+  const consent = /--confirm downgrade:commit\/\w+/.exec(await ichor('apply --yes', 4))?.[0];
+  expect(await ichor(`apply --yes ${consent}`)).toMatch(/\nThis run undid .*vm\.swappiness.*git pull.*$/);
 }, 300_000);

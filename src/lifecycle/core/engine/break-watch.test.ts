@@ -72,9 +72,10 @@ function times(count: number, reading: Reading): readonly Reading[] {
 test.each<[string, readonly Reading[], number | undefined]>([
   ['three crashes alike', [CRASH, {}, CRASH, {}, CRASH], 5],
   ['three crashes that differ only in numbers', [1, 22, 333].map((port) => ({ crash: `Error: bad port ${port}` })), 3],
-  ['two crashes', [CRASH, CRASH, ...times(30, {})], undefined],
+  ['two crashes', [CRASH, CRASH, ...times(15, {})], undefined],
   ['three different crashes', ['one', 'another', 'a third'].map((crash) => ({ crash })), undefined],
-  ['a slow start', times(100, {}), undefined],
+  ['a slow start', times(20, {}), undefined],
+  ['no start in the whole grace period', times(100, {}), 21],
   ['crashes while its API server is down', times(10, { ...CRASH, isApiDown: true }), undefined],
   ['crashes while its API server restarts unseen', times(10, { ...CRASH, isApiNew: true }), undefined],
   [
