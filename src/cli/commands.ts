@@ -60,8 +60,8 @@ export const HELP_GROUPS: Readonly<Record<string, Readonly<Record<'common' | 'ra
   Change: { common: ['plan', 'apply'], rare: ['outdated', 'rebuild', 'destroy', 'diff', 'render'] },
   Look: { common: ['status', 'doctor', 'logs', 'ui'], rare: ['watch', 'dmesg', 'services', 'events'] },
   'One node': {
-    common: ['add', 'reboot', 'power', 'remove'],
-    rare: ['shutdown', 'rollback', 'reset', 'wipe', 'runbook'],
+    common: ['add', 'reboot', 'remove'],
+    rare: ['power', 'shutdown', 'rollback', 'reset', 'wipe', 'runbook'],
   },
   Protect: { common: ['backup', 'restore', 'rotate'], rare: ['recover', 'certificates', 'etcd', 'drill'] },
   Boot: { common: ['image', 'serve'], rare: [] },

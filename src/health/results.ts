@@ -74,3 +74,18 @@ function resultOfNode(condition: Condition, node: ResultNode, isSilent: boolean)
 
   return state === 'waiting' ? [] : [{ ...about, state: 'failed', why }];
 }
+
+/** The checks that a machine config can fail. The pod test vouches for kube-proxy and CoreDNS, and applications are not Ichor's to judge. */
+export const COMPARED_CHECKS: ReadonlySet<string> = new Set([
+  'talos-api',
+  'no-diagnostics',
+  'kubelet-healthy',
+  'etcd-healthy',
+  'etcd-members',
+  'kubernetes-api',
+  'control-plane-components',
+  'nodes-ready',
+  'disk-pressure',
+  'volumes-ready',
+  'endpoint',
+]);

@@ -22,7 +22,7 @@ test.each<[string, ProbeResult[], ProbeResult, string[]]>([
   ['a stuck pod on that node', [notRun('untested'), on('b')], notRun('stuck'), []],
   ['a node that no longer starts pods', [on('a')], notRun('stuck'), ['broke']],
   ['a node that never started pods', [notRun('stuck')], notRun('stuck'), []],
-  ['a pod without its image', [on('a')], notRun('untested'), []],
+  ['a node that no longer gets the image', [on('a')], notRun('untested'), ['broke']],
 ])('%s', (_, before, after, histories) => {
   expect(probeFaults(before, [after]).map(({ history }) => history)).toEqual(histories);
 });

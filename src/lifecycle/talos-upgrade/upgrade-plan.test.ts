@@ -22,12 +22,14 @@ describe('the plan', () => {
       ['probe-pods/before', []],
       ['save-etcd', []],
       ['upgrade/cp-1', ['probe-pods/before', 'save-etcd']],
-      ['upgrade/cp-2', ['save-etcd', 'upgrade/cp-1']],
-      ['upgrade/cp-3', ['save-etcd', 'upgrade/cp-2']],
-      ['upgrade/w-1', ['upgrade/cp-3']],
-      ['upgrade/w-2', ['upgrade/cp-3']],
-      ['upgrade/w-3', ['upgrade/w-1']],
-      ['upgrade/w-4', ['upgrade/w-1', 'upgrade/w-2']],
+      ['probe-pods/first', ['save-etcd', 'upgrade/cp-1']],
+      ['upgrade/cp-2', ['save-etcd', 'upgrade/cp-1', 'probe-pods/first']],
+      ['upgrade/cp-3', ['save-etcd', 'upgrade/cp-2', 'probe-pods/first']],
+      ['upgrade/w-1', ['upgrade/cp-3', 'probe-pods/first']],
+      ['probe-pods/first-2', ['upgrade/cp-3', 'upgrade/cp-1', 'upgrade/w-1', 'probe-pods/first']],
+      ['upgrade/w-2', ['upgrade/cp-3', 'probe-pods/first-2']],
+      ['upgrade/w-3', ['upgrade/w-1', 'probe-pods/first-2']],
+      ['upgrade/w-4', ['upgrade/w-1', 'upgrade/w-2', 'probe-pods/first-2']],
       ['probe-pods/after', ['upgrade/w-3', 'upgrade/w-4']],
     ]);
     expect(plan.steps[2]).toMatchObject({
@@ -95,7 +97,8 @@ describe('the plan', () => {
       ['probe-pods/before', []],
       ['save-etcd', []],
       ['upgrade/cp-1', ['probe-pods/before', 'save-etcd']],
-      ['upgrade/cp-3', ['save-etcd', 'upgrade/cp-1']],
+      ['probe-pods/first', ['save-etcd', 'upgrade/cp-1']],
+      ['upgrade/cp-3', ['save-etcd', 'upgrade/cp-1', 'probe-pods/first']],
       ['probe-pods/after', ['upgrade/cp-3']],
     ]);
   });

@@ -28,12 +28,6 @@ describe.each(['v1.13.9', 'v1.14.1'])('on Talos %s', (talos) => {
     ['notice', 'install.wipe', 'install: { wipe: false }', '{ machine: { install: { wipe: true } } }'],
     ['notice', 'labels.rack', 'labels: { rack: a }', '{ machine: { nodeLabels: { rack: b } } }'],
     ['notice', 'nameservers', 'network: { nameservers: [9.9.9.9] }', document('ResolverConfig', '$patch: delete')],
-    [
-      'notice',
-      'nameservers',
-      'network: { nameservers: [9.9.9.9] }',
-      '{ machine: { network: { nameservers: [10.0.4.2] } } }',
-    ],
     ['notice', 'volumes.data', VOLUME, sized('30GiB')],
     ['notice', 'hardware', 'hardware: [mayastor]', '{ machine: { sysctls: { vm.nr_hugepages: "512" } } }'],
   ])('a %s names `%s` and the patch that disagrees: %s %s', async (severity, key, keys, patch) => {
@@ -137,4 +131,12 @@ test('a patch that moves the install of all nodes names each of them', async () 
   const [finding] = await conflicts('talos: v1.14.1', 'patches: [{ machine: { install: { disk: /dev/vdb } } }]');
 
   expect(finding?.message).toMatch(/has no effect on `\S+`: .* \(also on \S+\)$/);
+});
+
+test("a notice names a patch whose name servers come after the file's", async () => {
+  const patch = 'patches: [{ machine: { network: { nameservers: [10.0.4.2] } } }]';
+
+  expect(await conflicts('talos: v1.14.1', 'network: { nameservers: [9.9.9.9] }', patch)).toMatchObject([
+    { severity: 'notice', message: expect.stringContaining('so 9.9.9.9 is asked first') },
+  ]);
 });

@@ -10,21 +10,6 @@ import { GRACE_MS } from '../step/way-back.ts';
 /** Proxies, CNI agents and CoreDNS may take this long to recover from a sound change. */
 export const TRAFFIC_GRACE_MS = 3 * 60_000;
 
-/** The checks that a machine config can fail. The pod test vouches for kube-proxy and CoreDNS, and applications are not Ichor's to judge. */
-export const COMPARED_CHECKS: ReadonlySet<string> = new Set([
-  'talos-api',
-  'no-diagnostics',
-  'kubelet-healthy',
-  'etcd-healthy',
-  'etcd-members',
-  'kubernetes-api',
-  'control-plane-components',
-  'nodes-ready',
-  'disk-pressure',
-  'volumes-ready',
-  'endpoint',
-]);
-
 /** Something that worked before the change, and has now failed. */
 export type Loss = { readonly key: string; readonly graceMs: number } & (
   | { readonly kind: 'test'; readonly fault: ProbeFault }

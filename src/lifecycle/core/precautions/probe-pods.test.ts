@@ -6,7 +6,7 @@ import type { ClusterStep } from '../step/step.ts';
 import type { ProbeArguments } from './probe-arguments.ts';
 import { probePods } from './probe-pods.ts';
 
-const NOT_CHECKED = { kind: 'accepted', evidence: expect.stringContaining('not checked') };
+const NOT_CHECKED = { isUnproven: true, kind: 'accepted', evidence: expect.stringContaining('not checked') };
 
 /** A run on one Ready node, with only the tools that the probe uses. */
 function runWith(session: object | undefined) {
@@ -37,5 +37,6 @@ test('an image that cannot be pulled before the change neither fails nor delays 
     expect(await run({ when })).toEqual({
       kind: 'accepted',
       evidence: expect.stringContaining('not checked on a: no such host'),
+      isUnproven: true,
     });
 });

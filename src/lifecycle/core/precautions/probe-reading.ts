@@ -5,11 +5,10 @@ import { sleep } from '../../../base/system.ts';
 import type { ProbeResult } from '../../../health/object-evidence.ts';
 import { faultsText, type ProbeFault } from '../../../health/pod-probe/comparison.ts';
 import { runProbe, type Probe } from '../../../health/pod-probe/probe.ts';
-import type { HealthResult } from '../../../health/results.ts';
+import { COMPARED_CHECKS, type HealthResult } from '../../../health/results.ts';
 import { probeSetting, readyNodes } from '../step/probe-setting.ts';
 import type { StepContext } from '../step/step-context.ts';
 import type { Texts } from '../step/step.ts';
-import { COMPARED_CHECKS } from './lost-results.ts';
 
 export const SUBJECT = 'pod traffic, Services and DNS';
 

@@ -13,7 +13,7 @@ test.each([
   const values = {
     bootId: 'boot',
     services: ['cri', 'kubelet', 'etcd'].map((id) => ({ id, state: 'Running', health: 'healthy' })),
-    notInEffect: [{ part: 'kube-controller-manager', why }],
+    notInEffect: [{ part: 'kube-controller-manager', why, ...(why === 'CrashLoopBackOff' && { isPaused: true }) }],
     starts: { 'kube-apiserver': 1 },
     apiServer: { isReady: isApiReady },
   };
@@ -23,5 +23,5 @@ test.each([
   for (; at < 60_000; at += 5_000)
     await wait(Object({ at, nodes: [{ node: 'cp-1', facts }] }), new AbortController().signal);
 
-  expect(restartedAt).toEqual(Array.from({ length: restarts }, () => 20_000));
+  expect(restartedAt).toEqual(Array.from({ length: restarts }, () => 5_000));
 });
