@@ -13,35 +13,33 @@ import { isIchorsRevision, isLegacyRecord, releaseOutline, storageOf } from './h
 import { hasUnversionedManifests, type Recipe, installsRelease, runsNoPods } from './recipe.ts';
 
 export interface AddonObject extends FoundObject {
-  /** This is the last applied manifest, if recorded. */
+  /** The last applied manifest, if recorded. */
   readonly applied: Manifest | undefined;
 }
 
 export interface LiveAddon {
   readonly name: string;
   readonly inventory: Inventory | undefined;
-  /** This is the running revision of the Helm release. */
+  /** The running revision of the Helm release. */
   readonly release: HelmRelease | undefined;
-  /** This is the newest revision, which may be failed or pending. */
+  /** The newest revision, which may be failed or pending. */
   readonly latest: HelmRelease | undefined;
-  /** These are the objects of the Helm release. */
   readonly released: readonly AddonObject[];
-  /** These are the objects that Ichor applies without Helm. */
+  /** The objects that Ichor applies without Helm. */
   readonly plain: readonly AddonObject[];
-  /** These are the live objects that decide who owns the add-on, such as its workloads. */
+  /** The live objects that decide who owns the add-on, such as its workloads. */
   readonly core: readonly LiveObject[];
-  /** This is the add-on's owner, if that is not Ichor. It is also undefined if the add-on is not installed. */
+  /** The add-on's owner, if that is not Ichor. It is also undefined if the add-on is not installed. */
   readonly otherOwner: Owner | undefined;
   readonly version: string | undefined;
 }
 
 export interface AddonQuery {
   readonly name: string;
-  /** This is undefined if the cluster file no longer names the add-on. */
+  /** Undefined if the cluster file no longer names the add-on. */
   readonly recipe: Recipe | undefined;
   /** Git owns the add-on, so its plain objects are not read. CRDs can have megabytes. */
   readonly isLeftToGit?: boolean;
-  /** These are all workloads of the cluster. */
   readonly workloads: readonly LiveObject[];
 }
 

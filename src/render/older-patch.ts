@@ -22,7 +22,7 @@ import { API_SERVER } from '../talos/settings/rows/control-plane.ts';
 
 /** Pairs a field of a patch with the document kinds that can replace it. */
 export interface MovedField {
-  /** This is the field's dotted path, such as `machine.env`. */
+  /** The field's dotted path, such as `machine.env`. */
   readonly path: string;
   readonly kinds: readonly string[];
 }
@@ -39,16 +39,16 @@ interface Conversion {
 interface MigratedPatch {
   readonly text: string;
   readonly fields: readonly MovedField[];
-  /** These are the settings that the documents lack. */
+  /** The settings that the documents lack. */
   readonly losses: readonly MigrationNotice[];
   readonly hasControlPlaneDocuments: boolean;
 }
 
 /** Describes the node for which a patch is converted. */
 interface Target extends Pick<NodeSpec, 'role' | 'patches'> {
-  /** These are the documents to which the patch is applied. */
+  /** The documents to which the patch is applied. */
   readonly baseDocuments: readonly ConfigDocument[];
-  /** These are the kinds of those documents. */
+  /** The kinds of those documents. */
   readonly present: readonly string[];
 }
 
@@ -224,7 +224,7 @@ function migratePatch(text: string, talos: string, except: readonly string[]): M
 }
 
 /**
- * These are fields that lose a setting if their migration gives a notice. They are then not migrated: a rejected patch
+ * Fields that lose a setting if their migration gives a notice. They are then not migrated: a rejected patch
  * is better than a lost setting.
  */
 const PARTLY_MIGRATED_FIELDS = ['machine.install', 'cluster.discovery'];

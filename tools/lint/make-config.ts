@@ -52,7 +52,7 @@ export function makeLintConfig(house: Readonly<Record<string, readonly string[]>
       'import/no-cycle': 'error',
       'max-lines': ['error', { max: 400, skipBlankLines: true, skipComments: true }],
       'max-lines-per-function': ['error', { max: 60, skipBlankLines: true, skipComments: true }],
-      // This is the worst value in the tree. Lower it when that function is rewritten.
+      // The worst value in the tree. Lower it when that function is rewritten.
       complexity: ['error', { max: 36 }],
       'max-depth': ['error', 4],
       'max-params': ['error', { max: 4 }],

@@ -27,20 +27,20 @@ import { readTrackedFiles, type TrackedCount } from './tracked-files.ts';
 import type { Cluster } from '../../spec/model.ts';
 
 export interface SecretsCheck {
-  /** This is a bundle, or a `.sops.yaml`. */
+  /** A bundle, or a `.sops.yaml`. */
   readonly file: string | undefined;
-  /** These are the files of Git's index to read. */
+  /** The files of Git's index to read. */
   readonly scope: 'staged' | 'all' | undefined;
 }
 
 export interface Searched {
   readonly files?: TrackedCount;
-  /** These are the files whose guesses `.gitattributes` has silenced. */
+  /** The files whose guesses `.gitattributes` has silenced. */
   readonly accepted?: readonly string[];
-  /** This is the number of SOPS files whose recipients were read, to compare them with their rules. */
+  /** The number of SOPS files whose recipients were read, to compare them with their rules. */
   readonly encrypted: number;
   readonly history?: SearchedHistory;
-  /** These are the files and references whose secrets are unknown here, and so were not searched for. */
+  /** The files and references whose secrets are unknown here, and so were not searched for. */
   readonly unread: readonly string[];
 }
 
@@ -100,7 +100,7 @@ export async function checkSecrets(host: Host, check: SecretsCheck): Promise<Che
 
 interface LoadedClusters {
   readonly clusters: readonly Cluster[];
-  /** These are the cluster files that could not be loaded. */
+  /** The cluster files that could not be loaded. */
   readonly unread: readonly string[];
 }
 
@@ -112,7 +112,7 @@ const NO_CLUSTERS: LoadedClusters = { clusters: [], unread: [] };
  */
 interface Surroundings extends SecretsCheck {
   readonly host: Host;
-  /** This is the file at which the search for other files begins. */
+  /** The file at which the search for other files begins. */
   readonly start: string;
   readonly listFiles: () => Promise<readonly string[]>;
   readonly loadClusters: () => Promise<LoadedClusters>;
@@ -190,7 +190,7 @@ async function checkBundleFile({ cwd, env }: Host, file: string, { exec, identit
 interface CheckedIndex {
   readonly count: TrackedCount;
   readonly findings: readonly Finding[];
-  /** These are the files with a finding that is only a guess. */
+  /** The files with a finding that is only a guess. */
   readonly suspects: readonly TrackedFile[];
   readonly encrypted: readonly KeyedFile[];
   readonly hasRules: boolean;

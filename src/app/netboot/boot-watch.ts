@@ -19,9 +19,9 @@ export interface BootWatchDeps {
   readonly signal: AbortSignal;
   cluster(): Cluster;
   diskOf(node: string): DiskState;
-  /** This is true if any disk state or order was ever recorded for the node. */
+  /** True if any disk state or order was ever recorded for the node. */
   isRecorded(node: string): boolean;
-  /** This is true if the user has chosen what the node boots next. That choice stays pending even if the node is observed running. */
+  /** True if the user has chosen what the node boots next. That choice stays pending even if the node is observed running. */
   isOrdered(node: string): boolean;
   /** Identifies a run's announcement that it wipes the node, while the machine has not booted from the network since. */
   resetOf(node: string): number | undefined;
@@ -29,7 +29,6 @@ export interface BootWatchDeps {
   catchUp(): Promise<unknown>;
   /** Returns the latest boot of each node, from any of the cluster's boot servers. */
   latestBoots(): ReadonlyMap<string, BootStart>;
-  /** This is called when a node's stage changes. */
   onStage(node: string, address: string, stage: MachineStage): Promise<void>;
 }
 
@@ -59,9 +58,7 @@ class BootWatcher {
   readonly #isAboutToBeWiped: (node: string) => boolean;
   /** Maps each node that is booting to the address from which it booted. These nodes are polled in every round. */
   readonly #booting = new Map<string, string>();
-  /** This is the stage that was last reported for each node. */
   readonly #reportedStages = new Map<string, MachineStage>();
-  /** This is the time of each node's last processed boot. */
   readonly #processedBootTimes = new Map<string, number>();
   #lastSweepAt: number | undefined;
 

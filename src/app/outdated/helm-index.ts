@@ -9,7 +9,7 @@ const MAX_KEPT_BYTES = 2 * 2 ** 20;
 /** Returns the index with only `version` and `kubeVersion` of each release of `chart`. An index in JSON is returned whole. */
 export async function trimmedIndex(body: AsyncIterable<Uint8Array>, chart: string): Promise<string> {
   const trim = createLineFilter([['entries'], [chart], ['version', 'kubeVersion']]);
-  // These are copies, since a substring would keep its whole chunk in memory.
+  // Copied, since a substring would keep its whole chunk in memory.
   const kept: Buffer[] = [];
   let size = 0;
   let isJson: boolean | undefined;

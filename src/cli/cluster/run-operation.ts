@@ -43,12 +43,12 @@ import { Said } from '../terminal/said.ts';
 export { operations } from '../../lifecycle/subjects.ts';
 
 export interface RunOperationOptions {
-  /** This is set if the command has already loaded the cluster file. */
+  /** Set if the command has already loaded the cluster file. */
   readonly cluster?: Cluster;
   readonly request?: OperateRequest;
-  /** This is the hint to show if there is no terminal for approval. */
+  /** The hint to show if there is no terminal for approval. */
   readonly withoutTerminal?: string;
-  /** This is the JSON key under which a dry run prints the operation's note on the plan. */
+  /** The JSON key under which a dry run prints the operation's note on the plan. */
   readonly noteKey?: string;
   /** If set, this prints the result, replacing the usual events and final summary. */
   readonly printResult?: (result: RunResult) => void;

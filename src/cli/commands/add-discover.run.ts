@@ -40,7 +40,7 @@ interface Request {
   readonly flags: AddFlags;
   readonly name: string;
   readonly mac: string | undefined;
-  /** These are the node's fields that were set by command-line flags. */
+  /** The node's fields that were set by command-line flags. */
   readonly given: Fields;
 }
 
@@ -189,7 +189,6 @@ function availablePrompts(context: IchorContext): Prompts | undefined {
 interface Review {
   readonly prompts: Prompts;
   readonly isInUse: IsInUse;
-  /** This is the value of `--address`. */
   readonly address: string | undefined;
 }
 

@@ -92,7 +92,7 @@ interface StatusSources {
   readonly lifecycle: Lifecycle;
   readonly nodes: readonly NodeSpec[];
   readonly early: EarlyNodes;
-  /** This is the network boot history that the boot servers recorded. */
+  /** The network boot history that the boot servers recorded. */
   readonly boots: Timelines;
   readonly diagnoseWithPlans: (evidence: Evidence) => Promise<readonly Cause[]>;
 }
@@ -122,7 +122,7 @@ interface StatusReport extends Pick<
   readonly selected: ReadonlySet<string>;
   /** The observation with only the selected nodes. */
   readonly ofSelected: Observation;
-  /** These are the network boots of the selected nodes, and of machines that are not in the file. */
+  /** The network boots of the selected nodes, and of machines that are not in the file. */
   readonly boots: Timelines;
 }
 

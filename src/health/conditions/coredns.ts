@@ -18,7 +18,7 @@ export const coreDns: HealthCheck = {
         isOwnService(input.dns) ? readDnsServers(session.objects, input.dns, input.signal) : undefined,
       ]);
 
-      // This is no failure, because the user may install a DNS server after the run.
+      // No failure, because the user may install a DNS server after the run.
       if (own?.unserved !== undefined)
         return waiting(
           `the cluster has no DNS server at ${own.unserved}, the kubelet's \`clusterDNS\`, so pods resolve no names: ${dns === undefined ? 'turn CoreDNS on' : 'correct that address'}, or install your own`,

@@ -21,7 +21,7 @@ import type { Finding } from '../../spec/finding.ts';
 const PRINTED_LATER =
   'Longhorn uses a wiped disk only after you register it again. The run waits for that, and prints the commands.';
 
-/** This is the name by which a consent skips the wait for Longhorn's replicas. */
+/** The name by which a consent skips the wait for Longhorn's replicas. */
 export const REPLICA_GATE = 'longhorn';
 
 export type IsWiped = (place: ReplicaPlace) => boolean;
@@ -31,12 +31,12 @@ export interface StorageLosses {
   readonly wipes: readonly {
     readonly node: string | undefined;
     readonly isWiped: IsWiped;
-    /** This is true if the run waits for the replicas around this wipe. */
+    /** True if the run waits for the replicas around this wipe. */
     readonly awaitsReplicas: boolean;
   }[];
-  /** These are the Kubernetes Nodes that the plan deletes for good. */
+  /** The Kubernetes Nodes that the plan deletes for good. */
   readonly removed: readonly string[];
-  /** These are the Kubernetes Nodes that the plan installs again on a machine that is blank already. */
+  /** The Kubernetes Nodes that the plan installs again on a machine that is blank already. */
   readonly replaced: readonly string[];
 }
 

@@ -30,7 +30,7 @@ export interface WipeQuestion {
 const DISK_FILE = 'longhorn-disk.cfg';
 
 export class ReplicaGate {
-  /** This is the storage's name in the text of a wait. */
+  /** The storage's name in the text of a wait. */
   readonly title = 'Longhorn';
   readonly #deps: ReplicaGateDeps;
   readonly #advised = new Set<string>();

@@ -31,7 +31,7 @@ interface Traced extends Trace {
   readonly evidence: Evidence;
   readonly findPlan: FindPlan;
   /**
-   * This is the work for the cluster's other errors. One run does it all, since a run that leaves a fault may wait for
+   * The work for the cluster's other errors. One run does it all, since a run that leaves a fault may wait for
    * the cluster to be healthy.
    */
   readonly elsewhere: Work;

@@ -17,7 +17,7 @@ export type Owner =
 
 export const FIELD_MANAGER = 'ichor';
 export const HELM_MANAGER = 'helm';
-/** This is the annotation that names the add-on on each object that Ichor applies. */
+/** The annotation that names the add-on on each object that Ichor applies. */
 export const ADDON_ANNOTATION = RECORDS.addon.name;
 
 /**
@@ -92,7 +92,7 @@ function talosOwner({ annotations, managers }: Marks): Owner | undefined {
   return isInInventory || managers.includes('talos') ? { kind: 'talos' } : undefined;
 }
 
-/** These are built-in field managers, which write to objects of every owner. */
+/** Built-in field managers, which write to objects of every owner. */
 const CONTROLLERS: ReadonlySet<string> = new Set([
   'kube-controller-manager',
   'kube-apiserver',

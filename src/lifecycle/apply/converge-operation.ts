@@ -71,9 +71,9 @@ const HEALTH_TIMEOUT_MS = 10 * 60_000;
 const REBUILT_TIMEOUT_MS = 3 * 60_000;
 
 export interface ConvergeWork {
-  /** These are the nodes to change. All nodes are still observed. */
+  /** The nodes to change. All nodes are still observed. */
   readonly nodes?: ReadonlySet<string> | undefined;
-  /** This is set if this run is the last phase of a rebuild. */
+  /** Set if this run is the last phase of a rebuild. */
   readonly rebuilds?: RebuildScope | undefined;
 }
 
@@ -364,7 +364,7 @@ function causedEnding({ summary, remedy }: Cause): Ending {
  * etcd lease expires.
  */
 const SETTLE_MS = 90_000;
-/** These are checks that keep failing for a few seconds after a kubelet starts. */
+/** Checks that keep failing for a few seconds after a kubelet starts. */
 const POD_CHECKS = new Set(['static-pods', 'control-plane-components', 'kube-proxy', 'coredns']);
 
 /** Decides how long a run waits for health at its end. It ignores advisory rules, and waits for starting pods even if `checksMs` is 0. */

@@ -46,7 +46,7 @@ import { WHY_HELD } from '../core/plan/held-edits.ts';
 interface LaterStages {
   /** The same run upgrades Kubernetes after this plan's steps. */
   readonly isKubernetesNext?: boolean;
-  /** These are the nodes whose Talos version the run changes. */
+  /** The nodes whose Talos version the run changes. */
   readonly lastTalos?: ReadonlyMap<string, string> | undefined;
 }
 

@@ -184,7 +184,7 @@ export function installDiskFindings(cluster: Cluster, { node, observed, config }
     case 'ambiguous':
       return [
         about({
-          // This is a warning instead of an error if Talos is already installed, since the machine then boots from its existing disk.
+          // A warning instead of an error if Talos is already installed, since the machine then boots from its existing disk.
           severity: valueOf(observed.facts.systemDisk) == null ? 'error' : 'warning',
           rule: 'install-disk-ambiguous',
           message: `${node.name}: ${patch === undefined ? '`install.disk`' : 'the install disk of a patch'} matches ${chosen.disks.length} disks, and Talos would overwrite the first one that it finds: ${describeChoices(chosen.disks, observed.facts.disks.value)}`,

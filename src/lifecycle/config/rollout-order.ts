@@ -9,7 +9,7 @@ export class RolloutOrder {
   readonly #canary: string | undefined;
   readonly #waveOf: (node: string) => number;
   readonly #stepsByWave = new Map<number, readonly string[]>();
-  /** This is the latest change for which every later node waits. */
+  /** The latest change for which every later node waits. */
   #lastSolitaryStep: string | undefined;
 
   constructor(draft: Draft) {

@@ -1,4 +1,4 @@
-/** This is the core's entry for modules outside `lifecycle/`: plans, consents, the runner and the engine. */
+/** The core's entry for modules outside `lifecycle/`: plans, consents, the runner and the engine. */
 import { saveVolumes } from './precautions/save-volumes.ts';
 import { startStopped } from './precautions/start-workloads.ts';
 import type { StepDefinition } from './step/step-kind.ts';

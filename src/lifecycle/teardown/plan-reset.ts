@@ -23,7 +23,7 @@ import { NOTHING_CHANGED } from '../../base/no-change.ts';
 export interface ResetWork {
   readonly node: string;
   /**
-   * These are the targets to wipe: `system-disk`, volumes (`EPHEMERAL`, `u-data`) or disks (`/dev/sdb`). Empty means
+   * The targets to wipe: `system-disk`, volumes (`EPHEMERAL`, `u-data`) or disks (`/dev/sdb`). Empty means
    * the config and EPHEMERAL.
    */
   readonly what: readonly string[];
@@ -112,7 +112,7 @@ interface EtcdEffect {
   readonly leavesEtcd: boolean;
   /** In a graceful reset, the only member of etcd stays a member if it loses only user data. */
   readonly staysInEtcd: boolean;
-  /** This is set if the reset wipes etcd data of which no other node is known to have a copy. */
+  /** Set if the reset wipes etcd data of which no other node is known to have a copy. */
   readonly loss: keyof typeof ETCD_LOSSES | undefined;
 }
 

@@ -127,7 +127,7 @@ interface VolumeDocuments {
   readonly grows: readonly string[];
   /** These documents differ only in settings that were never in the file. */
   readonly foreign: readonly string[];
-  /** These are the ready volumes that the safe documents remove or replace. */
+  /** The ready volumes that the safe documents remove or replace. */
   readonly old: readonly OldVolume[];
   readonly riskFindings: readonly Finding[];
 }
@@ -278,7 +278,7 @@ function isReadyAsDeclared({ volume, present, change }: VolumeNeed): boolean {
 
 interface DocumentOptions {
   readonly old?: readonly OldVolume[];
-  /** These are the documents that get `grow`, if they are sent. */
+  /** The documents that get `grow`, if they are sent. */
   readonly grows?: readonly string[];
   readonly isLast?: true;
 }

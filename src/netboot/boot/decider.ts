@@ -44,7 +44,7 @@ export interface BootDeciderOptions {
   hasFile(path: string): boolean;
   /** This says how to treat machines that are not in the cluster file. */
   readonly unknown: 'hold' | 'ignore';
-  /** This is the boot server's base URL, such as `http://10.0.4.2:8080`. */
+  /** The boot server's base URL, such as `http://10.0.4.2:8080`. */
   readonly server: string;
   now(): number;
 }
@@ -226,12 +226,12 @@ type BootInstruction =
   | {
       readonly gives: 'talos' | 'wipe';
       readonly target: BootTarget;
-      /** These are kernel arguments in addition to the image's own. */
+      /** Kernel arguments in addition to the image's own. */
       readonly args: readonly string[];
       readonly why: string;
-      /** This is true if the node must boot the same image as is installed on its disk. */
+      /** True if the node must boot the same image as is installed on its disk. */
       readonly isInstalled?: true;
-      /** This is true if the disk may hold Talos after all. */
+      /** True if the disk may hold Talos after all. */
       readonly triesDisk?: true;
     };
 

@@ -31,7 +31,7 @@ type WrittenRecord = z.infer<typeof record>;
 /** Marks an entry whose `from` and `to` are digests. Ichor 0.7.0 keeps the mark when it rewrites the annotation. */
 const DIGESTED = { isDigested: true } as const;
 
-/** These are the memories whose values Ichor 0.7.0 had digested already. */
+/** The memories whose values Ichor 0.7.0 had digested already. */
 const ALWAYS_DIGESTED: readonly string[] = ['module', 'udev', 'etcFile', 'containers'];
 
 /** Returns undefined if the annotation is missing or malformed. Entries of a newer Ichor are left out. */
@@ -81,7 +81,6 @@ function hasClearValues(written: Aftereffect): boolean {
 
 export interface AnnotatedNode {
   readonly objects: ObjectServer;
-  /** This is the Node's name. */
   readonly name: string;
   readonly digest: Digest;
   /** Removes secrets from the sentences, which quote public values. */

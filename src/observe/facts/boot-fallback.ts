@@ -6,7 +6,7 @@ import { read, unread, type Fact } from './observation.ts';
 import { messageOf } from '../../base/errors.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
 
-/** This is the META key that holds the previous boot entry (siderolabs/talos pkg/machinery/meta, Upgrade). */
+/** The META key that holds the previous boot entry (siderolabs/talos pkg/machinery/meta, Upgrade). */
 const UPGRADE_KEY = 6;
 
 export const metaKeyKind: ResourceKind<{ readonly key: number; readonly value: string }> = defineKind({

@@ -10,7 +10,7 @@ export interface BundleMatch {
   readonly same: readonly SecretName[];
   readonly different: readonly SecretName[];
   /**
-   * These are CAs and service account keys that the node accepts, and that neither the bundle nor the cluster file has.
+   * CAs and service account keys that the node accepts, and that neither the bundle nor the cluster file has.
    */
   readonly strays: readonly { readonly secret: SecretName; readonly sha256: string }[];
 }
@@ -19,17 +19,17 @@ export interface SecretState {
   readonly name: SecretName;
   /** The state is `unknown` if no node that holds this secret was read. */
   readonly state: 'current' | 'in-rotation' | 'outdated' | 'unknown';
-  /** These are the nodes that use a different value. */
+  /** The nodes that use a different value. */
   readonly differsOn: readonly string[];
 }
 
 export interface BundleState {
-  /** This is the bundle's path, as the cluster file has it. */
+  /** The bundle's path, as the cluster file has it. */
   readonly file: string;
   readonly secrets: readonly SecretState[];
-  /** This is the `ichor rotate` argument of an unfinished rotation in the bundle. */
+  /** The `ichor rotate` argument of an unfinished rotation in the bundle. */
   readonly rotation?: string;
-  /** This is the newest copy that a rotation has kept on this computer. It is only looked up for an outdated bundle. */
+  /** The newest copy that a rotation has kept on this computer. It is only looked up for an outdated bundle. */
   readonly copy?: string;
 }
 
@@ -37,7 +37,7 @@ export interface NodeBundleEvidence {
   readonly node: string;
   readonly isControlPlane: boolean;
   /**
-   * This is the outcome of the TLS handshake with the bundle's Talos CA. It is undefined for a node that is silent or
+   * The outcome of the TLS handshake with the bundle's Talos CA. It is undefined for a node that is silent or
    * in maintenance mode.
    */
   readonly handshake: 'accepted' | 'refused' | undefined;

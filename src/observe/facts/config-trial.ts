@@ -21,9 +21,9 @@ import type { WantedConfig } from '../machine-config/wanted-config.ts';
 
 export interface ConfigTrial {
   readonly isTried: boolean;
-  /** This is true if every tried change matches the cluster file. */
+  /** True if every tried change matches the cluster file. */
   readonly isWanted: boolean;
-  /** This is the number of config changes since boot, including reverts from try mode. */
+  /** The number of config changes since boot, including reverts from try mode. */
   readonly changes: number;
 }
 

@@ -77,14 +77,14 @@ export interface ConfigReading {
   readonly isContainer?: boolean;
   /** Gets the texts that are compared. They hold secrets. */
   readonly onConfigs?: ((configs: HeldConfigs) => void) | undefined;
-  /** This is `file` if the running config was rendered from an earlier version of the cluster file. */
+  /** `file` if the running config was rendered from an earlier version of the cluster file. */
   readonly origin?: Origin;
 }
 
 export interface HeldConfigs {
-  /** These are the config that the node runs, and any other that it has stored for its next boot. */
+  /** The config that the node runs, and any other that it has stored for its next boot. */
   readonly held: readonly string[];
-  /** This is the cluster file's config in the node's form. It is absent if there is no file. */
+  /** The cluster file's config in the node's form. It is absent if there is no file. */
   readonly wanted?: string;
   /** Recognises the settings of the running config that are Talos' defaults. */
   readonly isDefault?: IsDefault | undefined;
@@ -298,7 +298,7 @@ interface AnnotationContext {
   readonly talos: string;
   readonly digest: Digest;
   readonly isDefault: IsDefault | undefined;
-  /** These are the two configs that were compared. */
+  /** The two configs that were compared. */
   readonly configs: readonly string[];
   readonly wantedTalos: string | undefined;
 }
@@ -367,7 +367,7 @@ function comparableForms(whole: WantedConfig, active: string): Forms {
 
 interface DigestInputs {
   readonly running: string;
-  /** This is the chosen variant of the wanted config. */
+  /** The chosen variant of the wanted config. */
   readonly config: string;
   readonly digest: Digest;
 }

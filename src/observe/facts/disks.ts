@@ -17,7 +17,7 @@ import type { ObservedDisk, SystemDisk } from './observation.ts';
 import { readPartitions } from './partitions.ts';
 import { optional } from '../../base/record.ts';
 
-/** These are partitions that every install recreates. They hold no user data. */
+/** Partitions that every install recreates. They hold no user data. */
 const BOOT_PARTITIONS = new Set(['EFI', 'BIOS', 'BOOT', 'META']);
 /** Matches virtual block devices, such as the loop devices that hold Talos' own squashfs images. */
 const NOT_A_DISK = /^(loop|ram|zram|dm-)/;
@@ -108,10 +108,10 @@ function toObservedDisk(
   };
 }
 
-/** These are the type GUIDs of the EFI system partition and of GRUB's BIOS boot partition. */
+/** The type GUIDs of the EFI system partition and of GRUB's BIOS boot partition. */
 const LOADER_TYPES = new Set(['c12a7328-f81f-11d2-ba4b-00a0c93ec93b', '21686148-6449-6e6f-744e-656564454649']);
 /**
- * These are Apple's types, and "basic data" for exFAT. macOS puts an EFI system partition before these on data disks,
+ * Apple's types, and "basic data" for exFAT. macOS puts an EFI system partition before these on data disks,
  * too.
  */
 const MAC_DATA_TYPE = /-11aa-aa11-00306543ecac$|^ebd0a0a2-b9e5-4433-87c0-68b6b72699c7$/;

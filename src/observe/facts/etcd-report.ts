@@ -11,13 +11,13 @@ export interface MemberReport {
   readonly role: 'leader' | 'voter' | 'learner';
   readonly hasLeader: boolean;
   readonly version: string;
-  /** This is the database file size. The quota limits it, and only a defragmentation shrinks it. */
+  /** The database file size. The quota limits it, and only a defragmentation shrinks it. */
   readonly sizeBytes: number;
   readonly usedBytes: number;
   readonly quotaBytes: number;
   readonly raftIndex: number;
   readonly appliedIndex: number;
-  /** These are all alarms in the cluster, each with the id of the member that raised it. */
+  /** All alarms in the cluster, each with the id of the member that raised it. */
   readonly alarms: readonly { readonly alarm: EtcdAlarmName; readonly member: string }[];
   readonly errors: readonly string[];
 }

@@ -9,7 +9,7 @@ import type { FactReaders } from './fact-reader.ts';
 import { read, unread } from './observation.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 
-/** This is etcd's default for `quota-backend-bytes`. */
+/** etcd's default for `quota-backend-bytes`. */
 const DEFAULT_QUOTA_BYTES = 2 * 2 ** 30;
 /** Above this share of the quota, the first writes would raise the alarm again. */
 const MAX_QUOTA_SHARE = 0.9;

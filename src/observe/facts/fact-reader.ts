@@ -7,7 +7,6 @@ import type { MachineSpec } from './machine-spec.ts';
 import type { SecretChange, SecretsBundle } from '../../talos/secrets-bundle.ts';
 
 export interface FactSource {
-  /** This is the node's spec from the cluster file. */
   readonly node?: MachineSpec;
   /** Caches its answers for one observation, so facts that need the same answer cost one call. */
   readonly session: TalosNodeSession;
@@ -17,11 +16,11 @@ export interface FactSource {
   readonly askApiServer?: (() => Promise<string | undefined>) | undefined;
   /** Reads the control plane's Pods from this machine's API server. The list is empty if that does not answer. */
   readonly readMirrorPods?: (() => Promise<readonly LiveObject[]>) | undefined;
-  /** This is the rendered config. It is undefined when there is none to compare with. */
+  /** The rendered config. It is undefined when there is none to compare with. */
   readonly wantedConfig?: WantedConfig | undefined;
-  /** This is undefined while the cluster has no bundle. */
+  /** Undefined while the cluster has no bundle. */
   readonly bundle?: SecretsBundle | undefined;
-  /** These are the secrets that this run rotates. */
+  /** The secrets that this run rotates. */
   readonly secretChanges?: readonly SecretChange[] | undefined;
 }
 

@@ -4,11 +4,11 @@ import type { PartitionExtent } from './observation.ts';
 
 export interface PartitionTable {
   readonly partitions: readonly DiscoveredVolume[];
-  /** This is keyed by device path. */
+  /** Keyed by device path. */
   readonly diskSizes: ReadonlyMap<string, number>;
 }
 
-/** This is the space reserved at each end of a disk for the partition table, its backup, and alignment. */
+/** The space reserved at each end of a disk for the partition table, its backup, and alignment. */
 const EDGE_BYTES = 2 ** 20;
 
 /**

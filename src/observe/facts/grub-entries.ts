@@ -13,7 +13,7 @@ import { read, unread, valueOf, type BootEntries, type Fact, type NodeObservatio
 
 type Seen = Pick<NodeObservation, 'facts'>;
 
-/** These are the facts that must be read together with `bootEntries`. */
+/** The facts that must be read together with `bootEntries`. */
 export const GRUB_FACTS = ['bootId', 'talos', 'schematic', 'extensions', 'kernelArgs', 'kubernetesNode'] as const;
 
 const UNKNOWN_DEFAULT =

@@ -11,7 +11,7 @@ import { read, unread } from './observation.ts';
 import { securityKind } from '../../talos-api/resources/security.ts';
 
 /**
- * These are the comparisons still needed for a node's active config. Derived resources change only with a new config or
+ * The comparisons still needed for a node's active config. Derived resources change only with a new config or
  * a reboot, and both change the config's version or timestamp. Until then, observations repeat only the comparisons
  * that failed or that read kernel state.
  */
@@ -59,7 +59,7 @@ export function metaHash({ key, value }: { readonly key: number; readonly value:
   return createHash('sha256').update(`${key} ${value}`).digest('hex').slice(0, 8);
 }
 
-/** These are the ids of singletons that other facts read too. Asking by id reuses their answer. */
+/** The ids of singletons that other facts read too. Asking by id reuses their answer. */
 const SINGLETONS: Readonly<Record<string, string>> = { KubeletSpecs: 'kubelet', HostnameStatuses: 'hostname' };
 
 async function readLive({ session, options }: FactSource, comparisons: readonly Comparison[]): Promise<LiveState> {

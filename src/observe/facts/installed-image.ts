@@ -26,7 +26,7 @@ export const unbootedImageFact: FactReaders<'unbootedImage'> = {
 
 export interface LastInstaller {
   readonly image: string;
-  /** This is false if the installer is still running or has failed. */
+  /** False if the installer is still running or has failed. */
   readonly isWritten: boolean;
   /** It has made its image GRUB's default, which a later failure does not undo. */
   readonly isDefault?: true;

@@ -8,7 +8,7 @@ import { INSTALLER_IMAGE } from '../../talos/settings/rows/storage.ts';
 
 export interface InstallerState {
   readonly verdict: InstallerVerdict;
-  /** This is the last installer that is known for the node. */
+  /** The last installer that is known for the node. */
   readonly from?: string | undefined;
 }
 

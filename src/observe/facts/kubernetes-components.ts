@@ -13,7 +13,7 @@ export type KubernetesComponentName = (typeof STATIC_POD_COMPONENTS)[number] | '
 export interface KubernetesComponentState {
   readonly name: KubernetesComponentName;
   readonly wantedImage: string;
-  /** This is set only for static pods. The kubelet's version comes from its Node, and kube-proxy follows its DaemonSet. */
+  /** Set only for static pods. The kubelet's version comes from its Node, and kube-proxy follows its DaemonSet. */
   readonly runningImage?: string;
   readonly isReady?: boolean;
   /** This says why the container is waiting. */

@@ -37,7 +37,6 @@ export class KubernetesReader {
   readonly #clock: Clock;
   #nodes: readonly KubernetesNode[] = [];
   #preferred: string | undefined;
-  /** This is the cluster's creation time, cached for the latest answer. */
   #creationTime: { readonly of: unknown; readonly at: Promise<number> } | undefined;
   #latest:
     | { readonly key: string; readonly at: number; readonly answer: Promise<Fact<KubernetesObservation>> }

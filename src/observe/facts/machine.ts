@@ -66,7 +66,7 @@ async function readPendingReboot(session: TalosNodeSession, options: CallOptions
 
 export interface ExtensionFacts {
   readonly extensions: readonly string[];
-  /** This is undefined if the image was not built by an Image Factory. */
+  /** Undefined if the image was not built by an Image Factory. */
   readonly schematic: string | undefined;
   readonly schematicText: string | undefined;
 }

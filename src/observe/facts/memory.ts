@@ -16,9 +16,9 @@ const memoryModuleKind = defineKind({
 
 /** If one size is unknown, the other is used: a board may lack SMBIOS, and before Talos 1.13 the kernel's total is not served in maintenance mode. */
 export interface MemorySizes {
-  /** This is the sum of the modules. */
+  /** The sum of the modules. */
   readonly installedBytes: number;
-  /** This is the kernel's total, which Talos compares with its minimum. */
+  /** The kernel's total, which Talos compares with its minimum. */
   readonly usableBytes: number;
 }
 

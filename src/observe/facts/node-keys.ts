@@ -18,7 +18,7 @@ type KeyKind = 'labels' | 'annotations' | 'taints';
 type Keys = Readonly<Record<string, string>>;
 export interface NodeKeys extends Readonly<Record<KeyKind, Keys>> {
   /**
-   * These are the taints that the kubelet has set at registration, and that the wanted config lacks. Nothing manages
+   * The taints that the kubelet has set at registration, and that the wanted config lacks. Nothing manages
    * them once the Node exists.
    */
   readonly registered?: Keys;
@@ -33,7 +33,7 @@ export interface NodeDrift {
   readonly kind: 'overruled' | 'unwritten' | 'by-hand' | 'not-brought';
   readonly what: 'label' | 'annotation' | 'taint';
   readonly key: string;
-  /** These are the values in the config and on the Node. It is omitted for annotations, which may hold anything. */
+  /** The values in the config and on the Node. It is omitted for annotations, which may hold anything. */
   readonly wanted?: string;
   readonly present?: string;
   readonly writer?: FieldWriter;
@@ -42,7 +42,7 @@ export interface NodeDrift {
 }
 
 /**
- * This is the annotation that lists, as JSON, the keys of the taints that Ichor wrote to a Node. Talos tracks its own
+ * The annotation that lists, as JSON, the keys of the taints that Ichor wrote to a Node. Talos tracks its own
  * taints the same way.
  */
 export const OWN_TAINTS = RECORDS.ownedTaints.name;

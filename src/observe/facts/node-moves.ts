@@ -11,9 +11,9 @@ export interface NodeMove {
   readonly node: NodeSpec;
   readonly observed: NodeObservation;
   readonly from: string;
-  /** This is absent if DHCP will assign the address. */
+  /** Absent if DHCP will assign the address. */
   readonly to?: string;
-  /** This is true if the node has the new address, possibly in try mode, and has not rebooted since. */
+  /** True if the node has the new address, possibly in try mode, and has not rebooted since. */
   readonly isBegun: boolean;
 }
 
@@ -117,7 +117,7 @@ export function holderOf(address: string, { nodes }: Observation, asking: string
 }
 
 /**
- * These are settings that must change with the node's address. With the old subnets, etcd and the kubelet would have no
+ * Settings that must change with the node's address. With the old subnets, etcd and the kubelet would have no
  * address to advertise.
  */
 export const SUBNETS = anyOf(ETCD_SUBNETS, fieldsBelow(ETCD, 'subnet'), fieldsBelow(NODE_IP, 'validSubnets'));

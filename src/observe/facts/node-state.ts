@@ -68,7 +68,6 @@ export function etcdAlarms({ nodes }: Pick<Observation, 'nodes'>): readonly Etcd
   return [...new Set(all)];
 }
 
-/** This is the tolerated clock skew between two machines. */
 const MAX_CLOCK_SKEW_MS = 10_000;
 
 /**

@@ -20,18 +20,18 @@ import { isKubeletStuck } from './stuck-kubelet.ts';
 
 export interface LaggingComponent {
   /**
-   * This is the component's name: a service, a static pod, `sysctl NAME`, or a field that a document overrides, such as
+   * The component's name: a service, a static pod, `sysctl NAME`, or a field that a document overrides, such as
    * `machine.sysctls.NAME`.
    */
   readonly part: string;
   readonly why: string;
   /** The value itself was rejected, so a restart does not help. */
   readonly isRefused?: true;
-  /** This is the name of the kernel parameter, if the kernel lacks its value. */
+  /** The name of the kernel parameter, if the kernel lacks its value. */
   readonly parameter?: string;
   /** This says where a config can set that parameter. */
   readonly paths?: readonly string[];
-  /** This is the path of the config field, if a document overrides it. */
+  /** The path of the config field, if a document overrides it. */
   readonly overriddenPath?: string;
   /** The kubelet does not start the component's new version until it restarts itself. */
   readonly needsKubeletRestart?: true;

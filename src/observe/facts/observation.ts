@@ -51,27 +51,27 @@ export interface Observation extends VolumeBackupFacts {
   /** The time is in milliseconds since the epoch, by the run's clock. */
   readonly at: number;
   /**
-   * This is the same moment on the run's monotonic timer. It is absent if the observation was not read from machines.
+   * The same moment on the run's monotonic timer. It is absent if the observation was not read from machines.
    */
   readonly monotonicAt?: number;
   /** Each requested node has one entry, in the order of the cluster file. */
   readonly nodes: readonly NodeObservation[];
   readonly kubernetes: Fact<KubernetesObservation>;
-  /** This is the state of each secret. It is present only in a full observation of a cluster that has a bundle. */
+  /** The state of each secret. It is present only in a full observation of a cluster that has a bundle. */
   readonly bundle?: BundleState;
-  /** This is present only if the cluster file has add-ons to install. */
+  /** Present only if the cluster file has add-ons to install. */
   readonly platform?: Fact<PlatformObservation>;
-  /** This is the CNI declared in the GitOps repository, or null. It is read only while the cluster has no CNI. */
+  /** The CNI declared in the GitOps repository, or null. It is read only while the cluster has no CNI. */
   readonly cniInGit?: Fact<HeldCniSummary | null>;
-  /** This is present only if the file turns away from Talos' flannel, or a migration has begun. */
+  /** Present only if the file turns away from Talos' flannel, or a migration has begun. */
   readonly flannel?: Fact<FlannelObservation>;
   /**
-   * This is the status of the objects in Talos' manifests. It is present only while the Kubernetes version differs from
+   * The status of the objects in Talos' manifests. It is present only while the Kubernetes version differs from
    * the cluster file.
    */
   readonly manifests?: Fact<readonly ManifestStatus[]>;
   /**
-   * These are objects of Talos' built-in manifests that the cluster lacks, if any. It is read only in a full
+   * Objects of Talos' built-in manifests that the cluster lacks, if any. It is read only in a full
    * observation.
    */
   readonly missingObjects?: Fact<readonly MissingObject[]>;
@@ -79,28 +79,28 @@ export interface Observation extends VolumeBackupFacts {
   readonly hasLeftoverProxy?: true;
   /** A run has sent configs that change Talos' manifests, and has not brought their objects up to date yet. */
   readonly areManifestsDue?: true;
-  /** This is read only before an upgrade to a Kubernetes version that removes API resources. */
+  /** Read only before an upgrade to a Kubernetes version that removes API resources. */
   readonly removedObjects?: Fact<readonly RemovedObjects[]>;
-  /** These are machines that have this cluster's certificates but are not in `nodes`, if any. */
+  /** Machines that have this cluster's certificates but are not in `nodes`, if any. */
   readonly others?: readonly OtherMachine[];
   /** Another cluster that has the same secrets. Its machines and its Kubernetes are left out of the observation. */
   readonly bundleOwner?: { readonly cluster: string; readonly controlPlanes: readonly string[] };
   /**
-   * These are the clusters served by each API server and by the endpoint. It is present only if the control planes form
+   * The clusters served by each API server and by the endpoint. It is present only if the control planes form
    * several etcd clusters.
    */
   readonly served?: readonly ServedCluster[];
-  /** These are PodDisruptionBudgets that a run has suspended and not restored, if any. */
+  /** PodDisruptionBudgets that a run has suspended and not restored, if any. */
   readonly suspendedBudgets?: readonly SuspendedBudget[];
-  /** These are Argo CD and Flux objects that a run has paused to suspend a budget, and not resumed, if any. */
+  /** Argo CD and Flux objects that a run has paused to suspend a budget, and not resumed, if any. */
   readonly pausedGitOps?: readonly PausedGitOps[];
-  /** This is read only in a full observation, if a node has a used disk that Talos does not use. */
+  /** Read only in a full observation, if a node has a used disk that Talos does not use. */
   readonly attachedVolumes?: Fact<readonly AttachedVolume[]>;
-  /** These are the controllers in the cluster that also upgrade it, if any. */
+  /** The controllers in the cluster that also upgrade it, if any. */
   readonly versionOwners?: readonly VersionOwner[];
-  /** This is present only if the cluster file names an API load balancer that answers. */
+  /** Present only if the cluster file names an API load balancer that answers. */
   readonly balancer?: BalancerReport;
-  /** This is the VIP, if a machine outside the cluster already has it. */
+  /** The VIP, if a machine outside the cluster already has it. */
   readonly vipTaken?: string;
 }
 
@@ -121,28 +121,27 @@ export type Reached =
       /** This advice is for a machine that answers but accepts no session. */
       readonly hint?: string;
       /**
-       * This is the Talos port's state at each address tried. It is set only by a thorough observation, or with
+       * The Talos port's state at each address tried. It is set only by a thorough observation, or with
        * `probesPorts`.
        */
       readonly ports?: readonly PortProbeResult[];
-      /** These are the phases of the machine's absence since it last answered in this run. */
+      /** The phases of the machine's absence since it last answered in this run. */
       readonly away?: readonly AwayPhase[];
     };
 
 /** Describes one phase of a machine's absence: it is either up with the Talos port closed, or not responding at all. */
 export interface AwayPhase {
   readonly isUp: boolean;
-  /** This is set if no packet for the machine leaves this computer. */
+  /** Set if no packet for the machine leaves this computer. */
   readonly barrier?: Barrier;
   /** The time is in milliseconds since the epoch, by the run's clock. */
   readonly since: number;
 }
 
-/** This is the reason given for a worker's unread `etcd` fact. */
+/** The reason given for a worker's unread `etcd` fact. */
 export const NO_ETCD_HERE = 'workers carry no etcd';
 
 export interface NodeObservation {
-  /** This is the name in the spec. */
   readonly node: string;
   readonly reached: Reached;
   readonly facts: NodeFacts;
@@ -151,104 +150,104 @@ export interface NodeObservation {
 /** Gives the value type of each node fact. `observer/node-facts.ts` lists their readers. */
 export interface FactValues {
   readonly identity: MachineIdentity;
-  /** This is the release that the node reports, without a builder's suffix: `v1.13.9`. */
+  /** The release that the node reports, without a builder's suffix: `v1.13.9`. */
   readonly talos: string;
   readonly stage: MachineStage;
-  /** This is the progress of a running install, or the error of a failed one. */
+  /** The progress of a running install, or the error of a failed one. */
   readonly install: InstallObservation;
-  /** This is Talos' error from a failed first boot after an upgrade. It is known only if this run watched the boot. */
+  /** Talos' error from a failed first boot after an upgrade. It is known only if this run watched the boot. */
   readonly bootFailure: string;
-  /** This is the installer image that was written in this boot, and that the next boot starts. */
+  /** The installer image that was written in this boot, and that the next boot starts. */
   readonly unbootedImage: string | null;
   /** With GRUB, this is unread unless the next boot is known to start another image. */
   readonly bootEntries: BootEntries;
-  /** This is null if the machine has time. It is read only in maintenance mode. */
+  /** Null if the machine has time. It is read only in maintenance mode. */
   readonly missingTime: MissingTime | null;
-  /** This is the memory that Talos can use. It is read only in maintenance mode. */
+  /** The memory that Talos can use. It is read only in maintenance mode. */
   readonly memoryBytes: number;
-  /** This is read only if the cluster file names hardware that needs such a device. */
+  /** Read only if the cluster file names hardware that needs such a device. */
   readonly pciDevices: readonly PciDevice[];
   readonly schematic: string;
   readonly extensions: readonly string[];
   readonly kernelArgs: KernelArguments;
   readonly disks: readonly ObservedDisk[];
   readonly links: readonly ObservedLink[];
-  /** This is the disk that Talos is installed on. It is null when it runs from memory. */
+  /** The disk that Talos is installed on. It is null when it runs from memory. */
   readonly systemDisk: SystemDisk | null;
   /**
-   * These are declared volumes, including Talos' system volumes, and leftover partitions of volumes that are no longer
+   * Declared volumes, including Talos' system volumes, and leftover partitions of volumes that are no longer
    * declared.
    */
   readonly volumes: readonly ObservedVolume[];
   readonly config: ConfigObservation;
   readonly etcd: EtcdObservation;
   readonly services: readonly ServiceObservation[];
-  /** These are addresses with prefix lengths, excluding loopback and Kubernetes addresses. */
+  /** Addresses with prefix lengths, excluding loopback and Kubernetes addresses. */
   readonly addresses: readonly string[];
   readonly kubernetesNode: KubernetesNodeObservation | null;
-  /** These are differences between the Node object and the node's config. */
+  /** Differences between the Node object and the node's config. */
   readonly nodeDrift: readonly NodeDrift[];
-  /** This is read only if Kubernetes has no Node for the machine, to find out why. */
+  /** Read only if Kubernetes has no Node for the machine, to find out why. */
   readonly kubelet: KubeletObservation;
   /** These facts come from the hypervisor. The value is null if Ichor does not manage a VM for the node. */
   readonly virtualMachine: VmObservation | null;
-  /** This is the report of the node's BMC or plug. A full observation reads it only for unreachable nodes. */
+  /** The report of the node's BMC or plug. A full observation reads it only for unreachable nodes. */
   readonly power: PowerReport;
-  /** This is true while a reboot would roll an upgrade back. Talos drops the fallback once the node is running and ready. */
+  /** True while a reboot would roll an upgrade back. Talos drops the fallback once the node is running and ready. */
   readonly mayFallBack: boolean;
   /**
-   * This is true in the first boot after an upgrade. It is read only if the Node's installer record has an image that
+   * True in the first boot after an upgrade. It is read only if the Node's installer record has an image that
    * the node was not yet seen to boot.
    */
   readonly isUpgradeBoot: boolean;
-  /** This is the network config stored in the META partition (key 10). It is null if the node has none. */
+  /** The network config stored in the META partition (key 10). It is null if the node has none. */
   readonly metaNetwork: { readonly addresses: readonly string[]; readonly hash: string } | null;
   /** This changes with each boot. It is the kernel's boot id, plus Talos' start time in a container. */
   readonly bootId: string;
   readonly configKinds: {
     readonly kinds: readonly string[];
-    /** This is the installer's tag in the config. Ichor's upgrades update it; those of talosctl do not. */
+    /** The installer's tag in the config. Ichor's upgrades update it; those of talosctl do not. */
     readonly installedWith?: string;
     readonly installerSchematic?: string;
     /** The volumes that have a TPM key. */
     readonly sealed?: readonly { readonly name: string; readonly hasOtherKey: boolean }[];
     /**
-     * These are Talos' defaults for new clusters that this config does not enable (`new-defaults.ts`). Observations
+     * Talos' defaults for new clusters that this config does not enable (`new-defaults.ts`). Observations
      * from earlier Ichor releases have neither this field nor `etcd`.
      */
     readonly lacks?: readonly string[];
-    /** This is present only if the config sets etcd's arguments or image. */
+    /** Present only if the config sets etcd's arguments or image. */
     readonly etcd?: { readonly args: readonly string[]; readonly image?: string };
   };
   readonly configTrial: ConfigTrial;
   readonly notInEffect: readonly LaggingComponent[];
-  /** These are settings from the cluster file that are in the active config, but not in effect. */
+  /** Settings from the cluster file that are in the active config, but not in effect. */
   readonly ineffective: readonly IneffectiveSetting[];
   /**
-   * These are properties that only an install changes: the architecture, the platform, and a hash of each META entry.
+   * Properties that only an install changes: the architecture, the platform, and a hash of each META entry.
    */
   readonly bootMedium: {
     readonly arch: string;
     readonly platform: string;
-    /** This is read only if the cluster file asks for Secure Boot. */
+    /** Read only if the cluster file asks for Secure Boot. */
     readonly isSecureBoot?: boolean;
     readonly meta: readonly string[];
   };
   /** This says whether the firmware enforces Secure Boot. */
   readonly secureBoot: boolean;
-  /** This is the start time of each service and static pod, by the node's clock. */
+  /** The start time of each service and static pod, by the node's clock. */
   readonly starts: Readonly<Record<string, number>>;
   /**
-   * This is the `/readyz` result of the node's API server. Before Talos 1.14 that pod has no probe, so it is Ready
+   * The `/readyz` result of the node's API server. Before Talos 1.14 that pod has no probe, so it is Ready
    * regardless. It is unread if the node has no API server, or it is unreachable from here.
    */
   readonly apiServer: { readonly isReady: true } | { readonly isReady: false; readonly why: string };
   /** This says whether the node's etcd database is well below its quota. It is read only during an alarm. */
   readonly hasEtcdRoom: boolean;
-  /** These are the images and flags of the Kubernetes components on the node. */
+  /** The images and flags of the Kubernetes components on the node. */
   readonly kubernetesParts: readonly KubernetesComponentState[];
   readonly bundleMatch: BundleMatch;
-  /** This is read only during a rotation. `hasStaged`: the config for the next boot differs from the running one. */
+  /** Read only during a rotation. `hasStaged`: the config for the next boot differs from the running one. */
   readonly rotation: {
     readonly secrets: Readonly<Record<string, HeldSecret>>;
     readonly hasStaged: boolean;
@@ -280,7 +279,7 @@ export type NodeFacts = {
 
 /** Holds the settings with which a machine has got no time since its boot. */
 export interface MissingTime {
-  /** This is false just after the boot, when that is normal. */
+  /** False just after the boot, when that is normal. */
   readonly isOverdue: boolean;
   readonly servers: readonly string[];
   readonly usesNts: boolean;
@@ -293,13 +292,13 @@ export interface MissingTime {
 /** Lists the images on the system disk by file name, such as `Talos-v1.14.1.efi`. GRUB's are described in words. */
 export interface BootEntries {
   readonly booted: string;
-  /** This is the boot loader's default. */
+  /** The boot loader's default. */
   readonly next: string;
-  /** These are the images at the last boot through the firmware; a kexec does not update them. */
+  /** The images at the last boot through the firmware; a kexec does not update them. */
   readonly menu: readonly string[];
-  /** This is the installer that has written `next` during this boot. */
+  /** The installer that has written `next` during this boot. */
   readonly installer?: string;
-  /** This is absent for systemd-boot. */
+  /** Absent for systemd-boot. */
   readonly loader?: 'grub';
 }
 
@@ -312,27 +311,25 @@ export interface MachineIdentity {
 
 /** Values that may be secret are replaced (`redact.ts`). */
 export interface KernelArguments {
-  /** These are the kernel's arguments. */
   readonly commandLine: readonly string[];
-  /** These are `extraKernelArgs` of the running schematic, if the image reports one. */
+  /** `extraKernelArgs` of the running schematic, if the image reports one. */
   readonly ofSchematic?: readonly string[];
   /** Identifies the rest of the schematic, regardless of order. */
   readonly contentId?: string;
-  /** This is the name of that schematic's overlay. */
+  /** The name of that schematic's overlay. */
   readonly overlay?: string;
 }
 
 export interface MachineStage {
-  /** This is Talos' stage name: `maintenance`, `installing`, `booting`, `running`, `rebooting` … */
+  /** Talos' stage name: `maintenance`, `installing`, `booting`, `running`, `rebooting` … */
   readonly stage: string;
   readonly ready: boolean;
   readonly unmet: readonly { readonly name: string; readonly reason: string }[];
 }
 
 export interface InstallObservation {
-  /** This is the progress of the installer pull: `downloading 6 layers (45 MiB/120 MiB) (37.50%)`. */
+  /** The progress of the installer pull: `downloading 6 layers (45 MiB/120 MiB) (37.50%)`. */
   readonly pull?: string;
-  /** This is Talos' error message. */
   readonly failure?: string;
 }
 
@@ -350,26 +347,26 @@ export interface ObservedDisk {
   readonly busPath?: string;
   readonly transport?: string;
   readonly rotational?: boolean;
-  /** These are names under /dev/disk. */
+  /** Names under /dev/disk. */
   readonly symlinks?: readonly string[];
-  /** This is recognised data from another system, such as `Ceph OSD on /dev/sdb`. */
+  /** Recognised data from another system, such as `Ceph OSD on /dev/sdb`. */
   readonly foreign?: readonly string[];
   /**
-   * These are the disk's partition labels or file systems, without Talos' boot partitions. An empty list means that no
+   * The disk's partition labels or file systems, without Talos' boot partitions. An empty list means that no
    * data could be lost.
    */
   readonly contents: readonly string[];
-  /** This is the label of an ISO image on the disk, such as `TALOS_V1_14_1`. */
+  /** The label of an ISO image on the disk, such as `TALOS_V1_14_1`. */
   readonly isoLabel?: string;
   /** This says whether the partition table shows an operating system. `possible` means that a data disk can look the same. */
   readonly operatingSystem?: 'likely' | 'possible';
   /** Talos has not probed the disk yet, or cannot read it, so an empty `contents` proves nothing. */
   readonly isUnread?: true;
-  /** This is the largest contiguous free space. It is absent if the node reports no partition offsets. */
+  /** The largest contiguous free space. It is absent if the node reports no partition offsets. */
   readonly freeBytes?: number;
-  /** These are the partitions of its GPT. It is absent if the node reports no partition offsets. */
+  /** The partitions of its GPT. It is absent if the node reports no partition offsets. */
   readonly partitions?: readonly PartitionExtent[];
-  /** These are the active devices on top of it, such as LVM's `dm-0` or the RAID `md127`. */
+  /** The active devices on top of it, such as LVM's `dm-0` or the RAID `md127`. */
   readonly heldBy?: readonly string[];
 }
 
@@ -381,43 +378,42 @@ export interface PartitionExtent {
 
 export interface SystemDisk {
   readonly devPath: string;
-  /** This is stable across boots, unlike the kernel's device name. */
+  /** Stable across boots, unlike the kernel's device name. */
   readonly serial?: string;
 }
 
 export interface ObservedVolume {
-  /** This is a name such as `EPHEMERAL` or `u-data`. It is also the label of the partition. */
+  /** A name such as `EPHEMERAL` or `u-data`. It is also the label of the partition. */
   readonly id: string;
   /**
-   * This is Talos' phase: `ready`, `waiting`, `failed`, `missing`, `located` …; or `undeclared` for a partition without
+   * Talos' phase: `ready`, `waiting`, `failed`, `missing`, `located` …; or `undeclared` for a partition without
    * a config document.
    */
   readonly phase: string;
-  /** This is Talos' error message. */
   readonly error?: string;
   readonly type: string;
   readonly location?: string;
-  /** This is the disk that holds the partition, such as `/dev/nvme0n1`. */
+  /** The disk that holds the partition, such as `/dev/nvme0n1`. */
   readonly disk?: string;
-  /** This is the partition's GPT UUID, which changes when it is recreated. */
+  /** The partition's GPT UUID, which changes when it is recreated. */
   readonly partition?: string;
   readonly sizeBytes?: number;
   readonly filesystem?: string;
-  /** This is absent if Talos has neither opened the partition nor recognised its content. */
+  /** Absent if Talos has neither opened the partition nor recognised its content. */
   readonly isEncrypted?: boolean;
   /** Talos could not write all configured encryption keys into the volume's header. */
   readonly lacksKeys?: true;
   readonly mountedAt?: string;
-  /** This is free space directly after the partition, into which it could grow. It is absent if unknown. */
+  /** Free space directly after the partition, into which it could grow. It is absent if unknown. */
   readonly freeBehindBytes?: number;
-  /** This is the largest contiguous free space on the disk if this partition were deleted. It is absent if unknown. */
+  /** The largest contiguous free space on the disk if this partition were deleted. It is absent if unknown. */
   readonly roomBytes?: number;
 }
 
 export interface ObservedLink {
   readonly name: string;
   readonly mac: string;
-  /** This is the factory MAC, if it differs from the current one, as in a bond. */
+  /** The factory MAC, if it differs from the current one, as in a bond. */
   readonly permanentMac?: string;
   /** The card reports no factory MAC, so only its current one can select it. */
   readonly lacksPermanentMac?: true;
@@ -435,12 +431,12 @@ export interface ConfigObservation extends Remnants {
   readonly digest: string;
   readonly wantedDigest: string;
   readonly differences: readonly ConfigDifference[];
-  /** This is set if the config comes from an unfinished rebuild. */
+  /** Set if the config comes from an unfinished rebuild. */
   readonly rebuiltFor?: RebuildScope;
   /** The backup of an unfinished restore. */
   readonly restoredFrom?: string;
   /**
-   * This is set while the node is between two addresses. The other fields then describe its stored config. `isKept` means that it will not
+   * Set while the node is between two addresses. The other fields then describe its stored config. `isKept` means that it will not
    * roll back.
    */
   readonly handover?: Handover & { readonly isKept: boolean };
@@ -450,16 +446,16 @@ export interface ConfigObservation extends Remnants {
   readonly heldBackBy?: string;
   /** The config was compared in the Talos 1.14 format, and will be converted to it with its next change. */
   readonly isRewritten?: true;
-  /** This is the running firewall, if it differs from the spec's. */
+  /** The running firewall, if it differs from the spec's. */
   readonly firewall?: EffectiveFirewall;
-  /** These are changes staged for the next boot that the spec does not ask for, if any. */
+  /** Changes staged for the next boot that the spec does not ask for, if any. */
   readonly unwantedStored?: readonly ConfigDifference[];
   /** The config with `unwantedStored` has Ichor's mark. Without it, somebody else has staged it. */
   readonly isStagedByIchor?: true;
-  /** These are changes staged for the next boot, if the spec asks for all of them. */
+  /** Changes staged for the next boot, if the spec asks for all of them. */
   readonly wantedStored?: readonly ConfigDifference[];
   /**
-   * These are parts of the config that the node's image needs and that are missing. It is absent when there are none.
+   * Parts of the config that the node's image needs and that are missing. It is absent when there are none.
    */
   readonly lacks?: readonly ConfigDifference[];
   /**
@@ -467,12 +463,12 @@ export interface ConfigObservation extends Remnants {
    * `lacks`.
    */
   readonly isStored?: boolean;
-  /** These are parts of the config for extensions that the spec no longer names. It is absent when there are none. */
+  /** Parts of the config for extensions that the spec no longer names. It is absent when there are none. */
   readonly leftovers?: readonly Leftover[];
   /** This says what the differences do to settings that can outlive an edit. It is absent when there are none. */
   readonly transitions?: readonly PendingTransition[];
   /**
-   * These are the volume documents that have a `grow` which Ichor has added. The list is absent when there are none.
+   * The volume documents that have a `grow` which Ichor has added. The list is absent when there are none.
    */
   readonly growing?: readonly string[];
 }
@@ -484,7 +480,7 @@ export type EtcdObservation =
       readonly service: string;
       /** The node has left etcd. Talos does not start etcd again until the next boot. */
       readonly hasLeft?: true;
-      /** This is Talos' message about a service that has failed. */
+      /** Talos' message about a service that has failed. */
       readonly problem?: string;
     }
   /** etcd has data or is running, but does not answer. The node must count as a member. */
@@ -504,9 +500,9 @@ export type EtcdObservation =
       readonly members: readonly EtcdMember[];
       /** Alarms are cluster-wide: every member reports all of them. */
       readonly alarms?: readonly EtcdAlarmName[];
-      /** This is when a learner's etcd started, by the node's clock. */
+      /** When a learner's etcd started, by the node's clock. */
       readonly learnerSince?: number;
-      /** This is the minor of etcd whose format the data has. An older etcd does not start on it. */
+      /** The minor of etcd whose format the data has. An older etcd does not start on it. */
       readonly storageVersion?: string;
     };
 
@@ -516,17 +512,17 @@ export interface OtherMachine {
   readonly etcd?: EtcdObservation;
   /** The cluster's name in the machine's config. */
   readonly cluster?: string;
-  /** This is the id of the etcd member whose address this machine has. The machine may be that member. */
+  /** The id of the etcd member whose address this machine has. The machine may be that member. */
   readonly memberId?: string;
-  /** This is the node in the cluster file at whose address the machine was found. */
+  /** The node in the cluster file at whose address the machine was found. */
   readonly placeOf?: string;
 }
 
 /** Identifies a Kubernetes cluster. Its creation time distinguishes it from others with the same secrets. */
 export interface ServedCluster {
-  /** This is the control plane that serves the cluster. It is absent for the endpoint. */
+  /** The control plane that serves the cluster. It is absent for the endpoint. */
   readonly by?: string;
-  /** This is the cluster's creation time, in milliseconds since the epoch. */
+  /** The cluster's creation time, in milliseconds since the epoch. */
   readonly bornAt: number;
   readonly nodes: readonly string[];
 }
@@ -534,7 +530,7 @@ export interface ServedCluster {
 export interface EtcdMember {
   /** The id has 16 hexadecimal digits. */
   readonly id: string;
-  /** This is empty until the member has started. */
+  /** Empty until the member has started. */
   readonly hostname: string;
   readonly learner: boolean;
   readonly peerUrls: readonly string[];
@@ -554,9 +550,9 @@ export interface KubeletObservation {
   /** The kubelet has registered since it started, and now reports that its Node does not exist. */
   readonly hasLostNode?: true;
   readonly startedAt: number;
-  /** This is when the kubelet's first certificate was signed. It is null if it has never joined a cluster. */
+  /** When the kubelet's first certificate was signed. It is null if it has never joined a cluster. */
   readonly joinedAt: number | null;
-  /** This is the current cluster's creation time. It is absent while no API server answers. */
+  /** The current cluster's creation time. It is absent while no API server answers. */
   readonly clusterBornAt?: number;
 }
 
@@ -564,7 +560,7 @@ export interface KubeletObservation {
 export type FlannelOnNode = 'pods' | 'links' | 'nothing';
 
 export interface FlannelObservation {
-  /** This is set while the cluster has the record of a migration. */
+  /** Set while the cluster has the record of a migration. */
   readonly begun?: CniInstaller;
   /** The DaemonSet that Talos created exists. */
   readonly hasAgent: boolean;
@@ -573,23 +569,23 @@ export interface FlannelObservation {
   readonly hasProxy: boolean;
   /** Lacks the nodes that could not be read. */
   readonly nodes: Readonly<Record<string, FlannelOnNode>>;
-  /** This is read only in a full observation. */
+  /** Read only in a full observation. */
   readonly users?: NetworkUsers;
 }
 
 /** Describes the software that runs in the cluster beside Kubernetes itself. */
 export interface PlatformObservation {
-  /** These are the add-ons that Ichor has installed. */
+  /** The add-ons that Ichor has installed. */
   readonly addons: readonly AddonObservation[];
-  /** These are the add-ons of the cluster file that have another owner. */
+  /** The add-ons of the cluster file that have another owner. */
   readonly foreignAddons?: readonly ForeignAddon[];
   readonly networkAgents: readonly RunningProduct[];
   readonly gitOpsTools: readonly RunningProduct[];
-  /** This is absent unless a namespace has more than one Argo CD. */
+  /** Absent unless a namespace has more than one Argo CD. */
   readonly secondArgoCds?: readonly SecondArgoCd[];
   /** This says whether a DNS server is installed at the address that pods ask. It is absent if that was not read. */
   readonly hasDns?: boolean;
-  /** These are the add-ons of the bootstrap chain that Git owns by now, installed or not. */
+  /** The add-ons of the bootstrap chain that Git owns by now, installed or not. */
   readonly leftToGit?: readonly string[];
   /**
    * This says what the roots of Flux or Argo CD have applied, if anything. It is certain to be read only in a full
@@ -600,7 +596,7 @@ export interface PlatformObservation {
 
 export interface KubernetesObservation {
   readonly version: string;
-  /** This is the control plane address that answered. */
+  /** The control plane address that answered. */
   readonly server: string;
   readonly nodes: readonly KubernetesNodeObservation[];
 }
@@ -609,37 +605,37 @@ export interface KubernetesNodeObservation {
   readonly name: string;
   readonly internalIps: readonly string[];
   readonly kubelet: string;
-  /** This is the boot that this status comes from. A Node stays Ready for 40 s after its machine goes down. */
+  /** The boot that this status comes from. A Node stays Ready for 40 s after its machine goes down. */
   readonly bootId?: string;
-  /** This is the machine's UUID, in lower case. */
+  /** The machine's UUID, in lower case. */
   readonly systemUuid?: string;
-  /** This is generated by Talos together with the STATE partition. */
+  /** Generated by Talos together with the STATE partition. */
   readonly machineId?: string;
   readonly ready: boolean;
-  /** This is the Ready condition's message when not ready. */
+  /** The Ready condition's message when not ready. */
   readonly why?: string;
-  /** This is true if the Node is not ready only because no CNI runs yet. */
+  /** True if the Node is not ready only because no CNI runs yet. */
   readonly waitsForCni: boolean;
   readonly schedulable: boolean;
-  /** This is the Ichor run that cordoned the Node for a disruption. */
+  /** The Ichor run that cordoned the Node for a disruption. */
   readonly cordonedBy?: string;
   /** Talos removes this cordon itself after a boot. */
   readonly isCordonedByTalos?: true;
   /** A run has disrupted the node, and the node's gate checks or gate commands are still pending. */
   readonly areGatesDue?: true;
-  /** This is the recorded installer. `installer.ts` decides whether the record is still valid. */
+  /** The recorded installer. `installer.ts` decides whether the record is still valid. */
   readonly installer?: InstallerRecord;
-  /** This is the image that the node ran when its last upgrade began. */
+  /** The image that the node ran when its last upgrade began. */
   readonly upgradedFrom?: EarlierImage;
   readonly grubFallback?: GrubFallback;
   readonly aftereffects?: AftereffectRecord;
-  /** These are the flags whose edit Tailscale has ignored, each with a digest of the value that it has kept. */
+  /** The flags whose edit Tailscale has ignored, each with a digest of the value that it has kept. */
   readonly tailscaleKept?: Readonly<Record<string, string>>;
-  /** These are the address and boot id recorded before an address change. */
+  /** The address and boot id recorded before an address change. */
   readonly formerPlace?: PreviousAddress;
-  /** These are the keys of taints that block scheduling, without Kubernetes' own condition taints. */
+  /** The keys of taints that block scheduling, without Kubernetes' own condition taints. */
   readonly taints?: readonly string[];
-  /** This is when the Node was cordoned, if known, in milliseconds since the epoch. */
+  /** When the Node was cordoned, if known, in milliseconds since the epoch. */
   readonly cordonedAt?: number;
   /** The Node has the label of a control plane. */
   readonly isControlPlane?: true;

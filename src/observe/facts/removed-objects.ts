@@ -6,10 +6,10 @@ export interface RemovedObjects {
   readonly resource: string;
   /** The object names, with their namespaces. */
   readonly names: readonly string[];
-  /** This is the Kubernetes minor that removes the resource. */
+  /** The Kubernetes minor that removes the resource. */
   readonly minor: string;
   /**
-   * This is the API version that still serves the objects. If set, `names` lists only objects written through the
+   * The API version that still serves the objects. If set, `names` lists only objects written through the
    * removed version, each with its writer.
    */
   readonly successor?: string;

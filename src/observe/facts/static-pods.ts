@@ -19,7 +19,7 @@ const SECOND_MS = 1_000;
 
 export interface StaticPod {
   readonly name: (typeof STATIC_POD_COMPONENTS)[number];
-  /** This is the manifest that Talos gives the kubelet. */
+  /** The manifest that Talos gives the kubelet. */
   readonly wanted: Resource;
   readonly status: StaticPodStatus | undefined;
 }

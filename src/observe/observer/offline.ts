@@ -37,7 +37,7 @@ export type RedactedConfigs = Readonly<Record<string, string>>;
 export interface SeenConfigs {
   readonly configs: RedactedConfigs;
   /**
-   * These are older configs, migrated to the documents of 1.14. The migration needs their secrets, so it cannot be done
+   * Older configs, migrated to the documents of 1.14. The migration needs their secrets, so it cannot be done
    * later.
    */
   readonly rewritten?: RedactedConfigs;

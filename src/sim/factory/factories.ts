@@ -47,7 +47,7 @@ function pull(at: SimFactories['at'], reference: string): PulledImage {
   const factory = at(name.host);
   const refusal = factory.whyNone(name.schematicId, name.talos);
 
-  // These are containerd's error texts. Only a 404 gives "not found", which Talos soon stops retrying.
+  // containerd's error texts. Only a 404 gives "not found", which Talos soon stops retrying.
   if (refusal !== undefined)
     return refusal.status === 404
       ? { kind: 'missing', why: `${reference}: not found` }

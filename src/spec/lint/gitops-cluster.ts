@@ -17,7 +17,7 @@ export const gitOpsClusterRule: ConfigRule = { name: 'the GitOps tool can work i
 /** Describes the GitOps tool that the cluster file asks for. */
 interface Tool {
   readonly title: 'Flux' | 'Argo CD';
-  /** This is true if the tool is installed from its published manifests, whose content this rule knows. */
+  /** True if the tool is installed from its published manifests, whose content this rule knows. */
   readonly isPublished: boolean;
   /** Without a repository nothing is synced, so the install succeeds in spite of most problems. */
   readonly syncs: boolean;

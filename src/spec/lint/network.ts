@@ -305,7 +305,7 @@ function checkTailnetDependency(cluster: LintedCluster, node: NodeSpec, config: 
     .flatMap(({ component, subnets, paths }) =>
       subnets.filter(isTailnet).map((cidr) => {
         const problem = {
-          // This is not an error, because the cluster works as long as the tailnet is up.
+          // Not an error, because the cluster works as long as the tailnet is up.
           ...byRule('depends-on-extension'),
           message: `${component} of \`${node.name}\` is set to use ${cidr}, a network that exists only while the Tailscale extension runs and its key is valid`,
           hint: `Use the LAN${subnet === undefined ? '' : ` ${subnet}`}.`,

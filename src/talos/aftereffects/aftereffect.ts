@@ -7,16 +7,16 @@ import type { Memory } from '../settings/row.ts';
 /** A transition is the change of one value that a node keeps after the config has changed. */
 export interface Transition {
   readonly memory: Memory;
-  /** This is unique within the memory: `proc.sys.vm.nr_hugepages`, `eth0`. */
+  /** Unique within the memory: `proc.sys.vm.nr_hugepages`, `eth0`. */
   readonly key: string;
   /**
-   * This is a keyed digest of the value. It is absent if the config does not set the value, and empty if the value is.
+   * A keyed digest of the value. It is absent if the config does not set the value, and empty if the value is.
    */
   readonly from?: string;
   readonly to?: string;
-  /** These are the values themselves, where a consequence depends on them and they may be shown. */
+  /** The values themselves, where a consequence depends on them and they may be shown. */
   readonly shown?: { readonly from?: string; readonly to?: string };
-  /** This is the text of a kernel value before Talos first wrote it. It is read only if the setting goes. */
+  /** The text of a kernel value before Talos first wrote it. It is read only if the setting goes. */
   readonly original?: string;
   /** The kernel has not loaded the module, or has it built in. */
   readonly isUnloaded?: true;

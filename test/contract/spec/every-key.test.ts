@@ -215,7 +215,7 @@ describe('the reference', () => {
     const wrong = [];
     for (const [name, place] of places) {
       const [, byDefault] = /^`([^`]*)`$/.exec(factsOf(name)?.byDefault ?? '') ?? [];
-      // These are passed on as written, and mean the same to their reader.
+      // Passed on as written, and mean the same to their reader.
       const isPassedOn = byDefault === 'false' || /\.(filesystem|backup|isoStorage)$/.test(name);
       if (byDefault === undefined || name.endsWith('.0') || isPassedOn) continue;
 

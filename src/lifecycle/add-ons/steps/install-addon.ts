@@ -55,11 +55,11 @@ import { refetchWhileWaiting } from '../refetch.ts';
 
 export type InstallStep = ClusterStep<
   WantedAddon & {
-    /** This is the user's next step once the add-on runs. */
+    /** The user's next step once the add-on runs. */
     next: string;
     needsNoNetwork?: true;
     runsNoPods?: true;
-    /** This is the GitOps tool that another step installs, and that this one only gives its repository. */
+    /** The GitOps tool that another step installs, and that this one only gives its repository. */
     connects?: string;
     /** The feature cannot work until a node gets its held-back config. */
     isHeldBack?: true;
@@ -71,9 +71,9 @@ export type InstallStep = ClusterStep<
     isUpdate?: true;
     /** An earlier run began to install the GitOps tool, and ended before it could print `next`. */
     isUnfinished?: true;
-    /** These are the settings that an update changes, if known. */
+    /** The settings that an update changes, if known. */
     changes?: readonly string[];
-    /** These are the old and new versions, if an update changes the version. */
+    /** The old and new versions, if an update changes the version. */
     from?: string;
     to?: string;
     /** In the bootstrap chain, these are the chart's version and the commit or file that gives it. */
@@ -155,7 +155,7 @@ interface SeenAddon {
   readonly platform: PlatformObservation;
   readonly nodes: readonly KubernetesNodeObservation[];
   readonly state: AddonState;
-  /** This is the workload that runs the add-on's product, if there is one. */
+  /** The workload that runs the add-on's product, if there is one. */
   readonly agent: ReturnType<typeof runningProductsFor>[number] | undefined;
 }
 
@@ -277,7 +277,7 @@ function runsText(args: InstallStep['args'], { installed }: AddonState): string 
   return runs + sync;
 }
 
-/** These are CNIs whose agents Ichor recognises by name, even if an operator creates them. */
+/** CNIs whose agents Ichor recognises by name, even if an operator creates them. */
 const RECOGNISED_CNIS: ReadonlySet<string> = new Set(['cilium', 'calico']);
 
 function dueText(args: WantedAddon, state: AddonState): string {

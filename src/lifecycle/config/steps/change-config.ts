@@ -67,7 +67,7 @@ export type ChangeStep = NodeStep<
     restarts: Texts;
     /** Labels, annotations or taints change. */
     writesNode?: true;
-    /** These are changes whose effect the node does not report. */
+    /** Changes whose effect the node does not report. */
     unreported?: Texts;
     changesManifests?: true;
     changesEndpoint?: true;
@@ -75,7 +75,7 @@ export type ChangeStep = NodeStep<
     /** The changes restart nothing, and can break pods all the same. */
     affectsPods?: true;
     mends?: true;
-    /** These are the dead nodes that the restart does not wait for. */
+    /** The dead nodes that the restart does not wait for. */
     without?: Texts;
   }
 >;
@@ -169,7 +169,7 @@ export function planConfigChanges(draft: Draft): void {
 
 interface ClusterState {
   readonly isReady: boolean;
-  /** This is true if the run leaves out a node that is dead. */
+  /** True if the run leaves out a node that is dead. */
   readonly hasDeadNode: boolean;
   readonly endpoint: ReturnType<typeof missingEndpoint>;
 }
@@ -352,7 +352,7 @@ function servicesRestartedBy(
 }
 
 /**
- * These are components that restart when the config is rewritten for Talos 1.14, since the new documents give them
+ * Components that restart when the config is rewritten for Talos 1.14, since the new documents give them
  * different arguments and files.
  */
 const RESTARTED_BY_REWRITE = ['kubelet', ...STATIC_POD_COMPONENTS];

@@ -38,22 +38,21 @@ export interface Consent {
   readonly action: ConsentAction;
   /** The subject is a node, one of its components (`w-1/nvme0n1`), or a cluster-wide item (`gate/ceph`). */
   readonly subject: string;
-  /** This is what is lost or put at risk, as a sentence without a full stop. */
+  /** What is lost or put at risk, as a sentence without a full stop. */
   readonly loss: string;
-  /** This is the data that the node loses, if the consent is about that. */
+  /** The data that the node loses, if the consent is about that. */
   readonly erases?: string;
   /** A missing `required` consent refuses the plan, and a missing `optional` one skips part of the work. An `override` is never prompted for. */
   readonly need: 'required' | 'optional' | 'override';
-  /** This is the affected node. */
   readonly node?: string;
   /** Suggests an alternative to consenting. */
   readonly hint?: string;
-  /** This is a broader `--confirm` value that grants this consent along with others in the plan. */
+  /** A broader `--confirm` value that grants this consent along with others in the plan. */
   readonly coveredBy?: ConsentToken;
 }
 
 export interface PlannedConsent extends Consent {
-  /** This is the `--confirm` value that granted the consent. It is absent if it was not granted. */
+  /** The `--confirm` value that granted the consent. It is absent if it was not granted. */
   readonly givenAs?: string;
 }
 

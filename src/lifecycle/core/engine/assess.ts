@@ -41,7 +41,7 @@ export interface AssessDeps {
   /** Reads each node's kernel log, for file systems that were shut down. */
   readonly checksFileSystems?: boolean;
   read(): Promise<Planned>;
-  /** This is absent if the cluster must already be as the file says. */
+  /** Absent if the cluster must already be as the file says. */
   findPending?(seen: Planned): Promise<PendingEdits>;
   verify(patienceMs: number, pending?: PendingEdits): Promise<VerifyResult>;
   findRun(seen: Planned & Pick<Assessment, 'conditions'>): Promise<ActiveRun | undefined>;
@@ -53,7 +53,7 @@ export interface AssessTimeouts {
   readonly checksMs: number;
   /** This says how long to keep reassessing while `isOpen` returns true. */
   readonly causesMs: number;
-  /** This is true while the result may still change by itself. */
+  /** True while the result may still change by itself. */
   isOpen(result: Assessment): boolean;
 }
 

@@ -34,7 +34,7 @@ import { isRepair } from '../step/repairs.ts';
 
 /** A break is something that worked before a step and fails after it. */
 export interface Break {
-  /** This is absent if the step's action has seen the break. */
+  /** Absent if the step's action has seen the break. */
   readonly component?: string;
   /** Omits the node's name. */
   readonly message: string;
@@ -63,10 +63,10 @@ interface CountedCrash extends Crash {
 }
 
 interface Followed {
-  /** This is the result of `markOfNeeds` at the last reading. */
+  /** The result of `markOfNeeds` at the last reading. */
   needs: string | undefined;
   crashes: readonly CountedCrash[];
-  /** This is set while the component is down although all its dependencies are up. */
+  /** Set while the component is down although all its dependencies are up. */
   down?: { readonly since: number; readonly why: string } | undefined;
   problem?: NodeProblem | undefined;
 }
@@ -84,10 +84,10 @@ export class BreakWatch {
   #before: Observation | undefined;
   #hasCalled = false;
   #readAt = -Infinity;
-  /** This is absent while the node does not answer, or has not rebooted yet. */
+  /** Absent while the node does not answer, or has not rebooted yet. */
   #latest: NodeObservation | undefined;
   #bootWaits: Texts = [];
-  /** This is the time since which the boot has waited only for an extension. */
+  /** The time since which the boot has waited only for an extension. */
   #stuckSince: number | undefined;
   #certain: Break | undefined;
 
@@ -174,7 +174,7 @@ export class BreakWatch {
     return this.#certain;
   }
 
-  /** This is undefined unless the step has failed, and its node answers and shows a break. It never rejects. */
+  /** Undefined unless the step has failed, and its node answers and shows a break. It never rejects. */
   async explainOutcome(
     outcome: StepOutcome,
     seen: Observation | undefined,

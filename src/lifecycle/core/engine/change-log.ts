@@ -11,9 +11,9 @@ import type { Break, BreakWatch } from './break-watch.ts';
 export interface Change {
   readonly step: Step;
   readonly watch: BreakWatch;
-  /** This is the node's config before the step. It is absent if the file does not ask for reverts, or the step cannot be reverted. */
+  /** The node's config before the step. It is absent if the file does not ask for reverts, or the step cannot be reverted. */
   readonly former: string | undefined;
-  /** This is the node's config after the step, if it could be read. */
+  /** The node's config after the step, if it could be read. */
   left?: string | undefined;
   broke?: Break | undefined;
 }

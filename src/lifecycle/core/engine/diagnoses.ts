@@ -7,11 +7,10 @@ import { monotonic, type Clock } from '../../../base/system.ts';
 import type { FinalState, RunCauses } from '../../../health/run-causes.ts';
 
 export interface Diagnosis extends RunCauses {
-  /** This is the monotonic time at which the diagnosis began to read the cluster. */
+  /** The monotonic time at which the diagnosis began to read the cluster. */
   readonly startedAt: number;
 }
 
-/** This is the least pause between two diagnoses. */
 export const DIAGNOSIS_PAUSE_MS = 15_000;
 /** The pause doubles up to this while the causes stay the same, since a wait for a person may take an hour. */
 const MAX_PAUSE_MS = 4 * 60_000;

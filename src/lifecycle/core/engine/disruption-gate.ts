@@ -14,7 +14,7 @@ export type Clearance =
   | { readonly kind: 'wait'; readonly waitingFor: string };
 
 /**
- * These are the facts to read from each peer. They include the boot id, which is the only way to identify a machine's
+ * The facts to read from each peer. They include the boot id, which is the only way to identify a machine's
  * Node after a rename.
  */
 const FACTS: Readonly<Record<'controlplane' | 'worker', readonly FactName[]>> = {

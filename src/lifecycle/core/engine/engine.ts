@@ -32,25 +32,25 @@ export interface Engine {
   readonly tools: StepTools;
   readonly clock: Clock;
   readonly emit: Emit;
-  /** This is the maximum number of concurrent actions. Control planes and workers are counted separately. */
+  /** The maximum number of concurrent actions. Control planes and workers are counted separately. */
   readonly parallel: number;
   /** Lengthens a step's pause between polls, given how long nothing has changed. A node's event still ends the pause. Real runs have none. */
   readonly minPauseMs?: ((quietMs: number) => number) | undefined;
   readonly kindOf?: (step: Step) => StepDefinition;
-  /** This is true if the step still fits its maintenance window. It is absent if no window applies. */
+  /** True if the step still fits its maintenance window. It is absent if no window applies. */
   readonly isInTime?: (step: Step, observation: Observation) => boolean;
-  /** This is the Lease that locks out other runs. It is absent if no other program can change the cluster. */
+  /** The Lease that locks out other runs. It is absent if no other program can change the cluster. */
   readonly lease?: RunLease | undefined;
   /** Diagnoses the cluster as `status` does. `known` is a fresh observation with its plan. */
   readonly readCauses?: (signal: AbortSignal, known?: Planned) => Promise<RunCauses>;
   /**
-   * This is the hint after a timeout, for a command that must not simply be repeated. A step's own hint takes
+   * The hint after a timeout, for a command that must not simply be repeated. A step's own hint takes
    * precedence.
    */
   readonly deadlineHint?: string;
   /** Gets what the steps change, so that it can be taken back. */
   readonly changes?: ChangeLog | undefined;
-  /** This is called when a step's request was accepted or may have arrived. */
+  /** Called when a step's request was accepted or may have arrived. */
   readonly onCalled?: (step: Step) => void | Promise<void>;
 }
 
@@ -99,7 +99,7 @@ export async function runSteps(
 }
 
 /**
- * These are limits on concurrent observations. They are high because polling a silent machine is slow but cheap, and
+ * Limits on concurrent observations. They are high because polling a silent machine is slow but cheap, and
  * must not delay the others. The workers' limit is lower so that they do not crowd out the control planes.
  */
 const MAX_CONCURRENT_POLLS = { controlplane: 256, worker: 32 } as const;
@@ -113,7 +113,7 @@ interface SharedRunState extends RoundState {
   readonly budgets: BudgetHolds;
   /** Control planes start before the workers. */
   readonly headStart: HeadStart;
-  /** These are the steps that may download before their turn. */
+  /** The steps that may download before their turn. */
   readonly prefetching: ReadonlySet<Step>;
 }
 

@@ -16,7 +16,6 @@ interface EventHead {
   /** The time is in milliseconds since the epoch, by the run's clock. */
   readonly time: number;
   readonly node?: string;
-  /** This is the id of the step. */
   readonly step?: string;
 }
 
@@ -82,19 +81,19 @@ export type RunExit = 0 | 1 | 2 | 3 | 4 | 5 | 130;
 export type EventSink = (event: RunEvent) => void;
 
 export interface NodeDrill {
-  /** This is the endpoint's longest outage. It is absent if it was unreachable from this computer before the drill. */
+  /** The endpoint's longest outage. It is absent if it was unreachable from this computer before the drill. */
   readonly endpointSilentMs?: number;
-  /** This is the longest time for which the Node was observed as NotReady. */
+  /** The longest time for which the Node was observed as NotReady. */
   readonly notReadyMs: number;
   /**
-   * This is the longest gap in observing the Node and pods because no API server answered. It is absent if there was no
+   * The longest gap in observing the Node and pods because no API server answered. It is absent if there was no
    * gap.
    */
   readonly unwatchedMs?: number;
   /**
-   * This is the pod that was Pending longest, among pods that were not Pending before and could run on another node.
+   * The pod that was Pending longest, among pods that were not Pending before and could run on another node.
    */
   readonly longestPending?: { readonly pod: string; readonly ms: number };
-  /** This is the time from the reboot until the node, its pods and its volumes had recovered. */
+  /** The time from the reboot until the node, its pods and its volumes had recovered. */
   readonly healthyMs: number;
 }

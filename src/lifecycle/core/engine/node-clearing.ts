@@ -44,10 +44,10 @@ import type { PlacedPod } from '../../../kubernetes/drain/pods.ts';
 import { removeEndedReplicas, runningReplicas } from '../../../kubernetes/drain/stopped-pods.ts';
 
 export interface ClearingDeps extends Pick<Engine, 'clock' | 'tools' | 'observer' | 'lease'> {
-  /** This is the name of the node in the file. */
+  /** The name of the node in the file. */
   readonly node: string;
   readonly step: Step;
-  /** These are the round's steps that have no outcome yet. */
+  /** The round's steps that have no outcome yet. */
   readonly open: ReadonlySet<Step>;
   readonly budgets: BudgetHolds;
   readonly disruptions: DisruptionLog;
@@ -64,21 +64,21 @@ export class NodeClearing {
   readonly wipeGate: WipeGate;
   readonly #deps: ClearingDeps;
   readonly #commands: NodeCommands;
-  /** This is the name of the Node that this step has cordoned. */
+  /** The name of the Node that this step has cordoned. */
   #cordonedNode: string | undefined;
-  /** This is the name of the Node on which this step has noted that the gates are due. */
+  /** The name of the Node on which this step has noted that the gates are due. */
   #gatesDueOn: string | undefined;
   #workloadsBefore: WorkloadSnapshot | undefined;
-  /** This is true if a user had cordoned the node before this step. */
+  /** True if a user had cordoned the node before this step. */
   #wasCordoned = false;
   #mayBeDown = false;
   #hasEvicted = false;
   #hasWaitedForVolumes = false;
-  /** These are the uids of the Deployments' pods that stop with the undrained node. */
+  /** The uids of the Deployments' pods that stop with the undrained node. */
   #undrainedPods: readonly string[] = [];
-  /** This is true if the node is cordoned although pods stay on it. Talos lifts that cordon at boot. */
+  /** True if the node is cordoned although pods stay on it. Talos lifts that cordon at boot. */
   #isCordonedUntilBoot = false;
-  /** These are the node's Talos volumes before the disruption. The list is undefined if they could not be read. */
+  /** The node's Talos volumes before the disruption. The list is undefined if they could not be read. */
   #volumes: readonly ObservedVolume[] | undefined;
 
   constructor(deps: ClearingDeps) {

@@ -19,7 +19,7 @@ const AFTER_COMMANDS_TIMEOUT_MS = 30_000;
 export class NodeCommands {
   readonly #deps: CommandDeps;
   readonly #startedGates = new Set<string>();
-  /** This is the name of the Node on which the started commands are recorded. */
+  /** The name of the Node on which the started commands are recorded. */
   #registeredAs: string | undefined;
   #haveBegun = false;
 
@@ -64,7 +64,7 @@ export class NodeCommands {
     return runAfter({ ...this.#gatedNode(this.#deps.node, registeredAs, signal), begun: this.#startedGates });
   }
 
-  /** This is called when the step ends. It runs the `after` commands if the node never went down; otherwise they wait for its return. */
+  /** Called when the step ends. It runs the `after` commands if the node never went down; otherwise they wait for its return. */
   async end(mayBeDown: boolean): Promise<void> {
     const { clock, node, report } = this.#deps;
     if (!mayBeDown && this.#registeredAs !== undefined) {

@@ -42,7 +42,7 @@ export type ApplyStage = 'begun' | 'done';
 
 export interface RecordDeps extends VariableDeps {
   readonly stage: ApplyStage;
-  /** These are the steps that the run is about to take. */
+  /** The steps that the run is about to take. */
   readonly sending?: readonly Step[] | undefined;
   readonly observer: Pick<LiveObserver, 'kubernetes'>;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
@@ -75,9 +75,9 @@ export async function recordApplied(deps: RecordDeps, observation: Observation, 
 
 /** Holds what earlier runs have recorded. */
 interface History {
-  /** This is the record in the cluster, if there is one. */
+  /** The record in the cluster, if there is one. */
   readonly before: AppliedRecord | undefined;
-  /** These are the keys of the settings that this computer has sent. */
+  /** The keys of the settings that this computer has sent. */
   readonly sent: ReadonlySet<string>;
 }
 
@@ -109,9 +109,9 @@ function updatedRecord(deps: RecordDeps, observation: Observation, history: Hist
 }
 
 interface NodeEntry {
-  /** These are the marks of the settings that came from the file. */
+  /** The marks of the settings that came from the file. */
   readonly applied: ReadonlySet<string>;
-  /** These are the marks of the settings that the node had already, and that the file does not mention. */
+  /** The marks of the settings that the node had already, and that the file does not mention. */
   readonly found: ReadonlySet<string>;
 }
 

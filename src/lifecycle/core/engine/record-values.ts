@@ -18,11 +18,11 @@ import { shownArgument } from '../../../talos/settings/shown.ts';
 
 export interface ValuesInput {
   readonly seen: NodeObservation;
-  /** This is the file's config, in the form that the node has. */
+  /** The file's config, in the form that the node has. */
   readonly form: string;
   readonly image: WantedImage | undefined;
   readonly before: AppliedValues | undefined;
-  /** These are the marks of the file's settings, including deleted ones that the node still has. */
+  /** The marks of the file's settings, including deleted ones that the node still has. */
   readonly marks: ReadonlySet<string>;
   readonly digest: Digest;
 }

@@ -52,7 +52,7 @@ export function whyNoLease(observation: Observation): string | undefined {
 export class RunLease {
   readonly #deps: RunLeaseDeps;
   #isWanted = false;
-  /** This is when this run began to wait for another holder. */
+  /** When this run began to wait for another holder. */
   #waitingSince: number | undefined;
   /** Steps that run in parallel share one attempt. */
   #retry: { readonly at: number; readonly attempt: Promise<unknown> } | undefined;
@@ -102,7 +102,7 @@ export class RunLease {
     }
   }
 
-  /** This is called with each observation. It acquires the Lease once a new, repaired or restored cluster accepts writes. */
+  /** Called with each observation. It acquires the Lease once a new, repaired or restored cluster accepts writes. */
   async follow(observation: Observation, signal: AbortSignal): Promise<void> {
     const { clock, lock } = this.#deps;
     if (!this.#isWanted || lock.latest?.kind === 'held' || !clusterAcceptsWrites(observation)) return;
@@ -130,7 +130,7 @@ export class RunLease {
     return `the Kubernetes API, to check that no other run is taking nodes down (${attempt.why})`;
   }
 
-  /** This is called right before a step acts. */
+  /** Called right before a step acts. */
   async prepareFor(step: Step): Promise<void> {
     const { endsApi, startsEtcd } = traitsOf(step);
     // The restored backup contains a stale Lease, whose holder is gone.

@@ -17,7 +17,7 @@ export type AskToWait = (reasons: string, signal: AbortSignal) => Promise<boolea
 
 export interface WatchedOutcomes {
   readonly outcomes: readonly StepOutcome[];
-  /** This is the error that stops the run if the user declines to wait. */
+  /** The error that stops the run if the user declines to wait. */
   readonly refusal?: IchorError;
 }
 
@@ -60,7 +60,7 @@ interface WatchDeps {
   readonly clock: Clock;
   readonly emit: Emit;
   readonly steps: readonly Step[];
-  /** This is the plan's observation. Unlike a step's polls, it has tested the ports of silent nodes. */
+  /** The plan's observation. Unlike a step's polls, it has tested the ports of silent nodes. */
   readonly observation: Observation;
   readonly ask: AskToWait | undefined;
   readonly onRefusal: (reason: IchorError) => void;
@@ -69,7 +69,7 @@ interface WatchDeps {
 interface Obstacle {
   readonly why: string;
   readonly hint: string;
-  /** This is true if the obstacle is reported even for a machine that this run has reached before. */
+  /** True if the obstacle is reported even for a machine that this run has reached before. */
   readonly isLasting: boolean;
   readonly patienceMs: number;
 }
@@ -92,7 +92,7 @@ const CHECK_INTERVAL_MS = 5_000;
 class StalledNodes {
   readonly #deps: WatchDeps;
   readonly #stalls = new Map<string, Stall>();
-  /** This is when the wait began for each node that has not been reached yet. */
+  /** When the wait began for each node that has not been reached yet. */
   readonly #awaited = new Map<string, { readonly since: number; readonly startMs: number }>();
   #question: { readonly nodes: readonly string[]; readonly stop: AbortController } | undefined;
   #cancel: () => void;

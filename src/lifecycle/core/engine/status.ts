@@ -225,7 +225,7 @@ export class StatusReader {
   }
 
   /**
-   * This is the Lease holder, unless its run is known to have ended. It is only informational: a run still acquires the
+   * The Lease holder, unless its run is known to have ended. It is only informational: a run still acquires the
    * Lease before it changes anything.
    */
   async leaseHolder(signal: AbortSignal): Promise<string | undefined> {

@@ -35,35 +35,35 @@ function awaitsControlPlane({ cluster }: Engine, { reads }: StepDefinition, step
   return cluster.nodes.some(({ name, role }) => name === step.node && role === 'controlplane');
 }
 
-/** This is the longest poll interval. If watch streams cover everything, polling only catches lost events. */
+/** The longest poll interval. If watch streams cover everything, polling only catches lost events. */
 const MAX_PAUSE_MS = 5_000;
 /**
- * This is a slower poll interval for upgrades and wipes, which take minutes and query every control plane on each poll.
+ * A slower poll interval for upgrades and wipes, which take minutes and query every control plane on each poll.
  */
 const AWAY_PAUSE_MS = 1_500;
 /** During a reboot, the pause is this many times the last poll's duration: a node that answers slowly needs its processor for the boot. */
 const BOOT_BACKOFF = 8;
 /**
- * This is the poll interval for steps that read etcd. Membership has no watch stream, although a promoted learner
+ * The poll interval for steps that read etcd. Membership has no watch stream, although a promoted learner
  * causes a health event.
  */
 const ETCD_PAUSE_MS = 2_000;
 /**
- * This is the poll interval for steps that read Kubernetes. There is no watch stream for that state, although a node
+ * The poll interval for steps that read Kubernetes. There is no watch stream for that state, although a node
  * emits an event when its own Node becomes Ready.
  */
 const KUBERNETES_PAUSE_MS = 1_000;
 
 export interface PollTiming {
-  /** This is the time since a poll last found a change. */
+  /** The time since a poll last found a change. */
   readonly quietMs: number;
   /** This says how long the last poll took. */
   readonly pollMs: number;
-  /** This is true if all the step's nodes have open watch streams, whose first event ends the pause. */
+  /** True if all the step's nodes have open watch streams, whose first event ends the pause. */
   readonly isFollowed: boolean;
-  /** This is true if the step is waiting for its turn to act, which no stream reports. */
+  /** True if the step is waiting for its turn to act, which no stream reports. */
   readonly mayAct: boolean;
-  /** This is true if the step has rebooted its node, and the node answers. */
+  /** True if the step has rebooted its node, and the node answers. */
   readonly awaitsBoot?: boolean;
 }
 

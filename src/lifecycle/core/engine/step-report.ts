@@ -14,7 +14,7 @@ import { roughDuration } from '../../../base/duration.ts';
 import type { Wait } from './step-wait.ts';
 import type { Report } from '../../../base/report.ts';
 
-/** This is the interval at which a wait is reported again, for listeners that attach late. */
+/** The interval at which a wait is reported again, for listeners that attach late. */
 const ANNOUNCE_MS = 10_000;
 /** After two minutes a wait is reported less often, to avoid hundreds of identical log lines. */
 const LONG_WAIT = { afterMs: 120_000, announceMs: 60_000 } as const;
@@ -33,15 +33,15 @@ export class StepReport {
   #hasSaidOverdue = false;
   #advice: string | undefined;
   #hint: string | undefined;
-  /** This is the manual task that the user was given. It is cleared when the node goes down or reboots. */
+  /** The manual task that the user was given. It is cleared when the node goes down or reboots. */
   #manualTask: { readonly instruction: string; readonly before: Observation } | undefined;
   #wait: { readonly what: string; readonly since: number } | undefined;
   /**
-   * This is the displayed wait timer. It keeps running when the reason changes, and resets when the step leaves the
+   * The displayed wait timer. It keeps running when the reason changes, and resets when the step leaves the
    * queue.
    */
   #displayedTimer: { readonly isQueued: boolean; readonly since: number; readonly at: number } | undefined;
-  /** This is when each wait reason last applied. */
+  /** When each wait reason last applied. */
   readonly #reasonSeenAt = new Map<string, number>();
 
   constructor(engine: Engine, step: Step, kind: StepDefinition) {

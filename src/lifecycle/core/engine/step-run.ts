@@ -55,7 +55,7 @@ export interface StepRunDeps extends RoundState, Pick<StepContext, 'prefetched'>
 
 /** A node gets this long to show the effect of a call. */
 const SETTLE_MS = 5_000;
-/** This is the minimum downtime before a node counts as overdue, however short the step's estimate. */
+/** The minimum downtime before a node counts as overdue, however short the step's estimate. */
 const MIN_OVERDUE_MS = 3 * 60_000;
 
 type IterationResult =
@@ -69,13 +69,12 @@ type Pending = Extract<Judgement, { readonly kind: 'pending' }>;
 
 export class StepRun {
   readonly #deps: StepRunDeps;
-  /** This is the start time, shifted to exclude time spent in a queue. */
+  /** The start time, shifted to exclude time spent in a queue. */
   #startedAt: number;
   /** Before this time, an observation does not prove that the last call had no effect. */
   #settledAt = 0;
   /** The last observation showed that the call has not taken effect. */
   #isDue = false;
-  /** This is the observation right before the last call. */
   #observationBeforeCall: Observation | undefined;
   #acceptedCalls = 0;
   readonly #claims: ClaimSaver;
@@ -91,13 +90,12 @@ export class StepRun {
   readonly #awaitedPod: AwaitedPod;
   readonly #whileWaiting: ReturnType<NonNullable<StepDefinition['whileWaiting']>>;
   readonly #bootNews: BootNews;
-  /** This is when something was last seen to change. */
+  /** When something was last seen to change. */
   #changedAt: number;
   readonly #limits: StartLimits;
   readonly #clearing: NodeClearing;
-  /** This is true if the action is prepared but a gate was closed. Only the gates are polled until they open. */
+  /** True if the action is prepared but a gate was closed. Only the gates are polled until they open. */
   #isAtGate = false;
-  /** This is the last observation. */
   #latestObservation: Observation | undefined;
   /** Releases the action slot. A queued step takes its slot before it observes, so that it acts on a fresh observation. */
   #releaseSlot: ReleaseSlot | undefined;

@@ -4,17 +4,17 @@ import type { Violation } from '../plan/invariants.ts';
 export interface Wait {
   readonly what: string;
   readonly hint?: string;
-  /** This is shown after `what`. It may change without restarting `patienceMs`. */
+  /** Shown after `what`. It may change without restarting `patienceMs`. */
   readonly note?: string;
   readonly patienceMs?: number;
   readonly isFault?: true;
-  /** These are the other nodes that are down, if the step waits for one of them to return. */
+  /** The other nodes that are down, if the step waits for one of them to return. */
   readonly nodes?: readonly string[] | undefined;
-  /** This is present while the step waits for its turn. It is true if it waits for steps of this run, which does not count towards its deadline. */
+  /** Present while the step waits for its turn. It is true if it waits for steps of this run, which does not count towards its deadline. */
   readonly isQueued?: boolean;
 }
 
-/** This is the wait for recovery, during which pods restart and may pull images, and storage resynchronises. */
+/** The wait for recovery, during which pods restart and may pull images, and storage resynchronises. */
 export const RECOVERY_WAIT = {
   hint: 'The node itself is back. No other node is taken down until the cluster has recovered: `kubectl get pods -A` shows what is missing.',
   patienceMs: 45 * 60_000,

@@ -34,9 +34,9 @@ export interface WaitCause {
 export interface RoundState {
   readonly diagnoses: Diagnoses;
   readonly disruptions: DisruptionLog;
-  /** These are the steps that have no outcome yet, in dependency order. */
+  /** The steps that have no outcome yet, in dependency order. */
   readonly open: Set<Step>;
-  /** This is when a step last ended on each node, by the monotonic clock. An earlier diagnosis may show what that step has repaired. */
+  /** When a step last ended on each node, by the monotonic clock. An earlier diagnosis may show what that step has repaired. */
   readonly endedAt: Map<string | undefined, number>;
 }
 
@@ -51,17 +51,17 @@ export class WaitCauses {
   readonly #tools: Tools;
   readonly #step: Step;
   readonly #round: RoundState;
-  /** This is the start of the wait, or the step's last call. */
+  /** The start of the wait, or the step's last call. */
   #since: number;
   #beforeCall: Observation | undefined;
   #askedAt: number;
   /**
-   * These are the last seen problems of the step's nodes. A diagnosis reads the whole cluster, so until the wait is overdue only such a
+   * The last seen problems of the step's nodes. A diagnosis reads the whole cluster, so until the wait is overdue only such a
    * problem starts one.
    */
   #problems: readonly NodeProblem[] = [];
   #hasMissedCrash = false;
-  /** This is when those problems, or the nodes that answer, last changed. */
+  /** When those problems, or the nodes that answer, last changed. */
   #changed: { readonly at: number; readonly key: string };
   #bootWaits: string | undefined;
   #crashes: ReturningCrashes | undefined;

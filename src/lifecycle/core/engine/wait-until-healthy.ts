@@ -29,28 +29,28 @@ export interface VerifyDeps extends Pick<Engine, 'minPauseMs'> {
 /** With a `patienceMs` of zero, the conditions are checked once. */
 export interface VerifyRequest {
   readonly patienceMs: number;
-  /** These are nodes that are known to be away. They are neither checked nor waited for. */
+  /** Nodes that are known to be away. They are neither checked nor waited for. */
   readonly absent?: readonly string[];
   readonly pending?: PendingEdits | undefined;
   readonly only?: HealthInput['only'];
-  /** This is called before each round of checks, with its sessions. */
+  /** Called before each round of checks, with its sessions. */
   readonly onInput?: ((input: HealthInput) => void) | undefined;
-  /** This is asked after each round that fails. True ends the wait. */
+  /** Asked after each round that fails. True ends the wait. */
   readonly isHopeless?: (conditions: readonly Condition[]) => boolean;
-  /** This is called for each condition whose state or message is new. */
+  /** Called for each condition whose state or message is new. */
   readonly onChange: (condition: Condition) => void;
 }
 
 export interface VerifyResult {
   readonly conditions: readonly Condition[];
-  /** These are the sessions of the last check, with their cached responses. */
+  /** The sessions of the last check, with their cached responses. */
   readonly input: HealthInput;
   readonly hasWaited: boolean;
 }
 
 const PAUSE_MS = 1_000;
 /**
- * This is a short timeout for node components. Overlay network links may come up late; anything else that is unready
+ * A short timeout for node components. Overlay network links may come up late; anything else that is unready
  * after boot needs a manual fix.
  */
 const COMPONENTS_TIMEOUT_MS = 60_000;

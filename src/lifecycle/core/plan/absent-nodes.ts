@@ -30,7 +30,7 @@ export function absentControlPlanes(cluster: Fleet, observation: Observation, sp
   });
 }
 
-/** These are the services that a control plane cannot work without. */
+/** The services that a control plane cannot work without. */
 const SERVICES = ['etcd', 'kubelet', 'cri'];
 
 function absentPlane(name: string, observation: Observation): Omit<AbsentNode, 'name'> | undefined {

@@ -8,9 +8,8 @@ import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 
 export interface DisruptionOrder {
-  /** This is true for a step that makes its node unavailable. */
   readonly isDisruptive: (step: Step) => boolean;
-  /** These are the nodes, in disruption order. */
+  /** The nodes, in disruption order. */
   readonly nodes: readonly NodeSpec[];
   /** Returns a node's group number. Groups are disrupted one after another. */
   readonly groupOf: (node: string) => number;
@@ -60,7 +59,7 @@ export function orderDisruptions(
 }
 
 interface GroupLimits {
-  /** This is the previous group, which must recover before this one begins. */
+  /** The previous group, which must recover before this one begins. */
   readonly before: readonly NodeDisruption[];
   readonly limit: number;
 }
@@ -76,7 +75,7 @@ function orderGroup(
     startAfter(disruption, index === 0 ? before : planes.slice(index - 1, index), waits);
 
   for (const [index, disruption] of workers.entries()) {
-    // These are the workers that must have recovered first. Earlier workers are covered transitively.
+    // The workers that must have recovered first. Earlier workers are covered transitively.
     const window = workers.slice(Math.max(0, index - 2 * limit + 1), Math.max(0, index - limit + 1));
     startAfter(disruption, window.length > 0 ? window : planes.length > 0 ? planes.slice(-1) : before, waits);
   }
@@ -142,7 +141,7 @@ const BOOTING: ReadonlySet<Step['impact']> = new Set(['reboot', 'resize', 'upgra
 interface NodeDisruption {
   readonly node: string;
   readonly role: 'controlplane' | 'worker';
-  /** These are the node's disruptive steps, in dependency order. */
+  /** The node's disruptive steps, in dependency order. */
   readonly disruptive: readonly Step[];
   readonly until: readonly string[];
 }

@@ -26,7 +26,7 @@ export interface PendingInput extends EditSource {
   readonly images: ReadonlyMap<string, WantedImage>;
   readonly observation: Observation;
   readonly plan: Plan;
-  /** This is undefined if the record is missing or cannot be read. */
+  /** Undefined if the record is missing or cannot be read. */
   readonly readRecord: () => Promise<AppliedRecord | undefined>;
 }
 
@@ -89,7 +89,7 @@ function comparedNodes({ cluster, images, observation, plan }: PendingInput): re
 
 interface JudgedNode {
   readonly proven: PendingOnNode;
-  /** These are the other differences, if the node's record has no values. Each is either an edit or a fault. */
+  /** The other differences, if the node's record has no values. Each is either an edit or a fault. */
   readonly undecided?: PendingOnNode;
 }
 

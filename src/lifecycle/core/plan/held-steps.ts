@@ -18,7 +18,7 @@ export interface WindowInput {
   readonly observation: Observation;
   readonly confirmed?: Confirmed;
   readonly now: number;
-  /** These are nodes whose disruption an interrupted run began in a window, and which may be finished outside it. */
+  /** Nodes whose disruption an interrupted run began in a window, and which may be finished outside it. */
   readonly begun?: ReadonlySet<string>;
 }
 

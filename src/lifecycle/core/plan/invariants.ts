@@ -32,16 +32,16 @@ import { downgradeConsents } from './downgrades.ts';
 import { versionOwnerConsents } from './version-owners.ts';
 
 export interface Violation {
-  /** These are the nodes that fill a disruption limit although this run has not taken them down. */
+  /** The nodes that fill a disruption limit although this run has not taken them down. */
   readonly absent?: readonly string[];
-  /** This is the invariant's stable kebab-case id, such as `second-bootstrap`. */
+  /** The invariant's stable kebab-case id, such as `second-bootstrap`. */
   readonly invariant: string;
   readonly step: string;
   readonly message: string;
   readonly hint?: string;
-  /** This is the consent that would allow the step despite this violation. */
+  /** The consent that would allow the step despite this violation. */
   readonly consent?: Consent;
-  /** This is true if other steps of this run, which have their own deadlines, will resolve the violation. */
+  /** True if other steps of this run, which have their own deadlines, will resolve the violation. */
   readonly endsInThisRun?: boolean;
 }
 
@@ -50,7 +50,7 @@ export interface InvariantInput {
   readonly observation: Observation;
   readonly confirmed: Confirmed;
   /**
-   * These are workers that are still joining. A replacement machine that reuses an old name has no Node until it has
+   * Workers that are still joining. A replacement machine that reuses an old name has no Node until it has
    * joined.
    */
   readonly joining?: readonly string[];

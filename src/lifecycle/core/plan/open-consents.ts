@@ -22,7 +22,7 @@ export function consentsToCopy(tokens: readonly ConsentToken[]): readonly Consen
 export class MissingConsents extends IchorError {
   /** The run cannot begin without these consents. */
   readonly required: readonly Consent[];
-  /** These are all consents that the plan lacks, including those for the changes that it would leave out. */
+  /** All consents that the plan lacks, including those for the changes that it would leave out. */
   readonly tokens: readonly ConsentToken[];
 
   constructor(message: string, { hint, required, tokens }: Pick<MissingConsents, 'hint' | 'required' | 'tokens'>) {

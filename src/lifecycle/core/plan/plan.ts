@@ -10,36 +10,36 @@ import { optional } from '../../../base/record.ts';
 export interface Plan {
   readonly v: 1;
   readonly cluster: string;
-  /** This is a keyed digest of the rendered configs, which detects changes to the spec or secrets since planning. */
+  /** A keyed digest of the rendered configs, which detects changes to the spec or secrets since planning. */
   readonly specDigest: string;
   /** A keyed digest of `limits` and `gates`, which control how steps run. */
   readonly limitsDigest: string;
   /** The time is in milliseconds since the epoch, by the run's clock. */
   readonly createdAt: number;
-  /** These are the steps, in dependency order. */
+  /** The steps, in dependency order. */
   readonly steps: readonly Step[];
-  /** These are nodes whose running config differs from the spec and that are left alone. */
+  /** Nodes whose running config differs from the spec and that are left alone. */
   readonly differences: readonly NodeDifference[];
-  /** These are steps that wait for a maintenance window. */
+  /** Steps that wait for a maintenance window. */
   readonly held?: readonly HeldStep[];
-  /** These are the steps that an unattended run skips. The list is absent for other runs. */
+  /** The steps that an unattended run skips. The list is absent for other runs. */
   readonly left?: readonly LeftStep[];
   readonly findings: readonly Finding[];
-  /** These are findings that the file accepts. The list is absent when there are none. */
+  /** Findings that the file accepts. The list is absent when there are none. */
   readonly accepted?: readonly Finding[];
-  /** These are the required and optional consents. The list is absent if there are none. */
+  /** The required and optional consents. The list is absent if there are none. */
   readonly consents?: readonly PlannedConsent[];
   /**
-   * These are the stages of a multi-stage upgrade. `steps` covers the first stage, and the run then plans the others.
+   * The stages of a multi-stage upgrade. `steps` covers the first stage, and the run then plans the others.
    */
   readonly path?: readonly { readonly part: 'talos' | 'kubernetes'; readonly version: string }[];
-  /** This is the duration of the critical path, assuming unlimited parallelism. */
+  /** The duration of the critical path, assuming unlimited parallelism. */
   readonly estimateMs: number;
 }
 
 export interface HeldStep {
   readonly step: Step;
-  /** This is when the window opens, in its own time zone: `Sat 2026-12-26 22:00 Europe/Berlin`. */
+  /** When the window opens, in its own time zone: `Sat 2026-12-26 22:00 Europe/Berlin`. */
   readonly until: string;
 }
 
@@ -47,9 +47,9 @@ export interface LeftStep {
   readonly step: Step;
   /** This says who must act. `cluster` means that the step only waits or depends on an unreachable node, which may resolve itself. */
   readonly to: 'person' | 'cluster';
-  /** This is the reason, without a full stop. It is absent if the step merely depends on another skipped step. */
+  /** The reason, without a full stop. It is absent if the step merely depends on another skipped step. */
   readonly why?: string;
-  /** These are the `--confirm` values that the step needs. */
+  /** The `--confirm` values that the step needs. */
   readonly confirm: readonly string[];
 }
 

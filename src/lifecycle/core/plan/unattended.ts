@@ -20,7 +20,6 @@ import { activityText } from '../../../kubernetes/version-owners.ts';
 import { whyCorrectionWaits } from '../corrections/waiting-corrections.ts';
 import { upgradeTargetOf, WHY_HELD } from './held-edits.ts';
 
-/** This is the name of an unattended run in Leases and cordons. */
 export const UNATTENDED_COMMAND = 'ichor watch --apply';
 
 export type UnattendedInput = Pick<PlanInput, 'cluster' | 'observation' | 'heldEdits'>;
@@ -40,7 +39,7 @@ const BARRED_IMPACTS: Readonly<Record<Impact, string | undefined>> = {
   destroys: LOSES_DATA,
 };
 
-/** These are traits that bar a step even if it is routine. */
+/** Traits that bar a step even if it is routine. */
 const BARRED_TRAITS: readonly (readonly [keyof Traits, string])[] = [
   ['startsEtcd', 'it bootstraps etcd'],
   ['goesBack', 'it is a downgrade'],
@@ -143,7 +142,7 @@ function withAllowedOutage(plan: Plan, { cluster, observation }: UnattendedInput
 }
 
 interface Context extends UnattendedInput {
-  /** These are the required consents of the plan as a whole. */
+  /** The required consents of the plan as a whole. */
   readonly required: readonly Consent[];
   readonly left: ReadonlyMap<string, LeftStep>;
 }

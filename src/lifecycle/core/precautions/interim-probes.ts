@@ -9,10 +9,10 @@ import { wayBackOf } from '../step/way-back.ts';
 export type MakeProbe = (args: ProbeArguments, waitsFor: Texts) => Step;
 
 export interface Rollout {
-  /** These are the steps that may break traffic. */
+  /** The steps that may break traffic. */
   readonly risky: readonly Step[];
   readonly canary: string | undefined;
-  /** These are the keys of the changes that the canary already has, and that no probe has passed. */
+  /** The keys of the changes that the canary already has, and that no probe has passed. */
   readonly unproven: Texts;
   /** The first node of each role that gets a change. */
   readonly firstNodes: Texts;
@@ -66,15 +66,15 @@ export function isRolledOut(step: Step): boolean {
 
 /** Says what a probe must have tested before a step may run. */
 interface Proof {
-  /** These are the repairs that precede the step. */
+  /** The repairs that precede the step. */
   readonly repairs: readonly Step[];
   /** A step that is itself a repair does not wait for a probe of other repairs. */
   readonly awaitsRepairs: boolean;
-  /** These are the canary's steps that precede the step. Only a step on another node has any. */
+  /** The canary's steps that precede the step. Only a step on another node has any. */
   readonly canarySteps: readonly Step[];
   /** The steps of the first nodes that precede the step, without those on its own node. */
   readonly firstSteps: readonly Step[];
-  /** This is true if the step gives another node a change that the canary got in an earlier run, and that no probe has passed. */
+  /** True if the step gives another node a change that the canary got in an earlier run, and that no probe has passed. */
   readonly spreadsUnproven: boolean;
 }
 
@@ -110,7 +110,7 @@ class ProbeCoverage {
   readonly #repairs = new Set<Step>();
   readonly #canarySteps = new Set<Step>();
   readonly #firstSteps = new Set<Step>();
-  /** These are the keys of the canary's changes from earlier runs. The first probe of the canary tests them all. */
+  /** The keys of the canary's changes from earlier runs. The first probe of the canary tests them all. */
   #unproven: Texts;
 
   constructor(unproven: Texts) {

@@ -21,7 +21,7 @@ import { preparingSteps, type Plan } from '../plan/plan.ts';
 interface EtcdLoss {
   readonly steps: readonly Step[];
   readonly nodes: readonly NodeObservation[];
-  /** This is true if no observed healthy member keeps the data. */
+  /** True if no observed healthy member keeps the data. */
   readonly isLastCopy: boolean;
 }
 

@@ -20,7 +20,7 @@ type Outcome<T> = { readonly value: T } | SaveFailure;
 export interface SaveFailure {
   readonly node: string;
   readonly why: string;
-  /** This is true if the node answers but has no intact database; false if the network or the backup storage failed. */
+  /** True if the node answers but has no intact database; false if the network or the backup storage failed. */
   readonly isUnreadable: boolean;
 }
 

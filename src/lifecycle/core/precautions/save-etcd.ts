@@ -16,13 +16,13 @@ import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 export type SaveEtcdArguments = {
   occasion: BackupOccasion;
   /**
-   * These are the nodes that are about to lose their data. It is absent if etcd survives, in which case any member will
+   * The nodes that are about to lose their data. It is absent if etcd survives, in which case any member will
    * do.
    */
   holders?: Texts;
   /** The plan's consents already accept the loss of an unreadable database. */
   mayBeUnreadable?: true;
-  /** This is the file to write, which this run then restores. It defaults to a new backup. */
+  /** The file to write, which this run then restores. It defaults to a new backup. */
   into?: string;
   /** The backup is the last step of a rotation. If just the backup fails, the rotation must not be repeated. */
   isLast?: true;

@@ -21,7 +21,7 @@ import {
 import type { StepOutcome } from '../engine/engine.ts';
 
 export interface Excess {
-  /** These are the steps that the approval does not cover. */
+  /** The steps that the approval does not cover. */
   readonly unapproved: readonly Step[];
   /** These unapproved steps would undo somebody else's change. */
   readonly undoing: readonly Step[];
@@ -29,9 +29,9 @@ export interface Excess {
 
 export class Approval {
   #approved: Reading;
-  /** These are the steps that this run has begun, by id. */
+  /** The steps that this run has begun, by id. */
   readonly #begun = new Map<string, Step>();
-  /** These are the nodes whose whole config is this run's work. */
+  /** The nodes whose whole config is this run's work. */
   readonly #installed = new Set<string>();
   #hasBegunSinceApproval = false;
 

@@ -25,16 +25,16 @@ const BRIEF_PROMPT_MS = 1_000;
 
 export interface Session extends Pick<Run, 'parts' | 'request' | 'progress' | 'signal'> {
   readonly operation: Operation;
-  /** This is absent until the first plan is approved. */
+  /** Absent until the first plan is approved. */
   approval?: Approval;
-  /** These are the ids of the pod probes in the plans that were shown. */
+  /** The ids of the pod probes in the plans that were shown. */
   shownProbes?: readonly string[];
-  /** This is the reading whose plan was shown with the questions for its optional consents. */
+  /** The reading whose plan was shown with the questions for its optional consents. */
   shown?: Reading;
   hasWarnedOfLease?: true;
-  /** These are consents for which the user was asked. */
+  /** Consents for which the user was asked. */
   readonly promptedConsents: Set<string>;
-  /** This is the time spent at prompts since the plan was last compared. */
+  /** The time spent at prompts since the plan was last compared. */
   promptedMs: number;
 }
 
@@ -210,7 +210,7 @@ interface ComparedRound {
   /** A run of a saved plan cannot ask anybody, so it is `trimmed` to what was reviewed. */
   readonly verdict: 'approved' | 'trimmed' | 'needs-approval';
   readonly steps: readonly Step[];
-  /** These are the steps that would undo what somebody else has changed during the run. */
+  /** The steps that would undo what somebody else has changed during the run. */
   readonly undoing: readonly Step[];
 }
 

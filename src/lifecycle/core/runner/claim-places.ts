@@ -4,7 +4,7 @@ import type { ClusterLoad } from '../../../kubernetes/drain/preview.ts';
 
 export interface Place {
   readonly has: (path: string) => boolean;
-  /** These are the folders at which the place is mounted. A claim on a folder above one of them reaches into it. */
+  /** The folders at which the place is mounted. A claim on a folder above one of them reaches into it. */
   readonly mounts?: readonly string[];
 }
 

@@ -13,7 +13,7 @@ import { unmountedDataFindings, wipedClaimFindings, wipedFolderFindings, type Un
 
 type Access = Pick<StepTools, 'reach'> & { readonly signal: AbortSignal };
 
-/** These are the folders in which pods usually get a folder of their own. */
+/** The folders in which pods usually get a folder of their own. */
 const PARENTS = ['/var', '/var/lib', '/var/mnt', '/opt'];
 
 export async function wipedDataWithoutApi(

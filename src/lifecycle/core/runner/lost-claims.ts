@@ -181,7 +181,7 @@ export function unmountedDataFindings(
 }
 
 interface Loss extends Place {
-  /** This is the node's name in the cluster file. */
+  /** The node's name in the cluster file. */
   readonly name: string;
   /** Follows "the data": `is wiped`. */
   readonly fate: string;

@@ -1,5 +1,5 @@
 /**
- * This is the one guard for a step that changes what lies at a mount path of a running node. Talos unmounts a volume that a pod uses, and
+ * The one guard for a step that changes what lies at a mount path of a running node. Talos unmounts a volume that a pod uses, and
  * mounts over files, without an error. The pod keeps its old mount, and finds its data gone at its next start.
  */
 import { IchorError } from '../../../base/errors.ts';
@@ -26,9 +26,9 @@ type Access = Pick<StepContext, 'cluster' | 'kubernetes' | 'reach' | 'observatio
 
 /** The guard adds these arguments to a planned step. */
 export type MountArguments = {
-  /** These are the new volumes that would cover files. */
+  /** The new volumes that would cover files. */
   covers?: Texts;
-  /** These are the claims and folders that lose their data. */
+  /** The claims and folders that lose their data. */
   takesFrom?: Texts;
   /** This says why the step is refused now. */
   inUse?: string;
@@ -41,11 +41,11 @@ interface MountUse {
   /** That path already has files, which the volume would hide. */
   readonly isCovered: boolean;
   readonly owners: Texts;
-  /** This is undefined if they are unknown. */
+  /** Undefined if they are unknown. */
   readonly users: readonly { readonly name: string; readonly isEnding: boolean }[] | undefined;
 }
 
-/** This is undefined if Kubernetes does not answer. */
+/** Undefined if Kubernetes does not answer. */
 type ReadLoad = () => Promise<ClusterLoad | undefined>;
 
 /** A tree with more folders than this counts as data, even without a file. */

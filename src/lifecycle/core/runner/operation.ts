@@ -27,11 +27,11 @@ import type { HeldEdit } from '../plan/held-edits.ts';
 
 /** `Facts` is the data that the operation reads in addition to the observation. */
 export interface Operation<Facts = unknown> {
-  /** This is the run's name in the journal, the Lease and cordons: `ichor reboot`. */
+  /** The run's name in the journal, the Lease and cordons: `ichor reboot`. */
   readonly command: string;
-  /** This is the headline of its plan: `destroy the cluster`. The default is the goals of its steps. */
+  /** The headline of its plan: `destroy the cluster`. The default is the goals of its steps. */
   readonly goal?: string;
-  /** This is the node that the user has named. */
+  /** The node that the user has named. */
   readonly node?: string;
   /** Allows `node` to be a machine that is not in the file. */
   readonly takesUnlisted?: true;
@@ -40,7 +40,7 @@ export interface Operation<Facts = unknown> {
    * loaded.
    */
   readonly sends: 'none' | 'parts' | 'configs' | 'configs-if-planned';
-  /** This is the behaviour if the Lease cannot be written. `runs` warns and continues under the local lock only. */
+  /** The behaviour if the Lease cannot be written. `runs` warns and continues under the local lock only. */
   readonly withoutLease: 'runs' | 'refused';
   /** The operation can run before the cluster has secrets. */
   readonly runsWithoutSecrets?: true;
@@ -56,17 +56,17 @@ export interface Operation<Facts = unknown> {
   checkFiles?(deps: RunDeps, plan: Plan, signal: AbortSignal): Promise<readonly Finding[]>;
   /** Restricts each plan to the steps that `plan/unattended.ts` allows. */
   readonly isUnattended?: true;
-  /** This is true if another round must be planned after this plan has run. */
+  /** True if another round must be planned after this plan has run. */
   goesOn?(plan: Plan): boolean;
-  /** This is true if a converging operation ends after this plan, because nothing can be observed afterwards. */
+  /** True if a converging operation ends after this plan, because nothing can be observed afterwards. */
   endsAfter?(plan: Plan): boolean;
   /** The run gets new secrets in `tools.rotation`. */
   readonly rotates?: { readonly secret: string; readonly dropsOld: boolean };
-  /** This is the file that the run restores. */
+  /** The file that the run restores. */
   readonly snapshot?: StepTools['snapshot'];
-  /** This is the final message if the plan is empty. */
+  /** The final message if the plan is empty. */
   readonly idle?: string;
-  /** This is the hint after Ctrl-C or a timeout, if rerunning the command is not the right advice. */
+  /** The hint after Ctrl-C or a timeout, if rerunning the command is not the right advice. */
   readonly stoppedHint?: string;
   /** Reads the operation's extra facts, without changing anything. */
   read?(deps: RunDeps, input: PlanInput, signal: AbortSignal): Promise<Facts>;
@@ -78,7 +78,7 @@ export interface Operation<Facts = unknown> {
   measure?(run: Run<Facts>): Promise<Measurement>;
   /** Overrides how the steps are run. Never put a precaution here, because the plan would not show it. */
   perform?(run: Run<Facts>): Promise<readonly StepOutcome[]>;
-  /** This is called after a round in which a step has failed, once its changes are taken back as far as they can be. */
+  /** Called after a round in which a step has failed, once its changes are taken back as far as they can be. */
   afterFailure?(run: Run<Facts>, outcomes: readonly StepOutcome[]): Promise<void>;
   /** Produces the run's result. It is called only if no step has failed. */
   end(run: Run<Facts>): Ending | Promise<Ending>;
@@ -94,7 +94,6 @@ export interface RunDeps extends Pick<
 > {
   readonly cluster: Cluster;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
-  /** This is the image that each node is to run. */
   readonly images: ReadonlyMap<string, WantedImage>;
   readonly consents: GivenConsents;
   /** Returns a plan as it would be saved. */
@@ -102,17 +101,17 @@ export interface RunDeps extends Pick<
   readonly hasNewSecrets?: boolean | undefined;
   readonly reviewedSteps?: PlanInput['reviewedSteps'];
   readonly reviewedSends?: PlanInput['reviewedSends'];
-  /** These are the cluster's backups, newest first. */
+  /** The cluster's backups, newest first. */
   readonly listBackups?: ((signal: AbortSignal) => Promise<readonly ListedBackup[]>) | undefined;
-  /** This is set by `--prune`, which also removes node settings that were never in the cluster file. */
+  /** Set by `--prune`, which also removes node settings that were never in the cluster file. */
   readonly prunes?: boolean | undefined;
-  /** These are the node addresses given with `--at NODE=IP`, by node name. */
+  /** The node addresses given with `--at NODE=IP`, by node name. */
   readonly at?: ReadonlyMap<string, string> | undefined;
   readonly notes?: Notes | undefined;
   readonly gitHistory?: OpenGitHistory | undefined;
   /** Sums a plan up for its event. It needs the cluster file, which a reader of the journal lacks. */
   readonly headlineOf?: ((plan: Plan, observation: Observation) => string) | undefined;
-  /** This is the host name of this computer. */
+  /** The host name of this computer. */
   readonly computer?: string;
   /** Lets the observer and the steps reach machines that the file lacks. */
   readonly admit?: (machines: readonly MachineSpec[]) => void;
@@ -143,12 +142,11 @@ export interface RunDeps extends Pick<
 export interface RunRequest {
   /** Overrides the operation's command name. */
   readonly command?: string;
-  /** This is the Git commit of the cluster file, for the journal. */
   readonly commit?: string | undefined;
-  /** This is a plan that was reviewed: it is run exactly like this or not at all. */
+  /** A plan that was reviewed: it is run exactly like this or not at all. */
   readonly expected?: Plan;
   /**
-   * This is called with a plan before approval, at each later upgrade stage, and before prompting for optional consents. Throw to refuse
+   * Called with a plan before approval, at each later upgrade stage, and before prompting for optional consents. Throw to refuse
    * the plan.
    */
   readonly onPlan?: (plan: Plan, note: string | undefined, observation: Observation) => void;
@@ -157,13 +155,13 @@ export interface RunRequest {
   /** Prompts for missing consents of one kind; absent in non-interactive runs. */
   readonly askConsent?: (consents: readonly Consent[]) => Promise<boolean>;
   /**
-   * This is asked before anything is changed, and again for a plan that goes beyond the approved one. If absent, the run never undoes a
+   * Asked before anything is changed, and again for a plan that goes beyond the approved one. If absent, the run never undoes a
    * newer change.
    */
   readonly approve?: (plan: Plan) => Promise<boolean>;
   /** Asks whether to keep waiting for stalled machines; absent in non-interactive runs. */
   readonly askToWait?: AskToWait;
-  /** This is called right before steps are run, to prepare what they need from outside of the cluster. Rejects when that fails. */
+  /** Called right before steps are run, to prepare what they need from outside of the cluster. Rejects when that fails. */
   readonly prepare?: (steps: readonly Step[], signal: AbortSignal) => Promise<void>;
   /** Stops the run, but only after it has judged the changes that it has sent and could take back. */
   readonly windDown?: AbortSignal | undefined;
@@ -180,11 +178,11 @@ export interface Reading<Facts = unknown> {
 
 /** Describes one round of an operation. */
 export interface Run<Facts = unknown> extends Reading<Facts> {
-  /** These are the run's dependencies, such as the cluster, the observer and the step tools. */
+  /** The run's dependencies, such as the cluster, the observer and the step tools. */
   readonly parts: RunDeps;
   readonly request: RunRequest;
   readonly engine: Engine;
-  /** These are the plan's steps that may run now. */
+  /** The plan's steps that may run now. */
   readonly steps: readonly Step[];
   readonly progress: Progress;
   readonly signal: AbortSignal;
@@ -192,20 +190,19 @@ export interface Run<Facts = unknown> extends Reading<Facts> {
 
 /** Holds the results that a run has collected so far. */
 export interface Progress {
-  /** This is the last plan. */
   plan?: Plan;
   outcomes: readonly StepOutcome[];
   conditions: readonly Condition[];
-  /** These are the problems that the health rules found at the end of the run. */
+  /** The problems that the health rules found at the end of the run. */
   causes?: Assessment['causes'];
   vipDrill?: VipDrill;
-  /** These are files that the run wrote, even if it failed later. */
+  /** Files that the run wrote, even if it failed later. */
   saved?: readonly SavedFile[];
-  /** These are changes from commits that the checkout lacks, which the run has undone or may have. */
+  /** Changes from commits that the checkout lacks, which the run has undone or may have. */
   undone?: readonly UndoneChange[];
   /** Something that worked before a step was broken after it. */
   hasBreak?: boolean;
-  /** These are the edits that the run has taken back, or has tried to. */
+  /** The edits that the run has taken back, or has tried to. */
   heldEdits?: readonly HeldEdit[];
 }
 
@@ -213,11 +210,10 @@ export interface Ending {
   readonly exit: RunExit;
   readonly message: string;
   readonly hint?: string;
-  /** This is the suggested next command. It defaults to the one from the steps' outcomes. */
+  /** The suggested next command. It defaults to the one from the steps' outcomes. */
   readonly next?: string;
-  /** These are the applications whose Services ask for their URL to be shown. */
+  /** The applications whose Services ask for their URL to be shown. */
   readonly applications?: readonly Application[];
-  /** This is the error that has ended the run. */
   readonly error?: IchorError;
 }
 

@@ -20,7 +20,7 @@ import { nodeObjectName, wipedReplicaMatcher } from '../step/volume-paths.ts';
 import { wipeMarksOf, type WipeMarks } from '../step/wipes.ts';
 
 interface Context {
-  /** This is undefined if it could not be read. Any wipe may then hit replicas. */
+  /** Undefined if it could not be read. Any wipe may then hit replicas. */
   readonly load: ClusterLoad | undefined;
   readonly observation: Observation;
   readonly confirmed: Confirmed;

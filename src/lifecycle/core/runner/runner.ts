@@ -25,12 +25,12 @@ import { noteCall, noteRound } from './etcd-note.ts';
 /** Several rounds may be needed, since some facts can be read only after an earlier round has reached the machine. */
 const MAX_ROUNDS = 5;
 /**
- * This is a separate limit for harmless rounds in which every step was already done. They occur when a node answers
+ * A separate limit for harmless rounds in which every step was already done. They occur when a node answers
  * slowly during planning.
  */
 const MAX_IDLE_ROUNDS = 20;
 const IDLE_PAUSE_MS = 1_000;
-/** These are extra rounds for an operation that first waits for machines and wipes them. */
+/** Extra rounds for an operation that first waits for machines and wipes them. */
 const PREPARING_ROUNDS = 3;
 
 /** Runs an operation. It never rejects: the outcome is returned, and emitted as the last event. */

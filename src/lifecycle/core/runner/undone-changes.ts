@@ -2,13 +2,13 @@
 import type { Plan } from '../plan/plan.ts';
 
 export interface UndoneChange {
-  /** This is `node/NAME` or `addon/NAME`. */
+  /** `node/NAME` or `addon/NAME`. */
   readonly subject: string;
   readonly setting: string;
   readonly title: string;
   /** This says who had applied it: `laptop applied from commit 1a2b3c4d5e6f`. */
   readonly origin: string;
-  /** This is false if the checkout may have changed the setting on purpose. */
+  /** False if the checkout may have changed the setting on purpose. */
   readonly isReversal: boolean;
   /** The cluster was observed with this checkout's value. */
   readonly isObserved: boolean;

@@ -14,7 +14,7 @@ const WINDING_DOWN =
   'Stopping: no further change begins. What was sent is still tested, and taken back if it has broken something. A second Ctrl-C or SIGTERM stops at once, and leaves it in place.';
 
 export class WindDown {
-  /** This is the run's signal. A request to wind down aborts it as soon as no change is still waiting to be tested. */
+  /** The run's signal. A request to wind down aborts it as soon as no change is still waiting to be tested. */
   readonly signal: AbortSignal;
   readonly #request: AbortSignal | undefined;
   readonly #stop = new AbortController();

@@ -15,7 +15,7 @@ export interface OpenNode {
   readonly name: string;
   readonly session: TalosNodeSession;
   readonly reached: OpenConnection['reached'];
-  /** These are call options for `session` that abort with the run. */
+  /** Call options for `session` that abort with the run. */
   readonly options: CallOptions & { readonly signal: AbortSignal };
 }
 
@@ -35,7 +35,7 @@ export async function openNode(
 export interface ChangeOptions {
   /** This defaults to `secure`, the mode of a configured node. */
   readonly mode?: Mode;
-  /** This is set if the call reboots the node or changes its certificates. The connection is then closed, and the next poll reconnects. */
+  /** Set if the call reboots the node or changes its certificates. The connection is then closed, and the next poll reconnects. */
   readonly goesAway?: boolean;
 }
 

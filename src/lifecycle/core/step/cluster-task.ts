@@ -17,7 +17,6 @@ export interface ClusterTask {
   readonly kind: string;
   readonly does: string;
   readonly evidence: string;
-  /** This is the hint shown if the task times out. */
   readonly hint?: string;
   readonly deadlineMs?: number;
   /** The task first waits until every control plane runs its current config and the API answers. */

@@ -25,12 +25,12 @@ import type { ListedBackup } from '../../../backup/names.ts';
 export interface Draft {
   readonly input: PlanInput;
   readonly inventory: Inventory;
-  /** These are nodes for which nothing may be planned. */
+  /** Nodes for which nothing may be planned. */
   readonly barred: Set<string>;
   readonly steps: Step[];
   readonly differences: NodeDifference[];
   readonly findings: Finding[];
-  /** These are the consents that shape the plan. A step's own consents are derived from its traits. */
+  /** The consents that shape the plan. A step's own consents are derived from its traits. */
   readonly consents: Consent[];
 }
 
@@ -131,31 +131,31 @@ export function factDigests(
 export interface PlanInput {
   readonly cluster: Cluster;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
-  /** This is the image that each node should run. Nodes without an entry are never upgraded. */
+  /** The image that each node should run. Nodes without an entry are never upgraded. */
   readonly images?: ReadonlyMap<string, WantedImage>;
   readonly observation: Observation;
   readonly now: number;
   readonly digest: Digest;
-  /** These are the nodes named with `--node`. The planner still plans for all nodes. */
+  /** The nodes named with `--node`. The planner still plans for all nodes. */
   readonly selected?: ReadonlySet<string> | undefined;
-  /** These are observed machines that are not in the file. */
+  /** Observed machines that are not in the file. */
   readonly admitted?: readonly MachineSpec[];
   readonly confirmed?: Confirmed;
-  /** This is true if the secrets were generated for this run, so no machine can have been in this cluster before. */
+  /** True if the secrets were generated for this run, so no machine can have been in this cluster before. */
   readonly hasNewSecrets?: boolean | undefined;
   /** Add-ons get samples in place of secrets. */
   readonly isSimulated?: boolean | undefined;
-  /** These are the step ids of the saved plan that this run applies. */
+  /** The step ids of the saved plan that this run applies. */
   readonly reviewedSteps?: ReadonlySet<string> | undefined;
-  /** These are the digests of the settings that each step of that plan sends. */
+  /** The digests of the settings that each step of that plan sends. */
   readonly reviewedSends?: ReadonlyMap<string, readonly string[]> | undefined;
   /** Nobody reviews this plan. */
   readonly isUnattended?: boolean | undefined;
-  /** These are the edits that have broken a node, and that this unattended run does not send again. */
+  /** The edits that have broken a node, and that this unattended run does not send again. */
   readonly heldEdits?: readonly HeldEdit[] | undefined;
   /** This says what rendering the bootstrap chain has shown. Only operations that apply the file render it. */
   readonly chainFindings?: readonly Finding[] | undefined;
-  /** These are the charts of the chain that the plan may install. */
+  /** The charts of the chain that the plan may install. */
   readonly chainSources?: readonly ChainSource[] | undefined;
   /** A boot server that shares this run's state has answered. It is read only before the disk of a network-first node is wiped. */
   readonly hasBootServer?: boolean | undefined;
@@ -171,9 +171,9 @@ export type FormerData =
 export interface ChainSource {
   readonly addon: string;
   readonly version?: string;
-  /** This is the text that follows "from": `commit 1a2b3c4d5e6f in ./`. */
+  /** The text that follows "from": `commit 1a2b3c4d5e6f in ./`. */
   readonly origin: string;
-  /** This is a keyed digest of the chart, version and values, if they come from Git. */
+  /** A keyed digest of the chart, version and values, if they come from Git. */
   readonly digest?: string;
 }
 
@@ -182,7 +182,7 @@ export interface NodeDifference {
   readonly differences: readonly ConfigDifference[];
   /** This says why no step resolves these differences. */
   readonly why: string;
-  /** These are the consents that `why` asks for, if they name nodes. */
+  /** The consents that `why` asks for, if they name nodes. */
   readonly confirm?: readonly ConsentToken[];
   /** Both configs have the same effect: the difference is shown but does not count. */
   readonly isInert?: true;

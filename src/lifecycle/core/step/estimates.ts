@@ -11,43 +11,43 @@ export const ESTIMATES_MS = {
   /** The host downloads an ISO of some hundred megabytes first, once for all machines that boot it. */
   createVm: 90_000,
   startVm: 5_000,
-  /** This is the time from power-on until Talos answers: POST, bootloader, network and Talos startup. */
+  /** The time from power-on until Talos answers: POST, bootloader, network and Talos startup. */
   reachMetal: 4 * MINUTE,
   reachVirtual: 1 * MINUTE,
   apply: 5_000,
-  /** This is the time to restart a kubelet or a static pod. */
+  /** The time to restart a kubelet or a static pod. */
   restart: 30_000,
-  /** This is the time to move the VIP away, restart the API server and see it stay up. Three took 195 to 245 s. */
+  /** The time to move the VIP away, restart the API server and see it stay up. Three took 195 to 245 s. */
   restartApiServer: 65_000,
-  /** This is the time to pull a Kubernetes release's images, on all nodes in parallel. */
+  /** The time to pull a Kubernetes release's images, on all nodes in parallel. */
   pullKubernetes: 60_000,
-  /** This is the time to pull the installer, write the disk and reboot. A server's firmware takes most of it. */
+  /** The time to pull the installer, write the disk and reboot. A server's firmware takes most of it. */
   installMetal: 5 * MINUTE,
   installVirtual: 2 * MINUTE,
-  /** This is the time to stop the pods, boot through the firmware and become Ready. */
+  /** The time to stop the pods, boot through the firmware and become Ready. */
   rebootMetal: 6 * MINUTE,
   rebootVirtual: 2 * MINUTE,
-  /** This is the time to drain the node, and to stop its pods and services. */
+  /** The time to drain the node, and to stop its pods and services. */
   shutdown: 2 * MINUTE,
-  /** This is the time to drain, pull the installer, write the other boot entry, reboot and become Ready. */
+  /** The time to drain, pull the installer, write the other boot entry, reboot and become Ready. */
   upgradeMetal: 8 * MINUTE,
   upgradeVirtual: 4 * MINUTE,
-  /** This is the time to pull etcd's image and elect a leader. */
+  /** The time to pull etcd's image and elect a leader. */
   bootstrap: 30_000,
-  /** This is the time to join as a learner and be promoted. Promotion is tried every 15 s. */
+  /** The time to join as a learner and be promoted. Promotion is tried every 15 s. */
   joinEtcd: 45_000,
   kubernetesApi: 90_000,
   nodeReady: 60_000,
-  /** This is the time to pull images on every node, start the agents, and then start CoreDNS. */
+  /** The time to pull images on every node, start the agents, and then start CoreDNS. */
   installAddon: 150_000,
   applyObjects: 10_000,
   removeAddon: 30_000,
   tryAddon: 30_000,
   probePods: 10_000,
-  /** This is the time to partition, format and mount a volume. */
+  /** The time to partition, format and mount a volume. */
   volumeReady: 10_000,
   remakeVolume: 30_000,
-  /** This is the time to drain, reset, reboot, pull the images again and rejoin etcd. */
+  /** The time to drain, reset, reboot, pull the images again and rejoin etcd. */
   relayout: 6 * MINUTE,
 } as const;
 

@@ -7,7 +7,7 @@ import type { TalosNodeSession } from '../../../talos-api/port.ts';
 import type { OpenNode } from './change-node.ts';
 
 export interface RequestedSequence {
-  /** This is the sequence's name, such as `upgrade`. */
+  /** The sequence's name, such as `upgrade`. */
   readonly name: string;
   readonly actorId: string;
 }

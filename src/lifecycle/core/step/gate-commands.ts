@@ -11,11 +11,11 @@ import type { GateCommands, StepTools } from './step-context.ts';
 
 export interface GatedNode extends Pick<StepTools, 'gateCommands' | 'confirmed'> {
   readonly objects: ObjectServer;
-  /** This is the node's name in the file. */
+  /** The node's name in the file. */
   readonly node: string;
-  /** This is the node's name in Kubernetes. */
+  /** The node's name in Kubernetes. */
   readonly registeredAs: string;
-  /** These are the gates that this run has begun, remembered in case the Node is replaced. */
+  /** The gates that this run has begun, remembered in case the Node is replaced. */
   readonly begun?: Set<string>;
   readonly signal: AbortSignal;
   report(message: string): void;

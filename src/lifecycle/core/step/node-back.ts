@@ -47,7 +47,7 @@ export function checkRecovered(node: NodeObservation, place: ExpectedNodeState):
 }
 
 /**
- * These are the facts by which a control plane's API server is judged. The engine reads them for every step that
+ * The facts by which a control plane's API server is judged. The engine reads them for every step that
  * reboots one.
  */
 export const API_SERVER_FACTS: readonly FactName[] = ['apiServer', 'notInEffect'];

@@ -88,7 +88,7 @@ async function askPerson(node: OpenNode, context: StepContext, request: PowerReq
   return manualOutcome({ action: 'restart', wipe }, `${emptied}, and ${start}`);
 }
 
-/** These are the paths of Talos' volumes inside a container. */
+/** The paths of Talos' volumes inside a container. */
 const FOLDERS: Readonly<Record<string, string>> = { STATE: '/system/state', EPHEMERAL: '/var' };
 
 function manualOutcome(task: ManualTask, instruction: string): ActionOutcome {

@@ -5,7 +5,7 @@ import type { Texts } from './step.ts';
 /** All fields are optional; `outcomeOf` fills in defaults. Omit the node's name, so that nodes with equal outcomes share a line. */
 export interface Outcome {
   /**
-   * These are short imperative phrases, in the order in which they happen: `['drain', 'upgrade', 'reboot']`. It is
+   * Short imperative phrases, in the order in which they happen: `['drain', 'upgrade', 'reboot']`. It is
    * empty for a step that only waits or prepares. The default is `describe` without the node's name; nothing for a step
    * without an action.
    */
@@ -31,21 +31,21 @@ export interface Outcome {
    * the last.
    */
   readonly documents?: Readonly<Record<string, string>>;
-  /** These are changed settings. Each gets a line of its own, with all nodes that have it. */
+  /** Changed settings. Each gets a line of its own, with all nodes that have it. */
   readonly settings?: Texts | undefined;
-  /** These are the charts that the step installs, such as `cilium 1.20.5`. Those of one origin share a line. */
+  /** The charts that the step installs, such as `cilium 1.20.5`. Those of one origin share a line. */
   readonly charts?: readonly { readonly title: string; readonly origin: string }[] | undefined;
   /**
-   * This is a node-specific fact, such as the disk model. It is shown in brackets after `does`, unless that makes the
+   * A node-specific fact, such as the disk model. It is shown in brackets after `does`, unless that makes the
    * plan too long.
    */
   readonly detail?: string | undefined;
   /** Shows the outcome on the cluster's line, although the step runs on a node. */
   readonly isOfCluster?: boolean;
-  /** This is the data that is lost. It defaults to the `destroys` trait. */
+  /** The data that is lost. It defaults to the `destroys` trait. */
   readonly erases?: Texts | undefined;
   /**
-   * This is a disk that is overwritten although nothing was recognised on it. It needs no consent, and is listed with
+   * A disk that is overwritten although nothing was recognised on it. It needs no consent, and is listed with
    * the erased data.
    */
   readonly overwrites?: string | undefined;
@@ -54,20 +54,20 @@ export interface Outcome {
    * installed`. `SETTINGS` stands for the number of changed settings.
    */
   readonly finished?: string | undefined;
-  /** This is an irreversible effect other than data loss: `the old CA is no longer trusted`. */
+  /** An irreversible effect other than data loss: `the old CA is no longer trusted`. */
   readonly irreversible?: string | undefined;
   /**
-   * This is the outage and its duration: `the VIP, for a few seconds`. It may use `NODES`. If the step takes its node
+   * The outage and its duration: `the VIP, for a few seconds`. It may use `NODES`. If the step takes its node
    * down, defaults to that node and the step's estimate.
    */
   readonly unavailable?: Outage | false | undefined;
-  /** This is a precaution that is taken first: `an etcd backup`. */
+  /** A precaution that is taken first: `an etcd backup`. */
   readonly before?: string | undefined;
-  /** This is the command that is printed when the run has succeeded: `ichor kubeconfig`. */
+  /** The command that is printed when the run has succeeded: `ichor kubeconfig`. */
   readonly next?: string | undefined;
 }
 
-/** This is the outcome of a step that only waits or prepares another step. */
+/** The outcome of a step that only waits or prepares another step. */
 export const NO_OUTCOME: Outcome = { does: [] };
 
 /** `reboot w-1` becomes `reboot`, and `defragment etcd on cp-1` becomes `defragment etcd`. */

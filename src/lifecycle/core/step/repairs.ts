@@ -79,7 +79,7 @@ export function isRepair(step: Step): boolean {
 }
 
 /**
- * This is also true for any reboot of a node whose kubelet has stopped. Only that cures it, and two such nodes would
+ * Also true for any reboot of a node whose kubelet has stopped. Only that cures it, and two such nodes would
  * wait for each other.
  */
 export function isRepairOf(step: Step, observation: Observation): boolean {

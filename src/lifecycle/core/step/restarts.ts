@@ -11,7 +11,6 @@ import { laggingComponents } from '../../../observe/facts/not-in-effect.ts';
 import { faulty, pending, type Judgement, type Steadiness } from './step-kind.ts';
 import { HEALTHY_MOMENT_MS } from '../../../observe/symptoms/services.ts';
 
-/** These are the facts that `judgeRestarts` needs. */
 export const RESTART_FACTS: readonly FactName[] = ['notInEffect', 'starts', 'apiServer', 'services'];
 
 /**
@@ -24,17 +23,17 @@ const KUBELET_STEADY_MS = 10_000;
 /** A pod test that follows shows more than that wait would. */
 const TESTED_KUBELET_STEADY_MS = 1_000;
 /**
- * This is the longer wait if `/readyz` is unreachable from this computer. An API server with a bad argument exits
+ * The longer wait if `/readyz` is unreachable from this computer. An API server with a bad argument exits
  * within this time.
  */
 const UNPROBED_STEADY_MS = 30_000;
 
 export interface Restarts {
-  /** These are the components that the change may restart. */
+  /** The components that the change may restart. */
   readonly components: readonly string[];
-  /** This is the observation before this run's call. */
+  /** The observation before this run's call. */
   readonly before: Observation | undefined;
-  /** This is the step's own evidence, to which the restarts are appended. */
+  /** The step's own evidence, to which the restarts are appended. */
   readonly evidence: string;
 }
 

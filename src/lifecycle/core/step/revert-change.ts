@@ -31,10 +31,10 @@ import type { Step, Texts } from './step.ts';
 import { endBackOff } from './end-back-off.ts';
 
 export interface Revert {
-  /** This is the step whose change goes back. */
+  /** The step whose change goes back. */
   readonly step: Step;
   readonly former: string;
-  /** This is the config that the step has left. If it is unknown, the node's current config is used. */
+  /** The config that the step has left. If it is unknown, the node's current config is used. */
   readonly left: string | undefined;
   /** These components must be healthy again. */
   readonly components: Texts;

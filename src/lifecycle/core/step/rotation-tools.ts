@@ -8,16 +8,16 @@ import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 export interface Rotation {
   readonly changes: readonly SecretChange[];
-  /** This is the bundle's path, as the cluster file has it. */
+  /** The bundle's path, as the cluster file has it. */
   readonly file: string;
   /**
-   * This is the path of the encrypted copy saved with each write. It is undefined for a plain-text bundle without
+   * The path of the encrypted copy saved with each write. It is undefined for a plain-text bundle without
    * `backup.recipients`.
    */
   readonly copy: string | undefined;
   /** An earlier run has stored the new secrets. */
   readonly isResumed: boolean;
-  /** These are the secrets that the earlier run skipped. */
+  /** The secrets that the earlier run skipped. */
   readonly skipped: readonly SecretName[];
   /** The machines are simulated, and the bundle may belong to real ones. */
   readonly isSimulated: boolean;
@@ -30,11 +30,11 @@ export interface Rotation {
   /** Opens connections with credentials other than the run's. */
   readonly talos: TalosConnector;
   readonly kubernetes: KubernetesConnector;
-  /** These are the run's credentials, which trust both the old and the new Talos CA. */
+  /** The run's credentials, which trust both the old and the new Talos CA. */
   readonly talosCredentials: TalosCredentials;
-  /** These are the CAs of the API servers' certificates. */
+  /** The CAs of the API servers' certificates. */
   readonly caPem: string;
-  /** This is the time to use for certificates; a simulation does not speed it up. */
+  /** The time to use for certificates; a simulation does not speed it up. */
   now(): Date;
   readonly random: Random;
 }

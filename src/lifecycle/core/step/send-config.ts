@@ -107,7 +107,7 @@ export async function applyOrStageConfig(node: OpenNode, config: string): Promis
   await sendConfig(node, config, mode === 'reboot' ? 'staged' : 'no-reboot');
 }
 
-/** This is the try mode timeout. It is below the five minutes after which Kubernetes evicts a lost node's pods. */
+/** The try mode timeout. It is below the five minutes after which Kubernetes evicts a lost node's pods. */
 export const TRY_MS = 3 * 60_000;
 
 export async function tryConfig({ name, session, options }: OpenNode, config: string, forMs = TRY_MS): Promise<void> {

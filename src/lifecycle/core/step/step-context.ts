@@ -44,7 +44,7 @@ export interface GateCommands {
 export interface BootServers {
   /** Makes them boot the node from the network, also if they start later. */
   announceWipe(node: string): Promise<void>;
-  /** This is true if one of them acknowledges an order. Takes 15 seconds if none does. */
+  /** True if one of them acknowledges an order. Takes 15 seconds if none does. */
   isRunning?(signal: AbortSignal): Promise<boolean>;
   /** Returns a function that gives their last answer to the node. Answers from more than `lookBackMs` before this call are left out. */
   follow(node: string, lookBackMs: number): () => { readonly text: string; readonly hint: string } | undefined;
@@ -54,15 +54,14 @@ export interface BootServers {
 export interface StepTools {
   readonly cluster: Cluster;
   readonly clock: Clock;
-  /** These are connections to nodes, by name. `openNode` and `changeNode` use them. */
+  /** Connections to nodes, by name. `openNode` and `changeNode` use them. */
   readonly reach: Pick<NodeSessions, 'reach' | 'release' | 'portState' | 'machines' | 'isReachedByPeer'>;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
-  /** This is the observer's digest function, which lets a step find the settings that the plan names by digest. */
+  /** The observer's digest function, which lets a step find the settings that the plan names by digest. */
   readonly digest: Digest;
   /** Removes secrets, and values that are only for the screen, from what a step writes into the cluster for Ichor itself. */
   readonly redactRecord: <T>(value: T) => T;
   readonly confirmed: Confirmed;
-  /** This is `--reboot-mode`, which overrides each node's own mode. */
   readonly rebootMode?: RebootMode | undefined;
   /** Resolves once a new cluster's secrets are generated and included in the `rendered` configs. It is absent if the secrets already exist. */
   readonly secretsMade?: Promise<void>;
@@ -78,7 +77,7 @@ export interface StepTools {
   /** Invalidates the cached Nodes. Call it after writing a Node. */
   readonly expireNodes?: () => void;
   readonly addons?: AddonInstaller | undefined;
-  /** This is set only during a rotation. */
+  /** Set only during a rotation. */
   readonly rotation?: Rotation | undefined;
   /** Reads the CNI as the GitOps repository holds it. */
   readonly cniInGit?: (signal: AbortSignal) => Promise<CniInGit | undefined>;
@@ -89,7 +88,7 @@ export interface StepTools {
   readonly snapshots: SnapshotStore;
   /** Saves the Secrets that the cluster file lists under `keep`, and resolves with the path of the saved file. */
   readonly saveKept: (signal: AbortSignal) => Promise<string>;
-  /** This is absent unless the cluster file has the feature `volume-backup`. */
+  /** Absent unless the cluster file has the feature `volume-backup`. */
   readonly volumeBackups?: VolumeBackups | undefined;
   readonly probes?: ProbeMemory;
   /** Runs these health checks once. `seen` tells the names of the Nodes. */
@@ -102,7 +101,7 @@ export interface StepTools {
   readonly explainProbe?: (results: readonly ProbeResult[], signal: AbortSignal) => Promise<ProbeCause | undefined>;
   /** Records a written file, to be listed at the end of the run's output. */
   readonly noteSaved?: (file: SavedFile) => void;
-  /** This is the database that etcd starts from. It is absent unless the run restores etcd. */
+  /** The database that etcd starts from. It is absent unless the run restores etcd. */
   readonly snapshot?: (StoredDatabase & Partial<DatabaseFile>) | undefined;
 }
 
@@ -113,11 +112,11 @@ export interface ProbeCause extends Omit<CauseOfProbe, 'cause'> {
 
 /** Holds what a run remembers between its pod probes. */
 export interface ProbeMemory {
-  /** This is the newest result of each node. A probe that passes is the baseline of the next. */
+  /** The newest result of each node. A probe that passes is the baseline of the next. */
   baseline?: readonly ProbeResult[];
-  /** This is the baseline of an earlier run whose closing probe has not passed. */
+  /** The baseline of an earlier run whose closing probe has not passed. */
   inherited?: readonly ProbeResult[] | undefined;
-  /** These are the canary's changes that no probe has passed yet. `baseline` is set if an earlier run made them. */
+  /** The canary's changes that no probe has passed yet. `baseline` is set if an earlier run made them. */
   canary?: { readonly changes: readonly string[]; readonly baseline?: readonly ProbeResult[] } | undefined;
   /** Reads what an earlier run has left, until this run has its own baseline. Call it after an observation, which finds the API server. */
   readonly recall?: () => Promise<void>;
@@ -160,14 +159,13 @@ export interface RoundView {
 }
 
 export interface SavedFile {
-  /** This is a label such as `etcd backup`. */
+  /** A label such as `etcd backup`. */
   readonly what: string;
   readonly path: string;
 }
 
 export interface StepContext extends StepTools {
   readonly signal: AbortSignal;
-  /** This is the observation right before the action. */
   readonly observation: Observation;
   readonly report: Report;
   /** Absent unless the run applies the cluster file. */
@@ -179,7 +177,7 @@ export interface StepContext extends StepTools {
   /** This step, or one that the round has yet to finish, wipes data. */
   readonly precedesWipe?: boolean;
   /**
-   * This is the result of the action's `prefetch`, which may still be under way. Without one, the action must download
+   * The result of the action's `prefetch`, which may still be under way. Without one, the action must download
    * by itself.
    */
   readonly prefetched?: (() => Promise<string | undefined>) | undefined;
@@ -206,7 +204,7 @@ export type ActionOutcome =
 export interface ManualTask {
   /** Both actions stop the node; `restart` then starts it again. */
   readonly action: 'restart' | 'stop';
-  /** These are the Talos volumes to empty while the node is stopped: `STATE`, `EPHEMERAL`. */
+  /** The Talos volumes to empty while the node is stopped: `STATE`, `EPHEMERAL`. */
   readonly wipe: readonly string[];
 }
 

@@ -70,11 +70,10 @@ export interface ObstacleContext extends Pick<
   StepContext,
   'cluster' | 'reach' | 'addons' | 'kubernetes' | 'confirmed' | 'observation' | 'signal'
 > {
-  /** These are all steps of the plan. */
   readonly steps: readonly Step[];
 }
 
-/** This is called after each observation that leaves the step waiting. A hint replaces that of the judgement. */
+/** Called after each observation that leaves the step waiting. A hint replaces that of the judgement. */
 export type WhileWaiting = (
   observation: Observation,
   signal: AbortSignal,
@@ -86,7 +85,7 @@ export interface StepDefinition<S extends Step = Step> {
   readonly scope: Scope;
   readonly reads: readonly FactName[];
   /**
-   * These are facts to read from the other control planes besides their health, if the scope is
+   * Facts to read from the other control planes besides their health, if the scope is
    * `node-and-control-planes`.
    */
   readonly readsOfOthers?: readonly FactName[];
@@ -103,10 +102,10 @@ export interface StepDefinition<S extends Step = Step> {
   readonly hasOwnPatience?: true;
   /** Adds to or overrides the default traits of the step's impact. */
   traits?(step: S): Traits;
-  /** This is true if the step resolves this config difference. It defaults to the settings in its `sends` trait. */
+  /** True if the step resolves this config difference. It defaults to the settings in its `sends` trait. */
   settles?(step: S, difference: ConfigDifference, config: ConfigObservation): boolean;
   /**
-   * This is set if the step sends the node a whole config. Such steps run one at a time, in the order of these values, because a config
+   * Set if the step sends the node a whole config. Such steps run one at a time, in the order of these values, because a config
    * that an upgrade stages must survive until the boot.
    */
   readonly sendsConfig?: 'first' | 'volumes' | 'other';
@@ -130,7 +129,7 @@ export interface StepDefinition<S extends Step = Step> {
   beforeRevert?(this: void, step: S, context: StepContext, node: OpenNode): Promise<void>;
   /** This reverts a step that installs an image. */
   readonly rollback?: Rollback<S>;
-  /** This is absent for steps that only wait. */
+  /** Absent for steps that only wait. */
   readonly action?: StepAction<S>;
   /**
    * Undoes or completes the action's side effects outside the node, however the step ends. `last` is the step's last observation. Resolves with
@@ -155,7 +154,7 @@ export interface StepKind<S extends Step = Step> extends StepDefinition<S> {
 }
 
 /**
- * This is the symbol under which a step stores its kind, so that the core needs no registry of kinds. Object copies
+ * The symbol under which a step stores its kind, so that the core needs no registry of kinds. Object copies
  * keep the symbol, and JSON omits it.
  */
 const KIND = Symbol('kind');
@@ -214,7 +213,7 @@ export function onlyWaits(step: Step): boolean {
   return traitsOf(step).onlyWaits ?? kindOf(step).action === undefined;
 }
 
-/** These are the traits that the `givesUpQuorum` argument adds to a step of any kind. */
+/** The traits that the `givesUpQuorum` argument adds to a step of any kind. */
 const GIVES_UP_QUORUM: Traits = { givesUpQuorum: true, sharesOutage: true, drains: false };
 
 /** Returns the outcome that the kind declares, with the defaults of `does`, `change` and `erases`. */

@@ -1,6 +1,6 @@
 /** A step of a plan is versioned JSON that can be printed, stored and reviewed. Its behaviour is defined by its kind, in a `steps/` folder. */
 
-/** This is the disturbance that the step causes, from least to most. It gives the step its default traits. */
+/** The disturbance that the step causes, from least to most. It gives the step its default traits. */
 export type Impact =
   | 'none'
   | 'live'
@@ -14,21 +14,20 @@ export type Impact =
 
 export interface Step<Args extends StepArguments = StepArguments> {
   readonly v: 1;
-  /** This is stable for the same work on the same node: `apply-config/cp-1`. */
+  /** Stable for the same work on the same node: `apply-config/cp-1`. */
   readonly id: string;
   readonly kind: string;
-  /** This is absent for steps about the whole cluster. */
+  /** Absent for steps about the whole cluster. */
   readonly node?: string;
   readonly args: Readonly<Args>;
   readonly reason: StepReason;
   readonly impact: Impact;
-  /** These are human-readable conditions that the kind checks on the live node just before it acts. */
+  /** Human-readable conditions that the kind checks on the live node just before it acts. */
   readonly preconditions: readonly string[];
-  /** These are the facts on which the planner based this step. */
+  /** The facts on which the planner based this step. */
   readonly facts: readonly FactDigest[];
-  /** These are the ids of the steps that must finish first. */
   readonly waitsFor: readonly string[];
-  /** This is the text that follows "waiting for": `etcd on cp-2 to become a voter`. */
+  /** The text that follows "waiting for": `etcd on cp-2 to become a voter`. */
   readonly waitingFor: string;
   readonly estimateMs: number;
 }
@@ -48,14 +47,14 @@ export type Texts = readonly string[];
 export type StepArguments = Readonly<Record<string, string | number | boolean | readonly string[]>>;
 
 export interface StepReason {
-  /** This is the position in the spec that calls for the step: `cluster.yaml:24:3`. */
+  /** The position in the spec that calls for the step: `cluster.yaml:24:3`. */
   readonly spec?: string;
-  /** This is the observed fact that makes the step necessary. */
+  /** The observed fact that makes the step necessary. */
   readonly fact: string;
 }
 
 export interface FactDigest {
-  /** This is the fact's path in the observation, such as `nodes/cp-1/stage`. */
+  /** The fact's path in the observation, such as `nodes/cp-1/stage`. */
   readonly path: string;
   readonly digest: string;
 }

@@ -17,7 +17,7 @@ export interface Traits {
    * limits do not apply. The operation announces the outage and asks for consent.
    */
   readonly sharesOutage?: boolean;
-  /** This is the consent needed if the node is the only etcd voter. The default is `reboot`. */
+  /** The consent needed if the node is the only etcd voter. The default is `reboot`. */
   readonly outage?: ConsentAction;
   /** The file allows this outage of the only etcd voter. It needs no consent, but a backup that outlives the node. */
   readonly isAllowedOutage?: boolean;
@@ -26,7 +26,7 @@ export interface Traits {
   /** The node's API server restarts, which interrupts an endpoint that no other control plane can take over. */
   readonly restartsApiServer?: boolean;
   /**
-   * These are dead nodes that do not count against the disruption limits, since the step stops neither etcd nor a pod.
+   * Dead nodes that do not count against the disruption limits, since the step stops neither etcd nor a pod.
    */
   readonly goesOnWithout?: Texts | undefined;
   /** The step changes the pod network or storage, so an unattended run waits for a maintenance window. */
@@ -60,7 +60,7 @@ export interface Traits {
   /** A new etcd cluster begins on the node. */
   readonly startsEtcd?: 'empty' | 'restored';
   /**
-   * This is the backup that etcd starts from. If `revision` is absent, the file does not exist yet, and the surviving
+   * The backup that etcd starts from. If `revision` is absent, the file does not exist yet, and the surviving
    * members' data is saved to it.
    */
   readonly restores?: { readonly path: string; readonly revision?: number | undefined };
@@ -83,7 +83,7 @@ export interface Traits {
   readonly destroys?: Erasure | undefined;
   /** The step downgrades its node, which needs consent. */
   readonly goesBack?: VersionDowngrade | undefined;
-  /** This is the version that the step's node has before and after it. */
+  /** The version that the step's node has before and after it. */
   readonly setsVersion?: { readonly product: 'Talos' | 'Kubernetes'; readonly from: string; readonly to: string };
   /** After a failure, the node's former config undoes the step. An image also needs its kind's `rollback`. */
   readonly isRevertible?: boolean;
@@ -95,29 +95,29 @@ export interface Traits {
   readonly leavesFailedImage?: boolean;
   /** The step takes an upgrade back, which may be the one that another controller is stuck on. */
   readonly revertsUpgrade?: boolean;
-  /** These are the volumes and disks that lose their data. */
+  /** The volumes and disks that lose their data. */
   readonly wipes?: { readonly volumes: Texts; readonly disks: Texts };
-  /** These are the volumes that pods can no longer use, although their data stays. */
+  /** The volumes that pods can no longer use, although their data stays. */
   readonly unmounts?: Texts;
   /**
-   * These are the volumes that the step takes from their paths without a drain, if only for a moment, and those that it
+   * The volumes that the step takes from their paths without a drain, if only for a moment, and those that it
    * mounts at a new path.
    */
   readonly changesMounts?: { readonly releases: Texts; readonly adds?: Texts; readonly wipesDevice?: boolean };
-  /** These are the new volumes that hide files at their paths. */
+  /** The new volumes that hide files at their paths. */
   readonly covers?: Texts;
-  /** These are the claims and folders whose data the step unmounts or hides, so that it never runs unattended. */
+  /** The claims and folders whose data the step unmounts or hides, so that it never runs unattended. */
   readonly takesFrom?: Texts | undefined;
-  /** These are the changes that belong to the step and wait for a consent, so that it never runs unattended. */
+  /** The changes that belong to the step and wait for a consent, so that it never runs unattended. */
   readonly waitsWith?: Texts | undefined;
   /** The step sends its config after the node's other steps, since it may wait for them. */
   readonly sendsLast?: boolean;
   /** The step erases EPHEMERAL, although it does not list what it `wipes`. */
   readonly erasesEphemeral?: boolean;
-  /** These are the digests of the settings that the step sends to the node. */
+  /** The digests of the settings that the step sends to the node. */
   readonly sends?: Texts | undefined;
   /**
-   * These are the services and static pods without which the step cannot end. It fails if one of them is in a final
+   * The services and static pods without which the step cannot end. It fails if one of them is in a final
    * state.
    */
   readonly needsComponents?: Texts;
@@ -140,12 +140,12 @@ export interface Traits {
   /** The step belongs to a cluster rebuild, after the wipes. */
   readonly continuesRebuild?: boolean;
   /**
-   * This is the product that the step upgrades. `control-plane` means Talos on a serving control plane, which also
+   * The product that the step upgrades. `control-plane` means Talos on a serving control plane, which also
    * upgrades etcd.
    */
   readonly upgrades?: 'kubernetes' | 'talos' | 'control-plane';
   /**
-   * These are the images that the step makes its machine pull. A machine that gets a boot medium also pulls its
+   * The images that the step makes its machine pull. A machine that gets a boot medium also pulls its
    * installer.
    */
   readonly pulls?: 'boot-medium' | 'installer' | 'kubernetes';
@@ -159,12 +159,12 @@ export interface Traits {
   readonly mayBreakAddons?: boolean;
   /** The step waits for an already accepted setting to take effect. */
   readonly verifiesConfig?: boolean;
-  /** These are the rules of the findings by which an earlier plan of the run says that this step will follow. */
+  /** The rules of the findings by which an earlier plan of the run says that this step will follow. */
   readonly announcedBy?: Texts;
-  /** This is the step's role in providing the pod network. */
+  /** The step's role in providing the pod network. */
   readonly cni?: 'install' | 'test' | undefined;
   /**
-   * This is the add-on that the step applies. `isUnseen` means that the cluster could not be read, and may have it
+   * The add-on that the step applies. `isUnseen` means that the cluster could not be read, and may have it
    * already.
    */
   readonly addon?:
@@ -172,20 +172,19 @@ export interface Traits {
     | undefined;
   /** The step makes Talos choose disks for volumes. */
   readonly makesVolumes?: boolean;
-  /** This is the name of the Node that the step deletes. */
   readonly deletesNode?: string;
   /** The step resets the machine through Talos. */
   readonly resetsNode?: boolean;
   /** The step takes a volume offline while the node stays up, so it waits for replicated storage. */
   readonly takesVolumeDown?: boolean;
   /**
-   * This is the node lifecycle event that the step covers: the first answer, becoming Ready, or the Node's deletion.
+   * The node lifecycle event that the step covers: the first answer, becoming Ready, or the Node's deletion.
    */
   readonly milestone?: 'answers' | 'joins' | 'is-forgotten';
 }
 
 /**
- * This is the reason for a backup, which decides how long it is kept. `resumed` means that the run continues an
+ * The reason for a backup, which decides how long it is kept. `resumed` means that the run continues an
  * upgrade.
  */
 export type BackupOccasion = 'routine' | 'resumed' | 'wipe' | 'recovery';
@@ -209,7 +208,6 @@ export function detectDowngrade(
 
 const DOWN = { takesNodeDown: true, drains: true } as const;
 
-/** These are the default traits of each impact, which a kind may override. */
 export const TRAITS_OF_IMPACT: Readonly<Record<Impact, Traits>> = {
   none: {},
   live: {},

@@ -24,7 +24,7 @@ const PATIENCE_MS = 5 * 60_000;
 export type TaskTools = Pick<StepContext, 'kubernetes' | 'clock' | 'signal'>;
 
 export interface VolumeTask<Task extends keyof VolumeTasks> {
-  /** This is the node's name in the cluster file. */
+  /** The node's name in the cluster file. */
   readonly node: string;
   readonly task: Task;
   readonly items?: readonly VolumeTasks[Task][];

@@ -12,7 +12,7 @@ export interface WrongMachineMessage {
   readonly rule: 'foreign-node' | 'identity-mismatch';
   readonly message: string;
   readonly hint: string;
-  /** This is the address of a machine that has other secrets. */
+  /** The address of a machine that has other secrets. */
   readonly subject?: string;
 }
 

@@ -28,10 +28,10 @@ import type { Device } from './devices.ts';
 import type { Project, ProjectNode } from './project.ts';
 
 export interface NetworkDraft {
-  /** These are the node's network keys for the cluster file: `address`, `mac`, `link`, `links` and `gateway`. */
+  /** The node's network keys for the cluster file: `address`, `mac`, `link`, `links` and `gateway`. */
   readonly values: PlainMap;
   readonly patches: readonly DraftPatch[];
-  /** This is the VIP on the link that carries the address. */
+  /** The VIP on the link that carries the address. */
   readonly vip?: string;
 }
 
@@ -144,15 +144,14 @@ function legacyDevices(interfaces: unknown): readonly Device[] {
 }
 
 interface LinkContext {
-  /** This is true from Talos 1.12 on, where each link is a config document of its own. */
+  /** True from Talos 1.12 on, where each link is a config document of its own. */
   readonly usesDocuments: boolean;
-  /** This is the node's address. */
   readonly address: string;
-  /** This is the device that has the node's address, itself or on a VLAN. */
+  /** The device that has the node's address, itself or on a VLAN. */
   readonly primary: Device;
-  /** This is the cluster's VIP, if this node is a control plane. */
+  /** The cluster's VIP, if this node is a control plane. */
   readonly clusterVip: string | undefined;
-  /** This is true if the node has no other device. */
+  /** True if the node has no other device. */
   readonly isAlone: boolean;
 }
 

@@ -8,7 +8,7 @@ import { volumeDocuments } from './made.ts';
 
 export interface VolumesDraft {
   readonly volumes: PlainMap;
-  /** These are documents for the volumes that the cluster file's keys cannot express. */
+  /** Documents for the volumes that the cluster file's keys cannot express. */
   readonly documents: readonly PlainMap[];
 }
 
