@@ -32,7 +32,11 @@ function isStated(input: PlanViewInput, finding: Finding): boolean {
     case 'backup-exists':
     case 'backups-unread':
     case 'restore-unfinished':
-      return (plan.consents ?? []).some((one) => consentToken(one) === emptyEtcdToken(input.cluster.name));
+      // Only the question names the command that restores the backup.
+      return (
+        input.willAsk === true &&
+        (plan.consents ?? []).some((one) => consentToken(one) === emptyEtcdToken(input.cluster.name))
+      );
     case 'would-be-refused':
       return losses.includes(subject ?? '');
     case 'version-path':

@@ -66,7 +66,9 @@ test('a kubelet setting that breaks DNS fails its run, and the run that takes it
   const base = lab.file;
   lab.edit((file) => file.patches.push({ machine: { kubelet: { clusterDNS: ['10.96.0.53'] } } }));
 
-  expect((await lab.ichor('apply --yes', 3)).text).toContain('cannot resolve the names of Services, although that worked');
+  expect((await lab.ichor('apply --yes', 3)).text).toContain(
+    'cannot resolve the names of Services, although that worked',
+  );
   expect((await lab.ichor('status', 3)).text).toContain('`clusterDNS` is wrong, correct it');
   lab.write(base);
   expect(probesOf(await lab.ichor('apply --yes'))).toContain('probe-pods/after');

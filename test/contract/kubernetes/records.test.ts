@@ -19,7 +19,10 @@ test('a record without a format still decides what is removed from nodes', async
   const { plan } = await world.plan();
 
   expect(written?.metadata.annotations).toMatchObject({ [RECORD_FIELDS.format]: '1' });
-  expect(plan.steps.filter(({ kind }) => kind !== 'probe-pods').map(({ id }) => id)).toEqual(['change-config/cp-1', 'change-config/w-1']);
+  expect(plan.steps.filter(({ kind }) => kind !== 'probe-pods').map(({ id }) => id)).toEqual([
+    'change-config/cp-1',
+    'change-config/w-1',
+  ]);
 });
 
 test.each(['applied', 'inventory', 'manifestsDue'] as const)(

@@ -68,7 +68,8 @@ export async function vacateVip(name: string, context: StepContext): Promise<voi
     await moveVipAway(node, context, BRIEF_RELEASE_MS);
 
     const own = before?.active.text;
-    const wasTried = (await readActiveAndStoredConfigs(node.session, node.options))?.active.version !== before?.active.version;
+    const wasTried =
+      (await readActiveAndStoredConfigs(node.session, node.options))?.active.version !== before?.active.version;
     if (!wasTried) return;
 
     const isRestored = async (): Promise<boolean> => (await readRunningConfig(node)) === own;

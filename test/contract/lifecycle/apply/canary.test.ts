@@ -206,7 +206,9 @@ test.each(['{}', '{ canary: w-1 }'])(
         .replace('v1.12.11', talos);
     const first = await operatorWorld({ text: text('v: "4"') });
     await first.apply();
-    expect(await (await operatorWorld({ text: withoutReverts(text('max-pods: many')) }, { inside: first })).apply()).toMatchObject({
+    expect(
+      await (await operatorWorld({ text: withoutReverts(text('max-pods: many')) }, { inside: first })).apply(),
+    ).toMatchObject({
       exit: 3,
     });
 

@@ -54,9 +54,12 @@ describe('outside of its maintenance window', () => {
     const { plan } = await after.plan();
     early = await after.apply();
 
-    expect(plan.steps.filter(({ kind }) => kind !== 'probe-pods').map(({ id }) => id).toSorted()).toEqual(
-      ['cp-1', 'w-1', 'w-2'].map((name) => `change-config/${name}`),
-    );
+    expect(
+      plan.steps
+        .filter(({ kind }) => kind !== 'probe-pods')
+        .map(({ id }) => id)
+        .toSorted(),
+    ).toEqual(['cp-1', 'w-1', 'w-2'].map((name) => `change-config/${name}`));
     expect(plan.held?.map(({ step }) => step.id)).toEqual(['upgrade/w-2', 'upgrade/w-1', 'upgrade/cp-1']);
     expect(plan.held?.[0]?.until).toMatch(/^\w{3} \d{4}-\d\d-\d\d \d\d:\d\d UTC$/);
     expect(early).toMatchObject({ exit: 2, message: expect.stringContaining('wait for a maintenance window') });

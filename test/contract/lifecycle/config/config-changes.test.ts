@@ -157,7 +157,9 @@ test('what is taken out of the file goes, and what somebody has made on the node
   const { plan } = await after.plan();
   const result = await after.apply();
 
-  expect(withoutPrecautions(plan.steps).map(({ args }) => args['changes'])).toEqual([['without machine.sysctls.vm.max_map_count']]);
+  expect(withoutPrecautions(plan.steps).map(({ args }) => args['changes'])).toEqual([
+    ['without machine.sysctls.vm.max_map_count'],
+  ]);
   expect(result).toMatchObject({ exit: 2, hint: expect.stringContaining('it stays') });
   expect(valueAt(await activeDocument(after, 'cp-1'), 'machine', 'sysctls')).toEqual({ 'kernel.panic': '7' });
 

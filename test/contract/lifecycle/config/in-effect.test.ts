@@ -41,7 +41,9 @@ test.each([
 });
 
 test('an API server that runs and does not answer keeps its argument from the other control planes, in every run', async () => {
-  const run = await threePlanes(withoutReverts(withPatch('{ cluster: { apiServer: { extraArgs: { bind-address: 127.0.0.1 } } } }')));
+  const run = await threePlanes(
+    withoutReverts(withPatch('{ cluster: { apiServer: { extraArgs: { bind-address: 127.0.0.1 } } } }')),
+  );
 
   const results = [await run.apply(), await run.apply()];
 

@@ -45,12 +45,17 @@ test('from 1.13 to 1.14 with patches of the kubelet and the API server: upgrades
   const added = await larger.apply();
   const left = (await larger.plan()).plan;
 
-  expect(plan.steps.filter(({ kind }) => kind !== 'upgrade' && kind !== 'save-etcd').map(({ id }) => id).filter(isNoInterimProbe)).toEqual(
-    probed([]),
-  );
+  expect(
+    plan.steps
+      .filter(({ kind }) => kind !== 'upgrade' && kind !== 'save-etcd')
+      .map(({ id }) => id)
+      .filter(isNoInterimProbe),
+  ).toEqual(probed([]));
   expect(upgraded, upgraded.message).toMatchObject({ exit: 0 });
   expect(result, result.message).toMatchObject({ exit: 0 });
-  expect(result.outcomes.map(({ step }) => step.id).filter(isNoInterimProbe)).toEqual(probed(['change-config/cp-1', 'change-config/w-1']));
+  expect(result.outcomes.map(({ step }) => step.id).filter(isNoInterimProbe)).toEqual(
+    probed(['change-config/cp-1', 'change-config/w-1']),
+  );
   expect(added, added.message).toMatchObject({ exit: 0 });
   expect(left.differences.filter(({ isInert }) => isInert !== true)).toEqual([]);
 });
@@ -70,13 +75,17 @@ test('the same with patches that are written as documents of 1.14 in the same ch
   const result = await changed.apply();
   const left = (await changed.plan()).plan;
 
-  expect(plan.steps.map(({ id }) => id).filter(isNoInterimProbe)).toEqual(probed(['save-etcd', 'upgrade/cp-1', 'upgrade/w-1']));
+  expect(plan.steps.map(({ id }) => id).filter(isNoInterimProbe)).toEqual(
+    probed(['save-etcd', 'upgrade/cp-1', 'upgrade/w-1']),
+  );
   expect(upgraded, upgraded.message).toMatchObject({ exit: 0 });
   expect(same.steps).toEqual([]);
   expect(same.findings.map(({ rule }) => rule)).not.toContain('config-rewritten');
   expect(findings.map(({ rule }) => rule)).toContain('config-rewritten');
   expect(result, result.message).toMatchObject({ exit: 0 });
-  expect(result.outcomes.map(({ step }) => step.id).filter(isNoInterimProbe)).toEqual(probed(['change-config/cp-1', 'change-config/w-1']));
+  expect(result.outcomes.map(({ step }) => step.id).filter(isNoInterimProbe)).toEqual(
+    probed(['change-config/cp-1', 'change-config/w-1']),
+  );
   expect(left.steps).toEqual([]);
   expect(left.differences.filter(({ isInert, wasFound }) => isInert !== true && wasFound !== true)).toEqual([]);
   expect(await activeText(changed, 'cp-1')).toContain('- identity: {}');

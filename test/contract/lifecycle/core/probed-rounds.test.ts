@@ -98,7 +98,13 @@ test("one plan shows all nodes and probes, and a saved plan without the canary's
     ),
   );
 
-  const ids = probed(['change-config/w-1', 'probe-pods/canary', 'change-config/cp-1', 'probe-pods/first', 'change-config/w-2']);
+  const ids = probed([
+    'change-config/w-1',
+    'probe-pods/canary',
+    'change-config/cp-1',
+    'probe-pods/first',
+    'change-config/w-2',
+  ]);
   expect(result, result.message).toMatchObject({ exit: 0 });
   expect(shown).toEqual([ids]);
   expect(doneIn(result)).toEqual(ids);

@@ -136,7 +136,10 @@ test.each([
   ['kube-apiserver', 'event-ttl', ['soon', '2h'], (extraArgs: object) => server(extraArgs)],
   ['kubelet', 'max-pods', ['many', '120'], (extraArgs: object) => ({ machine: { kubelet: { extraArgs } } })],
 ])('the repair of %s waits for no upgrade', async (component, name, [bad, good], patchOf) => {
-  const broken = await edited(file('v1.14.1', 'v1.35.4'), withoutReverts(file('v1.14.1', 'v1.35.4', patchOf({ [name]: bad }))));
+  const broken = await edited(
+    file('v1.14.1', 'v1.35.4'),
+    withoutReverts(file('v1.14.1', 'v1.35.4', patchOf({ [name]: bad }))),
+  );
   expect((await broken.apply()).exit).not.toBe(0);
   const world = await operatorWorld(file('v1.14.1', 'v1.36.3', patchOf({ [name]: good })), { inside: broken });
 

@@ -127,7 +127,11 @@ test('a control plane is not rebooted when another one has gone while its instal
 });
 
 test('after a reset the plan lists the upgrade of the Talos on the disk, and asks for its confirmation before anything is sent', async () => {
-  const run = await edited(at('v1.13.9', SINGLE), { confirmed: ['reboot:cp-1', 'erase:cp-1', 'forget:home/etcd'] }, on13);
+  const run = await edited(
+    at('v1.13.9', SINGLE),
+    { confirmed: ['reboot:cp-1', 'erase:cp-1', 'forget:home/etcd'] },
+    on13,
+  );
   await run.work({ verb: 'reset', node: 'cp-1', what: [], graceful: false, off: false });
   const unconfirmed = await operatorWorld({ text: at('v1.13.9', SINGLE) }, { inside: run });
 

@@ -304,9 +304,11 @@ describe.each([
 
     expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [] } });
     expect(pendingDifferences(plan)).toEqual([]);
-    expect(plan.steps.filter(({ kind }) => kind !== 'probe-pods').map(({ id, args }) => [id, args['changes']])).toEqual([
-      ['change-config/cp-1', [expect.stringContaining('machine.sysctls')]],
-      ['change-config/w-1', [expect.stringContaining('machine.sysctls')]],
-    ]);
+    expect(plan.steps.filter(({ kind }) => kind !== 'probe-pods').map(({ id, args }) => [id, args['changes']])).toEqual(
+      [
+        ['change-config/cp-1', [expect.stringContaining('machine.sysctls')]],
+        ['change-config/w-1', [expect.stringContaining('machine.sysctls')]],
+      ],
+    );
   });
 });
