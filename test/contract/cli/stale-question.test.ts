@@ -26,7 +26,7 @@ test('an older checkout needs a consent that names the setting, and its run says
     select: (question) => Promise.reject(new Error(`unexpected question: ${question}`)),
   };
 
-  expect(await ichor('apply', 4, declining)).toMatch(/downgrade:commit[^]*vm\.swappiness/);
+  expect(await ichor('apply', 4, declining)).toMatch(/would undo .*vm\.swappiness/);
   expect(asked).toEqual(['Allow this and run the plan? [y/N]']);
 
   const consent = /--confirm downgrade:commit\/\w+/.exec(await ichor('apply --yes', 4))?.[0];

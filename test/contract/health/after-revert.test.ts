@@ -25,6 +25,14 @@ async function brokenBy(...patches: readonly object[]): Promise<OperatorWorld> {
   return world;
 }
 
+/** A run stops at the first node, so the worker needs a run of its own. */
+async function withoutDns(): Promise<OperatorWorld> {
+  const world = await brokenBy(dnsAddress.patch);
+  await world.using((opened) => opened.apply({ nodes: new Set(['w-1']) }, new AbortController().signal));
+
+  return world;
+}
+
 test('a `clusterDNS` that was taken back raises no alarm', async () => {
   const world = await edited(withPatches(PAIR, dnsAddress.patch), {}, SAVED);
 
@@ -37,14 +45,14 @@ test('a `clusterDNS` that was taken back raises no alarm', async () => {
 });
 
 test('a wrong `clusterDNS` on the nodes is an outage, even once the file is corrected', async () => {
-  const corrected = await operatorWorld({ text: PAIR }, { inside: await brokenBy(dnsAddress.patch) });
+  const corrected = await operatorWorld({ text: PAIR }, { inside: await withoutDns() });
 
   expect((await corrected.status()).causes.map(({ rule }) => rule)).toContain('no-cluster-dns');
   expect((await corrected.apply()).exit).toBe(0);
 });
 
 test('no reboot is advised while the cluster has no DNS, even if no failed pod test is recorded', async () => {
-  const { evidence } = await (await brokenBy(dnsAddress.patch)).status();
+  const { evidence } = await (await withoutDns()).status();
   const { failedTests: _, ...kubernetes } = evidence.kubernetes ?? expect.unreachable();
 
   const stays = diagnose({ ...evidence, kubernetes }).find(({ rule }) => rule === 'setting-stays');
@@ -66,7 +74,10 @@ test('an edit that no node has run is not blamed for the crash of another compon
   const sound = { machine: { kubelet: { extraConfig: { systemReserved: { memory: '512Mi' } } } } };
   const first = await edited(withPatches(PAIR, sound), {}, SAVED);
   await first.apply();
-  const crashed = await operatorWorld({ text: withPatches(PAIR, sound, auditFormat.patch) }, { inside: first });
+  const crashed = await operatorWorld(
+    { text: withPatches(`${PAIR}${STOP}`, sound, auditFormat.patch) },
+    { inside: first },
+  );
   await crashed.apply();
   const text = withPatches(PAIR, reservation.patch, auditFormat.patch);
 
@@ -81,7 +92,7 @@ test.each([
   ['another computer', 'ichor apply --prune'],
 ])('for an argument of the API server that %s has sent, the doctor advises `%s`', async (sender, command) => {
   const notes = createMemoryNotes();
-  const text = withPatches(PAIR, auditFormat.patch);
+  const text = withPatches(`${PAIR}${STOP}`, auditFormat.patch);
   const broken = await edited(text, sender === 'this computer' ? { notes } : {}, SAVED);
   await broken.apply();
   const world = await operatorWorld({ text }, { inside: broken, notes });

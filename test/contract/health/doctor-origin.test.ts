@@ -230,8 +230,9 @@ test.each(onBoth)('Talos $talos: the line and the printed command cure $name by 
     await faulty.apply();
 
     // The run's trial reverts a name server that does not answer. One that dies later is kept, and recorded as the file's.
-    if (name === 'dns-fails') {
-      await send(world, text, 'cp-1', 'no-reboot');
+    // A wrong `clusterDNS` gets no further than the first node.
+    if (name === 'dns-fails' || name === 'pod-dns-mismatch') {
+      await send(world, text, name === 'dns-fails' ? 'cp-1' : 'w-1', 'no-reboot');
       await faulty.apply();
     }
 

@@ -152,7 +152,7 @@ test('a probe that fails three times for a known cause ends its run, and names t
   const run = await operatorWorld(`${FILE}patches: [{ machine: { kubelet: { extraArgs: { v: "2" } } } }]\n`, {
     inside: world,
     onEvent({ kind, step }) {
-      if (step === 'probe-pods/after') times.set(kind, world.clock.now());
+      if (step === 'probe-pods/first') times.set(kind, world.clock.now());
       if (step === 'probe-pods/before' && kind === 'step-done')
         void world.withKubernetes(({ objects }) => objects.merge(place, { spec: { replicas: 0 } }));
     },

@@ -169,7 +169,7 @@ test('a setting that restarts nothing goes wave by wave too', async () => {
   expect(withoutPrecautions(plan.steps).map(({ node, waitsFor }) => [node, waitsFor])).toEqual([
     ['w-2', []],
     ['w-1', ['change-config/w-2']],
-    ['cp-1', ['change-config/w-1']],
+    ['cp-1', ['change-config/w-1', 'change-config/w-2']],
   ]);
 });
 

@@ -101,8 +101,8 @@ test('a kubelet with a wrong argument ends the rollout at the first control plan
     ['change-config/w-1', 'restart', ['change-config/cp-1', 'change-config/cp-2']],
   ]);
   expect(result).toMatchObject({ exit: 3, message: expect.stringContaining('cp-2: The kubelet rejects a setting') });
-  expect(doneSteps(after)).toEqual(['probe-pods/before']);
-  for (const name of ['cp-1', 'cp-3', 'w-1'])
+  expect(doneSteps(after)).toEqual(['probe-pods/before', 'revert/change-config/cp-2', 'repeat/probe-pods/after']);
+  for (const name of ['cp-1', 'cp-2', 'cp-3', 'w-1'])
     expect(valueAt(await activeDocument(after, name), 'machine', 'kubelet', 'extraArgs')).toBeUndefined();
 });
 

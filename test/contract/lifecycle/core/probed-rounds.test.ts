@@ -66,7 +66,6 @@ test('`status` reports a failed pod test and advises no reboot, until a later te
 
   const { causes } = await run.status();
   expect(causes).toMatchObject([
-    { rule: 'no-cluster-dns' },
     { rule: 'pod-test-failed', fails: 'status', remedy: expect.stringContaining('ichor doctor --probe') },
     { rule: 'setting-stays', commands: [] },
   ]);

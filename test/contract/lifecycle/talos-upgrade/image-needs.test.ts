@@ -109,7 +109,10 @@ describe.each(MINORS)('Talos %s', (talos, kubernetes) => {
 
     expect(callsInTurn(after, 'Upgrade')).toEqual(['cp-1 Upgrade 1', 'w-1 Upgrade 1']);
 
-    const without = await world({ talos, kubernetes }, { inside: before });
+    const without = await world(
+      { talos, kubernetes },
+      { inside: before, confirmed: ['reboot:cp-1', 'interrupt:cp-1'] },
+    );
     const removed = await without.apply();
 
     expect(removed, removed.message).toMatchObject({ exit: 0, plan: { steps: [] } });
