@@ -43,8 +43,7 @@ export function smallCluster(wanted: SmallCluster): Cluster {
     },
     scheduleOnControlPlanes: false,
     certSANs: [],
-    // The small world has no services to compare, and no configs to take back.
-    limits: { maxUnavailable: wanted.maxUnavailable ?? 1, onFailure: 'stop' },
+    limits: { maxUnavailable: wanted.maxUnavailable ?? 1 },
     features: [],
     nodes: [...planes, ...workers].map((node) => ({ ...node, ...wanted.nodes?.[node.name] })),
     originOf: (path) => ({ layer: { kind: 'cluster' }, where: { file: 'cluster.yaml', line: path.length, column: 3 } }),

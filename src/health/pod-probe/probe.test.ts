@@ -59,8 +59,8 @@ async function probeWith(statusOf: (object: Manifest) => object, { signal } = ne
 const ended = (message: string) => ({ phase: 'Failed', containerStatuses: [{ state: { terminated: { message } } }] });
 
 test.each([
-  ['failed tests', 'client', ended('failed pod:a\nfailed dns\n'), { kind: 'tested', failed: ['dns', 'pod:a'] }],
-  ['an image without the tools', 'client', ended('the image has no nc'), { kind: 'untested' }],
+  ['failed tests', 'placed', ended('failed pod:a\nfailed dns\n'), { kind: 'tested', failed: ['dns', 'pod:a'] }],
+  ['an image without the tools', 'placed', ended('the image has no nc'), { kind: 'untested' }],
   [
     'a failed pull',
     'server',

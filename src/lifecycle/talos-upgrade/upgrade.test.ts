@@ -118,7 +118,7 @@ describe('the run', () => {
     expect(asked).toEqual([
       ['join-etcd/cp-3', 'node-ready/cp-3'],
       ['join-etcd/cp-3', 'node-ready/cp-3'],
-      probed(['save-etcd', 'upgrade/cp-1', 'upgrade/cp-2', 'upgrade/cp-3']),
+      probed(['save-etcd', 'upgrade/cp-1', 'probe-pods/first', 'upgrade/cp-2', 'upgrade/cp-3']),
     ]);
   });
 });
