@@ -38,7 +38,7 @@ export async function withProbeObjects(
   }
 }
 
-export function isUnanswered(reason: unknown): boolean {
+function isUnanswered(reason: unknown): boolean {
   return reason instanceof IchorError && ['unreachable', 'deadline', 'interrupted'].includes(reason.code);
 }
 

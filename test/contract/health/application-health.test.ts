@@ -70,6 +70,7 @@ test('a kubelet setting that breaks DNS fails its run, and the run that takes it
     'cannot resolve the names of Services, although that worked',
   );
   expect((await lab.ichor('status', 3)).text).toContain('`clusterDNS` is wrong, correct it');
+
   lab.write(base);
   expect(probesOf(await lab.ichor('apply --yes'))).toContain('probe-pods/after');
 });

@@ -86,7 +86,7 @@ function followedPauseMs({ readsKubernetes, reads }: StepDefinition): number {
   return reads.includes('etcd') ? ETCD_PAUSE_MS : MAX_PAUSE_MS;
 }
 
-export function namesInScope(engine: Engine, kind: StepDefinition, step: Step): readonly string[] {
+function namesInScope(engine: Engine, kind: StepDefinition, step: Step): readonly string[] {
   if (kind.scope === 'node') return step.node === undefined ? [] : [step.node];
   const isAlsoOwn = kind.scope === 'node-and-control-planes';
   return engine.cluster.nodes

@@ -141,6 +141,7 @@ test.each([
     withoutReverts(file('v1.14.1', 'v1.35.4', patchOf({ [name]: bad }))),
   );
   expect((await broken.apply()).exit).not.toBe(0);
+
   const world = await operatorWorld(file('v1.14.1', 'v1.36.3', patchOf({ [name]: good })), { inside: broken });
 
   expect(await statesOf(world, component, name)).toEqual([`1.35 ${bad}`, `1.35 ${good}`, `1.36 ${good}`]);
