@@ -145,7 +145,7 @@ test('a run waits to see whether a controller goes on failing, names it, and end
   expect(await doctor(run)).toMatchObject(named);
 });
 
-test('a probe that fails three times for a known cause ends its run, and names that cause', async () => {
+test('a probe that fails throughout its grace period ends its run, and names the cause', async () => {
   const world = await cluster();
   const place = { apiVersion: 'apps/v1', plural: 'deployments', namespace: 'kube-system', name: 'coredns' };
   const times = new Map<string, number>();
@@ -163,7 +163,7 @@ test('a probe that fails three times for a known cause ends its run, and names t
     message: expect.stringMatching(/that worked before.*\[coredns-down\]/),
     hint: expect.stringContaining('--replicas=2'),
   });
-  expect(Number(times.get('step-failed')) - Number(times.get('step-started'))).toBeLessThan(120_000);
+  expect(Number(times.get('step-failed')) - Number(times.get('step-started'))).toBeLessThan(240_000);
 });
 
 test('a run does not warn of the fault that its own plan repairs', async () => {

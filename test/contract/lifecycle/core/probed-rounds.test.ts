@@ -66,7 +66,7 @@ test('`status` reports a failed pod test and advises no reboot, until a later te
 
   const { causes } = await run.status();
   expect(causes).toMatchObject([
-    { rule: 'pod-test-failed', fails: 'status', remedy: expect.stringContaining('ichor doctor --probe') },
+    { rule: 'pod-test-failed', fails: 'status', remedy: expect.stringContaining('machine.kubelet.clusterDNS') },
     { rule: 'setting-stays', commands: [] },
   ]);
 
