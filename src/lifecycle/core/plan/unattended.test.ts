@@ -21,7 +21,7 @@ function step(kind: string, more: Partial<Step> = {}): Step {
 
 /** Add a step kind here with care: it will change clusters unattended. */
 const ROUTINE =
-  `apply-volumes change-config change-network change-vm change-vm-network clean-annotation disarm-alarm eject-iso finish-move install-addon match-image name-installer pass-gates
+  `apply-volumes back-up-volumes change-config change-network change-vm change-vm-network clean-annotation disarm-alarm eject-iso finish-move install-addon match-image name-installer pass-gates
   pull-kubernetes resize-vm restart-addon restart-dns restart-kubelet restart-service restore-manifests resume-budget resume-gitops start-workloads sync-manifests try-addon
   uncordon unstage-config upgrade upgrade-kubernetes volume-password write-meta write-node`.split(/\s+/);
 
