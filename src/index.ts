@@ -20,7 +20,7 @@ export { validateConfig, type ValidateOptions, type Validation } from './talos/v
 export type { ConfigFinding } from './talos/documents/finding.ts';
 export type { SecretsBundle } from './talos/secrets-bundle.ts';
 export { generateBundle, parseBundle, renderBundle } from './secrets/bundle.ts';
-export { loadBundle, type LoadBundleOptions, type LoadedBundle } from './secrets/bundle-file.ts';
+export { loadBundle, type LoadBundleOptions, type LoadedBundle } from './app/library/files.ts';
 export { schematicId, parseSchematic, VANILLA_SCHEMATIC_ID } from './talos/schematic/schematic.ts';
 export {
   openCluster,

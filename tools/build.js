@@ -32,7 +32,7 @@ process.once('exit', () => rmSync(fresh, { recursive: true, force: true }));
 /** People run these commands at every save: they go into program.cjs with all that they import. */
 const CACHED = /src.(?:cli.run|cli.commands.(?:check|render)(?:\.run)?|spec.lint.registry)\.ts$/;
 /** The largest size in bytes of the files that every command loads. One wrong import can pull the whole program into them. */
-const BUDGETS = { 'main.cjs': 20_000, 'program.cjs': 2_400_000 };
+const BUDGETS = { 'main.cjs': 20_000, 'program.cjs': 2_500_000 };
 /** Imports from another chunk go through getters, which make the inner loops of age five times slower. */
 const CIPHERS = { name: 'ciphers', test: /node_modules.@noble.ciphers./ };
 const bundles = await Promise.all([

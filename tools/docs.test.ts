@@ -30,7 +30,10 @@ function isBroken(page: string, link: string): boolean {
 }
 
 test('every relative link leads to a file, and to a heading in it', () => {
-  const pages = ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md', ...DOCS];
+  const recipes = readdirSync(join(ROOT, 'test/talos'), { recursive: true, encoding: 'utf8' })
+    .filter((name) => name.endsWith('README.md'))
+    .map((name) => `test/talos/${name}`);
+  const pages = ['README.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'SECURITY.md', ...DOCS, ...recipes];
   const broken = pages.flatMap((page) =>
     [...proseOf(page).matchAll(/\]\((?!https?:)([^)\s]+)\)/g)]
       .filter(([, link = '']) => isBroken(page, link))

@@ -9,7 +9,7 @@ import { ownerOf, type Owner } from '../kubernetes/addons/owner.ts';
 import { readHelmHistory, runningRevision, type HelmRelease } from '../kubernetes/helm-releases.ts';
 import { map, text } from '../kubernetes/objects.ts';
 import type { LiveObject, Manifest, NamespacedName, ObjectServer } from '../kubernetes/port.ts';
-import { isIchorsRevision, isLegacyRecord, releaseOutline, storageOf } from './helm/records.ts';
+import { isIchorsRevision, releasedVersion, releaseOutline, storageOf } from './helm/records.ts';
 import { hasUnversionedManifests, type Recipe, installsRelease, runsNoPods } from './recipe.ts';
 
 export interface AddonObject extends FoundObject {
@@ -243,8 +243,7 @@ function runningVersion(
   core: readonly LiveObject[],
 ): string | undefined {
   const recorded = inventory?.title.split(' ')[1];
-  if (otherOwner === undefined)
-    return release === undefined || isLegacyRecord(release) ? (recorded ?? release?.version) : release.version;
+  if (otherOwner === undefined) return release === undefined ? recorded : releasedVersion(release, recorded);
 
   const usesHelm =
     otherOwner.kind === 'helm' ||

@@ -52,6 +52,8 @@ export interface IchorErrorOptions {
   /** What to do next, as a full sentence. */
   readonly hint?: string;
   readonly where?: SourcePosition;
+  /** The lines around `where`, without secrets. */
+  readonly frame?: string | undefined;
   readonly cause?: unknown;
 }
 
@@ -61,12 +63,14 @@ export class IchorError extends Error {
   readonly code: IchorErrorCode;
   readonly hint: string | undefined;
   readonly where: SourcePosition | undefined;
+  readonly frame: string | undefined;
 
   constructor(code: IchorErrorCode, message: string, options: IchorErrorOptions = {}) {
     super(message, options.cause === undefined ? undefined : { cause: options.cause });
     this.code = code;
     this.hint = options.hint;
     this.where = options.where;
+    this.frame = options.frame;
   }
 }
 

@@ -59,9 +59,7 @@ export function runProgram(
       if (isMissing) reject(new Error(`there is no \`${program}\` on the PATH`));
       else reject(signal.reason instanceof Error ? new Error('it timed out after a minute') : reason);
     });
-    child.on('close', (code) =>
-      code === 0 ? resolve(out) : reject(new Error(extractGitError(stderrOutput) || `exit code ${code}`)),
-    );
+    child.on('close', (code) => (code === 0 ? resolve(out) : reject(failureOf(stderrOutput, code))));
   });
 }
 
@@ -79,4 +77,13 @@ function extractGitError(text: string): string {
   // Only the server's own line tells whether a 403 is about the login.
   const said = last.endsWith('error: 403') ? lines.find((line) => line.startsWith('remote:')) : undefined;
   return visibleText(said === undefined ? last : `${last} (${said})`);
+}
+
+/** A program has failed without saying why. */
+export class SilentFailure extends Error {}
+
+function failureOf(stderr: string, code: number | null): Error {
+  const said = extractGitError(stderr);
+
+  return said ? new Error(said) : new SilentFailure(`exit code ${code}`);
 }

@@ -12,6 +12,11 @@ export interface Mistake {
   readonly hint: string;
 }
 
+export interface InvisibleCharacter extends Mistake {
+  /** Such as `a no-break space (U+00A0)`. */
+  readonly character: string;
+}
+
 /** Finds the common mistake that explains a parse error, if any. `nearLine` is the line of the parser's error. */
 export function explainBrokenYaml(text: string, nearLine: number): Mistake | undefined {
   const lines = text.split(/\r?\n/);
@@ -63,7 +68,7 @@ export function causeOf({ code, message }: { readonly code: string; readonly mes
 }
 
 /** Finds no-break spaces and similar characters outside comments. They are allowed between non-ASCII characters, since some scripts need them. */
-export function invisibleCharacters(text: string): readonly Mistake[] {
+export function invisibleCharacters(text: string): readonly InvisibleCharacter[] {
   return INVISIBLE.test(text) ? findInvisibleCharacters(text.split(/\r?\n/)) : [];
 }
 
@@ -81,20 +86,23 @@ const NAMES: Readonly<Record<string, string>> = {
   '\uFEFF': 'byte order mark',
 };
 
-function findInvisibleCharacters(lines: readonly string[]): readonly Mistake[] {
+function findInvisibleCharacters(lines: readonly string[]): readonly InvisibleCharacter[] {
   return lines.flatMap((line, index) => {
     if (!INVISIBLE.test(line)) return [];
 
     const comment = /(?:^|\s)#/.exec(line)?.index ?? line.length;
-    return [...line.matchAll(EACH_INVISIBLE)].flatMap(({ 0: character, index: at }): readonly Mistake[] => {
+    return [...line.matchAll(EACH_INVISIBLE)].flatMap(({ 0: character, index: at }): readonly InvisibleCharacter[] => {
       if (at >= comment || (isNonAscii(line[at - 1]) && isNonAscii(line[at + 1]))) return [];
 
       const code = `U+${character.charCodeAt(0).toString(16).toUpperCase().padStart(4, '0')}`;
+      const named = `a ${NAMES[character] ?? 'non-printing character'} (${code})`;
+
       return [
         {
           line: index + 1,
           column: at + 1,
-          message: `there is an invisible character here: a ${NAMES[character] ?? 'non-printing character'} (${code})`,
+          message: `there is an invisible character here: ${named}`,
+          character: named,
           hint: 'The character probably came with copied text. Delete it, and type a plain space if one belongs there.',
         },
       ];

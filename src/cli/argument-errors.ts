@@ -4,13 +4,13 @@ import { messageOf } from '../base/errors.ts';
 import { shellWord } from '../base/shell-word.ts';
 import { equivalentFlagHint } from './other-verbs.ts';
 
-export function renderArgumentError(
+export function describeArgumentError(
   reason: unknown,
   command: string | undefined,
   hasFlag: (flag: string) => boolean,
-): string {
+): { readonly message: string; readonly hint: string } {
   let hint = (command !== undefined && PROGRAM_HINTS[command]) || HELP_HINT;
-  if (!(reason instanceof ArgumentScannerError)) return `error: ${messageOf(reason)}\n  hint: ${hint}`;
+  if (!(reason instanceof ArgumentScannerError)) return { message: messageOf(reason), hint };
 
   const message = formatMessageForArgumentScannerError(reason, {
     ArgumentParseError: ({ externalFlagNameOrPlaceholder: name, exception }) =>
@@ -39,7 +39,7 @@ export function renderArgumentError(
     AliasNotFoundError: ({ input }) => `there is no flag -${input} here`,
   });
 
-  return `error: ${message}\n  hint: ${hint}`;
+  return { message, hint };
 }
 
 const PROGRAM_HINTS: Readonly<Record<string, string>> = {

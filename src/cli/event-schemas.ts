@@ -66,6 +66,7 @@ export function runEvent(plan: z.ZodType): z.ZodType {
         message: text,
         hint: text.optional(),
         applications: z.array(z.looseObject({ name: text, url: text.optional(), unready: text.optional() })).optional(),
+        up: z.looseObject({ remarks: z.array(text) }).optional(),
       },
     },
   );

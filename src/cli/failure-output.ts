@@ -1,7 +1,7 @@
 /** Reports a failed command as text on stderr. With `--output json`, also prints the error as JSON on stdout. */
 import { text_en, type ApplicationText } from '@stricli/core';
 import { ERROR_CODES, IchorError, messageOf } from '../base/errors.ts';
-import { renderArgumentError } from './argument-errors.ts';
+import { describeArgumentError } from './argument-errors.ts';
 import { Exit, exitCodeOf, renderFailure } from './failure.ts';
 import { equivalentCommandHint } from './other-verbs.ts';
 import { safeText } from './terminal/safe-text.ts';
@@ -24,10 +24,9 @@ export function failureTexts(
     emitJsonError(errorOutput(reason));
     return printable(forCluster(context ?? {}, renderFailure(reason)));
   };
-  const wrongInput = (text: string): string => {
-    const [message = '', hint] = text.replace(/^error: /, '').split('\n  hint: ');
-    emitJsonError({ code: 'invalid-input', exit: 1, message, ...(hint !== undefined && { hint }) });
-    return printable(text);
+  const wrongInput = ({ message, hint }: { readonly message: string; readonly hint: string }): string => {
+    emitJsonError({ code: 'invalid-input', exit: 1, message, hint });
+    return printable(`error: ${message}\n  hint: ${hint}`);
   };
 
   return {
@@ -35,19 +34,20 @@ export function failureTexts(
     exceptionWhileRunningCommand: reportFailure,
     commandErrorResult: reportFailure,
     exceptionWhileLoadingCommandFunction: reportFailure,
-    exceptionWhileParsingArguments: (reason) => wrongInput(renderArgumentError(reason, words[0], hasFlag)),
+    exceptionWhileParsingArguments: (reason) => wrongInput(describeArgumentError(reason, words[0], hasFlag)),
     noCommandRegisteredForInput: (args) => {
       const wayIn =
         words[0] === 'import' && context?.cwd !== undefined ? wayInFromPath(context.cwd, args.input) : undefined;
       if (wayIn !== undefined)
-        return wrongInput(`error: \`ichor import\` needs the kind of source before ${args.input}\n  hint: ${wayIn}`);
+        return wrongInput({ message: `\`ichor import\` needs the kind of source before ${args.input}`, hint: wayIn });
 
       const here = equivalentCommandHint(args.input, words[0]);
-      if (here !== undefined) return wrongInput(`error: ichor has no command ${args.input}\n  hint: ${here}`);
+      if (here !== undefined) return wrongInput({ message: `Ichor has no command ${args.input}`, hint: here });
 
-      return wrongInput(
-        `error: ${text_en.noCommandRegisteredForInput(args)}\n  hint: \`ichor help all\` lists the commands.`,
-      );
+      return wrongInput({
+        message: text_en.noCommandRegisteredForInput(args),
+        hint: '`ichor help all` lists the commands.',
+      });
     },
   };
 }

@@ -45,7 +45,9 @@ export function renderFailure(reason: unknown): string {
 
   const where = reason.where === undefined ? '' : `${reason.where.file}:${reason.where.line}:${reason.where.column}: `;
   const hint = reason.hint === undefined ? '' : `\n  hint: ${reason.hint}`;
-  return `${where}error: ${reason.message}${hint}`;
+  const frame = reason.frame?.replaceAll(/^/gm, '  ');
+
+  return `${where}error: ${reason.message}${frame === undefined ? '' : `\n${frame}`}${hint}`;
 }
 
 function fileErrorText(reason: Error & { readonly code: string }): string {

@@ -15,9 +15,9 @@ export function reportingInvisibleCharacters<T>(context: IchorContext, patches: 
   try {
     done = work();
   } catch (reason) {
-    if (!(reason instanceof IchorError) || reason.message.includes('invisible')) throw reason;
+    if (!(reason instanceof IchorError) || reason.hint === found.hint) throw reason;
     throw new IchorError(reason.code, reason.message, {
-      hint: `In ${place} ${found.message.replace(' here: ', ': ')}. ${found.hint}`,
+      hint: `In ${place} there is an invisible character: ${found.character}. ${found.hint}`,
       cause: reason,
     });
   }

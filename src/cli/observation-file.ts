@@ -16,9 +16,9 @@ export interface ObservationFile extends SeenConfigs {
   readonly v: 1;
   readonly cluster: string;
   readonly observation: Observation;
-  /** The cluster file's worker taints at the time of the observation. Absent in files from older releases. */
+  /** The cluster file's worker taints at the time of the observation. Absent if not recorded. */
   readonly taints?: WorkerTaints;
-  /** The add-ons at the time of the observation. Absent in files from older Ichor releases. */
+  /** The add-ons at the time of the observation. Absent if not recorded. */
   readonly addons?: SeenAddons;
 }
 

@@ -77,6 +77,14 @@ const status = z.looseObject({
   causes: z.array(cause).optional(),
   unread: texts.optional(),
   applications: z.array(z.looseObject({ name: text, url: text.optional(), unready: text.optional() })).optional(),
+  backups: z
+    .looseObject({
+      etcd: z.union([z.number(), z.enum(['none', 'unread'])]),
+      claims: z.number().optional(),
+      savedClaims: z.number().optional(),
+      isWarning: flag,
+    })
+    .optional(),
   unreadyWorkloads: z
     .array(z.looseObject({ kind: text, name: text, ready: z.number(), desired: z.number(), why: text.optional() }))
     .optional(),

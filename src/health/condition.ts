@@ -20,7 +20,7 @@ export interface Condition {
   readonly message: string;
   /** The observations behind the verdict, per node. */
   readonly evidence: readonly string[];
-  /** The nodes on which the condition is not met; empty if it does not judge single nodes. Absent in data from Ichor 0.3 and earlier. */
+  /** The nodes on which the condition is not met; empty if it does not judge single nodes. Absent if not recorded. */
   readonly nodes?: readonly string[];
   /** Those of `nodes` that answer, and on which the check could not read what it needs. */
   readonly unreadNodes?: readonly string[];

@@ -100,7 +100,7 @@ test('a pod that a taint keeps pending is reported with that taint', () => {
 });
 
 describe('during a boot or a run', () => {
-  const booting = (upMs: number) => facts({ stage: { stage: 'booting' }, starts: { apid: NOW - upMs } });
+  const booting = (upMs: number) => facts({ stage: { stage: 'booting', unmet: [] }, starts: { apid: NOW - upMs } });
   const run = (nodes: unknown) => cluster({ run: { holder: 'apply', nodes } });
   const cordoned = (cordonedBy?: string) => inside('facts.kubernetesNode', { schedulable: false, cordonedBy });
   const leftByTalos = inside('facts.kubernetesNode', { schedulable: false, isCordonedByTalos: true });
@@ -268,7 +268,8 @@ test('the specific rule for a message is listed before the general rule', () => 
   expect(explain(message).map(({ id }) => id)).toEqual(['registry-rate-limit', 'image-pull-fails']);
 });
 
-const starting = (name: string) => facts({ stage: { stage: 'booting' }, starts: { apid: NOW - 60_000 } }, name);
+const starting = (name: string) =>
+  facts({ stage: { stage: 'booting', unmet: [] }, starts: { apid: NOW - 60_000 } }, name);
 const withoutApi = all(planes(starting), cluster({ kubernetes: undefined, whyNoKubernetes: 'ECONNREFUSED' }));
 
 test.each<[string, Change, boolean]>([
@@ -299,7 +300,7 @@ test.each([
 });
 
 test("Talos' own cordon is normal while the node boots", () => {
-  const booting = facts({ stage: { stage: 'booting' }, starts: { apid: NOW - 60_000 } });
+  const booting = facts({ stage: { stage: 'booting', unmet: [] }, starts: { apid: NOW - 60_000 } });
 
   expect(outline(booting, inside('facts.kubernetesNode', { schedulable: false }))).toEqual([
     ['node-starting w-1', 'node-cordoned w-1'],
@@ -338,7 +339,7 @@ test.each([
 test.each([true, false])('a booting member may be blocked only behind a firewall: %s', (hasFirewall) => {
   const etcd = { kind: 'silent', service: 'Running', why: 'no answer' };
   const evidence = evidenceWith(
-    facts({ stage: { stage: 'booting' }, starts: { apid: NOW - 60_000 }, etcd }, 'cp-3'),
+    facts({ stage: { stage: 'booting', unmet: [] }, starts: { apid: NOW - 60_000 }, etcd }, 'cp-3'),
     inside('facts.kubernetesNode', { schedulable: false }, 'cp-3'),
     inside('config', { hasFirewall }, 'cp-1'),
     cluster({ sources: ['observation'] }),

@@ -12,10 +12,9 @@ import {
 } from './rule.ts';
 import { isMessageOf, withOtherCauses } from './messages/match.ts';
 import { RULES } from './rules/all.ts';
-import { UNLISTED_SOURCES } from './sources.ts';
 import { optional } from '../base/record.ts';
 import { nodeNames } from '../base/node-names.ts';
-import type { Condition } from './condition.ts';
+import { diagnosedChecks, looksAt } from './check-subjects.ts';
 import { resolveRemedies, type Remedy, type RemedyCommand } from './remedy.ts';
 import { adviseByOrigin } from './origin/advice.ts';
 import { differencesBeside } from './origin/differences.ts';
@@ -24,6 +23,7 @@ import { MAY_BE_EDIT, mayBeEdit } from './possible-edits.ts';
 import { isRepeatedFinding } from './rules/upkeep/plan-finding.ts';
 import { withAccess } from './without-file/commands.ts';
 import { rulesWithoutFile } from './without-file/rules.ts';
+import { crashLoopText } from '../observe/symptoms/problem.ts';
 
 export interface Fault {
   readonly rule: string;
@@ -74,14 +74,14 @@ export function diagnose(
     const differences = differencesBeside(group, evidence);
     return { ...causeOf(group, following, advice, evidence), ...(differences.length > 0 && { differences }) };
   });
-  const restated = restatedChecks(causes, evidence.conditions);
+  const diagnosed = diagnosedChecks(causes, evidence.conditions);
   const { leaderless = [] } = evidence.kubernetes ?? {};
 
   // Beside a fault, a difference from the file may be the hand edit that caused it.
   const hasFault = causes.some(({ severity }) => severity === 'error');
   return causes
     .filter(({ rule }) => rule !== 'change-pending' || !hasFault)
-    .filter(({ rule, subject = '' }) => rule !== 'check-waits' || !restated.has(subject))
+    .filter(({ rule, subject = '' }) => rule !== 'check-waits' || !diagnosed.has(subject))
     .filter(({ rule, consequences }) => rule !== TRANSITIONS.boot || consequences.length > 0)
     .filter(({ rule, consequences }) => rule !== TRANSITIONS.restart || consequences.length + leaderless.length > 0)
     .map((cause) => (hasFault ? cause : asOutage(cause, evidence)))
@@ -140,8 +140,7 @@ function problemsAmong(roots: Roots): readonly Problem[] {
 
 /** Maps each fault to its cause, or to itself. The faults are in boot order. */
 function findRoots(evidence: Evidence, rules: readonly Rule[]): Roots {
-  const { sources = UNLISTED_SOURCES } = evidence;
-  const read = new Set<string>(sources);
+  const read = new Set<string>(evidence.sources);
   const all = (evidence.accessFlags === undefined ? rules : rulesWithoutFile(rules))
     .filter(({ reads = [] }) => reads.every((source) => read.has(source)))
     .flatMap((rule) =>
@@ -162,7 +161,7 @@ function findRoots(evidence: Evidence, rules: readonly Rule[]): Roots {
 
     const candidates = found
       .filter((other) => other.rule.component !== one.rule.component && explains(other, one))
-      .toSorted((left, right) => Number(restates(right, one)) - Number(restates(left, one)))
+      .toSorted((left, right) => Number(isCheckOf(right, one)) - Number(isCheckOf(left, one)))
       .map(rootOf);
 
     // A boot or an active run explains only the faults that are normal at that time, not the consequences of those faults.
@@ -195,27 +194,6 @@ export function explain(text: string, rules: readonly Rule[] = RULES): readonly 
   return matching.toSorted((left, right) => Number(isFallback(left)) - Number(isFallback(right)));
 }
 
-const RULE_BY_ID = new Map(RULES.map((rule) => [rule.id, rule]));
-
-/** The names of the failed checks that only repeat one of these causes. */
-export function restatedChecks(causes: readonly Cause[], conditions: readonly Condition[]): ReadonlySet<string> {
-  const isRestated = ({ name, state, nodes: failing = [] }: Condition): boolean => {
-    // What a rule knows of a feature only makes its check wait, so a failure of that check is another fault.
-    if (state === 'failed' && name.startsWith('feature-')) return false;
-
-    const stating = causes.filter(({ rule }) => RULE_BY_ID.get(rule)?.restates?.includes(name));
-    return (
-      stating.length > 0 &&
-      failing.every((node) => stating.some(({ nodes }) => nodes.length === 0 || nodes.includes(node)))
-    );
-  };
-  return new Set(
-    conditions
-      .filter((one) => (one.state === 'failed' || one.state === 'waiting') && isRestated(one))
-      .map(({ name }) => name),
-  );
-}
-
 /** The ids of the rules that report a boot, an active Ichor run and the restart of an API server. */
 const TRANSITIONS = { boot: 'node-starting', run: 'run-active', restart: 'api-restarted' } as const;
 
@@ -237,15 +215,15 @@ function isFallback({ follows = [], component }: Rule): boolean {
 function explains(cause: RuleDetection, effect: RuleDetection): boolean {
   const { component } = cause.rule;
   if (!isError(cause) || !sharesNode(cause, effect)) return false;
-  if (restates(cause, effect) && effect.rule.follows?.includes(component) === true) return true;
+  if (isCheckOf(cause, effect) && effect.rule.follows?.includes(component) === true) return true;
   if ((effect.follows ?? effect.rule.follows)?.includes(component) !== true) return false;
   return !(component === effect.rule.component && isFallback(cause.rule)) && canProduce(cause, effect);
 }
 
 /** True if `effect` is the failed check that reports the same fault. */
-function restates(cause: RuleDetection, { rule, subject = '' }: RuleDetection): boolean {
+function isCheckOf(cause: RuleDetection, { rule, subject = '' }: RuleDetection): boolean {
   if (subject.startsWith('feature-')) return false;
-  return rule.component === 'health' && cause.rule.restates?.includes(subject) === true;
+  return rule.component === 'health' && looksAt(subject, cause.rule);
 }
 
 function canProduce(cause: RuleDetection, { rule, evidence, workloads: affected = [] }: RuleDetection): boolean {
@@ -335,7 +313,10 @@ function summaryOf(group: Problem, { nodes, message }: Fault): string {
 
 /** The evidence of a crash loop already has the service's name and the title's words, so it replaces the title. */
 function crashLeadOf(group: Problem, title: string): string | undefined {
-  const [lead, ...others] = new Set(group.map(({ evidence }) => /^\S+ keeps crashing/.exec(evidence[0] ?? '')?.[0]));
+  const [{ rule }] = group;
+  if (title !== rule.title) return undefined;
 
-  return title.endsWith(' keeps crashing') && others.length === 0 ? lead : undefined;
+  const [service, ...others] = new Set(group.map(({ crashes }) => crashes));
+
+  return service === undefined || others.length > 0 ? undefined : crashLoopText(service);
 }

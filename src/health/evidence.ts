@@ -20,6 +20,7 @@ import type { StorageState } from '../kubernetes/gates/storage.ts';
 import type { FailedTest } from './pod-probe/failure-record.ts';
 import type { PendingEdits } from './pending-edits.ts';
 import type { SecondArgoCd } from '../kubernetes/addons/second-argocd.ts';
+import type { BackupSummary, NodeLocalClaim } from './gather/protection.ts';
 
 export interface Evidence {
   readonly v: 1;
@@ -28,13 +29,13 @@ export interface Evidence {
   readonly at: number;
   readonly endpoint: { readonly host: string; readonly port: number };
   readonly vip?: string;
-  /** The sources that were read. Reports of earlier releases lack the list. */
-  readonly sources?: readonly Source[];
+  /** The sources that were read. */
+  readonly sources: readonly Source[];
   /** Present if there is no cluster file: the flags that give `ichor` and `talosctl` access, such as `--talosconfig FILE`. */
   readonly accessFlags?: readonly string[];
   /** The run that is currently changing the cluster. */
   readonly run?: ActiveRun | undefined;
-  /** Absent in a run, and in reports of earlier releases. */
+  /** Absent if not recorded, as during a run. */
   readonly pending?: PendingEdits | undefined;
   /** The nodes that got all of the file's settings from this computer, by its own record. Read only while Kubernetes does not answer. */
   readonly sentFromHere?: readonly string[];
@@ -52,9 +53,14 @@ export interface Evidence {
   readonly backups?: BackupEvidence | undefined;
   /** Present only if the cluster file has the feature `volume-backup`. */
   readonly volumeBackups?: VolumeBackupEvidence;
+  /** Read only for the summary, or while a node does not answer. */
+  readonly localClaims?: readonly NodeLocalClaim[];
+  readonly backupSummary?: BackupSummary;
+  /** A listing of backups has run out of time. */
+  readonly isStoreSlow?: boolean;
   readonly certificates?: readonly Expiry[];
   readonly nodes: readonly NodeEvidence[];
-  /** The state of the secrets bundle. Absent in reports from earlier Ichor releases. */
+  /** The state of the secrets bundle. Absent if not recorded. */
   readonly bundle?: BundleState;
   /** Absent while no API server answers. */
   readonly kubernetes?: KubernetesEvidence;
@@ -280,8 +286,8 @@ export interface LogLine {
 
 /** A TCP connection that the kernel retransmits on. */
 export interface StuckConnection {
-  /** The connection's local address. Absent in reports from earlier Ichor releases. */
-  readonly local?: string;
+  /** Undefined if not recorded. */
+  readonly local: string | undefined;
   readonly peer: string;
   readonly port: number;
   /** False if the SYN is still unanswered. */
@@ -300,21 +306,19 @@ export interface PacketLoss {
 /** The parts of the running machine config that rules need. */
 export interface RunningConfig {
   readonly links: readonly { readonly name?: string; readonly dhcp: boolean; readonly addresses: readonly string[] }[];
-  /** The VIPs in the config. Absent in reports from earlier Ichor releases. */
-  readonly vips?: readonly string[];
+  readonly vips: readonly string[];
   readonly cni: string;
-  /** Only a control plane's value counts. Absent in reports from earlier Ichor releases. */
-  readonly hasKubeProxy?: boolean;
+  /** Only a control plane's value counts. Undefined if not recorded. */
+  readonly hasKubeProxy: boolean | undefined;
   readonly hasFirewall: boolean;
   readonly mirrors: readonly string[];
   /** The mirrors that have `overridePath`, but no `/v2` in their URL. */
   readonly mirrorsWithoutApi?: readonly { readonly registry: string; readonly url: string }[];
-  /** Absent in reports from earlier Ichor releases. */
-  readonly nameServers?: readonly string[];
+  readonly nameServers: readonly string[];
   /** The devices of `machine.disks`. Absent if there are none. */
   readonly userDisks?: readonly string[];
   readonly etcdQuotaBytes: number;
-  /** The time of the last change, on the node's clock. Absent in reports from earlier Ichor releases. */
+  /** The time of the last change, on the node's clock. Absent if not recorded. */
   readonly changedAt?: number;
 }
 
@@ -341,7 +345,7 @@ export interface KubernetesEvidence extends Partial<ObjectReadings> {
   /** Cilium masquerades and routes in BPF, past the host's network stack. */
   readonly ciliumBypassesHost?: true;
   /** The pods of StatefulSets, and those with claims, on Nodes whose machine is down. */
-  readonly heldPods?: readonly { readonly node: string; readonly name: string }[];
+  readonly heldPods?: readonly { readonly node: string; readonly name: string; readonly claims?: readonly string[] }[];
   /** The Nodes that have the out-of-service taint. */
   readonly outOfService?: readonly string[];
   /** Absent if it could not be read. */

@@ -13,7 +13,7 @@ export interface Judged {
 
 /** A node that is yet to be installed has no result, and neither has a rule whose sources were not read. */
 export function resultsOf({ evidence, causes }: Judged): readonly HealthResult[] {
-  const { conditions, sources = [], pending } = evidence;
+  const { conditions, sources, pending } = evidence;
   const nodes = evidence.nodes.filter(({ name }) => pending?.newNodes.includes(name) !== true);
   const named = nodes.map(({ name, isControlPlane, facts }) => ({
     name,

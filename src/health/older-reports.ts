@@ -1,6 +1,6 @@
 /**
- * Reports of Ichor 0.3 and earlier have some facts only in sentences. This module recovers the fields from those releases' wording,
- * which can no longer change. Data that has the fields passes unchanged.
+ * The reader of a doctor's report: it gives the reports of every release today's fields. Those of Ichor 0.3 and 0.4 have some facts only in
+ * sentences, whose wording can no longer change. Data that has the fields passes unchanged.
  */
 import { optional } from '../base/record.ts';
 import { isStackTrace } from '../observe/symptoms/fatal-line.ts';
@@ -9,22 +9,32 @@ import { withFatalLine } from '../observe/symptoms/services.ts';
 import type { Finding } from '../spec/finding.ts';
 import type { ClientFailure, Condition } from './condition.ts';
 import type { Evidence, NodeEvidence } from './evidence.ts';
+import { CHEAP_SOURCES, type Source } from './sources.ts';
 
-export function upgradeEvidence(evidence: Evidence): Evidence {
+/** What the releases read whose reports list no sources. */
+const UNLISTED_SOURCES: readonly Source[] = [...CHEAP_SOURCES, 'logs', 'connections', 'pods'];
+
+const UNRECORDED_CONFIG = { vips: [], nameServers: [] };
+
+export type StoredEvidence = Omit<Evidence, 'sources'> & Partial<Pick<Evidence, 'sources'>>;
+
+export function upgradeEvidence(evidence: StoredEvidence): Evidence {
   const { nodes, conditions, findings, unread, kubernetes } = evidence;
   const why = kubernetes ? undefined : unread.find((line) => line.startsWith('Kubernetes: '));
 
   return {
     whyNoKubernetes: why?.replace('Kubernetes: ', ''),
+    sources: UNLISTED_SOURCES,
     ...evidence,
     nodes: nodes.map((node) => ({
       ...node,
+      ...optional('config', node.config && { ...UNRECORDED_CONFIG, ...node.config }),
       ...optional(
         'problems',
         node.problems?.map((problem) => upgradeProblem(problem, node)),
       ),
     })),
-    conditions: conditions.map(upgradeCondition),
+    conditions: conditions.map(upgradeCondition).map(withUnsyncedObjects),
     findings: findings.map(upgradeFinding),
   };
 }
@@ -42,6 +52,17 @@ function upgradeCondition(condition: Condition): Condition {
     ...(name === 'endpoint' && optional('failure', failureIn(message))),
     ...condition,
   };
+}
+
+function withUnsyncedObjects(condition: Condition): Condition {
+  if (condition.name !== 'gitops' || condition.unsynced !== undefined || !condition.unmet?.length) return condition;
+
+  const unsynced = condition.unmet.map((line) => {
+    const [object = '', ...why] = line.split(': ');
+    return { object, state: 'failed' as const, why: why.join(': ') };
+  });
+
+  return { ...condition, unsynced };
 }
 
 function failureIn(message: string): ClientFailure | undefined {

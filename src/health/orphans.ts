@@ -63,12 +63,15 @@ export async function readAwaitedCertificates(
   return (await Promise.all(answers)).flat();
 }
 
+/** What the API server says of a kubelet whose certificate is not approved yet. */
+export const NO_SERVING_CERTIFICATE = 'tls: internal error';
+
 async function lacksCertificate(session: KubernetesSession, node: string, signal: AbortSignal): Promise<boolean> {
   try {
     await session.kubeletHealthy(node, { signal, timeoutMs: KUBELET_MS });
     return false;
   } catch (reason) {
     signal.throwIfAborted();
-    return messageOf(reason).includes('tls: internal error');
+    return messageOf(reason).includes(NO_SERVING_CERTIFICATE);
   }
 }

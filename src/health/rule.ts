@@ -114,8 +114,6 @@ export interface Rule {
   readonly finalFor?: (node: NodeEvidence) => readonly string[];
   /** The phases (boot, Ichor run, restart of an API server) during which this fault is expected. */
   readonly normalDuring?: readonly Transition[];
-  /** The health checks that report the same fault, so that a view can list only the rule. */
-  readonly restates?: readonly string[];
   /** A warning is a risk, not yet a fault. Default: `error`. */
   readonly severity?: Severity;
   /** The fault, as a sentence without a full stop. */
@@ -164,6 +162,8 @@ export interface Detection {
   /** Replaces the rule's title. */
   readonly message?: string;
   readonly evidence: readonly string[];
+  /** The service whose crash loop is the first line of the evidence. */
+  readonly crashes?: string | undefined;
   readonly remedy?: Remedy;
   readonly severity?: Severity;
   readonly fails?: FailureScope | undefined;

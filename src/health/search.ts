@@ -6,6 +6,7 @@ import type { Evidence, NodeEvidence, TroubledPod } from './evidence.ts';
 import type { Component, Finder, TextMatcher, Detection } from './rule.ts';
 import type { Remedy } from './remedy.ts';
 import { withoutEndedErrors } from './ended-errors.ts';
+import { asKubernetesName, kubernetesNameOfHost, type KubernetesName } from '../base/kubernetes-name.ts';
 
 /** The name of a CNI's DaemonSet, or of one of its pods. */
 export const CNI_AGENT: RegExp = /(^|\/)(kube-flannel|cilium|calico-node|kube-router|antrea-agent)(-\w{5})?$/;
@@ -113,15 +114,27 @@ function isPullFailure({ kind, message }: NodeProblem): boolean {
 }
 
 /** The node's messages about crashed or failed services and static pods. */
-export function crashesOf({ problems = [] }: NodeEvidence, service: RegExp): readonly string[] {
-  return problems
-    .filter(
-      (problem) =>
-        (problem.kind === 'crash' || problem.kind === 'service-failed') &&
-        !isPullFailure(problem) &&
-        service.test(problem.service ?? ''),
-    )
-    .map(({ message }) => message);
+export function crashesOf(node: NodeEvidence, service: RegExp): readonly string[] {
+  return crashLoopsOf(node, service).evidence;
+}
+
+/** Like `crashesOf`, for a rule whose title says that something keeps crashing. */
+export function crashLoopsOf(
+  { problems = [] }: NodeEvidence,
+  service: RegExp,
+): Pick<Detection, 'evidence' | 'crashes'> {
+  const found = problems.filter(
+    (problem) =>
+      (problem.kind === 'crash' || problem.kind === 'service-failed') &&
+      !isPullFailure(problem) &&
+      service.test(problem.service ?? ''),
+  );
+  const [first] = found;
+
+  return {
+    evidence: found.map(({ message }) => message),
+    crashes: first?.kind === 'crash' ? first.service : undefined,
+  };
 }
 
 /** Finds service crashes that match one of the rule's texts. */
@@ -294,4 +307,11 @@ export function whyOutOfReach({ kubernetes }: Evidence, node: NodeEvidence | und
   if (node !== undefined) return !isUp(node) && 'the node does not answer';
 
   return kubernetes === undefined && 'the Kubernetes API does not answer';
+}
+
+/** The name of a node's Node. */
+export function nodeObjectOf({ name, facts }: Pick<NodeEvidence, 'name' | 'facts'>): KubernetesName {
+  const registered = facts.kubernetesNode?.name;
+
+  return registered === undefined ? kubernetesNameOfHost(name) : asKubernetesName(registered);
 }

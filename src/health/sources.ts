@@ -6,9 +6,6 @@ export const CHEAP_SOURCES = ['observation', 'symptoms', 'node-state', 'system-w
 /** The sources that `ichor doctor` reads. The additional ones take seconds to read, or grow with the number of pods. */
 export const DOCTOR_SOURCES = [...CHEAP_SOURCES, 'logs', 'connections', 'pods', 'objects'] as const;
 
-/** The sources assumed for a report that lists none. */
-export const UNLISTED_SOURCES: readonly Source[] = [...CHEAP_SOURCES, 'logs', 'connections', 'pods'];
-
 export type Source = (typeof DOCTOR_SOURCES)[number] | 'probe';
 
 export const SOURCE_TITLES: Readonly<Record<Source, string>> = {
@@ -28,7 +25,7 @@ export const ONLY_WITH_FILE =
   'what only a cluster file shows: the intended nodes, versions, images and settings, power and backups';
 
 /** Lists the areas that these sources do not cover. */
-export function notExamined(sources: readonly string[] = UNLISTED_SOURCES, hasFile: boolean = true): readonly string[] {
+export function notExamined(sources: readonly string[], hasFile: boolean = true): readonly string[] {
   return [
     ...(hasFile ? [] : [ONLY_WITH_FILE]),
     ...Object.entries(SOURCE_TITLES).flatMap(([source, title]) => (sources.includes(source) ? [] : title)),

@@ -10,7 +10,7 @@ export interface NetworkUsers {
   readonly stateful: readonly string[];
   /** Admission webhooks that run in pods, and without whose answer no pod is created. */
   readonly webhooks: readonly string[];
-  /** The Nodes with a Ready pod on the pod network. Observations from Ichor 0.4 lack it. */
+  /** The Nodes with a Ready pod on the pod network. Absent if not recorded. */
   readonly hosts?: readonly string[];
 }
 

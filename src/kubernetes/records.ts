@@ -97,7 +97,8 @@ export const RECORDS = {
     name: 'ichor-stopped-workloads',
     on: 'ConfigMap',
     version: 1,
-    holds: 'the workloads that a restore of volumes has stopped, with their former replicas',
+    holds:
+      'the workloads that a restore of volumes has stopped, with their former replicas, and the PVCs that it deletes to create them again',
     removed: BY_THE_RUN,
   },
   lease: { name: 'ichor', on: 'Lease', version: 1, holds: 'the run that is changing the cluster', removed: BY_THE_RUN },

@@ -76,6 +76,14 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     'Marks that a run has begun to create the cluster, so that the run which finishes it suggests `ichor kubeconfig`.',
     'Safe.',
   ],
+  'STATE/CLUSTER/volume-restores': [
+    'The PVCs that a run has lost and not yet restored. It counts for a day.',
+    'The next `apply` leaves them to `ichor restore --volumes all`.',
+  ],
+  'STATE/CLUSTER/volume-snapshots': [
+    'The names, times and sizes of the backups of PVCs that were read from the bucket.',
+    'They are read again.',
+  ],
   'STATE/CLUSTER/etcd-ended': [
     'Marks that a restore has begun, with its file, or that the cluster was destroyed and has not come up since.',
     'The bring-up after a destroy may ask for a consent. An unfinished restore is still known by its mark on a node, once it has wiped or installed one.',

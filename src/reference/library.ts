@@ -74,18 +74,5 @@ export const FIELDS: Readonly<Record<string, string>> = {
   Validation: 'load: ConfigFinding[]; errors: ConfigFinding[]; warnings: ConfigFinding[]; notices: ConfigFinding[]',
   ConfigFinding: "severity: 'error' | 'warning' | 'notice'; message: string; hint?: string; path: (string | number)[]",
   GenerateBundleOptions: 'talos: string; now: Date; random: { bytes(length: number): Uint8Array }',
-  LoadBundleOptions: 'path: string; identities: () => Promise<{ keys: string[], looked: string[] }>',
-  LoadedBundle: 'bundle: SecretsBundle; path: string; isEncrypted: boolean; warnings: string[]',
   SchematicIdentity: 'id: string; canonical: string',
-};
-
-export const SIM_FIELDS: Readonly<Record<string, string>> = {
-  RunSimulatorOptions:
-    'machines: MachineDefinition[]; speed: number; worldFile?: string; seed?: string; latencies?: Partial<Latencies>',
-  RunningSimulator: 'simulation: Simulation; close(): Promise<void>',
-  SimulationOptions: 'machines: MachineDefinition[]; clock: VirtualClock; seed: string; latencies?: Partial<Latencies>',
-  VirtualClockOptions: 'startMs?: number',
-  VirtualClock: 'advance(ms: number): Promise<void>',
-  SocketsOptions: 'simulation: Simulation; speed: number; worldFile?: string',
-  SocketDoor: 'settled(): Promise<void>; close(): Promise<void>',
 };

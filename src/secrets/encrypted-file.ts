@@ -250,11 +250,26 @@ export async function createFileWithValue(
 
   if (keys[0] === 'sops') throw new IchorError('invalid-input', `${path}: "${keys.join('.')}" cannot be set`);
 
-  const encryption = await encryptionOf(options);
-  const text = stringify(
+  return createFileWithValues(
+    options,
     keys.reduceRight<unknown>((inner, key) => ({ [key]: inner }), value),
-    { defaultStringType: 'QUOTE_DOUBLE', defaultKeyType: 'PLAIN', doubleQuotedAsJSON: true, indent: 4, lineWidth: 0 },
   );
+}
+
+/** Resolves with the file's recipients, or with undefined if it exists. No plaintext reaches the disk. */
+export async function createFileWithValues(
+  options: EncryptFileOptions,
+  values: unknown,
+): Promise<readonly string[] | undefined> {
+  const { path } = options;
+  const encryption = await encryptionOf(options);
+  const text = stringify(values, {
+    defaultStringType: 'QUOTE_DOUBLE',
+    defaultKeyType: 'PLAIN',
+    doubleQuotedAsJSON: true,
+    indent: 4,
+    lineWidth: 0,
+  });
   const encrypted = await encryptSops(text, encryption, contextOf(options));
   const isCreated = await createPrivateFile(path, requireSealed(encrypted, path, { isSecret: () => true }));
 

@@ -1,18 +1,42 @@
 /** `ichor/sim`: simulated Talos machines for the tests of other programs. */
-export type { BootImage, DiskDefinition, InitialAddress, LinkDefinition, MachineDefinition } from './definition.ts';
-export { DEFAULT_LATENCIES, type Latencies } from './latencies.ts';
-export { createSimulation, type MachineSummary, type Simulation, type SimulationOptions } from './simulation.ts';
-export { createSimFactories, type SimFactories } from './factory/factories.ts';
-export { createVirtualClock, type VirtualClock, type VirtualClockOptions } from './virtual-clock.ts';
-export { machinesFor, type MachinesOptions } from './public-machines.ts';
-export { runSimulator, type RunningSimulator, type RunSimulatorOptions } from './run.ts';
-export { openSockets, type SocketDoor, type SocketsOptions } from './transports/sockets.ts';
 export {
+  DEFAULT_LATENCIES,
+  createSimulation,
+  createSimFactories,
+  createVirtualClock,
+  machinesFor,
+  runSimulator,
+  openSockets,
   createInProcessNetwork,
-  type InProcessCaller,
-  type InProcessNetwork,
-  type KubernetesRequest,
-} from './transports/in-process.ts';
-export type { CallFault, FaultBook, FaultRule, FaultScript, MachineFault } from './faults.ts';
+} from './public.ts';
 export { BEHAVIOURS, type Behaviour } from './behaviours.ts';
-export type { ConfigValidator, ValidationContext, Verdict } from './machine/validate.ts';
+export type {
+  MachineDefinition,
+  DiskDefinition,
+  LinkDefinition,
+  InitialAddress,
+  BootImage,
+  MachinesOptions,
+  Latencies,
+  VirtualClock,
+  VirtualClockOptions,
+  SimulationOptions,
+  Simulation,
+  MachineSummary,
+  FaultBook,
+  FaultRule,
+  FaultScript,
+  CallFault,
+  MachineFault,
+  ConfigValidator,
+  ValidationContext,
+  Verdict,
+  SimFactories,
+  RunSimulatorOptions,
+  RunningSimulator,
+  SocketsOptions,
+  SocketDoor,
+  InProcessNetwork,
+  InProcessCaller,
+  KubernetesRequest,
+} from './public-types.ts';

@@ -57,8 +57,11 @@ export function unusedAcceptances(
     const rule = RULES.get(entry.rule);
     if (rule === undefined || whyNotAcceptable(rule) !== undefined || !examined.includes(rule.about)) return [];
 
+    // Only `status` and the doctor look for backups.
+    if (entry.rule === 'no-backup') return [];
     // The CNI's values may be in Git, which only a plan that installs the CNI reads.
     if (entry.rule === 'cni-needs-crds' && cluster.gitops !== undefined) return [];
+
     // What is found in the repository depends on this computer's checkout and keys.
     if (entry.rule.startsWith('git-') && entry.rule !== 'git-file-unreadable' && cluster.gitops !== undefined)
       return [];

@@ -65,7 +65,7 @@ export function localManifests(cluster: Cluster): readonly { readonly place: str
     places.flatMap((place, index) => (isLocal(place) ? [{ place, path: [...path, index] }] : [])),
   );
 
-  return [...manifests, ...secrets.map(({ file }, index) => ({ place: file, path: ['bootstrap', 'secrets', index] }))];
+  return [...manifests, ...secrets.map(({ file, path }) => ({ place: file, path }))];
 }
 
 export function localChartsOf(cluster: Cluster): readonly string[] {

@@ -10,6 +10,8 @@ export interface Finding {
   readonly message: string;
   /** The suggested fix or next step. */
   readonly hint?: string;
+  /** The parts of a `hint` that names a consent. */
+  readonly offer?: ConsentOffer;
   readonly where?: SourcePosition;
   /** The text of the file around `where` with a caret line, ready to print. */
   readonly frame?: string;
@@ -33,6 +35,16 @@ export interface Finding {
   readonly stops?: readonly string[];
   /** The outage that the finding predicts, which a plan lists with its others. */
   readonly outage?: Outage;
+}
+
+/** A sentence around a `--confirm` flag. A view that asks for the consent words it without the flag. */
+export interface ConsentOffer {
+  readonly before: string;
+  /** The flag's values. */
+  readonly tokens: readonly string[];
+  /** The command to which the flag belongs, if the sentence names one. */
+  readonly command: string;
+  readonly after: string;
 }
 
 export interface Outage {

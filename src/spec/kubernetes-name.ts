@@ -1,5 +1,5 @@
 /** Says under which name Talos registers a node in Kubernetes. */
-import type { KubernetesName } from '../catalog/features/feature.ts';
+import { kubernetesNameOfHost, type KubernetesName } from '../base/kubernetes-name.ts';
 import type { NodeSpec } from './model.ts';
 import { patchedValues } from './patched.ts';
 
@@ -11,5 +11,5 @@ export function kubernetesNameOf(node: Pick<NodeSpec, 'name' | 'patches'>): Kube
   const hostname = /^[\w.-]+$/.exec(patched(/^(machine\.network\.)?hostname$/) ?? '')?.[0] ?? node.name;
   const hasDomain = patched(/^(machine\.kubelet\.)?registerWithFQDN$/) === 'true';
 
-  return (hasDomain ? hostname : hostname.replace(/\..*/, '')).toLowerCase() as KubernetesName;
+  return kubernetesNameOfHost(hostname, hasDomain);
 }

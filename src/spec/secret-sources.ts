@@ -28,6 +28,7 @@ export function secretSourcesOf(cluster: Cluster): readonly SecretSource[] {
     ...[argocd, flux].flatMap((tool) => [tool?.credentials?.password, tool?.credentials?.sshKey]),
     ...(argocd?.pullSecrets ?? []).map(({ password }) => password),
     flux?.ageKey,
+    ...(cluster.bootstrap?.referencedSecrets ?? []).flatMap(({ references }) => Object.values(references)),
     volumePasswordOf(cluster),
     // The pod that runs Helm reads them from a Secret.
     ...chartLogins.map(({ password }) => password),

@@ -32,8 +32,10 @@ test.runIf(process.platform === 'linux').each([true, false])(
   async (namesFolder) => {
     const place = emptyPlace();
     const folder = folderOfEndedRun(place);
-    const program = spawn('sh', ['-c', 'read line', `--data-dir=${namesFolder ? folder : place}`]);
-    await once(program, 'spawn');
+    const program = spawn('sh', ['-c', 'echo started; read line', `--data-dir=${namesFolder ? folder : place}`]);
+
+    // Linux shows the arguments only a moment after the spawn.
+    await once(program.stdout, 'data');
     noteProgram(folder, program.pid ?? 0);
 
     removeAbandonedFolders(REHEARSAL_SCRATCH, [place]);

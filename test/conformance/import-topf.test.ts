@@ -43,6 +43,8 @@ it('an encrypted patch becomes a patch with a reference, and its value goes to a
 
   expect(code, stderr).toBe(0);
   expect(Object.values(file.variables)).toEqual([{ sops: 'variables.sops.yaml#ENVIRONMENT' }]);
+  expect(stderr).toMatch(/^ {2}ENVIRONMENT +environment$/m);
+  expect(stderr).toContain('variables.ENVIRONMENT: a copy');
   expect(text + stderr + readFileSync(folder.path('variables.sops.yaml'), 'utf8')).not.toContain(SECRET);
   expect(rendered.stdout, rendered.stderr).toContain(`TS_AUTHKEY=${SECRET}`);
 });

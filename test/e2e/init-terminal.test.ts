@@ -56,6 +56,7 @@ test.runIf(canMakeTerminal())(
       ['VIP', ENTER],
       ['Pod network', DOWN + ENTER],
       ['Data volume', ENTER],
+      ['S3 bucket', ENTER],
       ['URL of an empty Git repository', `https://git.example/ops${ENTER}`],
       ['Token', `q7x2-k9v4${ENTER}`],
       ['Addresses for load balancers', ENTER],

@@ -29,12 +29,14 @@ function apply(): RunningCli {
   return sandbox.start(['apply', '--yes', '--plaintext', '--output', 'json'], { ICHOR_WORLD: simulator.world });
 }
 
-async function hasEdit(): Promise<boolean | undefined> {
-  const config = await withTalos({ sandbox, simulator, host: '10.0.4.101' }, (session) =>
-    readActiveMachineConfig(session, {}),
+async function nodesWithEdit(): Promise<number> {
+  const configs = await Promise.all(
+    ['10.0.4.101', '10.0.4.102', '10.0.4.103'].map((host) =>
+      withTalos({ sandbox, simulator, host }, (session) => readActiveMachineConfig(session, {})),
+    ),
   );
 
-  return config?.text.includes(mark);
+  return configs.filter((config) => config?.text.includes(mark)).length;
 }
 
 test.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)('after one %s, the change is still taken back', async (signal) => {
@@ -43,7 +45,7 @@ test.each(['SIGINT', 'SIGTERM', 'SIGHUP'] as const)('after one %s, the change is
 
   run.process.kill(signal);
 
-  expect([(await run.ended).code, await hasEdit()]).toEqual([3, false]);
+  expect([(await run.ended).code, await nodesWithEdit()]).toEqual([3, 0]);
 });
 
 test('a second Ctrl-C stops at once', async () => {
@@ -52,7 +54,9 @@ test('a second Ctrl-C stops at once', async () => {
 
   // Those within the first second count as one.
   const pressing = setInterval(() => run.process.kill('SIGINT'), 100);
-  const { code } = await run.ended.finally(() => clearInterval(pressing));
+  const { code, signal } = await run.ended.finally(() => clearInterval(pressing));
 
-  expect([code, await hasEdit()]).toEqual([130, true]);
+  // A press during the exit itself ends the process by the signal, which a shell reports as 130 too.
+  expect([130, 'SIGINT']).toContain(code ?? signal);
+  expect(await nodesWithEdit()).toBe(1);
 });

@@ -237,6 +237,20 @@ describe.skipIf(!canRun)('volume-backup with real restic', { timeout: 240_000 },
     expect(await volume.backups()).toHaveLength(3);
   });
 
+  test('the check falls to the first node with a recent backup, so a node that is down hands it on', async () => {
+    const volume = await openVolume();
+    const night = async (NODE: string) => {
+      fs.rmSync(volume.path('.ichor/checked'), { force: true });
+      expect(await volume.runWith({ NODE, NODES: 'down a b', MAY_CREATE: '' }, 'nightly')).toBeUndefined();
+
+      return Number(fs.readFileSync(volume.path('.ichor/checked'), 'utf8')) === Math.floor(Date.now() / 86_400_000);
+    };
+    await volume.write('pvc-1_default_notes', { note: 'first' });
+    await volume.runWith({ NODE: 'down' }, 'prove');
+
+    expect([await night('b'), await night('a'), await night('b')]).toEqual([true, true, false]);
+  });
+
   test('holes and hard links need no room, and a fetch leaves the kubelet its share of EPHEMERAL', async () => {
     const volume = await openVolume();
     await volume.write(NOTES, { film: randomBytes(4 * MIB), image: '' });

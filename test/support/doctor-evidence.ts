@@ -52,7 +52,14 @@ function healthyNode(name: string, ip: string): Draft {
     stuckConnections: [],
     mounts: [{ mountedOn: '/var', sizeBytes: 100 * GIB, availableBytes: 80 * GIB }],
     memory: { totalBytes: 8 * GIB, availableBytes: 4 * GIB },
-    config: { links: [{ dhcp: false, addresses: [`${ip}/24`] }], cni: 'flannel', mirrors: [], etcdQuotaBytes: 2 * GIB },
+    config: {
+      vips: [],
+      nameServers: [],
+      links: [{ dhcp: false, addresses: [`${ip}/24`] }],
+      cni: 'flannel',
+      mirrors: [],
+      etcdQuotaBytes: 2 * GIB,
+    },
     ...(self && { etcd: { sizeBytes: GIB / 10, usedBytes: GIB / 20 } }),
   };
 }

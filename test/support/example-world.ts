@@ -72,6 +72,7 @@ import { createRedactor } from '../../src/secrets/redact.ts';
 import { servedKinds } from '../../src/sim/cluster/custom-kinds.ts';
 import { minPauseMs } from './pacing.ts';
 import { createMemo, memoizeByObject } from '../../src/base/once.ts';
+import { withKeptPlainVar } from '../../src/lifecycle/core/corrections/plain-var.ts';
 
 const TOKEN = 'ichor@pve!cli=11111111-2222-4333-8444-555555555555';
 const EXAMPLES = fileURLToPath(new URL('../../examples/', import.meta.url));
@@ -254,7 +255,7 @@ export async function operatorWorld(
       // What another tool made has no other words for it.
       const older = config !== made.config || options.configs?.has(node.name) === true ? () => [] : olderOf(node);
       const others = released === undefined ? {} : { released, gates };
-      const kept = { ...(mayHavePlainVar(cluster, node) && { keepsPlainVar: true as const }), ...(pin && { pin }) };
+      const kept = { ...(mayHavePlainVar(cluster, node) && { correction: withKeptPlainVar }), ...(pin && { pin }) };
       const defaults = defaultsOf(node);
 
       return [[node.name, { config, talos: node.talos, imageNeeds, older, defaults, ...others, ...kept }]];

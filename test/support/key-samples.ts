@@ -181,7 +181,8 @@ export const SETTINGS: readonly (readonly [RegExp, string])[] = [
     'features: { local-path: { install: true }, volume-backup: { install: true } }\nbackup: { to: s3://a/b }',
   ],
   [/^bootstrap\.namespaces\.0\./, 'bootstrap: { namespaces: [{ name: own }] }'],
-  [/^bootstrap\.secrets\.0\./, 'bootstrap: { secrets: [{ file: one.yaml }] }'],
+  [/^bootstrap\.secrets\.0\.(name$|data)/, 'bootstrap: { secrets: [{ name: own, data: { own: { env: P } } }] }'],
+  [/^bootstrap\.secrets\.0\.(file|namespace)/, 'bootstrap: { secrets: [{ file: one.yaml }] }'],
   [/^bootstrap\.(crds|releases)\.0$/, `gitops: { flux: { ${GIT} } }`],
   [/^bootstrap\.crds\.0\.manifests/, 'bootstrap: { crds: [{ name: own }] }'],
   [

@@ -37,6 +37,7 @@ export const SOURCE_ROWS: Readonly<Record<string, readonly SourceRow[]>> = {
   'network.cni.calico.manifests': [{ keys: `  cni: { calico: { manifests: ${FILES} } }` }],
   'bootstrap.secrets': [{ keys: `bootstrap: { secrets: ${FILES} }`, mayBeClear: true }],
   'bootstrap.secrets[].file': [{ keys: 'bootstrap: { secrets: [{ file: canary.yaml }] }', mayBeClear: true }],
+  'bootstrap.secrets[].data': [{ keys: `bootstrap: { secrets: [{ name: own, data: { token: ${REF} } }] }` }],
   'bootstrap.crds[].manifests': [{ keys: `bootstrap: { crds: [{ name: own, manifests: ${FILES} }] }` }],
   'keep.file': [{ keys: 'keep: { secrets: [default/key], file: canary.yaml }', mayBeClear: true }],
   'gitops.argocd.credentials.password': ['argocd', 'flux'].map((tool) =>

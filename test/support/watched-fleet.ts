@@ -57,7 +57,11 @@ export async function watchedFleet(
   const watch = async (flags = '', options: CommandOptions = {}) => {
     const lines: string[] = [];
     const words = `watch clusters --listen 127.0.0.1:0 --log-level debug --webhook ${receiver.url} ${flags}`.trim();
-    const command = fleet.start(words, { ...options, onLine: (line) => lines.push(line) });
+    const onLine = (line: string): void => {
+      lines.push(line);
+      options.onLine?.(line);
+    };
+    const command = fleet.start(words, { ...options, onLine });
     stops.push(() => command.stop());
     const logged = (event: string, cluster?: string) =>
       lines
@@ -76,6 +80,17 @@ export async function watchedFleet(
       lines,
       logged,
       get,
+      /** An answer of the web view. The machines answer only while their clock moves. */
+      async view(page: string) {
+        const headers = { authorization: 'Bearer of-a-simulated-fleet' };
+        const ended = { isDone: false };
+        const answer = fetch(`http://${logged('listening')[0].listen}/api/${page}`, { headers })
+          .then((response) => response.text())
+          .finally(() => (ended.isDone = true));
+
+        while (!ended.isDone) await fleet.clock.pass(5);
+        return JSON.parse(await answer);
+      },
       stop: () => command.stop(),
       metrics: async (): Promise<string> => (await get('/metrics')).text(),
       /** Until so many more looks at the cluster have ended. */

@@ -46,6 +46,6 @@ test('only the list of records names what Ichor writes into a cluster', () => {
   ).toEqual([]);
 });
 
-test('only the file that shows values imports the frozen guesses', () => {
-  expect(linesWith(/\/guesses\.ts'/, (path) => path !== 'talos/settings/shown.ts')).toEqual([]);
+test('only the files that show values import the guesses', () => {
+  expect(linesWith(/\/guesses\.ts'/, (path) => !/^talos\/settings\/(shown|value-text)\.ts$/.test(path))).toEqual([]);
 });

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { operations } from '../../src/lifecycle/subjects.ts';
-import { EXPORTS, FIELDS, OPERATIONS, SIM_FIELDS } from '../../src/reference/library.ts';
+import { EXPORTS, FIELDS, OPERATIONS } from '../../src/reference/library.ts';
 import { code, fenced, link, page, table } from './markdown.ts';
 
 export interface Export {
@@ -57,7 +57,7 @@ export function libraryPage(): string {
     '## ichor/sim',
     'Simulated Talos machines, for the tests of other programs.',
     exportTables('src/sim/index.ts'),
-    fieldTable(SIM_FIELDS),
+    declarationsIn('src/sim/public-types.ts'),
   );
 }
 
@@ -65,7 +65,9 @@ export function libraryPage(): string {
 function declarationsIn(...files: readonly string[]): string {
   const declarations = files.flatMap(
     (file) =>
-      readFileSync(file, 'utf8').match(/^(?:\/\*\*.*\*\/\n)?export (?:interface|type) [^]*?^(?:\}|  >;)/gm) ?? [],
+      readFileSync(file, 'utf8').match(
+        /^(?:\/\*\*.*\*\/\n)?export (?:interface [^]*?^\}|type [^]*?;(?=\n\n|\n(?![^])))/gm,
+      ) ?? [],
   );
 
   return fenced('ts', [declarations.join('\n\n').replaceAll(/^export /gm, '')]);

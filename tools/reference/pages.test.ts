@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { describe, expect, it } from 'vitest';
 import * as library from '../../src/index.ts';
-import { EXPORTS, FIELDS, OPERATIONS, SIM_FIELDS } from '../../src/reference/library.ts';
+import { EXPORTS, FIELDS, OPERATIONS } from '../../src/reference/library.ts';
 import * as simulator from '../../src/sim/index.ts';
 import { load, SOUND } from '../../test/support/cluster-file.ts';
 import { exportsOf } from './library-page.ts';
@@ -15,8 +15,8 @@ describe('the library page', () => {
     expect(Object.keys(OPERATIONS).toSorted()).toEqual(Object.keys(library.operations).toSorted());
   });
 
-  it.each(Object.entries({ ...FIELDS, ...SIM_FIELDS }))('names only fields that %s has', (type, fields) => {
-    const report = readFileSync(type in FIELDS ? 'api/ichor.api.md' : 'api/ichor-sim.api.md', 'utf8');
+  it.each(Object.entries(FIELDS))('names only fields that %s has', (type, fields) => {
+    const report = readFileSync('api/ichor.api.md', 'utf8');
     const [declaration] = new RegExp(`interface ${type}\\b[^]*?^\\}`, 'm').exec(report) ?? [];
 
     for (const field of fields.split('; ')) expect(declaration).toContain(` ${/^\w+\??[:(]/.exec(field)?.[0]}`);

@@ -60,10 +60,18 @@ const COLUMNS: readonly Column<Certificate>[] = [
   ['State', (one) => <State of={one} />, 'tight'],
   [
     'Expires',
-    ({ expiresAt }) => (expiresAt === undefined ? <span class="dim">never</span> : <RelativeTime at={expiresAt} />),
+    ({ expiresAt }) =>
+      expiresAt === undefined ? (
+        <span class="dim">never</span>
+      ) : (
+        <>
+          <RelativeTime at={expiresAt} />
+          <p class="dim">{dateTime(expiresAt).slice(0, 'YYYY-MM-DD'.length)}</p>
+        </>
+      ),
     'tight',
   ],
-  ['Renewal', ({ renewal }) => <Prose text={renewal} />, 'dim wide'],
+  ['Renewal', ({ renewal }) => <Prose text={renewal} />, 'dim'],
 ];
 
 function Certificates({ certificates }: Pick<ProtectionView, 'certificates'>) {

@@ -1,6 +1,6 @@
 /** Small components shared by all pages. Text always goes into text nodes, and is never parsed as markup anywhere in the UI. */
 import type { ComponentChildren } from 'preact';
-import { useState } from 'preact/hooks';
+import { useEffect, useRef, useState } from 'preact/hooks';
 import type { Badge, ClusterSummary, Facts, Note, Tone } from '../../src/server/ui/model.ts';
 import type { Live } from '../api.ts';
 import { dateTime, relative } from '../words.ts';
@@ -78,11 +78,22 @@ export function Card({ title, aside, children }: CardProps) {
   );
 }
 
+interface FoldProps extends CardProps {
+  readonly isOpen?: boolean;
+  /** The card replaces the control that had the keyboard's focus. */
+  readonly takesFocus?: boolean;
+}
+
 /** A card that shows only its title and `aside` until it is opened. */
-export function Fold({ title, aside, isOpen, children }: CardProps & { readonly isOpen?: boolean }) {
+export function Fold({ title, aside, isOpen, takesFocus, children }: FoldProps) {
+  const summary = useRef<HTMLElement>(null);
+  useEffect(() => {
+    if (takesFocus === true) summary.current?.focus();
+  }, [takesFocus]);
+
   return (
     <details class="card" aria-label={title} open={isOpen}>
-      <summary>
+      <summary ref={summary}>
         <h2>{title}</h2>
         <span class="dim">{aside}</span>
       </summary>

@@ -14,7 +14,7 @@ interface DiagnosisProps {
 /** The doctor reads the logs of every node, so it runs automatically only if the cluster has a failure. */
 export function Doctor({ isNeeded, ...props }: DiagnosisProps & { readonly isNeeded: boolean }) {
   const [isAsked, setAsked] = useState(false);
-  if (isNeeded || isAsked) return <Diagnosis {...props} />;
+  if (isNeeded || isAsked) return <Diagnosis {...props} takesFocus={isAsked} />;
 
   return (
     <Card
@@ -28,7 +28,7 @@ export function Doctor({ isNeeded, ...props }: DiagnosisProps & { readonly isNee
   );
 }
 
-function Diagnosis({ cluster, notes }: DiagnosisProps) {
+function Diagnosis({ cluster, notes, takesFocus }: DiagnosisProps & { readonly takesFocus: boolean }) {
   const live = useLive<DoctorView>(pathOf('clusters', cluster, 'doctor'), 10_000);
   const { data, problem } = live;
   const idOf = ({ rule, nodes }: CauseId): string => [rule, ...nodes].join(' ');
@@ -40,6 +40,7 @@ function Diagnosis({ cluster, notes }: DiagnosisProps) {
   return (
     <Fold
       title="Doctor"
+      takesFocus={takesFocus}
       isOpen={further.length > 0 || problem !== undefined}
       aside={
         data === undefined ? (

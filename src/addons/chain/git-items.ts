@@ -1,7 +1,6 @@
 /** Completes the items of the bootstrap chain that name something in Git. Git is read once for a command, so a run installs what it planned. */
 import { IchorError } from '../../base/errors.ts';
 import { optional } from '../../base/record.ts';
-import { readManifests } from '../../kubernetes/addons/manifests.ts';
 import type { Manifest } from '../../kubernetes/port.ts';
 import { repositoryToRead } from '../../spec/gitops.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -10,6 +9,7 @@ import { findNamedChart } from '../git/named-chart.ts';
 import { readRepositoryCharts, type RepositoryCharts, lastPathSegment } from '../git/repository-charts.ts';
 import type { ChartSource, Recipe } from '../recipe.ts';
 import type { AddonSources } from '../sources.ts';
+import { readSupplied } from './supplied.ts';
 
 export interface GitContent extends RepositoryCharts {
   /** The decrypted objects of `bootstrap.secrets`. */
@@ -65,9 +65,7 @@ export class GitItems {
     if (files === undefined) return undefined;
 
     this.#files = files;
-    const supplied: Manifest[] = [];
-    for (const { file } of cluster.bootstrap?.secrets ?? [])
-      supplied.push(...readManifests(await this.#sources.readFile(file, signal), file));
+    const supplied = (await readSupplied(cluster, this.#sources, signal)).flat();
     const charts = readRepositoryCharts(files, supplied, repository);
 
     // The chain's own files are for the user's key, which need not be that of Flux.

@@ -1,12 +1,19 @@
 /** Turns the bootstrap chain into add-ons, each of which follows the earlier ones. */
 import { optional } from '../../base/record.ts';
-import type { Bootstrap, BootstrapChart, BootstrapNamespace, BootstrapSecrets } from '../../spec/bootstrap/model.ts';
+import type {
+  Bootstrap,
+  BootstrapChart,
+  BootstrapNamespace,
+  BootstrapSecrets,
+  ReferencedSecret,
+} from '../../spec/bootstrap/model.ts';
 import { cniProductOf, cniRelease, gitOpsRelease, gitOpsToolOf, isInGit } from '../../spec/bootstrap/roles.ts';
 import { gitOpsOf } from '../../spec/gitops.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { argoCdSync } from '../argocd.ts';
 import { fluxRecipe } from '../flux.ts';
 import type { ChartRole, FileSource, Recipe } from '../recipe.ts';
+import { itemNameOf } from '../../spec/bootstrap/referenced-secret.ts';
 
 const USUAL_NAMESPACES: Readonly<Partial<Record<ChartRole, string>>> = {
   cni: 'kube-system',
@@ -26,7 +33,8 @@ export function chainRecipes(cluster: Cluster, bootstrap: Bootstrap, platform: P
   const toolNamespace = tool?.namespace ?? USUAL_NAMESPACES[gitOpsToolOf(cluster) ?? 'other'] ?? 'default';
   const definitions = [
     ...(bootstrap.namespaces.length === 0 ? [] : [namespacesRecipe(bootstrap.namespaces)]),
-    ...bootstrap.secrets.map((file, index) => secretsRecipe(file, index, toolNamespace)),
+    ...bootstrap.secrets.map((file) => secretsRecipe(file, toolNamespace)),
+    ...bootstrap.referencedSecrets.map((secret) => referencedSecretRecipe(secret, toolNamespace)),
     ...platform.kept,
     ...bootstrap.crds.map(crdsRecipe),
   ];
@@ -72,14 +80,29 @@ function namespacesRecipe(namespaces: readonly BootstrapNamespace[]): Recipe {
   };
 }
 
-function secretsRecipe({ name, file, namespace }: BootstrapSecrets, index: number, toolNamespace: string): Recipe {
+function secretsRecipe({ name, file, namespace, path }: BootstrapSecrets, toolNamespace: string): Recipe {
   return {
     name: `secrets-${name}`,
     product: `secrets-${name}`,
     title: `the Secret file ${file.split('/').at(-1)}`,
     source: files([file], namespace ?? toolNamespace),
     objects: [],
-    item: { role: 'secrets', path: ['bootstrap', 'secrets', index] },
+    item: { role: 'secrets', path },
+  };
+}
+
+function referencedSecretRecipe(secret: ReferencedSecret, toolNamespace: string): Recipe {
+  const { name, namespace = toolNamespace, references, path } = secret;
+  const addon = `secrets-${itemNameOf(secret)}`;
+
+  return {
+    name: addon,
+    product: addon,
+    title: `the Secret ${name}`,
+    source: files([], namespace),
+    objects: [],
+    secrets: [{ name, namespace, labels: {}, text: {}, references, passwords: [] }],
+    item: { role: 'secrets', path },
   };
 }
 

@@ -16,8 +16,13 @@ export function isIchorsRevision(release: HelmRelease): boolean {
   );
 }
 
+/** The chart's version. `ofInventory` is the version in Ichor's own record of the add-on, which outranks a record that Helm did not write. */
+export function releasedVersion(release: HelmRelease, ofInventory: string | undefined): string {
+  return isLegacyRecord(release) ? (ofInventory ?? release.version) : release.version;
+}
+
 /** True if the release record was written directly by Ichor 0.1 or 0.2, not by Helm. */
-export function isLegacyRecord({ secret }: HelmRelease): boolean {
+function isLegacyRecord({ secret }: HelmRelease): boolean {
   return secret.metadata.annotations?.[ADDON_ANNOTATION] !== undefined;
 }
 

@@ -14,7 +14,7 @@ import { sampleOf, samplesFor, secretsOf } from '../../spec/node-features.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { encryptionKeysOf, type SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { secretsKeysIn } from '../../talos/secrets-keys.ts';
-import type { Host } from '../environment/host.ts';
+import { sayWarning, type Host } from '../environment/host.ts';
 import { identitiesOf, bundleFile } from '../credentials/secrets.ts';
 
 /** The sources of a restored cluster's encryption keys. */
@@ -76,7 +76,7 @@ export async function findMissingKeyInBackup(
     return source && (await findMissingKey(contents.secretKeys, source));
   } catch (reason) {
     if (!(reason instanceof IchorError) || reason.code !== 'secret-unavailable') throw reason;
-    host.say(`warning: Ichor could not check that the backup's bundle decrypts its Secrets: ${reason.message}`);
+    sayWarning(host, `Ichor could not check that the backup's bundle decrypts its Secrets: ${reason.message}`);
     return undefined;
   }
 }

@@ -18,6 +18,7 @@ import { webFetch, type Environment } from '../environment/environment.ts';
 import { resolverOf } from '../credentials/references.ts';
 import type { Fetch } from '../../images/http.ts';
 import { resolveCredential } from '../../secrets/reference.ts';
+import { fieldsOf } from '../../base/record.ts';
 
 type BackupEnvironment = Pick<Environment, 'stateFolder' | 'volume' | 'simulated' | 'isStateLostWithPod'>;
 
@@ -35,6 +36,11 @@ export async function listBackups(
 }
 
 export const LIST_TIMEOUT_MS = 10_000;
+
+/** True if a listing has run out of time, which says nothing against the store's keys. */
+export function isTimeout(reason: unknown): boolean {
+  return reason instanceof IchorError ? reason.code === 'deadline' : fieldsOf(reason)['name'] === 'TimeoutError';
+}
 
 /** As `listBackups`, with a timeout: a store that does not answer must not hold up a plan or a status. */
 export function listBackupsWithTimeout(

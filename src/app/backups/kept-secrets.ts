@@ -10,7 +10,7 @@ import { findCreationRule } from '../../secrets/sops/creation-rules.ts';
 import { bundleRecipients, identitiesOf } from '../credentials/secrets.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { simulatedState } from '../environment/environment.ts';
-import type { Host } from '../environment/host.ts';
+import { sayWarning, type Host } from '../environment/host.ts';
 import { readFileKeys, reportAccess, warnOfDroppedKeys } from '../credentials/file-access.ts';
 import { reportRemainingAccess } from '../credentials/remaining-access.ts';
 import { isAgeName } from '../../secrets/sops/key-names.ts';
@@ -55,8 +55,9 @@ async function reportChangedKeys(host: Host, file: string, before: KeyedFile): P
   const added = keys.filter((key) => !before.keys.includes(key));
 
   if (added.length > 0)
-    host.say(
-      `warning: ${file} is now also encrypted for ${added.join(', ')}\n  hint: If that is wrong, correct .sops.yaml, and run \`ichor secrets recipients\` on the file before you commit it.`,
+    sayWarning(
+      host,
+      `${file} is now also encrypted for ${added.join(', ')}\n  hint: If that is wrong, correct .sops.yaml, and run \`ichor secrets recipients\` on the file before you commit it.`,
     );
 
   await warnOfDroppedKeys(host, file, { ...before, file: 'its last version' });

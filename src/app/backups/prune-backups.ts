@@ -8,7 +8,7 @@ import { IchorError } from '../../base/errors.ts';
 import { NewerFormatError } from '../../base/format-version.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { findMissingKeyInBackup } from './backup-keys.ts';
-import type { Host } from '../environment/host.ts';
+import { sayWarning, type Host } from '../environment/host.ts';
 import { identitiesOf } from '../credentials/secrets.ts';
 
 export interface PrunedBackup extends ListedBackup {
@@ -110,7 +110,7 @@ async function leadingBadBackups(
 
     const database = await requireIntactDatabase(openStoredDatabase(place, name, reading)).catch(damageMessageOrThrow);
     if (typeof database === 'string') {
-      host.say(`warning: ${database}`);
+      sayWarning(host, database);
       bad.push({ ...backup, keptAs: ['damaged'] });
       continue;
     }
@@ -121,7 +121,7 @@ async function leadingBadBackups(
     bad.push({ ...backup, isMissingKey: true, keptAs: [KEY_MISSING] });
     if (missingKey === undefined) continue;
 
-    host.say(`warning: ${location} ${missingKeyText(missingKey)}`);
+    sayWarning(host, `${location} ${missingKeyText(missingKey)}`);
     if (!isDryRun && backup.isMissingKey !== true) await markMissingKey(place, name, missingKey);
   }
 

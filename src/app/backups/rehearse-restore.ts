@@ -8,7 +8,7 @@ import { IchorError } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { findMissingKey, openArchivedKeys, tryKey, type KeySource } from './backup-keys.ts';
-import type { Host } from '../environment/host.ts';
+import { sayWarning, type Host } from '../environment/host.ts';
 import { hasBundle, openBundle } from '../credentials/secrets.ts';
 
 export interface Rehearsal {
@@ -107,7 +107,7 @@ async function chooseKeys(
   for await (const source of candidates()) {
     const missing = await findMissingKey(used, source);
     if (missing === undefined) {
-      if (problem !== undefined) host.say(`warning: ${problem}. A restore needs ${source.name} too.`);
+      if (problem !== undefined) sayWarning(host, `${problem}. A restore needs ${source.name} too.`);
       return source;
     }
     problem ??= `${source.name} has no key that decrypts the Secrets in ${path} (${missing})`;

@@ -5,7 +5,7 @@ import type { BackupPlace } from '../../backup/places/port.ts';
 import { messageOf } from '../../base/errors.ts';
 import { timeoutSignal } from '../../base/system.ts';
 import type { Cluster } from '../../spec/model.ts';
-import type { Host } from '../environment/host.ts';
+import { sayWarning, type Host } from '../environment/host.ts';
 import { LIST_TIMEOUT_MS, openPlace } from './backup-places.ts';
 
 /** Well within the deadline of the step that takes the backup. */
@@ -32,8 +32,9 @@ export async function saveSecondCopy(host: Host, cluster: Cluster, { from, saved
     host.say(`The etcd backup is also saved as ${place.locate(name)}.`);
   } catch (reason) {
     host.signal.throwIfAborted();
-    host.say(
-      `warning: the etcd backup could not be copied to \`backup.to\` (${messageOf(reason)}). It is only on this computer, so keep ${saved}.`,
+    sayWarning(
+      host,
+      `the etcd backup could not be copied to \`backup.to\` (${messageOf(reason)}). It is only on this computer, so keep ${saved}.`,
     );
   }
 }

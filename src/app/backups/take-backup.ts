@@ -12,7 +12,7 @@ import type { SnapshotOccasion } from '../../store/snapshots.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { backupRecipients, openBundle } from '../credentials/secrets.ts';
 import { verifyBundleOver } from '../credentials/verify-bundle.ts';
-import type { Host } from '../environment/host.ts';
+import { sayWarning, type Host } from '../environment/host.ts';
 import type { Environment } from '../environment/environment.ts';
 import { openAccess, type At } from '../nodes/access.ts';
 import { findMissingKey, openIncludedBundle } from './backup-keys.ts';
@@ -75,7 +75,7 @@ export async function takeBackup(
   const reach = new NodeSessions(way);
   const nodes = controlPlanes(cluster).map((node) => node.name);
   const location = await saveBestDatabase({ reach, nodes, save, signal: host.signal }, (text) =>
-    host.say(`warning: ${text}`),
+    sayWarning(host, text),
   ).finally(() => reach.close());
   if (to !== undefined) await rememberPlace(host, cluster, environment, to);
   if (taken === undefined) throw new IchorError('internal', 'no backup was written');
@@ -90,7 +90,7 @@ function reportOutdated(host: Host, state: BundleState, cluster: Cluster): void 
   if (outdated === undefined) return;
   const refusing = state.secrets.find(({ name }) => name === 'talos-ca')?.differsOn ?? [];
   if (refusing.length === controlPlanes(cluster).length) throw bundleRefusal(outdated);
-  host.say(`warning: ${outdated.message}. ${outdated.hint}`);
+  sayWarning(host, `${outdated.message}. ${outdated.hint}`);
 }
 
 /** Implements `SnapshotStore.save`. Without age recipients the copy is not encrypted, and leaves out the secret files. */
@@ -120,7 +120,7 @@ export async function takeAutomaticCopy(
   if (occasion.isBeforeRecovery !== true) throw error;
 
   // Only warn: a restore may legitimately use the older bundle from its backup.
-  host.say(`warning: ${error.message}. Keep the newer bundle if you may need that data.`);
+  sayWarning(host, `${error.message}. Keep the newer bundle if you may need that data.`);
   return location;
 }
 

@@ -16,19 +16,19 @@ import { resolverOf } from '../credentials/references.ts';
 import { bundleRecipients, identitiesOf } from '../credentials/secrets.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { Host } from '../environment/host.ts';
-import { openPlace } from './backup-places.ts';
+import { isTimeout, openPlace } from './backup-places.ts';
 import { simulatedVolumeBackups } from './simulated-volume-backups.ts';
+import { createFileNotes, type Notes } from '../../store/notes.ts';
+import { keepSnapshots, readKeptSnapshots } from './kept-snapshots.ts';
 
 /** `ichor watch` keeps a loaded file between its polls, and with it the snapshots that were read. */
-const readerOf = memoizeByObject<Cluster, Promise<ResticReader>>(
-  async () => new (await import('../../backup/volumes/restic-snapshots.ts')).ResticReader(),
-);
+const memoryOf = memoizeByObject<Cluster, { reader?: Promise<ResticReader> }>(() => ({}));
 
 /** Undefined for a cluster without the feature. It contacts nothing before its first use. */
 export function openVolumeBackups(
   host: Host,
   cluster: Cluster,
-  environment: Pick<Environment, 'simulated'>,
+  environment: Pick<Environment, 'simulated' | 'stateFolder'>,
 ): VolumeBackups | undefined {
   const reference = volumePasswordOf(cluster);
   if (reference === undefined || cluster.backup?.to === undefined) return undefined;
@@ -55,14 +55,36 @@ export function openVolumeBackups(
     storePassword: (given) => storePassword(host, cluster, reference, given),
     hasRepository: async (signal) => (await (await foldersFor(signal)('keys')).list()).length > 0,
     async list(signal) {
-      const reader = await readerOf(cluster);
-      const snapshots = await reader.snapshots(foldersFor(signal), password).catch((reason: unknown) => {
-        throw reason instanceof WrongPasswordError ? wrongPasswordError(reference.path, location) : reason;
-      });
+      const notes = createFileNotes(environment.stateFolder, cluster.name);
+      const reader = await (memoryOf(cluster).reader ??= openReader(notes));
+      const before = new Set(reader.known.map(({ id }) => id));
 
-      return volumeBackupsOf(snapshots);
+      try {
+        return volumeBackupsOf(await reader.snapshots(foldersFor(signal), password));
+      } catch (reason) {
+        if (reason instanceof WrongPasswordError) throw wrongPasswordError(reference.path, location);
+        throw isTimeout(signal.reason) && reader.unreadCount > 0 ? unfinishedError(reader) : reason;
+      } finally {
+        if (reader.known.some(({ id }) => !before.has(id))) await keepSnapshots(notes, reader.known);
+      }
     },
   };
+}
+
+async function openReader(notes: Notes): Promise<ResticReader> {
+  const { ResticReader } = await import('../../backup/volumes/restic-snapshots.ts');
+
+  return new ResticReader(await readKeptSnapshots(notes));
+}
+
+function unfinishedError({ known, unreadCount }: ResticReader): IchorError {
+  return new IchorError(
+    'deadline',
+    `${unreadCount} of ${known.length + unreadCount} backups of PVCs are not read yet`,
+    {
+      hint: 'Run this again. It goes on where it has stopped.',
+    },
+  );
 }
 
 async function storePassword(

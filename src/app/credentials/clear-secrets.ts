@@ -26,9 +26,9 @@ export async function clearSecretFindings(host: GitHost, cluster: Cluster): Prom
   const encrypted = sopsFilesAmong(host.cwd, [...encryptableFilesOf(cluster), ...(await manifestsOf(host, cluster))]);
   const findings = [...bundleFindings(host, cluster), ...(await recipientFindings(host.cwd, encrypted))];
 
-  for (const [index, { file }] of (cluster.bootstrap?.secrets ?? []).entries()) {
+  for (const { file, path } of cluster.bootstrap?.secrets ?? []) {
     const problem = await clearSecretProblem(host, file);
-    if (problem !== undefined) findings.push(findingAt(cluster, problem, ['bootstrap', 'secrets', index]));
+    if (problem !== undefined) findings.push(findingAt(cluster, problem, path));
   }
 
   return markAccepted(cluster, findings);

@@ -9,7 +9,7 @@ import type { ClientIdentity } from '../../secrets/client-identity.ts';
 import type { ClientCredential } from '../../secrets/talosconfig.ts';
 import { controlPlanes, wantedIp, type Cluster } from '../../spec/model.ts';
 import { TALOS_API_PORT } from '../../talos-api/port.ts';
-import type { Host } from '../environment/host.ts';
+import { sayWarning, type Host } from '../environment/host.ts';
 import type { Environment } from '../environment/environment.ts';
 import { talosNetwork } from '../nodes/access.ts';
 
@@ -58,7 +58,7 @@ export function replacementCheck(host: Host, target: ClientTarget, now: Date): R
           },
         );
 
-      if (!works) host.say(`warning: the ${api} API does not answer, so the new credential was not verified`);
+      if (!works) sayWarning(host, `the ${api} API does not answer, so the new credential was not verified`);
     },
   };
 }

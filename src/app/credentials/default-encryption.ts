@@ -11,7 +11,7 @@ import { alsoFor } from '../../secrets/sops/key-rule.ts';
 import { SECRET_VALUES_RULE } from '../../secrets/sops/rules.ts';
 import { writtenObjects } from '../../secrets/written-values.ts';
 import { encryptableFilesOf } from '../../spec/secret-sources.ts';
-import type { Host } from '../environment/host.ts';
+import { sayWarning, type Host } from '../environment/host.ts';
 import { loadFile } from '../project/cluster-file.ts';
 import { defaultFile } from '../project/default-file.ts';
 import { readFluxKey } from './flux-key.ts';
@@ -56,8 +56,9 @@ export async function defaultEncryption(
     );
 
   if (!flux.recipients.some((key) => keys.recipients.includes(key)))
-    host.say(
-      `warning: no recipient of ${file} is known as Flux' key\n  hint: ${hint} Then run \`ichor secrets recipients ${shellWord(file)}\`.`,
+    sayWarning(
+      host,
+      `no recipient of ${file} is known as Flux' key\n  hint: ${hint} Then run \`ichor secrets recipients ${shellWord(file)}\`.`,
     );
 
   return { ...keys, rule: SECRET_VALUES_RULE };

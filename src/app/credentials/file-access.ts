@@ -8,7 +8,7 @@ import { recipientFindings, type KeyedFile } from '../../secrets/recipient-check
 import { isAgeName, keysOfFile } from '../../secrets/sops/key-names.ts';
 import { createSystemSources } from '../../secrets/system-sources.ts';
 import type { Finding } from '../../spec/finding.ts';
-import type { Host } from '../environment/host.ts';
+import { sayWarning, type Host } from '../environment/host.ts';
 
 /**
  * Call it once the file is written. An age file does not list its recipients, so it needs `given`. A file that its author cannot open is no
@@ -23,8 +23,9 @@ export async function reportAccess(host: Host, file: string, given?: readonly st
   if ((await Promise.all(keys.map(recipientOf))).some((own) => keyed.keys.includes(own))) return;
   if (await decryptFile(resolve(host.cwd, file), identities).catch(() => undefined)) return;
 
-  host.say(
-    `warning: no key on this computer opens ${file}; it is encrypted for ${keyed.keys.join(', ')}\n  hint: Make sure that somebody has one of these keys before you rely on the file. If they are lost, replace them in .sops.yaml, and write the file again (docs/guide/secrets.md). Looked in: ${looked.join('; ')}.`,
+  sayWarning(
+    host,
+    `no key on this computer opens ${file}; it is encrypted for ${keyed.keys.join(', ')}\n  hint: Make sure that somebody has one of these keys before you rely on the file. If they are lost, replace them in .sops.yaml, and write the file again (docs/guide/secrets.md). Looked in: ${looked.join('; ')}.`,
   );
 }
 
@@ -42,8 +43,9 @@ export async function reportRecipients(
 /** For a file that gets a new value or loses a recipient. */
 export function warnIfDataKeyStays(host: Host, file: string, { whyKeyStays }: FileChange): void {
   if (whyKeyStays !== undefined)
-    host.say(
-      `warning: ${file} keeps its data key, since a new one needs sops, and ${whyKeyStays}. A former recipient who knows that key can read new values\n  hint: Run \`sops rotate --in-place ${shellWord(file)}\` before you commit the file.`,
+    sayWarning(
+      host,
+      `${file} keeps its data key, since a new one needs sops, and ${whyKeyStays}. A former recipient who knows that key can read new values\n  hint: Run \`sops rotate --in-place ${shellWord(file)}\` before you commit the file.`,
     );
 }
 
@@ -51,9 +53,11 @@ export function warnIfDataKeyStays(host: Host, file: string, { whyKeyStays }: Fi
 export async function warnOfDroppedKeys(host: Host, file: string, model: KeyedFile | undefined): Promise<void> {
   const keys = (await readFileKeys(host, file))?.keys ?? [];
   const dropped = model?.keys.filter((key) => !isAgeName(key) && !keys.includes(key)) ?? [];
+
   if (dropped.length > 0)
-    host.say(
-      `warning: ${file} is not encrypted for ${dropped.join(', ')}, unlike ${model?.file}\n  hint: List all keys in .sops.yaml, and run \`sops updatekeys ${shellWord(file)}\`.`,
+    sayWarning(
+      host,
+      `${file} is not encrypted for ${dropped.join(', ')}, unlike ${model?.file}\n  hint: List all keys in .sops.yaml, and run \`sops updatekeys ${shellWord(file)}\`.`,
     );
 }
 

@@ -24,9 +24,14 @@ export async function readFluxKey(host: Host, cluster: Cluster): Promise<FluxKey
   const files = (cluster.bootstrap?.secrets ?? [])
     .map(({ file }) => file)
     .filter((file) => smallText(resolve(host.cwd, file)).includes('.agekey'));
-  if (flux === undefined && files.length === 0) return undefined;
+  const references = [
+    flux?.ageKey ?? [],
+    ...(cluster.bootstrap?.referencedSecrets ?? []).flatMap((secret) =>
+      Object.entries(secret.references).flatMap(([key, reference]) => (key.endsWith('.agekey') ? reference : [])),
+    ),
+  ].flat();
+  if (flux === undefined && files.length + references.length === 0) return undefined;
 
-  const references = [flux?.ageKey ?? []].flat();
   const sources = { identities: identitiesOf(host, cluster) };
   const reads = [
     ...references.filter(isPassive).map((reference) => resolverOf(host, cluster).resolve(reference)),

@@ -3,7 +3,7 @@ import { basename, resolve } from 'node:path';
 import { keysOfFile } from '../../secrets/sops/key-names.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { encryptableFilesOf } from '../../spec/secret-sources.ts';
-import type { Host } from '../environment/host.ts';
+import { sayWarning, type Host } from '../environment/host.ts';
 import { readFluxKey } from './flux-key.ts';
 import { clustersAmong, filesAround, smallText } from './surroundings.ts';
 
@@ -33,7 +33,7 @@ export async function reportRemainingAccess(host: Host, file: string, removed: r
     `Removed ${removed.join(', ')}. Earlier commits and backups still open with a removed key, so replace the secrets themselves (docs/guide/secrets.md).`,
   );
   if (ways.length > 0)
-    host.say(`warning: a removed key still has access through\n${ways.map((way) => `  - ${way}`).join('\n')}`);
+    sayWarning(host, `a removed key still has access through\n${ways.map((way) => `  - ${way}`).join('\n')}`);
 }
 
 async function waysInto(host: Host, cluster: Cluster, removed: readonly string[]): Promise<readonly string[]> {

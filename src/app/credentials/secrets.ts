@@ -23,7 +23,7 @@ import { createSystemSources } from '../../secrets/system-sources.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { TalosCredentials } from '../../talos-api/port.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import type { Host } from '../environment/host.ts';
+import { sayWarning, type Host } from '../environment/host.ts';
 import { secretValuesOf } from '../../secrets/redact.ts';
 
 /** Lifetime of a run's own credentials. It does not apply to credentials written for the user. */
@@ -183,7 +183,7 @@ function clusterSecretSources(host: Host, cluster: Cluster) {
 
 function report(host: Host, loaded: LoadedBundle): SecretsBundle {
   host.redactor.add(secretValuesOf(loaded.bundle));
-  const { warn = (text) => host.say(`warning: ${text}`) } = host;
+  const { warn = (text) => sayWarning(host, text) } = host;
   for (const warning of loaded.warnings) warn(warning);
   return loaded.bundle;
 }

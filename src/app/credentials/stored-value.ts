@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { CredentialError, parseCredential, unwrapped } from '../../base/credential.ts';
 import { gitOpsCredentials } from '../../spec/gitops.ts';
-import type { Host } from '../environment/host.ts';
+import { sayWarning, type Host } from '../environment/host.ts';
 import { loadFile } from '../project/cluster-file.ts';
 
 /** Says nothing about a value that is no credential of the GitOps tool, or without a cluster file that loads. */
@@ -22,11 +22,12 @@ export async function warnOfStoredValue(host: Host, file: string, key: string, v
       host.say(`The value of ${key} begins or ends with white space, which counts as a part of the password.`);
 
     if (kind === 'password' && !sent.includes('\n') && unwrapped(sent) !== sent.trim())
-      host.say(
-        `warning: the value of ${key} has quotes or a variable's name around it, which count as a part of the password\n  hint: Set it again with only the token.`,
+      sayWarning(
+        host,
+        `the value of ${key} has quotes or a variable's name around it, which count as a part of the password\n  hint: Set it again with only the token.`,
       );
   } catch (reason) {
     if (!(reason instanceof CredentialError)) throw reason;
-    host.say(`warning: ${reason.message}, so Ichor will not send it\n  hint: ${reason.hint}`);
+    sayWarning(host, `${reason.message}, so Ichor will not send it\n  hint: ${reason.hint}`);
   }
 }

@@ -75,6 +75,7 @@ export async function examine(
   const examined = await withLifecycle(host, session, async (lifecycle) => {
     const { evidence, observation } = await lifecycle.status(host.signal, {
       isPatient: true,
+      upkeep: { isSummarized: !isDuringRun },
       isDuringRun,
       hasSamples: secretsOf(cluster).length > 0,
     });

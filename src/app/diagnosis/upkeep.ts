@@ -1,5 +1,5 @@
 /** Reads the backups and certificates of a cluster, for every view. */
-import { messageOf } from '../../base/errors.ts';
+import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic, timeoutSignal } from '../../base/system.ts';
 import type { Expiry } from '../../health/expiry.ts';
 import type { Upkeep, UpkeepRequest } from '../../health/gather/basic.ts';
@@ -14,6 +14,7 @@ import {
 } from '../../observe/facts/observation.ts';
 import {
   defaultBackupLocation,
+  isTimeout,
   LIST_TIMEOUT_MS,
   listBackupsWithTimeout,
   localFolder,
@@ -37,13 +38,15 @@ interface UpkeepReading extends Required<UpkeepRequest> {
   readonly observation: Observation;
   /** By the monotonic clock. */
   readonly at: number;
+  /** Gets the listings that have run out of time. */
+  readonly timeouts: unknown[];
 }
 
 export async function readUpkeep(
   host: Host,
   way: AccessRequest,
   observation: Observation,
-  { isThorough = false, cache = { nodes: new Map() } }: UpkeepRequest = {},
+  { isThorough = false, isSummarized = false, cache = { nodes: new Map() } }: UpkeepRequest = {},
 ): Promise<Upkeep> {
   cache.secrets ??= resolverOf(host, way.cluster);
   const reading = {
@@ -51,6 +54,8 @@ export async function readUpkeep(
     way,
     observation,
     isThorough,
+    isSummarized,
+    timeouts: [],
     cache,
     at: monotonic(way.environment.clock),
   };
@@ -64,19 +69,33 @@ export async function readUpkeep(
   // The credentials may have changed.
   if (backups?.kind === 'unread' || volumeBackups?.kind === 'unread') cache.secrets = undefined;
 
-  return { backups, volumeBackups, certificates: [...local, ...ofNodes] };
+  return {
+    backups: isJudged(reading) ? backups : undefined,
+    ...(isSummarized && { summarizedBackups: backups }),
+    volumeBackups,
+    ...(reading.timeouts.length > 0 && { isStoreSlow: true }),
+    certificates: [...local, ...ofNodes],
+  };
 }
 
-/** Without `maxAge` no rule judges the backups, so this computer needs no credentials for them. */
-async function readBackups({ host, way, isThorough }: UpkeepReading): Promise<Upkeep['backups']> {
+/** Without `maxAge` no rule judges the backups, so a computer that lacks their credentials gets no warning. */
+function isJudged({ way, isThorough }: UpkeepReading): boolean {
+  return isThorough || way.cluster.backup?.maxAgeMs !== undefined;
+}
+
+async function readBackups(reading: UpkeepReading): Promise<Upkeep['backups']> {
+  const { host, way, isThorough, isSummarized } = reading;
   const { cluster, environment } = way;
-  if (!isThorough && cluster.backup?.maxAgeMs === undefined) return undefined;
+  if (!isSummarized && !isJudged(reading)) return undefined;
 
   const places = new Set([defaultBackupLocation(cluster, environment), localFolder(cluster, environment)]);
-  return asFact(listBackupsWithTimeout(host, cluster, environment), isThorough ? [...places].join(', ') : 'backup.to');
+  const source = isThorough ? [...places].join(', ') : 'backup.to';
+
+  return asFact(listBackupsWithTimeout(host, cluster, environment), source, reading);
 }
 
-async function readVolumeBackups({ host, way, cache, at }: UpkeepReading): Promise<Upkeep['volumeBackups']> {
+async function readVolumeBackups(reading: UpkeepReading): Promise<Upkeep['volumeBackups']> {
+  const { host, way, cache, at } = reading;
   if (cache.volumes?.listed.kind === 'read' && at - cache.volumes.at < VOLUMES_MS) return cache.volumes.listed;
 
   const listing = openVolumeBackups(host, way.cluster, way.environment)?.list(
@@ -84,7 +103,7 @@ async function readVolumeBackups({ host, way, cache, at }: UpkeepReading): Promi
   );
   if (listing === undefined) return undefined;
 
-  cache.volumes = { at, listed: await asFact(listing, 'backup.to') };
+  cache.volumes = { at, listed: await asFact(listing, 'backup.to', reading) };
   return cache.volumes.listed;
 }
 
@@ -123,9 +142,17 @@ function isDue(seen: NodeObservation | undefined, { way, isThorough, cache, at }
   return isThorough || startedAt < way.environment.clock.now() - MIN_UPTIME_MS;
 }
 
-function asFact<T>(listing: Promise<T>, source: string): Promise<Fact<T>> {
-  return listing.then(
-    (all) => read(all, source),
-    (reason: unknown) => unread<T>(messageOf(reason)),
-  );
+async function asFact<T>(listing: Promise<T>, source: string, { timeouts }: UpkeepReading): Promise<Fact<T>> {
+  try {
+    return read(await listing, source);
+  } catch (reason) {
+    if (!isTimeout(reason)) return unread(messageOf(reason));
+
+    timeouts.push(reason);
+    return unread(
+      reason instanceof IchorError
+        ? reason.message
+        : `the store has not answered within ${LIST_TIMEOUT_MS / 1_000} seconds`,
+    );
+  }
 }

@@ -17,6 +17,8 @@ export interface Host {
   readonly keptSecrets?: SecretResolver;
   /** Receives warnings and progress messages for the user. */
   say(text: string): void;
+  /** Takes the warnings in place of `say`, for a log with levels. */
+  readonly onWarning?: ((text: string) => void) | undefined;
   /** Takes a warning about the user's files that can wait for the notes of a plan. Without it, `say` gets the warning. */
   readonly warn?: (text: string) => void;
   /** Learns every secret that is read. All output passes through it. */
@@ -34,4 +36,9 @@ export interface Confinement {
   readonly allowsExec: boolean;
   /** The `--allow-path` folders: absolute paths outside the Git checkout that cluster files may refer to. */
   readonly paths: readonly string[];
+}
+
+export function sayWarning(host: Pick<Host, 'say' | 'onWarning'>, text: string): void {
+  if (host.onWarning === undefined) host.say(`warning: ${text}`);
+  else host.onWarning(text);
 }

@@ -1,11 +1,13 @@
 /** The keys with which Flux fetches over SSH: its own, and the server's. */
 import { createPrivateKey, createPublicKey } from 'node:crypto';
-import { IchorError, messageOf } from '../../base/errors.ts';
-import { runProgram } from '../../base/git.ts';
+import type { IchorError } from '../../base/errors.ts';
+import { messageOf } from '../../base/errors.ts';
+import { runProgram, SilentFailure } from '../../base/git.ts';
 import { timeoutSignal, type Random } from '../../base/system.ts';
 import type { Host } from '../environment/host.ts';
 import type { RepositoryUrl } from '../../spec/repository-url.ts';
 import { hostKeysIn, keyscanArguments, type HostKey } from '../../spec/known-hosts.ts';
+import { NothingWritten } from '../../base/no-change.ts';
 
 export interface DeployKey {
   /** In OpenSSH's format, which both Flux and `ssh-add` read. */
@@ -58,13 +60,15 @@ export async function scanHostKeys({ env, signal }: Host, repository: Repository
   const { host } = repository;
   const args = keyscanArguments(repository);
   const unread = (why: string): IchorError =>
-    new IchorError('unreachable', `the SSH host keys of ${host} could not be read: ${why}`, {
-      hint: 'Nothing was written. Check the URL, pass the keys with --known-hosts FILE, or use the https:// URL.',
-    });
+    new NothingWritten(
+      'unreachable',
+      `the SSH host keys of ${host} could not be read: ${why}`,
+      'Check the URL, pass the keys with --known-hosts FILE, or use the https:// URL.',
+    );
   const text = await runProgram('ssh-keyscan', args, { env, signal: timeoutSignal(SCAN_TIMEOUT_MS, signal) }).catch(
     (reason: unknown) => {
       signal.throwIfAborted();
-      throw unread(messageOf(reason).replace(/^exit code \d+$/, 'it does not answer'));
+      throw unread(reason instanceof SilentFailure ? 'it does not answer' : messageOf(reason));
     },
   );
   const keys = hostKeysIn(text, repository);

@@ -6,6 +6,7 @@ import type { Plan, RunEvent, RunResult } from '../../lifecycle/core/index.ts';
 import { operate } from '../runs/operate.ts';
 import type { ActorContext } from '../watch/extension-points.ts';
 import { troubleOf } from '../watch/state.ts';
+import { sayWarning } from '../environment/host.ts';
 
 export type Attempt =
   /** All permitted steps have run. `plan` holds the remaining steps. */
@@ -59,6 +60,7 @@ async function runUnattended(
 
     const text = describeRunEvent(event);
     if (text !== undefined) host.say(text);
+    if (event.kind === 'step-failed') sayWarning(host, `${event.step}: ${event.message}`);
   };
 
   // Ignore the health of image and feature components, since the run installs them.
@@ -118,8 +120,6 @@ function describeRunEvent(event: RunEvent): string | undefined {
       return `${event.step ?? 'run'}: ${event.message}`;
     case 'step-done':
       return `${event.step}: done, ${event.evidence}`;
-    case 'step-failed':
-      return `warning: ${event.step}: ${event.message}`;
     default:
       return undefined;
   }

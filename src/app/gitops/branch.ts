@@ -17,6 +17,7 @@ import type { FileSource, SourceFiles } from '../watch/extension-points.ts';
 import { shortCommit } from '../../base/git-history.ts';
 import { troubleOf, type Trouble } from '../watch/state.ts';
 import { Clone, type Remote } from './clone.ts';
+import { sayWarning } from '../environment/host.ts';
 
 export interface BranchOptions extends Remote {
   /** The cluster files or folders to watch, relative to the repository root. Defaults to `cluster.yaml` in the root. */
@@ -106,8 +107,9 @@ export class Branch implements FileSource {
       this.#host.say(`Following commit ${shortCommit(commit)} of ${this.#options.url}.`);
 
       if (links.length > 0)
-        this.#host.say(
-          `warning: symlinks that do not point to a file in the repository are ignored: ${visibleText(links.join(', '))}`,
+        sayWarning(
+          this.#host,
+          `symlinks that do not point to a file in the repository are ignored: ${visibleText(links.join(', '))}`,
         );
     }
 

@@ -12,7 +12,6 @@ import {
   consentToken,
   type Plan,
 } from '../../lifecycle/core/index.ts';
-import { isWaitingReason } from '../../observe/facts/waiting-reason.ts';
 
 export interface RemainingWork {
   /** `held`: a person must act before the work continues. `waiting`: the work continues automatically. */
@@ -34,9 +33,9 @@ export function describeRemainingWork(plan: Plan): RemainingWork | undefined {
   const waitReasons = [...reasons('cluster'), ...windowTexts(held)];
 
   // List pending differences only if there is no other reason, since the other reasons usually cause them.
-  const others = manualReasons.length + waitReasons.length === 0 ? differenceTexts(plan) : [];
-  const forPerson = [...manualReasons, ...others.filter((text) => !isWaitingReason(text))];
-  const all = [...new Set([...manualReasons, ...waitReasons, ...others])];
+  const others = manualReasons.length + waitReasons.length === 0 ? pendingDifferences(plan) : [];
+  const forPerson = [...manualReasons, ...differenceTexts(others.filter(({ isWaiting }) => isWaiting !== true))];
+  const all = [...new Set([...manualReasons, ...waitReasons, ...differenceTexts(others)])];
   if (all.length === 0) return undefined;
 
   const more = all.length > MAX_REASONS ? `; and ${all.length - MAX_REASONS} more` : '';
@@ -74,8 +73,8 @@ function consentTexts(plan: Plan): readonly string[] {
   return nodes.length === 0 ? others : [`${nodesWithVerb(nodes, 'need')} a reboot for ${named}`, ...others];
 }
 
-function differenceTexts(plan: Plan): readonly string[] {
-  return [...groupBy(pendingDifferences(plan), ({ why }) => why)].map(([why, alike]) => {
+function differenceTexts(pending: Plan['differences']): readonly string[] {
+  return [...groupBy(pending, ({ why }) => why)].map(([why, alike]) => {
     const nodes = alike.map(({ node }) => node);
     const settings = settingsText(alike.flatMap(({ differences }) => differences));
     return `${nodesWithVerb(nodes, 'differ')} from the file (${settings}): ${why}`;

@@ -12,7 +12,7 @@ import type { ClusterAccess } from './cluster-access.ts';
 import { importConfigs } from './from-configs.ts';
 import { readCluster } from './read-cluster.ts';
 
-/** Stands where messages name the cluster file or the bundle. */
+/** What messages call the cluster file and the secrets bundle, which have no path here. */
 const SOURCE = 'the cluster';
 
 export interface ImportInMemory {

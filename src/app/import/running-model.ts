@@ -23,7 +23,7 @@ import { importedImageKeys } from './image-keys.ts';
 import type { ListedNode } from './list-nodes.ts';
 import { toConfigsInput, type Survey } from './read-cluster.ts';
 
-/** Stands where messages name the cluster file or the bundle. */
+/** What messages call the cluster file and the secrets bundle, which have no path here. */
 const SOURCE = 'the cluster';
 
 interface NamedDraft {

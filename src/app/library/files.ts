@@ -3,6 +3,7 @@ import { IchorError, type SourcePosition } from '../../base/errors.ts';
 import { planImage as planFullImage } from '../../images/plan-image.ts';
 import { loadConfigured } from '../../render/configured.ts';
 import { renderNode as renderModelNode } from '../../render/render.ts';
+import { loadBundle as loadBundleFile } from '../../secrets/bundle-file.ts';
 import { hasErrors as hasErrorSeverity } from '../../spec/load.ts';
 import { modelOf, type Cluster, type NodeSpec } from '../../spec/public-cluster.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
@@ -121,4 +122,21 @@ export function renderNode(input: RenderInput): RenderedNode {
 
 export function planImage(request: ImageRequest): ImagePlan {
   return planFullImage(request);
+}
+
+export interface LoadBundleOptions {
+  readonly path: string;
+  /** The age keys, and the places that were searched for them. Called only for an encrypted file. */
+  readonly identities: () => Promise<{ readonly keys: readonly string[]; readonly looked: readonly string[] }>;
+}
+
+export interface LoadedBundle {
+  readonly bundle: SecretsBundle;
+  readonly path: string;
+  readonly isEncrypted: boolean;
+  readonly warnings: readonly string[];
+}
+
+export function loadBundle(options: LoadBundleOptions): Promise<LoadedBundle | undefined> {
+  return loadBundleFile(options);
 }

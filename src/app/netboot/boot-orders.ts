@@ -4,6 +4,7 @@ import type { ConfigServer } from '../../netboot/http/config-server.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { nodesToArm } from './arming.ts';
 import type { InstallTracker } from './install-tracker.ts';
+import { reinstallText } from '../../catalog/reinstall.ts';
 
 export interface BootOrders {
   /** Makes the nodes netboot Talos at their next start, without touching their disks. */
@@ -53,11 +54,11 @@ function refuseToWipe({ name, role, image }: NodeSpec): void {
   if (role === 'controlplane')
     throw new IchorError(
       'refused',
-      `${name} is a control plane, and its disk holds an etcd member's data. Run \`ichor reset ${name} system-disk\`, which removes the member before the wipe`,
+      `${name} is a control plane, and its disk holds an etcd member's data. Run ${reinstallText(name, { wholeDisk: true })}, which removes the member before the wipe`,
     );
   if (image.secureboot)
     throw new IchorError(
       'refused',
-      `${name} boots with Secure Boot, so the boot server cannot wipe its disk. Use \`ichor reset ${name} system-disk\``,
+      `${name} boots with Secure Boot, so the boot server cannot wipe its disk. Use ${reinstallText(name, { wholeDisk: true })}`,
     );
 }

@@ -6,6 +6,7 @@ import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { BootOrders } from './boot-orders.ts';
 import type { ClusterSource } from './host.ts';
 import type { InstallTracker } from './install-tracker.ts';
+import { reinstallText } from '../../catalog/reinstall.ts';
 
 /** Undefined for an ordinary server. Throws if a node could never boot from this server. */
 export function standaloneMode(
@@ -56,6 +57,6 @@ export const KEYLESS_ORDERS: BootOrders = { boot: refuseOrder, reinstall: refuse
 
 function refuseOrder(): never {
   throw new IchorError('refused', 'this boot server has no secrets, so it cannot order a boot, a wipe or a config', {
-    hint: 'To reinstall a node, run `ichor rebuild --node NODE --wipe-disk` on a computer that has the age key.',
+    hint: `To reinstall a node, run ${reinstallText('NODE', { wholeDisk: true })} on a computer that has the age key.`,
   });
 }

@@ -15,6 +15,7 @@ import { selectNodes } from '../project/cluster-file.ts';
 import type { Host } from '../environment/host.ts';
 import { secretValuesOf } from '../../secrets/redact.ts';
 import type { Silences } from '../../observe/discovery/silences.ts';
+import type { SharedReads } from '../../observe/discovery/shared-reads.ts';
 
 /** A node's current address, as given with `--at`. */
 export interface At {
@@ -28,6 +29,7 @@ export interface AccessRequest {
   readonly environment: Environment;
   readonly at?: readonly At[] | undefined;
   readonly silences?: Silences | undefined;
+  readonly sharedReads?: SharedReads | undefined;
 }
 
 export interface OpenedAccess {
@@ -37,7 +39,7 @@ export interface OpenedAccess {
 
 export async function openAccess(
   host: Host,
-  { cluster, bundle, environment, at, silences }: AccessRequest,
+  { cluster, bundle, environment, at, silences, sharedReads }: AccessRequest,
 ): Promise<OpenedAccess> {
   // The bundle may be a draft, or have the new secrets of a rotation.
   host.redactor.add(secretValuesOf(bundle));
@@ -50,6 +52,7 @@ export async function openAccess(
       cluster,
       ...network,
       ...(silences && { silences, probe: silences.remembering(network.probe) }),
+      ...(sharedReads && { connector: sharedReads.over(network.connector) }),
       credentials: credentials.talos,
       at: await resolveNodeAddresses(cluster, environment, at),
       hints: [...(await formerEndpoints(host, cluster, decodePem(bundle.certs.os.crt))), ...autoconfiguredIps(cluster)],

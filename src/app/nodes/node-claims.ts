@@ -5,11 +5,12 @@ import type { ClusterLoad } from '../../kubernetes/drain/preview.ts';
 import { map, text } from '../../kubernetes/objects.ts';
 import { volumeOf } from '../../kubernetes/persistent-volumes.ts';
 import type { LiveObject } from '../../kubernetes/port.ts';
-import { nodeObjectName, volumeAt } from '../../lifecycle/core/index.ts';
+import { volumeAt } from '../../lifecycle/core/index.ts';
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import type { Host } from '../environment/host.ts';
 import type { AccessRequest } from './access.ts';
 import { withKubernetes } from './node-usage.ts';
+import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
 
 export interface NodeClaim {
   /** NAMESPACE/NAME */

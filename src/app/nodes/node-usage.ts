@@ -14,8 +14,8 @@ import { talosNetwork, withDnsNames, type AccessRequest } from './access.ts';
 import { nameOf, timeAt } from '../../health/gather/object-fields.ts';
 import { map, objects, text } from '../../kubernetes/objects.ts';
 import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
-import { nodeObjectName } from '../../lifecycle/core/index.ts';
 import { textAt } from '../../talos/effective/accessors.ts';
+import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
 
 export interface NodeLoad {
   /** The 1, 5 and 15-minute load averages. */

@@ -62,12 +62,16 @@ function volumesOf(node: NodeProposal, proposal: ClusterProposal): Fields | unde
     : { EPHEMERAL: { maxSize }, [LOCAL_PATH_VOLUME]: { disk: 'system', ...size } };
 }
 
-/** The feature that stores claims on the data volumes. */
+/** The features that store claims on the data volumes, and back them up. */
 export function localPathLines(proposal: ClusterProposal): readonly string[] {
   const line = '  local-path: { install: true, default: true } # stores claims on the data volumes';
-  return hasLocalPath(proposal) ? ['features:', line, ''] : [];
+  const backup = proposal.bucket
+    ? ['  volume-backup: { install: true } # saves the claims to the bucket every night']
+    : [];
+
+  return hasLocalPath(proposal) ? ['features:', line, ...backup, ''] : [];
 }
 
-function hasLocalPath(proposal: ClusterProposal): boolean {
+export function hasLocalPath(proposal: ClusterProposal): boolean {
   return proposal.nodes.some((node) => volumesOf(node, proposal) !== undefined);
 }

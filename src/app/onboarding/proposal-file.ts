@@ -14,6 +14,7 @@ import { versionLines } from '../../spec/renovate.ts';
 import { optionalProfiles } from './profiles.ts';
 import { ownFields, sharedFields, withValues } from './shared-fields.ts';
 import { shownArgument } from '../../talos/settings/shown.ts';
+import { bucketLines } from './backup-bucket.ts';
 
 export const NEW_SECRETS_FILE = 'secrets.sops.yaml';
 
@@ -44,6 +45,7 @@ export function proposalText(proposal: ClusterProposal): string {
     ...(schedulesOnControlPlanes(proposal)
       ? ['scheduling: true # control planes run workloads too', LOAD_BALANCER_LINE, '']
       : []),
+    ...bucketLines(proposal.bucket),
     ...localPathLines(proposal),
     ...(shared === undefined
       ? []

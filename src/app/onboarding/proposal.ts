@@ -9,6 +9,7 @@ import { proposedDisk, type DiskOption, type UsedDisks } from './install-disks.t
 import { harmlessProfiles } from './profiles.ts';
 import { DEFAULT_TIME_SERVER } from '../../catalog/time.ts';
 import { profilesForBootImage } from './boot-image.ts';
+import type { BackupBucket } from './backup-bucket.ts';
 
 export interface NodeProposal {
   readonly machine: Survey;
@@ -34,6 +35,7 @@ export interface ClusterProposal {
   readonly nodes: readonly NodeProposal[];
   /** Undefined until a person has been asked. */
   readonly dataVolumes?: DataVolumePlace | undefined;
+  readonly bucket?: BackupBucket | undefined;
 }
 
 /** With `second-disk`, a node that has none uses its install disk. */

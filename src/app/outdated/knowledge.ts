@@ -8,7 +8,7 @@ import { readTextFile } from '../../base/text-file.ts';
 import { replaceFile } from '../../base/written-file.ts';
 import { RELEASES_READ_ON } from '../../catalog/releases.ts';
 import { rootCauseMessage } from '../../images/http.ts';
-import type { Host } from '../environment/host.ts';
+import { sayWarning, type Host } from '../environment/host.ts';
 import type { Environment } from '../environment/environment.ts';
 import type { Component } from './components.ts';
 import { feedName, readFeed, releaseList, type Feed, type Release } from './feeds.ts';
@@ -63,7 +63,7 @@ export async function withPublishedReleases(
 
   if (failures.size < feeds.size)
     await writeCache(path, cache).catch((reason: unknown) =>
-      host.say(`warning: the versions were not saved for offline use: ${messageOf(reason)}`),
+      sayWarning(host, `the versions were not saved for offline use: ${messageOf(reason)}`),
     );
 
   return withReleasesOf(components, cache, { asked: new Set(feeds.keys()), failures });

@@ -1,6 +1,7 @@
 /** Says whether a cluster is ready for an upgrade. It has no rule of its own: it edits the file in memory, checks it, and plans. */
 import { resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
+import { traitsOf, type Plan } from '../../lifecycle/core/index.ts';
 import type { PlanViewInput } from '../views/plan-view-input.ts';
 import { Silences } from '../../observe/discovery/silences.ts';
 import type { Observation } from '../../observe/facts/observation.ts';
@@ -14,7 +15,10 @@ import type { NextUpgrade } from './next-upgrades.ts';
 import { changeAt, whyNotWritten } from './write-versions.ts';
 
 /** A cluster whose file need not be on disk. */
-export interface ClusterToJudge extends Pick<SessionRequest, 'cluster' | 'bundle' | 'environment' | 'at'> {
+export interface ClusterToJudge extends Pick<
+  SessionRequest,
+  'cluster' | 'bundle' | 'environment' | 'at' | 'sharedReads'
+> {
   readonly host: Host;
   readonly readFile: (path: string, named: string) => string | undefined;
   /** Set if the file lacks nodes of the cluster. */
@@ -90,7 +94,7 @@ async function tryUpgrade(target: ClusterToJudge, upgrade: NextUpgrade, silences
     return {
       findings: unique([...findings, ...planned.plan.findings]),
       planned,
-      whyUnknown: target.whyPartial ?? whyUnread(planned.observation),
+      whyUnknown: target.whyPartial ?? whyUnread(planned.observation) ?? whyUnplanned(planned.plan),
     };
   } catch (reason) {
     if (!(reason instanceof IchorError) || reason.code === 'internal' || host.signal.aborted) throw reason;
@@ -112,7 +116,7 @@ function readerWith({ host, cluster, readFile }: ClusterToJudge, { components, v
 
 /** Adds what the check of the configs finds to `findings`, also if it then rejects. */
 async function plan(
-  { host, cluster, bundle, environment, at }: ClusterToJudge,
+  { host, cluster, bundle, environment, at, sharedReads }: ClusterToJudge,
   silences: Silences,
   findings: Finding[],
 ): Promise<PlanViewInput & { readonly observation: Observation }> {
@@ -127,10 +131,21 @@ async function plan(
     isJournaled: false,
     skipsGit: true,
     silences,
+    sharedReads,
   });
   const planned = await lifecycle.plan({}, host.signal).finally(() => lifecycle.close());
 
   return { cluster, plan: planned.plan, observation: planned.observation };
+}
+
+/** A plan looks for obstacles only on the way of its steps, so one that holds the upgrade back has examined nothing. */
+function whyUnplanned({ steps, held = [], findings }: Plan): string | undefined {
+  const all = [...steps, ...held.map(({ step }) => step)];
+  if (all.some((step) => traitsOf(step).upgrades !== undefined)) return undefined;
+
+  return findings.some(({ rule, severity }) => rule === 'leftover-addon' && severity === 'warning')
+    ? 'Ichor has installed add-ons here, and plans an upgrade only with the cluster file that lists them'
+    : 'the plan would hold this upgrade back for now';
 }
 
 function unique(findings: readonly Finding[]): readonly Finding[] {

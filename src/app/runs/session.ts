@@ -28,7 +28,7 @@ import { newestBundleCopy } from '../credentials/bundle-copies.ts';
 import type { PreparedRotation } from '../credentials/rotation.ts';
 import { backupRecipients } from '../credentials/secrets.ts';
 import { readUpkeep } from '../diagnosis/upkeep.ts';
-import type { Host } from '../environment/host.ts';
+import { sayWarning, type Host } from '../environment/host.ts';
 import type { Environment } from '../environment/environment.ts';
 import { openAccess, withDnsNames, type At } from '../nodes/access.ts';
 import { refuseErrors } from '../project/cluster-file.ts';
@@ -46,6 +46,8 @@ import { variablesIn } from '../../spec/patch-variables.ts';
 import { openBootServers } from './boot-servers.ts';
 import { planHeadline } from '../views/plan-outcomes.ts';
 import type { Silences } from '../../observe/discovery/silences.ts';
+import { withKeptPlainVar } from '../../lifecycle/core/index.ts';
+import type { SharedReads } from '../../observe/discovery/shared-reads.ts';
 
 /** Number of nodes that are contacted at the same time. */
 const PARALLEL = 32;
@@ -79,6 +81,8 @@ export interface SessionRequest {
   readonly skipsGit?: boolean;
   /** Shared by all sessions of a command that only reads. A run must have none, since it waits for nodes to return. */
   readonly silences?: Silences | undefined;
+  /** Likewise only for a command that reads. */
+  readonly sharedReads?: SharedReads | undefined;
   readonly onNode?: LifecycleDeps['onNode'];
   readonly rotation?: PreparedRotation;
 }
@@ -160,7 +164,7 @@ function eventDeps(
     // Do not journal read-only commands in a shared store: it keeps only a few runs, and they would evict the real ones.
     isJournaled: request.isJournaled ?? !(store.isShared && /^ichor (status|plan|doctor)/.test(request.command)),
     onJournalFailure: (why) =>
-      host.say(`warning: the journal could not be written (${why}); the run continues without it`),
+      sayWarning(host, `the journal could not be written (${why}); the run continues without it`),
   };
 }
 
@@ -210,7 +214,10 @@ async function configsOf(
 
   // With `samples` nothing is sent, so the user need not hear of them.
   const { features, ephemeral } = usesSamples
-    ? sampleFeatures(request.configs === 'samples' ? { ...host, say: () => undefined } : host, cluster)
+    ? sampleFeatures(
+        request.configs === 'samples' ? { ...host, say: () => undefined, onWarning: undefined } : host,
+        cluster,
+      )
     : await openFeatures(host, cluster, { fetchesEphemeral: request.configs === 'sent', resolver });
   if ('draft' in bundle) await scanDuringKeyGeneration(reach, host.signal);
   const secrets = { bundle: 'draft' in bundle ? bundle.draft : bundle, features };
@@ -281,7 +288,7 @@ export function wantedConfigs(
       const older = olderOf(node);
       const defaults = defaultsOf(node);
       const others = released === undefined ? {} : { released, gates };
-      const kept = { ...(mayHavePlainVar(cluster, node) && { keepsPlainVar: true as const }), ...(pin && { pin }) };
+      const kept = { ...(mayHavePlainVar(cluster, node) && { correction: withKeptPlainVar }), ...(pin && { pin }) };
 
       return [[node.name, { config, talos: node.talos, imageNeeds, ephemeral, older, defaults, ...others, ...kept }]];
     }),

@@ -32,7 +32,7 @@ export function addonRows({ platform }: Observation): readonly AddonRow[] {
         tone: state === 'ready' ? 'good' : 'warning',
       };
     }),
-    ...foreignAddons.map(({ name, version = '-', owner, unready = [], ignored }): AddonRow => {
+    ...foreignAddons.map(({ name, version = '-', owner, unready, ignored }): AddonRow => {
       // The values of a chain's item are meant for its first install only.
       const isIgnored = ignored.length > 0 && !leftToGit.includes(name);
       return {

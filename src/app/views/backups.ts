@@ -3,7 +3,7 @@ import type { ListedBackup } from '../../backup/names.ts';
 import { counted } from '../../base/plural.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { installedFeatures } from '../../spec/node-features.ts';
-import { backupPeriodMs, isBackupDue } from '../watch/scheduled-backups.ts';
+import { backupPeriodMs, isBackupDue, writtenPeriodMs } from '../watch/scheduled-backups.ts';
 
 export interface ScheduleText {
   /** `every 6 hours` */
@@ -35,6 +35,9 @@ export function scheduleText(
     );
 
   const word = `every ${periodText(periodMs)}`;
+  if (writtenPeriodMs(cluster) === undefined)
+    return { word, tone: 'idle', text: `While \`ichor watch\` runs, it takes a backup ${word}, and deletes none.` };
+
   const asked = [...(job === undefined ? [] : [job.text]), `The cluster file schedules a backup ${word}`].join(' ');
 
   // The backup of the present period may be under way.

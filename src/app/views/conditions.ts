@@ -1,6 +1,7 @@
 /** Groups health checks for display into failures, the symptoms of those failures, and counts of the remaining checks. */
 import type { Condition } from '../../health/condition.ts';
-import { restatedChecks, type Cause } from '../../health/diagnose.ts';
+import { diagnosedChecks } from '../../health/check-subjects.ts';
+import type { Cause } from '../../health/diagnose.ts';
 import { conditionLabel } from '../../health/condition-labels.ts';
 
 /** Checks whose failure is shown as a symptom, not a cause, when the node's diagnostics already explain it. */
@@ -18,21 +19,21 @@ export interface SortedConditions {
   readonly isPartly: boolean;
 }
 
-/** The causes to show beside the health checks. Omits causes that only restate a check. */
+/** The causes to show beside the health checks. Omits causes that only repeat a check. */
 export function listedCauses(causes: readonly Cause[]): readonly Cause[] {
   return causes.filter(({ rule }) => rule !== 'check-fails' && rule !== 'check-waits');
 }
 
 /** Groups conditions for display, omitting failures that a cause already reports. */
 export function sortConditions(conditions: readonly Condition[], causes: readonly Cause[] = []): SortedConditions {
-  const restated = restatedChecks(causes, conditions);
+  const diagnosed = diagnosedChecks(causes, conditions);
   const symptoms = symptomsIn(conditions);
   const partly = conditions.filter((one) => one.state === 'running' && one.isNotChecked !== true).length;
 
   return {
     wrong: conditions.filter(
       (one) =>
-        (one.state === 'failed' || one.state === 'waiting') && !symptoms.includes(one) && !restated.has(one.name),
+        (one.state === 'failed' || one.state === 'waiting') && !symptoms.includes(one) && !diagnosed.has(one.name),
     ),
     symptoms,
     unasked: conditions.filter((one) => one.isNotChecked).length,

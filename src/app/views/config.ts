@@ -9,7 +9,7 @@ import { sampleOf, samplesFor, secretsOf } from '../../spec/node-features.ts';
 import type { Host } from '../environment/host.ts';
 import { throwawayBundle } from '../credentials/secrets.ts';
 import { LEGACY_KIND } from '../../talos/settings/setting.ts';
-import { hasFreeName, isDiskSelector, mayReview, SECRET, shownArgument } from '../../talos/settings/shown.ts';
+import { hasFreeName, isDiskSelector, looksPublic, SECRET, shownArgument } from '../../talos/settings/shown.ts';
 
 export interface ConfigLine {
   readonly text: string;
@@ -53,7 +53,7 @@ function withHiddenValues(config: string, isMadeUp: (text: string) => boolean): 
         const text = String(value);
         const plain = isDiskSelector(keys) ? text : shownArgument(text);
         const shown =
-          mayReview(hasFreeName({ document: kind, keys }) ? [] : keys, text) && !isMadeUp(text) ? plain : SECRET;
+          looksPublic(hasFreeName({ document: kind, keys }) ? [] : keys, text) && !isMadeUp(text) ? plain : SECRET;
         if (shown !== text) Object.assign(scalar, { value: shown, type: 'PLAIN', tag: undefined });
       },
     });

@@ -29,7 +29,9 @@ export interface Health {
 }
 
 export function healthOf({ observation: { nodes, kubernetes }, conditions, causes, run }: HealthViewInput): Health {
-  const ready = nodes.filter(isReady).length;
+  // The checks run after the observation, so they may know of a node that has just gone.
+  const gone = conditions.find(({ name, state }) => name === 'talos-api' && state === 'failed')?.nodes ?? [];
+  const ready = nodes.filter((seen) => isReady(seen) && !gone.includes(seen.node)).length;
   const all = counted(nodes.length, 'node');
 
   // Only Kubernetes knows which nodes are ready.

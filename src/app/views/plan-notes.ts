@@ -1,11 +1,12 @@
 /** Chooses the findings that follow a plan as its notes. A finding is left out if the plan or its question says the same. JSON has them all. */
 import { writeNode } from '../../lifecycle/config/index.ts';
-import { consentToken, emptyEtcdToken, traitsOf } from '../../lifecycle/core/index.ts';
+import { claimsErasedBy, consentToken, emptyEtcdToken, traitsOf } from '../../lifecycle/core/index.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { isOnlyNode } from './plan-outages.ts';
 import { isRisk } from './plan-risks.ts';
 import { beginsPath } from './plan-stages.ts';
 import type { PlanViewInput } from './plan-view-input.ts';
+import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
 
 const RANKS = { error: 0, warning: 1, notice: 2 } as const;
 
@@ -45,6 +46,10 @@ function isStated(input: PlanViewInput, finding: Finding): boolean {
       return isOnlyNode(input);
     case 'extensions-removed':
       return subject === undefined && plan.steps.some((step) => step.node === node && traitsOf(step).setsVersion);
+    case 'volumes-backed-up':
+      return plan.steps.some((step) => step.node === node && claimsErasedBy(step).length > 0);
+    case 'node-unreachable':
+      return isYetToNetboot(input, node);
     case 'node-edited':
       return isCorrected(input, finding);
     default:
@@ -57,4 +62,12 @@ function isCorrected({ plan }: PlanViewInput, { node = '', subject = '' }: Findi
   const steps = plan.steps.filter((step) => step.node === node);
 
   return writeNode.among(steps).some(({ args }) => args.keys.includes(subject));
+}
+
+/** A new machine is silent until it has booted from the network, and the plan's row says that the run waits for it. */
+function isYetToNetboot({ cluster, observation }: PlanViewInput, name: string | undefined): boolean {
+  const node = cluster.nodes.find((one) => one.name === name);
+  const isNew = observation.kubernetes.kind === 'read' && registeredNode(name ?? '', observation) === undefined;
+
+  return isNew && node?.boot.primary === 'pxe';
 }

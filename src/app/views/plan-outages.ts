@@ -10,6 +10,8 @@ import {
   type Step,
 } from '../../lifecycle/core/index.ts';
 import type { PlanViewInput } from './plan-view-input.ts';
+import { laterStages } from './plan-stages.ts';
+import { counted } from '../../base/plural.ts';
 
 type Input = Pick<PlanViewInput, 'plan' | 'cluster' | 'observation'>;
 
@@ -42,11 +44,13 @@ export function lossText(input: Input, consent: Consent): string {
 
   const { node } = consent;
   const ms = downtimes(input).find((one) => one.node === node)?.ms;
+  const later = laterStages(input).filter(({ part }) => part === 'talos').length;
+  const each = later === 0 ? '' : `, and again for ${counted(later, 'later upgrade')} of Talos`;
   const time = ms === Infinity ? 'until it is reinstalled' : ms ? `for about ${roughDuration(ms)}` : 'until it is back';
 
   return isOnlyNode(input)
-    ? `${node} is the only node, so the cluster is down ${time}`
-    : `${node} is the only control plane, so the Kubernetes API is down ${time}`;
+    ? `${node} is the only node, so the cluster is down ${time}${each}`
+    : `${node} is the only control plane, so the Kubernetes API is down ${time}${each}`;
 }
 
 export function isOnlyNode({ cluster, observation }: Input): boolean {

@@ -153,14 +153,16 @@ export function chartRows({ plan }: PlanViewInput): readonly ChartRow[] {
 /** Rows for a plan that only waits. */
 export function waitRows(input: PlanViewInput): readonly WorkRow[] {
   const last = [...groupBy(input.plan.steps, ({ node }) => node).values()].flatMap((steps) => steps.at(-1) ?? []);
-  const textOf = ({ node, waitingFor }: Step): string =>
-    `wait for ${node === undefined ? waitingFor : replaceNodeName(waitingFor, node, 'NODE')}`;
+  const textOf = (step: Step): string => {
+    const { node, waitingFor } = step;
+    return `wait for ${outcomeOf(step).awaits ?? (node === undefined ? waitingFor : replaceNodeName(waitingFor, node, 'it'))}`;
+  };
 
   return [...groupBy(last, textOf)].map(([text, steps]) => {
     const nodes = steps.flatMap(({ node }) => node ?? []);
     return {
       nodes: nodes.length === 0 ? undefined : nodes,
-      actions: [text.replaceAll('NODE', 'it').replace('Node it', 'its Node')],
+      actions: [text],
     };
   });
 }

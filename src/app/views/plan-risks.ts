@@ -17,7 +17,8 @@ import {
   consentTokens,
   type PlannedConsent,
   type Step,
-  erasedBy,
+  erasedClaimsOf,
+  type ErasedBackup,
 } from '../../lifecycle/core/index.ts';
 import { nodeIn } from '../../observe/facts/observation.ts';
 import { etcdOf } from '../../observe/inventory/etcd.ts';
@@ -27,6 +28,7 @@ import { withNodes, type PlanViewInput } from './plan-view-input.ts';
 import { summarizeContents } from '../../images/disks/foreign.ts';
 import { shownArgument } from '../../talos/settings/shown.ts';
 import { downSteps, downtimes, isApiOutage, lossText } from './plan-outages.ts';
+import { ageText } from '../../backup/names.ts';
 
 const IRREVERSIBLE_RULES: ReadonlySet<string> = new Set(['etcd-no-way-back', 'config-no-way-back']);
 const OUTAGE_RULE = 'endpoint-gap';
@@ -111,12 +113,13 @@ function erasedRows(input: PlanViewInput): readonly Erasure[] {
     const { erases = [] } = outcomeOf(step);
     const text = summarizeContents(erases)
       .map((loss) => withoutNodeName(loss, step.node))
+      .concat(erasedClaimsOf(step).map(({ claim, backup }) => `PVC ${claim} (${backupText(backup, input.plan)})`))
       .join('\n');
-    return erases.length === 0 ? [] : { node: step.node ?? 'cluster', text, consents: erasuresOf(input, step) };
+    return text === '' ? [] : { node: step.node ?? 'cluster', text, consents: erasuresOf(input, step) };
   });
   const further = erasuresWithoutStep(input).map((consent) => {
     const { node = 'cluster', loss } = consent;
-    return { node, text: erasedBy(consent) ?? loss, consents: [consent] };
+    return { node, text: consent.erases ?? loss, consents: [consent] };
   });
   const overwritten = input.plan.steps.flatMap((step) => {
     const { overwrites } = outcomeOf(step);
@@ -138,6 +141,12 @@ function erasedRows(input: PlanViewInput): readonly Erasure[] {
   });
 }
 
+function backupText(backup: ErasedBackup, { createdAt }: PlanViewInput['plan']): string {
+  if (typeof backup === 'number') return `backup ${ageText(createdAt - backup)} old`;
+
+  return { first: 'backed up first', none: 'no known backup', unknown: 'backups not listed' }[backup];
+}
+
 /**
  * Returns the consents for the data that a step erases. Excludes consents that share the `--confirm` value but cover a different loss, such as
  * losing the only etcd voter.
@@ -146,7 +155,7 @@ function erasuresOf({ plan: { consents = [] } }: PlanViewInput, step: Step): rea
   const { destroys: losses = [], confirm = [] } = traitsOf(step).destroys ?? {};
   const subjects = [confirm].flat();
   return consents.filter(
-    (one) => one.action === 'erase' && subjects.includes(one.subject) && erasedBy(one) === losses.join(', '),
+    (one) => one.action === 'erase' && subjects.includes(one.subject) && one.erases === losses.join(', '),
   );
 }
 
@@ -155,7 +164,7 @@ function erasuresWithoutStep(input: PlanViewInput): readonly PlannedConsent[] {
   const { steps, consents = [] } = input.plan;
   const listed = new Set(steps.flatMap((step) => erasuresOf(input, step)));
   return consents.filter(
-    (one) => one.action === 'erase' && one.need === 'required' && erasedBy(one) !== undefined && !listed.has(one),
+    (one) => one.action === 'erase' && one.need === 'required' && one.erases !== undefined && !listed.has(one),
   );
 }
 

@@ -18,6 +18,7 @@ export interface StepProgress {
   /** Absent for a step that no plan has announced. */
   readonly step?: Step | undefined;
   readonly wordings?: Wordings | undefined;
+  readonly isRevert?: boolean;
   /** What the step's line says when it is done, unless that is its evidence. */
   readonly finished?: string | undefined;
   /** Epoch times of the step's first and latest events. */
@@ -76,8 +77,9 @@ export function advance(progress: Progress, event: RunEvent): Progress {
     case 'step-done': {
       if (event.isUnproven === true) return { ...set('unproven', event.evidence), stepsDone: progress.stepsDone + 1 };
 
-      const { finished } = progress.steps.get(event.step ?? '') ?? {};
-      const text = finished === undefined ? short(event.evidence) : [finished, event.remark ?? []].flat().join(', ');
+      const { step, finished } = progress.steps.get(event.step ?? '') ?? {};
+      const remark = step !== undefined && outcomeOf(step).impliesRestarts === true ? undefined : event.remark;
+      const text = finished === undefined ? short(event.evidence) : [finished, remark ?? []].flat().join(', ');
       return { ...set('done', text), stepsDone: progress.stepsDone + 1 };
     }
     case 'step-skipped':
@@ -119,6 +121,7 @@ function withStep(progress: Progress, event: RunEvent, state: StepProgress['stat
     step,
     wordings,
     finished,
+    isRevert: id.startsWith('revert/'),
     since,
     until: time,
   };

@@ -71,6 +71,8 @@ function rowOf(progress: Progress, steps: readonly StepProgress[]): Pick<BoardRo
 
 /** What the steps that the plan has shown for this row have achieved. The evidence of a mere wait may be stale, such as "waits for its CNI". */
 function doneText(steps: readonly StepProgress[]): string {
+  if (steps.some(({ isRevert }) => isRevert === true)) return 'the change was taken back';
+
   const shown = steps.filter(({ step, finished }) => {
     if (step === undefined) return false;
     return shownActions(step).length > 0 || (finished !== undefined && step.node !== undefined);

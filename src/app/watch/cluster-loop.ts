@@ -3,7 +3,7 @@ import { setMaxListeners } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic } from '../../base/system.ts';
-import type { Host } from '../environment/host.ts';
+import { sayWarning, type Host } from '../environment/host.ts';
 import { openBundle } from '../credentials/secrets.ts';
 import type { Environment } from '../environment/environment.ts';
 import { RunFinder } from './active-run.ts';
@@ -265,7 +265,7 @@ export class ClusterLoop {
         .then(() => actor.act({ state: this.#state, poll, host, environment, superseded: superseded.signal, report }))
         .catch((reason: unknown) => {
           if (signal.aborted) return true;
-          host.say(`warning: ${actor.name}: ${messageOf(reason)}`);
+          sayWarning(host, `${actor.name}: ${messageOf(reason)}`);
           return 'failed';
         })
         .then((result) => {
@@ -288,11 +288,10 @@ export class ClusterLoop {
 
   #hostOf({ host }: LoadedClusterFile, signal: AbortSignal): Host {
     const { emit } = this.#deps;
-    const say = (message: string): void => {
-      const text = message.replace(/^warning: /, '');
-      emit({ kind: 'note', cluster: this.#file.name, level: text === message ? 'info' : 'warn', text });
-    };
-    return { ...host, signal, say };
+    const note = (level: 'info' | 'warn', text: string): void =>
+      emit({ kind: 'note', cluster: this.#file.name, level, text });
+
+    return { ...host, signal, say: (text) => note('info', text), onWarning: (text) => note('warn', text) };
   }
 
   #stateFromFile(): Pick<ClusterState, 'file' | 'spec' | 'revision' | 'fileError'> {

@@ -238,11 +238,13 @@ function driftProblems(result: PollResult, file: string, hasRollout: boolean): r
     .filter((node) =>
       node === undefined ? observation.kubernetes.kind === 'read' : up.has(node) || isNewNode(result, node),
     )
-    .map((node) => ({
+    .map((node) => ({ node, difference: driftText(result, node) }))
+    .map(({ node, difference }) => ({
       name: 'Drift',
       node,
       severity: 'warning',
-      summary: `${node ?? spec.name} differs from the file: ${driftText(result, node)}`,
+      summary: `${node ?? spec.name} differs from the file: ${difference}`,
+      difference,
       fix: `ichor plan ${file}`,
       isPlanned: run !== undefined || hasRollout,
     }));

@@ -5,7 +5,9 @@ import { backupPeriodMs, isBackupDue } from './scheduled-backups.ts';
 const HOUR = 3_600_000;
 
 test.each([
-  ['{ to: backups }', undefined],
+  ['{ to: backups }', 24 * HOUR],
+  ['{ s3: { region: eu-central-1 } }', undefined],
+  ['{ to: backups, maxAge: 4h }', 2 * HOUR],
   ['{ every: 6h, maxAge: 2h }', 6 * HOUR],
   ['{ maxAge: 36h }', 18 * HOUR],
   ['{ retention: { daily: 7, weekly: 4 } }', 24 * HOUR],

@@ -10,6 +10,7 @@ import { takeBackup } from '../backups/take-backup.ts';
 import { isUnreachable } from './problems.ts';
 import type { Actor, ActorContext } from './extension-points.ts';
 import { troubleOf, type Problem } from './state.ts';
+import { sayWarning } from '../environment/host.ts';
 
 const HOUR_MS = 3_600_000;
 const PERIODS_MS = { hourly: HOUR_MS, daily: 24 * HOUR_MS, weekly: 7 * 24 * HOUR_MS } as const;
@@ -18,11 +19,15 @@ const MONDAY = Date.UTC(1970, 0, 5);
 const RETRY_MS = 5 * 60_000;
 const DEADLINE_MS = 2 * HOUR_MS;
 
-/**
- * The backup interval: `every` if set, otherwise the shorter of half of `maxAge` and the shortest retention period. Undefined if no backups
- * are scheduled.
- */
-export function backupPeriodMs({ backup }: Pick<Cluster, 'backup'>): number | undefined {
+/** The backup interval. A file that has `backup.to` and no schedule of any kind gets one backup a day. Undefined if none are taken. */
+export function backupPeriodMs(cluster: Pick<Cluster, 'backup' | 'features'>): number | undefined {
+  const hasJob = cluster.features.some(({ name }) => name === 'etcd-backup');
+
+  return writtenPeriodMs(cluster) ?? (cluster.backup?.to === undefined || hasJob ? undefined : PERIODS_MS.daily);
+}
+
+/** `every` if set, otherwise the shorter of half of `maxAge` and the shortest retention period. */
+export function writtenPeriodMs({ backup }: Pick<Cluster, 'backup'>): number | undefined {
   if (backup?.everyMs !== undefined) return backup.everyMs;
   const kept = (['hourly', 'daily', 'weekly'] as const).filter((rule) => backup?.retention?.[rule] !== undefined);
   const periodsMs = [...kept.map((rule) => PERIODS_MS[rule]), ...(backup?.maxAgeMs ? [backup.maxAgeMs / 2] : [])];
@@ -75,7 +80,7 @@ export function scheduledBackups(): Actor {
       report(problem === undefined ? [] : [problem]);
       if (problem?.name !== 'BackupFailed') return true;
 
-      host.say(`warning: ${problem.summary}`);
+      sayWarning(host, problem.summary);
       failedAt.set(spec, monotonic(environment.clock));
       return false;
     },
@@ -91,7 +96,7 @@ async function takeAndPrune({
   try {
     const { location } = await takeBackup(host, { cluster, environment }, {});
     host.say(`Took the backup ${location}.`);
-    if (cluster.backup?.retention === undefined) return undefined;
+    if (cluster.backup?.retention === undefined || writtenPeriodMs(cluster) === undefined) return undefined;
 
     failure = { name: 'PruneFailed', text: 'Old backups could not be deleted' };
     const place = await openPlace(host, defaultBackupLocation(cluster, environment), cluster);

@@ -61,7 +61,7 @@ export class WatchSession {
     const lifecycle = await this.open();
     const status = await lifecycle.status(signal, {
       findRun: (seen) => this.#runs.find({ lifecycle, ...seen }, signal),
-      upkeep: { isThorough: true, cache: this.#cache },
+      upkeep: { isThorough: true, isSummarized: true, cache: this.#cache },
     });
     const { run, certificates = [] } = status.evidence;
     const seen = {

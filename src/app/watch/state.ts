@@ -83,6 +83,8 @@ export interface Problem {
   readonly severity: 'critical' | 'warning';
   /** Describes the problem in a complete sentence. */
   readonly summary: string;
+  /** What differs, in a `Drift` alert. */
+  readonly difference?: string | undefined;
   /** The suggested fix, as a command or a sentence. */
   readonly fix?: string | undefined;
   /** The health rule that diagnosed the problem's cause. */

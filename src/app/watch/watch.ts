@@ -2,7 +2,7 @@
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic } from '../../base/system.ts';
 import { defaultFile } from '../project/default-file.ts';
-import type { Host } from '../environment/host.ts';
+import { sayWarning, type Host } from '../environment/host.ts';
 import type { Environment } from '../environment/environment.ts';
 import { InterruptibleSleep, runWithTimeLimit } from './bounded.ts';
 import { ClusterLoop, type LoopDeps } from './cluster-loop.ts';
@@ -188,7 +188,7 @@ export class Watch {
       try {
         listener(event);
       } catch (reason) {
-        this.#deps.host.say(`warning: ${messageOf(reason)}`);
+        sayWarning(this.#deps.host, messageOf(reason));
       }
     }
   }

@@ -38,7 +38,10 @@ export function createS3Place(access: S3Access): BackupPlace {
       Promise.reject(translateS3Error(reason, locate(name), access)),
     );
   const list = async (start: string): Promise<readonly StoredFile[]> => {
-    const objects = await callStore('', () => client.listObjects('/', `${folder}${start}`));
+    // Without a delimiter the store lists every folder below, such as the repository of the volumes.
+    const objects = await callStore('', () =>
+      client.listObjects('/', `${folder}${start}`, undefined, { delimiter: '/' }),
+    );
     if (objects === null) throw translateS3Error(new S3ServiceError('', 404, 'NoSuchBucket'), locate(), access);
 
     return objects

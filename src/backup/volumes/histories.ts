@@ -59,8 +59,8 @@ export function historiesOf(backups: readonly VolumeBackup[], claim: string, unt
 export type BackupChoice =
   | { readonly kind: 'none' }
   | { readonly kind: 'chosen'; readonly backup: VolumeBackup }
-  /** `histories` has two or more, and `suggested` is the one that the present folder has succeeded. */
-  | { readonly kind: 'open'; readonly histories: readonly History[]; readonly suggested: History };
+  /** `histories` has two or more, and `suggested` is the one that the present folder has succeeded. It is undefined if that is unclear. */
+  | { readonly kind: 'open'; readonly histories: readonly History[]; readonly suggested: History | undefined };
 
 /** `named` holds the ids that the user has given, for this PVC or others. `mark` is that of the PVC's present folder. */
 export function chooseBackup(
@@ -76,7 +76,9 @@ export function chooseBackup(
   if (second === undefined) return { kind: 'chosen', backup: first.newest };
 
   const present = candidates.find(({ id }) => id === mark?.history);
-  return { kind: 'open', histories: candidates, suggested: unrestoredHistory(candidates, mark) ?? present ?? first };
+  const likely = unrestoredHistory(candidates, mark) ?? present ?? first;
+
+  return { kind: 'open', histories: candidates, suggested: unclearHistory(candidates, mark) ? undefined : likely };
 }
 
 /**

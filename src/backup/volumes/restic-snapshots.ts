@@ -6,6 +6,7 @@ import { createCipheriv, createDecipheriv, scrypt, timingSafeEqual } from 'node:
 import { buffer } from 'node:stream/consumers';
 import { poly1305 } from '@noble/ciphers/_poly1305.js';
 import { decompress } from 'fzstd';
+import pLimit from 'p-limit';
 import { IchorError } from '../../base/errors.ts';
 import { fieldsOf, textField, type Fields } from '../../base/record.ts';
 import type { BackupPlace } from '../places/port.ts';
@@ -15,7 +16,7 @@ const IV_BYTES = 16;
 const MAC_BYTES = 16;
 /** The first byte of a compressed file. An uncompressed one begins with its JSON. */
 const COMPRESSED = 2;
-const PARALLEL_READS = 8;
+const PARALLEL_READS = 32;
 /** restic calibrates scrypt to 60 MiB. A key file that asks for much more is not restic's. */
 const MAX_SCRYPT_BYTES = 2 ** 28;
 
@@ -37,27 +38,42 @@ export interface ResticSnapshot {
 /** Files are named by their content, so a reader that is kept fetches each only once. */
 export class ResticReader {
   readonly #keys = new Map<string, Key | undefined>();
-  #snapshots = new Map<string, Fields>();
+  readonly #snapshots: Map<string, Fields>;
+  /** The number of snapshots that the last call has listed and not read, as after a timeout. */
+  unreadCount = 0;
+
+  /** `known` are those that an earlier reader has read. They count only while the repository lists them. */
+  constructor(known: readonly ResticSnapshot[] = []) {
+    this.#snapshots = new Map(known.map(({ id, fields }) => [id, fields]));
+  }
+
+  get known(): readonly ResticSnapshot[] {
+    return [...this.#snapshots].map(([id, fields]) => ({ id, fields }));
+  }
 
   /** Empty if there is no repository. Rejects with `WrongPasswordError` if the password opens none of its keys. */
   async snapshots(open: OpenFolder, password: () => Promise<string>): Promise<readonly ResticSnapshot[]> {
-    const key = await this.#masterKey(await open('keys'), password);
+    this.unreadCount = 0;
+    const [keys, place] = await Promise.all([open('keys'), open('snapshots')]);
+    const [key, files] = await Promise.all([this.#masterKey(keys, password), place.list()]);
     if (key === undefined) return [];
 
-    const place = await open('snapshots');
-    const ids = (await place.list()).map(({ name }) => name).filter(isResticId);
-    const found = new Map<string, Fields>();
+    const ids = new Set(files.map(({ name }) => name).filter(isResticId));
+    for (const id of this.#snapshots.keys()) if (!ids.has(id)) this.#snapshots.delete(id);
 
-    for (let start = 0; start < ids.length; start += PARALLEL_READS) {
-      const reads = ids.slice(start, start + PARALLEL_READS).map(async (id) => {
-        const fields = this.#snapshots.get(id) ?? (await readSnapshot(place, id, key));
-        if (fields !== undefined) found.set(id, fields);
-      });
-      await Promise.all(reads);
-    }
+    const unread = [...ids].filter((id) => !this.#snapshots.has(id));
+    const limit = pLimit(PARALLEL_READS);
+    this.unreadCount = unread.length;
 
-    this.#snapshots = found;
-    return [...found].map(([id, fields]) => ({ id, fields }));
+    await limit
+      .map(unread, async (id) => {
+        const fields = await readSnapshot(place, id, key);
+        if (fields !== undefined) this.#snapshots.set(id, fields);
+        this.unreadCount -= 1;
+      })
+      .finally(() => limit.clearQueue());
+
+    return this.known;
   }
 
   async #masterKey(place: BackupPlace, password: () => Promise<string>): Promise<Key | undefined> {

@@ -1,6 +1,7 @@
 /** Describes a feature's in-cluster add-on: what `install` deploys, how it is tested, and what must precede its removal. */
 import { isRecord, listField, optional, textField } from '../../base/record.ts';
-import type { FeatureDocument, FeatureOptions, FeatureUse, KubernetesName } from './feature.ts';
+import type { FeatureDocument, FeatureOptions, FeatureUse } from './feature.ts';
+import type { KubernetesName } from '../../base/kubernetes-name.ts';
 
 export interface FeatureAddon {
   /** The upstream chart, fetched at install time. */

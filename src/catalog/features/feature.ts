@@ -6,6 +6,7 @@ import type { RuleId } from '../../reference/rules/rules.ts';
 import type { KernelModule } from '../hardware/profile.ts';
 import type { Probe } from '../probes/probe.ts';
 import type { FeatureAddon, FeatureRemoval } from './addon.ts';
+import type { KubernetesName } from '../../base/kubernetes-name.ts';
 
 /** A Talos document (`apiVersion`, `kind`, …) or a fragment of the legacy one, as plain data. */
 export type FeatureDocument = Readonly<Record<string, unknown>>;
@@ -41,9 +42,6 @@ export interface RenderedSettings {
   /** Taints that repel pods, except for the control-plane taint. */
   readonly taints: readonly { readonly key: string; readonly effect: string }[];
 }
-
-/** The name of a node's Node, and its label `kubernetes.io/hostname`. It can differ from the name in the cluster file. */
-export type KubernetesName = string & { readonly brand: 'KubernetesName' };
 
 export interface FeatureNode {
   readonly name: string;

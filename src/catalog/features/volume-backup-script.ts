@@ -21,6 +21,9 @@ const ROOM_NOTE = '/ichor/used-kib=';
 /** The share of EPHEMERAL that must stay free, in percent. */
 const KUBELET_RESERVE = 100 - Number(EVICTION_THRESHOLD_PERCENT);
 
+/** The share of EPHEMERAL that a fetch must be expected to leave free, in percent. */
+export const FETCH_RESERVE_PERCENT: number = KUBELET_RESERVE + 2;
+
 /** The items of each task. */
 export interface VolumeTasks {
   /** Backs up all folders, checks a part of the repository, and applies `RETENTION` unless it is empty. */
@@ -248,6 +251,17 @@ check_part() {
   return 1
 }
 
+# The check falls to the first node with a backup of today or yesterday, so a node that is down hands it on.
+is_checker() {
+  run snapshots --no-lock --json || : >"$TMP/out"
+  days="$(date -u +%F)|$(date -u -d "@$(($(date +%s) - 86400))" +%F)"
+  tr '{' '\\n' <"$TMP/out" | grep -E "^.time.:.($days)" | grep -F '"pvc=' >"$TMP/recent"
+  for peer in $NODES; do
+    grep -qF "\\"hostname\\":\\"$peer\\"" "$TMP/recent" && { [ "$peer" = "$NODE" ]; return; }
+  done
+  [ -n "$MAY_CREATE" ]
+}
+
 # Each day has its part. A day stays due until its part was found sound.
 check_due_parts() {
   today=$(($(date +%s) / 86400))
@@ -288,7 +302,11 @@ task_nightly() {
     [ -e "\${mark##*/}" ] || rm -f "$mark"
   done
   exec 9<&-
-  [ -z "$MAY_CREATE" ] || check_due_parts || return
+  if is_checker; then
+    check_due_parts || return
+  else
+    echo $(($(date +%s) / 86400 - 1)) 2>/dev/null >"$WORK/checked"
+  fi
   [ -n "$keeps_all" ] || [ -z "$RETENTION" ] || apply_retention
 }
 
@@ -335,7 +353,7 @@ usable_kib() {
 require_room() {
   total=0
   for item in "$@"; do total=$((total + \${item##*:})); done
-  free=$(usable_kib ${KUBELET_RESERVE + 2})
+  free=$(usable_kib ${FETCH_RESERVE_PERCENT})
   [ "$free" -ge "$total" ] ||
     fail "$VOLUME has no room for the backup beside the present files: it needs $((total / 1024 + 1)) MiB, and $((free > 0 ? free / 1024 : 0)) MiB can be used"
 }

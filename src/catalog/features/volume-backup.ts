@@ -109,8 +109,9 @@ function addonOf(uses: readonly [FeatureUse, ...FeatureUse[]]): FeatureAddon {
   const served = uses.filter(({ node }) => node.optionsOf?.('local-path') !== undefined);
   const [first = uses[0]] = served;
   const retention = retentionFlags(uses.map((use) => use.options));
+  const nodes = served.map(({ node }) => node.name);
   const podOf = (use: FeatureUse, task: PodWork['task']): FeatureDocument =>
-    podSpecOf(use, { version, task, retention, isFirst: use === first });
+    podSpecOf(use, { version, task, retention, nodes, isFirst: use === first });
   const { ca, accessKeyId, secretAccessKey } = cluster.backup?.s3 ?? {};
 
   const keys = {
@@ -130,7 +131,7 @@ function addonOf(uses: readonly [FeatureUse, ...FeatureUse[]]): FeatureAddon {
     version,
     namespace,
     isPrivileged: true,
-    nodes: served.map(({ node }) => node.name),
+    nodes,
     secrets: [keys, ...(ca === undefined ? [] : [{ name: STORE_CA, data: { 'ca.crt': { file: ca } } }])],
     objects: served.map((use) => cronJobOf(use, podOf(use, 'nightly'))),
     proof: {
@@ -177,7 +178,9 @@ interface PodWork {
   readonly version: string;
   readonly task: 'nightly' | 'prove';
   readonly retention: string;
-  /** The first node creates the repository, and checks it. */
+  /** In the order in which the check of the repository falls to them. */
+  readonly nodes: readonly string[];
+  /** The first node creates the repository. */
   readonly isFirst: boolean;
 }
 
@@ -225,12 +228,13 @@ function podSpecOf(use: FeatureUse, work: PodWork): FeatureDocument {
 
 function variablesOf(
   { cluster, node, options }: FeatureUse,
-  { task, retention, isFirst }: PodWork,
+  { task, retention, nodes, isFirst }: PodWork,
 ): Record<string, string> {
   const { to = '', s3 } = cluster.backup ?? {};
 
   return {
     NODE: node.name,
+    NODES: nodes.join(' '),
     VOLUME: localPathFolder(node.optionsOf?.('local-path') ?? {}),
     REPORT: '/dev/termination-log',
     S3_PATH: resticPathOf(volumeRepositoryOf(cluster.name, to)),

@@ -9,8 +9,8 @@ import {
   MissingConsents,
   openConsentTokens,
   pendingDifferences,
+  PlanRefused,
   refusalOf,
-  refusalUnderPods,
   type RunResult,
 } from '../../lifecycle/core/index.ts';
 import type { ShownPlan } from './show-plan.ts';
@@ -36,13 +36,13 @@ export function withClosingWords(result: RunResult, screen: Screen): RunResult {
 }
 
 /** A failure has had its line when it happened. The hints come here, where the user looks for what to do next. */
-function forFailedSteps({ outcomes, message, hint = '' }: RunResult): Words | undefined {
+function forFailedSteps({ outcomes, error: ended, message, hint = '' }: RunResult): Words | undefined {
   const failures = outcomes.flatMap((outcome) => (outcome.kind === 'failed' ? outcome : []));
   if (failures.length === 0) return undefined;
 
   const namesOf = (some: Readonly<typeof failures>): string =>
     nodeNames([...new Set(some.map(({ step }) => step.node ?? 'the cluster'))]);
-  const worst = failures.find(({ error }) => message.includes(error.message));
+  const worst = failures.find(({ error }) => error === ended);
   const others = failures.filter((one) => one !== worst && one.error.hint !== worst?.error.hint);
   const moreHints = [...groupBy(others, ({ error }) => error.hint ?? '')].flatMap(([text, alike]) =>
     hint.includes(text) ? [] : `On ${namesOf(alike)}: ${text}`,
@@ -80,16 +80,19 @@ function forMissingConsents({ required, tokens }: MissingConsents, shown: ShownP
 }
 
 /** The notes have said why the plan stops, with their hints. */
-function forRefusal({ plan, message }: RunResult, shown: ShownPlan): Words | undefined {
-  if (plan === undefined || (refusalOf(plan) ?? refusalUnderPods(plan.steps))?.message !== message) return undefined;
+function forRefusal({ plan, error }: RunResult, shown: ShownPlan): Words | undefined {
+  if (plan === undefined || !(error instanceof PlanRefused)) return undefined;
   if (!shown.plan.findings.some(({ stops }) => stops !== undefined) && refusalOf(plan) !== undefined) return undefined;
 
   return { message: 'the plan cannot run, as its notes say', hint: undefined };
 }
 
-function forError({ message, hint }: RunResult, shown: ShownPlan): Words | undefined {
-  const error = barringFindings(shown.plan).find((one) => message.endsWith(one.message) && one.hint === hint);
-  if (error === undefined) return undefined;
+function forError({ message, hint, reason }: RunResult, shown: ShownPlan): Words | undefined {
+  if (reason?.kind !== 'plan-error') return undefined;
+
+  const error = reason.finding;
+  const isShown = barringFindings(shown.plan).some((one) => one.message === error.message && one.hint === hint);
+  if (!isShown) return undefined;
 
   return {
     message: message.replace(error.message, `the plan has an error [${error.rule}], see above`),
@@ -97,16 +100,14 @@ function forError({ message, hint }: RunResult, shown: ShownPlan): Words | undef
   };
 }
 
-function forPendingChanges({ exit, plan, message, hint = '' }: RunResult, shown: ShownPlan): Words | undefined {
-  if (exit !== 2 || plan === undefined || (plan.held ?? plan.left) !== undefined) return undefined;
+function forPendingChanges({ plan, message, reason }: RunResult, shown: ShownPlan): Words | undefined {
+  if (reason?.kind !== 'pending-differences' || plan === undefined) return undefined;
 
   const told = new Set(pendingDifferences(shown.plan).map(({ why }) => why));
   const reasons = pendingDifferences(plan).map(({ why }) => why);
   if (reasons.length === 0 || !reasons.every((why) => told.has(why))) return undefined;
 
-  // Another ending with this exit code has a hint of its own.
   const tokens = consentsToCopy(openConsentTokens(plan));
-  if (tokens.length === 0 && !reasons.some((why) => hint.includes(why))) return undefined;
 
   return {
     message,

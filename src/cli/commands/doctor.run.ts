@@ -9,7 +9,7 @@ import { findNetbootSymptomsInMessage } from '../../catalog/netboot-symptoms.ts'
 import { diagnose, explain } from '../../health/diagnose.ts';
 import type { Evidence } from '../../health/evidence.ts';
 import { COMPUTER } from '../../health/messages/signs.ts';
-import { upgradeEvidence } from '../../health/older-reports.ts';
+import { upgradeEvidence, type StoredEvidence } from '../../health/older-reports.ts';
 import { openExaminedCluster } from '../cluster/examined-cluster.ts';
 import type { IchorContext } from '../context.ts';
 import { Exit } from '../failure.ts';
@@ -101,7 +101,7 @@ function diagnoseReportFile(
   }
 }
 
-function isEvidence(value: unknown): value is Evidence {
+function isEvidence(value: unknown): value is StoredEvidence {
   const { v, nodes, findings, conditions, unread } = fieldsOf(value);
   return v === 1 && [nodes, findings, conditions, unread].every(Array.isArray);
 }

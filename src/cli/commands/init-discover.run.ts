@@ -42,6 +42,7 @@ import { identitiesOf, throwawayBundle } from '../../app/credentials/secrets.ts'
 import { reportAccess } from '../../app/credentials/file-access.ts';
 import type { Environment } from '../../app/environment/environment.ts';
 import type { Survey } from '../../observe/discovery/survey.ts';
+import { askBucketKeys, bucketNotes, writeBucketKeys } from '../onboarding/bucket-questions.ts';
 
 export async function initFromMachines(context: IchorContext, flags: InitFlags, file: string): Promise<void> {
   const secrets = join(dirname(file), NEW_SECRETS_FILE);
@@ -63,6 +64,7 @@ export async function initFromMachines(context: IchorContext, flags: InitFlags, 
   const content = proposalText(proposal);
   if (flags.print) return flags.output === 'json' ? printJson(context, { content }) : print(context, content);
 
+  const keys = proposal.bucket && prompts && (await askBucketKeys(context, prompts, file));
   const offersRepository = prompts !== undefined && takenName(context, dirname(file)) === undefined;
   const source = givenSource ?? (offersRepository ? await askSource(context, prompts) : undefined);
   const repository =
@@ -71,13 +73,14 @@ export async function initFromMachines(context: IchorContext, flags: InitFlags, 
 
   await writeSecrets(context, resolve(context.cwd, secrets), { ...flags, talos: proposal.talos });
   await writeNewFile(context, file, repository?.text ?? content);
+  if (keys !== undefined) await writeBucketKeys(context, file, keys);
 
   if (repository !== undefined) {
     await writeRepository(context, repository);
     warnOfToken(context, flags, file, repository);
   }
 
-  reportWritten(context, flags, { file, secrets, proposal, repository });
+  reportWritten(context, flags, { file, secrets, proposal, repository, hasStoredKeys: keys !== undefined });
 }
 
 /** Shows the machines that wait in the subnet. Throws if there is none, or if their number differs from `--machines`. */
@@ -124,13 +127,14 @@ interface Written {
   readonly file: string;
   readonly secrets: string;
   readonly proposal: ClusterProposal;
+  readonly hasStoredKeys: boolean;
   readonly repository: Awaited<ReturnType<typeof prepareRepository>> | undefined;
 }
 
 function reportWritten(
   context: IchorContext,
   flags: InitFlags,
-  { file, secrets, proposal, repository }: Written,
+  { file, secrets, proposal, repository, hasStoredKeys }: Written,
 ): void {
   if (flags.output === 'json')
     return printJson(context, {
@@ -141,6 +145,7 @@ function reportWritten(
     });
 
   say(context, `Wrote ${file} and ${secrets} (encrypted). Keep both in Git.`);
+  for (const note of bucketNotes(proposal, file, hasStoredKeys)) say(context, note);
   if (proposal.nodes.some(keepsAddress)) say(context, DHCP_NOTE);
   if (repository !== undefined) explainRepository(context, repository);
   say(context, `Next: ichor apply${file === defaultFile(context.cwd) ? '' : ` -f ${shellWord(file)}`}`);

@@ -106,7 +106,7 @@ export const initCommand = buildCommand<InitFlags, [string?], IchorContext>({
   },
   docs: docsOf(
     BRIEFS.init,
-    'With --discover, it proposes roles, names, addresses, install disks, hardware and the CNI, and asks you to confirm each. It creates an age key if needed. Next, run `ichor apply`.',
+    'With --discover, it proposes roles, names, addresses, install disks, hardware and the CNI, asks you to confirm each, and offers a bucket for backups. It creates an age key if needed. Next, run `ichor apply`.',
     '--yes needs --machines, and --used-disks if a machine has data on an internal disk. It sets a VIP only from --vip.',
     'Without --discover, it writes a template. Fill in MAC addresses and disks, then run `ichor secrets generate --own-key` and `ichor apply`.',
     'With --repo, it also writes a repository for Flux with one application, and pushes nothing. If the cluster file exists, it gets only the key `gitops`.',

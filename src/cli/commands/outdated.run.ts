@@ -22,6 +22,7 @@ import { fileFindings } from '../../render/configured.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { optional } from '../../base/record.ts';
+import { SharedReads } from '../../observe/discovery/shared-reads.ts';
 
 export async function runOutdated(this: IchorContext, flags: OutdatedFlags, ...names: string[]): Promise<void> {
   const source = await openSource(this, flags);
@@ -144,7 +145,7 @@ async function observe(source: Source, { at }: OutdatedFlags): Promise<Observed>
   const { host, cluster, environment, readFile, whyPartial, hasFile } = source;
 
   try {
-    const request = { cluster, environment, at, bundle: await source.openBundle() };
+    const request = { cluster, environment, at, bundle: await source.openBundle(), sharedReads: new SharedReads() };
     const quiet = hasFile ? host : { ...host, say() {} };
     const lifecycle = await openLifecycle(quiet, { ...request, command: 'ichor outdated', isJournaled: hasFile });
     const { observation, plan } = await lifecycle.plan({}, host.signal).finally(() => lifecycle.close());

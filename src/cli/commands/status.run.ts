@@ -24,6 +24,7 @@ import { isHealthy } from '../../health/health.ts';
 import { findFullVolumes } from '../../app/nodes/full-volumes.ts';
 import { EarlyNodes } from '../terminal/early-nodes.ts';
 import { listApplications } from '../../lifecycle/add-ons/index.ts';
+import type { UpkeepRequest } from '../../health/gather/basic.ts';
 
 export async function runStatus(this: IchorContext, flags: StatusFlags): Promise<void> {
   if (flags.talosconfig !== undefined && flags.out !== undefined)
@@ -54,6 +55,9 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
     return diagnose(await planCures(this, { cluster, environment, bundle, at: flags.at, silences }, evidence));
   };
 
+  // With --watch, the store's credentials are resolved only once.
+  const upkeep = { isSummarized: true, cache: { nodes: new Map() } };
+
   try {
     const poll = async (): Promise<number> =>
       showStatus(this, flags, {
@@ -61,6 +65,7 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
         lifecycle,
         nodes,
         early,
+        upkeep,
         diagnoseWithPlans,
         boots: await readBootTimelines(environment.store, cluster.name, (text) => this.say(text)),
       });
@@ -92,6 +97,7 @@ interface StatusSources {
   readonly lifecycle: Lifecycle;
   readonly nodes: readonly NodeSpec[];
   readonly early: EarlyNodes;
+  readonly upkeep: UpkeepRequest;
   /** The network boot history that the boot servers recorded. */
   readonly boots: Timelines;
   readonly diagnoseWithPlans: (evidence: Evidence) => Promise<readonly Cause[]>;
@@ -118,6 +124,7 @@ interface StatusReport extends Pick<
 > {
   readonly unreadyWorkloads: NonNullable<NonNullable<Evidence['kubernetes']>['unreadyWorkloads']>;
   readonly applications: Awaited<ReturnType<typeof listApplications>>;
+  readonly backups: Evidence['backupSummary'];
   /** The names of the nodes that `--node` selects. */
   readonly selected: ReadonlySet<string>;
   /** The observation with only the selected nodes. */
@@ -129,9 +136,9 @@ interface StatusReport extends Pick<
 async function readStatusReport(
   { signal }: IchorContext,
   flags: StatusFlags,
-  { lifecycle, nodes, early, boots, diagnoseWithPlans }: StatusSources,
+  { lifecycle, nodes, early, boots, upkeep, diagnoseWithPlans }: StatusSources,
 ): Promise<StatusReport> {
-  const status = await lifecycle.status(signal, { isPatient: !flags.watch, checksFileSystems: true });
+  const status = await lifecycle.status(signal, { isPatient: !flags.watch, checksFileSystems: true, upkeep });
   const { observation, plan, conditions, evidence } = status;
 
   // Planning the fixes would hold up each refresh of --watch.
@@ -149,6 +156,7 @@ async function readStatusReport(
     causes,
     unreadyWorkloads: evidence.kubernetes?.unreadyWorkloads ?? [],
     applications,
+    backups: evidence.backupSummary,
     selected,
     ofSelected: { ...observation, nodes: observation.nodes.filter(({ node }) => selected.has(node)) },
     boots: new Map([...boots].filter(([, { node }]) => node === undefined || selected.has(node))),
@@ -173,7 +181,7 @@ async function saveObservation(
 
 function statusJson(
   cluster: Cluster,
-  { ofSelected, conditions, causes, unreadyWorkloads, applications, boots }: StatusReport,
+  { ofSelected, conditions, causes, unreadyWorkloads, applications, backups, boots }: StatusReport,
 ) {
   return {
     observation: ofSelected,
@@ -182,6 +190,7 @@ function statusJson(
     ...(cluster.running && { unread: cluster.running.unread }),
     ...(unreadyWorkloads.length > 0 && { unreadyWorkloads }),
     ...(applications.length > 0 && { applications }),
+    ...(backups && { backups }),
     ...(boots.size > 0 && { boots: [...boots.values()] }),
   };
 }
@@ -206,6 +215,7 @@ async function printStatusScreen(
     // Redact before the layout, which may wrap a line within a secret.
     ...context.redactor.redactJson({ conditions, causes, unreadyWorkloads, applications }),
     selected: report.selected,
+    backupSummary: report.backups,
     fullVolumes,
     growth: announcedGrowth(plan, ofSelected).map(({ message }) => message),
     colours,

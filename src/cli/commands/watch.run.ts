@@ -28,8 +28,8 @@ export async function runWatch(this: IchorContext, flags: WatchFlags, ...paths: 
   const log = createLog(write, flags.logLevel, environment.clock);
   const host: Host = {
     ...this,
-    say: (text) =>
-      log[text.startsWith('warning: ') ? 'warn' : 'info']({ event: 'note' }, text.replace(/^warning: /, '')),
+    say: (text) => log.info({ event: 'note' }, text),
+    onWarning: (text) => log.warn({ event: 'note' }, text),
   };
   const webhooks = openWebhooks(host, flags.webhook ?? []);
   const actors: Actor[] = [scheduledBackups()];

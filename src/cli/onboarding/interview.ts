@@ -28,6 +28,7 @@ import type { CniName } from '../../spec/template.ts';
 import { ask, askList, NONE, type Prompts } from './prompts.ts';
 import { nameProblem, reviewNode, withRole } from './review-node.ts';
 import { DEFAULT_TIME_SERVER } from '../../catalog/time.ts';
+import { askBucket } from './bucket-questions.ts';
 
 export interface Interview {
   readonly prompts: Prompts;
@@ -42,7 +43,7 @@ type Answer = Promise<Partial<ClusterProposal>>;
 export async function reviewCluster(interview: Interview, proposed: ClusterProposal): Promise<ClusterProposal> {
   let proposal = proposed;
   const ofNetwork = [askGateway, askNameservers, askTimeservers, askAddresses, askVip, askCni];
-  for (const question of [askName, askNodes, ...ofNetwork, askDataVolumes])
+  for (const question of [askName, askNodes, ...ofNetwork, askDataVolumes, askBackups])
     proposal = { ...proposal, ...(await question(interview, proposal)) };
   return proposal;
 }
@@ -206,6 +207,10 @@ function secondDiskOption(proposal: ClusterProposal): VolumeOption | undefined {
   if (hasOthers) places.push('other nodes use their install disk');
 
   return [`Yes, on a second disk, which looks empty and will be overwritten: ${places.join('; ')}`, 'second-disk'];
+}
+
+async function askBackups({ prompts }: Interview, proposal: ClusterProposal): Answer {
+  return { bucket: await askBucket(prompts, proposal) };
 }
 
 function planesAmong(nodes: readonly NodeProposal[]): readonly NodeProposal[] {

@@ -15,6 +15,7 @@ import { CredentialError, parseCredential, unwrapped } from '../../base/credenti
 import { describeFileError } from '../../base/file-trouble.ts';
 import { hostKeysIn, knownHostsProblem } from '../../spec/known-hosts.ts';
 import { readInput } from '../input.ts';
+import { NothingWritten } from '../../base/no-change.ts';
 
 export interface GitSource {
   readonly repository: RepositoryUrl;
@@ -22,7 +23,7 @@ export interface GitSource {
 }
 
 function wrong(message: string, hint = ''): IchorError {
-  return new IchorError('invalid-input', message, { hint: `Nothing was written. ${hint}`.trim() });
+  return new NothingWritten('invalid-input', message, hint);
 }
 
 export function refuseMisplacedFlags(flags: InitFlags): void {
@@ -91,7 +92,9 @@ export async function askSource(context: IchorContext, prompts: Prompts): Promis
       return undefined;
     } catch (reason) {
       if (!(reason instanceof IchorError) || reason.code === 'interrupted') throw reason;
-      return `This cannot work: ${reason.message}. ${reason.hint?.replace(/^Nothing was written\. ?/, '') ?? ''}`;
+
+      const advice = reason instanceof NothingWritten ? reason.advice : reason.hint;
+      return `This cannot work: ${reason.message}. ${advice ?? ''}`;
     }
   });
 

@@ -12,11 +12,12 @@ import { remedyText } from '../../health/remedy.ts';
 import { importHint, withAccessFlags } from '../../health/without-file/commands.ts';
 import { ownerText } from '../../kubernetes/version-owners.ts';
 import { procedureOf } from './conditions.ts';
+import { renderBackupLine } from './backup-line.ts';
 
 const MAX_NAMES = 6;
 
 export function renderDiagnosis(evidence: Evidence, causes: readonly Cause[], colours: Colours): string {
-  const { cluster, nodes, unread, sources, accessFlags, versionOwners = [] } = evidence;
+  const { cluster, nodes, unread, sources, accessFlags, backupSummary, versionOwners = [] } = evidence;
   const errors = causes.filter(({ severity }) => severity === 'error').length;
   const counts = [countedIfAny(errors, 'problem'), countedIfAny(causes.length - errors, 'warning')].flat();
   const found = [quorumLine(causes) ?? [], counts.join(', ')].flat().join('; ');
@@ -35,6 +36,7 @@ export function renderDiagnosis(evidence: Evidence, causes: readonly Cause[], co
     colours.bold(head),
     ...versionOwners.map((owner) => `  ${visibleText(ownerText(owner))}`),
     ...untried.map((line) => visibleText(withAccessFlags(line, accessFlags))),
+    ...(backupSummary === undefined ? [] : [`  ${renderBackupLine(backupSummary, evidence.at, colours)}`]),
   ];
   const shown = causes.map((cause) => renderCause(cause, colours));
   const hint = importHint(shown, accessFlags, nodes);

@@ -83,7 +83,10 @@ function renderShort(findings: readonly Finding[], colours: Colours): string {
     .join('');
 }
 
-/** Takes the source excerpt from all but errors, and a hint or a stop from a finding that shares it with the next. */
+/**
+ * Takes the source excerpt from all but errors, and a hint or a stop from a finding that shares it with the next. What stops the run is shown
+ * as an error.
+ */
 function withoutRepeats(findings: readonly Finding[]): readonly Finding[] {
   return findings.map((finding, index) => {
     if (finding.severity === 'error') return finding;
@@ -93,7 +96,12 @@ function withoutRepeats(findings: readonly Finding[]): readonly Finding[] {
     const sharesHint = next !== undefined && next.hint === hint && next.severity !== 'error';
     const sharesStop = sharesHint && next.rule === finding.rule && next.stops !== undefined;
 
-    return { ...short, ...(!sharesHint && optional('hint', hint)), ...(!sharesStop && optional('stops', stops)) };
+    return {
+      ...short,
+      ...(stops !== undefined && { severity: 'error' as const }),
+      ...(!sharesHint && optional('hint', hint)),
+      ...(!sharesStop && optional('stops', stops)),
+    };
   });
 }
 
@@ -113,10 +121,11 @@ export function abridgeFindings(findings: readonly Finding[], perRule: number, c
 }
 
 function renderFinding(finding: Finding, colours: Colours): string {
-  const paint = { error: colours.red, warning: colours.yellow, notice: colours.cyan }[finding.severity];
+  const { severity } = finding;
+  const paint = { error: colours.red, warning: colours.yellow, notice: colours.cyan }[severity];
   const place =
     finding.where === undefined ? '' : `${finding.where.file}:${finding.where.line}:${finding.where.column}: `;
-  const lines = [`${place}${paint(finding.severity)}: ${finding.message} ${colours.dim(`[${finding.rule}]`)}`];
+  const lines = [`${place}${paint(severity)}: ${finding.message} ${colours.dim(`[${finding.rule}]`)}`];
   if (finding.frame !== undefined) lines.push(indent(finding.frame.trimEnd()));
   if (finding.hint !== undefined) lines.push(`  ${colours.bold('hint')}: ${finding.hint}`);
   if (finding.accepted !== undefined) lines.push(`  ${colours.bold('accepted')}: ${finding.accepted}`);

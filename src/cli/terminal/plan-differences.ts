@@ -25,13 +25,16 @@ export function renderPending(screen: PlanScreen): readonly string[] {
     [`: ${reasonText(screen, pending)}`, ...pendingLines(screen, pending).map((line) => `  ${line}`)].join('\n');
 
   const left = [...groupBy(pendingDifferences(screen.plan), textOf)].map(
-    ([text, alike]) => `${screen.colours.bold(`${titleOf(alike[0])} on ${namesOf(screen, alike)}`)}${text}`,
+    ([text, alike]) => `${screen.colours.bold(`${titleOf(screen, alike[0])} on ${namesOf(screen, alike)}`)}${text}`,
   );
   return [...left, ...renderHeld(screen)];
 }
 
-function titleOf({ cost, isNotInEffect }: NodeDifference): string {
+function titleOf({ plan }: PlanScreen, { cost, isNotInEffect, isWaiting }: NodeDifference): string {
   if (cost !== undefined) return 'Waiting for your consent';
+
+  // A run plans again after its steps, which may end the wait.
+  if (isWaiting === true && plan.steps.length > 0) return 'May follow in this run';
 
   return isNotInEffect ? 'Not in effect' : 'Not changed';
 }

@@ -47,10 +47,15 @@ test('a plan is rendered as a table, and text from machines cannot inject Markdo
 test('differences that the plan leaves alone are listed without their values', () => {
   const difference = { document: 'v1alpha1', path: 'machine.token', change: 'changed', from: 'a', to: 'b' } as const;
   const text = renderPlanMarkdown(
-    { ...plan, steps: [], findings: [], differences: [{ node: 'w-1', differences: [difference], why: 'it runs' }] },
+    {
+      ...plan,
+      steps: [],
+      findings: [],
+      differences: [{ node: 'w-1', differences: [difference], why: 'see `a*b`, @all <b>' }],
+    },
     () => '',
   );
 
-  expect(text).toContain('nothing to run');
-  expect(text).toContain('`w-1` differs and is left alone (`it runs`):\n\n- changed `v1alpha1 machine.token`');
+  expect(text).toContain('changes are pending');
+  expect(text).toContain('`w-1` is not changed: see `a*b`, @\u200Ball \\<b\\>\n\n- changed `v1alpha1 machine.token`');
 });

@@ -14,8 +14,7 @@ export function renderPlanMarkdown(plan: Plan, describe: (step: Step) => string)
   const { steps, findings, estimateMs, held = [] } = plan;
   const differences = pendingDifferences(plan);
   const count = counted(steps.length, 'step');
-  const withoutSteps = hasUnseenChanges(plan) ? 'an encrypted file has changed' : 'nothing to run';
-  const title = steps.length === 0 ? withoutSteps : `${count}, about ${renderDuration(estimateMs)}`;
+  const title = steps.length === 0 ? titleWithoutSteps(plan) : `${count}, about ${renderDuration(estimateMs)}`;
 
   return [
     `### Plan for ${code(plan.cluster)}: ${title}`,
@@ -31,7 +30,7 @@ export function renderPlanMarkdown(plan: Plan, describe: (step: Step) => string)
         ]),
     ...differences.map(({ node, differences: own, why }) =>
       [
-        `${code(node)} differs and is left alone (${code(why)}):`,
+        `${code(node)} is not changed: ${prose(why)}`,
         '',
         ...own.map(({ document, path, change }) => `- ${SIDES[change]} ${code([document, path].join(' ').trim())}`),
       ].join('\n'),
@@ -47,6 +46,28 @@ export function renderPlanMarkdown(plan: Plan, describe: (step: Step) => string)
             .join('\n'),
         ]),
   ].join('\n\n');
+}
+
+function titleWithoutSteps(plan: Plan): string {
+  const differences = pendingDifferences(plan);
+  if (hasUnseenChanges(plan)) return 'an encrypted file has changed';
+  if (differences.some(({ confirm }) => confirm !== undefined)) return 'changes wait for your consent';
+
+  return differences.length + (plan.held ?? []).length > 0 ? 'changes are pending' : 'nothing to run';
+}
+
+/** Keeps the sentence's own code spans. The rest is escaped, and a zero-width space keeps it from mentioning or linking anything. */
+function prose(text: string): string {
+  const plain = (part: string): string =>
+    part
+      .replaceAll(/\s+/g, ' ')
+      .replaceAll(/[\\`*_[\]<>&~|$!]/g, String.raw`\$&`)
+      .replaceAll(/[@#]|:(?=\S)|(?<=www)\./g, '$&\u200B');
+
+  return text
+    .split(/`([^`]+)`/)
+    .map((part, index) => (index % 2 === 0 ? plain(part) : code(part)))
+    .join('');
 }
 
 function stepTable(steps: readonly Step[], describe: (step: Step) => string): string {

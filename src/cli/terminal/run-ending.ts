@@ -30,6 +30,8 @@ export function renderEnding(result: RunResult, view: EndingView): string {
 
   // List causes only if the run did not fail. After a failure, the doctor has already printed them.
   const isEnded = exit === 0 || exit === 2;
+  // The last line says what an edit has left behind.
+  const causes = isEnded ? result.causes?.filter(({ rule }) => rule !== 'setting-stays') : [];
   const state = nodes === undefined || !isEnded ? undefined : clusterStateText(nodes);
 
   // A step that refuses gives the whole reason. The health of the unfinished cluster would be a false lead.
@@ -37,7 +39,7 @@ export function renderEnding(result: RunResult, view: EndingView): string {
   const undone = undoneText(result.undone);
 
   return [
-    ...(isRefusedByStep ? [] : renderConditions(others, colours, isEnded ? result.causes : [])),
+    ...(isRefusedByStep ? [] : renderConditions(others, colours, causes)),
     `${word}: ${message}`,
     ...(exit === 0 && view.isUnchanged === true ? ['  Nothing was changed: the plan has no steps.'] : []),
     ...(state === undefined ? [] : [`  ${state}`]),

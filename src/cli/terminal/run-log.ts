@@ -103,7 +103,7 @@ export class RunLog {
     if (step === undefined || kind?.action === undefined || !isSameResult)
       return isSameRemark ? result.replace(remark, 'with the same restarts') : result;
 
-    const line = `${shownActions(step).join(', ') || withoutNodeName(kind.describe(step), node)}: as above`;
+    const line = `${shownActions(step).join(', ') || withoutNodeName(kind.describe(step), node)}: done`;
     const isThird = isKnown(line);
     this.#results.add(`${node}: ${line}`);
 

@@ -77,11 +77,12 @@ function accessRows({ power = DEFAULT_POWER, proxmox, notes }: NodeSpec): readon
 
 function firmwareSection({ boot, image, notes, power }: NodeSpec): readonly string[] {
   const hasOwnOrder = notes?.firmware?.some((note) => /boot order|\bfirst\b/i.test(note)) === true;
-  const order = firmwareOrder(boot, power?.netboot).join(', then ');
+  const sources = firmwareOrder(boot, power?.netboot);
+  const order = sources.join(', then ');
   const settings = [
     hasOwnOrder
       ? `Recommended boot order: ${order}. If a note below gives a different order, that is the machine's actual setting.`
-      : `Boot order: ${order}${order.startsWith('disk, ') ? ' (the disk is skipped while it is empty)' : ''}`,
+      : `Boot order: ${order}${sources[0] === 'disk' && sources.length > 1 ? ' (the disk is skipped while it is empty)' : ''}`,
     `Secure Boot: ${image.secureboot ? 'on' : 'off'}`,
     ...([power?.shelly, power?.tasmota].some((plug) => plug?.acRestore === true)
       ? ['Power on when the power returns (often called "Restore on AC power loss")']

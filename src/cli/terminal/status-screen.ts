@@ -9,10 +9,13 @@ import { renderStatus, type StatusView } from './status.ts';
 import { renderUnreadyWorkloads, renderWorkloadLine } from './unready-workloads.ts';
 import { wrapText } from './wrap.ts';
 import type { Application } from '../../kubernetes/addons/applications.ts';
+import type { BackupSummary } from '../../health/gather/protection.ts';
+import { renderBackupLine } from './backup-line.ts';
 
 export interface StatusScreen extends StatusView {
   readonly unreadyWorkloads: readonly UnreadyWorkload[];
   readonly applications?: readonly Application[];
+  readonly backupSummary?: BackupSummary | undefined;
   /** A sentence for each volume that grows at the next boot. */
   readonly growth?: readonly string[];
 }
@@ -26,6 +29,7 @@ export function renderStatusScreen(screen: StatusScreen): string {
     countsWorkloads ? renderWorkloadLine(unreadyWorkloads) : undefined,
     isVerbose ? undefined : renderAddonLine(observation, countsWorkloads && unreadyWorkloads.length > 0),
     renderGitOps(observation, conditions),
+    screen.backupSummary && renderBackupLine(screen.backupSummary, observation.at, screen.colours),
   ].flatMap((line) => (line === undefined ? [] : wrapText(line, screen.columns)));
   const tables = [
     countsWorkloads ? undefined : renderUnreadyWorkloads(unreadyWorkloads, isVerbose),

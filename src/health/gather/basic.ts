@@ -30,12 +30,17 @@ import { volumeId } from '../conditions/volumes-ready.ts';
 import { formerAddress } from '../../observe/facts/node-moves.ts';
 import { isNetwork, mediaOf } from '../../catalog/boot.ts';
 import { isSilentMachine } from '../../observe/discovery/silences.ts';
-import { readVolumeBackups } from './volume-backups.ts';
+import { readProtection } from './protection.ts';
 import type { SecretResolver } from '../../secrets/reference.ts';
+import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
 
 /** Backup and certificate data, read outside the nodes. */
 export interface Upkeep {
   readonly backups?: BackupEvidence['listed'] | undefined;
+  /** The backups of etcd, if a summary was requested, whether or not a rule judges them. */
+  readonly summarizedBackups?: BackupEvidence['listed'] | undefined;
+  /** A listing has run out of time. */
+  readonly isStoreSlow?: boolean;
   /** Absent without the feature `volume-backup`. */
   readonly volumeBackups?: Fact<readonly VolumeBackup[]> | undefined;
   readonly certificates: readonly Expiry[];
@@ -45,6 +50,8 @@ export interface Upkeep {
 export interface UpkeepRequest {
   /** Reads all of them, and not only those about which a rule may have something to say. */
   readonly isThorough?: boolean;
+  /** Reads what the line on backups needs. */
+  readonly isSummarized?: boolean;
   /** Lent by a caller that polls, so that what changes slowly is not read each time. */
   readonly cache?: UpkeepCache;
 }
@@ -132,25 +139,10 @@ export async function gatherBasics(
     changedObjects: changedAddonObjects(observation),
     ...unfinishedWork(observation),
     backups: backupsOf(cluster, upkeep?.backups),
-    ...(await readVolumes(input, observation, upkeep, onUnread('Kubernetes'))),
+    ...(await readProtection(input, observation, upkeep, onUnread('Kubernetes'))),
     certificates: upkeep?.certificates ?? [],
     unread,
   };
-}
-
-async function readVolumes(
-  input: HealthInput,
-  observation: Observation,
-  upkeep: Upkeep | undefined,
-  onUnread: NodeReading['onUnread'],
-): Promise<Pick<Evidence, 'volumeBackups'>> {
-  if (upkeep?.volumeBackups === undefined) return {};
-
-  const found = await readVolumeBackups(input, observation, upkeep.volumeBackups).catch(
-    (reason: unknown) => void onUnread('the backups of PVCs', reason),
-  );
-
-  return optional('volumeBackups', found);
 }
 
 async function readNode(
@@ -173,13 +165,16 @@ async function readNode(
 
 async function readCluster(
   { kubernetes, dns, signal }: HealthInput,
-  { nodes, at }: Observation,
+  observation: Observation,
   onUnread: NodeReading['onUnread'],
 ): Promise<Evidence['kubernetes']> {
   if (kubernetes.kind !== 'open') return undefined;
-  const silentNodes = nodes.flatMap(({ node, reached, facts }) =>
-    isSilentMachine(reached) ? (valueOf(facts.kubernetesNode)?.name ?? node) : [],
+
+  const { nodes, at } = observation;
+  const silentNodes = nodes.flatMap(({ node, reached }) =>
+    isSilentMachine(reached) ? nodeObjectName(node, observation) : [],
   );
+
   return readSystemWorkloads({ session: kubernetes.session, signal, onUnread, silentNodes, now: at }, dns);
 }
 

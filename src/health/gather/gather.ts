@@ -13,7 +13,7 @@ import type { KubernetesSession } from '../../kubernetes/port.ts';
 import { messageOf } from '../../base/errors.ts';
 import { DOCTOR_SOURCES } from '../sources.ts';
 import { runProbe, type Probe } from '../pod-probe/probe.ts';
-import { ipsOf, isUp, serviceOf } from '../search.ts';
+import { nodeObjectOf, ipsOf, isUp, serviceOf } from '../search.ts';
 import { createLists } from './lists.ts';
 import { readCorefileEdit } from './corefile.ts';
 import { readObjects } from './objects.ts';
@@ -140,11 +140,11 @@ async function gatherKubernetes({
     signal,
     now: clock.now(),
     silentNodes: basics.nodes.flatMap(({ name, reached, facts }) =>
-      isSilentMachine(reached) ? (facts.kubernetesNode?.name ?? name) : [],
+      isSilentMachine(reached) ? nodeObjectOf({ name, facts }) : [],
     ),
     list: createLists(session.objects, options),
     podLog(name, pod) {
-      const node = basics.nodes.find((one) => isUp(one) && (one.facts.kubernetesNode?.name ?? one.name) === name);
+      const node = basics.nodes.find((one) => isUp(one) && nodeObjectOf(one) === name);
       return onceFor(logs, pod, () =>
         limit(async () => readPodLog(node && (await sessionOf(node.name)), pod, options)),
       );

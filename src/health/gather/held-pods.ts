@@ -21,7 +21,7 @@ export async function readHeldPods(
     const all = await session.objects
       .list(selection, { signal })
       .catch((reason: unknown) => void onUnread('pods', reason));
-    return (all ?? []).filter(isHeld).map((pod) => ({ node, name: nameOf(pod) }));
+    return (all ?? []).filter(isHeld).map((pod) => ({ node, name: nameOf(pod), claims: claimsOf(pod) }));
   };
   const heldPods = (await Promise.all(dead.filter(({ name }) => !outOfService.includes(name)).map(read))).flat();
 
@@ -34,4 +34,12 @@ function isHeld(pod: LiveObject): boolean {
   const hasClaim = listAt(pod, 'spec', 'volumes').some((one) => valueAt(one, 'persistentVolumeClaim') !== undefined);
   const hasEnded = ['Succeeded', 'Failed'].includes(textAt(pod, 'status', 'phase') ?? '');
   return !hasEnded && (owner === 'StatefulSet' || (owner === 'ReplicaSet' && hasClaim));
+}
+
+function claimsOf(pod: LiveObject): readonly string[] {
+  const names = listAt(pod, 'spec', 'volumes').flatMap(
+    (one) => textAt(one, 'persistentVolumeClaim', 'claimName') ?? [],
+  );
+
+  return names.map((name) => `${pod.metadata.namespace}/${name}`);
 }

@@ -15,7 +15,7 @@ import { podStateOf, type PodState } from '../../kubernetes/pod-state.ts';
 import type { LiveObject, ObjectServer } from '../../kubernetes/port.ts';
 import { listLocalPathClaims, type LocalPathClaim } from '../../kubernetes/volumes/local-path-claims.ts';
 import { readClaimFolder, type ClaimFolder } from '../../observe/facts/claim-folder.ts';
-import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
 import type { Fact, Observation } from '../../observe/facts/observation.ts';
 import { backedUpNode, coverageOf, type Coverage } from '../../spec/volume-backup.ts';
 import type { HealthInput } from '../check.ts';
@@ -154,7 +154,7 @@ async function readClaim(
 ): Promise<readonly ClaimEvidence[]> {
   const { cluster, signal } = input;
   const { claim, host, path } = bound;
-  const node = input.nodes.find(({ spec }) => (registeredNode(spec.name, observation)?.name ?? spec.name) === host);
+  const node = input.nodes.find(({ spec }) => nodeObjectName(spec.name, observation) === host);
   const name = node?.spec.name ?? host;
   const coverage = coverageOf(cluster, name, bound);
   if (coverage === 'excluded') return [];

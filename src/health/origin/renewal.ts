@@ -28,7 +28,7 @@ export function renewalOf(problem: Problem, evidence: Evidence): Parts {
   const [{ rule, renews: service = rule.renews, node: name, evidence: lines }] = problem;
   const node = evidence.nodes.find((one) => one.name === name);
   if (service === undefined || node === undefined) return [];
-  if (evidence.sources?.includes('logs') === false)
+  if (!evidence.sources.includes('logs'))
     return [' ', inspect('ichor doctor'), ` lists the ways to renew ${service}, with their costs.`];
 
   const renewal = { service, node, standing: standingOf(node, evidence), isOnlyNode: evidence.nodes.length === 1 };

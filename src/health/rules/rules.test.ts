@@ -405,9 +405,16 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
     node({ mounts: [{ mountedOn: '/var', sizeBytes: 100 * GIB, availableBytes: 20 * GIB }] }),
   ],
   'talos-controller-panics': [all(panic, panic), panic],
-  'boot-stuck': [facts({ stage: { stage: 'booting' }, services: [] }), facts({ stage: { stage: 'booting' } })],
+  'boot-stuck': [
+    facts({ stage: { stage: 'booting', unmet: [] }, services: [] }),
+    facts({ stage: { stage: 'booting', unmet: [] } }),
+  ],
   'run-active': both((run) => cluster({ run }), { holder: 'apply', nodes: 'any' }, undefined),
-  'node-starting': both((upMs) => facts({ stage: { stage: 'booting' }, starts: { apid: NOW - upMs } }), 60_000, HOUR),
+  'node-starting': both(
+    (upMs) => facts({ stage: { stage: 'booting', unmet: [] }, starts: { apid: NOW - upMs } }),
+    60_000,
+    HOUR,
+  ),
   'run-unfinished': both((leftovers) => cluster({ leftovers }), ['Application a/b is paused'], []),
   'cni-migration-unfinished': [cluster({ nodesOnFlannel: ['w-1'] }), cluster({})],
   'kubernetes-upgrade-unfinished': [halfUpgraded, notUpgraded],

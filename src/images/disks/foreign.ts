@@ -51,7 +51,7 @@ export const CONTENT_NAMES: Readonly<Record<ForeignKind, string>> = {
 
 /**
  * Joins the Windows partitions of each disk into one entry, for display. Talos cannot read NTFS, so it recognizes only Windows' small helper
- * partitions, and not the one with the files. Saved plans are compared by the original texts.
+ * partitions, and not the one with the files.
  */
 export function summarizeContents(texts: readonly string[]): readonly string[] {
   const diskOf = (text: string): string | undefined => PARTITION_OF_DISK.exec(text)?.[1];

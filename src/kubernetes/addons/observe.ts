@@ -72,8 +72,8 @@ export interface ForeignAddon extends RunningAddon {
   readonly owner: string;
   /** The cluster file's settings that are known to differ from the running add-on. */
   readonly ignored: readonly string[];
-  /** Objects that are not ready, each with the reason. Absent in observations from Ichor 0.4 and earlier. */
-  readonly unready?: readonly string[];
+  /** Objects that are not ready, each with the reason. */
+  readonly unready: readonly string[];
 }
 
 export interface AddonPreview {

@@ -319,3 +319,10 @@ describe('the only worker, beside a tainted control plane', () => {
     expect(remarks).toMatchObject([{ kind, blocks: kind === 'budget' }]);
   });
 });
+
+test("the pods of Ichor's own probe are no loss", () => {
+  const probe = { ...pod('probe', { owner: '' }), labels: { 'ichor.dev/probe': 'one' } };
+  const bare = pod('bare', { owner: '' });
+
+  expect(previewDrain('a', load({ pods: [bare, probe] }))).toEqual(previewDrain('a', load({ pods: [bare] })));
+});

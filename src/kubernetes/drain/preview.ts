@@ -6,6 +6,7 @@ import { holdsForGood, operatorOf, type BudgetOperator } from './operator-budget
 import { drainScope, unschedulableElsewhere, type Placement } from './placement.ts';
 import { podName, stopsWithNode, type PlacedPod } from './pods.ts';
 import { barrierFor, barriersOf, barrierText } from './taints.ts';
+import { RECORDS } from '../records.ts';
 
 export interface ClusterLoad extends Placement {
   readonly budgets: readonly Budget[];
@@ -57,7 +58,9 @@ export function previewDrain(
     isOfAddon(pod) &&
     !load.pods.some((other) => other !== pod && other.controller?.uid === pod.controller?.uid && stopsWithNode(other));
   const budgets = load.budgets.filter((budget) => !without.has(budgetName(budget)));
-  const staying = load.pods.filter((pod) => pod.node === node && stopsWithNode(pod) && !leaving.includes(pod));
+  const staying = load.pods.filter(
+    (pod) => pod.node === node && stopsWithNode(pod) && !leaving.includes(pod) && !(RECORDS.probe.name in pod.labels),
+  );
 
   return [
     ...overlappingBudgetRemarks(leaving, budgets),

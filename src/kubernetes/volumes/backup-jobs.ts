@@ -14,8 +14,8 @@ export function cronJobPodSpec(job: LiveObject): Fields {
   return map(map(map(map(map(job, 'spec'), 'jobTemplate'), 'spec'), 'template'), 'spec');
 }
 
-export function repositoryOfJob(job: LiveObject): RepositoryPlace {
-  const variables = objects(objects(cronJobPodSpec(job)['containers'])[0]?.['env']);
+export function repositoryOf(podSpec: Fields): RepositoryPlace {
+  const variables = objects(objects(podSpec['containers'])[0]?.['env']);
   const valueOf = (name: string) => text(variables.find((variable) => variable['name'] === name) ?? {}, 'value');
 
   return { path: valueOf('S3_PATH') ?? '', endpoint: valueOf('S3_ENDPOINT') };

@@ -3,12 +3,13 @@ import { claimPaths, localClaim } from '../drain/load.ts';
 import { placedPod, type PlacedPod } from '../drain/pods.ts';
 import { map, text } from '../objects.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectAddress, ObjectServer } from '../port.ts';
+import { asKubernetesName, type KubernetesName } from '../../base/kubernetes-name.ts';
 
 export interface LocalPathClaim {
   /** NAMESPACE/NAME */
   readonly claim: string;
   /** The label `kubernetes.io/hostname` of its Node. */
-  readonly host: string;
+  readonly host: KubernetesName;
   readonly path: string;
   /** When its PersistentVolume was created, in milliseconds since the epoch. */
   readonly createdAt: number;
@@ -34,7 +35,7 @@ function localPathClaimOf(volume: LiveObject): LocalPathClaim | undefined {
   if (!provisioner.includes('local-path') || isReleased || pinned === undefined || path === undefined) return undefined;
 
   const createdAt = Date.parse(text(volume.metadata, 'creationTimestamp') ?? '');
-  return { claim: pinned.claim, host: pinned.host, path, createdAt };
+  return { claim: pinned.claim, host: asKubernetesName(pinned.host), path, createdAt };
 }
 
 export function claimAddress(claim: string): ObjectAddress {

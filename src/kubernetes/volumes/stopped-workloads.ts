@@ -8,7 +8,7 @@ import { deploymentOf, map, objects, text } from '../objects.ts';
 import { pauseGitOps, resumeGitOps } from '../pause-gitops.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectAddress, ObjectServer } from '../port.ts';
 import { getRecord, putRecord, RECORDS, removeRecord } from '../records.ts';
-import { listClaimUsers } from './local-path-claims.ts';
+import { claimAddress, listClaimUsers } from './local-path-claims.ts';
 import { isPlacementPod } from './placement-pods.ts';
 
 /** The field of `spec` that stops each kind, and its value then. */
@@ -25,6 +25,8 @@ export interface StoppedWork {
   readonly workloads: Readonly<Record<string, unknown>>;
   /** The nodes on which a swap of folders may have been interrupted. */
   readonly nodes: readonly string[];
+  /** The PVCs that are deleted to be created again, each with its old UID and its new manifest as JSON. */
+  readonly claims?: Readonly<Record<string, { readonly uid: string; readonly manifest: string }>>;
 }
 
 /** A workload or a pod that uses PVCs. */
@@ -121,6 +123,7 @@ export async function stopWorkloads(
   const found = await findWorkloads(server, titles, options);
   const present = found.map(({ title, field, object }) => [title, map(object, 'spec')[field] ?? null]);
   const work: StoppedWork = {
+    ...earlier,
     by,
     workloads: { ...Object.fromEntries(present), ...earlier?.workloads },
     nodes: [...new Set([...nodes, ...(earlier?.nodes ?? [])])],
@@ -131,6 +134,55 @@ export async function stopWorkloads(
     await pauseGitOps(server, object, by, options);
     await server.merge(address, { spec: { [field]: stopped } }, options);
   }
+}
+
+/** Call it before the PVC is deleted, so that any later run can create it again. */
+export async function noteDeletedClaim(
+  server: ObjectServer,
+  { by, claim, uid, manifest }: Readonly<Record<'by' | 'claim' | 'uid' | 'manifest', string>>,
+  options: KubernetesCallOptions,
+): Promise<void> {
+  const earlier = await readStoppedWork(server, options);
+  const claims = { ...earlier?.claims, [claim]: { uid, manifest } };
+  const work: StoppedWork = { workloads: {}, nodes: [], ...earlier, by, claims };
+
+  await putRecord(server, RECORDS.stopped, { data: { work: JSON.stringify(work) } }, options);
+}
+
+/** Creates the noted PVCs, unless GitOps or a StatefulSet was faster. Resolves with those whose deletion has not ended. */
+export async function recreateClaims(server: ObjectServer, options: KubernetesCallOptions): Promise<readonly string[]> {
+  const { claims = {} } = (await readStoppedWork(server, options)) ?? {};
+  const ending: string[] = [];
+
+  for (const [claim, { uid, manifest }] of Object.entries(claims)) {
+    const address = claimAddress(claim);
+    const present = await server.get(address, options);
+
+    if (present === undefined)
+      await server.apply(address, JSON.parse(manifest), { manager: 'ichor', force: true }, options);
+    else if (present.metadata.uid === uid && present.metadata['deletionTimestamp'] !== undefined) ending.push(claim);
+  }
+
+  return ending;
+}
+
+/** The ready pods of these workloads, whichever PVCs they mount. */
+export async function listLiveReplicas(
+  server: ObjectServer,
+  uses: readonly ClaimUse[],
+  options: KubernetesCallOptions,
+): Promise<readonly { readonly title: string; readonly pod: PlacedPod }[]> {
+  const titles = stoppableTitles(uses);
+  const namespaces = new Set(titles.map((title) => addressOf(title)?.namespace ?? ''));
+  const lists = [...namespaces].map((namespace) =>
+    server.list({ apiVersion: 'v1', plural: 'pods', namespace }, options),
+  );
+
+  return (await Promise.all(lists))
+    .flat()
+    .map(placedPod)
+    .map((pod) => ({ title: titleOf(pod), pod }))
+    .filter(({ title, pod }) => titles.includes(title) && pod.isReady && pod.endsBy === undefined);
 }
 
 /**
@@ -177,7 +229,13 @@ export async function readStoppedWork(
   if (record === undefined) return undefined;
 
   const work = fieldsOf(JSON.parse(text(map(record, 'data'), 'work') ?? '{}'));
+  const claims = Object.entries(map(work, 'claims')).map(([claim, entry]) => {
+    const fields = fieldsOf(entry);
+    return [claim, { uid: text(fields, 'uid') ?? '', manifest: text(fields, 'manifest') ?? '{}' }] as const;
+  });
+
   return {
+    ...(claims.length > 0 && { claims: Object.fromEntries(claims) }),
     by: text(work, 'by') ?? 'somebody',
     workloads: map(work, 'workloads'),
     nodes: listField(work, 'nodes').map(String),

@@ -7,6 +7,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { AddonState, WantedAddon } from './addon-state.ts';
 import { newMinorFindings } from './cilium-update.ts';
+import { confirmFlag, consentHint } from '../core/consent/offer.ts';
 
 /** Reports known or possible differences from the file that the plan leaves unresolved. */
 export function unresolvedAddonFindings(
@@ -23,13 +24,13 @@ export function unresolvedAddonFindings(
     ...(overwrites ? [] : edits).map((message): Finding => ({
       ...byRule('addon-edited'),
       message,
-      hint: `To keep the edit, add it to the cluster file. \`ichor apply --confirm overwrite:addon/${addon}\` undoes it.`,
+      ...consentHint`To keep the edit, add it to the cluster file. ${confirmFlag([`overwrite:addon/${addon}`], 'ichor apply')} undoes it.`,
     })),
     ...(adopts ? [] : foreignSecrets).map((secret): Finding => ({
       severity: 'notice',
       rule: 'addon-not-in-effect',
       message: `${secret} and differs from the cluster file, so the value in the file has no effect`,
-      hint: `Change the Secret through its owner, or let Ichor manage all of ${title} with \`ichor apply --confirm adopt:addon/${addon}\`.`,
+      ...consentHint`Change the Secret through its owner, or let Ichor manage all of ${title} with ${confirmFlag([`adopt:addon/${addon}`], 'ichor apply')}.`,
     })),
     ...staleUntilDeleted.map((workload): Finding => ({
       severity: 'warning',
@@ -55,7 +56,7 @@ function ownerFinding(title: string, { name, owner, version, ignored }: ForeignA
     severity: 'notice',
     rule: ignored.length === 0 ? 'addon-other-owner' : 'addon-not-in-effect',
     message: `${title} ${version ?? 'of an unknown version'} belongs to ${owner}, so the file's version and values have no effect${differences}`,
-    hint: `\`ichor apply --confirm adopt:addon/${name}\` lets Ichor manage the whole add-on, with the file's values.${first}`,
+    ...consentHint`${confirmFlag([`adopt:addon/${name}`], 'ichor apply')} lets Ichor manage the whole add-on, with the file's values.${first}`,
   };
 }
 

@@ -52,14 +52,15 @@ export function addonState(name: string, { platform }: Observation): AddonState 
   } = (platform && valueOf(platform)) ?? {};
   const installed = addons.find((addon) => addon.name === name);
 
-  // Fall back to the running products: in observation files from earlier Ichor releases, only they show that an add-on has another owner.
+  // An add-on that the observation has not compared shows its owner only through the product that runs.
   const [product] = (installed === undefined && { cni: networkAgents, gitops: gitOpsTools }[name]) || [];
   const foreign = foreignAddons.find((addon) => addon.name === name);
 
   return {
     installed,
     ...(leftToGit.includes(name) && { isLeftToGit: true }),
-    foreign: foreign ?? (product && !product.isIchors ? { name, owner: product.owner, ignored: [] } : undefined),
+    foreign:
+      foreign ?? (product && !product.isIchors ? { name, owner: product.owner, ignored: [], unready: [] } : undefined),
   };
 }
 
@@ -81,9 +82,7 @@ export function neededRepairs(wanted: WantedAddon, { installed, foreign, isLeftT
   if (wanted.goesToGit === true && foreign !== undefined && installed === undefined)
     return ['record that it is installed'];
 
-  const { missing = [], extraChanges = [], edits = [], foreignSecrets = [] } = installed ?? {};
-  // Observations from Ichor 0.3 have only the sentences, which begin with the object.
-  const { editedObjects = edits, foreignSecretObjects = foreignSecrets } = installed ?? {};
+  const { missing = [], extraChanges = [], editedObjects = [], foreignSecretObjects = [] } = installed ?? {};
 
   return [
     ...extraChanges,

@@ -5,6 +5,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Draft } from '../core/step/draft.ts';
 import { KUBE_PROXY_DISABLED, KUBE_PROXY_ENABLED } from '../../talos/settings/rows/manifests.ts';
+import { confirmFlag, consentHint } from '../core/consent/offer.ts';
 
 /** Why the CNI is not changed in this round; undefined when it may be. */
 export function cniDelayFinding({ input: { cluster, observation } }: Draft): Finding | undefined {
@@ -14,7 +15,7 @@ export function cniDelayFinding({ input: { cluster, observation } }: Draft): Fin
   return {
     ...byRule('cni-waits-for-kube-proxy'),
     message: 'the CNI is not changed until kube-proxy runs, because the CNI still routes Service traffic',
-    hint: '`ichor apply --confirm sync:manifests` starts kube-proxy, and then changes the CNI.',
+    ...consentHint`${confirmFlag(['sync:manifests'], 'ichor apply')} starts kube-proxy, and then changes the CNI.`,
   };
 }
 

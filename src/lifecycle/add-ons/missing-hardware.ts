@@ -19,7 +19,7 @@ export const MISSING_HARDWARE_HINT =
 export function missingHardwareFindings({ input, steps, barred }: Draft, node: NodeSpec): readonly Finding[] {
   const { cluster, observation } = input;
   const facts = nodeIn(observation, node.name)?.facts;
-  const devices = (facts?.pciDevices && valueOf(facts.pciDevices)) ?? [];
+  const devices = (facts && valueOf(facts.pciDevices)) ?? [];
 
   // Every machine with a PCI bus has a bridge, so an empty list proves nothing.
   if (facts === undefined || devices.length === 0 || barred.has(node.name)) return [];

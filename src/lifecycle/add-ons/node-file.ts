@@ -1,7 +1,7 @@
 /** Reads a file from the machine behind a Kubernetes Node, by the Talos API. */
 import { IchorError } from '../../base/errors.ts';
 import { wantedIp } from '../../spec/model.ts';
-import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
 import type { StepContext } from '../core/step/step-context.ts';
 
@@ -13,7 +13,7 @@ export async function readNodeFile(
 ): Promise<string> {
   const addresses = valueOf(observation.kubernetes)?.nodes.find(({ name }) => name === node)?.internalIps ?? [];
   const spec =
-    cluster.nodes.find(({ name }) => (registeredNode(name, observation)?.name ?? name) === node) ??
+    cluster.nodes.find(({ name }) => nodeObjectName(name, observation) === node) ??
     cluster.nodes.find((other) => addresses.includes(wantedIp(other) ?? ''));
   const connection = spec && (await reach.reach(spec.name, 'quick', signal));
   if (connection === undefined || connection.kind === 'closed')

@@ -13,6 +13,7 @@ import type { Consent } from '../core/consent/consent.ts';
 import type { Plan } from '../core/plan/plan.ts';
 import type { Ending, Run, RunDeps } from '../core/runner/operation.ts';
 import { completeFromGit, folderText } from './chain-sources.ts';
+import { withRemarks } from '../core/runner/remarks.ts';
 
 export interface CheckoutVerdict {
   readonly finding?: Finding;
@@ -41,7 +42,7 @@ export function withCheckoutBehind({ plan }: Run, ending: Ending): Ending {
   const behind = plan.findings.find(({ rule }) => rule === BEHIND.rule);
   if (behind === undefined || ending.exit !== 0) return ending;
   const hint = ending.hint ?? `${BEHIND.hint} If that changes the cluster file, apply it.`;
-  return { ...ending, message: `${ending.message}; ${behind.message}`, hint };
+  return { ...withRemarks(ending, [behind.message]), hint };
 }
 
 const BEHIND = {

@@ -25,7 +25,8 @@ export async function readLoginFindings(
   const unread = await findUnreadSecret(recipe, sources);
   signal.throwIfAborted();
   if (unread !== undefined) {
-    const mayBeSupplied = cluster.keep !== undefined || (cluster.bootstrap?.secrets.length ?? 0) > 0;
+    const { secrets = [], referencedSecrets = [] } = cluster.bootstrap ?? {};
+    const mayBeSupplied = cluster.keep !== undefined || secrets.length + referencedSecrets.length > 0;
     return [mayBeSupplied ? unchecked(unread) : fails(unread, 'Make that secret available on this computer.')];
   }
 

@@ -4,6 +4,7 @@ import { readInventory, writeInventory } from '../../kubernetes/addons/inventory
 import type { StepOutcome } from '../core/engine/engine.ts';
 import type { Ending, Run } from '../core/runner/operation.ts';
 import { addonState } from './addon-state.ts';
+import { withRemarks } from '../core/runner/remarks.ts';
 
 /** Ends the wait that a new source or login has begun, if the round's steps or its observation have seen the sync. */
 export async function recordRootSync(run: Run, outcomes: readonly StepOutcome[] = []): Promise<void> {
@@ -38,5 +39,5 @@ export function withUnsyncedRoot({ input, progress }: Run, ending: Ending): Endi
   if (root === undefined || ending.message.includes(`${root.object}:`)) return ending;
 
   const state = root.state === 'progressing' ? 'is still syncing' : 'is not in sync';
-  return { ...ending, message: `${ending.message}; ${root.object} ${state}: ${root.why}` };
+  return withRemarks(ending, [`${root.object} ${state}: ${root.why}`]);
 }

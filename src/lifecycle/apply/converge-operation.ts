@@ -64,6 +64,8 @@ import { valueOf } from '../../observe/facts/observation.ts';
 import { clearEtcdNote } from '../core/runner/etcd-note.ts';
 import { findCutNodePorts } from '../network/index.ts';
 import { worstOpenItem } from '../../health/open-item.ts';
+import { restoringVolumes } from '../volume-backup/index.ts';
+import { withRemarks } from '../core/runner/remarks.ts';
 
 /** This says how long to wait after the last step for components that start on their own, such as CoreDNS. */
 const HEALTH_TIMEOUT_MS = 10 * 60_000;
@@ -77,7 +79,12 @@ export interface ConvergeWork {
   readonly rebuilds?: RebuildScope | undefined;
 }
 
-export function converge({ nodes, rebuilds }: ConvergeWork = {}): Operation {
+export function converge(work: ConvergeWork = {}): Operation {
+  // A rebuild restores the PVCs itself, since it knows them from before its wipes.
+  return work.rebuilds === undefined ? restoringVolumes(matchFile(work)) : matchFile(work);
+}
+
+function matchFile({ nodes, rebuilds }: ConvergeWork): Operation & Required<Pick<Operation, 'perform'>> {
   return {
     command: 'ichor apply',
     sends: 'configs',
@@ -142,7 +149,7 @@ interface EditHold {
  */
 export function convergeUnattended(work: 'all' | 'leftovers', wasHealthy: boolean, hold?: EditHold): Operation {
   return {
-    ...converge(),
+    ...matchFile({}),
     command: UNATTENDED_COMMAND,
     isUnattended: true,
     async completeInput(deps, given, signal) {
@@ -273,7 +280,8 @@ async function finishRun(run: Run, work: ConvergeWork, wasHealthy = true): Promi
   Object.assign(progress, { conditions: health.conditions, causes });
   if (barring !== undefined) {
     const { message, hint } = barring;
-    return withChanged(run, { exit: ERROR_CODES.refused.exit, message, ...(hint !== undefined && { hint }) });
+    const reason = { kind: 'plan-error', finding: barring } as const;
+    return withChanged(run, { exit: ERROR_CODES.refused.exit, message, ...(hint !== undefined && { hint }), reason });
   }
 
   const failedCheck = firstFailedCheck(health.conditions, plan);
@@ -328,22 +336,18 @@ function successfulEnding(
       message: `${cluster.name} matches the file, but ${open.summary.replace(/^./, (first) => first.toLowerCase()).replace(/\.$/, '')}`,
     };
 
-  return { exit: 0, message: upText(cluster, conditions, plan) };
+  return upEnding(cluster, conditions, plan);
 }
 
-/** Returns the last message of a successful run that has nothing to add. */
-export function upMessage({ name }: Pick<Cluster, 'name'>): string {
-  return `${name} is up`;
-}
-
-function upText({ name }: Cluster, conditions: readonly Condition[], { findings }: Plan): string {
+function upEnding({ name }: Cluster, conditions: readonly Condition[], { findings }: Plan): Ending {
   const ignored = findings.find(({ rule }) => rule === 'ts-edit-ignored');
-  if (ignored !== undefined) return `${name} runs, but ${ignored.message}`;
+  if (ignored !== undefined) return { exit: 0, message: `${name} runs, but ${ignored.message}` };
 
-  const unmet = conditions.filter(({ state }) => state === 'waiting');
+  // An edit with kubectl breaks nothing, and has its own line among the checks.
+  const unmet = conditions.filter(({ state, name: check }) => state === 'waiting' && check !== 'node-edited');
   const remark = (unmet.find(({ isInProgress }) => !isInProgress) ?? unmet[0])?.message;
 
-  return [upMessage({ name }), remark ?? []].flat().join('; ');
+  return withRemarks({ exit: 0, message: `${name} is up`, up: { remarks: [] } }, remark === undefined ? [] : [remark]);
 }
 
 /** Prefixes a closing line with what the run has changed, since the line alone would not say whether it did anything. */
@@ -437,6 +441,7 @@ function pendingEnding(plan: Plan, cluster: Cluster): Ending | undefined {
         ? `not in effect on ${names.join(', ')}: ${[...settings].join('; ')}`
         : `${nodesWithVerb(names, 'still differ')} from the file: ${settingsText(written)}`,
       hint: pendingHint(plan),
+      reason: { kind: 'pending-differences' },
     };
   }
 

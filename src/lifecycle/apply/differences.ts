@@ -23,25 +23,20 @@ import {
   upgradeAwaitedBy,
   waitsForUpgradeReboot,
 } from '../config/index.ts';
-import { confirmText, consentToken, SYNC_MANIFESTS } from '../core/consent/consent.ts';
+import { consentToken, SYNC_MANIFESTS } from '../core/consent/consent.ts';
 import { isOnlyControlPlane } from '../core/step/admissions.ts';
-import {
-  configOf,
-  type Draft,
-  type NodeDifference,
-  untilAccepted,
-  untilConfirmed,
-  type PendingReason,
-} from '../core/step/draft.ts';
+import { configOf, type Draft, type NodeDifference, untilAccepted, type PendingReason } from '../core/step/draft.ts';
 import { settlesDifference } from '../core/step/step-kind.ts';
 import { resolveInstallDisk } from '../volumes/index.ts';
 import { waitingReason } from '../../observe/facts/waiting-reason.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { patchesMention } from '../../spec/patched.ts';
-import { INSTALL_DISK } from '../../talos/settings/rows/storage.ts';
+import { INSTALL_DISK, SYSTEM_DISK_ENCRYPTION } from '../../talos/settings/rows/storage.ts';
 import { HOSTNAME } from '../../talos/settings/rows/network.ts';
 import { isSentAsRepair } from '../core/step/repairs.ts';
 import { WHY_HELD } from '../core/plan/held-edits.ts';
+import { confirmFlag, consentReason, offerText } from '../core/consent/offer.ts';
+import { reinstallText } from '../../catalog/reinstall.ts';
 
 interface LaterStages {
   /** The same run upgrades Kubernetes after this plan's steps. */
@@ -94,14 +89,16 @@ function whyCarriedLater(
 
 /** Merges the `--confirm` values of nodes that wait for the same reason, so that one command covers them all. */
 function mergeConfirmFlags(differences: readonly NodeDifference[]): readonly NodeDifference[] {
-  const withFlag = ({ why, confirm = [] }: NodeDifference, flag: string): string =>
-    why.replace(confirmText(confirm), () => flag);
-  const alike = groupBy(differences, (difference) => withFlag(difference, ''));
+  const wordsOf = ({ offer }: NodeDifference): string => JSON.stringify({ ...offer, tokens: [] });
+  const alike = groupBy(differences, wordsOf);
 
   return differences.map((difference) => {
-    if (difference.confirm === undefined) return difference;
-    const confirm = [...new Set(alike.get(withFlag(difference, ''))?.flatMap((other) => other.confirm ?? []))];
-    return { ...difference, why: withFlag(difference, confirmText(confirm)), confirm };
+    if (difference.offer === undefined || offerText(difference.offer) !== difference.why) return difference;
+
+    const confirm = [...new Set(alike.get(wordsOf(difference))?.flatMap((other) => other.confirm ?? []))];
+    const offer = { ...difference.offer, tokens: confirm };
+
+    return { ...difference, why: offerText(offer), offer, confirm };
   });
 }
 
@@ -186,6 +183,7 @@ function changeBlockers(draft: Draft, node: NodeSpec | undefined, name: string):
   const isChangingNetwork = draft.steps.some(
     (step) => step.node === name && (step.kind === 'move-node' || step.kind === 'change-network'),
   );
+  const isAlone = node !== undefined && isOnlyControlPlane(cluster, node);
 
   return {
     whyBlocked: draft.barred.has(name)
@@ -195,8 +193,8 @@ function changeBlockers(draft: Draft, node: NodeSpec | undefined, name: string):
     whyNotReady: isChangingNetwork
       ? `an earlier run has begun to change the network of ${name}: this change waits until the network change is done`
       : waitingReason('until the node runs'),
-    needsConsent:
-      node !== undefined && isOnlyControlPlane(cluster, node) && confirmed?.has(`interrupt:${node.name}`) !== true,
+    needsConsent: isAlone && confirmed?.has(`interrupt:${name}`) !== true,
+    isAlone,
   };
 }
 
@@ -224,7 +222,7 @@ function waitsOnlyForItsGuard(
   return isGuarded && !barred.has(observed.node) && isSentAsRepair(input, observed, difference);
 }
 
-function whyNothingChanges({ input }: Draft, node: string): string | undefined {
+function whyNothingChanges({ input }: Draft, node: string): string | PendingReason | undefined {
   const [undecided] = undecidedFeatures(input);
   return (
     whyDisruptionMustWait(input.cluster, input.observation, node) ??
@@ -235,8 +233,9 @@ function whyNothingChanges({ input }: Draft, node: string): string | undefined {
 const WHY_PREEXISTING =
   'the nodes already had these settings, which the file does not mention. They are kept, but a reinstalled node gets only the settings in the file and the Talos defaults. `ichor apply --prune` makes the nodes match the file';
 
-const WHY_SET_ON_NODE =
-  'it was set on the node and was never in the cluster file, so it stays unless you run `ichor apply --prune`';
+function whySetOnNode(flags: string): string {
+  return `it was set on the node and was never in the cluster file, so it stays unless you run \`ichor apply ${flags}\``;
+}
 
 export const INSTALL_ONLY = 'the install settings differ from the file, but Talos reads them only when it is installed';
 
@@ -250,13 +249,15 @@ const SENDABLE_EFFECTS: readonly string[] = ['live', 'restart', 'network', 'rebo
 
 interface ChangeBlockers {
   /** This says why the cluster cannot be changed now. */
-  readonly whyBlocked: string | undefined;
+  readonly whyBlocked: string | PendingReason | undefined;
   /** This says why even changes that restart nothing are withheld from this node. */
-  readonly whyWithheld: string | undefined;
+  readonly whyWithheld: PendingReason | undefined;
   /** This says why this node is not ready for a change. */
-  readonly whyNotReady: string;
+  readonly whyNotReady: string | PendingReason;
   /** A network change on this node still needs the user's consent. */
   readonly needsConsent: boolean;
+  /** The node is the only control plane. */
+  readonly isAlone: boolean;
   readonly endpoint: MissingEndpoint | undefined;
 }
 
@@ -281,12 +282,12 @@ function whyKeptWithoutPrune(difference: ConfigDifference): string | undefined {
   const isSetOnNode = change === 'removed' && mayGo !== true;
 
   if (effect?.kind === 'kubernetes' && isSetOnNode && !replacesCni(difference))
-    return WHY_SET_ON_NODE.replace('--prune', '--prune --confirm sync:manifests');
+    return whySetOnNode('--prune --confirm sync:manifests');
   if (effect === undefined || !SENDABLE_EFFECTS.includes(effect.kind)) return undefined;
   if (isUndecided === true)
     return 'it stays while the Kubernetes API does not answer, because Kubernetes stores the record of which settings came from the file. `ichor apply --prune` removes it anyway';
 
-  return isSetOnNode ? WHY_SET_ON_NODE : undefined;
+  return isSetOnNode ? whySetOnNode('--prune') : undefined;
 }
 
 function whyEffectWaits(node: string, difference: ConfigDifference, blockers: ChangeBlockers): string | PendingReason {
@@ -306,7 +307,9 @@ function whyEffectWaits(node: string, difference: ConfigDifference, blockers: Ch
     case 'installer':
       return 'only the Talos installer reads this setting, so it takes effect when the node is reinstalled';
     case 'reset':
-      return dropsSecureBoot(difference) ? (whyBlocked ?? WHY_SECURE_BOOT_STAYS) : whyReinstallOnly(node);
+      return dropsSecureBoot(difference)
+        ? (whyBlocked ?? WHY_SECURE_BOOT_STAYS)
+        : whyReinstallOnly(node, difference, blockers);
     case 'never':
       if (HOSTNAME.is(difference) && difference.from !== undefined)
         return whyBlocked ?? renameReason(node, difference.from);
@@ -323,11 +326,16 @@ function whyEffectWaits(node: string, difference: ConfigDifference, blockers: Ch
 const WHY_SECURE_BOOT_STAYS =
   'the node was installed for Secure Boot: write `image: { secureboot: true }`, or turn Secure Boot off in its firmware and reinstall it';
 
-function whyReinstallOnly(node: string): string {
-  return `only a reinstall applies it: \`ichor reset ${node} system-disk\`, then boot the machine into maintenance`;
+function whyReinstallOnly(node: string, difference: ConfigDifference, { isAlone }: ChangeBlockers): string {
+  const wholeDisk = !SYSTEM_DISK_ENCRYPTION.has(difference);
+
+  return `only a reinstall applies it: run ${reinstallText(node, { wholeDisk, isAlone })}`;
 }
 
-function whyManifestsStay(difference: ConfigDifference, whyBlocked: string | undefined): string | PendingReason {
+function whyManifestsStay(
+  difference: ConfigDifference,
+  whyBlocked: string | PendingReason | undefined,
+): string | PendingReason {
   if (disablesFlannel(difference)) return whyBlocked ?? WHY_FLANNEL_STAYS;
   if (replacesCni(difference)) return 'Ichor replaces no CNI but flannel: set the running CNI in the file';
   if (!affectsTalosManifests(difference))
@@ -337,18 +345,15 @@ function whyManifestsStay(difference: ConfigDifference, whyBlocked: string | und
 }
 
 function unknownEffectReason(node: string, difference: ConfigDifference, mayInterrupt: boolean): PendingReason {
-  return untilConfirmed(
-    [consentToken(unknownChangeConsent(difference)), ...(mayInterrupt ? [`interrupt:${node}` as const] : [])],
-    (flag) => `Ichor does not know what it does on a running node, so it needs your consent: ${flag}`,
-  );
+  return consentReason`Ichor does not know what it does on a running node, so it needs your consent: ${confirmFlag([consentToken(unknownChangeConsent(difference)), ...(mayInterrupt ? [`interrupt:${node}` as const] : [])])}`;
 }
 
 function untilSynced(difference: ConfigDifference): PendingReason {
-  const why =
-    isInlineManifestChange(difference) && difference.change === 'removed'
-      ? 'Talos leaves the objects of a removed manifest in the cluster: `ichor apply --confirm sync:manifests` removes the manifest from the config'
-      : 'it changes objects that Talos created: `ichor apply --confirm sync:manifests` updates them, except those owned by GitOps, Helm or a person';
-  return { why, confirm: [SYNC_MANIFESTS] };
+  const flag = confirmFlag([SYNC_MANIFESTS], 'ichor apply');
+
+  return isInlineManifestChange(difference) && difference.change === 'removed'
+    ? consentReason`Talos leaves the objects of a removed manifest in the cluster: ${flag} removes the manifest from the config`
+    : consentReason`it changes objects that Talos created: ${flag} updates them, except those owned by GitOps, Helm or a person`;
 }
 
 function interruptReason(node: string): PendingReason {
@@ -356,10 +361,7 @@ function interruptReason(node: string): PendingReason {
 }
 
 function renameReason(node: string, before: string): PendingReason {
-  return untilConfirmed(
-    [`rename:${node}`],
-    (flag) => `its Node is named ${before}. ${flag} renames it, with a reboot and a new Node`,
-  );
+  return consentReason`its Node is named ${before}. ${confirmFlag([`rename:${node}`])} renames it, with a reboot and a new Node`;
 }
 
 function whyInert(

@@ -1,6 +1,6 @@
 /** What the cluster file would change in the observed cluster, in a form in which a change can be matched with its reversal. */
 import { nodeIn, valueOf, type NodeFacts } from '../../observe/facts/observation.ts';
-import { withContentShown, type ConfigDifference } from '../../observe/machine-config/diff.ts';
+import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { addonState, installAddon } from '../add-ons/index.ts';
 import type { PlanInput } from '../core/step/draft.ts';
@@ -67,7 +67,8 @@ type NodeChange = Omit<FileChange, 'subject'>;
 
 /** A difference has no value for a whole document, so an addition and a removal match by their kind alone. */
 function settingChange(difference: ConfigDifference, written: readonly ConfigDifference[]): NodeChange {
-  const { place = '', change, from, to } = withContentShown(digestedForm(difference));
+  const { place = '', change } = difference;
+  const { from, to } = digestedForm(difference);
   const sides = {
     added: { from: 'absent', to: 'present' },
     removed: { from: 'present', to: 'absent' },

@@ -3,6 +3,7 @@ import { shellWord } from '../../base/shell-word.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import type { Ending, Run } from '../core/runner/operation.ts';
 import { changeVm, growsDisk } from '../vms/index.ts';
+import { withRemarks } from '../core/runner/remarks.ts';
 
 export function withRebootForGrowth(run: Run, ending: Ending): Ending {
   const seen = run.plan.findings.flatMap(({ rule, node }) => (rule === 'volume-grows' ? (node ?? []) : []));
@@ -14,8 +15,7 @@ export function withRebootForGrowth(run: Run, ending: Ending): Ending {
     seen.length === 1 && nodes.length === 1 ? `a volume on ${first} grows` : `volumes on ${nodes.join(', ')} grow`;
 
   return {
-    ...ending,
-    message: `${ending.message}; ${subject} at the next boot`,
+    ...withRemarks(ending, [`${subject} at the next boot`]),
     next: `ichor reboot ${shellWord(first)}`,
   };
 }

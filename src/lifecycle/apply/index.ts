@@ -1,5 +1,5 @@
 /** Plans and runs `ichor apply`, using the planner passes of the sibling folders. Other folders import only this entry. */
-export { converge, convergeUnattended, upMessage } from './converge-operation.ts';
+export { converge, convergeUnattended } from './converge-operation.ts';
 export { INSTALL_ONLY, TAINTS_IN_EFFECT } from './differences.ts';
 export { planCluster } from './planner.ts';
 export { dryRunOn, verdictOf } from './node-validation.ts';

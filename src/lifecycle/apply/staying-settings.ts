@@ -4,6 +4,7 @@ import { aftereffectsOn, stayingTexts } from '../../observe/facts/aftereffects.t
 import { nodesWithVerb } from '../core/plan/pending-text.ts';
 import type { Ending, Run } from '../core/runner/operation.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
+import { withRemarks } from '../core/runner/remarks.ts';
 
 export function withStayingSettings({ progress, input }: Run, ending: Ending): Ending {
   const edits = progress.outcomes.filter(({ kind, step }) => kind === 'done' && traitsOf(step).sends !== undefined);
@@ -21,5 +22,5 @@ export function withStayingSettings({ progress, input }: Run, ending: Ending): E
     ([until, all]) => `until ${until}, ${all.map(({ text }) => text).join('; ')}`,
   );
 
-  return { ...ending, message: [ending.message, ...clauses].join('; ') };
+  return withRemarks(ending, clauses);
 }

@@ -13,12 +13,13 @@ import type { Ending, Run } from '../core/runner/operation.ts';
 import { configOf, type Draft } from '../core/step/draft.ts';
 import { sends } from '../core/step/step-kind.ts';
 import type { Step } from '../core/step/step.ts';
+import { TALOS_API_ACCESS } from '../../talos/settings/rows/control-plane.ts';
 
 /** Answers only while Tailscale runs. */
 const MAGIC_DNS = '100.100.100.100';
 
 interface Remainder {
-  readonly rule: 'feature-stays' | 'manifest-stays';
+  readonly rule: 'feature-stays' | 'manifest-stays' | 'setting-stays';
   readonly message: string;
   readonly hint?: string;
 }
@@ -58,7 +59,7 @@ function remaindersOf(draft: Draft, step: Step): readonly Remainder[] {
     })),
   );
 
-  return [...features, ...objectsLeftBy(step, config)];
+  return [...features, ...objectsLeftBy(step, config), ...accessLeftBy(step, config)];
 }
 
 /** The features that lose their add-on, their service or their manifest with this step. A service that a patch has configured counts too. */
@@ -98,6 +99,23 @@ function objectsLeftBy(step: Step, config: ConfigObservation | undefined): reado
       rule: 'manifest-stays',
       message: 'the objects of a removed inline manifest stay in the cluster: neither Talos nor Ichor deletes them',
       hint: `When nothing needs them, run ${commands.join(' and ')}.`,
+    },
+  ];
+}
+
+/** Talos signs these certificates for six hours, and can revoke none. */
+function accessLeftBy(step: Step, config: ConfigObservation | undefined): readonly Remainder[] {
+  const isWithdrawn = (config?.differences ?? []).some(
+    (one) => TALOS_API_ACCESS.has(one) && one.change !== 'added' && one.to !== 'true' && sends(step, one),
+  );
+  if (!isWithdrawn) return [];
+
+  return [
+    {
+      rule: 'setting-stays',
+      message:
+        'the talosconfigs that pods have got for the Talos API stay in their Secrets, and work for up to six hours',
+      hint: 'Delete those Secrets. Only `ichor rotate talos-ca` ends a copy earlier.',
     },
   ];
 }

@@ -78,7 +78,7 @@ export function planArrival(draft: Draft, node: NodeSpec): void {
 
 function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): void {
   const config = configOf(draft, node.name);
-  const { losses, names } = installLosses(node, observed, config);
+  const { losses, volumes, names } = installLosses(node, observed, config);
   const isInstall = willInstall(node, observed);
   const disks = isInstall ? valueOf(observed.facts.disks) : undefined;
   const disk = disks === undefined ? undefined : installDiskText(config, disks);
@@ -102,6 +102,7 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
       ...optional('medium', oldMedium(draft, node)?.talos),
       ...(mayRunAlready(draft, observed) && { mayRun: true }),
       ...(losses.length > 0 ? { destroys: losses, confirm: names } : {}),
+      ...(volumes.length > 0 && { overwrites: volumes }),
     },
     impact: losses.length > 0 ? 'destroys' : isInstall ? 'reinstall' : 'live',
     preconditions: [

@@ -47,6 +47,8 @@ import {
 } from '../volumes/index.ts';
 import { etcdFindings } from './etcd-checks.ts';
 import { installerIn, secureBootFindings } from './secure-boot.ts';
+import { confirmFlag, consentHint } from '../core/consent/offer.ts';
+import { resolveDiskSelector } from '../../images/disks/selector.ts';
 
 export function observationFindings(
   cluster: Cluster,
@@ -134,7 +136,7 @@ function containerFindings(node: NodeSpec, observed: NodeObservation): readonly 
 }
 
 function memoryFindings(node: NodeSpec, { facts }: NodeObservation): readonly Finding[] {
-  const shortage = memoryShortage(node.role, facts.memoryBytes && valueOf(facts.memoryBytes));
+  const shortage = memoryShortage(node.role, valueOf(facts.memoryBytes));
   // Ichor gives a VM that it manages the memory of the file, which `vm-memory` judges.
   const isSizedByFile = node.proxmox?.api !== undefined && node.proxmox.memoryBytes !== undefined;
   if (shortage === undefined || isSizedByFile) return [];
@@ -177,7 +179,7 @@ export function installDiskFindings(cluster: Cluster, { node, observed, config }
       return [
         about({
           ...byRule('install-disk-missing'),
-          message: `${node.name} has no disk to install to: ${chosen.why}`,
+          message: `${node.name} has no disk to install to: ${(patch === undefined && whyNoWrittenDisk(node, observed)) || chosen.why}`,
           hint: `If no disk matches, the node accepts its config but stays in maintenance mode. ${patch === undefined ? 'Correct `install.disk`.' : 'A patch chooses this disk. Correct it, or remove the disk from it so that `install.disk` counts.'}`,
         }),
       ];
@@ -296,7 +298,7 @@ function proxyFindings({ manifests, areManifestsDue }: Observation): readonly Fi
     {
       ...byRule('manifest-behind'),
       message: `${proxy.object} has not been updated, although its Talos manifest has changed`,
-      hint: '`ichor apply --confirm sync:manifests` updates it; so does the next Kubernetes upgrade.',
+      ...consentHint`${confirmFlag(['sync:manifests'], 'ichor apply')} updates it; so does the next Kubernetes upgrade.`,
     },
   ];
 }
@@ -349,4 +351,12 @@ function driftFindings(cluster: Cluster, node: NodeSpec, observed: NodeObservati
     subject: `${drift.what} ${drift.key}`,
     ...describeDrift(cluster, node, drift),
   }));
+}
+
+/** Quotes the selector as the user wrote it. The config has it as an expression, with further conditions. */
+function whyNoWrittenDisk({ install }: NodeSpec, { facts }: NodeObservation): string | undefined {
+  const resolved =
+    install.disk && resolveDiskSelector(install.disk, { disks: valueOf(facts.disks) ?? [], systemDisk: '' });
+
+  return resolved?.kind === 'none' ? resolved.why : undefined;
 }

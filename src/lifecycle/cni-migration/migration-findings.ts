@@ -50,7 +50,7 @@ export function whyMigrationWaits(draft: Draft, { flannel, installer, agent }: M
   if (absent !== undefined) return `it needs every node, and ${absent.node} cannot be changed now`;
 
   const unready = whyClusterNotReady(cluster, observation);
-  if (unready !== undefined) return unready;
+  if (unready !== undefined) return unready.why;
   if (installer === 'user' && flannel.hasAgent && agent?.isReady === false) return `${agent.object} is not ready`;
   if (!flannel.hasAgent) return undefined;
 

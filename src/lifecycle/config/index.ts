@@ -10,7 +10,6 @@ import { serviceReady } from './steps/service-ready.ts';
 import { syncManifests } from './steps/sync-manifests.ts';
 import { unstageConfig } from './steps/unstage-config.ts';
 import { writeNode } from './steps/write-node.ts';
-import { cleanAnnotation } from './steps/clean-aftereffects.ts';
 
 export { writeNode } from './steps/write-node.ts';
 export { recordAftereffects } from './aftereffects.ts';
@@ -60,7 +59,7 @@ export {
 export { planManifestRestore } from './steps/restore-manifests.ts';
 export { removedFeatureOf, requestManifestSyncConsent, syncManifests } from './steps/sync-manifests.ts';
 export { foreignStagingFindings, planUnstaging } from './steps/unstage-config.ts';
-export { planAnnotationCleaning } from './steps/clean-aftereffects.ts';
+export { planAnnotationCleaning } from '../core/corrections/clean-aftereffects.ts';
 export { planNodeWrites } from './steps/write-node.ts';
 export { planStuckKubelets } from './stuck-api-server.ts';
 export { refuseSilentTimeServers } from './time-servers.ts';
@@ -69,7 +68,6 @@ export { unknownOnOneNodeFirst } from './unknown-first.ts';
 
 export const CONFIG_STEPS: readonly StepDefinition[] = [
   changeConfig,
-  cleanAnnotation,
   matchImage,
   rebootForConfig,
   restartDns,

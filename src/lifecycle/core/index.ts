@@ -2,6 +2,7 @@
 import { saveVolumes } from './precautions/save-volumes.ts';
 import { startStopped } from './precautions/start-workloads.ts';
 import type { StepDefinition } from './step/step-kind.ts';
+import { cleanAnnotation } from './corrections/clean-aftereffects.ts';
 import { checkGates } from './precautions/check-gates.ts';
 import { passGates } from './precautions/pass-gates.ts';
 import { probePods } from './precautions/probe-pods.ts';
@@ -19,7 +20,6 @@ export {
   confirmText,
   consentToken,
   consentTokens,
-  erasedBy,
   lossSentences,
   withoutCover,
   type Consent,
@@ -56,6 +56,7 @@ export type { Impact, Step } from './step/step.ts';
 
 export const CORE_STEPS: readonly StepDefinition[] = [
   checkGates,
+  cleanAnnotation,
   passGates,
   probePods,
   resumeBudget,
@@ -68,9 +69,12 @@ export const CORE_STEPS: readonly StepDefinition[] = [
   verifyBackup,
 ];
 export type { BootServers } from './step/step-context.ts';
-export { refusalOf } from './plan/refusal.ts';
-export { refusalUnderPods } from './runner/mount-guard.ts';
-export { nodeObjectName, volumeAt } from './step/volume-paths.ts';
+export { PlanRefused, refusalOf } from './plan/refusal.ts';
+export { claimsErasedBy, erasedClaimsOf, type ErasedBackup } from './step/save-claims.ts';
+export { volumeAt } from './step/volume-paths.ts';
 export { isEditPending, upgradeTargetOf, type HeldEdit } from './plan/held-edits.ts';
 export { emptyEtcdToken } from './consent/consent.ts';
 export { mayHaveHadVariables, provesNoRecord } from './engine/variables-without-api.ts';
+export { withKeptPlainVar } from './corrections/plain-var.ts';
+export { offerText } from './consent/offer.ts';
+export { revertsOnFailure, wayBackOf } from './step/way-back.ts';

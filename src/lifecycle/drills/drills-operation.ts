@@ -1,7 +1,7 @@
 /** Causes deliberate failures in a healthy cluster, to measure what its users notice. */
 import { IchorError } from '../../base/errors.ts';
 import { whyClusterNotReady } from '../../observe/facts/holds.ts';
-import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import { planOnNode } from '../core/plan/on-node.ts';
 import type { Measurement, Operation, Run } from '../core/runner/operation.ts';
@@ -22,14 +22,14 @@ export function drillNode({ node }: { readonly node: string }): Operation {
         const whyUnhealthy = whyClusterNotReady(input.cluster, input.observation);
         if (whyUnhealthy === undefined) return planBoot(draft, node, { drain: false });
         const hint = `${NOTHING_CHANGED} \`ichor status\` shows details.`;
-        throw new IchorError('refused', `cannot run a drill on ${node} now: ${whyUnhealthy}`, { hint });
+        throw new IchorError('refused', `cannot run a drill on ${node} now: ${whyUnhealthy.why}`, { hint });
       }),
     measure: (run) => watchReboot(run, node),
   };
 }
 
 async function watchReboot({ parts, input, steps, signal }: Run, node: string): Promise<Measurement> {
-  const name = registeredNode(node, input.observation)?.name ?? node;
+  const name = nodeObjectName(node, input.observation);
   const watch = await watchDrill(parts.tools, name, signal);
   const [boot] = restartNode.among(steps);
 

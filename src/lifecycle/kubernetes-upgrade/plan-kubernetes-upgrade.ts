@@ -29,7 +29,7 @@ import {
   settingsWithImage,
   syncManifests,
 } from '../config/index.ts';
-import { confirmText, SYNC_MANIFESTS } from '../core/consent/consent.ts';
+import { SYNC_MANIFESTS } from '../core/consent/consent.ts';
 import { configOf, factDigests, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { isPlannedChange } from '../core/step/step-kind.ts';
@@ -39,6 +39,7 @@ import { leavingArguments, obstaclesTo, outdatedManifests } from './kubernetes-o
 import { pullKubernetes } from './steps/pull-kubernetes.ts';
 import { upgradeKubernetes } from './steps/upgrade-kubernetes.ts';
 import { changesOf, COMPONENT_ORDER, type Change } from './upgrade-order.ts';
+import { confirmFlag, consentHint } from '../core/consent/offer.ts';
 
 /** Adds the steps of the upgrade to `version`, the next stage. Call it last, since these steps follow all others. */
 export function planKubernetesUpgrade(draft: Draft, version: string): readonly Finding[] {
@@ -113,7 +114,7 @@ function waitsForFiles(version: string, components: readonly ComponentUpgrade[])
   return {
     ...byRule('kubernetes-waits-for-file'),
     message: `the upgrade to Kubernetes ${version} waits: the new settings of ${names} name a file of \`machine.files\`, which Talos writes only at a boot`,
-    hint: `${confirmText(
+    ...consentHint`${confirmFlag(
       nodes.map((name) => `reboot:${name}` as const),
       'ichor apply',
     )} writes the file first, and then upgrades.`,

@@ -8,10 +8,11 @@ import { runningMachineOf } from '../../observe/inventory/etcd.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
-import { confirmText, consentToken } from '../core/consent/consent.ts';
+import { consentToken } from '../core/consent/consent.ts';
 import { requestConsent, plannedStepIds, type Draft } from '../core/step/draft.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import { deleteNode, removeMember } from './steps/leave-cluster.ts';
+import { confirmFlag, consentHint } from '../core/consent/offer.ts';
 
 export function addMemberRemoval(draft: Draft, node: MachineSpec, { id, hostname }: EtcdMember): void {
   removeMember.add(draft, {
@@ -100,7 +101,7 @@ export function takeoverFindings(draft: Draft): readonly Finding[] {
     return findingAboutNode(node, {
       ...byRule('address-of-a-member'),
       message,
-      hint: `${confirmText([`forget:${former}`])} removes ${former} from the cluster. Never start that machine again with its disk: it has this address and the cluster's keys.`,
+      ...consentHint`${confirmFlag([`forget:${former}`])} removes ${former} from the cluster. Never start that machine again with its disk: it has this address and the cluster's keys.`,
     });
   });
 }
@@ -124,9 +125,9 @@ export function planFormerRoles(draft: Draft): readonly Finding[] {
       {
         ...byRule('etcd-member-unnamed'),
         message: `${name} is a worker in the file, and etcd still has a member of that name${isRunning ? ', which is running' : ''}`,
-        hint: isRunning
-          ? `Give the worker another name, and remove the control plane: \`ichor remove ${shellWord(name)}\`.`
-          : `When that control plane is gone for good, ${confirmText([consentToken(consent)], 'ichor apply')} removes its etcd member.`,
+        ...(isRunning
+          ? { hint: `Give the worker another name, and remove the control plane: \`ichor remove ${shellWord(name)}\`.` }
+          : consentHint`When that control plane is gone for good, ${confirmFlag([consentToken(consent)], 'ichor apply')} removes its etcd member.`),
       },
     ];
   });

@@ -3,7 +3,8 @@ import type { PlacedPod } from '../../kubernetes/drain/pods.ts';
 import { claimsOn, type ClusterLoad } from '../../kubernetes/drain/preview.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { confirmText, type Confirmed } from '../core/consent/consent.ts';
+import { type Confirmed } from '../core/consent/consent.ts';
+import { confirmFlag, consentHint } from '../core/consent/offer.ts';
 
 export interface Rename {
   readonly from: string;
@@ -20,7 +21,7 @@ export function boundToName({ from, to }: Rename, load: ClusterLoad, confirmed: 
     findings.push({
       ...byRule('volumes-bound'),
       message: `volumes are bound to the name ${from}, and their pods would lose them: ${claims.join(', ')}`,
-      hint: `The node is not renamed. Move the data off these volumes first, or abandon them with ${confirmText([`rename:${to}`, `orphan:${to}/volumes`])}.`,
+      ...consentHint`The node is not renamed. Move the data off these volumes first, or abandon them with ${confirmFlag([`rename:${to}`, `orphan:${to}/volumes`])}.`,
     });
 
   const workloads = pinnedWorkloads({ from, to }, load);
@@ -28,7 +29,7 @@ export function boundToName({ from, to }: Rename, load: ClusterLoad, confirmed: 
     findings.push({
       ...byRule('pods-pinned'),
       message: `pods are pinned to the name ${from}, and could not run after the rename: ${workloads.join(', ')}`,
-      hint: `The node is not renamed. Pin them to ${to} first: they start there once it exists. With ${confirmText([`rename:${to}`, `orphan:${to}/pods`])}, the run renames the node, and then waits for you to do that.`,
+      ...consentHint`The node is not renamed. Pin them to ${to} first: they start there once it exists. With ${confirmFlag([`rename:${to}`, `orphan:${to}/pods`])}, the run renames the node, and then waits for you to do that.`,
     });
 
   return findings;

@@ -18,6 +18,7 @@ import { findingAboutNode } from '../core/step/node-finding.ts';
 import { movesOffline } from './offline-move.ts';
 import { nameOfDocument } from '../../talos/settings/setting.ts';
 import { VIP_DOCUMENT, VIP_ADDRESS } from '../../talos/settings/rows/network.ts';
+import { confirmFlag, consentHint } from '../core/consent/offer.ts';
 
 export function renumberingFindings(
   cluster: Cluster,
@@ -86,7 +87,7 @@ function moveBlocker(
     return findingAboutNode(node, {
       ...byRule('renumbered'),
       message: where,
-      hint: `Nothing is planned for this node: ${whyBlocked}.`,
+      hint: `Nothing is planned for this node: ${whyBlocked.why}.`,
     });
 
   if (confirmed.has(`move:${node.name}`)) return undefined;
@@ -99,7 +100,7 @@ function moveBlocker(
     message: where,
     // Show the hint only once, since it covers all the nodes.
     ...(first === `move:${node.name}` && {
-      hint: `Moving the node needs ${confirmText([...missingConsents, ...reboots])}: one node after another is drained, tries its new address, and reboots.${reboots.length === 0 ? '' : ' Other changes in the file need the `reboot` consents; a node that moves still reboots only once.'} Otherwise restore the old address in the cluster file.`,
+      ...consentHint`Moving the node needs ${confirmFlag([...missingConsents, ...reboots])}: one node after another is drained, tries its new address, and reboots.${reboots.length === 0 ? '' : ' Other changes in the file need the `reboot` consents; a node that moves still reboots only once.'} Otherwise restore the old address in the cluster file.`,
     }),
   });
 }

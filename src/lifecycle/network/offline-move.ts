@@ -8,13 +8,14 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { wantedIp, type NodeSpec } from '../../spec/model.ts';
 import { changeText, isRegistrationOnlyTaint, isSendable } from '../config/index.ts';
-import { confirmText, offlineMoveToken } from '../core/consent/consent.ts';
+import { offlineMoveToken } from '../core/consent/consent.ts';
 import { factDigests, requestConsent, type Draft, type PlanInput } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import type { ConfigChanges } from '../core/step/step.ts';
 import { hasEtcdPeers } from './hand-over.ts';
 import { cancelMove, prepareMove } from './steps/prepare-move.ts';
+import { confirmFlag, consentHint } from '../core/consent/offer.ts';
 
 /** True if the user asks for an offline move, and a node is still on its old network. At the new place, the consent has no effect. */
 export function movesOffline({
@@ -110,7 +111,7 @@ function whyNodeStays(
       hint: "Set the new ones in the VM's `ipconfig0` in Proxmox VE, without a restart. Then run this again.",
     };
 
-  const why = isResumed || node.role === 'worker' ? undefined : whyClusterNotReady(cluster, observation);
+  const why = isResumed || node.role === 'worker' ? undefined : whyClusterNotReady(cluster, observation)?.why;
   return why === undefined
     ? undefined
     : { message: `${name} cannot be prepared: ${why}`, hint: '`ichor doctor` looks for the cause.' };
@@ -146,7 +147,7 @@ export function planPreparedNodes(draft: Draft): readonly Finding[] {
       findingAboutNode(node, {
         ...byRule('move-blocked'),
         message: `${node.name} is prepared for another network, and uses it from its next boot`,
-        hint: `${confirmText([offlineMoveToken(cluster.name)], 'ichor apply')} continues that move. To cancel it, restore the old network in the cluster file, and run \`ichor apply\`.`,
+        ...consentHint`${confirmFlag([offlineMoveToken(cluster.name)], 'ichor apply')} continues that move. To cancel it, restore the old network in the cluster file, and run \`ichor apply\`.`,
       }),
     );
 

@@ -20,12 +20,12 @@ import { nextMedium } from '../bring-up/index.ts';
 import { consentsOf } from '../core/plan/invariants.ts';
 import { barringFindings, subplanForNodes, type Plan, withoutSteps } from '../core/plan/plan.ts';
 import { publishConsents } from '../core/plan/pulled-images.ts';
-import { requestConsent, fleetOf, type Draft, type PlanInput } from '../core/step/draft.ts';
+import { configOf, requestConsent, fleetOf, type Draft, type PlanInput } from '../core/step/draft.ts';
 import type { Step, Texts } from '../core/step/step.ts';
 import { newerReleaseFindings, upgrade, upgradeNoteFindings } from '../talos-upgrade/index.ts';
 import { buildAnew, nextInstallFindings, nextMediumFindings, resetNode } from '../teardown/index.ts';
 import { replaceSystemDisk } from '../vms/index.ts';
-import { lockedFinding, volumeNeeds } from '../volumes/index.ts';
+import { installDiskMoved, lockedFinding, volumeNeeds } from '../volumes/index.ts';
 import { optional } from '../../base/record.ts';
 import { findingsAboutSteps } from '../core/plan/consequences.ts';
 import { predictsFailure, RULES } from '../../reference/rules/rules.ts';
@@ -117,11 +117,17 @@ export function announceBuild(draft: Draft, only: string | undefined): readonly 
   ];
 }
 
-/** A node that still runs does not wait in its boot medium yet, so the warning about that medium says it better. */
-function wordedBeforeWipe(draft: Draft, error: Finding): Finding {
-  if (nodeIn(draft.input.observation, error.node ?? '')?.reached.kind !== 'secure') return error;
+/** A node that still runs does not wait in its boot medium yet, and can still be wiped, so the warnings about those say it better. */
+function wordedBeforeWipe(draft: Draft, error: Finding): Pick<Finding, 'message' | 'hint'> {
+  const { cluster, observation } = draft.input;
+  const node = cluster.nodes.find(({ name }) => name === error.node);
+  const observed = nodeIn(observation, error.node ?? '');
+  if (node === undefined || observed?.reached.kind !== 'secure') return error;
 
-  return nextMediumFindings(draft).find(({ rule, node }) => rule === error.rule && node === error.node) ?? error;
+  if (error.rule === 'already-installed')
+    return installDiskMoved(cluster, { node, observed, config: configOf(draft, node.name) })[0] ?? error;
+
+  return nextMediumFindings(draft).find((one) => one.rule === error.rule && one.node === node.name) ?? error;
 }
 
 function refusalFor(errors: readonly Pick<Finding, 'message' | 'hint'>[]): IchorError {

@@ -6,7 +6,7 @@ import { IchorError } from '../../base/errors.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { converge, noteUndoing, upMessage, withUndoneCommits } from '../apply/index.ts';
+import { converge, noteUndoing, withUndoneCommits } from '../apply/index.ts';
 import { applyConfig, withFormerData } from '../bring-up/index.ts';
 import { runSteps, type StepOutcome } from '../core/engine/engine.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
@@ -49,6 +49,7 @@ import { memoizeByObject } from '../../base/once.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
 import { validateBeforeWipe } from './validate-before-wipe.ts';
 import { NOTHING_CHANGED } from '../../base/no-change.ts';
+import { restoringVolumes } from '../volume-backup/index.ts';
 
 export interface RebuildWork {
   /** Wipes the whole system disk of bare-metal nodes, which then install from their boot medium. */
@@ -122,7 +123,7 @@ function createRebuildOperation(
   const rebuildStateOf = memoizeByObject(newRebuildState);
   const building = (input: PlanInput): Operation => converge({ nodes: nodesToBuild(input, node), rebuilds: scope });
 
-  return {
+  return restoringVolumes<Facts>({
     command: 'ichor rebuild',
     goal: node === undefined ? 'rebuild the cluster' : `rebuild ${node}`,
     ...(node !== undefined && { node }),
@@ -165,7 +166,7 @@ function createRebuildOperation(
     },
     perform: (run) => perform(run, { node, memory: rebuildStateOf(run.parts), building: building(run.input) }),
     end: async (run) => endingOf(await building(run.input).end(run), run, node),
-  };
+  });
 }
 
 async function readBeforeClusterWipe(
@@ -297,7 +298,8 @@ function endingOf(ending: Ending, { input: { cluster }, facts }: Run<Facts>, nod
     : `${node ?? cluster.name} is rebuilt`;
 
   // A cluster that is rebuilt is up, unless the ending has more to say.
-  const isPlain = ending.message === upMessage(cluster);
+  const { up, ...rest } = ending;
+  const isPlain = up?.remarks.length === 0;
 
-  return { ...ending, message: isPlain ? done : `${done}; ${ending.message}` };
+  return { ...rest, message: isPlain ? done : `${done}; ${ending.message}` };
 }

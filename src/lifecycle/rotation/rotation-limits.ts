@@ -54,7 +54,7 @@ export function nodesOfRotation({ inventory, input }: Draft, isResumed: boolean)
   const whyUnhealthy = whyClusterNotReady(input.cluster, input.observation);
   if (whyUnhealthy === undefined) return nodes;
 
-  throw new IchorError('refused', `a rotation needs a healthy control plane: ${whyUnhealthy}`, {
+  throw new IchorError('refused', `a rotation needs a healthy control plane: ${whyUnhealthy.why}`, {
     hint: `${NOTHING_CHANGED} \`ichor status\` shows what is wrong.`,
   });
 }

@@ -10,11 +10,11 @@ import { controlPlanes } from '../../spec/model.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { changesWithReboot } from '../config/index.ts';
-import { confirmText } from '../core/consent/consent.ts';
 import { configOf, type Draft } from '../core/step/draft.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import { takesRebootChanges } from './boot-settings.ts';
 import { nameOfSpelling, isWithinSetting } from '../../talos/settings/setting.ts';
+import { confirmFlag, consentHint } from '../core/consent/offer.ts';
 
 export const ETCD_OBSTACLE = 'etcd-argument';
 
@@ -46,16 +46,18 @@ export function etcdObstacles(draft: Draft, observed: NodeObservation, talos: st
   if (now.length + afterwards.length === 0) return [];
 
   const isChanged = takesRebootChanges(draft, observed);
-  const hint =
+  const advice =
     afterwards.length === 0
-      ? `${confirmText([`reboot:${node}`])} changes its config with the same reboot.`
-      : 'Correct that setting before you change `talos:`. If it was never in the file, `ichor apply --prune` removes it.';
+      ? consentHint`${confirmFlag([`reboot:${node}`])} changes its config with the same reboot.`
+      : {
+          hint: 'Correct that setting before you change `talos:`. If it was never in the file, `ichor apply --prune` removes it.',
+        };
 
   return (isChanged ? afterwards : now).map((text) => ({
     severity: 'error',
     rule: ETCD_OBSTACLE,
     message: `on Talos ${talos} its etcd would not start with ${text}`,
-    hint,
+    ...advice,
   }));
 }
 

@@ -5,7 +5,6 @@ import { installerState, installerRecord } from '../../observe/facts/installer.t
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { driftDifferences, lackedExtensions, type NodeImageDrift, lackedArguments } from '../config/index.ts';
-import { confirmText } from '../core/consent/consent.ts';
 import { requestConsent, offerConsent, type Draft } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { adoptInstaller } from './steps/adopt-installer.ts';
@@ -19,6 +18,7 @@ import { parseInstallerImage } from '../../images/urls.ts';
 import { isInstallerImageChange } from '../../observe/machine-config/inert-differences.ts';
 import { enforcesSecureBoot } from '../../observe/facts/secure-boot.ts';
 import { shownArgument } from '../../talos/settings/shown.ts';
+import { confirmFlag, consentHint, consentReason } from '../core/consent/offer.ts';
 
 /**
  * Plans a change of installer. If the running installer is unknown, the reboot needs its own consent, so that scripts written for earlier
@@ -72,8 +72,7 @@ export function planInstaller(
   draft.differences.push({
     node,
     differences: driftDifferences(drift),
-    confirm: [`install:${node}`],
-    why: `Ichor cannot tell whether this installer is the one that was installed. ${confirmText([`install:${node}`])} installs it, with a reboot; \`--confirm adopt:NODE/installer\` records it as already installed`,
+    ...consentReason`Ichor cannot tell whether this installer is the one that was installed. ${confirmFlag([`install:${node}`])} installs it, with a reboot; \`--confirm adopt:NODE/installer\` records it as already installed`,
   });
 
   return { kind: 'same' };
@@ -164,7 +163,7 @@ export function staleInstaller(
     {
       ...byRule('installer-stale'),
       message: `${node} got Talos ${record.talos} from the installer with this digest, so it cannot install ${talos}`,
-      hint: `Write the digest of your installer for ${talos}. If the node was not installed from this one, add ${confirmText([`install:${node}`])}.`,
+      ...consentHint`Write the digest of your installer for ${talos}. If the node was not installed from this one, add ${confirmFlag([`install:${node}`])}.`,
     },
   ];
 }

@@ -13,7 +13,7 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { withoutSteps } from '../core/plan/plan.ts';
-import { factDigests, type Draft } from '../core/step/draft.ts';
+import { factDigests, type Draft, type PendingReason } from '../core/step/draft.ts';
 import { rebootMs } from '../core/step/estimates.ts';
 import { recoveryArguments } from '../core/step/node-back.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
@@ -48,7 +48,7 @@ export function findBadDefault(observed: NodeObservation, upgradeTo: WantedImage
 export function planRevert(
   draft: Draft,
   { node, observed, because, keeps }: BadDefault & { readonly node: NodeSpec; readonly observed: NodeObservation },
-  heldBecause: string | undefined,
+  heldBecause: PendingReason | undefined,
 ): readonly Finding[] {
   const bootId = valueOf(observed.facts.bootId);
   const talos = valueOf(observed.facts.talos);
@@ -82,7 +82,7 @@ export function planRevert(
   if (heldBecause !== undefined) {
     const from = otherNextBoot(observed)?.next ?? '';
     const difference = { document: 'image', path: 'next boot', change: 'changed', from, to: keeps } as const;
-    draft.differences.push({ node: node.name, differences: [difference], why: heldBecause });
+    draft.differences.push({ node: node.name, differences: [difference], ...heldBecause });
   }
 
   const hint =

@@ -22,9 +22,8 @@ import {
   neededNames,
   nodeImageDrift,
 } from '../config/index.ts';
-import { confirmText } from '../core/consent/consent.ts';
 import { violationsOfStart, quorumLossWithout } from '../core/plan/invariants.ts';
-import { configOf, factDigests, wasPlanned, type Draft } from '../core/step/draft.ts';
+import { configOf, factDigests, wasPlanned, type Draft, type PendingReason } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { recoveryArguments } from '../core/step/node-back.ts';
 import { barredNodes } from '../core/step/node-finding.ts';
@@ -43,6 +42,7 @@ import { sealedKeyObstacles } from './signing-keys.ts';
 import { upgrade, type UpgradeStep } from './steps/upgrade.ts';
 import { findBadDefault, planRevert } from './last-good-image.ts';
 import { secureBootFindings } from '../bring-up/index.ts';
+import { confirmFlag, consentHint } from '../core/consent/offer.ts';
 
 /** Adds an `upgrade` step for each node that may be upgraded; the others are listed as differences. */
 export function planUpgrades(draft: Draft): readonly Finding[] {
@@ -83,15 +83,15 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
       ...staleInstaller(draft, observed, wanted),
       ...etcdObstacles(draft, observed, wanted.talos),
       ...etcd36Obstacles(draft.input, node, wanted.talos),
-      ...installDiskMoved({ node, observed, config: configOf(draft, node.name) }).map((remark) => ({
+      ...installDiskMoved(cluster, { node, observed, config: configOf(draft, node.name) }).map((remark) => ({
         ...remark,
         severity: 'error' as const,
       })),
     ];
     findings.push(...refusals.map((finding) => toNodeFinding(node, finding)));
-    const why = refusals.length > 0 ? refusalText(refusals) : whyRebootMustWait(draft, node);
+    const reason = refusals.length > 0 ? { why: refusalText(refusals) } : whyRebootMustWait(draft, node);
 
-    if (why === undefined) {
+    if (reason === undefined) {
       planUpgrade(draft, { node, observed, wanted, drift: found.drift });
       findings.push(
         ...bootServerFindings(node, wanted),
@@ -99,7 +99,7 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
         ...installerKindFindings(node, observed, wanted),
         ...signature,
       );
-    } else draft.differences.push({ node: node.name, differences: driftDifferences(found.drift), why });
+    } else draft.differences.push({ node: node.name, differences: driftDifferences(found.drift), ...reason });
   }
 
   // Bar these nodes from all steps, since their configs are rendered for a Talos version that they will not run.
@@ -114,7 +114,7 @@ export function planUpgrades(draft: Draft): readonly Finding[] {
   return [...findings, ...onlyVoterFindings(draft)];
 }
 
-function whyRebootMustWait(draft: Draft, node: NodeSpec): string | undefined {
+function whyRebootMustWait(draft: Draft, node: NodeSpec): PendingReason | undefined {
   const { cluster, observation } = draft.input;
   return whyDisruptionMustWait(cluster, observation, node.name) ?? quorumBlocker(draft, node);
 }
@@ -248,6 +248,7 @@ function upgradeArgs(
     ...(changes.length + settings.length > 0 && {
       changes: [...settings, ...changes].map(changeText),
       places: placesOf([...settings, ...changes]),
+      ...((settings[0] ?? changes[0])?.change === 'removed' && { removesFirst: true }),
     }),
     ...(needed.length > 0 && { neededPlaces: placesOf(needed) }),
     ...(late.length > 0 && { latePlaces: placesOf(late) }),
@@ -309,10 +310,10 @@ function refusalText(refusals: readonly Pick<CatalogFinding, 'message' | 'hint'>
 }
 
 /** Explains why etcd would lose quorum without the node. The only voter needs consent instead. */
-function quorumBlocker(draft: Draft, node: NodeSpec): string | undefined {
+function quorumBlocker(draft: Draft, node: NodeSpec): PendingReason | undefined {
   const violation = node.role === 'controlplane' ? quorumLossWithout(node.name, draft.input) : undefined;
   if (violation === undefined) return undefined;
-  return violation.hint === undefined ? violation.message : `${violation.message}. ${violation.hint}`;
+  return { why: violation.hint === undefined ? violation.message : `${violation.message}. ${violation.hint}` };
 }
 
 function onlyVoterFindings({ input, steps }: Draft): readonly Finding[] {
@@ -345,12 +346,13 @@ function imageFindings(node: NodeSpec, observed: NodeObservation, wanted: Wanted
 
   if (!isFactoryImage(wanted)) return [];
 
-  const cure = `${confirmText([`install:${node.name}`], 'ichor apply')} installs the image again with its kernel arguments, and reboots the node.`;
-  const hint = curableArguments(node, observed, wanted).length > 0 && { hint: cure };
+  const cure = consentHint`${confirmFlag([`install:${node.name}`], 'ichor apply')} installs the image again with its kernel arguments, and reboots the node.`;
+  const hint = curableArguments(node, observed, wanted).length > 0 && cure;
 
-  return contentGaps(observed, wanted).map((gap) =>
-    toNodeFinding(node, { ...byRule('image-content'), message: `${node.name}: ${gap}`, ...hint }),
-  );
+  return contentGaps(observed, wanted).map((gap) => ({
+    ...toNodeFinding(node, { ...byRule('image-content'), message: `${node.name}: ${gap}` }),
+    ...hint,
+  }));
 }
 
 function toNodeFinding(

@@ -14,6 +14,7 @@ import { openNode } from '../core/step/change-node.ts';
 import { requestConsent, wasPlanned, type Draft } from '../core/step/draft.ts';
 import type { StepTools } from '../core/step/step-context.ts';
 import { configNamesEarlierImage, isOlderMinor, otherImageOf, type OtherImage } from './other-image.ts';
+import { reinstallText } from '../../catalog/reinstall.ts';
 
 /** The settings that the other image would refuse, by name only, since their values may be secret. */
 export interface RefusedSettings {
@@ -122,7 +123,7 @@ function configFindings(
       ? 'may refuse its config, which could not be read'
       : `refuses its config (${refused.slice(0, 3).join(', ')}${more})`;
   const message = `${goesBackText(node, other)}, which ${why}: the node would then not boot`;
-  const instead = 'reinstall the node: `ichor reset NODE`, then `ichor apply` with the older `talos:`.';
+  const instead = `set the older \`talos:\`, and run ${reinstallText(node, { wholeDisk: false })}.`;
   const hint = other.isKnown
     ? `Instead, ${instead}`
     : `The rollback is safe if the other image is newer than ${minorOf(other.talos)}, as it is after a rollback. Otherwise, ${instead}`;

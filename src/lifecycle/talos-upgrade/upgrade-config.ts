@@ -12,6 +12,8 @@ import type { StepContext } from '../core/step/step-context.ts';
 import type { ConfigChanges, NodeStep, Texts } from '../core/step/step.ts';
 
 export type UpgradeConfig = Partial<ConfigChanges> & {
+  /** The first of `changes` is a removal, whose text has its own preposition. */
+  removesFirst?: true;
   /** Those of `places` that the installer reads. */
   installerPlaces?: Texts;
   /** The settings without which the boot may not finish, or is not safe. They are staged even if the running Talos refuses the others. */

@@ -96,7 +96,7 @@ function notWipedFinding(node: string): Finding {
   return {
     ...byRule('not-wiped'),
     message: `${node} does not answer: this run neither drains nor wipes it`,
-    hint: "Unless an earlier run has wiped this machine, its disk has the cluster's keys, and it rejoins the cluster when it boots. Wipe the disk before that.",
+    hint: "Unless an earlier run has wiped this machine, wipe its disk before it boots again: the disk has the cluster's keys, so the machine would rejoin.",
     node,
   };
 }

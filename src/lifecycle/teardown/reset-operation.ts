@@ -13,6 +13,7 @@ import { withLostWayToEtcd } from './lost-way-to-etcd.ts';
 import { checkNextInstall, nextMediumFindings } from './next-install.ts';
 import { withBootServer } from './read-boot-server.ts';
 import { bootServerFindings } from './way-back.ts';
+import { confirmText } from '../core/consent/consent.ts';
 
 export function reset(
   work: Pick<ResetWork, 'node'> & Partial<Pick<ResetWork, 'what' | 'graceful' | 'off'>>,
@@ -105,7 +106,7 @@ export function remove({
     sends: 'none',
     withoutLease: 'refused',
     idle: `${node} is no longer in the cluster`,
-    stoppedHint: RUN_AGAIN,
+    stoppedHint: `${RUN_AGAIN} If ${node} no longer answers by then, add ${confirmText([`forget:${node}`])}.`,
     plan: (input) =>
       planOnNode(
         input,

@@ -22,8 +22,8 @@ import {
 } from './plan-teardown.ts';
 import { isSettled } from './steps/await-machine.ts';
 import { keptDisks, ownVm, planVmWipe } from './teardown-vm.ts';
-import { shellWord } from '../../base/shell-word.ts';
 import { NOTHING_CHANGED } from '../../base/no-change.ts';
+import { reinstallText } from '../../catalog/reinstall.ts';
 
 /** Always backs up etcd before the wipe, even for a worker. */
 export function planNodeTeardown(draft: Draft, node: NodeSpec, work: Teardown): void {
@@ -37,7 +37,7 @@ function planNodeRebuild(draft: Draft, node: NodeSpec, work: Teardown): void {
   const state = classifyMachine(draft, node, work);
   if (state === 'empty') return;
 
-  refuseLastCopy(draft, node, 'rebuild');
+  refuseLastCopy(draft, node, work);
   if (state === 'half-wiped') return planSystemVolumeWipe(draft, node.name);
   if (work.mayBeInstalling === true && !isSettled(draft.inventory.binding(node.name).seen))
     return planUnreachableMachine(
@@ -59,7 +59,7 @@ function planNodeDestroy(draft: Draft, node: NodeSpec, work: Teardown): void {
   const { seen, vm } = draft.inventory.binding(name);
   const state = classifyMachine(draft, node, work);
   const machine = ownVm(draft, node);
-  if (state !== 'empty') refuseLastCopy(draft, node, 'destroy');
+  if (state !== 'empty') refuseLastCopy(draft, node, work);
   const isSilent = seen.reached.kind === 'unreachable';
 
   // Wait for a running VM to answer, since it may have pods to drain.
@@ -107,12 +107,17 @@ function planGracefulReset(draft: Draft, node: NodeSpec, work: Teardown): void {
   planReset(draft, { node: node.name, what: wipeTargets(node, seen, work), graceful, off: work.off, mustAnswer: true });
 }
 
-function refuseLastCopy({ input: { cluster }, inventory }: Draft, { name, role }: NodeSpec, verb: string): void {
+function refuseLastCopy(
+  { input: { cluster }, inventory }: Draft,
+  { name, role }: NodeSpec,
+  { isRebuilt, wholeDisk }: Teardown,
+): void {
   if (role === 'worker' || inventory.etcd.voters.some(({ node, healthy }) => healthy && node !== name)) return;
 
   const isOnly = controlPlanes(cluster).length === 1;
-  const reinstall = `To reinstall it and keep the cluster, run \`ichor backup\`, \`ichor reset ${shellWord(name)} --no-graceful\` and \`ichor restore FILE\`. `;
-  const alone = verb === 'rebuild' ? reinstall : '';
+  const verb = isRebuilt ? 'rebuild' : 'destroy';
+  const way = reinstallText(name, { wholeDisk, isAlone: true });
+  const alone = isRebuilt ? `To reinstall it and keep the cluster, run ${way}. ` : '';
   throw new IchorError(
     'refused',
     `${name} may have the last copy of etcd: ${isOnly ? 'it is the only control plane' : 'no other control plane has a working etcd'}`,

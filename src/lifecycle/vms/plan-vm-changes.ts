@@ -10,9 +10,8 @@ import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { networkChanges } from '../config/index.ts';
-import { confirmText } from '../core/consent/consent.ts';
 import { isOnlyControlPlane } from '../core/step/admissions.ts';
-import { offerConsent, type Draft, untilConfirmed, type PendingReason } from '../core/step/draft.ts';
+import { offerConsent, type Draft, type PendingReason } from '../core/step/draft.ts';
 import { ESTIMATES_MS } from '../core/step/estimates.ts';
 import { recoveryArguments } from '../core/step/node-back.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
@@ -21,6 +20,7 @@ import { vmStepArguments } from './plan-vm-teardown.ts';
 import { adoptVm, changeVm, changeVmNetwork, resizeVm } from './steps/change-vm.ts';
 import { whyNoRoom } from './vm-hosts.ts';
 import { waitingReason } from '../../observe/facts/waiting-reason.ts';
+import { confirmFlag, consentHint, consentReason } from '../core/consent/offer.ts';
 
 interface NodeWithVm {
   readonly node: NodeSpec;
@@ -70,20 +70,20 @@ function planAdoption(draft: Draft, subject: NodeWithVm): readonly Finding[] {
     return planHardware(draft, subject);
   }
 
-  const confirm = confirmText([`adopt:${node.name}`]);
+  const confirm = confirmFlag([`adopt:${node.name}`]);
   reportUnchanged(
     draft,
     node,
     machine.differences,
-    untilConfirmed([`adopt:${node.name}`], (flag) => `Ichor changes only VMs that it has created or adopted: ${flag}`),
+    consentReason`Ichor changes only VMs that it has created or adopted: ${confirmFlag([`adopt:${node.name}`])}`,
   );
-  const hint = `To let Ichor manage the VM, remove it from Terraform's state and apply with ${confirm}.`;
+  const advice = consentHint`To let Ichor manage the VM, remove it from Terraform's state and apply with ${confirm}.`;
 
   return [
     findingAboutNode(node, {
       ...byRule('vm-not-adopted'),
       message: `${node.name} runs on ${vm}, which Ichor has not created`,
-      hint,
+      ...advice,
     }),
   ];
 }
@@ -144,7 +144,7 @@ function planNetwork(draft: Draft, subject: NodeWithVm, differences: readonly Ha
       draft,
       node,
       differences,
-      untilConfirmed([`interrupt:${node.name}`], (flag) => `it may cut off the only control plane: ${flag}`),
+      consentReason`it may cut off the only control plane: ${confirmFlag([`interrupt:${node.name}`])}`,
     );
 
   const sketch = vmChangeSketch(draft, subject, differences);
@@ -185,7 +185,7 @@ function planResize(draft: Draft, subject: NodeWithVm, differences: readonly Har
       draft,
       node,
       differences,
-      untilConfirmed([`reboot:${node.name}`], (flag) => `the VM must be stopped and started: ${flag}`),
+      consentReason`the VM must be stopped and started: ${confirmFlag([`reboot:${node.name}`])}`,
     );
 
   const args = { ...sketch.args, ...recoveryArguments(cluster, node, seen), isServing };

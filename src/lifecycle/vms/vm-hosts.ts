@@ -7,7 +7,7 @@ import type { Finding } from '../../spec/finding.ts';
 import { describeQuorumRiskHost } from '../../spec/lint/virtual-machine.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
-import { waitingReason } from '../../observe/facts/waiting-reason.ts';
+import { waitingReason, type WaitingReason } from '../../observe/facts/waiting-reason.ts';
 
 const GIB = 2 ** 30;
 /** The default memory reserve for the host, which is Proxmox VE's own requirement. ZFS and Ceph need more. */
@@ -48,7 +48,11 @@ function shortage({ node, host, load }: MemoryDemand, claims: readonly MemoryDem
 }
 
 /** Why the node's VM may not grow now: other VMs must shrink first, or it would violate the file's `hostReserve`. */
-export function whyNoRoom(cluster: Cluster, observation: Observation, node: NodeSpec): string | undefined {
+export function whyNoRoom(
+  cluster: Cluster,
+  observation: Observation,
+  node: NodeSpec,
+): string | WaitingReason | undefined {
   const claims = memoryDemands(cluster, observation);
   const own = claims.find((claim) => claim.node === node && claim.moreBytes > 0);
   if (own === undefined) return undefined;

@@ -95,7 +95,7 @@ function isWanted(
   return unrestoredHistory(histories, markOf(target)) !== undefined;
 }
 
-function markOf({ place }: RestoreTarget): HistoryMark | undefined {
+export function markOf({ place }: RestoreTarget): HistoryMark | undefined {
   return place.kind === 'folder' && place.folder.kind === 'files' ? parseHistoryMark(place.folder.mark) : undefined;
 }
 
@@ -110,8 +110,8 @@ function choiceFor(target: RestoreTarget, selection: VolumeSelection, { backups 
   const histories = historiesOf(backups, source, time).filter(({ id }) => own.length === 0 || own.includes(id));
   const choice = chooseBackup(histories, named, markOf(target));
 
-  const takesSuggested = choice.kind === 'open' && volumes.includes('all') && own.length === 0;
-  return takesSuggested ? { kind: 'chosen', backup: choice.suggested.newest } : choice;
+  const suggested = choice.kind === 'open' && volumes.includes('all') && own.length === 0 && choice.suggested;
+  return suggested ? { kind: 'chosen', backup: suggested.newest } : choice;
 }
 
 /** A copy in another PVC gets an id of its own, so that an id keeps naming one PVC's backups. */
@@ -183,16 +183,17 @@ function openChoiceError(choices: readonly Choice[], { time }: VolumeSelection):
   );
   const suggested = choices.flatMap(({ choice }) => {
     if (choice.kind === 'none') return [];
-    return choice.kind === 'open' ? choice.suggested.newest : choice.backup;
+    return choice.kind === 'open' ? (choice.suggested?.newest ?? []) : choice.backup;
   });
   const until = time === undefined ? [] : ['--time', new Date(time).toISOString()];
   const command = ['ichor', ...restoreArguments(suggested), ...until].map(shellWord).join(' ');
 
-  return new IchorError(
-    'refused',
-    ['a PVC began afresh after a loss, so it has several histories:', ...lines].join('\n'),
-    {
-      hint: `${NOTHING_CHANGED} Choose with --history. \`${command}\` takes the files that were lost first, or else the present history.`,
-    },
-  );
+  const advice =
+    suggested.length < choices.length
+      ? 'Ichor cannot tell whether files were lost between them, so look at the application’s data. Then add `--history ID`.'
+      : `Choose with --history. \`${command}\` takes the files that were lost first, or else the present history.`;
+
+  return new IchorError('refused', ['a PVC has several histories:', ...lines].join('\n'), {
+    hint: `${NOTHING_CHANGED} ${advice}`,
+  });
 }

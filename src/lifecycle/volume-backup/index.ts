@@ -4,8 +4,10 @@ import { backUpNow } from './steps/back-up-now.ts';
 import { prepareVolumeBackup } from './steps/prepare-password.ts';
 import { awaitJobs, fetchVolumes, proveStore, saveReplaced, stopUsers, swapVolumes } from './steps/restore-steps.ts';
 import { bindClaims, replaceClaim } from './steps/bind-claims.ts';
+import { holdWorkloads, restoreLost } from './steps/run-restores.ts';
 
 export { restoreVolumes } from './restore-operation.ts';
+export { restoringVolumes } from './restoring-run.ts';
 export { backUpVolumes } from './backup-operation.ts';
 export { planFirstBackups } from './steps/back-up-now.ts';
 export { planVolumePassword } from './steps/prepare-password.ts';
@@ -21,4 +23,6 @@ export const VOLUME_BACKUP_STEPS: readonly StepDefinition[] = [
   stopUsers,
   saveReplaced,
   swapVolumes,
+  holdWorkloads,
+  restoreLost,
 ];

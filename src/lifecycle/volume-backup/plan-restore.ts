@@ -32,7 +32,9 @@ export function planVolumeRestore(input: PlanInput, selection: VolumeSelection, 
   const uses = facts.uses.filter(({ claims }) => chosen.some(({ claim }) => claims.includes(claim)));
   const restored = chosen.map((one): Restored => {
     const { place } = one;
-    if (place.kind === 'folder') return { ...one, node: place.node, isReplaced: place.folder.kind === 'files' };
+    const mayGainFiles = selection.expectsWrites === true && uses.some(({ claims }) => claims.includes(one.claim));
+    if (place.kind === 'folder')
+      return { ...one, node: place.node, isReplaced: place.folder.kind === 'files' || mayGainFiles };
 
     // A waiting pod starts as soon as its PVC is bound.
     return { ...one, node: undefined, isReplaced: place.kind === 'stranded' || uses.length > 0 };
@@ -75,12 +77,18 @@ function addBinding(draft: Draft, restored: readonly Restored[]): void {
     const { object } = place;
     const manifest = JSON.stringify(unboundManifest(object));
     const volume = text(map(object, 'spec'), 'volumeName') ?? '';
-    replaceClaim.add(draft, { ...replacing, item: claim, args: { claim, uid: object.metadata.uid, manifest, volume } });
+    const uid = text(object.metadata, 'uid') ?? '';
+    replaceClaim.add(draft, { ...replacing, item: claim, args: { claim, uid, manifest, volume } });
   }
 
-  const claims = claimsOf(restored.filter(({ node }) => node === undefined));
+  planBinding(draft, claimsOf(restored.filter(({ node }) => node === undefined)));
+}
+
+export function planBinding(draft: Draft, claims: Texts): Draft {
   if (claims.length > 0)
     bindClaims.add(draft, { ...nextPhase(draft, 10_000, 'the PVCs to get a folder'), args: { claims } });
+
+  return draft;
 }
 
 function addSteps(draft: Draft, restored: readonly Restored[], uses: readonly ClaimUse[]): void {

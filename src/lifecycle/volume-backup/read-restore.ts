@@ -22,6 +22,8 @@ export interface VolumeSelection {
   readonly time?: number | undefined;
   /** The ids of the histories to restore from, for the PVCs that have several. One PVC takes any PVC's history. */
   readonly histories?: readonly string[] | undefined;
+  /** An empty folder that a pod uses counts as having files, since its application is just starting. */
+  readonly expectsWrites?: boolean;
 }
 
 /** Where a PVC's files would go. */
@@ -64,7 +66,7 @@ export async function readVolumeRestore(
   const reads = claims.map(async (claim): Promise<RestoreTarget> => {
     const own = bound.find((one) => one.claim === claim);
     const access = { ...tools, signal };
-    return { claim, place: await (own ? readBoundPlace(own, input, access) : readUnboundPlace(claim, access)) };
+    return { claim, place: await (own ? readBoundPlace(own, input, access) : readUnboundPlace(claim, input, access)) };
   });
   const targets = await Promise.all(reads);
   const usable = targets
@@ -136,9 +138,13 @@ async function readStrandedPlace({ claim, host }: LocalPathClaim, access: Access
   return object === undefined ? { kind: 'absent' } : { kind: 'stranded', host, object };
 }
 
-async function readUnboundPlace(claim: string, access: Access): Promise<RestorePlace> {
+async function readUnboundPlace(claim: string, { observation }: PlanInput, access: Access): Promise<RestorePlace> {
   const { signal } = access;
   const found = await serverOf(access).get(claimAddress(claim), { signal });
+  const deleted = observation.stoppedWork?.claims?.[claim];
+
+  if (found === undefined && deleted !== undefined)
+    return { kind: 'stranded', host: 'its node', object: JSON.parse(deleted.manifest) };
   if (found === undefined) return { kind: 'absent' };
 
   const spec = map(found, 'spec');

@@ -27,24 +27,20 @@ export function restoreVolumes(selection: VolumeSelection): Operation<VolumeRest
       'Each PVC has either its former files or the restored ones. Run the same command again, or `ichor apply` to start what may still be stopped.',
     read: (deps, input, signal) => readVolumeRestore(selection, deps, input, signal),
     plan: (input, facts) => planVolumeRestore(input, selection, facts),
-    async perform(run) {
-      const outcomes = await runRestore(run);
-      if (outcomes.some(({ kind }) => kind !== 'done')) await putBack(run);
-
-      return outcomes;
-    },
+    perform: performRestore,
     end,
   };
 }
 
+export async function performRestore(run: Run): Promise<readonly StepOutcome[]> {
+  const outcomes = await runRestore(run);
+  if (outcomes.some(({ kind }) => kind !== 'done')) await putBack(run);
+
+  return outcomes;
+}
+
 /** Binds the PVCs first, and then restores those that have got a folder. */
-async function runRestore({
-  engine,
-  steps,
-  parts,
-  input,
-  signal,
-}: Run<VolumeRestoreFacts>): Promise<readonly StepOutcome[]> {
+async function runRestore({ engine, steps, parts, input, signal }: Run): Promise<readonly StepOutcome[]> {
   const [binding] = bindClaims.among(steps);
   if (binding === undefined) return runSteps(engine, steps, signal);
 
@@ -66,7 +62,7 @@ async function runRestore({
 }
 
 /** Runs the plan's last step alone, also after Ctrl-C. It then clears every node of the restore first. */
-async function putBack({ engine, steps, parts, request }: Run<VolumeRestoreFacts>): Promise<void> {
+export async function putBack({ engine, steps, parts, request }: Run): Promise<void> {
   const claims = fetchVolumes.among(steps).flatMap(({ args }) => args.claims);
   const last = startStopped.among(steps).map((step) => ({ ...step, waitsFor: [], args: { ...step.args, claims } }));
   const deadline = withDeadline(parts.clock, PUT_BACK_MS);
@@ -80,7 +76,7 @@ async function putBack({ engine, steps, parts, request }: Run<VolumeRestoreFacts
   }
 }
 
-async function end(run: Run<VolumeRestoreFacts>): Promise<Ending> {
+async function end(run: Run): Promise<Ending> {
   const { steps, plan, progress } = run;
   const swaps = swapVolumes.among(progress.outcomes.map(({ step }) => step));
   const restored = swaps.flatMap(({ args }) => placedClaims(args));
@@ -117,7 +113,7 @@ async function end(run: Run<VolumeRestoreFacts>): Promise<Ending> {
 }
 
 /** Resolves with the workloads that are still not ready at the deadline. */
-async function awaitWorkloads({ steps, parts, signal }: Run<VolumeRestoreFacts>): Promise<readonly string[]> {
+export async function awaitWorkloads({ steps, parts, signal }: Run): Promise<readonly string[]> {
   const { clock, tools } = parts;
   const titles = startStopped.among(steps).flatMap(({ args }) => args.workloads);
   const deadline = monotonic(clock) + READY_MS;

@@ -18,6 +18,7 @@ import { documentsOf } from '../../talos/effective/documents.ts';
 import { effectiveHost } from '../../talos/effective/host.ts';
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import { VOLUME_KEYS, ENCRYPTION_PROVIDER, ENCRYPTION_CIPHER } from '../../talos/settings/rows/storage.ts';
+import { reinstallText } from '../../catalog/reinstall.ts';
 
 export interface KeyRisk {
   readonly document: string;
@@ -79,15 +80,14 @@ export function unencryptedSystemVolumes(observed: NodeObservation, wanted: stri
 
 /** `isAlone` means the only control plane, whose cluster survives only through a backup. */
 export function unencryptedFinding(node: NodeSpec, id: string, isAlone: boolean): Finding {
-  const name = shellWord(node.name);
-  const command =
-    id === 'STATE'
-      ? `ichor rebuild --node ${name}`
-      : `ichor reset ${name} STATE EPHEMERAL ${shellWord(id)} && ichor apply`;
-  const targets = id === 'STATE' ? name : `${name} STATE EPHEMERAL ${shellWord(id)}`;
+  const reset = `ichor reset ${shellWord(node.name)} STATE EPHEMERAL ${shellWord(id)}`;
+  const byReset = isAlone
+    ? `\`ichor backup\`, \`${reset} --no-graceful\` and \`ichor restore FILE\``
+    : `\`${reset} && ichor apply\``;
+  const commands = id === 'STATE' ? reinstallText(node.name, { wholeDisk: false, isAlone }) : byReset;
   const way = isAlone
-    ? `Run \`ichor backup\`, \`ichor reset ${targets} --no-graceful\` and \`ichor restore FILE\`. That keeps the cluster and the user volumes, and erases EPHEMERAL`
-    : `\`${command}\` recreates it, and also erases EPHEMERAL`;
+    ? `Run ${commands}. That keeps the cluster and the user volumes, and erases EPHEMERAL`
+    : `${commands} recreates it, and also erases EPHEMERAL`;
 
   return findingAboutNode(node, {
     ...byRule('volume-not-encrypted'),
@@ -101,7 +101,7 @@ export function lockedFinding(node: NodeSpec, { id, error = '' }: ObservedVolume
   return findingAboutNode(node, { ...byRule('volume-locked'), message, hint: LOCKED_VOLUME.remedy });
 }
 
-export function keyFinding(node: NodeSpec, { document, kind }: KeyRisk): Finding {
+export function keyFinding(node: NodeSpec, { document, kind }: KeyRisk, isAlone: boolean): Finding {
   const name = shellWord(node.name);
   const error = (rule: RuleId, message: string, hint: string): Finding =>
     findingAboutNode(node, { severity: 'error', rule, message: `${node.name}: ${message}`, hint });
@@ -111,7 +111,7 @@ export function keyFinding(node: NodeSpec, { document, kind }: KeyRisk): Finding
       return error(
         'encryption-removed',
         `the volume of ${document} is encrypted, and the file has no keys for it: the node would not boot`,
-        `Add the volume's \`encryption\` to the cluster file. Only a new install removes the encryption: \`ichor reset ${name} system-disk\`.`,
+        `Add the volume's \`encryption\` to the cluster file. Only a reinstall removes the encryption: run ${reinstallText(node.name, { wholeDisk: false, isAlone })}.`,
       );
     case 'all-replaced':
       return error(

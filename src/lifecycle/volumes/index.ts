@@ -2,6 +2,7 @@
 import type { StepDefinition } from '../core/step/step-kind.ts';
 import { applyVolumes } from './steps/apply-volumes.ts';
 import { eraseDisk, eraseHeldDisk } from './steps/erase-disk.ts';
+import { createVolume, dropVolumes } from './steps/rearrange-volumes.ts';
 import { relayoutNode, remakeVolume } from './steps/remake-volume.ts';
 import { volumeReady } from './steps/volume-ready.ts';
 import { wipeSystemVolumes } from './steps/wipe-system-volumes.ts';
@@ -23,6 +24,8 @@ export { wipe } from './wipe-operation.ts';
 
 export const VOLUMES_STEPS: readonly StepDefinition[] = [
   applyVolumes,
+  createVolume,
+  dropVolumes,
   eraseDisk,
   eraseHeldDisk,
   remakeVolume,

@@ -31,6 +31,7 @@ test('a disk selected by a symlink loses its data, regardless of `wipe`', () => 
 
   expect(lossesOf([used, disk('sdb')], { device: LINK })).toEqual({
     losses: ['EPHEMERAL on /dev/sda'],
+    volumes: ['EPHEMERAL'],
     names: ['w-1'],
     unread: [],
   });
@@ -42,6 +43,7 @@ test("if a patch overrides the install disk, the losses are reported for the pat
 
   expect(lossesOf([disk('sda'), used], { device: '/dev/sda' }, patched)).toEqual({
     losses: ['Ceph OSD on /dev/sdb'],
+    volumes: [],
     names: ['w-1/sdb'],
     unread: [],
   });
@@ -50,6 +52,7 @@ test("if a patch overrides the install disk, the losses are reported for the pat
 test('a disk that Talos has not scanned yet counts as unread, not empty', () => {
   expect(lossesOf([disk('sda', { isUnread: true })], { device: '/dev/sda' })).toEqual({
     losses: [],
+    volumes: [],
     names: ['w-1'],
     unread: ['the contents of /dev/sda'],
   });

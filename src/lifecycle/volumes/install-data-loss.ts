@@ -8,6 +8,8 @@ import { isProvisioned } from '../../talos/volume-ids.ts';
 export interface InstallLosses {
   /** Descriptions of the data that is lost, such as `EPHEMERAL on /dev/sda`. */
   readonly losses: readonly string[];
+  /** The volumes with the data of pods among them: `EPHEMERAL`, `u-data`. */
+  readonly volumes: readonly string[];
   /** The consent subjects: the disk's name for another system's data, and the node's name for data from an earlier Talos. */
   readonly names: readonly string[];
   /** Facts that the node has not reported yet, without which the losses are not known. */
@@ -20,10 +22,10 @@ export interface InstallLosses {
  */
 export function installLosses(node: NodeSpec, observed: NodeObservation, config: string): InstallLosses {
   const disks = valueOf(observed.facts.disks);
-  if (disks === undefined || !willInstall(node, observed)) return { losses: [], names: [], unread: [] };
+  if (disks === undefined || !willInstall(node, observed)) return { losses: [], volumes: [], names: [], unread: [] };
 
   const chosen = resolveInstallDisk(config, disks);
-  if (chosen.kind === 'unread') return { losses: [], names: [], unread: [chosen.why] };
+  if (chosen.kind === 'unread') return { losses: [], volumes: [], names: [], unread: [chosen.why] };
 
   const overwritten = overwrittenDisks(chosen, disks);
   const names = overwritten
@@ -32,6 +34,7 @@ export function installLosses(node: NodeSpec, observed: NodeObservation, config:
 
   return {
     losses: overwritten.flatMap(lossesOf),
+    volumes: overwritten.flatMap(({ contents }) => contents).filter((id) => id === 'EPHEMERAL' || id.startsWith('u-')),
     names: [...new Set(names)],
     unread: overwritten.filter(({ isUnread }) => isUnread === true).map(({ devPath }) => `the contents of ${devPath}`),
   };

@@ -35,7 +35,8 @@ import {
 import { formatArguments } from './formatted-disk.ts';
 import { growingToSize, growthFindings } from './growth.ts';
 import { keptFinding, oldVolumes, replacementArguments, type OldVolume } from './old-volumes.ts';
-import { ownerOf, planVolumeRecreation } from './recreate-volume.ts';
+import { planRecreations } from './rearrange-volumes.ts';
+import { ownerOf } from './recreate-volume.ts';
 import { applyVolumes } from './steps/apply-volumes.ts';
 import { volumeReady } from './steps/volume-ready.ts';
 import { undeclaredVolumes, volumeArguments, volumeNeeds, volumeText, type VolumeNeed } from './volume-needs.ts';
@@ -97,7 +98,7 @@ function planRunningNodeVolumes(work: VolumeWork, declared: readonly DeclaredVol
   const documents = sortDocuments(work, decisions, later);
 
   const oldInUse = planSafeDocuments(work, decisions, documents);
-  for (const need of decisions.with('recreate')) planVolumeRecreation(work, need, { talos });
+  planRecreations(work, decisions.with('recreate'), talos);
   const replaced = planVolumesInFreedSpace(work, decisions, documents, oldInUse);
   const lockedFindings = planWaits(work, decisions.with('provide'), documents.safe);
   const isIncomplete = decisions.with(...REFUSALS, 'await-growth').length > 0;
@@ -231,7 +232,10 @@ function riskyDocuments(
       // Withhold a changed selector for a whole-disk volume. Such a volume has no label, so Talos would format the newly matched disk.
       ...documentsOf(needs.filter(({ volume, isOnOtherDisk }) => isOnOtherDisk && volume.type === 'disk')),
     ],
-    findings: [...keys.map((risk) => keyFinding(node, risk)), ...unencryptedFindings(work, unencrypted, wanted)],
+    findings: [
+      ...keys.map((risk) => keyFinding(node, risk, ownerOf(work, node.talos).isAlone === true)),
+      ...unencryptedFindings(work, unencrypted, wanted),
+    ],
   };
 }
 
@@ -338,6 +342,7 @@ export function planReady(work: VolumeWork, need: VolumeNeed): void {
     args: {
       ...volumeArguments(need),
       ...formatArguments(work, need),
+      ...(isSent && present !== undefined && present.location === undefined && { isNew: true }),
       ...(present !== undefined &&
         (freeing.length > 0 || (isSent && present.phase !== 'undeclared')) && { getsRoom: true }),
     },

@@ -25,10 +25,13 @@ export interface RecreateOptions {
   readonly talos: string;
   /** Forces a wipe even if the volume matches its declaration. A `declared` volume gets a new partition; a `left` one is only deleted. */
   readonly wipes?: 'declared' | 'left';
+  /** The caller has already found that the volume does not fit. */
+  readonly whyNoRoom?: string;
 }
 
 /** Adds the step that erases the volume and creates it anew. If something prevents that, the step is added with the reason in `blockedBy`. */
-export function planVolumeRecreation(work: VolumeWork, need: VolumeNeed, { talos, wipes }: RecreateOptions): void {
+export function planVolumeRecreation(work: VolumeWork, need: VolumeNeed, options: RecreateOptions): void {
+  const { talos, wipes } = options;
   const { draft, node, observed } = work;
   const { present, change, volume } = need;
   if (present === undefined || change?.kind !== 'destroys') return;
@@ -37,7 +40,8 @@ export function planVolumeRecreation(work: VolumeWork, need: VolumeNeed, { talos
   if (isSystem && isRelayoutForLaterRound(work, talos)) return;
 
   const whyByHand = whyOnlyByHand(work, need, { talos, wipes });
-  const whyNoRoom = wipes === 'left' ? undefined : makeRoom(work, need, { mayErase: whyByHand === undefined });
+  const whyNoRoom =
+    options.whyNoRoom ?? (wipes === 'left' ? undefined : makeRoom(work, need, { mayErase: whyByHand === undefined }));
   const blockedBy = whyNoRoom ?? whyByHand;
   if (blockedBy === undefined) work.space.create(need);
 
@@ -57,6 +61,8 @@ export function planVolumeRecreation(work: VolumeWork, need: VolumeNeed, { talos
       role: node.role,
       ...placementArguments(work, need, wipes),
       ...optional('blockedBy', blockedBy),
+      ...(whyNoRoom !== undefined &&
+        whyNoRoom === (options.whyNoRoom ?? work.space.whyNoRoom(need)) && { lacksRoom: true }),
     },
     because: change.reasons.join('; '),
     impact: 'destroys',
@@ -102,7 +108,7 @@ function relayoutPreconditions({ node }: VolumeWork): readonly string[] {
 }
 
 /** Returns the ids of the node's planned steps that change its volumes or free space. */
-function earlierVolumeSteps(work: VolumeWork): readonly string[] {
+export function earlierVolumeSteps(work: VolumeWork): readonly string[] {
   const changes = work.draft.steps.filter(
     ({ node, kind }) => node === work.node.name && ['apply-volumes', 'remake-volume', 'relayout-node'].includes(kind),
   );
@@ -143,7 +149,7 @@ function typeChangeArguments(
   };
 }
 
-function whyWrongSlot({ node, observed }: VolumeWork, id: string): string | undefined {
+export function whyWrongSlot({ node, observed }: VolumeWork, id: string): string | undefined {
   return diskSlotFindings(node, observed, id).find(({ severity }) => severity === 'error')?.message;
 }
 
@@ -167,7 +173,7 @@ function whyOnlyByHand(
     return `${reasons}, but ${work.node.name} is the only control plane, so no other node has a copy of etcd`;
 
   const { cluster, observation } = work.draft.input;
-  return whyClusterNotReady(cluster, observation);
+  return whyClusterNotReady(cluster, observation)?.why;
 }
 
 function fillPlaceholders(

@@ -7,7 +7,8 @@ import { readVolumes } from '../../observe/facts/volumes.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
 import type { OpenNode } from '../core/step/change-node.ts';
 import { sendConfig } from '../core/step/send-config.ts';
-import { removeVolumeDocument } from './volume-documents.ts';
+import { removeVolumeDocuments } from './volume-documents.ts';
+import { readDocuments, writeDocuments } from '../../observe/machine-config/documents.ts';
 
 export const IN_USE = 'A pod may still hold the volume open. Find it with `kubectl get pods -A -o wide`, and stop it.';
 
@@ -22,22 +23,32 @@ export interface Release {
 const RELEASE_MS = 60_000;
 const POLL_MS = 1_000;
 
-/** Throws if the volume stays in use. The node then has its old document again, since the new one would take effect at the next boot. */
-export async function releaseVolume(node: OpenNode, clock: Clock, release: Release): Promise<void> {
-  const before = await removeVolumeDocument(node, release.document);
+/**
+ * Erases no volume before all are unmounted. Throws if one stays in use. The volumes that still have their data then get their old documents
+ * back, since the new ones would take effect at the next boot.
+ */
+export async function releaseVolume(node: OpenNode, clock: Clock, ...releases: readonly Release[]): Promise<void> {
+  const before = await removeVolumeDocuments(
+    node,
+    releases.map(({ document }) => document),
+  );
+  const erased = new Set<Release>();
   const obstacle = await pollUntil(
-    () => tryRelease(node, release),
+    () => tryRelease(node, releases, erased),
     (found) => found === undefined,
     { clock, signal: node.options.signal, withinMs: RELEASE_MS, pauseMs: POLL_MS },
   );
   if (obstacle === undefined) return;
 
-  if (before !== undefined) await sendConfig(node, before, 'no-reboot');
+  if (before !== undefined) await sendConfig(node, withoutDocumentsOf([...erased], before), 'no-reboot');
+
+  const loss =
+    erased.size === 0 ? 'No data was lost.' : `Already erased: ${[...erased].map(({ id }) => id).join(', ')}.`;
   throw new IchorError(
     'refused',
-    `${release.id} on ${node.name} is in use, and Talos does not release it: ${obstacle}`,
+    `${obstacle.id} on ${node.name} is in use, and Talos does not release it: ${obstacle.why}`,
     {
-      hint: 'No data was lost. Remove whatever uses the volume from the node (`kubectl get pods -A -o wide` lists the pods), then run this again.',
+      hint: `${loss} Remove whatever uses the volume from the node (\`kubectl get pods -A -o wide\` lists the pods), then run this again.`,
     },
   );
 }
@@ -46,13 +57,42 @@ export async function findVolume({ session, options }: OpenNode, wanted: string)
   return (await readVolumes(session, options)).find(({ id }) => id === wanted);
 }
 
-/** Returns undefined on success, or else the obstacle. */
-async function tryRelease(node: OpenNode, { id, erases }: Release): Promise<string | undefined> {
-  const volume = await findVolume(node, id);
-  if (volume !== undefined && volume.phase !== 'undeclared') return `it stays ${volume.phase}`;
-  if (erases === undefined || (erases.dropPartition && volume?.location !== erases.path)) return undefined;
+function withoutDocumentsOf(releases: readonly Release[], config: string): string {
+  if (releases.length === 0) return config;
 
-  const { path, dropPartition } = erases;
+  return writeDocuments(
+    readDocuments(config).filter(({ name }) => !releases.some(({ document }) => document === name)),
+  );
+}
+
+/** Returns undefined on success, or else the obstacle. Adds the volumes that it wipes to `erased`. */
+async function tryRelease(
+  node: OpenNode,
+  releases: readonly Release[],
+  erased: Set<Release>,
+): Promise<{ readonly id: string; readonly why: string } | undefined> {
+  const volumes = await readVolumes(node.session, node.options);
+  const held = volumes.find(({ id, phase }) => phase !== 'undeclared' && releases.some((one) => one.id === id));
+  if (held !== undefined) return { id: held.id, why: `it stays ${held.phase}` };
+
+  for (const release of releases) {
+    const { id, erases } = release;
+    if (erases === undefined || erased.has(release)) continue;
+    if (erases.dropPartition && volumes.find((volume) => volume.id === id)?.location !== erases.path) continue;
+
+    const why = await tryWipe(node, erases);
+    if (why !== undefined) return { id, why };
+
+    erased.add(release);
+  }
+
+  return undefined;
+}
+
+async function tryWipe(
+  node: OpenNode,
+  { path, dropPartition }: NonNullable<Release['erases']>,
+): Promise<string | undefined> {
   try {
     await node.session.blockDeviceWipe({ device: path.replace(/^\/dev\//, ''), dropPartition }, node.options);
     return undefined;

@@ -21,6 +21,8 @@ import { sharedDiskProblem } from '../../spec/lint/volumes.ts';
 import { hasWrongFormat } from './used-disk.ts';
 import { nameOfDocument } from '../../talos/settings/setting.ts';
 import { ISO_RESET_ENTRY } from '../../reference/start-over.ts';
+import { reinstallText } from '../../catalog/reinstall.ts';
+import { isOnlyControlPlane } from '../core/step/admissions.ts';
 
 export type VolumeFinding = Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>;
 
@@ -35,7 +37,8 @@ export function volumeFindings(cluster: Cluster, installing: InstallingNode): re
   const { node, observed, config } = installing;
   const disks = valueOf(observed.facts.disks);
   if (disks === undefined || node.platform === 'container') return [];
-  if (observed.reached.kind === 'secure') return [...installDiskMoved(installing), ...sharedDiskFindings(installing)];
+  if (observed.reached.kind === 'secure')
+    return [...installDiskMoved(cluster, installing), ...sharedDiskFindings(installing)];
   if (observed.reached.kind !== 'maintenance') return [];
 
   const target = installTarget(config, observed, disks);
@@ -76,7 +79,10 @@ export function sharedDiskFindings({ node, observed, config }: InstallingNode): 
 }
 
 /** Reports a running node whose `install.disk` does not select its system disk, since the next install would go to the wrong disk. */
-export function installDiskMoved({ node, observed, config }: InstallingNode): readonly VolumeFinding[] {
+export function installDiskMoved(
+  cluster: Cluster,
+  { node, observed, config }: InstallingNode,
+): readonly VolumeFinding[] {
   const disks = valueOf(observed.facts.disks);
   const system = valueOf(observed.facts.systemDisk);
   if (disks === undefined || node.platform === 'container') return [];
@@ -84,11 +90,16 @@ export function installDiskMoved({ node, observed, config }: InstallingNode): re
   const chosen = resolveInstallDisk(config, disks);
   if (system == null || chosen.kind !== 'found' || chosen.disk.devPath === system.devPath) return [];
 
+  const way = reinstallText(node.name, { wholeDisk: true, isAlone: isOnlyControlPlane(cluster, node) });
+  const move = isBoard(node, system.devPath)
+    ? boardHint(node, system.devPath, chosen.disk)
+    : `To move Talos to ${chosen.disk.devPath}, run ${way}. Otherwise correct \`install.disk\`, or the patch that sets it, since a new install would overwrite that disk.`;
+
   return [
     {
       ...byRule('install-disk-is-another'),
       message: `${node.name}: \`install.disk\` matches ${chosen.disk.devPath}, and Talos runs from ${system.devPath}`,
-      hint: 'Correct `install.disk`, or the patch that sets it: with such a selector a new install would overwrite the wrong disk.',
+      hint: move,
     },
   ];
 }
@@ -125,17 +136,27 @@ function existingInstallFindings(
       severity: isElsewhere ? 'error' : 'warning',
       rule: 'already-installed',
       message: `${node.name}: Talos${talos === undefined ? '' : ` ${talos}`} is already installed on ${system.devPath}${isElsewhere ? `, and \`install.disk\` matches ${target.devPath}` : ''}: the machine is not reinstalled, and boots the existing install with the new config`,
-      hint: reinstallHint(node, system.devPath, isElsewhere ? target : undefined),
+      hint: isBoard(node, system.devPath)
+        ? boardHint(node, system.devPath, isElsewhere ? target : undefined)
+        : BY_BOOT_MENU,
     },
   ];
 }
 
-/** Talos refuses to wipe the disk that holds its META. A board has no boot medium besides that disk, so it must not be wiped at all. */
-function reinstallHint(node: NodeSpec, system: string, other: ObservedDisk | undefined): string {
-  const isCard = system.startsWith('/dev/mmcblk');
-  if (overlayOf(node) === undefined && !(isCard && node.image.arch === 'arm64'))
-    return `To reinstall the machine instead, start the ISO and choose ${ISO_RESET_ENTRY} in its boot menu.`;
+/** In maintenance mode, Talos refuses to wipe the disk that holds its META. */
+const BY_BOOT_MENU = `To reinstall the machine instead, start the ISO and choose ${ISO_RESET_ENTRY} in its boot menu.`;
 
+/** A board has no boot medium besides its system disk, so that disk must not be wiped. */
+function isBoard(node: NodeSpec, system: string): boolean {
+  return overlayOf(node) !== undefined || (isMemoryCard(system) && node.image.arch === 'arm64');
+}
+
+function isMemoryCard(devPath: string): boolean {
+  return devPath.startsWith('/dev/mmcblk');
+}
+
+function boardHint(node: NodeSpec, system: string, other: ObservedDisk | undefined): string {
+  const isCard = isMemoryCard(system);
   const image = `the disk image from \`ichor image urls --node ${shellWord(node.name)}\``;
   if (other === undefined)
     return `A board runs the image that was written to its disk. To start afresh, write ${image} to that disk.`;

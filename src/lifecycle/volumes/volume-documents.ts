@@ -39,11 +39,11 @@ export async function sendVolumeDocuments(
   await sendConfig(node, config, 'no-reboot');
 }
 
-/** Removes the document, which makes Talos unmount the volume but keep its partition. Returns the config that had the document. */
-export async function removeVolumeDocument(node: OpenNode, document: string): Promise<string | undefined> {
+/** Removes the documents, which makes Talos unmount the volumes but keep their partitions. Returns the config that had them. */
+export async function removeVolumeDocuments(node: OpenNode, documents: readonly string[]): Promise<string | undefined> {
   const before = await readRunningConfig(node);
   const running = readDocuments(before);
-  const kept = running.filter(({ name }) => name !== document);
+  const kept = running.filter(({ name }) => !documents.includes(name));
   if (kept.length === running.length) return undefined;
 
   await refuseIfOthersStaged(node);

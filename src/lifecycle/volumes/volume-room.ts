@@ -15,12 +15,28 @@ import { storedType } from '../../observe/facts/volumes.ts';
 import { formerTypeOf, type VolumeNeed } from './volume-needs.ts';
 
 export class DiskSpace {
-  readonly #disks: Map<string, ObservedDisk>;
+  readonly #observed: NodeObservation;
+  #disks: Map<string, ObservedDisk>;
   #volumes: readonly ObservedVolume[];
 
-  constructor({ facts }: NodeObservation) {
+  constructor(observed: NodeObservation) {
+    const { facts } = observed;
+    this.#observed = observed;
     this.#volumes = valueOf(facts.volumes) ?? [];
     this.#disks = new Map(valueOf(facts.disks)?.map((disk) => [disk.devPath, disk]));
+  }
+
+  /** For trying a layout without reserving it. */
+  copy(): DiskSpace {
+    const copy = new DiskSpace(this.#observed);
+    copy.#disks = new Map(this.#disks);
+    copy.#volumes = this.#volumes;
+
+    return copy;
+  }
+
+  knowsPartitions(disk: string): boolean {
+    return this.#disks.get(disk)?.partitions !== undefined;
   }
 
   /** The volume's present partition counts as free. */
@@ -38,7 +54,7 @@ export class DiskSpace {
     const isInPlace = disk.devPath === present?.disk;
     const sizes = gapsOf(withoutVolume(disk, need))?.map(({ bytes }) => bytes);
 
-    // Observations that Ichor 0.3 saved have only the largest gaps.
+    // Without the places of the partitions, the largest gap may still be known.
     const reported = isInPlace ? present.roomBytes : disk.freeBytes;
     const room = sizes === undefined ? (reported ?? unusedBytes(disk, others)) : Math.max(0, ...sizes);
     if (neededBytes(need) <= room) return undefined;
@@ -55,10 +71,15 @@ export class DiskSpace {
     this.#disks.set(disk.devPath, { ...disk, partitions: [] });
   }
 
-  /** Drops the volume's present partition, and puts the new one into the smallest gap that takes it. */
-  create(need: VolumeNeed): void {
+  drop(need: VolumeNeed): void {
     this.#volumes = this.#volumes.filter(({ id }) => id !== need.volume.id);
     for (const [path, disk] of this.#disks) this.#disks.set(path, withoutVolume(disk, need));
+  }
+
+  /** Drops the volume's present partition, and puts the new one into the smallest gap that takes it. */
+  create(need: VolumeNeed): void {
+    this.drop(need);
+
     const disk = this.#targetOf(need);
     if (disk?.partitions === undefined) return;
 

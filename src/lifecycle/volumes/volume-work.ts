@@ -16,7 +16,14 @@ export function volumeWork(draft: Draft, node: NodeSpec, observed: NodeObservati
   return { draft, node, observed, space: new DiskSpace(observed) };
 }
 
-const FREEING_KINDS = ['erase-disk', 'erase-held-disk', 'remake-volume', 'relayout-node'];
+const FREEING_KINDS = [
+  'erase-disk',
+  'erase-held-disk',
+  'remake-volume',
+  'relayout-node',
+  'drop-volumes',
+  'create-volume',
+];
 
 /** The ids of the steps planned so far that free space on the node. */
 export function freeingSteps({ draft, node }: VolumeWork): readonly string[] {

@@ -1,6 +1,6 @@
 /** Tells a disk with old data from the live volume of a workload, by what Kubernetes and the hypervisor report. */
 import { shellWord } from '../../base/shell-word.ts';
-import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
+import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
 import { unread, valueOf, type Fact, type ObservedDisk } from '../../observe/facts/observation.ts';
 import { diskNamedIn } from '../../observe/facts/spare-disks.ts';
 import type { AttachedVolume } from '../../kubernetes/attached-volumes.ts';
@@ -42,6 +42,6 @@ export function doubtAbout(work: VolumeWork, { devPath }: ObservedDisk): Finding
 
 function attachedTo({ draft: { input }, node }: VolumeWork): Fact<readonly AttachedVolume[]> {
   const { attachedVolumes: all = unread('it was not asked') } = input.observation;
-  const name = registeredNode(node.name, input.observation)?.name ?? node.name;
+  const name = nodeObjectName(node.name, input.observation);
   return all.kind === 'read' ? { ...all, value: all.value.filter((volume) => volume.node === name) } : all;
 }

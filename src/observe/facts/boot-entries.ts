@@ -54,7 +54,7 @@ export const bootEntriesFact: FactReaders<'bootEntries'> = {
 };
 
 export function bootEntriesOf({ facts }: NodeObservation): BootEntries | undefined {
-  return facts.bootEntries && valueOf(facts.bootEntries);
+  return valueOf(facts.bootEntries);
 }
 
 /** Returns the node's entries if its next boot starts another image than the one that it runs. */

@@ -1,5 +1,4 @@
 /** Compares a node's running machine config with the rendered one. The observation contains no config text. */
-import { withKeptPlainVar } from '../machine-config/plain-var.ts';
 import { once } from '../../base/once.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import type { CallOptions, ResourceCalls } from '../../talos-api/port.ts';
@@ -421,7 +420,7 @@ function compareForms(
 ): Comparison {
   const { config, ephemeral = [], older } = wanted;
   const compare = (rendered: string): Comparison => {
-    const form = withKeptAddress(withKeptPlainVar(rendered, running, wanted), running, wanted);
+    const form = withKeptAddress(wanted.correction?.(rendered, running, wanted) ?? rendered, running, wanted);
     const configs = { running, wanted: form };
     const growing = growingDocuments(running, form);
     const all = settingDifferences(running, form, ephemeral, { from: origin, to: 'file' }).filter(

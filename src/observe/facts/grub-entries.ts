@@ -24,14 +24,13 @@ const STORED_LOGS = ['/var/log/machined.log', '/var/log/machined.log.1'];
 
 /** Returns true if systemd-boot has not started the node. A node that always boots from the network counts too. */
 export function hasGrub({ facts: { bootEntries } }: Seen): boolean {
-  if (bootEntries === undefined) return false;
   if (bootEntries.kind === 'read') return bootEntries.value.loader === 'grub';
   return bootEntries.why === NOT_SYSTEMD_BOOT || bootEntries.why === UNKNOWN_DEFAULT;
 }
 
 /** Returns true if the node may have been started from GRUB's menu, past a default that does not boot. */
 export function hasUnknownDefault({ facts: { bootEntries } }: Seen): boolean {
-  return bootEntries?.kind === 'unread' && bootEntries.why === UNKNOWN_DEFAULT;
+  return bootEntries.kind === 'unread' && bootEntries.why === UNKNOWN_DEFAULT;
 }
 
 /** Returns the slot that GRUB has started. The result is undefined after a kexec, which always starts the default. */

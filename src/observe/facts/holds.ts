@@ -7,15 +7,19 @@ import { registeredNode } from './kubernetes-nodes.ts';
 import { etcdAlarms, etcdText, isVoter } from './node-state.ts';
 import { nodeIn, valueOf, type Observation } from './observation.ts';
 import { waveOf } from './waves.ts';
-import { waitingReason } from './waiting-reason.ts';
+import { waitingReason, type WaitingReason } from './waiting-reason.ts';
 
 /** Guards steps that reboot the node, restart one of its services or change its network. */
-export function whyDisruptionMustWait(cluster: Cluster, observation: Observation, node: string): string | undefined {
+export function whyDisruptionMustWait(
+  cluster: Cluster,
+  observation: Observation,
+  node: string,
+): WaitingReason | undefined {
   return whyClusterNotReady(cluster, observation) ?? whyChangeMustWait(cluster, observation, node);
 }
 
 /** Guards any config change. In an earlier run, this same change may have broken the canary or a node of an earlier wave. */
-export function whyChangeMustWait(cluster: Cluster, observation: Observation, node: string): string | undefined {
+export function whyChangeMustWait(cluster: Cluster, observation: Observation, node: string): WaitingReason | undefined {
   return whyCanaryHolds(cluster, observation) ?? whyWaveHolds(cluster, observation, node);
 }
 
@@ -27,7 +31,7 @@ export function whyClusterNotReady(
   cluster: Cluster,
   observation: Observation,
   without: readonly string[] = [],
-): string | undefined {
+): WaitingReason | undefined {
   const { kubernetes } = observation;
   const whyNoApi =
     kubernetes.kind === 'unread' ? waitingReason(`for the Kubernetes API (${kubernetes.why})`) : undefined;
@@ -42,12 +46,20 @@ export function lacksOnlyKubernetes(cluster: Cluster, observation: Observation):
   return (whyEtcdNotReady(cluster, observation, []) ?? whyCanaryHolds(cluster, observation)) === undefined;
 }
 
-function whyEtcdNotReady(cluster: Cluster, observation: Observation, without: readonly string[]): string | undefined {
+function whyEtcdNotReady(
+  cluster: Cluster,
+  observation: Observation,
+  without: readonly string[],
+): WaitingReason | undefined {
   for (const { name } of controlPlanes(cluster)) {
     if (without.includes(name)) continue;
 
     const observed = nodeIn(observation, name);
-    if (observed?.reached.kind !== 'secure') return waitingReason(`until ${name} is back`);
+    if (observed?.reached.kind !== 'secure') {
+      const isNew = observation.kubernetes.kind === 'read' && registeredNode(name, observation) === undefined;
+      return waitingReason(`until ${name} ${isNew ? 'has joined' : 'is back'}`);
+    }
+
     if (!isVoter(observed)) return waitingReason(`until all members of etcd are healthy: ${etcdText(observed)}`);
 
     const etcd = valueOf(observed.facts.etcd);
@@ -61,12 +73,12 @@ function whyEtcdNotReady(cluster: Cluster, observation: Observation, without: re
   return alarm === undefined ? undefined : waitingReason(`until the etcd alarm ${alarm} is cleared`);
 }
 
-function whyCanaryHolds({ limits: { canary } }: Cluster, observation: Observation): string | undefined {
+function whyCanaryHolds({ limits: { canary } }: Cluster, observation: Observation): WaitingReason | undefined {
   if (canary === undefined || !isAway(canary, observation)) return undefined;
   return waitingReason(`until the canary ${canary} is back; to continue without it, change \`limits.canary\``);
 }
 
-function whyWaveHolds({ limits }: Cluster, observation: Observation, node: string): string | undefined {
+function whyWaveHolds({ limits }: Cluster, observation: Observation, node: string): WaitingReason | undefined {
   if (node === limits.canary || limits.waves === undefined) return undefined;
   const away = awayByWave(limits.waves, observation).slice(0, waveOf({ limits }, node)).flat();
   if (away.length === 0) return undefined;

@@ -2,12 +2,25 @@
 import { wantedIp } from '../../spec/model.ts';
 import { nodeIn, valueOf, type KubernetesNodeObservation, type Observation } from './observation.ts';
 import type { Fleet } from './machine-spec.ts';
+import { asKubernetesName, kubernetesNameOfHost, type KubernetesName } from '../../base/kubernetes-name.ts';
 
 /** Finds a Node by its name in the cluster file. */
 export function registeredNode(name: string, observation: Observation): KubernetesNodeObservation | undefined {
   const own = nodeIn(observation, name);
   const known = own === undefined ? undefined : valueOf(own.facts.kubernetesNode);
   return known ?? valueOf(observation.kubernetes)?.nodes.find((node) => node.name === name);
+}
+
+/** The name of a node's Node. One that has none yet gets the name under which Talos would register it. */
+export function nodeObjectName(name: string, observation: Observation): KubernetesName {
+  const registered = registeredNode(name, observation)?.name;
+  if (registered !== undefined) return asKubernetesName(registered);
+
+  // The hostname in maintenance mode is not that of the Node.
+  const seen = nodeIn(observation, name);
+  const hostname = seen?.reached.kind === 'secure' ? valueOf(seen.facts.identity)?.hostname : undefined;
+
+  return kubernetesNameOfHost(hostname || name);
 }
 
 /** Returns true if the Node exists and is NotReady for a reason other than a missing CNI. */

@@ -211,10 +211,7 @@ export interface FactValues {
     readonly installerSchematic?: string;
     /** The volumes that have a TPM key. */
     readonly sealed?: readonly { readonly name: string; readonly hasOtherKey: boolean }[];
-    /**
-     * Talos' defaults for new clusters that this config does not enable (`new-defaults.ts`). Observations
-     * from earlier Ichor releases have neither this field nor `etcd`.
-     */
+    /** Talos' defaults for new clusters that this config does not enable (`new-defaults.ts`). Absent if not recorded. */
     readonly lacks?: readonly string[];
     /** Present only if the config sets etcd's arguments or image. */
     readonly etcd?: { readonly args: readonly string[]; readonly image?: string };
@@ -265,17 +262,7 @@ export interface HeldSecret {
 
 export type FactName = keyof FactValues;
 
-/**
- * Observations from Ichor 0.3 and earlier lack `bootEntries` and `missingTime`, those from 0.4 lack `secureBoot` and `pciDevices`, and those
- * from 0.7 lack `memoryBytes`.
- */
-type LaterFactName = 'bootEntries' | 'missingTime' | 'secureBoot' | 'pciDevices' | 'memoryBytes';
-
-export type NodeFacts = {
-  readonly [Name in Exclude<FactName, LaterFactName>]: Fact<FactValues[Name]>;
-} & {
-  readonly [Name in LaterFactName]?: Fact<FactValues[Name]>;
-};
+export type NodeFacts = { readonly [Name in FactName]: Fact<FactValues[Name]> };
 
 /** Holds the settings with which a machine has got no time since its boot. */
 export interface MissingTime {

@@ -20,5 +20,5 @@ export async function readSecureBoot(session: TalosNodeSession, options: CallOpt
 
 /** Returns false if the state was not read, since that must stop nothing. */
 export function enforcesSecureBoot({ facts }: Pick<NodeObservation, 'facts'>): boolean {
-  return facts.secureBoot !== undefined && valueOf(facts.secureBoot) === true;
+  return valueOf(facts.secureBoot) === true;
 }

@@ -8,6 +8,12 @@ export interface VolumeBackupFacts {
   readonly stoppedWork?: StoppedWork;
   /** The cluster file has the feature, and the file with its password does not exist. */
   readonly lacksVolumePassword?: true;
-  /** Set while no job writes to the file's repository. `former` is where they write instead. */
-  readonly newVolumeRepository?: { readonly former?: RepositoryPlace; readonly claims: readonly LocalPathClaim[] };
+  /** Set while no job has run with the file's repository. */
+  readonly newVolumeRepository?: {
+    /** Where the jobs write instead. */
+    readonly former?: RepositoryPlace;
+    readonly claims: readonly LocalPathClaim[];
+    /** The jobs are up to date, and only their first run is missing. */
+    readonly isInstalled?: true;
+  };
 }

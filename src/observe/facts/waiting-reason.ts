@@ -1,15 +1,13 @@
 /**
- * A pending change has a reason. This module marks the reasons that clear without user action. `watch --apply` reports those changes as
+ * A pending change has a reason. This module makes the reasons that clear without user action. `watch --apply` reports those changes as
  * `waiting`, and all others as `held`.
  */
 
-const PREFIX = 'it waits ';
-
-export function waitingReason(condition: `until ${string}` | `for ${string}`): string {
-  return `${PREFIX}${condition}`;
+export interface WaitingReason {
+  readonly why: string;
+  readonly isWaiting: true;
 }
 
-/** Returns true if `why` was built by `waitingReason`, even if other text and a colon precede it. */
-export function isWaitingReason(why: string): boolean {
-  return why.startsWith(PREFIX) || why.includes(`: ${PREFIX}`);
+export function waitingReason(condition: `until ${string}` | `for ${string}`): WaitingReason {
+  return { why: `it waits ${condition}`, isWaiting: true };
 }

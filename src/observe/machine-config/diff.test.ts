@@ -196,3 +196,20 @@ test.each([
 
   expect(settingDifferences(config(entry), config()).map(shownName)).toEqual([`ExtensionServiceConfig/a ${name}`]);
 });
+
+test.each([
+  ['the old form', (params: object) => ({ version: 'v1alpha1', machine: { sysctls: params } })],
+  ['a document', (params: object) => ({ apiVersion: 'v1alpha1', kind: 'SysctlConfig', params })],
+])('a secret of the kernel in %s is hidden, and its neighbour is shown', (_, documentOf) => {
+  const config = (secret: string, maxKeys: string): string =>
+    stringify(documentOf({ 'net.ipv6.conf.eth0.stable_secret': secret, 'kernel.keys.maxkeys': maxKeys }));
+  const without = stringify({ version: 'v1alpha1', machine: { type: 'worker' } });
+  const wanted = config('2001:db8::cafe', '7777');
+
+  for (const running of [config('2001:db8::f00d', '200'), without]) {
+    const shown = JSON.stringify([settingDifferences(wanted, running), settingDifferences(running, wanted)]);
+
+    expect(shown).not.toMatch(/::cafe|::f00d/);
+    expect(shown).toContain('7777');
+  }
+});

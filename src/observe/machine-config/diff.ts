@@ -10,7 +10,7 @@ import { canonicalJson } from './digest.ts';
 import { parseConfig, withWantedEphemerals, type Documents } from './canonical.ts';
 import { SUCCESSORS } from '../../talos/settings/successors.ts';
 import { editedItem, namesakeOf, type ItemPart } from './named-items.ts';
-import { digestedForm, withDigestedForm } from './digested-form.ts';
+import { withDigestedForm } from './digested-form.ts';
 import {
   SECRET,
   changedLinesText,
@@ -20,7 +20,6 @@ import {
   type ValuePlace,
   hasFreeName,
   isPlainCommand,
-  showFrozen,
   showValue,
 } from '../../talos/settings/shown.ts';
 import { wholeDocument, listOfEntry, settingLabel } from '../../talos/settings/setting.ts';
@@ -120,11 +119,9 @@ export function diffConfigs(
   wanted: string,
   ephemeral?: readonly string[],
 ): readonly ConfigDifference[] {
-  return settingDifferences(running, wanted, ephemeral).map((difference) => {
-    const { place: _place, content: _content, ...summary } = difference;
-    const { from, to } = digestedForm(difference);
-    return withDigestedForm(summary, { ...summary, ...optional('from', from), ...optional('to', to) });
-  });
+  return settingDifferences(running, wanted, ephemeral).map(
+    ({ place: _place, content: _content, ...summary }) => summary,
+  );
 }
 
 /** Applies the chosen settings of the wanted config to the running one. Unchanged documents keep their exact text. */
@@ -175,7 +172,7 @@ function orderDifference(before: Documents, after: Documents): SettingDifference
   if (from === undefined || to === undefined || from === to) return undefined;
 
   const names = { document: ORDERED, keys: ['name'], origin: 'node' } as const;
-  const values = { from: showValue(names, from), to: showValue(names, to) };
+  const values = withDigestedForm({ from: showValue(names, from), to: showValue(names, to) }, names.keys, [from, to]);
   return { document: ORDERED, path: 'order', change: 'changed', ...values, place: settingId(ORDERED, ['order']) };
 }
 
@@ -255,11 +252,11 @@ function walkConfigs(
   for (const document of new Set([...before.keys(), ...after.keys()])) {
     const place = settingId(document, []);
     if (!after.has(document)) {
-      const content = documentValues(document, before.get(document), { side: 'from', origin: origins.from });
+      const content = documentContent(document, before.get(document), { side: 'from', origin: origins.from });
       if (take({ document, path: '', change: 'removed', ...content, place })) changed.set(document, undefined);
     } else if (!before.has(document)) {
       const added = after.get(document);
-      const content = documentValues(document, added, { side: 'to', origin: origins.to });
+      const content = documentContent(document, added, { side: 'to', origin: origins.to });
       if (take({ document, path: '', change: 'added', ...content, place })) changed.set(document, added);
     } else {
       const one = before.get(document);
@@ -402,20 +399,15 @@ function difference(
 
   // Where the file has a label, its former value is no more secret than the new one.
   const isOwnName = change === 'changed' && origins.to === 'file' && hasFreeName(place);
-  const shown = describeSides(isOwnName ? { ...place, origins: BOTH_OF_FILES } : place, change, sides, showValue);
+  const shown = describeSides(isOwnName ? { ...place, origins: BOTH_OF_FILES } : place, change, sides);
   const item = namesake === undefined ? undefined : editedItem(place, namesake, sides[1]);
   const values = item === undefined ? shown : { ...shown, content: { ...shown.content, ...item } };
-
-  const forDigests = {
-    ...describeSides(place, change, sides, showFrozen),
-    ...describeSides({ ...place, origins: BOTH_OF_FILES }, change, sides, showFrozen),
-  };
 
   return {
     document,
     path: path.join('.').replaceAll('.[', '['),
     change,
-    ...withDigestedForm(values, forDigests),
+    ...withDigestedForm(values, place.keys, sides),
     place: settingId(document, steps),
   };
 }
@@ -424,21 +416,20 @@ function describeSides(
   { document, keys, origins, isInPlainCommand = false }: SettingPath,
   change: ConfigDifference['change'],
   [from, to]: Sides,
-  show: typeof showValue,
 ): Pick<SettingDifference, 'from' | 'to' | 'content'> {
   const before = { document, keys, origin: origins.from, isInPlainCommand };
   const after = { document, keys, origin: origins.to, isInPlainCommand };
 
   const content = {
-    ...optional('from', contentOf(before, from, show)),
-    ...optional('to', contentOf(after, to, show)),
+    ...optional('from', contentOf(before, from)),
+    ...optional('to', contentOf(after, to)),
     ...optional('lines', changedLinesText(keys, from, to)),
     ...optional('variable', keys.at(-1) === 'environment' ? variableOf(to ?? from) : undefined),
   };
 
   return {
-    ...(change !== 'added' && { from: show(before, from) }),
-    ...(change !== 'removed' && { to: show(after, to) }),
+    ...(change !== 'added' && { from: showValue(before, from) }),
+    ...(change !== 'removed' && { to: showValue(after, to) }),
     ...(Object.keys(content).length > 0 && { content }),
   };
 }
@@ -456,25 +447,19 @@ export function shownName(difference: ConfigDifference): string {
 }
 
 /** Undefined if the summary says as much. */
-function contentOf(place: ValuePlace, value: unknown, show: typeof showValue): Shown | undefined {
+function contentOf(place: ValuePlace, value: unknown): Shown | undefined {
   if (value === undefined || value === null || value === '') return undefined;
 
-  const summary = show(place, value);
+  const summary = showValue(place, value);
   if (typeof value === 'object' && !summary.startsWith('(')) return undefined;
 
-  const content = show(place, value, 'content');
+  const content = showValue(place, value, 'content');
   return content === SECRET || content === summary ? undefined : content;
 }
 
 interface DocumentSide {
   readonly side: 'from' | 'to';
   readonly origin: Origin;
-}
-
-function documentValues(document: string, value: unknown, side: DocumentSide): Pick<ConfigDifference, 'content'> {
-  const described = (show: typeof showValue) => documentContent(document, value, side, show);
-
-  return withDigestedForm(described(showValue), described(showFrozen));
 }
 
 /**
@@ -485,20 +470,19 @@ function documentContent(
   document: string,
   value: unknown,
   { side, origin }: DocumentSide,
-  show: typeof showValue,
 ): Pick<ConfigDifference, 'content'> {
   const { apiVersion: _, kind, name: __, ...fields } = fieldsOf(withoutEmpty(value));
   if (typeof kind !== 'string' || 'manifest' in fields || Object.keys(fields).length === 0) return {};
 
   const isShown = mayShowDocument(kind) && (side === 'to' || FIREWALL.has(wholeDocument(document)));
-  const whole = isShown ? { [side]: show({ document, keys: [], origin }, fields, 'content') } : undefined;
+  const whole = isShown ? { [side]: showValue({ document, keys: [], origin }, fields, 'content') } : undefined;
   if (!SUCCESSORS.some((successor) => successor.kind === document))
     return whole === undefined ? {} : { content: whole };
 
   const settings: { path: string; to?: string }[] = [];
   const root = { document, origins: { from: origin, to: origin }, path: [], keys: [], steps: [] };
   walk(root, [undefined, fields], (setting) => {
-    const { path, to = SECRET } = withContentShown(show === showFrozen ? digestedForm(setting) : setting);
+    const { path, to = SECRET } = withContentShown(setting);
     settings.push(side === 'from' ? { path } : { path, to: isShown ? to : SECRET });
     return false;
   });

@@ -1,27 +1,39 @@
-/**
- * The record `ichor-commits` holds keyed digests of a difference's values, as earlier releases described them. Where Ichor now
- * shows more or less than those did, a difference carries the earlier description under a symbol, which no JSON and no message contains.
- */
+/** Carries the texts that `ichor-commits` hashes for a difference. They are kept under a symbol, which no JSON and no message contains. */
+import { hashedText } from '../../talos/settings/stored-text.ts';
 import type { ConfigDifference } from './diff.ts';
 
-export type DescribedValues = Pick<ConfigDifference, 'from' | 'to' | 'content'>;
+type ShownValues = Pick<ConfigDifference, 'from' | 'to' | 'content'>;
+
+export interface HashedTexts {
+  readonly from: string | undefined;
+  readonly to: string | undefined;
+}
 
 const FOR_DIGESTS = Symbol('values for digests');
 
-/** The values to show, together with those to hash if they differ. */
-export function withDigestedForm<Values extends DescribedValues>(shown: Values, forDigests: DescribedValues): Values {
-  const isSame = JSON.stringify(shown) === JSON.stringify(forDigests);
+/** The values to show, together with the texts to hash if those differ. */
+export function withDigestedForm<Values extends ShownValues>(
+  shown: Values,
+  keys: readonly string[],
+  [from, to]: readonly [unknown, unknown],
+): Values {
+  const hashed: HashedTexts = {
+    from: shown.from === undefined ? undefined : hashedText(keys, from),
+    to: shown.to === undefined ? undefined : hashedText(keys, to),
+  };
+  const visible = visibleTexts(shown);
 
-  return isSame ? shown : { ...shown, [FOR_DIGESTS]: () => forDigests };
+  return hashed.from === visible.from && hashed.to === visible.to ? shown : { ...shown, [FOR_DIGESTS]: () => hashed };
 }
 
-/** The difference as it is hashed or compared with another. The result may hold a secret, and must never be shown or stored. */
-export function digestedForm(difference: ConfigDifference): ConfigDifference {
-  const describe: unknown = Reflect.get(difference, FOR_DIGESTS);
+/** The result may hold a secret, and must never be shown or stored. */
+export function digestedForm(difference: ConfigDifference): HashedTexts {
+  const hashed: unknown = Reflect.get(difference, FOR_DIGESTS);
 
-  // The values of a setting that is newer than Ichor were never described.
-  if (typeof describe !== 'function' || difference.isUnknown === true) return difference;
+  // The values of a setting that is newer than Ichor are never described.
+  return typeof hashed === 'function' && difference.isUnknown !== true ? hashed() : visibleTexts(difference);
+}
 
-  const { content: _shown, ...rest } = difference;
-  return { ...rest, ...describe() };
+function visibleTexts({ from, to, content }: ShownValues): HashedTexts {
+  return { from: content?.from ?? from, to: content?.to ?? to };
 }

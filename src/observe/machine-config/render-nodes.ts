@@ -19,6 +19,7 @@ import { errorsByKnownRules } from '../../talos/validate/validate.ts';
 import { splitNewerDocuments, withDocumentsOf, withUserVolumeOf } from './newer-documents.ts';
 import { formsIn } from './running-forms.ts';
 import type { OlderForms } from './wanted-config.ts';
+import { impliedKinds } from './trimmed-disks.ts';
 
 export function renderInput(cluster: Cluster, node: NodeSpec, opened: OpenedSecrets): RenderInput {
   return createInputs(cluster, opened)(node);
@@ -70,15 +71,21 @@ export function createOlderForms(cluster: Cluster, secrets: OpenedSecrets): (nod
       node,
       image: nodeImageOf(planOf(node)),
       hasDirectory: hasDefaultDirectory(cluster, node),
+      implied: impliedKinds(node),
     });
 
     // Lazy and cached: few nodes need these formats, but those ask on every poll.
     const earlier = once(() => earlierForms(formInputs()));
+    // A blank machine that still has the earlier Talos would refuse the implied documents.
+    const forEarlierTalos = once(() =>
+      impliedKinds(node).length === 0 ? [] : earlierForms({ ...formInputs(), implied: [] }),
+    );
     const byRunning = new Map<string, readonly string[]>();
     const byFields = new Map<string, readonly string[]>();
 
     return (running) => {
-      if (running === undefined) return [...byRunning.values(), earlier(), ...byFields.values()].flat();
+      if (running === undefined)
+        return [...byRunning.values(), earlier(), ...byFields.values(), forEarlierTalos()].flat();
 
       const own = byRunning.get(running) ?? runningForms(formInputs(), running);
       byRunning.set(running, own);
@@ -97,16 +104,19 @@ interface FormInputs {
   readonly image: NodeImage;
   /** local-path gives the node a directory, which it leaves out when it renders for Talos 1.11. */
   readonly hasDirectory?: boolean;
+  /** Kinds of the node's own Talos that join the earlier forms. */
+  readonly implied?: readonly string[];
 }
 
 /** The config in the formats of earlier Talos versions, newest first. Skips formats that cannot express all of it. */
 function earlierForms(
-  { renderer, node, image, hasDirectory = false }: FormInputs,
+  { renderer, node, image, hasDirectory = false, implied = [] }: FormInputs,
   legacyFields: readonly LegacyField[] = [],
 ): readonly string[] {
   return earlierReleases(node.talos).flatMap((talos) =>
     unlessRefused(() => {
-      const { patches, newerKinds } = splitNewerDocuments(node.patches, releaseWithTables(talos).minor);
+      const { patches, newerKinds: patched } = splitNewerDocuments(node.patches, releaseWithTables(talos).minor);
+      const newerKinds = new Set([...patched, ...(isAtLeastMinor(talos, '1.14') ? [] : implied)]);
       const forms = formsOf(
         renderInFormOf(talos, { ...node, patches }, (older) => renderer.render(older, image, { legacyFields })),
       );

@@ -10,9 +10,13 @@ import { encodeDocumentsFor } from '../../talos/documents-text.ts';
 import { documentsFor } from '../../talos/generate/generate.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { settingIdsIn, settingDifferences, splitSettingId } from './diff.ts';
+import { impliedKinds } from './trimmed-disks.ts';
+import { createMemo } from '../../base/once.ts';
 
 /** Whether the wanted config has a setting only as a Talos default. */
 export type IsDefault = (place: string) => boolean;
+
+const plainConfigsOf = createMemo<readonly string[]>(16);
 
 /** `wanted` is the node's config in the format of its own or an earlier Talos version. */
 export function defaultsOf(node: NodeSpec): (wanted: string) => IsDefault {
@@ -20,7 +24,7 @@ export function defaultsOf(node: NodeSpec): (wanted: string) => IsDefault {
   let last: { readonly of: string; readonly isDefault: IsDefault } | undefined;
 
   return (wanted) => {
-    configs ??= plainConfigs(node);
+    configs ??= plainConfigsOf(`${node.talos} ${node.kubernetes} ${node.role}`, () => plainConfigs(node));
     // Cached, since every observation of a differing node needs the result.
     if (last?.of !== wanted) last = { of: wanted, isDefault: compareWith(node, configs, wanted) };
     return last.isDefault;
@@ -37,6 +41,8 @@ function compareWith(node: NodeSpec, configs: readonly string[], wanted: string)
   return (place) => {
     const steps = splitSettingId(place);
     const touches = (other: readonly string[]): boolean => isWithin(steps, other) || isWithin(other, steps);
+    if (impliedKinds(node).includes(steps[0] ?? '')) return false;
+
     return !patchedPaths.some(touches) && own.some((places) => !places.some(touches));
   };
 }

@@ -29,8 +29,8 @@ export interface WantedConfig {
   readonly older?: OlderForms;
   /** Identifies the settings in a config that are Talos defaults, not set by the file. If absent, every setting counts as set by the file. */
   readonly defaults?: (config: string) => IsDefault;
-  /** A node that runs with `mount.secure: false` on EPHEMERAL keeps it, unless the file sets that value. */
-  readonly keepsPlainVar?: true;
+  /** Keeps in `form`, one of the config's formats, what a running node should not lose. */
+  readonly correction?: (form: string, running: string, wanted: WantedConfig) => string;
   /** A node that runs on another address stays there, whatever this pins. */
   readonly pin?: AddressPin;
   /** Values that change with every render. A running node may have any value in their place. */

@@ -99,7 +99,7 @@ export function settingProvenance(
     const former = formerPlaces.map((one) => one.slice(0, MARK_DIGITS));
     if ([mark, ...former].some((one) => found?.has(one) === true)) return FOUND;
 
-    // Records of earlier Ichor releases have no `found` list.
+    // Where the record does not say what was found on the node, every setting may have been.
     if (isDefault === true) return applied === undefined ? FOUND : ADDED_ON_NODE;
     if (ofFile?.has(mark) === true) return REMOVABLE;
     if (former.length > 0 && former.every((one) => ofFile?.has(one) === true)) return REMOVABLE;

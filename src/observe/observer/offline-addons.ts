@@ -30,7 +30,7 @@ export function seenAddons(cluster: Cluster, { platform }: Observation, digest: 
 }
 
 /**
- * Replaces the add-on digests with offline digests. Observations from earlier releases have no offline digests, so their add-ons count as
+ * Replaces the add-on digests with offline digests. If those were not recorded, the add-ons count as
  * unchanged and are listed in `notCompared`.
  */
 export function withOfflineAddons(

@@ -11,9 +11,9 @@ import type { RedactedConfigs, SeenConfigs } from './offline.ts';
 
 export interface SeenCluster extends SeenConfigs {
   readonly observation: Observation;
-  /** The file's worker taints at the time of the observation. Earlier releases did not store them. */
+  /** The file's worker taints at the time of the observation. Absent if not recorded. */
   readonly taints?: WorkerTaints;
-  /** The add-on digests at the time of the observation. Earlier releases did not store them. */
+  /** The add-on digests at the time of the observation. Absent if not recorded. */
   readonly addons?: SeenAddons;
 }
 

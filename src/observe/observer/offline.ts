@@ -186,7 +186,7 @@ export async function redactedDifferences(
 }
 
 function redactedWanted(wanted: WantedConfig): WantedConfig {
-  const { config, talos: version, released, older, imageNeeds, defaults, keepsPlainVar, pin } = wanted;
+  const { config, talos: version, released, older, imageNeeds, defaults, correction, pin } = wanted;
   return {
     config: redactedConfig(config),
     ...optional('talos', version),
@@ -194,7 +194,7 @@ function redactedWanted(wanted: WantedConfig): WantedConfig {
     ...(older === undefined ? {} : { older: (running?: string) => older(running).map(redactedConfig) }),
     ...(imageNeeds === undefined ? {} : { imageNeeds: (talos: string) => imageNeeds(talos).map(redactedDocument) }),
     ...(defaults === undefined ? {} : { defaults }),
-    ...optional('keepsPlainVar', keepsPlainVar),
+    ...optional('correction', correction),
     ...optional('pin', pin),
   };
 }

@@ -33,3 +33,15 @@ test('an observation in its first form is read without loss', () => {
   expect(separateEtcds(observation)).toMatchObject(FIRST_FORM.separateEtcds ?? []);
   expect(upgradeObservation(observation)).toEqual(observation);
 });
+
+test('add-ons that were saved without their objects and readiness get them', () => {
+  const addons = [{ name: 'cni', edits: ['DaemonSet a/b'], foreignSecrets: ['Secret a/c'] }];
+  const saved = { ...seen(), platform: read({ addons, foreignAddons: [{ name: 'gitops' }] }, 'test') };
+
+  expect(upgradeObservation(JSON.parse(JSON.stringify(saved))).platform).toMatchObject({
+    value: {
+      addons: [{ editedObjects: ['DaemonSet a/b'], foreignSecretObjects: ['Secret a/c'] }],
+      foreignAddons: [{ unready: [] }],
+    },
+  });
+});

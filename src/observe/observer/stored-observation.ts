@@ -1,6 +1,12 @@
-/** Reads the observations of earlier releases, which described the machines outside the cluster file with other keys. */
+/** The reader of a stored observation: it gives those of every release today's fields. */
 import { optional } from '../../base/record.ts';
-import type { EtcdObservation, NodeObservation, Observation, OtherMachine } from '../facts/observation.ts';
+import type {
+  EtcdObservation,
+  NodeObservation,
+  Observation,
+  OtherMachine,
+  PlatformObservation,
+} from '../facts/observation.ts';
 import type { SeparateEtcd } from '../inventory/etcd.ts';
 import { factsUnread } from './node-facts.ts';
 
@@ -28,14 +34,38 @@ export function upgradeObservation(stored: StoredObservation): Observation {
       kubernetes === undefined ? [] : [{ ...kubernetes, by }, ...(isBehindEndpoint ? [kubernetes] : [])],
     );
 
+  const { platform } = stored;
   const unread = factsUnread('it is not in the observation');
   const nodes = stored.nodes.map(({ node, reached, facts }) => ({ node, reached, facts: { ...unread, ...facts } }));
 
   return {
     ...observation,
     nodes,
+    ...(platform?.kind === 'read' && { platform: { ...platform, value: upgradePlatform(platform.value) } }),
     ...optional('others', unlessEmpty(others)),
     ...optional('served', unlessEmpty(served)),
+  };
+}
+
+const UNRECORDED_READINESS = { unready: [] };
+
+function upgradePlatform(platform: PlatformObservation): PlatformObservation {
+  const { foreignAddons } = platform;
+
+  // Ichor 0.3 saved only the sentences, which begin with the object.
+  const addons = platform.addons.map((addon) => ({
+    ...optional('editedObjects', addon.edits),
+    ...optional('foreignSecretObjects', addon.foreignSecrets),
+    ...addon,
+  }));
+
+  return {
+    ...platform,
+    addons,
+    ...optional(
+      'foreignAddons',
+      foreignAddons?.map((addon) => ({ ...UNRECORDED_READINESS, ...addon })),
+    ),
   };
 }
 

@@ -6,9 +6,10 @@ import {
   VOLUME_BACKUP_PLACES,
   volumeRepositoryOf,
 } from '../../catalog/features/volume-backup.ts';
-import type { ObjectServer } from '../../kubernetes/port.ts';
-import { repositoryOfJob } from '../../kubernetes/volumes/backup-jobs.ts';
-import { listLocalPathClaims } from '../../kubernetes/volumes/local-path-claims.ts';
+import { map, text } from '../../kubernetes/objects.ts';
+import type { LiveObject, ObjectServer } from '../../kubernetes/port.ts';
+import { cronJobPodSpec, repositoryOf, type RepositoryPlace } from '../../kubernetes/volumes/backup-jobs.ts';
+import { listLocalPathClaims, type LocalPathClaim } from '../../kubernetes/volumes/local-path-claims.ts';
 import { readStoppedWork } from '../../kubernetes/volumes/stopped-workloads.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { hasVolumeBackup } from '../../spec/volume-backup.ts';
@@ -37,7 +38,7 @@ export function volumeBackupPass(cluster: Cluster, hasPassword: (() => boolean) 
   };
 }
 
-/** Undefined while the cluster's jobs write to the file's repository. */
+/** Undefined once the cluster's jobs have run with the file's repository. */
 async function readNewRepository(
   cluster: Cluster,
   server: ObjectServer,
@@ -47,13 +48,35 @@ async function readNewRepository(
   if (!hasVolumeBackup(cluster) || to === undefined) return undefined;
 
   const { namespace, jobLabel } = VOLUME_BACKUP_PLACES;
-  const jobs = await server.list({ apiVersion: 'batch/v1', plural: 'cronjobs', namespace }, { signal });
-  const places = jobs.filter(({ metadata }) => metadata.labels?.[jobLabel] === metadata.name).map(repositoryOfJob);
+  const listed = await server.list({ apiVersion: 'batch/v1', plural: 'cronjobs', namespace }, { signal });
+  const jobs = listed.filter(({ metadata }) => metadata.labels?.[jobLabel] === metadata.name);
   const wanted = resticPathOf(volumeRepositoryOf(cluster.name, to));
-  const former = places.find(
-    ({ path, endpoint }) => path !== wanted || endpoint?.replace(/\/$/, '') !== s3?.endpoint?.replace(/\/$/, ''),
-  );
-  if (places.length > 0 && former === undefined) return undefined;
+  const isFormer = ({ path, endpoint }: RepositoryPlace): boolean =>
+    path !== wanted || endpoint?.replace(/\/$/, '') !== s3?.endpoint?.replace(/\/$/, '');
 
-  return { ...optional('former', former), claims: await listLocalPathClaims(server, { signal }) };
+  const former = jobs.map((job) => repositoryOf(cronJobPodSpec(job))).find(isFormer);
+  const claims = await listLocalPathClaims(server, { signal });
+  if (jobs.length === 0 || former !== undefined) return { ...optional('former', former), claims };
+
+  // A run may have been killed between the install of the jobs and their first backup.
+  const pods = await server.list({ apiVersion: 'v1', plural: 'pods', namespace }, { signal });
+  const unsaved = jobs.flatMap((job) => {
+    const own = claims.filter(
+      ({ host }) => host === map(cronJobPodSpec(job), 'nodeSelector')['kubernetes.io/hostname'],
+    );
+    const runs = pods.filter(({ metadata }) => metadata.labels?.[jobLabel] === job.metadata.name);
+    if (runs.length === 0) return claimsBeforeFirstRun(job, own);
+
+    return runs.every((pod) => isFormer(repositoryOf(map(pod, 'spec')))) ? own : [];
+  });
+
+  return unsaved.length === 0 ? undefined : { claims: unsaved, isInstalled: true };
+}
+
+/** A PVC that is younger than the job waits for the night, as every new PVC does. */
+function claimsBeforeFirstRun(job: LiveObject, claims: readonly LocalPathClaim[]): readonly LocalPathClaim[] {
+  if (text(map(job, 'status'), 'lastScheduleTime') !== undefined) return [];
+
+  const installedAt = Date.parse(text(job.metadata, 'creationTimestamp') ?? '');
+  return claims.filter(({ createdAt }) => createdAt < installedAt);
 }

@@ -91,3 +91,8 @@ export function removeEscapes(text: string): string {
 export function hintFor(node: string, { hint }: Pick<NodeProblem, 'hint'>): string {
   return hint.replaceAll('NODE', shellWord(node));
 }
+
+/** How the message of a crash loop begins. */
+export function crashLoopText(service: string): string {
+  return `${service} keeps crashing`;
+}

@@ -1,7 +1,14 @@
 /** Problems of Talos' services: an image that cannot be pulled, a crash loop, a start that has failed for good. */
 import type { ServiceInfo } from '../../talos-api/port.ts';
 import { condenseFatal, fatalLine } from './fatal-line.ts';
-import { condenseMessage, readLog, removeEscapes, type NodeProblem, type ProblemSource } from './problem.ts';
+import {
+  crashLoopText,
+  condenseMessage,
+  readLog,
+  removeEscapes,
+  type NodeProblem,
+  type ProblemSource,
+} from './problem.ts';
 import { parseRefusal } from './refused-setting.ts';
 
 /** This error is harmless: a Bootstrap call restarts etcd's service, which cancels the image pull and starts a new one. */
@@ -81,7 +88,7 @@ async function withCauseFromLog(source: ProblemSource, problem: NodeProblem): Pr
   const usage = id === 'etcd' ? log.slice(-USAGE_LINES) : [];
   const line = usage.findLast((text) => text.startsWith('{') || parseRefusal(text) !== undefined) ?? '';
   const refused = parseRefusal(line);
-  if (refused !== undefined) return { ...problem, message: `${id} keeps crashing: ${condenseMessage(line)}`, refused };
+  if (refused !== undefined) return { ...problem, message: `${crashLoopText(id)}: ${condenseMessage(line)}`, refused };
 
   return withFatalLine(problem, log);
 }
@@ -90,7 +97,7 @@ export function withFatalLine(problem: NodeProblem, log: readonly string[]): Nod
   const line = problem.kind === 'crash' && problem.refused === undefined ? fatalLine(log, problem.message) : undefined;
   return line === undefined
     ? problem
-    : { ...problem, message: `${problem.service} keeps crashing: ${condenseFatal(line)}` };
+    : { ...problem, message: `${crashLoopText(problem.service ?? '')}: ${condenseFatal(line)}` };
 }
 
 /** `Error running Containerd(kubelet), going to restart forever: task "kubelet" failed: exit code 1 (last log "…")` */
@@ -118,7 +125,7 @@ export function serviceProblem(service: ServiceInfo): NodeProblem | undefined {
   // A single failed start is no loop, unless the next one gets the same refused setting.
   if (crashes.length === 1 && refused === undefined) return undefined;
 
-  return { kind: 'crash', service: id, message: `${id} keeps crashing: ${why}`, hint, ...(refused && { refused }) };
+  return { kind: 'crash', service: id, message: `${crashLoopText(id)}: ${why}`, hint, ...(refused && { refused }) };
 }
 
 /**

@@ -4,7 +4,7 @@ import { count, defineKind, readAll, text } from '../../talos-api/resources/kind
 import { serviceStartTime } from './service-start.ts';
 import { condenseFatal, fatalLine, logEntries } from './fatal-line.ts';
 import { readKubeletLog } from './kubelet-log.ts';
-import { condenseMessage, readLog, type NodeProblem, type ProblemSource } from './problem.ts';
+import { crashLoopText, condenseMessage, readLog, type NodeProblem, type ProblemSource } from './problem.ts';
 import { parseRefusal } from './refused-setting.ts';
 import { PULL_HINT } from './services.ts';
 import { machineStatusKind } from '../../talos-api/resources/machine-status.ts';
@@ -113,7 +113,7 @@ async function podProblem(source: ProblemSource, pod: Pod): Promise<NodeProblem 
   return {
     kind: 'crash',
     service,
-    message: `${service} keeps crashing${line === '' ? '' : `: ${condenseFatal(line)}`}`,
+    message: `${crashLoopText(service)}${line === '' ? '' : `: ${condenseFatal(line)}`}`,
     hint: `\`ichor logs NODE ${service}\` shows its log.`,
     ...(handover !== undefined && service !== 'kube-apiserver' && { isHandover: true }),
     ...(refused && { refused: { ...refused, image: pod.image } }),

@@ -77,7 +77,7 @@ export const BACKUP_KEYS: KeyEntries = {
   ],
   'backup.every': [
     'How often `ichor watch` takes a backup. It takes one per period, and periods are aligned to UTC.',
-    'half of `maxAge` or the shortest period of `retention`, whichever is less; never if neither is set',
+    'half of `maxAge` or the shortest period of `retention`, whichever is less; else a day if `to` is set and the feature `etcd-backup` is not; else never',
     '6h',
     'none',
   ],

@@ -63,12 +63,19 @@ export const BOOTSTRAP_KEYS: KeyEntries = {
     'addon',
   ],
   'bootstrap.secrets': [
-    'Files of Kubernetes Secrets, encrypted by SOPS for your age key. They may hold ConfigMaps too.',
+    'Files of Kubernetes Secrets, encrypted by SOPS for your age key. They may hold ConfigMaps too. An item with `name` and `data` is a Secret whose values are references.',
     'none',
     '[bootstrap/sops-age.sops.yaml]',
     'addon',
   ],
   'bootstrap.secrets[].file': ['The path.', 'required', 'bootstrap/token.sops.yaml', 'addon'],
+  'bootstrap.secrets[].name': ['The name of the Secret that `data` fills.', 'required', 'onepassword', 'addon'],
+  'bootstrap.secrets[].data': [
+    'A reference for each key of the Secret.',
+    'required',
+    '{ token: { exec: [op, read, "op://home/connect/token"] } }',
+    'addon',
+  ],
   'bootstrap.secrets[].namespace': [
     'The namespace of objects that name none.',
     'that of the GitOps tool, or default',

@@ -163,7 +163,7 @@ export const MACHINE_RULES = {
   'install-disk-is-another': [
     'warning',
     '`install.disk` does not select the disk that Talos runs from, so a reinstall would overwrite another disk.',
-    'Correct `install.disk`.',
+    'Correct `install.disk`, or move Talos with `ichor rebuild --node NODE --wipe-disk`.',
     'in-plan',
   ],
   'install-disk-missing': [

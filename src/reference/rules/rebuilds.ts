@@ -92,7 +92,7 @@ export const REBUILD_RULES = {
   'volumes-backed-up': [
     'notice',
     'The run erases local-path PVCs, and backs them up once more after their pods have stopped.',
-    '`ichor restore --volumes all` brings their files back afterwards.',
+    '`apply` and `rebuild` restore them. After another command, run `ichor restore --volumes all`.',
   ],
   'volume-backups-move': [
     'warning',
@@ -115,6 +115,12 @@ export const REBUILD_RULES = {
     'warning',
     'A restore leaves a PVC out, and so ends as failed. It has no backup of that time or no folder, or Ichor cannot stop what uses it.',
     'Follow the hint, and restore that PVC afterwards.',
+    'in-plan',
+  ],
+  'volume-restore-left-to-you': [
+    'warning',
+    'The run loses the files of a PVC and does not restore them: Ichor cannot stop what uses it, its workload has a live replica elsewhere, or its backups cannot be listed.',
+    'Let the application copy its data from a replica, or run the printed command afterwards.',
     'in-plan',
   ],
   'volumes-lost': [

@@ -13,6 +13,7 @@ import { REBUILD_RULES } from './rebuilds.ts';
 import { RUN_RULES } from './runs.ts';
 import { SECRET_RULES } from './secrets.ts';
 import { BOOTSTRAP_RULES, BOOTSTRAP_RUN_RULES } from './bootstrap.ts';
+import { BACKUP_RULES } from './backups.ts';
 
 export interface RuleGroup {
   readonly title: string;
@@ -47,6 +48,7 @@ const GROUPS = [
   { title: 'Features and GitOps', about: 'file', rules: FEATURE_RULES },
   { title: 'The bootstrap chain', about: 'file', rules: BOOTSTRAP_RULES },
   { title: 'Machines and the running cluster', about: 'machines', rules: MACHINE_RULES },
+  { title: 'Backups', about: 'machines', rules: BACKUP_RULES },
   { title: 'Plans and runs', about: 'run', rules: RUN_RULES },
   { title: 'The bootstrap chain in a plan', about: 'run', rules: BOOTSTRAP_RUN_RULES },
   { title: 'Rebuilds', about: 'run', rules: REBUILD_RULES },

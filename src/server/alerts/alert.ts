@@ -1,7 +1,7 @@
 /** Tracks alerts: problems that persist and are not caused by a run. */
 import { canResolveProblem } from '../../app/watch/resolution.ts';
 import type { ClusterState, Problem } from '../../app/watch/state.ts';
-import { fieldsOf } from '../../base/record.ts';
+import { fieldsOf, optional } from '../../base/record.ts';
 
 export interface Alert extends Omit<Problem, 'isPlanned'> {
   /** The time when the problem was first seen, in epoch milliseconds. */
@@ -41,8 +41,15 @@ export function nextAlertState(before: AlertState, { state, problems, now, after
 
   for (const [key, { isPlanned, ...problem }] of present) {
     if (firing.has(key) || isPlanned === true) continue;
+
     const since = before.pending.get(key)?.since ?? Math.floor(now);
-    const alert = { ...problem, summary: problem.summary.slice(0, SUMMARY_LENGTH), since };
+    const alert = {
+      ...problem,
+      summary: problem.summary.slice(0, SUMMARY_LENGTH),
+      ...optional('difference', problem.difference?.slice(0, SUMMARY_LENGTH)),
+      since,
+    };
+
     // A failed run does not pass by itself, so there is nothing to wait for.
     (now - since >= afterMs || problem.name === 'ApplyFailed' ? firing : pending).set(key, alert);
   }
@@ -60,5 +67,12 @@ export function storedAlerts(record: unknown): Alerts {
     const { name, summary, severity, since } = fieldsOf(one);
     return [name, summary, severity].every((text) => typeof text === 'string') && typeof since === 'number';
   });
-  return new Map(alerts.map((alert) => [keyOf(alert), alert]));
+  return new Map(alerts.map((alert) => [keyOf(alert), withDifference(alert)]));
+}
+
+/** 0.8.0 stored what differs only within the summary. */
+function withDifference(alert: Alert): Alert {
+  if (alert.name !== 'Drift' || alert.difference !== undefined) return alert;
+
+  return { ...alert, difference: alert.summary.replace(/^.*?: /, '') };
 }

@@ -60,7 +60,12 @@ function json({ cluster, started, resolved, applied, isRemoved, now }: Change): 
     )
     .digest('hex')
     .slice(0, 32);
-  const alerts = changes.map(({ status, alert }) => ({ status, ...alert, since: isoTime(alert.since) }));
+  const alerts = changes.map(({ status, alert }) => ({
+    status,
+    ...alert,
+    difference: undefined,
+    since: isoTime(alert.since),
+  }));
 
   return {
     body: JSON.stringify({ v: 1, id, time: isoTime(now), cluster, alerts, applied, removed: isRemoved || undefined }),
@@ -124,7 +129,7 @@ export function mergeDriftAlerts(alerts: readonly Alert[]): readonly Alert[] {
     nodeNames(drift.flatMap(({ node }) => node ?? [])),
     ...drift.flatMap(({ node }) => (node ? [] : 'the cluster')),
   ];
-  const differences = [...new Set(drift.map(({ summary }) => summary.replace(/^.*?: /, '')))];
+  const differences = [...new Set(drift.map(({ summary, difference }) => difference ?? summary))];
   const more = differences.length > MAX_DIFFERENCES ? '; and more' : '';
   const summary = `${names.join(' and ')} differ from the file: ${differences.slice(0, MAX_DIFFERENCES).join('; ')}${more}`;
 

@@ -4,7 +4,7 @@ import { isPlannedOutage, isUnreachable, problemsOf } from '../../app/watch/prob
 import { backupPeriodMs } from '../../app/watch/scheduled-backups.ts';
 import type { ClusterState, PollResult } from '../../app/watch/state.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
-import { restatedChecks } from '../../health/diagnose.ts';
+import { diagnosedChecks } from '../../health/check-subjects.ts';
 import { isHealthy } from '../../health/health.ts';
 
 /** A metric value with its labels. An undefined value omits the series instead of reporting zero. */
@@ -75,7 +75,7 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
     '0 for a health check that fails, or in which a rule finds a fault.',
     ['check'],
     ({ conditions, causes }) => {
-      const faulty = restatedChecks(causes, conditions);
+      const faulty = diagnosedChecks(causes, conditions);
       return conditions.map(({ name, state }) => [
         ['running', 'skipped'].includes(state) ? undefined : state !== 'failed' && !faulty.has(name),
         { check: name },

@@ -13,7 +13,8 @@ import { counted } from '../../base/plural.ts';
 import { syncRows, unsyncedIn } from '../../app/views/gitops.ts';
 import { majorityOf } from '../../base/majority.ts';
 import type { Condition } from '../../health/condition.ts';
-import { restatedChecks, type Cause, type Fault } from '../../health/diagnose.ts';
+import { diagnosedChecks } from '../../health/check-subjects.ts';
+import type { Cause, Fault } from '../../health/diagnose.ts';
 import { wantedRecipes } from '../../lifecycle/add-ons/index.ts';
 import { etcdAlarms } from '../../observe/facts/node-state.ts';
 import { valueOf, type NodeObservation, nodeIn } from '../../observe/facts/observation.ts';
@@ -257,7 +258,7 @@ export function clusterView(state: ClusterState, result: PollResult, updates: re
     endpoint: spec.endpoint.url,
     api: !answers
       ? { word: 'unreachable', tone: 'bad' }
-      : endpoint?.state === 'failed' || restatedChecks(result.causes, conditions).has('endpoint')
+      : endpoint?.state === 'failed' || diagnosedChecks(result.causes, conditions).has('endpoint')
         ? { word: 'endpoint fails', tone: 'bad' }
         : { word: 'reachable', tone: 'good' },
     vip:
@@ -330,7 +331,7 @@ const TAKEN_BY: Readonly<Record<BackupSource, string>> = {
 const NO_VOLUMES: Note = {
   tone: 'idle',
   text: 'These backups hold etcd, with the objects of Kubernetes. They hold no data of any volume.',
-  hint: 'Back up the files of your claims with another tool, such as VolSync, Velero or Longhorn.',
+  hint: 'The feature `volume-backup` saves the PVCs of local-path. Longhorn and Ceph have their own tools.',
 };
 
 const PROTECTION_RULES: ReadonlySet<string> = new Set([
@@ -357,17 +358,21 @@ function claimBadge(
   return now > overdueAt ? { word: 'overdue', tone: 'warning' } : { word: 'saved', tone: 'good' };
 }
 
-function volumeRows({ evidence: { volumeBackups, at } }: PollResult): ProtectionView['volumes'] {
-  if (volumeBackups === undefined || volumeBackups.whyUnread !== undefined) return undefined;
+function volumeRows({ evidence: { volumeBackups, localClaims, at } }: PollResult): ProtectionView['volumes'] {
+  const judged = (volumeBackups?.claims ?? []).map((one) => ({
+    claim: one.claim,
+    node: one.node,
+    backedUpAt: one.unrestored?.takenAt ?? one.backedUpAt,
+    ...claimBadge(one, at),
+  }));
 
-  return volumeBackups.claims
-    .map((one) => ({
-      claim: one.claim,
-      node: one.node,
-      backedUpAt: one.unrestored?.takenAt ?? one.backedUpAt,
-      ...claimBadge(one, at),
-    }))
-    .toSorted((left, right) => left.claim.localeCompare(right.claim));
+  const word = volumeBackups?.whyUnread === undefined ? 'no known backup' : 'backups not listed';
+  const others = (localClaims ?? [])
+    .filter(({ claim }) => !judged.some((row) => row.claim === claim))
+    .map(({ claim, node }) => ({ claim, node, backedUpAt: undefined, word, tone: 'idle' as const }));
+  if (judged.length + others.length === 0) return undefined;
+
+  return [...judged, ...others].toSorted((left, right) => left.claim.localeCompare(right.claim));
 }
 
 export function protectionView(result: PollResult): ProtectionView {

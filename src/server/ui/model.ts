@@ -295,7 +295,7 @@ export interface RunSummary extends Badge {
   /** The commit that `watch --git --apply` has run. */
   readonly commit: string | undefined;
   readonly command: string;
-  /** The headline of the plan that was approved. Undefined before there is one, and in older journals. */
+  /** The headline of the plan that was approved. Undefined before there is one, or if not recorded. */
   readonly title: string | undefined;
   readonly startedAt: number;
   /** When its first step started. Durations count from here, so that they leave out the wait for an answer. */
@@ -357,7 +357,7 @@ export interface ProtectionView {
     readonly source: string;
     readonly location: string;
   }[];
-  /** The local-path PVCs. Undefined without the feature `volume-backup`, or while they cannot be read. */
+  /** The node-local PVCs. Undefined if there are none, or while they cannot be read. */
   readonly volumes:
     | readonly (Badge & {
         readonly claim: string;

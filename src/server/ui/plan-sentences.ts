@@ -12,6 +12,9 @@ import type { SettingEffect } from '../../app/views/plan-settings.ts';
 import { laterStages, stageName } from '../../app/views/plan-stages.ts';
 import { namesIn, type PlanViewInput } from '../../app/views/plan-view-input.ts';
 import { groupBy, joinWithAnd, nodesInProse } from '../../base/node-names.ts';
+import { notesOf } from '../../app/views/plan-notes.ts';
+import { revertsOnFailure, wayBackOf } from '../../lifecycle/core/index.ts';
+import type { Finding } from '../../spec/finding.ts';
 
 export interface OutcomeSentence {
   readonly change: Change | undefined;
@@ -96,6 +99,12 @@ export function consequencesOf(input: PlanViewInput): readonly Consequence[] {
       missingConsents.map(({ label, text }) => `The run needs your consent, \`${label}\`, to this: ${text}`),
     ),
     ...as('warning', outageSentences(input, outages)),
+    ...as(
+      'warning',
+      notesOf(input)
+        .filter(isPodOutage)
+        .map(({ message }) => message),
+    ),
     ...as(api?.staysAvailable === true ? 'idle' : 'warning', api === undefined ? [] : [api.text]),
     ...as(
       'idle',
@@ -103,6 +112,26 @@ export function consequencesOf(input: PlanViewInput): readonly Consequence[] {
     ),
     ...as('idle', gates.map(gateSentence)),
     ...as('idle', heldSentences(input)),
+    ...as('idle', revertSentences(input)),
+  ];
+}
+
+/** Such a finding is among the consequences, and not among the notes. */
+export function isPodOutage({ rule, stops }: Finding): boolean {
+  return rule === 'drain-outage' && stops === undefined;
+}
+
+function revertSentences(input: PlanViewInput): readonly string[] {
+  if (!revertsOnFailure(input.cluster)) return [];
+
+  const sentence = (kind: string, text: (nodes: string) => string): readonly string[] => {
+    const nodes = input.plan.steps.flatMap((step) => (wayBackOf(step).kind === kind ? (step.node ?? []) : []));
+    return nodes.length === 0 ? [] : [text(namesIn(input, [...new Set(nodes)], nodesInProse))];
+  };
+
+  return [
+    ...sentence('config', (nodes) => `If the new settings break the cluster, Ichor takes them back on ${nodes}`),
+    ...sentence('version', (nodes) => `If the upgrade of ${nodes} breaks a node, Ichor takes it back there`),
   ];
 }
 

@@ -23,7 +23,7 @@ import {
   type Step,
 } from '../../lifecycle/core/index.ts';
 import type { Badge, Note, PlanView, Tone } from './model.ts';
-import { consequencesOf, outcomeSentences } from './plan-sentences.ts';
+import { consequencesOf, isPodOutage, outcomeSentences } from './plan-sentences.ts';
 
 /** Nodes of the cluster that do not answer. Their steps are only a precaution: they install a machine that comes back blank. */
 function silentNodes({ steps }: Plan): readonly string[] {
@@ -115,11 +115,13 @@ function buildPlanView(result: PollResult, bundle: Bundle): PlanView {
           : { word: step.impact, tone: impactTone(step.impact) },
       reason: edits.reasonOf(step),
     })),
-    notes: worstFirst(notesOf(input)).map(({ severity, message, hint, stops }): Note => ({
-      tone: tones[stops === undefined ? severity : 'error'],
-      text: message,
-      hint,
-    })),
+    notes: worstFirst(notesOf(input).filter((one) => !isPodOutage(one))).map(
+      ({ severity, message, hint, stops }): Note => ({
+        tone: tones[stops === undefined ? severity : 'error'],
+        text: message,
+        hint,
+      }),
+    ),
   };
 }
 

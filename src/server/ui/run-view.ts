@@ -87,10 +87,10 @@ export function runChanges(events: readonly RunEvent[]): string | undefined {
 }
 
 /** Every successful `apply` ends with "NAME is up", which tells one run from no other. Its remark stays. */
-function resultText({ exit, message }: NonNullable<RunBounds['finished']>, changes: string | undefined): string {
-  const [isUp, remark] = /^\S+ is up(?:; (.*))?$/s.exec(message) ?? [];
-  if (exit !== 0 || isUp === undefined || changes === undefined) return message;
-  return remark === undefined ? changes : `${changes} Still open: ${remark}`;
+function resultText({ message, up }: NonNullable<RunBounds['finished']>, changes: string | undefined): string {
+  if (up === undefined || changes === undefined) return message;
+
+  return up.remarks.length === 0 ? changes : `${changes} Still open: ${up.remarks.join('; ')}`;
 }
 
 /** Runs hold an exclusive lock, so an unfinished run is dead once a newer one has started. */

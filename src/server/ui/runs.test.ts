@@ -35,7 +35,7 @@ test.each([
   await write('a', 'run-started');
   expect(await words()).toEqual(['a running']);
 
-  await write('a', 'run-finished', { exit });
+  await write('a', 'run-finished', { exit, message: 'ended' });
   expect(await words()).toEqual([`a ${word}`]);
   await clock.advance(MINUTE);
   await words();
@@ -83,7 +83,7 @@ test.each([
     if (one.plan.steps.length > 0) await write('a', 'step-skipped', { step: STEP.id });
   }
 
-  await write('a', 'run-finished', { exit });
+  await write('a', 'run-finished', { exit, message: 'ended' });
 
   expect((await reader.list('home')).runs).toMatchObject([{ command: 'ichor apply', title }]);
 });

@@ -112,7 +112,7 @@ export class RunReader {
             title: runTitle(events),
             changes: finished && runChanges(events),
             beganAt,
-            finished,
+            finished: finished && withUp(finished, cluster),
             ...this.#timesOf(last, before, finished === undefined),
           }
         : null;
@@ -150,4 +150,11 @@ export class RunReader {
 function isEvent(record: unknown): record is RunEvent {
   const { kind, time, seq } = fieldsOf(record);
   return typeof kind === 'string' && typeof time === 'number' && typeof seq === 'number';
+}
+
+/** The journals of 0.8.0 say only in words that the cluster is up. */
+function withUp(finished: NonNullable<RunBounds['finished']>, cluster: string): RunBounds['finished'] {
+  const [lead, ...remarks] = finished.message.split('; ');
+
+  return finished.up === undefined && lead === `${cluster} is up` ? { ...finished, up: { remarks } } : finished;
 }

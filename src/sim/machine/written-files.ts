@@ -24,14 +24,20 @@ export function visibleFiles(machine: Machine): readonly string[] {
 }
 
 export function visibleContents(machine: Machine): readonly { readonly path: string; readonly content: string }[] {
+  const views = machine.writtenFiles.length === 0 ? [] : volumeViews(machine);
+
   return machine.writtenFiles
-    .filter(({ path, partition }) => backingPartition(machine, path) === partition)
+    .filter(({ path, partition }) => backingPartition(machine, path, views) === partition)
     .map(({ path, content = 'simulated\n' }) => ({ path, content }));
 }
 
 /** The UUID of the partition whose mount point is the path's nearest ancestor. Only /var is writable. */
-export function backingPartition(machine: Machine, path: string): string | undefined {
-  const [nearest] = volumeViews(machine)
+export function backingPartition(
+  machine: Machine,
+  path: string,
+  views: ReturnType<typeof volumeViews> = volumeViews(machine),
+): string | undefined {
+  const [nearest] = views
     .filter(({ phase, target }) => phase === 'ready' && target !== undefined && path.startsWith(`${target}/`))
     .toSorted((left, right) => (right.target ?? '').length - (left.target ?? '').length);
   if (nearest?.disk !== undefined)

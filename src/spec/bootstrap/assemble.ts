@@ -8,13 +8,15 @@ import { locateChart, resolveChartPath } from '../chart-mirror.ts';
 import type { Finding } from '../finding.ts';
 import type { Cni } from '../model.ts';
 import type { BootstrapInput } from '../schema/bootstrap.ts';
-import { resolveRelativeToFile } from '../secret-reference.ts';
+import { parseSecretReference, resolveRelativeToFile } from '../secret-reference.ts';
 import { readHelmfile } from './helmfile.ts';
-import type { Bootstrap, BootstrapChart, BootstrapSecrets, UnreadableItem } from './model.ts';
+import type { Bootstrap, BootstrapChart, BootstrapSecrets, ReferencedSecret, UnreadableItem } from './model.ts';
 import { recognisedRole, isInGit, cniWants } from './roles.ts';
 
 type ChartInput = NonNullable<BootstrapInput['crds' | 'releases']>[number];
-type SecretsInput = NonNullable<BootstrapInput['secrets']>[number];
+type SecretInput = NonNullable<BootstrapInput['secrets']>[number];
+type ReferencedInput = Extract<SecretInput, { data: unknown }>;
+type SecretsInput = Exclude<SecretInput, ReferencedInput>;
 type Path = BootstrapChart['path'];
 
 interface BootstrapContext extends AssembleInput {
@@ -33,7 +35,12 @@ export function assembleBootstrap(written: BootstrapInput, context: BootstrapCon
     namespaces: namespaces.map((one) =>
       typeof one === 'string' ? { name: one, labels: {} } : { name: one.name, labels: one.labels ?? {} },
     ),
-    secrets: secrets.flatMap((one, index) => existingSecrets(one, ['bootstrap', 'secrets', index], input)),
+    secrets: secrets.flatMap((one, index) =>
+      isReferenced(one) ? [] : existingSecrets(one, ['bootstrap', 'secrets', index], input),
+    ),
+    referencedSecrets: secrets.flatMap((one, index) =>
+      isReferenced(one) ? referencedSecret(one, ['bootstrap', 'secrets', index], input) : [],
+    ),
     crds: withOverrides(
       crds.flatMap((one, index) => chartsOf(one, ['bootstrap', 'crds', index], input)),
       input,
@@ -49,8 +56,23 @@ export function assembleBootstrap(written: BootstrapInput, context: BootstrapCon
   return { ...lists, ...(input.unreadable.length > 0 && { unreadable: input.unreadable }) };
 }
 
+function isReferenced(written: SecretInput): written is ReferencedInput {
+  return typeof written === 'object' && 'data' in written;
+}
+
+function referencedSecret({ name, namespace, data }: ReferencedInput, path: Path, input: Assembly): ReferencedSecret {
+  const references = Object.entries(data).flatMap(([key, written]) => {
+    const reference = parseSecretReference(written, fileAt(path, input));
+    if (reference === undefined) input.unreadable.push({ why: `${key} of ${name} is no valid reference`, path });
+
+    return reference === undefined ? [] : [[key, reference] as const];
+  });
+
+  return { name, ...optional('namespace', namespace), references: Object.fromEntries(references), path };
+}
+
 function existingSecrets(written: SecretsInput, path: Path, input: Assembly): readonly BootstrapSecrets[] {
-  const secrets = secretsOf(written, fileAt(path, input));
+  const secrets = { ...secretsOf(written, fileAt(path, input)), path };
   if (input.readThirdPartyFile(secrets.file) !== undefined) return [secrets];
   input.unreadable.push({ why: `there is no file ${secrets.file}`, path });
   return [];
@@ -88,7 +110,7 @@ function fileAt(path: Path, { tree, file }: Assembly): string {
   return originAt(tree, path)?.where?.file ?? file;
 }
 
-function secretsOf(written: SecretsInput, from: string): BootstrapSecrets {
+function secretsOf(written: SecretsInput, from: string): Omit<BootstrapSecrets, 'path'> {
   const { file, namespace } = typeof written === 'string' ? { file: written, namespace: undefined } : written;
   const stem = file.replace(/(\.sops|\.enc)?\.(ya?ml|json)$/, '');
   const words = `${stem} ${namespace ?? ''}`.toLowerCase().match(/[a-z\d]+/g) ?? ['file'];

@@ -1,9 +1,11 @@
 /** The bootstrap chain of the cluster file, with its helmfiles expanded and its paths resolved. */
+import type { SecretReference } from '../model.ts';
 
 /** The lists are installed in this order, each from first to last. */
 export interface Bootstrap {
   readonly namespaces: readonly BootstrapNamespace[];
   readonly secrets: readonly BootstrapSecrets[];
+  readonly referencedSecrets: readonly ReferencedSecret[];
   readonly crds: readonly BootstrapChart[];
   readonly releases: readonly BootstrapChart[];
   /** Present if the lists lack items. Such a chain is neither installed nor removed, and all other commands still work. */
@@ -27,6 +29,15 @@ export interface BootstrapSecrets {
   readonly file: string;
   /** The namespace of objects that name none. */
   readonly namespace?: string;
+  readonly path: BootstrapChart['path'];
+}
+
+/** A Secret that no file holds: each of its values is a reference. */
+export interface ReferencedSecret {
+  readonly name: string;
+  readonly namespace?: string;
+  readonly references: Readonly<Record<string, SecretReference>>;
+  readonly path: BootstrapChart['path'];
 }
 
 /** An item of `crds` or `releases`. Without `chart` and `manifests`, `name` is a HelmRelease or an Application in Git. */

@@ -10,4 +10,6 @@ export interface ImportNote {
   readonly place: string;
   readonly what: string;
   readonly reason: string;
+  /** The variable that `what` names. */
+  readonly variable?: string;
 }

@@ -32,6 +32,8 @@ export interface SecretVariable {
   readonly isOwn?: boolean;
   /** The setting from which the import took the value, as a message names it. */
   readonly setting?: string;
+  /** The value comes from one of the owner's encrypted files. */
+  readonly isCopy?: boolean;
 }
 
 export interface DraftWithReferences {
@@ -96,7 +98,7 @@ export function resolvedVariables(variables: readonly SecretVariable[]): Resolve
 
 /** Lists the values that the import has encrypted, and those that the user has to provide from now on. */
 export function variableNotes(variables: readonly SecretVariable[]): readonly ImportNote[] {
-  return variables.flatMap(({ name, value, file, reference, setting }): readonly ImportNote[] => {
+  return variables.flatMap(({ name, value, file, reference, setting, isCopy }): readonly ImportNote[] => {
     const place = `variables.${name}`;
 
     if (file !== undefined && setting !== undefined)
@@ -107,6 +109,7 @@ export function variableNotes(variables: readonly SecretVariable[]): readonly Im
           what: name.startsWith(UNVERIFIED_PREFIX) ? `${setting} (a variable may have filled it)` : setting,
           reason: howToMakeReadable(file),
         },
+        ...(isCopy === true ? [copyNote(place, file)] : []),
       ];
 
     if (file !== undefined || reference !== undefined || value === undefined) return [];
@@ -114,6 +117,12 @@ export function variableNotes(variables: readonly SecretVariable[]): readonly Im
     const reason = `the value is not written into the cluster file: set ${name} in the environment, or refer to an encrypted file`;
     return [{ kind: 'check', place, what: setting ?? 'a secret', reason }];
   });
+}
+
+function copyNote(place: string, file: string): ImportNote {
+  const reason = `Ichor reads it from ${file}, so an edit of your own encrypted file has no effect: change it with \`ichor secrets set\``;
+
+  return { kind: 'check', place, what: 'a copy', reason };
 }
 
 function howToMakeReadable(file: string): string {
@@ -353,11 +362,12 @@ class VariableNames {
     );
   }
 
-  nameFor({ text, name: wanted }: HiddenPart, node: string, { setting }: PatchValue): string {
+  nameFor({ text, name: wanted }: HiddenPart, node: string, { setting, text: whole }: PatchValue): string {
     const same = [...this.#known, ...this.#used.values(), ...this.#nonSecret].find(({ value }) => value === text);
 
     const variable = same ?? {
       name: this.#freeName(this.#withoutVariableValues(wanted), node),
+      ...(this.isDecrypted(whole) && { isCopy: true }),
       value: text,
       setting: settingLabel(setting),
       ...(this.#targetFile !== undefined && { file: this.#targetFile }),

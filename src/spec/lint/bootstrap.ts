@@ -7,20 +7,22 @@ import { gitOpsOf } from '../gitops.ts';
 import { controlPlanes, type Cluster } from '../model.ts';
 import { valueAt } from '../patch-facts.ts';
 import { findingAt, type ConfigRule, type ConfiguredCluster } from './rule.ts';
+import { itemNameOf } from '../bootstrap/referenced-secret.ts';
 
 export const bootstrapRule: ConfigRule = { name: 'each item of the bootstrap chain is defined once', check };
 
 type Mistake = readonly [message: string, hint: string];
 
 function check(cluster: ConfiguredCluster): readonly Finding[] {
-  const { secrets = [], crds = [], releases = [] } = cluster.bootstrap ?? {};
+  const { secrets = [], referencedSecrets = [], crds = [], releases = [] } = cluster.bootstrap ?? {};
   const findings = [...unreadableChainFindings(cluster)];
   const report = (path: BootstrapChart['path'], mistake: Mistake | undefined): void => {
     if (mistake === undefined) return;
     const [message, hint] = mistake;
     findings.push(findingAt(cluster, { ...byRule('bootstrap-item'), message, hint }, path));
   };
-  for (const [index, one] of secrets.entries()) report(['bootstrap', 'secrets', index], repetition(one, secrets));
+  const allSecrets = [...secrets, ...referencedSecrets.map((one) => ({ ...one, name: itemNameOf(one) }))];
+  for (const one of allSecrets) report(one.path, repetition(one, allSecrets));
   for (const item of crds) report(item.path, repetition(item, crds) ?? sourceMistake(item, cluster));
   for (const item of releases) report(item.path, repetition(item, releases) ?? releaseMistake(item, cluster));
 

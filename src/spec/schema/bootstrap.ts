@@ -1,6 +1,6 @@
 /** The schema of `bootstrap`: what a new cluster gets before its GitOps tool can sync. */
 import * as z from 'zod';
-import { chartValues, dnsLabel, stringMap } from './scalars.ts';
+import { chartValues, dnsLabel, secretReference, stringMap } from './scalars.ts';
 
 const namespace = z.union(
   [dnsLabel, z.strictObject({ name: dnsLabel, labels: stringMap.optional() })],
@@ -8,8 +8,12 @@ const namespace = z.union(
 );
 
 const secret = z.union(
-  [z.string(), z.strictObject({ file: z.string(), namespace: dnsLabel.optional() })],
-  'expected the path of a file, or {file: …, namespace: …}',
+  [
+    z.string(),
+    z.strictObject({ file: z.string(), namespace: dnsLabel.optional() }),
+    z.strictObject({ name: dnsLabel, namespace: dnsLabel.optional(), data: z.record(z.string(), secretReference) }),
+  ],
+  'expected the path of a file, {file: …, namespace: …}, or {name: …, data: {KEY: {exec: […]}}} with any reference',
 );
 
 const chart = {

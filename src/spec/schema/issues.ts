@@ -229,7 +229,8 @@ function valueHint(
     issue.code === 'invalid_value'
       ? issue.values.filter((word) => typeof word === 'string')
       : allowedValuesAt(context.schema, path);
-  if (words.includes('true') || issue.message.includes('true or false'))
+  const takesBoolean = schemasAt(context.schema, path).some((found) => found instanceof z.ZodBoolean);
+  if (words.includes('true') || takesBoolean)
     return /^(yes|on|no|off)$/i.test(written)
       ? {
           hint: `Write \`${/^(yes|on)$/i.test(written) ? 'true' : 'false'}\`: YAML 1.2 reads \`${written}\` as text.`,

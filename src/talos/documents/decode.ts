@@ -2,7 +2,7 @@
  * Decodes a config as strictly as the given Talos version does, and lists all load errors with their positions. `../values/` reads the values,
  * and validation checks their meaning.
  */
-import { IchorError, messageOf } from '../../base/errors.ts';
+import { IchorError } from '../../base/errors.ts';
 import { optional, fieldsOf } from '../../base/record.ts';
 import { nearest } from '../../catalog/nearest.ts';
 import { isOfKnownMinor, isBeyondTables } from '../../catalog/versions.ts';
@@ -14,6 +14,8 @@ import type { ReadContext } from '../values/read.ts';
 import type { GoValue } from '../values/value.ts';
 import { dialectOf } from '../yaml/dialect.ts';
 import { emit, type Emittable } from '../yaml/emit.ts';
+import { LineError } from '../yaml/line-error.ts';
+import { Malformed } from '../yaml/malformed.ts';
 import { resolveAlias, nodeOfWritten } from '../yaml/node.ts';
 import type { YamlNode } from '../yaml/node.ts';
 import { parseDocuments } from '../yaml/parse.ts';
@@ -22,6 +24,7 @@ import type { ConfigFinding, DocumentIdentity } from './finding.ts';
 import { positionAt } from './position.ts';
 import { mistakeIn, olderKeyHint } from './mistaken-keys.ts';
 import { unknownKeys } from './unknown-keys.ts';
+import { UnknownKeyError } from '../values/unknown-key.ts';
 
 export interface DecodedDocument {
   readonly apiVersion: string;
@@ -135,7 +138,7 @@ function problemsOf(root: YamlNode, reason: unknown, context: ReadContext): read
 }
 
 function isUnknownKeyError(reason: unknown): boolean {
-  return messageOf(reason).includes('is unknown here');
+  return reason instanceof UnknownKeyError || (reason instanceof Error && isUnknownKeyError(reason.cause));
 }
 
 function noticesIn(
@@ -193,9 +196,9 @@ function problemOf(reason: unknown, document: DocumentIdentity | undefined): Con
   if (!(reason instanceof IchorError)) throw reason;
 
   const { message, hint } = reason;
-  const line = Number(/\bline ([0-9]+)/.exec(message)?.[1] ?? 0);
+  const line = reason instanceof LineError || reason instanceof Malformed ? reason.line : 0;
   const baseFinding = finding(
-    message.replace(/^line [0-9]+: /, ''),
+    reason instanceof LineError ? reason.why : message,
     document,
     line > 0 ? { line, column: 1 } : undefined,
   );

@@ -7,6 +7,7 @@ import { resolvePlain } from '../yaml/scalar.ts';
 import { mergedEntries } from '../values/read-any.ts';
 import { resolveAlias } from '../yaml/node.ts';
 import type { MapNode, ScalarNode, YamlNode } from '../yaml/node.ts';
+import { LineError } from '../yaml/line-error.ts';
 
 export interface JsonNumber {
   readonly kind: 'number';
@@ -107,7 +108,7 @@ function fromNode(node: YamlNode, reading: ConversionRules): JsonValue {
 }
 
 function nonStringKeyError({ at }: YamlNode): IchorError {
-  return new IchorError('invalid-input', `line ${at.line}: JSON keys must be strings, so put this key in quotes`);
+  return new LineError(at.line, 'JSON keys must be strings, so put this key in quotes');
 }
 
 function yaml11Scalar(node: ScalarNode): JsonValue {

@@ -129,12 +129,15 @@ export function applyPatches(
   documents: readonly Document[],
   patches: readonly string[],
   talos: string | TalosMinor,
-  options: PatchOptions = {},
+  options: PatchOptions & {
+    /** What errors call the patches. Default: their numbers. */
+    readonly names?: readonly string[];
+  } = {},
 ): PatchedDocuments {
   const context = contextFor(talos);
   const run = new PatchRun(context, createMergeSettings(context, options));
   let state: State = { kind: 'documents', documents: typedDocuments(documents, context) };
-  for (const { patch, name } of loadAll(patches, context)) state = run.apply(state, patch, name);
+  for (const { patch, name } of loadAll(patches, context, options.names)) state = run.apply(state, patch, name);
   return { documents: plainDocuments(run.finish(state), context), warnings: run.warnings };
 }
 
@@ -144,10 +147,14 @@ interface NamedPatch {
 }
 
 /** JSON patches that follow one another are applied as one, named after the first. */
-function loadAll(patches: readonly string[], context: ReadContext): readonly NamedPatch[] {
+function loadAll(
+  patches: readonly string[],
+  context: ReadContext,
+  names: readonly string[] = [],
+): readonly NamedPatch[] {
   const joined: NamedPatch[] = [];
   for (const [index, text] of patches.entries()) {
-    const name = patches.length === 1 ? 'the patch' : `patch ${index + 1}`;
+    const name = names[index] ?? (patches.length === 1 ? 'the patch' : `patch ${index + 1}`);
     const patch = loadNamed(name, text, context);
     const last = joined.at(-1);
     const both = last === undefined ? undefined : joinPatches(last.patch, patch);

@@ -72,7 +72,6 @@ export const KUBERNETES: ChangeEffect = { kind: 'kubernetes' };
 export const INSTALLER: ChangeEffect = { kind: 'installer' };
 export const RESET: ChangeEffect = { kind: 'reset' };
 export const VOLUMES: ChangeEffect = { kind: 'volumes' };
-// Saved plans hash these reasons as part of the config fact, so rewording one makes such a plan stale.
 export const NEVER_KEY = never('a key of the cluster is replaced step by step on all nodes, by a rotation');
 export const NEVER_RANGE = never(
   'pods, Services and cluster DNS keep the ranges and the domain that they were made with',

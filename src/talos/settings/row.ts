@@ -26,7 +26,7 @@ export type Visibility =
   | 'public'
   /** Free text, which may hold a credential. It is shown only where the user has written it in the clear, and is never stored. */
   | 'text'
-  /** Talos itself hides the value before it shows a config. */
+  /** The value is never shown. Talos itself hides almost all of these before it shows a config. */
   | 'secret';
 
 /** What can remember a setting after the config has changed it. `aftereffects/memories.ts` says what each one keeps. */

@@ -1,11 +1,12 @@
 /**
- * Finds the values that the table calls secret. They are those that Talos redacts before it shows a config (the `Redact` methods in
- * `pkg/machinery/config/types`).
+ * Finds the values that the table calls secret. Except for the sysctls, they are those that Talos redacts before it shows a config (the
+ * `Redact` methods in `pkg/machinery/config/types`).
  */
 import { isRecord } from '../../base/record.ts';
+import { SYSCTLS } from './rows/host.ts';
 import { FROM_BUNDLE } from './rows/keys.ts';
 import { nameOfSpelling, parseSetting, settingAt, type Setting } from './setting.ts';
-import { ROWS } from './table.ts';
+import { ROWS, visibilityOf } from './table.ts';
 
 export interface SecretFieldText {
   readonly path: readonly string[];
@@ -20,9 +21,20 @@ export function secretFieldsIn(kind: string, document: unknown): readonly Secret
     .flatMap(({ setting }) => setting.spellings)
     .map((spelling) => parseSetting(nameOfSpelling(spelling)));
 
-  return secretSettings
+  const fields = secretSettings
     .filter((setting) => setting.kind === kind)
     .flatMap(({ steps }) => textsUnder(document, steps, []));
+
+  return [...fields, ...secretSysctlsIn(kind, document)];
+}
+
+/** The whole name of a sysctl is one key, with its dots. */
+function secretSysctlsIn(kind: string, document: unknown): readonly SecretFieldText[] {
+  return SYSCTLS.spellings
+    .map((spelling) => parseSetting(nameOfSpelling(spelling)))
+    .filter((setting) => setting.kind === kind)
+    .flatMap(({ steps }) => textsUnder(document, [...steps, '*'], []))
+    .filter(({ path }) => visibilityOf(settingAt(kind, path)) === 'secret');
 }
 
 /** True if the value at these keys comes from the secrets bundle. */

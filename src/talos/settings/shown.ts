@@ -4,13 +4,17 @@
  */
 import { isRecord } from '../../base/record.ts';
 import { mayNameSecret, mentionsSecret } from '../../base/secret-guesses.ts';
-import { guessedContent, guessedSummary, mayReview, mayShow, SECRET, type Verdicts } from './guesses.ts';
+import { looksPublic } from './guesses.ts';
 import { SYSCTLS } from './rows/host.ts';
 import { NODE_ANNOTATIONS, NODE_LABELS, POD_COMMANDS } from './rows/kubelet.ts';
 import { anyOf, settingAt } from './setting.ts';
+import { isStoredWhole } from './stored-text.ts';
 import { visibilityOf } from './table.ts';
+import { contentText, SECRET, summaryText, type Verdicts } from './value-text.ts';
 
-export { changedLinesText, isDiskSelector, mayReview, mayShowDocument, SECRET, shownArgument } from './guesses.ts';
+export { isDiskSelector, looksPublic, mayShowDocument } from './guesses.ts';
+export { shownArgument } from './stored-text.ts';
+export { changedLinesText, SECRET } from './value-text.ts';
 
 declare const shownBrand: unique symbol;
 
@@ -37,23 +41,8 @@ export interface ValuePlace {
 export function showValue(place: ValuePlace, value: unknown, form: 'summary' | 'content' = 'summary'): Shown {
   const ignoresNames: Verdicts['ignoresNames'] = (keys) =>
     place.origin === 'file' && (place.isInPlainCommand === true || hasFreeName({ ...place, keys }));
-
-  return described(place, value, form, ignoresNames);
-}
-
-/** The value as the record `ichor-commits` hashes it. Its result must never change. */
-export function showFrozen(place: ValuePlace, value: unknown, form: 'summary' | 'content' = 'summary'): Shown {
-  return described(place, value, form, () => false);
-}
-
-function described(
-  place: ValuePlace,
-  value: unknown,
-  form: 'summary' | 'content',
-  ignoresNames: Verdicts['ignoresNames'],
-): Shown {
   const mayLeave: Verdicts['mayLeave'] = (keys, leaf) => isAllowedByTable({ ...place, keys }, leaf);
-  const describe = form === 'summary' ? guessedSummary : guessedContent;
+  const describe = form === 'summary' ? summaryText : contentText;
 
   return asShown(describe(place.keys, value, { mayLeave, ignoresNames }));
 }
@@ -77,23 +66,26 @@ export function isPlainCommand({ document, keys }: Omit<ValuePlace, 'origin'>, w
 export function isQuotable(place: Omit<ValuePlace, 'origin'>, value: unknown): boolean {
   if (place.keys.at(-1) === '$patch') return value === 'delete';
   if (!isAllowedByTable({ ...place, origin: 'node' }, value)) return false;
-  if (typeof value === 'boolean' || hasFreeName(place)) return mayReview([], String(value));
+  if (typeof value === 'boolean' || hasFreeName(place)) return looksPublic([], String(value));
 
-  return mayReview(place.keys, String(value)) && !mayNameSecret(place.keys.at(-1) ?? '');
+  return looksPublic(place.keys, String(value)) && !mayNameSecret(place.keys.at(-1) ?? '');
 }
 
 /** What stands for a value that may not be shown. */
 export const HIDDEN: Shown = asShown(SECRET);
 
-/** True if a single value is shown as it is. */
+/** True if a saved config has this single value as it is. */
 export function isShownWhole(place: ValuePlace, value: unknown): boolean {
-  return isAllowedByTable(place, value) && mayShow(place.keys, String(value));
+  const text = String(value);
+
+  return isAllowedByTable(place, value) && isStoredWhole(place.keys, text) && looksPublic(place.keys, text);
 }
 
 function isAllowedByTable({ document, keys, origin }: ValuePlace, value: unknown): boolean {
-  if (origin === 'file' || typeof value === 'boolean') return true;
+  if (typeof value === 'boolean') return true;
 
-  return visibilityOf(settingAt(document, keys)) === 'public';
+  const visibility = visibilityOf(settingAt(document, keys));
+  return origin === 'file' ? visibility !== 'secret' : visibility === 'public';
 }
 
 function asShown(text: string): Shown;

@@ -101,6 +101,10 @@ test('a field of the old form is as visible as its successor', () => {
 
 test.each([
   ['machine.sysctls.vm.max_map_count', 'public'],
+  ['machine.sysctls.net.ipv6.conf.all.forwarding', 'public'],
+  ['machine.sysctls.net.ipv6.conf.default.stable_secret', 'secret'],
+  ['SysctlConfig.params.net/ipv6/conf/eth0.100/stable_secret', 'secret'],
+  ['SysctlConfig.params.net.ipv4.tcp_fastopen_key', 'secret'],
   ['machine.files[0].path', 'public'],
   ['machine.files[0].content', 'text'],
   ['machine.registries.mirrors.ghcr.io.endpoints[0]', 'public'],

@@ -7,7 +7,7 @@ import { createMemo } from '../../base/once.ts';
 import { effectForVersion, NETWORK, REBOOT, restart, type ChangeEffect } from './effect.ts';
 import type { Memory, ReadBackSource, Row, SettingTest, Visibility } from './row.ts';
 import { CONTROL_PLANE_ROWS, ETCD_ADVERTISED_SUBNETS } from './rows/control-plane.ts';
-import { EXTENSION_SERVICES, HOST_ROWS, NFS_MOUNT_FILE } from './rows/host.ts';
+import { EXTENSION_SERVICES, HOST_ROWS, NFS_MOUNT_FILE, SYSCTLS } from './rows/host.ts';
 import { KEY_ROWS } from './rows/keys.ts';
 import { KUBELET_ADDRESS, KUBELET_ROWS } from './rows/kubelet.ts';
 import { MANIFEST_ROWS } from './rows/manifests.ts';
@@ -74,11 +74,16 @@ const DOCUMENT_IDENTITY: readonly string[] = ['apiVersion', 'kind', 'name'];
 export function visibilityOf(setting: SettingName): Visibility {
   if (!isLegacyField(setting) && DOCUMENT_IDENTITY.includes(setting.path)) return 'public';
 
-  return columnOf(setting, 'visibility') ?? 'text';
+  // A sysctl may be written with slashes.
+  const path = SYSCTLS.has(setting) ? setting.path.replaceAll('/', '.') : setting.path;
+
+  return columnOf({ ...setting, path }, 'visibility') ?? 'text';
 }
 
-/** True unless the setting is public, and so is everything within it. */
+/** True unless the setting is public, and so is everything within it. A secret of the kernel logs nobody in. */
 export function mayBeCredential(setting: SettingName): boolean {
+  if (SYSCTLS.has(setting)) return false;
+
   const secretRows = ROWS.filter(({ visibility }) => visibility === 'secret');
 
   return visibilityOf(setting) !== 'public' || secretRows.some((row) => row.setting.overlaps(setting));

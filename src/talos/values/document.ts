@@ -21,6 +21,7 @@ import type { ReadContext } from './read.ts';
 import type { GoStruct } from './value.ts';
 import { writeStruct } from './write.ts';
 import type { WriteContext } from './write.ts';
+import { LineError } from '../yaml/line-error.ts';
 
 /** The tables' name for the legacy document, which has no `kind` field. */
 export const LEGACY_KIND = 'v1alpha1';
@@ -84,11 +85,10 @@ export function readRoot(
 ): ConfigDocument | undefined {
   const root = resolveAlias(node);
   if (isNull(root) && isAtLeastMinor(context.minor, '1.12')) return undefined;
-  if (root.kind !== 'map') throw new IchorError('invalid-input', `line ${root.at.line}: a document must be a map`);
+  if (root.kind !== 'map') throw new LineError(root.at.line, 'a document must be a map');
 
   const id = `${textAt(root, 'apiVersion')}/${textAt(root, 'kind') || LEGACY_KIND}/${textAt(root, 'name')}`;
-  if (seen?.has(id) === true)
-    throw new IchorError('invalid-input', `line ${root.at.line}: the document ${id} appears twice`);
+  if (seen?.has(id) === true) throw new LineError(root.at.line, `the document ${id} appears twice`);
 
   seen?.add(id);
   return readDocument(root, context);
@@ -101,12 +101,12 @@ export function readDocument(root: MapNode, context: ReadContext): ConfigDocumen
     : textAt(root, 'apiVersion');
   if (kind === '') {
     if (apiVersion !== LEGACY_KIND)
-      throw new IchorError('invalid-input', `line ${root.at.line}: the document has no kind`, hintForOperation(root));
+      throw new LineError(root.at.line, 'the document has no kind', hintForOperation(root));
     return readTypedDocument(root, LEGACY_KIND, context);
   }
 
   if (apiVersion === '' && isAtLeastMinor(context.minor, '1.12')) {
-    throw new IchorError('invalid-input', `line ${root.at.line}: the document ${kind} has no apiVersion`, {
+    throw new LineError(root.at.line, `the document ${kind} has no apiVersion`, {
       hint: `Write apiVersion: v1alpha1 above kind: ${kind}.`,
     });
   }
@@ -117,9 +117,9 @@ export function readDocument(root: MapNode, context: ReadContext): ConfigDocumen
   if (context.keepsUnknown)
     return { kind: 'unknown', apiVersion, documentKind: kind, name: textAt(root, 'name'), node: root };
 
-  throw new IchorError(
-    'invalid-input',
-    `line ${root.at.line}: Talos ${context.minor} does not know the document kind ${apiVersion}/${kind}`,
+  throw new LineError(
+    root.at.line,
+    `Talos ${context.minor} does not know the document kind ${apiVersion}/${kind}`,
     hintForKind(kind, context),
   );
 }

@@ -2,7 +2,6 @@
  * Reading, writing and zero values of types with a custom format: enumerations, addresses, sizes, selectors, URLs, certificates (the
  * `MarshalText`/`UnmarshalYAML` methods of Talos' machinery).
  */
-import { IchorError } from '../../base/errors.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
 import type { TypeShape } from '../documents/tables.ts';
@@ -15,6 +14,7 @@ import { rejectDuplicateKeys, isDroppedMergeValue } from './read-any.ts';
 import { mismatch, readInteger, readText } from './read-scalar.ts';
 import { humanDiskSize, isPercentage, parseByteSize } from './sizes.ts';
 import type { GoStruct, GoValue } from './value.ts';
+import { UnknownKeyError } from './unknown-key.ts';
 
 export interface CustomType {
   readonly name: string;
@@ -267,8 +267,7 @@ function readCertificate(name: string, node: YamlNode, minor: TalosMinor): GoStr
   rejectDuplicateKeys(node);
   for (const { key, value } of node.entries) {
     const word = keyAsFieldName(key);
-    if (!fields.has(word))
-      throw new IchorError('invalid-input', `line ${key.at.line}: the key ${JSON.stringify(word)} is unknown here`);
+    if (!fields.has(word)) throw new UnknownKeyError(key, word);
 
     const target = resolveAlias(value);
     if (target.kind !== 'scalar') throw mismatch(value, 'a base64 text');

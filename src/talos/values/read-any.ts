@@ -1,12 +1,12 @@
 /**
  * Free-form data: values that Talos reads into `map[string]any` and writes again with sorted keys and rewritten numbers.
  */
-import { IchorError } from '../../base/errors.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
 import { resolveAlias } from '../yaml/node.ts';
 import type { MapEntry, MapNode, ScalarNode, YamlNode } from '../yaml/node.ts';
 import type { GoValue } from './value.ts';
+import { LineError } from '../yaml/line-error.ts';
 
 export function readAny(node: YamlNode, minor: TalosMinor): GoValue {
   const target = resolveAlias(node);
@@ -64,8 +64,7 @@ export function rejectDuplicateKeys(node: MapNode): void {
   const seen = new Set<string>();
   for (const { key } of node.entries) {
     if (key.kind !== 'scalar') continue;
-    if (seen.has(key.text))
-      throw new IchorError('invalid-input', `line ${key.at.line}: the key ${JSON.stringify(key.text)} appears twice`);
+    if (seen.has(key.text)) throw new LineError(key.at.line, `the key ${JSON.stringify(key.text)} appears twice`);
     seen.add(key.text);
   }
 }
@@ -75,8 +74,7 @@ function mergeSources(value: YamlNode): readonly MapNode[] {
   const sources = target.kind === 'seq' && value.kind !== 'alias' ? target.items.map(resolveAlias) : [target];
 
   return sources.map((source) => {
-    if (source.kind !== 'map')
-      throw new IchorError('invalid-input', `line ${value.at.line}: << takes a map or a list of maps`);
+    if (source.kind !== 'map') throw new LineError(value.at.line, '<< takes a map or a list of maps');
     return source;
   });
 }
@@ -88,7 +86,7 @@ function textOf(key: YamlNode): string {
 function keyOf(key: YamlNode): GoValue {
   const target = resolveAlias(key);
   if (target.kind === 'scalar') return scalar(target);
-  throw new IchorError('invalid-input', `line ${key.at.line}: a list or a map cannot be a key`);
+  throw new LineError(key.at.line, 'a list or a map cannot be a key');
 }
 
 function scalar({ text, resolved }: ScalarNode): GoValue {

@@ -1,13 +1,14 @@
 /**
  * How a YAML scalar becomes a Go string, boolean, number or duration: the rules of Talos' YAML library, per minor.
  */
-import { IchorError } from '../../base/errors.ts';
+import type { IchorError } from '../../base/errors.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
 import type { ScalarName } from '../documents/tables.ts';
 import type { ScalarNode, YamlNode } from '../yaml/node.ts';
 import { parseDuration } from './sizes.ts';
 import type { GoValue } from './value.ts';
+import { LineError } from '../yaml/line-error.ts';
 
 /** The error for a value of the wrong type. */
 export function mismatch(node: YamlNode, wanted: string): IchorError {
@@ -19,7 +20,7 @@ export function mismatch(node: YamlNode, wanted: string): IchorError {
         : node.kind === 'map'
           ? 'a map'
           : 'a reference';
-  return new IchorError('invalid-input', `line ${node.at.line}: expected ${wanted}, got ${found}`);
+  return new LineError(node.at.line, `expected ${wanted}, got ${found}`);
 }
 
 /** Reads a scalar into a string field. Numbers and booleans become strings. */

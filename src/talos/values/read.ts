@@ -13,6 +13,8 @@ import { isMergeKey, mergedEntries, readAny, rejectDuplicateKeys, isDroppedMerge
 import { mismatch, readScalar } from './read-scalar.ts';
 import type { GoStruct, GoValue } from './value.ts';
 import { isList, isStruct } from './value.ts';
+import { UnknownKeyError } from './unknown-key.ts';
+import { LineError } from '../yaml/line-error.ts';
 
 export interface ReadContext {
   readonly minor: TalosMinor;
@@ -60,7 +62,7 @@ export function readStruct(shape: TypeShape, node: YamlNode, context: ReadContex
     const word = keyAsFieldName(key);
     const field = known.get(word);
     if (field === undefined) {
-      if (!context.keepsUnknown) throw unknownKeyError(key, word);
+      if (!context.keepsUnknown) throw new UnknownKeyError(key, word);
       unknown.set(word, readAny(value, context.minor));
       continue;
     }
@@ -160,8 +162,7 @@ function mapEntries(element: TypeRef, node: MapNode, context: ReadContext): MapN
 
   for (const { key, value } of node.entries) {
     const isRefused = isMergeKey(key) && (value.kind !== 'alias' || isAtLeastMinor(context.minor, '1.14'));
-    if (isRefused)
-      throw new IchorError('invalid-input', `line ${key.at.line}: << is not allowed here; write the values out`);
+    if (isRefused) throw new LineError(key.at.line, '<< is not allowed here; write the values out');
   }
 
   return mergedEntries(node);
@@ -231,11 +232,7 @@ function trimmedManifests(list: GoValue): GoValue {
 }
 
 function nullElementError(node: YamlNode): IchorError {
-  return new IchorError('invalid-input', `line ${node.at.line}: a null element is not allowed here`);
-}
-
-function unknownKeyError(key: YamlNode, word: string): IchorError {
-  return new IchorError('invalid-input', `line ${key.at.line}: the key ${JSON.stringify(word)} is unknown here`);
+  return new LineError(node.at.line, 'a null element is not allowed here');
 }
 
 function expectedTypeText(name: string): string {

@@ -62,6 +62,16 @@ async function converged(keys: string, options?: ChainOptions): Promise<Operator
   return world;
 }
 
+test('a Secret of the chain takes its values from references', async () => {
+  const item = '{ name: vault, namespace: secret-store, data: { token: { exec: [op, read, token] } } }';
+  const addonSources = { secret: async ({ kind }: { kind: string }) => `from ${kind}` };
+
+  const world = await converged(CHAIN.replace('[settings.yaml]', `[${item}, settings.yaml]`), { addonSources });
+
+  const secret = await get(world, { ...SECRET, namespace: 'secret-store', name: 'vault' });
+  expect(secret).toMatchObject({ data: { token: btoa('from exec') } });
+});
+
 describe('a chain from Git', { timeout: 300_000 }, () => {
   let inside: OperatorWorld;
   beforeAll(async () => void (inside = await converged(CHAIN)), 300_000);

@@ -47,7 +47,7 @@ test("the lab's container and machine pass every scenario, and the lab can use t
 
   expect(await given.run({ confirm: ['erase:cp-1', 'erase:vm-1'], upgrades }), given.said.join('\n')).toBe(0);
 
-  expect(given.read('report.md')).toMatch(/^7 passed, 2 skipped\.[^]*cp-1 was skipped, since it is a container/m);
+  expect(given.read('report.md')).toMatch(/^7 passed, 4 skipped\.[^]*cp-1 was skipped, since it is a container/m);
   expect(given.read('report.md')).toContain('last pod probe: pod traffic, Services and DNS work on');
 
   // From the medium, and for the install, the upgrade, the reboot and the restore.
@@ -77,7 +77,7 @@ test('a run that is stopped in each scenario goes on there, and a run with other
   expect(await given.run(), given.said.join('\n')).toBe(0);
 
   expect(given.said.filter((line) => line === 'backup: started')).toHaveLength(1);
-  expect(given.read('report.md')).toMatch(/^5 passed, 4 skipped\.[^]*is a container[^]*--upgrade-kubernetes/m);
+  expect(given.read('report.md')).toMatch(/^5 passed, 6 skipped\.[^]*is a container[^]*--upgrade-kubernetes/m);
   const other = await handOver(lab, 'other');
   writeFileSync(join(other.outside.folder, 'progress.json'), given.read('progress.json'));
   await expect(other.run(request)).rejects.toThrow('cp-1 does not answer in maintenance mode');
@@ -102,7 +102,7 @@ test('each scenario fails if Ichor only says that it has done the work', async (
 
   expect(await given.run({}, { about: 'Another commit' }), given.said.join('\n')).toBe(0);
   expect(given.read('report.md').match(/in an earlier run: Simulated/g)).toHaveLength(6);
-  expect(given.read('report.md')).toMatch(/^7 passed, 2 skipped\.[^]*A failed attempt of reboot/m);
+  expect(given.read('report.md')).toMatch(/^7 passed, 4 skipped\.[^]*A failed attempt of reboot/m);
 });
 
 test('the disks are listed, and even a blank one needs consent', async () => {
@@ -195,7 +195,7 @@ test('the report of a failure has its cause, and no secret', async () => {
 
   expect(await given.run(CONFIRMED, { ichor, secrets: ['variable-4711'] })).toBe(3);
 
-  expect(given.read('report.md')).toMatch(/^1 failed, 8 not run\.[^]*the cause/m);
+  expect(given.read('report.md')).toMatch(/^1 failed, 10 not run\.[^]*the cause/m);
   const written = [given.read('report.md'), given.read('progress.json'), ...given.said].join('\n');
   for (const secret of secrets) expect(written).not.toContain(secret);
 });
@@ -328,7 +328,7 @@ test('with a kept stack, a disk that a volume may take is not called kept, and t
   expect(await given.run({ ...CONFIRMED, keepsStack: true, only: ['backup', 'restore'] }), given.said.join('\n')).toBe(
     0,
   );
-  expect(given.read('report.md')).toMatch(/^3 passed, 6 skipped/m);
+  expect(given.read('report.md')).toMatch(/^3 passed, 8 skipped/m);
   expect(given.read('report.md')).toMatch(/Flux has applied .*the volume data of cp-1 is ready/);
   await expect(given.run()).rejects.toThrow('installed with --keep-stack');
   await expect(given.run({ only: ['reboots'] })).rejects.toThrow('which is not a scenario');

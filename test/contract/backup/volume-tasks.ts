@@ -59,7 +59,7 @@ export function describeVolumeTasks(name: string, open: () => Promise<BackedUpVo
       expect(backups.map(({ isFresh }) => isFresh)).toEqual([true, true, true]);
       expect(choice).toMatchObject({ kind: 'open', histories: { length: 2 } });
 
-      await restoreInto(volume, NOTES, choice.kind === 'open' ? choice.suggested.newest : undefined);
+      await restoreInto(volume, NOTES, choice.kind === 'open' ? choice.suggested?.newest : undefined);
       expect(await volume.read(NOTES)).toMatchObject({ note: 'precious' });
       expect(unrestoredHistory(histories, await markOf(volume, NOTES))).toBeUndefined();
     });

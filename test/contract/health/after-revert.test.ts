@@ -44,6 +44,28 @@ test('a `clusterDNS` that was taken back raises no alarm', async () => {
   expect(status.causes.map(({ rule }) => rule)).toEqual(['change-pending']);
 });
 
+test.each([
+  { name: 'a breaking edit is taken back', patch: dnsAddress.patch, exit: 3, isKept: false },
+  {
+    name: 'a sound edit stays',
+    patch: { machine: { kubelet: { extraConfig: { maxPods: 170 } } } },
+    exit: 5,
+    isKept: true,
+  },
+])('although a dead worker ends the run, $name', async ({ patch, exit, isKept }) => {
+  const world = await edited(withPatches(PAIR, patch), {}, SAVED);
+  world.simulation.power('w-1', 'off');
+  await world.clock.advance(120_000);
+
+  const ending = await world.apply();
+
+  expect(ending.exit, ending.message).toBe(exit);
+  expect(ending.outcomes.filter(({ step }) => step.id === 'probe-pods/after')).toMatchObject([
+    { kind: isKept ? 'done' : 'failed' },
+  ]);
+  expect((await world.plan()).plan.steps.some(({ id }) => id === 'change-config/cp-1')).toBe(!isKept);
+});
+
 test('a wrong `clusterDNS` on the nodes is an outage, even once the file is corrected', async () => {
   const corrected = await operatorWorld({ text: PAIR }, { inside: await withoutDns() });
 

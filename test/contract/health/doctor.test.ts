@@ -64,7 +64,9 @@ test('the probe passes on a healthy cluster, and leaves nothing behind; leftover
   expect((await lab.ichor('doctor')).text).toMatch(
     /no problem found.*\s+No traffic[^]*--probe[^]*Not examined:[^]*--probe/,
   );
-  expect((await lab.ichor('doctor --probe')).text).toMatch(/no problem found.*\s+Not examined:\s+whether your/);
+  expect((await lab.ichor('doctor --probe')).text).toMatch(
+    /no problem found.*\s+! Backups.*\s+Not examined:\s+whether your/,
+  );
 
   await lab.witness.put('/apis/apiregistration.k8s.io/v1/apiservices/v1beta1.metrics.k8s.io', DEAD_API_SERVICE);
   await lab.witness.put('/apis/admissionregistration.k8s.io/v1/validatingwebhookconfigurations/policy', DEAD_WEBHOOK);

@@ -1,4 +1,4 @@
-/** `plan`, a waiting run, `status`, `doctor` and `watch` name the same cause for every fault of the simulator. */
+/** `plan`, a waiting run, `status`, `doctor`, `watch` and the web view name the same cause for every fault of the simulator. */
 import { expect, test } from 'vitest';
 import type { Cause } from '../../../src/health/diagnose.ts';
 import type { CallFault, MachineFault } from '../../../src/sim/faults.ts';
@@ -202,6 +202,11 @@ test.each([
 
   const alerts = [...metrics.matchAll(/^ichor_problem\{.*problem="(.*?)"/gm)].map(([, name]) => name);
   expect(alerts).toEqual(alert === undefined ? [] : expect.arrayContaining([alert]));
+
+  const { clusters } = await watch.view('fleet');
+  const report = await watch.view('clusters/home/doctor');
+  expect([report.causes[0]?.rule, clusters[0].tone === 'bad']).toEqual([cause, exit !== 0]);
+
   await watch.stop();
 
   const fault = exit === 0 ? undefined : first(doctor);

@@ -256,10 +256,12 @@ function patchWith(field: string): object {
   const [kind = '', path = ''] = field
     .replace('config.*.secret', 'config.resources.providers.secretbox.keys.secret')
     .replace('config.*.', 'config.registry.')
+    .replace('conf.*.', 'conf.all.')
     .replaceAll(/\b(interfaces|vlans|peers|keys|resources|providers)\./g, '$1.*.')
     .split(' ');
   const build = (holder: string, [step, ...rest]: readonly string[]): unknown => {
     if (step === undefined) return CANARY;
+    if (step === 'net') return { [[step, ...rest].join('.')]: CANARY };
     return step === '*' ? [build(holder, rest)] : { ...BESIDE[holder], [step]: build(step, rest) };
   };
 

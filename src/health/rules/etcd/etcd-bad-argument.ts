@@ -8,7 +8,6 @@ export const etcdBadArgument: Rule = {
   id: 'etcd-bad-argument',
   component: 'etcd-member',
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: 'etcd rejects an argument',
   why: 'An entry of `cluster.etcd.extraArgs` is misspelt, has a wrong value, or does not exist in this version of etcd.',
   settings: ETCD_ARGS,

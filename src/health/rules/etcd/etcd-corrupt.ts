@@ -7,7 +7,6 @@ export const etcdCorrupt: Rule = {
   id: 'etcd-corrupt',
   component: 'etcd',
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: "An etcd member's data is inconsistent with the other members",
   why: 'etcd has raised the alarm CORRUPT, and rejects writes. A failing disk or memory is the usual cause.',
   settings: [],

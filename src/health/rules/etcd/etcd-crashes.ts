@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { crashesOf, onNodes } from '../../search.ts';
+import { crashLoopsOf, onNodes } from '../../search.ts';
 import { inspect } from '../../remedy.ts';
 import { ETCD_ARGS } from '../settings.ts';
 
@@ -8,11 +8,10 @@ export const etcdCrashes: Rule = {
   component: 'etcd-member',
   follows: ['disk', 'etcd-member'],
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: 'etcd keeps crashing',
   why: 'The last line of its log usually names the reason.',
   settings: ETCD_ARGS,
   remedy: [inspect('ichor logs NODE etcd'), ' shows its log. Correct a setting that it rejects.'],
   renews: 'etcd',
-  find: onNodes((node) => ({ evidence: crashesOf(node, /^etcd$/) })),
+  find: onNodes((node) => crashLoopsOf(node, /^etcd$/)),
 };

@@ -6,7 +6,6 @@ export const etcdDataNewer: Rule = {
   id: 'etcd-data-newer',
   component: 'etcd-member',
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   finalFor: () => ['etcd'],
   title: 'etcd is older than its data',
   why: 'The node went back to an earlier Talos after all members had run the newer etcd. The data is unchanged.',

@@ -18,7 +18,6 @@ export const etcdFull: Rule = {
   id: 'etcd-full',
   component: 'etcd',
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: 'etcd is over its quota, and the cluster rejects writes',
   why: 'etcd has raised the alarm NOSPACE. Its file grows with every change, and shrinks only by defragmentation.',
   settings: [],

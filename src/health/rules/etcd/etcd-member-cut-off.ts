@@ -8,7 +8,6 @@ export const etcdMemberCutOff: Rule = {
   component: 'etcd',
   follows: ['machine', 'link', 'peers', 'disk', 'etcd-member'],
   reads: ['symptoms'],
-  restates: ['no-diagnostics', 'etcd-healthy', 'etcd-members'],
   normalDuring: ['run'],
   title: 'The etcd member is cut off from the others',
   why: 'The other members have quorum, so Kubernetes works and no data is lost. The API server on this node fails until its member is back.',

@@ -9,7 +9,6 @@ export const etcdNoQuorum: Rule = {
   component: 'etcd',
   follows: ['machine', 'link', 'peers', 'disk', 'etcd-member'],
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: 'etcd has no quorum',
   why: 'Most of its members are down or cut off. Kubernetes and the VIP stop working, but existing pods keep running.',
   remedy: [

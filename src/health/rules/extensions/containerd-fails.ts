@@ -8,7 +8,6 @@ export const containerdFails: Rule = {
   component: 'runtime',
   follows: ['disk'],
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: 'containerd does not start',
   why: 'A fragment that was added to its config is invalid, or names a snapshotter that is not available. Or its data on the disk is damaged.',
   settings: ['machine.files', 'CRICustomizationConfig', 'machine.baseRuntimeSpecOverrides', 'CRIBaseRuntimeSpecConfig'],

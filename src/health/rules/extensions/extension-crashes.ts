@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { crashesOf, onNodes } from '../../search.ts';
+import { crashLoopsOf, onNodes } from '../../search.ts';
 import { inspect } from '../../remedy.ts';
 import { failingService } from '../../facts.ts';
 
@@ -8,7 +8,6 @@ export const extensionCrashes: Rule = {
   component: 'extensions',
   follows: ['link', 'gateway', 'dns', 'extensions'],
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: 'An extension service keeps crashing',
   why: 'The last line of its log usually names the reason.',
   settings: ['ExtensionServiceConfig'],
@@ -18,5 +17,5 @@ export const extensionCrashes: Rule = {
     inspect('ichor logs NODE SERVICE'),
     ' shows its log. Correct a setting that it rejects.',
   ],
-  find: onNodes((node) => ({ evidence: crashesOf(node, /^ext-/), renews: failingService(node, /^ext-/) })),
+  find: onNodes((node) => ({ ...crashLoopsOf(node, /^ext-/), renews: failingService(node, /^ext-/) })),
 };

@@ -8,7 +8,6 @@ export const extensionMissing: Rule = {
   id: 'extension-missing',
   component: 'extensions',
   reads: ['observation'],
-  restates: ['image-content'],
   normalDuring: ['run'],
   title: 'The node lacks an extension that the cluster file lists',
   why: 'Extensions are part of the image, so only an upgrade installs them. A new config does not.',

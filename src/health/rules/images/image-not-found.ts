@@ -8,7 +8,6 @@ export const imageNotFound: Rule = {
   id: 'image-not-found',
   component: 'images',
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: 'The registry does not have the image',
   why: 'Its name or tag is wrong, or a mirror lacks it. A mirror whose URL has a path needs `overridePath`, and then `/v2` in that path.',
   settings: [...MIRRORS, ...IMAGES],

@@ -7,7 +7,6 @@ export const imagePullFails: Rule = {
   component: 'images',
   follows: ['link', 'gateway', 'dns', 'time', 'peers', 'disk', 'images'],
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: 'An image cannot be pulled',
   why: 'The node itself must reach the registry or its mirror, and the image must exist there.',
   settings: [...MIRRORS, ...IMAGES],

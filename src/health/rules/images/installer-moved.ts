@@ -7,7 +7,6 @@ export const installerMoved: Rule = {
   id: 'installer-moved',
   component: 'images',
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: 'ghcr.io has no installer for Talos 1.14',
   why: 'From 1.14 on, installers come only from the Image Factory.',
   settings: [],

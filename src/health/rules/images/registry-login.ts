@@ -6,7 +6,6 @@ export const registryLogin: Rule = {
   id: 'registry-login',
   component: 'images',
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: 'The registry refuses the pull',
   why: "The image is private or does not exist. Credentials for a mirror go under the mirror's host name.",
   settings: ['machine.registries.config', 'RegistryAuthConfig', ...ifQuoted(...MIRRORS), ...IMAGES],

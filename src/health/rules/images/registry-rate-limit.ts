@@ -5,7 +5,6 @@ export const registryRateLimit: Rule = {
   id: 'registry-rate-limit',
   component: 'images',
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: 'The registry limits the number of pulls',
   why: 'All nodes behind one address share the limit for anonymous pulls.',
   settings: ['machine.registries.config', 'RegistryAuthConfig'],

@@ -7,7 +7,6 @@ export const registryTls: Rule = {
   component: 'images',
   follows: ['time'],
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: 'The node does not trust the registry, or uses HTTPS for an HTTP registry',
   why: "The mirror's scheme is wrong, or its CA is not in the config.",
   settings: [...MIRRORS, 'machine.registries.config', 'RegistryTLSConfig', 'TrustedRootsConfig'],

@@ -9,7 +9,6 @@ export const registryUnreachable: Rule = {
   component: 'images',
   follows: ['link', 'gateway', 'dns'],
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: 'The registry or its mirror does not answer',
   why: 'The registry is down, a firewall blocks this node, or the configured address or port is wrong. With `skipFallback` the node does not try the original registry.',
   settings: [...MIRRORS, ...ifQuoted(...HOST_ENTRIES), ...IMAGES],

@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { crashesOf, namesOf, onNodes, controlPlaneEvidence } from '../../search.ts';
+import { crashLoopsOf, namesOf, onNodes, controlPlaneEvidence } from '../../search.ts';
 import { inspect } from '../../remedy.ts';
 import { API_SERVER } from '../settings.ts';
 
@@ -8,7 +8,6 @@ export const apiServerCrashes: Rule = {
   component: 'control-plane',
   follows: ['machine', 'peers', 'disk', 'etcd-member', 'etcd', 'control-plane'],
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: 'The API server keeps crashing',
   why: 'The API server needs etcd. If etcd is healthy, the last log line names the reason.',
   settings: API_SERVER,
@@ -19,6 +18,6 @@ export const apiServerCrashes: Rule = {
   renews: 'kube-apiserver',
   find: onNodes((node, evidence) => ({
     involves: node.facts.etcd?.kind === 'silent' ? namesOf(controlPlaneEvidence(evidence)) : [],
-    evidence: crashesOf(node, /^kube-apiserver/),
+    ...crashLoopsOf(node, /^kube-apiserver/),
   })),
 };

@@ -23,7 +23,6 @@ export const apiServerDown: Rule = {
     'control-plane',
   ],
   reads: ['observation'],
-  restates: ['kubernetes-api'],
   normalDuring: ['boot', 'run', 'restart'],
   title: 'The API server does not answer',
   why: 'The API server needs up to two minutes to start. If it is running but unreachable, its `bind-address` or port is wrong, or a firewall blocks it.',

@@ -10,7 +10,6 @@ export const controlPlaneBadArgument: Rule = {
   id: 'control-plane-bad-argument',
   component: 'control-plane',
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: 'A control plane component rejects an argument',
   why: 'An entry of its `extraArgs` is misspelt, has a wrong value, or does not exist in this version of Kubernetes.',
   settings: [...API_SERVER, ...CONTROLLER_MANAGER, ...SCHEDULER],

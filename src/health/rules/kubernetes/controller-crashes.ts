@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { crashesOf, onNodes } from '../../search.ts';
+import { crashLoopsOf, onNodes } from '../../search.ts';
 import { inspect } from '../../remedy.ts';
 import { CONTROLLER_MANAGER, SCHEDULER, staticPodSettings } from '../settings.ts';
 import { failingService } from '../../facts.ts';
@@ -17,7 +17,6 @@ export const controllerCrashes: Rule = {
   component: 'controllers',
   follows: ['etcd', 'control-plane', 'api'],
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: 'The scheduler or the controller manager keeps crashing',
   why: 'Both exit when they lose the API server. Once the API server is back, the kubelet may take five minutes to restart them.',
   settings: [...CONTROLLER_MANAGER, ...SCHEDULER],
@@ -28,10 +27,11 @@ export const controllerCrashes: Rule = {
     ' show their logs. Correct a setting that they reject.',
   ],
   find: onNodes((node) => {
-    const evidence = crashesOf(node, CONTROLLERS);
+    const found = crashLoopsOf(node, CONTROLLERS);
+    const { evidence } = found;
     const crashes = (node.problems ?? []).filter(({ message }) => evidence.includes(message));
     if (crashes.every(({ isHandover }) => isHandover))
-      return { evidence, normalDuring: ['boot', 'run', 'restart'], remedy: AFTER_HANDOVER };
-    return { evidence, settings: staticPodSettings(evidence), renews: failingService(node, CONTROLLERS) };
+      return { ...found, normalDuring: ['boot', 'run', 'restart'], remedy: AFTER_HANDOVER };
+    return { ...found, settings: staticPodSettings(evidence), renews: failingService(node, CONTROLLERS) };
   }),
 };

@@ -21,7 +21,6 @@ export const corednsDown: Rule = {
     'admission',
   ],
   reads: ['system-workloads'],
-  restates: ['coredns'],
   normalDuring: ['boot', 'run'],
   title: 'No CoreDNS pod is ready',
   why: 'Pods cannot resolve any name, not even those of services.',

@@ -1,6 +1,6 @@
 import { cure } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
-import { onCluster } from '../../search.ts';
+import { nodeObjectOf, onCluster } from '../../search.ts';
 
 /** It follows nothing, because its cure does not need the node back, and the fix of a consequence is not shown. */
 export const dnsOnDeadNode: Rule = {
@@ -15,9 +15,7 @@ export const dnsOnDeadNode: Rule = {
     if (kubernetes?.dnsPlacement === undefined) return false;
 
     const { namespace, pods, freeNodes } = kubernetes.dnsPlacement;
-    const down = nodes
-      .filter(({ reached }) => reached.kind === 'unreachable')
-      .map(({ name, facts }) => facts.kubernetesNode?.name ?? name);
+    const down: readonly string[] = nodes.filter(({ reached }) => reached.kind === 'unreachable').map(nodeObjectOf);
     if (freeNodes.length === 0 || pods.some(({ node = '', isReady }) => isReady || !down.includes(node))) return false;
 
     // Without `--wait=false`, kubectl waits until the dead node confirms that the pods have stopped.

@@ -20,11 +20,8 @@ export const gitopsNotInSync: Rule = {
     ' lists every object with its reason. Correct the first one in Git, and push.',
   ],
   severity: 'warning',
-  restates: ['gitops'],
   find({ conditions }): readonly Detection[] {
-    const check = conditions.find(({ name, state }) => name === 'gitops' && state === 'waiting');
-    // Reports from Ichor 0.4 and earlier have only the lines.
-    if (check?.unsynced === undefined) return check?.unmet?.length ? [{ evidence: check.unmet }] : [];
+    if (!conditions.some(({ name, state }) => name === 'gitops' && state === 'waiting')) return [];
 
     const faults = syncFaults(conditions);
     const own = faults.slice(0, faults.length > MAX_CAUSES ? MAX_CAUSES - 1 : MAX_CAUSES);

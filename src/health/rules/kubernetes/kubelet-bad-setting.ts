@@ -18,7 +18,6 @@ export const kubeletBadSetting: Rule = {
   id: 'kubelet-bad-setting',
   component: 'kubelet',
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: 'The kubelet rejects a setting',
   why: 'An entry of its `extraArgs` or `extraConfig` is misspelt, has a wrong value, or does not exist in this version of Kubernetes.',
   settings: KUBELET_OPTIONS,

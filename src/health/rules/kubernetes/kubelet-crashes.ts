@@ -1,5 +1,5 @@
 import type { Rule } from '../../rule.ts';
-import { crashesOf, onNodes, serviceOf } from '../../search.ts';
+import { crashLoopsOf, onNodes, serviceOf } from '../../search.ts';
 import { inspect } from '../../remedy.ts';
 import { KUBELET } from '../settings.ts';
 
@@ -8,11 +8,10 @@ export const kubeletCrashes: Rule = {
   component: 'kubelet',
   follows: ['disk', 'runtime', 'kubelet'],
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: 'The kubelet keeps crashing',
   why: 'The last line of its log usually names the reason.',
   settings: KUBELET,
   remedy: [inspect('ichor logs NODE kubelet'), ' shows its log. Correct a setting that it rejects.'],
   renews: 'kubelet',
-  find: onNodes((node) => serviceOf(node, 'kubelet')?.state !== 'Failed' && { evidence: crashesOf(node, /^kubelet$/) }),
+  find: onNodes((node) => serviceOf(node, 'kubelet')?.state !== 'Failed' && crashLoopsOf(node, /^kubelet$/)),
 };

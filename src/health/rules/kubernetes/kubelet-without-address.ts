@@ -11,7 +11,6 @@ export const kubeletWithoutAddress: Rule = {
   component: 'kubelet',
   follows: ['link'],
   reads: ['logs'],
-  restates: ['kubelet-healthy'],
   title: 'Talos finds no address for the kubelet, and does not start it',
   why: "None of the node's addresses is in `nodeIP.validSubnets`. Talos also leaves out the addresses in the pod and Service subnets.",
   settings: NODE_IP,

@@ -8,7 +8,6 @@ export const labelRefused: Rule = {
   component: 'node',
   produces: ['pod-unschedulable'],
   reads: ['symptoms'],
-  restates: ['no-diagnostics', 'node-edited'],
   title: 'Kubernetes rejects a node label',
   why: 'A worker may not set labels such as node-role.kubernetes.io itself. Talos then applies none of its labels and annotations.',
   settings: ['machine.nodeLabels', 'KubeNodeConfig.labels'],

@@ -8,7 +8,6 @@ export const nodeCordoned: Rule = {
   component: 'node',
   produces: ['pod-unschedulable', 'gpu-not-offered', 'coredns-down', 'no-cluster-dns', 'health'],
   reads: ['observation'],
-  restates: ['nodes-schedulable'],
   title: 'The Node is cordoned',
   why: 'No new pods are scheduled on it. Somebody cordoned it, or a drain was interrupted.',
   settings: [],

@@ -24,7 +24,6 @@ export const nodeNotReady: Rule = {
     'cni',
   ],
   reads: ['observation'],
-  restates: ['nodes-ready'],
   normalDuring: ['boot', 'run'],
   title: 'The Node is not Ready',
   why: 'Its kubelet reports a problem, or cannot reach the API server.',

@@ -1,7 +1,7 @@
 import { OUT_OF_SERVICE } from '../../object-facts.ts';
 import { cure, type Remedy } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
-import { onNodes } from '../../search.ts';
+import { nodeObjectOf, onNodes } from '../../search.ts';
 
 export const nodeOutOfService: Rule = {
   id: 'node-out-of-service',
@@ -13,7 +13,7 @@ export const nodeOutOfService: Rule = {
   why: 'Somebody set the taint while the machine was down. It keeps pods off the node, and Kubernetes never removes it.',
   remedy: remedyFor('NODE'),
   find: onNodes(({ name, facts }, { kubernetes }) => {
-    const own = facts.kubernetesNode?.name ?? name;
+    const own = nodeObjectOf({ name, facts });
     return (
       kubernetes?.outOfService?.includes(own) === true && {
         evidence: [OUT_OF_SERVICE],

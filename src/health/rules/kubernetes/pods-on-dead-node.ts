@@ -4,6 +4,7 @@ import { OUT_OF_SERVICE } from '../../object-facts.ts';
 import { conditional, type Remedy } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 import { nodeNamed } from '../../search.ts';
+import type { Evidence } from '../../evidence.ts';
 
 /** It follows nothing, because its cure does not need the node back, and the fix of a consequence is not shown. */
 export const podsOnDeadNode: Rule = {
@@ -17,7 +18,7 @@ export const podsOnDeadNode: Rule = {
   remedy: remedyFor('NODE'),
   texts: { assumed: ['Multi-Attach error'] },
   find: (evidence) =>
-    [...groupBy(evidence.kubernetes?.heldPods ?? [], ({ node }) => node)].map(([node, pods]) => ({
+    [...groupBy(movablePods(evidence), ({ node }) => node)].map(([node, pods]) => ({
       node: nodeNamed(evidence, node),
       evidence: pods.map(({ name }) => `pod ${name}`),
       summary: (nodes) =>
@@ -25,6 +26,13 @@ export const podsOnDeadNode: Rule = {
       remedy: remedyFor(node),
     })),
 };
+
+/** The taint frees no pod with a node-local PVC. `volumes-on-dead-node` names those. */
+function movablePods({ kubernetes, localClaims = [] }: Evidence) {
+  return (kubernetes?.heldPods ?? []).filter(
+    ({ claims = [] }) => !localClaims.some(({ claim }) => claims.includes(claim)),
+  );
+}
 
 function remedyFor(node: string): Remedy {
   return [

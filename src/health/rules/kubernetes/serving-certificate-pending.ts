@@ -9,7 +9,6 @@ export const servingCertificatePending: Rule = {
   produces: ['kubelet-unreachable'],
   reads: ['symptoms', 'system-workloads'],
   // Talos gets the status of its static pods from the kubelet, which serves nothing without that certificate.
-  restates: ['no-diagnostics', 'certificates', 'static-pods'],
   title: "The kubelet's serving certificate has not been approved",
   why: 'With `rotate-server-certificates` the kubelet waits for an approver. Until then `kubectl logs`, `kubectl exec` and metrics fail.',
   settings: [...kubeletArgs('rotate-server-certificates'), ...kubeletConfig('serverTLSBootstrap')],

@@ -17,7 +17,6 @@ export const bootStuck: Rule = {
   ],
   follows: ['link', 'time', 'disk', 'images', 'install', 'runtime'],
   normalDuring: ['boot'],
-  restates: ['boot-finished', 'kubelet-healthy'],
   find: onNodes(
     ({ facts: { stage, services, bootFailure } }) =>
       stage?.stage === 'booting' &&

@@ -8,7 +8,6 @@ export const bundleOutdated: Rule = {
   id: 'bundle-outdated',
   component: 'bundle',
   reads: ['observation'],
-  restates: ['talos-api'],
   fails: 'status',
   title: 'The secrets bundle is outdated',
   why: 'The nodes use other secrets. Usually they were rotated from another checkout, or the new bundle was not committed. The cluster itself may be healthy.',

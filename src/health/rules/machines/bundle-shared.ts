@@ -5,7 +5,6 @@ export const bundleShared: Rule = {
   id: 'bundle-shared',
   component: 'bundle',
   reads: ['observation'],
-  restates: ['talos-api'],
   fails: 'status',
   title: 'The secrets bundle belongs to another cluster',
   why: 'A cluster of another name runs with these secrets, on machines that the cluster file does not name. Usually its folder was copied.',

@@ -9,7 +9,6 @@ export const hostnameChanged: Rule = {
   id: 'hostname-changed',
   component: 'kubelet',
   reads: ['observation', 'system-workloads'],
-  restates: ['nodes-ready'],
   title: 'The node runs under another hostname than the cluster file gives it',
   why: 'Its kubelet registers a second Node under that name. The first Node becomes NotReady, and its pods with it.',
   settings: [],

@@ -6,7 +6,6 @@ export const inMaintenance: Rule = {
   id: 'in-maintenance',
   component: 'machine',
   reads: ['observation'],
-  restates: ['talos-api'],
   title: 'The node is in maintenance mode',
   why: 'It has no machine config: it is new, was reset, or booted from a medium that has none. Its logs show only on its console.',
   settings: [],

@@ -17,7 +17,6 @@ export const memoryLow: Rule = {
   component: 'machine',
   severity: 'warning',
   reads: ['node-state'],
-  restates: ['memory-sizes'],
   title: 'The node has almost no free memory',
   why: 'The kubelet evicts pods, and then processes are killed. A VM with ballooning loses memory that Talos counts on.',
   remedy: 'Give the node more memory, or move workloads away. Switch ballooning off for a VM.',

@@ -45,7 +45,6 @@ export const nodeDown: Rule = {
   component: 'machine',
   follows: ['machine'],
   reads: ['observation'],
-  restates: ['talos-api'],
   title: 'The node is unreachable',
   why: 'The machine is off, has no link, hangs before Talos starts, has booted its USB drive or ISO again, has another address, or a firewall blocks TCP port 50000.',
   settings: [],

@@ -21,14 +21,17 @@ export const nodeStarting: Rule = {
   find: onNodes(({ facts: { stage, etcd, starts = {} }, now }, evidence) => {
     if (stage === undefined || !isStarting(stage, starts, now ?? evidence.at)) return false;
 
+    const pods = stage.unmet.find(({ name }) => name === 'staticPods');
     const mayBeBlocked =
       etcd?.kind === 'silent' &&
       etcd.service === 'Running' &&
-      evidence.sources?.includes('connections') === false &&
+      !evidence.sources.includes('connections') &&
       controlPlaneEvidence(evidence).some(({ config }) => config?.hasFirewall === true);
 
     return {
-      evidence: [`its stage is ${stage.stage}, and Talos does not report it as ready yet`],
+      evidence: [
+        `its stage is ${stage.stage}, and Talos does not report it as ready yet${pods === undefined ? '' : ` (${pods.reason})`}`,
+      ],
       ...(mayBeBlocked && { remedy: BEHIND_FIREWALL }),
     };
   }),

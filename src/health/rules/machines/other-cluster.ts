@@ -8,7 +8,6 @@ export const otherCluster: Rule = {
   id: 'other-cluster',
   component: 'machine',
   reads: ['observation'],
-  restates: ['talos-api'],
   title: 'The machine belongs to another cluster',
   why: 'Its certificate is not signed by the Talos CA of this bundle: the bundle was regenerated or rotated, the address is reused, or the disk comes from another cluster. A node in maintenance mode gives talosctl the same error.',
   settings: [],

@@ -7,7 +7,6 @@ export const otherMachine: Rule = {
   id: 'other-machine',
   component: 'machine',
   reads: ['observation'],
-  restates: ['talos-api'],
   title: "Another machine has the node's address",
   why: 'Its MAC, UUID or serial number is not the one in the file: the address is used twice, or the file has a typo.',
   settings: [],

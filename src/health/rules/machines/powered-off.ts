@@ -7,7 +7,6 @@ export const poweredOff: Rule = {
   id: 'powered-off',
   component: 'machine',
   reads: ['observation'],
-  restates: ['talos-api'],
   title: 'The node is powered off',
   why: 'Its BMC, smart plug or hypervisor reports the machine as off. `ichor apply` does not power on an installed bare-metal node, since it may be off for a reason.',
   remedy: ['Run ', cure('ichor power on NODE'), '.'],

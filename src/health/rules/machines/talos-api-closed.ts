@@ -43,7 +43,6 @@ export const talosApiClosed: Rule = {
   component: 'talos-api',
   follows: ['machine', 'link', 'time', 'peers'],
   reads: ['observation'],
-  restates: ['talos-api'],
   title: 'The machine is up, but its Talos API is not listening',
   why: 'A worker starts its API only after a control plane has signed its certificate (port 50001), and only if its clock is correct. A machine that is still booting looks the same, and so does one that has booted the Talos ISO again and halted.',
   remedy: REMEDY,

@@ -9,7 +9,6 @@ export const talosApiUnusable: Rule = {
   id: 'talos-api-unusable',
   component: 'machine',
   reads: ['observation'],
-  restates: ['talos-api'],
   title: 'The machine answers, but no Talos API session can be opened',
   why: 'The clocks of the node and of this computer are too far apart for the certificates, the node is overloaded, or another program has the port.',
   remedy: REMEDY,

@@ -10,7 +10,6 @@ export const timeNotSynced: Rule = {
   component: 'time',
   follows: ['link', 'gateway', 'dns'],
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: "The node's time is not in sync",
   why: 'etcd and the kubelet wait for time sync. UDP port 123 is blocked, or the time server is wrong. From Talos 1.14 on, the default server is asked over NTS, which also needs TCP port 4460 and fails if a router intercepts NTP.',
   settings: TIME,

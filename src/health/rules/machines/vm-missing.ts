@@ -9,7 +9,6 @@ export const vmMissing: Rule = {
   title: 'The node has no VM in Proxmox',
   why: 'The VM was not created yet, or was deleted.',
   remedy: ['Run ', cure('ichor apply'), '.'],
-  restates: ['talos-api'],
   find: onAnyNode(
     ({ reached, facts: { virtualMachine: vm } }) =>
       reached.kind === 'unreachable' &&

@@ -6,7 +6,6 @@ export const addressOverlap: Rule = {
   id: 'address-overlap',
   component: 'link',
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: "The node's network overlaps the pod or service range",
   why: 'Talos treats such addresses as pod or Service addresses, and leaves them out of certificates and of the Node.',
   settings: ifQuoted(...linkSettings('addresses')),

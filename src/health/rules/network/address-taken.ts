@@ -6,7 +6,6 @@ export const addressTaken: Rule = {
   id: 'address-taken',
   component: 'link',
   reads: ['connections', 'node-state'],
-  restates: ['endpoint'],
   title: 'Another machine answers ARP for an address of the cluster',
   why: 'Traffic for the VIP or for a node goes to that machine, always or intermittently.',
   remedy:

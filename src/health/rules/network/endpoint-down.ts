@@ -33,7 +33,6 @@ export const endpointDown: Rule = {
     'Check which machine answers at that address: a load balancer must forward to the control planes, and no other machine may have the VIP.',
   follows: ['machine', 'link', 'etcd', 'control-plane', 'api', 'endpoint'],
   normalDuring: ['boot', 'run', 'restart'],
-  restates: ['endpoint'],
   find: onCluster((evidence) => {
     const { message = '', failure } = evidence.conditions.find(({ name }) => name === 'endpoint') ?? {};
     if (failure === undefined) return false;

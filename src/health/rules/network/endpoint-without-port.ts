@@ -7,7 +7,6 @@ export const endpointWithoutPort: Rule = {
   id: 'endpoint-without-port',
   component: 'endpoint',
   reads: ['node-state'],
-  restates: ['endpoint'],
   title: 'The endpoint uses port 443, but the API server listens on 6443',
   why: 'A URL without a port means 443, and no load balancer forwards that port to 6443.',
   settings: [],

@@ -8,7 +8,6 @@ export const vipHeldTwice: Rule = {
   component: 'endpoint',
   follows: ['peers', 'etcd'],
   reads: ['node-state'],
-  restates: ['endpoint'],
   normalDuring: ['run'],
   title: 'Several machines have the VIP',
   why: 'Clients alternate between the machines. Either Talos and kube-vip both manage the VIP, or another machine has the address.',

@@ -16,7 +16,6 @@ export const vipNotHeld: Rule = {
   component: 'endpoint',
   follows: ['machine', 'link', 'peers', 'etcd-member', 'etcd', 'api'],
   reads: ['node-state'],
-  restates: ['endpoint'],
   normalDuring: ['boot', 'run'],
   title: 'No control plane has the VIP',
   why: 'Talos elects the holder through etcd, so there is no VIP before the bootstrap or without quorum. If the holder loses power, the VIP moves within a minute.',
@@ -37,5 +36,5 @@ export const vipNotHeld: Rule = {
 
 /** False if the VIP is not applied yet, or belongs to kube-vip, which the user may install later. */
 function isConfigured({ nodes, vip = '' }: Evidence): boolean {
-  return nodes.some(({ config }) => config?.vips?.includes(vip));
+  return nodes.some(({ config }) => config?.vips.includes(vip));
 }

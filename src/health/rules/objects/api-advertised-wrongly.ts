@@ -1,7 +1,7 @@
 import ipaddr from 'ipaddr.js';
 import type { NodeEvidence } from '../../evidence.ts';
 import { serviceNamed } from '../../object-facts.ts';
-import { ipsOf, namesOf, nodeAt, onCluster, controlPlaneEvidence } from '../../search.ts';
+import { nodeObjectOf, ipsOf, namesOf, nodeAt, onCluster, controlPlaneEvidence } from '../../search.ts';
 import { POD_COMPONENTS, type Rule } from '../../rule.ts';
 import { conditional, thenApply, type Remedy } from '../../remedy.ts';
 import { apiServerArgs } from '../settings.ts';
@@ -56,7 +56,7 @@ function restartOf(nodes: readonly NodeEvidence[]): Remedy {
         '--',
         'restart',
         '-k',
-        `kube-system/kube-apiserver-${facts.kubernetesNode?.name ?? name}`,
+        `kube-system/kube-apiserver-${nodeObjectOf({ name, facts })}`,
       ),
     ]),
     '.',

@@ -9,7 +9,6 @@ export const noClusterDns: Rule = {
   follows: ['machine', 'kubelet', 'manifests', 'controllers', 'cni', 'node', 'workloads', 'services'],
   reads: ['system-workloads'],
   fails: 'status',
-  restates: ['coredns'],
   normalDuring: ['boot', 'run'],
   title: 'The cluster has no working DNS',
   why: 'Pods cannot resolve any name, not even those of Services.',

@@ -9,7 +9,6 @@ export const podDnsMismatch: Rule = {
   component: 'services',
   produces: ['pod-dns-fails', 'upstream-dns-fails', 'no-cluster-dns'],
   reads: ['objects', 'connections', 'system-workloads'],
-  restates: ['coredns'],
   title: "The kubelet's DNS settings do not match the cluster's DNS",
   why: 'The kubelet writes a name server and a domain into each new pod. Names of Services resolve only if CoreDNS serves that domain at that address.',
   settings: [

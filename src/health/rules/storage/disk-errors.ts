@@ -16,7 +16,6 @@ export const diskErrors: Rule = {
   id: 'disk-errors',
   component: 'disk',
   reads: ['symptoms'],
-  restates: ['no-diagnostics'],
   title: 'A disk or its file system has had errors in this boot',
   why: 'The disk, its cable, its controller or its power fails. A wipe does not repair that, and erases what can still be read.',
   remedy: [

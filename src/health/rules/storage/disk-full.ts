@@ -1,7 +1,7 @@
 import { binarySize } from '../../../base/byte-size.ts';
 import { EARLY_IMAGE_CLEARING } from '../../../catalog/image-space.ts';
 import type { Rule } from '../../rule.ts';
-import { onNodes } from '../../search.ts';
+import { nodeObjectOf, onNodes } from '../../search.ts';
 import { conditional, inspect, thenApply, type Remedy } from '../../remedy.ts';
 import { kubeletArgs, kubeletConfig } from '../settings.ts';
 import type { FolderSize } from '../../evidence.ts';
@@ -54,7 +54,7 @@ export const diskFull: Rule = {
         ),
         ...(largest ? [`largest: ${largestFolders.map(sizeText).join(', ')}`] : []),
       ],
-      ...(largest && { remedy: remedyFor(largest.path, facts.kubernetesNode?.name ?? node.name, podImage) }),
+      ...(largest && { remedy: remedyFor(largest.path, nodeObjectOf(node), podImage) }),
     };
   }),
 };

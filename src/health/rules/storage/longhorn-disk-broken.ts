@@ -8,7 +8,6 @@ export const longhornDiskBroken: Rule = {
   component: 'services',
   severity: 'warning',
   reads: ['system-workloads'],
-  restates: ['feature-longhorn'],
   normalDuring: ['boot'],
   title: 'Longhorn cannot use a disk',
   why: 'The disk was wiped or replaced, or is not mounted. Longhorn remembers its old UUID, and never takes an empty disk in its place by itself.',

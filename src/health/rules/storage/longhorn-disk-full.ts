@@ -9,7 +9,6 @@ export const longhornDiskFull: Rule = {
   produces: [],
   reads: ['system-workloads'],
   fails: 'status',
-  restates: ['feature-longhorn'],
   title: 'Longhorn has no room on a disk',
   why: 'Its free space is below the minimum, or all of it is promised to replicas. It is an error if no disk is left for a new volume or a rebuild.',
   remedy: 'Delete snapshots or volumes that you no longer need, or enlarge the disk, or add one.',

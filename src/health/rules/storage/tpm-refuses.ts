@@ -5,7 +5,6 @@ export const tpmRefuses: Rule = {
   id: 'tpm-refuses',
   component: 'disk',
   reads: ['observation'],
-  restates: ['volumes-ready', 'no-diagnostics'],
   title: 'The TPM does not unlock an encrypted volume',
   why: 'The Secure Boot state in PCR 7 has changed, for example by a firmware update or a new revocation list. Or the TPM was cleared, the VM has lost its TPM state, or the image has another signer.',
   remedy:

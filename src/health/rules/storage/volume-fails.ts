@@ -8,7 +8,6 @@ export const volumeFails: Rule = {
   component: 'disk',
   follows: ['disk'],
   reads: ['observation'],
-  restates: ['volumes-ready', 'no-diagnostics'],
   title: 'A volume has failed',
   why: "Talos' message names the reason.",
   settings: ['UserVolumeConfig', 'VolumeConfig'],

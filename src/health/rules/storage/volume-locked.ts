@@ -7,7 +7,6 @@ export const volumeLocked: Rule = {
   id: 'volume-locked',
   component: 'disk',
   reads: ['observation'],
-  restates: ['volumes-ready', 'no-diagnostics'],
   title: 'An encrypted volume is locked',
   why: 'Talos has no key that unlocks it: the KMS does not answer, the key has changed, or unlocking timed out.',
   settings: ['UserVolumeConfig', 'VolumeConfig'],

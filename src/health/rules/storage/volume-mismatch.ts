@@ -6,7 +6,6 @@ export const volumeMismatch: Rule = {
   id: 'volume-mismatch',
   component: 'disk',
   reads: ['observation'],
-  restates: ['volumes-ready', 'no-diagnostics'],
   title: "A volume's format on disk differs from the config",
   why: 'A partition of that name is left over from earlier use, or the config has lost its encryption settings.',
   remedy: ['Put the old settings back. If the data is not needed, run ', conditional('ichor wipe NODE VOLUME'), '.'],

@@ -11,7 +11,6 @@ export const volumeWithoutDisk: Rule = {
   id: 'volume-without-disk',
   component: 'disk',
   reads: ['observation'],
-  restates: ['volumes-ready', 'no-diagnostics'],
   title: 'No disk matches a volume',
   why: 'The disk is missing, or the selector is too strict.',
   settings: ['UserVolumeConfig', 'VolumeConfig'],

@@ -7,7 +7,6 @@ export const volumeWithoutRoom: Rule = {
   id: 'volume-without-room',
   component: 'disk',
   reads: ['observation'],
-  restates: ['volumes-ready', 'no-diagnostics'],
   title: 'No disk has room for a volume',
   why: 'The disk holds data of another system, or other volumes fill it. EPHEMERAL takes the whole system disk unless it is limited.',
   settings: ['UserVolumeConfig', 'VolumeConfig'],

@@ -1,6 +1,6 @@
 import type { Remedy } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
-import { lastQuotedLines, onNodes } from '../../search.ts';
+import { nodeObjectOf, lastQuotedLines, onNodes } from '../../search.ts';
 import { removeHostFile } from '../host-files.ts';
 
 export const cniConfigLeftOver: Rule = {
@@ -21,7 +21,7 @@ export const cniConfigLeftOver: Rule = {
     // Multus and Istio come first on purpose, and call the CNI themselves.
     if (!/cilium|flannel|calico|canal|weave|antrea/.test(first)) return false;
 
-    const nodeObject = facts.kubernetesNode?.name ?? name;
+    const nodeObject = nodeObjectOf({ name, facts });
     const failures = (kubernetes?.pods ?? [])
       .filter(({ node }) => node === nodeObject)
       .flatMap(({ messages }) => messages.filter((line) => line.includes('network for sandbox')));

@@ -8,7 +8,6 @@ export const podRangeChanged: Rule = {
   id: 'pod-range-changed',
   component: 'cni',
   reads: ['node-state', 'objects', 'system-workloads'],
-  restates: ['pod-network'],
   normalDuring: ['run'],
   title: "The node's pod bridge is not in its pod range",
   why: "A Node that is deleted and registers again gets a new range. flannel's bridge keeps the old one until a reboot, and new pods get no network.",

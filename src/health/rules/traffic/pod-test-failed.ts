@@ -20,7 +20,7 @@ export const podTestFailed: Rule = {
     if (probe !== undefined || failed.length === 0) return false;
 
     // `status` lists no consequences, and must name the command that ends this.
-    const isDoctor = sources?.includes('logs') !== false;
+    const isDoctor = sources.includes('logs');
     const suspects = failed[0]?.suspects;
     const undo = [
       `It began with the change of ${suspects}. Undo that in the file, and run `,

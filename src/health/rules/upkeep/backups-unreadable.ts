@@ -4,6 +4,8 @@ import { onCluster } from '../../search.ts';
 const VOLUME_REMEDY =
   'Check `backup.to` and its credentials. If the password is missing or wrong, get its file from Git (docs/guide/volume-backup.md).';
 
+const SLOW_REMEDY = 'The store is slow or out of reach. Run this again, which goes on where it has stopped.';
+
 export const backupsUnreadable: Rule = {
   id: 'backups-unreadable',
   component: 'upkeep',
@@ -13,10 +15,11 @@ export const backupsUnreadable: Rule = {
   remedy: 'Check `backup.to` and its credentials.',
   severity: 'warning',
   whyUnknown: () => false,
-  find: onCluster(({ backups, volumeBackups }) => {
+  find: onCluster(({ backups, volumeBackups, isStoreSlow }) => {
     const why = backups?.listed.kind === 'unread' ? backups.listed.why : volumeBackups?.whyUnread;
 
     if (why === undefined) return false;
+    if (isStoreSlow === true) return { evidence: [why], remedy: SLOW_REMEDY };
 
     return { evidence: [why], ...(backups?.listed.kind !== 'unread' && { remedy: VOLUME_REMEDY }) };
   }),

@@ -25,13 +25,15 @@ export const runUnfinished: Rule = {
         nodes.every(({ facts }) => (facts.etcd?.kind ?? 'none') === 'none') &&
         controlPlaneEvidence(evidence).some(isUp);
 
+      const hasData = nodes.some(({ facts }) => facts.etcd?.kind === 'member');
+
       return (
         restore !== undefined &&
         !isNamed && {
           subject: 'restore',
           evidence: [restore.message],
           summary: () => 'A restore has not finished',
-          remedy: `${restore.hint} To keep the data that etcd has now, run \`ichor apply\`.`,
+          remedy: `${restore.hint}${hasData ? ' To keep the data that etcd has now, run `ichor apply`.' : ''}`,
           normalDuring: ['run'],
         }
       );

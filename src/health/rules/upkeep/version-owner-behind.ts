@@ -1,7 +1,7 @@
 import { ownerText } from '../../../kubernetes/version-owners.ts';
 import { isNewer } from '../../newer-versions.ts';
 import type { Rule } from '../../rule.ts';
-import { onNodes } from '../../search.ts';
+import { nodeObjectOf, onNodes } from '../../search.ts';
 
 export const versionOwnerBehind: Rule = {
   id: 'version-owner-behind',
@@ -14,7 +14,7 @@ export const versionOwnerBehind: Rule = {
   find: onNodes(({ name, facts }, { versionOwners = [] }) => ({
     evidence: versionOwners.flatMap((owner) => {
       const runs = (owner.product === 'Talos' ? facts.talos : facts.kubernetesNode?.kubelet) ?? '';
-      const version = owner.enforced[facts.kubernetesNode?.name ?? name] ?? '';
+      const version = owner.enforced[nodeObjectOf({ name, facts })] ?? '';
       return isNewer(runs, version) ? `it runs ${runs}, but ${ownerText({ ...owner, version })}` : [];
     }),
   })),

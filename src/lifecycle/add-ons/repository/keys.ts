@@ -8,7 +8,6 @@ import type { AddonSources } from '../../../addons/sources.ts';
 import { groupBy } from '../../../base/node-names.ts';
 import { counted } from '../../../base/plural.ts';
 import { fieldsOf, listField, textField } from '../../../base/record.ts';
-import { readManifests } from '../../../kubernetes/addons/manifests.ts';
 import { texts } from '../../../kubernetes/objects.ts';
 import type { Manifest } from '../../../kubernetes/port.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
@@ -18,6 +17,7 @@ import { gitOpsOf } from '../../../spec/gitops.ts';
 import { findingAt } from '../../../spec/lint/rule.ts';
 import type { Cluster } from '../../../spec/model.ts';
 import { placeIn, syncText, talosManifestsOf, type Survey } from './survey.ts';
+import { readSupplied, type SuppliedSources } from '../../../addons/chain/supplied.ts';
 
 /** The Secret that `gitops.flux.ageKey` becomes. */
 const OWN_SECRET = 'sops-age';
@@ -59,15 +59,13 @@ export async function keyFindings(
 
 /** The objects of `bootstrap.secrets`. Undefined if a file cannot be opened, or shows none. */
 export async function readChainSecrets(
-  { bootstrap }: Cluster,
-  sources: Pick<AddonSources, 'readFile'>,
+  cluster: Cluster,
+  sources: SuppliedSources,
   signal: AbortSignal,
 ): Promise<readonly Manifest[] | undefined> {
-  if (bootstrap?.unreadable !== undefined) return undefined;
-  const reads = (bootstrap?.secrets ?? []).map(async ({ file }) =>
-    readManifests(await sources.readFile(file, signal), file),
-  );
-  const lists = await Promise.all(reads).catch(() => undefined);
+  if (cluster.bootstrap?.unreadable !== undefined) return undefined;
+
+  const lists = await readSupplied(cluster, sources, signal).catch(() => undefined);
   return lists?.every(({ length }) => length > 0) ? lists.flat() : undefined;
 }
 

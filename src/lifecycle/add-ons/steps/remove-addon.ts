@@ -13,6 +13,7 @@ import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { ClusterStep } from '../../core/step/step.ts';
 import { isChainAddon } from '../../../addons/chain/recipes.ts';
+import { confirmFlag, consentHint } from '../../core/consent/offer.ts';
 
 type RemoveStep = ClusterStep<{ addon: string; title: string }>;
 
@@ -127,6 +128,6 @@ function leftoverAddonFinding({ name, title, size, handedOver }: AddonObservatio
     severity: holdsNodes ? 'warning' : 'notice',
     rule: 'leftover-addon',
     message: `the cluster has ${title}, which Ichor installed but the file no longer lists (${size - handedOver.length} objects${others})${holdsNodes ? '; until you remove or keep it, no node is upgraded and no config changed, because the add-on may depend on the current images and configs' : ''}`,
-    hint: `\`ichor apply --confirm remove:addon/${name}\` removes it. To keep it, add it back to the file${holdsNodes ? ', without `install` if another tool manages the add-on' : ''}.${order}`,
+    ...consentHint`${confirmFlag([`remove:addon/${name}`], 'ichor apply')} removes it. To keep it, add it back to the file${holdsNodes ? ', without `install` if another tool manages the add-on' : ''}.${order}`,
   };
 }

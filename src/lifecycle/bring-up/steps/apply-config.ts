@@ -66,6 +66,7 @@ type ApplyStep = NodeStep<
     medium?: string;
     /** The endpoint to use until that of the file exists. */
     endpoint?: string;
+    overwrites?: Texts;
   } & Partial<Erasure>
 >;
 
@@ -75,10 +76,11 @@ export const applyConfig = defineStep<ApplyStep>({
   reads: ['stage', 'systemDisk'],
   deadlineMs: INSTALL_DEADLINE_MS,
   obstacles: reservationObstacles,
-  traits: ({ args: { destroys, confirm, rebuilds, endpoint } }) => ({
+  traits: ({ args: { destroys, confirm, rebuilds, endpoint, overwrites } }) => ({
     // The endpoint changes in a later round, whose pod probe needs a baseline from before the run.
     affectsTraffic: endpoint !== undefined,
     enrollsMachine: true,
+    overwrites,
     pulls: 'installer',
     continuesRebuild: rebuilds === 'cluster',
     destroys: destroys && confirm ? { destroys, confirm } : undefined,

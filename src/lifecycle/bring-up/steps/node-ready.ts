@@ -22,6 +22,7 @@ export const nodeReady = defineStep<ReadyStep>({
     milestone: 'joins',
     needsComponents: ['kubelet', 'etcd', ...(args.cni === 'none' ? [] : STATIC_POD_COMPONENTS)],
   }),
+  outcome: ({ args }) => ({ awaits: args.cni === 'none' ? undefined : 'its Node to be Ready' }),
   describe: (step) =>
     step.args.cni === 'none' ? `wait until ${step.node} is registered` : `wait until ${step.node} is Ready`,
   judge,

@@ -25,7 +25,7 @@ export const reachNode = defineStep<ReachStep>({
   // Allow time for an install that an earlier run started. A completely silent machine has a shorter timeout.
   deadlineMs: INSTALL_DEADLINE_MS,
   traits: ({ args }) => ({ milestone: 'answers', preparesPlan: args.preparesPlan === true }),
-  outcome: ({ waitsFor }) => (waitsFor.length > 0 ? NO_OUTCOME : { does: ['wait until it is reachable'] }),
+  outcome: ({ waitsFor }) => (waitsFor.length > 0 ? NO_OUTCOME : { does: ['wait for the Talos API'] }),
   describe: (step) => `find ${step.node} on the network`,
   judge,
 });

@@ -53,7 +53,7 @@ import { splitRestarts } from '../split-restarts.ts';
 import { restartStuckKubelet } from '../stuck-api-server.ts';
 import { confirmingComponent, testOf } from '../../../talos/settings/table.ts';
 import { settingLabel } from '../../../talos/settings/setting.ts';
-import { KUBELET_DOCUMENT } from '../../../talos/settings/rows/kubelet.ts';
+import { KUBELET_DOCUMENT, STATIC_PODS } from '../../../talos/settings/rows/kubelet.ts';
 import { TAILSCALE_SERVICE } from '../../../talos/settings/rows/host.ts';
 import { INSTALL_KERNEL_ARGUMENTS } from '../../../talos/settings/rows/storage.ts';
 import { correctedImages } from '../corrected-images.ts';
@@ -61,6 +61,7 @@ import { repairsApart } from '../lasting-changes.ts';
 import { moveVipAway } from '../../core/step/move-vip.ts';
 import { RolloutOrder } from '../rollout-order.ts';
 import { OF_CONTROL_PLANE } from '../../../talos/settings/rows/control-plane.ts';
+import { checkStaticPods, STATIC_POD_DELAY_MS } from '../own-static-pods.ts';
 
 export type ChangeStep = NodeStep<
   ConfigChanges & {
@@ -72,6 +73,8 @@ export type ChangeStep = NodeStep<
     changesManifests?: true;
     changesEndpoint?: true;
     changesResolver?: true;
+    /** The user's own static pods change. */
+    changesPods?: true;
     /** The changes restart nothing, and can break pods all the same. */
     affectsPods?: true;
     mends?: true;
@@ -235,6 +238,7 @@ export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<
     restarts.length > 0 && differences.every((difference) => isSafeBesideDeadNode(observed, difference));
   const without = isSafeRestart ? deadNodesLeftOut(draft.input) : [];
   const unreported = differences.filter((difference) => !isConfirmed(node, observed, difference));
+  const changesPods = differences.some((difference) => STATIC_PODS.has(difference));
 
   // The edit waits for whatever its restart would wait for.
   const needsKubelet =
@@ -250,6 +254,7 @@ export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<
       ...(differences.some((difference) => confirmingComponent(difference) === 'node') && { writesNode: true }),
       ...(isCompletedBy('restart-dns', observed, differences) && { changesResolver: true }),
       ...(restarts.length === 0 && mayAffectPods(draft, node, differences) && { affectsPods: true }),
+      ...(changesPods && { changesPods }),
       ...(unreported.length > 0 && { unreported: unreported.map(shownChange) }),
       ...(node.role === 'controlplane' &&
         differences.some((difference) => needsManifestSync(draft, difference)) && { changesManifests: true }),
@@ -265,7 +270,7 @@ export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<
     facts: factDigests(draft, observed, ['config']),
     waitsFor: after,
     waitingFor: `the changes to be in effect on ${node.name}`,
-    estimateMs: changeMs(restarts),
+    estimateMs: changeMs(restarts) + (changesPods ? STATIC_POD_DELAY_MS : 0),
   };
 }
 
@@ -410,7 +415,9 @@ function judge(step: ChangeStep, observation: Observation, before?: Observation)
   if (restarts.includes('kubelet') && kubernetes?.ready !== true && kubernetes?.waitsForCni !== true)
     return pending(`Node ${name} to be Ready`);
 
-  return checkNodeKeysWritten(step, node) ?? checkSettingsInEffect(node, before) ?? judgement;
+  const pods = step.args.changesPods === true ? checkStaticPods(node, observation, before) : undefined;
+
+  return pods ?? checkNodeKeysWritten(step, node) ?? checkSettingsInEffect(node, before) ?? judgement;
 }
 
 /** Talos writes labels, annotations and taints in one request, so one rejected key blocks them all. */

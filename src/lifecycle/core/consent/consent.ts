@@ -71,13 +71,14 @@ export function withoutCover(consent: Consent): Consent {
 }
 
 /** Formats the flag for a hint, optionally after `command`: `` `--confirm reboot:w-1,reboot:w-2` ``. */
-export function confirmText(tokens: readonly ConsentToken[], command = ''): string {
+export function confirmText(tokens: readonly string[], command = ''): string {
   return `\`${command === '' ? '' : `${command} `}--confirm ${[...new Set(tokens)].map(shellWord).join(',')}\``;
 }
 
 export const SYNC_MANIFESTS = 'sync:manifests';
 export const SKIP_WINDOW = 'skip:window';
 export const SKIP_GATES = 'skip:gates';
+export const SKIP_RESTORE = 'skip:volume-restore';
 export const ERASE_PVCS: ConsentToken = 'erase:pvc/all';
 export const ERASE_KEPT = 'erase:kept-secrets';
 
@@ -112,15 +113,9 @@ export function dataLoss(node: string, erases: string): Pick<Consent, 'node' | '
   return { node, loss: `${node} would lose ${erases}`, erases };
 }
 
-/** Returns the data that the consent gives up. Plans from Ichor 0.3 and earlier have it only in their sentence. */
-export function erasedBy({ erases, node, loss }: Consent): string | undefined {
-  const olderPrefix = `${node} would lose `;
-  return erases ?? (loss.startsWith(olderPrefix) ? loss.slice(olderPrefix.length) : undefined);
-}
-
 /** Returns the consents' losses, for display. Nodes that lose the same data share a sentence. */
 export function lossSentences(consents: readonly Consent[]): readonly string[] {
-  return [...groupBy(consents, (consent) => erasedBy(consent) ?? consent.loss)].flatMap(([data, alike]) => {
+  return [...groupBy(consents, (consent) => consent.erases ?? consent.loss)].flatMap(([data, alike]) => {
     const isPlain = alike.every(({ node = '', loss }) => loss === dataLoss(node, data).loss);
     if (!isPlain) return [...new Set(alike.map(({ loss }) => loss))];
     const nodes = [...new Set(alike.map(({ node }) => node))];

@@ -4,7 +4,7 @@ import { monotonic } from '../../../base/system.ts';
 import { visibleText } from '../../../base/visible-text.ts';
 import { readContainerLogs } from '../../../health/gather/pod-logs.ts';
 import { unreadyPodOf, type UnreadyPod } from '../../../kubernetes/unready-pod.ts';
-import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import { nodeObjectName } from '../../../observe/facts/kubernetes-nodes.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
 import { openNode } from '../step/change-node.ts';
 import type { StepTools } from '../step/step-context.ts';
@@ -47,7 +47,7 @@ export class AwaitedPod {
   /** Asks the node, since the API server serves no logs while the kubelet's certificate waits for an approver. */
   async #lastLogLine(pod: UnreadyPod, seen: Observation, signal: AbortSignal): Promise<string | undefined> {
     const { cluster, reach } = this.#tools;
-    const spec = cluster.nodes.find(({ name }) => (registeredNode(name, seen)?.name ?? name) === pod.node);
+    const spec = cluster.nodes.find(({ name }) => nodeObjectName(name, seen) === pod.node);
     const node = spec && pod.container !== undefined ? await openNode(spec.name, { reach, signal }) : undefined;
     if (node === undefined) return undefined;
     const containers = (await node.session.containers(node.options)).filter(({ name }) => name === pod.container);

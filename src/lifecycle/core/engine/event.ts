@@ -23,7 +23,7 @@ export type EventBody =
   | { readonly kind: 'run-started'; readonly cluster: string; readonly command: string; readonly commit?: string }
   /** `complete` is false for the partial observations of a waiting step. */
   | { readonly kind: 'observed'; readonly nodes: readonly NodeObservation[]; readonly complete: boolean }
-  /** `title` is the plan's headline. A plan without steps has none, nor do the journals of Ichor 0.4 and earlier. */
+  /** `title` is the plan's headline. Absent for a plan without steps, or if not recorded. */
   | { readonly kind: 'plan'; readonly plan: Plan; readonly title?: string }
   | { readonly kind: 'step-started'; readonly description: string; readonly expectedMs: number }
   /**
@@ -72,6 +72,8 @@ export type EventBody =
       readonly message: string;
       readonly hint?: string;
       readonly applications?: readonly Application[];
+      /** Set if the message says that the cluster is up. `remarks` are the clauses that follow. */
+      readonly up?: { readonly remarks: readonly string[] };
     };
 
 /** A run ends with one of these exit codes. */

@@ -17,7 +17,7 @@ import {
 import { noteGates } from '../../../kubernetes/gates/due-gates.ts';
 import { readGatedStorage, whyGateIsClosed } from '../../../kubernetes/gates/storage.ts';
 import type { ObjectServer } from '../../../kubernetes/port.ts';
-import { hasOtherNodes, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import { nodeObjectName, hasOtherNodes, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import {
   nodeIn,
   valueOf,
@@ -29,7 +29,6 @@ import { SKIP_GATES, skippedGates } from '../consent/consent.ts';
 import { claimsErasedBy } from '../step/save-claims.ts';
 import type { Step } from '../step/step.ts';
 import type { Traits } from '../step/traits.ts';
-import { nodeObjectName } from '../step/volume-paths.ts';
 import { serverOf } from '../step/volume-task.ts';
 import { isWipe, storageSkippedBefore, withSkipOffer } from '../step/wipes.ts';
 import type { BudgetHolds } from './budget-holds.ts';

@@ -5,10 +5,11 @@ import { ReplicaGate, type ReplicaWait, type WipeQuestion } from '../../../healt
 import type { Observation } from '../../../observe/facts/observation.ts';
 import { openNode } from '../step/change-node.ts';
 import type { Step } from '../step/step.ts';
-import { nodeObjectName, wipedReplicaMatcher } from '../step/volume-paths.ts';
+import { wipedReplicaMatcher } from '../step/volume-paths.ts';
 import { wipeMarksOf } from '../step/wipes.ts';
 import type { Engine } from './engine.ts';
 import { createWait, type Wait } from './step-wait.ts';
+import { nodeObjectName } from '../../../observe/facts/kubernetes-nodes.ts';
 
 interface GateDeps extends Pick<Engine, 'tools' | 'observer'> {
   readonly step: Step;

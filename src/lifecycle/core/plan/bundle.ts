@@ -36,7 +36,10 @@ export function outdatedBundle(bundle: BundleState | undefined): HintedFinding |
   };
 }
 
-/** Only a file whose machines are all blank is told to generate a bundle. A cluster that has run with this one would be locked out. */
+/**
+ * Reports that the bundle belongs to another cluster. It advises a new bundle only if all machines are blank: a cluster that has run with
+ * this one could not be reached with another.
+ */
 export function sharedBundle(
   { name, secrets }: Cluster,
   { bundleOwner, nodes }: Observation,

@@ -1,11 +1,12 @@
 /** Requires consent for each node that would be downgraded, since a file that is behind the cluster is usually an old copy. */
 import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
-import { confirmText, consentToken, type Consent } from '../consent/consent.ts';
+import { consentToken, type Consent } from '../consent/consent.ts';
 import type { Draft } from '../step/draft.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { VersionDowngrade } from '../step/traits.ts';
+import { confirmFlag, consentHint } from '../consent/offer.ts';
 
 export function downgradeConsents(step: Step): readonly Consent[] {
   const { goesBack } = traitsOf(step);
@@ -34,7 +35,7 @@ export function downgradeFindings({ steps, input }: Draft): readonly Finding[] {
       ...byRule('downgrade'),
       message: `the file is behind the cluster: ${downgrade.product} ${downgrade.to} is a downgrade from ${downgrade.from} for ${nodes.join(', ')}`,
       ...(missing.length > 0 && {
-        hint: `${outdatedFileHint(downgrade)} The downgrade needs ${confirmText(missing)}.`,
+        ...consentHint`${outdatedFileHint(downgrade)} The downgrade needs ${confirmFlag(missing)}.`,
       }),
     };
   });

@@ -6,6 +6,7 @@ import type { Finding } from '../../../spec/finding.ts';
 import type { Step } from '../step/step.ts';
 import { violationsOf, type InvariantInput } from './invariants.ts';
 import type { Plan } from './plan.ts';
+import { IchorError } from '../../../base/errors.ts';
 
 export interface Refusal {
   readonly message: string;
@@ -68,4 +69,11 @@ export function emptiedIfRefused(plan: Plan): Plan {
   if (refusalOf(plan) === undefined) return plan;
   const { held: _, left: __, consents: ___, path: ____, ...rest } = plan;
   return { ...rest, steps: [], estimateMs: 0 };
+}
+
+/** A run has ended before its first step, because its plan cannot run. */
+export class PlanRefused extends IchorError {
+  constructor({ message, hint }: Refusal) {
+    super('refused', message, optional('hint', hint));
+  }
 }

@@ -1,7 +1,7 @@
 /** Versions have one owner. Beside tuppr or the system-upgrade-controller, Ichor waits for its run, and asks before a change that it would undo. */
 import { compareVersions, tryParseVersion } from '../../../catalog/version.ts';
 import { activityText, ownerText, type VersionOwner } from '../../../kubernetes/version-owners.ts';
-import { isNotReady, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import { nodeObjectName, isNotReady, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import { hasEtcd, isVoter } from '../../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
@@ -43,7 +43,7 @@ function consentsToChange(
   { product, from, to }: NonNullable<Traits['setsVersion']>,
   observation: Observation,
 ): readonly Consent[] {
-  const name = registeredNode(node, observation)?.name ?? node;
+  const name = nodeObjectName(node, observation);
   return (observation.versionOwners ?? []).flatMap((owner): readonly Consent[] => {
     const version = owner.enforced[name];
     if (owner.product !== product || version === undefined) return [];

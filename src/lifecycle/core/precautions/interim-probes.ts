@@ -48,7 +48,7 @@ export function withInterimProbes(steps: readonly Step[], rollout: Rollout, make
 }
 
 /** True for a step that an earlier change may need before traffic works again: an add-on, Talos' manifests, new DNS pods or a node's network. */
-function completesTraffic(step: Step): boolean {
+export function completesTraffic(step: Step): boolean {
   const { addon, syncsManifests, completesEdit } = traitsOf(step);
   return addon !== undefined || syncsManifests === true || completesEdit === true || step.impact === 'network';
 }

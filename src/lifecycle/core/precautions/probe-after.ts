@@ -2,10 +2,11 @@
 import { roughDuration } from '../../../base/duration.ts';
 import { IchorError } from '../../../base/errors.ts';
 import { monotonic, sleep } from '../../../base/system.ts';
+import { NO_SERVING_CERTIFICATE } from '../../../health/orphans.ts';
 import type { ProbeResult } from '../../../health/object-evidence.ts';
 import { isTrafficTest, probeFaults, type ProbeFault } from '../../../health/pod-probe/comparison.ts';
 import { readFailedTests, recordFailedTests } from '../../../health/pod-probe/failure-record.ts';
-import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import { nodeObjectName } from '../../../observe/facts/kubernetes-nodes.ts';
 import { overlapsSetting } from '../../../talos/settings/setting.ts';
 import { probeSetting } from '../step/probe-setting.ts';
 import type { ActionOutcome, ProbeCause, ProbeMemory, ProbeTries, StepContext } from '../step/step-context.ts';
@@ -130,9 +131,10 @@ async function tryProbe(args: ProbeArguments, context: StepContext, memory: Prob
   const faults = faultsSince(baselines, results).filter((fault) => isExpected(fault, args));
 
   // The checks come second, so that they see what the pods have made a node notice.
-  const worse = memory.checks === undefined ? [] : regressions(memory.checks, await readChecks(context));
+  const regressed = memory.checks === undefined ? [] : regressions(memory.checks, await readChecks(context));
+  const worse = regressed.filter(({ why }) => !awaitsApprover(why, args));
   const own = worse.filter(({ node }) => node === undefined || machines.includes(node));
-  const changed = machines.flatMap((name) => [name, registeredNode(name, context.observation)?.name ?? name]);
+  const changed = machines.flatMap((name) => [name, nodeObjectName(name, context.observation)]);
 
   const testedBefore = new Set(testedNodes(baselines.flat()));
   const expectsApi = args.followsRepair === true ? testedBefore.size > 0 : memory.baseline?.length !== 0;
@@ -162,7 +164,15 @@ function stuckMsOf(tries: ProbeTries | undefined, { clock }: StepContext): numbe
   return Math.max(STUCK_MS, tries === undefined ? 0 : tries.since + GRACE_MS - monotonic(clock));
 }
 
-function isExpected({ test, why = '' }: ProbeFault, { skipsTraffic, spares = [] }: ProbeArguments): boolean {
+/** A later step may install what approves the kubelet's certificate, as the add-on of metrics-server does. */
+function awaitsApprover(why: string, { skipsTraffic }: ProbeArguments): boolean {
+  return skipsTraffic === true && [NO_SERVING_CERTIFICATE, 'CSR is not approved'].some((text) => why.includes(text));
+}
+
+function isExpected({ test, why = '' }: ProbeFault, args: ProbeArguments): boolean {
+  const { skipsTraffic, spares = [] } = args;
+  if (awaitsApprover(why, args)) return false;
+
   if (test.startsWith('pull:'))
     return !spares.some(
       (host) =>

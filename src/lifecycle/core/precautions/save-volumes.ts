@@ -8,9 +8,9 @@ import { cordonNode, uncordonNode } from '../../../kubernetes/drain/cordon.ts';
 import { requireSavable, saveClaims } from '../step/save-claims.ts';
 import type { StepContext } from '../step/step-context.ts';
 import type { ClusterStep, Texts } from '../step/step.ts';
-import { nodeObjectName } from '../step/volume-paths.ts';
 import { serverOf } from '../step/volume-task.ts';
 import { definePrecaution } from './precaution.ts';
+import { nodeObjectName } from '../../../observe/facts/kubernetes-nodes.ts';
 
 /** Each entry of `claims` is `NODE NAMESPACE/NAME`. */
 type SaveVolumesStep = ClusterStep<{ claims: Texts }>;

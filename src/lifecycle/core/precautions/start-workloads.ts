@@ -2,14 +2,13 @@
 import { IchorError } from '../../../base/errors.ts';
 import { visibleText } from '../../../base/visible-text.ts';
 import { removePlacementPods } from '../../../kubernetes/volumes/placement-pods.ts';
-import { listLingeringPods, startWorkloads } from '../../../kubernetes/volumes/stopped-workloads.ts';
-import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import { listLingeringPods, recreateClaims, startWorkloads } from '../../../kubernetes/volumes/stopped-workloads.ts';
+import { nodeObjectName, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import { readClaimPlaces } from '../step/claim-places.ts';
 import type { Draft } from '../step/draft.ts';
 import type { StepContext } from '../step/step-context.ts';
 import { defineStep, done, due, pending } from '../step/step-kind.ts';
 import type { ClusterStep, Texts } from '../step/step.ts';
-import { nodeObjectName } from '../step/volume-paths.ts';
 import { readJobTemplate, runVolumeTask, serverOf } from '../step/volume-task.ts';
 
 /** `nodes`, and the nodes of `claims`, may still have a task or fetched files of the restore. */
@@ -23,7 +22,7 @@ export const startStopped = defineStep<StartStep>({
   deadlineMs: 15 * 60_000,
   traits: () => ({ isRoutine: true, cleansUp: true }),
   describe: ({ args }) =>
-    args.workloads.length === 0 ? 'end the restore of volumes' : `start ${args.workloads.join(', ')} again`,
+    args.workloads.length === 0 ? 'clean up after the restore of PVCs' : `start ${args.workloads.join(', ')} again`,
   judge(step, { kubernetes }, _before, accepted = 0) {
     if (kubernetes.kind === 'unread') return pending(`the Kubernetes API (${kubernetes.why})`);
 
@@ -39,6 +38,9 @@ export const startStopped = defineStep<StartStep>({
       const hosts = ready.map((node) => nodeObjectName(node, observation));
       const lingering = await listLingeringPods(server, hosts, { signal });
       if (lingering.length > 0) return { kind: 'retry', why: `${lingering.join(', ')} to stop` };
+
+      const ending = await recreateClaims(server, { signal });
+      if (ending.length > 0) return { kind: 'retry', why: `the old PVC ${ending.join(', ')} to go` };
 
       const { nodes = [], claims = [] } = args;
       const touched = [...nodes, ...(await readClaimPlaces(claims, context)).map(({ node }) => node)];

@@ -152,7 +152,7 @@ function nodesWithoutKubelet({ observation }: PlanInput, risky: readonly Step[])
 }
 
 /** Traffic is expected to fail until the last step of a planned outage. */
-function isPartOfOutage(step: Step): boolean {
+export function isPartOfOutage(step: Step): boolean {
   const { sharesOutage, beginsOutageMs, continuesOutage, restoresTraffic } = traitsOf(step);
   return [sharesOutage, beginsOutageMs, continuesOutage, restoresTraffic].some(Boolean);
 }

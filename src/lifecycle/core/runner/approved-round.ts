@@ -7,7 +7,7 @@ import { isFirstInstall } from '../consent/install-disks.ts';
 import { firstRefusal, type Violation } from '../plan/invariants.ts';
 import { whyPlanIsStale, withoutSteps, type Plan } from '../plan/plan.ts';
 import { consentsToCopy, MissingConsents, openConsentTokens } from '../plan/open-consents.ts';
-import { refusalOf } from '../plan/refusal.ts';
+import { PlanRefused, refusalOf } from '../plan/refusal.ts';
 import { probePods } from '../precautions/probe-pods.ts';
 import { traitsOf, kindOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
@@ -179,7 +179,7 @@ async function admitSteps(session: Session, reading: Reading, isRepeated: boolea
   const refusal = refusalOf(plan) ?? refusalUnderPods(plan.steps);
   if (refusal !== undefined) {
     showPlan(session, reading);
-    throw new IchorError('refused', refusal.message, optional('hint', refusal.hint));
+    throw new PlanRefused(refusal);
   }
 
   if (isFirstPlan) refuseStaleSavedPlan(session, plan);

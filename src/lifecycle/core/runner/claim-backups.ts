@@ -6,7 +6,7 @@ import { messageOf } from '../../../base/errors.ts';
 import { timeoutSignal } from '../../../base/system.ts';
 import { listLocalPathClaims, type LocalPathClaim } from '../../../kubernetes/volumes/local-path-claims.ts';
 import { readClaimFolder, type ClaimFolder } from '../../../observe/facts/claim-folder.ts';
-import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import { nodeObjectName, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import { nodeIn, read, unread, valueOf, type Fact } from '../../../observe/facts/observation.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
@@ -18,11 +18,11 @@ import { saveVolumes } from '../precautions/save-volumes.ts';
 import { openNode } from '../step/change-node.ts';
 import { draftOf, type PlanInput } from '../step/draft.ts';
 import { criticalPathMs } from '../step/estimates.ts';
-import { skipSaveToken } from '../step/save-claims.ts';
+import { skipSaveToken, type ErasedBackup } from '../step/save-claims.ts';
 import type { StepTools } from '../step/step-context.ts';
 import { onlyWaits, traitsOf } from '../step/step-kind.ts';
 import type { Step, Texts } from '../step/step.ts';
-import { isBelowMountOf, nodeObjectName, wipedPathMatcher } from '../step/volume-paths.ts';
+import { isBelowMountOf, wipedPathMatcher } from '../step/volume-paths.ts';
 import { readLivePassword, serverOf } from '../step/volume-task.ts';
 import { isWipe } from '../step/wipes.ts';
 import { isWorkingVolume } from './mount-guard.ts';
@@ -38,10 +38,16 @@ interface Loss {
   readonly whyUnsaved: string | undefined;
 }
 
-/** A cluster without the feature, and a plan that erases nothing, cost no call. */
+interface DatedLoss extends Loss {
+  /** The time of the last backup of each PVC's present files. */
+  readonly times: ReadonlyMap<string, Exclude<ErasedBackup, 'first'>>;
+}
+
+/** A plan that erases nothing costs no call. */
 export async function withClaimBackups(plan: Plan, input: PlanInput, tools: Tools, signal: AbortSignal): Promise<Plan> {
   const wipes = plan.steps.filter((step) => isWipe(step) || abandonsNode(step, plan));
-  if (tools.volumeBackups === undefined || wipes.length === 0) return plan;
+  if (wipes.length === 0) return plan;
+  if (tools.volumeBackups === undefined) return withErasedClaims(plan, input, tools, signal);
 
   const listing = tools.volumeBackups.list(timeoutSignal(LIST_TIMEOUT_MS, signal));
   const [claims, backups] = await Promise.all([
@@ -59,11 +65,28 @@ export async function withClaimBackups(plan: Plan, input: PlanInput, tools: Tool
     .map((step) => claimLoss(step, plan, claims.value, input))
     .filter((loss) => loss.claims.length > 0);
   const refusals = await passwordRefusals(wipes, listing, input, { ...tools, signal });
-  const findings = await Promise.all(losses.map((loss) => findingOf(loss, backups, input, { ...tools, signal })));
+  const dated = await Promise.all(losses.map((loss) => withBackupTimes(loss, backups, input, { ...tools, signal })));
+  const findings = dated.map((loss) => findingOf(loss, backups, input));
   const saved = losses.filter((loss) => loss.whyUnsaved === undefined && coveredClaims(loss, input).length > 0);
-  const steps = withSaves(plan.steps, saved, input).map((step) => withLossMarks(step, losses, input));
+  const steps = withSaves(plan.steps, saved, input).map((step) => withLossMarks(step, dated, input));
 
   return { ...plan, steps, findings: [...plan.findings, ...findings, ...refusals], estimateMs: criticalPathMs(steps) };
+}
+
+/** Without the feature, Ichor knows of no backup. */
+async function withErasedClaims(plan: Plan, input: PlanInput, tools: Tools, signal: AbortSignal): Promise<Plan> {
+  if (input.observation.kubernetes.kind === 'unread') return plan;
+
+  const bound = valueOf(await readFact(async () => listLocalPathClaims(serverOf(tools), { signal }), signal)) ?? [];
+  const steps = plan.steps.map((step) => {
+    const erased = isWipe(step) ? claimLoss(step, plan, bound, input).claims.map(({ claim }) => claim) : [];
+
+    return erased.length === 0
+      ? step
+      : withArguments(step, { erasesClaims: erased, erasedBackups: erased.map(() => 'none') });
+  });
+
+  return { ...plan, steps };
 }
 
 /** If this computer has no right password, the cluster's Secret may be the last copy. No consent lets a run erase it. */
@@ -91,16 +114,19 @@ function withArguments(step: Step, args: Step['args']): Step {
   return { ...step, args: { ...step.args, ...args } };
 }
 
-function withLossMarks(step: Step, losses: readonly Loss[], input: PlanInput): Step {
+function withLossMarks(step: Step, losses: readonly DatedLoss[], input: PlanInput): Step {
   if (!isWipe(step)) return step;
 
   const ofNode = losses.filter(({ node }) => node === step.node);
-  const erased = ofNode.find((loss) => loss.step.id === step.id)?.claims.map(({ claim }) => claim) ?? [];
+  const own = ofNode.find((loss) => loss.step.id === step.id);
+  const erased = own?.claims.map(({ claim }) => claim) ?? [];
+  const saved = own !== undefined && own.whyUnsaved === undefined ? coveredClaims(own, input) : [];
+  const erasedBackups = erased.map((claim) => (saved.includes(claim) ? 'first' : String(own?.times.get(claim))));
   const isAllSaved = ofNode.length > 0 && ofNode.every((loss) => isWhollySaved(loss, input));
 
   return withArguments(step, {
     claimBackup: isAllSaved ? 'all' : 'not-all',
-    ...(erased.length > 0 && { erasesClaims: erased }),
+    ...(erased.length > 0 && { erasesClaims: erased, erasedBackups }),
   });
 }
 
@@ -162,22 +188,32 @@ function coveredClaims({ node, claims }: Loss, { cluster }: PlanInput): Texts {
   return claims.filter((claim) => coverageOf(cluster, node, claim) === 'covered').map(({ claim }) => claim);
 }
 
-async function findingOf(
+async function withBackupTimes(
   loss: Loss,
   backups: Fact<readonly VolumeBackup[]>,
   input: PlanInput,
   access: Tools & { readonly signal: AbortSignal },
-): Promise<Finding> {
-  const { node, claims, whyUnsaved } = loss;
-  const covered = coveredClaims(loss, input);
+): Promise<DatedLoss> {
+  const { node, claims } = loss;
   const open = nodeIn(input.observation, node)?.reached.kind === 'secure' ? await openNode(node, access) : undefined;
 
-  const ages = claims.map(async ({ claim, path }) => {
+  const times = claims.map(async ({ claim, path }) => {
     const folder = open && (await readClaimFolder(open.session, path, open.options).catch(() => undefined));
-    const age = backups.kind === 'read' ? backupAge(backups.value, claim, folder, input.now) : 'unknown';
-    return `${claim} (${age}${covered.includes(claim) ? '' : ', and volume-backup leaves it out'})`;
+    return [claim, backups.kind === 'read' ? backupTime(backups.value, claim, folder) : 'unknown'] as const;
   });
-  const message = `${node}: the last backups of the erased PVCs: ${(await Promise.all(ages)).join('; ')}`;
+
+  return { ...loss, times: new Map(await Promise.all(times)) };
+}
+
+function findingOf(loss: DatedLoss, backups: Fact<readonly VolumeBackup[]>, input: PlanInput): Finding {
+  const { node, times, whyUnsaved } = loss;
+  const covered = coveredClaims(loss, input);
+
+  const ages = [...times].map(
+    ([claim, time]) =>
+      `${claim} (${backupAge(time, input.now)}${covered.includes(claim) ? '' : ', and volume-backup leaves it out'})`,
+  );
+  const message = `${node}: the last backups of the erased PVCs: ${ages.join('; ')}`;
 
   const hints = [
     backups.kind === 'unread' && `The backups cannot be listed: ${backups.why}.`,
@@ -195,18 +231,17 @@ async function findingOf(
 }
 
 /** The backups of a folder that has begun afresh are its predecessor's, and hold none of its files. */
-function backupAge(
-  backups: readonly VolumeBackup[],
-  claim: string,
-  folder: ClaimFolder | undefined,
-  now: number,
-): string {
+function backupTime(backups: readonly VolumeBackup[], claim: string, folder: ClaimFolder | undefined): number | 'none' {
   const backup =
     folder?.kind === 'files'
       ? presentBackup(backups, claim, parseHistoryMark(folder.mark))
       : historiesOf(backups, claim).find(({ isReplaced }) => !isReplaced)?.newest;
 
-  return backup === undefined ? 'none' : `${ageText(now - backup.takenAt)} old`;
+  return backup?.takenAt ?? 'none';
+}
+
+function backupAge(time: ErasedBackup, now: number): string {
+  return typeof time === 'number' ? `${ageText(now - time)} old` : time;
 }
 
 /** Without Kubernetes, the backups themselves say which PVCs a node had. */
@@ -221,7 +256,7 @@ function findingsWithoutApi(
     if (folder === undefined || !wipedPathMatcher(step, nodeIn(observation, node)?.facts)(folder)) return [];
 
     const claims = new Set(backups.filter((backup) => backup.node === node).map(({ claim }) => claim));
-    const ages = [...claims].map((claim) => `${claim} (${backupAge(backups, claim, undefined, now)})`);
+    const ages = [...claims].map((claim) => `${claim} (${backupAge(backupTime(backups, claim, undefined), now)})`);
 
     return {
       ...byRule('volumes-not-backed-up'),
@@ -250,7 +285,7 @@ function endsKubernetes(step: Step, input: PlanInput): boolean {
  * Returns true if the cluster's objects are gone after the step. A restore of etcd, which shares its outage, brings
  * them back.
  */
-function erasesCluster(step: Step, { observation }: PlanInput): boolean {
+export function erasesCluster(step: Step, { observation }: PlanInput): boolean {
   const { node = '' } = step;
   const { givesUpQuorum, sharesOutage } = traitsOf(step);
   if (!isWipe(step)) return false;

@@ -34,13 +34,7 @@ import { isWipe, storageSkippedBefore } from '../step/wipes.ts';
 import { readAddonWorkloads } from './addon-workloads.ts';
 import { readStoredLoad, wipedDataWithoutApi } from './data-without-api.ts';
 import { withCurrentReplicaAdvice, withReplicaAdvice } from './replica-advice.ts';
-import {
-  lostDataFindings,
-  overwrittenClaimFindings,
-  overwrittenVolumes,
-  unmountedDataFindings,
-  unmountingsIn,
-} from './lost-claims.ts';
+import { lostDataFindings, overwrittenClaimFindings, unmountedDataFindings, unmountingsIn } from './lost-claims.ts';
 import { withReplicaWipes } from './replica-wipes.ts';
 
 const WITHOUT_API: Finding = {
@@ -151,7 +145,7 @@ export async function readOverwrittenClaims(
   signal: AbortSignal,
 ): Promise<readonly Finding[]> {
   const deleted = new Set(steps.filter((step) => traitsOf(step).deletesNode !== undefined).map(({ node }) => node));
-  const installs = steps.filter((step) => overwrittenVolumes(step).length > 0 && !deleted.has(step.node));
+  const installs = steps.filter((step) => traitsOf(step).overwrites !== undefined && !deleted.has(step.node));
   const session = installs.length === 0 || observation.kubernetes.kind === 'unread' ? undefined : tools.kubernetes?.();
   if (session === undefined) return [];
 

@@ -13,22 +13,15 @@ import {
 } from '../../../health/longhorn/lost-replicas.ts';
 import { podName } from '../../../kubernetes/drain/pods.ts';
 import { claimsOn, type ClusterLoad } from '../../../kubernetes/drain/preview.ts';
-import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import { nodeObjectName } from '../../../observe/facts/kubernetes-nodes.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { Plan } from '../plan/plan.ts';
-import { claimBackupOf, claimsErasedBy } from '../step/save-claims.ts';
+import { claimBackupOf, claimsErasedBy, isSavedFirst } from '../step/save-claims.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import {
-  isBelowMountOf,
-  nodeObjectName,
-  pathMatcher,
-  volumeAt,
-  wipedPathMatcher,
-  wipedReplicaMatcher,
-} from '../step/volume-paths.ts';
+import { isBelowMountOf, pathMatcher, volumeAt, wipedPathMatcher, wipedReplicaMatcher } from '../step/volume-paths.ts';
 import { wipeMarksOf } from '../step/wipes.ts';
 import { claimedPaths, claimsIn, type Place } from './claim-places.ts';
 
@@ -47,16 +40,27 @@ export function lostDataFindings(
         ]
       : wipedClaimFindings(step, load, observation, wiping.slice(0, index));
   });
-  return [...wiped, ...deleting.flatMap((step) => deletedNodeClaimFindings(step, load, observation))];
+  const saved = wiping.flatMap((step) => claimsErasedBy(step).filter((claim) => isSavedFirst(step, claim)));
+
+  return [...wiped, ...deleting.flatMap((step) => deletedNodeClaimFindings(step, load, observation, saved))];
 }
 
 /** Reports the claims on a node that is being deleted. They remain, and keep their pods from starting elsewhere. */
-function deletedNodeClaimFindings(step: Step, load: ClusterLoad, observation: Observation): readonly Finding[] {
+function deletedNodeClaimFindings(
+  step: Step,
+  load: ClusterLoad,
+  observation: Observation,
+  saved: readonly string[],
+): readonly Finding[] {
   const { deletesNode: node = '' } = traitsOf(step);
   const name = step.node ?? node;
   const warn = volumeWarningFactory(name, name);
-  const paths = claimsOn(node, load).flatMap((claim) => load.claimPaths?.get(claim) ?? []);
-  const copy = nodeIn(observation, name)?.reached.kind === 'secure' ? ` ${copyHint(name, paths, observation)}` : '';
+  const unsaved = claimsOn(node, load).filter((claim) => !saved.includes(claim));
+  const paths = unsaved.flatMap((claim) => load.claimPaths?.get(claim) ?? []);
+  const copy =
+    unsaved.length > 0 && nodeIn(observation, name)?.reached.kind === 'secure'
+      ? ` ${copyHint(name, paths, observation)}`
+      : '';
 
   return [
     ...warn(
@@ -104,27 +108,16 @@ export function wipedClaimFindings(
 }
 
 /**
- * Returns the volumes of an earlier Talos that an install erases, such as `EPHEMERAL` and `u-data`. The result is empty
- * for any other step.
- */
-export function overwrittenVolumes(step: Step): readonly string[] {
-  const { enrollsMachine, destroys } = traitsOf(step);
-  const losses = enrollsMachine === true ? (destroys?.destroys ?? []) : [];
-  return losses.flatMap((loss) => /^(EPHEMERAL|u-\S+) on /.exec(loss)?.[1] ?? []);
-}
-
-/**
  * Reports the PVCs on the disks that an install overwrites. A machine in maintenance mode mounts nothing, so only the label of a partition
  * that stays proves that a claim is safe.
  */
 export function overwrittenClaimFindings(step: Step, load: ClusterLoad, observation: Observation): readonly Finding[] {
   const name = step.node ?? '';
-  const erased = overwrittenVolumes(step);
+  const { overwrites: erased = [] } = traitsOf(step);
   const facts = nodeIn(observation, name)?.facts;
   const labels = ((facts && valueOf(facts.disks)) ?? []).flatMap(({ contents }) => contents);
 
-  // The hostname in maintenance mode is not that of the Node.
-  const lost = claimsOn(registeredNode(name, observation)?.name ?? name, load).filter((claim) => {
+  const lost = claimsOn(nodeObjectName(name, observation), load).filter((claim) => {
     const path = load.claimPaths?.get(claim) ?? '';
     const volume = labels.find((id) => id.startsWith('u-') && isBelowMountOf(id)(path));
     return !path.startsWith('/dev/') && erased.includes(volume ?? 'EPHEMERAL');
@@ -222,7 +215,9 @@ export function placeFindings(loss: Loss, load: ClusterLoad, observation: Observ
         ? 'The files stay on the disk, but a pod that starts afterwards may not find them. Keep the entry while the claims are in use.'
         : `${loss.endsCluster === true ? '' : 'The claims stay bound. '}${keepHint(loss, claims, load, observation)}`,
     );
-  const claims = claimsIn(loss, node, load);
+
+  // A PVC that the run saves first needs no warning beside its row in the plan.
+  const claims = claimsIn(loss, node, load).filter((claim) => loss.backup !== 'all' || !loss.erased?.includes(claim));
 
   // The finding of the folders names these by their pods.
   const shown = isOfKubelet
@@ -247,14 +242,12 @@ export function placeFindings(loss: Loss, load: ClusterLoad, observation: Observ
 }
 
 function keepHint(
-  { name, backup, erased = [] }: Loss,
+  { name, backup }: Loss,
   claims: readonly string[],
   load: ClusterLoad,
   observation: Observation,
 ): string {
   const paths = claims.flatMap((claim) => load.claimPaths?.get(claim) ?? []);
-  if (backup === 'all' && claims.every((claim) => erased.includes(claim)))
-    return 'Afterwards, `ichor status` names the command that restores their files.';
 
   return `${backup === 'none' ? 'Ichor knows of no backup of them. ' : ''}${copyHint(name, paths, observation)}`;
 }

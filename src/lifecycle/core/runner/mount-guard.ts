@@ -16,11 +16,12 @@ import { openNode } from '../step/change-node.ts';
 import type { ActionOutcome, StepContext } from '../step/step-context.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step, Texts } from '../step/step.ts';
-import { isBelowMountOf, nodeObjectName, pathMatcher } from '../step/volume-paths.ts';
+import { isBelowMountOf, pathMatcher } from '../step/volume-paths.ts';
 import { claimsIn, usesPlace, type Place } from './claim-places.ts';
 import { readConfiguredMounts } from './configured-mounts.ts';
 import { placeFindings } from './lost-claims.ts';
 import { replicasIn } from '../../../health/longhorn/lost-replicas.ts';
+import { nodeObjectName } from '../../../observe/facts/kubernetes-nodes.ts';
 
 type Access = Pick<StepContext, 'cluster' | 'kubernetes' | 'reach' | 'observation' | 'signal'>;
 

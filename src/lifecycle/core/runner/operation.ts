@@ -50,6 +50,8 @@ export interface Operation<Facts = unknown> {
   completeInput?(deps: RunDeps, input: PlanInput, signal: AbortSignal): Promise<PlanInput>;
   /** Adds the findings and consents that take further reads, before the runner adds its own. */
   review?(deps: RunDeps, plan: Plan, signal: AbortSignal, input: PlanInput): Promise<Plan>;
+  /** Adds what must follow the backups of the PVCs that the plan erases. A plan that only measures drift gets none. */
+  protectData?(deps: RunDeps, plan: Plan, signal: AbortSignal, input: PlanInput): Promise<Plan>;
   /** Reads further findings for the plan, once its steps are known. */
   readFindings?(deps: RunDeps, plan: Plan, signal: AbortSignal, input: PlanInput): Promise<readonly Finding[]>;
   /** Works like `readFindings`, for files that say nothing of the cluster's state. A plan that only measures drift does not read them. */
@@ -215,6 +217,14 @@ export interface Ending {
   /** The applications whose Services ask for their URL to be shown. */
   readonly applications?: readonly Application[];
   readonly error?: IchorError;
+  /** Set if the message says that the cluster is up. `remarks` are the clauses that follow. */
+  readonly up?: { readonly remarks: readonly string[] };
+  /** What the message and the hint are about, so that a screen need not repeat it. It is not published. */
+  readonly reason?: EndingReason;
 }
+
+export type EndingReason =
+  | { readonly kind: 'plan-error'; readonly finding: Finding }
+  | { readonly kind: 'pending-differences' };
 
 export type RunResult = Ending & Readonly<Progress>;

@@ -117,10 +117,11 @@ async function withRunnableSteps(draft: Plan, review: Review): Promise<Plan> {
 
 /** Adds the gates, backups, probes and consents that the steps need. */
 async function withSafeguards(draft: Plan, review: Review, probes: RunDeps['tools']['probes']): Promise<Plan> {
-  const { deps, input, signal, converges, mayRefuse, isForDrift } = review;
+  const { deps, operation, input, signal, converges, mayRefuse, isForDrift } = review;
 
   let plan = withPrecautions(draft, input, probes, converges);
   if (!isForDrift) plan = await withClaimBackups(await withBackupObstacle(deps.tools, plan), input, deps.tools, signal);
+  if (!isForDrift) plan = (await operation.protectData?.(deps, plan, signal, input)) ?? plan;
   plan = withConsents(plan, input, deps.consents);
 
   return mayRefuse ? withoutRefusedWork(plan, input) : plan;

@@ -7,7 +7,7 @@ import {
   wipeWaitFindings,
 } from '../../../health/longhorn/plan-findings.ts';
 import type { ClusterLoad } from '../../../kubernetes/drain/preview.ts';
-import { hasOtherNodes } from '../../../observe/facts/kubernetes-nodes.ts';
+import { nodeObjectName, hasOtherNodes } from '../../../observe/facts/kubernetes-nodes.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import { skippedGates, type Confirmed } from '../consent/consent.ts';
@@ -16,7 +16,7 @@ import type { Plan } from '../plan/plan.ts';
 import { criticalPathMs } from '../step/estimates.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import { nodeObjectName, wipedReplicaMatcher } from '../step/volume-paths.ts';
+import { wipedReplicaMatcher } from '../step/volume-paths.ts';
 import { wipeMarksOf, type WipeMarks } from '../step/wipes.ts';
 
 interface Context {

@@ -23,7 +23,7 @@ import { rebootsNode } from '../plan/disruption-order.ts';
 import { planLeftovers } from '../precautions/leftovers.ts';
 import { draftOf } from '../step/draft.ts';
 import { visibleText } from '../../../base/visible-text.ts';
-import { COMPONENT_FACTS, stateOfComponent } from '../step/components.ts';
+import { COMPONENT_FACTS, componentsRestartedBy, stateOfComponent } from '../step/components.ts';
 import { readFailedTests, recordFailedTests } from '../../../health/pod-probe/failure-record.ts';
 
 /**
@@ -97,7 +97,7 @@ export async function revertRound(
     ]);
   }
 
-  const doubt = isOfNodes ? undefined : await whyPodTestMayMislead(run);
+  const doubt = isOfNodes ? undefined : await whyPodTestMayMislead(run, log);
   if (doubt !== undefined)
     return withHints(failure, [failure.hint, `Nothing was taken back, since the test may fail only because ${doubt}.`]);
   if (choice.reverted.length === 0)
@@ -145,14 +145,22 @@ export function lostWayBackHint(log: ChangeLog | undefined, { outcomes }: Progre
 }
 
 /** Returns a fault that fails the pod test whatever the configs are. */
-async function whyPodTestMayMislead({ parts, input, signal }: Run): Promise<string | undefined> {
+async function whyPodTestMayMislead(
+  { parts, input, signal }: Run,
+  { changes }: ChangeLog,
+): Promise<string | undefined> {
   const nodes = input.observation.nodes.filter(({ reached }) => reached.kind === 'secure').map(({ node }) => node);
   const seen = await parts.observer.observe({ nodes, facts: COMPONENT_FACTS, kubernetes: false }, signal);
 
   const silent = nodes.filter((name) => nodeIn(seen, name)?.reached.kind !== 'secure');
   if (silent.length > 0) return `${nodesText(silent)} stopped answering`;
 
-  // After a sound restart of its API server, the kubelet may take five minutes to start it again.
+  // After a sound restart of its API server, the kubelet may take five minutes to start the controller manager again.
+  const hasRestartedApi = changes.some(
+    ({ step }) => rebootsNode(step) || componentsRestartedBy(step).includes('kube-apiserver'),
+  );
+  if (!hasRestartedApi) return undefined;
+
   const managers = new Set(seen.nodes.map((node) => stateOfComponent(node, 'kube-controller-manager').kind));
   return managers.has('down') && !managers.has('sound') ? 'no controller manager runs yet' : undefined;
 }

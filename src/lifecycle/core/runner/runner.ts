@@ -19,6 +19,7 @@ import { undoneText } from './undone-changes.ts';
 import { withChangesNamed } from './changes-made.ts';
 import { mayHaveGatheredDns, spreadDns } from './spread-dns.ts';
 import { lostWayBackHint, revertRound, withLateBreaks } from './revert-round.ts';
+import { withClosingTest } from './closing-test.ts';
 import { WindDown } from './wind-down.ts';
 import { noteCall, noteRound } from './etcd-note.ts';
 
@@ -77,7 +78,7 @@ export async function runOperation(
   windDown.close();
 
   const ending = withChangesNamed(ended, progress.outcomes, called);
-  const { error: _, next: __, ...summary } = ending;
+  const { error: _, next: __, reason: ___, ...summary } = ending;
   const hints = [ending.hint, undoneText(progress.undone)].filter(Boolean);
   deps.emit({ kind: 'run-finished', ...summary, ...(hints.length > 0 && { hint: hints.join('\n') }) });
 
@@ -94,8 +95,9 @@ async function runRounds(session: Session, called: Set<Step>, windDown: WindDown
 
   while (rounds < maxRounds + stages && idleRounds < MAX_IDLE_ROUNDS) {
     const run = await nextRun(session, called);
-    // Allow an extra round for each stage of the upgrade path.
-    stages = Math.max(stages, run.plan.path?.length ?? 0);
+    // Allow an extra round for each stage of the upgrade path, and for a step that needs one.
+    const ownRounds = run.steps.filter((step) => traitsOf(step).takesOwnRound).length;
+    stages = Math.max(stages, (run.plan.path?.length ?? 0) + ownRounds);
 
     const result = await runRound(session, run, windDown);
     if (result.kind === 'ended') return result.ending;
@@ -148,8 +150,10 @@ async function runRound({ operation, approval }: Session, run: Run, windDown: Wi
   // Only an operation that applies the file has changes to take back.
   const changes = operation.converges === true ? windDown.beginRound(parts.tools) : undefined;
   const performed = await perform(operation, { ...run, engine: { ...run.engine, changes } }, preparing);
-  const tested = await windDown.withClosingTest(run, performed);
-  const outcomes = changes === undefined ? tested : await withLateBreaks(run, changes, tested);
+  const outcomes =
+    changes === undefined
+      ? performed
+      : await withLateBreaks(run, changes, await withClosingTest(run, changes, performed));
   approval?.noteRound(steps, outcomes);
   progress.outcomes = [...progress.outcomes, ...outcomes];
   signal.throwIfAborted();

@@ -4,11 +4,8 @@
  */
 import { setMaxListeners } from 'node:events';
 import { ChangeLog } from '../engine/change-log.ts';
-import { runSteps, type StepOutcome } from '../engine/engine.ts';
-import { probePods } from '../precautions/probe-pods.ts';
 import type { StepTools } from '../step/step-context.ts';
-import { traitsOf } from '../step/step-kind.ts';
-import type { Run, RunRequest } from './operation.ts';
+import type { RunRequest } from './operation.ts';
 
 const WINDING_DOWN =
   'Stopping: no further change begins. What was sent is still tested, and taken back if it has broken something. A second Ctrl-C or SIGTERM stops at once, and leaves it in place.';
@@ -54,22 +51,6 @@ export class WindDown {
   endRound(): void {
     this.#log = undefined;
     this.#stopIfIdle();
-  }
-
-  /** Runs the round's closing pod test if the steps that were left out have blocked it. */
-  async withClosingTest(run: Run, outcomes: readonly StepOutcome[]): Promise<readonly StepOutcome[]> {
-    if (this.#request?.aborted !== true || this.signal.aborted) return outcomes;
-    if (outcomes.some(({ kind }) => kind === 'failed')) return outcomes;
-
-    const blocked = outcomes.flatMap(({ kind, step }) => (kind === 'blocked' ? step : []));
-    const tests = probePods.among(blocked).filter((step) => traitsOf(step).judgesResult);
-    const results = await runSteps(
-      { ...run.engine, changes: this.#log },
-      tests.map((step) => ({ ...step, waitsFor: [] })),
-      this.signal,
-    );
-
-    return [...outcomes.filter(({ step }) => !tests.some(({ id }) => id === step.id)), ...results];
   }
 
   #stopIfIdle(): void {

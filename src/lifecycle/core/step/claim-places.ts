@@ -4,8 +4,9 @@ import { listLocalPathClaims } from '../../../kubernetes/volumes/local-path-clai
 import type { PlanInput } from './draft.ts';
 import type { StepContext } from './step-context.ts';
 import type { Texts } from './step.ts';
-import { nodeObjectName } from './volume-paths.ts';
 import { serverOf } from './volume-task.ts';
+import type { KubernetesName } from '../../../base/kubernetes-name.ts';
+import { nodeObjectName } from '../../../observe/facts/kubernetes-nodes.ts';
 
 export interface ClaimPlace {
   readonly claim: string;
@@ -29,6 +30,6 @@ export async function readClaimPlaces(
   });
 }
 
-export function nodeOfHost(host: string, { cluster, observation }: Known): string | undefined {
+export function nodeOfHost(host: KubernetesName, { cluster, observation }: Known): string | undefined {
   return cluster.nodes.find(({ name }) => nodeObjectName(name, observation) === host)?.name;
 }

@@ -16,11 +16,12 @@ import {
   type Consent,
   type ConsentAction,
   type ConsentToken,
-  confirmText,
 } from '../consent/consent.ts';
 import type { Fleet, MachineSpec } from '../../../observe/facts/machine-spec.ts';
 import type { HeldEdit } from '../plan/held-edits.ts';
 import type { ListedBackup } from '../../../backup/names.ts';
+import type { ConsentOffer } from '../../../spec/finding.ts';
+import { confirmFlag, consentReason } from '../consent/offer.ts';
 
 export interface Draft {
   readonly input: PlanInput;
@@ -182,6 +183,10 @@ export interface NodeDifference {
   readonly differences: readonly ConfigDifference[];
   /** This says why no step resolves these differences. */
   readonly why: string;
+  /** The reason clears without the user. */
+  readonly isWaiting?: true;
+  /** The parts of a `why` that names a consent. */
+  readonly offer?: ConsentOffer;
   /** The consents that `why` asks for, if they name nodes. */
   readonly confirm?: readonly ConsentToken[];
   /** Both configs have the same effect: the difference is shown but does not count. */
@@ -194,14 +199,9 @@ export interface NodeDifference {
   readonly cost?: string;
 }
 
-export type PendingReason = Pick<NodeDifference, 'why' | 'confirm' | 'cost'>;
-
-/** Returns the reason of a change that waits for consents. `word` gets their `--confirm` flag. */
-export function untilConfirmed(confirm: readonly ConsentToken[], word: (flag: string) => string): PendingReason {
-  return { why: word(confirmText(confirm)), confirm };
-}
+export type PendingReason = Pick<NodeDifference, 'why' | 'isWaiting' | 'offer' | 'confirm' | 'cost'>;
 
 /** Returns the reason of a change that waits for nothing but the consent to this cost. */
 export function untilAccepted(confirm: readonly ConsentToken[], cost: string): PendingReason {
-  return { ...untilConfirmed(confirm, (flag) => `${cost}, which needs your consent: ${flag}`), cost };
+  return { ...consentReason`${cost}, which needs your consent: ${confirmFlag(confirm)}`, cost };
 }

@@ -24,6 +24,10 @@ export interface Outcome {
   readonly isGoalOfSettings?: boolean;
   /** The goal if the plan also removes the node. */
   readonly goalIfReplaced?: string;
+  /** What a step that only waits is waiting for, without the node's name. Default: `waitingFor`, with "it" for the node. */
+  readonly awaits?: string | undefined;
+  /** `finished` needs no remark on what has restarted. */
+  readonly impliesRestarts?: boolean;
   /** The add-on that the goal installs. The headline omits the goal if it names a feature of that name. */
   readonly installs?: string | undefined;
   /**

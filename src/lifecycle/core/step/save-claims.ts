@@ -30,11 +30,27 @@ export function claimsSavedBy({ args }: Step): Texts {
   return typeof savesClaims === 'object' ? savesClaims : [];
 }
 
-/** Returns the local-path PVCs that a step erases. Only a cluster with the feature has this mark. */
+/** Returns the local-path PVCs that a step erases. */
 export function claimsErasedBy({ args }: Step): Texts {
   const { erasesClaims } = args;
 
   return typeof erasesClaims === 'object' ? erasesClaims : [];
+}
+
+/** `first`: the run takes one before the wipe. A number is the time of the last one. `none` also holds if only another tool has one. */
+export type ErasedBackup = 'first' | 'none' | 'unknown' | number;
+
+export function erasedClaimsOf(step: Step): readonly { readonly claim: string; readonly backup: ErasedBackup }[] {
+  const { erasedBackups } = step.args;
+
+  return claimsErasedBy(step).map((claim, index) => {
+    const text = typeof erasedBackups === 'object' ? erasedBackups[index] : undefined;
+    return { claim, backup: text === 'first' || text === 'none' ? text : Number(text) || 'unknown' };
+  });
+}
+
+export function isSavedFirst(step: Step, claim: string): boolean {
+  return erasedClaimsOf(step).some((erased) => erased.claim === claim && erased.backup === 'first');
 }
 
 /** Says whether the run backs up all PVCs that a step erases. The result is `none` in a cluster without the feature. */

@@ -79,6 +79,10 @@ export interface Traits {
   readonly judgesResult?: boolean;
   /** The rest of the plan depends on the step's result. The round is limited to the preparing steps, and the run then replans. */
   readonly preparesPlan?: boolean;
+  /** The step runs in a round of its own, when no other step is left. */
+  readonly takesOwnRound?: boolean;
+  /** The volume that Talos creates empty, unless it finds the former one. */
+  readonly fillsAnew?: string | undefined;
   /** The step destroys this data. Each subject needs a consent. */
   readonly destroys?: Erasure | undefined;
   /** The step downgrades its node, which needs consent. */
@@ -135,6 +139,8 @@ export interface Traits {
   readonly isOfStage?: boolean;
   /** The step sends a machine its first config, including the cluster's secrets. */
   readonly enrollsMachine?: boolean;
+  /** The volumes of an earlier Talos that an install erases, such as `EPHEMERAL` and `u-data`. */
+  readonly overwrites?: readonly string[] | undefined;
   /** The step stands for the install of all nodes, which a later round plans. */
   readonly announcesCluster?: boolean;
   /** The step belongs to a cluster rebuild, after the wipes. */

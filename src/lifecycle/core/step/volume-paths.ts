@@ -1,7 +1,7 @@
 /** Matches the paths and devices in which pods keep data to Talos' volumes and disks. */
 import { mountPathOf } from '../../../images/disks/volume-documents.ts';
 import type { ReplicaPlace } from '../../../kubernetes/drain/longhorn.ts';
-import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import { nodeObjectName } from '../../../observe/facts/kubernetes-nodes.ts';
 import {
   nodeIn,
   valueOf,
@@ -11,12 +11,6 @@ import {
 } from '../../../observe/facts/observation.ts';
 import { traitsOf } from './step-kind.ts';
 import type { Step } from './step.ts';
-
-export function nodeObjectName(name: string, observation: Observation): string {
-  const facts = nodeIn(observation, name)?.facts;
-  // Talos registers the Node without the domain.
-  return registeredNode(name, observation)?.name ?? (facts && valueOf(facts.identity))?.hostname?.split('.')[0] ?? name;
-}
 
 type ReplicaMatcher = (replica: ReplicaPlace) => boolean;
 

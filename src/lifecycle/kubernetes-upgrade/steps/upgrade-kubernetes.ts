@@ -289,7 +289,8 @@ function outcome({ args }: ComponentStep): Outcome {
     goal: `${verbOf(args)} Kubernetes ${from} -> ${version}`,
     does: [...subjects].map((subject) => `${verbOf(args)} ${subject}`),
     settings: settingsOf(args),
-    finished: `${version} runs: ${parts.map((part) => part.replace('kube-', '')).join(', ')}`,
+    finished: `${parts.map((part) => part.replace('kube-', '')).join(', ')} at ${version}`,
+    impliesRestarts: !parts.includes('kubelet'),
   };
 }
 

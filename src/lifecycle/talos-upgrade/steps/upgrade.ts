@@ -193,8 +193,10 @@ function describe(step: UpgradeStep): string {
     ...step.args.removedArgs.map((text) => `−${text}`),
   ];
   const what = from === to ? `to another image of ${to}` : `from ${from} to ${to}`;
-  const needs = [...step.args.needs, ...(step.args.afterBoot ?? []), ...(step.args.changes ?? [])];
-  const along = needs.length === 0 ? '' : `, with ${needs.join(', ')}`.replace('with without', 'without');
+  const needs = [...step.args.needs, ...(step.args.afterBoot ?? [])];
+  const settings = [...needs, ...(step.args.changes ?? [])];
+  const lead = needs.length === 0 && step.args.removesFirst === true ? '' : 'with ';
+  const along = settings.length === 0 ? '' : `, ${lead}${settings.join(', ')}`;
   const verb = detectDowngrade('Talos', from, to) === undefined ? 'upgrade' : 'downgrade';
 
   return `${verb} ${step.node} ${what}${changes.length === 0 ? '' : ` (${changes.join(' ')})`}${along}`;

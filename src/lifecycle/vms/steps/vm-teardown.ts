@@ -107,7 +107,7 @@ export const deleteVm = defineStep<VmStep<Erasure & LostDisks>>({
       step,
       observation,
       () => due(`VM ${step.args.vmid} to be deleted`),
-      done(`no VM has the ID ${step.args.vmid}`),
+      done(`VM ${step.args.vmid} is deleted`),
     ),
   action: { run: ({ node, args }, context) => machinesOf(context).delete(specOf(context, node), args, context) },
 });

@@ -2,14 +2,13 @@
 import { IchorError } from '../../../base/errors.ts';
 import { resticPathOf, VOLUME_BACKUP, volumeRepositoryOf } from '../../../catalog/features/volume-backup.ts';
 import type { LocalPathClaim } from '../../../kubernetes/volumes/local-path-claims.ts';
-import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import { nodeObjectName, registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import { coverageOf } from '../../../spec/volume-backup.ts';
 import type { Draft, PlanInput } from '../../core/step/draft.ts';
 import { defineStep, done, due, onlyWaits } from '../../core/step/step-kind.ts';
 import type { NodeStep } from '../../core/step/step.ts';
-import { nodeObjectName } from '../../core/step/volume-paths.ts';
 import { runBackupJob } from '../../core/step/volume-task.ts';
 
 export const backUpNow = defineStep<NodeStep<{ isAwaited: boolean }>>({
@@ -44,11 +43,11 @@ export function hasCoveredClaim(node: string, claims: readonly LocalPathClaim[],
 /** A repository that is new to the cluster gets a backup at once. After a move the run waits for it, since the old store may go next. */
 export function planFirstBackups(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
-  const { claims = [], former } = observation.newVolumeRepository ?? {};
+  const { claims = [], former, isInstalled } = observation.newVolumeRepository ?? {};
   const own = draft.steps.filter(
     ({ id }) => /^(install|try)-addon\//.test(id) && id.endsWith(`/${VOLUME_BACKUP.name}`),
   );
-  if (!own.some((step) => step.kind === 'install-addon' && !onlyWaits(step))) return [];
+  if (!isInstalled && !own.some((step) => step.kind === 'install-addon' && !onlyWaits(step))) return [];
 
   for (const { name: node } of cluster.nodes)
     if (hasCoveredClaim(node, claims, draft.input) && registeredNode(node, observation)?.ready === true)

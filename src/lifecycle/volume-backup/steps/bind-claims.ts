@@ -11,6 +11,7 @@ import { defineStep } from '../../core/step/step-kind.ts';
 import type { ClusterStep, Texts } from '../../core/step/step.ts';
 import { readJobTemplate, serverOf } from '../../core/step/volume-task.ts';
 import { ACTS_ONCE } from './restore-steps.ts';
+import { noteDeletedClaim, recreateClaims } from '../../../kubernetes/volumes/stopped-workloads.ts';
 
 const POLL_MS = 1_000;
 /** How long the wait goes on after the last PVC has got its folder. */
@@ -45,24 +46,24 @@ export const replaceClaim = defineStep<ReplaceStep>({
 
       // Ctrl-C must not come between the deletion and the creation.
       const options = { signal: timeoutSignal(2 * DELETION_MS) };
-      await server.remove(address, args.uid, options);
+      await noteDeletedClaim(server, { by: context.holder ?? 'ichor', ...args }, options);
+      if ((await server.get(address, options))?.metadata.uid === args.uid)
+        await server.remove(address, args.uid, options);
 
       const deadline = monotonic(context.clock) + DELETION_MS;
       while ((await server.get(address, options))?.metadata.uid === args.uid) {
         if (monotonic(context.clock) > deadline)
           throw new IchorError('failed', `the PVC ${args.claim} is being deleted, and does not go`, {
-            hint: `A pod or a finalizer holds it. Once it is gone, create it again and repeat the restore: ${args.manifest}`,
+            hint: `A pod or a finalizer holds it. Once it is gone, repeat the restore, which creates it again.`,
           });
 
         await sleep(context.clock, POLL_MS, options.signal);
       }
 
-      // GitOps or a StatefulSet may have been faster.
-      if ((await server.get(address, options)) === undefined)
-        await server.apply(address, JSON.parse(args.manifest), { manager: 'ichor', force: true }, options);
+      await recreateClaims(server, options);
 
       const place = { apiVersion: 'v1', plural: 'persistentvolumes', name: args.volume };
-      const volume = await server.get(place, options);
+      const volume = args.volume === '' ? undefined : await server.get(place, options);
       if (volume !== undefined && text(map(volume, 'spec'), 'persistentVolumeReclaimPolicy') !== 'Retain')
         await server.remove(place, volume.metadata.uid, options);
 

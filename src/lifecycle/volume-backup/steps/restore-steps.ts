@@ -23,6 +23,7 @@ import type { StepContext } from '../../core/step/step-context.ts';
 import { defineStep, done, due, type Judgement } from '../../core/step/step-kind.ts';
 import type { ClusterStep, Step, Texts } from '../../core/step/step.ts';
 import { runVolumeTask, serverOf } from '../../core/step/volume-task.ts';
+import type { VolumeBackup } from '../../../backup/volumes/port.ts';
 
 export const ACTS_ONCE = {
   scope: 'control-planes',
@@ -48,6 +49,10 @@ type FetchStep = Step<ClaimArguments & { backups: Texts; histories: Texts; times
 /** A file system needs about one block for each file beside its bytes. */
 const BLOCK_BYTES = 4_096;
 
+export function neededBytes({ usedBytes = Infinity, sizeBytes, entries }: VolumeBackup): number {
+  return Math.min(usedBytes, sizeBytes + entries * BLOCK_BYTES);
+}
+
 export const fetchVolumes = defineStep<FetchStep>({
   ...ACTS_ONCE,
   kind: 'fetch-volumes',
@@ -65,9 +70,7 @@ export const fetchVolumes = defineStep<FetchStep>({
             hint: `${UNCHANGED} Run this again.`,
           });
 
-        const neededKiB = Math.ceil(
-          Math.min(backup.usedBytes ?? Infinity, backup.sizeBytes + backup.entries * BLOCK_BYTES) / 1_024,
-        );
+        const neededKiB = Math.ceil(neededBytes(backup) / 1_024);
         return [folder, backup.id, backup.folder, args.histories[index] ?? backup.history, neededKiB] as const;
       };
 
@@ -131,7 +134,7 @@ export const stopUsers = defineStep<ClusterStep<ClaimArguments & { workloads: Te
   outcome: ({ args }) =>
     args.workloads.length === 0
       ? NO_OUTCOME
-      : { does: [`stop ${args.workloads.join(', ')} for the swap, with GitOps paused`] },
+      : { does: [`stop ${args.workloads.join(', ')} while the files are replaced, with GitOps paused`] },
   action: {
     async run({ args }, context) {
       const { signal, holder = 'ichor' } = context;
@@ -176,7 +179,7 @@ export const saveReplaced = defineStep<Step<ClaimArguments>>({
         if (why !== undefined) throw unsavedError(node, why);
       }
 
-      return { kind: 'accepted', evidence: 'the present files are saved as a history of their own' };
+      return { kind: 'accepted', evidence: 'the present files are backed up' };
     },
   },
 });
@@ -193,9 +196,9 @@ type SwapStep = Step<ClaimArguments & { replaced: Texts }>;
 export const swapVolumes = defineStep<SwapStep>({
   ...ACTS_ONCE,
   kind: 'swap-volumes',
-  describe: ({ node, args }) => `swap in the restored files of ${claimsText(args, node)}`,
+  describe: ({ node, args }) => `put the restored files of ${claimsText(args, node)} in place`,
   // The plan shows the replaced files by their consents.
-  outcome: () => NO_OUTCOME,
+  outcome: ({ args }) => ({ ...NO_OUTCOME, finished: `restored ${placedClaims(args).join(', ')}` }),
   action: {
     async run({ args }, context) {
       for (const [node, places] of await placesByNode(args, context)) {
@@ -212,7 +215,7 @@ export const swapVolumes = defineStep<SwapStep>({
         );
         const why = await runVolumeTask({ node, task: 'swap', items }, context);
         if (why !== undefined)
-          throw new IchorError('failed', `the restored files could not be swapped in on ${node}: ${why}`, {
+          throw new IchorError('failed', `the restored files could not be put in place on ${node}: ${why}`, {
             hint: 'Each PVC has either all its former files, or all the restored ones. Run this again.',
           });
       }

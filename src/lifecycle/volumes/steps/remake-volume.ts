@@ -66,6 +66,7 @@ export type RemakeStep = NodeStep<
       movesTo?: string;
       /** Why the step refuses to run. */
       blockedBy?: string;
+      lacksRoom?: true;
     }
 >;
 
@@ -130,10 +131,15 @@ function traitsOfRemake({ args }: RemakeStep): Traits {
     : { ...common, isOnlyShown: true, takesNodeDown: false };
 }
 
+const MAKE_ROOM =
+  'Make it smaller, or use another disk. Or shrink a volume next to it in the same edit, which erases and recreates both.';
+
 /** Why the step is blocked, with the manual commands as the hint. */
-function obstacles({ node, args: { volume, blockedBy, procedure } }: RemakeStep): readonly Obstacle[] {
+function obstacles({ node, args: { volume, blockedBy, lacksRoom, procedure } }: RemakeStep): readonly Obstacle[] {
   if (blockedBy === undefined) return [];
   const message = `${volume} on ${node} is not recreated: ${blockedBy}`;
+  if (lacksRoom === true) return [{ message, hint: MAKE_ROOM }];
+
   return [{ message, ...(procedure.length > 0 && { hint: procedureText(procedure) }) }];
 }
 
@@ -200,7 +206,7 @@ function afterReboot(step: RemakeStep, { node, facts }: NodeObservation, waiting
   };
 }
 
-function admitOn(step: RemakeStep, node: NodeObservation | undefined): Admission {
+export function admitOn(step: NodeStep, node: NodeObservation | undefined): Admission {
   if (node?.reached.kind !== 'secure') return wait(`${step.node} to answer`);
   if (valueOf(node.facts.stage)?.stage !== 'running') return wait(`${step.node} to be running`);
   return GO;
@@ -246,7 +252,7 @@ function deviceToErase({ node, args }: RemakeStep, { id, location, disk }: Obser
 }
 
 /** Runs the same storage gate as a node disruption, since the volume may hold the last complete replica. */
-async function whyStorageNeedsIt(step: RemakeStep, context: StepContext): Promise<string | undefined> {
+export async function whyStorageNeedsIt(step: NodeStep, context: StepContext): Promise<string | undefined> {
   const { cluster, confirmed, kubernetes, observation, signal } = context;
   const isAlone = cluster.nodes.length === 1 && !hasOtherNodes(observation);
   const objects = kubernetes?.()?.objects;

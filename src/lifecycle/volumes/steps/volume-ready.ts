@@ -12,14 +12,15 @@ import type { NodeStep } from '../../core/step/step.ts';
 import type { FormatArguments } from '../formatted-disk.ts';
 import { wantedIn, whyNotAsDeclared, type VolumeArguments } from '../volume-needs.ts';
 
-export type VolumeStep = NodeStep<VolumeArguments & FormatArguments>;
+/** `isNew`: the plan gives a disk to a volume that has none. */
+export type VolumeStep = NodeStep<VolumeArguments & FormatArguments & { isNew?: true }>;
 
 export const volumeReady = defineStep<VolumeStep>({
   kind: 'volume-ready',
   scope: 'node',
   reads: ['volumes'],
   deadlineMs: 5 * 60_000,
-  traits: () => ({ verifiesConfig: true }),
+  traits: ({ args }) => ({ verifiesConfig: true, fillsAnew: args.isNew ? args.volume : undefined }),
   outcome({ args: { volume, document, formats, diskModel } }) {
     if (formats === undefined) return {};
     const phrase = `format ${formats} for volume ${volumeNameOf(volume)}`;

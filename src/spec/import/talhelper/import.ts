@@ -341,11 +341,9 @@ function needsSplitting(text: string): boolean {
 /** The project's notes, except notes about secrets that have become references. */
 function remainingNotes(project: Project, secrets: readonly SecretVariable[], text: string): readonly ImportNote[] {
   const inTheClear = new Set(
-    secrets
-      .filter((one) => one.file !== undefined && containsVariableValue(text, one))
-      .map(({ name }) => `variable ${name}`),
+    secrets.filter((one) => one.file !== undefined && containsVariableValue(text, one)).map(({ name }) => name),
   );
   return project.notes.filter(
-    ({ kind, what }) => kind !== 'secret' || !what.startsWith('variable ') || inTheClear.has(what),
+    ({ kind, variable }) => kind !== 'secret' || variable === undefined || inTheClear.has(variable),
   );
 }

@@ -2,7 +2,6 @@
  * Reproduces talhelper's output (v3.1.16: `pkg/generate/config.go`, `pkg/talos/*.go`), so that an import can be checked without the program.
  * The steps follow talhelper's order: generated config, node settings, documents, group and node patches, cluster patches, extra manifests.
  */
-import { IchorError } from '../../../base/errors.ts';
 import { documentOf, type Document } from '../../../talos/documents-text.ts';
 import { documentsFor } from '../../../talos/generate/generate.ts';
 import { applyPatches } from '../../../talos/patch/patch.ts';
@@ -22,6 +21,7 @@ import { installerImage } from './installer.ts';
 import type { PatchSource } from './patch-reader.ts';
 import type { Project, ProjectNode } from './project.ts';
 import { renderGoTemplate } from './template.ts';
+import { firstPatchError } from './patch-error.ts';
 
 /** talhelper 3.1.16 uses the Talos 1.14 library, with the version contract of the node. */
 const TALOS_LIBRARY_VERSION = 'v1.14.1';
@@ -350,20 +350,11 @@ function withPatches(documents: readonly Document[], patches: readonly PatchSour
   const texts = patches.map((patch) => evaluatePatchTemplate(patch, legacy));
 
   try {
-    return applyPatches(documents, texts, TALOS_LIBRARY_VERSION).documents;
+    return applyPatches(documents, texts, TALOS_LIBRARY_VERSION, { names: patches.map(({ place }) => place) })
+      .documents;
   } catch (reason) {
-    throw withPatchLocation(reason, patches);
+    throw firstPatchError(patches, TALOS_LIBRARY_VERSION) ?? reason;
   }
-}
-
-/** Replaces the patch number in a Talos error with the patch's file or its path in talconfig.yaml. */
-function withPatchLocation(reason: unknown, patches: readonly PatchSource[]): unknown {
-  const [counted, number] = (reason instanceof IchorError && /^patch (\d+)/.exec(reason.message)) || [];
-  const place = patches[Number(number) - 1]?.place;
-  if (!(reason instanceof IchorError) || counted === undefined || place === undefined) return reason;
-  const { code, hint, cause } = reason;
-  const options = { ...(hint !== undefined && { hint }), cause };
-  return new IchorError(code, `${place}${reason.message.slice(counted.length)}`, options);
 }
 
 function evaluatePatchTemplate(patch: PatchSource, legacy: PlainMap): string {

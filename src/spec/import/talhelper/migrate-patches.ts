@@ -122,13 +122,14 @@ class PatchMigrator {
 
 /** Drops the file reference, because the file no longer matches the text. */
 function withText(
-  { place, remarks, isForeign }: PatchSource,
+  { place, origin, remarks, isForeign }: PatchSource,
   text: string,
   referring: string | undefined,
 ): PatchSource {
   return {
     text,
     place,
+    origin,
     ...(isForeign === true && { isForeign }),
     ...(referring !== undefined && { referring }),
     ...(remarks !== undefined && { remarks }),

@@ -11,12 +11,16 @@ import { chompFinalBlockScalar, valueAtPlace, sameValues } from './patch-text.ts
 import type { ProjectFile, ProjectSource } from './project.ts';
 import type { ProjectVariables } from './project-variables.ts';
 import { withoutComments } from './substitute.ts';
+import { NEWEST } from '../../../catalog/versions.ts';
+import { Malformed } from '../../../talos/yaml/malformed.ts';
+import { inlinePatchText, writtenPatchError, type WrittenPatch } from './patch-error.ts';
 
 /** A patch with its variables substituted, and its source. */
 export interface PatchSource {
   readonly text: string;
   /** The text with secret variables left as `${NAME}`. Undefined if that form cannot be derived. */
   readonly referring?: string;
+  readonly origin?: WrittenPatch | undefined;
   /** The original `@path`. Set if the file can be used unchanged. */
   readonly reference?: string;
   readonly place: string;
@@ -34,6 +38,8 @@ export interface PatchReaderDeps {
   readonly source: ProjectSource;
   readonly variables: ProjectVariables;
   readonly notes: ImportNote[];
+  /** talconfig.yaml as it is saved. */
+  readonly written: string;
   /** The comments in talconfig.yaml. */
   readonly comments: readonly FileComment[];
   /** talconfig.yaml with secret variables left as `${NAME}`. */
@@ -51,13 +57,33 @@ export class PatchReader {
     const found: PatchSource[] = [];
     for (const [index, written] of textList(list).entries()) {
       const here = `${place}[${index}]`;
-      const patch = written.startsWith('@')
-        ? await this.#patchFile(written.slice(1).trim(), here)
-        : await this.#inlinePatch(written, here);
-      if (this.#isPatch(patch, here)) found.push({ ...this.#asStrategicMerge(patch, here), ...this.#remarksAt(here) });
+      const origin = await this.#originOf(written, here);
+      const patch = await this.#patch(written, here).catch((reason: unknown) => {
+        throw (reason instanceof Malformed && writtenPatchError(origin, NEWEST.patch)) || reason;
+      });
+
+      if (patch !== undefined) found.push({ ...patch, ...this.#remarksAt(here), origin });
     }
 
     return found;
+  }
+
+  async #patch(written: string, place: string): Promise<PatchSource | undefined> {
+    const patch = written.startsWith('@')
+      ? await this.#patchFile(written.slice(1).trim(), place)
+      : await this.#inlinePatch(written, place);
+
+    return this.#isPatch(patch, place) ? this.#asStrategicMerge(patch, place) : undefined;
+  }
+
+  async #originOf(written: string, place: string): Promise<WrittenPatch> {
+    const { source, written: talconfig } = this.#deps;
+    if (!written.startsWith('@')) return { file: source.file, read: () => inlinePatchText(talconfig, place) };
+
+    const path = written.slice(1).trim();
+    const { text } = await this.#requireFile(path, place);
+
+    return { file: path, read: () => text };
   }
 
   #remarksAt(place: string): Pick<PatchSource, 'remarks'> {

@@ -58,7 +58,8 @@ export class ProjectVariables {
     const result = substitute(text, this.#values);
     for (const name of result.missing) this.#unsetVariables.set(name, place);
     for (const name of result.used) this.#used.add(name);
-    for (const name of result.used) if (this.#fileBySecretName.has(name)) this.noteSecret(place, `variable ${name}`);
+    for (const name of result.used)
+      if (this.#fileBySecretName.has(name)) this.noteSecret(place, `variable ${name}`, name);
     return result.text;
   }
 
@@ -136,11 +137,12 @@ export class ProjectVariables {
         });
   }
 
-  noteSecret(place: string, what: string): void {
+  noteSecret(place: string, what: string, variable?: string): void {
     const note: ImportNote = {
       kind: 'secret',
       place,
       what,
+      ...(variable !== undefined && { variable }),
       reason:
         'the value comes from an encrypted file and cannot be referenced, so it is written to the cluster file in the clear',
     };

@@ -148,7 +148,7 @@ async function readProjectWithVariables(
 async function readTalconfig(
   source: ProjectSource,
   variables: ProjectVariables,
-): Promise<{ readonly root: PlainMap } & Pick<PatchReaderDeps, 'comments' | 'referring'>> {
+): Promise<{ readonly root: PlainMap } & Pick<PatchReaderDeps, 'written' | 'comments' | 'referring'>> {
   const { file } = source;
   const found = await source.read(baseName(file));
   if (found === undefined) throw new IchorError('not-found', `there is no ${file}`);
@@ -158,7 +158,12 @@ async function readTalconfig(
   if (plain.trim() === '') throw new IchorError('invalid-input', `${file} is empty`);
   if (!isRecord(root)) throw new IchorError('invalid-input', `${file} is not a talhelper file: expected a map of keys`);
 
-  return { root, comments: commentsOf(found.text), referring: firstDocument(variables.referring(plain)) };
+  return {
+    root,
+    written: found.text,
+    comments: commentsOf(found.text),
+    referring: firstDocument(variables.referring(plain)),
+  };
 }
 
 export function requiredText(map: PlainMap, key: string, file: string): string {

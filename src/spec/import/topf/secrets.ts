@@ -135,7 +135,9 @@ export class TopfSecrets {
       reference === undefined ? one.value === value : JSON.stringify(one.reference) === JSON.stringify(reference),
     );
     const source =
-      reference === undefined ? { value, ...(this.#file !== undefined && { file: this.#file }) } : { reference };
+      reference === undefined
+        ? { value, setting: words.join('.'), isCopy: true, ...(this.#file !== undefined && { file: this.#file }) }
+        : { reference };
 
     return known ?? this.#add({ name: this.#freeName(words), isOwn: true, ...source });
   }

@@ -14,6 +14,7 @@ import {
 import type { Row } from '../row.ts';
 import { anyOf, fieldsBelow, matchSettings, type SettingMatcher } from '../setting.ts';
 
+export const TALOS_API_ACCESS = matchSettings('machine.features.kubernetesTalosAPIAccess', 'KubeTalosAPIAccessConfig');
 export const ENDPOINT = matchSettings('cluster.controlPlane.endpoint', 'KubeClusterConfig.endpoint');
 export const POD_SUBNETS = matchSettings('cluster.network.podSubnets', 'KubeNetworkConfig.podSubnets');
 export const SERVICE_SUBNETS = matchSettings('cluster.network.serviceSubnets', 'KubeNetworkConfig.serviceSubnets');
@@ -95,7 +96,7 @@ export const CONTROL_PLANE_ROWS: readonly Row[] = [
   { setting: MACHINE_CERTIFICATE_NAMES, effect: LIVE, visibility: 'public' },
   { setting: CERTIFICATE_NAMES, readBack: 'certificateNames' },
   {
-    setting: matchSettings('machine.features.kubernetesTalosAPIAccess', 'KubeTalosAPIAccessConfig'),
+    setting: TALOS_API_ACCESS,
     effect: LIVE,
     visibility: 'public',
   },

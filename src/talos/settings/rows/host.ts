@@ -43,6 +43,8 @@ export const HOST_ROWS: readonly Row[] = [
     readBack: 'kernel',
     visibility: 'public',
   },
+  // The kernel derives its private IPv6 addresses and its TCP cookies from these. Talos itself does not hide them.
+  { setting: sysctls('net.ipv6.conf.*.stable_secret', 'net.ipv4.tcp_fastopen_key'), visibility: 'secret' },
   {
     setting: matchSettings('machine.kernel', 'KernelModuleConfig'),
     effect: LIVE,

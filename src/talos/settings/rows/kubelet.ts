@@ -45,7 +45,7 @@ export const CLUSTER_DNS = anyOf(
   kubeletArguments('cluster-dns'),
 );
 
-const STATIC_PODS = matchSettings('machine.pods', 'KubeStaticPodConfig');
+export const STATIC_PODS = matchSettings('machine.pods', 'KubeStaticPodConfig');
 const POD = matchSettings('machine.pods', 'KubeStaticPodConfig.pod');
 const POD_CONTAINERS = fieldsBelow(POD, 'spec.containers', 'spec.initContainers');
 

@@ -1,5 +1,5 @@
 /** The questions of `init --discover` and `add`, for machines as they are bought. */
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { Prompts } from '../../../../src/cli/onboarding/prompts.ts';
@@ -49,7 +49,7 @@ test('Enter at every question takes three PCs with Windows, and apply still asks
   );
 });
 
-test('own addresses, Cilium, a second disk and a closed NTS port take twelve questions, and the cluster comes up', async () => {
+test('own addresses, Cilium, a second disk and a closed NTS port take thirteen questions, and the cluster comes up', async () => {
   const { ichor, file, simulation, boot } = await site(
     usedPc(51),
     usedPc(52),
@@ -62,7 +62,7 @@ test('own addresses, Cilium, a second disk and a closed NTS port take twelve que
   await ichor(INIT, 0, user);
   const run = await ichor('apply --yes --confirm erase:cp-1/sda,erase:cp-2/sda,erase:cp-3/sda');
 
-  expect(user.asked).toHaveLength(12);
+  expect(user.asked).toHaveLength(13);
   expect(user.asked[3]).toContain('/dev/sdb may hold data');
   expect(run).toMatch(/Cilium[^]*3 of 3 nodes Ready/i);
   expect(file()).toMatchObject({
@@ -252,7 +252,61 @@ test.for([
 
   await ichor(`${INIT} --print`, 0, user);
 
-  expect(user.asked.at(-1)).toContain('Data volume on the install disk of cp-1');
+  expect(user.asked.at(-2)).toContain('Data volume on the install disk of cp-1');
+});
+
+test('a bucket gets both kinds of backup, and its keys are stored encrypted', async () => {
+  const { ichor, file, read } = await site(machine(51));
+  const user = person(
+    ['S3 bucket', '/mnt/nas'],
+    ['S3 bucket', 's3://backups/home'],
+    ['URL of the S3 server', 'http://10.0.4.2:8333'],
+    ['Access key ID', 'key-of-the-nas'],
+    ['Secret access key', ''],
+    ['Secret access key', 'q7x2/k9v4+z'],
+  );
+
+  const said = await ichor(INIT, 0, user);
+
+  expect(file()).toMatchObject({
+    backup: { to: 's3://backups/home', every: '24h', s3: { secretAccessKey: { sops: 'keys.sops.yaml#s3-secret' } } },
+    features: { 'volume-backup': { install: true } },
+  });
+  expect(said + read('keys.sops.yaml') + read('cluster.yaml')).not.toContain('q7x2');
+  expect(await ichor('secrets decrypt keys.sops.yaml')).toContain('q7x2/k9v4+z');
+
+  await ichor('check --strict');
+  await ichor('apply --yes');
+});
+
+test('the YAML of the guide on volume backups can be pasted into the new file', async () => {
+  const { ichor, folder, read } = await site(machine(51));
+  await ichor(INIT, 0, person());
+  const [backup, feature] = [...readFileSync('docs/guide/volume-backup.md', 'utf8').matchAll(/```yaml.*\n([^`]*)```/g)];
+
+  const pasted = read('cluster.yaml').replace('features:\n', `features:\n${feature?.[1]?.replace('features:\n', '')}`);
+  writeFileSync(join(folder, 'cluster.yaml'), `${pasted}${backup?.[1]}`);
+
+  await ichor('check --strict');
+  expect(await ichor('apply --yes')).toContain('volume-backup');
+});
+
+test('status warns of a cluster without any backup until it has one or accepts that, and exits with 0', async () => {
+  const { ichor, edit } = await site(machine(51));
+  const summary = async () => JSON.parse(await ichor('status --output json')).backups;
+  await ichor(INIT, 0, person());
+  await ichor('apply --yes');
+
+  expect(await summary()).toEqual({ etcd: 'none', claims: 0, savedClaims: 0, isWarning: true });
+  for (const command of ['status', 'doctor']) expect(await ichor(command)).toContain('[no-backup]');
+
+  edit((file) => Object.assign(file, { accept: [{ rule: 'no-backup', reason: 'Velero takes them' }] }));
+  expect(await summary()).toMatchObject({ etcd: 'none', isWarning: false });
+  await ichor('check --live --strict');
+
+  edit((file) => Object.assign(file, { accept: undefined }));
+  await ichor('backup');
+  expect(await summary()).toMatchObject({ etcd: expect.any(Number), isWarning: false });
 });
 
 const RECIPIENT = 'age1ql3z7hjy54pw3hyww5ayyfg7zqgvc7w3j2elw8zmrj2kg5sfn9aqmcac8p';

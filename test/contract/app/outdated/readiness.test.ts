@@ -1,5 +1,5 @@
 /** `ichor outdated --talosconfig` on a cluster that talosctl has made. */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 import type { ReadinessRow } from '../../../../src/cli/terminal/outdated.ts';
@@ -88,4 +88,34 @@ test('a cluster with a silent node is never called ready', async () => {
 
   expect(states).toHaveLength(4);
   expect(states).not.toContain('ready');
+});
+
+test('an upgrade that the plan holds back for an add-on is not called ready', async () => {
+  const opened = await open(plainSetup('v1.13.9'), { looksReal: false });
+  await opened.run('import cluster --talosconfig talosconfig --own-key');
+  appendFileSync(join(opened.folder, 'cluster.yaml'), 'features: { metrics-server: { install: true } }\n');
+
+  // The kubelets wait for the add-on's approver meanwhile, which must not take their change back.
+  const applied = await opened.run('apply --yes');
+  expect(applied.code, applied.text).toBe(0);
+  addTightBudget(opened);
+
+  const states = (await upgradesOf(opened)).flatMap(({ name, state }) => (name === 'talos' ? state : []));
+
+  expect(states).toEqual(['unknown', 'unknown']);
+});
+
+test('four upgrades cost the nodes fewer than twice the calls of the doctor', async () => {
+  const opened = await open(plainSetup('v1.13.9'));
+  const callsSoFar = (): number => [...opened.simulation.faults.calls.values()].reduce((sum, one) => sum + one, 0);
+  const callsOf = async (command: string): Promise<number> => {
+    const before = callsSoFar();
+    await opened.ask(command);
+    return callsSoFar() - before;
+  };
+
+  const outdated = await callsOf('outdated');
+  const doctor = await callsOf('doctor');
+
+  expect(outdated).toBeLessThan(2 * doctor);
 });

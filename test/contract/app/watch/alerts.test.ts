@@ -21,15 +21,8 @@ async function run(fleet: Fleet, words: string) {
   return { exit, text: lines.join('\n') };
 }
 
-async function watched(fleet: Fleet) {
-  const watch = await fleet.watch('--alert-after 0');
-  const view = async (page: string) => {
-    const headers = { authorization: 'Bearer of-a-simulated-fleet' };
-    const address = `http://${watch.logged('listening')[0].listen}/api/${page}`;
-    return JSON.parse(await (await fetch(address, { headers })).text());
-  };
-
-  return { ...watch, view };
+function watched(fleet: Fleet) {
+  return fleet.watch('--alert-after 0');
 }
 
 function put(fleet: Fleet, path: string, object: object): void {

@@ -272,3 +272,34 @@ test('Cilium comes up beside a setting that has only the old form', async () => 
 
   expect(result, result.message).toMatchObject({ exit: 0 });
 });
+
+test('withdrawn access to the Talos API is said to last, and granted access is not', async () => {
+  const access = { enabled: true, allowedRoles: ['os:reader'], allowedKubernetesNamespaces: ['backup'] };
+  const file = parse(fileOf({ controlPlanes: 1, workers: 0, talos: 'v1.13.9' }));
+  const withPatches = (...patches: object[]) =>
+    stringify({ ...file, nodes: { 'cp-1': { ...file.nodes['cp-1'], patches } } });
+  const first = await operatorWorld(withPatches());
+  await first.apply();
+  const confirmed = ['sync:manifests'];
+
+  const granted = await operatorWorld(withPatches(machine({ features: { kubernetesTalosAPIAccess: access } })), {
+    inside: first,
+    confirmed,
+  });
+  expect((await planOf(granted)).notices).toEqual([]);
+  expect(await granted.apply()).toMatchObject({ exit: 0 });
+
+  const withdrawn = await operatorWorld(withPatches(), { inside: granted, confirmed });
+  expect((await planOf(withdrawn)).notices).toMatchObject([{ hint: expect.stringContaining('rotate talos-ca') }]);
+});
+
+test('an edit of a static pod is not done before the kubelet can have acted on it', async () => {
+  const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'helper', namespace: 'kube-system' } };
+  const { edit } = await cluster('v1.13.9', []);
+  const world = await edit([machine({ pods: [{ ...pod, spec: { containers: [{ name: 'a', image: 'pause' }] } }] })]);
+
+  expect(await world.apply()).toMatchObject({ exit: 0 });
+
+  const done = world.events.find((event) => event.kind === 'step-done' && event.step === 'change-config/w-1');
+  expect(done).toMatchObject({ tookMs: expect.toSatisfy((ms: number) => ms >= 40_000) });
+});

@@ -96,6 +96,18 @@ test.each([
   expect(await nodesWith(world, 'maxPods: 99'), message).toEqual(['cp-1', 'w-1']);
 });
 
+test('nothing is taken back when Cilium takes the place of kube-proxy', async () => {
+  const withCilium = (kubeProxy: boolean) =>
+    PAIR.replace('[1.1.1.1] }', `[1.1.1.1], cni: cilium, kubeProxy: ${kubeProxy} }`);
+  const saved = await broughtUp(withCilium(true));
+  const world = await edited(withCilium(false), { confirmed: ['sync:manifests'] }, async () => saved);
+
+  const { exit, message } = await world.apply();
+
+  expect([exit, startedSteps(world, /^revert/)], message).toEqual([0, []]);
+  expect(startedSteps(world, /^probe-pods/)).toContain('probe-pods/after');
+});
+
 test("a registry's login may go, although images then no longer resolve", async () => {
   const login = { apiVersion: 'v1alpha1', kind: 'RegistryAuthConfig', name: 'registry.k8s.io', auth: 'bWU6c2VjcmV0' };
   const first = await edited(withPatches(PAIR, login), {}, SAVED.pair);

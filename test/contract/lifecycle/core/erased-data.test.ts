@@ -78,7 +78,7 @@ test.each([
   await world.clock.advance(300_000);
   const { plan, observation } = await world.plan();
   const step = plan.steps.find(({ id }) => id === 'apply-config/w-1') ?? expect.unreachable();
-  const args = { ...step.args, destroys: [`${volume} on /dev/sda`], confirm: ['w-1'] };
+  const args = { ...step.args, overwrites: [volume] };
   const claims = { localClaims: new Map([['home/photos', 'w-1']]), claimPaths: new Map([['home/photos', path]]) };
 
   const found = overwrittenClaimFindings(

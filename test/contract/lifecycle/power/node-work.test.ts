@@ -219,7 +219,7 @@ test('a control plane that is gone for good is taken off the lists of the others
   expect(result).toMatchObject({
     exit: 0,
     message: expect.stringContaining('was not wiped'),
-    hint: expect.stringMatching(/Wipe the disk.*ichor talosconfig/),
+    hint: expect.stringMatching(/wipe its disk.*ichor talosconfig/),
   });
   expect(Object.values(home.simulation.world().clusters)[0]?.etcd.members).toHaveLength(2);
 });

@@ -4,6 +4,7 @@ import type { ProxmoxDefinition } from '../../../../src/sim/proxmox/definition.t
 import { operatorWorld, volumesOn, type WorldOptions } from '../../../support/example-world.ts';
 import { proxmoxAdmin } from '../../../support/proxmox-admin.ts';
 import { load } from '../../../support/cluster-file.ts';
+import { readActiveMachineConfig } from '../../../../src/talos-api/resources/machine-config.ts';
 
 interface Edit {
   /** More keys under `proxmox` of that node. */
@@ -152,6 +153,21 @@ test('a resize and an upgrade of Talos go together, on the only control plane to
 
   for (const name of ['cp-1', 'w-1'])
     expect(machine(name)).toMatchObject({ definition: { cores: 3 }, run: { image: { talos: 'v1.13.9' } } });
+});
+
+test('a VM gets the weekly trim with its upgrade to Talos 1.14, and keeps the form of its config', async () => {
+  const { edited } = await running();
+  const upgraded = await edited({ talos: 'v1.14.1' }, ['reboot:cp-1']);
+
+  await expectSettled(upgraded);
+
+  for (const name of ['cp-1', 'w-1']) {
+    const config = await upgraded.ask(name, (session) => readActiveMachineConfig(session, {}));
+    expect(config?.text, name).toContain('kind: FilesystemTrimConfig');
+    expect(config?.text, name).not.toContain('kind: KubeletConfig');
+  }
+
+  expect((await upgraded.plan()).plan.steps).toEqual([]);
 });
 
 test('a pending value is not taken as done, and one that the file contradicts is taken back', async () => {

@@ -17,6 +17,8 @@ import {
 } from '../../../support/backed-up-volumes.ts';
 import { operatorWorld, type OperatorWorld } from '../../../support/example-world.ts';
 import { memoryVolumeBackups } from '../../../support/memory-volume-backups.ts';
+import { noteDeletedClaim } from '../../../../src/kubernetes/volumes/stopped-workloads.ts';
+import { unboundManifest } from '../../../../src/lifecycle/volume-backup/steps/bind-claims.ts';
 
 const { signal } = new AbortController();
 const NODE = 'w-1';
@@ -223,6 +225,23 @@ test('no step of a restore runs for a PVC that gets no folder', async () => {
 
   expect(exit).toBe(3);
   expect(outcomes.map(({ step }) => step.kind)).toEqual(['replace-claim', 'bind-claims', 'start-workloads']);
+});
+
+test.each(['apply', 'restore'])('%s creates the PVC again that a killed restore has deleted', async (command) => {
+  const world = await withSaved('notes');
+  await world.withKubernetes(async ({ objects }) => {
+    const claim = await objects.get({ ...CLAIMS, name: 'notes' });
+    const manifest = JSON.stringify(claim && unboundManifest(claim));
+    await noteDeletedClaim(objects, { by: 'a', claim: 'default/notes', uid: claim?.metadata.uid ?? '', manifest }, {});
+  });
+  await remove(world, CLAIMS, 'notes');
+  await remove(world, VOLUMES, 'pvc-notes');
+
+  const result = await (command === 'apply' ? world.apply() : restoreProvisioning(world, 'all'));
+
+  expect(result.exit, result.message).toBe(0);
+  expect(await world.withKubernetes(({ objects }) => objects.get({ ...CLAIMS, name: 'notes' }))).toBeDefined();
+  expect((await world.plan()).plan.steps).toEqual([]);
 });
 
 test('status names the PVCs of a dead node, with the ages of their backups', async () => {

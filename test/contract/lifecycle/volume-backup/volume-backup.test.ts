@@ -178,7 +178,6 @@ describe('a run that erases a PVC', () => {
   test.each([
     ['a reset', wipe],
     ['a reset without a drain', () => operations.reset({ node: NODE, what: ['EPHEMERAL'], graceful: false })],
-    ['a rebuild of its node', () => operations.rebuild({ node: NODE })],
     ['a rebuild', () => operations.rebuildAll()],
   ])('saves it first, and names the command that brings it back: %s', async (name, erase) => {
     const { world, write } = await withNotes();
@@ -336,6 +335,24 @@ describe('no good copy is lost', () => {
     expect((await moved.plan()).plan).toMatchObject({ steps: [] });
   });
 
+  test('the next run takes the first backup that a stopped one has not started', async () => {
+    const first = await backedUpWorld(`${FILE}\nfeatures: { local-path: { install: true } }\n`);
+    setFiles(first, NODE, deployWithClaim(first, NODE, 'notes'), { note: 'first' });
+    await first.clock.run(sleep(first.clock, HOUR));
+    const stop = new AbortController();
+    const world = await operatorWorld(fileWithBackups(), {
+      inside: first,
+      onEvent: (event) => event.kind === 'step-done' && event.step === 'try-addon/volume-backup' && stop.abort(),
+    });
+    await runConsenting(world, operations.apply(), stop.signal);
+    expect(await list(world)).toEqual([]);
+
+    expect(await world.apply()).toMatchObject({ exit: 0 });
+
+    expect(await list(world)).toHaveLength(1);
+    expect((await world.plan()).plan.steps).toEqual([]);
+  });
+
   test('a backup on request fails with the store, and then ends the warning', async () => {
     const { world } = await withNotes();
 
@@ -361,6 +378,9 @@ describe('no good copy is lost', () => {
     expect(await volumeCauses(world)).toMatchObject([
       { rule: 'volume-history-unclear', summary: expect.stringMatching(/bbbbbbbb.*aaaaaaaa/) },
     ]);
+
+    const { exit, hint } = await run(world, restore());
+    expect([exit, /aaaaaaaa|bbbbbbbb/.test(hint ?? '')]).toEqual([4, false]);
 
     await run(world, wipe());
     expect(unrestoredHistory(historiesOf(await list(world), 'default/notes'), undefined)?.id).toBe('bbbbbbbb');

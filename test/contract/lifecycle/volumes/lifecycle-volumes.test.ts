@@ -203,6 +203,84 @@ describe('volumes of a running node', () => {
     expect(half).toMatchObject({ exit: 4, hint: expect.stringContaining('cp-1/u-b') });
   });
 
+  describe('on a full disk', () => {
+    const FULL = volume('a', size(30)) + volume('b', size(69));
+    const MOVED = volume('a', size(55)) + volume('b', size(40));
+    const confirmed = ['erase:cp-1/u-a', 'erase:cp-1/u-b'];
+    const full = async (): Promise<OperatorWorld> => {
+      const world = await simulated(FULL);
+      await world.apply();
+      return world;
+    };
+    const userVolumes = (world: OperatorWorld) =>
+      volumesOn(world)
+        .filter((text) => text.startsWith('u-'))
+        .toSorted();
+    const UNCHANGED = ['u-a ready 30.0', 'u-b ready 69.0'];
+
+    test.each([
+      ['fixed sizes', MOVED, ['u-a', 'u-b'], ['u-a ready 55.0', 'u-b ready 40.0']],
+      [
+        'a volume that takes the rest',
+        volume('a', 'minSize: 50GiB, maxSize: 500GiB') + volume('b', size(40)),
+        ['u-b', 'u-a'],
+        ['u-a ready 60.0', 'u-b ready 40.0'],
+      ],
+    ])('space moves between two volumes with %s', async (_, wanted, order, expected) => {
+      const world = await changed(await full(), wanted, { confirmed });
+      const booted = boots(world);
+
+      const { plan } = await world.plan();
+      const result = await world.apply();
+
+      expect(plan.steps.map(({ id }) => id)).toEqual([
+        'drop-volumes/cp-1/u-a+u-b',
+        ...order.map((id) => `create-volume/cp-1/${id}`),
+      ]);
+      expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
+      expect([userVolumes(world), boots(world)]).toEqual([expected, booted]);
+    });
+
+    test.each([
+      ['the new layout does not fit', volume('a', size(65)) + volume('b', size(40)), confirmed],
+      ['one consent is missing', MOVED, confirmed.slice(1)],
+    ])('nothing is erased if %s', async (_, wanted, given) => {
+      const world = await changed(await full(), wanted, { confirmed: given });
+
+      expect(await world.apply()).toMatchObject({ exit: 4, outcomes: [] });
+      expect(userVolumes(world)).toEqual(UNCHANGED);
+    });
+
+    test('the volumes are mounted again if Talos does not release them', async () => {
+      const world = await changed(await full(), MOVED, { confirmed });
+      const message = 'block device "nvme0n1p1" is mounted or in use';
+      world.simulation.faults.add({
+        method: 'BlockDeviceWipe',
+        fault: { kind: 'refused', code: 'FailedPrecondition', message },
+      });
+
+      expect(await world.apply()).toMatchObject({ exit: 4 });
+      await world.clock.advance(60_000);
+
+      expect(userVolumes(world)).toEqual(UNCHANGED);
+    });
+
+    test('a run that is stopped after the drop is finished without a consent', async () => {
+      const stop = new AbortController();
+      const stopped = await changed(await full(), MOVED, {
+        confirmed,
+        onEvent: ({ kind, step }) => kind === 'step-done' && step?.startsWith('drop-volumes') && stop.abort(),
+      });
+      await stopped.using((opened) => opened.run(operations.apply(), { approve: async () => true }, stop.signal));
+      expect(userVolumes(stopped)).toEqual([]);
+
+      const world = await changed(stopped, MOVED);
+
+      expect(await world.apply()).toMatchObject({ exit: 0 });
+      expect(userVolumes(world)).toEqual(['u-a ready 55.0', 'u-b ready 40.0']);
+    });
+  });
+
   test('a larger maximum is a document, and the volume grows at the next boot', async () => {
     const before = await simulated(volume('data', 'minSize: 10GiB, maxSize: 20GiB, grow: true'));
     await before.apply();

@@ -2,11 +2,11 @@
 import { RECORDS } from '../../../kubernetes/records.ts';
 import { cleanAftereffects } from '../../../observe/facts/aftereffect-record.ts';
 import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observation.ts';
-import type { Draft } from '../../core/step/draft.ts';
-import { ESTIMATES_MS } from '../../core/step/estimates.ts';
-import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
-import { defineStep, done, due, pending, type Judgement } from '../../core/step/step-kind.ts';
-import type { NodeStep } from '../../core/step/step.ts';
+import type { Draft } from '../step/draft.ts';
+import { ESTIMATES_MS } from '../step/estimates.ts';
+import type { ActionOutcome, StepContext } from '../step/step-context.ts';
+import { defineStep, done, due, pending, type Judgement } from '../step/step-kind.ts';
+import type { NodeStep } from '../step/step.ts';
 
 type CleanStep = NodeStep<Record<string, never>>;
 

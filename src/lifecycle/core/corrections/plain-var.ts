@@ -1,16 +1,16 @@
 /** Up to 0.6, Longhorn's feature turned off nosuid and nodev on /var. A new node gets them, and a running node stays as it is. */
-import { configValues, documentName } from '../../talos/config-values.ts';
-import { valueAt } from '../../talos/effective/accessors.ts';
-import { settingId } from './diff.ts';
-import { newDocument, readDocuments, writeDocuments } from './documents.ts';
-import type { WantedConfig } from './wanted-config.ts';
+import { configValues, documentName } from '../../../talos/config-values.ts';
+import { valueAt } from '../../../talos/effective/accessors.ts';
+import { settingId } from '../../../observe/machine-config/diff.ts';
+import { newDocument, readDocuments, writeDocuments } from '../../../observe/machine-config/documents.ts';
+import type { WantedConfig } from '../../../observe/machine-config/wanted-config.ts';
 
 const DOCUMENT = 'VolumeConfig/EPHEMERAL';
 const PATH = ['mount', 'secure'];
 
-/** `form` is the wanted config in one of its formats. */
-export function withKeptPlainVar(form: string, running: string, { keepsPlainVar, defaults }: WantedConfig): string {
-  if (keepsPlainVar !== true || secureIn(running) !== false) return form;
+/** A node that runs with `mount.secure: false` on EPHEMERAL keeps it, unless the file sets that value. */
+export function withKeptPlainVar(form: string, running: string, { defaults }: WantedConfig): string {
+  if (secureIn(running) !== false) return form;
   if (secureIn(form) !== undefined && defaults?.(form)(settingId(DOCUMENT, PATH)) !== true) return form;
 
   const documents = [...readDocuments(form)];

@@ -1,0 +1,103 @@
+/** Reads which PVCs lie on a node's own disk, and sums up what Ichor knows of the backups. */
+import { goodBackups, type ListedBackup } from '../../backup/names.ts';
+import { optional } from '../../base/record.ts';
+import { localClaim } from '../../kubernetes/drain/load.ts';
+import { map, text } from '../../kubernetes/objects.ts';
+import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
+import type { Fact, Observation } from '../../observe/facts/observation.ts';
+import type { HealthInput } from '../check.ts';
+import type { Evidence } from '../evidence.ts';
+import type { Upkeep } from './basic.ts';
+import type { NodeReading } from './node-state.ts';
+import { readVolumeBackups, type VolumeBackupEvidence } from './volume-backups.ts';
+
+export interface NodeLocalClaim {
+  /** NAMESPACE/NAME */
+  readonly claim: string;
+  /** Its name in the cluster file, if that has it. */
+  readonly node: string;
+}
+
+/** It counts only the backups that Ichor can see. Another tool may have more. */
+export interface BackupSummary {
+  /** The time of etcd's newest backup. */
+  readonly etcd: number | 'none' | 'unread';
+  /** The number of node-local PVCs. Absent while Kubernetes does not answer. */
+  readonly claims?: number | undefined;
+  /** Absent if their backups cannot be listed. */
+  readonly savedClaims?: number | undefined;
+  /** etcd or all PVCs lack a backup, and the cluster file does not accept that. */
+  readonly isWarning: boolean;
+}
+
+export const NO_BACKUP_RULE = 'no-backup';
+
+export async function readProtection(
+  input: HealthInput,
+  observation: Observation,
+  upkeep: Upkeep | undefined,
+  onUnread: NodeReading['onUnread'],
+): Promise<Pick<Evidence, 'volumeBackups' | 'localClaims' | 'backupSummary' | 'isStoreSlow'>> {
+  if (upkeep === undefined) return {};
+
+  const { volumeBackups: listed, summarizedBackups: etcd, isStoreSlow } = upkeep;
+  const needsClaims = etcd !== undefined || observation.nodes.some(({ reached }) => reached.kind === 'unreachable');
+  const [volumeBackups, localClaims] = await Promise.all([
+    listed &&
+      readVolumeBackups(input, observation, listed).catch(
+        (reason: unknown) => void onUnread('the backups of PVCs', reason),
+      ),
+    needsClaims
+      ? readLocalClaims(input, observation).catch((reason: unknown) => void onUnread('PersistentVolumes', reason))
+      : undefined,
+  ]);
+
+  const isListed = listed === undefined || (volumeBackups !== undefined && volumeBackups.whyUnread === undefined);
+  const volumes = { localClaims, volumeBackups, isListed };
+
+  return {
+    ...optional('volumeBackups', volumeBackups),
+    ...optional('localClaims', localClaims),
+    ...optional('isStoreSlow', isStoreSlow),
+    ...(etcd !== undefined &&
+      input.cluster.running === undefined && { backupSummary: summaryOf(input, etcd, volumes) }),
+  };
+}
+
+async function readLocalClaims(
+  { cluster, kubernetes, signal }: HealthInput,
+  observation: Observation,
+): Promise<readonly NodeLocalClaim[] | undefined> {
+  if (kubernetes.kind !== 'open') return undefined;
+
+  const volumes = await kubernetes.session.objects.list({ apiVersion: 'v1', plural: 'persistentvolumes' }, { signal });
+  const names = new Map<string, string>(cluster.nodes.map(({ name }) => [nodeObjectName(name, observation), name]));
+
+  return volumes
+    .filter((volume) => !['Released', 'Failed'].includes(text(map(volume, 'status'), 'phase') ?? ''))
+    .flatMap((volume) => localClaim(volume) ?? [])
+    .map(({ claim, host }) => ({ claim, node: names.get(host) ?? host }));
+}
+
+interface Volumes {
+  readonly localClaims: readonly NodeLocalClaim[] | undefined;
+  readonly volumeBackups: VolumeBackupEvidence | undefined;
+  readonly isListed: boolean;
+}
+
+function summaryOf(
+  { cluster }: HealthInput,
+  listed: Fact<readonly ListedBackup[]>,
+  { localClaims, volumeBackups, isListed }: Volumes,
+): BackupSummary {
+  const etcd = listed.kind === 'unread' ? 'unread' : (goodBackups(listed.value)[0]?.takenAt ?? 'none');
+  const saved = volumeBackups?.claims.filter(({ backedUpAt }) => backedUpAt !== undefined) ?? [];
+  const savedClaims = isListed ? saved.length : undefined;
+
+  // An empty folder and an excluded PVC need no backup.
+  const needy = volumeBackups?.claims.filter(({ folder }) => folder !== 'empty') ?? localClaims ?? [];
+  const hasNone = etcd === 'none' || (savedClaims === 0 && needy.length > 0);
+  const isAccepted = cluster.accept?.some(({ rule }) => rule === NO_BACKUP_RULE) === true;
+
+  return { etcd, claims: localClaims?.length, savedClaims, isWarning: hasNone && !isAccepted };
+}

@@ -1,0 +1,187 @@
+/** Restores the PVCs that a run has lost, once the rest of its work is done. What cannot be restored is left out before anything begins. */
+import type { VolumeBackup } from '../../backup/volumes/port.ts';
+import { messageOf } from '../../base/errors.ts';
+import { groupBy } from '../../base/node-names.ts';
+import { monotonic, sleep } from '../../base/system.ts';
+import { FETCH_RESERVE_PERCENT } from '../../catalog/features/volume-backup-script.ts';
+import { listLiveReplicas } from '../../kubernetes/volumes/stopped-workloads.ts';
+import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import { gitOpsToolOf } from '../../spec/bootstrap/roles.ts';
+import { backedUpNode } from '../../spec/volume-backup.ts';
+import { runSteps, type StepOutcome } from '../core/engine/engine.ts';
+import { planOf } from '../core/plan/finish-plan.ts';
+import type { Run } from '../core/runner/operation.ts';
+import { openNode } from '../core/step/change-node.ts';
+import { draftOf } from '../core/step/draft.ts';
+import { volumeAt } from '../core/step/volume-paths.ts';
+import { serverOf } from '../core/step/volume-task.ts';
+import { markOf } from './choose-backups.ts';
+import { backupFor, type DueRestore } from './due-restores.ts';
+import type { LeftOut } from './left-out.ts';
+import { planBinding, planVolumeRestore } from './plan-restore.ts';
+import { readVolumeRestore, type RestoreTarget, type VolumeRestoreFacts } from './read-restore.ts';
+import { awaitWorkloads, performRestore } from './restore-operation.ts';
+import { neededBytes } from './steps/restore-steps.ts';
+
+const POLL_MS = 2_000;
+/** How long the wait for GitOps goes on after the last PVC has returned. */
+const RETURN_MS = 5 * 60_000;
+
+export interface RestoreResult {
+  readonly outcomes: readonly StepOutcome[];
+  readonly restored: readonly string[];
+  readonly leftOut: readonly LeftOut[];
+  /** The workloads that were started again, and have not become ready. */
+  readonly unready: readonly string[];
+}
+
+interface Candidate extends RestoreTarget {
+  readonly backup: VolumeBackup;
+}
+
+interface Sorting {
+  readonly facts: VolumeRestoreFacts;
+  readonly candidates: readonly Candidate[];
+  readonly leftOut: readonly LeftOut[];
+}
+
+export async function restoreDue(run: Run, due: readonly DueRestore[]): Promise<RestoreResult> {
+  const { parts, input, engine, signal } = run;
+  const nothing = { outcomes: [], restored: [], leftOut: [], unready: [] };
+
+  let sorting = await sortOrLeaveOut(run, due, awaitClaims);
+  const unbound = sorting.candidates.flatMap(({ claim, place }) => (place.kind === 'unbound' ? claim : []));
+  const binding = planOf(planBinding(draftOf(input), unbound));
+
+  if (unbound.length > 0) parts.emit({ kind: 'plan', plan: binding });
+  const bound = await runSteps(engine, binding.steps, signal);
+  if (bound.some(({ kind }) => kind !== 'done')) return { ...nothing, outcomes: bound };
+
+  if (unbound.length > 0) sorting = await sortOrLeaveOut(run, due);
+
+  const { facts, candidates, leftOut } = await withoutUnplaced(sorting, run);
+  if (candidates.length === 0) return { ...nothing, outcomes: bound, leftOut };
+
+  // The plan that announced the restore was approved, which stands for these consents.
+  const claims = candidates.map(({ claim }) => claim);
+  const selection = { volumes: claims, histories: candidates.map(({ backup }) => backup.history), expectsWrites: true };
+  const { consents: _, ...plan } = planVolumeRestore(input, selection, { ...facts, targets: candidates });
+  parts.emit({ kind: 'plan', plan });
+
+  const restoring = { ...run, steps: plan.steps };
+  const outcomes = [...bound, ...(await performRestore(restoring))];
+  if (outcomes.some(({ kind }) => kind !== 'done')) return { ...nothing, outcomes, leftOut };
+
+  return { outcomes, restored: claims, leftOut, unready: await awaitWorkloads(restoring) };
+}
+
+/** No restore has begun yet, so a store or an API that does not answer fails no run. */
+async function sortOrLeaveOut(run: Run, due: readonly DueRestore[], first?: typeof awaitClaims): Promise<Sorting> {
+  try {
+    await first?.(run, due);
+    return await sortRestores(run, due);
+  } catch (reason) {
+    run.signal.throwIfAborted();
+    const leftOut = due.map(({ claim, history }) => ({ claim, history, why: messageOf(reason) }));
+
+    return { facts: { backups: [], targets: [], uses: [] }, candidates: [], leftOut };
+  }
+}
+
+/** After a rebuild, GitOps creates the PVCs one after another. */
+async function awaitClaims({ parts, input, signal }: Run, due: readonly DueRestore[]): Promise<void> {
+  const { clock, tools, emit } = parts;
+  if (input.cluster.gitops === undefined && gitOpsToolOf(input.cluster) === undefined) return;
+
+  let fewest = Infinity;
+  for (
+    let progressAt = monotonic(clock);
+    monotonic(clock) - progressAt < RETURN_MS;
+    await sleep(clock, POLL_MS, signal)
+  ) {
+    const present = await serverOf(tools).list({ apiVersion: 'v1', plural: 'persistentvolumeclaims' }, { signal });
+    const names = new Set(present.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`));
+    const absent = due.map(({ claim }) => claim).filter((claim) => !names.has(claim));
+    if (absent.length === 0) return;
+    if (absent.length >= fewest) continue;
+
+    emit({ kind: 'step-progress', message: `waiting for GitOps to create ${absent.join(', ')}` });
+    fewest = absent.length;
+    progressAt = monotonic(clock);
+  }
+}
+
+/** A PVC that has kept its files is neither a candidate nor left out. */
+async function sortRestores({ parts, input, signal }: Run, due: readonly DueRestore[]): Promise<Sorting> {
+  const backups = (await parts.tools.volumeBackups?.list(signal)) ?? [];
+  const chosen = due.flatMap((restore) => backupFor(restore, backups) ?? []);
+  const facts = await readVolumeRestore({ volumes: chosen.map(({ claim }) => claim) }, parts, input, signal);
+
+  const lost = facts.targets.flatMap((target) => {
+    const backup = chosen.find(({ claim }) => claim === target.claim);
+    return backup === undefined || markOf(target)?.history === backup.history ? [] : { ...target, backup };
+  });
+  const replicas = await listLiveReplicas(serverOf(parts.tools), facts.uses, { signal });
+
+  // A pod that has lost its files too holds nothing newer than the backup.
+  const survivors = replicas.filter(
+    ({ pod }) => !lost.some(({ claim }) => pod.claims.some((name) => `${pod.namespace}/${name}` === claim)),
+  );
+
+  const whyNot = ({ claim, place }: Candidate): string | undefined => {
+    if (place.kind === 'absent') return 'the PVC has not returned';
+    if (place.kind === 'stranded') return `${place.host} has left the cluster`;
+    if (place.kind === 'unusable') return place.why;
+
+    const uses = facts.uses.filter(({ claims }) => claims.includes(claim));
+    const survivor = survivors.find(({ title }) => uses.some((use) => use.title === title));
+
+    return survivor ? `${survivor.title} has a live replica` : uses.find(({ obstacle }) => obstacle)?.obstacle?.why;
+  };
+
+  return without({ facts, candidates: lost, leftOut: [] }, whyNot);
+}
+
+function without(sorting: Sorting, whyNot: (candidate: Candidate) => string | undefined): Sorting {
+  const candidates: Candidate[] = [];
+  const leftOut = [...sorting.leftOut];
+
+  for (const candidate of sorting.candidates) {
+    const why = whyNot(candidate);
+    if (why === undefined) candidates.push(candidate);
+    else leftOut.push({ claim: candidate.claim, history: candidate.backup.history, why });
+  }
+
+  return { facts: sorting.facts, candidates, leftOut };
+}
+
+/** Leaves out the PVCs without a folder, and the largest ones of a node that lacks the room for all. */
+async function withoutUnplaced(sorting: Sorting, run: Run): Promise<Sorting> {
+  const reasons = new Map<Candidate, string>();
+  const bySize = sorting.candidates.toSorted((one, other) => neededBytes(one.backup) - neededBytes(other.backup));
+
+  for (const [node, own] of groupBy(bySize, ({ place }) => (place.kind === 'folder' ? place.node : undefined))) {
+    let room = node === undefined ? -1 : await readRoom(node, run);
+
+    for (const candidate of own) {
+      room -= neededBytes(candidate.backup);
+      if (room < 0) reasons.set(candidate, node === undefined ? 'it got no folder' : `it no longer fits on ${node}`);
+    }
+  }
+
+  return without(sorting, (candidate) => reasons.get(candidate));
+}
+
+/** Infinite if the node does not tell. The fetch has its own guard. */
+async function readRoom(node: string, { parts, input, signal }: Run): Promise<number> {
+  const facts = nodeIn(input.observation, node)?.facts;
+  const volume = volumeAt(backedUpNode(input.cluster, node)?.folder ?? '', (facts && valueOf(facts.volumes)) ?? []);
+
+  const mounts = await openNode(node, { ...parts.tools, signal })
+    .then((open) => open?.session.mounts(open.options))
+    .catch(() => void signal.throwIfAborted());
+  const mount = mounts?.find(({ mountedOn }) => mountedOn === volume?.mountedAt);
+  if (mount === undefined) return Infinity;
+
+  return mount.availableBytes - (volume?.id === 'EPHEMERAL' ? (mount.sizeBytes * FETCH_RESERVE_PERCENT) / 100 : 0);
+}

@@ -1,0 +1,11 @@
+/** Rules about the backups of a running cluster. */
+import type { RuleEntries } from './rule-entry.ts';
+
+export const BACKUP_RULES = {
+  'no-backup': [
+    'warning',
+    'Ichor knows of no backup of etcd, or of none of the node-local PVCs. Only `status` and the doctor say this, and it changes no exit code.',
+    'Run `ichor backup`, and turn on the feature `volume-backup`. Accept it if another tool takes the backups.',
+    'advice',
+  ],
+} as const satisfies RuleEntries;
