@@ -24,6 +24,7 @@ export const VM = {
   /** The mainboard that replaces the first one. */
   spareBoard: { mac: '02:00:00:00:02:31', uuid: '3f6b8e21-5c7d-4a90-b1e4-92d0c6a7f538' },
   systemDisk: { link: '/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi0', sizeBytes: 120 * 2 ** 30 },
+  spareDisk: { link: '/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-spare' },
   dataDisk: { link: '/dev/disk/by-id/scsi-0QEMU_QEMU_HARDDISK_drive-scsi1', sizeBytes: 8 * 2 ** 30 },
 } as const;
 

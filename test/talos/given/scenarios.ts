@@ -7,7 +7,8 @@ import { minorOf } from '../../../src/catalog/version.ts';
 import { assertHealthy, COMPONENTS, jsonOf } from '../shared/facts.ts';
 import { at, isReady } from '../shared/fields.ts';
 import type { Witness } from '../shared/witness.ts';
-import { assertStackRuns, rebootWithClaim, storageClasses } from './stack.ts';
+import { assertLogIsWhole, rebootWithClaim, startWriter, storageClasses } from './claims.ts';
+import { assertStackRuns } from './stack.ts';
 import { BOOT_ID, type Progress, type TestCluster } from './test-cluster.ts';
 
 export interface Stage {
@@ -28,6 +29,7 @@ export interface GivenScenario {
 
 export const SCENARIOS: readonly GivenScenario[] = [
   { name: 'bring-up', run: bringUp },
+  { name: 'writer', whySkipped: whyNoStorage, run: beginWriting },
   { name: 'changes', run: changeSettings },
   {
     name: 'talos-upgrade',
@@ -56,16 +58,10 @@ export const SCENARIOS: readonly GivenScenario[] = [
     run: upgradeKubernetes,
   },
   { name: 'reboot', run: reboot },
-  {
-    name: 'storage',
-    whySkipped: ({ cluster }) =>
-      storageClasses(cluster.file.cluster).length === 0
-        ? 'it needs --keep-stack, and local-path or Longhorn'
-        : undefined,
-    run: keepFilesThroughReboots,
-  },
+  { name: 'storage', whySkipped: whyNoStorage, run: keepFilesThroughReboots },
   { name: 'backup', run: backUp },
   { name: 'restore', run: restore },
+  { name: 'checksum', whySkipped: whyNoStorage, run: checkWrittenLog },
 ];
 
 const LABEL = 'example.org/tested';
@@ -204,6 +200,25 @@ async function reboot({ cluster, witness }: Stage): Promise<string> {
   await cluster.reboot(witness, chosen);
 
   return `${chosen} has rebooted, and no other node has`;
+}
+
+function whyNoStorage({ cluster }: Stage): string | undefined {
+  return storageClasses(cluster.file.cluster).length === 0
+    ? 'it needs --keep-stack, and local-path or Longhorn'
+    : undefined;
+}
+
+/** Longhorn comes first, since its volume moves with the pod. */
+async function beginWriting(stage: Stage): Promise<string> {
+  const name = storageClasses(stage.cluster.file.cluster).includes('longhorn') ? 'longhorn' : 'local-path';
+
+  return `a pod on ${await startWriter(stage, name)} writes a line to a claim of ${name} each second`;
+}
+
+async function checkWrittenLog(stage: Stage): Promise<string> {
+  await assertLogIsWhole(stage);
+
+  return 'the log that a pod has written throughout has the checksum that it should';
 }
 
 async function keepFilesThroughReboots(stage: Stage): Promise<string> {

@@ -66,6 +66,8 @@ function checkRequest({ nodes, upgradable, file }: TestCluster, { at, upgrades, 
 
   if (only.includes('restore') && !only.includes('backup'))
     throw new IchorError('invalid-input', 'the restore needs a backup', { hint: 'Add `backup` to --only.' });
+  if (only.includes('checksum') && !only.includes('writer'))
+    throw new IchorError('invalid-input', 'the checksum needs a writer', { hint: 'Add `writer` to --only.' });
 
   for (const name of Object.keys(at))
     if (!nodes.some((node) => node.name === name))

@@ -1,4 +1,5 @@
 /** The jobs of .github/workflows/qemu.yml. Their versions follow Ichor's catalogue, so they are those that users get. */
+import { addonReleases } from '../../../src/catalog/addon-releases.ts';
 import { minorOf, parseVersion } from '../../../src/catalog/version.ts';
 import {
   kubernetesRange,
@@ -35,12 +36,22 @@ const PREVIOUS_MINOR = versionsFor(recommendedRelease(TALOS_MINORS.at(-2)));
 
 export const README_MACHINES: Machines = { ...NEWEST, controlPlanes: 1, workers: 1 };
 
+const KUBERNETES_OF_CILIUM = recommendedKubernetes(addonReleases('cilium')[0]?.kubernetesNewest ?? NEWEST.kubernetes);
+
+const LONGHORN = {
+  features: { longhorn: { install: true } },
+  volumes: { EPHEMERAL: { maxSize: '20GiB' }, longhorn: { disk: 'system', size: '10GiB' } },
+};
+
 export const JOBS: Readonly<Record<string, Job>> = {
   'patch-upgrade': {
-    ...clusterOn({ ...README_MACHINES, talos: previousPatch(NEWEST.talos) }),
-    keepsStack: false,
+    ...clusterOn(
+      { ...README_MACHINES, talos: previousPatch(NEWEST.talos), kubernetes: KUBERNETES_OF_CILIUM },
+      { ...LONGHORN, network: { subnet: SUBNET, cni: 'cilium', kubeProxy: false } },
+    ),
+    keepsStack: true,
     upgrades: { talos: NEWEST.talos },
-    only: ['changes', 'talos-upgrade', 'talos-revert', 'backup', 'restore'],
+    only: ['writer', 'changes', 'talos-upgrade', 'talos-revert', 'backup', 'restore', 'checksum'],
   },
   'minor-upgrade': {
     ...clusterOn({ ...PREVIOUS_MINOR, controlPlanes: 3, workers: 0 }),
@@ -49,10 +60,7 @@ export const JOBS: Readonly<Record<string, Job>> = {
     only: ['talos-upgrade', 'kubernetes-upgrade', 'reboot'],
   },
   longhorn: {
-    ...clusterOn(README_MACHINES, {
-      features: { longhorn: { install: true } },
-      volumes: { EPHEMERAL: { maxSize: '20GiB' }, longhorn: { disk: 'system', size: '10GiB' } },
-    }),
+    ...clusterOn(README_MACHINES, LONGHORN),
     keepsStack: true,
     upgrades: {},
     only: ['storage'],

@@ -13,6 +13,7 @@ import { givenStack } from './given-stack.ts';
 import { firstRepository } from './first-repository.ts';
 import { flannel, helmPod, lateFlannel } from './flannel.ts';
 import { vmVolumeBackup } from '../volume-backup/on-disks.ts';
+import { volumeStories } from '../volume-backup/stories.ts';
 import { volumeBackup } from '../volume-backup/scenario.ts';
 import { fluxBringUp, fluxCredentials, fluxRebuild } from './flux.ts';
 import {
@@ -56,9 +57,10 @@ import { vmHardware } from './vm-hardware.ts';
 import { singleOldMedium, vmOldMedium } from './vm-old-medium.ts';
 import { vmStartOver } from './vm-start-over.ts';
 import { vmNetbootApart } from './vm-netboot-apart.ts';
-import { vmConfigReboot, vmExtension, vmFailingInstaller, vmRollback, vmUpgrade } from './vm-upgrades.ts';
+import { vmBudget, vmConfigReboot, vmExtension, vmFailingInstaller, vmRollback, vmUpgrade } from './vm-upgrades.ts';
 import { vmLockedVolume, vmStateEncryption, vmVolumeEdits, vmVolumeGrows, vmVolumes } from './vm-volumes.ts';
 import { watching } from './watching.ts';
+import { canIUpgrade } from './can-i-upgrade.ts';
 import { talosconfigOnly } from './talosconfig-only.ts';
 import { doctorCures } from './doctor-cures.ts';
 import { doctorPairs } from './doctor-pairs.ts';
@@ -86,7 +88,8 @@ import { laws, oldFiles, singleLaws } from '../laws/laws.ts';
 import { argoCd } from '../argocd/argocd.ts';
 import { moreRevertsOfThree, revertsAlone, revertsOfThree } from './reverts.ts';
 import { copiedFolder, killedRestore, vipFirst } from './safe-defaults.ts';
-import { furtherMistakes, knownMistakes, soundEdits } from './silent-breaks.ts';
+import { furtherMistakes, knownMistakes } from './silent-breaks.ts';
+import { soundEdits, soundEtcdEdit } from './sound-edits.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
   bringUp,
@@ -98,6 +101,8 @@ export const SCENARIOS: readonly Scenario[] = [
   importCluster,
   defrag,
   killedChange,
+  canIUpgrade,
+  soundEtcdEdit,
   revertsOfThree,
   moreRevertsOfThree,
   badApiServerArgument,
@@ -191,9 +196,11 @@ export const SCENARIOS: readonly Scenario[] = [
   firstMonth,
   argoCd,
   volumeBackup,
+  volumeStories,
 
   vmInstall,
   vmUpgrade,
+  vmBudget,
   vmExtension,
   vmRollback,
   vmFailingInstaller,

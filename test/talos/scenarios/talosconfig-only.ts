@@ -79,7 +79,7 @@ async function expectGuardedRestore(lab: Lab): Promise<void> {
   expect(text).toContain('forget:member/cp-2,forget:member/cp-3');
 }
 
-async function bringUpWithTalosctl(lab: Lab): Promise<void> {
+export async function bringUpWithTalosctl(lab: Lab): Promise<void> {
   const { file, nodes, real } = lab;
   const generate = ['talosctl', 'gen', 'config', 'lab', `https://${SITE.vip}:6443`, '--with-secrets=secrets.yaml'];
 

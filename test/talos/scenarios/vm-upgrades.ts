@@ -1,10 +1,12 @@
 /** A machine on disks gets another image, goes back to the earlier one, and reboots for a setting. */
 import { expect } from 'vitest';
+import type { ReadinessRow } from '../../../src/cli/terminal/outdated.ts';
 import { nodeEntry, VM } from '../cluster/site.ts';
-import { at, expectHealthy, isReady, listAt } from '../lab/facts.ts';
+import { at, expectHealthy, isReady, jsonOf, listAt } from '../lab/facts.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
 import { editVm, partitionsOn, runningImage, WITH_VM } from '../lab/vm.ts';
+import { TALOSCONFIG, writeTalosconfig } from '../lab/without-file.ts';
 
 /** These have no service, so the stand-ins without files are enough. */
 const EXTENSION = 'util-linux-tools';
@@ -29,6 +31,39 @@ export const vmUpgrade: Scenario = {
 
     // A pod that was only stopped by the reboot would still be listed.
     expect(await tenants(lab)).toEqual([{ node: 'cp-1', isReady: true }]);
+    await deployTenant(lab, 0);
+  },
+};
+
+/** Talos cannot upgrade a container, so only a machine on disks has a drain that a budget can block. */
+export const vmBudget: Scenario = {
+  name: 'vm-budget',
+  title: 'with a talosconfig alone, `outdated` names the budget that would block the drain',
+  on: WITH_VM,
+  makesFaults: true,
+  async run(lab) {
+    const path = '/apis/policy/v1/namespaces/default/poddisruptionbudgets/tenant';
+    const setBudget = (minAvailable: number): Promise<void> =>
+      lab.witness.put(path, {
+        apiVersion: 'policy/v1',
+        kind: 'PodDisruptionBudget',
+        metadata: { name: 'tenant', namespace: 'default' },
+        spec: { minAvailable, selector: { matchLabels: { app: 'tenant' } } },
+      });
+    const blockers = async (): Promise<string> => {
+      const { upgrades } = jsonOf(await lab.start(`outdated talos --talosconfig ${TALOSCONFIG} --output json`).ended);
+      return JSON.stringify(upgrades.map((one: ReadinessRow) => one.blockers));
+    };
+    await deployTenant(lab, 1);
+    await lab.eventually(async () => expect(await tenants(lab)).toEqual([{ node: VM.name, isReady: true }]));
+    await writeTalosconfig(lab);
+
+    await setBudget(1);
+    await lab.eventually(async () => expect(await blockers()).toContain('default/tenant'), 60_000);
+    await lab.start(`outdated --talosconfig ${TALOSCONFIG}`).ended;
+
+    await setBudget(0);
+    await lab.eventually(async () => expect(await blockers()).not.toContain('default/tenant'), 60_000);
     await deployTenant(lab, 0);
   },
 };

@@ -70,7 +70,7 @@ export async function qemuCommand(source: BootSource, { role, firmware }: VmKind
     // Without QEMU's ROM, which is iPXE, a network boot starts with the firmware's own PXE.
     `-device virtio-net-pci,id=card0,netdev=net0,mac=${board.mac},romfile=${source === 'network' ? ',bootindex=2' : ''}`,
     `${disk('system', 0)},bootindex=1`,
-    disk('data', 1),
+    disk('data', 1, existsSync(join(VM_FOLDER, 'spare-disk')) ? 'drive-spare' : undefined),
     // The kernel has no USB drivers, so a SCSI disk stands in for a USB drive.
     ...(existsSync(join(VM_FOLDER, 'stick')) ? [`${disk('stick', 9)},id=stick`] : []),
     ...(source === 'network' ? [] : [`${medium(firmware)},bootindex=${source === 'medium-first' ? 0 : 2}`]),
@@ -105,7 +105,7 @@ function throughSwitch(): string {
 }
 
 /** The drive's id ends its link in /dev/disk/by-id. */
-function disk(file: string, target: number): string {
-  const id = `drive-scsi${target}`;
+/** `id` is also the disk's serial number. */
+function disk(file: string, target: number, id = `drive-scsi${target}`): string {
   return `-drive if=none,id=${id},format=raw,cache=unsafe,discard=unmap,detect-zeroes=unmap,file=${file} -device scsi-hd,drive=${id},scsi-id=${target}`;
 }

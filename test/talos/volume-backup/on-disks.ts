@@ -8,17 +8,18 @@ import type { Scenario } from '../lab/scenario.ts';
 import { runStages } from '../lab/stages.ts';
 import { editVm, ON_DATA_DISK, WITH_VM } from '../lab/vm.ts';
 import { smallResticImage } from './images.ts';
-import { prepareVolumeBackup, runNightlyJob } from './site.ts';
+import { prepareVolumeBackup } from './site.ts';
 
 const BOOT_MS = 12 * 60_000;
 const metadata = { name: 'diary', namespace: 'default' };
 
 export const vmVolumeBackup: Scenario = {
   name: 'vm-volume-backup',
-  title: 'the files of a PVC come back on a new data disk',
+  title: 'the files of a PVC come back on a new data disk, with one edit and one apply',
   on: WITH_VM,
   isRealOnly: true,
   makesFaults: true,
+  rearranges: true,
   minutes: 45,
   run: (lab) => runStages(lab, { installOnDisk, replaceDisk, restoreOnDisk }, {}, logState),
 };
@@ -40,7 +41,7 @@ async function installOnDisk(lab: Lab): Promise<void> {
 
   await startDiary(lab);
   await lab.eventually(async () => lab.writeFile('diary.sum', await diarySum(lab)), BOOT_MS);
-  expect(await runNightlyJob(lab.real, VM.name)).toBe(true);
+  await lab.ichor('backup --volumes');
 }
 
 /** Ichor's test of local-path needs `podImages.test`, which also turns on the pod probe. This machine's pods reach no Service, so that would fail. */
@@ -62,17 +63,21 @@ async function replaceDisk(lab: Lab): Promise<void> {
   await lab.real.vm.replaceDataDisk();
   await lab.machines.start(VM.name);
 
-  await lab.eventually(async () => expect(await diarySum(lab)).not.toBe(lab.readFile('diary.sum')), BOOT_MS);
+  // The volume has failed once the node is up, since its selector names the old disk.
+  await lab.eventually(
+    async () => expect((await lab.start('status').ended).text).toContain('volume-without-disk'),
+    BOOT_MS,
+  );
 }
 
 async function restoreOnDisk(lab: Lab): Promise<void> {
-  const said = (await lab.ichor('apply --yes --output text')).text.replaceAll(/\s+/g, ' ');
-  const [command = ''] = /restore --volumes all/.exec(said) ?? [];
-  expect(command, said).not.toBe('');
+  editVm(lab, { 'local-path-provisioner': { ...ON_DATA_DISK, disk: VM.spareDisk.link } }, 'volumes');
+  const { text } = await lab.start('plan').ended;
+  expect.soft(text.replaceAll(/\s+/g, ' ')).toContain('restore default/diary from');
 
-  await lab.ichor(`${command} --yes --confirm erase:pvc/all --output text`);
+  await lab.ichor('apply --yes --output text');
 
-  expect(await diarySum(lab)).toBe(lab.readFile('diary.sum'));
+  await lab.eventually(async () => expect(await diarySum(lab)).toBe(lab.readFile('diary.sum')), BOOT_MS);
 }
 
 /** It writes a random file unless there is one. */

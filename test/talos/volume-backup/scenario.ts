@@ -1,19 +1,16 @@
-/** An application from Git loses its files in three ways, and gets them back each time. Real restic, SeaweedFS, local-path and Flux. */
+/** An application from Git loses its files in four ways, and gets them back each time. Real restic, SeaweedFS, local-path and Flux. */
 import { renameSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect } from 'vitest';
-import { GitRepository } from '../../support/git-repository.ts';
 import { publishImages } from '../cluster/images.ts';
-import { SITE } from '../cluster/site.ts';
-import { fluxManifest } from '../controllers/images.ts';
-import { WORKLOAD_PATH } from '../controllers/workload.ts';
 import { at } from '../lab/facts.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
 import { runStages } from '../lab/stages.ts';
 import { notesImage } from './images.ts';
 import { NOTES_PAGES, notesFiles } from './notes.ts';
-import { prepareVolumeBackup, runNightlyJob, startStore } from './site.ts';
+import { doneSteps, independent, installWithFlux, logState, statusOf } from './parts.ts';
+import { runNightlyJob, startStore } from './site.ts';
 
 const PASSWORD_FILE = 'volume-backup.sops.yaml';
 const ERASE = '--yes --confirm erase:pvc/default/notes';
@@ -25,31 +22,21 @@ const WIPE = 'reset w-1 EPHEMERAL --yes --confirm erase:w-1';
 
 export const volumeBackup: Scenario = {
   name: 'volume-backup',
-  title: 'the files of an application come back after a deleted file, a wiped node and a rebuild',
+  title: 'the files of an application come back after a deleted file, a wiped node, a rebuilt one and a rebuild',
   on: { controlPlanes: 1, workers: 1, hasControllers: true },
   isRealOnly: true,
   makesFaults: true,
-  minutes: 45,
-  run: (lab) =>
-    runStages(
-      lab,
-      { install, deletedFile, killedRestore, wrongPassword, failingStore, wipedNode, rebuild },
-      {},
-      logState,
-    ),
+  minutes: 60,
+  run(lab) {
+    const parts = { deletedFile, rebuiltNode, rebuild, killedRestore, wipedNode, wrongPassword, failingStore };
+
+    return runStages(lab, { install, ...independent(parts) }, {}, logState);
+  },
 };
 
 async function install(lab: Lab): Promise<void> {
-  const keys = await prepareVolumeBackup(lab.real);
   publishImages(join(lab.folder, 'registry'), [notesImage()]);
-  new GitRepository(join(lab.folder, 'git/ops')).commit(notesFiles());
-  lab.writeFile('git.token', lab.readFile('git/login').replace('git:', ''));
-  lab.writeFile('flux.yaml', await fluxManifest());
-
-  const credentials = { username: 'git', password: { file: 'git.token' } };
-  const flux = { manifests: ['flux.yaml'], repo: `${SITE.git}/ops`, path: WORKLOAD_PATH, credentials };
-  lab.edit((file) => Object.assign(file, keys, { gitops: { flux } }));
-  await lab.ichor('apply --yes');
+  await installWithFlux(lab, notesFiles());
 
   expect(await lab.real.output('kubectl', ...INVENTORY.split(' '))).toContain('ichor.dev/proved');
   expect(lab.readFile(PASSWORD_FILE)).toMatch(/^password: ENC\[/m);
@@ -57,7 +44,7 @@ async function install(lab: Lab): Promise<void> {
   await page(lab, 'add/second');
   expect(await runNightlyJob(lab.real, 'w-1')).toBe(true);
   expect((await lab.ichor('backup list')).text).toMatch(/^default\/notes +[0-9a-f]{8} /m);
-  expect((await lab.ichor('status')).text).not.toMatch(/backup|restor/);
+  await expectProtected(lab);
 }
 
 async function deletedFile(lab: Lab): Promise<void> {
@@ -140,19 +127,35 @@ async function wipedNode(lab: Lab): Promise<void> {
   await followPrintedCommand(lab, (await lab.start('status').ended).text, sums);
 }
 
+async function rebuiltNode(lab: Lab): Promise<void> {
+  await page(lab, 'add/before-rebuilt-node');
+  const sums = await page(lab, 'sums');
+
+  const run = await lab.ichor('rebuild --node w-1 --yes --confirm erase:w-1');
+
+  // The application was held back, so it has written nothing that had to be saved.
+  expect.soft(doneSteps(run)).toEqual(expect.arrayContaining(['hold-workloads', 'swap-volumes']));
+  expect.soft(doneSteps(run)).not.toContain('save-replaced-files');
+  await expectServed(lab, sums);
+  await expectProtected(lab);
+}
+
 async function rebuild(lab: Lab): Promise<void> {
   await page(lab, 'add/before-rebuild');
   const sums = await page(lab, 'sums');
 
   const run = await lab.ichor('rebuild --yes --confirm destroy:lab,erase:cp-1,erase:w-1');
-  expect(run.text).toContain('backed up default/notes');
 
-  // The application starts afresh, and a night passes.
-  await lab.eventually(async () => expect(await page(lab, 'sums')).not.toContain('first'), 240_000);
-  expect(await runNightlyJob(lab.real, 'w-1')).toBe(true);
-  expect((await lab.ichor(RESTORE, 4)).text).toContain('several histories');
+  expect.soft(run.text).toContain('backed up default/notes');
+  await expectServed(lab, sums);
+  await expectProtected(lab);
+}
 
-  await followPrintedCommand(lab, (await lab.ichor('apply --yes --output text')).text, sums);
+async function expectProtected(lab: Lab): Promise<void> {
+  const { backups, causes } = await statusOf(lab);
+
+  expect.soft(backups).toMatchObject({ savedClaims: 1 });
+  expect.soft(JSON.stringify(causes)).not.toMatch(/"rule":"(volume|backups)-/);
 }
 
 async function followPrintedCommand(lab: Lab, said: string, sums: string): Promise<void> {
@@ -162,7 +165,7 @@ async function followPrintedCommand(lab: Lab, said: string, sums: string): Promi
   await lab.ichor(`${command} ${ERASE} --output text`);
 
   await expectServed(lab, sums);
-  expect((await lab.ichor('status')).text).not.toMatch(/backup|restor/);
+  await expectProtected(lab);
 }
 
 async function expectServed(lab: Lab, sums: string): Promise<void> {
@@ -173,9 +176,4 @@ async function expectServed(lab: Lab, sums: string): Promise<void> {
 
 function page(lab: Lab, name: string): Promise<string> {
   return lab.real.output('timeout', '30', 'kubectl', 'get', '--raw', `${NOTES_PAGES}/${name}`);
-}
-
-async function logState(lab: Lab): Promise<void> {
-  for (const words of ['get pods -A -o wide', 'get events -A', '-n volume-backup logs -l job-name --tail 30'])
-    lab.log(await lab.real.output('kubectl', ...words.split(' ')).catch(String));
 }
