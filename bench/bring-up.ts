@@ -29,7 +29,7 @@ async function bringUp(size: number, maxPercent: number): Promise<BenchResult> {
   const { ownMs } = await bringUpSimulated(specOf(size), LATENCIES);
   writeFileSync(join(folder, 'latencies.json'), JSON.stringify(LATENCIES));
   writeFileSync(join(folder, 'cluster.yaml'), specOf(size));
-  const simulator = startIchor(folder, 'sim', '--latencies', 'latencies.json');
+  const simulator = startIchor(folder, 'sim', '--world', 'world.json', '--latencies', 'latencies.json');
 
   try {
     await said(simulator, 'SIMULATED');

@@ -14,7 +14,11 @@ export interface Took {
   readonly firstMs: number;
 }
 
-export async function ichor(folder: string, ...words: readonly string[]): Promise<Took> {
+export function ichor(folder: string, ...words: readonly string[]): Promise<Took> {
+  return ichorEndingWith(0, folder, ...words);
+}
+
+export async function ichorEndingWith(expected: number, folder: string, ...words: readonly string[]): Promise<Took> {
   const begin = performance.now();
   const child = startIchor(folder, ...words);
   let stdout = '';
@@ -27,26 +31,32 @@ export async function ichor(folder: string, ...words: readonly string[]): Promis
   child.stderr?.on('data', (chunk: Buffer) => (stderr += chunk.toString()));
   const [code] = await once(child, 'close');
   const totalMs = performance.now() - begin;
-  if (code !== 0)
+  if (code !== expected)
     throw new Error(`ichor ${words.join(' ')} ended with ${String(code)}: ${stdout.slice(-600)}${stderr}`);
 
   return { stdout, totalMs, firstMs: firstMs ?? totalMs };
 }
 
 export function startIchor(cwd: string, ...words: readonly string[]): ChildProcess {
-  return spawn(process.execPath, [resolve('bin/ichor.js'), ...words, '--world', 'world.json'], {
+  return spawn(process.execPath, [resolve('bin/ichor.js'), ...words], {
     cwd,
-    env: { ...benchEnvironment(), XDG_STATE_HOME: join(cwd, 'state') },
+    env: {
+      ...benchEnvironment(),
+      ICHOR_WORLD: 'world.json',
+      SOPS_AGE_KEY_FILE: join(cwd, 'age.key'),
+      XDG_STATE_HOME: join(cwd, 'state'),
+    },
     stdio: ['ignore', 'pipe', 'pipe'],
   });
 }
 
-export function said(child: ChildProcess, text: string): Promise<void> {
+/** Resolves with the output so far. */
+export function said(child: ChildProcess, text: string): Promise<string> {
   return new Promise((resolveSaid, reject) => {
     let output = '';
     const look = (chunk: Buffer): void => {
       output += chunk.toString();
-      if (output.includes(text)) resolveSaid();
+      if (output.includes(text)) resolveSaid(output);
     };
     child.stdout?.on('data', look);
     child.stderr?.on('data', look);

@@ -1,4 +1,4 @@
-/** The real cluster for benches of commands that only read. */
+/** The real cluster for benches of single commands. */
 import { setTimeout as wait } from 'node:timers/promises';
 import { findCluster, startCluster, type RealCluster } from '../test/talos/cluster/cluster.ts';
 import { builtIchor } from '../test/talos/cluster/folder.ts';
@@ -6,14 +6,17 @@ import { builtIchor } from '../test/talos/cluster/folder.ts';
 /** For what a new cluster still does when it is called healthy. */
 const SETTLE_MS = 30_000;
 
-/** Uses the running cluster of this checkout, and leaves it running. Without one, brings up three control planes. */
-export async function onLabCluster<T>(measure: (cluster: RealCluster) => Promise<T>): Promise<T> {
+/** Uses the running cluster of this checkout, and leaves it running. Without one, brings up one of this shape. */
+export async function onLabCluster<T>(
+  measure: (cluster: RealCluster) => Promise<T>,
+  shape = { controlPlanes: 3, workers: 0 },
+): Promise<T> {
   // The sources may have changed since the cluster was started.
   builtIchor();
   const running = findCluster();
   if (running !== undefined) return measure(running);
 
-  const { cluster } = await startCluster({ controlPlanes: 3, workers: 0 });
+  const { cluster } = await startCluster(shape);
   try {
     await cluster.output('ichor', 'apply', '--yes');
     await wait(SETTLE_MS);

@@ -19,6 +19,9 @@ import { benchVolumeMemory } from './volume-memory.ts';
 import { benchVolumeRestore } from './volume-restore.ts';
 import { benchHistory } from './history.ts';
 import { benchPatches } from './patches.ts';
+import { benchTalosEdits } from './talos-edits.ts';
+import { benchGrowth } from './growth.ts';
+import { benchVolumeStatus } from './volume-status.ts';
 
 const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> = {
   small: benchSmall,
@@ -27,6 +30,7 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> =
   patches: benchPatches,
   'bring-up': benchBringUp,
   running: benchRunning,
+  growth: benchGrowth,
   repository: benchRepository,
   history: benchHistory,
   netboot: benchNetboot,
@@ -35,10 +39,12 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> =
   talos: benchTalos,
   'talos-bring-up': benchTalosBringUp,
   'talos-daily': benchTalosDaily,
+  'talos-edits': benchTalosEdits,
   'dead-node': benchDeadNode,
   'talos-upgrade': benchTalosUpgrade,
   'talos-volumes': benchVolumeRestore,
   'volume-memory': benchVolumeMemory,
+  'volume-status': benchVolumeStatus,
 };
 
 const names = process.argv.slice(2).filter((word) => !word.startsWith('--'));

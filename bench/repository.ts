@@ -24,7 +24,7 @@ export async function benchRepository(): Promise<readonly BenchResult[]> {
 
   try {
     const rehearsals = await inTurn(folders, ['rehearse', '--speed', '200'], 0);
-    const simulator = startIchor(first, 'sim', '--speed', '200');
+    const simulator = startIchor(first, 'sim', '--world', 'world.json', '--speed', '200');
 
     try {
       await said(simulator, 'SIMULATED');

@@ -2,17 +2,12 @@
  * Running clusters of 100 and 1,000 simulated nodes: how long it takes to observe them, and a changed sysctl until it is in effect everywhere. The machines
  * answer over TLS in real time, all from this one process, so the figures include their work.
  */
-import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { appendFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { RunEvent } from '../src/lifecycle/core/engine/event.ts';
-import { renderBundle } from '../src/secrets/bundle.ts';
-import { createSimulation } from '../src/sim/simulation.ts';
-import { openSockets } from '../src/sim/transports/sockets.ts';
-import { wallClock } from '../src/base/system.ts';
 import { ichor } from './command.ts';
 import { median, type BenchResult } from './measure.ts';
-import { bringUpSimulated, specOf } from './simulated-cluster.ts';
+import { withCluster } from './served-cluster.ts';
 
 const FEW = 100;
 const MANY = 1_000;
@@ -45,24 +40,6 @@ export async function benchRunning(): Promise<readonly BenchResult[]> {
       detail: 'ichor apply, with the looks before and after',
     },
   ];
-}
-
-async function withCluster<T>(size: number, measure: (folder: string) => Promise<T>): Promise<T> {
-  const { bundle, state } = await bringUpSimulated(specOf(size));
-  const folder = mkdtempSync(join(tmpdir(), 'ichor-bench-'));
-  writeFileSync(join(folder, 'cluster.yaml'), specOf(size));
-  writeFileSync(join(folder, 'secrets.yaml'), renderBundle(bundle), { mode: 0o600 });
-  const simulation = createSimulation({ clock: wallClock, seed: state.seed, machines: [], state });
-  const sockets = openSockets({ simulation, speed: 1, worldFile: join(folder, 'world.json') });
-
-  try {
-    await sockets.settled();
-    return await measure(folder);
-  } finally {
-    simulation.close();
-    await sockets.close();
-    rmSync(folder, { recursive: true, force: true });
-  }
 }
 
 interface Looks {

@@ -1,12 +1,10 @@
-/** The commands that people run all day, against `talosctl health`, on an idle real cluster of three control planes. */
+/** The commands that people run all day, against `talosctl health`, on an idle real cluster: the running one, or three control planes. */
 import type { RealCluster } from '../test/talos/cluster/cluster.ts';
 import { addressOf } from '../test/talos/cluster/site.ts';
 import { onLabCluster } from './lab-cluster.ts';
 import { median, type BenchResult } from './measure.ts';
 
 const ROUNDS = 7;
-const PLANES = ['cp-1', 'cp-2', 'cp-3'].map((node) => addressOf(node));
-const HEALTH = `talosctl -e ${PLANES[0]} -n ${PLANES[0]} health --wait-timeout 30s --control-plane-nodes ${PLANES.join()}`;
 const BOUNDS = { 'ichor status': 5, 'ichor plan': 4.4, 'ichor doctor': 10 };
 const WITHOUT_FILE = 'ichor doctor --talosconfig talosconfig';
 const PROBING = 'ichor doctor --probe';
@@ -16,9 +14,7 @@ export function benchTalosDaily(): Promise<readonly BenchResult[]> {
 }
 
 async function measure(cluster: RealCluster): Promise<readonly BenchResult[]> {
-  // talosctl waits for as long as the cluster has a node that it was not told of.
-  const workers = ['w-1', 'w-2'].filter((node) => cluster.isRunning(node));
-  const health = [HEALTH, ...workers.map((node) => `--worker-nodes ${addressOf(node)}`)].join(' ');
+  const health = healthCommand(cluster);
   const daily = await medians(cluster, [health, ...Object.keys(BOUNDS), WITHOUT_FILE], ROUNDS);
   const probing = await medians(cluster, [PROBING], 3);
 
@@ -39,6 +35,18 @@ async function measure(cluster: RealCluster): Promise<readonly BenchResult[]> {
     },
     { name: 'one pod probe', value: probing(PROBING) - daily('ichor doctor'), unit: 'ms', detail: 'a run has two' },
   ];
+}
+
+/** talosctl waits for as long as the cluster has a node that it was not told of. */
+function healthCommand(cluster: RealCluster): string {
+  const running = (nodes: readonly string[]): readonly string[] =>
+    nodes.filter((node) => cluster.isRunning(node)).map((node) => addressOf(node));
+  const planes = running(['cp-1', 'cp-2', 'cp-3']);
+
+  return [
+    `talosctl -e ${planes[0]} -n ${planes[0]} health --wait-timeout 30s --control-plane-nodes ${planes.join()}`,
+    ...running(['w-1', 'w-2']).map((address) => `--worker-nodes ${address}`),
+  ].join(' ');
 }
 
 /** The commands take turns, so that all meet the same load. Each must succeed. The first round only fills caches. */
