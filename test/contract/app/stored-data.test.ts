@@ -87,6 +87,17 @@ test.each([
   );
 });
 
+test('a backup is verified, and restored onto blank machines', async () => {
+  const lab = await openLab();
+  cpSync(join(SAMPLES, 'backup.tar'), join(lab.folder, 'backup.tar'));
+
+  await lab.ichor('backup verify backup.tar');
+  await lab.ichor('restore backup.tar --yes');
+
+  expect(await lab.witness.get(WORKER)).toBeDefined();
+  await lab.ichor('plan');
+});
+
 test('an observation gives the same plan, a report the same verdict, and a plan is refused', async () => {
   const lab = await openLab();
 
