@@ -28,6 +28,7 @@ import { ownerOf, FIELD_MANAGER } from '../kubernetes/addons/owner.ts';
 import { admitCniAgents } from './pod-security.ts';
 import { migratedDigest } from './recipes.ts';
 import { NOTHING_CHANGED } from '../base/no-change.ts';
+import { addonTitle } from '../kubernetes/addons/inventory.ts';
 
 export interface InstallOptions {
   readonly recipeDigest: string;
@@ -102,7 +103,7 @@ function identityAfterInstall(run: Installation): Pick<Addon, 'name' | 'title' |
 
   return {
     name: recipe.name,
-    title: version === undefined ? recipe.product : `${recipe.product} ${version}`,
+    title: addonTitle({ product: recipe.product, version }),
     digest: (staysAsInstalled ? addon.inventory?.digest : undefined) ?? run.recipeDigest,
   };
 }

@@ -1,7 +1,7 @@
 /** Reads an add-on's live state and determines its owner. The result contains secrets; `observe.ts` derives a secret-free observation. */
 import { readAppliedManifests } from '../kubernetes/addons/applied-manifests.ts';
 import { markedRelease } from '../kubernetes/addons/claim.ts';
-import { readInventory, type Inventory } from '../kubernetes/addons/inventory.ts';
+import { titleParts, readInventory, type Inventory } from '../kubernetes/addons/inventory.ts';
 import { KindResolver, type FoundObject } from '../kubernetes/addons/kinds.ts';
 import { NEVER_PRUNED, objectKey, referenceOf, WORKLOADS } from '../kubernetes/addons/manifests.ts';
 import { productOf, workloadVersion } from '../kubernetes/addons/observe.ts';
@@ -242,7 +242,7 @@ function runningVersion(
   { inventory, release, latest, otherOwner }: Omit<LiveAddon, 'core' | 'version'>,
   core: readonly LiveObject[],
 ): string | undefined {
-  const recorded = inventory?.title.split(' ')[1];
+  const recorded = inventory && titleParts(inventory.title).version;
   if (otherOwner === undefined) return release === undefined ? recorded : releasedVersion(release, recorded);
 
   const usesHelm =

@@ -31,7 +31,7 @@ import { comparableContent, isSameLogin, secretManifest } from './secrets.ts';
 import { settingDigests } from './setting-digests.ts';
 import type { AddonSources } from './sources.ts';
 import { migratedDigest, recipeText } from './recipes.ts';
-import { FROM_GIT } from '../kubernetes/addons/inventory.ts';
+import { addonTitle, titleParts, FROM_GIT } from '../kubernetes/addons/inventory.ts';
 import { dependsOnRepository } from '../kubernetes/addons/first-sync.ts';
 import { observeRoot } from './root-sync.ts';
 import { isLoginRefusal } from '../kubernetes/addons/fetch-failure.ts';
@@ -85,7 +85,7 @@ export async function observeAddon(
 
   return {
     ...runningAddon(addon),
-    title: [inventory.title.split(' ')[0], version].filter(Boolean).join(' '),
+    title: addonTitle({ ...titleParts(inventory.title), version }),
     ...optional(
       'digest',
       recipe && runsAsDeclared(addon, recipe)

@@ -8,6 +8,7 @@ import { isIchorsRevision } from './helm/records.ts';
 import type { LiveAddon } from './live-addon.ts';
 import { hasUnversionedManifests, type Recipe, installsRelease } from './recipe.ts';
 import { withRunningNames } from './argocd.ts';
+import { addonTitle } from '../kubernetes/addons/inventory.ts';
 
 /** Keeps the running version unless the cluster file pins one. */
 export function wantedVersion(recipe: Recipe, running: string | undefined): string | undefined {
@@ -64,9 +65,7 @@ export function releaseChanges(recipe: Recipe, addon: LiveAddon): readonly strin
 
   // The recipe's digest does not cover a version from Git.
   const hasNewVersion =
-    recipe.item?.inGit !== undefined &&
-    recipe.version !== undefined &&
-    addon.inventory?.title !== `${recipe.product} ${recipe.version}`;
+    recipe.item?.inGit !== undefined && recipe.version !== undefined && addon.inventory?.title !== addonTitle(recipe);
 
   return [
     ...(hasNewVersion ? [`use version ${recipe.version} from Git`] : []),

@@ -5,6 +5,6 @@ export function matchesGlob(pattern: string, value: string): boolean {
 }
 
 /** Escapes only regex syntax characters, because the `u` flag rejects unneeded escapes. */
-function escapeForRegex(text: string): string {
+export function escapeForRegex(text: string): string {
   return text.replaceAll(/[.*+?^${}()|[\]\\/]/g, String.raw`\$&`);
 }

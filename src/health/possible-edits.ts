@@ -1,12 +1,12 @@
 /**
- * Tells the user when a fault may be only an unapplied edit. The record of Ichor up to 0.6.0 has no values, so it cannot tell a changed value
- * or image in the file from one that the node has lost.
+ * Tells the user when a fault may be only an unapplied edit. Where a node's values are not recorded, a changed value or image in the file
+ * looks like one that the node has lost.
  */
 import type { Condition } from './condition.ts';
 import type { PendingEdits } from './pending-edits.ts';
 
 export const MAY_BE_EDIT =
-  'This may be only an edit of the cluster file that is not applied yet. The record in the cluster has no values, as after Ichor 0.6.0, so Ichor cannot tell. `ichor apply` applies the file, and records its values.';
+  'This may be only an edit of the cluster file that is not applied yet. The record in the cluster has no values, so Ichor cannot tell. `ichor apply` applies the file, and records its values.';
 
 /** The rules and checks that an edit of a value or of the image can trip. The checks of the stage `parts` count too. */
 const RULES: ReadonlySet<string> = new Set([

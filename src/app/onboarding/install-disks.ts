@@ -4,7 +4,7 @@ import { diskIdentity, type DiskIdentity } from '../../images/disks/identity.ts'
 import type { Survey } from '../../observe/discovery/survey.ts';
 import { hasNoKnownContent } from '../../observe/facts/disks.ts';
 import type { ObservedDisk } from '../../observe/facts/observation.ts';
-import { CONTENT_NAMES } from '../../images/disks/foreign.ts';
+import { foreignKindOf, CONTENT_NAMES } from '../../images/disks/foreign.ts';
 
 export interface DiskOption {
   readonly disk: ObservedDisk;
@@ -92,10 +92,11 @@ export function bootableDisks(machine: Survey): readonly ObservedDisk[] {
 
 /** What Talos sees on a disk, each kind once: `Windows`, `LVM, a file system`. */
 export function contentText({ foreign = [], contents }: ObservedDisk): string {
-  const kinds = new Set(foreign.map((text) => text.replace(/ on \/dev\/.*/s, '')));
+  const kinds = new Set(foreign.map((text) => foreignKindOf(text) ?? 'unknown'));
   // Talos cannot read NTFS, so Windows always comes with such a partition.
-  if (kinds.has(CONTENT_NAMES.windows)) kinds.delete(CONTENT_NAMES.unknown);
-  return (kinds.size > 0 ? [...kinds] : contents).join(', ');
+  if (kinds.has('windows')) kinds.delete('unknown');
+
+  return (kinds.size > 0 ? [...kinds].map((kind) => CONTENT_NAMES[kind]) : contents).join(', ');
 }
 
 /** The refusal for machines that got no install disk. */

@@ -1,23 +1,24 @@
 /** Words the settings in a run's lines as the user wrote them, and shortens their lists, since the plan has shown them. */
 import { counted } from '../../base/plural.ts';
-import { changeText, needText } from '../../lifecycle/config/index.ts';
+import { changeText, matchImage } from '../../lifecycle/config/index.ts';
 import { outcomeOf, sends, type Step } from '../../lifecycle/core/index.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
-import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { shownName, type ConfigDifference } from '../../observe/machine-config/diff.ts';
 import { matchedItem } from '../../observe/machine-config/named-items.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { actsOn, plainName } from './setting-diff.ts';
+import { escapeForRegex } from '../../base/glob.ts';
 
 const MAX_LIST_LENGTH = 100;
 
 /** For each change as a step lists it, the same change under the user's keys. */
-export type Wordings = ReadonlyMap<string, readonly string[]>;
+export type Wordings = ReadonlyMap<string, readonly ConfigDifference[]>;
 
 export function wordingsOf(cluster: Cluster, { node, facts }: NodeObservation): Wordings {
   const differences = valueOf(facts.config)?.differences ?? [];
-  const worded = (one: ConfigDifference): readonly string[] =>
-    matchedItem(one, differences).flatMap((part) => asWritten(cluster, node, part).map(changeText));
+  const worded = (one: ConfigDifference): readonly ConfigDifference[] =>
+    matchedItem(one, differences).flatMap((part) => asWritten(cluster, node, part));
 
   return new Map(differences.map((one) => [changeText(one), worded(one)]));
 }
@@ -41,7 +42,7 @@ export function reworded(text: string, wordings: Wordings | undefined): string {
 
   // The removal of an edited item has no words, and takes its comma along.
   return text.replaceAll(new RegExp(`(, )?(${anyOf([...wordings.keys()])})`, 'g'), (_, comma = '', one: string) => {
-    const words = wordings.get(one) ?? [one];
+    const words = wordings.get(one)?.map(changeText) ?? [one];
     return words.length === 0 ? '' : `${comma}${words.join(', ')}`;
   });
 }
@@ -52,18 +53,46 @@ export function withShortSettings(
   { step, wordings }: { readonly step?: Step | undefined; readonly wordings?: Wordings | undefined } = {},
 ): string {
   const text = reworded(given, wordings);
-  const declared = step === undefined || text.length <= MAX_LIST_LENGTH ? [] : (outcomeOf(step).settings ?? []);
-  const settings = declared.flatMap((setting) => wordings?.get(setting) ?? setting);
-  if (settings.length === 0) return text;
+  if (step === undefined || text.length <= MAX_LIST_LENGTH) return text;
 
-  // A step's description names what an image needs without the words of its outcome.
-  const one = anyOf([...settings, ...settings.map((setting) => setting.replace(needText(''), ''))]);
+  const settings = listedSettings(step, wordings);
+  if (settings.size === 0) return text;
+
+  const one = anyOf([...settings.keys()]);
   return text.replaceAll(new RegExp(`(?:${one})(?:, (?:${one}))*`, 'g'), (list) => {
     if (list.length <= MAX_LIST_LENGTH) return list;
-    const all = (list.match(new RegExp(one, 'g')) ?? []).map((setting) => setting.replace(/ [=(].*/s, ''));
-    // An entry that takes the place of another is one change.
-    const names = all.filter((name) => !name.startsWith('without ') || !all.includes(name.slice('without '.length)));
+
+    const names = namesOf((list.match(new RegExp(one, 'g')) ?? []).flatMap((setting) => settings.get(setting) ?? []));
     return names.join(', ').length <= MAX_LIST_LENGTH ? names.join(', ') : counted(names.length, 'setting');
+  });
+}
+
+interface NamedSetting {
+  readonly name: string;
+  readonly isRemoved?: boolean;
+}
+
+/** The step's settings, by the texts in which its lines list them. One that is no difference of the config is its own name. */
+function listedSettings(step: Step, wordings: Wordings | undefined): ReadonlyMap<string, NamedSetting> {
+  const needs = matchImage.among([step]).flatMap(({ args }) => args.needs);
+  const named = (text: string): readonly (readonly [string, NamedSetting])[] =>
+    wordings
+      ?.get(text)
+      ?.map((one) => [changeText(one), { name: shownName(one), isRemoved: one.change === 'removed' }]) ?? [
+      [text, { name: text }],
+    ];
+
+  return new Map([...(outcomeOf(step).settings ?? []), ...needs].flatMap(named));
+}
+
+/** An entry that takes the place of another is one change. */
+function namesOf(settings: readonly NamedSetting[]): readonly string[] {
+  const kept = new Set(settings.flatMap(({ name, isRemoved }) => (isRemoved === true ? [] : name)));
+
+  return settings.flatMap(({ name, isRemoved }) => {
+    if (isRemoved !== true) return name;
+
+    return kept.has(name) ? [] : `without ${name}`;
   });
 }
 
@@ -71,6 +100,6 @@ export function withShortSettings(
 function anyOf(texts: readonly string[]): string {
   return texts
     .toSorted((left, right) => right.length - left.length)
-    .map((text) => text.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`))
+    .map(escapeForRegex)
     .join('|');
 }

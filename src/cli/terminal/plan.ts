@@ -20,6 +20,7 @@ import { renderHeadline, renderOpenConsents, renderOutcomes, renderRisks, type P
 import { renderSteps } from './plan-steps.ts';
 import { wrapText } from './wrap.ts';
 import { laterStages, totalEstimateMs } from '../../app/views/plan-stages.ts';
+import { capitalised } from '../../base/capitalised.ts';
 
 export function renderPlan(screen: PlanScreen): string {
   const { plan, note, isVerbose, columns } = screen;
@@ -96,8 +97,7 @@ export function isRefusedAnyway({ findings, consents = [] }: Plan): boolean {
 
 function renderTime({ plan, cluster, isVerbose }: PlanScreen): string {
   if (refusalOf(plan) !== undefined || isRefusedAnyway(plan)) return 'This plan cannot run now: see the findings.';
-  const time =
-    isVerbose === true ? sizeOf(plan) : timeOf(plan, roughDuration).replace(/^./, (first) => first.toUpperCase());
+  const time = isVerbose === true ? sizeOf(plan) : capitalised(timeOf(plan, roughDuration));
   const { length } = laterStages({ plan, cluster });
   const total = roughDuration(totalEstimateMs({ plan, cluster }));
   return length === 0 ? `${time}.` : `${time} for stage 1 of ${length + 1}, and about ${total} in all.`;

@@ -33,6 +33,7 @@ import { isSilentMachine } from '../../observe/discovery/silences.ts';
 import { readProtection } from './protection.ts';
 import type { SecretResolver } from '../../secrets/reference.ts';
 import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
+import { titleParts } from '../../kubernetes/addons/inventory.ts';
 
 /** Backup and certificate data, read outside the nodes. */
 export interface Upkeep {
@@ -265,7 +266,7 @@ function runningSoftware({
 function changedAddonObjects({ platform }: Observation): Evidence['changedObjects'] {
   const addons = (platform && valueOf(platform))?.addons ?? [];
   const changed = addons.flatMap(({ name, title, digest, missing, editedObjects = [] }) => {
-    const addon = { name, product: title.replace(/ .*/, '').toLowerCase() };
+    const addon = { name, product: titleParts(title).product.toLowerCase() };
     return [
       // An install that has not finished lacks objects too.
       ...(digest === undefined ? [] : missing).map((object) => ({ object, addon })),

@@ -8,6 +8,7 @@ import type { Evidence } from '../evidence.ts';
 import { conditional, inspect, type Remedy } from '../remedy.ts';
 import type { Detection } from '../rule.ts';
 import { namesOf, nodeNamed } from '../search.ts';
+import { capitalised } from '../../base/capitalised.ts';
 
 const RESOURCES: Readonly<Record<string, string>> = {
   longhorn: 'volumes.longhorn.io',
@@ -25,7 +26,7 @@ export function byStorage(
     const volume =
       gate === 'longhorn' ? kubernetes?.storage?.longhorn?.volumes.find(({ id }) => id === name) : undefined;
     const said = quotes.slice(0, 3).map((quote) => `"${clipText(quote.replaceAll(/\s+/g, ' ').trim(), 200)}"`);
-    const named = text.replace(`volume ${name}`, () => `volume ${volume?.name ?? name}`);
+    const named = text.replace(name, () => volume?.name ?? name);
     return said.length === 0 ? named : `${named}: ${said.join(', ')}`;
   };
   return [...groupBy(troubles, ({ gate }) => gate)].map(([gate, own]) => {
@@ -74,8 +75,4 @@ export function remedyOf(steps: readonly CureStep[]): Remedy {
     ]),
     ...(commands.length === 0 ? [] : ['.']),
   ]);
-}
-
-function capitalised(text: string): string {
-  return text.replace(/^./, (first) => first.toUpperCase());
 }

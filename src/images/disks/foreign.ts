@@ -2,7 +2,9 @@
 import { isProvisioned } from '../../talos/volume-ids.ts';
 import type { DiscoveredVolume } from './disk.ts';
 
-export type ForeignKind = 'talos' | 'lvm' | 'ceph' | 'zfs' | 'raid' | 'windows' | 'luks' | 'linux' | 'unknown';
+const FOREIGN_KINDS = ['talos', 'lvm', 'ceph', 'zfs', 'raid', 'windows', 'luks', 'linux', 'unknown'] as const;
+
+export type ForeignKind = (typeof FOREIGN_KINDS)[number];
 
 export interface ForeignContent {
   readonly kind: ForeignKind;
@@ -37,6 +39,7 @@ export function foreignContent(
   return collapseTalosPartitions(found);
 }
 
+/** Saved observations have a content as its text alone, so these names are a stored form. `foreignKindOf` reads it. */
 export const CONTENT_NAMES: Readonly<Record<ForeignKind, string>> = {
   talos: 'Talos of another cluster',
   lvm: 'LVM',
@@ -49,15 +52,20 @@ export const CONTENT_NAMES: Readonly<Record<ForeignKind, string>> = {
   unknown: 'a partition of unknown content',
 };
 
+/** Undefined for a text that `foreignContent` has not written. */
+export function foreignKindOf(text: string): ForeignKind | undefined {
+  return FOREIGN_KINDS.find((kind) => text.startsWith(`${CONTENT_NAMES[kind]} on `));
+}
+
 /**
  * Joins the Windows partitions of each disk into one entry, for display. Talos cannot read NTFS, so it recognizes only Windows' small helper
  * partitions, and not the one with the files.
  */
 export function summarizeContents(texts: readonly string[]): readonly string[] {
   const diskOf = (text: string): string | undefined => PARTITION_OF_DISK.exec(text)?.[1];
-  const isWindows = (text: string): boolean => text.startsWith(`${CONTENT_NAMES.windows} on `);
+  const isWindows = (text: string): boolean => foreignKindOf(text) === 'windows';
   const isData = (text: string): boolean =>
-    text.startsWith(CONTENT_NAMES.unknown) && text.endsWith('(Basic data partition)');
+    foreignKindOf(text) === 'unknown' && text.endsWith('(Basic data partition)');
   const disks = new Set(texts.filter(isWindows).map(diskOf));
   const listed = new Set<string>();
 

@@ -25,6 +25,22 @@ export interface Inventory {
   readonly isSyncDue?: boolean;
 }
 
+interface TitleParts {
+  readonly product: string;
+  readonly version?: string | undefined;
+}
+
+/** The stored form of an inventory's `title`. */
+export function addonTitle({ product, version }: TitleParts): string {
+  return version ? `${product} ${version}` : product;
+}
+
+export function titleParts(title: string): TitleParts {
+  const [product = '', version] = title.split(' ');
+
+  return { product, version };
+}
+
 const DIGEST = RECORD_FIELDS.digest;
 const TITLE = RECORD_FIELDS.title;
 const PROVED = RECORD_FIELDS.proved;

@@ -70,6 +70,14 @@ export function objectText({ kind, namespace, name }: ObjectReference): string {
   return `${kind} ${namespace === undefined ? '' : `${namespace}/`}${name}`;
 }
 
+/** The first workload that a text names as `objectText` does. Argo CD's messages name them in the same form. */
+export function workloadNamedIn(text: string): Required<Omit<ObjectReference, 'apiVersion'>> | undefined {
+  const [, kind, namespace = '', name = ''] =
+    /\b(DaemonSet|Deployment|StatefulSet) ([\w.-]+)\/([\w.-]+)/.exec(text) ?? [];
+
+  return kind === undefined ? undefined : { kind, namespace, name };
+}
+
 /** A key for the object that does not depend on its API version. */
 export function objectKey({ apiVersion, kind, namespace = '', name }: ObjectReference): string {
   const group = apiVersion.includes('/') ? apiVersion.slice(0, apiVersion.indexOf('/')) : '';

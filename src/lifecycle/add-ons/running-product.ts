@@ -1,6 +1,7 @@
 /** Detects a running CNI or GitOps tool that conflicts with the one in the file. */
 import type { RunningProduct } from '../../kubernetes/addons/observe.ts';
 import type { PlatformObservation } from '../../observe/facts/observation.ts';
+import { titleParts } from '../../kubernetes/addons/inventory.ts';
 
 type AddonStep = { readonly args: { readonly addon: string; readonly product: string; readonly title: string } };
 
@@ -26,7 +27,7 @@ export function findProductConflict(
   if (platform.leftToGit?.includes(addon) === true) return undefined;
 
   // The user's own chart may run a well-known agent under another release name.
-  const isInstalled = platform.addons.some((one) => one.name === addon && productInTitle(one.title) === product);
+  const isInstalled = platform.addons.some((one) => one.name === addon && titleParts(one.title).product === product);
   const all = runningProductsFor(step, platform).filter(
     ({ isIchors }) => !(isCniStep(step) && isInstalled && isIchors),
   );
@@ -35,7 +36,7 @@ export function findProductConflict(
   const isShared = !isCniStep(step) && all.some((candidate) => candidate.product === product);
   const running = isShared ? undefined : all.find((candidate) => candidate.product !== product);
   const installed = platform.addons.find(
-    (candidate) => candidate.name === addon && productInTitle(candidate.title) !== product,
+    (candidate) => candidate.name === addon && titleParts(candidate.title).product !== product,
   );
   if (running === undefined && installed === undefined) return undefined;
 
@@ -51,9 +52,4 @@ export function findProductConflict(
         message: `the cluster is synced by ${present ?? 'another tool'}, and the file asks for ${title}`,
         hint: `Two GitOps tools undo one another's changes. Set the running tool in \`gitops\`, or remove that tool first${installed === undefined ? '' : ': delete `gitops` from the file and run `ichor apply --confirm remove:addon/gitops`'}.`,
       };
-}
-
-/** Extracts the product from a title such as `cilium 1.20.0`. */
-function productInTitle(title: string): string | undefined {
-  return title.split(' ')[0];
 }

@@ -2,7 +2,7 @@
 import { shellWord } from '../../base/shell-word.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import type { Ending, Run } from '../core/runner/operation.ts';
-import { changeVm, growsDisk } from '../vms/index.ts';
+import { changeVm } from '../vms/index.ts';
 import { withRemarks } from '../core/runner/remarks.ts';
 
 export function withRebootForGrowth(run: Run, ending: Ending): Ending {
@@ -29,6 +29,6 @@ function enlargedUnseen({ progress, input: { observation } }: Run): readonly str
     const hasRebooted = steps.some(
       ({ node, impact }) => node === step.node && ['reboot', 'resize', 'upgrade', 'reinstall'].includes(impact),
     );
-    return step.args.changes.some(growsDisk) && isReported !== true && !hasRebooted ? step.node : [];
+    return step.args.growths !== undefined && isReported !== true && !hasRebooted ? step.node : [];
   });
 }

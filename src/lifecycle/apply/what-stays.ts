@@ -14,6 +14,7 @@ import { configOf, type Draft } from '../core/step/draft.ts';
 import { sends } from '../core/step/step-kind.ts';
 import type { Step } from '../core/step/step.ts';
 import { TALOS_API_ACCESS } from '../../talos/settings/rows/control-plane.ts';
+import { capitalised } from '../../base/capitalised.ts';
 
 /** Answers only while Tailscale runs. */
 const MAGIC_DNS = '100.100.100.100';
@@ -46,7 +47,7 @@ export function withWhatStays({ progress }: Run, ending: Ending): Ending {
 }
 
 function sentenceOf({ message, hint }: Remainder): string {
-  return [`${message.replace(/^./, (first) => first.toUpperCase())}.`, hint ?? []].flat().join(' ');
+  return [`${capitalised(message)}.`, hint ?? []].flat().join(' ');
 }
 
 function remaindersOf(draft: Draft, step: Step): readonly Remainder[] {

@@ -6,15 +6,34 @@ import { isImageRelated } from './steps/match-image.ts';
 import { acceptsConfigChanges } from '../core/step/repairs.ts';
 import { isWholeDocument } from '../../talos/settings/setting.ts';
 import { NODE_TAINTS, REGISTRATION_TAINTS } from '../../talos/settings/rows/kubelet.ts';
+import { optional } from '../../base/record.ts';
+import { SECRET } from '../../talos/settings/value-text.ts';
 
 /** Describes one config change, such as `machine.sysctls.vm.max_map_count = 262144` */
 export function changeText(difference: ConfigDifference): string {
-  const { change, from, to } = withContentShown(difference);
+  const subject = changeSubject(withContentShown(difference));
+
+  return difference.change === 'removed' ? `without ${subject}` : subject;
+}
+
+/** Names a change as the object of a sentence, such as `the removal of machine.env.A`. A secret value is left out. */
+export function changePhrase(difference: ConfigDifference): string {
+  const { from, to, ...rest } = withContentShown(difference);
+  const subject = changeSubject({
+    ...rest,
+    ...optional('from', from === SECRET ? undefined : from),
+    ...optional('to', to === SECRET ? undefined : to),
+  });
+
+  return difference.change === 'removed' ? `the removal of ${subject}` : subject;
+}
+
+function changeSubject(difference: ConfigDifference): string {
+  const { change, from, to } = difference;
   const name = shownName(difference);
 
   // Show the value of a removed list entry, since its index alone is meaningless.
-  if (change === 'removed')
-    return name.endsWith(']') && from !== undefined ? `without ${name} (${from})` : `without ${name}`;
+  if (change === 'removed') return name.endsWith(']') && from !== undefined ? `${name} (${from})` : name;
 
   // Add "new", or the document's name would seem to continue a preceding "without".
   return `${isWholeDocument(difference) ? 'new ' : ''}${name}${to === undefined ? '' : ` = ${to}`}`;

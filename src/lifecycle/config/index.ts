@@ -43,7 +43,7 @@ export {
   type ChangeStep,
 } from './steps/change-config.ts';
 export { reservationObstacles } from './kubelet-reservations.ts';
-export { isImageRelated, neededNames, needText, planImageMatches } from './steps/match-image.ts';
+export { isImageRelated, matchImage, neededNames, needText, planImageMatches } from './steps/match-image.ts';
 export {
   admit,
   changesWithReboot,

@@ -3,7 +3,7 @@
  * Talos' fast wipe zeroes only both ends of a disk, and its discard need not erase anything (`FastWipe` in go-blockdevice).
  */
 import { shellWord } from '../../base/shell-word.ts';
-import { CONTENT_NAMES } from '../../images/disks/foreign.ts';
+import { foreignKindOf } from '../../images/disks/foreign.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -27,7 +27,7 @@ export function osdLabelFindings(seen: NodeObservation, wiped: readonly string[]
 function osdsOf({ facts }: NodeObservation, among?: readonly string[]): readonly string[] {
   return (valueOf(facts.disks) ?? [])
     .filter(({ devPath }) => among?.includes(devPath) ?? true)
-    .flatMap(({ foreign = [] }) => foreign.filter((text) => text.startsWith(CONTENT_NAMES.ceph)));
+    .flatMap(({ foreign = [] }) => foreign.filter((text) => foreignKindOf(text) === 'ceph'));
 }
 
 function zeroingHint({ node }: NodeObservation): string {

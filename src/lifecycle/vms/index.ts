@@ -15,7 +15,7 @@ export {
   planVmStop,
   type VmWork,
 } from './plan-vm-teardown.ts';
-export { changeVm, growsDisk } from './steps/change-vm.ts';
+export { changeVm } from './steps/change-vm.ts';
 export { replaceSystemDisk } from './steps/vm-teardown.ts';
 export { restartWithChanges } from './virtual-machine.ts';
 export { isOff, machineFindings, unseenMachines } from './vm-checks.ts';

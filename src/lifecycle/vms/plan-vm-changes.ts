@@ -205,12 +205,16 @@ function vmChangeSketch(
   { node, machine }: NodeWithVm,
   differences: readonly HardwareDifference[],
 ): ChangeSketch {
+  const describe = ({ key, from, to }: HardwareDifference): string => `${key}: ${from} -> ${to}`;
+  const growths = differences.filter(({ growsDisk }) => growsDisk).map(describe);
+
   return {
     node: node.name,
     args: {
       ...vmStepArguments(machine),
       keys: [...new Set(differences.map(({ key }) => key))],
-      changes: differences.map(({ key, from, to }) => `${key}: ${from} -> ${to}`),
+      changes: differences.map(describe),
+      ...(growths.length > 0 && { growths }),
     },
     because: `VM ${machine.vmid} differs from the file`,
     preconditions: ['the mark and UUID of the VM still match the plan'],

@@ -12,6 +12,7 @@ import { restoreDue, type RestoreResult } from './restore-due.ts';
 import { putBack } from './restore-operation.ts';
 import { holdWorkloads, restoreLost, restoresOf } from './steps/run-restores.ts';
 import { withRemarks } from '../core/runner/remarks.ts';
+import { capitalised } from '../../base/capitalised.ts';
 
 type Performing<Facts> = Operation<Facts> & Required<Pick<Operation<Facts>, 'perform'>>;
 
@@ -80,7 +81,7 @@ function withResult(ending: Ending, result: RestoreResult | undefined): Ending {
   const { restored, leftOut, unready } = result;
   const remarks = restored.length === 0 ? [] : [`restored ${restored.join(', ')}`];
   const hints = [
-    ...leftOut.map(leftOutText).map((text) => `${text.message.replace(/^t/, 'T')}. ${text.hint}`),
+    ...leftOut.map(leftOutText).map((text) => `${capitalised(text.message)}. ${text.hint}`),
     ...(unready.length === 0 ? [] : [`Not ready since the restore: ${unready.join(', ')}.`]),
     ...(ending.hint === undefined ? [] : [ending.hint]),
   ];

@@ -21,6 +21,8 @@ export interface HardwareDifference {
    * start; a guest reboot is not enough. `replace`: only when the VM is recreated.
    */
   readonly change: 'live' | 'network' | 'cold' | 'replace';
+  /** An existing disk gets larger. */
+  readonly growsDisk?: true;
 }
 
 export interface HardwareEdit extends HardwareDifference {

@@ -186,7 +186,13 @@ async function readAt(work: VmContext, host: string): Promise<VmReading | undefi
     ...(unapplied.length > 0 && { unapplied }),
     ...(larger.length > 0 && { largerDisks: larger }),
     ...optional('snapshot', config['parent']?.toString()),
-    differences: edits.map(({ key, from, to, change }) => ({ key, from, to, change })),
+    differences: edits.map(({ key, from, to, change, action }) => ({
+      key,
+      from,
+      to,
+      change,
+      ...(action === 'grow' && { growsDisk: true }),
+    })),
   };
 
   return { machine, host, config, pending, digest: String(config['digest'] ?? ''), edits };

@@ -24,6 +24,7 @@ import {
 } from '../../lifecycle/core/index.ts';
 import type { Badge, Note, PlanView, Tone } from './model.ts';
 import { consequencesOf, isPodOutage, outcomeSentences } from './plan-sentences.ts';
+import { capitalised } from '../../base/capitalised.ts';
 
 /** Nodes of the cluster that do not answer. Their steps are only a precaution: they install a machine that comes back blank. */
 function silentNodes({ steps }: Plan): readonly string[] {
@@ -127,7 +128,7 @@ function buildPlanView(result: PollResult, bundle: Bundle): PlanView {
 
 function headlineOf(input: PlanViewInput): string {
   if (isStopped(input.plan)) return 'A run would stop before its first change: see the errors.';
-  if (input.plan.steps.length > 0) return planHeadline(input).replace(/^./, (first) => first.toUpperCase());
+  if (input.plan.steps.length > 0) return capitalised(planHeadline(input));
   return isEmpty(input.plan) ? emptyPlanText(input) : 'Nothing runs now, but the cluster differs from the file.';
 }
 

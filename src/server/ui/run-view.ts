@@ -16,6 +16,7 @@ import {
 import { stuckMachine, type BootStep, type Timelines } from '../../netboot/boot/timeline.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Badge, BootsView, Lane, RunSummary, RunView, Span } from './model.ts';
+import { capitalised } from '../../base/capitalised.ts';
 
 /** The first and the last event of a run. */
 export interface RunBounds {
@@ -55,8 +56,7 @@ export function runTitle(events: readonly RunEvent[]): string | undefined {
   const began = events.findIndex(({ step }) => step !== undefined);
   const plans = (began < 0 ? events : events.slice(0, began)).filter((event) => event.kind === 'plan');
   const approved = plans.at(-1);
-  if (approved !== undefined && approved.plan.steps.length > 0)
-    return approved.title?.replace(/^./, (first) => first.toUpperCase());
+  if (approved !== undefined && approved.plan.steps.length > 0) return approved.title && capitalised(approved.title);
 
   const isDone = events.some((event) => event.kind === 'run-finished' && event.exit === 0);
   return plans.length > 0 && isDone ? 'No changes' : undefined;

@@ -17,6 +17,7 @@ import { kernelArgumentOrigin, kernelArgumentsOf } from './kernel-arguments.ts';
 import { hasPlatformNetwork, linkSourcePosition } from './node-network.ts';
 import { checkOverridden } from './overridden-network.ts';
 import { findingAt, findingIn, type ConfigRule, type ConfiguredCluster, type LintedCluster } from './rule.ts';
+import { capitalised } from '../../base/capitalised.ts';
 
 export const networkRules: readonly ConfigRule[] = [
   { name: 'no static address beside a DHCP lease', check: (cluster) => onEachNode(cluster, checkStaticBesideDhcp) },
@@ -260,14 +261,10 @@ function checkCgnat(cluster: ConfiguredCluster): readonly Finding[] {
       : []),
   ];
   const hint =
-    remedies.length === 0 ? 'If possible, use another range for the LAN.' : `${capitalize(remedies.join(', and '))}.`;
+    remedies.length === 0 ? 'If possible, use another range for the LAN.' : `${capitalised(remedies.join(', and '))}.`;
   const severity = undeclared.length > 0 && usesTailscale ? 'error' : 'warning';
 
   return [findingAt(cluster, { severity, rule: 'lan-in-cgnat', message, hint }, ['network', 'subnet'])];
-}
-
-function capitalize(text: string): string {
-  return `${text.charAt(0).toUpperCase()}${text.slice(1)}`;
 }
 
 /**

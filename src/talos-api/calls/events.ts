@@ -19,6 +19,7 @@ import {
 import type { Event } from '../../gen/proto/machine/machine_pb.ts';
 import type { EventPayload, NodeEvent, SequenceError } from '../port-node.ts';
 import { serviceHealth } from './services.ts';
+import { capitalised } from '../../base/capitalised.ts';
 
 export function decodeNodeEvent(event: Event): NodeEvent {
   // The stream's first event ("hello") has a payload with an empty type URL, rather than no payload.
@@ -42,7 +43,7 @@ const DECODERS: Readonly<Record<string, (value: Uint8Array) => EventPayload>> = 
     return {
       kind: 'service',
       service,
-      state: capitalized(nameOf(ServiceStateEvent_Action, action)),
+      state: capitalised(nameOf(ServiceStateEvent_Action, action)),
       message,
       health: serviceHealth(health),
     };
@@ -108,8 +109,4 @@ function errorCode(code: Code): SequenceError['code'] {
 function nameOf(names: Readonly<Record<string, number>>, value: number): string {
   const found = Object.entries(names).find(([, number]) => number === value)?.[0];
   return found === undefined ? String(value) : found.toLowerCase();
-}
-
-function capitalized(word: string): string {
-  return word.charAt(0).toUpperCase() + word.slice(1);
 }

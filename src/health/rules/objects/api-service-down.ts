@@ -38,7 +38,7 @@ export const apiServiceDown: Rule = {
     }),
 };
 
-/** A report of an earlier version has only the errors of system pods, which are usually named after their Service. */
+/** Without an error of the Service's own pods, takes that of a system pod, which is usually named after its Service. */
 function lastErrorBehind(
   { kubernetes }: Evidence,
   service: string,

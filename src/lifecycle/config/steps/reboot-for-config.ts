@@ -23,7 +23,7 @@ import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts
 import { refuseIfStaged } from '../../core/step/stored-config.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
 import { withPlannedChanges } from '../planned-changes.ts';
-import { changeText, isSendable } from '../config-differences.ts';
+import { changePhrase, changeText, isSendable } from '../config-differences.ts';
 import { configOf, factDigests, offerConsent, wasPlanned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import {
@@ -50,7 +50,6 @@ import { completesControlPlane } from '../../core/step/later-rounds.ts';
 import { asWritten } from '../../../observe/machine-config/as-written.ts';
 import { missingFiles } from '../component-settings.ts';
 import { reservationObstacles } from '../kubelet-reservations.ts';
-import { SECRET } from '../../../talos/settings/shown.ts';
 import { lastingArgument } from '../lasting-changes.ts';
 
 type RebootStep = NodeStep<
@@ -174,10 +173,7 @@ export function waitsForUpgradeReboot(
 }
 
 export function requestRebootConsent(draft: Draft, node: string, differences: readonly ConfigDifference[]): boolean {
-  const changes = differences
-    .flatMap((one) => asWritten(draft.input.cluster, node, one))
-    .map((one) => changeText(one).replace(` = ${SECRET}`, '').replace(` (${SECRET})`, ''))
-    .map((text) => text.replace(/^with /, '').replace(/^without /, 'the removal of '));
+  const changes = differences.flatMap((one) => asWritten(draft.input.cluster, node, one)).map(changePhrase);
   return offerConsent(draft, 'reboot', node, `${node} reboots for ${changes.join(', ')}`);
 }
 

@@ -1,5 +1,5 @@
 /** Explains a wait for a workload by the state and the last log line of one of its pods, since the workload only counts them. */
-import { stripVTControlCharacters } from 'node:util';
+import { isDeepStrictEqual, stripVTControlCharacters } from 'node:util';
 import { monotonic } from '../../../base/system.ts';
 import { visibleText } from '../../../base/visible-text.ts';
 import { readContainerLogs } from '../../../health/gather/pod-logs.ts';
@@ -8,6 +8,7 @@ import { nodeObjectName } from '../../../observe/facts/kubernetes-nodes.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
 import { openNode } from '../step/change-node.ts';
 import type { StepTools } from '../step/step-context.ts';
+import { workloadNamedIn } from '../../../kubernetes/addons/manifests.ts';
 
 type Tools = Pick<StepTools, 'cluster' | 'clock' | 'reach' | 'kubernetes'>;
 
@@ -17,7 +18,7 @@ const MAX_QUOTE_LENGTH = 240;
 
 export class AwaitedPod {
   readonly #tools: Tools;
-  #workload: string | undefined;
+  #workload: ReturnType<typeof workloadNamedIn>;
   #askedAt = 0;
   #note: string | undefined;
 
@@ -27,15 +28,20 @@ export class AwaitedPod {
 
   /** Returns undefined unless the wait is for a workload, named as by `objectText`. A failed query never fails the step. */
   async note(waitingFor: string, seen: Observation | undefined, signal: AbortSignal): Promise<string | undefined> {
-    const [workload, kind = '', namespace = '', name = ''] =
-      /(?:^|health \w+: )(DaemonSet|Deployment|StatefulSet) ([\w.-]+)\/([\w.-]+)/.exec(waitingFor) ?? [];
+    const workload = workloadNamedIn(waitingFor);
     const now = monotonic(this.#tools.clock);
-    if (workload !== this.#workload) [this.#workload, this.#askedAt, this.#note] = [workload, now, undefined];
-    const server = workload === undefined ? undefined : this.#tools.kubernetes?.()?.objects;
-    if (server === undefined || now - this.#askedAt < QUERY_INTERVAL_MS) return this.#note;
+
+    if (!isDeepStrictEqual(workload, this.#workload)) {
+      this.#workload = workload;
+      this.#askedAt = now;
+      this.#note = undefined;
+    }
+
+    const server = workload && this.#tools.kubernetes?.()?.objects;
+    if (workload === undefined || server === undefined || now - this.#askedAt < QUERY_INTERVAL_MS) return this.#note;
 
     this.#askedAt = now;
-    const pod = await unreadyPodOf(server, { kind, namespace, name }, { signal }).catch(() => undefined);
+    const pod = await unreadyPodOf(server, workload, { signal }).catch(() => undefined);
     const line = pod && seen && (await this.#lastLogLine(pod, seen, signal).catch(() => undefined));
     signal.throwIfAborted();
     const detail = line ? `; its last log line: ${quote(line)}` : pod?.message && `: ${quote(pod.message)}`;

@@ -197,8 +197,8 @@ function recordedValues(
 }
 
 /**
- * Returns the marks of the settings that the nodes have yet to receive. A run may end before it sends a setting, which Ichor 0.6.0 must
- * not take for a lost one. A node that was not read keeps its entry.
+ * Returns the marks of the settings that the nodes have yet to receive. A run may end before it sends a setting, which must
+ * not count as a lost one. A node that was not read keeps its entry.
  */
 function unconfirmedMarks(deps: RecordDeps, { nodes }: Observation, before?: AppliedRecord): AppliedSettings {
   const marks = new Map(before?.unconfirmed ?? []);

@@ -1,4 +1,4 @@
-/** Finds edits by a record that has no values, as Ichor up to 0.6.0 writes it. Such a record proves only which settings the file had. */
+/** Finds the edits of a node whose values are not recorded. Its record proves only which settings the file had. */
 import { valueOf, type NodeObservation } from '../../../observe/facts/observation.ts';
 import { enclosingIds, MARK_DIGITS, markOf } from '../../../observe/machine-config/applied-settings.ts';
 import { comparedForm } from '../../../observe/machine-config/compared-form.ts';

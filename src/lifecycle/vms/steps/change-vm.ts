@@ -23,8 +23,8 @@ import {
 import type { NodeStep, Texts } from '../../core/step/step.ts';
 import { judgeVm, type VmArguments } from './vm-teardown.ts';
 
-/** `keys` holds the setting names from the file, and `changes` their descriptions. */
-type ChangeStep<More = unknown> = NodeStep<VmArguments & { keys: Texts; changes: Texts } & More>;
+/** `keys` holds the setting names from the file, and `changes` their descriptions. `growths` are the changes that enlarge a disk. */
+type ChangeStep<More = unknown> = NodeStep<VmArguments & { keys: Texts; changes: Texts; growths?: Texts } & More>;
 /** `isServing` means that the node is configured and must be healthy again afterwards. */
 type DisruptiveStep = ChangeStep<RecoveryArguments & { isServing: boolean }>;
 
@@ -52,7 +52,7 @@ export const changeVm = defineStep<ChangeStep>({
   deadlineMs: 30 * 60_000,
   traits: () => ({ isRoutine: true }),
   describe: ({ node, args }) => `change the VM of ${node} while it runs: ${args.changes.join(', ')}`,
-  outcome: ({ args }) => ({ does: [], goal: 'change VMs', settings: settingsOf(args.changes.map(withGrowthNote)) }),
+  outcome: ({ args }) => ({ does: [], goal: 'change VMs', settings: settingsOf(withGrowthNotes(args)) }),
   judge: (step, observation, _, accepted = 0) =>
     judgeVm(step, observation, (machine) => {
       const left = remainingDifferences(step, machine);
@@ -116,13 +116,8 @@ function settingsOf(changes: Texts): Texts {
   return changes.map((change) => `VM ${change}`);
 }
 
-/** True for a change such as `disk: 20 GiB -> 60 GiB`. A new disk changes from `none`. */
-export function growsDisk(change: string): boolean {
-  return /^disk(s\.\S+)?: \d/.test(change);
-}
-
-function withGrowthNote(change: string): string {
-  return growsDisk(change) ? `${change} (volumes grow only at a reboot)` : change;
+function withGrowthNotes({ changes, growths = [] }: ChangeStep['args']): Texts {
+  return changes.map((change) => (growths.includes(change) ? `${change} (volumes grow only at a reboot)` : change));
 }
 
 function remainingDifferences({ args }: ChangeStep, { differences }: FoundMachine): FoundMachine['differences'] {
@@ -139,7 +134,7 @@ function dueOnce({ node, args }: ChangeStep, accepted: number): Judgement {
 }
 
 function inEffect({ args }: ChangeStep): Judgement {
-  return done(`${args.changes.some(growsDisk) ? 'set in Proxmox' : 'in effect'}: ${args.changes.join(', ')}`);
+  return done(`${args.growths === undefined ? 'in effect' : 'set in Proxmox'}: ${args.changes.join(', ')}`);
 }
 
 function judgeNodeRecovered(step: DisruptiveStep, observation: Observation): Judgement {
