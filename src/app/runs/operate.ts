@@ -70,13 +70,13 @@ export async function operate(
   const run: RunRequest = {
     ...request,
     ...(host.stopNow && { windDown: AbortSignal.any([host.signal, request.windDown ?? host.signal]) }),
-    onPlan(plan, note, observation) {
+    onPlan(plan, ...rest) {
       if (!isKept) refuseNewSecrets(cluster, plan);
       if (configs !== 'sent' && applyConfig.among(plan.steps).length > 0)
         throw new IchorError('world-moved', 'a machine entered maintenance mode while Ichor was planning', {
           hint: `${NOTHING_CHANGED} Run the same command again.`,
         });
-      request.onPlan?.(plan, note, observation);
+      request.onPlan?.(plan, ...rest);
     },
     onNote: (text) => host.say(text),
     async prepare(steps, signal) {

@@ -197,8 +197,8 @@ function createPrompts(
   // The run asks nothing about a saved plan.
   const willAsk = isAsking && options.request?.expected === undefined;
   const questions = new ConsentQuestions(context, options.planContext.cluster.name);
-  const onPlan: OperateRequest['onPlan'] = (plan, note, observation) => {
-    const shown = { ...options.planContext, plan, note, observation, willAsk };
+  const onPlan: OperateRequest['onPlan'] = (plan, note, observation, isApprovedStage) => {
+    const shown = { ...options.planContext, plan, note, observation, willAsk, isApprovedStage };
     // Without the plan's table of erased data, the question has to name that data.
     questions.noteShown(shown, flags.output === 'text');
     if (flags.output !== 'text') return;

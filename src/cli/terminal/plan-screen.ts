@@ -10,6 +10,8 @@ export interface PlanScreen extends PlanViewInput {
   readonly colours: Colours;
   /** Undefined if the output is not a terminal. */
   readonly columns?: number | undefined;
+  /** An earlier plan of the run has announced these steps. */
+  readonly isApprovedStage?: boolean | undefined;
 }
 
 export function renderHeadline(screen: PlanScreen): string {

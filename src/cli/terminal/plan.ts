@@ -1,5 +1,5 @@
 /** Renders the parts of a plan's screen: the plan with its changes, risks and duration, its notes, and the flag with all its consents. */
-import { emptyPlanText } from '../../app/views/plan-outcomes.ts';
+import { planHeadline, emptyPlanText } from '../../app/views/plan-outcomes.ts';
 import { worstFirst } from '../../app/views/plan-notes.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { renderNoteList } from './findings.ts';
@@ -24,6 +24,8 @@ import { capitalised } from '../../base/capitalised.ts';
 
 export function renderPlan(screen: PlanScreen): string {
   const { plan, note, isVerbose, columns } = screen;
+  if (screen.isApprovedStage === true && isVerbose !== true) return wrapText(renderStage(screen), columns);
+
   const pending = renderPending(screen);
   const checked = renderWarningCount(screen);
   const isExplained = pending.length > 0 && (!isStopped(plan) || plan.held !== undefined);
@@ -47,6 +49,12 @@ export function renderPlan(screen: PlanScreen): string {
         ];
 
   return wrapText(parts.join('\n\n'), columns);
+}
+
+function renderStage(screen: PlanScreen): string {
+  const headline = screen.colours.bold(`Next stage: ${planHeadline(screen)}.`);
+
+  return `${headline} ${capitalised(timeOf(screen.plan, roughDuration))}.`;
 }
 
 /** Returns an empty list if there are no warnings. */

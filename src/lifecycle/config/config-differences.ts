@@ -39,6 +39,15 @@ function changeSubject(difference: ConfigDifference): string {
   return `${isWholeDocument(difference) ? 'new ' : ''}${name}${to === undefined ? '' : ` = ${to}`}`;
 }
 
+/** Differences between the file and the running config that only a boot can apply. */
+export function changesWithReboot(observed: NodeObservation): readonly ConfigDifference[] {
+  const config = valueOf(observed.facts.config);
+  if (config === undefined || !acceptsConfigChanges(observed)) return [];
+  return config.differences.filter(
+    (difference) => difference.effect?.kind === 'reboot' && isSendable(difference, config),
+  );
+}
+
 /** False for a difference that another step kind applies, or that has no effect on a running node. */
 export function isSendable(difference: ConfigDifference, config: ConfigObservation): boolean {
   const { isInert, wasFound, isUndecided, awaitsUpgrade, wasTakenBack, place } = difference;

@@ -21,7 +21,13 @@ export {
   inconsistentDefaultsFindings,
   withClusterDefaults,
 } from './cluster-defaults.ts';
-export { changeText, isSendable, isRegistrationOnlyTaint, networkChanges } from './config-differences.ts';
+export {
+  changesWithReboot,
+  changeText,
+  isSendable,
+  isRegistrationOnlyTaint,
+  networkChanges,
+} from './config-differences.ts';
 export { missingFiles, settingsWithImage, upgradeAwaitedBy } from './component-settings.ts';
 export { kubeVipDelayFinding } from './held-vip.ts';
 export {
@@ -46,7 +52,6 @@ export { reservationObstacles } from './kubelet-reservations.ts';
 export { isImageRelated, matchImage, neededNames, needText, planImageMatches } from './steps/match-image.ts';
 export {
   admit,
-  changesWithReboot,
   mayShareReboot,
   rebootedAnyway,
   rebootingStepOf,

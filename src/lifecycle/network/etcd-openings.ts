@@ -12,6 +12,7 @@ import type { Draft } from '../core/step/draft.ts';
 import { hasFailingEtcd } from '../core/step/repairs.ts';
 import { nameOfDocument } from '../../talos/settings/setting.ts';
 import { FIREWALL_RULES } from '../../talos/settings/rows/network.ts';
+import { onlyAdmitsMore } from './harmless-changes.ts';
 
 const PEER_PORT = 2380;
 
@@ -31,25 +32,12 @@ export function etcdOpenings({ input }: Draft, node: NodeSpec, seen: NodeObserva
   });
 }
 
-/** Names the rules for etcd's peers whose change only admits more. A rule admits its sources if the default is to block, and otherwise drops all others. */
+/** Names the rules for etcd's peers whose change only admits more. */
 export function rulesOpeningEtcd(running: EffectiveFirewall, wanted: EffectiveFirewall): readonly string[] {
   const names = new Set([...running.rules, ...wanted.rules].filter(coversPeerPort).map(({ name }) => name));
-  return [...names].filter((name) => {
-    const [from, to] = [running, wanted].map(({ rules }) => rules.find((rule) => rule.name === name));
-    if (from === undefined) return running.blocks;
-    return to === undefined ? !running.blocks : onlyAddsSources(from, to);
-  });
+  return [...names].filter((name) => onlyAdmitsMore(name, running, wanted));
 }
 
 function coversPeerPort({ protocol, ports }: FirewallRule): boolean {
   return protocol === 'tcp' && ports.some(([low, high]) => low <= PEER_PORT && PEER_PORT <= high);
-}
-
-function onlyAddsSources(from: FirewallRule, to: FirewallRule): boolean {
-  return (
-    from.protocol === to.protocol &&
-    from.ports.join() === to.ports.join() &&
-    to.sources.every(({ except }) => except === undefined) &&
-    from.sources.every(({ subnet }) => to.sources.some((source) => source.subnet === subnet))
-  );
 }

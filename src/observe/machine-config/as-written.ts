@@ -69,7 +69,21 @@ function renamed(cluster: Cluster, node: NodeSpec, difference: ConfigDifference)
   if (isPatched(cluster, node, wholeDocument(document))) return difference;
   if (isPatched(cluster, node, legacyField(older.field))) return named(older.path);
 
-  return named(`${own?.name ?? older.path} (${parseDocument(document).kind})`);
+  return named(nodeKeyName(legacyField(older.path)) ?? `${own?.name ?? older.path} (${parseDocument(document).kind})`);
+}
+
+const NODE_KEYS = {
+  'machine.nodeLabels': 'label',
+  'machine.nodeAnnotations': 'annotation',
+  'machine.nodeTaints': 'taint',
+};
+
+/** Such as `label zigbee`, which fits each of the three forms that the file may have had. */
+function nodeKeyName(setting: SettingName): string | undefined {
+  const [, noun] = Object.entries(NODE_KEYS).find(([field]) => isWithinSetting(setting, legacyField(field))) ?? [];
+  const key = keysOfSetting(setting).slice(2).join('.');
+
+  return noun === undefined || key === '' ? undefined : `${noun} ${key}`;
 }
 
 const patchReaderOf = memoizeByObject((_cluster: Cluster) => createPatchReader());

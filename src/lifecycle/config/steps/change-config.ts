@@ -62,6 +62,7 @@ import { moveVipAway } from '../../core/step/move-vip.ts';
 import { RolloutOrder } from '../rollout-order.ts';
 import { OF_CONTROL_PLANE } from '../../../talos/settings/rows/control-plane.ts';
 import { checkStaticPods, STATIC_POD_DELAY_MS } from '../own-static-pods.ts';
+import { changesLeftToReboot } from '../one-outage.ts';
 
 export type ChangeStep = NodeStep<
   ConfigChanges & {
@@ -189,7 +190,9 @@ function differencesToSend(
     isSentAsRepair(draft.input, observed, difference) ||
     (hasDeadNode && isSafeBesideDeadNode(observed, difference)) ||
     (difference.effect?.kind === 'live' && !isRewritten(observed));
+  const withReboot = changesLeftToReboot(draft, node, observed);
   const isLeftOut = (difference: ConfigDifference): boolean =>
+    withReboot.includes(difference) ||
     isRegistrationOnlyTaint(node.role, difference) ||
     addsOnlyExistingKernelArgs(draft, observed, difference) ||
     endpoint?.holds(difference) === true ||

@@ -23,7 +23,7 @@ import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts
 import { refuseIfStaged } from '../../core/step/stored-config.ts';
 import { admitWithVoters } from '../../core/step/admit-voters.ts';
 import { withPlannedChanges } from '../planned-changes.ts';
-import { changePhrase, changeText, isSendable } from '../config-differences.ts';
+import { changePhrase, changesWithReboot, changeText } from '../config-differences.ts';
 import { configOf, factDigests, offerConsent, wasPlanned, type Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import {
@@ -51,10 +51,18 @@ import { asWritten } from '../../../observe/machine-config/as-written.ts';
 import { missingFiles } from '../component-settings.ts';
 import { reservationObstacles } from '../kubelet-reservations.ts';
 import { lastingArgument } from '../lasting-changes.ts';
+import { changesLeftToReboot } from '../one-outage.ts';
 
 type RebootStep = NodeStep<
   ConfigChanges &
-    RecoveryArguments & { peerSubnets?: Texts; mends?: true; lasts?: string; wasVoter?: boolean; drain?: boolean }
+    RecoveryArguments & {
+      peerSubnets?: Texts;
+      mends?: true;
+      lasts?: string;
+      wasVoter?: boolean;
+      drain?: boolean;
+      changesApiServer?: true;
+    }
 >;
 
 export const rebootForConfig = defineStep<RebootStep>({
@@ -71,7 +79,7 @@ export const rebootForConfig = defineStep<RebootStep>({
     isRevertible: true,
     lasts: args.lasts,
     sends: args.places,
-    needsComponents: ['etcd', 'kubelet'],
+    needsComponents: ['etcd', 'kubelet', ...(args.changesApiServer === true ? ['kube-apiserver'] : [])],
     repairs: args.mends === true,
     drains: args.drain !== false,
   }),
@@ -119,7 +127,10 @@ export function planConfigReboots(draft: Draft, { lastTalos, rebooted = [] }: Ot
       (rebooted.includes(node.name) ||
         sharesReboot(draft, node.name, differences) ||
         requestRebootConsent(draft, node.name, differences));
-    if (shouldReboot && isAllowed) planNode(draft, { node, observed, differences, isRepair });
+    if (!shouldReboot || !isAllowed) continue;
+
+    const carried = changesLeftToReboot(draft, node, observed);
+    planNode(draft, { node, observed, differences: [...differences, ...carried], isRepair });
   }
 }
 
@@ -193,6 +204,7 @@ function planNode(draft: Draft, { node, observed, differences, isRepair }: Pendi
       ...(differences.some(isEtcdSubnetChange) && {
         peerSubnets: effectiveConfig(configValues(configOf(draft, node.name)) ?? []).etcdSubnets,
       }),
+      ...(differences.some(({ effect }) => effect?.kind === 'restart') && { changesApiServer: true }),
       ...lastingArgument(draft, observed, differences),
       ...recoveryArguments(draft.input.cluster, node, observed),
       ...(isRepair && {
@@ -208,15 +220,6 @@ function planNode(draft: Draft, { node, observed, differences, isRepair }: Pendi
     waitingFor: `${node.name} to come back with its new config`,
     estimateMs: node.proxmox === undefined ? ESTIMATES_MS.rebootMetal : ESTIMATES_MS.rebootVirtual,
   });
-}
-
-/** Differences between the file and the running config that only a boot can apply. */
-export function changesWithReboot(observed: NodeObservation): readonly ConfigDifference[] {
-  const config = valueOf(observed.facts.config);
-  if (config === undefined || !acceptsConfigChanges(observed)) return [];
-  return config.differences.filter(
-    (difference) => difference.effect?.kind === 'reboot' && isSendable(difference, config),
-  );
 }
 
 function judge(step: RebootStep, observation: Observation, before?: Observation): Judgement {

@@ -189,8 +189,9 @@ export class WaitCauses {
     const isBeingRepaired = (cause: Cause): boolean =>
       cause.commands?.some(({ argv }) => argv[0] === 'ichor' && argv[1] === 'apply') === true &&
       repairs.some(({ node = '' }) => affects(cause, [node]));
+    const isOwnCordon = ({ rule }: Cause): boolean => rule === 'node-cordoned' && traitsOf(this.#step).drains === true;
     const causesOf = (diagnosis: RunCauses): readonly Cause[] => {
-      if (!isEarly) return diagnosis.all;
+      if (!isEarly) return diagnosis.all.filter((cause) => !isOwnCordon(cause));
       const causes = this.#problems.length > 0 ? causesBesideGap(diagnosis) : diagnosis.unusual;
       return causes.filter((cause) => !isBeingRepaired(cause));
     };

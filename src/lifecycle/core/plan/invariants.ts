@@ -181,7 +181,7 @@ function observationAfterEtcdWipes(steps: readonly Step[], observation: Observat
 /** Returns the consents without which the step is refused. */
 export function consentsOf(step: Step, { cluster, observation }: InvariantInput): readonly Consent[] {
   const { node = '' } = step;
-  const { destroys, followsBoot, givesUpQuorum, isAllowedOutage, outage = 'reboot' } = traitsOf(step);
+  const { destroys, followsBoot, givesUpQuorum, isAllowedOutage, staysReachable, outage = 'reboot' } = traitsOf(step);
   const subjects = [destroys?.confirm ?? []].flat();
   const lost = dataLoss(node, destroys?.destroys.join(', ') ?? '');
   const erasures = subjects.map((subject): Consent => ({
@@ -204,7 +204,7 @@ export function consentsOf(step: Step, { cluster, observation }: InvariantInput)
     ...downgradeConsents(step),
     ...versionOwnerConsents(step, observation),
   ];
-  if (!isAlone || isAllowedOutage === true) return others;
+  if (!isAlone || isAllowedOutage === true || staysReachable === true) return others;
 
   const loss = onlyControlPlaneLoss(node);
   return [

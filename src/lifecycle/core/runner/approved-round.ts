@@ -248,12 +248,14 @@ function announceRound(session: Session, reading: Reading, round: ComparedRound,
         : 'The next plan has changes that the last one did not show.',
     );
 
-  const hasNews = newProbes.length > 0 || (!isRepeated && steps.some((step) => traitsOf(step).isOfStage));
-  if (verdict === 'needs-approval' || (verdict === 'approved' && hasNews)) showPlan(session, reading);
+  const isStage = steps.some((step) => traitsOf(step).isOfStage);
+  const hasNews = newProbes.length > 0 || (!isRepeated && isStage);
+  if (verdict === 'needs-approval') showPlan(session, reading);
+  else if (verdict === 'approved' && hasNews) showPlan(session, reading, isStage);
 }
 
-function showPlan({ request }: Session, { plan, note, input }: Reading): void {
-  request.onPlan?.(plan, note, input.observation);
+function showPlan({ request }: Session, { plan, note, input }: Reading, isApprovedStage = false): void {
+  request.onPlan?.(plan, note, input.observation, isApprovedStage);
 }
 
 async function requireApproval(session: Session, reading: Reading): Promise<void> {

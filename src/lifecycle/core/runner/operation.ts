@@ -149,9 +149,9 @@ export interface RunRequest {
   readonly expected?: Plan;
   /**
    * Called with a plan before approval, at each later upgrade stage, and before prompting for optional consents. Throw to refuse
-   * the plan.
+   * the plan. An approved stage has no work that an earlier plan of the run did not announce.
    */
-  readonly onPlan?: (plan: Plan, note: string | undefined, observation: Observation) => void;
+  readonly onPlan?: (plan: Plan, note: string | undefined, observation: Observation, isApprovedStage?: boolean) => void;
   /** No plan has the steps of an optional consent before it is given. A library's `onPlan` may throw at steps that `askConsent` would decline. */
   readonly assumesNoConsent?: true;
   /** Prompts for missing consents of one kind; absent in non-interactive runs. */

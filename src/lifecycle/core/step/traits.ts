@@ -21,6 +21,8 @@ export interface Traits {
   readonly outage?: ConsentAction;
   /** The file allows this outage of the only etcd voter. It needs no consent, but a backup that outlives the node. */
   readonly isAllowedOutage?: boolean;
+  /** Even a wrong change leaves the node reachable, so the only etcd voter needs no consent for it. */
+  readonly staysReachable?: boolean;
   /** The node stays up but a shared service restarts, so the disruption limits apply. */
   readonly restartsService?: boolean;
   /** The node's API server restarts, which interrupts an endpoint that no other control plane can take over. */

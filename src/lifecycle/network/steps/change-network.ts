@@ -48,8 +48,11 @@ import { notePathsBeforeFirewall } from '../firewall-test.ts';
 import { keepTriedConfig } from '../try-config.ts';
 import { FIREWALL } from '../../../talos/settings/rows/network.ts';
 import { LATER_NODES_UNCHANGED } from '../../../base/no-change.ts';
+import { cannotCutOff } from '../harmless-changes.ts';
 
-type NetworkStep = NodeStep<ConfigChanges & RecoveryArguments & { mends?: true; hasUnknown?: true }>;
+type NetworkStep = NodeStep<
+  ConfigChanges & RecoveryArguments & { mends?: true; hasUnknown?: true; staysReachable?: true }
+>;
 
 export const changeNetwork = defineStep<NetworkStep>({
   kind: 'change-network',
@@ -65,6 +68,7 @@ export const changeNetwork = defineStep<NetworkStep>({
     sends: args.places,
     repairs: args.mends === true,
     outage: 'interrupt',
+    staysReachable: args.staysReachable === true,
     affectsTraffic: true,
   }),
   outcome: (step) =>
@@ -106,13 +110,14 @@ export function planNetworkChanges(draft: Draft): void {
     const isAllowed = whyChangeMustWait(cluster, observation, node.name) === undefined;
     const mayTry = (): boolean =>
       !isOnlyControlPlane(cluster, node) || isVipNeeded || offerConsent(draft, 'interrupt', node.name, trialLoss(node));
+    const isHarmless = cannotCutOff(cluster, node, observed, networkChanges(observed));
     const known = networkChanges(observed).filter(
       (difference) =>
         endpoint?.holds(difference) !== true &&
         !isPlannedChange(draft, node.name, difference) &&
         (mayRepair(observed, difference)
           ? isAllowed
-          : (isFree || (isAllowed && lacksOnlyKubernetes(cluster, observation))) && mayTry()),
+          : (isFree || (isAllowed && lacksOnlyKubernetes(cluster, observation))) && (isHarmless || mayTry())),
     );
     const differences = [...known, ...(isFree ? consentedUnknownChanges(draft, observed, mayTry) : [])];
     const change = orOpenings(draft, { node, observed, differences, after: last });
@@ -158,6 +163,7 @@ function planNode(draft: Draft, { node, observed, differences, after, onlyOpens 
         mends: true,
       }),
       ...(differences.some(({ effect }) => effect?.kind === 'unknown') && { hasUnknown: true }),
+      ...(!isLeftOver && cannotCutOff(draft.input.cluster, node, observed, differences) && { staysReachable: true }),
     },
     because: isLeftOver
       ? 'it runs a config in try mode, and reverts it by itself'

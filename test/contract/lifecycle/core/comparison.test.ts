@@ -52,6 +52,34 @@ describe.each(['pair', 'three'] as const)('on the cluster "%s"', (shape) => {
   });
 });
 
+describe("the only control plane's reboot for etcd", () => {
+  const ETCD = { cluster: { etcd: { extraArgs: { 'listen-metrics-urls': 'http://0.0.0.0:2381' } } } };
+  const withFlag = (extraArgs: object) =>
+    PAIR.replace('cp-1: { ', `cp-1: { patches: ${JSON.stringify([ETCD, { cluster: { apiServer: { extraArgs } } }])}, `);
+  const SOUND_FLAG = withFlag({ 'max-requests-inflight': '500' });
+
+  test.each([
+    [['reboot:cp-1'], 0, 'reboot-for-config/cp-1'],
+    [[], 2, 'change-config/cp-1'],
+  ])("applies the API server's flag too, unless it lacks its consent: %j", async (confirmed, exit, step) => {
+    const world = await edited(SOUND_FLAG, { confirmed }, SAVED.pair);
+
+    expect((await world.apply()).exit).toBe(exit);
+
+    expect(startedSteps(world, /^(change-config|reboot-for-config)/)).toEqual([step]);
+    expect(await nodesWith(world, 'max-requests-inflight')).toEqual(['cp-1']);
+  });
+
+  test('is taken back if that flag breaks the API server', async () => {
+    const world = await edited(withFlag({ 'audit-log-format': 'text' }), { confirmed: ['reboot:cp-1'] }, SAVED.pair);
+
+    const { exit, message } = await world.apply();
+
+    expect([exit, await nodesWith(world, 'audit-log-format: text')], message).toEqual([3, []]);
+    expect((await world.status()).conditions.filter(({ state }) => state === 'failed')).toEqual([]);
+  });
+});
+
 test('the first node of each role is tested before the next is touched, and the cluster at the end', async () => {
   const world = await edited(withPatches(FILES.three, SOUND), {}, SAVED.three);
 

@@ -39,6 +39,31 @@ test('an edit that closes the tunnel is sent to no node, and one warning names t
   ]);
 });
 
+const SOUND = [...WITHOUT_KUBELET, KUBELET];
+const EXPORTER = open('exporter', '9100');
+const guarded = once(() => broughtUp(file([...SOUND, EXPORTER])));
+
+test.each([
+  ['a further rule', [EXPORTER, open('web', '80')], false],
+  ['a further port', [open('exporter', '9100, 9200')], false],
+  ['another port', [open('exporter', '9200')], true],
+  ['fewer sources', [open('exporter', '9100', 'tcp', NODES)], true],
+  ['a removed rule', [], true],
+  ['a further rule beside a removed one', [open('web', '80')], true],
+])('the only control plane needs a consent only for what may close a port: %s', async (_, rules, needsConsent) => {
+  const world = await edited(file([...SOUND, ...rules]), {}, guarded);
+
+  const { exit, plan } = await world.apply();
+
+  expect([exit, plan?.differences.flatMap(({ confirm = [] }) => confirm)]).toEqual(
+    needsConsent ? [2, ['interrupt:cp-1']] : [0, []],
+  );
+});
+
+test('a new rule needs that consent while the default is to accept, since it closes its port to others', async () => {
+  expect(await (await edited(file([EXPORTER]))).apply()).toMatchObject({ exit: 2 });
+});
+
 test.each<[string, string, readonly string[]]>([
   ['a sound firewall', file([...WITHOUT_KUBELET, KUBELET]), []],
   ['a closed port', file(WITHOUT_KUBELET), ['10250']],

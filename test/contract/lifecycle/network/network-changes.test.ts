@@ -62,7 +62,7 @@ describe.each(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.1'])('Talos %s', (talos)
     const wish = { talos, planes: 1, workers: talos === 'v1.13.9' ? 1 : 0 };
     const before = await world(wish);
     await before.apply();
-    const after = await world({ ...wish, nameserver: '9.9.9.9' }, { inside: before, confirmed: ['interrupt:cp-1'] });
+    const after = await world({ ...wish, nameserver: '9.9.9.9' }, { inside: before });
     const nodes = after.cluster.nodes.map(({ name }) => name);
 
     const { plan } = await after.plan();
