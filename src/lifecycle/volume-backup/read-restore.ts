@@ -154,7 +154,7 @@ async function readUnboundPlace(claim: string, { observation }: PlanInput, acces
     return {
       kind: 'unusable',
       why: 'it is not a PVC of local-path now',
-      hint: 'Get the files with restic itself, as docs/guide/volume-backup.md shows.',
+      hint: 'Get the files with restic itself, as docs/guide/volume-restore.md shows.',
     };
 
   return { kind: 'unbound' };

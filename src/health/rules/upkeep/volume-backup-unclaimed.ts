@@ -13,7 +13,7 @@ export const volumeBackupUnclaimed: Rule = {
   remedy: [
     'Once the PVC exists, run ',
     conditional('ichor restore --volumes all'),
-    '. docs/guide/volume-backup.md shows how to restore into another PVC, and how to delete a backup.',
+    '. docs/guide/volume-restore.md shows how to restore into another PVC, and how to delete a backup.',
   ],
   severity: 'warning',
   whyUnknown: whyVolumesUnknown,

@@ -9,7 +9,7 @@ export const volumeHistoryUnclear: Rule = {
   title: 'A PVC has two histories of backups, and may have lost files',
   why: 'Ichor 0.8.0 began a new history after a lost disk, and also when an application cleaned its folder.',
   remedy:
-    'Look at the application’s data. Restore the former history if files are missing, or else delete it (docs/guide/volume-backup.md).',
+    'Look at the application’s data. Restore the former history if files are missing, or else delete it (docs/guide/volume-restore.md).',
   severity: 'warning',
   whyUnknown: whyVolumesUnknown,
   find: onCluster(({ volumeBackups }) => {

@@ -14,7 +14,7 @@ export const volumeNotRestored: Rule = {
   remedy: [
     'Run ',
     conditional('ichor restore --volumes all'),
-    '. If you do not want the former files, delete their history (docs/guide/volume-backup.md).',
+    '. If you do not want the former files, delete their history (docs/guide/volume-restore.md).',
   ],
   severity: 'warning',
   whyUnknown: whyVolumesUnknown,

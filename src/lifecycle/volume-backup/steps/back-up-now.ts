@@ -71,7 +71,7 @@ export function planFirstBackups(draft: Draft): readonly Finding[] {
     {
       ...byRule('volume-backups-move'),
       message: `the PVCs are now backed up to ${placeText(wanted, s3?.endpoint)}, and their earlier backups stay in ${placeText(former.path, former.endpoint)}`,
-      hint: 'Ichor reads only the new place. To keep the earlier backups in reach, copy that folder there before this run. restic alone also reads them where they are, with the same password (docs/guide/volume-backup.md).',
+      hint: 'Ichor reads only the new place. To keep the earlier backups in reach, copy that folder there before this run. restic alone also reads them where they are, with the same password (docs/guide/volume-restore.md).',
     },
   ];
 }
