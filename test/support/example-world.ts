@@ -268,8 +268,9 @@ export async function operatorWorld(
   const { onPlan, askConsent, onNote } = options;
   const dialogue = { ...(onPlan && { onPlan }), ...(askConsent && { askConsent }), ...(onNote && { onNote }) };
   const volumeBackups = memoryVolumeBackups(simulation);
-  const readUpkeep: LifecycleDeps['readUpkeep'] = async (_, signal) => ({
+  const readUpkeep: LifecycleDeps['readUpkeep'] = async (_, signal, request) => ({
     certificates: [],
+    ...(request?.isSummarized === true && { summarizedBackups: read([], 'no folder') }),
     volumeBackups: await volumeBackups.list(signal).then(
       (all) => read(all, 'the simulated store'),
       (reason: unknown) => unread(String(reason)),

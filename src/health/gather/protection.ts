@@ -91,7 +91,10 @@ function summaryOf(
   { localClaims, volumeBackups, isListed }: Volumes,
 ): BackupSummary {
   const etcd = listed.kind === 'unread' ? 'unread' : (goodBackups(listed.value)[0]?.takenAt ?? 'none');
-  const saved = volumeBackups?.claims.filter(({ backedUpAt }) => backedUpAt !== undefined) ?? [];
+
+  // A PVC that has lost its files still has their backup.
+  const bound = volumeBackups?.claims.filter(({ node }) => node !== undefined) ?? [];
+  const saved = bound.filter(({ backedUpAt, unrestored }) => (backedUpAt ?? unrestored) !== undefined);
   const savedClaims = isListed ? saved.length : undefined;
 
   // An empty folder and an excluded PVC need no backup.

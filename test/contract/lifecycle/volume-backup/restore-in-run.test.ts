@@ -183,6 +183,15 @@ test('the consent to skip leaves the PVCs empty, and a destroy plans no restore'
   expect(destroy.steps.map(({ kind }) => kind)).not.toContain('restore-volumes');
 });
 
+test('a PVC that was left empty still counts as saved', async () => {
+  const world = await again(await withNotes(), { confirmed: ['skip:volume-restore'] });
+  await runConsenting(world, rebuild(), signal);
+
+  const { evidence } = await world.using((opened) => opened.status(signal, { upkeep: { isSummarized: true } }));
+
+  expect(evidence.backupSummary).toMatchObject({ claims: 1, savedClaims: 1 });
+});
+
 test.each([
   [
     'an operator owns its workload',
