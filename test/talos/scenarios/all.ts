@@ -90,6 +90,7 @@ import { moreRevertsOfThree, revertsAlone, revertsOfThree } from './reverts.ts';
 import { copiedFolder, killedRestore, vipFirst } from './safe-defaults.ts';
 import { furtherMistakes, knownMistakes } from './silent-breaks.ts';
 import { soundEdits, soundEtcdEdit } from './sound-edits.ts';
+import { loneControlPlane } from './lone-control-plane.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
   bringUp,
@@ -179,6 +180,7 @@ export const SCENARIOS: readonly Scenario[] = [
   knownMistakes,
   furtherMistakes,
   soundEdits,
+  loneControlPlane,
   rewrite,
   kubernetesArguments,
   defaultClass,
