@@ -9,6 +9,9 @@ import { renderBoard } from '../../../src/cli/terminal/board.ts';
 import { renderEnding } from '../../../src/cli/terminal/run-ending.ts';
 import { RunLog, staysAboveBoard } from '../../../src/cli/terminal/run-log.ts';
 import {
+  barringFindings,
+  PlanRefused,
+  refusalOf,
   MissingConsents,
   openConsentTokens,
   type Plan,
@@ -20,6 +23,7 @@ import type { Cluster } from '../../../src/spec/model.ts';
 import { silentContext } from '../../support/cli-in-process.ts';
 import { screenFaults } from '../../support/screen-rules.ts';
 import { Said } from '../../../src/cli/terminal/said.ts';
+import { refusalUnderPods } from '../../../src/lifecycle/core/runner/mount-guard.ts';
 
 const TERMINAL = { isTTY: true, columns: 80, rows: 24 };
 
@@ -96,11 +100,9 @@ function withoutGiven(plan: Plan): Plan {
   return { ...plan, consents };
 }
 
-function resultOf(
-  end: RunEvent & { kind: 'run-finished' },
-  events: readonly RunEvent[],
-  { steps }: Progress,
-): RunResult {
+type RunEnd = RunEvent & { kind: 'run-finished' };
+
+function resultOf(end: RunEnd, events: readonly RunEvent[], { steps }: Progress): RunResult {
   const plan = events.findLast((event) => event.kind === 'plan')?.plan;
   const outcomes = events.flatMap((event): RunResult['outcomes'] => {
     const step = steps.get(event.step ?? '')?.step;
@@ -108,10 +110,39 @@ function resultOf(
     return [{ kind: 'failed', step, error: new IchorError(event.code, event.message, event) }];
   });
 
-  const required = (plan?.consents ?? []).filter(({ need, givenAs }) => need === 'required' && givenAs === undefined);
-  const lacksConsents = plan !== undefined && end.exit === ERROR_CODES.refused.exit && required.length > 0;
-  const error =
-    lacksConsents && new MissingConsents(end.message, { hint: end.hint, required, tokens: openConsentTokens(plan) });
+  const failure = outcomes.find((one) => one.kind === 'failed' && end.message.includes(one.error.message));
+  const error = failure?.kind === 'failed' ? failure.error : plan && refusalIn(end, plan);
+  const reason = plan && reasonIn(end, plan);
 
-  return { ...end, outcomes, conditions: [], ...(plan && { plan }), ...(error && { error }) };
+  return {
+    ...end,
+    outcomes,
+    conditions: [],
+    ...(plan && { plan }),
+    ...(error && { error }),
+    ...(reason && { reason }),
+  };
+}
+
+/** The last event has neither the result's error nor its reason, so these two find them from its message. */
+function refusalIn({ exit, message, hint }: RunEnd, plan: Plan): IchorError | undefined {
+  if (exit !== ERROR_CODES.refused.exit) return undefined;
+
+  const refusal = refusalOf(plan) ?? refusalUnderPods(plan.steps);
+  if (refusal?.message === message) return new PlanRefused(refusal);
+
+  const required = (plan.consents ?? []).filter(({ need, givenAs }) => need === 'required' && givenAs === undefined);
+
+  return required.length === 0
+    ? undefined
+    : new MissingConsents(message, { hint, required, tokens: openConsentTokens(plan) });
+}
+
+function reasonIn({ exit, message }: RunEnd, plan: Plan): RunResult['reason'] {
+  const finding = barringFindings(plan).find((one) => message.endsWith(one.message));
+  if (finding !== undefined) return { kind: 'plan-error', finding };
+
+  const isPending = exit === ERROR_CODES['changes-pending'].exit && (plan.held ?? plan.left) === undefined;
+
+  return isPending ? { kind: 'pending-differences' } : undefined;
 }

@@ -35,10 +35,9 @@ export const badKubeletArgument: Scenario = {
 
     await expectRefusal(lab, /step-failed.*invalid argument .*many.* for .*--max-pods/);
 
-    expect(await nodesWith(lab, 'max-pods: many')).toHaveLength(1);
+    expect(await nodesWith(lab, 'max-pods: many')).toEqual([]);
     lab.write(good);
     await lab.ichor('apply --yes');
-    expect(await nodesWith(lab, 'max-pods: many')).toEqual([]);
   },
 };
 

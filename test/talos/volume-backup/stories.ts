@@ -228,7 +228,7 @@ async function killedRuns(lab: Lab): Promise<void> {
   const backup = lab.start('backup --volumes');
   const phase = '-n volume-backup get pod/backup-w-1-now -o jsonpath={.status.phase}';
   await lab.eventually(async () => expect(await kubectl(lab, phase)).toBe('Running'));
-  await lab.machines.stop('w-1');
+  await lab.machines.erase('w-1', []);
   await backup.stop();
   await lab.machines.start('w-1');
   await lab.eventually(
