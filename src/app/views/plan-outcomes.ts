@@ -90,7 +90,8 @@ function stepsHeadline(input: PlanViewInput): string {
     ...(features.size > 0 ? [`set up ${joinWithAnd([...features])}`] : []),
     ...(settings.size > 0 ? [`change ${counted(settings.size, 'setting')}`] : []),
   ];
-  const all = parts.length > 0 ? parts : [...new Set(plan.steps.flatMap(shownActions))];
+  const actions = plan.steps.flatMap((step) => outcomeOf(step).goalIfAlone ?? shownActions(step));
+  const all = parts.length > 0 ? parts : [...new Set(actions)];
   if (all.length === 0) return 'wait until the cluster is ready';
 
   return all.length <= 3 ? all.join(', ') : `${all.slice(0, 2).join(', ')}, and ${all.length - 2} more changes`;

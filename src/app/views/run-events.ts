@@ -6,15 +6,16 @@ import { conditionText } from './conditions.ts';
 import { sizeOf } from './plan-view-input.ts';
 import { ACCEPTED, withoutPrefix, type Progress } from './progress.ts';
 
+/** The run's ending names each check that is not met. */
+const QUIET_KINDS = ['plan', 'step-started', 'step-waiting', 'step-skipped', 'step-blocked', 'condition'];
+
 /** True if the event gets a line without `--verbose`: something is finished, has failed, or needs attention. */
 export function isWorthShowing(event: RunEvent): boolean {
   switch (event.kind) {
     case 'step-progress':
       return event.message !== ACCEPTED && event.isDetail !== true;
-    case 'condition':
-      return event.condition.isLasting === true;
     default:
-      return !['plan', 'step-started', 'step-waiting', 'step-skipped', 'step-blocked'].includes(event.kind);
+      return !QUIET_KINDS.includes(event.kind);
   }
 }
 

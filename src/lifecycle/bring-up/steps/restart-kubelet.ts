@@ -19,7 +19,7 @@ export const restartKubelet = defineStep<RestartStep>({
   readsKubernetes: true,
   deadlineMs: 10 * 60_000,
   traits: () => ({ isRoutine: true }),
-  outcome: () => ({ does: ['restart the kubelet to register the Node again'] }),
+  outcome: () => ({ does: ['restart the kubelet to register the Node again'], goalIfAlone: 'repair a Node' }),
   describe: (step) => `restart the kubelet of ${step.node}, so that it registers again`,
   judge,
   action: {

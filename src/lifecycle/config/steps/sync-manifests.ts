@@ -65,7 +65,7 @@ export const syncManifests = defineStep<SyncStep>({
   readsManifests: true,
   deadlineMs: 15 * 60_000,
   traits: () => ({ isRoutine: true, syncsManifests: true, isOfStage: true }),
-  outcome: (step) => ({ change: 'upgrade', does: [updateText(step)] }),
+  outcome: (step) => ({ change: 'upgrade', does: [updateText(step)], goalIfAlone: "update Talos' manifests" }),
   describe: (step) => `${updateText(step)} to ${step.args.version || 'match the config'}`,
   judge,
   action: { run },

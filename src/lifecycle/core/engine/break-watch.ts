@@ -206,7 +206,11 @@ export class BreakWatch {
         log = source && (await readLog(source, { id: component, tailLines: EVIDENCE_LINES }));
       });
 
-    return (log ?? []).filter((line) => line.trim() !== '').slice(-EVIDENCE_LINES);
+    // Each restart repeats the lines of the one before, with other times.
+    const lines = (log ?? []).filter((line) => line.trim() !== '').slice(-EVIDENCE_LINES);
+    const shapes = lines.map((line) => line.replaceAll(/\d+/g, '#'));
+
+    return lines.filter((_, index) => shapes.lastIndexOf(shapes[index] ?? '') === index);
   }
 
   #findBreak(judge: (name: string, followed: Followed) => Break | undefined): Break | undefined {

@@ -34,11 +34,15 @@ export function wayBackFindings(cluster: Cluster, steps: readonly Step[]): reado
     const wayBack = wayBackOf(step);
     return wayBack.kind === 'none' && traitsOf(step).followsBoot !== true ? [{ step, why: wayBack.why }] : [];
   });
+  const changes = steps.filter((step) => wayBackOf(step).kind !== 'unconcerned');
   const limits = [...groupBy(lasting, ({ why }) => why)].map(([why, alike]) => {
+    const nodes = nodesOf(alike.map(({ step }) => step));
+    if (alike.length === changes.length) return `the change on ${nodes} cannot be reverted, since ${why}`;
+
     const titles = new Set(alike.map(({ step }) => withoutNodeName(kindOf(step).describe(step), step.node)));
     const [title] = titles;
     const more = titles.size === 1 ? '' : ` (and ${titles.size - 1} more)`;
-    return `on ${nodesOf(alike.map(({ step }) => step))}, "${title}"${more} cannot be reverted, since ${why}`;
+    return `on ${nodes}, "${title}"${more} cannot be reverted, since ${why}`;
   });
 
   return [...partial, ...limits].flatMap((message) => (message === false ? [] : { ...byRule('way-back'), message }));

@@ -24,6 +24,8 @@ export interface Outcome {
   readonly isGoalOfSettings?: boolean;
   /** The goal if the plan also removes the node. */
   readonly goalIfReplaced?: string;
+  /** Takes the place of its actions in the headline of a plan that has no goal. */
+  readonly goalIfAlone?: string;
   /** What a step that only waits is waiting for, without the node's name. Default: `waitingFor`, with "it" for the node. */
   readonly awaits?: string | undefined;
   /** `finished` needs no remark on what has restarted. */
