@@ -80,7 +80,9 @@ test('a change is planned without secrets and network, and a reviewed plan runs 
   await ichor(0, 'apply --plan plan.json');
 
   expect(offline).toContain('vm.swappiness');
-  expect(plan).toMatch(/~ all 5 nodes add machine.sysctls.vm.swappiness: 1 no restart About \d/);
+  expect(plan).toMatch(
+    /~ all 5 nodes add machine.sysctls.vm.swappiness: 1 no restart ~ cluster test Services and DNS About \d/,
+  );
   expect(await ichor(4, 'apply --plan plan.json')).toContain('out of date');
 });
 

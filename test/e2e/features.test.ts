@@ -30,7 +30,7 @@ function apply(...more: readonly string[]): RunningCli {
     '--yes',
     '--verbose',
     '--confirm',
-    'reboot:cp-1',
+    'reboot:cp-1,interrupt:cp-1',
     ...more,
     '--world',
     simulator.world,

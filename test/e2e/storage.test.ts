@@ -100,7 +100,7 @@ describe('one node with a volume for pods', () => {
       const after = await status();
 
       expect(before.stdout).toContain(
-        '! feature local-path: not installed in the cluster: `ichor export feature local-path` writes the files to install it',
+        '! feature local-path: not installed in the cluster: `ichor export feature local-path --world ',
       );
       expect(written.code, written.stderr).toBe(0);
       expect(applied.status, applied.stderr).toBe(0);

@@ -90,7 +90,7 @@ describe('a running cluster whose file changes', () => {
     expect(made.steps[1]?.id).toBe('save-etcd');
     expect(made.steps.slice(2, -1).map(({ id }) => id)).toEqual(
       // The first one has the VIP.
-      ['cp-2', 'cp-3', 'cp-1'].map((name) => `upgrade/${name}`),
+      ['upgrade/cp-2', 'probe-pods/first', 'upgrade/cp-3', 'upgrade/cp-1'],
     );
     expect(made.steps[2]?.args).toMatchObject({ addedExtensions: ['util-linux-tools'], removedExtensions: [] });
     expect(images.map(({ node }) => node)).toEqual(PLANES);
