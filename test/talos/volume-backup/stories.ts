@@ -257,7 +257,7 @@ async function killedRuns(lab: Lab): Promise<void> {
 async function diskPressure(lab: Lab): Promise<void> {
   const { file } = lab;
   const pressure = '{.status.conditions[?(@.type=="DiskPressure")].status}';
-  const extraConfig = { evictionHard: { 'nodefs.available': '99.9%' } };
+  const extraConfig = { evictionHard: { 'nodefs.available': '95%' } };
   lab.edit(({ nodes }) => Object.assign(nodes['w-1'] ?? {}, { patches: [{ machine: { kubelet: { extraConfig } } }] }));
 
   try {
