@@ -29,6 +29,7 @@ import { summarizeContents } from '../../images/disks/foreign.ts';
 import { shownArgument } from '../../talos/settings/shown.ts';
 import { downSteps, downtimes, isApiOutage, lossText } from './plan-outages.ts';
 import { ageText } from '../../backup/names.ts';
+import { laterStages } from './plan-stages.ts';
 
 const IRREVERSIBLE_RULES: ReadonlySet<string> = new Set(['etcd-no-way-back', 'config-no-way-back']);
 const OUTAGE_RULE = 'endpoint-gap';
@@ -261,7 +262,8 @@ function outagesOf(input: PlanViewInput): Outages {
     return { nodes: names, when };
   });
 
-  const gaps = plan.findings.flatMap(({ outage }) => outage ?? []);
+  const scope = laterStages(input).length > 0 ? 'in this stage ' : '';
+  const gaps = plan.findings.flatMap(({ outage }) => (outage ? { ...outage, when: `${scope}${outage.when}` } : []));
   const others = [...declaredOutages(input), ...gaps];
   const hasOutages = ofNodes.length + others.length > 0;
 

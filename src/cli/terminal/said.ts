@@ -34,7 +34,10 @@ export class Said {
       return left.join() === sentences.join() ? line : left.join(' ').replaceAll(' ; ', '; ').replace(/^; /, '');
     });
 
-    return lines.filter((line) => line !== '').join('\n');
+    const left = lines.filter((line) => line !== '');
+
+    // A line that only introduces known ones goes with them.
+    return lines.length > 1 && left.length === 1 && left[0]?.endsWith(':') === true ? '' : left.join('\n');
   }
 
   #newPart(sentence: string, node: string | undefined): readonly string[] {

@@ -8,11 +8,12 @@ import type { NodeSpec } from '../../spec/model.ts';
 import { isOnlyControlPlane } from '../core/step/admissions.ts';
 import type { Draft } from '../core/step/draft.ts';
 import { isSentAsRepair } from '../core/step/repairs.ts';
-import { isPlannedChange, traitsOf } from '../core/step/step-kind.ts';
+import { isPlannedChange } from '../core/step/step-kind.ts';
 import { upgradeAwaitedBy } from './component-settings.ts';
 import { changesWithReboot, isSendable } from './config-differences.ts';
 import { lastingArgument } from './lasting-changes.ts';
 import { needsManifestSync } from './steps/sync-manifests.ts';
+import { rebootsNode } from '../core/plan/disruption-order.ts';
 
 /**
  * The API server's changes that go with the node's reboot for its config. Empty unless that reboot has its consent and a way back. A repair,
@@ -37,7 +38,7 @@ function rebootsAloneForConfig(draft: Draft, node: NodeSpec, seen: NodeObservati
   const { cluster, observation, confirmed } = draft.input;
   if (!isOnlyControlPlane(cluster, node) || confirmed?.has(`reboot:${node.name}`) !== true) return false;
   if (whyClusterNotReady(cluster, observation) !== undefined) return false;
-  if (draft.steps.some((step) => step.node === node.name && traitsOf(step).takesNodeDown === true)) return false;
+  if (draft.steps.some((step) => step.node === node.name && rebootsNode(step))) return false;
 
   const differences = changesWithReboot(seen).filter((one) => !isPlannedChange(draft, node.name, one));
 

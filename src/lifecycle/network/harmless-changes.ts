@@ -6,6 +6,7 @@ import type { EffectiveFirewall, FirewallRule } from '../../talos/effective/fire
 import { FIREWALL_RULES, NAME_SERVERS } from '../../talos/settings/rows/network.ts';
 import { nameOfDocument } from '../../talos/settings/setting.ts';
 import type { ConfigDifference } from '../../observe/machine-config/diff.ts';
+import { contains, parseCidr } from '../../spec/ip.ts';
 
 /** True if the changes only concern the node's name servers, or open its firewall. Ichor and the other nodes reach it by its address. */
 export function cannotCutOff(
@@ -44,6 +45,13 @@ function keepsPorts(from: FirewallRule, to: FirewallRule, blocks: boolean): bool
 function keepsSources(from: FirewallRule, to: FirewallRule): boolean {
   return (
     to.sources.every(({ except }) => except === undefined) &&
-    from.sources.every(({ subnet }) => to.sources.some((source) => source.subnet === subnet))
+    from.sources.every(({ subnet }) => to.sources.some((source) => covers(source.subnet, subnet)))
   );
+}
+
+function covers(wider: string, subnet: string): boolean {
+  const [outer, inner] = [wider, subnet].map(parseCidr);
+  if (outer === undefined || inner === undefined) return wider === subnet;
+
+  return outer.prefix <= inner.prefix && contains(outer, inner.ip);
 }

@@ -191,7 +191,7 @@ const ROWS: readonly (readonly [Name, string])[] = [
   ['pod-dns-mismatch', ''],
   ['system-pod-errors', ''],
   ['manifest-fails', ' --confirm sync:manifests'],
-  ['dns-fails', ' --confirm interrupt:cp-1'],
+  ['dns-fails', ''],
 ];
 
 const onBoth = [

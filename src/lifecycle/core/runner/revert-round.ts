@@ -232,6 +232,9 @@ function describeResult(failure: Ending, { choice, log, results, suspects, follo
   const isComplete = back.length === choice.reverted.length;
 
   const keeping = log.changes.filter((change) => !back.includes(change) && sharesEdit(change, choice.reverted));
+  const others = log.changes.filter(
+    (change) => !back.includes(change) && !keeping.includes(change) && (traitsOf(change.step).sends ?? []).length > 0,
+  );
   const how = back.some(({ step }) => kindOf(step).rollback !== undefined) ? ', by a rollback of the image' : '';
 
   const isCleared = isComplete && error !== undefined;
@@ -250,7 +253,8 @@ function describeResult(failure: Ending, { choice, log, results, suspects, follo
     isCleared
       ? 'The file still has the edit.'
       : `Undo or correct ${suspects === '' ? 'the edit' : suspects} in the file before the next \`ichor apply\`.`,
-    isComplete && keeping.length === 0 && !followsRun && 'No node has the change.',
+    isComplete && keeping.length + others.length === 0 && !followsRun && 'No node has the change.',
+    others.length > 0 && `The other settings that this run has sent stay on ${changedNodesText(others)}.`,
     followsRun && 'What an earlier run has changed stays.',
     isComplete && keeping.length > 0 && `The change stays on ${changedNodesText(keeping)}.`,
     !isComplete && `The way back is not tried again, and the change may still be on ${changedNodesText(keeping)}.`,

@@ -70,6 +70,25 @@ describe("the only control plane's reboot for etcd", () => {
     expect(await nodesWith(world, 'max-requests-inflight')).toEqual(['cp-1']);
   });
 
+  test('applies it beside a new name server too', async () => {
+    const world = await edited(SOUND_FLAG.replace('1.1.1.1', '9.9.9.9'), { confirmed: ['reboot:cp-1'] }, SAVED.pair);
+
+    expect((await world.apply()).exit).toBe(0);
+
+    expect(startedSteps(world, /config\/cp-1/)).toEqual(['reboot-for-config/cp-1']);
+  });
+
+  test('says that the rest of the edit stays when it is taken back', async () => {
+    const text = withPatches(withFlag({ 'audit-log-format': 'text' }), SOUND);
+    const world = await edited(text, { confirmed: ['reboot:cp-1'] }, SAVED.pair);
+
+    const { hint } = await world.apply();
+
+    expect(await nodesWith(world, 'maxPods: 99')).toContain('cp-1');
+    expect(hint).toMatch(/other settings.* stay on cp-1/);
+    expect(hint).not.toContain('No node has');
+  });
+
   test('is taken back if that flag breaks the API server', async () => {
     const world = await edited(withFlag({ 'audit-log-format': 'text' }), { confirmed: ['reboot:cp-1'] }, SAVED.pair);
 

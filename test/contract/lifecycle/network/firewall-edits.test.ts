@@ -46,6 +46,7 @@ const guarded = once(() => broughtUp(file([...SOUND, EXPORTER])));
 test.each([
   ['a further rule', [EXPORTER, open('web', '80')], false],
   ['a further port', [open('exporter', '9100, 9200')], false],
+  ['more sources', [open('exporter', '9100', 'tcp', '0.0.0.0/0')], false],
   ['another port', [open('exporter', '9200')], true],
   ['fewer sources', [open('exporter', '9100', 'tcp', NODES)], true],
   ['a removed rule', [], true],

@@ -246,10 +246,9 @@ describe('a run that moves a worker is killed', () => {
     const { plan } = await next.plan();
     const result = await next.apply();
 
-    // The network of the only control plane changes when it is named.
-    expect(result, result.message).toMatchObject({ exit: 2, plan: { steps: [], differences: [{ node: 'cp-1' }] } });
+    expect(result, result.message).toMatchObject({ exit: 0, plan: { steps: [], differences: [] } });
     expect(next.simulation.view('w-1').node?.addresses).toEqual(['10.0.4.151']);
-    expect(plan.steps.map(({ id }) => id)).toEqual(probed(['move-node/w-1']));
+    expect(plan.steps.flatMap(({ id, node }) => (node === 'w-1' ? id : []))).toEqual(['move-node/w-1']);
     expect(plan.differences.filter(({ node }) => node === 'w-1')).toMatchObject([
       {
         why: 'an earlier run has begun to change the network of w-1: this change waits until the network change is done',
