@@ -84,7 +84,7 @@ test('a run whose changes all wait for consents shows its plan, and ends with on
 
   const held = await (await operatorWorld(after, { inside: up, onPlan: (plan) => void plans.push(plan) })).apply();
 
-  const flag = 'interrupt:cp-1,reboot:cp-1,sync:manifests';
+  const flag = 'reboot:cp-1,sync:manifests';
   expect([held.exit, plans.length]).toEqual([2, 1]);
   expect(held.hint).toBe(`\`ichor apply --confirm ${flag}\` gives every consent that is missing.`);
 
