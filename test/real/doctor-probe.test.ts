@@ -16,7 +16,7 @@ mkdir bin
 busybox --install -s bin
 printf 'search kube-system.svc.home.test svc.home.test\\nnameserver 127.0.0.10\\noptions ndots:5\\n' > resolv.conf
 mount --bind resolv.conf /etc/resolv.conf
-dnsmasq --conf-file=/dev/null --pid-file= --no-resolv --local=/$ZONE/ --host-record=kubernetes.default.svc.home.test,127.0.0.4
+dnsmasq --conf-file=/dev/null --pid-file= --no-resolv --local=/$ZONE/ --host-record=probe.kube-system.svc.home.test,127.0.0.3
 nft "add table ip fault; add chain ip fault one { type filter hook input priority 0; }; add rule ip fault one $FILTER"
 pod() { setpriv --reuid=65534 env PATH=/tmp/bin sh -c "$1"; }
 pod "$SERVER_SCRIPT" > /dev/null 2>&1 &
@@ -40,6 +40,7 @@ test.skipIf(!canRun).concurrent.each([
     PEERS: 'cp-1=http://127.0.0.1:8080 w-1=http://127.0.0.2:8080',
     PORTS: 'pod,127.0.0.1,8080 10250,127.0.0.2,8080 six,::1,8080',
     SERVICE: 'http://127.0.0.3:8080',
+    NAME: 'probe.kube-system',
     KUBERNETES_SERVICE_HOST: '127.0.0.4',
     KUBERNETES_SERVICE_PORT: '8080',
     FILTER: 'accept',
