@@ -28,17 +28,14 @@ export interface ConfigFile {
  * or 4.5 s for 1,000 nodes that render in 1 s, and lost files can be rendered again. Calls are synchronous, which is faster than the thread
  * pool for a thousand small files.
  */
-export async function writeConfigs(
-  folder: string,
-  configs: AsyncIterable<ConfigFile> | Iterable<ConfigFile>,
-): Promise<number> {
+export async function writeConfigs(folder: string, configs: Iterable<ConfigFile>): Promise<number> {
   const mark = randomBytes(6).toString('hex');
   const links = new Map<string, ReadonlySet<string>>();
   const pending: Replacement[] = [];
   let count = 0;
 
   try {
-    for await (const file of configs) {
+    for (const file of configs) {
       const path = join(folder, file.path);
       let known = links.get(dirname(path));
 

@@ -1,5 +1,6 @@
 import { loadFile } from '../../app/project/cluster-file.ts';
 import { defaultFile } from '../../app/project/default-file.ts';
+import { verifyCluster } from '../../app/project/verify.ts';
 import { counted } from '../../base/plural.ts';
 import { wallClock } from '../../base/system.ts';
 import { isAccepted, markAccepted, unusedAcceptances } from '../../spec/accept.ts';
@@ -26,7 +27,7 @@ export async function runCheck(
   const isValid = cluster !== undefined && !hasErrors(linted);
   const inFile = framed([
     ...linted,
-    ...(isValid ? await validateConfigs(this, cluster) : await lintConfigsOnly(understood)),
+    ...(isValid ? await verifyCluster(this, cluster) : await lintConfigsOnly(understood)),
     ...(await expiryFindings(understood)),
     ...(await secretFindings(this, understood)),
     ...sharedBundleFindings(understood, flags.sharesBundleWith),
@@ -122,10 +123,4 @@ async function gitOpsFindings(context: IchorContext, cluster: Cluster): Promise<
   // The chain does not matter to a cluster that runs. The plan that installs it has these as warnings.
   const notices = ofChain.map((one): Finding => ({ ...one, severity: 'notice' }));
   return [...markAccepted(cluster, notices), ...ofRepository];
-}
-
-/** Validates the configs as Talos would. The cluster file must have no errors. */
-async function validateConfigs(context: IchorContext, cluster: Cluster): Promise<readonly Finding[]> {
-  const { verifyCluster } = await import('../../app/project/verify.ts');
-  return verifyCluster(context, cluster);
 }

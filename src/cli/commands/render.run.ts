@@ -10,6 +10,7 @@ import { mayBeUnfilled } from '../../spec/unfilled.ts';
 import { pathText } from '../../talos/documents/finding.ts';
 import { exitOnErrors, requireClusterAndWarn } from '../cluster-file.ts';
 import { openFeatures } from '../../app/project/features.ts';
+import { verifySome } from '../../app/project/verify.ts';
 import { createNodeRenderer, renderInput, type OpenedSecrets } from '../../observe/machine-config/render-nodes.ts';
 import { openBundle } from '../../app/credentials/secrets.ts';
 import { writeConfigs, type ConfigFile } from '../cluster/write-configs.ts';
@@ -45,7 +46,7 @@ export async function runRender(this: IchorContext, flags: RenderFlags): Promise
   const output = flags.showSecrets ? unredacted(this) : this;
   const shown: { readonly node: string; readonly config: string }[] = [];
 
-  for await (const { node, config } of rendered) {
+  for (const { node, config } of rendered) {
     if (mayHaveMoreSecrets) this.redactor.add(secretsInConfig(config));
     shown.push({ node, config: flags.showSecrets ? config : this.redactor.redactStrictly(config) });
   }
@@ -56,12 +57,12 @@ export async function runRender(this: IchorContext, flags: RenderFlags): Promise
 }
 
 /** Renders nodes one at a time and prints their warnings. Validation errors are reported together at the end. */
-async function* configsOf(
+function* configsOf(
   context: IchorContext,
   cluster: Cluster,
   opened: OpenedSecrets,
   flags: RenderFlags,
-): AsyncGenerator<ConfigFile & { readonly node: string }> {
+): Generator<ConfigFile & { readonly node: string }> {
   const render = createNodeRenderer(cluster, opened);
   const nodes = selectNodes(cluster, flags.node);
   const chosen = new Set(representatives(nodes));
@@ -84,7 +85,6 @@ async function* configsOf(
     };
   }
 
-  // Imported late, because validation is a large module. If validation fails, the caller discards all configs.
-  const { verifySome } = await import('../../app/project/verify.ts');
+  // If validation fails, the caller discards all configs.
   exitOnErrors(context, cluster, verifySome(cluster, renderedByName, opened), EXPORT_ANYWAY_HINT);
 }
