@@ -99,7 +99,12 @@ export function fieldsBelow(parent: SettingMatcher, ...fields: readonly string[]
 
 /** True if `inner` is `outer` or lies below it. An index in `outer` means that entry alone, and a kind without a name means all its documents. */
 export function isWithinSetting(inner: SettingName, outer: SettingName): boolean {
-  return WITHIN.includes(positionOf(parseSetting(inner), parseSetting(outer)));
+  return liesWithin(parseSetting(inner), parseSetting(outer));
+}
+
+/** `isWithinSetting` for settings that are parsed already. */
+export function liesWithin(inner: Setting, outer: Setting): boolean {
+  return WITHIN.includes(positionOf(inner, outer));
 }
 
 /** True if either setting lies within the other, whichever entries of their lists they name. */

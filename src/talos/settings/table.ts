@@ -16,10 +16,11 @@ import { REGISTRY_CREDENTIALS, REGISTRY_ROWS } from './rows/registries.ts';
 import { STORAGE_ROWS } from './rows/storage.ts';
 import {
   isLegacyField,
-  isWithinSetting,
+  liesWithin,
   nameOfSpelling,
   parseSetting,
   withoutIndexes,
+  type Setting,
   type SettingName,
 } from './setting.ts';
 import { TEST_ROWS } from './rows/tests.ts';
@@ -147,7 +148,7 @@ function columnOf<Column extends keyof Row>(setting: SettingName, column: Column
 interface SpeltRow {
   readonly row: Row;
   readonly spelling: string;
-  readonly name: SettingName;
+  readonly parsed: Setting;
 }
 
 const MAX_CACHED_SETTINGS = 4_096;
@@ -157,13 +158,14 @@ let speltRows: readonly SpeltRow[] | undefined;
 /** The rows of the setting and of all that encloses it, the innermost first. */
 function enclosingRows(setting: SettingName): readonly SpeltRow[] {
   speltRows ??= ROWS.flatMap((row) =>
-    row.setting.spellings.map((spelling) => ({ row, spelling, name: nameOfSpelling(spelling) })),
-  ).sort((left, right) => parseSetting(right.name).steps.length - parseSetting(left.name).steps.length);
+    row.setting.spellings.map((spelling) => ({ row, spelling, parsed: parseSetting(nameOfSpelling(spelling)) })),
+  ).sort((left, right) => right.parsed.steps.length - left.parsed.steps.length);
 
   const rows = speltRows;
   const plain = withoutIndexes(setting);
 
-  return rowsBySetting(`${plain.document}\n${plain.path}`, () =>
-    rows.filter(({ name }) => isWithinSetting(plain, name)),
-  );
+  return rowsBySetting(`${plain.document}\n${plain.path}`, () => {
+    const inner = parseSetting(plain);
+    return rows.filter(({ parsed }) => liesWithin(inner, parsed));
+  });
 }
