@@ -1,3 +1,3 @@
 module ichor.test/load
 
-go 1.26.5
+go 1.27.0

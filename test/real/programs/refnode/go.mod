@@ -1,6 +1,6 @@
 module ichor.test/refnode
 
-go 1.26.5
+go 1.27.0
 
 require (
 	github.com/cosi-project/runtime v1.16.3

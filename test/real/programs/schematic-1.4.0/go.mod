@@ -1,6 +1,6 @@
 module ichor.dev/test/real/schematic-1.4.0
 
-go 1.26.5
+go 1.27.0
 
 require github.com/siderolabs/image-factory v1.4.0
 

@@ -1,6 +1,6 @@
 module ichor.dev/test/real/talos-documents-1.13
 
-go 1.26.6
+go 1.27.0
 
 require (
 	github.com/google/cel-go v0.27.0

@@ -1,6 +1,6 @@
 module ichor.dev/test/real/talos-documents-1.14
 
-go 1.26.5
+go 1.27.0
 
 require (
 	github.com/google/cel-go v0.31.0
