@@ -12,7 +12,7 @@ const common = {
   isolate: false,
   // Node.js loads the TypeScript itself: tests start sooner, and calls between modules are faster than through Vite.
   experimental: { viteModuleRunner: false, nodeLoader: false },
-  setupFiles: ['tools/register-typescript.js', 'test/support/seed.ts'],
+  setupFiles: ['test/support/seed.ts'],
   // Go programs that run for a moment spend much of it on collecting garbage.
   env: { GOGC: '400' },
 };

@@ -17,7 +17,7 @@ export function keepsLimit(result: BenchResult): boolean {
   );
 }
 
-/** Certificates from the environment cost every start of Node 20 some 37 ms that are not ours. */
+/** Certificates from the environment cost every start of Node.js time that is not ours. */
 export function benchEnvironment(): NodeJS.ProcessEnv {
   const { NODE_EXTRA_CA_CERTS: _, ...env } = process.env;
   return env;

@@ -1,7 +1,6 @@
 // `npm run build:binary`: dist/binary/ichor-SYSTEM-ARCH, a copy of the running Node.js with the command line inside
 // (https://nodejs.org/api/single-executable-applications.html), and the licences that must go with it.
 import {
-  chmodSync,
   copyFileSync,
   existsSync,
   mkdirSync,
@@ -15,7 +14,7 @@ import {
 import { dirname, join } from 'node:path';
 import { ensurePackages, root, run } from './install.js';
 
-/** Node.js has this text where postject switches the embedded program on. */
+/** Node.js has this text where the embedded program is switched on. */
 const FUSE = 'NODE_SEA_FUSE_fce680ab2cc467b6e072b8b5df1996b2';
 const isMac = process.platform === 'darwin';
 const nodeLicence = join(dirname(process.execPath), '..', 'LICENSE');
@@ -33,38 +32,27 @@ const out = join(root, 'dist', 'binary');
 process.once('exit', () => rmSync(work, { recursive: true, force: true }));
 // The code cache fits only the Node.js that has made it.
 run(process.execPath, ['tools/build.js', '--cli', '--out', `.binary-${process.pid}`]);
-await inject(makeBlob(), join(work, name));
+buildExecutable(join(work, name));
 run(join(work, name), ['--version']);
 mkdirSync(out, { recursive: true });
 renameSync(join(work, name), join(out, name));
 writeLicences();
 process.stdout.write(`Wrote dist/binary/${name}.\n`);
 
-function makeBlob() {
+function buildExecutable(output) {
   copyFileSync(join(root, 'package.json'), join(work, 'package.json'));
   const files = readdirSync(work, { recursive: true }).filter((file) => statSync(join(work, file)).isFile());
   const config = {
     main: join(work, 'main.cjs'),
-    output: join(work, 'blob'),
+    output,
     assets: Object.fromEntries(files.map((file) => [file, join(work, file)])),
     disableExperimentalSEAWarning: true,
   };
   writeFileSync(join(work, 'sea.json'), JSON.stringify(config));
-  run(process.execPath, ['--experimental-sea-config', join(work, 'sea.json')]);
-
-  return readFileSync(config.output);
-}
-
-async function inject(blob, executable) {
-  const { default: postject } = await import('postject');
-  copyFileSync(process.execPath, executable);
-  chmodSync(executable, 0o755);
-  if (isMac) run('codesign', ['--remove-signature', executable]);
-  if (!isMac) process.stderr.write('Adding Ichor to Node.js. Warnings about ".note" sections are harmless.\n');
-  await postject.inject(executable, 'NODE_SEA_BLOB', blob, { sentinelFuse: FUSE, machoSegmentName: 'NODE_SEA' });
+  run(process.execPath, ['--build-sea', join(work, 'sea.json')]);
 
   // Apple silicon runs no unsigned program. An ad hoc signature needs no account.
-  if (isMac) run('codesign', ['--sign', '-', executable]);
+  if (isMac) run('codesign', ['--sign', '-', output]);
 }
 
 function writeLicences() {

@@ -62,7 +62,7 @@ function bundle(input, codeSplitting) {
     preserveEntrySignatures: 'allow-extension',
     // The ES form of packages that have one: CommonJS behind a dynamic import would only show its default export.
     resolve: { mainFields: ['module', 'main'] },
-    transform: { target: 'node20' },
+    transform: { target: 'node26' },
     checks: { ineffectiveDynamicImport: false },
     output: {
       dir: fresh,

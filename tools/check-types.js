@@ -1,7 +1,7 @@
 // `node tools/check-types.js TSCONFIG…`: reports what `tsc -p` does, and unknown keys in spreads. Both checks share one loaded program.
 import { readFileSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
-import { API } from 'typescript/unstable/sync';
+import { API } from 'typescript/sync';
 import { findUnknownSpreadKeys, mayHaveSpreadKeys } from './spread-keys.js';
 
 const api = new API({ cwd: process.cwd() });
@@ -9,7 +9,7 @@ try {
   const configs = process.argv.slice(2).map((path) => resolve(path));
   if (configs.length === 0) throw new Error('Name at least one tsconfig.json.');
 
-  const snapshot = api.updateSnapshot({ openProjects: configs });
+  const snapshot = api.createSnapshot({ openProjects: configs });
   for (const config of configs) {
     const project = snapshot.getProject(config);
     if (project === undefined) throw new Error(`TypeScript cannot open ${config}.`);
@@ -32,8 +32,8 @@ function typeErrors({ program }) {
   ].map((error) => `${placeOf(error.fileName, error.pos)}error TS${error.code}: ${linesOf(error).join('\n')}`);
 }
 
-function spreadErrors({ rootFiles, program, checker }) {
-  return rootFiles
+function spreadErrors({ parsedCommandLine, program, checker }) {
+  return parsedCommandLine.fileNames
     .filter((path) => mayHaveSpreadKeys(readFileSync(path, 'utf8')))
     .flatMap((path) =>
       findUnknownSpreadKeys(program.getSourceFile(path), checker).map(

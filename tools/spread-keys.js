@@ -1,7 +1,7 @@
 // Finds the keys that TypeScript lets through in a spread. `{ colr: 'red' }` is an error where the expected type has only `colour`, but
 // `{ ...(isRed && { colr: 'red' }) }` and `{ ...optional('colr', value) }` compile.
-import { SyntaxKind } from 'typescript/unstable/ast';
-import { TypeFlags } from 'typescript/unstable/sync';
+import { SyntaxKind } from 'typescript/ast';
+import { TypeFlags } from 'typescript/sync';
 
 /** Helpers whose first argument is the key of the object that they return. */
 const KEY_HELPERS = new Set(['optional', 'optionalField']);

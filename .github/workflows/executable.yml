@@ -21,7 +21,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
-          node-version: 24
+          node-version: 26
       - run: npm ci
       - name: Build and test the executable
         run: ICHOR_TEST_BINARY=1 npx vitest run test/e2e/binary.test.ts

@@ -31,7 +31,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
-          node-version: 24
+          node-version: 26
       - name: Check that the runner has KVM and enough memory, which that of a private repository has not
         run: test -e /dev/kvm && test "$(awk '/^MemTotal/ { print $2 }' /proc/meminfo)" -gt 14000000
       - name: Install Ichor as the README says

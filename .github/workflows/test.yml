@@ -16,7 +16,7 @@ concurrency:
 
 env:
   # Exact, because the version is part of each built program's file name.
-  GO_VERSION: 1.26.6
+  GO_VERSION: 1.27.5
 
 jobs:
   # What a contributor runs, without the real programs.
@@ -25,7 +25,6 @@ jobs:
       fail-fast: false
       matrix:
         runner: [ubuntu-24.04, macos-15]
-        node: [20, 24]
     runs-on: ${{ matrix.runner }}
     timeout-minutes: 20
     steps:
@@ -34,7 +33,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
-          node-version: ${{ matrix.node }}
+          node-version: 26
       - name: Install as the README says
         run: npm run install:global && ichor --version
       # With CI set, a test fails instead of skipping when a real program is missing.
@@ -53,7 +52,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
-          node-version: 24
+          node-version: 26
       - run: env -u CI npm test -- ${{ matrix.stage }}
 
   # Builds the Go programs once for all shards.
@@ -66,7 +65,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
-          node-version: 24
+          node-version: 26
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
           go-version: ${{ env.GO_VERSION }}
@@ -93,7 +92,7 @@ jobs:
           persist-credentials: false
       - uses: actions/setup-node@a0853c24544627f65ddf259abe73b1d18a591444 # v5.0.0
         with:
-          node-version: 24
+          node-version: 26
       - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
         with:
           go-version: ${{ env.GO_VERSION }}

@@ -1,4 +1,6 @@
 /** Unwraps a backup's layers: age, zstd, tar. Each is detected by its first bytes, not by the file name. Nothing is written to disk. */
+import { Readable } from 'node:stream';
+import { createZstdDecompress } from 'node:zlib';
 import { messageOf } from '../base/errors.ts';
 import { decryptAgeStream, isAgeFile } from '../secrets/age.ts';
 import type { Identities } from '../secrets/identities.ts';
@@ -21,8 +23,6 @@ export interface ExtractOptions {
 
 const HEAD_BYTES = 512;
 const ZSTD_MAGIC = '28b52ffd';
-/** Keep input chunks small: 4 bytes of zstd can expand to 128 KiB. */
-const ZSTD_PIECE_BYTES = 1024;
 
 /** Yields the snapshot's bytes. Throws `DamagedBackup` for a broken zstd or tar layer, and an `IchorError` if decryption fails. */
 export async function* extractSnapshot(
@@ -41,23 +41,12 @@ export async function* extractSnapshot(
   onEnd?.({ isEncrypted, archive });
 }
 
-/** Decompresses zstd with a library, since Node.js 20 has no built-in support. */
+/** A failure of the source stays what it is, so that a lost connection is not called damage. */
 async function* decompressZstd(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  const { Decompress } = await import('fzstd');
-  const ready: Uint8Array[] = [];
-  const zstd = new Decompress((data) => void ready.push(data.slice()));
-  const push = (piece: Uint8Array, isLast: boolean): readonly Uint8Array[] => {
-    try {
-      zstd.push(piece, isLast);
-    } catch (reason) {
-      throw new DamagedBackup(`is truncated or damaged: zstd: ${messageOf(reason)}`);
-    }
-    return ready.splice(0);
-  };
-
-  for await (const chunk of chunks)
-    for (let at = 0; at < chunk.length; at += ZSTD_PIECE_BYTES)
-      yield* push(chunk.subarray(at, at + ZSTD_PIECE_BYTES), false);
-
-  yield* push(new Uint8Array(0), true);
+  try {
+    yield* Readable.from(chunks, { objectMode: false }).compose(createZstdDecompress());
+  } catch (reason) {
+    if (!(reason instanceof Error && 'code' in reason && /^Z(STD)?_/.test(String(reason.code)))) throw reason;
+    throw new DamagedBackup(`is truncated or damaged: zstd: ${messageOf(reason)}`);
+  }
 }

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { newestFirst } from './names.ts';
 import { selectRetainedBackups } from './retention.ts';
@@ -9,8 +9,8 @@ const backups = fc
   .map((minutes) => minutes.map((minute) => ({ takenAt: minute * 60_000 })).toSorted(newestFirst));
 const retention = fc.record({ hourly: fc.nat(5), daily: fc.nat(5), weekly: fc.integer({ min: 1, max: 5 }) });
 
-test('retention keeps the newest backup, stays within the configured counts, and is idempotent', () => {
-  fc.assert(
+test('retention keeps the newest backup, stays within the configured counts, and is idempotent', async () => {
+  await fc.assert(
     fc.property(backups, retention, (all, rules) => {
       const kept = selectRetainedBackups(all, rules);
       const left = all.filter((backup) => kept.has(backup));

@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { verified, verifySnapshot } from './verify-snapshot.ts';
 
@@ -60,7 +60,7 @@ test('a database copy may have bytes after its last page, or one broken meta pag
 });
 
 test('a stream that ends anywhere before its last byte is unusable, and so is a copy that lacks a page', async () => {
-  const cuts = fc.asyncProperty(fc.nat(SNAPSHOT.length - 1), async (length) => {
+  const cuts = fc.property(fc.nat(SNAPSHOT.length - 1), async (length) => {
     const cut = [SNAPSHOT.subarray(0, length)];
     expect(await verifySnapshot(cut, 'stream')).toMatchObject({ kind: 'unusable' });
     if (length < PAGES.length) expect(await verifySnapshot(cut, 'file')).toMatchObject({ kind: 'unusable' });
@@ -70,16 +70,11 @@ test('a stream that ends anywhere before its last byte is unusable, and so is a 
 });
 
 test('any changed byte makes a snapshot unusable, and verifying a corrupt database copy never throws', async () => {
-  const changes = fc.asyncProperty(
-    fc.nat(38),
-    fc.nat(200),
-    fc.integer({ min: 1, max: 255 }),
-    async (page, at, mask) => {
-      const changed = edited(SNAPSHOT, (bytes: Buffer) => flip(bytes, page * PAGE + at, mask));
-      expect(await verifySnapshot([changed], 'file')).toMatchObject({ kind: 'unusable' });
-      await verifySnapshot([changed.subarray(0, -32)], 'file');
-    },
-  );
+  const changes = fc.property(fc.nat(38), fc.nat(200), fc.integer({ min: 1, max: 255 }), async (page, at, mask) => {
+    const changed = edited(SNAPSHOT, (bytes: Buffer) => flip(bytes, page * PAGE + at, mask));
+    expect(await verifySnapshot([changed], 'file')).toMatchObject({ kind: 'unusable' });
+    await verifySnapshot([changed.subarray(0, -32)], 'file');
+  });
 
   await fc.assert(changes, { seed: 1, numRuns: 200 });
 });

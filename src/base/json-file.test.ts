@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { IchorError } from './errors.ts';
 import { parseJsonFile } from './json-file.ts';
@@ -25,7 +25,7 @@ it.each([
   expect(String(error)).not.toContain('hunter2');
 });
 
-it('the parser accepts exactly the same texts as JSON.parse', () => {
+it('the parser accepts exactly the same texts as JSON.parse', async () => {
   const edit = fc.tuple(
     fc.json(),
     fc.nat(),
@@ -33,7 +33,7 @@ it('the parser accepts exactly the same texts as JSON.parse', () => {
     fc.nat(1),
   );
 
-  fc.assert(
+  await fc.assert(
     fc.property(edit, ([json, place, put, cut]) => {
       const at = place % (json.length + 1);
       const text = json.slice(0, at) + put + json.slice(at + cut);

@@ -51,15 +51,8 @@ function ranges(numbers: readonly string[]): string {
 
 /** The groups, and the items in each, keep the order of `items`. */
 export function groupBy<T, Key>(items: Iterable<T>, keyOf: (item: T) => Key): ReadonlyMap<Key, readonly [T, ...T[]]> {
-  const groups = new Map<Key, [T, ...T[]]>();
-  for (const item of items) {
-    const key = keyOf(item);
-    const group = groups.get(key);
-    if (group === undefined) groups.set(key, [item]);
-    else group.push(item);
-  }
-
-  return groups;
+  // The type says what that of `Map.groupBy` does not: no group is empty.
+  return Map.groupBy(items, (item) => keyOf(item)) as Map<Key, [T, ...T[]]>;
 }
 
 /** Replaces a node's name only as a whole word, so that the name `a` does not match inside "ready". */

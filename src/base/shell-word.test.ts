@@ -1,5 +1,5 @@
 import { execFileSync } from 'node:child_process';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { shellWord } from './shell-word.ts';
 
@@ -14,8 +14,8 @@ test('a name is quoted if the shell would split it or run part of it', () => {
   expect(shellWord('')).toBe("''");
 });
 
-test('a shell parses a quoted word back to the original text', () => {
-  const texts = fc.sample(fc.string({ unit: 'grapheme-ascii', maxLength: 12 }), { numRuns: 300, seed: 1 });
+test('a shell parses a quoted word back to the original text', async () => {
+  const texts = await fc.sample(fc.string({ unit: 'grapheme-ascii', maxLength: 12 }), { numRuns: 300, seed: 1 });
 
   const read = execFileSync('sh', ['-c', `printf '%s\\n' ${texts.map(shellWord).join(' ')}`], { encoding: 'utf8' });
 

@@ -2,7 +2,6 @@
  * Time and randomness, which pure code must not access directly. They are injected at the top, so that tests run on a virtual clock and a
  * simulation can run faster than real time.
  */
-import { setMaxListeners } from 'node:events';
 
 /** A real or simulated clock. All durations are in milliseconds of this clock. */
 export interface Clock {
@@ -25,16 +24,9 @@ export interface Random {
 
 export const systemRandom: Random = { bytes: randomBytes };
 
-/** The most bytes that one `getRandomValues` call returns (Web Cryptography API, `QuotaExceededError`). */
-const QUOTA = 65_536;
-
 /** `node:crypto` is loaded lazily to keep startup fast. */
 function randomBytes(length: number): Uint8Array {
-  const bytes = new Uint8Array(length);
-  if (Object.hasOwn(process, 'getBuiltinModule')) return process.getBuiltinModule('node:crypto').randomFillSync(bytes);
-  // Fallback for Node.js 21, and 22 before 22.3.
-  for (let from = 0; from < length; from += QUOTA) crypto.getRandomValues(bytes.subarray(from, from + QUOTA));
-  return bytes;
+  return process.getBuiltinModule('node:crypto').randomFillSync(new Uint8Array(length));
 }
 
 /** Milliseconds on a timer that never jumps, for durations and deadlines. Compare only readings of the same clock. */
@@ -96,8 +88,6 @@ export interface Deadline {
 /** A signal that aborts after `ms` of the clock's time, or when `parent` does. */
 export function withDeadline(clock: Clock, ms: number, parent?: AbortSignal): Deadline {
   const controller = new AbortController();
-  // Many concurrent calls may share one deadline. Node.js 20 would warn of a leak above ten listeners.
-  setMaxListeners(0, controller.signal);
   const cancel = clock.setTimer(ms, () => controller.abort(new DeadlineExceeded(timeoutText(ms))));
   const onParent = (): void => controller.abort(parent?.reason);
   if (parent?.aborted) onParent();
@@ -112,20 +102,11 @@ export function withDeadline(clock: Clock, ms: number, parent?: AbortSignal): De
   };
 }
 
-/**
- * A signal that aborts after `ms` of real time, or when `parent` does. It does not keep the process alive.
- * Use this instead of `AbortSignal.timeout`: inside `AbortSignal.any`, Node.js 20 garbage-collects that signal and it never fires.
- */
+/** A signal that aborts after `ms` of real time, or when `parent` does. It does not keep the process alive. */
 export function timeoutSignal(ms: number, parent?: AbortSignal): AbortSignal {
-  const controller = new AbortController();
-  setTimeout(
-    () => controller.abort(new DOMException('The operation was aborted due to timeout', 'TimeoutError')),
-    Math.min(ms, 2 ** 31 - 1),
-  ).unref();
-  const signal = parent === undefined ? controller.signal : AbortSignal.any([parent, controller.signal]);
-  setMaxListeners(0, signal);
+  const timeout = AbortSignal.timeout(Math.ceil(Math.min(Math.max(ms, 0), 2 ** 31 - 1)));
 
-  return signal;
+  return parent === undefined ? timeout : AbortSignal.any([parent, timeout]);
 }
 
 const NO_ANSWER = 'no answer within';

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { nearest, nearestSeveral } from './nearest.ts';
 
@@ -38,6 +38,6 @@ test('suggestions are sorted closest first', () => {
   expect(nearestSeveral('nfs', ['nfs-utils', 'nfsd', 'zfs', 'iscsi-tools'], 3)).toEqual(['nfsd', 'zfs', 'nfs-utils']);
 });
 
-test('the closest match for a known word is the word itself', () => {
-  fc.assert(fc.property(fc.constantFrom(...KEYS), (word) => nearest(word, KEYS) === word));
+test('the closest match for a known word is the word itself', async () => {
+  await fc.assert(fc.property(fc.constantFrom(...KEYS), (word) => nearest(word, KEYS) === word));
 });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { explain } from './explain.ts';
 import { compareVersions, isAtLeastMinor, minorOf, parseVersion } from './version.ts';
@@ -42,11 +42,11 @@ test('versions are ordered as semantic versioning orders them', () => {
   expect(isAtLeastMinor('v1.14.0-rc.1', '1.14')).toBe(true);
 });
 
-test('comparing is antisymmetric', () => {
+test('comparing is antisymmetric', async () => {
   const version = fc
     .tuple(fc.nat(3), fc.nat(20), fc.nat(20), fc.constantFrom('', '-rc.1', '-alpha.0'))
     .map(([a, b, c, d]) => `v${a}.${b}.${c}${d}`);
-  fc.assert(
+  await fc.assert(
     fc.property(
       version,
       version,

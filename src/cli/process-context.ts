@@ -1,5 +1,4 @@
 /** Builds the `IchorContext` from the real process: its streams, environment and signals. */
-import { setMaxListeners } from 'node:events';
 import type { ChildProcess } from 'node:child_process';
 import { constants, homedir } from 'node:os';
 import { stripVTControlCharacters } from 'node:util';
@@ -20,8 +19,6 @@ const NO_READER = ['EPIPE', 'EIO', 'ERR_STREAM_DESTROYED'];
 
 export function createProcessContext(): IchorContext {
   const interrupt = new AbortController();
-  // Disable Node's listener limit: every open call adds a listener, so hundreds are normal.
-  setMaxListeners(0, interrupt.signal);
   const stopNow = new AbortController();
   let interruptedAt: number | undefined;
   const children = new Set<ChildProcess>();

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { schematicId } from '../talos/schematic/schematic.ts';
 import { diffExtensions, imageDrift } from './drift.ts';
@@ -47,13 +47,13 @@ test('a self-hosted factory and a mirror change the hosts', () => {
   );
 });
 
-test('an installer reference parses back into its schematic, platform and version', () => {
+test('an installer reference parses back into its schematic, platform and version', async () => {
   const target = fc.record({
     talos: fc.constantFrom('v1.10.0', 'v1.13.9'),
     platform: fc.constantFrom('metal', 'nocloud', 'digital-ocean'),
     secureboot: fc.boolean(),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(target, (wants) => {
       const parsed = parseInstallerImage(installerImage({ ...wants, arch: 'amd64', schematicId: QEMU }));
       expect(parsed).toEqual({
@@ -142,9 +142,9 @@ test('different CPU vendors get different schematics', () => {
   expect(intel?.schematicId).not.toBe(amd?.schematicId);
 });
 
-test('the order in which hardware is named does not change the id', () => {
+test('the order in which hardware is named does not change the id', async () => {
   const names = ['intel', 'longhorn', 'zfs', 'realtek-nic'];
-  fc.assert(
+  await fc.assert(
     fc.property(
       fc.shuffledSubarray(names, { minLength: names.length }),
       (hardware) =>

@@ -1,5 +1,4 @@
 /** Everything that commands and the server do with a cluster goes through one of these calls. */
-import { setMaxListeners } from 'node:events';
 import { AddonInstaller } from '../addons/installer.ts';
 import { readingRepositoryOnce, type AddonSources } from '../addons/sources.ts';
 import type { VolumeBackups } from '../backup/volumes/port.ts';
@@ -166,7 +165,6 @@ function assembleLifecycle(deps: DepsWithIssuer): Lifecycle {
   const runDeps = { ...baseDeps, tools: { ...baseDeps.tools, cniInGit, addons }, lease };
   const status = createStatusReader(deps, observer, emit);
   const read = (operation: Operation, signal: AbortSignal, options?: ReadOptions): Promise<Reading> => {
-    allowManyListeners(signal);
     return readOperation(runDeps, operation, signal, { ...options, isPreview: true });
   };
   const plan = async (request: Parameters<typeof converge>[0], signal: AbortSignal, isForDrift = false) => {
@@ -329,7 +327,6 @@ async function runWithLock(
 
   const { lost } = attempt.lock;
   const lockSignal = lost === undefined ? signal : AbortSignal.any([signal, lost]);
-  allowManyListeners(lockSignal);
 
   try {
     await noteVariables(deps);
@@ -411,11 +408,6 @@ function createStatusReader(deps: LifecycleDeps, observer: LiveObserver, emit: E
 function pollPauseFor({ cluster }: LifecycleDeps, observer: LiveObserver, pauseMs: number): PollPause {
   const feed = observer.follow(cluster.nodes.map((node) => node.name));
   return { pauseMs, debounceMs: Math.min(DEBOUNCE_MS, pauseMs), feed };
-}
-
-/** Disables Node.js' listener leak warning, since every pending call listens to the run's one abort signal. */
-function allowManyListeners(signal: AbortSignal): void {
-  setMaxListeners(0, signal);
 }
 
 function redactingSink(redactor: Redactor, sink: EventSink): EventSink {

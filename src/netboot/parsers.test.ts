@@ -1,6 +1,6 @@
 /** Fuzzes the network parsers: no input may cause an error or a harmful result. */
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import '../../test/support/seed.ts';
 import { runIpxe } from '../sim/firmware/ipxe.ts';
@@ -35,8 +35,8 @@ const almostFirmware = fc
 describe('DHCP', () => {
   const server = { address: '10.0.4.2', http: 'http://10.0.4.2:8080' };
 
-  test('a corrupt request gets a valid reply or none', () => {
-    fc.assert(
+  test('a corrupt request gets a valid reply or none', async () => {
+    await fc.assert(
       fc.property(almostFirmware, fc.constantFrom(67 as const, 4011 as const), (bytes, port) => {
         const message = parseDhcpMessage(bytes);
         if (message === undefined) return;
@@ -53,7 +53,7 @@ describe('DHCP', () => {
     );
   });
 
-  test("no sequence of requests gives a machine another machine's address", () => {
+  test("no sequence of requests gives a machine another machine's address", async () => {
     const plan = {
       from: ipv4ToNumber('10.0.4.50'),
       to: ipv4ToNumber('10.0.4.52'),
@@ -72,7 +72,7 @@ describe('DHCP', () => {
       isChosen: fc.boolean(),
       waitsMs: fc.constantFrom(0, 40_000, 4_000_000),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(fc.array(step, { maxLength: 30 }), (steps) => {
         let now = 0;
         const book = new LeaseBook({ plan: () => plan, onLease: () => undefined, now: () => now });
@@ -108,7 +108,7 @@ describe('DHCP', () => {
     );
   });
 
-  test('messages round-trip', () => {
+  test('messages round-trip', async () => {
     const address = fc.tuple(fc.nat(255), fc.nat(255), fc.nat(255), fc.nat(255)).map((parts) => parts.join('.'));
     const message: fc.Arbitrary<DhcpMessage> = fc.record({
       op: fc.constantFrom(1, 2),
@@ -132,7 +132,7 @@ describe('DHCP', () => {
         // Skip option 52 (overload), which changes where other options are stored.
         .map((options) => new Map(options.filter(([code]) => code !== 52))),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(message, (one) => {
         expect(parseDhcpMessage(serializeDhcpMessage(one))).toEqual(one);
       }),
@@ -141,8 +141,8 @@ describe('DHCP', () => {
 });
 
 describe('TFTP', () => {
-  test('the parser never throws', () => {
-    fc.assert(
+  test('the parser never throws', async () => {
+    await fc.assert(
       fc.property(fc.uint8Array({ maxLength: 1_200 }), (bytes) => {
         const packet = parseTftpPacket(bytes);
         if (packet?.kind === 'read') negotiate(packet.options, 1_000);
@@ -150,9 +150,13 @@ describe('TFTP', () => {
     );
   });
 
-  test('a file arrives intact despite packet loss', () => {
-    const run = fc.tuple(fc.nat(40_000), fc.integer({ min: 1, max: 8 }), fc.infiniteStream(fc.nat(9)));
-    fc.assert(
+  test('a file arrives intact despite packet loss', async () => {
+    const run = fc.tuple(
+      fc.nat(40_000),
+      fc.integer({ min: 1, max: 8 }),
+      fc.iterator(fc.nat(9), { minLength: Infinity }),
+    );
+    await fc.assert(
       fc.property(run, ([sizeBytes, windowSize, luck]) => {
         const options = negotiate(new Map([['windowsize', String(windowSize)]]), sizeBytes);
         const transfer = new Transfer(options, sizeBytes, 0);
@@ -181,17 +185,17 @@ describe('TFTP', () => {
   });
 });
 
-test('no path escapes the served root', () => {
+test('no path escapes the served root', async () => {
   const part = fc.constantFrom('..', '.', '', 'a', '%2e%2e', 'b\\..', 'assets');
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(part), fc.constantFrom('/', '\\'), (parts, separator) => {
       expect(servedPath(parts.join(separator))?.split('/') ?? []).not.toContain('..');
     }),
   );
 });
 
-test('a parsed range always lies inside the file', () => {
-  fc.assert(
+test('a parsed range always lies inside the file', async () => {
+  await fc.assert(
     fc.property(fc.string(), fc.nat(100), fc.nat(100), fc.nat(100), (text, first, last, sizeBytes) => {
       for (const header of [text, `bytes=${first}-${last}`, `bytes=-${last}`, `bytes=${first}-`]) {
         const range = parseRange(header, sizeBytes);
@@ -208,7 +212,7 @@ test('text from a machine or a file cannot inject an iPXE command', async () => 
     .array(fc.constantFrom('\n', '||', '&&', '${uuid}', ' ', 'exit', 'chain http://10.0.4.66/x', ';', '#', '\\', 'a'))
     .map((parts) => parts.join(''));
   await fc.assert(
-    fc.asyncProperty(text, async (why) => {
+    fc.property(text, async (why) => {
       const scripts: Readonly<Record<string, string>> = {
         disk: diskScript(why),
         hold: holdScript(why, 'http://10.0.4.2:8080'),
@@ -229,13 +233,13 @@ test('text from a machine or a file cannot inject an iPXE command', async () => 
   );
 });
 
-test('any matchbox folder can be parsed, and a match is always one of its groups', () => {
+test('any matchbox folder can be parsed, and a match is always one of its groups', async () => {
   const labels = fc.dictionary(fc.constantFrom('mac', 'uuid', 'arch'), fc.constantFrom('00:23:24:00:00:01', 'x', ''));
   const group = fc
     .record({ profile: fc.constantFrom('a', 'b'), selector: fc.option(labels) })
     .map((one) => JSON.stringify(one));
   const content = fc.oneof(group, fc.json(), fc.string());
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(content, { maxLength: 5 }), content, labels, (groups, profile, said) => {
       const files = groups.map((text, index) => [`groups/${index}.json`, text] as const);
       const tree = readMatchboxTree(new Map([...files, ['profiles/a.json', profile]]));

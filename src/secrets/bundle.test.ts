@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { inspectCertificate, isIssuedBy, keyMatchesCertificate } from '../pki/inspect.ts';
@@ -41,13 +41,13 @@ describe('bundle files', () => {
     expect(() => parseBundle(text)).toThrow('trustdinfo.token is missing or empty');
   });
 
-  test('strings that would be read as another type are quoted', () => {
+  test('strings that would be read as another type are quoted', async () => {
     const token = fc.stringMatching(/^[0-9a-z]{6}\.[0-9a-z]{16}$/);
     // Keep the exponent small: Go reads and writes a token that overflows float64 as a plain string.
     const number = fc.stringMatching(/^[0-9]{6}\.[0-9]{12}e[0-9]{1,2}$/);
     const base64 = fc.uint8Array({ minLength: 32, maxLength: 32 });
 
-    fc.assert(
+    await fc.assert(
       fc.property(
         fc.oneof(token, number, fc.constantFrom('true', 'no', '12:30', '2026-01-01', '0x1f', '', ' a', '---')),
         (text) => {
@@ -56,7 +56,7 @@ describe('bundle files', () => {
         },
       ),
     );
-    fc.assert(
+    await fc.assert(
       fc.property(base64, fc.constantFrom('base64', 'base64url'), (bytes, alphabet) => {
         const text = Buffer.from(bytes).toString(alphabet).padEnd(44, '=');
         expect(parse(`a: ${goScalar(text)}`)).toEqual({ a: text });

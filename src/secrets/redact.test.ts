@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { decodePem, parseBundle, renderBundle } from './bundle.ts';
@@ -55,10 +55,10 @@ describe('the redactor', () => {
     expect(redactor.holdsSecret(shown)).toBe(false);
   });
 
-  test('redacts any distinctive secret at any position, in text and in JSON', () => {
+  test('redacts any distinctive secret at any position, in text and in JSON', async () => {
     const value = fc.string({ minLength: 5, maxLength: 60 }).map((text) => `x7${text}Z`);
 
-    fc.assert(
+    await fc.assert(
       fc.property(value, fc.string(), fc.string(), (secret, before, after) => {
         const own = createRedactor([secret]);
         const text = own.redact(before + secret + after);

@@ -149,7 +149,7 @@ export function secretValuesOf(bundle: SecretsBundle): readonly string[] {
 
 /** A pattern for the texts that give this redacted text. Its groups are the hidden parts. */
 export function patternOfRedacted(redacted: string): RegExp {
-  const parts = redacted.split(REDACTED).map((part) => part.replaceAll(/[\\^$.*+?()[\]{}|]/g, '\\$&'));
+  const parts = redacted.split(REDACTED).map(RegExp.escape);
   return new RegExp(`^${parts.join('(.+?)')}$`);
 }
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -105,7 +105,7 @@ test('keys, public values and the other lines of the cluster file stay readable'
     );
 });
 
-test('masking keeps every line and column', () => {
+test('masking keeps every line and column', async () => {
   const pieces = fc.constantFrom(
     'a',
     ': ',
@@ -124,7 +124,7 @@ test('masking keeps every line and column', () => {
     'patches:',
   );
 
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(pieces, { maxLength: 30 }), (parts) => {
       const text = `ichor: 1\n${parts.join('')}`;
       const lengths = (whole: string) => whole.split('\n').map(({ length }) => length);

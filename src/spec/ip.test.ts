@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { canonicalIp, hasHostBits, isInside, networkOf, overlaps, parseCidr, parseIp } from './ip.ts';
 
@@ -19,8 +19,8 @@ test('a network contains only addresses of its own IP family', () => {
   expect(canonicalIp('FD00:0::1')).toBe('fd00::1');
 });
 
-test('`networkOf` clears the host bits and overlaps its input, and `overlaps` is symmetric', () => {
-  fc.assert(
+test('`networkOf` clears the host bits and overlaps its input, and `overlaps` is symmetric', async () => {
+  await fc.assert(
     fc.property(cidr, cidr, (left, right) => {
       const one = parseCidr(left);
       const two = parseCidr(right);

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { expect, test } from 'vitest';
@@ -48,7 +48,7 @@ function mutated(text: string): fc.Arbitrary<string> {
 
 test('any file content gives a cluster or findings, and every position is inside the file', async () => {
   await fc.assert(
-    fc.asyncProperty(fc.oneof(mutated(SOUND), mutated(DESIGN), fc.string()), async (text) => {
+    fc.property(fc.oneof(mutated(SOUND), mutated(DESIGN), fc.string()), async (text) => {
       const { findings, cluster } = await load(text);
       const lines = text.split(/\r?\n/);
 

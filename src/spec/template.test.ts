@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { inCi } from '../../test/support/runs.ts';
 import { load, loadSound } from '../../test/support/cluster-file.ts';
@@ -85,7 +85,7 @@ test('the template loads for any number of machines in any private subnet', asyn
     .tuple(fc.integer({ min: 0, max: 255 }), fc.integer({ min: 0, max: 255 }))
     .map(([a, b]) => `192.168.${a ^ b}.0/24`);
   await fc.assert(
-    fc.asyncProperty(
+    fc.property(
       subnet,
       fc.integer({ min: 1, max: 7 }),
       fc.integer({ min: 0, max: 40 }),

@@ -21,7 +21,7 @@ async function against(
   maxMessageBytes = 1024,
 ): Promise<Client<typeof State>> {
   const server = createServer();
-  server.on('stream', (stream, headers) => {
+  server.on('stream', (stream: ServerHttp2Stream, headers) => {
     stream.resume();
     stream.on('error', () => undefined);
     answer(stream, headers[':path'] ?? '');

@@ -7,7 +7,6 @@
  * sockets: a `ConnectError`, or any error with Node's code (`ECONNREFUSED`, `ERR_SSL_TLSV13_ALERT_CERTIFICATE_REQUIRED`,
  * `UNABLE_TO_VERIFY_LEAF_SIGNATURE` …). A silent machine gives a transport whose calls do not settle before they are aborted.
  */
-import { setMaxListeners } from 'node:events';
 import { Code, ConnectError, type Transport } from '@connectrpc/connect';
 import type { Clock } from '../base/system.ts';
 import type { NodeChannel, NodeMode } from './channel.ts';
@@ -63,7 +62,9 @@ type Dialling = { readonly fingerprint?: string } & (
 function createRouterChannel(network: InProcessNetwork, dialled: TalosTarget, dialling: Dialling): NodeChannel {
   let seen: string | undefined;
   let mode: NodeMode | undefined = dialling.mode === 'either' ? undefined : dialling.mode;
-  let epoch = newEpoch();
+
+  // Every open call listens to it.
+  let epoch = new AbortController();
   let isOpen = false;
   let closed = false;
   let open: Transport | undefined;
@@ -92,7 +93,7 @@ function createRouterChannel(network: InProcessNetwork, dialled: TalosTarget, di
   const transport = droppableTransport(connect, () => epoch.signal);
   const drop = (): void => {
     epoch.abort(new ConnectError('the connection was dropped', Code.Unavailable));
-    epoch = newEpoch();
+    epoch = new AbortController();
     open = undefined;
   };
 
@@ -168,13 +169,6 @@ function meet(
         'in-maintenance',
         `${describeTarget({ node, host, port })} is in maintenance mode: it has no config for this cluster`,
       );
-}
-
-/** Every open call listens to it. */
-function newEpoch(): AbortController {
-  const epoch = new AbortController();
-  setMaxListeners(0, epoch.signal);
-  return epoch;
 }
 
 /** `AbortSignal.any` costs as much as all the rest of a call, and stays in memory as long as the session. Returns the function that ends the link. */

@@ -1,5 +1,5 @@
 import { isDeepStrictEqual } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { configValues, isEmpty, isSameValue, withoutEmpty } from './config-values.ts';
 
@@ -24,9 +24,9 @@ test('a document that several configs share is parsed once, and invalid YAML ret
   expect(configValues('kind: Shared\n---\nkind: [\n')).toBeUndefined();
 });
 
-test('comparison ignores empty values and key order', () => {
+test('comparison ignores empty values and key order', async () => {
   const value = fc.jsonValue({ maxDepth: 3 });
-  fc.assert(
+  await fc.assert(
     fc.property(value, value, (one, other) => {
       expect(isEmpty(one)).toBe(withoutEmpty(one) === undefined);
       expect(isSameValue(one, structuredClone(one))).toBe(true);

@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { TALOS_MINORS } from '../../src/catalog/versions.ts';
@@ -42,7 +42,7 @@ for (const minor of TALOS_MINORS) {
       });
 
       await fc.assert(
-        fc.asyncProperty(input, async (drawn) => {
+        fc.property(input, async (drawn) => {
           const bundle = bundles.get(drawn.secrets);
           if (bundle === undefined) throw new Error('the bundle was not read');
 

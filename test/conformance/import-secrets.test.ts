@@ -5,7 +5,7 @@
 import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { secretValuesOf } from '../../src/secrets/redact.ts';
 import { generateConfig } from '../../src/talos/generate/generate.ts';
@@ -214,7 +214,7 @@ async function imported(name: string, chosen: Chosen) {
 
 it.each(Object.keys(IMPORTERS))('writes and says no secret: %s', async (name) => {
   await fc.assert(
-    fc.asyncProperty(secrets, async (planted) => {
+    fc.property(secrets, async (planted) => {
       const { said, text } = await imported(name, planted);
       const readable = IMPORTERS[name]?.readable ?? [];
       const chosen = Object.fromEntries(Object.entries(planted).filter(([place]) => !readable.includes(place)));

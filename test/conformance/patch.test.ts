@@ -1,7 +1,7 @@
 import { isRecord } from '../../src/base/record.ts';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { TALOS_MINORS, type TalosMinor } from '../../src/catalog/versions.ts';
@@ -150,7 +150,7 @@ for (const minor of TALOS_MINORS) {
       );
 
       await fc.assert(
-        fc.asyncProperty(merges, async ([base, patches, isBlock]) => {
+        fc.property(merges, async ([base, patches, isBlock]) => {
           const config = configOf(base);
           const texts = patches.map((patch) => (isBlock ? blocksOf(patch) : configOf(patch)));
           const answer = await oracle?.ask({ op: 'patch', config, patches: texts });
@@ -175,7 +175,7 @@ for (const minor of TALOS_MINORS) {
       );
 
       await fc.assert(
-        fc.asyncProperty(deletes, async ([base, other, isOwn, at]) => {
+        fc.property(deletes, async ([base, other, isOwn, at]) => {
           const config = configOf([base]);
           const patch = configOf([withDelete(isOwn ? base : other, at)]);
           const answer = await oracle?.ask({ op: 'patch', config, patches: [patch] });
@@ -199,7 +199,7 @@ for (const minor of TALOS_MINORS) {
       );
 
       await fc.assert(
-        fc.asyncProperty(legacy, async ([base, operations, isFirstMerged]) => {
+        fc.property(legacy, async ([base, operations, isFirstMerged]) => {
           const config = configOf([base]);
           const patch = JSON.stringify(operations);
           const patches = isFirstMerged ? ['machine: {type: worker}\n', patch] : [patch];

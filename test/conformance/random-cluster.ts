@@ -1,5 +1,5 @@
 /** Random cluster files: every word that has a part in the machine config, put together so that the lint has nothing against it. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { TalosMinor } from '../../src/catalog/versions.ts';
 
 /** A cluster file as the value that its YAML would be. */

@@ -1,5 +1,5 @@
 /** Random inputs for generation, and random configs and patches drawn from the document tables. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { GenerateOptions } from '../../src/talos/generate/input.ts';
 import type { DocumentTable, FieldShape, TypeRef, TypeShape } from '../../src/talos/documents/tables.ts';
 

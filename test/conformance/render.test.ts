@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { parse } from 'yaml';
 import { TALOS_MINORS, type TalosMinor } from '../../src/catalog/versions.ts';
@@ -129,7 +129,7 @@ describe.each(TALOS_MINORS)('Talos %s', (minor) => {
     let configs = 0;
     const refused: Record<string, number> = {};
     await fc.assert(
-      fc.asyncProperty(clusterFile(minor), image, async (file, parts) => {
+      fc.property(clusterFile(minor), image, async (file, parts) => {
         const { cluster, findings } = await loaded(file);
         for (const { rule } of findings) refused[rule] = (refused[rule] ?? 0) + 1;
         if (cluster === undefined) return;
@@ -175,7 +175,7 @@ describe.each(TALOS_MINORS)('Talos %s', (minor) => {
     });
 
     await fc.assert(
-      fc.asyncProperty(input, fc.boolean(), async (drawn, isAskedHere) => {
+      fc.property(input, fc.boolean(), async (drawn, isAskedHere) => {
         const made = generateConfig({ ...drawn, bundle, talos, kubernetes });
         for (const config of [made.controlplane, made.worker]) {
           const answer = await oracle?.ask({ op: 'validate', config, modes: ['metal-strict'] });

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, describe, expect, test } from 'vitest';
 import { TALOS_MINORS, type TalosMinor } from '../../src/catalog/versions.ts';
 import { documentTable } from '../../src/talos/documents/tables.ts';
@@ -92,7 +92,7 @@ describe.each(TALOS_MINORS)('Talos %s', (minor) => {
 
   test.skipIf(oracle === undefined)(`${RUNS} odd URLs are read and written as its Go does`, async () => {
     await fc.assert(
-      fc.asyncProperty(url, async (text) => {
+      fc.property(url, async (text) => {
         const config = `${JSON.stringify({ version: 'v1alpha1', cluster: { controlPlane: { endpoint: text } } })}\n`;
         const answer = await oracle?.ask({ op: 'canonicalise', config });
 

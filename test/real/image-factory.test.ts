@@ -8,7 +8,7 @@ import type { Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { createFactoryClient } from '../../src/images/factory/client.ts';
 import { wallClock } from '../../src/base/system.ts';
@@ -81,7 +81,7 @@ describe.skipIf(program === undefined)(
 
     test('the id of any schematic, posted as JSON, is the one that was computed, and so is its text', async () => {
       await fc.assert(
-        fc.asyncProperty(anySchematic, async (schematic) => {
+        fc.property(anySchematic, async (schematic) => {
           const response = await fetch(`${base}/schematics`, { method: 'POST', body: JSON.stringify(schematic) });
           const identity = schematicId(JSON.stringify(schematic));
           const wanted = {

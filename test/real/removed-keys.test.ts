@@ -2,7 +2,7 @@
 import { execFileSync, spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { systemRandom } from '../../src/base/system.ts';
@@ -113,7 +113,7 @@ async function readableBy({ identity }: Person, versions: readonly Version[]): P
 
 test('after any sequence of commands, a value opens for exactly those who were recipients when it was written', async () => {
   const project = secretsProject(own.identity, {});
-  const property = fc.asyncProperty(fc.array(step, { minLength: 4, maxLength: 8 }), async (steps) => {
+  const property = fc.property(fc.array(step, { minLength: 4, maxLength: 8 }), async (steps) => {
     const versions = await play(project, steps);
     for (const person of [kim, lee]) {
       const readable = await readableBy(person, versions);

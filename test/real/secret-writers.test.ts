@@ -5,7 +5,7 @@
 import { execFileSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { generateIdentity } from '../../src/secrets/age.ts';
@@ -139,7 +139,7 @@ interface Outcome {
 
 /** A command that always failed would keep the promise too, so it must succeed under the safe rule. */
 async function forRules(generated: number, run: (rule: Rule) => Promise<Outcome | undefined>): Promise<void> {
-  for (const rule of [SAFE_RULE, FLUX_RULE, ...fc.sample(rules, { numRuns: generated, seed: 1 })]) {
+  for (const rule of [SAFE_RULE, FLUX_RULE, ...(await fc.sample(rules, { numRuns: generated, seed: 1 }))]) {
     const outcome = await run(rule).catch((cause: unknown) => {
       throw new Error(`under the rule ${JSON.stringify(rule)}`, { cause });
     });

@@ -3,7 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import { decryptAge, encryptAge, generateIdentity } from '../../src/secrets/age.ts';
@@ -256,7 +256,7 @@ describe.skipIf(sops === undefined)('the real sops', () => {
     const plain = fc.array(leaf, { minLength: 20, maxLength: 20 });
 
     await fc.assert(
-      fc.asyncProperty(plain, plain, async (quoted, bare) => {
+      fc.property(plain, plain, async (quoted, bare) => {
         const lines = bare.map(
           (value, index) =>
             `b${index}_unencrypted: ${/^(?!-$)[-+.\w]+$/.test(String(value)) ? String(value) : stringify(value, { lineWidth: 0 }).trimEnd()}`,

@@ -68,7 +68,7 @@ export class Sandbox {
     HOME: join(this.folder, 'home'),
     XDG_STATE_HOME: join(this.folder, 'state'),
     TMPDIR: this.folder,
-    // From Node.js 22 on, the thousands of commands of a run then compile the program once.
+    // The thousands of commands of a run then compile the program once.
     NODE_COMPILE_CACHE: fileURLToPath(new URL('../../tmp/compile-cache', import.meta.url)),
   };
   /** What is started, and by whom if not by this user. */

@@ -4,7 +4,7 @@
  */
 import { appendFileSync } from 'node:fs';
 import { inspect } from 'node:util';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { RunEvent } from '../../src/lifecycle/core/engine/event.ts';
 import type { Clock } from '../../src/base/system.ts';
 import { DEFAULT_LATENCIES, type Latencies } from '../../src/sim/latencies.ts';
@@ -80,8 +80,8 @@ export function latenciesOfSchedule(): Partial<Latencies> {
 }
 
 /** Most are near the usual time, and one in eight is the slowest. */
-function drawLatencies(seed: number): Partial<Latencies> {
-  const shares = fc.sample(fc.noBias(fc.nat(1_142)), { seed, numRuns: Object.keys(SLOWEST_S).length });
+async function drawLatencies(seed: number): Promise<Partial<Latencies>> {
+  const shares = await fc.sample(fc.noBias(fc.nat(1_142)), { seed, numRuns: Object.keys(SLOWEST_S).length });
   return Object.fromEntries(
     Object.entries(DEFAULT_LATENCIES)
       .flatMap(([name, usual]) =>
@@ -94,7 +94,7 @@ function drawLatencies(seed: number): Partial<Latencies> {
   );
 }
 
-export async function assertSchedules<Ts>(property: fc.IAsyncProperty<Ts>, numRuns: number): Promise<void> {
+export async function assertSchedules<Ts>(property: fc.Property<Ts>, numRuns: number): Promise<void> {
   const endRealPacing = useRealPacing();
   isInSchedule = true;
 
@@ -104,7 +104,7 @@ export async function assertSchedules<Ts>(property: fc.IAsyncProperty<Ts>, numRu
   });
 }
 
-async function checkSchedules<Ts>(property: fc.IAsyncProperty<Ts>, numRuns: number): Promise<void> {
+async function checkSchedules<Ts>(property: fc.Property<Ts>, numRuns: number): Promise<void> {
   const { ICHOR_SEEDS: seeds, ICHOR_SEED_RESULTS: results, ICHOR_PATH: path, ICHOR_RUNS: runs } = process.env;
   if (seeds === undefined) {
     const replay = path === undefined ? {} : { path };
@@ -115,15 +115,14 @@ async function checkSchedules<Ts>(property: fc.IAsyncProperty<Ts>, numRuns: numb
   const reasons: string[] = [];
   for (const seed of seeds.split(',').flatMap(seedsIn)) {
     lateness = [4, 8, 8, 1][seed % 4] ?? 1;
-    latencies = drawLatencies(seed);
+    latencies = await drawLatencies(seed);
 
     // fast-check begins with small cases; half of the schedules are to be of any size.
-    const result = await fc.check(property, { seed, numRuns: 1, endOnFailure: true, unbiased: seed % 2 === 1 });
-    if (results !== undefined) appendFileSync(results, `${seed} ${result.failed ? 'failed' : 'passed'}\n`);
-    if (!result.failed) continue;
+    const plugins = seed % 2 === 1 ? [fc.unbiased()] : [];
+    const failure = await fc.assert(property, { seed, numRuns: 1, endOnFailure: true, plugins }).catch(inspect);
 
-    // The report itself leaves out what went wrong.
-    reasons.push(`seed ${seed}: ${inspect(result.errorInstance)}\n${fc.defaultReportMessage(result)}`);
+    if (results !== undefined) appendFileSync(results, `${seed} ${failure === undefined ? 'passed' : 'failed'}\n`);
+    if (failure !== undefined) reasons.push(`seed ${seed}: ${failure}`);
   }
 
   if (reasons.length > 0) throw new Error(reasons.join('\n\n'));

@@ -1,5 +1,5 @@
 /** Runs that are killed, and calls that fail on the way: what a property tries on a running cluster. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import type { CallFault, FaultRule } from '../../src/sim/faults.ts';
 import type { OperatorWorld } from './example-world.ts';
 

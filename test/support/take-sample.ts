@@ -1,5 +1,5 @@
 /** A setup file that skips the tests which `SAMPLE` does not choose, and gives properties fewer cases. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { beforeAll, type RunnerTask } from 'vitest';
 import { SAMPLE } from './sample.ts';
 

@@ -68,7 +68,7 @@ export async function watchedFleet(
         .map((line) => JSON.parse(line))
         .filter((one) => one.event === event && (cluster ?? one.cluster) === one.cluster);
 
-    // The clock stands still meanwhile. Node.js 20 loads TypeScript on another thread, so an import looks like idle time to it.
+    // The clock stands still meanwhile. An import would look like idle time to it.
     const hasStarted = (): boolean =>
       lines.some((line) => line.includes('"listening"')) || command.exit() !== undefined;
     await poll('the watch to listen', hasStarted, { intervalMs: 5 });

@@ -27,7 +27,7 @@ function withoutProse(report) {
 }
 
 function configFor(name, entry) {
-  const compilerOptions = { module: 'nodenext', lib: ['es2023'], types: ['node'], strict: true, skipLibCheck: true };
+  const compilerOptions = { module: 'nodenext', lib: ['esnext'], types: ['node'], strict: true, skipLibCheck: true };
   return ExtractorConfig.prepare({
     packageJsonFullPath: join(root, 'package.json'),
     configObject: {

@@ -15,13 +15,12 @@ const NOBODY = '65534';
 const OFFLINE = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'];
 const AS_NOBODY = ['setpriv', `--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups'];
 
-/** `path` is where Node.js and the other programs are looked for. */
-export async function testAsNewcomer(path, vitest, niceness) {
+export async function testAsNewcomer(vitest, niceness) {
   const home = realpathSync(mkdtempSync(join(tmpdir(), 'ichor-newcomer-')));
   const remove = () => rmSync(home, { recursive: true, force: true });
   process.once('exit', remove);
   copyCheckout(join(home, 'ichor'));
-  providePrograms(home, path);
+  providePrograms(home);
   const isRoot = process.getuid() === 0;
   if (isRoot) await execute(['chown', '-hR', `${NOBODY}:${NOBODY}`, home]);
   const env = [`HOME=${home}`, `PATH=${join(home, 'bin')}`, 'LANG=tr_TR.UTF-8', 'TZ=Asia/Kathmandu'];
@@ -63,9 +62,9 @@ function copyCheckout(to) {
   for (const cache of ['.vite', '.cache']) rmSync(join(to, 'node_modules', cache), { recursive: true, force: true });
 }
 
-function providePrograms(home, path) {
+function providePrograms(home) {
   const find = (name) => {
-    const folder = path.split(delimiter).find((one) => existsSync(join(one, name)));
+    const folder = process.env.PATH.split(delimiter).find((one) => existsSync(join(one, name)));
     if (folder === undefined) throw new Error(`The stage newcomer needs ${name} on the PATH.`);
     return realpathSync(join(folder, name));
   };

@@ -12,25 +12,8 @@ const REPORTERS = ['--reporter=default', '--reporter=./tools/progress.js', '--re
 const SETUP = ['node', 'tools/run.js', 'tools/test-setup.ts'];
 /** The niceness of what runs beside real Talos. Building and running that takes longest, so it goes first. */
 const BESIDE_TALOS = 5;
-
-/** The tests that depend on Node's own modules (files, keys, sockets, signals), beyond those that the stage `newcomer` runs on the same Node.js. */
-const OLD_NODE_SUITES = [
-  [
-    'contract',
-    'talos-api-sim',
-    'sim-sockets',
-    'node-connection',
-    'contract/kubernetes/kubernetes.test',
-    'contract/providers/proxmox.test',
-    'store',
-    'image-factory',
-    'app/watch/watch.test',
-  ],
-  ['e2e', 'code-cache', 'e2e/netboot'],
-];
-
-/** tools/ci.js passes on the PATH that it had before it added Node.js 24. */
-const OLD_NODE_PATH = process.env.ICHOR_OLD_NODE_PATH ?? process.env.PATH;
+/** A property that nobody awaits asserts nothing. The rule needs types, which would double the time of the other lint rules. */
+const FLOATING_PROMISES = ['--quiet', '--type-aware', '--allow=all', '--deny=typescript/no-floating-promises'];
 
 const GATE = JSON.parse(readFileSync(join(root, 'tools/stages/gate.json'), 'utf8'));
 const ORACLES = readdirSync(join(root, 'test/real/programs')).filter((name) => /^(oracle|talos-documents)-/.test(name));
@@ -60,10 +43,12 @@ export const STAGES = [
   { name: 'quick', isSample: true, ...testing(['quick'], [installPrograms, buildCli]) },
   {
     name: 'package',
-    onRequest: 'the public types, unused files and exports (knip), and the package as npm packs it (publint, attw)',
+    onRequest:
+      'the public types, unused files and exports (knip), forgotten awaits, and the package as npm packs it (publint, attw)',
     run: inOrder(
       () => execute(['node', 'tools/generated.js', '--api']),
       () => execute([bin('knip')]),
+      () => execute([bin('oxlint'), ...FLOATING_PROMISES, 'src', 'ui', 'test', 'tools', 'bench']),
       () => execute(['node', 'tools/prepare.js']),
       () => execute([bin('publint'), '--strict']),
       () => execute([bin('attw'), '--pack', '.', '--profile', 'esm-only']),
@@ -92,13 +77,7 @@ export const STAGES = [
     isOutsideGate: true,
     runsBeside: 'talos',
     onRequest: 'plain `npm test` in a copy, without root, network or real programs',
-    run: inOrder(installPrograms, () => testAsNewcomer(OLD_NODE_PATH, VITEST, BESIDE_TALOS)),
-  },
-  {
-    name: 'old-node',
-    runsBeside: 'talos',
-    onRequest: 'the tests of files, keys, sockets and signals on an older Node.js',
-    run: inOrder(installPrograms, testOnOldNode),
+    run: inOrder(installPrograms, () => testAsNewcomer(VITEST, BESIDE_TALOS)),
   },
   {
     name: 'contract',
@@ -169,13 +148,6 @@ function building(namesFor, niceness = 10) {
 
     return inBackground(build);
   });
-}
-
-async function testOnOldNode() {
-  const env = { ...REPORT_FILES, PATH: OLD_NODE_PATH };
-  await execute(['node', '--version'], env);
-  for (const [project, ...files] of OLD_NODE_SUITES)
-    await execute(['node', ...VITEST, `--project=${project}`, ...REPORTERS, ...files], env, BESIDE_TALOS);
 }
 
 function inOrder(...tasks) {

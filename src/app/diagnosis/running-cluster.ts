@@ -1,5 +1,4 @@
 /** Opens a cluster for `status` and `doctor` with a talosconfig alone. Its model and its secrets stay in memory. */
-import { setMaxListeners } from 'node:events';
 import { IchorError } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
 import { secretsIn } from '../../health/gather/running-config.ts';
@@ -59,7 +58,6 @@ export async function openRunningCluster(host: Host, request: RunningRequest): P
     random: host.random,
     signal: AbortSignal.any([host.signal, done.signal]),
   };
-  setMaxListeners(0, plain.signal);
   host.redactor.add([context.key]);
   const diagnosis = diagnosisAccess(plain, silences);
 

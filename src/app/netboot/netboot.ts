@@ -1,5 +1,4 @@
 /** Starts a cluster's boot server with its images, machine records, leases, and the config server for armed nodes. */
-import { setMaxListeners } from 'node:events';
 import { IchorError } from '../../base/errors.ts';
 import { wallClock, type Clock } from '../../base/system.ts';
 import { keepInUse } from '../../images/cache/in-use.ts';
@@ -91,8 +90,6 @@ export async function startNetboot(host: ServerHost, request: NetbootRequest): P
   const shutdownController = new AbortController();
   const signal = AbortSignal.any([host.signal, shutdownController.signal]);
 
-  // Disable Node's listener limit, since each polled machine adds a listener to the signal.
-  setMaxListeners(0, signal);
   const closeLater = (resource: { close(): void }): void =>
     shutdownController.signal.addEventListener('abort', () => resource.close());
 

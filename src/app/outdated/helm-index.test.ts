@@ -1,5 +1,5 @@
 import { Readable } from 'node:stream';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { readFeed } from './feeds.ts';
@@ -36,7 +36,7 @@ test.each<[string, (index: object) => string]>([
   const releases = fc.array(release, { maxLength: 3 });
   const charts = fc.record({ before: releases, wanted: releases, 'wanted-too': releases });
   await fc.assert(
-    fc.asyncProperty(charts, fc.integer({ min: 5, max: 500 }), async (entries, size) => {
+    fc.property(charts, fc.integer({ min: 5, max: 500 }), async (entries, size) => {
       const text = write(JSON.parse(JSON.stringify({ apiVersion: 'v1', entries, generated: 'today' })));
 
       const found = await versionsIn(inPieces(text, size));

@@ -103,7 +103,7 @@ export function pullRequestWorkflow(files: readonly string[]): object {
         'timeout-minutes': 15,
         steps: [
           { uses: 'actions/checkout@v5', with: { 'fetch-depth': 0, 'persist-credentials': false } },
-          { uses: 'actions/setup-node@v5', with: { 'node-version': 24 } },
+          { uses: 'actions/setup-node@v5', with: { 'node-version': 26 } },
           {
             name: 'Install Ichor',
             env: { ICHOR_PACKAGE: '${{ vars.ICHOR_PACKAGE }}' },

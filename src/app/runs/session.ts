@@ -1,5 +1,4 @@
 /** Assembles everything that a command needs to work on a cluster. This is the only file that chooses implementations for the ports. */
-import { setMaxListeners } from 'node:events';
 import { hostname } from 'node:os';
 import { IchorError } from '../../base/errors.ts';
 import { wallClock } from '../../base/system.ts';
@@ -219,7 +218,10 @@ async function configsOf(
         cluster,
       )
     : await openFeatures(host, cluster, { fetchesEphemeral: request.configs === 'sent', resolver });
-  if ('draft' in bundle) await scanDuringKeyGeneration(reach, host.signal);
+
+  // Scans for a new cluster's machines while another thread generates its keys. Waits for the scan, because rendering configs would block the
+  // handling of replies.
+  if ('draft' in bundle) await reach.searchAhead(host.signal);
   const secrets = { bundle: 'draft' in bundle ? bundle.draft : bundle, features };
   const configs = renderAll(cluster, secrets);
 
@@ -255,16 +257,6 @@ function runningConfigs({ nodes, running }: Cluster): ReadonlyMap<string, Wanted
       { config: running?.configOf(node.name) ?? '', followsNode: true, defaults: defaultsOf(node) },
     ]),
   );
-}
-
-/**
- * Scans for a new cluster's machines while another thread generates its keys. Waits for the scan, because rendering configs would block the
- * handling of replies.
- */
-async function scanDuringKeyGeneration(reach: NodeSessions, signal: AbortSignal): Promise<void> {
-  // Each machine's call adds a listener, so disable Node's leak warning.
-  setMaxListeners(0, signal);
-  await reach.searchAhead(signal);
 }
 
 interface ConfigOptions {

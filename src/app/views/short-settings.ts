@@ -8,7 +8,6 @@ import { shownName, type ConfigDifference } from '../../observe/machine-config/d
 import { matchedItem } from '../../observe/machine-config/named-items.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { actsOn, plainName } from './setting-diff.ts';
-import { escapeForRegex } from '../../base/glob.ts';
 
 const MAX_LIST_LENGTH = 100;
 
@@ -100,6 +99,6 @@ function namesOf(settings: readonly NamedSetting[]): readonly string[] {
 function anyOf(texts: readonly string[]): string {
   return texts
     .toSorted((left, right) => right.length - left.length)
-    .map(escapeForRegex)
+    .map(RegExp.escape)
     .join('|');
 }

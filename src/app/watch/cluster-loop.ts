@@ -1,5 +1,4 @@
 /** The polling loop for one cluster. Loops are independent, so an unreachable cluster does not delay the others. */
-import { setMaxListeners } from 'node:events';
 import { isDeepStrictEqual } from 'node:util';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { monotonic } from '../../base/system.ts';
@@ -66,7 +65,6 @@ export class ClusterLoop {
       failedPolls: 0,
       reports: noReports(deps),
     };
-    setMaxListeners(0, this.#lifetime.signal);
   }
 
   get state(): ClusterState {
@@ -146,7 +144,6 @@ export class ClusterLoop {
   async #pollWhileOwned(claim: AbortSignal, isAlone: boolean): Promise<void> {
     const { environment, intervalMs } = this.#deps;
     const tenure = new AbortController();
-    setMaxListeners(0, tenure.signal);
     const end = (): void =>
       tenure.abort(
         this.#lifetime.signal.reason ?? new IchorError('interrupted', 'another replica has taken over the cluster'),

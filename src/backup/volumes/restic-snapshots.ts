@@ -5,7 +5,7 @@
 import { createCipheriv, createDecipheriv, scrypt, timingSafeEqual } from 'node:crypto';
 import { buffer } from 'node:stream/consumers';
 import { poly1305 } from '@noble/ciphers/_poly1305.js';
-import { decompress } from 'fzstd';
+import { zstdDecompressSync } from 'node:zlib';
 import pLimit from 'p-limit';
 import { IchorError } from '../../base/errors.ts';
 import { fieldsOf, textField, type Fields } from '../../base/record.ts';
@@ -123,7 +123,7 @@ async function readSnapshot(place: BackupPlace, id: string, key: Key): Promise<F
   });
   const plain = content && decrypt(content, key);
 
-  return parseJson(plain?.[0] === COMPRESSED ? Buffer.from(decompress(plain.subarray(1))) : plain);
+  return parseJson(plain?.[0] === COMPRESSED ? zstdDecompressSync(plain.subarray(1)) : plain);
 }
 
 /** AES-256-CTR with Poly1305-AES. Undefined unless the MAC is right. */

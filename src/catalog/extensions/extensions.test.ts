@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { extensionSource } from './extension.ts';
 import { describeLookup, EXTENSIONS, extensionsOf, findExtension } from './extensions.ts';
@@ -24,8 +24,8 @@ test('every extension has a purpose and a source link', () => {
   }
 });
 
-test('a partial name never selects an extension', () => {
-  fc.assert(
+test('a partial name never selects an extension', async () => {
+  await fc.assert(
     fc.property(fc.constantFrom(...EXTENSIONS), fc.nat({ max: 30 }), fc.nat({ max: 30 }), ({ name }, start, length) => {
       const part = name.slice(start, start + length);
       const lookup = findExtension(part, 'v1.13.9');

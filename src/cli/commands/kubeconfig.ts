@@ -23,7 +23,7 @@ export interface TalosconfigFlags extends ClientConfigFlags {
   readonly role?: readonly string[];
 }
 
-export function parseDays(text: string): number {
+function parseDays(text: string): number {
   const days = Number(text);
   if (!Number.isInteger(days) || days < 1) throw new Error(`expected a whole number of days, got "${text}"`);
   return days;

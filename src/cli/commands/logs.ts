@@ -23,7 +23,7 @@ export const followFlags = {
   },
 } as const;
 
-export function parseCount(text: string): number {
+function parseCount(text: string): number {
   const count = Number(text);
   if (!/^\d+$/.test(text) || !Number.isSafeInteger(count)) throw new Error(`expected a whole number, got "${text}"`);
   return count;

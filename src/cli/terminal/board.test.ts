@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import pc from 'picocolors';
 import { describe, expect, it } from 'vitest';
 import type { EventBody, RunEvent } from '../../lifecycle/core/engine/event.ts';
@@ -57,8 +57,8 @@ describe('progress of a run', () => {
     expect(lines.at(-2)).toBe('… and 15 more');
   });
 
-  it('never draws a line wider than the terminal', () => {
-    fc.assert(
+  it('never draws a line wider than the terminal', async () => {
+    await fc.assert(
       fc.property(
         fc.integer({ min: 20, max: 200 }),
         fc.string({ minLength: 1, maxLength: 60 }),

@@ -39,7 +39,7 @@ it('the container uses the host network, and mounts files at their host paths', 
 
   for (const part of ['--network host', '--volume /opt/ichor:/opt/ichor:ro', "--file 'my 100%.yaml'"])
     expect(command).toContain(part);
-  expect(command).toContain('node:24 setpriv');
+  expect(command).toContain('node:26 setpriv');
   expect(command).toMatch(/--volume \/keys\/age:\/keys\/age:ro.*SOPS_AGE_KEY_FILE=\/keys\/age/s);
 });
 

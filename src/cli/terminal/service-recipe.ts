@@ -192,7 +192,7 @@ export function renderContainer({ command, folder, home, uid, gid, ageKeyFile, s
     ...mounts.map((mount) => `--volume ${shellWord(mount)}`),
     ...(ageKeyFile === undefined ? [] : [`--env ${shellWord(`SOPS_AGE_KEY_FILE=${ageKeyFile}`)}`]),
     `--env ${shellWord(`HOME=${home}`)} --workdir ${shellWord(folder)}`,
-    `node:24 setpriv --reuid ${uid} --regid ${gid} --clear-groups --no-new-privs`,
+    `node:26 setpriv --reuid ${uid} --regid ${gid} --clear-groups --no-new-privs`,
     '--inh-caps +net_bind_service --ambient-caps +net_bind_service',
     `${isSingle ? '' : 'node '}${[program, ...words].map(shellWord).join(' ')}`,
   ].join(' \\\n  ');

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import pc from 'picocolors';
 import { expect, test } from 'vitest';
 import { textWidth } from './safe-text.ts';
@@ -29,10 +29,10 @@ test('the last column of a table wraps within that column', () => {
   );
 });
 
-test('wrapping loses no words, keeps lines of short words within the width, and does not count colour codes', () => {
+test('wrapping loses no words, keeps lines of short words within the width, and does not count colour codes', async () => {
   const { red } = pc.createColors(true);
   const words = fc.array(fc.stringMatching(/^[a-z]{1,12}$/), { minLength: 1, maxLength: 60 });
-  fc.assert(
+  await fc.assert(
     fc.property(words, fc.integer({ min: 40, max: 120 }), (list, columns) => {
       const wrapped = wrapText(list.map((word, index) => (index % 3 === 0 ? red(word) : word)).join(' '), columns);
 

@@ -189,13 +189,11 @@ export function driftOn({ name: node, facts, wanted }: NodeEvidence): readonly D
     !needsPrune(one) &&
     (wanted.settings?.some((setting) => setting.hasSecret === true && overlapsSetting(one, outermostList(setting))) ??
       (one.change === 'changed' && one.to === SECRET));
-  return (
-    (facts.config?.differences ?? [])
-      .filter((one) => one.isInert !== true && !isSample(one))
-      // A kubelet reads its taints only when it registers, so a run leaves them in its config.
-      .filter((one) => !kubeletFields('registerWithTaints').has(one))
-      .map((one) => ({ ...one, node }))
-  );
+  return (facts.config?.differences ?? [])
+    .filter((one) => one.isInert !== true && !isSample(one))
+    // A kubelet reads its taints only when it registers, so a run leaves them in its config.
+    .filter((one) => !kubeletFields('registerWithTaints').has(one))
+    .map((one) => ({ ...one, node }));
 }
 
 function writtenOn(node: NodeEvidence): readonly Written[] {

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { matchesGlob } from '../../base/glob.ts';
 import { decimalAndBinarySize } from '../../base/byte-size.ts';
@@ -248,8 +248,8 @@ const volumesOf = fc.array(
   { maxLength: 5 },
 );
 
-test('a budget never allocates more than the disk size, and fits if and only if every partition gets its required size', () => {
-  fc.assert(
+test('a budget never allocates more than the disk size, and fits if and only if every partition gets its required size', async () => {
+  await fc.assert(
     fc.property(fc.bigInt({ min: 8n * GB, max: 1000n * GB }), volumesOf, (diskSizeBytes, volumes) => {
       const budget = planDiskBudget({ diskSizeBytes, system: UEFI, volumes });
       const given = budget.partitions.reduce((sum, { sizeBytes }) => sum + sizeBytes, budget.overheadBytes);
@@ -260,8 +260,8 @@ test('a budget never allocates more than the disk size, and fits if and only if 
   );
 });
 
-test('a bar has the requested width for any content of the disk', () => {
-  fc.assert(
+test('a bar has the requested width for any content of the disk', async () => {
+  await fc.assert(
     fc.property(
       fc.bigInt({ min: 8n * GB, max: 1000n * GB }),
       volumesOf,

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
 import type { DiskFacts } from './disk.ts';
@@ -35,10 +35,10 @@ test.each([
   expect(diskIdentity(disk(0, own), [disk(0, own), disk(1, other)])).toEqual(expected);
 });
 
-test('a pasted identity selects exactly its disk, even if the device names change', () => {
+test('a pasted identity selects exactly its disk, even if the device names change', async () => {
   const value = fc.constantFrom('', 'A', 'AB', 'A*', '007', 'a  b');
   const facts = fc.record({ serial: value, wwid: value, model: value, transport: fc.constantFrom('', 'virtio') });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(facts, { minLength: 1, maxLength: 4 }), fc.nat(3), (all, shift) => {
       const boot = (offset: number): readonly DiskFacts[] =>
         all.map((one, index) => disk((index + offset) % all.length, { ...one, symlinks: [`${BY_PATH}${index}`] }));

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { planVolumeChanges, recreateProcedure } from './volume-changes.ts';
 import type { PresentVolume, WantedVolume } from './volume-changes.ts';
@@ -96,8 +96,8 @@ test('a user volume is recreated by dropping its partition between two config ch
   );
 });
 
-test('a volume that is already within the wanted size limits is never destroyed', () => {
-  fc.assert(
+test('a volume that is already within the wanted size limits is never destroyed', async () => {
+  await fc.assert(
     fc.property(
       fc.bigInt({ min: GB, max: 900n * GB }),
       fc.bigInt({ min: 0n, max: 90n * GB }),

@@ -1,5 +1,5 @@
 /** Property tests of whole runs with injected faults. A failing case prints the simulated calls and a seed, which fast-check can replay. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { createVirtualClock, type VirtualClock } from '../../sim/virtual-clock.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -165,7 +165,7 @@ describe('bring-up', () => {
 
   test('after any mix of failed calls, outages and killed runs, the cluster converges to the same state with one etcd', async () => {
     await fc.assert(
-      fc.asyncProperty(faultyRuns(), async (script) => {
+      fc.property(faultyRuns(), async (script) => {
         const on = bench(
           smallCluster({ controlPlanes: script.controlPlanes, workers: script.workers, cni: script.cni }),
         );

@@ -1,5 +1,5 @@
 /** Tests upgrade runs: their safety checks, and the states that no fault may ever cause. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { inCi } from '../../../test/support/runs.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
@@ -149,7 +149,7 @@ function anyFaults(): fc.Arbitrary<Faults> {
 describe('with any fault', () => {
   test('the run keeps quorum, respects the limits, upgrades no node twice, and always reaches the same state', async () => {
     await fc.assert(
-      fc.asyncProperty(anyFaults(), async (faults) => {
+      fc.property(anyFaults(), async (faults) => {
         const on = bench(smallCluster({ controlPlanes: 3, workers: 3, maxUnavailable: 2 }));
         const seen = watch(on);
         on.world.trouble = (_, n) => faults.trouble.find((trouble) => trouble.n === n)?.what;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { readIpv6Boot } from './ipv6-boots.ts';
 
@@ -36,8 +36,8 @@ test.each([
   expect(readIpv6Boot(bytes, sender)).toEqual(boot);
 });
 
-test('the parser never throws on a corrupt message', () => {
-  fc.assert(
+test('the parser never throws on a corrupt message', async () => {
+  await fc.assert(
     fc.property(fc.nat(60), fc.nat(255), fc.nat(70), fc.string(), (at, byte, length, sender) => {
       const bytes = solicit(UUID, 'PXEClient:Arch:00007');
       bytes[at] = byte;

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { macOf, messageTypeOf, OPTION, parseDhcpMessage, serializeDhcpMessage, type DhcpMessage } from './message.ts';
 
@@ -29,15 +29,15 @@ const message: fc.Arbitrary<DhcpMessage> = fc.record({
 });
 
 describe('DHCP messages', () => {
-  it('round-trip, including long options', () => {
-    fc.assert(
+  it('round-trip, including long options', async () => {
+    await fc.assert(
       fc.property(message, (given) => {
         expect(parseDhcpMessage(serializeDhcpMessage(given))).toEqual(given);
       }),
     );
   });
 
-  it('never make the parser throw', () => {
+  it('never make the parser throw', async () => {
     const noise = fc.uint8Array({ maxLength: 700 });
     const broken = fc
       .tuple(message, fc.nat({ max: 700 }), fc.array(fc.tuple(fc.nat({ max: 600 }), byte), { maxLength: 20 }))
@@ -47,7 +47,7 @@ describe('DHCP messages', () => {
         return bytes;
       });
 
-    fc.assert(
+    await fc.assert(
       fc.property(fc.oneof(noise, broken), (bytes) => {
         const read = parseDhcpMessage(bytes);
         if (read !== undefined) parseDhcpMessage(serializeDhcpMessage(read));

@@ -1,6 +1,6 @@
 /**
  * Recognises files that hold keys or credentials by their content, since their names say nothing. Text is searched in UTF-8 and UTF-16, also inside
- * tar, ISO, gzip and zip files. xz and zstd are not unpacked: boot images use them, and Node.js cannot read them.
+ * tar, ISO, gzip and zip files. xz and zstd are not unpacked: boot images use them.
  */
 import { constants, gunzipSync, inflateRawSync, type ZlibOptions } from 'node:zlib';
 import { assignsSecret } from '../../base/secret-guesses.ts';

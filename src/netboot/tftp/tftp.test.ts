@@ -1,6 +1,6 @@
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterEach, describe, expect, it } from 'vitest';
 import { createManualClock } from '../../../test/support/manual-clock.ts';
 import { wallClock, type Clock } from '../../base/system.ts';
@@ -66,8 +66,8 @@ describe('a transfer', () => {
     return transfer.state === 'done' ? has : -1;
   }
 
-  it('delivers every block, even if some packets are lost', () => {
-    fc.assert(
+  it('delivers every block, even if some packets are lost', async () => {
+    await fc.assert(
       fc.property(
         fc.nat({ max: 60_000 }),
         fc.constantFrom({}, { blksize: '1468' }, { blksize: '512', windowsize: '4' }, { windowsize: '16' }),
@@ -108,9 +108,9 @@ describe('a transfer', () => {
 });
 
 describe('packets and paths', () => {
-  it('never make the parsers throw', () => {
-    fc.assert(fc.property(fc.uint8Array({ maxLength: 1_100 }), (bytes) => void parseTftpPacket(bytes)));
-    fc.assert(
+  it('never make the parsers throw', async () => {
+    await fc.assert(fc.property(fc.uint8Array({ maxLength: 1_100 }), (bytes) => void parseTftpPacket(bytes)));
+    await fc.assert(
       fc.property(fc.string({ maxLength: 600 }), (text) => {
         expect(servedPath(text)?.split('/') ?? []).not.toContain('..');
       }),

@@ -2,7 +2,6 @@
  * While a node keeps a command waiting, starts the attempts that would follow its failure, so that their deadlines overlap. It decides
  * nothing: the observer still makes each attempt in turn, and finds the failed ones in `Silences`.
  */
-import { setMaxListeners } from 'node:events';
 import { sleep } from '../../base/system.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import { TALOS_API_PORT } from '../../talos-api/port.ts';
@@ -40,7 +39,6 @@ export class LookAhead {
     let isOver = false;
     const cancel = this.#options.clock.setTimer(HEAD_START_MS, () => {
       const wait = { name, signal: AbortSignal.any([signal, this.#closed.signal]), isOver: () => isOver };
-      setMaxListeners(0, wait.signal);
       // These attempts reject only on abort.
       void Promise.allSettled(this.#sessions.placesOf(name).map((address) => this.#tryAddress(address, wait)));
     });

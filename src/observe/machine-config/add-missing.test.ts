@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { parseAllDocuments, stringify } from 'yaml';
 import { withAdditions } from './add-missing.ts';
@@ -59,11 +59,11 @@ describe('withAdditions', () => {
     ]);
   });
 
-  test('is idempotent for any fragments', () => {
+  test('is idempotent for any fragments', async () => {
     const leaf = fc.oneof(fc.string(), fc.integer(), fc.boolean(), fc.array(fc.string()));
     const fragment = fc.dictionary(fc.constantFrom('a', 'b', 'c'), fc.dictionary(fc.constantFrom('d', 'e'), leaf));
 
-    fc.assert(
+    await fc.assert(
       fc.property(fragment, fc.array(fragment), (own, fragments) => {
         const once = withAdditions(stringify({ machine: {}, ...own }), '{}', fragments);
 

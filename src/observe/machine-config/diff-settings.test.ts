@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { encodeDocumentsFor, documentOf } from '../../talos/documents-text.ts';
 import { canonicalConfig } from './canonical.ts';
@@ -75,7 +75,7 @@ describe('applying selected settings', () => {
     ]);
   });
 
-  test('applying all differences gives the wanted config, applying none changes nothing, and no applied difference remains', () => {
+  test('applying all differences gives the wanted config, applying none changes nothing, and no applied difference remains', async () => {
     const names = fc.constantFrom('a', 'b', 'c', 'd');
     const wish = fc.record({
       sysctls: fc.dictionary(names, fc.constantFrom('1', '2')),
@@ -84,7 +84,7 @@ describe('applying selected settings', () => {
       maxPods: fc.option(fc.integer({ min: 1, max: 3 }), { nil: undefined }),
       servers: fc.option(fc.uniqueArray(names, { minLength: 1 }), { nil: undefined }),
     });
-    fc.assert(
+    await fc.assert(
       fc.property(wish, wish, fc.func(fc.boolean()), (before, after, chooses) => {
         const running = configOf(before);
         const wanted = configOf(after);

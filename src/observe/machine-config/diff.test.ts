@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { canonicalConfig } from './canonical.ts';
@@ -69,7 +69,7 @@ cluster: {}
     expect(diffConfigs(running, wanted)).toEqual([{ document: 'HostnameConfig', path: '', change: 'removed' }]);
   });
 
-  test('a config equals itself, and unequal configs have at least one difference', () => {
+  test('a config equals itself, and unequal configs have at least one difference', async () => {
     const tree = fc.letrec((tie) => ({
       value: fc.oneof(
         { maxDepth: 3 },
@@ -82,7 +82,7 @@ cluster: {}
     })).value;
     const config = fc.dictionary(fc.constantFrom('machine', 'cluster', 'debug'), tree).map((value) => stringify(value));
 
-    fc.assert(
+    await fc.assert(
       fc.property(config, config, (left, right) => {
         expect(diffConfigs(left, left)).toEqual([]);
         expect(diffConfigs(left, right).length === 0).toBe(canonicalConfig(left) === canonicalConfig(right));

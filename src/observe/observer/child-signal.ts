@@ -2,13 +2,10 @@
  * Gives each node's requests their own abort signal. Adding a listener scans the existing ones, so one shared signal would be slow with a
  * hundred nodes.
  */
-import { setMaxListeners } from 'node:events';
 
 /** Runs with a signal that aborts when `parent` does. */
 export async function withOwnSignal<T>(parent: AbortSignal, run: (signal: AbortSignal) => Promise<T>): Promise<T> {
   const controller = new AbortController();
-  // Many concurrent requests listen on this signal, so turn off the Node.js leak warning.
-  setMaxListeners(0, controller.signal);
   const onParent = (): void => controller.abort(parent.reason);
   if (parent.aborted) onParent();
   parent.addEventListener('abort', onParent, { once: true });

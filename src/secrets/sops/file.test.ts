@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { decryptSops as readBySopsAge } from 'sops-age';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { inCi } from '../../../test/support/runs.ts';
@@ -116,7 +116,7 @@ describe('encrypting', () => {
     })).node;
 
     await fc.assert(
-      fc.asyncProperty(fc.dictionary(key, tree, { minKeys: 1, maxKeys: 4 }), async (value) => {
+      fc.property(fc.dictionary(key, tree, { minKeys: 1, maxKeys: 4 }), async (value) => {
         const text = stringify(value, { compat: 'yaml-1.1', lineWidth: 0 });
         const encrypted = await encryptSops(text, { recipients: [alice.recipient] }, context);
         const plain = await decryptSops(encrypted, 'k', alice.identities);

@@ -23,7 +23,7 @@ const FILES = {
 type Route = (
   answers: ViewApi,
   names: Readonly<Record<'cluster' | 'id', string>>,
-  query: Record<string, string>,
+  query: Readonly<Record<string, string | undefined>>,
 ) => unknown;
 
 /** Keyed by path below `/api/`. */

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import type { DiskDefinition, LinkDefinition } from '../definition.ts';
 import { evaluateDiskExpression } from '../machine/disk-expression.ts';
@@ -97,7 +97,7 @@ const REAL_DISKS: readonly DiskDefinition[] = [
   { name: 'sda', transport: 'ata', sizeBytes: 64e9, model: 'Acme Mini', serial: 'M2' },
 ];
 
-test('a disk is built for every selector that some disk matches', () => {
+test('a disk is built for every selector that some disk matches', async () => {
   const selectors = expressionsOf([
     'disk.transport == "nvme"',
     'disk.transport != "sata"',
@@ -112,7 +112,7 @@ test('a disk is built for every selector that some disk matches', () => {
     'disk.serial.matches("^K7[0-9]+$")',
     '"/dev/disk/by-id/z" in disk.symlinks',
   ]);
-  fc.assert(
+  await fc.assert(
     fc.property(selectors, fc.constantFrom(...REAL_DISKS), (selector, real) => {
       const match = evaluateDiskExpression(selector, real, false) ? selector : `!(${selector})`;
       expect(disksFor(match).devices.map((disk) => evaluateDiskExpression(match, disk, false))).toEqual([true]);
@@ -133,7 +133,7 @@ const REAL_CARDS: readonly LinkDefinition[] = [
   { name: 'eth1', mac: '00:23:99:00:00:02', driver: 'mlx5_core', busPath: '0-1.0' },
 ];
 
-test('a card is built for every selector that some card matches', () => {
+test('a card is built for every selector that some card matches', async () => {
   const selectors = expressionsOf([
     'glob("00:23:*", mac(link.permanent_addr))',
     'mac(link.hardware_addr).endsWith(":01")',
@@ -146,7 +146,7 @@ test('a card is built for every selector that some card matches', () => {
     'link.vendor_id == "0x8086"',
     'link.type == 1',
   ]);
-  fc.assert(
+  await fc.assert(
     fc.property(selectors, fc.constantFrom(...REAL_CARDS), (selector, real) => {
       const match = selects(selector, linkFields(real)) ? selector : `!(${selector})`;
       const card = cardFor(match);
@@ -157,8 +157,8 @@ test('a card is built for every selector that some card matches', () => {
   );
 });
 
-test('data disks are named in the order of the config, whatever Talos provisions first', () => {
-  fc.assert(
+test('data disks are named in the order of the config, whatever Talos provisions first', async () => {
+  await fc.assert(
     fc.property(fc.shuffledSubarray(['a', 'b', 'c', 'd']), (names) => {
       const documents = names.map((name) => ({
         kind: 'UserVolumeConfig',

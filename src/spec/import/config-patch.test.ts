@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { documentOf } from '../../talos/documents-text.ts';
 import { applyPatches } from '../../talos/patch/patch.ts';
@@ -32,8 +32,8 @@ const config = fc
       : [documentOf({ apiVersion: 'v1alpha1', kind: 'LinkConfig', name: 'eno1', mtu: link })]),
   ]);
 
-it('computes a patch that turns any config into any other', () => {
-  fc.assert(
+it('computes a patch that turns any config into any other', async () => {
+  await fc.assert(
     fc.property(config, config, (from, to) => {
       const patches = patchesOf(configChanges(from, to)).map((patch) => JSON.stringify(patch));
 

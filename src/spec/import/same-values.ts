@@ -89,7 +89,7 @@ export function taintsOf(documents: Documents): readonly string[] {
 export function matchesAfterSubstitution(was: string, is: string): boolean {
   const parts = was.split(/\$\{[^}]*\}|\$[A-Za-z_]\w*/);
   if (parts.length < 2) return false;
-  const pattern = parts.map((part) => part.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&')).join('[^]*');
+  const pattern = parts.map(RegExp.escape).join('[^]*');
   return new RegExp(`^${pattern}$`).test(is);
 }
 

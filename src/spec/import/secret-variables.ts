@@ -410,6 +410,5 @@ function usedVariableNames({ nodes, patches }: SpecDraft): ReadonlySet<string> {
 }
 
 function wordPattern(value: string): RegExp {
-  const escaped = value.replaceAll(/[.*+?^${}()|[\]\\]/g, '\\$&');
-  return new RegExp(`(?<![A-Za-z0-9])${escaped}(?![A-Za-z0-9])`, 'g');
+  return new RegExp(`(?<![A-Za-z0-9])${RegExp.escape(value)}(?![A-Za-z0-9])`, 'g');
 }

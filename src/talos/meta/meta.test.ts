@@ -1,5 +1,5 @@
 import { readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { durationText } from './duration.ts';
 import { lintPlatformNetwork } from './lint.ts';
@@ -186,12 +186,12 @@ test('a value with ";" and a key above 255 are refused', () => {
   expect(() => encodeMeta([{ key: 256, value: 'a' }], 'v1.13.9')).toThrow(/256 is not a META key/);
 });
 
-test('encoded META values decode to the original values', () => {
+test('encoded META values decode to the original values', async () => {
   const value = fc.record({
     key: fc.nat({ max: 255 }),
     value: fc.string({ maxLength: 400, unit: 'grapheme' }).filter((text) => !text.includes(';')),
   });
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(value, { minLength: 1, maxLength: 4 }), (values) => {
       expect(decodeMeta(encodeMeta(values, 'v1.13.9'))).toEqual(values);
     }),

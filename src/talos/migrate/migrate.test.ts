@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseAllDocuments, stringify } from 'yaml';
 import { documentValue } from '../../../test/conformance/random-config.ts';
@@ -239,10 +239,10 @@ test('a migrated patch has the same effect on a 1.14 config as the original had 
   expect(text).toContain("auto: 'off'\nhostname: node-1\n");
 });
 
-test('migrating any v1alpha1 document produces only keys and structures that the new Talos knows', () => {
+test('migrating any v1alpha1 document produces only keys and structures that the new Talos knows', async () => {
   const legacy = documentValue(documentTable('1.13'), 'v1alpha1');
 
-  fc.assert(
+  await fc.assert(
     fc.property(legacy, fc.boolean(), fc.constantFrom('1.13', '1.14'), (value, isFlow, to) => {
       const text = isFlow ? JSON.stringify(value) : stringify(value, { version: '1.1', lineWidth: 0 });
 

@@ -1,4 +1,4 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
 import { documentValue } from '../../../test/conformance/random-config.ts';
@@ -46,7 +46,7 @@ function patched(patcher: Patcher, { documents, patches }: Case, forms?: Written
 }
 
 describe('the merge cache', () => {
-  test.each(TALOS_MINORS)('gives the same result as an uncached merge on Talos %s', (minor) => {
+  test.each(TALOS_MINORS)('gives the same result as an uncached merge on Talos %s', async (minor) => {
     const table = documentTable(minor);
     const document = fc
       .constantFrom('v1alpha1', 'v1alpha1', ...table.kinds.keys())
@@ -54,7 +54,7 @@ describe('the merge cache', () => {
     const text = document.map((value) => stringify(value, { version: '1.1' }));
     const legacy = documentValue(table, 'v1alpha1').map((value) => stringify(value, { version: '1.1' }));
 
-    fc.assert(
+    await fc.assert(
       fc.property(legacy, fc.array(text, { minLength: 1, maxLength: 3 }), (config, patches) => {
         const plain = createPatcher(minor, { keepSelectors: true });
         const shared = new SharedValues();

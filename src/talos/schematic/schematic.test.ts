@@ -1,5 +1,5 @@
 import { readdirSync, readFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { isSchematicId, parseSchematic, schematicId, VANILLA_SCHEMATIC_ID } from './schematic.ts';
 
@@ -72,7 +72,7 @@ test('an unquoted date as a META value is refused with a hint, because factory v
   expect(() => schematicId('customization:\n  meta: [{key: 12, value: 2024-01-02}]\n')).toThrow(/quote it/);
 });
 
-test('a schematic has the same id whether it is given as an object or as JSON', () => {
+test('a schematic has the same id whether it is given as an object or as JSON', async () => {
   const word = fc
     .string({ unit: fc.constantFrom('a', 'yes', '0', ':', ' ', '#', '-', '\n', '"', "'", 'é', '=', '.'), maxLength: 8 })
     // Because of a go-yaml bug, multi-line strings that start with white space do not round-trip.
@@ -85,7 +85,7 @@ test('a schematic has the same id whether it is given as an object or as JSON', 
     },
     { requiredKeys: [] },
   );
-  fc.assert(
+  await fc.assert(
     fc.property(customization, (value) => {
       const schematic = { customization: value };
       const fromObject = schematicId(schematic);

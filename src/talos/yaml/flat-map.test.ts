@@ -1,9 +1,9 @@
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseDocuments } from './parse.ts';
 import { flatMapValue, plainValue } from './plain.ts';
 
-test('the fast path for flat maps gives the same result as the parser', () => {
+test('the fast path for flat maps gives the same result as the parser', async () => {
   const words = [
     'a',
     '/dev/sda',
@@ -32,7 +32,7 @@ test('the fast path for flat maps gives the same result as the parser', () => {
   );
   let quick = 0;
 
-  fc.assert(
+  await fc.assert(
     fc.property(fc.array(line, { minLength: 1, maxLength: 3 }), (lines) => {
       const text = lines
         .map(([key, written, quote, before]) => `${key}:${before}${quote}${written}${quote}\n`)

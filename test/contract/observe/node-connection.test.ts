@@ -16,7 +16,7 @@ const { talos } = await makeCluster('https://10.0.4.100:6443');
 async function connectTo(answer: Answer): Promise<NodeConnection> {
   const server = createSecureServer({ cert: talos.crt, key: toOpenSslPem(talos.key) });
   const streams: ServerHttp2Stream[] = [];
-  server.on('stream', (stream) => {
+  server.on('stream', (stream: ServerHttp2Stream) => {
     stream.on('error', () => undefined).resume();
     if (streams.push(stream) === CALLS) setImmediate(answer, streams.splice(0));
   });

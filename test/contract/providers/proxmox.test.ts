@@ -12,7 +12,7 @@ import { loadSound } from '../../support/cluster-file.ts';
 import { describeProxmox, PROXMOX, TOKEN, type ProxmoxUnderTest } from './proxmox.ts';
 import { createRedactor } from '../../../src/secrets/redact.ts';
 
-// Node.js 20 resolves the tests' imports on another thread. The clock cannot see that work, and would run into a request's deadline.
+// The clock cannot see the work of an import, and would run into a request's deadline.
 beforeAll(async () => void (await loadUndici()));
 const clock = createPacedClock(100);
 afterAll(() => clock.close());

@@ -1,6 +1,6 @@
 /** Patches that Talos would merge to the same config mean the same to Ichor, however they are written. */
 import { writeFileSync } from 'node:fs';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { parse, parseAllDocuments, stringify } from 'yaml';
 import { releaseWithTables } from '../../../src/catalog/versions.ts';
@@ -159,17 +159,13 @@ describe.each(['v1.13.9', 'v1.14.7'])('on Talos %s', (talos) => {
   test('joining, splitting, moving and commenting patches change no value, installer, finding or redaction', async () => {
     const whole: Form = { joins: [true], styles: ['file with comments'] };
     await fc.assert(
-      fc.asyncProperty(
-        fc.shuffledSubarray([...SETTINGS], { minLength: 1, maxLength: 8 }),
-        forms,
-        async (settings, form) => {
-          write(variation, settings.flat(), PLAIN);
-          const expected = await meaningOf(talos);
-          write(variation, settings.flat(), form);
+      fc.property(fc.shuffledSubarray([...SETTINGS], { minLength: 1, maxLength: 8 }), forms, async (settings, form) => {
+        write(variation, settings.flat(), PLAIN);
+        const expected = await meaningOf(talos);
+        write(variation, settings.flat(), form);
 
-          expect(await meaningOf(talos)).toEqual(expected);
-        },
-      ),
+        expect(await meaningOf(talos)).toEqual(expected);
+      }),
       {
         numRuns: 25 * Number(process.env['ICHOR_CONFORMANCE_SCALE'] ?? 1),
         endOnFailure: true,

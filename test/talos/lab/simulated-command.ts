@@ -1,5 +1,4 @@
 /** Ichor's command line in this process, on a simulation without sockets: several times faster than the built program. */
-import { setMaxListeners } from 'node:events';
 import { join } from 'node:path';
 import { createFileStore } from '../../../src/store/file-store.ts';
 import type { Environment } from '../../../src/app/environment/environment.ts';
@@ -49,7 +48,6 @@ export interface Place {
 export function runOnSimulation(args: readonly string[], place: Place): Command {
   const { folder, onLine } = place;
   const stop = new AbortController();
-  setMaxListeners(0, stop.signal);
   let isKilled = false;
   const stream = {
     ...(place.columns !== undefined && { isTTY: true, columns: place.columns }),

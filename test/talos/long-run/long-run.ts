@@ -1,5 +1,5 @@
 /** Many operations, kills and power cuts on one cluster, in a seeded order. Faults lie between operations, where single scenarios do not look. */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect } from 'vitest';
 import { KUBERNETES_VERSIONS } from '../cluster/versions.ts';
 import { expectHealthy } from '../lab/facts.ts';
@@ -20,7 +20,7 @@ export const longRun: Scenario = {
   makesFaults: true,
   minutes: 240,
   async run(lab) {
-    const order = orderOf(Number(seed), lab.controlPlanes)
+    const order = (await orderOf(Number(seed), lab.controlPlanes))
       .filter(isChosen)
       .filter(({ title }) => lab.isReal || !(title in POD_FAULTS || title in POD_FAULTS_ALONE));
     const wrong: string[] = [];
@@ -56,14 +56,14 @@ interface Turn {
   readonly node: string;
 }
 
-function orderOf(seed: number, nodes: readonly string[]): readonly Turn[] {
+async function orderOf(seed: number, nodes: readonly string[]): Promise<readonly Turn[]> {
   const moves = Object.entries({ ...CHANGES, ...LOSSES, ...POD_FAULTS });
-  const [shuffled = []] = fc.sample(fc.noBias(fc.shuffledSubarray(moves, { minLength: moves.length })), {
+  const [shuffled = []] = await fc.sample(fc.noBias(fc.shuffledSubarray(moves, { minLength: moves.length })), {
     seed,
     numRuns: 1,
   });
   const all = [...shuffled, ...Object.entries({ ...LAST, ...POD_FAULTS_ALONE })];
-  const chosen = fc.sample(fc.noBias(fc.constantFrom(...nodes)), { seed, numRuns: all.length });
+  const chosen = await fc.sample(fc.noBias(fc.constantFrom(...nodes)), { seed, numRuns: all.length });
 
   return all.map(([title, move], index) => ({ number: index + 1, title, move, node: chosen[index] ?? '' }));
 }

@@ -1,6 +1,6 @@
 /**
  * Stand-ins for the base images of the Containerfile, so that it builds without an image registry. Both are Debian's programs with
- * Node.js 24. They show nothing about Alpine's packages, or about Node.js on musl.
+ * Node.js 26. They show nothing about Alpine's packages, or about Node.js on musl.
  */
 import { execFileSync } from 'node:child_process';
 import { readFileSync, readdirSync, rmSync } from 'node:fs';
@@ -8,12 +8,12 @@ import { join } from 'node:path';
 import { buildReal } from '../../support/real.ts';
 import { cachedPart, download, LAYOUT, linkCommands, writeFiles, type Files } from '../cluster/parts.ts';
 
-export const BASES = ['docker.io/library/node:24-slim', 'docker.io/library/node:24-alpine'] as const;
+export const BASES = ['docker.io/library/node:26-slim', 'docker.io/library/node:26-alpine'] as const;
 /** Where the build mounts `apkPackages`. */
 export const APK_FOLDER = '/mnt';
 
 const NODE = `node-linux-${process.arch}`;
-const FROM_NPM = [`${NODE}@${JSON.parse(readFileSync('tools/versions.json', 'utf8')).node24}`, 'npm@11'];
+const FROM_NPM = [`${NODE}@26`, 'npm@11'];
 
 const FILES: Files = {
   'etc/passwd': { text: 'root:x:0:0::/root:/bin/sh\nnode:x:1000:1000::/home/node:/bin/sh\n' },
@@ -31,7 +31,7 @@ const FILES: Files = {
 
 /** The root file system of both bases. */
 export function baseFiles(): string {
-  const system = unpackedPackages('busybox-static', 'libstdc++6');
+  const system = unpackedPackages('busybox-static', 'libstdc++6', 'libatomic1');
   return cachedPart('node-base', [system, FROM_NPM, FILES], (root) => {
     execFileSync('cp', ['-a', `${system}/.`, root]);
     linkCommands(root);

@@ -2,7 +2,6 @@
  * Diagnoses the cluster for all waits of a round at once. It reads in the background: a silent node makes a diagnosis slow, and a step must keep
  * polling meanwhile.
  */
-import { setMaxListeners } from 'node:events';
 import { monotonic, type Clock } from '../../../base/system.ts';
 import type { FinalState, RunCauses } from '../../../health/run-causes.ts';
 
@@ -32,7 +31,6 @@ export class Diagnoses {
   constructor(clock: Clock, read: ((signal: AbortSignal) => Promise<RunCauses>) | undefined) {
     this.#clock = clock;
     this.#read = read;
-    setMaxListeners(0, this.#stop.signal);
   }
 
   /** Starts a diagnosis if one is due. It is due early if the last one began before `changedAt`. */

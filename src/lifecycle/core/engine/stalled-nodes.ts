@@ -2,7 +2,6 @@
  * Detects within a minute that a run is waiting for a machine that is off, has no route, or has a wrong clock. Asks whether to keep waiting,
  * or just reports it if there is no terminal.
  */
-import { setMaxListeners } from 'node:events';
 import { IchorError, messageOf } from '../../../base/errors.ts';
 import { monotonic, type Clock } from '../../../base/system.ts';
 import { nodeIn, type Observation, type Reached } from '../../../observe/facts/observation.ts';
@@ -29,8 +28,6 @@ export async function runStepsWatched(
   signal: AbortSignal,
 ): Promise<WatchedOutcomes> {
   const stop = new AbortController();
-  // Disable the listener limit, since every pending call to every node listens to this signal.
-  setMaxListeners(0, stop.signal);
   const onParent = (): void => stop.abort(signal.reason);
   if (signal.aborted) onParent();
   signal.addEventListener('abort', onParent, { once: true });

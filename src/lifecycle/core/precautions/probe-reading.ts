@@ -1,5 +1,4 @@
 /** Takes one reading for a probe step: the pod test, and beside it the health checks that a change can fail. */
-import { setMaxListeners } from 'node:events';
 import { nodeNames } from '../../../base/node-names.ts';
 import { sleep } from '../../../base/system.ts';
 import type { ProbeResult } from '../../../health/object-evidence.ts';
@@ -37,7 +36,6 @@ export async function unlessBroken<T>(context: StepContext, task: (context: Step
 
   const end = new AbortController();
   const signal = AbortSignal.any([context.signal, end.signal]);
-  setMaxListeners(0, signal);
   const watch = async (): Promise<void> => {
     for (;;) {
       const broke = await round.findBreak(signal);

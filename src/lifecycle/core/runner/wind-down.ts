@@ -2,7 +2,6 @@
  * Ends a run early without losing its way back. Only the run has a node's former config, so the changes that it has sent are still judged, and
  * taken back if they have broken something. No further change begins.
  */
-import { setMaxListeners } from 'node:events';
 import { ChangeLog } from '../engine/change-log.ts';
 import type { StepTools } from '../step/step-context.ts';
 import type { RunRequest } from './operation.ts';
@@ -21,9 +20,6 @@ export class WindDown {
   constructor(signal: AbortSignal, { windDown: request, onNote }: Pick<RunRequest, 'windDown' | 'onNote'>) {
     this.signal = request === undefined ? signal : AbortSignal.any([signal, this.#stop.signal]);
     this.#request = request;
-
-    // Every call of the run listens to this signal, so many listeners are no sign of a leak.
-    setMaxListeners(0, this.signal);
 
     this.#onRequest = () => {
       this.#stopIfIdle();

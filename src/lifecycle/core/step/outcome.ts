@@ -79,7 +79,7 @@ export const NO_OUTCOME: Outcome = { does: [] };
 /** `reboot w-1` becomes `reboot`, and `defragment etcd on cp-1` becomes `defragment etcd`. */
 export function withoutNodeName(text: string, node: string | undefined): string {
   if (node === undefined) return text;
-  const name = `${node.replaceAll(/[$()*+.?[\\\]^{|}]/g, String.raw`\$&`)}(?=$|[ ,:;)])`;
+  const name = `${RegExp.escape(node)}(?=$|[ ,:;)])`;
   return text
     .replaceAll(new RegExp(` (?:on|of|for|from) ${name}`, 'g'), '')
     .replace(new RegExp(`^(\\S+(?: (?:on|off|down|up))?) ${name}`), '$1')

@@ -2,7 +2,7 @@
  * Properties of whole runs over simulated machines with scripted faults: calls fail, machines restart, the run itself is killed. The virtual clock makes a run the same every time.
  * `npm run test:faults` tries thousands of them.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { votersOf } from '../../../../src/sim/cluster/etcd.ts';
 import type { CallFault, FaultRule } from '../../../../src/sim/faults.ts';
@@ -34,7 +34,7 @@ interface Attempt {
 
 test('with any faults of calls, machines and the run itself: one etcd, created on the first control plane, the same end, and then nothing left to do', async () => {
   await assertSchedules(
-    fc.asyncProperty(scripts(), async (script) => {
+    fc.property(scripts(), async (script) => {
       const simulated = await operatorWorld(script, { latencies: latenciesOfSchedule() });
       const watch = watchInvariants(simulated);
 
@@ -58,7 +58,7 @@ test('with any faults of calls, machines and the run itself: one etcd, created o
 
 test('with any faults during a rebuild around workers that were kept: one new etcd, no reboot before it, every worker in it, and then nothing left to do', async () => {
   await assertSchedules(
-    fc.asyncProperty(scripts(), async (script) => {
+    fc.property(scripts(), async (script) => {
       const simulated = await startRunning({ ...script, workers: script.workers + 1 });
       wipeControlPlanes(simulated);
       const broken = watchReboots(simulated);

@@ -2,7 +2,7 @@
  * Random upgrades in waves and maintenance windows, renamed nodes and new hardware, with calls that fail and runs that are killed: etcd keeps its
  * majority, the limits of the file hold, and the last runs finish and put everything back. `npm run test:faults` tries thousands of them.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { hasQuorum } from '../../../../src/sim/cluster/etcd.ts';
 import type { MachineView } from '../../../../src/sim/machine/view.ts';
@@ -80,7 +80,7 @@ const broughtUp = once(async () => {
 
 test('with any upgrade, rename or new hardware, failed call or killed run, quorum, limits and windows hold, and everything is put back', async () => {
   await assertSchedules(
-    fc.asyncProperty(fc.array(attempts(), { maxLength: 1 }), wishes(), interruption(), async (before, last, stop) => {
+    fc.property(fc.array(attempts(), { maxLength: 1 }), wishes(), interruption(), async (before, last, stop) => {
       const running = await world(PLAIN, { inside: (await broughtUp())() });
       const budget = await budgetOf(running);
       const watched = watch(running);

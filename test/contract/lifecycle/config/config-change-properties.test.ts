@@ -2,7 +2,7 @@
  * Random changes of a running cluster's file, with calls that fail and runs that are killed: never more than one control plane or worker is
  * down, etcd always has its majority, and the last run applies everything. `npm run test:faults` tries thousands of them.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { hasQuorum } from '../../../../src/sim/cluster/etcd.ts';
 import type { MachineView } from '../../../../src/sim/machine/view.ts';
@@ -69,7 +69,7 @@ const broughtUp = once(async () => {
 
 test('with any change, failed call or killed run, quorum and limits hold, and the next run finishes', async () => {
   await assertSchedules(
-    fc.asyncProperty(
+    fc.property(
       fc.array(attempts(), { minLength: 1, maxLength: 2 }),
       changes([...LIVE, 'reboot']),
       async (before, last) => {

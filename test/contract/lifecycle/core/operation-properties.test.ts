@@ -4,7 +4,7 @@
  */
 import { Readable } from 'node:stream';
 import { buffer } from 'node:stream/consumers';
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { once } from '../../../../src/base/once.ts';
 import {
@@ -44,7 +44,7 @@ const attempt = fc.record({
 
 test('with any operation, failed call or killed run, etcd stays one and keeps its majority', async () => {
   await assertSchedules(
-    fc.asyncProperty(fc.array(attempt, { minLength: 1, maxLength: 2 }), async (attempts) => {
+    fc.property(fc.array(attempt, { minLength: 1, maxLength: 2 }), async (attempts) => {
       const { restore, snapshot } = await broughtUp();
       const world = await operatorWorld({ text }, { inside: restore(), askConsent: async () => true });
       const { simulation, clock } = world;

@@ -2,7 +2,7 @@
  * Kubernetes upgrades to a patch release or over minors, with calls that fail, runs that are killed and a worker behind a closed window: no part skips a minor or
  * gets ahead of the API servers, and the last run finishes. `npm run test:faults` tries thousands of them.
  */
-import fc from 'fast-check';
+import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { parseVersion } from '../../../../src/catalog/version.ts';
 import { once } from '../../../../src/base/once.ts';
@@ -48,7 +48,7 @@ test('with any failed call, killed run or closed window, no part of Kubernetes s
     interruption: interruptions(NODES, ['ApplyConfiguration', 'Get', 'List', 'ImagePull', 'EtcdStatus']),
   });
   await assertSchedules(
-    fc.asyncProperty(
+    fc.property(
       fc.constantFrom('v1.36.3', 'v1.36.3', 'v1.35.4', 'v1.34.3'),
       fc.array(attempt, { minLength: 1, maxLength: 2 }),
       async (wanted, attempts) => {

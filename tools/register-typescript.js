@@ -1,3 +1,0 @@
-import { register } from 'node:module';
-
-if (!process.features.typescript) register('./typescript-hooks.js', import.meta.url);
