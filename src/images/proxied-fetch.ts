@@ -40,7 +40,8 @@ function withoutLength(init: RequestInit = {}): RequestInit {
   return { ...init, headers };
 }
 
-const CONNECTION = { ...DUAL_STACK, timeout: NETWORK_LIMITS_MS.connect };
+/** With HTTP/2, a repeated request would share the connection that has just gone silent. */
+const CONNECTION = { ...DUAL_STACK, timeout: NETWORK_LIMITS_MS.connect, allowH2: false };
 /** The limit for headers differs by request, so `retryingFetch` keeps it. */
 const RESPONSES = { headersTimeout: 0, bodyTimeout: NETWORK_LIMITS_MS.silence };
 

@@ -1,0 +1,43 @@
+import { randomBytes } from 'node:crypto';
+import { buffer } from 'node:stream/consumers';
+import { zstdCompressSync } from 'node:zlib';
+import { expect, test } from 'vitest';
+import { DamagedBackup } from './chunks.ts';
+import { extractSnapshot } from './layers.ts';
+
+const SNAPSHOT = randomBytes(400_000);
+const PACKED = zstdCompressSync(SNAPSHOT);
+const HALF = 200_000;
+
+function extract(...parts: readonly (Buffer | Error)[]): Promise<Buffer> {
+  async function* stored(): AsyncGenerator<Uint8Array> {
+    for (const part of parts) {
+      if (part instanceof Error) throw part;
+      yield part;
+    }
+  }
+
+  const identities = () => Promise.reject(new Error('the file is not encrypted'));
+
+  return buffer(extractSnapshot(stored(), { location: 'etcd.zst', identities }));
+}
+
+test.each([
+  ['one frame', [PACKED]],
+  ['two frames', [SNAPSHOT.subarray(0, HALF), SNAPSHOT.subarray(HALF)].map((part) => zstdCompressSync(part))],
+])('zstd in %s is unpacked whole', async (_, parts) => {
+  expect((await extract(...parts)).equals(SNAPSHOT)).toBe(true);
+});
+
+test.each([
+  ['cut off', PACKED.subarray(0, HALF)],
+  ['overwritten after its magic number', Buffer.from(PACKED).fill(0xff, 4, 64)],
+])('zstd that is %s is a damaged backup', async (_, bytes) => {
+  await expect(extract(bytes)).rejects.toThrow(DamagedBackup);
+});
+
+test('a connection that breaks is not called damage', async () => {
+  const reset = Object.assign(new Error('read ECONNRESET'), { code: 'ECONNRESET' });
+
+  await expect(extract(PACKED.subarray(0, HALF), reset)).rejects.toBe(reset);
+});
