@@ -1,10 +1,23 @@
 /** Detects when this process is idle, so that simulated time can advance. */
+import { createHook } from 'node:async_hooks';
 import { monotonic, wallClock } from '../../base/system.ts';
 
 /** The process counts as idle after this many event loop turns without I/O. */
 const QUIET_TURNS = 4;
 /** Stop waiting for an I/O request after this long (a read from a pipe, for example). */
 const MAX_REQUEST_WAIT_MS = 2_000;
+
+/** The async ids of running file requests. `getActiveResourcesInfo` does not list those of `readFile` and `writeFile`. */
+const fileRequests = new Set<number>();
+const fileRequestHook = createHook({
+  trackPromises: false,
+  init(id, type) {
+    if (type === 'FSREQCALLBACK') fileRequests.add(id);
+  },
+  before(id) {
+    fileRequests.delete(id);
+  },
+});
 
 export interface EventLoopWatch {
   /** Resolves when all ready work has run. The result is true if any I/O occurred since the last call. */
@@ -14,6 +27,8 @@ export interface EventLoopWatch {
 }
 
 export function watchEventLoop(maxRequestWaitMs = MAX_REQUEST_WAIT_MS): EventLoopWatch {
+  fileRequestHook.enable();
+
   let seen = countEvents();
   let ignoredEvents = 0;
 
@@ -71,5 +86,7 @@ function countEvents(): number {
 }
 
 function countRequests(): number {
-  return process.getActiveResourcesInfo().filter((kind) => kind.includes('Req') || kind === 'TCPConnectWrap').length;
+  const listed = process.getActiveResourcesInfo().filter((kind) => kind.includes('Req') || kind === 'TCPConnectWrap');
+
+  return listed.length + fileRequests.size;
 }
