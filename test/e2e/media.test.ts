@@ -109,6 +109,9 @@ describe.skipIf(reason !== undefined)(
           await expect(
             writeMedia({ ...world, run: blind }, { imagePath, device: shown, confirmation: path, rules }),
           ).rejects.toMatchObject({ code: 'refused', message: `${path} is in use` });
+
+          // Node.js aborts when it collects a file that was left open.
+          expect(await run('ls', ['-l', `/proc/${process.pid}/fd/`])).not.toContain(imagePath);
         } finally {
           await run('umount', [mountpoint]);
         }

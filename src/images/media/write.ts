@@ -79,14 +79,11 @@ async function checkImage(path: string): Promise<void> {
 }
 
 async function headOf(path: string): Promise<Buffer> {
-  const file = await open(path, 'r');
-  try {
-    const head = Buffer.alloc(512);
-    await file.read(head, 0, head.length, 0);
-    return head;
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, 'r');
+  const head = Buffer.alloc(512);
+  await file.read(head, 0, head.length, 0);
+
+  return head;
 }
 
 export function checkConfirmation({ device, confirmation }: Pick<WriteMediaRequest, 'device' | 'confirmation'>): void {
@@ -122,30 +119,24 @@ async function copy(
   { imagePath, device, onProgress, signal }: WriteMediaRequest,
   size: number,
 ): Promise<string> {
-  const source = await open(imagePath, 'r');
+  await using source = await open(imagePath, 'r');
+
   // O_EXCL without O_CREAT: the kernel refuses a block device that is mounted or otherwise claimed (open(2)).
-  const target = await openDevice(device.path, constants.O_WRONLY | constants.O_EXCL);
+  await using target = await openDevice(device.path, constants.O_WRONLY | constants.O_EXCL);
 
-  try {
-    const meter = createMeter(clock, { startBytes: 0, totalBytes: size }, (progress) =>
-      onProgress?.('write', progress),
-    );
-    const hash = createHash('sha256');
-    const stop = { signal, why: 'stopped while writing: the USB drive is not usable now' };
+  const meter = createMeter(clock, { startBytes: 0, totalBytes: size }, (progress) => onProgress?.('write', progress));
+  const hash = createHash('sha256');
+  const stop = { signal, why: 'stopped while writing: the USB drive is not usable now' };
 
-    for await (const { chunk, position } of chunks(source, size, stop)) {
-      hash.update(chunk);
-      await writeAll(target, chunk, position);
-      meter.add(chunk.length);
-    }
-
-    await target.sync();
-    meter.end();
-    return hash.digest('hex');
-  } finally {
-    await source.close();
-    await target.close();
+  for await (const { chunk, position } of chunks(source, size, stop)) {
+    hash.update(chunk);
+    await writeAll(target, chunk, position);
+    meter.add(chunk.length);
   }
+
+  await target.sync();
+  meter.end();
+  return hash.digest('hex');
 }
 
 async function hashDevice(
@@ -153,24 +144,19 @@ async function hashDevice(
   { device, onProgress, signal }: WriteMediaRequest,
   size: number,
 ): Promise<string> {
-  const source = await openDevice(device.path, constants.O_RDONLY);
-  try {
-    const meter = createMeter(clock, { startBytes: 0, totalBytes: size }, (progress) =>
-      onProgress?.('verify', progress),
-    );
-    const hash = createHash('sha256');
-    const stop = { signal, why: 'stopped while reading back: the USB drive has not been verified' };
+  await using source = await openDevice(device.path, constants.O_RDONLY);
 
-    for await (const { chunk } of chunks(source, size, stop)) {
-      hash.update(chunk);
-      meter.add(chunk.length);
-    }
+  const meter = createMeter(clock, { startBytes: 0, totalBytes: size }, (progress) => onProgress?.('verify', progress));
+  const hash = createHash('sha256');
+  const stop = { signal, why: 'stopped while reading back: the USB drive has not been verified' };
 
-    meter.end();
-    return hash.digest('hex');
-  } finally {
-    await source.close();
+  for await (const { chunk } of chunks(source, size, stop)) {
+    hash.update(chunk);
+    meter.add(chunk.length);
   }
+
+  meter.end();
+  return hash.digest('hex');
 }
 
 async function* chunks(
