@@ -8,6 +8,7 @@ import { extractSnapshot } from './layers.ts';
 const SNAPSHOT = randomBytes(400_000);
 const PACKED = zstdCompressSync(SNAPSHOT);
 const HALF = 200_000;
+const FRAMES = [SNAPSHOT.subarray(0, HALF), SNAPSHOT.subarray(HALF)].map((part) => zstdCompressSync(part));
 
 function extract(...parts: readonly (Buffer | Error)[]): Promise<Buffer> {
   async function* stored(): AsyncGenerator<Uint8Array> {
@@ -24,13 +25,15 @@ function extract(...parts: readonly (Buffer | Error)[]): Promise<Buffer> {
 
 test.each([
   ['one frame', [PACKED]],
-  ['two frames', [SNAPSHOT.subarray(0, HALF), SNAPSHOT.subarray(HALF)].map((part) => zstdCompressSync(part))],
+  ['two frames', FRAMES],
+  ['two frames that arrive together', [Buffer.concat(FRAMES)]],
 ])('zstd in %s is unpacked whole', async (_, parts) => {
   expect((await extract(...parts)).equals(SNAPSHOT)).toBe(true);
 });
 
 test.each([
   ['cut off', PACKED.subarray(0, HALF)],
+  ['cut off in its second frame', Buffer.concat(FRAMES).subarray(0, HALF * 1.5)],
   ['overwritten after its magic number', Buffer.from(PACKED).fill(0xff, 4, 64)],
 ])('zstd that is %s is a damaged backup', async (_, bytes) => {
   await expect(extract(bytes)).rejects.toThrow(DamagedBackup);

@@ -1,5 +1,5 @@
 /** Unwraps a backup's layers: age, zstd, tar. Each is detected by its first bytes, not by the file name. Nothing is written to disk. */
-import { Readable } from 'node:stream';
+import { pipeline } from 'node:stream';
 import { createZstdDecompress } from 'node:zlib';
 import { messageOf } from '../base/errors.ts';
 import { decryptAgeStream, isAgeFile } from '../secrets/age.ts';
@@ -44,7 +44,8 @@ export async function* extractSnapshot(
 /** A failure of the source stays what it is, so that a lost connection is not called damage. */
 async function* decompressZstd(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   try {
-    yield* Readable.from(chunks, { objectMode: false }).compose(createZstdDecompress());
+    // Reading the stream throws its error, so the callback has nothing to do. With `compose`, a cut-off file ends the process before Node.js 26.15.1.
+    yield* pipeline(chunks, createZstdDecompress(), () => undefined);
   } catch (reason) {
     if (!(reason instanceof Error && 'code' in reason && /^Z(STD)?_/.test(String(reason.code)))) throw reason;
     throw new DamagedBackup(`is truncated or damaged: zstd: ${messageOf(reason)}`);
