@@ -176,7 +176,8 @@ const dropReasons = new WeakMap<ClientHttp2Session, Error>();
 
 /**
  * Refuses new calls at once, and destroys the session later. Code that awaits an answer resumes inside nghttp2's read callback. If it destroys
- * the session there while other calls are open, Node.js 20 uses freed memory, and the process aborts later, often at its exit.
+ * the session there while other calls are open, early releases of Node.js 26 use freed memory, and the process aborts later. The library
+ * can run on those, since only the command line refuses them.
  */
 function dropSession(session: ClientHttp2Session, reason: Error): void {
   dropReasons.set(session, reason);
