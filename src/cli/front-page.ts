@@ -1,16 +1,17 @@
 /** Prints top-level help and the version without loading the parser or any command, so that `ichor --help` is instant. */
 import { BRIEFS, HELP_GROUPS, type CommandName } from './commands.ts';
 import { fitHelp } from './terminal/help.ts';
+import { VERSION } from './version.ts';
 
 const USAGE = 'Usage: ichor COMMAND [FLAGS]    Run Talos Linux clusters from one file.';
 
 /** Returns undefined unless the arguments request help or the version. `ichor help all` arrives as `all --help`. */
-export async function readFrontPage(words: readonly string[], hasColour: () => boolean): Promise<string | undefined> {
+export function readFrontPage(words: readonly string[], hasColour: () => boolean): string | undefined {
   const [word = '--help'] = words;
   if (words.join(' ') === 'all --help') return renderAllHelp(hasColour());
   if (words.length > 1) return undefined;
   if (word === '--help' || word === '-h') return renderHelp(hasColour());
-  if (word === '--version' || word === '-v' || word === 'version') return `${(await import('./version.ts')).VERSION}\n`;
+  if (word === '--version' || word === '-v' || word === 'version') return `${VERSION}\n`;
   return undefined;
 }
 
