@@ -8,6 +8,8 @@ import { extractSnapshot } from './layers.ts';
 const SNAPSHOT = randomBytes(400_000);
 const PACKED = zstdCompressSync(SNAPSHOT);
 const HALF = 200_000;
+/** pzstd begins with such a frame, which holds no data. */
+const SKIPPABLE = Buffer.from('502a4d180400000001020304', 'hex');
 const FRAMES = [SNAPSHOT.subarray(0, HALF), SNAPSHOT.subarray(HALF)].map((part) => zstdCompressSync(part));
 
 function extract(...parts: readonly (Buffer | Error)[]): Promise<Buffer> {
@@ -26,6 +28,7 @@ function extract(...parts: readonly (Buffer | Error)[]): Promise<Buffer> {
 test.each([
   ['one frame', [PACKED]],
   ['two frames', FRAMES],
+  ['frames that follow skippable ones', FRAMES.flatMap((frame) => [SKIPPABLE, frame])],
   ['two frames that arrive together', [Buffer.concat(FRAMES)]],
 ])('zstd in %s is unpacked whole', async (_, parts) => {
   expect((await extract(...parts)).equals(SNAPSHOT)).toBe(true);
@@ -34,6 +37,8 @@ test.each([
 test.each([
   ['cut off', PACKED.subarray(0, HALF)],
   ['cut off in its second frame', Buffer.concat(FRAMES).subarray(0, HALF * 1.5)],
+  ['cut off in the magic number of its second frame', Buffer.concat([PACKED, PACKED.subarray(0, 2)])],
+  ['damaged in the magic number of its second frame', Buffer.concat([PACKED, Buffer.from(PACKED).fill(0, 0, 1)])],
   ['overwritten after its magic number', Buffer.from(PACKED).fill(0xff, 4, 64)],
 ])('zstd that is %s is a damaged backup', async (_, bytes) => {
   await expect(extract(bytes)).rejects.toThrow(DamagedBackup);

@@ -22,7 +22,9 @@ export interface ExtractOptions {
 }
 
 const HEAD_BYTES = 512;
-const ZSTD_MAGIC = '28b52ffd';
+/** The first four bytes of a frame, or of a skippable one, with which pzstd begins. */
+const ZSTD_MAGIC = /^(?:28b52ffd|5.2a4d18)$/;
+const ZSTD_ERROR = /^(?:Z_|ZSTD_|ERR_TRAILING_JUNK_)/;
 
 /** Yields the snapshot's bytes. Throws `DamagedBackup` for a broken zstd or tar layer, and an `IchorError` if decryption fails. */
 export async function* extractSnapshot(
@@ -33,7 +35,7 @@ export async function* extractSnapshot(
   let layer = await peek(stored, HEAD_BYTES);
   const isEncrypted = isAgeFile(layer.head);
   if (isEncrypted) layer = await peek(decryptAgeStream(layer.chunks, location, await identities()), HEAD_BYTES);
-  if (layer.head.toString('hex', 0, 4) === ZSTD_MAGIC) layer = await peek(decompressZstd(layer.chunks), HEAD_BYTES);
+  if (ZSTD_MAGIC.test(layer.head.toString('hex', 0, 4))) layer = await peek(decompressZstd(layer.chunks), HEAD_BYTES);
   const { isTar, unpackArchive } = await import('./archive.ts');
   let archive: Archive | undefined;
   if (isTar(layer.head)) archive = yield* unpackArchive(layer.chunks, location);
@@ -45,9 +47,9 @@ export async function* extractSnapshot(
 async function* decompressZstd(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   try {
     // Reading the stream throws its error, so the callback has nothing to do. With `compose`, a cut-off file ends the process before Node.js 26.15.1.
-    yield* pipeline(chunks, createZstdDecompress(), () => undefined);
+    yield* pipeline(chunks, createZstdDecompress({ rejectGarbageAfterEnd: true }), () => undefined);
   } catch (reason) {
-    if (!(reason instanceof Error && 'code' in reason && /^Z(STD)?_/.test(String(reason.code)))) throw reason;
+    if (!(reason instanceof Error && 'code' in reason && ZSTD_ERROR.test(String(reason.code)))) throw reason;
     throw new DamagedBackup(`is truncated or damaged: zstd: ${messageOf(reason)}`);
   }
 }
