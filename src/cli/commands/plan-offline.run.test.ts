@@ -119,6 +119,41 @@ test.each([
   expect(plan.code).toBe(code);
 });
 
+const userVolume = (settings: object): string =>
+  `patches: [${JSON.stringify({ apiVersion: 'v1alpha1', kind: 'UserVolumeConfig', name: 'data', ...settings })}]\n`;
+const ON_A_DISK = { provisioning: { diskSelector: { match: '!system_disk' } } };
+const VOLUMES = {
+  'the directory of local-path': 'features: { local-path: { install: true } }\n',
+  'a directory': userVolume({ volumeType: 'directory' }),
+  'a whole disk': userVolume({ volumeType: 'disk', ...ON_A_DISK }),
+  'a partition': userVolume({ provisioning: { ...ON_A_DISK.provisioning, minSize: '1GiB', maxSize: '1GiB' } }),
+};
+
+async function planOfEdit(before: string, after: string): Promise<CommandResult> {
+  writeFileSync(join(folder, 'volumes.yaml'), homeCluster({ controlPlanes: 1, more: before }));
+  git('add', 'volumes.yaml');
+  git('commit', '-q', '--allow-empty', '-m', 'volumes');
+  writeFileSync(join(folder, 'volumes.yaml'), homeCluster({ controlPlanes: 1, more: after }));
+
+  return ichor('plan', 'volumes.yaml', '--offline', '--since', 'HEAD', '-o', 'markdown');
+}
+
+test.each(Object.entries(VOLUMES))('an unchanged file with %s plans nothing', async (_, more) => {
+  const { code, stdout, stderr } = await planOfEdit(more, more);
+
+  expect(code, stdout + stderr).toBe(0);
+});
+
+test.each([
+  ['a directory', 'a partition'],
+  ['a whole disk', 'a partition'],
+  ['a partition', 'a whole disk'],
+] as const)('an edit that turns %s into %s says so', async (from, to) => {
+  const { stdout, stderr } = await planOfEdit(VOLUMES[from], VOLUMES[to]);
+
+  expect(stdout + stderr).toContain(`changes from ${from} to ${to}`.replace('whole ', ''));
+});
+
 test('a renamed worker that is known only by its serial number gets its new taint', async () => {
   const worker = WORKER.replace('mac: "00:23:24:00:00:11"', 'serial: PF1');
   const before = homeCluster({ controlPlanes: 1 }).replace('nodes:\n', `nodes:\n  ${worker}\n`);

@@ -1,5 +1,5 @@
 /** Builds the observation of a healthy cluster that matches its file exactly. Used to plan from one revision of the file to another. */
-import { declaredVolumes, type DeclaredVolume } from '../../images/disks/volume-documents.ts';
+import { declaredVolumes, defaultEphemeral, type DeclaredVolume } from '../../images/disks/volume-documents.ts';
 import type { WantedImage } from '../../images/drift.ts';
 import { controlPlanes, wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import {
@@ -25,6 +25,7 @@ export interface RunningFile {
 }
 
 const SOURCE = 'the earlier revision of the file';
+const DISK = 'its disk';
 
 export function asIfRunning(cluster: Cluster, { images, configs, at }: RunningFile): Observation {
   const members = controlPlanes(cluster).map(memberOf);
@@ -94,23 +95,23 @@ function argumentsOf(args: readonly string[] = []): KernelArguments {
   return { commandLine: shown, ofSchematic: shown };
 }
 
-type VolumeInput = Pick<DeclaredVolume, 'id' | 'isEncrypted'> & Partial<DeclaredVolume>;
-
 /** Every node has EPHEMERAL, even if its config does not declare it. */
 function volumesOf(config: string): readonly ObservedVolume[] {
   const declared = declaredVolumes(config).map(volumeOf);
   const isNamed = declared.some(({ id }) => id === 'EPHEMERAL');
-  return isNamed ? declared : [...declared, volumeOf({ id: 'EPHEMERAL', isEncrypted: false })];
+  return isNamed ? declared : [...declared, volumeOf(defaultEphemeral(false))];
 }
 
-function volumeOf({ id, isEncrypted, filesystem, maxSizeBytes, minSizeBytes }: VolumeInput): ObservedVolume {
+function volumeOf({ id, type, isEncrypted, filesystem, maxSizeBytes, minSizeBytes }: DeclaredVolume): ObservedVolume {
+  if (type === 'directory') return { id, phase: 'ready', type, mountedAt: SOURCE, isEncrypted };
+
   const sizeBytes = maxSizeBytes ?? minSizeBytes;
   return {
     id,
     phase: 'ready',
-    type: 'partition',
-    location: SOURCE,
-    disk: 'its disk',
+    type,
+    location: type === 'disk' ? DISK : SOURCE,
+    disk: DISK,
     mountedAt: SOURCE,
     isEncrypted,
     ...(filesystem === undefined ? {} : { filesystem }),
