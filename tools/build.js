@@ -109,8 +109,10 @@ function writeCodeCache() {
   for (const command of commands) {
     const args = [join(fresh, 'main.cjs'), ...command.split(' ')];
     const run = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8', env });
-    if (run.status !== 0)
-      throw new Error(`the program that was built does not run:\nichor ${command}\n${run.stdout}${run.stderr}`);
+    if (run.status === 0) continue;
+
+    process.stderr.write(`The program that was built does not run:\nichor ${command}\n${run.stdout}${run.stderr}`);
+    process.exit(1);
   }
 
   for (const file of readdirSync(folder, { recursive: true }).filter((name) => name.endsWith('.cache'))) {
