@@ -17,6 +17,13 @@ export interface InvisibleCharacter extends Mistake {
   readonly character: string;
 }
 
+export const QUOTES_HINT = 'If the value is a text that begins with `*`, `&` or `!`, put it in quotes.';
+
+export function placeOf(text: string, offset: number): Pick<Mistake, 'line' | 'column'> {
+  const before = text.slice(0, offset).split('\n');
+  return { line: before.length, column: (before.at(-1)?.length ?? 0) + 1 };
+}
+
 /** Finds the common mistake that explains a parse error, if any. `nearLine` is the line of the parser's error. */
 export function explainBrokenYaml(text: string, nearLine: number): Mistake | undefined {
   const lines = text.split(/\r?\n/);
@@ -34,17 +41,15 @@ export function describeYamlError(
   text: string,
   error: { readonly code: string; readonly message: string; readonly pos: readonly number[] },
 ): Mistake {
-  const before = text.slice(0, error.pos[0] ?? 0).split('\n');
-  const place = { line: before.length, column: (before.at(-1)?.length ?? 0) + 1 };
+  const place = placeOf(text, error.pos[0] ?? 0);
   if (error.code === 'RESOURCE_EXHAUSTION')
     return { ...place, message: error.message, hint: 'Use fewer aliases and less nesting, or split the file.' };
 
   const message = `not valid YAML: ${causeOf(error)}`;
-  if (['BAD_ALIAS', 'TAG_RESOLVE_FAILED'].includes(error.code))
-    return { ...place, message, hint: 'If the value is a text that begins with `*`, `&` or `!`, put it in quotes.' };
+  if (['BAD_ALIAS', 'TAG_RESOLVE_FAILED'].includes(error.code)) return { ...place, message, hint: QUOTES_HINT };
 
   return (
-    explainBrokenYaml(text, before.length) ?? {
+    explainBrokenYaml(text, place.line) ?? {
       ...place,
       message,
       hint: 'Check the indentation and the quotes near that line, and look for an unclosed `{` or `[` above it.',

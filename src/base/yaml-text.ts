@@ -65,15 +65,6 @@ export function sizeMistake(text: string): { readonly message: string; readonly 
   return undefined;
 }
 
-const CORE_TAG = /^!!(?:str|int|float|bool|null|map|seq|binary|timestamp|merge)$/;
-
-/** The parser drops an unknown tag, and with it a value such as `!secret` that was meant as a text. */
-export function unknownTags(text: string, { warnings }: Document): readonly YAMLParseError[] {
-  return warnings
-    .filter(({ code, pos }) => code === 'TAG_RESOLVE_FAILED' && !CORE_TAG.test(text.slice(...pos)))
-    .map(({ code, pos }) => new YAMLParseError(pos, code, 'unknown tag'));
-}
-
 /** Converts an error-free document, or one of its nodes, to plain values. An anchor may be used as often as `YAML_LIMITS` allows. */
 export function plainYaml(document: Document, part?: Node): unknown {
   return part === undefined ? document.toJS({ maxAliasCount: -1 }) : part.toJS(document, { maxAliasCount: -1 });

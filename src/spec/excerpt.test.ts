@@ -39,6 +39,14 @@ async function findingsOf(files: Files): Promise<readonly Finding[]> {
 const login = (lines: string) =>
   `machine:\n  registries:\n    config:\n      ghcr.io:\n        auth:\n${indented(lines, '          ')}\n`;
 
+/** Valid YAML, in which the password is no value. */
+const LOST_VALUES = [
+  login('{ password: a,CANARY }'),
+  login('{ password:CANARY }'),
+  login('password: &CANARY\nusername: me'),
+  'machine:\n  env: { TOKEN:CANARY }\n',
+];
+
 const MISTAKES = [
   login('password: CANARY\n  username: me'),
   login('password: CANARY\nusernme: me'),
@@ -52,12 +60,42 @@ const MISTAKES = [
     (value) => login(`password: ${value}\nusername: me`),
   ),
   login('password: *CANARY\nusername: ${ichor.node}'),
-  login('{ password: a,CANARY }'),
-  login('{ password:CANARY }'),
+  ...LOST_VALUES,
   'machine:\n  kubelet:\n    pasword: CANARY\n',
   'apiVersion: v1alpha1\nkind: ExtensionServiceConfig\nname: nut\nconfigFiles:\n  - content: |\n      MONITOR ups 1 mon CANARY secondary\n    mountpath: /a\n',
   'machine:\n  files:\n    - content: |\n        first\n   MONITOR ups CANARY\n',
 ];
+
+test.each(['file', 'inline', 'text'] as const)(
+  'a value that YAML loses is an error on any Talos: %s',
+  async (place) => {
+    for (const patch of LOST_VALUES) {
+      const files = PLACES[place](patch);
+      const text = files['cluster.yaml']?.replace(/^talos: .*/m, 'talos: v1.14.99') ?? '';
+
+      const findings = await findingsOf({ ...files, 'cluster.yaml': text });
+
+      expect
+        .soft(
+          findings.map(({ severity }) => severity),
+          patch,
+        )
+        .toContain('error');
+      expect.soft(JSON.stringify(findings), patch).not.toContain('CANARY');
+    }
+  },
+);
+
+test.each([
+  'machine:\n  sysctls: { kernel.keys.maxkeys: }\n',
+  'machine:\n  sysctls: { "kernel.keys.maxkeys":"200", }\n',
+  'machine:\n  sysctls: &unused { kernel.keys.maxkeys: &count "200" }\n',
+  'machine:\n  sysctls: &none\n  sysfs: *none\n',
+])('an empty value or an anchor that loses nothing is no error: %j', async (patch) => {
+  const findings = await findingsOf(PLACES.file(patch));
+
+  expect(findings.filter(({ severity }) => severity === 'error')).toEqual([]);
+});
 
 test.each(Object.entries(PLACES))('no finding quotes a secret of a faulty patch: %s', async (_, place) => {
   for (const patch of MISTAKES) {

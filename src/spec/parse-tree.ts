@@ -2,8 +2,9 @@
 import { LineCounter, isAlias, isCollection, isMap, isNode, isPair, isScalar, isSeq, stringify, visit } from 'yaml';
 import type { Document, Node, Pair, YAMLMap, YAMLSeq } from 'yaml';
 import type { SourcePosition } from '../base/errors.ts';
-import { describeYamlError } from '../base/yaml-mistakes.ts';
-import { OCTAL, plainYaml, readYamlDocument, sizeMistake, unknownTags } from '../base/yaml-text.ts';
+import { describeYamlError, type Mistake } from '../base/yaml-mistakes.ts';
+import { OCTAL, plainYaml, readYamlDocument, sizeMistake } from '../base/yaml-text.ts';
+import { findLostValue } from '../base/yaml-lost-values.ts';
 import { byRule } from '../reference/rules/rules.ts';
 import type { Finding } from './finding.ts';
 import type { Layer, Origin, WrittenPatch } from './model.ts';
@@ -67,8 +68,8 @@ export function parseTree(file: string, text: string, outer: Layer): ParsedFile 
   if (first !== undefined) return { findings: [syntaxFinding(parseContext, first)] };
 
   for (const error of document.errors) findings.push(syntaxFinding(parseContext, error));
-  const tags = unknownTags(text, document);
-  if (tags.length > 0) return { findings: tags.map((error) => syntaxFinding(parseContext, error)) };
+  const lost = findLostValue(text, document);
+  if (lost !== undefined) return { findings: [mistakeFinding(file, lost)] };
 
   const root = document.contents;
   if (!isMap(root)) {
@@ -103,8 +104,11 @@ function syntaxFinding(
     return { severity: 'error', rule, message, hint, where };
   }
 
-  const { line, column, message, hint } = describeYamlError(parseContext.text, error);
-  return { severity: 'error', rule, message, hint, where: { file: where.file, line, column } };
+  return mistakeFinding(where.file, describeYamlError(parseContext.text, error));
+}
+
+function mistakeFinding(file: string, { line, column, message, hint }: Mistake): Finding {
+  return { ...byRule('yaml-syntax'), message, hint, where: { file, line, column } };
 }
 
 function positionOf({ file, lines }: ParseContext, offset: number): SourcePosition {

@@ -2,10 +2,11 @@
  * Parses a node's patches into plain documents with source positions, for lint and the effective network. Invalid YAML is reported. Applying
  * patches is done in `talos/`.
  */
-import { LineCounter, type YAMLParseError } from 'yaml';
+import { LineCounter } from 'yaml';
 import type { SourcePosition } from '../base/errors.ts';
-import { describeYamlError } from '../base/yaml-mistakes.ts';
-import { plainYaml, readYamlDocuments, unknownTags } from '../base/yaml-text.ts';
+import { describeYamlError, type Mistake } from '../base/yaml-mistakes.ts';
+import { plainYaml, readYamlDocuments } from '../base/yaml-text.ts';
+import { findLostValue } from '../base/yaml-lost-values.ts';
 import { isRecord, mapAt, valueAt } from '../talos/effective/accessors.ts';
 import type { NodeSpec, Patch, WrittenPatch } from './model.ts';
 import { offsetIn } from './parse-tree.ts';
@@ -33,6 +34,7 @@ export interface PatchFacts {
 export interface BrokenPatch {
   readonly patch: Patch;
   readonly why: string;
+  readonly hint: string;
   readonly where?: SourcePosition;
 }
 
@@ -62,9 +64,10 @@ export function factsOf(patch: Patch): PatchFacts {
 
   const lines = new LineCounter();
   for (const document of readYamlDocuments(patch.text, { lineCounter: lines, prettyErrors: false, merge: true })) {
-    const error = document.errors[0] ?? unknownTags(patch.text, document)[0];
-    if (error !== undefined) {
-      broken.push(brokenPatch(patch, error));
+    const [error] = document.errors;
+    const mistake = error === undefined ? findLostValue(patch.text, document) : describeYamlError(patch.text, error);
+    if (mistake !== undefined) {
+      broken.push(brokenPatch(patch, mistake));
       continue;
     }
 
@@ -78,11 +81,16 @@ export function factsOf(patch: Patch): PatchFacts {
   return { documents, broken };
 }
 
-function brokenPatch(patch: Patch, error: YAMLParseError): BrokenPatch {
-  const { message, line, column } = describeYamlError(patch.text, error);
+function brokenPatch(patch: Patch, { message, hint, line, column }: Mistake): BrokenPatch {
   const start = patch.origin.where;
-  if (start === undefined) return { patch, why: message };
-  return { patch, why: message, where: { ...start, line: start.line + line - 1, column: start.column + column - 1 } };
+  if (start === undefined) return { patch, why: message, hint };
+
+  return {
+    patch,
+    why: message,
+    hint,
+    where: { ...start, line: start.line + line - 1, column: start.column + column - 1 },
+  };
 }
 
 function documentOf(patch: Patch, { value, place }: WrittenPatch): PatchDocument | undefined {

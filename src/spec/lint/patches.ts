@@ -52,10 +52,11 @@ function checkReadable(cluster: LintedCluster, node: NodeSpec): readonly Finding
     return [{ ...byRule('patch-encrypted'), message, hint, ...(where && { where }) } satisfies Finding];
   });
   const broken = cluster.patchesOf(node).broken.map(
-    ({ why, where }) =>
+    ({ why, hint, where }) =>
       ({
         ...byRule('patch-unreadable'),
         message: `a patch cannot be read: ${why}`,
+        hint,
         ...(where && { where }),
       }) satisfies Finding,
   );

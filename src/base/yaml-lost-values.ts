@@ -1,0 +1,64 @@
+/**
+ * Finds valid YAML in which a text that was meant as a value is none. A password that is typed without quotes is then dropped, or becomes a
+ * key, which messages and plans show.
+ */
+import { isScalar, visit, type Document, type Scalar } from 'yaml';
+import { describeYamlError, placeOf, QUOTES_HINT, type Mistake } from './yaml-mistakes.ts';
+
+const CORE_TAG = /^!!(?:str|int|float|bool|null|map|seq|binary|timestamp|merge)$/;
+
+const KEY_WITHOUT_VALUE = {
+  message: 'this entry of `{ }` is a key without a value',
+  hint: 'Write a space after the colon, and put a value that has a comma in quotes. For no value, write `KEY: null`.',
+};
+const ANCHOR_WITHOUT_VALUE = {
+  message: 'this value is empty, since YAML takes a word that begins with `&` for an anchor',
+  hint: QUOTES_HINT,
+};
+
+/** Returns one such mistake, if there is any. It quotes nothing of the text. */
+export function findLostValue(text: string, document: Document): Mistake | undefined {
+  const at = ({ range }: Scalar) => placeOf(text, range?.[0] ?? 0);
+
+  // The parser drops an unknown tag, and with it a value such as `!secret`.
+  const tag = document.warnings.find(
+    ({ code, pos }) => code === 'TAG_RESOLVE_FAILED' && !CORE_TAG.test(text.slice(...pos)),
+  );
+  if (tag !== undefined) return describeYamlError(text, tag);
+
+  const { bareKey, emptyAnchor } = findSuspects(document);
+  if (bareKey !== undefined) return { ...at(bareKey), ...KEY_WITHOUT_VALUE };
+
+  return emptyAnchor && { ...at(emptyAnchor), ...ANCHOR_WITHOUT_VALUE };
+}
+
+interface Suspects {
+  /** The last word of `{ password:secret }` or `{ password: one,two }`. */
+  readonly bareKey: Scalar | undefined;
+  /** The value of `password: &secret`, unless an alias refers to it. */
+  readonly emptyAnchor: Scalar | undefined;
+}
+
+function findSuspects(document: Document): Suspects {
+  let bareKey: Scalar | undefined;
+  const emptyAnchors = new Map<string, Scalar>();
+
+  visit(document, {
+    Map(_, { flow, items }) {
+      if (flow !== true) return;
+
+      // Only a key without a colon has no node for its value.
+      for (const { key, value } of items) if (value === null && isScalar(key)) bareKey ??= key;
+    },
+    Scalar(_, node) {
+      if (node.anchor !== undefined && node.type === 'PLAIN' && node.source === '') emptyAnchors.set(node.anchor, node);
+    },
+    Alias(_, { source }) {
+      emptyAnchors.delete(source);
+    },
+  });
+
+  const [emptyAnchor] = emptyAnchors.values();
+
+  return { bareKey, emptyAnchor };
+}
