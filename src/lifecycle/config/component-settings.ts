@@ -1,6 +1,6 @@
 /**
- * The settings of a Kubernetes component that change together with its image. The file's values are written for the file's version, and the
- * running version may refuse them.
+ * The settings of a Kubernetes component that change together with its image. The file's values are written for the file's minor, and the
+ * running one may refuse them. Beside a patch release they are ordinary changes, which a failed pod test can take back.
  */
 import { basename } from 'node:path/posix';
 import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
@@ -19,6 +19,7 @@ import {
 } from '../../observe/machine-config/kubernetes-images.ts';
 import { SYNC_MANIFESTS } from '../core/consent/consent.ts';
 import { configOf, type Draft } from '../core/step/draft.ts';
+import { isSameMinor } from '../core/step/way-back.ts';
 import { isRegistrationOnlyTaint, isSendable } from './config-differences.ts';
 import { isWholeDocument, nameOfDocument, entryIndex } from '../../talos/settings/setting.ts';
 import { MACHINE_FILES, ETC_FILES } from '../../talos/settings/rows/host.ts';
@@ -34,7 +35,7 @@ export function upgradeAwaitedBy(
 
   const component =
     componentConfiguredBy(difference, config.differences) ?? readerOfFile(difference, config.differences);
-  if (component === undefined || !changesVersion(draft, observed, component) || isDown(observed, component))
+  if (component === undefined || !takesSettingsAlong(draft, observed, component) || isDown(observed, component))
     return undefined;
   if (component === 'kube-proxy' && draft.input.confirmed?.has(SYNC_MANIFESTS) !== true) return undefined;
 
@@ -54,16 +55,20 @@ export function settingsWithImage(
   );
 }
 
-function changesVersion(draft: Draft, observed: NodeObservation, component: ImageComponent): boolean {
+/** A document that replaces the component's section has its image, so that comes with a patch release too. */
+function takesSettingsAlong(draft: Draft, observed: NodeObservation, component: ImageComponent): boolean {
   const { config, kubernetesParts } = observed.facts;
   const differences = valueOf(config)?.differences ?? [];
-  if (!differences.some((one) => isImageOf(component, one)) && !changesForm(component, differences)) return false;
+  const hasNewForm = changesForm(component, differences);
+  if (!hasNewForm && !differences.some((one) => isImageOf(component, one))) return false;
   if (kubernetesParts.kind === 'unread') return true;
 
   // A worker's config may have the settings of components that it does not run.
   const runs = versionOf(observed, component);
   const wants = imageVersion(kubernetesImages(configOf(draft, observed.node)).get(component) ?? '');
-  return runs !== undefined && wants !== undefined && runs !== wants;
+  if (runs === undefined || wants === undefined || runs === wants) return false;
+
+  return hasNewForm || !isSameMinor(runs, wants);
 }
 
 function versionOf({ facts }: NodeObservation, component: ImageComponent): string | undefined {

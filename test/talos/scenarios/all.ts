@@ -86,6 +86,7 @@ import { firstMonth } from '../first-month/first-month.ts';
 import { otherRole, restoreAtEndpoint, sharedAddress } from './identities.ts';
 import { laws, oldFiles, singleLaws } from '../laws/laws.ts';
 import { argoCd } from '../argocd/argocd.ts';
+import { revertBeforeUpgrade } from './revert-before-upgrade.ts';
 import { moreRevertsOfThree, revertsAlone, revertsOfThree } from './reverts.ts';
 import { copiedFolder, killedRestore, vipFirst } from './safe-defaults.ts';
 import { furtherMistakes, knownMistakes } from './silent-breaks.ts';
@@ -182,6 +183,7 @@ export const SCENARIOS: readonly Scenario[] = [
   soundEdits,
   loneControlPlane,
   rewrite,
+  revertBeforeUpgrade,
   kubernetesArguments,
   defaultClass,
 

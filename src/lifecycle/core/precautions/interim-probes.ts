@@ -1,4 +1,7 @@
-/** Puts a pod probe between a plan's repairs, its canary or the first node of a role, and the changes that follow them. The planner's order stays. */
+/**
+ * Puts a pod probe between a plan's repairs, its canary or the first node of a role, and the changes that follow them, and another before an
+ * upgrade of Kubernetes. The planner's order stays.
+ */
 import { ancestorsOf } from '../plan/disruption-order.ts';
 import { isRepair } from '../step/repairs.ts';
 import { traitsOf } from '../step/step-kind.ts';
@@ -32,9 +35,10 @@ export function withInterimProbes(steps: readonly Step[], rollout: Rollout, make
       continue;
     }
 
-    const missingProbe = coverage.cover(proof);
+    const missingProbe = coverage.cover(proof, upgradesKubernetes(step) ? 'upgrade' : 'first');
     if (missingProbe !== undefined) {
-      const skipsTraffic = missingProbe.when === 'first' && steps.slice(index).some(completesTraffic);
+      const isMidway = missingProbe.when === 'first' || missingProbe.when === 'upgrade';
+      const skipsTraffic = isMidway && steps.slice(index).some((later) => completesTraffic(later, steps));
       const waitsFor = [...step.waitsFor, ...proof.firstSteps.map(({ id }) => id), ...lastProbe];
       const probe = makeProbe({ ...missingProbe, ...(skipsTraffic && { skipsTraffic }) }, [...new Set(waitsFor)]);
       ordered.push(probe);
@@ -47,10 +51,23 @@ export function withInterimProbes(steps: readonly Step[], rollout: Rollout, make
   return ordered;
 }
 
-/** True for a step that an earlier change may need before traffic works again: an add-on, Talos' manifests, new DNS pods or a node's network. */
-export function completesTraffic(step: Step): boolean {
+/**
+ * True for a step of `plan` that an earlier change may need before traffic works again: an add-on, Talos' manifests, new DNS pods or a node's
+ * network. A sync that only brings the versions of an upgrade is none of them.
+ */
+export function completesTraffic(step: Step, plan: readonly Step[]): boolean {
   const { addon, syncsManifests, completesEdit } = traitsOf(step);
-  return addon !== undefined || syncsManifests === true || completesEdit === true || step.impact === 'network';
+  if (syncsManifests === true) return !plan.some(upgradesKubernetes) || plan.some(editsManifests);
+
+  return addon !== undefined || completesEdit === true || step.impact === 'network';
+}
+
+function editsManifests(step: Step): boolean {
+  return isRolledOut(step) && traitsOf(step).precedesManifests === true;
+}
+
+function upgradesKubernetes(step: Step): boolean {
+  return traitsOf(step).upgrades === 'kubernetes';
 }
 
 /** True for a step that brings a running node a new config or a new Talos. Kubernetes' upgrade goes by components, and is tested after each minor. */
@@ -72,7 +89,7 @@ interface Proof {
   readonly awaitsRepairs: boolean;
   /** The canary's steps that precede the step. Only a step on another node has any. */
   readonly canarySteps: readonly Step[];
-  /** The steps of the first nodes that precede the step, without those on its own node. */
+  /** The changes that `stepsToTestFirst` names. */
   readonly firstSteps: readonly Step[];
   /** True if the step gives another node a change that the canary got in an earlier run, and that no probe has passed. */
   readonly spreadsUnproven: boolean;
@@ -97,12 +114,22 @@ function proofNeededBy(
   const canarySteps = followsCanary ? earlier.filter(({ node }) => node === canary) : [];
   const spreadsUnproven = followsCanary && !isRepair(step) && changeKeys(step).some((key) => unproven.includes(key));
 
-  const isOfFirstNode = (other: Step): boolean =>
-    other.node !== step.node && firstNodes.includes(other.node ?? '') && risky.includes(other) && isRolledOut(other);
-  const firstSteps = isRolledOut(step) ? before.filter(isOfFirstNode) : [];
+  const rolledOut = before.filter((other) => risky.includes(other) && isRolledOut(other));
+  const firstSteps = stepsToTestFirst(step, rolledOut, firstNodes);
 
   const mustWait = awaitsRepairs || canarySteps.length + firstSteps.length > 0 || spreadsUnproven;
   return mustWait ? { repairs, awaitsRepairs, canarySteps, firstSteps, spreadsUnproven } : undefined;
+}
+
+/**
+ * A rollout waits for a test of the first nodes, other than its own. An upgrade of Kubernetes waits for a test of all earlier changes, since a
+ * failed test takes back neither the upgrade nor what came before it.
+ */
+function stepsToTestFirst(step: Step, earlier: readonly Step[], firstNodes: Texts): readonly Step[] {
+  if (upgradesKubernetes(step)) return earlier;
+  if (!isRolledOut(step)) return [];
+
+  return earlier.filter(({ node = '' }) => node !== step.node && firstNodes.includes(node));
 }
 
 /** Remembers what the probes that are planned so far will have tested. */
@@ -117,8 +144,11 @@ class ProbeCoverage {
     this.#unproven = unproven;
   }
 
-  /** Returns the arguments of the probe that `proof` still lacks, if any, and counts that probe as planned. */
-  cover({ repairs, awaitsRepairs, canarySteps, firstSteps, spreadsUnproven }: Proof): ProbeArguments | undefined {
+  /** Returns the arguments of the probe that `proof` still lacks, if any, and counts that probe as planned. `moment` names a probe of `firstSteps` alone. */
+  cover(
+    { repairs, awaitsRepairs, canarySteps, firstSteps, spreadsUnproven }: Proof,
+    moment: 'first' | 'upgrade',
+  ): ProbeArguments | undefined {
     const testsRepair = awaitsRepairs && repairs.some((step) => !this.#repairs.has(step));
     const testsCanary =
       canarySteps.some((step) => !this.#canarySteps.has(step)) || (spreadsUnproven && this.#unproven.length > 0);
@@ -127,7 +157,7 @@ class ProbeCoverage {
 
     for (const step of repairs) this.#repairs.add(step);
     for (const step of firstSteps) this.#firstSteps.add(step);
-    if (!testsCanary) return { when: testsRepair ? 'repair' : 'first' };
+    if (!testsCanary) return { when: testsRepair ? 'repair' : moment };
 
     const releases = [...new Set([...this.#unproven, ...canarySteps.flatMap(changeKeys)])];
     for (const step of canarySteps) this.#canarySteps.add(step);

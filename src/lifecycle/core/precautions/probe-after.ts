@@ -37,6 +37,7 @@ const FAILURE_HINTS = {
   after: 'The changes stay in place.',
   repair: 'The repair stays in place, and the changes that wait for it were not made.',
   first: 'The changes so far stay in place, and no further node was changed.',
+  upgrade: 'The changes so far stay in place, and Kubernetes was not upgraded.',
   canary:
     'The canary keeps its change, and the nodes after it wait until the test passes. Correct the file and run this again, or remove `limits.canary` to go on anyway.',
 };

@@ -2,8 +2,8 @@
 import type { Texts } from '../step/step.ts';
 
 export type ProbeArguments = {
-  /** The probes `repair`, `canary` and `first` come after that part of the plan, and the other steps wait for them. */
-  when: 'before' | 'repair' | 'canary' | 'first' | 'after';
+  /** The probes `repair`, `canary` and `first` come after that part of the plan, and `upgrade` before that of Kubernetes. The other steps wait for them. */
+  when: 'before' | 'repair' | 'canary' | 'first' | 'upgrade' | 'after';
   mustPass?: true;
   /** The canary's changes that reach no other node until this probe has passed. */
   releases?: Texts;

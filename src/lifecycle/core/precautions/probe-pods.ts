@@ -14,6 +14,7 @@ const MOMENTS = {
   repair: 'after the repair',
   canary: "after the canary's change",
   first: "after the first node's change",
+  upgrade: 'before the upgrade of Kubernetes',
   after: 'after the change',
 };
 
@@ -33,6 +34,7 @@ export const probePods = defineStep<ClusterStep<ProbeArguments>>({
   outcome({ args: { when } }) {
     if (when === 'before') return { ...NO_OUTCOME, finished: 'tested the pod network before the change' };
     if (when === 'first') return { ...NO_OUTCOME, finished: 'tested pods before the next node' };
+    if (when === 'upgrade') return { ...NO_OUTCOME, finished: 'tested pods before the upgrade' };
     return { does: [when === 'canary' ? 'test the canary' : 'test Services and DNS'] };
   },
   judge: (step, _observation, _before, accepted = 0) => (accepted > 0 ? done : due)(step.waitingFor),

@@ -237,23 +237,25 @@ function describeResult(failure: Ending, { choice, log, results, suspects, follo
   );
   const how = back.some(({ step }) => kindOf(step).rollback !== undefined) ? ', by a rollback of the image' : '';
 
-  const isCleared = isComplete && error !== undefined;
+  // A suspected step that stays may be the cause, so the others' way back proves nothing.
+  const isAllBack = isComplete && choice.kept.length === 0;
+  const isCleared = isAllBack && error !== undefined;
+  const doubt = isAllBack ? ', so the change was probably not the cause' : '';
 
   // Advice on how to examine a crash is of no use once the crash is gone.
-  const isCrashGone = isComplete && back.some(({ broke }) => broke !== undefined) && choice.kept.length === 0;
+  const isCrashGone = isAllBack && back.some(({ broke }) => broke !== undefined);
 
   const sentences = [
     failure.message,
     back.length > 0 && `The change was taken back on ${changedNodesText(back)}${how}`,
-    error &&
-      `${isComplete ? 'The cluster is not sound again, so the change was probably not the cause' : 'The way back has failed'}: ${error.message}`,
+    error && `${isComplete ? `The cluster is not sound again${doubt}` : 'The way back has failed'}: ${error.message}`,
   ];
 
   return withHints({ ...failure, message: sentences.filter(Boolean).join('. ') }, [
     isCleared
       ? 'The file still has the edit.'
       : `Undo or correct ${suspects === '' ? 'the edit' : suspects} in the file before the next \`ichor apply\`.`,
-    isComplete && keeping.length + others.length === 0 && !followsRun && 'No node has the change.',
+    isAllBack && keeping.length + others.length === 0 && !followsRun && 'No node has the change.',
     others.length > 0 && `The other settings that this run has sent stay on ${changedNodesText(others)}.`,
     followsRun && 'What an earlier run has changed stays.',
     isComplete && keeping.length > 0 && `The change stays on ${changedNodesText(keeping)}.`,

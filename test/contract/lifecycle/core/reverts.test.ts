@@ -181,6 +181,48 @@ test.each([
   expect(findings.filter(({ rule }) => rule === 'way-back')).toHaveLength(count);
 });
 
+describe.each(['pair', 'three'] as const)('on the cluster "%s", a breaking edit', (shape) => {
+  const image = { cluster: { scheduler: { image: 'mirror.test/kube-scheduler:v1.35.4' } } };
+  const patchRelease = FILES[shape].replace('v1.35.4', 'v1.35.5');
+
+  test.each([
+    ['of DNS beside a patch release', withPatches(patchRelease, dnsAddress.patch), dnsAddress],
+    ['of the API server beside a patch release', withPatches(patchRelease, auditFormat.patch), auditFormat],
+    ['of DNS beside another image', withPatches(FILES[shape], dnsAddress.patch, image), dnsAddress],
+    ['of the last node beside a patch release', onNode(patchRelease, 'w-1', dnsAddress.patch), dnsAddress],
+  ])('%s is taken back before Kubernetes is upgraded', async (_, text, edit) => {
+    const world = await edited(text, {}, SAVED[shape]);
+
+    const { exit, hint } = await world.apply();
+
+    const started = world.events.filter(({ kind }) => kind === 'step-started').map(({ step }) => step);
+    expect([exit, hint]).toEqual([3, expect.stringContaining('No node has the change.')]);
+    expect(await nodesWith(world, edit.mark)).toEqual([]);
+    expect(started.filter((step) => step?.startsWith('upgrade-kubernetes/'))).toEqual([]);
+    expect((await world.status()).conditions.filter(({ state }) => state === 'failed')).toEqual([]);
+  });
+});
+
+test('a sound edit and a patch release are applied by one run', async () => {
+  const world = await edited(withPatches(FILES.three.replace('v1.35.4', 'v1.35.5'), SOUND), {}, SAVED.three);
+
+  const { exit, message } = await world.apply();
+
+  expect(exit, message).toBe(0);
+  expect((await world.plan()).plan).toMatchObject({ steps: [], differences: [] });
+});
+
+test('a run that keeps a new image does not say that no node has the change', async () => {
+  const text = `${withPatches(FILES.three, dnsAddress.patch)}image: { extensions: [iscsi-tools] }\n`;
+  const world = await edited(text, {}, SAVED.three);
+
+  const { exit, message, hint } = await world.apply();
+
+  expect([exit, await nodesWith(world, dnsAddress.mark)], message).toEqual([3, []]);
+  expect(hint).toContain('a pod test takes no upgrade back');
+  expect(hint).not.toContain('No node has the change');
+});
+
 test('after a revert, the records are those of a cluster that has never had the edit', async () => {
   const world = await edited(withPatches(PAIR, reservation.patch), {}, SAVED.pair);
   const pendingEdits = async () => (await world.status()).evidence.pending;
