@@ -3,17 +3,22 @@
  * key, which messages and plans show.
  */
 import { isScalar, visit, type Document, type Scalar } from 'yaml';
+import { mayNameSecret } from './secret-guesses.ts';
 import { describeYamlError, placeOf, QUOTES_HINT, type Mistake } from './yaml-mistakes.ts';
 
 const CORE_TAG = /^!!(?:str|int|float|bool|null|map|seq|binary|timestamp|merge)$/;
 
 const KEY_WITHOUT_VALUE = {
   message: 'this entry of `{ }` is a key without a value',
-  hint: 'Write a space after the colon, and put a value that has a comma in quotes. For no value, write `KEY: null`.',
+  hint: 'Write a space after the colon, and put a value that has a comma in quotes. An empty value is `KEY: {}`, and `KEY: null` removes a key.',
 };
 const ANCHOR_WITHOUT_VALUE = {
   message: 'this value is empty, since YAML takes a word that begins with `&` for an anchor',
   hint: QUOTES_HINT,
+};
+const COMMENT_AS_VALUE = {
+  message: 'this value is empty, since YAML takes a word that begins with `#` for a comment',
+  hint: 'Put the value in quotes. If it is a comment, write a space after the `#`.',
 };
 
 /** Returns one such mistake, if there is any. It quotes nothing of the text. */
@@ -26,8 +31,9 @@ export function findLostValue(text: string, document: Document): Mistake | undef
   );
   if (tag !== undefined) return describeYamlError(text, tag);
 
-  const { bareKey, emptyAnchor } = findSuspects(document);
+  const { bareKey, commented, emptyAnchor } = findSuspects(text, document);
   if (bareKey !== undefined) return { ...at(bareKey), ...KEY_WITHOUT_VALUE };
+  if (commented !== undefined) return { ...at(commented), ...COMMENT_AS_VALUE };
 
   return emptyAnchor && { ...at(emptyAnchor), ...ANCHOR_WITHOUT_VALUE };
 }
@@ -35,12 +41,15 @@ export function findLostValue(text: string, document: Document): Mistake | undef
 interface Suspects {
   /** The last word of `{ password:secret }` or `{ password: one,two }`. */
   readonly bareKey: Scalar | undefined;
+  /** The value of `password: #secret`. Under a key that names no secret, that is taken for a comment. */
+  readonly commented: Scalar | undefined;
   /** The value of `password: &secret`, unless an alias refers to it. */
   readonly emptyAnchor: Scalar | undefined;
 }
 
-function findSuspects(document: Document): Suspects {
+function findSuspects(text: string, document: Document): Suspects {
   let bareKey: Scalar | undefined;
+  let commented: Scalar | undefined;
   const emptyAnchors = new Map<string, Scalar>();
 
   visit(document, {
@@ -50,8 +59,12 @@ function findSuspects(document: Document): Suspects {
       // Only a key without a colon has no node for its value.
       for (const { key, value } of items) if (value === null && isScalar(key)) bareKey ??= key;
     },
+    Pair(_, { key, value }) {
+      if (!isScalar(key) || !isScalar(value) || !isEmpty(value) || !mayNameSecret(String(key.value))) return;
+      if (/^: +#[^\s#]/.test(text.slice(key.range?.[1], value.range?.[2]))) commented ??= value;
+    },
     Scalar(_, node) {
-      if (node.anchor !== undefined && node.type === 'PLAIN' && node.source === '') emptyAnchors.set(node.anchor, node);
+      if (node.anchor !== undefined && isEmpty(node)) emptyAnchors.set(node.anchor, node);
     },
     Alias(_, { source }) {
       emptyAnchors.delete(source);
@@ -60,5 +73,9 @@ function findSuspects(document: Document): Suspects {
 
   const [emptyAnchor] = emptyAnchors.values();
 
-  return { bareKey, emptyAnchor };
+  return { bareKey, commented, emptyAnchor };
+}
+
+function isEmpty({ type, source }: Scalar): boolean {
+  return type === 'PLAIN' && source === '';
 }

@@ -44,6 +44,7 @@ const LOST_VALUES = [
   login('{ password: a,CANARY }'),
   login('{ password:CANARY }'),
   login('password: &CANARY\nusername: me'),
+  login('password: #CANARY\nusername: me'),
   'machine:\n  env: { TOKEN:CANARY }\n',
 ];
 
@@ -90,8 +91,9 @@ test.each([
   'machine:\n  sysctls: { kernel.keys.maxkeys: }\n',
   'machine:\n  sysctls: { "kernel.keys.maxkeys":"200", }\n',
   'machine:\n  sysctls: &unused { kernel.keys.maxkeys: &count "200" }\n',
+  'machine:\n  sysctls: #later\n  env:\n    TOKEN: # later\n',
   'machine:\n  sysctls: &none\n  sysfs: *none\n',
-])('an empty value or an anchor that loses nothing is no error: %j', async (patch) => {
+])('an empty value, a comment or an anchor that loses nothing is no error: %j', async (patch) => {
   const findings = await findingsOf(PLACES.file(patch));
 
   expect(findings.filter(({ severity }) => severity === 'error')).toEqual([]);

@@ -7,7 +7,7 @@ import { documentOf } from '../../talos/documents-text.ts';
 import type { Document, PlainObject, PlainValue } from '../../talos/documents-text.ts';
 import { isRecord, valueAt } from '../patch-facts.ts';
 import type { DraftPatch } from './draft.ts';
-import { asText, plainDocuments } from './plain-yaml.ts';
+import { asText, plainDocuments, refuseLostValues } from './plain-yaml.ts';
 import type { PlainMap } from './plain-yaml.ts';
 
 export interface ConfigFile {
@@ -92,6 +92,7 @@ export function classifyFiles(files: readonly ConfigFile[]): ClassifiedFiles {
 
   for (const file of files) {
     try {
+      refuseLostValues(file.text, file.file);
       const found = configsIn(file);
       configs.push(...found);
       if (found.length > 0) continue;
@@ -99,7 +100,8 @@ export function classifyFiles(files: readonly ConfigFile[]): ClassifiedFiles {
       else others.push(file.file);
     } catch (reason) {
       if (!(reason instanceof IchorError)) throw reason;
-      unreadable.push({ file: file.file, why: reason.message });
+      const line = reason.where === undefined ? '' : `line ${reason.where.line}: `;
+      unreadable.push({ file: file.file, why: `${line}${reason.message}` });
     }
   }
 

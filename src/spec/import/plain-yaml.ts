@@ -5,6 +5,8 @@ import { resolveAlias } from '../../talos/yaml/node.ts';
 import type { YamlNode } from '../../talos/yaml/node.ts';
 import { isRecord } from '../patch-facts.ts';
 import { IchorError } from '../../base/errors.ts';
+import { findLostValue } from '../../base/yaml-lost-values.ts';
+import { readYamlDocuments } from '../../base/yaml-text.ts';
 
 export type PlainMap = Readonly<Record<string, unknown>>;
 
@@ -26,6 +28,22 @@ export function documentsOfFile(text: string, file: string): readonly unknown[] 
       cause,
       ...(cause.hint !== undefined && { hint: cause.hint }),
     });
+  }
+}
+
+/**
+ * Refuses a file in which a password may have become a key, before a message or the new cluster file quotes it. A template, and a text that does not
+ * parse, are left to their readers.
+ */
+export function refuseLostValues(text: string, file: string): void {
+  if (text.includes('{{')) return;
+
+  for (const document of readYamlDocuments(text, { prettyErrors: false })) {
+    const mistake = document.errors.length === 0 ? findLostValue(text, document) : undefined;
+    if (mistake === undefined) continue;
+
+    const { line, column, message, hint } = mistake;
+    throw new IchorError('invalid-input', message, { where: { file, line, column }, hint });
   }
 }
 

@@ -2,7 +2,7 @@
 import { IchorError } from '../../../base/errors.ts';
 import { filledPatch } from '../../patch-variables.ts';
 import type { ImportNote } from '../note.ts';
-import { asText, plainDocuments, recordList, textList } from '../plain-yaml.ts';
+import { asText, plainDocuments, recordList, refuseLostValues, textList } from '../plain-yaml.ts';
 import type { PlainMap } from '../plain-yaml.ts';
 import type { Remark } from '../remarks.ts';
 import { linesOf, type FileComment } from './comments.ts';
@@ -58,6 +58,8 @@ export class PatchReader {
     for (const [index, written] of textList(list).entries()) {
       const here = `${place}[${index}]`;
       const origin = await this.#originOf(written, here);
+      refuseLostValues(origin.read(), origin.file);
+
       const patch = await this.#patch(written, here).catch((reason: unknown) => {
         throw (reason instanceof Malformed && writtenPatchError(origin, NEWEST.patch)) || reason;
       });

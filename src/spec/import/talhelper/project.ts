@@ -8,7 +8,7 @@ import { pathText } from '../../../talos/documents/finding.ts';
 import { isRecord } from '../../patch-facts.ts';
 import type { ImportNote } from '../note.ts';
 import type { KnownVariables } from '../secret-variables.ts';
-import { asText, plainDocuments, recordList, textList } from '../plain-yaml.ts';
+import { asText, plainDocuments, recordList, refuseLostValues, textList } from '../plain-yaml.ts';
 import type { PlainMap } from '../plain-yaml.ts';
 import { commentsOf, type FileComment } from './comments.ts';
 import { FORMER_KEYS, KEYS } from './keys.ts';
@@ -152,6 +152,8 @@ async function readTalconfig(
   const { file } = source;
   const found = await source.read(baseName(file));
   if (found === undefined) throw new IchorError('not-found', `there is no ${file}`);
+
+  refuseLostValues(found.text, file);
 
   const plain = withoutComments(found.text, file);
   const [root] = plainDocuments(variables.filled(plain, file));

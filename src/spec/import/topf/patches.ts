@@ -7,7 +7,7 @@ import { isRecord } from '../../patch-facts.ts';
 import type { DraftPatch } from '../draft.ts';
 import { goText } from '../go-template/functions.ts';
 import { runTemplate } from '../go-template/run.ts';
-import { plainDocuments } from '../plain-yaml.ts';
+import { plainDocuments, refuseLostValues } from '../plain-yaml.ts';
 import { isControlledByKey, type Key } from '../settings.ts';
 import type { TopfSecrets } from './secrets.ts';
 import { matchSettings, settingAt } from '../../../talos/settings/setting.ts';
@@ -78,12 +78,15 @@ export function evaluatedPatch(file: TopfFile, input: TemplateInput): EvaluatedP
 }
 
 function documentsIn(text: string, { name }: TopfFile): readonly unknown[] {
+  refuseLostValues(text, name);
+
   try {
     const documents = plainDocuments(text);
     if (documents.every(isRecord)) return documents.filter((document) => Object.keys(document).length > 0);
   } catch (reason) {
     throw reason instanceof IchorError ? new IchorError('invalid-input', `${name}: ${reason.message}`) : reason;
   }
+
   throw new IchorError('invalid-input', `${name} is not a strategic merge patch, the only kind that topf accepts`);
 }
 
