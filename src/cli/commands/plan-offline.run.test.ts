@@ -154,6 +154,18 @@ test.each([
   expect(stdout + stderr).toContain(`changes from ${from} to ${to}`.replace('whole ', ''));
 });
 
+test.each([
+  ['file system', { filesystem: { type: 'ext4' } }, 'ext4'],
+  ['encryption', { encryption: { provider: 'luks2', keys: [{ slot: 0, nodeID: {} }] } }, 'encryption is being enabled'],
+])('a new %s of a volume without a size is not planned as harmless', async (_, settings, why) => {
+  const edited = userVolume({ volumeType: 'disk', ...ON_A_DISK, ...settings });
+
+  const { stdout } = await planOfEdit(VOLUMES['a whole disk'], edited);
+
+  expect(stdout).toContain('**destroys**');
+  expect(stdout).toContain(why);
+});
+
 test('a renamed worker that is known only by its serial number gets its new taint', async () => {
   const worker = WORKER.replace('mac: "00:23:24:00:00:11"', 'serial: PF1');
   const before = homeCluster({ controlPlanes: 1 }).replace('nodes:\n', `nodes:\n  ${worker}\n`);

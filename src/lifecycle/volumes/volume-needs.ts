@@ -125,9 +125,11 @@ export function whyNotAsDeclared(
 }
 
 function requiredChange(present: ObservedVolume, wanted: WantedVolume, node: VolumeOwner): VolumeChange | undefined {
-  // A volume that has no partition yet can still be created as declared.
+  // A volume that has no partition yet can still be created as declared. An offline plan may not know the size of one that is ready.
+  const isCreated = present.disk !== undefined && (present.sizeBytes !== undefined || present.phase === 'ready');
   const isRetyped = (storedType(present) ?? wanted.type) !== wanted.type;
-  if (!isRetyped && (present.sizeBytes === undefined || present.disk === undefined)) return undefined;
+  if (!isCreated && !isRetyped) return undefined;
+
   return planVolumeChanges([toPresentVolume(present)], [wanted], node)[0];
 }
 
