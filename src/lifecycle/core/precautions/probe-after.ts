@@ -106,7 +106,7 @@ export async function probeAfter(
     await recordFailure(losses, context);
     const message = `it is not known whether the cluster works as before the change: ${evidence}`;
     throw new IchorError(losses.length > 0 ? 'failed' : 'unreachable', message, {
-      hint: `${FAILURE_HINTS[args.when]} ${DOCTOR_HINT}`,
+      hint: failureHint(args, DOCTOR_HINT),
     });
   }
 
@@ -232,7 +232,7 @@ async function refuseLastingLoss(
   await recordFailure(losses, context);
   const message = `${lossesText(losses)}${args.mustPass ? '' : ', although that worked before the change'}${cause ? `. ${cause.message}` : ''}`;
   const advice = cause?.hint ?? DOCTOR_HINT;
-  const hint = `${FAILURE_HINTS[args.when]} ${advice}`;
+  const hint = failureHint(args, advice);
   const isCaused = decided.some((loss) => isOfThisRun(loss, results, memory) && mayComeOfChange(loss, suspects));
   if (round === undefined || !isCaused || cause?.isOfObject === true) throw new IchorError('failed', message, { hint });
 
@@ -351,4 +351,8 @@ function adviceOn([fault]: readonly ProbeFault[]): string {
   if (fault === undefined) return '`ichor doctor --probe` tries again; `podImages.test` sets the image of its pods.';
   const history = fault.history === 'old' ? 'The test also failed' : 'No test was possible';
   return `${history} before this run. \`ichor doctor --probe\` looks for the cause.`;
+}
+
+function failureHint({ when, followsRevert }: ProbeArguments, advice: string): string {
+  return followsRevert === true ? advice : `${FAILURE_HINTS[when]} ${advice}`;
 }

@@ -13,6 +13,8 @@ export type ProbeArguments = {
   isFresh?: true;
   /** The API may stay down after a repair, so it is waited for only if it has served a probe. */
   followsRepair?: true;
+  /** The end of the run then says which changes stay. No plan has this argument. */
+  followsRevert?: true;
   /** An earlier run's change may still be half done, so a failure is left to the next round. */
   mayDefer?: true;
   /** Traffic needs a later step, such as the sync of Talos' manifests, so it is judged only after that. */

@@ -208,7 +208,11 @@ async function closingSteps(run: Run, { changes }: ChangeLog, reverted: readonly
   const restarts = changes
     .map(({ step }) => step)
     .filter((step) => traitsOf(step).completesEdit && nodes.has(step.node));
-  const tests = probePods.among(run.steps).filter((step) => traitsOf(step).judgesResult);
+  const tests = probePods
+    .among(run.steps)
+    .filter((step) => traitsOf(step).judgesResult)
+    .map((step) => ({ ...step, args: { ...step.args, followsRevert: true } }));
+
   for (const step of [...restarts, ...tests])
     steps.push({ ...step, id: `repeat/${step.id}`, waitsFor: steps.map(({ id }) => id) });
 
@@ -237,10 +241,10 @@ function describeResult(failure: Ending, { choice, log, results, suspects, follo
   );
   const how = back.some(({ step }) => kindOf(step).rollback !== undefined) ? ', by a rollback of the image' : '';
 
-  // A suspected step that stays may be the cause, so the others' way back proves nothing.
+  // A suspected step that stays may be the cause, and so may what an earlier run has sent.
   const isAllBack = isComplete && choice.kept.length === 0;
-  const isCleared = isAllBack && error !== undefined;
-  const doubt = isAllBack ? ', so the change was probably not the cause' : '';
+  const isCleared = isAllBack && !followsRun && error !== undefined;
+  const doubt = isCleared ? ', so the change was probably not the cause' : '';
 
   // Advice on how to examine a crash is of no use once the crash is gone.
   const isCrashGone = isAllBack && back.some(({ broke }) => broke !== undefined);

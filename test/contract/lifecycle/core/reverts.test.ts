@@ -203,6 +203,24 @@ describe.each(['pair', 'three'] as const)('on the cluster "%s", a breaking edit'
   });
 });
 
+test.each([
+  ['v1.35.4', 'cp-1'],
+  ['v1.35.5', 'cp-1, w-1'],
+])(
+  'with Kubernetes %s, the plan names each node that keeps an edit beside a sync of manifests',
+  async (version, nodes) => {
+    const proxy = { cluster: { proxy: { extraArgs: { v: '2' } } } };
+    const text = withPatches(onNode(PAIR.replace('v1.35.4', version), 'cp-1', proxy), dnsAddress.patch);
+    const world = await edited(text, { confirmed: ['sync:manifests'] }, SAVED.pair);
+    const { findings } = (await world.plan()).plan;
+
+    expect((await world.apply()).exit).toBe(3);
+
+    expect((await nodesWith(world, dnsAddress.mark)).join(', ')).toBe(nodes);
+    expect(findings.map(({ message }) => message).join()).toContain(`no changed setting on ${nodes} can be reverted`);
+  },
+);
+
 test('a sound edit and a patch release are applied by one run', async () => {
   const world = await edited(withPatches(FILES.three.replace('v1.35.4', 'v1.35.5'), SOUND), {}, SAVED.three);
 
@@ -301,9 +319,12 @@ test('a run that goes on after an interruption takes its own changes back, and s
   await first.apply(stop.signal);
   const second = await operatorWorld({ text }, { inside: first });
 
-  const { hint } = await second.apply();
+  const { message, hint } = await second.apply();
 
   expect(await nodesWith(second, dnsAddress.mark)).toEqual(['cp-1']);
+  expect(message).not.toContain('probably not the cause');
+  expect(hint).toMatch(/^Undo or correct/);
+  expect(hint).not.toContain('The changes stay in place');
   expect(hint).toContain('What an earlier run has changed stays.');
   expect(hint).not.toContain('No node has the change');
 });
