@@ -15,6 +15,7 @@ import type { PemPair } from '../../src/pki/pem.ts';
 import { BALANCERS, renderBalancer, type Balancer } from '../../src/render/balancer.ts';
 import { wallClock, systemRandom } from '../../src/base/system.ts';
 import { loadSound, SOUND } from '../support/cluster-file.ts';
+import { freePort } from '../support/free-port.ts';
 import { noteSkip } from '../support/real.ts';
 
 const missing = BALANCERS.filter((program) => spawnSync(program, ['-v']).status !== 0);
@@ -53,13 +54,6 @@ for (const program of BALANCERS)
       await once(server, 'listening');
       servers.push(server);
       ports.set(address, (server.address() as AddressInfo).port);
-    };
-    const freePort = async (): Promise<number> => {
-      const server = createServer().listen(0, '127.0.0.1');
-      await once(server, 'listening');
-      const { port } = server.address() as AddressInfo;
-      server.close();
-      return port;
     };
 
     beforeAll(async () => {

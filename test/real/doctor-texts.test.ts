@@ -1,13 +1,12 @@
 /** A rule of the doctor must not wait for a text that nobody prints: each piece is looked for in the real program that is said to print it. */
 import { spawnSync } from 'node:child_process';
-import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 import { isMessageOf } from '../../src/health/messages/match.ts';
 import { splitPattern, type MessageSource } from '../../src/health/rule.ts';
 import { RULES } from '../../src/health/rules/all.ts';
+import { freePort } from '../support/free-port.ts';
 import { real } from '../support/real.ts';
 
 const apiserver = real('kube-apiserver');
@@ -35,11 +34,7 @@ const { talosctl, talos } = PROGRAMS;
 
 /** Runs a client against a port of this computer at which nothing listens. Returns its last line, with `usualPort` in place of that port. */
 async function refusedLine(program: string, usualPort: number, args: (address: string) => string[]): Promise<string> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), 'close');
-
+  const port = await freePort();
   const env = { KUBECONFIG: '/dev/null', TALOSCONFIG: '/dev/null' };
   const { stderr } = spawnSync(program, args(`127.0.0.1:${port}`), { env, encoding: 'utf8', timeout: 30_000 });
 

@@ -3,7 +3,6 @@ import { spawn } from 'node:child_process';
 import type { ChildProcess } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import type { Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,6 +13,7 @@ import { createFactoryClient } from '../../src/images/factory/client.ts';
 import { wallClock } from '../../src/base/system.ts';
 import { schematicId } from '../../src/talos/schematic/schematic.ts';
 import { imageFactorySuite } from '../contract/images/image-factory.ts';
+import { freePort } from '../support/free-port.ts';
 import { howToBuild, real } from '../support/real.ts';
 import { createOciRegistry } from './image-factory-registry.ts';
 
@@ -235,11 +235,4 @@ async function listen(server: Server): Promise<number> {
   await new Promise<void>((resolve) => void server.listen(0, '127.0.0.1', resolve));
   const address = server.address();
   return typeof address === 'object' && address !== null ? address.port : 0;
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer();
-  const port = await listen(server);
-  await new Promise((resolve) => void server.close(resolve));
-  return port;
 }

@@ -18,6 +18,7 @@ import { hasCommand } from '../../tools/run-command.ts';
 import { ABILITIES, CALL, powerContract, WRONG_LOGIN, type PowerBench } from '../contract/providers/power.ts';
 import { CommandFolder, silentContext } from '../support/cli-in-process.ts';
 import { loadSound } from '../support/cluster-file.ts';
+import { freePort } from '../support/free-port.ts';
 import { homeCluster } from '../support/home-cluster.ts';
 import { noteSkip, real } from '../support/real.ts';
 
@@ -60,14 +61,6 @@ async function benchOf(power: string, device: Pick<PowerBench, 'machine' | 'setP
 function status(power: string, uuid?: string) {
   writeFileSync(folder.path('cluster.yaml'), fileWith(power, uuid));
   return folder.run(['power', 'status'], { PATH, BMC: 'secret' });
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const { port } = server.address() as AddressInfo;
-  await once(server.close(), 'close');
-  return port;
 }
 
 /** A machine in files. It speaks as ipmi_sim's `chassis_control` does. */

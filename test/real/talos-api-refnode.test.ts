@@ -7,6 +7,7 @@ import { once } from 'node:events';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { TalosNodeSession } from '../../src/talos-api/port.ts';
 import type { NodeEvent } from '../../src/talos-api/port-node.ts';
+import { freePort } from '../support/free-port.ts';
 import { bootExamples } from '../support/resource-examples.ts';
 import { createTalosConnector } from '../../src/talos-api/sockets.ts';
 import { isTalosError } from '../../src/talos-api/errors.ts';
@@ -333,12 +334,3 @@ describe.skipIf(program === undefined)(`refnode (${program === undefined ? howTo
     await refnode.close();
   });
 });
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await once(server, 'listening');
-  const address = server.address();
-  server.close();
-  if (address === null || typeof address === 'string') throw new Error('not a TCP server');
-  return address.port;
-}

@@ -6,7 +6,6 @@ import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
-import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { KubernetesCredentials, KubernetesSession } from '../../src/kubernetes/port.ts';
@@ -15,6 +14,7 @@ import { createAuthority } from '../../src/pki/authority.ts';
 import { issueKubernetesClientCertificate, issueServerCertificate } from '../../src/pki/issue.ts';
 import { wallClock, systemRandom } from '../../src/base/system.ts';
 import { POD_SECURITY } from '../../src/talos/generate/policies.ts';
+import { freePort } from './free-port.ts';
 import { kwokStages } from './kwok-stages.ts';
 import { poll } from './poll.ts';
 import { real } from './real.ts';
@@ -210,13 +210,4 @@ async function untilReady(session: KubernetesSession, children: readonly Child[]
     { intervalMs: 100 },
   );
   session.close();
-}
-
-async function freePort(): Promise<number> {
-  const server = createServer().listen(0, '127.0.0.1');
-  await new Promise((resolve) => void server.once('listening', resolve));
-  const address = server.address();
-  if (address === null || typeof address === 'string') throw new Error('no port');
-  await new Promise((resolve) => void server.close(resolve));
-  return address.port;
 }

@@ -2,11 +2,11 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdirSync, writeFileSync } from 'node:fs';
-import { createServer, type AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { S3mini } from 's3mini';
 import { createS3Place, type S3Access } from '../../src/backup/places/s3.ts';
+import { freePort } from './free-port.ts';
 import { poll } from './poll.ts';
 
 export interface Seaweed {
@@ -27,7 +27,9 @@ export async function startSeaweed(
   folder: string,
   fetch: S3Access['fetch'] = globalThis.fetch,
 ): Promise<Seaweed> {
-  const { closed, ...ports } = await freePorts([...SERVICES, 'closed']);
+  const ports: Record<string, number> = {};
+  for (const name of SERVICES) ports[name] = await freePort();
+
   const credentials = [{ accessKey: KEYS.accessKeyId, secretKey: KEYS.secretAccessKey }];
   mkdirSync(folder, { recursive: true });
   writeFileSync(
@@ -38,7 +40,9 @@ export async function startSeaweed(
   const fixed =
     '-s3 -s3.config=s3.json -s3.port.iceberg=0 -dir=. -ip=127.0.0.1 -ip.bind=127.0.0.1 -master.volumeSizeLimitMB=64';
   const args = ['server', ...fixed.split(' '), ...Object.entries(ports).map(([name, port]) => `-${name}=${port}`)];
-  const server = spawn(program, args, { cwd: folder, env: {}, stdio: 'ignore' });
+  const server = spawn(program, args, { cwd: folder, env: {}, stdio: ['ignore', 'ignore', 'pipe'] });
+  let lastWords = '';
+  server.stderr.on('data', (chunk) => (lastWords = `${lastWords}${chunk}`.slice(-4_000)));
   const stop = async (): Promise<void> => {
     if (server.kill('SIGKILL')) await once(server, 'close');
   };
@@ -58,20 +62,22 @@ export async function startSeaweed(
     await createS3Place({ ...access, prefix: '' }).write('first', Readable.from([Buffer.from('x')]));
     return true;
   };
-  await poll('SeaweedFS', () => write().catch(() => undefined), { timeoutMs: 120_000, intervalMs: 1_000 }).catch(
-    async (reason: unknown) => {
-      await stop();
-      throw reason;
-    },
-  );
 
-  return { endpoint, closedEndpoint: `http://127.0.0.1:${closed}`, keys: KEYS, access, stop };
-}
+  let lastFailure: unknown;
+  const attempt = async (): Promise<boolean> => {
+    if (server.exitCode !== null) throw new Error(`SeaweedFS ended with exit code ${server.exitCode}`);
+    return write().catch((reason: unknown) => {
+      lastFailure = reason;
+      return false;
+    });
+  };
 
-async function freePorts(names: readonly string[]): Promise<Record<string, number>> {
-  const servers = names.map(() => createServer().listen(0, '127.0.0.1'));
-  await Promise.all(servers.map((server) => once(server, 'listening')));
-  const ports = servers.map((server) => (server.address() as AddressInfo).port);
-  await Promise.all(servers.map((server) => once(server.close(), 'close')));
-  return Object.fromEntries(names.map((name, index) => [name, ports[index] ?? 0]));
+  try {
+    await poll('SeaweedFS', attempt, { timeoutMs: 120_000, intervalMs: 1_000 });
+  } catch (reason) {
+    await stop();
+    throw new Error(`${reason}. The last write: ${lastFailure}. Its log ends with:\n${lastWords}`, { cause: reason });
+  }
+
+  return { endpoint, closedEndpoint: `http://127.0.0.1:${await freePort()}`, keys: KEYS, access, stop };
 }
