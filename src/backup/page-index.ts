@@ -81,10 +81,7 @@ export class PageIndex {
     };
   }
 
-  /**
-   * Call this for each page in order, and do not modify `bytes` afterwards. Avoid object spread here: on Node.js 20 it leaves garbage
-   * in the old generation, 50 MiB for a database of 2 GiB.
-   */
+  /** Call this for each page in order, and do not modify `bytes` afterwards. */
   add(id: number, bytes: Buffer): void {
     const header = parseHeader(bytes, id);
     const fits = header !== undefined && header.span * bytes.length <= MAX_PAGE_BYTES;
