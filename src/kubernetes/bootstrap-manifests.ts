@@ -7,8 +7,17 @@ import { KindResolver } from './addons/kinds.ts';
 import { objectText, referenceOf } from './addons/manifests.ts';
 import { ownerOf, ownerText } from './addons/owner.ts';
 import { stateOf } from './addons/state.ts';
+import { patchObject } from './change-object.ts';
 import { objects } from './objects.ts';
-import type { ApplyAnswer, KubernetesCallOptions, LiveObject, Manifest, ObjectAddress, ObjectServer } from './port.ts';
+import type {
+  ApplyAnswer,
+  KubernetesCallOptions,
+  LiveObject,
+  Manifest,
+  ObjectAddress,
+  ObjectServer,
+  PatchOperation,
+} from './port.ts';
 
 export interface ManifestStatus {
   /** `DaemonSet kube-system/kube-proxy` */
@@ -57,7 +66,7 @@ export async function syncManifests(
   for (const manifest of manifests.filter(shouldSync)) {
     const first = await compare(server, kinds, manifest, options);
     const isTaken = first.manifestStatus.isCreated === true && first.change !== undefined;
-    if (isTaken) await takeOverFields(server, first.change, options);
+    if (isTaken) await patchObject(server, first.change.place, takeOverOf, options);
     const { manifestStatus, change } = isTaken ? await compare(server, kinds, manifest, options) : first;
     if (manifestStatus.state !== 'behind' || change === undefined) continue;
 
@@ -126,7 +135,6 @@ interface Comparison {
 
 interface Change {
   readonly place: ObjectAddress;
-  readonly live: LiveObject;
   readonly object: Manifest;
 }
 
@@ -135,26 +143,17 @@ function isCreation(entry: Fields): boolean {
 }
 
 /** Migrates field ownership to server-side apply, as kubectl does. No value changes. */
-async function takeOverFields(
-  server: ObjectServer,
-  { place, live }: Change,
-  options: KubernetesCallOptions,
-): Promise<void> {
-  const { managedFields, resourceVersion } = live.metadata;
-  const entries = objects(managedFields);
+function takeOverOf(live: LiveObject): readonly PatchOperation[] | undefined {
+  const entries = objects(live.metadata.managedFields);
+  if (!entries.some(isCreation)) return undefined;
+
   const own = entries.filter(
     (entry) => isCreation(entry) || (entry['manager'] === 'talos' && entry['operation'] === 'Apply'),
   );
   const fieldsV1 = own.map((entry) => entry['fieldsV1']).reduce(mergeFieldSets, {});
   const value = [...entries.filter((entry) => !own.includes(entry)), { ...own[0], operation: 'Apply', fieldsV1 }];
-  await server.patch(
-    place,
-    [
-      { op: 'test', path: '/metadata/resourceVersion', value: resourceVersion },
-      { op: 'replace', path: '/metadata/managedFields', value },
-    ],
-    options,
-  );
+
+  return [{ op: 'replace', path: '/metadata/managedFields', value }];
 }
 
 function mergeFieldSets(one: unknown, other: unknown): Fields {
@@ -201,7 +200,7 @@ async function compare(
 
   return {
     manifestStatus: { ...head, ...created, state: isBehind ? 'behind' : 'same' },
-    change: { place, live, object: wanted },
+    change: { place, object: wanted },
   };
 }
 

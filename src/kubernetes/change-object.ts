@@ -1,6 +1,6 @@
 /** Updates an object that controllers also write to, retrying on conflicts. */
 import { IchorError } from '../base/errors.ts';
-import type { KubernetesCallOptions, LiveObject, ObjectAddress, ObjectServer } from './port.ts';
+import type { KubernetesCallOptions, LiveObject, ObjectAddress, ObjectServer, PatchOperation } from './port.ts';
 
 /** A merge patch: null removes a key. */
 export interface ObjectChange {
@@ -30,6 +30,38 @@ export async function changeObject(
       return true;
     } catch (reason) {
       if (attempt === ATTEMPTS || !(reason instanceof IchorError) || reason.code !== 'world-moved') throw reason;
+    }
+  }
+}
+
+/**
+ * Like `changeObject`, with a JSON patch. It is applied only to the version of the object from which `patchOf` made it.
+ * Returns false if the object does not exist or `patchOf` returns no patch.
+ */
+export async function patchObject(
+  server: ObjectServer,
+  place: ObjectAddress,
+  patchOf: (object: LiveObject) => readonly PatchOperation[] | undefined,
+  options: KubernetesCallOptions,
+): Promise<boolean> {
+  let object = await server.get(place, options);
+
+  for (let attempt = 1; ; attempt += 1) {
+    const operations = object === undefined ? undefined : patchOf(object);
+    if (object === undefined || operations === undefined) return false;
+
+    const { resourceVersion } = object.metadata;
+    const isUnchanged: PatchOperation = { op: 'test', path: '/metadata/resourceVersion', value: resourceVersion };
+
+    try {
+      await server.patch(place, [isUnchanged, ...operations], options);
+      return true;
+    } catch (reason) {
+      if (attempt === ATTEMPTS || !(reason instanceof IchorError) || reason.code !== 'failed') throw reason;
+
+      // The API server answers a failed `test` like any invalid patch. Only a new version tells them apart.
+      object = await server.get(place, options);
+      if (object?.metadata.resourceVersion === resourceVersion) throw reason;
     }
   }
 }

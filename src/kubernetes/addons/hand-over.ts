@@ -2,8 +2,9 @@
  * Releases objects that somebody else has taken over, without changing any value. While Ichor stays in `managedFields`, a field that the new
  * owner drops would remain in the object.
  */
+import { patchObject } from '../change-object.ts';
 import { objects, text } from '../objects.ts';
-import type { LiveObject, ObjectServer } from '../port.ts';
+import type { LiveObject, ObjectServer, PatchOperation } from '../port.ts';
 import { readInventory, writeInventory } from './inventory.ts';
 import { KindResolver } from './kinds.ts';
 import { objectKey, type ObjectReference } from './manifests.ts';
@@ -24,23 +25,12 @@ export async function handOver(
 
   for (const object of inventory.objects) {
     const address = await kinds.addressOf(object, { signal });
-    const live = address === undefined ? undefined : await server.get(address, { signal });
-    if (address === undefined || live === undefined || isOwn(live)) continue;
+    if (address === undefined) continue;
 
-    given.push(object);
-    const { annotations = {}, managedFields, resourceVersion } = live.metadata;
-    const others = objects(managedFields).filter((entry) => text(entry, 'manager') !== FIELD_MANAGER);
-    const key = ADDON_ANNOTATION.replaceAll('/', '~1');
-    await server.patch(
-      address,
-      [
-        { op: 'test', path: '/metadata/resourceVersion', value: resourceVersion },
-        ...(ADDON_ANNOTATION in annotations ? [{ op: 'remove' as const, path: `/metadata/annotations/${key}` }] : []),
-        // The API server ignores an empty list; `[{}]` clears it.
-        { op: 'replace', path: '/metadata/managedFields', value: others.length === 0 ? [{}] : others },
-      ],
-      { signal },
-    );
+    const isGiven = await patchObject(server, address, (live) => (isOwn(live) ? undefined : releaseOf(live)), {
+      signal,
+    });
+    if (isGiven) given.push(object);
   }
 
   const gone = new Set(given.map(objectKey));
@@ -55,4 +45,16 @@ export async function handOver(
     );
 
   return given;
+}
+
+/** Removes Ichor's annotation, and its entries in `managedFields`. */
+function releaseOf({ metadata: { annotations = {}, managedFields } }: LiveObject): readonly PatchOperation[] {
+  const others = objects(managedFields).filter((entry) => text(entry, 'manager') !== FIELD_MANAGER);
+  const key = ADDON_ANNOTATION.replaceAll('/', '~1');
+
+  return [
+    ...(ADDON_ANNOTATION in annotations ? [{ op: 'remove' as const, path: `/metadata/annotations/${key}` }] : []),
+    // The API server ignores an empty list; `[{}]` clears it.
+    { op: 'replace', path: '/metadata/managedFields', value: others.length === 0 ? [{}] : others },
+  ];
 }

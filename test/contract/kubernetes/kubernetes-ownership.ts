@@ -77,6 +77,20 @@ const definition: Manifest = {
 const pool: Manifest = { apiVersion: 'example.org/v1', kind: 'Pool', metadata: { name: 'one' }, spec: { size: 3 } };
 
 /** Without a cluster its tests are skipped, each by its name. */
+/** Lets somebody else write to each object just before its first patch, as a controller may at any time. */
+function withRivalWriter(server: ObjectServer): ObjectServer {
+  const written = new Set<string>();
+  return {
+    ...server,
+    patch: async (address, ...rest) => {
+      const key = JSON.stringify(address);
+      if (!written.has(key)) await server.merge(address, { metadata: { annotations: { rival: 'was here' } } });
+      written.add(key);
+      return server.patch(address, ...rest);
+    },
+  };
+}
+
 export function describeOwnership(name: string, cluster: (() => ClusterUnderTest) | undefined): void {
   const on = <T>(task: (server: ObjectServer) => Promise<T>): Promise<T> => {
     if (cluster === undefined) throw new Error(`there is no ${name}`);
@@ -132,14 +146,22 @@ export function describeOwnership(name: string, cluster: (() => ClusterUnderTest
 
       const manifests = made.map(([, , after]) => after);
 
-      const changed = await on((server) => syncManifests(server, manifests, {}));
+      const changed = await on((server) => syncManifests(withRivalWriter(server), manifests, {}));
 
       expect(changed).toHaveLength(3);
       expect((await get(made[0][0]))?.['data']).toEqual({ a: '1' });
       expect((await get(made[1][0]))?.['data']).toEqual({ a: 'bmV3' });
       expect(JSON.stringify((await get(made[2][0]))?.['spec'])).toMatch(/^(?!.*"B").*"A"/);
 
-      const looks = await on((server) => compareManifests(server, manifests, {}));
+      // The controller of Deployments raises an annotation after the change, and may do so in the middle of a comparison.
+      const looks = await poll(
+        'the objects to equal their manifests',
+        async () => {
+          const all = await on((server) => compareManifests(server, manifests, {}));
+          return all.every(({ state }) => state === 'same') && all;
+        },
+        { timeoutMs: 30_000 },
+      );
       expect(looks.map(({ state, isCreated }) => [state, isCreated])).toEqual(made.map(() => ['same', undefined]));
     });
 
@@ -293,7 +315,7 @@ export function describeOwnership(name: string, cluster: (() => ClusterUnderTest
       const how = { manager: 'kustomize-controller', force: true };
       await on((server) => server.apply(place('given'), fromGit({ a: '1', b: '2' }), how));
 
-      const given = await on((server) => handOver(server, 'given', signal));
+      const given = await on((server) => handOver(withRivalWriter(server), 'given', signal));
       await on((server) => server.apply(place('given'), fromGit({ a: '1' }), how));
 
       expect(given).toMatchObject([{ kind: 'ConfigMap', name: 'given' }]);
