@@ -97,3 +97,20 @@ test('an object annotated for Helm is left alone, unless the annotation comes fr
     { state: 'behind' },
   ]);
 });
+
+test.each([
+  ['first', undefined],
+  ['next', { 'deployment.kubernetes.io/revision': '1' }],
+])('an object is not behind because its controller notes the %s revision during the comparison', async (_, before) => {
+  const { server, write } = memory();
+  const manifest = map('web', { version: '1' });
+  write(manifest, 'talos');
+  write(map('web', {}, before), 'kube-controller-manager');
+  const get: ObjectServer['get'] = async (place) => {
+    const live = await server.get(place);
+    write(map('web', {}, { 'deployment.kubernetes.io/revision': '2' }), 'kube-controller-manager');
+    return live;
+  };
+
+  expect(await compareManifests({ ...server, get }, [manifest], {})).toMatchObject([{ state: 'same' }]);
+});

@@ -250,6 +250,9 @@ async function editsOf(
   return `${managers} has changed ${foreign.map(({ field }) => field).join(', ')}`;
 }
 
+/** The controller of Deployments raises it shortly after each change, and so perhaps between a read and a dry run. */
+const REVISION = 'deployment.kubernetes.io/revision';
+
 /** Compares two objects, ignoring server-managed fields. */
 function isSame(live: LiveObject, applied: LiveObject): boolean {
   return contentOf(live) === contentOf(applied);
@@ -258,7 +261,8 @@ function isSame(live: LiveObject, applied: LiveObject): boolean {
 function contentOf({ metadata, ...object }: LiveObject): string {
   const { managedFields: _, resourceVersion: __, generation: ___, ...own } = metadata;
   const { status: ____, ...content } = object;
-  return sortedJson({ ...content, metadata: own });
+  const annotations = { ...own.annotations, [REVISION]: undefined };
+  return sortedJson({ ...content, metadata: { ...own, annotations } });
 }
 
 function sortedJson(value: unknown): string {

@@ -153,15 +153,7 @@ export function describeOwnership(name: string, cluster: (() => ClusterUnderTest
       expect((await get(made[1][0]))?.['data']).toEqual({ a: 'bmV3' });
       expect(JSON.stringify((await get(made[2][0]))?.['spec'])).toMatch(/^(?!.*"B").*"A"/);
 
-      // The controller of Deployments raises an annotation after the change, and may do so in the middle of a comparison.
-      const looks = await poll(
-        'the objects to equal their manifests',
-        async () => {
-          const all = await on((server) => compareManifests(server, manifests, {}));
-          return all.every(({ state }) => state === 'same') && all;
-        },
-        { timeoutMs: 30_000 },
-      );
+      const looks = await on((server) => compareManifests(server, manifests, {}));
       expect(looks.map(({ state, isCreated }) => [state, isCreated])).toEqual(made.map(() => ['same', undefined]));
     });
 
