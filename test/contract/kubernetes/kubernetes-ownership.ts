@@ -76,7 +76,6 @@ const definition: Manifest = {
 
 const pool: Manifest = { apiVersion: 'example.org/v1', kind: 'Pool', metadata: { name: 'one' }, spec: { size: 3 } };
 
-/** Without a cluster its tests are skipped, each by its name. */
 /** Lets somebody else write to each object just before its first patch, as a controller may at any time. */
 function withRivalWriter(server: ObjectServer): ObjectServer {
   const written = new Set<string>();
@@ -91,6 +90,7 @@ function withRivalWriter(server: ObjectServer): ObjectServer {
   };
 }
 
+/** Without a cluster its tests are skipped, each by its name. */
 export function describeOwnership(name: string, cluster: (() => ClusterUnderTest) | undefined): void {
   const on = <T>(task: (server: ObjectServer) => Promise<T>): Promise<T> => {
     if (cluster === undefined) throw new Error(`there is no ${name}`);
