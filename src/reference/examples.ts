@@ -201,7 +201,7 @@ export const EXAMPLES: Readonly<Record<string, readonly Example[]>> = {
     ['ichor export feature local-path --to local-path', 'Write the manifests of local-path-provisioner'],
   ],
   'export deployment': [
-    ['ichor export deployment --image registry.example/ichor:0.8.0 -- .', 'Print manifests for two replicas'],
+    ['ichor export deployment --image registry.example/ichor:0.9.0 -- .', 'Print manifests for two replicas'],
     ['ichor export deployment --for systemd -- clusters', 'Print a unit that watches a folder'],
   ],
   'export instructions': [

@@ -19,7 +19,7 @@ export const deployment = buildCommand<ExportDeploymentFlags, string[], IchorCon
       for: { kind: 'enum', values: ['kubernetes', 'systemd'], brief: 'The platform to run on', default: 'kubernetes' },
       image: {
         kind: 'parsed',
-        parse: patternParser(/^[\w][\w.:/@-]*$/, 'an image such as registry.example/ichor:0.8.0'),
+        parse: patternParser(/^[\w][\w.:/@-]*$/, 'an image such as registry.example/ichor:0.9.0'),
         brief: 'Your build of the Containerfile; required for Kubernetes',
         optional: true,
         placeholder: 'IMAGE',
