@@ -18,10 +18,13 @@ const scenarios = scenariosNamed(request.names).filter(
   ({ name, isRealOnly }) => !(request.simulator && isRealOnly) || request.names.includes(name),
 );
 
+const { talos = DEFAULT_TALOS } = request;
+
 testScenarios(scenarios, {
   open:
     request.simulator === true ? openScenarioBackend : request.attach === true ? attachRealBackend : openRealBackend,
   reusesClusters: request.simulator !== true,
-  talos: parseTalosVersion(request.talos ?? DEFAULT_TALOS),
+  // The simulator needs no programs, so it runs any release.
+  talos: request.simulator === true ? talos.replace(/^v/, '') : parseTalosVersion(talos),
   logs: resolve('tmp/scenarios', request.simulator === true ? 'simulator' : 'real'),
 });

@@ -31,6 +31,7 @@ import {
   type Shape,
 } from './site.ts';
 import { DEFAULT_TALOS, KUBERNETES_VERSIONS, parseTalosVersion, type TalosVersion } from './versions.ts';
+import { talosProgram } from './talos-programs.ts';
 
 export interface ClusterOptions extends Shape {
   readonly talos?: TalosVersion;
@@ -56,7 +57,8 @@ const LIMITS = {
 async function prepareCluster(talos: TalosVersion): Promise<void> {
   await rootFileSystem(talos);
   await imagesFor(talos);
-  for (const name of [`talosctl-${talos}`, 'kubectl']) await buildReal(name);
+  await talosProgram('talosctl', talos);
+  await buildReal('kubectl');
 }
 
 /**

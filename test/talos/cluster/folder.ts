@@ -9,6 +9,7 @@ import type { HostSettings } from './host-settings.ts';
 import { writeFiles } from './parts.ts';
 import type { TalosVersion } from './versions.ts';
 import type { Controllers, VmKind } from './site.ts';
+import { talosProgram } from './talos-programs.ts';
 
 export const FOLDER: string = resolve('tmp/talos');
 
@@ -41,8 +42,8 @@ export async function createFolder(record: ClusterRecord, file: object): Promise
     nodes: 'folder',
     'cluster.yaml': { text: stringify(file) },
     'bin/ichor': { script: `exec '${process.execPath}' '${builtIchor()}' "$@"` },
-    'bin/talosctl': { link: await buildReal(`talosctl-${record.talos}`) },
-    'bin/etcd': { link: await buildReal(`etcd-of-talos-${record.talos}`) },
+    'bin/talosctl': { link: await talosProgram('talosctl', record.talos) },
+    'bin/etcd': { link: await talosProgram('etcd', record.talos) },
     'bin/kubectl': { link: await buildReal('kubectl') },
     'bin/registry': { link: await buildReal('node-parts') },
   });

@@ -9,8 +9,9 @@ import { join } from 'node:path';
 import { APP_IMAGE } from '../../../src/app/first-repository/manifests.ts';
 import { buildReal } from '../../support/real.ts';
 import { cachedPart, debianFiles, writeFiles, type Files } from './parts.ts';
-import { KUBERNETES_VERSIONS, TALOS_VERSIONS, type TalosVersion } from './versions.ts';
+import { KUBERNETES_VERSIONS, labRelease, type TalosVersion } from './versions.ts';
 import { kubernetesPrograms } from './kubernetes.ts';
+import { talosProgram } from './talos-programs.ts';
 
 export interface Layer {
   readonly file: string;
@@ -45,12 +46,16 @@ exec /usr/libexec/kubelet --fail-cgroupv1=false "$@"`;
 export const COREDNS: string = `grep -v '^ *disable ' /etc/coredns/Corefile > /dev/shm/Corefile
 exec /usr/libexec/coredns -conf /dev/shm/Corefile`;
 
+/** From Talos 1.15 on, flannel's init container copies its config with this program. */
+export const FLANNEL_INSTALLER: Files = { 'opt/bin/install-conf': { script: 'cp "$@"' } };
+
 /** All that nodes of this version may ask for. Builds what is missing. */
 export async function imagesFor(talos: TalosVersion): Promise<readonly Image[]> {
-  const tags = TALOS_VERSIONS[talos];
+  const tags = labRelease(talos);
   const own = { copy: await buildReal('node-parts') };
-  const etcd = { copy: await buildReal(`etcd-of-talos-${talos}`) };
+  const etcd = { copy: await talosProgram('etcd', talos) };
   const coredns = { copy: await buildReal('coredns') };
+  const flannel = layerOf({ ...FLANNEL_INSTALLER, 'opt/bin/flanneld': own });
   const base = baseLayer();
 
   return [
@@ -58,7 +63,7 @@ export async function imagesFor(talos: TalosVersion): Promise<readonly Image[]> 
     image('library/busybox:latest', '/usr/bin/env', base),
     image(APP_IMAGE.replace('docker.io/', ''), '/usr/bin/env', base),
     image(`etcd:${tags.etcd}`, '/usr/local/bin/etcd', layerOf({ 'usr/local/bin/etcd': etcd })),
-    image(`siderolabs/flannel:${tags.flannel}`, '/opt/bin/flanneld', base, layerOf({ 'opt/bin/flanneld': own })),
+    image(`siderolabs/flannel:${tags.flannel}`, '/opt/bin/flanneld', base, flannel),
     image(
       `coredns/coredns:${tags.coredns}`,
       '/coredns',

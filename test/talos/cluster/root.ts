@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { buildReal } from '../../support/real.ts';
 import { cachedPart, debianFiles, each, writeFiles, type Entry, type Files } from './parts.ts';
 import type { TalosVersion } from './versions.ts';
+import { talosProgram } from './talos-programs.ts';
 
 const FOLDERS = `proc sys dev run tmp var system etc/cni/net.d etc/kubernetes/manifests etc/cri/conf.d/hosts usr/lib/modules
   usr/libexec/kubernetes usr/share/spdx usr/local/lib/kubelet/credentialproviders`;
@@ -56,7 +57,7 @@ export async function talosFiles(talos: TalosVersion): Promise<Files> {
     ...each(EMPTY_FILES, { text: '' }),
     ...CONTAINERD,
     'etc/os-release': osRelease(talos),
-    'usr/bin/init': { copy: await buildReal(`machined-${talos}`) },
+    'usr/bin/init': { copy: await talosProgram('machined', talos) },
     'usr/bin/containerd': { copy: await buildReal('containerd') },
     'usr/bin/containerd-shim-runc-v2': { copy: await buildReal('containerd-shim-runc-v2') },
     'opt/cni/bin/flannel': { copy: await buildReal('node-parts') },

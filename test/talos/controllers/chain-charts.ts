@@ -4,7 +4,7 @@ import { cpSync, readFileSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { buildReal } from '../../support/real.ts';
-import { parseTalosVersion, TALOS_VERSIONS } from '../cluster/versions.ts';
+import { labRelease } from '../cluster/versions.ts';
 import { fluxManifest } from './images.ts';
 
 type Files = Readonly<Record<string, string>>;
@@ -52,7 +52,7 @@ async function writeCharts({ folder, talos, kubernetes }: ChartSite): Promise<vo
   };
   for (const name of ['prometheus-operator-crds', 'coredns', 'echo', 'flux-operator', 'flux-instance']) copy(name);
   copy('pod-network', 'cilium');
-  const { coredns } = TALOS_VERSIONS[parseTalosVersion(talos)];
+  const { coredns } = labRelease(talos);
   setDefaults('cilium', { proxyImage: `registry.k8s.io/kube-proxy:${kubernetes}` });
   setDefaults('coredns', { image: `registry.k8s.io/coredns/coredns:${coredns}` });
 

@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { installCondaPackage } from '../../support/conda.ts';
 import { buildReal, cacheDirectory } from '../../support/real.ts';
-import { baseLayer, image, layerOf, type Image } from '../cluster/images.ts';
+import { FLANNEL_INSTALLER, baseLayer, image, layerOf, type Image } from '../cluster/images.ts';
 import type { Controllers } from '../cluster/site.ts';
-import { TALOS_VERSIONS, type TalosVersion } from '../cluster/versions.ts';
+import { labRelease, type TalosVersion } from '../cluster/versions.ts';
 
 const FLUX_CONTROLLERS: Readonly<Record<string, string>> = {
   'source-controller': '1.9.5',
@@ -28,12 +28,13 @@ export async function controllerImages(talos: TalosVersion, wanted: Controllers)
 
   const base = baseLayer();
   const flannel = layerOf({
+    ...FLANNEL_INSTALLER,
     'opt/bin/flanneld': { script: FLANNELD },
     'usr/libexec/flanneld': { copy: await buildReal('flanneld-0.27.4') },
   });
   const helm = layerOf({ 'usr/bin/helm': { copy: await buildReal('helm') } });
   const images = [
-    image(`siderolabs/flannel:${TALOS_VERSIONS[talos].flannel}`, '/opt/bin/flanneld', base, flannel),
+    image(`siderolabs/flannel:${labRelease(talos).flannel}`, '/opt/bin/flanneld', base, flannel),
     image('library/flannel:0.27.4', '/opt/bin/flanneld', base, flannel),
     image('library/helm:latest', '/usr/bin/helm', base, helm),
   ];

@@ -8,7 +8,6 @@ import { basename, join } from 'node:path';
 import { stringify } from 'yaml';
 import { metaKernelArgs } from '../../../src/talos/meta/transport.ts';
 import { schematicId, type Schematic } from '../../../src/talos/schematic/schematic.ts';
-import { buildReal } from '../../support/real.ts';
 import { FOLDER } from '../cluster/folder.ts';
 import { each, writeFiles } from '../cluster/parts.ts';
 import { osRelease } from '../cluster/root.ts';
@@ -17,6 +16,7 @@ import { linuxFiles, moduleFiles } from './linux.ts';
 import { hasKvm, scsiTargetOfRoot } from './qemu.ts';
 import { squash } from './root.ts';
 import { policySections, sign } from './secure-boot.ts';
+import { talosProgram } from '../cluster/talos-programs.ts';
 
 export type BootFiles = Readonly<Record<'kernel' | 'initramfs' | 'cmdline' | 'uki', string>>;
 
@@ -79,7 +79,7 @@ export async function bootFiles(
   isSigned = false,
   use: 'iso' | 'other' = 'other',
 ): Promise<BootFiles> {
-  const init = await buildReal(`init-${talos}`);
+  const init = await talosProgram('init', talos);
   const variant = `${talos}${isSigned ? '-secureboot' : ''}${use === 'iso' ? '-iso' : ''}`;
   const folder = join(FOLDER, 'factory', schematicId(schematic).id, variant);
   const files = {

@@ -6,13 +6,14 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { buildReal } from '../../support/real.ts';
 import { FOLDER } from '../cluster/folder.ts';
-import { COREDNS, image, layerOf, publishImages } from '../cluster/images.ts';
+import { FLANNEL_INSTALLER, COREDNS, image, layerOf, publishImages } from '../cluster/images.ts';
 import { each, writeFiles, type Entry, type Files } from '../cluster/parts.ts';
 import { addressOf, SITE, VM, type VmRole } from '../cluster/site.ts';
-import { ALL_TALOS, KUBERNETES_VERSIONS, TALOS_VERSIONS } from '../cluster/versions.ts';
+import { ALL_TALOS, KUBERNETES_VERSIONS, labRelease } from '../cluster/versions.ts';
 import { busyboxFiles, fromDebian } from './busybox.ts';
 import { REGISTRY } from './downloads.ts';
 import { kubernetesPrograms } from '../cluster/kubernetes.ts';
+import { talosProgram } from '../cluster/talos-programs.ts';
 
 const KUBERNETES = Object.values(KUBERNETES_VERSIONS);
 const COMPONENTS = ['kube-apiserver', 'kube-controller-manager', 'kube-scheduler'];
@@ -42,8 +43,7 @@ export async function controlPlaneFiles(): Promise<Files> {
     'usr/libexec/node-parts': { copy: await buildReal('node-parts') },
     'usr/libexec/coredns': { copy: await buildReal('coredns') },
   };
-  for (const talos of ALL_TALOS)
-    files[`usr/libexec/etcd-${talos}`] = { copy: await buildReal(`etcd-of-talos-${talos}`) };
+  for (const talos of ALL_TALOS) files[`usr/libexec/etcd-${talos}`] = { copy: await talosProgram('etcd', talos) };
 
   for (const version of KUBERNETES)
     for (const name of ['kubelet', 'kube-proxy'])
@@ -64,10 +64,11 @@ export function publishControlPlaneImages(): void {
     ...each(COMPONENTS.map((name) => `usr/local/bin/${name}`).join(' '), { link: '/node/libexec/relay' }),
     'usr/libexec/coredns': { link: '/node/libexec/coredns' },
     coredns: { script: COREDNS },
+    ...FLANNEL_INSTALLER,
     'opt/bin/flanneld': { link: '/node/libexec/node-parts' },
   });
   const ofTalos = ALL_TALOS.flatMap((talos) => {
-    const tags = TALOS_VERSIONS[talos];
+    const tags = labRelease(talos);
     const etcd = layerOf({ 'usr/local/bin/etcd': { link: `/node/libexec/etcd-${talos}` } });
 
     return [

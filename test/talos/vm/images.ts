@@ -7,9 +7,17 @@ import { readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { schematicId, type Schematic } from '../../../src/talos/schematic/schematic.ts';
 import { buildReal } from '../../support/real.ts';
-import { COREDNS, image, layerOf, publishImages, type Image, type Layer } from '../cluster/images.ts';
+import {
+  COREDNS,
+  FLANNEL_INSTALLER,
+  image,
+  layerOf,
+  publishImages,
+  type Image,
+  type Layer,
+} from '../cluster/images.ts';
 import { addressOf } from '../cluster/site.ts';
-import { KUBERNETES_VERSIONS, TALOS_VERSIONS, type TalosVersion } from '../cluster/versions.ts';
+import { KUBERNETES_VERSIONS, LAB_RELEASES, type TalosVersion } from '../cluster/versions.ts';
 import type { Files } from '../cluster/parts.ts';
 import type { Firmware } from '../cluster/site.ts';
 import { grubFiles } from './linux.ts';
@@ -18,6 +26,7 @@ import { bootFiles, machineArguments, SYSTEMD_BOOT } from './boot-files.ts';
 import { fetching, hasFault, offer, REGISTRY } from './downloads.ts';
 import { busyboxFiles, fromDebian } from './busybox.ts';
 import { kubernetesPrograms } from '../cluster/kubernetes.ts';
+import { talosProgram } from '../cluster/talos-programs.ts';
 
 const LIBRARIES = 'usr/lib/x86_64-linux-gnu';
 const LIBC = [
@@ -28,7 +37,7 @@ const LIBC = [
 /** Publishes them below `small/`, where the machine's mirrors lead. Its kube-proxy does nothing, so its pods reach no Service. */
 export async function publishSmallImages(): Promise<void> {
   const base = layerOf(busyboxFiles());
-  const flannel = layerOf({ 'opt/bin/flanneld': { copy: await buildReal('node-parts') } });
+  const flannel = layerOf({ ...FLANNEL_INSTALLER, 'opt/bin/flanneld': { copy: await buildReal('node-parts') } });
   const coredns = await corednsLayer();
   const ofKubernetes: Image[] = [];
 
@@ -41,12 +50,10 @@ export async function publishSmallImages(): Promise<void> {
   publishImages(REGISTRY, [
     image('small/pause:3.10.1', '/pause', base),
     image('small/library/busybox:latest', '/usr/bin/env', base),
-    ...Object.values(TALOS_VERSIONS).map((tags) =>
+    ...LAB_RELEASES.map((tags) =>
       image(`small/siderolabs/flannel:${tags.flannel}`, '/opt/bin/flanneld', base, flannel),
     ),
-    ...Object.values(TALOS_VERSIONS).map((tags) =>
-      image(`small/coredns/coredns:${tags.coredns}`, '/coredns', base, coredns),
-    ),
+    ...LAB_RELEASES.map((tags) => image(`small/coredns/coredns:${tags.coredns}`, '/coredns', base, coredns)),
     ...ofKubernetes,
   ]);
 }
@@ -69,7 +76,7 @@ export async function publishInstaller(
       `${LIBRARIES}/gconv/gconv-modules.cache`,
     ]),
     ...(firmware === 'bios' && grubTools()),
-    'usr/libexec/installer': { copy: await buildReal(`installer-${talos}`) },
+    'usr/libexec/installer': { copy: await talosProgram('installer', talos) },
     'usr/install/amd64': 'folder',
   });
   const uki = `${repository}-${talos}-${id}`;

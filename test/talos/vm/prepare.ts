@@ -1,11 +1,11 @@
 /** Builds the parts of the virtual machine. Only a request for that machine does so: `npm test` and CI never do. */
 import { hasCommand } from '../../../tools/run-command.ts';
-import { buildReal } from '../../support/real.ts';
 import type { VmKind } from '../cluster/site.ts';
 import { ALL_TALOS } from '../cluster/versions.ts';
 import { grubFiles } from './linux.ts';
 import { ISOLINUX, OVMF } from './qemu.ts';
 import { rootImage } from './root.ts';
+import { talosProgram } from '../cluster/talos-programs.ts';
 
 const COMMANDS = ['qemu-system-x86_64', 'mksquashfs', 'cpio', 'depmod', 'unxz', 'nft', 'sfdisk'];
 const FOR_FIRMWARE = { uefi: [], bios: ['xorriso', ISOLINUX], 'secure-boot': ['sbsign', 'swtpm', 'swtpm_setup'] };
@@ -21,6 +21,6 @@ export async function prepareVm({ role, firmware }: VmKind): Promise<void> {
   if (firmware === 'bios') grubFiles();
   for (const talos of ALL_TALOS) {
     await rootImage(talos, role);
-    for (const name of ['init', 'installer']) await buildReal(`${name}-${talos}`);
+    for (const name of ['init', 'installer'] as const) await talosProgram(name, talos);
   }
 }

@@ -4,7 +4,7 @@ import { readdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { cachedPart, each, writeFiles, type Files } from '../cluster/parts.ts';
 import { talosFiles } from '../cluster/root.ts';
-import { TALOS_VERSIONS, type TalosVersion } from '../cluster/versions.ts';
+import { labRelease, type TalosVersion } from '../cluster/versions.ts';
 import { hasFault } from './downloads.ts';
 import { KERNEL_RELEASE, linuxFiles } from './linux.ts';
 import { controlPlaneFiles } from './control-plane.ts';
@@ -66,7 +66,7 @@ export async function rootImage(talos: TalosVersion, role: VmRole): Promise<stri
     'usr/lib/systemd/network/99-default.link': { text: LINK_NAMES },
     'usr/bin/cryptsetup': { script: CRYPTSETUP },
     'usr/libexec/cryptsetup': { copy: join(system, 'usr/bin/cryptsetup') },
-    [`usr/lib/modules/${TALOS_VERSIONS[talos].kernel}`]: { link: KERNEL_RELEASE },
+    [`usr/lib/modules/${labRelease(talos).kernel}`]: { link: KERNEL_RELEASE },
     'usr/share/xfsprogs/mkfs/lts_6.18.conf': { link: 'lts_6.12.conf' },
     'etc/lvm/lvm.conf': { text: 'backup {\n  backup = 0\n  archive = 0\n}\n' },
     ...(role !== 'worker' && (await controlPlaneFiles())),
