@@ -25,6 +25,9 @@ export interface TalosRelease {
 
 export const RELEASES_READ_ON = '2026-11-26';
 
+/** The newest minor on which Ichor has created, restored and rebuilt a real cluster. Tables alone do not raise it. */
+export const NEWEST_TESTED_MINOR = '1.14';
+
 /** Releases that Ichor only names, as the stages of an upgrade by hand. */
 export const EARLY_RELEASES = [
   { minor: '1.2', patch: '1.2.9', oldest: '1.23', newest: '1.25' },

@@ -66,6 +66,8 @@ export const CONSENTS: Readonly<Record<string, string>> = {
   'skip:gates': 'Not waiting for any gate. A run that wipes disks can then erase the last replica of a volume.',
   'skip:bootstrap-check':
     'A rebuild whose bootstrap chain could not be rendered first, or comes from an outdated checkout.',
+  'skip:untested-talos':
+    'A restore or rebuild that erases etcd on a Talos minor with which Ichor has not been tested. Ichor may fail to start etcd again.',
   'skip:window': 'Not waiting for a maintenance window.',
   'overwrite:etcd':
     'Restoring a backup over a running cluster. Everything that Kubernetes has stored since the backup is lost.',

@@ -50,6 +50,7 @@ import { traitsOf } from '../core/step/step-kind.ts';
 import { validateBeforeWipe } from './validate-before-wipe.ts';
 import { NOTHING_CHANGED } from '../../base/no-change.ts';
 import { restoringVolumes } from '../volume-backup/index.ts';
+import { requireTestedTalos } from '../core/consent/untested-talos.ts';
 
 export interface RebuildWork {
   /** Wipes the whole system disk of bare-metal nodes, which then install from their boot medium. */
@@ -91,6 +92,7 @@ export function rebuildAll({
 
     draft.findings.push(...outliving, ...(finding === undefined ? [] : [finding]), ...announceBuild(draft, undefined));
     draft.findings.push(...input.observation.nodes.flatMap(oldOsdFindings));
+    if (draft.steps.some((step) => traitsOf(step).givesUpQuorum)) requireTestedTalos(draft, 'rebuild');
     if (consent !== undefined) requestConsent(draft, consent);
     if (input.chainFindings?.some(({ rule }) => rule === 'bootstrap-not-rendered'))
       requestConsent(draft, UNCHECKED_CHAIN);

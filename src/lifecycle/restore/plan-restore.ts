@@ -3,16 +3,14 @@
  * the others join, and the workers reboot.
  */
 import { IchorError } from '../../base/errors.ts';
-import { shellWord } from '../../base/shell-word.ts';
 import { knownIpsIn } from '../../observe/facts/known-ips.ts';
 import { etcdAlarms, hasEtcd, hiddenEtcdText, isVoter, mayHideEtcd } from '../../observe/facts/node-state.ts';
 import { unread, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { hostnameOf } from '../../observe/inventory/binding.ts';
-import { byRule } from '../../reference/rules/rules.ts';
 import { controlPlaneAtEndpoint, etcdStarters } from '../../spec/etcd-starter.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { kubernetesApi, moveEndpointHint, onlyWayToEtcd, planArrival, refuseUselessMedia } from '../bring-up/index.ts';
+import { kubernetesApi, onlyWayToEtcd, planArrival, refuseUselessMedia } from '../bring-up/index.ts';
 import { planOf } from '../core/plan/finish-plan.ts';
 import type { Plan } from '../core/plan/plan.ts';
 import { requestConsent, draftOf, plannedStepIds, wasPlanned, type Draft, type PlanInput } from '../core/step/draft.ts';
@@ -32,6 +30,8 @@ import {
 } from './steps/restore-steps.ts';
 import { requireFact } from '../../observe/facts/required-fact.ts';
 import { NOTHING_CHANGED } from '../../base/no-change.ts';
+import { requireTestedTalos } from '../core/consent/untested-talos.ts';
+import { cutOffFinding, lostEndpointFinding, skippedNodeFinding } from './left-out-nodes.ts';
 
 export interface RestoreSource {
   readonly path: string;
@@ -272,6 +272,8 @@ function askForConsents(draft: Draft, { from, controlPlanes }: RestoreSource, go
     requestConsent(draft, { action: 'overwrite', subject: 'etcd', loss, need: 'required' });
   }
 
+  if (runningMembers(draft).length > 0) requireTestedTalos(draft, 'restore');
+
   for (const node of gone) askToForget(draft, node);
   const members = unlisted.flatMap(({ name, member }) => (member === undefined ? [] : name));
   for (const name of new Set([...members, ...membersOnlyIn(controlPlanes, draft)]))
@@ -453,48 +455,4 @@ function addReady(draft: Draft, { name, role }: NodeSpec): void {
     waitingFor: `${name} to be Ready`,
     estimateMs: ESTIMATES_MS.nodeReady,
   });
-}
-
-/** The only finding of a restore that is about the endpoint's node. */
-function lostEndpointFinding({ input }: Draft, { node, seen }: ObservedNode, first: ObservedNode): Finding {
-  const { name } = node;
-  const isSilent = seen.reached.kind !== 'maintenance';
-  const before = isSilent
-    ? `Once etcd is restored, start ${name} without its old data, or run \`ichor remove ${shellWord(name)}\` and delete it from the file. `
-    : '';
-
-  return {
-    ...byRule('restore-leaves-out'),
-    message: `${name} is the endpoint ${input.cluster.endpoint.host}, but ${isSilent ? 'does not answer' : 'has no config'}, and is left out of the restore`,
-    hint: `${before}${moveEndpointHint(nameOf(first))}`,
-    node: name,
-  };
-}
-
-function cutOffFinding({ node: { name } }: ObservedNode): Finding {
-  return {
-    ...byRule('restore-leaves-out'),
-    message: `${name} does not join the restored etcd: without discovery it looks for the members only at the endpoint`,
-    hint: '`ichor apply` adds it once the endpoint has moved.',
-  };
-}
-
-function skippedNodeFinding({ node: { name, role }, seen }: ObservedNode): Finding {
-  const finding = { ...byRule('restore-leaves-out') } as const;
-  const reboot = `\`ichor reboot ${shellWord(name)}\``;
-  if (seen.reached.kind === 'secure')
-    return {
-      ...finding,
-      message: `${name} is not rebooted, since it might not come back before the cluster is complete`,
-      hint: `Run ${reboot} after \`ichor apply\`: its kubelet and pods still cache data from before the restore.`,
-    };
-
-  const isNew = seen.reached.kind === 'maintenance' || role === 'controlplane';
-  return {
-    ...finding,
-    message: `${name} ${seen.reached.kind === 'maintenance' ? 'has no config' : 'does not answer'}, and is left out of the restore`,
-    hint: isNew
-      ? '`ichor apply` adds it afterwards.'
-      : `If the node is still running, run ${reboot} afterwards: its kubelet and pods still cache data from before the restore.`,
-  };
 }

@@ -11,6 +11,7 @@ import { valueOf, type NodeObservation } from '../../observe/facts/observation.t
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { PlanInput } from '../core/step/draft.ts';
+import { untestedTalosFindings } from '../core/consent/untested-talos.ts';
 
 interface Product {
   readonly name: string;
@@ -47,7 +48,7 @@ export function releaseFindings({ cluster, observation }: PlanInput): readonly F
     const arriving = [...wanted].filter((version) => !running.includes(version));
 
     return arriving.flatMap((version) => [
-      ...(product.key === 'talos' ? defectFindings(version) : []),
+      ...(product.key === 'talos' ? [...defectFindings(version), ...untestedTalosFindings(version)] : []),
       // `init` writes the newest releases, so only an upgrade gets this advice.
       ...(running.length > 0 ? ageFindings(product, version) : []),
     ]);

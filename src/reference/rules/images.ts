@@ -290,6 +290,12 @@ export const IMAGE_RULES = {
     'This version of Ichor does not know the Talos version yet, and treats it like the newest minor that it knows.',
     'Update Ichor.',
   ],
+  'talos-untested': [
+    'warning',
+    'The plan brings a Talos minor with which Ichor has not been tested on real nodes. A restore or rebuild then needs a consent.',
+    'Update Ichor, or stay on the previous minor.',
+    'in-plan',
+  ],
   'talos-prerelease': [
     'warning',
     'The Talos version is a pre-release.',
