@@ -4,7 +4,8 @@
  */
 import type { Random } from '../base/system.ts';
 import { signCertificate } from './certificate.ts';
-import { generateKey, publicKeyDer, readPrivateKey, type KeyAlgorithm } from './keys.ts';
+import type { KeyAlgorithm } from './key-types.ts';
+import { generateKey, publicKeyDer, readPrivateKey } from './keys.ts';
 import type { PemPair } from './pem.ts';
 
 const HOUR_MS = 3_600_000;

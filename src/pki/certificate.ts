@@ -7,7 +7,7 @@ import type * as SchemaModule from '@peculiar/asn1-schema';
 import type * as X509Module from '@peculiar/asn1-x509';
 import type { AlgorithmIdentifier, Extension, GeneralName, Name } from '@peculiar/asn1-x509';
 import type { Random } from '../base/system.ts';
-import { algorithmOf } from './keys.ts';
+import { algorithmOf, isRsa, keyTypeOf, type KeyAlgorithm } from './key-types.ts';
 import { renderPem } from './pem.ts';
 import { once } from '../base/once.ts';
 
@@ -46,7 +46,8 @@ interface Asn1 {
 export async function signCertificate(content: CertificateContent, signer: KeyObject, random: Random): Promise<string> {
   const asn1 = await loadAsn1();
   const { x509, schema } = asn1;
-  const signature = signatureAlgorithm(asn1, signer);
+  const algorithm = algorithmOf(signer);
+  const signature = signatureAlgorithm(asn1, algorithm);
   const subject = distinguishedName(asn1, content.subject);
   const tbsCertificate = new x509.TBSCertificate({
     version: x509.Version.v3,
@@ -58,7 +59,7 @@ export async function signCertificate(content: CertificateContent, signer: KeyOb
     subjectPublicKeyInfo: schema.AsnConvert.parse(content.publicKey, x509.SubjectPublicKeyInfo),
     extensions: new x509.Extensions(extensionsOf(asn1, content)),
   });
-  const signed = sign(digestFor(signer), new Uint8Array(schema.AsnConvert.serialize(tbsCertificate)), signer);
+  const signed = sign(keyTypeOf(algorithm).digest, new Uint8Array(schema.AsnConvert.serialize(tbsCertificate)), signer);
   const certificate = new x509.Certificate({
     tbsCertificate,
     signatureAlgorithm: signature,
@@ -76,25 +77,14 @@ export const loadAsn1: () => Promise<Asn1> = once(async () => {
 const OID = {
   organization: '2.5.4.10',
   commonName: '2.5.4.3',
-  ed25519: '1.3.101.112',
-  ecdsaSha256: '1.2.840.10045.4.3.2',
-  rsaSha256: '1.2.840.113549.1.1.11',
 } as const;
 
-/** The digest to sign with: none for Ed25519, which hashes internally, and SHA-256 for other key types. */
-function digestFor(key: KeyObject): string | null {
-  return key.asymmetricKeyType === 'ed25519' ? null : 'sha256';
-}
-
-function signatureAlgorithm({ x509 }: Asn1, key: KeyObject): AlgorithmIdentifier {
-  switch (algorithmOf(key)) {
-    case 'ed25519':
-      return new x509.AlgorithmIdentifier({ algorithm: OID.ed25519 });
-    case 'ecdsa-p256':
-      return new x509.AlgorithmIdentifier({ algorithm: OID.ecdsaSha256 });
-    case 'rsa-4096':
-      return new x509.AlgorithmIdentifier({ algorithm: OID.rsaSha256, parameters: null });
-  }
+/** Only RSA has parameters, and they are NULL. */
+function signatureAlgorithm({ x509 }: Asn1, algorithm: KeyAlgorithm): AlgorithmIdentifier {
+  return new x509.AlgorithmIdentifier({
+    algorithm: keyTypeOf(algorithm).signature,
+    ...(isRsa(algorithm) && { parameters: null }),
+  });
 }
 
 /** Go puts all organizations in one relative distinguished name. DER requires the members of that set to be sorted by their encoding. */

@@ -13,7 +13,8 @@ import {
   type Subject,
 } from './certificate.ts';
 import { inspectCertificate, readCertificate } from './inspect.ts';
-import { algorithmOf, generateKey, publicKeyDer, readPrivateKey } from './keys.ts';
+import { algorithmOf } from './key-types.ts';
+import { generateKey, publicKeyDer, readPrivateKey } from './keys.ts';
 import type { PemPair } from './pem.ts';
 import { optional } from '../base/record.ts';
 

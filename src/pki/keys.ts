@@ -1,6 +1,6 @@
 /**
  * Private keys in the PEM forms that Talos and Kubernetes write: `ED25519 PRIVATE KEY` (PKCS#8 under a label of Talos' own),
- * `EC PRIVATE KEY` (SEC 1) and `RSA PRIVATE KEY` (PKCS#1). Source: siderolabs/crypto, x509.
+ * `EC PRIVATE KEY` (SEC 1), `RSA PRIVATE KEY` (PKCS#1) and, for ML-DSA, `PRIVATE KEY` (PKCS#8). Source: siderolabs/crypto, x509.
  */
 import { createPrivateKey, createPublicKey, generateKeyPair, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { promisify } from 'node:util';
@@ -8,8 +8,7 @@ import { IchorError } from '../base/errors.ts';
 import { firstPemBlock, renderPem } from './pem.ts';
 import { isSoundRsa } from './rsa-numbers.ts';
 import type { Random } from '../base/system.ts';
-
-export type KeyAlgorithm = 'ed25519' | 'ecdsa-p256' | 'rsa-4096';
+import { CURVES, isEcdsa, isRsa, rsaBits, type KeyAlgorithm } from './key-types.ts';
 
 const generate = promisify(generateKeyPair);
 
@@ -20,28 +19,36 @@ const publicKeyEncoding = { type: 'spki', format: 'der' } as const;
  * simulator's clock cannot see thread pool work, and would jump to the next deadline while a session waits for its client key.
  */
 export async function generateKey(algorithm: KeyAlgorithm, random: Random): Promise<string> {
-  switch (algorithm) {
-    case 'ed25519': {
-      const { privateKey } = generateKeyPairSync('ed25519', {
-        publicKeyEncoding,
-        privateKeyEncoding: { type: 'pkcs8', format: 'der' },
-      });
-      return renderPem('ED25519 PRIVATE KEY', privateKey);
-    }
-    case 'ecdsa-p256': {
-      const { privateKey } = generateKeyPairSync('ec', {
-        namedCurve: 'P-256',
-        publicKeyEncoding,
-        privateKeyEncoding: { type: 'sec1', format: 'der' },
-      });
-      return renderPem('EC PRIVATE KEY', privateKey);
-    }
-    case 'rsa-4096': {
-      if (random.rsaKey) return renderPem('RSA PRIVATE KEY', random.rsaKey());
-      const { privateKey } = await generate('rsa', { modulusLength: 4096 });
-      return renderPem('RSA PRIVATE KEY', privateKey.export({ type: 'pkcs1', format: 'der' }));
-    }
+  if (isRsa(algorithm)) {
+    if (random.rsaKey) return renderPem('RSA PRIVATE KEY', random.rsaKey());
+
+    const { privateKey } = await generate('rsa', { modulusLength: rsaBits(algorithm) });
+    return renderPem('RSA PRIVATE KEY', privateKey.export({ type: 'pkcs1', format: 'der' }));
   }
+
+  if (isEcdsa(algorithm)) {
+    const { privateKey } = generateKeyPairSync('ec', {
+      namedCurve: CURVES[algorithm],
+      publicKeyEncoding,
+      privateKeyEncoding: { type: 'sec1', format: 'der' },
+    });
+    return renderPem('EC PRIVATE KEY', privateKey);
+  }
+
+  const pkcs8 = { publicKeyEncoding, privateKeyEncoding: { type: 'pkcs8', format: 'der' } } as const;
+  if (algorithm === 'ed25519')
+    return renderPem('ED25519 PRIVATE KEY', generateKeyPairSync(algorithm, pkcs8).privateKey);
+
+  // Node.js exports an ML-DSA key as its seed, which is the form that Go reads.
+  return renderPem('PRIVATE KEY', generateKeyPairSync(algorithm, pkcs8).privateKey);
+}
+
+/** The length of an ML-DSA key in PKCS#8 that holds only its seed of 32 bytes. An expanded key has thousands. */
+const SEED_ONLY_BYTES = 54;
+
+/** OpenSSL writes an ML-DSA key with its expanded form by default, which Go refuses. */
+export function isSeedOnly(mlDsaPem: string): boolean {
+  return firstPemBlock(mlDsaPem, 'PRIVATE KEY').der.length === SEED_ONLY_BYTES;
 }
 
 const DER_FORMS: Readonly<Record<string, 'pkcs1' | 'sec1'>> = { 'RSA PRIVATE KEY': 'pkcs1', 'EC PRIVATE KEY': 'sec1' };
@@ -74,21 +81,6 @@ export function readPrivateKey(pem: string): KeyObject {
 /** Relabels a key for OpenSSL. Node's TLS rejects the label `ED25519 PRIVATE KEY`, although the body is standard PKCS#8. */
 export function toOpenSslPem(pem: string): string {
   return pem.replaceAll('ED25519 PRIVATE KEY-----', 'PRIVATE KEY-----');
-}
-
-export function algorithmOf(key: KeyObject): KeyAlgorithm {
-  switch (key.asymmetricKeyType) {
-    case 'ed25519':
-      return 'ed25519';
-    case 'ec':
-      if (key.asymmetricKeyDetails?.namedCurve === 'prime256v1') return 'ecdsa-p256';
-      break;
-    case 'rsa':
-      return 'rsa-4096';
-  }
-  throw new IchorError('invalid-input', `keys of type ${key.asymmetricKeyType ?? 'unknown'} are not used by Talos`, {
-    hint: 'Use Ed25519, ECDSA P-256 or RSA.',
-  });
 }
 
 /** DER of the SubjectPublicKeyInfo that belongs to a private key. */

@@ -4,16 +4,18 @@
  */
 import { IchorError, messageOf, type SourcePosition } from '../base/errors.ts';
 import { inspectCertificate, keyMatchesCertificate, readCertificate } from '../pki/inspect.ts';
-import { algorithmOf, readPrivateKey } from '../pki/keys.ts';
 import { byRule, type RuleId } from '../reference/rules/rules.ts';
 import type { Finding } from '../spec/finding.ts';
 import type { BundleCertificate, SecretsBundle } from '../talos/secrets-bundle.ts';
 import { decodePem } from './bundle.ts';
 import { positionOf, readYaml } from './yaml-source.ts';
+import { keyTypeProblem, type KeyName } from './bundle-keys.ts';
 
 export interface CheckBundleOptions {
   /** If absent, validity periods are not checked. */
-  readonly now?: Date;
+  readonly now?: Date | undefined;
+  /** The oldest Talos version among the nodes. If absent, a key passes if any version can use it. */
+  readonly talos?: string | undefined;
   /** The bundle's source, used to give findings a position. */
   readonly source?: { readonly text: string; readonly file: string };
 }
@@ -29,7 +31,7 @@ export function checkBundle(bundle: SecretsBundle, options: CheckBundleOptions):
   const problems = [...checkSecrets(bundle), ...checkServiceAccount(bundle)];
 
   for (const name of ['etcd', 'k8s', 'k8saggregator', 'os'] as const) {
-    problems.push(...checkAuthority(name, bundle.certs[name], options.now));
+    problems.push(...checkAuthority(name, bundle.certs[name], options));
   }
 
   return problems.map(({ path, ...problem }) => {
@@ -38,15 +40,35 @@ export function checkBundle(bundle: SecretsBundle, options: CheckBundleOptions):
   });
 }
 
+/** The keys that are damaged, or that cannot work in their place. */
+export function unusableKeys(bundle: SecretsBundle, talos: string | undefined): readonly Finding[] {
+  return checkBundle(bundle, { talos }).filter(({ rule }) => rule === 'bundle-key' || rule === 'bundle-key-type');
+}
+
+/** Unlike a bundle that does not open on this computer, a bundle with such a key stops an import. */
+export class UnusableKeyError extends IchorError {}
+
+export function assertUsableKeys(bundle: SecretsBundle, file: string, talos?: string): void {
+  const [problem] = unusableKeys(bundle, talos);
+  if (problem !== undefined) throw bundleError(problem, file);
+}
+
+export function bundleError({ rule, message, hint }: Finding, file: string): IchorError {
+  const Kind = rule === 'bundle-key' || rule === 'bundle-key-type' ? UnusableKeyError : IchorError;
+
+  return new Kind('invalid-input', `${file}: ${message}`, hint === undefined ? {} : { hint });
+}
+
 /**
- * Throws on the problems that `talosctl gen config --with-secrets` rejects (`Bundle.Validate`). Mismatched keys and secrets of the wrong size
- * pass.
+ * Throws on the problems that `talosctl gen config --with-secrets` rejects (`Bundle.Validate`), and on key types that cannot work.
+ * Mismatched keys and secrets of the wrong size pass.
  */
-export function assertTalosAcceptsBundle(bundle: SecretsBundle, file: string): void {
+export function assertTalosAcceptsBundle(bundle: SecretsBundle, file: string, talos?: string): void {
   const { secretboxencryptionsecret: secretbox, aescbcencryptionsecret: aescbc } = bundle.secrets;
   const hasOne = (secretbox === undefined) !== (aescbc === undefined);
-  const [problem] = checkBundle(bundle, {}).filter(
-    ({ rule }) => rule === 'bundle-certificate' || (rule === 'bundle-encryption-secret' && !hasOne),
+  const [problem] = checkBundle(bundle, { talos }).filter(
+    ({ rule }) =>
+      rule === 'bundle-certificate' || rule === 'bundle-key-type' || (rule === 'bundle-encryption-secret' && !hasOne),
   );
   if (problem !== undefined)
     throw new IchorError('invalid-input', `Talos cannot generate configs from ${file}: ${problem.message}`);
@@ -111,14 +133,19 @@ export function assertValidServiceAccountKey(bundle: SecretsBundle, file: string
 
 function checkServiceAccount({ certs }: SecretsBundle): Problem[] {
   try {
-    algorithmOf(readPrivateKey(decodePem(certs.k8sserviceaccount.key)));
-    return [];
+    return checkKeyType('k8sserviceaccount', certs.k8sserviceaccount.key, undefined);
   } catch (reason) {
     return [{ ...byRule('bundle-key'), path: 'certs.k8sserviceaccount.key', message: messageOf(reason) }];
   }
 }
 
-function checkAuthority(name: string, pair: BundleCertificate, now: Date | undefined): Problem[] {
+function checkKeyType(name: KeyName, key: string, talos: string | undefined): Problem[] {
+  const problem = keyTypeProblem(name, decodePem(key), talos);
+
+  return problem === undefined ? [] : [{ ...byRule('bundle-key-type'), path: `certs.${name}.key`, ...problem }];
+}
+
+function checkAuthority(name: KeyName, pair: BundleCertificate, { now, talos }: CheckBundleOptions): Problem[] {
   const path = `certs.${name}`;
   try {
     const certificate = readCertificate(decodePem(pair.crt));
@@ -142,7 +169,7 @@ function checkAuthority(name: string, pair: BundleCertificate, now: Date | undef
       });
     }
 
-    return problems;
+    return [...problems, ...checkKeyType(name, pair.key, talos)];
   } catch (reason) {
     return [{ ...byRule('bundle-certificate'), path, message: messageOf(reason) }];
   }

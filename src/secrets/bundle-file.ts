@@ -7,7 +7,7 @@ import type { Finding } from '../spec/finding.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import { decryptAge, generateIdentity } from './age.ts';
 import { missingKeyHint, type Identities } from './identities.ts';
-import { checkBundle } from './bundle-check.ts';
+import { assertUsableKeys, bundleError, checkBundle } from './bundle-check.ts';
 import { beginBundle, parseBundle, renderBundle, type PendingBundle } from './bundle.ts';
 import { createPrivateFile, isOpenToOthers, readOptionalFile } from './private-file.ts';
 import { findCreationRule } from './sops/creation-rules.ts';
@@ -43,6 +43,8 @@ export interface LoadBundleOptions {
   readonly identities: () => Promise<Identities>;
   /** If set, CAs that have expired or will expire soon cause warnings. */
   readonly now?: Date;
+  /** The oldest Talos version among the nodes. If set, a key that this version cannot use is refused. */
+  readonly talos?: string | undefined;
 }
 
 export interface CreateBundleOptions {
@@ -64,16 +66,10 @@ export async function loadBundle(options: LoadBundleOptions): Promise<LoadedBund
   if (text === undefined) return undefined;
 
   const loaded = await readBundle(text, options);
-  const findings = checkBundle(loaded.bundle, options.now === undefined ? {} : { now: options.now });
+  const findings = checkBundle(loaded.bundle, { now: options.now, talos: options.talos });
   const isValidityFinding = ({ rule }: Finding): boolean => TIME_RULES.has(rule);
   const [broken] = findings.filter((finding) => !isValidityFinding(finding));
-  if (broken !== undefined) {
-    throw new IchorError(
-      'invalid-input',
-      `${options.path}: ${broken.message}`,
-      broken.hint === undefined ? {} : { hint: broken.hint },
-    );
-  }
+  if (broken !== undefined) throw bundleError(broken, options.path);
 
   const ending = findings
     .filter(isValidityFinding)
@@ -167,6 +163,8 @@ export async function createBundle(options: CreateBundleOptions): Promise<Loaded
 /** Rejects if there is no recipient. A rule that would leave secrets unencrypted is not detected until the bundle is complete. */
 export async function draftBundle(options: CreateBundleOptions): Promise<BundleDraft> {
   const { path, content } = options;
+  if (content.kind === 'given') assertUsableKeys(content.bundle, 'the imported secrets');
+
   const encryption = await encryptionFor(path, options.protection);
   const bundle =
     content.kind === 'given'

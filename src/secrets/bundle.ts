@@ -13,9 +13,10 @@ import { goScalar } from './go-scalar.ts';
 import { positionOf, readYaml, type YamlSource } from './yaml-source.ts';
 import { parseNotes, renderNotes } from './bundle-notes.ts';
 import { BUNDLE_KIND, otherFile, refuseOtherFile } from '../spec/other-file.ts';
+import { authorityAlgorithm, type KeyName } from './bundle-keys.ts';
 
 export interface GenerateBundleOptions {
-  /** The version contract (`v1.13` or `v1.13.9`). It determines the kind of encryption secret and service-account key. */
+  /** The version contract (`v1.13` or `v1.13.9`). It determines the kind of encryption secret and the key types. */
   readonly talos: string;
   readonly now: Date;
   readonly random: Random;
@@ -48,17 +49,15 @@ export async function beginBundle(options: GenerateBundleOptions): Promise<Pendi
   const keyOf = async (kind: BundleContract['serviceAccountKey']): Promise<{ readonly key: string }> =>
     given.k8sserviceaccount ?? { key: encodePem(await generateKey(kind, random)) };
   const serviceAccount = keyOf(options.serviceAccountKey ?? contract.serviceAccountKey);
-  const elliptic = async (organization?: string): Promise<BundleCertificate> =>
+  const authority = async (name: KeyName, organization?: string): Promise<BundleCertificate> =>
     encodePair(
       await createAuthority({
-        algorithm: 'ecdsa-p256',
+        algorithm: authorityAlgorithm(name, options.talos),
         now,
         random,
         ...(organization === undefined ? {} : { organization }),
       }),
     );
-  const os = async () =>
-    encodePair(await createAuthority({ algorithm: 'ed25519', organization: 'talos', now, random }));
   const encryption = base64(random.bytes(32));
   const made = {
     // Standard base64, as talosctl 1.14.1 and later write for every contract. Nodes treat the id as an opaque string.
@@ -70,10 +69,10 @@ export async function beginBundle(options: GenerateBundleOptions): Promise<Pendi
     trustdinfo: { token: generateToken(random) },
   };
   const certs = {
-    etcd: given.etcd ?? (await elliptic('etcd')),
-    k8s: given.k8s ?? (await elliptic('kubernetes')),
-    k8saggregator: given.k8saggregator ?? (await elliptic()),
-    os: given.os ?? (await os()),
+    etcd: given.etcd ?? (await authority('etcd', 'etcd')),
+    k8s: given.k8s ?? (await authority('k8s', 'kubernetes')),
+    k8saggregator: given.k8saggregator ?? (await authority('k8saggregator')),
+    os: given.os ?? (await authority('os', 'talos')),
   };
 
   return {

@@ -5,7 +5,8 @@
 import type { Random } from '../base/system.ts';
 import { createAuthority } from '../pki/authority.ts';
 import { inspectCertificate } from '../pki/inspect.ts';
-import { algorithmOf, generateKey, readPrivateKey } from '../pki/keys.ts';
+import { algorithmOf } from '../pki/key-types.ts';
+import { generateKey, readPrivateKey } from '../pki/keys.ts';
 import {
   currentEncryptionKey,
   nextSecretsKeyName,
@@ -18,11 +19,22 @@ import {
 import { SECRET_PATHS, secretIn } from './bundle-notes.ts';
 import { decodePem, encodePair, encodePem, generateToken } from './bundle.ts';
 import { fieldsOf, optional } from '../base/record.ts';
+import { successorAlgorithm, type KeyName } from './bundle-keys.ts';
 
 interface GenerationContext {
   readonly now: Date;
   readonly random: Random;
+  /** The oldest Talos version among the nodes. It decides the key types. */
+  readonly talos: string;
 }
+
+const KEY_NAMES = {
+  'talos-ca': 'os',
+  'etcd-ca': 'etcd',
+  'kubernetes-ca': 'k8s',
+  'aggregator-ca': 'k8saggregator',
+  'service-account-key': 'k8sserviceaccount',
+} as const satisfies Partial<Record<SecretName, KeyName>>;
 
 /** Returns the bundle with a new value stored next to each secret in `names`. `request` is the argument of `ichor rotate`. */
 export async function beginRotation(
@@ -34,18 +46,17 @@ export async function beginRotation(
   return { ...bundle, ichor: { ...bundle.ichor, rotation: { request, next: Object.fromEntries(next) } } };
 }
 
-/** A new key has the same type as the key that it replaces. */
 async function newSecret(
   bundle: SecretsBundle,
   name: SecretName,
-  { now, random }: GenerationContext,
+  { now, random, talos }: GenerationContext,
 ): Promise<SecretValue> {
   if (name === 'trustd-token' || name === 'bootstrap-token') return { key: generateToken(random) };
   if (name === 'secrets-key' || name === 'cluster-secret')
     return { key: Buffer.from(random.bytes(32)).toString('base64') };
 
   const { key, crt } = currentSecret(bundle, name);
-  const algorithm = algorithmOf(readPrivateKey(decodePem(key)));
+  const algorithm = successorAlgorithm(KEY_NAMES[name], algorithmOf(readPrivateKey(decodePem(key))), talos);
   if (crt === undefined) return { key: encodePem(await generateKey(algorithm, random)) };
 
   const [organization] = inspectCertificate(decodePem(crt)).organization;

@@ -218,6 +218,11 @@ function taintsOf(cluster: Cluster, node: NodeSpec): NonNullable<FeatureUse['nod
   ];
 }
 
+/** The oldest Talos version that the file gives any node. */
+export function oldestTalosOf(cluster: Pick<Cluster, 'nodes' | 'talos'>): string {
+  return oldestTalosVersion(cluster.nodes) ?? cluster.talos;
+}
+
 function oldestTalosVersion(nodes: readonly NodeSpec[]): string | undefined {
   return nodes.map(({ talos }) => talos).toSorted(compareVersions)[0];
 }

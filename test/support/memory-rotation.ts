@@ -12,7 +12,7 @@ export async function memoryRotation(
 ): Promise<Pick<LifecycleDeps, 'bundle' | 'rotation' | 'credentials' | 'kubernetesCredentials'>> {
   const now = (): Date => new Date(clock.now());
   const making = { now: now(), random: quickRandom };
-  const bundle = await beginRotation(stored, { request: secret, names: [secret] }, making);
+  const bundle = await beginRotation(stored, { request: secret, names: [secret] }, { ...making, talos: 'v1.13.9' });
   const credentials = await talosIdentity(bundle, { ...making, roles: ['os:admin'] });
   const kubernetesCredentials = await kubernetesIdentity(bundle, making);
   const rotation = {

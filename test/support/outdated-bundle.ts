@@ -8,7 +8,12 @@ export async function withOtherSecret(
   secret: SecretName,
   now = new Date(),
 ): Promise<SecretsBundle> {
-  const begun = await beginRotation(bundle, { request: secret, names: [secret] }, { now, random: quickRandom });
+  const begun = await beginRotation(
+    bundle,
+    { request: secret, names: [secret] },
+    { now, random: quickRandom, talos: 'v1.13.9' },
+  );
   const { ichor: _, ...other } = finishRotation(begun, [secret], now);
+
   return other;
 }

@@ -18,6 +18,7 @@ import { bundleCopyPath, writeBundleCopy } from './bundle-copies.ts';
 import { backupRecipients, bundleFile } from './secrets.ts';
 import { reportRecipients, warnIfDataKeyStays } from './file-access.ts';
 import { NOTHING_CHANGED } from '../../base/no-change.ts';
+import { oldestTalosOf } from '../../spec/node-features.ts';
 
 /** A `Rotation` without its API connectors and credentials, which are added when the session opens. */
 export type PreparedRotation = Omit<Rotation, 'talos' | 'talosCredentials' | 'kubernetes' | 'caPem'>;
@@ -42,7 +43,7 @@ export async function prepareRotation(
     throw unfinishedRotation(pendingRequest, 'another rotation cannot begin');
 
   const names = SECRET_NAMES.filter((name) => request === 'all' || name === request);
-  const generation = { now: wallClock.date(), random: host.random };
+  const generation = { now: wallClock.date(), random: host.random, talos: oldestTalosOf(site.cluster) };
   const bundle =
     pendingRequest !== undefined || dropsOld ? stored : await beginRotation(stored, { request, names }, generation);
   const changes = dropsOld ? await droppableKeys(host, site, stored) : pendingRotations(bundle);

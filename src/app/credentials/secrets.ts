@@ -25,6 +25,7 @@ import type { TalosCredentials } from '../../talos-api/port.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { sayWarning, type Host } from '../environment/host.ts';
 import { secretValuesOf } from '../../secrets/redact.ts';
+import { oldestTalosOf } from '../../spec/node-features.ts';
 
 /** Lifetime of a run's own credentials. It does not apply to credentials written for the user. */
 const RUN_CREDENTIALS_MS = 24 * 3_600_000;
@@ -44,6 +45,7 @@ export async function openBundle(host: Host, cluster: Cluster): Promise<SecretsB
       env: host.env,
       identities: clusterSecretSources(host, cluster).identities,
       now: wallClock.date(),
+      talos: oldestTalosOf(cluster),
     }),
   );
 }
@@ -128,7 +130,7 @@ export async function openOrDraftBundle(
     now: wallClock.date(),
     random: host.random,
     identities: identitiesOf(host, cluster),
-    content: { kind: 'new', talos: cluster.talos },
+    content: { kind: 'new', talos: oldestTalosOf(cluster) },
     ...(protection === undefined ? {} : { protection }),
   });
 

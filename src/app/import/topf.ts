@@ -21,6 +21,8 @@ import type { ConfigsInput } from './from-configs.ts';
 import { hasValsReferences } from '../../secrets/vals.ts';
 import type { SecretVariable } from '../../spec/import/secret-variables.ts';
 import { FROM_NODES } from '../../spec/other-file.ts';
+import { compareVersions } from '../../catalog/version.ts';
+import { UnusableKeyError } from '../../secrets/bundle-check.ts';
 
 export interface TopfRequest {
   /** topf.yaml, as an absolute path. */
@@ -174,7 +176,7 @@ interface ProjectBundle {
 
 /** Opens the project's bundle, or falls back to a sample. The comparison only needs the same bundle on both sides. */
 async function openProjectBundle(
-  { secretsPath, secretsProvider }: TopfProject,
+  { secretsPath, secretsProvider, talosVersion, nodes }: TopfProject,
   request: TopfRequest,
 ): Promise<ProjectBundle> {
   const file = resolve(dirname(request.file), secretsPath);
@@ -198,10 +200,11 @@ async function openProjectBundle(
         isEncrypted: false,
       };
 
-    const loaded = await loadBundle({ path: file, identities: request.identities });
+    const [talos] = nodes.flatMap((node) => node.talosVersion ?? talosVersion ?? []).sort(compareVersions);
+    const loaded = await loadBundle({ path: file, identities: request.identities, talos });
     if (loaded !== undefined) return { bundle: loaded.bundle, path, isEncrypted: loaded.isEncrypted, notes: [] };
   } catch (reason) {
-    if (!(reason instanceof IchorError)) throw reason;
+    if (!(reason instanceof IchorError) || reason instanceof UnusableKeyError) throw reason;
     return sample(path, `the bundle is used unchanged, but could not be opened now: ${reason.message}`);
   }
 

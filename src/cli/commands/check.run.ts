@@ -95,7 +95,9 @@ async function expiryFindings(cluster: Cluster | undefined): Promise<readonly Fi
 async function secretFindings(context: IchorContext, cluster: Cluster | undefined): Promise<readonly Finding[]> {
   if (cluster === undefined) return [];
   const { clearSecretFindings } = await import('../../app/credentials/clear-secrets.ts');
-  return clearSecretFindings(context, cluster);
+  const { bundleKeyFindings } = await import('../../app/credentials/bundle-findings.ts');
+
+  return [...(await clearSecretFindings(context, cluster)), ...(await bundleKeyFindings(context, cluster))];
 }
 
 function sharedBundleFindings(cluster: Cluster | undefined, others: readonly string[] = []): readonly Finding[] {

@@ -41,6 +41,8 @@ import type { ImportTalhelperFlags } from './import.ts';
 import { renovateNotes } from '../../spec/import/renovate-comments.ts';
 import { readAs } from '../../app/project/other-files.ts';
 import { refuseExisting } from './import-target.ts';
+import { assertUsableKeys, UnusableKeyError } from '../../secrets/bundle-check.ts';
+import { oldestTalosOf } from '../../spec/node-features.ts';
 
 export async function runImportTalhelper(
   this: IchorContext,
@@ -81,6 +83,8 @@ export async function runImportTalhelper(
     variables: imported.variables,
   });
   if (cluster === undefined && project.unfilled !== undefined) throw project.unfilled;
+
+  if (cluster !== undefined) assertUsableKeys(bundle, cluster.secrets, oldestTalosOf(cluster));
 
   const old = findings.find(({ rule }) => rule === 'talos-too-old');
   const compared =
@@ -233,7 +237,7 @@ async function bundleOf(context: IchorContext, { project, folder }: OpenedProjec
       });
       if (loaded !== undefined) return loaded.bundle;
     } catch (reason) {
-      if (!(reason instanceof IchorError)) throw reason;
+      if (!(reason instanceof IchorError) || reason instanceof UnusableKeyError) throw reason;
     }
   }
 

@@ -8,6 +8,7 @@ import { IchorError, messageOf } from '../../base/errors.ts';
 import type { KubernetesCredentials, KubernetesSession } from '../../kubernetes/port.ts';
 import { tokenClaimsOf } from '../../observe/machine-config/token-issuer.ts';
 import { issueKubernetesClientCertificate, issueTalosClientCertificate } from '../../pki/issue.ts';
+import { tokenSigningOf } from '../../pki/key-types.ts';
 import { readPrivateKey } from '../../pki/keys.ts';
 import type { PemPair } from '../../pki/pem.ts';
 import { decodePair, decodePem } from '../../secrets/bundle.ts';
@@ -185,8 +186,9 @@ async function serviceAccountToken({ key }: SecretValue, context: StepContext): 
     exp: since + 1_200,
     'kubernetes.io': { namespace: 'default', serviceaccount: { name: 'default', uid: account?.metadata.uid } },
   };
-  const head = { alg: signer.asymmetricKeyType === 'rsa' ? 'RS256' : 'ES256', typ: 'JWT' };
+  const { alg, digest } = tokenSigningOf(signer);
+  const head = { alg, typ: 'JWT' };
   const signed = [head, claims].map((part) => Buffer.from(JSON.stringify(part)).toString('base64url')).join('.');
 
-  return `${signed}.${sign('sha256', Buffer.from(signed), { key: signer, dsaEncoding: 'ieee-p1363' }).toString('base64url')}`;
+  return `${signed}.${sign(digest, Buffer.from(signed), { key: signer, dsaEncoding: 'ieee-p1363' }).toString('base64url')}`;
 }

@@ -8,7 +8,11 @@ import { judgeBundle, type NodeBundleEvidence } from './bundle-state.ts';
 
 const making = { now: new Date('2026-01-01'), random: systemRandom };
 const bundle = await generateBundle({ talos: 'v1.13.9', serviceAccountKey: 'ecdsa-p256', ...making });
-const rotating = await beginRotation(bundle, { request: 'trustd-token', names: ['trustd-token'] }, making);
+const rotating = await beginRotation(
+  bundle,
+  { request: 'trustd-token', names: ['trustd-token'] },
+  { ...making, talos: 'v1.13.9' },
+);
 
 function config(token = bundle.trustdinfo.token, acceptedCAs: readonly object[] = []): string {
   return JSON.stringify({ machine: { token, ca: { crt: bundle.certs.os.crt }, acceptedCAs } });

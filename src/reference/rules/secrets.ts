@@ -29,6 +29,11 @@ export const SECRET_RULES = {
     'A private key in the bundle is malformed or does not match its certificate.',
     'Restore the bundle, or run `ichor secrets import`.',
   ],
+  'bundle-key-type': [
+    'error',
+    'A key in the bundle has a type that cannot work, such as ML-DSA with a node before Talos 1.15.',
+    'Follow the hint of the finding.',
+  ],
   'bundle-not-yet-valid': ['error', 'A CA certificate is not valid yet.', "Check this computer's clock."],
   'bundle-token': ['error', 'A join token is malformed.', 'Restore the bundle, or run `ichor secrets import`.'],
   'history-not-checked': [

@@ -3,6 +3,7 @@ import { createPublicKey, verify, X509Certificate } from 'node:crypto';
 import { textAt, textsAt } from '../machine/tree.ts';
 import type { MachineView } from '../machine/view.ts';
 import { isBootstrapToken } from './secret-objects.ts';
+import { tokenSigningOf } from '../../pki/key-types.ts';
 
 interface PresentedCredentials {
   readonly shownCertificate?: string | undefined;
@@ -31,14 +32,16 @@ export function isAuthenticated(
   const [head, claims, signature] = token.split('.');
   if (signature === undefined) return isBootstrapToken(cluster, token);
 
-  const isSigned = secrets.serviceAccountKeys.some((pem) =>
-    verify(
-      'sha256',
+  const isSigned = secrets.serviceAccountKeys.some((pem) => {
+    const key = createPublicKey(pem);
+
+    return verify(
+      tokenSigningOf(key).digest,
       Buffer.from(`${head}.${claims}`),
-      { key: createPublicKey(pem), dsaEncoding: 'ieee-p1363' },
+      { key, dsaEncoding: 'ieee-p1363' },
       Buffer.from(signature, 'base64url'),
-    ),
-  );
+    );
+  });
   if (!isSigned || secrets.tokens === undefined) return false;
 
   const { issuers, audiences } = secrets.tokens;

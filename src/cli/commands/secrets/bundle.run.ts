@@ -29,9 +29,12 @@ import { readAs } from '../../../app/project/other-files.ts';
 import { BUNDLE_KIND } from '../../../spec/other-file.ts';
 import { identitiesOf } from '../../../app/credentials/secrets.ts';
 import { reportAccess } from '../../../app/credentials/file-access.ts';
+import { NEWEST } from '../../../catalog/versions.ts';
+import type { Cluster } from '../../../spec/model.ts';
+import { oldestTalosOf } from '../../../spec/node-features.ts';
 
 export async function runGenerateSecrets(this: IchorContext, flags: GenerateSecretsFlags): Promise<void> {
-  await write(this, flags, { kind: 'new', talos: flags.talosVersion });
+  await write(this, flags, { kind: 'new', talos: flags.talosVersion ?? (await localTalosVersion(this)) });
 }
 
 export async function runImportSecrets(this: IchorContext, flags: ImportSecretsFlags): Promise<void> {
@@ -50,7 +53,8 @@ async function bundleProtectionFromFlags(
 }
 
 async function write(context: IchorContext, flags: WriteFlags, content: CreateBundleOptions['content']): Promise<void> {
-  const named = await configuredBundlePath(context);
+  // With any other path than that of the cluster file, `apply` would create a second bundle.
+  const named = (await localCluster(context))?.secrets;
   const to = flags.to ?? named ?? 'secrets.sops.yaml';
   if (to === '-')
     throw new IchorError('invalid-input', 'a secrets bundle is written to a file, not to standard output', {
@@ -74,11 +78,16 @@ async function write(context: IchorContext, flags: WriteFlags, content: CreateBu
   say(context, `Wrote ${to}${created.isEncrypted ? ', encrypted' : ' in the clear'}.${next}`);
 }
 
-/** The bundle path from the local cluster file, if it is readable. With any other path, `apply` would create a second bundle. */
-async function configuredBundlePath(context: IchorContext): Promise<string | undefined> {
-  return existsSync(resolve(context.cwd, defaultFile(context.cwd)))
-    ? (await loadFile(context)).cluster?.secrets
-    : undefined;
+/** The cluster of the default cluster file, if that file exists and is valid. */
+async function localCluster(context: IchorContext): Promise<Cluster | undefined> {
+  return existsSync(resolve(context.cwd, defaultFile(context.cwd))) ? (await loadFile(context)).cluster : undefined;
+}
+
+/** The version that decides the key types of a new bundle. */
+async function localTalosVersion(context: IchorContext): Promise<string> {
+  const cluster = await localCluster(context);
+
+  return cluster === undefined ? NEWEST.patch : oldestTalosOf(cluster);
 }
 
 async function importedBundle(context: IchorContext, flags: ImportSecretsFlags): Promise<SecretsBundle> {
@@ -99,7 +108,7 @@ async function importedBundle(context: IchorContext, flags: ImportSecretsFlags):
   if (fromKubernetesPki !== undefined) {
     return bundleFromKubernetesPki(resolve(context.cwd, fromKubernetesPki), {
       readFile: readOptionalFile,
-      talos: flags.talosVersion,
+      talos: flags.talosVersion ?? (await localTalosVersion(context)),
       now: wallClock.date(),
       random: context.random,
     });

@@ -1,7 +1,5 @@
 /** `ichor secrets …`: generates, imports, checks, encrypts and decrypts the bundle and other secret files. */
 import { buildCommand, buildRouteMap } from '@stricli/core';
-import { tagOf } from '../../../catalog/version.ts';
-import { NEWEST } from '../../../catalog/versions.ts';
 import { BRIEFS } from '../../commands.ts';
 import type { IchorContext } from '../../context.ts';
 import { docsOf } from '../../docs.ts';
@@ -46,7 +44,7 @@ const writeFlags = {
 } as const;
 
 export interface GenerateSecretsFlags extends WriteFlags {
-  readonly talosVersion: string;
+  readonly talosVersion?: string;
 }
 
 const generate = buildCommand<GenerateSecretsFlags, [], IchorContext>({
@@ -54,13 +52,10 @@ const generate = buildCommand<GenerateSecretsFlags, [], IchorContext>({
   parameters: {
     flags: {
       ...writeFlags,
-      talosVersion: {
-        kind: 'parsed',
-        parse: String,
-        brief: 'Talos version that the cluster starts with',
-        default: tagOf(NEWEST.patch),
-        placeholder: 'vX.Y.Z',
-      },
+      talosVersion: text(
+        'Talos version that the cluster starts with (default: that of cluster.yaml, else the newest)',
+        'vX.Y.Z',
+      ),
     },
     aliases: { o: 'to' },
   },
@@ -76,7 +71,7 @@ export interface ImportSecretsFlags extends WriteFlags, FromNodeFlags {
   readonly fromKubernetesPki?: string;
   readonly fromTerraform?: string;
   readonly fromBundle?: string;
-  readonly talosVersion: string;
+  readonly talosVersion?: string;
 }
 
 const importCommand = buildCommand<ImportSecretsFlags, [], IchorContext>({
@@ -92,13 +87,10 @@ const importCommand = buildCommand<ImportSecretsFlags, [], IchorContext>({
       fromTerraform: text('Terraform output that contains the Talos provider’s machine_secrets', 'FILE'),
       fromBundle: text('A bundle of talosctl or talhelper, to encrypt', 'FILE'),
       ...writeFlags,
-      talosVersion: {
-        kind: 'parsed',
-        parse: String,
-        brief: 'For --from-kubernetes-pki: the Talos version that the cluster starts with',
-        default: tagOf(NEWEST.patch),
-        placeholder: 'vX.Y.Z',
-      },
+      talosVersion: text(
+        'For --from-kubernetes-pki: the Talos version that the cluster starts with (default: that of cluster.yaml, else the newest)',
+        'vX.Y.Z',
+      ),
       talosconfig: text('For --from-node: the talosconfig (default: $TALOSCONFIG, else ~/.talos/config)', 'FILE'),
       context: text('For --from-node: the talosconfig context (default: the current one)', 'NAME'),
       world: worldFlag.world,

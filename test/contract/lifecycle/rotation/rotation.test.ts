@@ -279,7 +279,7 @@ test.each(['1.13.9', '1.14.1'] as const)(
     const begun = await beginRotation(
       before,
       { request: 'all', names: ['cluster-secret'] },
-      { now: new Date(), random: systemRandom },
+      { now: new Date(), random: systemRandom, talos: 'v1.13.9' },
     );
     lab.writeFile('secrets.yaml', renderBundle(begun));
     expect((await lab.ichor(rotate('all'))).text).toContain(refusal);

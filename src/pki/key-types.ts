@@ -1,0 +1,103 @@
+/** The key types that Talos can use, how each one signs, and how strong it is. */
+import type { KeyObject } from 'node:crypto';
+import { IchorError } from '../base/errors.ts';
+
+type RsaAlgorithm = `rsa-${number}`;
+type EcdsaAlgorithm = keyof typeof CURVES;
+type MlDsaAlgorithm = 'ml-dsa-44' | 'ml-dsa-65' | 'ml-dsa-87';
+
+export type KeyAlgorithm = 'ed25519' | EcdsaAlgorithm | RsaAlgorithm | MlDsaAlgorithm;
+
+/** OpenSSL's name of each curve. */
+export const CURVES = {
+  'ecdsa-p256': 'prime256v1',
+  'ecdsa-p384': 'secp384r1',
+  'ecdsa-p521': 'secp521r1',
+} as const;
+
+interface KeyType {
+  readonly title: string;
+  /** The OID of a certificate's signature algorithm. */
+  readonly signature: string;
+  /** Null if the algorithm hashes the message itself. */
+  readonly digest: string | null;
+  /** The security strength in bits (NIST SP 800-57 and FIPS 204). */
+  readonly strength: number;
+}
+
+const KEY_TYPES: Readonly<Record<Exclude<KeyAlgorithm, RsaAlgorithm>, KeyType>> = {
+  ed25519: { title: 'Ed25519', signature: '1.3.101.112', digest: null, strength: 128 },
+  'ecdsa-p256': { title: 'ECDSA P-256', signature: '1.2.840.10045.4.3.2', digest: 'sha256', strength: 128 },
+  'ecdsa-p384': { title: 'ECDSA P-384', signature: '1.2.840.10045.4.3.3', digest: 'sha384', strength: 192 },
+  'ecdsa-p521': { title: 'ECDSA P-521', signature: '1.2.840.10045.4.3.4', digest: 'sha512', strength: 256 },
+  'ml-dsa-44': { title: 'ML-DSA-44', signature: '2.16.840.1.101.3.4.3.17', digest: null, strength: 128 },
+  'ml-dsa-65': { title: 'ML-DSA-65', signature: '2.16.840.1.101.3.4.3.18', digest: null, strength: 192 },
+  'ml-dsa-87': { title: 'ML-DSA-87', signature: '2.16.840.1.101.3.4.3.19', digest: null, strength: 256 },
+};
+
+/** The modulus sizes that NIST gives for each strength. */
+const RSA_STRENGTHS = [
+  [1024, 80],
+  [2048, 112],
+  [3072, 128],
+  [7680, 192],
+  [15_360, 256],
+] as const;
+
+export function keyTypeOf(algorithm: KeyAlgorithm): KeyType {
+  if (!isRsa(algorithm)) return KEY_TYPES[algorithm];
+
+  const bits = rsaBits(algorithm);
+  const [size, strength] = RSA_STRENGTHS.findLast(([least]) => bits >= least) ?? [bits, 0];
+
+  return {
+    title: `RSA ${bits}`,
+    // Talos signs with SHA-512 for RSA of any size.
+    signature: '1.2.840.113549.1.1.13',
+    digest: 'sha512',
+    // A size between two rows, such as 4096, is stronger than the lower row.
+    strength: bits > size ? strength + 1 : strength,
+  };
+}
+
+export function isRsa(algorithm: KeyAlgorithm): algorithm is RsaAlgorithm {
+  return algorithm.startsWith('rsa-');
+}
+
+export function isEcdsa(algorithm: string): algorithm is EcdsaAlgorithm {
+  return algorithm in CURVES;
+}
+
+export function isMlDsa(algorithm: string): algorithm is MlDsaAlgorithm {
+  return algorithm.startsWith('ml-dsa-') && algorithm in KEY_TYPES;
+}
+
+export function rsaBits(algorithm: RsaAlgorithm): number {
+  return Number(algorithm.slice('rsa-'.length));
+}
+
+/** Accepts a private or a public key. Throws for a type that Talos cannot use. */
+export function algorithmOf(key: KeyObject): KeyAlgorithm {
+  const type: string = key.asymmetricKeyType ?? 'unknown';
+  const { namedCurve, modulusLength } = key.asymmetricKeyDetails ?? {};
+
+  if (type === 'ed25519' || isMlDsa(type)) return type;
+  if (type === 'rsa' && modulusLength !== undefined) return `rsa-${modulusLength}`;
+
+  const [ecdsa = ''] = Object.entries(CURVES).find(([, curve]) => curve === namedCurve) ?? [];
+  if (isEcdsa(ecdsa)) return ecdsa;
+
+  const described = type === 'ec' ? `an EC key on the curve ${namedCurve ?? 'of its own'}` : `a key of type ${type}`;
+  throw new IchorError('invalid-input', `Talos cannot use ${described}`, {
+    hint: 'Talos supports Ed25519, ECDSA P-256, P-384 and P-521, RSA and, from 1.15 on, ML-DSA for its own CA.',
+  });
+}
+
+/** The hash and the `alg` header of a JSON Web Token that this key signs. Kubernetes signs tokens only with RSA and ECDSA. */
+export function tokenSigningOf(key: KeyObject): { readonly alg: string; readonly digest: string } {
+  const algorithm = algorithmOf(key);
+  if (algorithm === 'ecdsa-p384') return { alg: 'ES384', digest: 'sha384' };
+  if (algorithm === 'ecdsa-p521') return { alg: 'ES512', digest: 'sha512' };
+
+  return { alg: isRsa(algorithm) ? 'RS256' : 'ES256', digest: 'sha256' };
+}
