@@ -14,8 +14,6 @@ test.each([
   ['ecdsa-p384', 'ecdsa-with-SHA384', 'EC PRIVATE KEY'],
   ['ecdsa-p521', 'ecdsa-with-SHA512', 'EC PRIVATE KEY'],
   ['rsa-2048', 'sha512WithRSAEncryption', 'RSA PRIVATE KEY'],
-  ['ml-dsa-65', 'ML-DSA-65', 'PRIVATE KEY'],
-  ['ml-dsa-87', 'ML-DSA-87', 'PRIVATE KEY'],
 ] as const)(
   'a CA of type %s issues certificates of its type, which work for mutual TLS',
   async (algorithm, signature, label) => {

@@ -1,12 +1,11 @@
-/** The key types that Talos can use, how each one signs, and how strong it is. */
+/** The key types that Ichor can use with Talos, how each one signs, and how strong it is. */
 import type { KeyObject } from 'node:crypto';
 import { IchorError } from '../base/errors.ts';
 
 type RsaAlgorithm = `rsa-${number}`;
 type EcdsaAlgorithm = keyof typeof CURVES;
-type MlDsaAlgorithm = 'ml-dsa-44' | 'ml-dsa-65' | 'ml-dsa-87';
 
-export type KeyAlgorithm = 'ed25519' | EcdsaAlgorithm | RsaAlgorithm | MlDsaAlgorithm;
+export type KeyAlgorithm = 'ed25519' | EcdsaAlgorithm | RsaAlgorithm;
 
 /** OpenSSL's name of each curve. */
 export const CURVES = {
@@ -16,23 +15,19 @@ export const CURVES = {
 } as const;
 
 interface KeyType {
-  readonly title: string;
   /** The OID of a certificate's signature algorithm. */
   readonly signature: string;
   /** Null if the algorithm hashes the message itself. */
   readonly digest: string | null;
-  /** The security strength in bits (NIST SP 800-57 and FIPS 204). */
+  /** The security strength in bits (NIST SP 800-57). */
   readonly strength: number;
 }
 
 const KEY_TYPES: Readonly<Record<Exclude<KeyAlgorithm, RsaAlgorithm>, KeyType>> = {
-  ed25519: { title: 'Ed25519', signature: '1.3.101.112', digest: null, strength: 128 },
-  'ecdsa-p256': { title: 'ECDSA P-256', signature: '1.2.840.10045.4.3.2', digest: 'sha256', strength: 128 },
-  'ecdsa-p384': { title: 'ECDSA P-384', signature: '1.2.840.10045.4.3.3', digest: 'sha384', strength: 192 },
-  'ecdsa-p521': { title: 'ECDSA P-521', signature: '1.2.840.10045.4.3.4', digest: 'sha512', strength: 256 },
-  'ml-dsa-44': { title: 'ML-DSA-44', signature: '2.16.840.1.101.3.4.3.17', digest: null, strength: 128 },
-  'ml-dsa-65': { title: 'ML-DSA-65', signature: '2.16.840.1.101.3.4.3.18', digest: null, strength: 192 },
-  'ml-dsa-87': { title: 'ML-DSA-87', signature: '2.16.840.1.101.3.4.3.19', digest: null, strength: 256 },
+  ed25519: { signature: '1.3.101.112', digest: null, strength: 128 },
+  'ecdsa-p256': { signature: '1.2.840.10045.4.3.2', digest: 'sha256', strength: 128 },
+  'ecdsa-p384': { signature: '1.2.840.10045.4.3.3', digest: 'sha384', strength: 192 },
+  'ecdsa-p521': { signature: '1.2.840.10045.4.3.4', digest: 'sha512', strength: 256 },
 };
 
 /** The modulus sizes that NIST gives for each strength. */
@@ -51,7 +46,6 @@ export function keyTypeOf(algorithm: KeyAlgorithm): KeyType {
   const [size, strength] = RSA_STRENGTHS.findLast(([least]) => bits >= least) ?? [bits, 0];
 
   return {
-    title: `RSA ${bits}`,
     // Talos signs with SHA-512 for RSA of any size.
     signature: '1.2.840.113549.1.1.13',
     digest: 'sha512',
@@ -68,28 +62,32 @@ export function isEcdsa(algorithm: string): algorithm is EcdsaAlgorithm {
   return algorithm in CURVES;
 }
 
-export function isMlDsa(algorithm: string): algorithm is MlDsaAlgorithm {
-  return algorithm.startsWith('ml-dsa-') && algorithm in KEY_TYPES;
+/**
+ * Node.js reads and signs with ML-DSA, but cannot use it with Talos. Go 1.27 leaves ML-DSA out of the TLS extension
+ * signature_algorithms_cert, and OpenSSL then sends no client certificate that has such a signature.
+ */
+export function isMlDsa({ asymmetricKeyType }: KeyObject): boolean {
+  return asymmetricKeyType?.startsWith('ml-dsa-') === true;
 }
 
 export function rsaBits(algorithm: RsaAlgorithm): number {
   return Number(algorithm.slice('rsa-'.length));
 }
 
-/** Accepts a private or a public key. Throws for a type that Talos cannot use. */
+/** Accepts a private or a public key. Throws for any other type. */
 export function algorithmOf(key: KeyObject): KeyAlgorithm {
   const type: string = key.asymmetricKeyType ?? 'unknown';
   const { namedCurve, modulusLength } = key.asymmetricKeyDetails ?? {};
 
-  if (type === 'ed25519' || isMlDsa(type)) return type;
+  if (type === 'ed25519') return type;
   if (type === 'rsa' && modulusLength !== undefined) return `rsa-${modulusLength}`;
 
   const [ecdsa = ''] = Object.entries(CURVES).find(([, curve]) => curve === namedCurve) ?? [];
   if (isEcdsa(ecdsa)) return ecdsa;
 
   const described = type === 'ec' ? `an EC key on the curve ${namedCurve ?? 'of its own'}` : `a key of type ${type}`;
-  throw new IchorError('invalid-input', `Talos cannot use ${described}`, {
-    hint: 'Talos supports Ed25519, ECDSA P-256, P-384 and P-521, RSA and, from 1.15 on, ML-DSA for its own CA.',
+  throw new IchorError('invalid-input', `${described} is not supported`, {
+    hint: 'The supported types are Ed25519, RSA, and ECDSA with P-256, P-384 or P-521.',
   });
 }
 

@@ -1,6 +1,6 @@
 /**
  * Private keys in the PEM forms that Talos and Kubernetes write: `ED25519 PRIVATE KEY` (PKCS#8 under a label of Talos' own),
- * `EC PRIVATE KEY` (SEC 1), `RSA PRIVATE KEY` (PKCS#1) and, for ML-DSA, `PRIVATE KEY` (PKCS#8). Source: siderolabs/crypto, x509.
+ * `EC PRIVATE KEY` (SEC 1) and `RSA PRIVATE KEY` (PKCS#1). Source: siderolabs/crypto, x509.
  */
 import { createPrivateKey, createPublicKey, generateKeyPair, generateKeyPairSync, type KeyObject } from 'node:crypto';
 import { promisify } from 'node:util';
@@ -35,20 +35,12 @@ export async function generateKey(algorithm: KeyAlgorithm, random: Random): Prom
     return renderPem('EC PRIVATE KEY', privateKey);
   }
 
-  const pkcs8 = { publicKeyEncoding, privateKeyEncoding: { type: 'pkcs8', format: 'der' } } as const;
-  if (algorithm === 'ed25519')
-    return renderPem('ED25519 PRIVATE KEY', generateKeyPairSync(algorithm, pkcs8).privateKey);
+  const { privateKey } = generateKeyPairSync('ed25519', {
+    publicKeyEncoding,
+    privateKeyEncoding: { type: 'pkcs8', format: 'der' },
+  });
 
-  // Node.js exports an ML-DSA key as its seed, which is the form that Go reads.
-  return renderPem('PRIVATE KEY', generateKeyPairSync(algorithm, pkcs8).privateKey);
-}
-
-/** The length of an ML-DSA key in PKCS#8 that holds only its seed of 32 bytes. An expanded key has thousands. */
-const SEED_ONLY_BYTES = 54;
-
-/** OpenSSL writes an ML-DSA key with its expanded form by default, which Go refuses. */
-export function isSeedOnly(mlDsaPem: string): boolean {
-  return firstPemBlock(mlDsaPem, 'PRIVATE KEY').der.length === SEED_ONLY_BYTES;
+  return renderPem('ED25519 PRIVATE KEY', privateKey);
 }
 
 const DER_FORMS: Readonly<Record<string, 'pkcs1' | 'sec1'>> = { 'RSA PRIVATE KEY': 'pkcs1', 'EC PRIVATE KEY': 'sec1' };

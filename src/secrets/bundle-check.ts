@@ -13,9 +13,7 @@ import { keyTypeProblem, type KeyName } from './bundle-keys.ts';
 
 export interface CheckBundleOptions {
   /** If absent, validity periods are not checked. */
-  readonly now?: Date | undefined;
-  /** The oldest Talos version among the nodes. If absent, a key passes if any version can use it. */
-  readonly talos?: string | undefined;
+  readonly now?: Date;
   /** The bundle's source, used to give findings a position. */
   readonly source?: { readonly text: string; readonly file: string };
 }
@@ -31,7 +29,7 @@ export function checkBundle(bundle: SecretsBundle, options: CheckBundleOptions):
   const problems = [...checkSecrets(bundle), ...checkServiceAccount(bundle)];
 
   for (const name of ['etcd', 'k8s', 'k8saggregator', 'os'] as const) {
-    problems.push(...checkAuthority(name, bundle.certs[name], options));
+    problems.push(...checkAuthority(name, bundle.certs[name], options.now));
   }
 
   return problems.map(({ path, ...problem }) => {
@@ -41,15 +39,15 @@ export function checkBundle(bundle: SecretsBundle, options: CheckBundleOptions):
 }
 
 /** The keys that are damaged, or that cannot work in their place. */
-export function unusableKeys(bundle: SecretsBundle, talos: string | undefined): readonly Finding[] {
-  return checkBundle(bundle, { talos }).filter(({ rule }) => rule === 'bundle-key' || rule === 'bundle-key-type');
+export function unusableKeys(bundle: SecretsBundle): readonly Finding[] {
+  return checkBundle(bundle, {}).filter(({ rule }) => rule === 'bundle-key' || rule === 'bundle-key-type');
 }
 
 /** Unlike a bundle that does not open on this computer, a bundle with such a key stops an import. */
 export class UnusableKeyError extends IchorError {}
 
-export function assertUsableKeys(bundle: SecretsBundle, file: string, talos?: string): void {
-  const [problem] = unusableKeys(bundle, talos);
+export function assertUsableKeys(bundle: SecretsBundle, file: string): void {
+  const [problem] = unusableKeys(bundle);
   if (problem !== undefined) throw bundleError(problem, file);
 }
 
@@ -63,15 +61,19 @@ export function bundleError({ rule, message, hint }: Finding, file: string): Ich
  * Throws on the problems that `talosctl gen config --with-secrets` rejects (`Bundle.Validate`), and on key types that cannot work.
  * Mismatched keys and secrets of the wrong size pass.
  */
-export function assertTalosAcceptsBundle(bundle: SecretsBundle, file: string, talos?: string): void {
+export function assertTalosAcceptsBundle(bundle: SecretsBundle, file: string): void {
   const { secretboxencryptionsecret: secretbox, aescbcencryptionsecret: aescbc } = bundle.secrets;
   const hasOne = (secretbox === undefined) !== (aescbc === undefined);
-  const [problem] = checkBundle(bundle, { talos }).filter(
-    ({ rule }) =>
-      rule === 'bundle-certificate' || rule === 'bundle-key-type' || (rule === 'bundle-encryption-secret' && !hasOne),
+  const findings = checkBundle(bundle, {});
+
+  const problem = findings.find(
+    ({ rule }) => rule === 'bundle-certificate' || (rule === 'bundle-encryption-secret' && !hasOne),
   );
   if (problem !== undefined)
     throw new IchorError('invalid-input', `Talos cannot generate configs from ${file}: ${problem.message}`);
+
+  const unusable = findings.find(({ rule }) => rule === 'bundle-key-type');
+  if (unusable !== undefined) throw bundleError(unusable, file);
 }
 
 type Problem = Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'> & { readonly path: string };
@@ -133,19 +135,19 @@ export function assertValidServiceAccountKey(bundle: SecretsBundle, file: string
 
 function checkServiceAccount({ certs }: SecretsBundle): Problem[] {
   try {
-    return checkKeyType('k8sserviceaccount', certs.k8sserviceaccount.key, undefined);
+    return checkKeyType('k8sserviceaccount', certs.k8sserviceaccount.key);
   } catch (reason) {
     return [{ ...byRule('bundle-key'), path: 'certs.k8sserviceaccount.key', message: messageOf(reason) }];
   }
 }
 
-function checkKeyType(name: KeyName, key: string, talos: string | undefined): Problem[] {
-  const problem = keyTypeProblem(name, decodePem(key), talos);
+function checkKeyType(name: KeyName, key: string): Problem[] {
+  const problem = keyTypeProblem(name, decodePem(key));
 
   return problem === undefined ? [] : [{ ...byRule('bundle-key-type'), path: `certs.${name}.key`, ...problem }];
 }
 
-function checkAuthority(name: KeyName, pair: BundleCertificate, { now, talos }: CheckBundleOptions): Problem[] {
+function checkAuthority(name: KeyName, pair: BundleCertificate, now: Date | undefined): Problem[] {
   const path = `certs.${name}`;
   try {
     const certificate = readCertificate(decodePem(pair.crt));
@@ -169,7 +171,7 @@ function checkAuthority(name: KeyName, pair: BundleCertificate, { now, talos }: 
       });
     }
 
-    return [...problems, ...checkKeyType(name, pair.key, talos)];
+    return [...problems, ...checkKeyType(name, pair.key)];
   } catch (reason) {
     return [{ ...byRule('bundle-certificate'), path, message: messageOf(reason) }];
   }

@@ -43,8 +43,6 @@ export interface LoadBundleOptions {
   readonly identities: () => Promise<Identities>;
   /** If set, CAs that have expired or will expire soon cause warnings. */
   readonly now?: Date;
-  /** The oldest Talos version among the nodes. If set, a key that this version cannot use is refused. */
-  readonly talos?: string | undefined;
 }
 
 export interface CreateBundleOptions {
@@ -66,7 +64,7 @@ export async function loadBundle(options: LoadBundleOptions): Promise<LoadedBund
   if (text === undefined) return undefined;
 
   const loaded = await readBundle(text, options);
-  const findings = checkBundle(loaded.bundle, { now: options.now, talos: options.talos });
+  const findings = checkBundle(loaded.bundle, options.now === undefined ? {} : { now: options.now });
   const isValidityFinding = ({ rule }: Finding): boolean => TIME_RULES.has(rule);
   const [broken] = findings.filter((finding) => !isValidityFinding(finding));
   if (broken !== undefined) throw bundleError(broken, options.path);

@@ -1,8 +1,8 @@
 /** Decides which key types work in each place of a bundle, and which types new keys get. */
 import { messageOf } from '../base/errors.ts';
-import { algorithmOf, isEcdsa, isMlDsa, isRsa, keyTypeOf, rsaBits, type KeyAlgorithm } from '../pki/key-types.ts';
-import { isSeedOnly, readPrivateKey } from '../pki/keys.ts';
-import { hasP384Authorities, supportsMlDsa } from '../talos/key-support.ts';
+import { algorithmOf, isMlDsa, isRsa, keyTypeOf, rsaBits, type KeyAlgorithm } from '../pki/key-types.ts';
+import { readPrivateKey } from '../pki/keys.ts';
+import { hasP384Authorities } from '../talos/key-support.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 
 export type KeyName = keyof SecretsBundle['certs'];
@@ -21,7 +21,7 @@ export function successorAlgorithm(name: KeyName, current: KeyAlgorithm, talos: 
 
   // From 1.15 on, talosctl keeps every type of Talos CA except Ed25519.
   const isKept = name === 'os' && hasP384Authorities(talos) && current !== 'ed25519';
-  if (isKept || isMlDsa(current)) return current;
+  if (isKept) return current;
 
   const usual = authorityAlgorithm(name, talos);
 
@@ -36,9 +36,20 @@ export interface KeyProblem {
 const NEW_BUNDLE =
   'For a new cluster, create a bundle with `ichor secrets generate`. For a running one, read its keys with `ichor secrets import --from-node ADDRESS`.';
 
-/** Explains why a readable key cannot work in its place. `talos` is the oldest version among the nodes, if that is known. */
-export function keyTypeProblem(name: KeyName, pem: string, talos: string | undefined): KeyProblem | undefined {
+export const ML_DSA_TALOS_CA: KeyProblem = {
+  message:
+    'is a post-quantum key (ML-DSA), with which Ichor cannot connect to Talos: Talos does not list ML-DSA among the certificate signatures of its TLS handshake, so Node.js sends it no client certificate',
+  hint: 'For a new cluster, create a bundle without --with-pqc. For a running one, run `talosctl rotate-ca --with-pqc=false --kubernetes=false --dry-run=false`, then read the new keys with `ichor secrets import --from-node ADDRESS`.',
+};
+
+/** Explains why a readable key cannot work in its place. */
+export function keyTypeProblem(name: KeyName, pem: string): KeyProblem | undefined {
   const key = readPrivateKey(pem);
+  if (isMlDsa(key))
+    return name === 'os'
+      ? ML_DSA_TALOS_CA
+      : { message: 'is a post-quantum key (ML-DSA), which Talos supports only for its own CA', hint: NEW_BUNDLE };
+
   let algorithm: KeyAlgorithm;
 
   try {
@@ -47,34 +58,13 @@ export function keyTypeProblem(name: KeyName, pem: string, talos: string | undef
     return { message: messageOf(reason), hint: NEW_BUNDLE };
   }
 
-  const is = `is an ${keyTypeOf(algorithm).title} key`;
-  if (name === 'k8sserviceaccount' && !isRsa(algorithm) && !isEcdsa(algorithm))
-    return { message: `${is}, but Kubernetes signs service account tokens only with RSA or ECDSA`, hint: NEW_BUNDLE };
-
-  if (isRsa(algorithm)) return rsaProblem(name, rsaBits(algorithm));
-  if (!isMlDsa(algorithm)) return undefined;
-
-  if (name !== 'os') return { message: `${is}, which Talos supports only for its own CA (certs.os)`, hint: NEW_BUNDLE };
-
-  if (algorithm === 'ml-dsa-44')
+  if (name === 'k8sserviceaccount' && algorithm === 'ed25519')
     return {
-      message: `${is}, but the default TLS settings of Node.js allow only ML-DSA-65 and ML-DSA-87`,
+      message: 'is an Ed25519 key, but Kubernetes signs service account tokens only with RSA or ECDSA',
       hint: NEW_BUNDLE,
     };
 
-  if (!isSeedOnly(pem))
-    return {
-      message: `${is} in the expanded form, but Talos reads only the seed form`,
-      hint: 'Convert it with `openssl pkey -provparam ml-dsa.output_formats=seed-only`.',
-    };
-
-  if (talos !== undefined && !supportsMlDsa(talos))
-    return {
-      message: `${is}, which needs Talos 1.15 or later on every node, but a node has ${talos}`,
-      hint: 'Set `talos` to v1.15.0 or later for all nodes. Older nodes need a bundle that was generated without --with-pqc.',
-    };
-
-  return undefined;
+  return isRsa(algorithm) ? rsaProblem(name, rsaBits(algorithm)) : undefined;
 }
 
 function rsaProblem(name: KeyName, bits: number): KeyProblem | undefined {

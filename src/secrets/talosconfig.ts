@@ -14,6 +14,9 @@ import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import { decodePem, encodePem } from './bundle.ts';
 import { openForMerge, renderMerged } from './merged-yaml.ts';
 import { positionOf, readYaml } from './yaml-source.ts';
+import { isMlDsa } from '../pki/key-types.ts';
+import { readPrivateKey } from '../pki/keys.ts';
+import { ML_DSA_TALOS_CA } from './bundle-keys.ts';
 
 /** One context. `ca`, `crt` and `key` are PEM in base64, as in the file. */
 export interface TalosContext {
@@ -86,6 +89,15 @@ export function parseTalosconfig(text: string, file: string): Talosconfig {
   }
 
   return { context: typeof value['context'] === 'string' ? value['context'] : '', contexts };
+}
+
+/** Returns the context, or throws if its key cannot connect to Talos. The failed handshake would only say that a certificate is required. */
+export function requireUsableContext(context: TalosContext, file: string): TalosContext {
+  if (!isMlDsa(readPrivateKey(decodePem(context.key)))) return context;
+
+  throw new IchorError('invalid-input', `the client key in ${file} ${ML_DSA_TALOS_CA.message}`, {
+    hint: ML_DSA_TALOS_CA.hint,
+  });
 }
 
 export interface MergeOptions {

@@ -5,7 +5,3 @@ import { isAtLeastMinor } from '../catalog/version.ts';
 export function hasP384Authorities(talos: string): boolean {
   return isAtLeastMinor(talos, '1.15');
 }
-
-export function supportsMlDsa(talos: string): boolean {
-  return isAtLeastMinor(talos, '1.15');
-}

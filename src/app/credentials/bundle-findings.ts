@@ -7,7 +7,6 @@ import { createSystemSources } from '../../secrets/system-sources.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { findingAt } from '../../spec/lint/rule.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { oldestTalosOf } from '../../spec/node-features.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import type { Host } from '../environment/host.ts';
 import { smallText } from './surroundings.ts';
@@ -18,7 +17,7 @@ export async function bundleKeyFindings(host: BundleHost, cluster: Cluster): Pro
   const bundle = await openWithoutPrograms(host, cluster);
   if (bundle === undefined) return [];
 
-  return unusableKeys(bundle, oldestTalosOf(cluster)).map((problem) =>
+  return unusableKeys(bundle).map((problem) =>
     findingAt(cluster, { ...problem, message: `${cluster.secrets}: ${problem.message}` }, ['secrets']),
   );
 }

@@ -25,9 +25,6 @@ import { searchHistory, type SearchedHistory } from './history-search.ts';
 import { clustersAmong, filesAround, sopsFilesAmong } from './surroundings.ts';
 import { readTrackedFiles, type TrackedCount } from './tracked-files.ts';
 import type { Cluster } from '../../spec/model.ts';
-import { compareVersions } from '../../catalog/version.ts';
-import { oldestTalosOf } from '../../spec/node-features.ts';
-import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 
 export interface SecretsCheck {
   /** A bundle, or a `.sops.yaml`. */
@@ -56,7 +53,7 @@ interface CheckResult {
 export async function checkSecrets(host: Host, check: SecretsCheck): Promise<CheckResult> {
   const { file, scope } = check;
   const sources = createSystemSources({ ...host, folder: host.cwd });
-  const bundle = file === undefined || isRulesFile(file) ? undefined : await openBundleFile(host, file, sources);
+  const bundle = file === undefined || isRulesFile(file) ? undefined : await checkBundleFile(host, file, sources);
   const index = scope && (await checkIndex(host, scope));
 
   const surroundings = createSurroundings(host, check);
@@ -74,7 +71,7 @@ export async function checkSecrets(host: Host, check: SecretsCheck): Promise<Che
 
   const result = {
     findings: [
-      ...(bundle === undefined ? [] : bundleFindings(bundle, clustersOfBundle(surroundings, clusters))),
+      ...(bundle?.findings ?? []),
       ...withoutAcceptedGuesses(index, accepted),
       ...(await recipientFindings(host.cwd, [...encrypted.values()])),
     ],
@@ -130,14 +127,11 @@ function createSurroundings(host: Host, { file, scope }: SecretsCheck): Surround
 }
 
 /** Returns every cluster if all tracked files are checked, and otherwise the clusters that use the checked bundle. */
-async function checkedClusters(surroundings: Surroundings): Promise<LoadedClusters> {
-  const { clusters, unread } = await surroundings.loadClusters();
+async function checkedClusters({ host, file = '', scope, loadClusters }: Surroundings): Promise<LoadedClusters> {
+  const { clusters, unread } = await loadClusters();
+  const usesBundle = ({ secrets }: Cluster): boolean => resolve(host.cwd, secrets) === resolve(host.cwd, file);
 
-  return { clusters: surroundings.scope === 'all' ? clusters : clustersOfBundle(surroundings, clusters), unread };
-}
-
-function clustersOfBundle({ host, file = '' }: Surroundings, clusters: readonly Cluster[]): readonly Cluster[] {
-  return clusters.filter(({ secrets }) => resolve(host.cwd, secrets) === resolve(host.cwd, file));
+  return { clusters: scope === 'all' ? clusters : clusters.filter(usesBundle), unread };
 }
 
 /** Returns the SOPS files whose recipients are compared with their rules. A file in Git's index replaces its copy on disk. */
@@ -181,31 +175,16 @@ function isRulesFile(path: string): boolean {
   return basename(path) === '.sops.yaml';
 }
 
-interface OpenedBundle {
-  readonly bundle: SecretsBundle;
-  /** The findings about a bundle that is not encrypted. */
-  readonly plain: readonly Finding[];
-  readonly secrets: readonly KnownSecret[];
-}
-
-async function openBundleFile(
-  { cwd, env }: Host,
-  file: string,
-  { exec, identities }: SecretResolverOptions,
-): Promise<OpenedBundle> {
+async function checkBundleFile({ cwd, env }: Host, file: string, { exec, identities }: SecretResolverOptions) {
   const { bundle, isEncrypted, warnings } = await readAs(cwd, file, BUNDLE_KIND, () =>
     loadRequiredBundle({ path: resolve(cwd, file), env, exec, identities }),
   );
   const plain = isEncrypted ? [] : warnings.map((message): Finding => ({ ...byRule('plaintext-bundle'), message }));
 
-  return { bundle, plain, secrets: knownSecretsIn(file, renderBundle(bundle)) };
-}
-
-/** The keys must work with the oldest Talos version of the clusters that use the bundle. */
-function bundleFindings({ bundle, plain }: OpenedBundle, clusters: readonly Cluster[]): readonly Finding[] {
-  const [talos] = clusters.map(oldestTalosOf).sort(compareVersions);
-
-  return [...checkBundle(bundle, { now: wallClock.date(), talos }), ...plain];
+  return {
+    findings: [...checkBundle(bundle, { now: wallClock.date() }), ...plain],
+    secrets: knownSecretsIn(file, renderBundle(bundle)),
+  };
 }
 
 interface CheckedIndex {

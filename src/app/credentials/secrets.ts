@@ -45,7 +45,6 @@ export async function openBundle(host: Host, cluster: Cluster): Promise<SecretsB
       env: host.env,
       identities: clusterSecretSources(host, cluster).identities,
       now: wallClock.date(),
-      talos: oldestTalosOf(cluster),
     }),
   );
 }

@@ -3,7 +3,12 @@ import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { IchorError } from '../../base/errors.ts';
 import { readTextFile } from '../../base/text-file.ts';
-import { parseTalosconfig, talosconfigPath, type TalosContext } from '../../secrets/talosconfig.ts';
+import {
+  parseTalosconfig,
+  requireUsableContext,
+  talosconfigPath,
+  type TalosContext,
+} from '../../secrets/talosconfig.ts';
 import { readYaml } from '../../secrets/yaml-source.ts';
 import { TALOSCONFIG_KIND } from '../../spec/other-file.ts';
 import type { Host } from '../environment/host.ts';
@@ -32,7 +37,7 @@ function chosenContext(text: string, file: string, choice: ContextChoice): Talos
   const talosconfig = parseTalosconfig(text, file);
   const name = choice.context ?? talosconfig.context;
   const found = talosconfig.contexts.get(name);
-  if (found !== undefined) return found;
+  if (found !== undefined) return requireUsableContext(found, file);
 
   const names = [...talosconfig.contexts.keys()];
   const isOfOmni = readYaml(text, file).document.hasIn(['contexts', name, 'auth', 'siderov1']);

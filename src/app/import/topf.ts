@@ -21,7 +21,6 @@ import type { ConfigsInput } from './from-configs.ts';
 import { hasValsReferences } from '../../secrets/vals.ts';
 import type { SecretVariable } from '../../spec/import/secret-variables.ts';
 import { FROM_NODES } from '../../spec/other-file.ts';
-import { compareVersions } from '../../catalog/version.ts';
 import { UnusableKeyError } from '../../secrets/bundle-check.ts';
 
 export interface TopfRequest {
@@ -176,7 +175,7 @@ interface ProjectBundle {
 
 /** Opens the project's bundle, or falls back to a sample. The comparison only needs the same bundle on both sides. */
 async function openProjectBundle(
-  { secretsPath, secretsProvider, talosVersion, nodes }: TopfProject,
+  { secretsPath, secretsProvider }: TopfProject,
   request: TopfRequest,
 ): Promise<ProjectBundle> {
   const file = resolve(dirname(request.file), secretsPath);
@@ -200,8 +199,7 @@ async function openProjectBundle(
         isEncrypted: false,
       };
 
-    const [talos] = nodes.flatMap((node) => node.talosVersion ?? talosVersion ?? []).sort(compareVersions);
-    const loaded = await loadBundle({ path: file, identities: request.identities, talos });
+    const loaded = await loadBundle({ path: file, identities: request.identities });
     if (loaded !== undefined) return { bundle: loaded.bundle, path, isEncrypted: loaded.isEncrypted, notes: [] };
   } catch (reason) {
     if (!(reason instanceof IchorError) || reason instanceof UnusableKeyError) throw reason;

@@ -14,9 +14,7 @@ import { CONTROL_PLANE_KIND } from '../../spec/other-file.ts';
 import { mkdir } from 'node:fs/promises';
 import { refuseExisting } from './import-target.ts';
 import { ownRecipient } from '../../app/credentials/own-key.ts';
-import { compareVersions } from '../../catalog/version.ts';
 import { assertUsableKeys } from '../../secrets/bundle-check.ts';
-import { versionsOf } from '../../spec/import/config-keys.ts';
 
 export const DEFAULT_SECRETS = 'secrets.sops.yaml';
 
@@ -55,9 +53,7 @@ export async function writeImport(
   const paths = { bundle, variables: secretsTo === undefined ? undefined : variablesFile(bundle) };
   const made = await importConfigs({ ...input, paths }, importTools(context, flags, home));
   const missing = 'missing' in made.bundle ? made.bundle.missing : undefined;
-
-  const [oldest] = input.configs.flatMap((config) => versionsOf(config).talos ?? []).sort(compareVersions);
-  if (!('missing' in made.bundle)) assertUsableKeys(made.bundle, input.source, oldest);
+  if (!('missing' in made.bundle)) assertUsableKeys(made.bundle, input.source);
 
   if (secretsTo !== undefined) {
     if ('missing' in made.bundle)

@@ -41,8 +41,7 @@ import type { ImportTalhelperFlags } from './import.ts';
 import { renovateNotes } from '../../spec/import/renovate-comments.ts';
 import { readAs } from '../../app/project/other-files.ts';
 import { refuseExisting } from './import-target.ts';
-import { assertUsableKeys, UnusableKeyError } from '../../secrets/bundle-check.ts';
-import { oldestTalosOf } from '../../spec/node-features.ts';
+import { UnusableKeyError } from '../../secrets/bundle-check.ts';
 
 export async function runImportTalhelper(
   this: IchorContext,
@@ -83,8 +82,6 @@ export async function runImportTalhelper(
     variables: imported.variables,
   });
   if (cluster === undefined && project.unfilled !== undefined) throw project.unfilled;
-
-  if (cluster !== undefined) assertUsableKeys(bundle, cluster.secrets, oldestTalosOf(cluster));
 
   const old = findings.find(({ rule }) => rule === 'talos-too-old');
   const compared =

@@ -31,7 +31,7 @@ export const SECRET_RULES = {
   ],
   'bundle-key-type': [
     'error',
-    'A key in the bundle has a type that cannot work, such as ML-DSA with a node before Talos 1.15.',
+    'A key in the bundle has a type that cannot work, such as ML-DSA.',
     'Follow the hint of the finding.',
   ],
   'bundle-not-yet-valid': ['error', 'A CA certificate is not valid yet.', "Check this computer's clock."],

@@ -14,6 +14,8 @@ import { CommandFolder } from '../../support/cli-in-process.ts';
 import { openSimulatedBackend } from '../../talos/lab/simulated-backend.ts';
 import { KUBERNETES_VERSIONS, type TalosVersion } from '../../talos/cluster/versions.ts';
 import { Lab } from '../../talos/lab/lab.ts';
+import { generateIdentity } from '../../../src/secrets/age.ts';
+import { encryptSops } from '../../../src/secrets/sops/file.ts';
 
 const fixture = (name: string) =>
   parseBundle(readFileSync(new URL(`../../fixtures/secrets/${name}.yaml`, import.meta.url), 'utf8'));
@@ -76,7 +78,6 @@ test.each([
   ['os', 'ed25519', 'v1.15.0', 'ecdsa-p384'],
   ['os', 'ecdsa-p384', 'v1.14.9', 'ecdsa-p384'],
   ['os', 'ecdsa-p256', 'v1.15.0', 'ecdsa-p256'],
-  ['os', 'ml-dsa-87', 'v1.15.0', 'ml-dsa-87'],
   ['k8s', 'ecdsa-p256', 'v1.14.9', 'ecdsa-p256'],
   ['k8s', 'ecdsa-p256', 'v1.15.0', 'ecdsa-p384'],
   ['k8s', 'ecdsa-p384', 'v1.13.9', 'ecdsa-p384'],
@@ -92,14 +93,11 @@ test.each([
 });
 
 test.each([
-  ['etcd', 'ml-dsa-65', 'only for its own CA'],
-  ['os', 'ml-dsa-44', 'only ML-DSA-65 and ML-DSA-87'],
-  ['k8s', 'ml-dsa-87', 'only for its own CA'],
   ['k8sserviceaccount', 'ed25519', 'only with RSA or ECDSA'],
   ['k8s', 'rsa-1024', 'at least 2048 for TLS'],
   ['k8sserviceaccount', 'rsa-512', 'at least 1024'],
 ] as const)('certs.%s of type %s is refused with its name and the reason', async (name, algorithm, reason) => {
-  const findings = checkBundle(await withKey(name, algorithm), { talos: 'v1.15.0' });
+  const findings = checkBundle(await withKey(name, algorithm), {});
 
   expect(findings).toMatchObject([{ rule: 'bundle-key-type', message: expect.stringContaining(reason) }]);
   expect(findings[0]?.message).toContain(`certs.${name}.key`);
@@ -107,31 +105,56 @@ test.each([
 
 test.each([
   ['secp256k1', () => generateKeyPairSync('ec', { namedCurve: 'secp256k1' }).privateKey],
+  ['only for its own CA', () => generateKeyPairSync('ml-dsa-65').privateKey],
   ['ed448', () => generateKeyPairSync('ed448').privateKey],
-])('a key of type %s is refused', (type, generate: () => KeyObject) => {
+])('a key of another type is refused: %s', (type, generate: () => KeyObject) => {
   const key = encodePem(String(generate().export({ type: 'pkcs8', format: 'pem' })));
   const findings = checkBundle({ ...CLASSIC, certs: { ...CLASSIC.certs, k8sserviceaccount: { key } } }, {});
 
   expect(findings).toMatchObject([{ rule: 'bundle-key-type', message: expect.stringContaining(type) }]);
 });
 
-test.each(['check', 'secrets check secrets.yaml', 'talosconfig --to talosconfig'])(
-  '`%s` refuses an ML-DSA CA only with a node before Talos 1.15',
-  async (command) => {
-    const refused = await folderWith('v1.14.1', POST_QUANTUM).run(command.split(' '));
-    const accepted = await folderWith('v1.15.0', POST_QUANTUM).run(command.split(' '));
+test.each([
+  'check',
+  'secrets check secrets.yaml',
+  'secrets import --from-bundle secrets.yaml --to other.yaml --plaintext',
+  'talosconfig --to talosconfig',
+  'config generate home https://10.0.4.11:6443 --with-secrets secrets.yaml',
+])('`%s` refuses a post-quantum CA with the reason, and accepts P-384', async (command) => {
+  const refused = await folderWith('v1.15.0', POST_QUANTUM).run(command.split(' '));
+  const accepted = await folderWith('v1.15.0', CLASSIC).run(command.split(' '));
 
-    expect(refused.code).toBe(1);
-    expect(refused.stdout + refused.stderr).toMatch(/certs\.os\.key: is an ML-DSA-65 key, which needs Talos 1\.15/);
-    expect(accepted.stdout + accepted.stderr).not.toContain('certs.os');
+  expect(refused.code).toBe(1);
+  expect(refused.stdout + refused.stderr).toMatch(/certs\.os\.key: is a post-quantum key.*no client certificate/s);
+  expect(accepted).toMatchObject({ code: 0 });
+});
+
+test.each(['doctor', 'outdated', 'import cluster', 'secrets import --from-node 10.0.4.11 --plaintext'])(
+  '`%s` refuses a post-quantum talosconfig before it connects',
+  async (command) => {
+    const folder = new CommandFolder();
+    onTestFinished(() => folder.remove());
+    const { crt, key } = POST_QUANTUM.certs.os;
+    const contexts = { home: { endpoints: ['10.0.4.11'], ca: crt, crt, key } };
+    writeFileSync(folder.path('talosconfig'), JSON.stringify({ context: 'home', contexts }));
+
+    expect(await folder.run([...command.split(' '), '--talosconfig', 'talosconfig'])).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('is a post-quantum key'),
+    });
   },
 );
 
 test('`check` reads the keys of an encrypted bundle with a plain age key, and passes without one', async () => {
   const folder = folderWith('v1.14.1');
-  writeFileSync(folder.path('plain.yaml'), renderBundle(POST_QUANTUM), { mode: 0o600 });
-  const env = { SOPS_AGE_KEY_FILE: folder.path('keys.txt') };
-  await folder.run(['secrets', 'import', '--from-bundle', 'plain.yaml', '--own-key'], env);
+  const { identity, recipient } = await generateIdentity();
+  const encrypted = await encryptSops(
+    renderBundle(POST_QUANTUM),
+    { recipients: [recipient] },
+    { file: 'secrets.yaml', now: new Date(), random: systemRandom },
+  );
+  writeFileSync(folder.path('secrets.yaml'), encrypted);
+  const env = { SOPS_AGE_KEY: identity };
 
   expect((await folder.run(['check'], env)).stdout).toContain('bundle-key-type');
   expect(await folder.run(['check'])).toMatchObject({ code: 0 });
@@ -151,7 +174,7 @@ test.each([
     'clusterName: home\nendpoint: https://10.0.4.11:6443\ntalosVersion: v1.14.1\nkubernetesVersion: v1.35.0\nnodes: [{ hostname: cp-1, ipAddress: 10.0.4.11, controlPlane: true, installDisk: /dev/sda }]\n',
   ],
 ])('`import %s` refuses a key that cannot work, and writes nothing', async (tool, file, secrets, text) => {
-  for (const bundle of [POST_QUANTUM, await withKey('etcd', 'ml-dsa-65')]) {
+  for (const bundle of [POST_QUANTUM, await withKey('k8sserviceaccount', 'ed25519')]) {
     const folder = folderWith('v1.14.1');
     mkdirSync(folder.path('project'));
     writeFileSync(folder.path('project', file), text);
@@ -159,12 +182,12 @@ test.each([
 
     const { code, stderr } = await folder.run(['import', tool, 'project', '--offline', '--to', 'new.yaml']);
 
-    expect({ code, stderr }).toMatchObject({ code: 1, stderr: expect.stringMatching(/certs\.\w+\.key: is an ML-DSA/) });
+    expect({ code, stderr }).toMatchObject({ code: 1, stderr: expect.stringMatching(/certs\.\w+\.key: is a/) });
     expect(existsSync(folder.path('new.yaml'))).toBe(false);
   }
 });
 
-test('a simulated cluster with a post-quantum CA comes up, and a rotation keeps or strengthens each key', async () => {
+test('a simulated cluster with mixed key types comes up, and a rotation keeps or strengthens each key', async () => {
   const blueprint = {
     controlPlanes: 1,
     workers: 1,
@@ -174,13 +197,13 @@ test('a simulated cluster with a post-quantum CA comes up, and a rotation keeps 
   const lab = new Lab(await openSimulatedBackend(blueprint), () => undefined);
   onTestFinished(() => lab.close());
 
-  const mixed = await withKey('k8s', 'ecdsa-p256', await withKey('etcd', 'ecdsa-p521', POST_QUANTUM));
+  const mixed = await withKey('k8s', 'ecdsa-p256', await withKey('etcd', 'ecdsa-p521'));
   lab.writeFile('secrets.yaml', renderBundle(await withKey('k8sserviceaccount', 'ecdsa-p384', mixed)));
   await lab.ichor('apply --yes');
   await lab.ichor('rotate all --yes --confirm interrupt:all,overwrite:secrets,reboot:cp-1');
 
   expect(typesOf(parseBundle(lab.readFile('secrets.yaml')))).toEqual({
-    os: 'ml-dsa-65',
+    os: 'ecdsa-p384',
     etcd: 'ecdsa-p521',
     k8s: 'ecdsa-p384',
     k8saggregator: 'ecdsa-p384',

@@ -105,7 +105,7 @@ async function bundleFor(context: IchorContext, flags: GenerateFlags, talos: str
   }
 
   const bundle = parseBundle(await readDecryptedText(context, flags.withSecrets), flags.withSecrets);
-  assertTalosAcceptsBundle(bundle, flags.withSecrets, talos);
+  assertTalosAcceptsBundle(bundle, flags.withSecrets);
   assertValidServiceAccountKey(bundle, flags.withSecrets);
   for (const { message } of checkBundle(bundle, { now: wallClock.date() }))
     say(context, `warning: ${flags.withSecrets}: ${message}`);

@@ -3,7 +3,12 @@ import { resolve } from 'node:path';
 import { IchorError } from '../../../base/errors.ts';
 import { decodePem } from '../../../secrets/bundle.ts';
 import { readOptionalFile } from '../../../secrets/private-file.ts';
-import { parseTalosconfig, talosconfigPath, type TalosContext } from '../../../secrets/talosconfig.ts';
+import {
+  parseTalosconfig,
+  requireUsableContext,
+  talosconfigPath,
+  type TalosContext,
+} from '../../../secrets/talosconfig.ts';
 import { TALOS_API_PORT, type TalosTarget } from '../../../talos-api/port.ts';
 import { readActiveMachineConfig } from '../../../talos-api/resources/machine-config.ts';
 import { talosNetwork } from '../../../app/nodes/access.ts';
@@ -47,7 +52,7 @@ async function openContext(context: IchorContext, flags: FromNodeFlags, file: st
   const { context: current, contexts } = parseTalosconfig(text, file);
   const name = flags.context ?? current;
   const found = contexts.get(name);
-  if (found !== undefined) return found;
+  if (found !== undefined) return requireUsableContext(found, file);
 
   throw new IchorError('not-found', `${file} has no context ${JSON.stringify(name)} with a certificate`, {
     hint: `It has ${[...contexts.keys()].join(', ') || 'none'}: choose one with --context.`,
