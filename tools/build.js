@@ -4,7 +4,9 @@
 import { chmodSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { spawnSync } from 'node:child_process';
 import { basename, join, relative } from 'node:path';
+import { deflateRawSync } from 'node:zlib';
 import { build } from 'rolldown';
+import { TABLE_TEXTS } from '../src/talos/documents/table-texts.ts';
 import { buildUi } from './build-ui.js';
 import { root, run } from './install.js';
 
@@ -63,6 +65,7 @@ function bundle(input, codeSplitting) {
     // The ES form of packages that have one: CommonJS behind a dynamic import would only show its default export.
     resolve: { mainFields: ['module', 'main'] },
     transform: { target: 'node26' },
+    plugins: [{ name: 'packed-tables', load: (id) => (/documents.table-texts\.ts$/.test(id) ? packedTables() : null) }],
     checks: { ineffectiveDynamicImport: false },
     output: {
       dir: fresh,
@@ -77,6 +80,17 @@ function bundle(input, codeSplitting) {
       minify: { mangle: false, compress: true, codegen: { asciiOnly: true } },
     },
   });
+}
+
+/** Each minor of Talos adds a table of over 100 kB, and a command reads one or two. They are bundled compressed, and unpacked on demand. */
+function packedTables() {
+  const getters = Object.entries(TABLE_TEXTS).map(
+    ([minor, json]) => `get '${minor}'() { return unpack('${deflateRawSync(json).toString('base64')}'); }`,
+  );
+
+  return `import { inflateRawSync } from 'node:zlib';
+const unpack = (packed) => inflateRawSync(Buffer.from(packed, 'base64')).toString();
+export const TABLE_TEXTS = { ${getters.join(',\n')} };`;
 }
 
 function checkBudget({ fileName, code, modules }) {

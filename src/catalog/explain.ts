@@ -1,7 +1,7 @@
 /** `explain`: one answer for a word that may be an extension, a hardware name or a kernel argument. */
 import { extensionSource } from './extensions/extension.ts';
 import type { Extension } from './extensions/extension.ts';
-import { EXTENSIONS, findExtension, shortName } from './extensions/extensions.ts';
+import { EXTENSIONS, findExtension, shortName, releasesWith } from './extensions/extensions.ts';
 import { HARDWARE, findHardware } from './hardware/hardware.ts';
 import type { HardwareProfile } from './hardware/profile.ts';
 import type { KernelArgument } from './kernel-args/argument.ts';
@@ -51,7 +51,9 @@ export function explain(term: string, talos: string): readonly Explanation[] {
       extension.kind === 'renamed'
         ? [extension.notice]
         : extension.kind === 'unavailable'
-          ? [`Not in Talos ${talos}: added in ${extension.since}.`]
+          ? [
+              `Not in Talos ${talos}: ${extension.extension.until === undefined ? `added in ${extension.extension.since}` : `removed in ${extension.extension.until}`}.`,
+            ]
           : [];
     found.push({
       kind: 'extension',
@@ -89,7 +91,7 @@ export function explain(term: string, talos: string): readonly Explanation[] {
 function extensionText(extension: Extension): readonly string[] {
   return [
     `${extension.purpose}.`,
-    `In Talos ${extension.since} and later${extension.arch === 'both' ? '' : `, ${extension.arch} only`}; ${extension.category}, tier ${extension.tier}.`,
+    `In ${releasesWith(extension)}${extension.arch === 'both' ? '' : `, ${extension.arch} only`}; ${extension.category}, tier ${extension.tier}.`,
     ...(extension.modules === undefined ? [] : [`Kernel modules: ${extension.modules.join(', ')}.`]),
     ...(extension.modulesNote === undefined ? [] : [extension.modulesNote]),
     ...(extension.services === undefined ? [] : [`Services: ${extension.services.join(', ')}.`]),

@@ -7,12 +7,10 @@ export interface TalosRelease {
   readonly minor: string;
   /** The patch release that Ichor's facts describe. */
   readonly patch: string;
-  /** The newest published version on `RELEASES_READ_ON`, if it is not `patch`. */
+  /** The newest published version on `RELEASES_READ_ON`, if it is not `patch`. The list of extensions covers it. */
   readonly latest?: string;
   /** Set if `src/gen/talos` has document tables for this release. The conformance tests then compare Ichor with the release's Go library. */
   readonly hasTables?: true;
-  /** The release from which the catalogue's extension list was taken, if it is older than `patch`. */
-  readonly extensionsReadAt?: string;
   /** The version that Talos' own generator writes at `patch`. */
   readonly kubernetesDefault: string;
   readonly kubernetesOldest: string;
@@ -23,7 +21,7 @@ export interface TalosRelease {
   readonly upgradesFrom: string;
 }
 
-export const RELEASES_READ_ON = '2026-11-26';
+export const RELEASES_READ_ON = '2027-01-08';
 
 /** The newest minor on which Ichor has created, restored and rebuilt a real cluster. Tables alone do not raise it. */
 export const NEWEST_TESTED_MINOR = '1.14';
@@ -86,7 +84,7 @@ export const RELEASE_ROWS = [
   {
     minor: '1.13',
     patch: '1.13.9',
-    latest: '1.13.12',
+    latest: '1.13.14',
     hasTables: true,
     kubernetesDefault: '1.36.3',
     kubernetesOldest: '1.31',
@@ -97,27 +95,24 @@ export const RELEASE_ROWS = [
   },
   {
     minor: '1.14',
-    patch: '1.14.1',
-    latest: '1.14.7',
+    patch: '1.14.9',
     hasTables: true,
-    extensionsReadAt: '1.14.0-rc.1',
-    kubernetesDefault: '1.37.0',
+    kubernetesDefault: '1.37.1',
     kubernetesOldest: '1.32',
     kubernetesNewest: '1.37',
-    etcd: '3.7.1',
-    linux: '6.18.51',
+    etcd: '3.7.5',
+    linux: '6.18.70',
     upgradesFrom: '1.12',
   },
-  // Taken from the source code of the 1.15 beta, and not tested. Kubernetes 1.38 was not out yet, so the default is the newest 1.37.
   {
     minor: '1.15',
     patch: '1.15.0',
-    latest: '1.15.0-beta.1',
-    kubernetesDefault: '1.37.2',
+    hasTables: true,
+    kubernetesDefault: '1.38.0',
     kubernetesOldest: '1.33',
     kubernetesNewest: '1.38',
-    etcd: '3.7.3',
-    linux: '7.3.4',
+    etcd: '3.7.5',
+    linux: '7.3.10',
     upgradesFrom: '1.13',
   },
 ] as const satisfies readonly TalosRelease[];
@@ -132,5 +127,6 @@ export const KUBERNETES_RELEASES: readonly string[] = [
   '1.34.13',
   '1.35.12',
   '1.36.8',
-  '1.37.3',
+  '1.37.4',
+  '1.38.0',
 ];

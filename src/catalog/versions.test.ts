@@ -12,16 +12,12 @@ import {
   upgradePath,
   versionAdvice,
 } from './versions.ts';
+import { NEXT_TALOS } from '../../test/support/next-release.ts';
 
 test('a release is beyond the catalogue if it is newer than the list of extensions', () => {
-  expect(['v1.13.9', 'v1.13.10', 'v1.14.0-rc.1', 'v1.14.1', 'v1.15.0'].map(isNewerThanExtensionList)).toEqual([
-    false,
-    true,
-    false,
-    true,
-    true,
-  ]);
-  expect(NEWEST.patch).toBe('1.14.1');
+  expect(['v1.13.14', 'v1.14.9', 'v1.15.0'].some(isNewerThanExtensionList)).toBe(false);
+  expect(['v1.13.15', 'v1.14.10', NEXT_TALOS].every(isNewerThanExtensionList)).toBe(true);
+  expect(NEWEST.patch).toBe('1.15.0');
 });
 
 test('versions are ordered as semantic versioning orders them', () => {
@@ -65,7 +61,7 @@ test('a Kubernetes outside the range is an error, and only a warning for a Talos
     { severity: 'error', message: 'Talos v1.11.6 runs Kubernetes 1.29 to 1.34, not v1.35.0' },
   ]);
   expect(lintKubernetes('v1.15.0', 'v1.38.1')).toEqual([]);
-  expect(lintKubernetes('v1.15.0', 'v1.39.0')).toMatchObject([{ severity: 'warning' }]);
+  expect(lintKubernetes(NEXT_TALOS, 'v1.99.0')).toMatchObject([{ severity: 'warning' }]);
 });
 
 test('1.13.2 is reported as a bad release, with the first good version, and 1.13.4 is accepted', () => {
@@ -77,12 +73,12 @@ test('1.13.2 is reported as a bad release, with the first good version, and 1.13
 });
 
 test('a Talos version that is newer than the catalogue gets a notice, not an error', () => {
-  expect(versionAdvice('v1.15.2').map(({ severity }) => severity)).toEqual(['notice']);
+  expect(versionAdvice(NEXT_TALOS).map(({ severity }) => severity)).toEqual(['notice']);
 });
 
 test('an upgrade goes through every minor at its newest patch', () => {
   expect(upgradePath('v1.10.2', 'v1.13.9')).toEqual(['v1.10.9', 'v1.11.6', 'v1.12.11', 'v1.13.9']);
-  expect(upgradePath('v1.12.1', 'v1.15.0')).toEqual(['v1.13.12', 'v1.14.7', 'v1.15.0']);
+  expect(upgradePath('v1.12.1', 'v1.15.0')).toEqual(['v1.13.14', 'v1.14.9', 'v1.15.0']);
   expect(upgradePath('v1.13.9', 'v1.13.9')).toEqual([]);
   expect(lintUpgrade('v1.10.2', 'v1.13.9')).toMatchObject([
     { rule: 'talos-upgrade-skips-minor', hint: 'Upgrade to v1.10.9, then v1.11.6, then v1.12.11, then v1.13.9.' },

@@ -6,7 +6,13 @@ import { IchorError } from '../base/errors.ts';
 import { optional } from '../base/record.ts';
 import { byRule } from '../reference/rules/rules.ts';
 import type { CatalogFinding } from './finding.ts';
-import { EARLY_RELEASES, KUBERNETES_RELEASES, RELEASE_ROWS, type TalosRelease } from './releases.ts';
+import {
+  EARLY_RELEASES,
+  KUBERNETES_RELEASES,
+  NEWEST_TESTED_MINOR,
+  RELEASE_ROWS,
+  type TalosRelease,
+} from './releases.ts';
 import { compareVersions, isAtLeastMinor, minorOf, parseVersion, tagOf, tryParseVersion } from './version.ts';
 
 export const RELEASES: readonly TalosRelease[] = RELEASE_ROWS;
@@ -68,8 +74,8 @@ export function earlierReleases(talos: string): readonly string[] {
     .toReversed();
 }
 
-/** The version for a new cluster: the newest known patch release of this minor. */
-export function recommendedRelease(minor: string = NEWEST.minor): string {
+/** The version for a new cluster: the newest known patch release of this minor, by default the newest one that ran on real nodes. */
+export function recommendedRelease(minor: string = NEWEST_TESTED_MINOR): string {
   const { patch = earlyRelease(minor)?.patch ?? `${minorOf(minor)}.0`, latest = patch } = releaseOf(minor) ?? {};
   return tagOf(compareVersions(latest, patch) > 0 ? latest : patch);
 }
@@ -212,8 +218,7 @@ export function isNewerThanCatalogue(talos: string): boolean {
 export function isNewerThanExtensionList(talos: string): boolean {
   const known = releaseOf(talos);
   return (
-    isNewerThanCatalogue(talos) ||
-    (known !== undefined && compareVersions(talos, known.extensionsReadAt ?? known.patch) > 0)
+    isNewerThanCatalogue(talos) || (known !== undefined && compareVersions(talos, known.latest ?? known.patch) > 0)
   );
 }
 

@@ -1,5 +1,6 @@
 /** Lets patches configure etcd with fields or documents, and converts the result to a single format, as Talos 1.15 requires. */
 import { compareVersions } from '../catalog/version.ts';
+import type { NodeSpec } from '../spec/model.ts';
 import { configValues } from '../talos/config-values.ts';
 import { mapDocuments, plainDocuments, typedDocuments } from '../talos/documents-text.ts';
 import {
@@ -26,10 +27,10 @@ export function etcdFormForPatch(documents: Documents, patch: string, talos: str
 
 /**
  * Converts etcd settings to documents, as talosctl 1.15 writes them. Early pre-releases lack these documents, so a pre-release gets them only
- * if a patch uses one.
+ * if a patch uses one. A worker's settings stay as the patch has them, so that the error about them has its position.
  */
-export function finalEtcdForm(documents: Documents, talos: string): Documents {
-  if (!supportsEtcdDocuments(talos)) return documents;
+export function finalEtcdForm(documents: Documents, { talos, role }: NodeSpec): Documents {
+  if (!supportsEtcdDocuments(talos) || role === 'worker') return documents;
   const isPatched = documents.some(({ documentKind }) => isEtcdKind(documentKind));
   return isPatched || compareVersions(talos, '1.15.0') >= 0
     ? convertDocuments(documents, etcdAsDocuments, talos)

@@ -2,7 +2,7 @@
  * The layers of a node's machine config, in order: Talos' generated config, the spec's settings, and the user's patches from cluster level to
  * node level (docs/design/02). This is pure data; see `render.ts` for merging and `provenance.ts` for origins.
  */
-import { isAtLeastMinor } from '../catalog/version.ts';
+import { compareVersions, isAtLeastMinor, minorOf } from '../catalog/version.ts';
 import { releaseWithTables, type TalosMinor } from '../catalog/versions.ts';
 import { kubeletImage } from '../talos/generate/images.ts';
 import { hasKubeletFields } from '../spec/deleted-documents.ts';
@@ -66,6 +66,8 @@ export function generateInput(cluster: Cluster, node: NodeSpec, bundle: SecretsB
     endpoint: cluster.endpoint.url,
     bundle,
     talos: node.talos,
+    // Early pre-releases of Talos 1.15 lack the documents that its release generates.
+    ...(minorOf(node.talos) === '1.15' && compareVersions(node.talos, '1.15.0') < 0 && { contract: '1.14' }),
     kubernetes: node.kubernetes,
     options: generateOptions(cluster, node),
   };
@@ -113,6 +115,9 @@ function generateOptions(cluster: Cluster, node: NodeSpec): GenerateOptions {
   return {
     certSANs: certificateNames(cluster, node),
     keepsAescbc: true,
+    // Settings and patches merge into these fields, and `finalEtcdForm` converts the result.
+    keepsEtcdFields: true,
+    skipsTrustdCheck: node.role === 'worker' && isAtLeastMinor(node.talos, '1.15') && hasOlderControlPlane(cluster),
     dnsDomain: network.domain,
     podSubnets: network.pods,
     serviceSubnets: network.services,
@@ -121,6 +126,11 @@ function generateOptions(cluster: Cluster, node: NodeSpec): GenerateOptions {
     allowSchedulingOnControlPlanes: cluster.scheduleOnControlPlanes,
     servesLoadBalancers: node.servesLoadBalancers === true,
   };
+}
+
+/** Before Talos 1.15, trustd's certificate lacks the key usage that a newer worker can check. */
+function hasOlderControlPlane({ nodes }: Cluster): boolean {
+  return nodes.some(({ role, talos }) => role === 'controlplane' && compareVersions(talos, '1.15.0') < 0);
 }
 
 /**

@@ -94,7 +94,7 @@ export function replay(input: RenderInput): Replay {
     locators: Pick<Snapshot, 'from' | 'placeOf' | 'findValue'> = {},
   ): void => {
     typed = documents;
-    const plain = plainDocuments(finalEtcdForm(withoutRepeatedNames(documents), node.talos), patcher.context);
+    const plain = plainDocuments(finalEtcdForm(withoutRepeatedNames(documents), node), patcher.context);
     snapshots.push({ layer, documents: plain, ...locators });
   };
   recordLayer({ kind: 'talos', talos: node.talos }, typed);

@@ -6,6 +6,7 @@ import { loadCluster } from '../spec/load.ts';
 import type { Cluster } from '../spec/model.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import { renderNode } from './render.ts';
+import { NEXT_TALOS } from '../../test/support/next-release.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const bundle: SecretsBundle = parse(readFileSync(`${root}test/fixtures/secrets/a-contract-1.11.yaml`, 'utf8'));
@@ -202,7 +203,7 @@ describe('rendering', () => {
   });
 
   it('passes through unknown documents of a newer Talos', async () => {
-    const text = spec('v1.15.0', 'v1.37.0').replace(
+    const text = spec(NEXT_TALOS, 'v1.37.0').replace(
       '- machine: { sysctls: { vm.max_map_count: "262144" } }',
       '- { apiVersion: v1alpha1, kind: QuantumLinkConfig, name: q0, spin: up }',
     );

@@ -6,6 +6,7 @@ import { SOUND, loadSound } from '../../test/support/cluster-file.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import { renderNode } from './render.ts';
 import { createRenderer } from './renderer.ts';
+import { NEXT_TALOS } from '../../test/support/next-release.ts';
 
 const BUNDLE: SecretsBundle = parse(
   readFileSync(fileURLToPath(new URL('../../test/fixtures/secrets/a-contract-1.11.yaml', import.meta.url)), 'utf8'),
@@ -88,7 +89,7 @@ describe('one renderer for all nodes', () => {
   });
 
   test('renders a document kind that is newer than this Ichor, and reports a notice', async () => {
-    const cluster = await loadSound(SOUND.replace('v1.13.9', 'v1.15.0'));
+    const cluster = await loadSound(SOUND.replace('v1.13.9', NEXT_TALOS));
     const [node] = cluster.nodes;
     if (node === undefined) throw new Error('a node is needed');
 

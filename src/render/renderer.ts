@@ -151,7 +151,7 @@ class TalosRenderer {
     }
 
     typed = withoutRepeatedNames(typed);
-    const { documents: all, pin } = withAddressPin(finalEtcdForm(typed, node.talos), node);
+    const { documents: all, pin } = withAddressPin(finalEtcdForm(typed, node), node);
     const writeContext = { ...context, forms: this.#forms };
     const config = encodeTyped(all, writeContext);
     const gates = gatesOf(this.#input.cluster, node).map(({ gate }) => gate);

@@ -63,9 +63,9 @@ test('a cluster without control planes, or with too small a subnet, is rejected'
 });
 
 test.each([
-  ['1.13', 'v1.13.12', 'v1.36.8'],
+  ['1.13', 'v1.13.14', 'v1.36.8'],
   ['v1.11.5', 'v1.11.5', 'v1.34.13'],
-  ['v1.15.0', 'v1.15.0', 'v1.37.3'],
+  ['v1.15.0', 'v1.15.0', 'v1.38.0'],
 ])('Talos %s is written as %s, with the existing Kubernetes release %s', (asked, talos, kubernetes) => {
   const text = renderTemplate({ name: 'a', controlPlanes: 1, workers: 0, talos: asked });
 

@@ -1,9 +1,8 @@
 /** Parses machine config documents into plain values. Nodes share most of their documents, so each distinct text is parsed only once. */
 import { createMemo } from '../base/once.ts';
 import { fieldsOf, isRecord, textField } from '../base/record.ts';
-import { NEWEST } from '../catalog/versions.ts';
 import type { YamlNode } from './yaml/node.ts';
-import { parseDocuments } from './yaml/parse.ts';
+import { parseOfAnyTalos } from './yaml/parse.ts';
 import { plainValue } from './yaml/plain.ts';
 
 /**
@@ -29,7 +28,7 @@ export function configValues(config: string): readonly unknown[] | undefined {
 function readValues(text: string): readonly unknown[] | undefined {
   let documents: readonly YamlNode[];
   try {
-    documents = parseDocuments(text, NEWEST.minor);
+    documents = parseOfAnyTalos(text);
   } catch {
     return undefined;
   }

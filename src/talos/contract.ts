@@ -160,6 +160,28 @@ export function hasSysctlDocument(contract: VersionContract): boolean {
   return isAtLeastMinor(contract, '1.14');
 }
 
+// --- since 1.15 ---
+
+export function hasEtcdDocuments(contract: VersionContract): boolean {
+  return isAtLeastMinor(contract, '1.15');
+}
+
+export function monitorsDisks(contract: VersionContract): boolean {
+  return isAtLeastMinor(contract, '1.15');
+}
+
+export function reservesMemory(contract: VersionContract): boolean {
+  return isAtLeastMinor(contract, '1.15');
+}
+
+export function checksApiServerReadiness(contract: VersionContract): boolean {
+  return isAtLeastMinor(contract, '1.15');
+}
+
+export function checksTrustdKeyUsage(contract: VersionContract): boolean {
+  return isAtLeastMinor(contract, '1.15');
+}
+
 // --- differences that depend on the generating program, not on the contract ---
 
 /** `--persist` was removed in 1.13: from then on true is always written. */

@@ -1,6 +1,6 @@
 /**
- * Talos 1.15 takes etcd's settings as `cluster.etcd` or as two documents, and refuses both forms together (read in `config/types/etcd`, not
- * tested). Ichor reads and compares them as fields, and converts where a config is written.
+ * Talos 1.15 takes etcd's settings as `cluster.etcd` or as two documents, and refuses both forms together.
+ * Ichor reads and compares them as fields, and converts where a config is written.
  */
 import { fieldsOf, type Fields } from '../base/record.ts';
 import { isAtLeastMinor } from '../catalog/version.ts';
@@ -42,7 +42,7 @@ export function etcdAsFields<Value>(documents: readonly Value[]): readonly (Valu
   const { issuingCA } = documentOfKind(documents, CA);
   const { cert, key } = fieldsOf(issuingCA);
   const moved = {
-    ...(issuingCA !== undefined && { ca: { crt: toBase64(cert), key: toBase64(key) } }),
+    ...(issuingCA != null && { ca: { crt: toBase64(cert), key: toBase64(key) } }),
     ...pick(documentOfKind(documents, MEMBER), SHARED_KEYS.get(MEMBER) ?? []),
   };
 

@@ -1,4 +1,5 @@
 import { afterAll, expect, test } from 'vitest';
+import { NEWEST } from '../../src/catalog/versions.ts';
 import { celProblem } from '../../src/talos/cel/check.ts';
 import type { CelEnvironmentName } from '../../src/talos/cel/environment.ts';
 import { Draw } from './mutate.ts';
@@ -44,7 +45,8 @@ const PLACES: Readonly<Record<CelEnvironmentName, Place>> = {
       bool: ['disk.cdrom', 'has(volume.parent)'],
       string: ['volume.name', 'volume.partition_label', 'volume.parent', 'disk.wwid'],
       uint: ['volume.size', 'disk.size', 'MB', 'volume.partition_index'],
-      odd: ['system_disk', 'glob("a", volume.name)', 'volume_id'],
+      // The release has `system_disk` here, but the release candidate of the oracle does not.
+      odd: ['glob("a", volume.name)', 'volume_id'],
     },
     document: (match) => document('ExistingVolumeConfig', { name: 'a', discovery: { volumeSelector: { match } } }),
   },
@@ -70,6 +72,17 @@ const PLACES: Readonly<Record<CelEnvironmentName, Place>> = {
       odd: ['GB', 'link', 'link.vlan.id', 'link.vlan == null', 'mac("a")'],
     },
     document: (match) => document('LinkAliasConfig', { name: 'a', selector: { match } }),
+  },
+  cpu: {
+    wanted: 'bool',
+    words: {
+      bool: ['glob("intel*", cpu.driver)', 'has(cpu.governor)'],
+      string: ['cpu.driver', 'cpu.core_type'],
+      uint: ['cpu.cpu_capacity', 'cpu.base_frequency_khz'],
+      list: ['cpu.available_governors'],
+      odd: ['cpu', 'cpu.nothing', 'disk.size', 'GiB'],
+    },
+    document: (match) => document('CPUScalingConfig', { name: 'a', governor: 'a', selector: { match } }),
   },
   'oom-trigger': {
     wanted: 'bool',
@@ -114,7 +127,7 @@ afterAll(async () => oracle?.close());
 test(`${EXPRESSIONS} expressions in every environment are refused exactly where Talos refuses them`, async ({
   skip,
 }) => {
-  oracle = openOracle('oracle-1.14');
+  oracle = openOracle(`oracle-${NEWEST.minor}`);
   if (oracle === undefined) return skip('oracle not built');
 
   const draw = new Draw(5);
@@ -131,7 +144,7 @@ test(`${EXPRESSIONS} expressions in every environment are refused exactly where 
         .replaceAll('!((!(', '!((false || !(');
       const answer = await oracle.ask({ op: 'validate', config: place.document(expression), modes: ['metal'] });
       const talos = answer.error ?? (answer.verdicts?.['metal']?.errors ?? []).join('; ');
-      const ichor = celProblem(expression, environment, '1.14');
+      const ichor = celProblem(expression, environment, NEWEST.minor);
       if (talos !== '') refused.set(environment, (refused.get(environment) ?? 0) + 1);
       if ((talos === '') !== (ichor === undefined))
         differences.push(`${environment}: ${expression}\n  Talos: ${talos}\n  Ichor: ${ichor}`);
@@ -148,7 +161,7 @@ test(`${EXPRESSIONS} expressions in every environment are refused exactly where 
 });
 
 function environments(): readonly CelEnvironmentName[] {
-  return ['disk', 'volume', 'member-volume', 'link', 'oom-trigger', 'oom-ranking'];
+  return ['disk', 'volume', 'member-volume', 'link', 'cpu', 'oom-trigger', 'oom-ranking'];
 }
 
 function document(kind: string, fields: Readonly<Record<string, unknown>>): string {

@@ -2,6 +2,7 @@ import { readFileSync } from 'node:fs';
 import * as fc from 'fast-check';
 import { afterAll, expect, test } from 'vitest';
 import { parse } from 'yaml';
+import { isAtLeastMinor } from '../../src/catalog/version.ts';
 import { TALOS_MINORS } from '../../src/catalog/versions.ts';
 import { generateConfig } from '../../src/talos/generate/generate.ts';
 import type { GenerateOptions } from '../../src/talos/generate/input.ts';
@@ -36,7 +37,7 @@ for (const minor of TALOS_MINORS) {
         contract,
         clusterName,
         endpoint,
-        kubernetesVersion: fc.constantFrom('1.34.1', 'v1.33.0', ...(minor === '1.14' ? [] : [''])),
+        kubernetesVersion: fc.constantFrom('1.34.1', 'v1.33.0', ...(isAtLeastMinor(minor, '1.14') ? [] : [''])),
         options: generateOptions,
         secrets: fc.constantFrom(...secrets),
       });

@@ -3,9 +3,10 @@
  * `test/real/programs/oracle-*`). Where no oracle is built, suites run from recorded verdicts alone and say so.
  */
 import { spawn } from 'node:child_process';
+import type { TalosMinor } from '../../src/catalog/versions.ts';
 import { howToBuild, real } from '../support/real.ts';
 
-export type OracleName = 'oracle-1.11' | 'oracle-1.12' | 'oracle-1.13' | 'oracle-1.13.0' | 'oracle-1.14';
+export type OracleName = `oracle-${TalosMinor}` | 'oracle-1.13.0';
 
 export type OracleMode = 'metal' | 'metal-strict' | 'cloud' | 'container';
 

@@ -16,6 +16,7 @@ import { openOracle } from './oracle.ts';
 import type { OracleAnswer } from './oracle.ts';
 import { documentValue } from './random-config.ts';
 import { SCALE } from './scale.ts';
+import { MACHINERY } from './verdicts.ts';
 
 const RUNS = 300 * SCALE;
 
@@ -31,7 +32,7 @@ function blocksOf(values: readonly Record<string, unknown>[]): string {
 
 function ours(config: string, patches: readonly string[], minor: TalosMinor): string {
   try {
-    return patchConfig(config, patches, minor).text;
+    return patchConfig(config, patches, MACHINERY[minor]).text;
   } catch (error) {
     if (error instanceof PatchRefused) return `refused: ${error.stage}`;
     throw error;

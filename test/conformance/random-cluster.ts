@@ -12,6 +12,7 @@ export const VERSIONS: Readonly<Record<TalosMinor, readonly [talos: string, kube
   '1.12': ['v1.12.7', 'v1.35.4'],
   '1.13': ['v1.13.9', 'v1.36.3'],
   '1.14': ['v1.14.1', 'v1.37.0'],
+  '1.15': ['v1.15.0', 'v1.38.0'],
 };
 
 export function clusterFile(minor: TalosMinor): fc.Arbitrary<ClusterValue> {

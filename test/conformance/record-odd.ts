@@ -1,6 +1,6 @@
 /**
  * Records what Talos makes of odd values and of small documents in unusual YAML (`test/fixtures/talos/odd/<minor>.jsonl`), for where no
- * oracle is built: `node tools/run.js test/conformance/record-odd.ts`.
+ * oracle is built: `node tools/run.js test/conformance/record-odd.ts [MINOR]`.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +14,9 @@ import { openOracle } from './oracle.ts';
 const VALUES = 500;
 const TEXTS = 200;
 
-for (const minor of TALOS_MINORS) {
+const asked = process.argv.slice(2);
+
+for (const minor of TALOS_MINORS.filter((one) => asked.length === 0 || asked.includes(one))) {
   const oracle = openOracle(`oracle-${minor}`);
   if (oracle === undefined) throw new Error(`the oracle of ${minor} is not built`);
 

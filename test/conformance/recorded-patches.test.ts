@@ -4,15 +4,16 @@ import { TALOS_MINORS, type TalosMinor } from '../../src/catalog/versions.ts';
 import { readCases } from '../support/txtar.ts';
 import { patchConfig } from '../../src/talos/patch/patch.ts';
 import { PatchRefused } from '../../src/talos/patch/refusal.ts';
+import { MACHINERY } from './verdicts.ts';
 
 const fixtures = new URL('../fixtures/talos/patch/', import.meta.url);
-const COUNTS = { '1.11': 439, '1.12': 476, '1.13': 490, '1.14': 731 } as const;
+const COUNTS = { '1.11': 439, '1.12': 476, '1.13': 490, '1.14': 731, '1.15': 731 } as const;
 
 /** The text, or the stage of the refusal. */
 function outcome(files: ReadonlyMap<string, string>, minor: TalosMinor): string {
   const patches = [...files].filter(([name]) => name.startsWith('patch-')).map(([, text]) => text);
   try {
-    return patchConfig(files.get('base.yaml') ?? '', patches, minor).text;
+    return patchConfig(files.get('base.yaml') ?? '', patches, MACHINERY[minor]).text;
   } catch (error) {
     if (error instanceof PatchRefused) return `refused: ${error.stage}`;
     throw error;

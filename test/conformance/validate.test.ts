@@ -13,7 +13,13 @@ import { SCALE } from './scale.ts';
 import { MACHINERY, MODES, recordedCases, summaryOfIchor, summaryOfTalos } from './verdicts.ts';
 import type { Summary } from './verdicts.ts';
 
-const COUNTS: Readonly<Record<TalosMinor, number>> = { '1.11': 475, '1.12': 513, '1.13': 529, '1.14': 937 };
+const COUNTS: Readonly<Record<TalosMinor, number>> = {
+  '1.11': 475,
+  '1.12': 513,
+  '1.13': 529,
+  '1.14': 937,
+  '1.15': 1017,
+};
 const MUTATIONS = 600 * SCALE;
 
 const oracles = new Map<OracleName, Oracle | undefined>();

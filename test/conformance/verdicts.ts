@@ -14,6 +14,7 @@ export const MACHINERY: Readonly<Record<TalosMinor, string>> = {
   '1.12': 'v1.12.7',
   '1.13': 'v1.13.9',
   '1.14': 'v1.14.1',
+  '1.15': 'v1.15.0-rc.0',
 };
 
 export interface RecordedCase {

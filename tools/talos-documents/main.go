@@ -25,6 +25,7 @@ import (
 	"google.golang.org/protobuf/reflect/protoregistry"
 
 	_ "github.com/siderolabs/talos/pkg/machinery/api/resource/definitions/block"
+	_ "github.com/siderolabs/talos/pkg/machinery/api/resource/definitions/hardware"
 	_ "github.com/siderolabs/talos/pkg/machinery/api/resource/definitions/network"
 	"github.com/siderolabs/talos/pkg/machinery/config/config"
 	_ "github.com/siderolabs/talos/pkg/machinery/config/configloader" // registers all kinds
@@ -54,7 +55,11 @@ type shape struct {
 	OwnFormat bool     `json:"ownFormat,omitempty"`
 	OwnMerge  bool     `json:"ownMerge,omitempty"`
 	OwnWrite  bool     `json:"ownWrite,omitempty"` // reads like its Go kind, writes its own text
+	Shorthand string   `json:"shorthand,omitempty"`
 }
+
+// These structs also take a plain text in place of a map, as the value of one key.
+var shorthands = map[string]string{"ContainerDependency": "name", "ContainerSeccomp": "type"}
 
 type kind struct {
 	Kind       string `json:"kind"`
@@ -202,6 +207,10 @@ func (t *tables) underlying(rt reflect.Type) string {
 }
 
 func (t *tables) shape(rt reflect.Type) shape {
+	if key, ok := shorthands[rt.Name()]; ok {
+		return shape{Go: rt.Kind().String(), Fields: t.fields(rt), Shorthand: key}
+	}
+
 	s := shape{
 		Go:        rt.Kind().String(),
 		OwnFormat: hasMethod(rt, "UnmarshalYAML") || hasMethod(rt, "UnmarshalText"),
@@ -274,7 +283,7 @@ func enumeration(rt reflect.Type) []string {
 			continue
 		}
 
-		if _, err := strconv.Atoi(text); err == nil {
+		if _, err := strconv.Atoi(text); err == nil && rt.Name() != "NFSVersion" {
 			continue
 		}
 
@@ -403,6 +412,11 @@ func celMessages() []message {
 			log.Fatal(err)
 		}
 
+		visit(mt.Descriptor())
+	}
+
+	// Only Talos 1.15 and later have this resource.
+	if mt, err := protoregistry.GlobalTypes.FindMessageByName("talos.resource.definitions.hardware.CPUScalingStatusSpec"); err == nil {
 		visit(mt.Descriptor())
 	}
 

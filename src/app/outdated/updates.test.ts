@@ -3,6 +3,8 @@ import { variedFile } from '../../../test/support/checked.ts';
 import { loadSound } from '../../../test/support/cluster-file.ts';
 import { componentsOf } from './components.ts';
 import { findUpdate } from './updates.ts';
+import { NEWEST } from '../../catalog/versions.ts';
+import { NEXT_KUBERNETES, NEXT_TALOS } from '../../../test/support/next-release.ts';
 
 const flux = (version: string): string => `gitops: { flux: { version: ${version} } }`;
 const cilium = (version: string): string => `network: { cni: { cilium: { version: ${version} } } }`;
@@ -16,10 +18,15 @@ async function updateTo(name: string, version: string, variation: string) {
 
 test.each<[string, string, string, readonly string[]]>([
   ['talos', 'v1.14.8', '', []],
-  ['talos', 'v1.15.0', '', ['not tested with Talos v1.15.0']],
+  ['talos', NEXT_TALOS, `talos: v${NEWEST.patch}`, [`not tested with Talos ${NEXT_TALOS}`]],
   ['kubernetes', 'v1.36.8', cilium('1.20.6'), []],
   ['kubernetes', 'v1.37.3', cilium('1.20.6'), ['cilium 1.20 is not tested with Kubernetes 1.37']],
-  ['kubernetes', 'v1.38.0', `talos: v1.15.0, ${cilium('1.20.6')}`, ['Kubernetes v1.38.0', 'up to 1.36']],
+  [
+    'kubernetes',
+    NEXT_KUBERNETES,
+    `talos: ${NEXT_TALOS}, ${cilium('1.20.6')}`,
+    [`Kubernetes ${NEXT_KUBERNETES}`, 'up to 1.36'],
+  ],
   ['kubernetes', 'v1.37.3', flux('2.9.6'), ['flux 2.9 is not tested with Kubernetes 1.37']],
   ['cilium', '1.21.0', cilium('1.20.6'), ["cilium 1.21 is not in Ichor's tables"]],
   ['cilium', '1.20.6', `kubernetes: v1.32.13, ${cilium('1.19.12')}`, ['made for 1.33 or later']],

@@ -1,4 +1,5 @@
 /** An entry of the catalogue for one official system extension of Talos. */
+import { isAtLeastMinor } from '../version.ts';
 
 export type ExtensionCategory =
   | 'container runtime'
@@ -8,6 +9,7 @@ export type ExtensionCategory =
   | 'example'
   | 'firmware'
   | 'guest agent'
+  | 'hypervisor'
   | 'misc'
   | 'network'
   | 'nvidia'
@@ -22,8 +24,10 @@ export interface Extension {
   /** core: supported by Sidero; extra: best effort; contrib: by the community, dropped from a release when it does not build. */
   readonly tier: 'core' | 'extra' | 'contrib' | 'deprecated';
   readonly purpose: string;
-  /** The first Talos version with this extension. `1.9` means 1.9 or earlier, because the catalogue starts at 1.9. */
+  /** The first Talos minor or patch release with this extension. `1.9` means 1.9 or earlier, because the catalogue starts at 1.9. */
   readonly since: string;
+  /** The first Talos minor without this extension. */
+  readonly until?: string;
   /** For another architecture it is published too, but without files. */
   readonly arch: 'both' | 'amd64' | 'arm64';
   /** The modules that the extension's manual lists under `machine.kernel.modules`. */
@@ -33,8 +37,8 @@ export interface Extension {
   readonly services?: readonly string[];
   readonly config?: ExtensionConfig;
   readonly note?: string;
-  /** From Talos `since` on, the service waits for this file under /etc (from an EtcFileConfig) and ignores ExtensionServiceConfig. */
-  readonly etcFile?: { readonly name: string; readonly since: string };
+  /** From Talos `since` on, the service waits for these files under /etc (from EtcFileConfigs) and ignores ExtensionServiceConfig. */
+  readonly etcFiles?: { readonly names: readonly string[]; readonly since: string };
   /** Folder in siderolabs/extensions. */
   readonly path: string;
 }
@@ -55,4 +59,9 @@ export function extensionSource(extension: Extension): string {
 /** The extension's name as written in a schematic. */
 export function qualifiedName(extension: Extension): string {
   return `siderolabs/${extension.name}`;
+}
+
+/** The files under /etc for which the extension's service waits on this Talos. */
+export function awaitedEtcFiles({ etcFiles }: Extension, talos: string): readonly string[] {
+  return etcFiles !== undefined && isAtLeastMinor(talos, etcFiles.since) ? etcFiles.names : [];
 }

@@ -1,19 +1,23 @@
 import * as fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { NEWEST } from '../versions.ts';
 import { extensionSource } from './extension.ts';
 import { describeLookup, EXTENSIONS, extensionsOf, findExtension } from './extensions.ts';
 import { lintExtensions } from './lint.ts';
 
 test('the catalogue has the same number of extensions as each Talos release', () => {
-  expect(['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.0-rc.1'].map((talos) => extensionsOf(talos).length)).toEqual([
-    67, 78, 83, 86,
-  ]);
+  expect(
+    ['v1.11.6', 'v1.12.11', 'v1.13.9', 'v1.14.0-rc.1', 'v1.14.1', 'v1.14.9', 'v1.15.0'].map(
+      (talos) => extensionsOf(talos).length,
+    ),
+  ).toEqual([67, 78, 83, 86, 90, 92, 102]);
 });
 
 test('every extension is found by its exact name, with and without siderolabs/', () => {
   for (const extension of EXTENSIONS) {
-    expect(findExtension(extension.name, 'v1.14.1')).toEqual({ kind: 'exact', extension });
-    expect(findExtension(`siderolabs/${extension.name}`, 'v1.14.1')).toEqual({ kind: 'exact', extension });
+    const talos = extension.until === undefined ? NEWEST.patch : extension.since;
+    expect(findExtension(extension.name, talos)).toEqual({ kind: 'exact', extension });
+    expect(findExtension(`siderolabs/${extension.name}`, talos)).toEqual({ kind: 'exact', extension });
   }
 });
 
@@ -49,7 +53,7 @@ test('nvidia is not an extension, and the real names are suggested', () => {
 });
 
 test('an extension from a later Talos is reported as unavailable, with the version that added it', () => {
-  expect(findExtension('xe', 'v1.11.6')).toMatchObject({ kind: 'unavailable', since: '1.12' });
+  expect(findExtension('xe', 'v1.11.6')).toMatchObject({ kind: 'unavailable', extension: { since: '1.12' } });
   expect(findExtension('gpio-pinctrl', 'v1.12.1').kind).toBe('unavailable');
   expect(findExtension('gpio-pinctrl', 'v1.12.2').kind).toBe('exact');
 });
@@ -143,4 +147,24 @@ test('an unknown extension is an error, but just a warning with a custom factory
 test('a duplicate extension is a warning, and an extension for another architecture is only empty', () => {
   expect(rules({ extensions: ['amdgpu', 'siderolabs/amdgpu'] })).toEqual(['warning extension-twice']);
   expect(rules({ extensions: ['amdgpu'], arch: 'arm64' })).toEqual(['notice extension-architecture']);
+});
+
+test.each([
+  ['amd-npu', 'v1.14.5', 'amd-npu is in Talos 1.14.6 and later, not in v1.14.5'],
+  ['amd-npu', 'v1.14.6', undefined],
+  ['nonfree-kmod-nvidia-lts', 'v1.14.9', undefined],
+  ['nonfree-kmod-nvidia-lts', 'v1.15.0', 'nonfree-kmod-nvidia-lts is in Talos before 1.15, not in v1.15.0'],
+  ['nonfree-kmod-nvidia', 'v1.15.0', 'nonfree-kmod-nvidia-lts is in Talos before 1.15, not in v1.15.0'],
+])('%s on %s: %s', (name, talos, text) => {
+  expect(describeLookup(findExtension(name, talos), talos)).toBe(text);
+});
+
+test('an extension that waits for two files needs both', () => {
+  const extensions = ['nfs-server', 'nfsd', 'nfs-utils'];
+
+  const findings = lintExtensions({ extensions, platform: 'metal', talos: 'v1.15.0', etcFiles: ['exports'] });
+
+  expect(findings.filter(({ rule }) => rule === 'extension-not-configured')).toMatchObject([
+    { message: expect.stringContaining('named netconfig') },
+  ]);
 });

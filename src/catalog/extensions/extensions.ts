@@ -1,6 +1,6 @@
 /** Looks up extensions by name for one Talos version. The result is exact, renamed, unavailable or unknown. Partial names never match. */
 import { nearestSeveral } from '../nearest.ts';
-import { isAtLeastMinor, tagOf } from '../version.ts';
+import { compareVersions, isAtLeastMinor, minorOf, tagOf } from '../version.ts';
 import { DEVICE_EXTENSIONS } from './devices.ts';
 import type { Extension } from './extension.ts';
 import { STORAGE_EXTENSIONS } from './gpus-and-storage.ts';
@@ -55,7 +55,7 @@ export type ExtensionLookup =
   /** The user wrote a former name of `extension`. `notice` explains the rename and its effect on the schematic id. */
   | { readonly kind: 'renamed'; readonly from: string; readonly extension: Extension; readonly notice: string }
   /** The extension exists, but not in this Talos version. */
-  | { readonly kind: 'unavailable'; readonly extension: Extension; readonly since: string }
+  | { readonly kind: 'unavailable'; readonly extension: Extension }
   | { readonly kind: 'unknown'; readonly name: string; readonly nearest: readonly string[] };
 
 /** Looks up an extension, with or without the `siderolabs/` prefix. If the Image Factory's list differs from the catalogue, the factory is right. */
@@ -66,6 +66,8 @@ export function findExtension(name: string, talos: string): ExtensionLookup {
 
   const renamed = RENAMED[short];
   const target = renamed === undefined ? undefined : BY_NAME.get(renamed);
+  if (target?.until !== undefined && !isPublished(target, talos)) return { kind: 'unavailable', extension: target };
+
   if (target !== undefined) {
     const notice = `${short} is now ${target.name}; the schematic id depends on which name you use`;
     return { kind: 'renamed', from: short, extension: target, notice };
@@ -85,7 +87,7 @@ export function shortName(name: string): string {
 
 /** All extensions in the catalogue for a Talos version. */
 export function extensionsOf(talos: string): readonly Extension[] {
-  return EXTENSIONS.filter(({ since }) => isAtLeastMinor(talos, since));
+  return EXTENSIONS.filter((extension) => isPublished(extension, talos));
 }
 
 /** Explains an inexact lookup in one sentence. Undefined for an exact match. */
@@ -96,16 +98,24 @@ export function describeLookup(lookup: ExtensionLookup, talos: string): string |
     case 'renamed':
       return lookup.notice;
     case 'unavailable':
-      return `${lookup.extension.name} is in Talos ${lookup.since} and later, not in ${tagOf(talos)}`;
+      return `${lookup.extension.name} is in ${releasesWith(lookup.extension)}, not in ${tagOf(talos)}`;
     case 'unknown':
       return `${lookup.name} is not an official extension${lookup.nearest.length === 0 ? '' : `; did you mean ${lookup.nearest.join(' or ')}?`}`;
   }
 }
 
 function checkAvailability(extension: Extension, talos: string): ExtensionLookup {
-  return isAtLeastMinor(talos, extension.since)
-    ? { kind: 'exact', extension }
-    : { kind: 'unavailable', extension, since: extension.since };
+  return { kind: isPublished(extension, talos) ? 'exact' : 'unavailable', extension };
+}
+
+function isPublished({ since, until }: Extension, talos: string): boolean {
+  const hasCome = since === minorOf(since) ? isAtLeastMinor(talos, since) : compareVersions(talos, since) >= 0;
+  return hasCome && (until === undefined || !isAtLeastMinor(talos, until));
+}
+
+/** For example "Talos 1.14 and later". */
+export function releasesWith({ since, until }: Extension): string {
+  return until === undefined ? `Talos ${since} and later` : `Talos before ${until}`;
 }
 
 function availableNames(talos: string): readonly string[] {

@@ -7,7 +7,7 @@ import type { CatalogFinding } from '../finding.ts';
 import { VM_PLATFORMS } from '../platforms.ts';
 import { compareVersions, isAtLeastMinor, tagOf } from '../version.ts';
 import { isNewerThanExtensionList } from '../versions.ts';
-import { extensionSource, type Extension } from './extension.ts';
+import { awaitedEtcFiles, extensionSource, type Extension } from './extension.ts';
 import { describeLookup, findExtension } from './extensions.ts';
 import { mustBeListed, unlistedModules } from './modules.ts';
 
@@ -112,7 +112,7 @@ function severityOf(
 }
 
 const NVIDIA =
-  /^(nvidia-open-gpu-kernel-modules|nonfree-kmod-nvidia|nvidia-container-toolkit|nvidia-fabricmanager)-(lts|production)$/;
+  /^(nvidia-open-gpu-kernel-modules|nonfree-kmod-nvidia|nvidia-container-toolkit|nvidia-fabricmanager)-(lts|production|new-feature)$/;
 
 function lintNvidia(names: ReadonlySet<string>): readonly CatalogFinding[] {
   const nvidiaMatches = [...names].map((name) => NVIDIA.exec(name)).filter((match) => match !== null);
@@ -131,7 +131,7 @@ function lintNvidia(names: ReadonlySet<string>): readonly CatalogFinding[] {
     findings.push({
       ...byRule('nvidia-branch'),
       message: `NVIDIA extensions of two branches on one node: ${nvidiaMatches.map(([name]) => name).join(', ')}`,
-      hint: 'Use only -lts or only -production extensions.',
+      hint: 'Use the extensions of one branch only, such as -lts or -production.',
       source,
     });
   }
@@ -225,6 +225,8 @@ const COMPANIONS: readonly {
 }[] = [
   { of: 'gvisor-debug', needs: ['gvisor'], severity: 'warning' },
   { of: 'kata-containers-snp', needs: ['kata-containers'], severity: 'warning' },
+  { of: 'kata-containers-nvidia-gpu-snp', needs: ['kata-containers', 'kata-containers-snp'], severity: 'warning' },
+  { of: 'nfs-server', needs: ['nfsd', 'nfs-utils'], severity: 'error' },
   { of: 'dvb-m88ds3103', needs: ['dvb-cx23885'], severity: 'warning' },
   { of: 'trident-iscsi-tools', needs: ['iscsi-tools', 'multipath-tools', 'util-linux-tools'], severity: 'warning' },
   { of: 'soci-snapshotter', needs: ['fuse3'], severity: 'warning' },
@@ -341,16 +343,16 @@ function lintServices(found: readonly Extension[], configs: readonly string[] | 
 }
 
 function lintFiles(found: readonly Extension[], { talos, etcFiles }: ExtensionUse): readonly CatalogFinding[] {
-  return found.flatMap(({ name, etcFile }) => {
-    if (etcFile === undefined || !isAtLeastMinor(talos, etcFile.since) || etcFiles?.includes(etcFile.name) !== false)
-      return [];
-    return {
-      ...byRule('extension-not-configured'),
-      message: `${name} has no EtcFileConfig named ${etcFile.name}: ${BOOT_HANG_TEXT}`,
-      hint: `From Talos ${etcFile.since} on, the extension reads the host's /etc/${etcFile.name} and ignores ExtensionServiceConfig. Add the patch \`{apiVersion: v1alpha1, kind: EtcFileConfig, name: ${etcFile.name}, contents: …}\`.`,
-      source: BOOT_HANG_SOURCE,
-    };
-  });
+  return found.flatMap((extension) =>
+    awaitedEtcFiles(extension, talos)
+      .filter((file) => etcFiles?.includes(file) === false)
+      .map((file) => ({
+        ...byRule('extension-not-configured'),
+        message: `${extension.name} has no EtcFileConfig named ${file}: ${BOOT_HANG_TEXT}`,
+        hint: `From Talos ${extension.etcFiles?.since} on, the extension reads the host's /etc/${file} and ignores ExtensionServiceConfig. Add the patch \`{apiVersion: v1alpha1, kind: EtcFileConfig, name: ${file}, contents: …}\`.`,
+        source: BOOT_HANG_SOURCE,
+      })),
+  );
 }
 
 function lintModules(found: readonly Extension[], { modules, talos }: ExtensionUse): readonly CatalogFinding[] {

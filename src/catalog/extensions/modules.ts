@@ -3,7 +3,16 @@ import { isAtLeastMinor } from '../version.ts';
 import type { Extension } from './extension.ts';
 
 /** udev loads these when it finds their device. */
-const LOADED_BY_UDEV = ['thunderbolt', 'thunderbolt_net', 'snd-usb-audio', 'uvcvideo', 'joydev'];
+const LOADED_BY_UDEV = [
+  'thunderbolt',
+  'thunderbolt_net',
+  'snd-usb-audio',
+  'uvcvideo',
+  'joydev',
+  'snd-hda-intel',
+  'earth-pt3',
+  'dvb_usb_dvbsky',
+];
 const ONLY_FOR_DISPLAYS = ['nvidia_drm', 'nvidia_modeset'];
 /** The kernel requests these at their first use. From Talos 1.14 on it cannot, because `CONFIG_MODPROBE_PATH` is empty. */
 const LOADED_ON_DEMAND = ['btrfs', 'nfsd', 'binfmt_misc', 'dm_round-robin', 'drbd_transport_tcp'];

@@ -9,6 +9,7 @@ import { generateBundle, renderBundle } from '../../secrets/bundle.ts';
 import { systemRandom } from '../../base/system.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { fileOf } from '../../../test/support/cluster-shape.ts';
+import { NEXT_TALOS } from '../../../test/support/next-release.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ichor-render-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -286,7 +287,7 @@ patches: [{ machine: { sysctls: { vm.max_map_count: "262144" } } }]
 
 it('a plaintext password in a patch is redacted, even in a document of unknown kind', async () => {
   const patch = '{ apiVersion: v1alpha1, kind: FutureConfig, password: hush-hush }';
-  const text = `${fileOf({ controlPlanes: 1, talos: 'v1.15.0' })}patches: [${patch}]\n`;
+  const text = `${fileOf({ controlPlanes: 1, talos: NEXT_TALOS })}patches: [${patch}]\n`;
   writeFileSync(join(folder, 'future.yaml'), text);
 
   const { stdout, stderr } = await ichor('render', '--file', 'future.yaml');

@@ -18,13 +18,13 @@ test.each<readonly [string, readonly [string, string], readonly [string, string]
     'several minors of both',
     ['v1.11.6', 'v1.14.1'],
     ['v1.34.1', 'v1.37.0'],
-    'Talos v1.12.11, Talos v1.13.12, Talos v1.14.1, Kubernetes v1.35.12, Kubernetes v1.36.8, Kubernetes v1.37.0',
+    'Talos v1.12.11, Talos v1.13.14, Talos v1.14.1, Kubernetes v1.35.12, Kubernetes v1.36.8, Kubernetes v1.37.0',
   ],
   [
     'Kubernetes is upgraded first if the next Talos does not support it',
     ['v1.12.11', 'v1.14.1'],
     ['v1.30.0', 'v1.33.6'],
-    'Kubernetes v1.31.14, Talos v1.13.12, Kubernetes v1.32.13, Talos v1.14.1, Kubernetes v1.33.6',
+    'Kubernetes v1.31.14, Talos v1.13.14, Kubernetes v1.32.13, Talos v1.14.1, Kubernetes v1.33.6',
   ],
 ])('%s', (_, talos, kubernetes, path) => {
   expect(pathText(versionPath(versions(talos, kubernetes)))).toBe(path);

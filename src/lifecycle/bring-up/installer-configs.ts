@@ -20,7 +20,7 @@ const kinds = (names: string): readonly string[] => names.split(/\s+/).map((name
 
 /** What makes the node reachable. A VIP and KubeSpan belong to the cluster. */
 const NETWORK = kinds(`Link LinkAlias Bond Bridge VLAN VRF DummyLink Ethernet DHCPv4 DHCPv6 BlackholeRoute RoutingRule
-  Hostname Resolver StaticHost TimeSync`);
+  MacVLAN VXLAN Hostname Resolver StaticHost TimeSync`);
 const FIREWALL = kinds('NetworkDefaultAction NetworkRule');
 /** What the pull of the installer may need. These can hold secrets. */
 const OF_PULL = kinds('RegistryMirror RegistryAuth RegistryTLS TrustedRoots Environment Wireguard');

@@ -3,19 +3,36 @@
  * defaults are inferred from the running nodes, so nothing is recorded.
  */
 import { plural } from '../../base/plural.ts';
-import { read, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
-import { defaultAddedBy, unaskedDefaults } from '../../observe/machine-config/new-defaults.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import { nodeIn, read, valueOf, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
+import { defaultAddedBy, TRUSTD_CHECK, unaskedDefaults } from '../../observe/machine-config/new-defaults.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
+import type { Cluster } from '../../spec/model.ts';
 import type { Draft, PlanInput } from '../core/step/draft.ts';
 
 /** Talos' defaults for new clusters that a joining node's first config omits, because the other nodes lack them. */
-export function defaultsLeftOut({ observation, rendered }: PlanInput, node: string): readonly string[] {
-  const lacked = defaultsMissingOnPeers(observation)(node);
+export function defaultsLeftOut({ cluster, observation, rendered }: PlanInput, node: string): readonly string[] {
+  const lacked = [
+    ...defaultsMissingOnPeers(observation)(node),
+    ...(hasOlderControlPlane(cluster, observation) ? [TRUSTD_CHECK.name] : []),
+  ];
   const wanted = rendered.get(node);
+
   return lacked.length === 0 || wanted === undefined
     ? []
     : unaskedDefaults(wanted).filter((name) => lacked.includes(name));
+}
+
+/** True if a control plane runs, or will start from its disk, a Talos whose trustd would fail a worker's check. */
+function hasOlderControlPlane({ nodes }: Cluster, observation: Observation): boolean {
+  return nodes.some(({ name, role }) => {
+    const seen = role === 'controlplane' ? nodeIn(observation, name) : undefined;
+    const talos = seen && valueOf(seen.facts.talos);
+    if (seen === undefined || talos === undefined || isAtLeastMinor(talos, TRUSTD_CHECK.since)) return false;
+
+    return seen.reached.kind === 'secure' || valueOf(seen.facts.systemDisk) != null;
+  });
 }
 
 /** The `without` argument for a step that sends whole documents: the defaults that both this node and the others lack. */

@@ -8,6 +8,7 @@ import { nodesText } from '../core/plan/pending-text.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 import type { Step } from '../core/step/step.ts';
 import { parseDocument } from '../../talos/settings/setting.ts';
+import { LEGACY_KIND } from '../../talos/values/document.ts';
 
 /** One finding for each default that a node lacks now, and gets from the steps that follow the wipes. */
 export function gainedDefaultFindings(
@@ -26,12 +27,15 @@ export function gainedDefaultFindings(
   });
   return NEW_DEFAULTS.flatMap(({ name, document, off }) => {
     const nodes = gains.flatMap((one) => (one.name === name ? one.node : []));
-    if (nodes.length === 0) return [];
+    if (nodes.length === 0 || off === undefined) return [];
+
+    const { kind } = parseDocument(document);
+    const patch = kind === LEGACY_KIND ? off : `apiVersion: v1alpha1, kind: ${kind}, ${off}`;
 
     return {
       ...byRule('rebuild-new-default'),
       message: `the rebuild turns on ${name} for ${nodesText(nodes)}, as Talos does in new clusters`,
-      hint: `To keep it off, add to \`patches\`: \`{ apiVersion: v1alpha1, kind: ${parseDocument(document).kind}, ${off} }\``,
+      hint: `To keep it off, add to \`patches\`: \`{ ${patch} }\``,
     };
   });
 }

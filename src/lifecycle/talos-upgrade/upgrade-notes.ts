@@ -5,7 +5,7 @@ import { EXTENSIONS, shortName } from '../../catalog/extensions/extensions.ts';
 import { isLoadedOnDemand, unlistedModules } from '../../catalog/extensions/modules.ts';
 import { leavesFolderAt114, LONGHORN } from '../../catalog/features/longhorn.ts';
 import { isContainer } from '../../catalog/platforms.ts';
-import { isBeyondTables, isNewerThanCatalogue, releaseOf, recommendedRelease } from '../../catalog/versions.ts';
+import { isBeyondTables, isNewerThanCatalogue, recommendedRelease } from '../../catalog/versions.ts';
 import { parseInstallerImage } from '../../images/urls.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -82,8 +82,7 @@ export function newerReleaseFindings({ cluster, observation }: PlanInput): reado
 }
 
 function unknownReleaseText(talos: string): string | undefined {
-  if (isNewerThanCatalogue(talos))
-    return `this Ichor has no upgrade notes for Talos ${talos}${releaseOf(talos) ? ', only untested ones from its beta' : ''}`;
+  if (isNewerThanCatalogue(talos)) return `this Ichor has no upgrade notes for Talos ${talos}`;
   const newest = recommendedRelease(talos);
   if (compareVersions(talos, newest) <= 0) return undefined;
   return `this Ichor does not know Talos ${talos}: the newest release of that minor that it knows is ${newest}`;

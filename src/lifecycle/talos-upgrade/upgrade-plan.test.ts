@@ -123,8 +123,8 @@ describe('the plan', () => {
 
     const plan = await planOf(on);
 
-    expect(plan.path?.map(({ version }) => version)).toEqual(['v1.13.12', 'v1.14.1']);
-    expect(plan.steps.flatMap(({ args }) => args['talos'] ?? [])).toEqual(['v1.13.12', 'v1.13.12']);
+    expect(plan.path?.map(({ version }) => version)).toEqual(['v1.13.14', 'v1.14.1']);
+    expect(plan.steps.flatMap(({ args }) => args['talos'] ?? [])).toEqual(['v1.13.14', 'v1.13.14']);
   });
 
   test.each([['v1.13.9', 'v1.12.11', 'talos-downgrade', 'rollback']])(

@@ -141,6 +141,12 @@ export function withSettings(running: string, wanted: string, { takes, ephemeral
   return hasDocuments ? convertedEtcd(result, etcdAsDocuments, talos) : result;
 }
 
+/** The config with etcd's settings as `cluster.etcd`, unless one of them needs the documents. */
+export function withEtcdFields(config: string, talos: string): string {
+  const converted = convertedEtcd(config, etcdAsFields, talos);
+  return configValues(converted)?.some(isEtcdDocument) === true ? config : converted;
+}
+
 function convertedEtcd(config: string, convert: typeof etcdAsFields, talos: string): string {
   const texts = new Map(config.split(/^---\n/m).map((text) => [configValues(text)?.[0], text.replace(/\n?$/, '\n')]));
   const values = [...texts.keys()].filter(isRecord);

@@ -1,5 +1,6 @@
 /** Puts the settings that a node's image needs into its config. */
 import { fieldsOf, type Fields } from '../../base/record.ts';
+import { awaitedEtcFiles } from '../../catalog/extensions/extension.ts';
 import { EXTENSIONS } from '../../catalog/extensions/extensions.ts';
 import { configValues, documentName } from '../../talos/config-values.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
@@ -17,8 +18,8 @@ export function withImageNeeds(running: string, { config, imageNeeds }: WantedCo
 
 /** The config documents that provide files which extension services wait for on this Talos version. */
 export function neededFiles(config: string, talos: string): readonly Fields[] {
-  const names = EXTENSIONS.flatMap(({ etcFile }) =>
-    etcFile !== undefined && isAtLeastMinor(talos, etcFile.since) ? `EtcFileConfig/${etcFile.name}` : [],
+  const names = EXTENSIONS.flatMap((extension) =>
+    awaitedEtcFiles(extension, talos).map((file) => `EtcFileConfig/${file}`),
   );
   return (configValues(config) ?? []).filter((document) => names.includes(documentName(document))).map(fieldsOf);
 }

@@ -98,6 +98,7 @@ const COMPONENT_OF_KIND: Readonly<Record<string, ImageComponent>> = {
   KubeAdmissionControlConfig: 'kube-apiserver',
   KubeAuditPolicyConfig: 'kube-apiserver',
   KubeAuthenticationConfig: 'kube-apiserver',
+  KubeAuthenticationWebhookConfig: 'kube-apiserver',
   KubeAuthorizerConfig: 'kube-apiserver',
   KubeCredentialProviderConfig: 'kubelet',
 };

@@ -1,12 +1,12 @@
 /** Renders the nodes' machine configs: plans each node's image, then generates its config. */
 import { LOCAL_PATH_VOLUME } from '../../catalog/features/local-path.ts';
-import { isAtLeastMinor } from '../../catalog/version.ts';
+import { isAtLeastMinor, minorOf } from '../../catalog/version.ts';
 import { IchorError } from '../../base/errors.ts';
 import { earlierReleases, isBeyondTables, releaseWithTables } from '../../catalog/versions.ts';
 import { createImagePlanner } from '../../images/node-image.ts';
 import type { ImagePlan } from '../../images/plan-image.ts';
 import { once } from '../../base/once.ts';
-import { renderInFormOf } from '../../render/earlier-form.ts';
+import { LAST_FORMAT, renderInFormOf } from '../../render/earlier-form.ts';
 import type { RenderInput } from '../../render/layers.ts';
 import { legacyFieldsIn, type LegacyField } from '../../render/legacy-fields.ts';
 import { createRenderer, type RenderedNode, type Renderer } from '../../render/renderer.ts';
@@ -16,8 +16,12 @@ import { hasDefaultDirectory, type ResolvedFeature } from '../../spec/node-featu
 import { configValues } from '../../talos/config-values.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { errorsByKnownRules } from '../../talos/validate/validate.ts';
+import { contextFor, encodeTyped, readDocuments } from '../../talos/values/document.ts';
 import { splitNewerDocuments, withDocumentsOf, withUserVolumeOf } from './newer-documents.ts';
+import { withEtcdFields } from './diff.ts';
+import { absentDefaults, defaultsAfter, unaskedDefaults, withoutDefaults } from './new-defaults.ts';
 import { formsIn } from './running-forms.ts';
+import { defaultsOf } from './talos-defaults.ts';
 import type { OlderForms } from './wanted-config.ts';
 import { impliedKinds } from './trimmed-disks.ts';
 
@@ -87,11 +91,11 @@ export function createOlderForms(cluster: Cluster, secrets: OpenedSecrets): (nod
       if (running === undefined)
         return [...byRunning.values(), earlier(), ...byFields.values(), forEarlierTalos()].flat();
 
-      const own = byRunning.get(running) ?? runningForms(formInputs(), running);
-      byRunning.set(running, own);
       const fields = legacyFieldsIn(configValues(running) ?? []);
       const mixed = byFields.get(fields.join()) ?? formsWithFields(formInputs(), fields);
       byFields.set(fields.join(), mixed);
+      const own = byRunning.get(running) ?? upgradedForms(formInputs(), running, mixed);
+      byRunning.set(running, own);
 
       return [...own, ...earlier(), ...mixed];
     };
@@ -108,6 +112,31 @@ interface FormInputs {
   readonly implied?: readonly string[];
 }
 
+/**
+ * The variants in the node's own format that fit the running config. A node never gains a default of a minor that kept the format, such as
+ * DiskSMARTConfig, unless the file asks for it.
+ */
+function upgradedForms(formInputs: FormInputs, running: string, mixed: readonly string[]): readonly string[] {
+  const { renderer, node, image } = formInputs;
+  const own = runningForms(formInputs, running);
+  const absent = isAtLeastMinor(LAST_FORMAT, minorOf(node.talos))
+    ? []
+    : absentDefaults(running, defaultsAfter(LAST_FORMAT));
+  if (absent.length === 0) return own;
+
+  const forms = [...formsOf(renderer.render(node, image)), ...own, ...mixed];
+  return [...own, ...forms.map((form) => withoutUnasked(form, absent, node))];
+}
+
+function withoutUnasked(config: string, names: readonly string[], node: NodeSpec): string {
+  const unasked = unaskedDefaults({ config, defaults: defaultsOf(node) });
+  return withoutDefaults(
+    config,
+    unasked.filter((name) => names.includes(name)),
+    node.talos,
+  );
+}
+
 /** The config in the formats of earlier Talos versions, newest first. Skips formats that cannot express all of it. */
 function earlierForms(
   { renderer, node, image, hasDirectory = false, implied = [] }: FormInputs,
@@ -115,11 +144,16 @@ function earlierForms(
 ): readonly string[] {
   return earlierReleases(node.talos).flatMap((talos) =>
     unlessRefused(() => {
+      if (isAtLeastMinor(talos, LAST_FORMAT)) {
+        return formsOf(renderer.render(node, image, { legacyFields })).map((form) =>
+          withEtcdFields(withoutUnasked(form, defaultsAfter(talos), node), node.talos),
+        );
+      }
+
       const { patches, newerKinds: patched } = splitNewerDocuments(node.patches, releaseWithTables(talos).minor);
-      const newerKinds = new Set([...patched, ...(isAtLeastMinor(talos, '1.14') ? [] : implied)]);
-      const forms = formsOf(
-        renderInFormOf(talos, { ...node, patches }, (older) => renderer.render(older, image, { legacyFields })),
-      );
+      const newerKinds = new Set([...patched, ...implied]);
+      const older = renderInFormOf(talos, { ...node, patches }, (one) => renderer.render(one, image, { legacyFields }));
+      const forms = formsOf(older).map((form) => (older.notices.length === 0 ? form : respelled(form, node.talos)));
       const lacksDirectory = hasDirectory && !isAtLeastMinor(talos, '1.12');
       if (newerKinds.size === 0 && !lacksDirectory) return forms;
 
@@ -157,6 +191,12 @@ function runningForms({ renderer, node, image }: FormInputs, running: string): r
     if (rendered.config === renderer.render(node, image).config) return [];
     return formsOf(rendered).filter((form) => isValid(form, { renderer, node, image }));
   });
+}
+
+/** The tables of an older format pass newer settings through as they are written. The node's own tables spell them as Talos does. */
+function respelled(config: string, talos: string): string {
+  const context = contextFor(talos);
+  return encodeTyped(readDocuments(config, context), context);
 }
 
 function formsOf({ config, released }: RenderedNode): readonly string[] {

@@ -108,7 +108,7 @@ function isKnown(document: Fields): boolean {
 }
 
 const OTHER_LINKS =
-  /^(Bond|VLAN|Bridge|DummyLink|Wireguard|VRF|Veth|DHCPv6|HCloudVIP|Ethernet|StaticHost|BGP|Blackhole)\w*Config$/;
+  /^(Bond|VLAN|Bridge|DummyLink|Wireguard|VRF|Veth|MacVLAN|VXLAN|DHCPv6|HCloudVIP|Ethernet|StaticHost|BGP|Blackhole)\w*Config$/;
 
 function isPlainDevice(device: unknown): boolean {
   if (!isRecord(device) || !hasOnly(device, DEVICE) || !hasPlainRoutes(device)) return false;

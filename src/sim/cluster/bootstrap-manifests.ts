@@ -17,6 +17,7 @@ const VERSIONS: Readonly<Record<number, { readonly flannel: string; readonly cor
   12: { flannel: 'v0.27.4', coreDns: 'v1.14.2' },
   13: { flannel: '0.28.8', coreDns: 'v1.14.6' },
   14: { flannel: '0.28.9', coreDns: 'v1.14.6' },
+  15: { flannel: 'v0.29.0', coreDns: 'v1.15.0' },
 };
 
 /** Cached, since the manifests are needed after every state change. */

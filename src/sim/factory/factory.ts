@@ -55,7 +55,7 @@ export interface SimFactory {
 const PUBLISHED = RELEASES.flatMap(({ patch, latest = patch }) =>
   (compareVersions(latest, patch) > 0 ? [patch, latest] : [latest]).map(tagOf),
 );
-const DEFAULT_VERSIONS = ['v1.11.6', 'v1.12.11', 'v1.13.8', 'v1.13.9', 'v1.14.0-rc.1', 'v1.14.1'];
+const DEFAULT_VERSIONS = ['v1.11.6', 'v1.12.11', 'v1.13.8', 'v1.13.9', 'v1.14.0-rc.1', 'v1.14.1', 'v1.14.9', 'v1.15.0'];
 
 interface State {
   readonly options: SimFactoryOptions;

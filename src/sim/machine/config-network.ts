@@ -119,6 +119,8 @@ const LINK_KINDS: readonly (readonly [string, DesiredLink['kind']])[] = [
   ['WireguardConfig', 'other'],
   ['VRFConfig', 'other'],
   ['VethConfig', 'other'],
+  ['MacVLANConfig', 'other'],
+  ['VXLANConfig', 'other'],
 ];
 
 function plainLink(link: Partial<DesiredLink>): DesiredLink {

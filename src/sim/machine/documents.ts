@@ -1,7 +1,6 @@
 /** The documents of a config's text, as plain values. */
 import { LineCounter, parseAllDocuments } from 'yaml';
-import { NEWEST } from '../../catalog/versions.ts';
-import { parseDocuments } from '../../talos/yaml/parse.ts';
+import { parseOfAnyTalos } from '../../talos/yaml/parse.ts';
 import { plainValue } from '../../talos/yaml/plain.ts';
 
 export interface ReadDocument {
@@ -14,7 +13,7 @@ export interface ReadDocument {
 /** Uses the fast parser, and falls back to the `yaml` library on errors. That library has better messages but is six times slower. */
 export function readDocuments(text: string): readonly ReadDocument[] {
   try {
-    return parseDocuments(text, NEWEST.minor).map((node) => ({ value: plainValue(node), line: node.at.line }));
+    return parseOfAnyTalos(text).map((node) => ({ value: plainValue(node), line: node.at.line }));
   } catch {
     return readWithYamlLibrary(text);
   }

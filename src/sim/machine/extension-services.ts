@@ -2,9 +2,9 @@
  * The extension services of the running image, and their unmet dependencies (siderolabs/talos
  * internal/app/machined/pkg/system/services/extension.go; service definitions: siderolabs/extensions).
  */
+import { awaitedEtcFiles } from '../../catalog/extensions/extension.ts';
 import { findExtension } from '../../catalog/extensions/extensions.ts';
 import { servicesOfExtension } from '../../catalog/probes/derived.ts';
-import { isAtLeastMinor } from '../../catalog/version.ts';
 import { documentName } from '../../talos/config-values.ts';
 import type { MachineDefinition } from '../definition.ts';
 import type { ConfigFacts } from './config.ts';
@@ -26,15 +26,14 @@ export function extensionServices(
   return (run.image.extensions ?? []).flatMap((name) => {
     const lookup = findExtension(name, talos);
     const config = lookup.kind === 'unknown' ? undefined : lookup.extension.config;
-    const etcFile = lookup.kind === 'unknown' ? undefined : lookup.extension.etcFile;
-    const lacksFile =
-      etcFile !== undefined &&
-      isAtLeastMinor(talos, etcFile.since) &&
-      !facts.documents.some((document) => documentName(document) === `EtcFileConfig/${etcFile.name}`);
+    const etcFiles = lookup.kind === 'unknown' ? [] : awaitedEtcFiles(lookup.extension, talos);
+    const lacked = etcFiles.find(
+      (file) => !facts.documents.some((document) => documentName(document) === `EtcFileConfig/${file}`),
+    );
     const isUnconfigured = config?.isRequired === true && !facts.extensionServices.includes(config.document);
 
     return servicesOfExtension(name, talos).map((id) => {
-      const file = lacksFile ? `/etc/${etcFile.name}` : missingFile(id, facts, definition);
+      const file = lacked === undefined ? missingFile(id, facts, definition) : `/etc/${lacked}`;
       return {
         id,
         missing: [

@@ -189,16 +189,14 @@ function hostnameConflict(documents: readonly DocumentWithLine[], legacy: Tree |
   return isTwice ? ['static hostname is already set in v1alpha1 config'] : [];
 }
 
-/** Validates the etcd documents, following Talos 1.15's `config/types/etcd`. Only the conflict error uses Talos' exact wording. */
+/** The two most common errors about etcd's documents, in the words of Talos 1.15. */
 function etcdDocumentErrors(documents: readonly DocumentWithLine[], legacy: Tree | undefined): readonly string[] {
   const kinds = documents.map(({ tree }) => at(tree, 'kind')).filter(isEtcdKind);
   if (kinds.length === 0) return [];
   if (at(legacy, 'cluster', 'etcd') !== undefined)
     return ['etcd config is already set in v1alpha1 config (.cluster.etcd)'];
 
-  return textAt(legacy, 'machine', 'type') === 'worker'
-    ? [`${kinds.join(', ')}: only allowed on control plane machines`]
-    : [];
+  return kinds.includes('EtcdCAConfig') ? [] : ['EtcdMemberConfig requires the EtcdCAConfig document to be present'];
 }
 
 function endpointError(endpoint: string): string | undefined {

@@ -339,6 +339,18 @@ const REASONS: readonly Reason[] = [
     isSameMeaning: true,
   },
   {
+    matches: ({ was, is, ...setting }) =>
+      matchSettings('DiskSMARTConfig.interval').is(setting) && was === undefined && is === '30m0s',
+    reason: 'that is the Talos default',
+    isSameMeaning: true,
+  },
+  {
+    matches: ({ was, is, ...setting }) =>
+      matchSettings('ExternalVolumeConfig.mount.nfs.version').is(setting) && String(was ?? 3) === is,
+    reason: 'the same version, in the format that Talos uses',
+    isSameMeaning: true,
+  },
+  {
     matches: ({ was, is, ...setting }) => was === undefined && is === DEFAULT_WIPE[setting.path],
     reason: 'that is the Talos default',
     isSameMeaning: true,

@@ -63,7 +63,7 @@ export function isWorker(documents: Documents): boolean {
 /** True if there is a link or DHCP document, which turns off default DHCP on all cards. */
 export function hasNetwork(documents: Documents): boolean {
   return [...documents.keys()].some((name) =>
-    /^(?:Link|Bond|Bridge|VLAN|Wireguard|DummyLink|DHCPv[46]|VRF)Config/.test(name),
+    /^(?:Link|Bond|Bridge|VLAN|Wireguard|DummyLink|DHCPv[46]|VRF|MacVLAN|VXLAN)Config/.test(name),
   );
 }
 

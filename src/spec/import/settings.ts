@@ -18,7 +18,7 @@ export interface SettingPath {
 /** Patterns for paths such as `machine.a.b` and `Kind.a.b`. Each also matches the path's children. */
 const KEY_PATH_PATTERNS = {
   links:
-    /^(machine\.network\.interfaces|(Link|LinkAlias|Bond|Bridge|VLAN|VRF|Veth|DummyLink|Wireguard|DHCPv[46]|\w+VIP)Config)\b/,
+    /^(machine\.network\.interfaces|(Link|LinkAlias|Bond|Bridge|VLAN|VRF|Veth|MacVLAN|VXLAN|DummyLink|Wireguard|DHCPv[46]|\w+VIP)Config)\b/,
   hostname: /^(machine\.network\.hostname|HostnameConfig)\b/,
   install: /^(machine\.install\.(disk|diskSelector|image|wipe)|UnattendedInstallConfig)\b/,
   nameservers: /^(machine\.network\.nameservers|ResolverConfig\.nameservers)\b/,

@@ -3,12 +3,13 @@
  * variables are listed here.
  */
 import { createMemo } from '../../base/once.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
 import { documentTable } from '../documents/tables.ts';
 import { BOOL, mapOf, parseType, scalar, splitTypes, STRING } from './types.ts';
 import type { CelType } from './types.ts';
 
-export type CelEnvironmentName = 'disk' | 'volume' | 'member-volume' | 'link' | 'oom-trigger' | 'oom-ranking';
+export type CelEnvironmentName = 'disk' | 'volume' | 'member-volume' | 'link' | 'cpu' | 'oom-trigger' | 'oom-ranking';
 
 export interface Overload {
   readonly isMethod: boolean;
@@ -31,7 +32,8 @@ export function celEnvironment(name: CelEnvironmentName, minor: TalosMinor): Cel
 
 function makeEnvironment(name: CelEnvironmentName, minor: TalosMinor): CelEnvironment {
   const table = documentTable(minor);
-  const hasOptionals = name === 'oom-trigger' || name === 'oom-ranking';
+  const knowsBootDisk = name === 'volume' && isAtLeastMinor(minor, '1.15');
+  const hasOptionals = name === 'oom-trigger' || name === 'oom-ranking' || knowsBootDisk;
   const functions = new Map<string, readonly Overload[]>();
 
   for (const [key, signatures] of Object.entries(table.functions)) {
@@ -40,7 +42,9 @@ function makeEnvironment(name: CelEnvironmentName, minor: TalosMinor): CelEnviro
   }
 
   for (const [key, signature] of OWN_FUNCTIONS[name] ?? []) functions.set(key, [parseOverload(signature)]);
-  return { variables: new Map(VARIABLES[name]), functions, messages: table.messages };
+  const variables = new Map([...VARIABLES[name], ...(knowsBootDisk ? BOOT_DISK : [])]);
+
+  return { variables, functions, messages: table.messages };
 }
 
 function parseOverload(signature: string): Overload {
@@ -52,6 +56,7 @@ const GLOB = ['glob', 'string, string -> bool'] as const;
 
 const OWN_FUNCTIONS: Readonly<Partial<Record<CelEnvironmentName, readonly (readonly [string, string])[]>>> = {
   disk: [GLOB],
+  cpu: [GLOB],
   'member-volume': [GLOB],
   link: [GLOB, ['mac', 'bytes -> string']],
   'oom-trigger': [['multiply_qos_vectors', 'map(dyn, double), map(dyn, double) -> double']],
@@ -74,6 +79,12 @@ const QOS_CLASSES: Variables = ['Besteffort', 'Burstable', 'Guaranteed', 'Podrun
 const DISK: Variables = [['disk', { kind: 'message', name: 'talos.resource.definitions.block.DiskSpec' }]];
 const VOLUME: Variables = [
   ['volume', { kind: 'message', name: 'talos.resource.definitions.block.DiscoveredVolumeSpec' }],
+];
+
+/** A volume selector has these from Talos 1.15.0 on. */
+const BOOT_DISK: Variables = [
+  ['system_disk', BOOL],
+  ['boot_disk', { kind: 'applied', name: 'optional_type', of: [BOOL] }],
 ];
 
 /** Memory pressure variables, overall and per QoS class. The `d_` variants are the change since the last sample. */
@@ -102,6 +113,7 @@ const VARIABLES: Readonly<Record<CelEnvironmentName, Variables>> = {
   volume: [...VOLUME, ...DISK, ...UNITS],
   'member-volume': [...VOLUME, ...DISK, ['volume_id', STRING], ['system_disk', BOOL], ...UNITS],
   link: [['link', { kind: 'message', name: 'talos.resource.definitions.network.LinkStatusSpec' }]],
+  cpu: [['cpu', { kind: 'message', name: 'talos.resource.definitions.hardware.CPUScalingStatusSpec' }]],
   'oom-trigger': [...pressureVariables(), ...UNITS, ...QOS_CLASSES],
   'oom-ranking': [
     ...['memory_max', 'memory_current', 'memory_peak'].map(optionalUint),

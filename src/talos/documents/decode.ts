@@ -3,10 +3,9 @@
  * and validation checks their meaning.
  */
 import { IchorError } from '../../base/errors.ts';
-import { optional, fieldsOf } from '../../base/record.ts';
+import { optional } from '../../base/record.ts';
 import { nearest } from '../../catalog/nearest.ts';
 import { isOfKnownMinor, isBeyondTables } from '../../catalog/versions.ts';
-import { documentOnlyKeys, isEtcdKind, supportsEtcdDocuments } from '../etcd-documents.ts';
 import { assemble } from '../values/assemble.ts';
 import { contextFor, LEGACY_KIND, readRoot, textAt } from '../values/document.ts';
 import type { ConfigDocument } from '../values/document.ts';
@@ -19,7 +18,6 @@ import { Malformed } from '../yaml/malformed.ts';
 import { resolveAlias, nodeOfWritten } from '../yaml/node.ts';
 import type { YamlNode } from '../yaml/node.ts';
 import { parseDocuments } from '../yaml/parse.ts';
-import { plainValue } from '../yaml/plain.ts';
 import type { ConfigFinding, DocumentIdentity } from './finding.ts';
 import { positionAt } from './position.ts';
 import { mistakeIn, olderKeyHint } from './mistaken-keys.ts';
@@ -162,11 +160,7 @@ function noticesIn(
       position: positionAt(root, path),
     };
   };
-  if (document.kind === 'unknown') {
-    return supportsEtcdDocuments(talos) && isEtcdKind(identity.kind)
-      ? documentOnlyKeys(fieldsOf(plainValue(root))).map((key) => notice([key], `${JSON.stringify(key)} in`))
-      : [notice([], 'the kind', nearest(identity.kind, context.table.kinds.keys()))];
-  }
+  if (document.kind === 'unknown') return [notice([], 'the kind', nearest(identity.kind, context.table.kinds.keys()))];
 
   const keys = new Map(unknownKeys(context.table, document.typeName, root).map((key) => [key.path.join('\0'), key]));
   return unparsedPaths(document.value, []).map((path) => {

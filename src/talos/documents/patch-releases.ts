@@ -2,6 +2,7 @@
  * Schema differences between patch releases. Each table comes from one release, but a node on an earlier one rejects later fields. Sources:
  * Talos' history of `pkg/machinery/config`, and of `siderolabs/gen` for argument lists.
  */
+import { isAtLeastMinor } from '../../catalog/version.ts';
 import { isBeyondTables, type TalosMinor } from '../../catalog/versions.ts';
 import { documentTable } from './tables.ts';
 import type { DocumentTable, FieldShape, TypeShape } from './tables.ts';
@@ -23,6 +24,13 @@ const STRICT_ORDERING: FieldShape = {
   replace: false,
 };
 
+const HEALTH_PORT: FieldShape = {
+  key: 'healthzPort',
+  type: { kind: 'scalar', name: 'uint16' },
+  omitEmpty: true,
+  replace: false,
+};
+
 const CHANGES: readonly Change[] = [
   // Earlier releases accept only the number, not names such as `active`.
   {
@@ -40,12 +48,28 @@ const CHANGES: readonly Change[] = [
   },
   { minor: '1.13', since: 4, type: 'runtime.OOMV1Alpha1', before: withoutField('strictCgroupClassOrdering') },
   { minor: '1.13', since: 6, type: 'v1alpha1.ArgValue', before: (shape) => ({ ...shape, refusesLists: true }) },
+  // The table comes from the release candidate, which lacks this key.
+  {
+    minor: '1.15',
+    since: 0,
+    type: 'k8s.KubeFlannelCNIConfigV1Alpha1',
+    after: withField(HEALTH_PORT, 'kubeNetworkPoliciesArgs'),
+  },
 ];
 
 /** A version's patch number. Infinity if it has none or is newer than the tables. */
 export function patchNumber(talos: string): number {
   const patch = /^v?[0-9]+\.[0-9]+\.([0-9]+)/.exec(talos)?.[1];
   return patch === undefined || isBeyondTables(talos) ? Number.POSITIVE_INFINITY : Number(patch);
+}
+
+/** The first patch release with a change, for each minor that got it as a backport. */
+export type Backports = Readonly<Partial<Record<TalosMinor, number>>>;
+
+/** True if the release has a change that came with these patch releases. Every later minor has it from the start. */
+export function hasBackport(minor: TalosMinor, patch: number, backports: Backports): boolean {
+  const first = backports[minor];
+  return first === undefined ? Object.keys(backports).every((other) => isAtLeastMinor(minor, other)) : patch >= first;
 }
 
 const adaptedTables = new Map<string, DocumentTable>();

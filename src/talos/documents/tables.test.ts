@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
-import { isBeyondTables, releaseWithTables, TALOS_MINORS } from '../../catalog/versions.ts';
+import { isBeyondTables, NEWEST, releaseWithTables, TALOS_MINORS } from '../../catalog/versions.ts';
 import { documentTable, shapeOf } from './tables.ts';
 
 test('every minor knows the legacy document and its own kinds', () => {
   const counts = TALOS_MINORS.map((minor) => documentTable(minor).kinds.size);
 
-  expect(counts).toEqual([18, 37, 45, 90]);
+  expect(counts).toEqual([18, 37, 45, 90, 107]);
   for (const minor of TALOS_MINORS) expect(documentTable(minor).kinds.get('v1alpha1')?.root).toBe('v1alpha1.Config');
 });
 
@@ -57,9 +57,9 @@ test.each([
   ['v1.13.9', '1.13', false],
   ['v1.13.10', '1.13', true],
   ['1.14.1', '1.14', false],
-  ['v1.14.2', '1.14', true],
-  ['v1.15.0-alpha.0', '1.14', true],
-  ['v2.0.0', '1.14', true],
+  ['v1.14.10', '1.14', true],
+  ['v1.15.0-alpha.0', '1.15', false],
+  ['v2.0.0', NEWEST.minor, true],
 ])('%s uses the tables of %s (newer than the tables: %s)', (talos, minor, isBeyond) => {
   expect([releaseWithTables(talos).minor, isBeyondTables(talos)]).toEqual([minor, isBeyond]);
 });

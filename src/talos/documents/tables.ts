@@ -48,6 +48,8 @@ export interface TypeShape {
   readonly ownMerge: boolean;
   /** The type is parsed like its Go kind, but has a custom output format (file modes). */
   readonly ownWrite: boolean;
+  /** The key of a struct whose value may be written in place of the whole struct. */
+  readonly shorthand?: string;
   /** Set for argument values in releases that write lists but cannot load them. */
   readonly refusesLists?: boolean;
 }
@@ -99,6 +101,7 @@ interface RawShape {
   readonly ownFormat?: boolean;
   readonly ownMerge?: boolean;
   readonly ownWrite?: boolean;
+  readonly shorthand?: string;
 }
 
 interface RawTable {
@@ -206,6 +209,7 @@ function parseShape(raw: RawShapes, name: string): TypeShape {
     ownFormat: shape.ownFormat ?? false,
     ownMerge: shape.ownMerge ?? false,
     ownWrite: shape.ownWrite ?? false,
+    ...(shape.shorthand !== undefined && { shorthand: shape.shorthand }),
   };
 }
 

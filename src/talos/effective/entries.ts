@@ -66,6 +66,8 @@ const LINK_KINDS = [
   'WireguardConfig',
   'VRFConfig',
   'VethConfig',
+  'MacVLANConfig',
+  'VXLANConfig',
 ];
 const DHCP_KINDS = ['DHCPv4Config', 'DHCPv6Config'];
 const VIP_KINDS = ['Layer2VIPConfig', 'HCloudVIPConfig'];

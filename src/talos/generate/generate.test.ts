@@ -1,6 +1,7 @@
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { fixtures, inputOf } from '../../../test/support/generate-fixtures.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
 import { TALOS_MINORS, type TalosMinor } from '../../catalog/versions.ts';
 import { generateConfig } from './generate.ts';
 import type { GenerateInput } from './input.ts';
@@ -31,7 +32,7 @@ for (const minor of TALOS_MINORS) {
       );
     });
 
-    expect(names.length).toBe(minor === '1.14' ? 55 : 39);
+    expect(names.length).toBe(isAtLeastMinor(minor, '1.14') ? 55 : 39);
     expect(wrong).toEqual([]);
   });
 

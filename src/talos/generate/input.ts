@@ -9,6 +9,7 @@ import {
   parseContract,
 } from '../contract.ts';
 import type { VersionContract } from '../contract.ts';
+import { patchNumber } from '../documents/patch-releases.ts';
 import type { SecretsBundle } from '../secrets-bundle.ts';
 import { formatGoUrl, hostnameOf, parseGoUrl } from '../values/go-url.ts';
 import { canonicalAddress } from '../values/ip-text.ts';
@@ -43,8 +44,12 @@ export interface GenerateOptions {
    * matches a symlink.
    */
   readonly findsLinks?: boolean;
-  /** Keeps the AES-CBC key of a bundle from Talos 1.2 or older. Talos' generator drops it, or treats it as a secretbox key. */
+  /** Keeps the AES-CBC key of a bundle from Talos 1.2 or older. Talos' generator drops it, or leaves out the `identity` provider. */
   readonly keepsAescbc?: boolean;
+  /** Writes etcd's settings as `cluster.etcd`, also where talosctl writes documents. */
+  readonly keepsEtcdFields?: boolean;
+  /** Leaves out `trustdCheckExtKeyUsage`, with which a worker gets no certificate from a control plane before Talos 1.15. */
+  readonly skipsTrustdCheck?: boolean;
   readonly installImage?: string;
   readonly installExtraKernelArgs?: readonly string[];
   /** Extra names for the Talos API and API server certificates. */
@@ -87,6 +92,7 @@ export type MachineType = 'controlplane' | 'worker';
 export interface Generation {
   readonly type: MachineType;
   readonly minor: TalosMinor;
+  readonly patch: number;
   readonly contract: VersionContract;
   readonly clusterName: string;
   readonly endpoint: string;
@@ -125,6 +131,7 @@ export function completeInput(input: GenerateInput, type: MachineType): Generati
   return {
     type,
     minor,
+    patch: patchNumber(input.talos),
     contract,
     clusterName: input.clusterName,
     endpoint: formatGoUrl(url),

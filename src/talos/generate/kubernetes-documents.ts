@@ -1,9 +1,15 @@
 /** The Kubernetes documents that Talos 1.14 split out of v1alpha1. */
-import { excludesControlPlanesFromLoadBalancers, hasKubernetesDocuments } from '../contract.ts';
+import {
+  checksApiServerReadiness,
+  excludesControlPlanesFromLoadBalancers,
+  hasKubernetesDocuments,
+} from '../contract.ts';
+import { hasBackport } from '../documents/patch-releases.ts';
 import type { PlainObject } from '../documents-text.ts';
 import { componentImage, kubeletImage } from './images.ts';
 import type { Generation } from './input.ts';
 import { when } from './input.ts';
+import { writesEtcdDocuments } from './legacy-cluster.ts';
 import { document } from './machine-documents.ts';
 import {
   ANONYMOUS_HEALTH_CHECKS,
@@ -16,13 +22,22 @@ import { currentEncryptionKey, encryptionKeysOf } from '../secrets-bundle.ts';
 
 export function kubernetesDocuments(generation: Generation): readonly PlainObject[] {
   if (!hasKubernetesDocuments(generation.contract) || generation.options.skipKubernetes === true) return [];
+
   const everywhere = nodeDocuments(generation);
   if (generation.type === 'worker') return everywhere;
-  return [...everywhere, ...policyDocuments(generation), ...componentDocuments(generation)];
+
+  return [
+    ...everywhere,
+    ...policyDocuments(generation),
+    ...componentDocuments(generation),
+    ...etcdDocuments(generation),
+  ];
 }
 
 function nodeDocuments(generation: Generation): readonly PlainObject[] {
   const port = generation.options.kubePrismPort ?? 7445;
+  const readiness = when(checksApiServerReadiness(generation.contract), { readinessCheck: true });
+
   return [
     document('KubeClusterConfig', { clusterName: generation.clusterName, endpoint: generation.endpoint }),
     document('KubeNodeConfig', nodeFields(generation)),
@@ -37,7 +52,7 @@ function nodeDocuments(generation: Generation): readonly PlainObject[] {
       serviceSubnets: generation.serviceSubnets,
     }),
     document('KubeAPIServerCAConfig', clusterAuthority(generation)),
-    ...(port > 0 ? [document('KubePrismConfig', { port })] : []),
+    ...(port > 0 ? [document('KubePrismConfig', { port, ...readiness })] : []),
   ];
 }
 
@@ -100,19 +115,27 @@ function componentDocuments(generation: Generation): readonly PlainObject[] {
   ];
 }
 
+function etcdDocuments(generation: Generation): readonly PlainObject[] {
+  if (!writesEtcdDocuments(generation)) return [];
+
+  const { crt, key } = generation.bundle.certs.etcd;
+  return [document('EtcdCAConfig', { issuingCA: { cert: pem(crt), key: pem(key) } }), document('EtcdMemberConfig', {})];
+}
+
 /**
- * The providers that encrypt Secrets. Talos 1.14 lists even an AES-CBC key under `secretbox`. A cluster old enough to have that key
+ * The providers that encrypt Secrets. Before 1.14.6, Talos lists even an AES-CBC key under `secretbox`. A cluster old enough to have that key
  * may still have unencrypted Secrets, which need the `identity` provider.
  */
-function encryptionProviders({ bundle, options }: Generation): readonly PlainObject[] {
+function encryptionProviders({ bundle, minor, patch, options }: Generation): readonly PlainObject[] {
   const { aescbcencryptionsecret, secretboxencryptionsecret } = bundle.secrets;
   const provider = (kind: string, name: string, secret: string | undefined): readonly PlainObject[] =>
     secret === undefined ? [] : [{ [kind]: { keys: [{ name, secret }] } }];
   const isKept = options.keepsAescbc === true && aescbcencryptionsecret !== undefined;
+  const isAescbc = isKept || hasBackport(minor, patch, { '1.14': 6 });
 
   return [
     ...provider('secretbox', currentEncryptionKey(bundle).name, secretboxencryptionsecret),
-    ...provider(isKept ? 'aescbc' : 'secretbox', 'key1', aescbcencryptionsecret),
+    ...provider(isAescbc ? 'aescbc' : 'secretbox', 'key1', aescbcencryptionsecret),
     ...encryptionKeysOf(bundle)
       .slice(1)
       .flatMap((key) => provider(key.provider, key.name, key.secret)),

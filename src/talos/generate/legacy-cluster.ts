@@ -4,6 +4,7 @@ import {
   disablesKubernetesDiscovery,
   hasAuditPolicy,
   hasDiscoveryDocuments,
+  hasEtcdDocuments,
   hasKubernetesDocuments,
   hasPodSecurityAdmission,
   hasSecretboxEncryption,
@@ -19,6 +20,10 @@ import { AUDIT_POLICY, POD_SECURITY } from './policies.ts';
 
 export function legacyCluster(generation: Generation): PlainObject {
   return generation.type === 'controlplane' ? controlPlane(generation) : worker(generation);
+}
+
+export function writesEtcdDocuments({ contract, options }: Generation): boolean {
+  return hasEtcdDocuments(contract) && options.keepsEtcdFields !== true;
 }
 
 function worker(generation: Generation): PlainObject {
@@ -40,6 +45,7 @@ function worker(generation: Generation): PlainObject {
 function controlPlane(generation: Generation): PlainObject {
   const { bundle, contract, options } = generation;
   if (options.skipKubernetes === true) return {};
+  if (writesEtcdDocuments(generation)) return { token: bundle.secrets.bootstraptoken };
   if (hasKubernetesDocuments(contract))
     return { token: bundle.secrets.bootstraptoken, etcd: { ca: { ...bundle.certs.etcd } } };
 

@@ -1,6 +1,7 @@
 /** The `machine` section of the v1alpha1 document. */
 import {
   checksApidKeyUsage,
+  checksTrustdKeyUsage,
   disablesManifestsDirectory,
   excludesControlPlanesFromLoadBalancers,
   forwardsKubeDns,
@@ -74,14 +75,16 @@ function install({ contract, options }: Generation): PlainObject {
   };
 }
 
-function features({ contract, options }: Generation): PlainObject {
+function features({ contract, options, type }: Generation): PlainObject {
   const forwards = options.forwardKubeDNSToHost === true || forwardsKubeDns(contract);
   const port = options.kubePrismPort ?? (hasKubePrism(contract) ? 7445 : 0);
+  const checksTrustd = type === 'worker' && checksTrustdKeyUsage(contract) && options.skipsTrustdCheck !== true;
 
   return {
     ...when(!hidesRbac(contract), { rbac: true }),
     ...when(hasStableHostname(contract) && !hasNetworkDocuments(contract), { stableHostname: true }),
     ...when(!hidesRbac(contract) && checksApidKeyUsage(contract), { apidCheckExtKeyUsage: true }),
+    ...when(checksTrustd, { trustdCheckExtKeyUsage: true }),
     ...when(hasDiskQuota(contract), { diskQuotaSupport: true }),
     ...when(!hasKubernetesDocuments(contract) && port > 0, { kubePrism: { enabled: true, port } }),
     ...when(hasHostDns(contract) && !hasHostDnsDocument(contract), {

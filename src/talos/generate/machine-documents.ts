@@ -9,6 +9,8 @@ import {
   hasSysctlDocument,
   hasUnattendedInstall,
   isolatesWorkloads,
+  monitorsDisks,
+  reservesMemory,
   trimsFilesystems,
 } from '../contract.ts';
 import type { PlainObject } from '../documents-text.ts';
@@ -69,7 +71,10 @@ function resolverDocuments({ contract, options }: Generation): readonly PlainObj
   ];
 }
 
-function hostDocuments({ contract, options }: Generation): readonly PlainObject[] {
+/** The memory that Talos 1.15 keeps from the workloads, with or without a WorkloadResourceConfig. */
+export const RESERVED_MEMORY = { controlplane: '512Mi', worker: '384Mi' } as const;
+
+function hostDocuments({ contract, options, type }: Generation): readonly PlainObject[] {
   const documents: PlainObject[] = [];
   const sysctls = options.sysctls ?? {};
   if (hasSysctlDocument(contract) && Object.keys(sysctls).length > 0)
@@ -80,7 +85,11 @@ function hostDocuments({ contract, options }: Generation): readonly PlainObject[
     documents.push(document('FilesystemTrimConfig', { interval: '168h0m0s' }));
   }
 
+  if (monitorsDisks(contract)) documents.push(document('DiskSMARTConfig', { interval: '30m0s' }));
   if (isolatesWorkloads(contract)) documents.push(document('SecurityProfileConfig', { workloadIsolation: true }));
+  if (reservesMemory(contract))
+    documents.push(document('WorkloadResourceConfig', { reserved: { memory: RESERVED_MEMORY[type] } }));
+
   return documents;
 }
 

@@ -5,6 +5,7 @@ import { documentValue } from '../../../test/conformance/random-config.ts';
 import { documentTable } from '../documents/tables.ts';
 import { patchConfig } from '../patch/patch.ts';
 import { migrateConfig } from './migrate.ts';
+import { NEXT_TALOS } from '../../../test/support/next-release.ts';
 
 const PATCH = `# rack 4
 machine:
@@ -261,7 +262,7 @@ test("settings that are newer than Ichor's tables stay unchanged, with a notice"
   const text =
     'machine:\n  network: {hostname: a}\n  quantum: 1\n---\napiVersion: v1alpha1\nkind: QuantumConfig\nname: q\n';
 
-  const { notices, text: after } = migrateConfig(text, { from: '1.11', to: 'v1.15.0' });
+  const { notices, text: after } = migrateConfig(text, { from: '1.11', to: NEXT_TALOS });
 
   expect(after).toContain('quantum: 1');
   expect(after).toContain('kind: QuantumConfig');

@@ -1,6 +1,6 @@
 /**
  * Lists that merge element by element instead of being appended to: network interfaces, VLANs, admission plugins, extension
- * service files, image verification rules.
+ * service files, image verification rules, the disks of a virtual machine.
  */
 import type { TypeRef } from '../documents/tables.ts';
 import { shapeNamed } from '../values/read.ts';
@@ -16,6 +16,7 @@ const RULES: ReadonlyMap<string, IsSame> = new Map([
   ['NetworkDeviceList', isSameInterface],
   ['VlanList', byField('vlanId', 0n)],
   ['AdmissionPluginConfigList', byField('name', '')],
+  ['VirtualMachineDiskList', isSameDisk],
   ['ConfigFileList', byField('mountPath', '')],
   ['ImageVerificationRules', byField('image', '')],
 ]);
@@ -85,6 +86,11 @@ function findSame(items: readonly GoValue[], wanted: GoValue, isSame: IsSame, pl
 
 function byField(key: string, zero: GoValue): IsSame {
   return (left, right) => (left.fields.get(key) ?? zero) === (right.fields.get(key) ?? zero);
+}
+
+function isSameDisk(left: GoStruct, right: GoStruct): boolean {
+  const name = right.fields.get('name') ?? '';
+  return name !== '' && left.fields.get('name') === name;
 }
 
 /** Matches interfaces by name or, without a name, by identical selectors. */

@@ -1,8 +1,9 @@
 /**
- * Merge rules for types with a custom format. Sizes and selectors are overwritten even by unset values, URLs merge by component, and the rest
+ * Merge rules for types with a custom format. Before Talos 1.14.5, sizes and selectors are overwritten even by unset values, URLs merge by component, and the rest
  * are replaced whole.
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';
+import { hasBackport } from '../documents/patch-releases.ts';
 import type { CustomType } from '../values/own-format.ts';
 import { isZeroCustomType } from '../values/own-format.ts';
 import type { GoUrl, GoValue } from '../values/value.ts';
@@ -37,19 +38,23 @@ export function mergeCustomType(type: CustomType, left: GoValue, right: GoValue,
   }
 }
 
-/** Talos overwrites the value even if the patch leaves it unset, so the old value is lost unless `keepsSelectors` is on. */
+/** Before 1.14.5, Talos overwrites the value even if the patch leaves it unset, so the old value is lost unless `keepsSelectors` is on. */
 function mergeOverwriting(left: GoValue, right: GoValue, place: MergePosition): GoValue {
   if (right !== null || left === null) return right;
-  if (place.context.keepsSelectors) return left;
+
+  const { keepsSelectors, minor, patch } = place.context;
+  if (keepsSelectors || hasBackport(minor, patch, { '1.14': 5 })) return left;
+
   place.context.lost(place.path);
   return right;
 }
 
-/** Talos merges bytes and percentage as separate fields and prefers bytes, so a percentage never replaces a byte size. */
+/** Before 1.15, Talos merges bytes and percentage as separate fields and prefers bytes, so a percentage never replaces a byte size. */
 function mergeSize(left: GoValue, right: GoValue, place: MergePosition): GoValue {
   if (typeof left !== 'object' || left?.kind !== 'size' || typeof right !== 'object' || right?.kind !== 'size')
     return right;
-  if (place.context.keepsSelectors) return right.bytes === null && right.percentage === null ? left : right;
+  if (place.context.keepsSelectors || isAtLeastMinor(place.context.minor, '1.15'))
+    return right.bytes === null && right.percentage === null ? left : right;
   return { kind: 'size', bytes: right.bytes ?? left.bytes, percentage: right.percentage ?? left.percentage };
 }
 

@@ -9,6 +9,7 @@ import { PatchRefused } from './refusal.ts';
 
 export interface MergeContext {
   readonly minor: TalosMinor;
+  readonly patch: number;
   readonly table: DocumentTable;
   /** Keeps selectors and sizes that a patch omits, which Talos would drop. Used for the spec's patches. */
   readonly keepsSelectors: boolean;

@@ -3,6 +3,7 @@ import { configValues } from '../config-values.ts';
 import { documentOf } from '../documents-text.ts';
 import { applyPatches, patchConfig } from './patch.ts';
 import { PatchRefused } from './refusal.ts';
+import { NEXT_TALOS } from '../../../test/support/next-release.ts';
 
 const VOLUME = `apiVersion: v1alpha1
 kind: UserVolumeConfig
@@ -102,7 +103,7 @@ zeta: 1
 alpha: {b: 2}
 `;
 
-  const { text } = patchConfig(config, ['apiVersion: v1beta1\nkind: FluxConfig\nname: a\nalpha: {c: 3}\n'], 'v1.15.0');
+  const { text } = patchConfig(config, ['apiVersion: v1beta1\nkind: FluxConfig\nname: a\nalpha: {c: 3}\n'], NEXT_TALOS);
 
   expect(text).toContain(
     "    quantum: 'off'\ncluster: null\n---\napiVersion: v1beta1\nkind: FluxConfig\nname: a\nzeta: 1\nalpha:\n    b: 2\n    c: 3\n",
@@ -113,7 +114,11 @@ alpha: {b: 2}
 test('a value that only a Talos newer than the tables understands is carried through', () => {
   const config = 'apiVersion: v1alpha1\nkind: BondConfig\nname: bond0\nlinks: [a]\nbondMode: balance-quantum\n';
 
-  const { text } = patchConfig(config, ['apiVersion: v1alpha1\nkind: BondConfig\nname: bond0\nmtu: 9000\n'], 'v1.15.0');
+  const { text } = patchConfig(
+    config,
+    ['apiVersion: v1alpha1\nkind: BondConfig\nname: bond0\nmtu: 9000\n'],
+    NEXT_TALOS,
+  );
 
   expect(text).toContain('bondMode: balance-quantum\n');
   expect(text).toContain('mtu: 9000\n');
@@ -160,7 +165,7 @@ test('kinds, keys and values from a newer Talos pass through with a notice', () 
     'apiVersion: v1alpha1\nkind: BondConfig\nname: bond0\nlinks: [a]\nbondMode: balance-quantum\nfuture: {a: 1}\n';
   const patch = 'apiVersion: v1alpha1\nkind: QuantumConfig\nname: q\n';
 
-  const { notices } = patchConfig(config, [patch], 'v1.15.0');
+  const { notices } = patchConfig(config, [patch], NEXT_TALOS);
 
   expect(notices.map(({ document, path }) => [document?.kind, path.join('.')].join(' '))).toEqual([
     'BondConfig bondMode',

@@ -171,10 +171,11 @@ function loadNamed(name: string, text: string, context: ReadContext): LoadedPatc
 
 type MergeSettings = Omit<MergeContext, 'lost'>;
 
-function createMergeSettings({ minor, table }: ReadContext, options: PatcherOptions): MergeSettings {
+function createMergeSettings({ minor, patch, table }: ReadContext, options: PatcherOptions): MergeSettings {
   const keepsSelectors = options.keepSelectors === true;
   return {
     minor,
+    patch,
     table,
     keepsSelectors,
     quiet: new SkippableTypes(minor, table),

@@ -16,3 +16,12 @@ it('the values of secret fields are found inside nested lists and maps', () => {
   expect(isBundleField('v1alpha1', ['machine', 'ca', 'key'])).toBe(true);
   expect(isBundleField('v1alpha1', ['machine', 'type'])).toBe(false);
 });
+
+it.each([
+  [true, ['p0']],
+  [false, []],
+])('the files of an inline data volume with secret: %s hold the secrets %j', (secret, texts) => {
+  const document = { secret, files: { 'app/site.conf': { contents: 'p0' } } };
+
+  expect(secretFieldsIn('InlineDataVolumeConfig', document).map(({ text }) => text)).toEqual(texts);
+});

@@ -2,7 +2,7 @@
  * Finds the values that the table calls secret. Except for the sysctls, they are those that Talos redacts before it shows a config (the
  * `Redact` methods in `pkg/machinery/config/types`).
  */
-import { isRecord } from '../../base/record.ts';
+import { fieldsOf, isRecord } from '../../base/record.ts';
 import { SYSCTLS } from './rows/host.ts';
 import { FROM_BUNDLE } from './rows/keys.ts';
 import { nameOfSpelling, parseSetting, settingAt, type Setting } from './setting.ts';
@@ -17,6 +17,8 @@ let secretSettings: readonly Setting[] | undefined;
 
 /** Collects the values of a document's secret fields. */
 export function secretFieldsIn(kind: string, document: unknown): readonly SecretFieldText[] {
+  if (kind === 'InlineDataVolumeConfig' && fieldsOf(document)['secret'] !== true) return [];
+
   secretSettings ??= ROWS.filter(({ visibility }) => visibility === 'secret')
     .flatMap(({ setting }) => setting.spellings)
     .map((spelling) => parseSetting(nameOfSpelling(spelling)));

@@ -1,7 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { TALOS_MINORS } from '../../catalog/versions.ts';
 import { documentTable, type DocumentTable, type TypeRef } from '../documents/tables.ts';
-import { isEtcdKind } from '../etcd-documents.ts';
 import * as controlPlane from './rows/control-plane.ts';
 import * as host from './rows/host.ts';
 import * as keys from './rows/keys.ts';
@@ -74,9 +73,7 @@ test('every spelling in a row, and in a named setting, exists in a version of Ta
     .filter((value): value is SettingMatcher => typeof value === 'object' && value !== null && 'spellings' in value);
   const spellings = [...ROWS.map(({ setting }) => setting), ...named].flatMap((setting) => setting.spellings);
 
-  const unknown = [...new Set(spellings)].filter(
-    (spelling) => !existsInTalos(spelling) && !isEtcdKind(parseSetting(nameOfSpelling(spelling)).kind),
-  );
+  const unknown = [...new Set(spellings)].filter((spelling) => !existsInTalos(spelling));
 
   expect(named.length).toBeGreaterThan(60);
   expect(unknown).toEqual([]);

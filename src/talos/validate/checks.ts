@@ -2,6 +2,7 @@
  * Checks of single texts that several rules share: names, labels, addresses, endpoints, PEM. Each returns the reason why the text is
  * refused, or undefined.
  */
+import { posix } from 'node:path';
 import type { TalosMinor } from '../../catalog/versions.ts';
 import { hostnameOf, parseGoUrl } from '../values/go-url.ts';
 import { canonicalAddress, canonicalPrefix } from '../values/ip-text.ts';
@@ -139,6 +140,21 @@ export function isBase64Of(value: string, bytes: number): boolean {
   const packed = value.replaceAll(/[\r\n]/g, '');
   if (packed.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(packed)) return false;
   return Buffer.from(packed, 'base64').length === bytes;
+}
+
+/** Like Go's `path.Clean`, which also drops a trailing slash. */
+export function cleanPath(path: string): string {
+  return posix.normalize(path).replace(/(?<=.)\/$/, '');
+}
+
+/** True if `path` lies below `directory`. Both must be clean. */
+export function isBelow(path: string, directory: string): boolean {
+  return directory === '/' ? path !== '/' : path.startsWith(`${directory}/`);
+}
+
+/** Talos only rules out the characters that would break a line of `/etc/hosts` or `resolv.conf`. */
+export function hasDnsCharacters(name: string): boolean {
+  return !/[^!-~\u{80}-\u{10ffff}]/u.test(name);
 }
 
 export function quote(value: string): string {

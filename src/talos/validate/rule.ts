@@ -3,7 +3,9 @@
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
-import type { Field } from './field.ts';
+import { hasBackport, type Backports } from '../documents/patch-releases.ts';
+import { quote } from './checks.ts';
+import { integer, type Field } from './field.ts';
 
 /** `container` is Talos in Docker; `cloud` is every platform that has its own disk image. */
 export type ValidationMode = 'metal' | 'cloud' | 'container';
@@ -27,9 +29,25 @@ export function since(context: RuleContext, minor: TalosMinor): boolean {
   return isAtLeastMinor(context.minor, minor);
 }
 
+/** True if the release has a rule that came with these patch releases. */
+export function sincePatch({ minor, patch }: RuleContext, backports: Backports): boolean {
+  return hasBackport(minor, patch, backports);
+}
+
 /** Several rules on one document; the findings of all are reported. */
 export function all(...rules: readonly DocumentRule[]): DocumentRule {
   return (document, context) => {
     for (const rule of rules) rule(document, context);
   };
+}
+
+/** Reports each text or number that an earlier field of the list has too. */
+export function refuseRepeats(fields: readonly Field[], context: RuleContext): void {
+  const seen = new Set<string>();
+
+  for (const field of fields) {
+    const value = typeof field.value === 'string' ? quote(field.value) : String(integer(field));
+    if (seen.has(value)) context.error(field, `${value} appears twice`);
+    seen.add(value);
+  }
 }

@@ -1,6 +1,7 @@
 import { expect, test } from 'vitest';
 import { pathText } from '../documents/finding.ts';
 import { validateConfig } from './validate.ts';
+import { NEXT_TALOS } from '../../../test/support/next-release.ts';
 
 const WORKER = `version: v1alpha1
 machine:
@@ -45,7 +46,7 @@ test('for a Talos newer than the tables, unknown kinds and keys are notices, not
   const text =
     'apiVersion: v1alpha1\nkind: QuantumConfig\nname: a\n---\napiVersion: v1alpha1\nkind: HostnameConfig\nauto: stable\nfuture: 1\n';
 
-  const newer = validateConfig(text, { talos: 'v1.15.0', mode: 'metal' });
+  const newer = validateConfig(text, { talos: NEXT_TALOS, mode: 'metal' });
   const known = validateConfig(text, { talos: 'v1.14.1', mode: 'metal' });
 
   expect([newer.load, newer.errors]).toEqual([[], []]);
@@ -121,4 +122,31 @@ test.each([
 
   expect(verdict[list].map(({ path }) => pathText(path))).toContain('vlanID');
   expect(verdict.errors.length > 0).toBe(list === 'errors');
+});
+
+test.each([
+  ['EtcFileConfig', 'name: iscsi/iscsid.conf', ['v1.14.8', 'v1.15.0'], ['v1.14.7']],
+  ['EtcFileConfig', 'name: a//b', ['v1.14.7'], ['v1.14.8', 'v1.15.0']],
+  ['TimeSyncConfig', 'ptp: { devices: [/dev/sda] }', ['v1.13.9', 'v1.14.2'], ['v1.14.3', 'v1.15.0']],
+  ['ExistingVolumeConfig', 'name: a, discovery: { volumeSelector: { match: system_disk } }', ['v1.15.0'], ['v1.14.9']],
+  [
+    'ExistingVolumeConfig',
+    'name: a, discovery: { volumeSelector: { match: boot_disk.orValue(false) } }',
+    ['v1.15.0'],
+    ['v1.14.9'],
+  ],
+])('%s with %s is accepted by %j, and refused by %j', (kind, rest, accepting, refusing) => {
+  const text = `{ apiVersion: v1alpha1, kind: ${kind}, ${rest} }`;
+  const isRefused = (talos: string): boolean => validateConfig(text, { talos, mode: 'metal' }).errors.length > 0;
+
+  expect([...accepting, ...refusing].filter(isRefused)).toEqual(refusing);
+});
+
+test("Talos 1.15.0 knows Flannel's healthzPort, and refuses it beside the argument", () => {
+  const text = '{ apiVersion: v1alpha1, kind: KubeFlannelCNIConfig, healthzPort: 8081, extraArgs: [--healthz-ip=::] }';
+
+  const { load, errors } = validateConfig(text, { talos: 'v1.15.0', mode: 'metal' });
+
+  expect(load).toEqual([]);
+  expect(errors.map(({ path }) => path.join())).toContain('extraArgs,0');
 });

@@ -10,7 +10,10 @@ import { positionAt } from '../documents/position.ts';
 import { patchNumber } from '../documents/patch-releases.ts';
 import { LEGACY_KIND } from '../values/document.ts';
 import type { Emittable } from '../yaml/emit.ts';
+import { documentReferences } from './document-references.ts';
+import { duplicateRoutes } from './duplicate-routes.ts';
 import type { Field } from './field.ts';
+import { resourceConflicts } from './resource-conflicts.ts';
 import { since } from './rule.ts';
 import type { RuleContext, ValidationMode } from './rule.ts';
 import { documentRules } from './rules.ts';
@@ -95,7 +98,13 @@ function validateDocuments(config: DecodedConfig, options: ValidateOptions): Omi
     if (since(context, '1.12') || kind === 'VolumeConfig') legacyConflicts(kind, root, legacy ?? root, context);
   }
 
-  if (since(context, '1.14')) wholeConfig({ legacy, documents: byKind(others) }, context);
+  const whole = { legacy, documents: byKind(others) };
+  if (since(context, '1.14')) wholeConfig(whole, context);
+
+  if (since(context, '1.15')) {
+    for (const check of [documentReferences, resourceConflicts, duplicateRoutes]) check(whole, context);
+  }
+
   return { ...report, notices: config.notices };
 }
 

@@ -7,7 +7,8 @@ import { at, isSet, isTrue, items, text } from './field.ts';
 import type { Field } from './field.ts';
 import { isControlPlane } from './rules/machine-type.ts';
 import { protocolOf } from './rules/network.ts';
-import type { RuleContext } from './rule.ts';
+import { dependenciesOf } from './rules/containers.ts';
+import { since, type RuleContext } from './rule.ts';
 
 export interface WholeConfig {
   /** The v1alpha1 document. */
@@ -16,7 +17,7 @@ export interface WholeConfig {
   readonly documents: ReadonlyMap<string, readonly Field[]>;
 }
 
-const NOWHERE: Field = { value: undefined, path: [], owner: undefined };
+export const NOWHERE: Field = { value: undefined, path: [], owner: undefined };
 
 export function wholeConfig(config: WholeConfig, context: RuleContext): void {
   hostDns(config, context);
@@ -27,14 +28,19 @@ export function wholeConfig(config: WholeConfig, context: RuleContext): void {
   const onControlPlane = isSet(at(config.legacy ?? NOWHERE, 'machine')) && isControlPlane(type);
   kubernetes(config, onControlPlane, context);
   if (!onControlPlane) controlPlaneOnly(config, context);
+  else if (since(context, '1.15')) etcdAuthority(config, context);
 }
 
-function firstDocument(config: WholeConfig, kind: string): Field | undefined {
+export function firstDocument(config: WholeConfig, kind: string): Field | undefined {
   return config.documents.get(kind)?.[0];
 }
 
-function legacyField(config: WholeConfig, ...path: readonly string[]): Field {
+export function legacyField(config: WholeConfig, ...path: readonly string[]): Field {
   return at(config.legacy ?? NOWHERE, ...path);
+}
+
+export function documentsOf(config: WholeConfig, ...kinds: readonly string[]): readonly Field[] {
+  return kinds.flatMap((kind) => config.documents.get(kind) ?? []);
 }
 
 function hostDns(config: WholeConfig, context: RuleContext): void {
@@ -128,13 +134,22 @@ function hasEtcdEncryption(config: WholeConfig): boolean {
   );
 }
 
+function etcdAuthority(config: WholeConfig, context: RuleContext): void {
+  const member = firstDocument(config, 'EtcdMemberConfig');
+  if (member !== undefined && firstDocument(config, 'EtcdCAConfig') === undefined)
+    context.error(member, 'EtcdMemberConfig needs an EtcdCAConfig');
+}
+
 /** A worker rejects any config that has one of these kinds. */
 export const CONTROL_PLANE_KINDS: readonly string[] = [
+  'EtcdCAConfig',
+  'EtcdMemberConfig',
   'KubeAdmissionControlConfig',
   'KubeAggregatorCAConfig',
   'KubeAPIServerConfig',
   'KubeAuditPolicyConfig',
   'KubeAuthenticationConfig',
+  'KubeAuthenticationWebhookConfig',
   'KubeAuthorizerConfig',
   'KubeControllerManagerConfig',
   'KubeCoreDNSConfig',
@@ -157,14 +172,25 @@ function controlPlaneOnly(config: WholeConfig, context: RuleContext): void {
 function containerDependencies(config: WholeConfig, context: RuleContext): void {
   const edges = new Map<string, readonly string[]>();
   const containers = config.documents.get('ContainerConfig') ?? [];
+
   for (const container of containers)
-    edges.set(text(at(container, 'name')), items(at(container, 'dependsOn', 'containers')).map(text));
+    edges.set(
+      text(at(container, 'name')),
+      dependenciesOf(container).map(({ name }) => text(name)),
+    );
 
   for (const container of containers) {
     const name = text(at(container, 'name'));
-    for (const other of items(at(container, 'dependsOn', 'containers'))) {
-      if (!edges.has(text(other))) context.error(other, `there is no container ${quote(text(other))}`);
+    for (const { name: other, condition } of dependenciesOf(container)) {
+      const target = containers.find((one) => text(at(one, 'name')) === text(other));
+      if (target === undefined) context.error(other, `there is no container ${quote(text(other))}`);
+      else if (
+        text(condition) === 'succeeded' &&
+        ['', 'always'].includes(text(at(target, 'lifecycle', 'restart', 'policy')))
+      )
+        context.error(condition, `${quote(text(other))} never succeeds, because its restart policy is always`);
     }
+
     if (reaches(edges, name, name))
       context.error(at(container, 'dependsOn', 'containers'), `${quote(name)} has a circular dependency`);
   }

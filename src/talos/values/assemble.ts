@@ -22,7 +22,7 @@ export function assemble(documents: readonly ConfigDocument[], minor: TalosMinor
     if (seen.has(id)) throw new IchorError('invalid-input', `the config holds the document ${id} twice`);
 
     seen.add(id);
-    for (const kind of EXCLUDED_KINDS.get(document.documentKind) ?? []) {
+    for (const kind of excludedKinds(document.documentKind, minor)) {
       const other = `${kind}/${document.name}`;
       if (seen.has(other)) throw conflictError(other, id);
     }
@@ -38,19 +38,23 @@ const LINK_KINDS = [
   'BridgeConfig',
   'DummyLinkConfig',
   'LinkConfig',
+  'MacVLANConfig',
   'VethConfig',
   'VLANConfig',
   'VRFConfig',
+  'VXLANConfig',
   'WireguardConfig',
 ];
-const PAIRS = [
-  ['HCloudVIPConfig', 'Layer2VIPConfig'],
-  ['ExistingVolumeConfig', 'UserVolumeConfig'],
-];
-/** Maps each kind to the kinds that may not share a document name with it. */
-const EXCLUDED_KINDS: ReadonlyMap<string, readonly string[]> = new Map(
-  [LINK_KINDS, ...PAIRS].flatMap((group) => group.map((kind) => [kind, group.filter((other) => other !== kind)])),
-);
+const VIP_KINDS = ['HCloudVIPConfig', 'Layer2VIPConfig'];
+const VOLUME_KINDS = ['ExistingVolumeConfig', 'UserVolumeConfig'];
+const VOLUME_KINDS_SINCE_1_15 = [...VOLUME_KINDS, 'ExternalVolumeConfig', 'InlineDataVolumeConfig'];
+
+/** The kinds that may not share a document name with this one. */
+function excludedKinds(kind: string, minor: TalosMinor): readonly string[] {
+  const volumes = isAtLeastMinor(minor, '1.15') ? VOLUME_KINDS_SINCE_1_15 : VOLUME_KINDS;
+  const group = [LINK_KINDS, VIP_KINDS, volumes].find((kinds) => kinds.includes(kind)) ?? [];
+  return group.filter((other) => other !== kind);
+}
 
 function isLegacy(document: ConfigDocument): boolean {
   return document.kind === 'typed' && document.documentKind === 'v1alpha1';

@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
+import { asciiJson, placed, type Quoting } from '../../../test/support/quoting.ts';
 import { readCases } from '../../../test/support/txtar.ts';
 import { TALOS_MINORS, type TalosMinor } from '../../catalog/versions.ts';
 import { documentOf, encodeDocuments } from '../documents-text.ts';
-import type { PlainObject } from '../documents-text.ts';
 import { contextOfMinor, encodeTyped, readDocuments } from './document.ts';
 
 const fixtures = new URL('../../../test/fixtures/talos/canonical/', import.meta.url);
@@ -19,26 +19,6 @@ function readOrRefuse(text: string, minor: TalosMinor): string | undefined {
   } catch {
     return undefined;
   }
-}
-
-interface Quoting {
-  readonly place: 'map value' | 'map key' | 'free form';
-  readonly word: string;
-  /** Absent if Talos rejects the input. */
-  readonly text?: string;
-}
-
-function placed(place: Quoting['place'], word: string): PlainObject {
-  if (place === 'free form')
-    return { version: 'v1alpha1', machine: { kubelet: { extraConfig: { k: word, l: [word] } } } };
-  return { version: 'v1alpha1', machine: { sysctls: place === 'map value' ? { k: word } : { [word]: 'v' } } };
-}
-
-function asciiJson(value: PlainObject): string {
-  return JSON.stringify(value).replace(
-    /[^\0-\x7f]/g,
-    (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
-  );
 }
 
 for (const minor of TALOS_MINORS) {

@@ -52,11 +52,12 @@ export type ConfigDocument = TypedDocument | UnknownDocument;
 /** The read context for a Talos version. */
 export function contextFor(talos: string): ReadContext {
   const minor = releaseWithTables(talos).minor;
-  return { minor, table: documentTableOf(minor, patchNumber(talos)), keepsUnknown: isBeyondTables(talos) };
+  const patch = patchNumber(talos);
+  return { minor, patch, table: documentTableOf(minor, patch), keepsUnknown: isBeyondTables(talos) };
 }
 
 export function contextOfMinor(minor: TalosMinor): ReadContext {
-  return { minor, table: documentTable(minor), keepsUnknown: false };
+  return { minor, patch: Number.POSITIVE_INFINITY, table: documentTable(minor), keepsUnknown: false };
 }
 
 /**

@@ -73,9 +73,10 @@ export function isZeroCustomType(type: CustomType, value: GoValue): boolean {
 }
 
 export function writeCustomType(type: CustomType, value: GoValue): Emittable {
-  if (type.shape.ownWrite) return { kind: 'plain', text: `0o${typeof value === 'bigint' ? value.toString(8) : '0'}` };
-
   const name = bareName(type);
+  if (type.shape.ownWrite || name === 'UserVolumeMountMode')
+    return { kind: 'plain', text: `0o${typeof value === 'bigint' ? value.toString(8) : '0'}` };
+
   if (name === 'ArgValue') return writeArgument(value);
   if (typeof value === 'bigint') return writeDiskSize(value);
   if (value === null) return name === 'PEMEncodedKey' ? { kind: 'plain', text: 'null' } : { kind: 'str', text: '' };
@@ -130,6 +131,9 @@ function readCustomScalar(name: string, node: ScalarNode, minor: TalosMinor): Go
       return node.text === '' ? null : parseGoUrl(readText(node, minor), minor);
     case 'InstallDiskSizeMatcher':
       return readSizeCondition(node, readText(node, minor));
+    case 'UserVolumeMountMode':
+      if (!/^0(?:$|[o0-7])/.test(node.text)) throw mismatch(node, 'an octal number such as 0o2770');
+      return readInteger('uint32', node, minor);
     case 'PortRange':
       return readPorts(node, minor);
     default:
@@ -145,7 +149,7 @@ function requireParsed<Value extends GoValue>(node: YamlNode, value: Value | und
 // --- enumerations ---
 
 /** Enumerations without a zero member. Their unset value prints as `Name(0)`. */
-const WITHOUT_ZERO: ReadonlySet<string> = new Set(['Protocol', 'VLANProtocol', 'WOLMode']);
+const WITHOUT_ZERO: ReadonlySet<string> = new Set(['MacvlanMode', 'Protocol', 'VLANProtocol', 'WOLMode']);
 
 function zeroEnumValue(type: CustomType): string {
   const name = bareName(type);
@@ -172,13 +176,17 @@ function readEnumeration(type: CustomType, node: ScalarNode): string {
 /** Talos accepts negative sizes (`-10GB`, counted from the end of the disk) from 1.13 on. */
 function checkedSize(node: ScalarNode, minor: TalosMinor): string {
   const size = parseByteSize(isAtLeastMinor(minor, '1.13') ? node.text.replace(/^-/, '') : node.text);
-  if (size === undefined) throw mismatch(node, 'a size such as 10GiB');
+  // Talos 1.15 reads a whole number exactly, so one just below the limit is not rounded up to it.
+  const isExact =
+    isAtLeastMinor(minor, '1.15') && /^\d+B?$/.test(node.text) && BigInt(node.text.replace('B', '')) < 2n ** 64n;
+  if (size === undefined && !isExact) throw mismatch(node, 'a size such as 10GiB');
   return node.text;
 }
 
 function readSize(node: ScalarNode, minor: TalosMinor): GoValue {
   if (node.text === '') return { kind: 'size', bytes: null, percentage: null };
   if (!node.text.includes('%')) return { kind: 'size', bytes: checkedSize(node, minor), percentage: null };
+  if (/nan/i.test(node.text) && isAtLeastMinor(minor, '1.15')) throw mismatch(node, 'a percentage from 0% to 100%');
   if (!isPercentage(node.text) || (node.text.startsWith('-') && !isAtLeastMinor(minor, '1.13')))
     throw mismatch(node, 'a percentage from 0% to 100%');
   return { kind: 'size', bytes: null, percentage: node.text };

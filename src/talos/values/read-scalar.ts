@@ -25,7 +25,8 @@ export function mismatch(node: YamlNode, wanted: string): IchorError {
 
 /** Reads a scalar into a string field. Numbers and booleans become strings. */
 export function readText(node: ScalarNode, minor: TalosMinor): string {
-  if (node.resolved.kind === 'timestamp' && isAtLeastMinor(minor, '1.14')) throw mismatch(node, 'a string');
+  // Only the YAML library of Talos 1.14 refuses a date here.
+  if (node.resolved.kind === 'timestamp' && minor === '1.14') throw mismatch(node, 'a string');
   return node.text;
 }
 
@@ -63,7 +64,7 @@ function readBoolean(node: ScalarNode): boolean {
 function readDuration(node: ScalarNode, minor: TalosMinor): bigint {
   if (node.resolved.kind === 'int' && node.resolved.value === 0n && isAtLeastMinor(minor, '1.13')) return 0n;
   // Talos 1.14 reads a number as nanoseconds, but only if it is written as a float.
-  if (node.resolved.kind === 'float' && isAtLeastMinor(minor, '1.14')) return readInteger('int64', node, minor);
+  if (node.resolved.kind === 'float' && minor === '1.14') return readInteger('int64', node, minor);
   const value = node.resolved.kind === 'str' ? parseDuration(node.text) : undefined;
   if (value === undefined) throw mismatch(node, 'a duration such as 5m or 1h30m');
   return value;

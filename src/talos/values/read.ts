@@ -18,6 +18,7 @@ import { LineError } from '../yaml/line-error.ts';
 
 export interface ReadContext {
   readonly minor: TalosMinor;
+  readonly patch: number;
   readonly table: DocumentTable;
   /** Keeps fields that this minor does not know instead of refusing them: for a Talos newer than Ichor knows. */
   readonly keepsUnknown: boolean;
@@ -112,6 +113,10 @@ function readNamed(name: string, shape: TypeShape, node: YamlNode, context: Read
 
   if (shape.ownFormat || shape.ownWrite) return readCustomType({ name, shape, minor: context.minor }, node);
 
+  const target = resolveAlias(node);
+  if (shape.shorthand !== undefined && target.kind === 'scalar')
+    return { kind: 'struct', fields: new Map([[shape.shorthand, readScalar('string', target, context.minor)]]) };
+
   return readStruct(shape, node, context);
 }
 
@@ -201,7 +206,7 @@ function takesText(type: TypeRef, context: ReadContext): boolean {
   if (type.kind === 'scalar') return type.name === 'string';
   if (type.kind !== 'named') return false;
   const shape = shapeNamed(type.name, context.table);
-  return shape.ownFormat && !shape.ownWrite && shape.element === undefined;
+  return shape.shorthand !== undefined || (shape.ownFormat && !shape.ownWrite && shape.element === undefined);
 }
 
 /** The value left by a dropped `<<`. A pointer points to its type's zero value. */
@@ -215,6 +220,8 @@ function zeroElement(element: TypeRef, context: ReadContext): GoValue {
   if (element.kind === 'scalar') return element.name === 'bool' ? false : element.name === 'string' ? '' : 0n;
   if (element.kind !== 'named') return null;
   const shape = shapeNamed(element.name, context.table);
+  if (shape.ownWrite) return 0n;
+
   return shape.go === 'struct' && !shape.ownFormat ? { kind: 'struct', fields: new Map() } : null;
 }
 

@@ -9,7 +9,7 @@ import { writeCustomType } from './own-format.ts';
 import { shapeNamed } from './read.ts';
 import { formatDuration } from './sizes.ts';
 import type { GoStruct, GoValue } from './value.ts';
-import { isList, isMap } from './value.ts';
+import { EMPTY_STRUCT, isList, isMap, isStruct } from './value.ts';
 import { isOmitted, zeroValue } from './zero.ts';
 import type { TypeContext } from './zero.ts';
 import type { WrittenForms } from './written-forms.ts';
@@ -89,8 +89,13 @@ function writeNamed(name: string, value: GoValue, context: WriteContext): Emitta
   if (shape.element !== undefined)
     return writeContainer(shape.go === 'map' ? 'map' : 'list', shape.element, value, context);
   if (shape.ownFormat || shape.ownWrite) return writeCustomType({ name, shape, minor: context.minor }, value);
-  if (typeof value === 'object' && value?.kind === 'struct') return writeStruct(shape, value, context);
-  return writeStruct(shape, { kind: 'struct', fields: new Map() }, context);
+
+  const struct = isStruct(value) ? value : EMPTY_STRUCT;
+  // A container's dependency without a condition is written as its name.
+  if (name.endsWith('.ContainerDependency') && struct.unknown === undefined && !struct.fields.get('condition'))
+    return writeScalar('string', struct.fields.get('name') ?? '', context);
+
+  return writeStruct(shape, struct, context);
 }
 
 function writeContainer(kind: 'list' | 'map', element: TypeRef, value: GoValue, context: WriteContext): Emittable {

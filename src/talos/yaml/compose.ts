@@ -74,6 +74,10 @@ class Composer {
 
   #finishDocument(root: YamlNode): YamlNode {
     if (this.#is('document-end')) this.#at += 1;
+    // From Talos 1.15 on, text after the root is an error even if only the first document is read.
+    else if (isAtLeastMinor(this.#minor, '1.15') && !this.#is('document-start', 'end'))
+      this.#fail('a document must begin with ---');
+
     return root;
   }
 

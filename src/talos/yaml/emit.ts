@@ -37,7 +37,7 @@ export function emit(root: Emittable, dialect: YamlDialect): string {
   const parts: string[] = [];
   const emitter = { parts, dialect };
   if (isNested(root)) writeNested(emitter, root, 0);
-  else parts.push(inline(emitter, root, 0));
+  else parts.push(inline(emitter, root, { indent: 0, parent: 0 }));
   return `${parts.join('')}\n`;
 }
 
@@ -75,7 +75,7 @@ function writeEntries(emitter: Emitter, entries: EmittableMap['entries'], indent
     isFirst = false;
 
     if (isSimpleKey(key)) {
-      emitter.parts.push(`${scalar(key, true, indent, emitter.dialect)}:`);
+      emitter.parts.push(`${scalar(key, true, { indent, parent: indent }, emitter.dialect)}:`);
       writeValue(emitter, value, indent, `\n${' '.repeat(nextIndent(indent))}`);
     } else {
       writeComplexKey(emitter, key, indent);
@@ -85,7 +85,9 @@ function writeEntries(emitter: Emitter, entries: EmittableMap['entries'], indent
 }
 
 function writeComplexKey(emitter: Emitter, key: Emittable, indent: number): void {
-  emitter.parts.push(`? ${scalar(key, false, nextIndent(indent), emitter.dialect)}\n${' '.repeat(indent)}:`);
+  emitter.parts.push(
+    `? ${scalar(key, false, { indent: nextIndent(indent), parent: indent }, emitter.dialect)}\n${' '.repeat(indent)}:`,
+  );
 }
 
 /** A nested block starts on the next line or, after a complex key, at its indent on the same line. */
@@ -95,7 +97,7 @@ function writeValue(emitter: Emitter, value: Emittable, indent: number, lead: st
     emitter.parts.push(lead);
     writeNested(emitter, value, inner);
   } else {
-    emitter.parts.push(withLeadingSpace(inline(emitter, value, inner)));
+    emitter.parts.push(withLeadingSpace(inline(emitter, value, { indent: inner, parent: indent })));
   }
 }
 
@@ -111,7 +113,7 @@ function writeItems(emitter: Emitter, items: readonly Emittable[], indent: numbe
       emitter.parts.push(' ');
       writeNested(emitter, item, indent + 2);
     } else {
-      emitter.parts.push(withLeadingSpace(inline(emitter, item, indent + 2)));
+      emitter.parts.push(withLeadingSpace(inline(emitter, item, { indent: indent + 2, parent: indent })));
     }
   }
 }
@@ -120,9 +122,9 @@ function isNested(value: Emittable): value is EmittableBlock {
   return (value.kind === 'map' && value.entries.length > 0) || (value.kind === 'seq' && value.items.length > 0);
 }
 
-function inline(emitter: Emitter, value: Emittable, indent: number): string {
+function inline(emitter: Emitter, value: Emittable, indents: Indents): string {
   if (value.kind === 'map') return '{}';
-  return value.kind === 'seq' ? '[]' : scalar(value, false, indent, emitter.dialect);
+  return value.kind === 'seq' ? '[]' : scalar(value, false, indents, emitter.dialect);
 }
 
 function withLeadingSpace(text: string): string {
@@ -142,7 +144,13 @@ function isSimpleKey(key: Emittable): boolean {
   );
 }
 
-function scalar(value: Emittable, isKey: boolean, indent: number, dialect: YamlDialect): string {
+/** The columns of a scalar's later lines, and of the key or dash that it belongs to. */
+interface Indents {
+  readonly indent: number;
+  readonly parent: number;
+}
+
+function scalar(value: Emittable, isKey: boolean, indents: Indents, dialect: YamlDialect): string {
   if (value.kind === 'plain') return value.text;
   if (value.kind !== 'str') return value.kind === 'seq' ? '[]' : '{}';
 
@@ -151,11 +159,11 @@ function scalar(value: Emittable, isKey: boolean, indent: number, dialect: YamlD
     case 'plain':
       return text;
     case 'single':
-      return singleQuotedScalar(text, indent);
+      return singleQuotedScalar(text, indents.indent);
     case 'double':
       return doubleQuotedScalar(text);
     case 'literal':
-      return literal(text, indent, dialect);
+      return literal(text, indents, dialect);
   }
 }
 
@@ -185,11 +193,10 @@ function doubleQuotedScalar(text: string): string {
   return `${out}"`;
 }
 
-function literal(text: string, indent: number, dialect: YamlDialect): string {
+function literal(text: string, { indent, parent }: Indents, dialect: YamlDialect): string {
   const startsWithBreak = isBreak(text.charAt(0));
-  const needsHint = text.startsWith(' ') || (startsWithBreak && dialect.leadingBreak !== 'kept');
   const pad = ' '.repeat(indent);
-  let out = `|${needsHint ? String(INDENT) : ''}${chompOf(text)}`;
+  let out = `|${indentHint(text, indent - parent, dialect)}${chompOf(text)}`;
   if (!(startsWithBreak && dialect.leadingBreak === 'lost')) out += '\n';
   let isAfterBreak = true;
 
@@ -207,6 +214,12 @@ function literal(text: string, indent: number, dialect: YamlDialect): string {
 
   // Drop the final line break, because the caller ends the line.
   return out.endsWith('\n') ? out.slice(0, -1) : out;
+}
+
+/** `step` is how much deeper than its parent the text is indented. */
+function indentHint(text: string, step: number, dialect: YamlDialect): string {
+  if (dialect.hasExactBlocks === true) return /^[\n\u2028\u2029]*[ \t]/.test(text) ? String(step) : '';
+  return text.startsWith(' ') || (isBreak(text.charAt(0)) && dialect.leadingBreak !== 'kept') ? String(INDENT) : '';
 }
 
 function chompOf(text: string): string {

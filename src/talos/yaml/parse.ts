@@ -1,6 +1,6 @@
 /** Parses YAML into one tree per document. Accepts and rejects the same input as the YAML library of the given Talos minor. */
 import { explainBrokenYaml } from '../../base/yaml-mistakes.ts';
-import type { TalosMinor } from '../../catalog/versions.ts';
+import { NEWEST, type TalosMinor } from '../../catalog/versions.ts';
 import { composeDocuments, composeFirst } from './compose.ts';
 import { Malformed, malformed } from './malformed.ts';
 import type { YamlNode } from './node.ts';
@@ -11,6 +11,15 @@ import type { TokenSource } from './scanner.ts';
 /** Every document of the text, empty ones as a null scalar. A text without any document gives an empty list. */
 export function parseDocuments(text: string, minor: TalosMinor): readonly YamlNode[] {
   return withExplainedErrors(text, () => composeDocuments(tokensOf(text, minor), minor));
+}
+
+/** Parses a text that any Talos may have accepted. The YAML library of 1.15 refuses a few texts that the one before it reads. */
+export function parseOfAnyTalos(text: string): readonly YamlNode[] {
+  try {
+    return parseDocuments(text, NEWEST.minor);
+  } catch {
+    return parseDocuments(text, '1.14');
+  }
 }
 
 /** The first document alone, as Go's `yaml.Unmarshal` reads it: the rest of the text is not checked. */

@@ -29,13 +29,13 @@ test('a value is written in the format of Talos resources, and round-trips', () 
   const text = textOfPlain(value);
 
   expect(text).toBe(`since: 2026-01-02T03:04:05Z
-mac: '00:23:24:00:00:01'
+mac: "00:23:24:00:00:01"
 empty:
     list: []
     map: {}
     text: ""
 words:
-    - 'yes'
+    - "yes"
     - "true"
     - "12"
     - plain text

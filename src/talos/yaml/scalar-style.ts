@@ -13,7 +13,7 @@ export function styleOf(text: string, isKey: boolean, dialect: YamlDialect, isTa
   // Fast path for simple words, which most config strings are.
   if (SIMPLE_WORD.test(text) && (text.length > MAX_SPECIAL_WORD_LENGTH || !SPECIAL_WORD.test(text))) return 'plain';
 
-  const allowed = analyze(text);
+  const allowed = analyze(text, dialect.hasExactBlocks);
   const wanted = wantedStyle(text, dialect, isTagged);
   if (isKey && allowed.isMultiline) return 'double';
 
@@ -56,7 +56,7 @@ export interface AllowedStyles {
 }
 
 /** Determines the styles that can represent the text in block context, like go-yaml's `analyzeScalar`. */
-export function analyze(text: string): AllowedStyles {
+export function analyze(text: string, hasExactBlocks = false): AllowedStyles {
   if (text === '') return { isMultiline: false, plain: true, single: true, block: false };
 
   const first = text.charAt(0);
@@ -72,7 +72,7 @@ export function analyze(text: string): AllowedStyles {
     isMultiline,
     plain: single && !hasEdge && !isMultiline && !hasBlockIndicator(text),
     single,
-    block: last !== ' ' && !spaceBreak && !isSpecial,
+    block: !isSpecial && (hasExactBlocks || (last !== ' ' && !spaceBreak)),
   };
 }
 

@@ -1,18 +1,24 @@
 /** Anchors, aliases, tags and directives as go-yaml's scanner reads them. */
 import { isBlank, isBlankOrEnd, isBreakOrEnd, isWordCharacter } from './cursor.ts';
 import type { Cursor } from './cursor.ts';
-import type { ScanRules } from './scan-rules.ts';
+import { FLOW_INDICATOR, type ScanRules } from './scan-rules.ts';
 
 /** Scans the name after `&` or `*`. */
 export function scanAnchor(cursor: Cursor, rules: ScanRules): string {
   cursor.skip();
   const from = cursor.index;
-  while (rules.isAnchorCharacter(cursor.code())) cursor.skip();
+  while (rules.isAnchorCharacter(cursor.code()) || isInnerColon(cursor, rules)) cursor.skip();
   const name = cursor.text.slice(from, cursor.index);
   const isEnded = isBlankOrEnd(cursor.code()) || /^[?:,\]}%@`]$/.test(cursor.character());
   if (name === '' || !isEnded) cursor.fail('the name of an anchor is not complete');
 
   return name;
+}
+
+function isInnerColon(cursor: Cursor, rules: ScanRules): boolean {
+  let after = 0;
+  while (cursor.character(after) === ':') after += 1;
+  return rules.followsYaml12 && after > 0 && rules.isAnchorCharacter(cursor.code(after));
 }
 
 export interface ScannedTag {
@@ -21,7 +27,7 @@ export interface ScannedTag {
   readonly suffix: string;
 }
 
-export function scanTag(cursor: Cursor, rules: ScanRules): ScannedTag {
+export function scanTag(cursor: Cursor, rules: ScanRules, isInFlow: boolean): ScannedTag {
   let tag: ScannedTag;
   if (cursor.character(1) === '<') {
     cursor.skip(2);
@@ -37,7 +43,8 @@ export function scanTag(cursor: Cursor, rules: ScanRules): ScannedTag {
     }
   }
 
-  if (!isBlankOrEnd(cursor.code())) cursor.fail('white space must follow a tag');
+  const endsEntry = rules.followsYaml12 && isInFlow && /^[,\]}]$/.test(cursor.character());
+  if (!isBlankOrEnd(cursor.code()) && !endsEntry) cursor.fail('white space must follow a tag');
   return tag;
 }
 
@@ -66,9 +73,11 @@ function scanUri(cursor: Cursor, head: string, isVerbatim: boolean, rules: ScanR
     hasTag = true;
   }
 
-  if (rules.hasStrictTags && !isVerbatim && !isBlankOrEnd(cursor.code()) && cursor.code() < 0x7f)
+  const isEnded = isBlankOrEnd(cursor.code()) || (rules.followsYaml12 && FLOW_INDICATOR.has(cursor.code()));
+  if (rules.hasStrictTags && !isVerbatim && !isEnded && cursor.code() < 0x7f)
     cursor.fail('a tag has an invalid character');
   if (!hasTag) cursor.fail('a tag is not complete');
+
   return uri;
 }
 

@@ -1,6 +1,6 @@
 /**
  * Differences between the scanners of the YAML libraries that the Talos minors are built with (1.11: yaml.v3, 1.12: yaml v4 rc.3, 1.13:
- * rc.4, 1.14: rc.6). Each difference is named once, here.
+ * rc.4, 1.14: rc.6, 1.15: 4.0.0). Each difference is named once, here.
  */
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import type { TalosMinor } from '../../catalog/versions.ts';
@@ -21,24 +21,34 @@ export interface ScanRules {
   readonly hasStrictTags: boolean;
   /** DEL and the control characters above it are allowed in a text. */
   readonly allowsControlCharacters: boolean;
+  /** yaml 4.0.0 follows YAML 1.2 in many small points: tabs outside indentation, the space before a comment, escapes, colons in anchors. */
+  readonly followsYaml12: boolean;
 }
 
 export function scanRulesOf(minor: TalosMinor): ScanRules {
   const isV3 = minor === '1.11';
   const isRc4 = isAtLeastMinor(minor, '1.13');
+  const followsYaml12 = isAtLeastMinor(minor, '1.15');
 
   return {
-    endsPlainInFlow: isV3 ? endsInV3 : isAtLeastMinor(minor, '1.14') ? endsInRc6 : endsInRc3,
+    endsPlainInFlow: plainEndOf(minor),
     allowsKeyMarkWithoutSpace: isV3,
     hasColonWords: isRc4,
     maxKeyLength: isRc4 ? Number.POSITIVE_INFINITY : 1024,
     isAnchorCharacter: isV3 ? isWordCharacter : isAnchorCharacter,
     hasStrictTags: isRc4,
     allowsControlCharacters: isRc4,
+    followsYaml12,
   };
 }
 
-const FLOW_INDICATOR: ReadonlySet<number> = new Set([0x2c, 0x5b, 0x5d, 0x7b, 0x7d]);
+function plainEndOf(minor: TalosMinor): ScanRules['endsPlainInFlow'] {
+  if (isAtLeastMinor(minor, '1.15')) return endsInV4;
+  if (isAtLeastMinor(minor, '1.14')) return endsInRc6;
+  return isAtLeastMinor(minor, '1.12') ? endsInRc3 : endsInV3;
+}
+
+export const FLOW_INDICATOR: ReadonlySet<number> = new Set([0x2c, 0x5b, 0x5d, 0x7b, 0x7d]);
 const QUESTION = 0x3f;
 
 function endsInV3(cursor: Cursor): boolean {
@@ -52,6 +62,10 @@ function endsInRc3(cursor: Cursor): boolean {
 function endsInRc6(cursor: Cursor): boolean {
   if (endsInRc3(cursor)) return true;
   return cursor.code() === 0x3a && /^[ ,\]}]$/.test(cursor.character(1));
+}
+
+function endsInV4(cursor: Cursor): boolean {
+  return cursor.code() !== QUESTION && endsInRc6(cursor);
 }
 
 /** Printable ASCII, except `:`, flow indicators and white space. */

@@ -30,7 +30,8 @@ export function scanPlain(cursor: Cursor, place: PlainScalarContext): ScannedSca
     if (!isBlank(cursor.code()) && !isBreak(cursor.code())) break;
 
     while (isBlank(cursor.code()) || isBreak(cursor.code())) {
-      if (gap.hasBreak && cursor.column < place.indent && cursor.code() === TAB)
+      const isTabIndent = gap.hasBreak && cursor.column < place.indent && cursor.code() === TAB;
+      if (isTabIndent && !(place.rules.followsYaml12 && isEmptyLine(cursor)))
         cursor.fail('an unquoted string is indented with a tab');
       gap.add(cursor);
     }
@@ -39,6 +40,13 @@ export function scanPlain(cursor: Cursor, place: PlainScalarContext): ScannedSca
   }
 
   return { text, crossedLineBreak: gap.hasBreak };
+}
+
+/** True if only white space or a comment is left on the line. */
+export function isEmptyLine(cursor: Cursor): boolean {
+  let ahead = 0;
+  while (isBlank(cursor.code(ahead))) ahead += 1;
+  return isBreakOrEnd(cursor.code(ahead)) || cursor.character(ahead) === '#';
 }
 
 /** Scans up to the next white space or the end of the plain scalar. */
@@ -102,7 +110,7 @@ class Gap {
   }
 }
 
-export function scanQuoted(cursor: Cursor, quote: "'" | '"'): string {
+export function scanQuoted(cursor: Cursor, quote: "'" | '"', rules: ScanRules): string {
   cursor.skip();
   let text = '';
 
@@ -110,7 +118,7 @@ export function scanQuoted(cursor: Cursor, quote: "'" | '"'): string {
     if (cursor.isAtMarker()) cursor.fail('a document begins inside a quoted string');
     if (cursor.code() === 0) cursor.fail('a quoted string is not closed');
     const gap = new Gap();
-    text += quote === "'" ? singlePiece(cursor) : doublePiece(cursor, gap);
+    text += quote === "'" ? singlePiece(cursor) : doublePiece(cursor, gap, rules);
     if (cursor.character() === quote) break;
 
     while (isBlank(cursor.code()) || isBreak(cursor.code())) gap.add(cursor);
@@ -135,7 +143,7 @@ function singlePiece(cursor: Cursor): string {
   return text;
 }
 
-function doublePiece(cursor: Cursor, gap: Gap): string {
+function doublePiece(cursor: Cursor, gap: Gap, rules: ScanRules): string {
   let text = '';
   while (!isBlankOrEnd(cursor.code()) && cursor.character() !== '"') {
     if (cursor.character() !== '\\') {
@@ -147,7 +155,7 @@ function doublePiece(cursor: Cursor, gap: Gap): string {
       gap.joinLines();
       break;
     } else {
-      text += scanEscape(cursor);
+      text += scanEscape(cursor, rules);
     }
   }
 
@@ -167,7 +175,6 @@ const ESCAPES: Readonly<Record<string, string>> = {
   e: '\x1B',
   ' ': ' ',
   '"': '"',
-  "'": "'",
   '\\': '\\',
   N: '\u0085',
   _: '\u00A0',
@@ -176,10 +183,11 @@ const ESCAPES: Readonly<Record<string, string>> = {
 };
 const HEX_DIGITS: Readonly<Record<string, number>> = { x: 2, u: 4, U: 8 };
 
-function scanEscape(cursor: Cursor): string {
+function scanEscape(cursor: Cursor, rules: ScanRules): string {
   const letter = cursor.character(1);
-  // Unlike JSON, go-yaml does not accept the escape `\/`.
-  const plain = Object.hasOwn(ESCAPES, letter) ? ESCAPES[letter] : undefined;
+  // Before 4.0.0, go-yaml refuses JSON's escape `\/`, and accepts `\'`.
+  const escapes: typeof ESCAPES = { ...ESCAPES, ...(rules.followsYaml12 ? { '/': '/' } : { "'": "'" }) };
+  const plain = Object.hasOwn(escapes, letter) ? escapes[letter] : undefined;
   const count = HEX_DIGITS[letter] ?? 0;
   if (plain === undefined && count === 0) cursor.fail('a string has an invalid escape');
   cursor.skip(2);
@@ -198,11 +206,11 @@ function scanEscape(cursor: Cursor): string {
 }
 
 /** Scans a `|` or `>` scalar. `indent` is the parent block's indent, or -1 at the root. */
-export function scanBlock(cursor: Cursor, indent: number): string {
+export function scanBlock(cursor: Cursor, indent: number, rules: ScanRules): string {
   const isLiteral = cursor.character() === '|';
   cursor.skip();
-  const { chomp, increment } = blockHeader(cursor);
-  const breaks = new BlockBreaks(cursor, indent, increment);
+  const { chomp, increment } = blockHeader(cursor, rules);
+  const breaks = new BlockBreaks(cursor, indent, increment, rules);
   let text = '';
   let lineBreak = '';
   let wasBlank = false;
@@ -216,7 +224,8 @@ export function scanBlock(cursor: Cursor, indent: number): string {
     const from = cursor.index;
     cursor.skipLine();
     text += cursor.text.slice(from, cursor.index);
-    lineBreak = cursor.takeBreak();
+    const isBlankLastLine = cursor.code() === 0 && /^[ \t]*$/.test(cursor.text.slice(from, cursor.index));
+    lineBreak = rules.followsYaml12 && isBlankLastLine ? '\n' : cursor.takeBreak();
     empty = breaks.take();
   }
 
@@ -224,11 +233,13 @@ export function scanBlock(cursor: Cursor, indent: number): string {
   return chomp === '+' ? text + empty : text;
 }
 
-function blockHeader(cursor: Cursor): { readonly chomp: string; readonly increment: number } {
+function blockHeader(cursor: Cursor, rules: ScanRules): { readonly chomp: string; readonly increment: number } {
   const header = /^(?:([-+])([0-9])?|([0-9])([-+])?)?/.exec(cursor.text.slice(cursor.index, cursor.index + 2));
   const digit = header?.[2] ?? header?.[3];
   if (digit === '0') cursor.fail('a block cannot be indented by 0');
   cursor.skip(header?.[0].length ?? 0);
+  if (rules.followsYaml12 && cursor.character() === '#') cursor.fail('a comment needs a space before it');
+
   cursor.skipBlanks();
   if (cursor.character() === '#') cursor.skipLine();
   if (!isBreakOrEnd(cursor.code())) cursor.fail('only a comment may follow a block scalar header');
@@ -241,11 +252,13 @@ function blockHeader(cursor: Cursor): { readonly chomp: string; readonly increme
 class BlockBreaks {
   readonly #cursor: Cursor;
   readonly #outer: number;
+  readonly #followsYaml12: boolean;
   /** 0 until the indent is detected. */
   indent: number;
 
-  constructor(cursor: Cursor, outer: number, increment: number) {
+  constructor(cursor: Cursor, outer: number, increment: number, rules: ScanRules) {
     this.#cursor = cursor;
+    this.#followsYaml12 = rules.followsYaml12;
     this.#outer = outer;
     this.indent = increment === 0 ? 0 : Math.max(outer, 0) + increment;
   }
@@ -258,8 +271,11 @@ class BlockBreaks {
     for (;;) {
       while (this.#isInIndentation() && cursor.code() === SPACE) cursor.skip();
       deepest = Math.max(deepest, cursor.column);
-      if (this.#isInIndentation() && cursor.code() === TAB) cursor.fail('a block is indented with a tab');
+
+      const mayBeText = this.#followsYaml12 && this.indent === 0 && cursor.column > this.#outer;
+      if (this.#isInIndentation() && cursor.code() === TAB && !mayBeText) cursor.fail('a block is indented with a tab');
       if (!isBreak(cursor.code())) break;
+
       breaks += cursor.takeBreak();
     }
 

@@ -6,8 +6,8 @@ import { Cursor, isBlank, isBlankOrEnd, isBreak, TAB } from './cursor.ts';
 import type { NodePosition } from './node.ts';
 import { scanAnchor, scanDirective, scanTag } from './scan-properties.ts';
 import type { Directive, ScannedTag } from './scan-properties.ts';
-import type { ScanRules } from './scan-rules.ts';
-import { scanBlock, scanPlain, scanQuoted } from './scan-scalars.ts';
+import { FLOW_INDICATOR, type ScanRules } from './scan-rules.ts';
+import { isEmptyLine, scanBlock, scanPlain, scanQuoted } from './scan-scalars.ts';
 
 export type Token = { readonly at: NodePosition } & (
   | { readonly kind: SimpleTokenKind }
@@ -66,6 +66,8 @@ class Scanner implements TokenSource {
   /** One slot per open flow collection, plus one for the enclosing block. */
   readonly #keys: (PossibleKey | undefined)[] = [undefined];
   #isKeyAllowed = true;
+  /** The last line on which a tab stood before a token. No block may begin on it. */
+  #tabLine = 0;
 
   constructor(text: string, rules: ScanRules) {
     this.#cursor = new Cursor(text);
@@ -107,11 +109,37 @@ class Scanner implements TokenSource {
     for (;;) {
       while (cursor.character() === ' ' || (cursor.code() === TAB && (this.#isInFlow() || !this.#isKeyAllowed)))
         cursor.skip();
-      if (cursor.character() === '#') cursor.skipComments();
+      if (this.#rules.followsYaml12) this.#skipTabs();
+
+      if (cursor.character() === '#') this.#skipComments();
       if (!isBreak(cursor.code())) return;
+
       cursor.takeBreak();
       if (!this.#isInFlow()) this.#isKeyAllowed = true;
     }
+  }
+
+  /** A tab may stand anywhere but in the indentation of a block. */
+  #skipTabs(): void {
+    const cursor = this.#cursor;
+    if (cursor.code() !== TAB) return;
+
+    const last = this.#tokens.at(-1);
+    const followsDash = last?.kind === 'block-entry' && last.at.line === cursor.line;
+    const before = cursor.text.slice(cursor.index - cursor.column, cursor.index);
+    const isIndented = last !== undefined && before.trim() === '' && cursor.column > this.#indent;
+    const beginsRootFlow = this.#indent < 0 && /^[ \t]*[[{]/.test(cursor.text.slice(cursor.index));
+    if (!followsDash && !isIndented && !beginsRootFlow && !isEmptyLine(cursor)) return;
+
+    this.#tabLine = cursor.line;
+    cursor.skipBlanks();
+  }
+
+  #skipComments(): void {
+    const cursor = this.#cursor;
+    if (this.#rules.followsYaml12 && cursor.column > 0 && !isBlank(cursor.code(-1)))
+      cursor.fail('a comment needs a space before it');
+    cursor.skipComments();
   }
 
   #isIndicator(character: string): boolean {
@@ -125,12 +153,16 @@ class Scanner implements TokenSource {
 
   #isColonWord(): boolean {
     const last = this.#tokens.at(-1)?.kind;
+    const beginsScalar = last === 'value' || last === 'key' || last === 'flow-map';
+    if (this.#rules.followsYaml12 && beginsScalar && !FLOW_INDICATOR.has(this.#cursor.code(1))) return true;
+
     return this.#rules.hasColonWords && (last === 'flow-entry' || last === 'flow-sequence');
   }
 
   #beginsPlain(character: string): boolean {
     const after = this.#cursor.code(1);
-    if (character === '-') return !isBlank(after);
+    if (character === '-')
+      return !isBlank(after) && !(this.#rules.followsYaml12 && FLOW_INDICATOR.has(after) && this.#isInFlow());
     if (character === '?' || character === ':') return !isBlankOrEnd(after);
     return !/^[\t ,[\]{}#&*!|>'"%@`]$/.test(character);
   }
@@ -165,7 +197,7 @@ class Scanner implements TokenSource {
     if (character === '|' || character === '>') {
       this.#forgetKey();
       this.#isKeyAllowed = true;
-      this.#tokens.push({ kind: 'scalar', at, text: scanBlock(cursor, this.#indent), isPlain: false });
+      this.#tokens.push({ kind: 'scalar', at, text: scanBlock(cursor, this.#indent, this.#rules), isPlain: false });
       return;
     }
 
@@ -173,8 +205,9 @@ class Scanner implements TokenSource {
     this.#isKeyAllowed = false;
 
     if (character === "'" || character === '"')
-      this.#tokens.push({ kind: 'scalar', at, text: scanQuoted(cursor, character), isPlain: false });
-    else if (character === '!') this.#tokens.push({ kind: 'tag', at, tag: scanTag(cursor, this.#rules) });
+      this.#tokens.push({ kind: 'scalar', at, text: scanQuoted(cursor, character, this.#rules), isPlain: false });
+    else if (character === '!')
+      this.#tokens.push({ kind: 'tag', at, tag: scanTag(cursor, this.#rules, this.#isInFlow()) });
     else this.#tokens.push({ kind: character === '*' ? 'alias' : 'anchor', at, name: scanAnchor(cursor, this.#rules) });
   }
 
@@ -222,6 +255,9 @@ class Scanner implements TokenSource {
   }
 
   #value(): void {
+    if (this.#rules.followsYaml12 && this.#isInFlow() && this.#cursor.column <= this.#indent)
+      this.#cursor.fail('a line inside [ ] or { } is not indented');
+
     const key = this.#keyOnThisLine();
     if (key !== undefined) {
       this.#tokens.splice(key.index, 0, { kind: 'key', at: key.at });
@@ -260,6 +296,8 @@ class Scanner implements TokenSource {
     this.#forgetKey();
     this.#isKeyAllowed = false;
     this.#pushToken(kind, 3);
+    if (this.#rules.followsYaml12 && kind === 'document-end' && !isEmptyLine(this.#cursor))
+      this.#cursor.fail('only a comment may follow the end of a document');
   }
 
   #end(): void {
@@ -289,6 +327,9 @@ class Scanner implements TokenSource {
 
   #openBlock(column: number, index: number, kind: SimpleTokenKind, at: NodePosition): void {
     if (this.#isInFlow() || this.#indent >= column) return;
+
+    if (this.#tabLine === at.line) this.#cursor.fail('a block is indented with a tab');
+
     this.#indents.push(this.#indent);
     if (this.#indents.length > MAX_DEPTH) this.#cursor.fail('it is nested too deeply');
     this.#indent = column;

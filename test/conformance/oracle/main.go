@@ -489,7 +489,8 @@ func withoutKubernetes(cfg config.Provider, t machine.Type) (config.Provider, er
 			legacy.ClusterConfig = &v1alpha1.ClusterConfig{}
 		}
 
-		if !strings.HasPrefix(document.Kind(), "Kube") || strings.HasPrefix(document.Kind(), "KubeSpan") {
+		kind := document.Kind()
+		if !strings.HasPrefix(kind, "Etcd") && (!strings.HasPrefix(kind, "Kube") || strings.HasPrefix(kind, "KubeSpan")) {
 			documents = append(documents, document)
 		}
 	}

@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { operatorShell } from '../../support/operator-shell.ts';
 import { sleep } from '../../../src/base/system.ts';
 import { operatorWorld } from '../../support/example-world.ts';
+import { NEXT_TALOS } from '../../support/next-release.ts';
 
 const file = (talos: string, rest = '', cni = 'flannel'): string => `ichor: 1
 name: home
@@ -25,7 +26,7 @@ async function booted(text: string) {
 test.each([
   ['v1.14.7', undefined],
   ['v1.13.99', 'does not know Talos v1.13.99'],
-  ['v1.15.0', 'has no upgrade notes for Talos v1.15.0'],
+  [NEXT_TALOS, `has no upgrade notes for Talos ${NEXT_TALOS}`],
 ])('the first plan for Talos %s', async (talos, notice) => {
   const { ichor } = await booted(file(talos));
 

@@ -19,7 +19,7 @@ import {
 } from '../../../observe/facts/observation.ts';
 import { withEndpoint } from '../../../observe/machine-config/edit-config.ts';
 import { withKubernetesAtMost } from '../../../observe/machine-config/kubernetes-images.ts';
-import { withoutDefaults } from '../../../observe/machine-config/new-defaults.ts';
+import { likeItsCluster } from '../../../observe/machine-config/new-defaults.ts';
 import { withRebuildMark, withRestoreMark, type RebuildScope } from '../../../observe/machine-config/run-marks.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
 import type { ApplyRequest } from '../../../talos-api/port-node.ts';
@@ -265,7 +265,7 @@ export function configToInstall({ node, args }: ApplyStep, tools: StepTools): st
   const whole = withKubernetesAtMost((form && configFor(form, wanted)) ?? wanted.config, kubernetes);
   const talos = form ?? specOf(tools, node).talos;
   const joining = endpoint === undefined ? whole : withEndpoint(whole, endpoint, talos);
-  const own = withoutDefaults(joining, without, talos);
+  const own = likeItsCluster(joining, without, talos);
 
   if (restores !== undefined) return withRestoreMark(own, restores);
 

@@ -35,6 +35,7 @@ export const API_SERVER = anyOf(
     'KubeAdmissionControlConfig',
     'KubeAuditPolicyConfig',
     'KubeAuthenticationConfig',
+    'KubeAuthenticationWebhookConfig',
     'KubeAuthorizerConfig',
   ),
 );
@@ -84,6 +85,8 @@ export const CONTROL_PLANE_ROWS: readonly Row[] = [
     readBack: 'kubePrism',
     visibility: 'public',
   },
+  // The components keep their address, and only KubePrism's own health check changes.
+  { setting: matchSettings('KubePrismConfig.readinessCheck'), effect: LIVE },
   { setting: matchSettings('cluster.network', 'KubeNetworkConfig'), effect: NEVER_RANGE, visibility: 'public' },
   { setting: anyOf(POD_SUBNETS, SERVICE_SUBNETS), readBack: 'ranges' },
   { setting: DNS_DOMAIN, readBack: 'domain' },
@@ -109,6 +112,10 @@ export const CONTROL_PLANE_ROWS: readonly Row[] = [
 
   { setting: matchSettings('machine.controlPlane'), effect: RESTARTS_COMPONENTS, visibility: 'public' },
   { setting: API_SERVER, effect: RESTARTS_API_SERVER, visibility: 'public' },
+  {
+    setting: matchSettings('KubeAuthenticationWebhookConfig.kubeconfig', 'KubeAuthorizerConfig.kubeconfig'),
+    visibility: 'secret',
+  },
   { setting: CONTROLLER_MANAGER, effect: RESTARTS_MANAGER, visibility: 'public' },
   { setting: SCHEDULER, effect: RESTARTS_SCHEDULER, visibility: 'public' },
   { setting: CONTROL_PLANE_IMAGES, effect: KUBERNETES },

@@ -1,5 +1,5 @@
 /** The settings of the machine itself: its kernel, files, services, time and logs. */
-import { LIVE, REBOOT, RESET } from '../effect.ts';
+import { LIVE, REBOOT, RESET, RESTARTS_KUBELET } from '../effect.ts';
 import type { Row } from '../row.ts';
 import { anyOf, fieldsBelow, matchSettings, type SettingMatcher } from '../setting.ts';
 
@@ -28,6 +28,7 @@ export function sysctls(...names: readonly string[]): SettingMatcher {
 }
 
 const CONTAINERS = matchSettings('ContainerConfig');
+const CLOUD_INIT = matchSettings('VirtualMachineConfig.guest.cloudInit');
 
 export const HOST_ROWS: readonly Row[] = [
   { setting: matchSettings('debug'), effect: LIVE, visibility: 'public' },
@@ -35,6 +36,14 @@ export const HOST_ROWS: readonly Row[] = [
   { setting: MACHINE_TYPE, effect: RESET, visibility: 'public' },
   { setting: matchSettings('machine.features'), effect: REBOOT, visibility: 'public' },
   { setting: matchSettings('SecurityProfileConfig'), effect: REBOOT, visibility: 'public' },
+  // Talos looks at this setting whenever the keys are pressed (v1alpha1_controller.go).
+  { setting: matchSettings('SecurityProfileConfig.ignoreCtrlAltDelete'), effect: LIVE },
+
+  { setting: matchSettings('CPUPartitionConfig'), effect: REBOOT, visibility: 'public' },
+  { setting: matchSettings('CPUScalingConfig'), effect: LIVE, visibility: 'public' },
+  // The kubelet's own reservation is derived from the reserve and from the limit of the pods.
+  { setting: matchSettings('WorkloadResourceConfig'), effect: RESTARTS_KUBELET, visibility: 'public' },
+  { setting: fieldsBelow(matchSettings('WorkloadResourceConfig'), 'taloscontainers', 'virtualMachines'), effect: LIVE },
 
   {
     setting: anyOf(SYSCTLS, matchSettings('machine.sysfs', 'SysfsConfig')),
@@ -86,9 +95,26 @@ export const HOST_ROWS: readonly Row[] = [
       'network',
       'resources',
       'dependsOn',
+      'devices',
+      'lifecycle',
     ),
     visibility: 'public',
   },
+  // The query of a health check may have a token.
+  { setting: fieldsBelow(CONTAINERS, 'lifecycle.healthCheck.http.path'), visibility: 'text' },
+
+  {
+    setting: matchSettings(
+      'VirtualMachineConfig',
+      'VirtualMachineProfileConfig',
+      'ContentLibraryConfig',
+      'StoragePoolConfig',
+    ),
+    effect: LIVE,
+    visibility: 'public',
+  },
+  { setting: fieldsBelow(CLOUD_INIT, 'metaData', 'networkConfig'), visibility: 'text' },
+  { setting: fieldsBelow(CLOUD_INIT, 'userData'), visibility: 'secret' },
 
   { setting: TIME, effect: LIVE, visibility: 'public' },
   { setting: matchSettings('machine.time.servers', 'TimeSyncConfig.ntp.servers'), readBack: 'timeServers' },

@@ -1,5 +1,5 @@
 /** The cluster's CAs, keys and tokens, which every config gets from the secrets bundle. */
-import { LIVE, NEVER_IDENTITY, NEVER_KEY, RESTARTS_API_SERVER, RESTARTS_CLIENTS } from '../effect.ts';
+import { LIVE, NEVER_IDENTITY, NEVER_KEY, REBOOT, RESTARTS_API_SERVER, RESTARTS_CLIENTS } from '../effect.ts';
 import type { Row } from '../row.ts';
 import { anyOf, fieldsBelow, matchSettings } from '../setting.ts';
 
@@ -56,6 +56,10 @@ export const KEY_ROWS: readonly Row[] = [
 
   { setting: matchSettings('cluster.id', 'DiscoveryIdentityConfig'), effect: NEVER_IDENTITY, visibility: 'text' },
   { setting: CLUSTER_SECRET, effect: NEVER_IDENTITY, visibility: 'secret' },
+
+  // Comparisons see these documents as `cluster.etcd`, except for the accepted CAs. A change of those restarts etcd at once, so it is staged.
+  { setting: matchSettings('EtcdMemberConfig'), effect: REBOOT, visibility: 'public' },
+  { setting: matchSettings('EtcdCAConfig'), effect: REBOOT, visibility: 'text' },
 
   { setting: matchSettings('machine.acceptedCAs'), effect: LIVE, visibility: 'text' },
   {

@@ -34,6 +34,8 @@ export const LINKS = matchSettings(
   'WireguardConfig',
   'VRFConfig',
   'VethConfig',
+  'MacVLANConfig',
+  'VXLANConfig',
 );
 /** The document in which Ichor configures the link that has the node's address. */
 export const PRIMARY_LINK = matchSettings('LinkConfig/primary');
@@ -63,7 +65,14 @@ export const NETWORK_ROWS: readonly Row[] = [
     visibility: 'public',
   },
   {
-    setting: matchSettings('DummyLinkConfig', 'VRFConfig', 'VethConfig', 'LinkAliasConfig'),
+    setting: matchSettings(
+      'DummyLinkConfig',
+      'VRFConfig',
+      'VethConfig',
+      'MacVLANConfig',
+      'VXLANConfig',
+      'LinkAliasConfig',
+    ),
     effect: NETWORK,
     visibility: 'public',
   },
@@ -82,6 +91,7 @@ export const NETWORK_ROWS: readonly Row[] = [
       'machine.network.interfaces.wireguard.privateKey',
       'WireguardConfig.privateKey',
       'WireguardConfig.peers.presharedKey',
+      'BGPInstanceConfig.neighbors.authPassword',
     ),
     visibility: 'secret',
   },
@@ -103,6 +113,8 @@ export const NETWORK_ROWS: readonly Row[] = [
   { setting: HOST_ENTRIES, effect: LIVE, memory: 'hostsFile', visibility: 'public' },
 
   { setting: FIREWALL, effect: NETWORK, visibility: 'public' },
+  { setting: matchSettings('NetworkLinkIngressConfig'), effect: NETWORK, visibility: 'public' },
+  { setting: matchSettings('StaticEndpointsConfig'), effect: LIVE, visibility: 'public' },
   { setting: matchSettings('KubeSpanConfig', 'KubeSpanEndpointsConfig'), effect: NETWORK, visibility: 'public' },
   { setting: KUBESPAN, readBack: 'kubeSpan' },
 

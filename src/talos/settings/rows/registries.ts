@@ -22,7 +22,7 @@ export const REGISTRY_ROWS: readonly Row[] = [
 
   { setting: matchSettings('machine.features.imageCache', 'ImageCacheConfig'), effect: LIVE, visibility: 'public' },
   { setting: matchSettings('ImageVerificationConfig'), effect: LIVE, visibility: 'public' },
-  { setting: matchSettings('machine.seccompProfiles'), effect: LIVE, visibility: 'public' },
+  { setting: matchSettings('machine.seccompProfiles', 'SeccompProfileConfig'), effect: LIVE, visibility: 'public' },
   { setting: CONTAINERD_FILES, effect: RESTARTS_CONTAINERD, visibility: 'text' },
 
   {

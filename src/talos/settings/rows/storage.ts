@@ -42,7 +42,12 @@ export const ENCRYPTION_PROVIDER = fieldsBelow(VOLUME_ENCRYPTION, 'provider');
 /** What is fixed when a volume is encrypted. */
 export const ENCRYPTION_CIPHER = fieldsBelow(VOLUME_ENCRYPTION, 'cipher', 'keySize', 'blockSize');
 /** What says which existing partition or share a volume is. */
-export const VOLUME_SOURCE = matchSettings('ExistingVolumeConfig.discovery', 'ExternalVolumeConfig.mount.virtiofs');
+export const VOLUME_SOURCE = matchSettings(
+  'ExistingVolumeConfig.discovery',
+  'ExternalVolumeConfig.mount.virtiofs',
+  'ExternalVolumeConfig.mount.nfs.server',
+  'ExternalVolumeConfig.mount.nfs.path',
+);
 
 const ENCRYPTION = anyOf(VOLUME_ENCRYPTION, fieldsBelow(SYSTEM_DISK_ENCRYPTION, 'state', 'ephemeral'));
 
@@ -59,5 +64,13 @@ export const STORAGE_ROWS: readonly Row[] = [
     visibility: 'public',
   },
   { setting: fieldsBelow(ENCRYPTION, 'keys.static.passphrase'), visibility: 'secret' },
-  { setting: matchSettings('FilesystemTrimConfig', 'FilesystemScrubConfig'), effect: LIVE, visibility: 'public' },
+  {
+    setting: matchSettings('FilesystemTrimConfig', 'FilesystemScrubConfig', 'DiskSMARTConfig'),
+    effect: LIVE,
+    visibility: 'public',
+  },
+
+  // A plan never shows the files. `secretFieldsIn` counts them only if the document has `secret: true`, as Talos does.
+  { setting: matchSettings('InlineDataVolumeConfig'), effect: LIVE, visibility: 'public' },
+  { setting: matchSettings('InlineDataVolumeConfig.files.*.contents'), visibility: 'secret' },
 ];

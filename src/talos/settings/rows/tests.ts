@@ -20,6 +20,7 @@ export const TEST_ROWS: readonly Row[] = [
       'EventSinkConfig',
       'FilesystemTrimConfig',
       'FilesystemScrubConfig',
+      'DiskSMARTConfig',
       'cluster.adminKubeconfig',
       'machine.features.kubernetesTalosAPIAccess',
       'KubeTalosAPIAccessConfig',

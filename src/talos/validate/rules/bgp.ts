@@ -1,8 +1,8 @@
 /** Rules of BGPInstanceConfig (Talos' `config/types/network/bgp.go`, 1.14). */
-import { quote } from '../checks.ts';
-import { at, integer, isSet, items, text } from '../field.ts';
+import { byteLength, quote } from '../checks.ts';
+import { at, integer, isSet, isTrue, items, text } from '../field.ts';
 import type { Field } from '../field.ts';
-import { all } from '../rule.ts';
+import { all, since } from '../rule.ts';
 import type { DocumentRules, RuleContext } from '../rule.ts';
 import { isMasked, overlap, prefixOf } from '../subnet.ts';
 import type { Subnet } from '../subnet.ts';
@@ -29,11 +29,37 @@ function neighbors(document: Field, context: RuleContext): void {
     seen.add(address + link);
     behaviour(neighbor, text(at(document, 'vrf')), context);
   }
+
+  const unnumbered = list.filter((neighbor) => text(at(neighbor, 'link')) !== '');
+  if (new Set(unnumbered.map((neighbor) => text(at(neighbor, 'authPassword')))).size > 1)
+    context.warning(at(document, 'neighbors'), 'neighbours that share a link-local address need the same authPassword');
+}
+
+const SECOND = 1_000_000_000;
+
+/** Checks the session settings that Talos 1.15 added or restricted. */
+function session(neighbor: Field, context: RuleContext): void {
+  const hold = at(neighbor, 'holdTime');
+  const seconds = integer(hold) / SECOND;
+  if (seconds > 0 && (!Number.isInteger(seconds) || seconds < 3 || seconds > 65535))
+    context.error(hold, 'holdTime must be a whole number of seconds from 3 to 65535');
+
+  const password = at(neighbor, 'authPassword');
+  if (byteLength(text(password)) > 80) context.error(password, 'authPassword is longer than 80 bytes');
+
+  const hops = at(neighbor, 'ebgpMultiHop');
+  if (integer(hops) === 1 || integer(hops) > 255) context.error(hops, 'ebgpMultiHop must be between 2 and 255');
+
+  const restart = at(neighbor, 'gracefulRestart');
+  if (isSet(at(restart, 'notification')) && !isTrue(at(restart, 'enabled')))
+    context.error(at(restart, 'notification'), 'notification needs gracefulRestart.enabled');
 }
 
 function behaviour(neighbor: Field, vrf: string, context: RuleContext): void {
   const hold = at(neighbor, 'holdTime');
   if (integer(hold) < 0) context.error(hold, 'holdTime cannot be negative');
+  if (since(context, '1.15')) session(neighbor, context);
+
   const bfd = at(neighbor, 'bfd');
   if (!isSet(bfd)) return;
 

@@ -21,6 +21,8 @@ const hasEntries: UsageTest = (field) => entries(field).length > 0;
 const hasItems: UsageTest = (field) => items(field).length > 0;
 const isNumber: UsageTest = (field) => integer(field) !== 0;
 const hasAddress: UsageTest = (field) => items(field).some((item) => canonicalAddress(text(item)) !== undefined);
+const hasWebhookArgument: UsageTest = (field) =>
+  entries(field).some(([name]) => name.startsWith('authentication-token-webhook-'));
 
 function conflict(path: string, isUsed: UsageTest = isSet): Conflict {
   return { path: path.split('.'), isUsed };
@@ -84,6 +86,9 @@ const CONFLICTS: Readonly<Record<string, readonly Conflict[]>> = {
   KubeSchedulerConfig: [conflict('cluster.scheduler'), conflict('machine.controlPlane.scheduler')],
   KubeProxyConfig: [conflict('cluster.proxy')],
   KubeCoreDNSConfig: [conflict('cluster.coreDNS')],
+  KubeAuthenticationWebhookConfig: [conflict('cluster.apiServer.extraArgs', hasWebhookArgument)],
+  EtcdCAConfig: [conflict('cluster.etcd')],
+  EtcdMemberConfig: [conflict('cluster.etcd')],
 };
 
 /** Reports each conflict on the document, naming the v1alpha1 field. */
@@ -96,6 +101,11 @@ export function legacyConflicts(kind: string, document: Field, legacy: Field, co
   const conflicts = [...(CONFLICTS[kind] ?? [])];
   if (kind === 'ResolverConfig' && since(context, '1.14') && !isZeroHostDns(document))
     conflicts.push(conflict('machine.features.hostDNS'));
+
+  if (kind === 'SeccompProfileConfig') {
+    const isNamesake = (profile: Field): boolean => text(at(profile, 'name')) === text(at(document, 'name'));
+    conflicts.push(conflict('machine.seccompProfiles', (field) => items(field).some(isNamesake)));
+  }
 
   for (const { path, isUsed } of conflicts) {
     const clash = at(legacy, ...path);

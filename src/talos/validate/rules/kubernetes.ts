@@ -4,11 +4,12 @@ import { dnsSubdomainProblem, endpointProblem, isSubnetFilter, pemProblem, quote
 import { at, entries, integer, isSet, items, text, url } from '../field.ts';
 import type { Field } from '../field.ts';
 import { nodeAnnotations, nodeLabels, nodeTaints, podResources } from './kubernetes-shared.ts';
-import { all } from '../rule.ts';
+import { all, refuseRepeats, since } from '../rule.ts';
 import type { DocumentRule, DocumentRules, RuleContext } from '../rule.ts';
 import { kubeNetwork } from './kubernetes-network.ts';
 import { requireName } from './links.ts';
 import { isCertificate, isPrivateKey, pairProblems } from './registries.ts';
+import { webhookKubeconfig } from './webhook-kubeconfig.ts';
 
 export const kubernetesRules: DocumentRules = {
   KubeAPIServerConfig: all(image, apiServerArguments, resources),
@@ -19,7 +20,9 @@ export const kubernetesRules: DocumentRules = {
   KubeAPIServerCAConfig: all(issuingCa(false), acceptedCas),
   KubeAggregatorCAConfig: all(issuingCa(true), acceptedCas),
   KubeAdmissionControlConfig: requireName,
-  KubeAuthorizerConfig: authorizer,
+  KubeAuthenticationWebhookConfig: authenticationWebhook,
+  KubeAuthorizerConfig: all(authorizer, authorizerConnection),
+  KubeCredentialProviderConfig: credentialFiles,
   KubeClusterConfig: cluster,
   KubeEtcdEncryptionConfig: (document, context) => notEmpty(at(document, 'config'), context),
   KubeExternalManifestConfig: all(manifestName, manifestUrl),
@@ -56,9 +59,16 @@ const DENIED_ARGUMENTS = [
   ['authorization-webhook-', 'KubeAuthorizerConfig'],
 ] as const;
 
+const DENIED_SINCE_1_15 = [
+  ...DENIED_ARGUMENTS,
+  ['authentication-token-webhook-', 'KubeAuthenticationWebhookConfig'],
+] as const;
+
 function apiServerArguments(document: Field, context: RuleContext): void {
+  const prefixes = since(context, '1.15') ? DENIED_SINCE_1_15 : DENIED_ARGUMENTS;
+
   for (const [name, field] of entries(at(document, 'extraArgs'))) {
-    const denied = DENIED_ARGUMENTS.find(([prefix]) => name.startsWith(prefix));
+    const denied = prefixes.find(([prefix]) => name.startsWith(prefix));
     if (denied !== undefined)
       context.error(field, `the argument ${name} is not allowed: write a ${denied[1]} document instead`);
   }
@@ -102,7 +112,7 @@ export function protectedFields(config: Field, context: RuleContext): void {
   }
 }
 
-function issuingCa(isRequired: boolean): DocumentRule {
+export function issuingCa(isRequired: boolean): DocumentRule {
   return (document, context) => {
     const ca = at(document, 'issuingCA');
     if (!isSet(ca)) {
@@ -119,7 +129,7 @@ function issuingCa(isRequired: boolean): DocumentRule {
   };
 }
 
-function acceptedCas(document: Field, context: RuleContext): void {
+export function acceptedCas(document: Field, context: RuleContext): void {
   for (const ca of items(at(document, 'acceptedCAs'))) {
     const problem = pemProblem(text(ca), 'CERTIFICATE');
     if (problem !== undefined) context.error(ca, problem);
@@ -139,6 +149,51 @@ function authorizer(document: Field, context: RuleContext): void {
     context.error(webhook, 'an authorizer of type Webhook needs the webhook field');
   if (text(type) !== 'Webhook' && hasWebhook)
     context.warning(webhook, 'webhook is for authorizers of type Webhook only');
+}
+
+function authorizerConnection(document: Field, context: RuleContext): void {
+  if (!since(context, '1.15')) return;
+
+  const name = at(document, 'name');
+  const problem = text(name) === '' ? undefined : dnsSubdomainProblem(text(name));
+  if (problem !== undefined) context.error(name, problem);
+
+  const kubeconfig = at(document, 'kubeconfig');
+  const connection = at(document, 'webhook', 'connectionInfo');
+  const hasConnection = connection.value !== undefined;
+
+  if (text(at(document, 'type')) !== 'Webhook') {
+    if (text(kubeconfig) !== '') context.error(kubeconfig, 'kubeconfig is for authorizers of type Webhook only');
+  } else if (text(kubeconfig) !== '') {
+    if (hasConnection) context.error(connection, 'connectionInfo and kubeconfig are mutually exclusive');
+    webhookKubeconfig(kubeconfig, context);
+  } else if (!hasConnection) context.error(kubeconfig, 'an authorizer of type Webhook needs a kubeconfig');
+  else if (text(at(connection, 'type')) === 'KubeConfigFile')
+    context.error(connection, "the API server cannot read a file of the host: put the file's text into kubeconfig");
+}
+
+function authenticationWebhook(document: Field, context: RuleContext): void {
+  const kubeconfig = at(document, 'kubeconfig');
+  if (text(kubeconfig) === '') context.error(kubeconfig, 'a kubeconfig is required');
+  else webhookKubeconfig(kubeconfig, context);
+
+  const version = at(document, 'version');
+  if (!['', 'v1', 'v1beta1'].includes(text(version)))
+    context.error(version, `the version must be v1 or v1beta1, not ${quote(text(version))}`);
+  if (integer(at(document, 'cacheTTL')) < 0) context.error(at(document, 'cacheTTL'), 'cacheTTL cannot be negative');
+}
+
+function credentialFiles(document: Field, context: RuleContext): void {
+  const files = at(document, 'configFiles');
+  if (items(files).length > 0 && entries(at(document, 'configuration')).length === 0)
+    context.error(files, 'configFiles needs a configuration');
+
+  const names = items(files).map((file) => at(file, 'name'));
+  for (const name of names) {
+    if (!/^[^./\\][^/\\]*$/.test(text(name))) context.error(name, `${quote(text(name))} is not a plain file name`);
+  }
+
+  refuseRepeats(names, context);
 }
 
 function cluster(document: Field, context: RuleContext): void {
@@ -170,6 +225,12 @@ function manifestUrl(document: Field, context: RuleContext): void {
 
 function flannel(document: Field, context: RuleContext): void {
   if (text(at(document, 'backendType')) === '') context.error(at(document, 'backendType'), 'backendType is required');
+  if (integer(at(document, 'healthzPort')) === 0) return;
+
+  for (const argument of items(at(document, 'extraArgs'))) {
+    if (/^-*healthz-(?:port|ip)(?:=|$)/.test(text(argument)))
+      context.error(argument, `${text(argument)} and healthzPort are mutually exclusive`);
+  }
 }
 
 function kubePrism(document: Field, context: RuleContext): void {

@@ -13,6 +13,7 @@ import { ROLES_SINCE_1_13, protectedFields, TALOS_ROLES } from './kubernetes.ts'
 import { clusterSection, cniSection } from './legacy-cluster.ts';
 import { networkDevices } from './legacy-network.ts';
 import { isControlPlane, isWorker } from './machine-type.ts';
+import { legacyTimeServers } from './time.ts';
 import { baseRuntimeSpec } from './runtime-spec.ts';
 
 export function legacyRule(document: Field, context: RuleContext): void {
@@ -26,6 +27,7 @@ export function legacyRule(document: Field, context: RuleContext): void {
   clusterSection(document, context);
   install(machine, context);
   hostDns(machine, context);
+  legacyTimeServers(at(machine, 'time', 'servers'), context);
   machineType(document, context);
   networkDevices(machine, context);
   kubeSpan(document, context);
@@ -50,6 +52,10 @@ function checkDeprecatedFields(machine: Field, context: RuleContext): void {
     context.warning(files, '.machine.files is deprecated: use the documents that took its place');
   if (entries(spec).length > 0)
     context.warning(spec, '.machine.baseRuntimeSpecOverrides is deprecated: use a CRIBaseRuntimeSpecConfig');
+
+  const profiles = at(machine, 'seccompProfiles');
+  if (since(context, '1.15') && items(profiles).length > 0)
+    context.warning(profiles, '.machine.seccompProfiles is deprecated: use SeccompProfileConfig documents');
 }
 
 function install(machine: Field, context: RuleContext): void {

@@ -2,18 +2,21 @@
 import { byteLength, isBase64Of, quote } from '../checks.ts';
 import { at, integer, isSet, items, text } from '../field.ts';
 import type { Field } from '../field.ts';
-import { all } from '../rule.ts';
+import { all, since } from '../rule.ts';
 import type { DocumentRules, RuleContext } from '../rule.ts';
+import { isMasked, prefixOf } from '../subnet.ts';
 
 export const linkRules: DocumentRules = {
   LinkConfig: all(requireName, addressing),
   DummyLinkConfig: all(requireName, addressing),
   BridgeConfig: all(requireName, addressing),
-  BondConfig: all(requireName, bond, addressing),
+  BondConfig: all(requireName, bond, bondPrimary, addressing),
   VLANConfig: all(requireName, vlan, addressing),
   VRFConfig: all(requireName, vrf, addressing),
   WireguardConfig: all(requireName, wireguard, addressing),
   VethConfig: all(veth, addressing),
+  MacVLANConfig: all(requireName, requireParent, macVlan, addressing),
+  VXLANConfig: all(requireName, requireParent, vxlan, addressing),
 };
 
 export function requireName(document: Field, context: RuleContext): void {
@@ -26,8 +29,11 @@ function addressing(link: Field, context: RuleContext): void {
     if (text(address) === '') context.error(address, 'an address with prefix length is required');
     else if (isUnspecified(text(address)))
       context.error(address, `${quote(text(address))} is not the address of a host`);
+    addressScope(item, context);
   }
+
   for (const route of items(at(link, 'routes'))) {
+    routeDestination(at(route, 'destination'), context);
     for (const key of ['destination', 'gateway', 'source']) {
       const field = at(route, key);
       if (isUnspecified(text(field))) {
@@ -36,6 +42,21 @@ function addressing(link: Field, context: RuleContext): void {
       }
     }
   }
+}
+
+function addressScope(item: Field, context: RuleContext): void {
+  const scope = at(item, 'scope');
+  if (!isSet(scope) || text(scope) === 'global') return;
+
+  if (text(scope) !== 'link' && text(scope) !== 'host')
+    context.error(scope, `the scope must be global, link or host, not ${quote(text(scope))}`);
+  else if (text(at(item, 'address')).includes(':')) context.error(scope, 'an IPv6 address takes only the scope global');
+}
+
+export function routeDestination(destination: Field, context: RuleContext): void {
+  const subnet = since(context, '1.15') ? prefixOf(text(destination)) : undefined;
+  if (subnet !== undefined && !isMasked(subnet))
+    context.warning(destination, `${quote(text(destination))} has host bits set: the route goes to its whole network`);
 }
 
 /** True for `0.0.0.0` and `::`, with or without a prefix length. Comparing text is enough, because addresses are already canonical. */
@@ -55,6 +76,48 @@ function bond(document: Field, context: RuleContext): void {
   for (const key of ['miimon', 'updelay', 'downdelay']) {
     if (!isSet(at(document, key))) context.warning(at(document, key), `an 802.3ad bond should set ${key}`);
   }
+}
+
+const MODES_WITH_PRIMARY = ['active-backup', 'balance-tlb', 'balance-alb'];
+
+function bondPrimary(document: Field, context: RuleContext): void {
+  const primary = at(document, 'primary');
+  const reselect = at(document, 'primaryReselect');
+  const usesPrimary = MODES_WITH_PRIMARY.includes(text(at(document, 'bondMode')));
+  if (!isSet(primary)) {
+    if (since(context, '1.15') && usesPrimary && isSet(reselect))
+      context.warning(reselect, 'primaryReselect has no effect without primary');
+    return;
+  }
+
+  if (text(primary) === '' || !items(at(document, 'links')).map(text).includes(text(primary)))
+    context.error(primary, `${quote(text(primary))} is not one of the bond's links`);
+  if (!usesPrimary) context.error(primary, `primary needs one of the modes ${MODES_WITH_PRIMARY.join(', ')}`);
+}
+
+function requireParent(document: Field, context: RuleContext): void {
+  if (text(at(document, 'parent')) === '') context.error(at(document, 'parent'), 'the parent link is required');
+}
+
+function macVlan(document: Field, context: RuleContext): void {
+  const mode = at(document, 'mode');
+  if (isSet(mode) && !['bridge', 'private', 'vepa', 'passthru'].includes(text(mode)))
+    context.error(mode, `the mode must be bridge, private, vepa or passthru, not ${quote(text(mode))}`);
+}
+
+function vxlan(document: Field, context: RuleContext): void {
+  const id = at(document, 'id');
+  if (integer(id) < 1 || integer(id) >= 2 ** 24) context.error(id, 'the id must be between 1 and 16777215');
+
+  const addresses = [at(document, 'local'), at(document, 'group')].filter((address) => text(address) !== '');
+  if (addresses.length > 1) context.error(at(document, 'group'), 'local and group are mutually exclusive');
+
+  for (const address of addresses) {
+    if (isUnspecified(text(address))) context.error(address, `${quote(text(address))} is not a usable address`);
+  }
+
+  const port = at(document, 'port');
+  if (isSet(port) && integer(port) === 0) context.error(port, 'the port must be between 1 and 65535');
 }
 
 function vlan(document: Field, context: RuleContext): void {
@@ -99,7 +162,7 @@ function veth(document: Field, context: RuleContext): void {
   addressing(peer, context);
 }
 
-function interfaceName(field: Field, context: RuleContext): void {
+export function interfaceName(field: Field, context: RuleContext): void {
   const name = text(field);
   if (name === '') context.error(field, 'a name is required');
   else if (byteLength(name) > 15) context.error(field, 'a link name must be at most 15 bytes long');

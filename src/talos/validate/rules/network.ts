@@ -1,19 +1,21 @@
 /** Rules of the other network documents: names, resolvers, time, DHCP, VIPs, firewall, probes (Talos' `config/types/network`). */
 import { celProblem } from '../../cel/check.ts';
-import { byteLength, isIpAddress, isSubnetFilter, quote } from '../checks.ts';
+import { byteLength, hasDnsCharacters, isSubnetFilter, quote } from '../checks.ts';
 import { hostnameOf } from '../../values/go-url.ts';
 import { canonicalAddress, canonicalPrefix } from '../../values/ip-text.ts';
 import { at, integer, isSet, isTrue, isZero, items, text, url } from '../field.ts';
 import type { Field } from '../field.ts';
-import { all, since } from '../rule.ts';
+import { all, since, sincePatch } from '../rule.ts';
 import type { DocumentRules, RuleContext } from '../rule.ts';
-import { requireName } from './links.ts';
+import { isMasked, prefixOf } from '../subnet.ts';
+import { requireName, routeDestination } from './links.ts';
+import { timeSync } from './time.ts';
 
 export const networkRules: DocumentRules = {
   BlackholeRouteConfig: blackhole,
   DHCPv4Config: all(requireName, dhcp),
   DHCPv6Config: all(requireName, dhcp),
-  EthernetConfig: requireName,
+  EthernetConfig: all(requireName, ethernet),
   Layer2VIPConfig: virtualIp,
   HCloudVIPConfig: all(virtualIp, hcloud),
   HostnameConfig: hostname,
@@ -22,6 +24,8 @@ export const networkRules: DocumentRules = {
   ResolverConfig: resolver,
   RoutingRuleConfig: routingRule,
   NetworkRuleConfig: firewallRule,
+  NetworkLinkIngressConfig: all(requireName, linkIngress),
+  StaticEndpointsConfig: staticEndpoints,
   StaticHostConfig: staticHost,
   TCPProbeConfig: all(requireName, tcpProbe, probe),
   HTTPProbeConfig: all(requireName, httpProbe, probe),
@@ -32,6 +36,7 @@ function blackhole(document: Field, context: RuleContext): void {
   const name = at(document, 'name');
   if (canonicalPrefix(text(name)) === undefined)
     context.error(name, `the name must be the network of the route, such as 10.0.0.0/8, not ${quote(text(name))}`);
+  routeDestination(name, context);
 }
 
 function dhcp(document: Field, context: RuleContext): void {
@@ -80,6 +85,7 @@ function hostnameText(name: Field, context: RuleContext): void {
   const first = text(name).split('.')[0] ?? '';
   if (first === '' || byteLength(first) > 63)
     context.error(name, 'the first part of a host name must be 1 to 63 characters long');
+  dnsNames([name], context);
 }
 
 const MIN_KUBESPAN_MTU = 1280;
@@ -88,7 +94,7 @@ function kubeSpan(document: Field, context: RuleContext): void {
   const mtu = at(document, 'mtu');
   if (isSet(mtu) && integer(mtu) < MIN_KUBESPAN_MTU)
     context.error(mtu, `the MTU of KubeSpan must be at least ${MIN_KUBESPAN_MTU}`);
-  for (const filter of items(at(document, 'filters', 'endpoints'))) {
+  for (const filter of ['endpoints', 'peerEndpoints'].flatMap((key) => items(at(document, 'filters', key)))) {
     if (!isSubnetFilter(text(filter))) context.error(filter, `${quote(text(filter))} is not a subnet or address`);
   }
 }
@@ -113,6 +119,7 @@ function linkAlias(document: Field, context: RuleContext): void {
 }
 
 function resolver(document: Field, context: RuleContext): void {
+  dnsNames(items(at(document, 'searchDomains', 'domains')), context);
   if (!since(context, '1.14')) return;
 
   const hostDns = at(document, 'hostDNS');
@@ -120,6 +127,11 @@ function resolver(document: Field, context: RuleContext): void {
     if (isTrue(at(hostDns, key)) && !isTrue(at(hostDns, 'enabled')))
       context.error(at(hostDns, key), `${key} needs hostDNS.enabled`);
   }
+
+  const level = at(hostDns, 'logLevel');
+  if (text(level) !== '' && !isTrue(at(hostDns, 'enabled'))) context.error(level, 'logLevel needs hostDNS.enabled');
+  if (!['', 'debug', 'info', 'warn', 'error'].includes(text(level)))
+    context.error(level, `logLevel must be debug, info, warn or error, not ${quote(text(level))}`);
 
   const servers = items(at(document, 'nameservers'));
   for (const server of servers) nameserver(server, context);
@@ -193,6 +205,7 @@ function staticHost(document: Field, context: RuleContext): void {
     context.error(name, `the name must be an IP address, not ${quote(text(name))}`);
   if (items(at(document, 'hostnames')).length === 0)
     context.error(at(document, 'hostnames'), 'at least one host name is required');
+  dnsNames(items(at(document, 'hostnames')), context);
 }
 
 function probe(document: Field, context: RuleContext): void {
@@ -214,15 +227,50 @@ function httpProbe(document: Field, context: RuleContext): void {
   else if (parsed.opaque !== '' || hostnameOf(parsed) === '') context.error(field, 'the URL has no host');
 }
 
-function timeSync(document: Field, context: RuleContext): void {
-  const timeout = at(document, 'bootTimeout');
-  if (integer(timeout) < 0) context.error(timeout, 'bootTimeout cannot be negative');
-  if (isSet(at(document, 'ntp')) && isSet(at(document, 'ptp')))
-    context.error(at(document, 'ptp'), 'ntp and ptp are mutually exclusive');
-  if (!isTrue(at(document, 'ntp', 'useNTS'))) return;
+function ethernet(document: Field, context: RuleContext): void {
+  const flowControl = at(document, 'flowControl');
+  if (isSet(flowControl) && isZero(flowControl)) context.error(flowControl, 'flowControl needs rx, tx or autoneg');
 
-  for (const server of items(at(document, 'ntp', 'servers'))) {
-    if (isIpAddress(text(server))) context.error(server, 'NTS requires host names, not IP addresses');
+  const match = at(document, 'selector', 'match');
+  const problem = text(match) === '' ? undefined : celProblem(text(match), 'link', context.minor);
+  if (problem !== undefined) context.error(match, `the selector is not valid: ${problem}`);
+}
+
+function linkIngress(document: Field, context: RuleContext): void {
+  const list = at(document, 'destinationAddresses');
+  if (isSet(list) && items(list).length === 0) context.warning(list, 'an empty list drops all traffic on the link');
+
+  for (const field of items(list)) {
+    const subnet = prefixOf(text(field));
+    if (subnet === undefined) context.error(field, 'a prefix is required');
+    else if (!isMasked(subnet)) context.error(field, `${quote(text(field))} has host bits set`);
+  }
+}
+
+function staticEndpoints(document: Field, context: RuleContext): void {
+  const addresses = items(at(document, 'addresses'));
+  const hostnames = items(at(document, 'hostnames'));
+  if (addresses.length + hostnames.length === 0) context.error(document, 'addresses or hostnames is required');
+
+  for (const address of addresses) {
+    if (['', '0.0.0.0', '::'].includes(text(address)))
+      context.error(address, `${quote(text(address))} is not the address of a host`);
+  }
+
+  for (const field of hostnames) {
+    const name = text(field);
+    if (canonicalAddress(name) !== undefined) context.error(field, 'an IP address belongs under addresses');
+    else if (name === '' || byteLength(name) > 253 || /[:/]/.test(name) || !hasDnsCharacters(name))
+      context.error(field, `${quote(name)} is not a host name without a scheme or port`);
+  }
+}
+
+function dnsNames(names: readonly Field[], context: RuleContext): void {
+  if (!sincePatch(context, { '1.13': 11, '1.14': 2 })) return;
+
+  for (const name of names) {
+    if (!hasDnsCharacters(text(name)))
+      context.warning(name, `Talos ignores ${quote(text(name))}, because it has white space or a control character`);
   }
 }
 

@@ -1,21 +1,36 @@
 /**
- * Validates overrides of the base OCI runtime spec against its Go types, as Talos does (`json.Unmarshal` into `specs.Spec`). Unknown keys are
+ * Validates seccomp profiles, and overrides of the base OCI runtime spec, against that spec's Go types, as Talos does (`json.Unmarshal` into `specs.Spec`). Unknown keys are
  * ignored.
  */
 import { documentTable, withoutPointer } from '../../documents/tables.ts';
 import type { Shapes, TypeRef } from '../../documents/tables.ts';
 import type { GoValue } from '../../values/value.ts';
-import type { Field } from '../field.ts';
+import { at, entries, text, type Field } from '../field.ts';
 import type { RuleContext } from '../rule.ts';
 
 export function baseRuntimeSpec(overrides: Field, context: RuleContext): void {
+  checkAgainst(documentTable(context.minor).runtimeSpec.root, overrides, context);
+}
+
+export function seccompProfile(document: Field, context: RuleContext): void {
+  const name = at(document, 'name');
+  if (!/^(?!\.\.?$)[\w.-]{1,255}$/.test(text(name)))
+    context.error(name, 'the name must be a file name of letters, digits, dots, hyphens and underscores');
+
+  const profile = at(document, 'profile');
+  if (!entries(profile).some(([key, action]) => key.toLowerCase() === 'defaultaction' && text(action) !== ''))
+    context.error(at(profile, 'defaultAction'), 'profile.defaultAction is required');
+  checkAgainst('specs.LinuxSeccomp', profile, context);
+}
+
+function checkAgainst(root: string, overrides: Field, context: RuleContext): void {
   const nonJsonField = findNonJsonValue(overrides);
   if (nonJsonField !== undefined) {
     context.error(nonJsonField, 'the value cannot be represented in JSON');
     return;
   }
 
-  const { root, types } = documentTable(context.minor).runtimeSpec;
+  const { types } = documentTable(context.minor).runtimeSpec;
   const mismatch = findTypeMismatch({ kind: 'named', name: root }, overrides, types);
   if (mismatch !== undefined) context.error(mismatch.field, `the OCI runtime spec needs ${mismatch.wanted} here`);
 }

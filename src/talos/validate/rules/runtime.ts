@@ -1,11 +1,12 @@
 /** Rules of the documents about the running system: environment, files, logs, OOM, install, watchdog (Talos' `config/types/runtime`). */
 import { celProblem } from '../../cel/check.ts';
-import { hostPortProblem, portOf, quote } from '../checks.ts';
+import { cleanPath, hostPortProblem, isBelow, portOf, quote } from '../checks.ts';
 import { at, entries, integer, isSet, isTrue, items, text, url } from '../field.ts';
 import type { Field } from '../field.ts';
-import { since } from '../rule.ts';
+import { since, sincePatch } from '../rule.ts';
 import type { DocumentRules, RuleContext } from '../rule.ts';
 import { requireName } from './links.ts';
+import { seccompProfile } from './runtime-spec.ts';
 
 export const runtimeRules: DocumentRules = {
   EnvironmentConfig: environment,
@@ -15,6 +16,7 @@ export const runtimeRules: DocumentRules = {
   KernelModuleConfig: requireName,
   KmsgLogConfig: kmsgLog,
   OOMConfig: oom,
+  SeccompProfileConfig: seccompProfile,
   SysctlConfig: parameters,
   SysfsConfig: parameters,
   UnattendedInstallConfig: unattendedInstall,
@@ -30,7 +32,7 @@ function environment(document: Field, context: RuleContext): void {
   }
 }
 
-const MANAGED_FILES = new Set([
+const MANAGED_FILES = [
   'resolv.conf',
   'hosts',
   'machine-id',
@@ -38,17 +40,18 @@ const MANAGED_FILES = new Set([
   'localtime',
   'os-release',
   'xattr.conf',
-]);
+  'iscsi/initiatorname.iscsi',
+  'nvme/hostid',
+  'nvme/hostnqn',
+];
 const MANAGED_FOLDERS = [
   'apparmor.d',
   'apparmor',
   'ca-certificates',
   'cni',
   'cri',
-  'iscsi',
   'kubernetes',
   'lvm',
-  'nvme',
   'pki',
   'selinux',
   'ssl',
@@ -61,12 +64,18 @@ function etcFile(document: Field, context: RuleContext): void {
   if (path === '') context.error(name, 'a name is required: the path of the file below /etc');
   else if (!isLocalPath(path) || path.startsWith('.'))
     context.error(name, `${quote(path)} must be a relative path that stays inside /etc and does not start with a dot`);
-  else if (
-    MANAGED_FILES.has(path) ||
-    MANAGED_FOLDERS.some((folder) => path === folder || path.startsWith(`${folder}/`))
-  ) {
-    context.error(name, `Talos manages /etc/${path} itself`);
-  }
+  else if (sincePatch(context, { '1.14': 8 }) && path !== cleanPath(path))
+    context.error(name, `write ${quote(path)} as ${quote(cleanPath(path))}`);
+  else if (isManaged(path)) context.error(name, `Talos manages /etc/${path} itself`);
+  else if (/^(?:iscsi|nvme)\//.test(path) && !sincePatch(context, { '1.14': 8 }))
+    context.error(name, `Talos manages /etc/${path} itself before v1.14.8`);
+}
+
+function isManaged(path: string): boolean {
+  return (
+    MANAGED_FILES.some((file) => path === file || isBelow(file, path)) ||
+    MANAGED_FOLDERS.some((folder) => path === folder || isBelow(path, folder))
+  );
 }
 
 /** Like Go's `filepath.IsLocal`: the path is relative, and never escapes its starting folder. */
@@ -99,7 +108,32 @@ function extensionService(document: Field, context: RuleContext): void {
       if (text(at(file, key)) === '') context.error(at(file, key), `${key} is required`);
     }
   }
+
+  if (!since(context, '1.15')) return;
+
+  const name = at(document, 'name');
+  if (!/^[-_a-z0-9]*$/.test(text(name)))
+    context.error(name, 'the name may hold only lower-case letters, digits, hyphens and underscores');
+  mountPaths(
+    files.map((file) => at(file, 'mountPath')).filter((path) => text(path) !== ''),
+    context,
+  );
 }
+
+function mountPaths(fields: readonly Field[], context: RuleContext): void {
+  const paths = fields.map(text);
+
+  for (const [index, field] of fields.entries()) {
+    const path = text(field);
+    const parent = paths.find((other) => isBelow(path, other));
+    if (!path.startsWith('/') || path === '/' || path !== cleanPath(path))
+      context.error(field, `${quote(path)} must be the absolute path of a file, without . or .. or extra slashes`);
+    else if (paths.indexOf(path) < index) context.error(field, `two files are mounted at ${quote(path)}`);
+    else if (parent !== undefined) context.error(field, `${quote(path)} lies below the file ${quote(parent)}`);
+  }
+}
+
+const RESERVED_LOG_FIELDS = ['facility', 'seq', 'clock', 'priority', 'msg', 'talos-time', 'talos-level'];
 
 function kmsgLog(document: Field, context: RuleContext): void {
   requireName(document, context);
@@ -111,6 +145,10 @@ function kmsgLog(document: Field, context: RuleContext): void {
     context.error(field, 'the URL must begin with tcp:// or udp://');
   else if (parsed.path !== '' && parsed.path !== '/') context.error(field, 'the URL must not have a path');
   else if (portOf(parsed) === '') context.error(field, 'the URL needs a port');
+
+  for (const [tag, value] of entries(at(document, 'extraTags'))) {
+    if (RESERVED_LOG_FIELDS.includes(tag)) context.error(value, `Talos sets the field ${quote(tag)} itself`);
+  }
 }
 
 /** The pressure variables per QoS class were added in Talos 1.12.2. */
@@ -201,7 +239,7 @@ function imagePattern(field: Field, context: RuleContext): void {
   if (slash >= 0 && pattern.slice(slash).includes(':'))
     context.warning(field, 'the pattern contains a tag, but images are matched without their tag');
 
-  if (since(context, '1.14') ? matchesNothing(pattern) : slash < 0 && pattern !== '*') {
+  if (sincePatch(context, { '1.13': 10 }) ? matchesNothing(pattern) : slash < 0 && pattern !== '*') {
     context.warning(
       field,
       `${quote(pattern)} may match no image: nginx, for example, is matched as docker.io/library/nginx`,

@@ -6,21 +6,23 @@ import { at, integer, isSet, isTrue, isZero, items, text } from '../field.ts';
 import type { Field } from '../field.ts';
 import { all, since } from '../rule.ts';
 import type { DocumentRule, DocumentRules, RuleContext } from '../rule.ts';
+import { nfsMount } from './nfs.ts';
 
 export const volumeRules: DocumentRules = {
-  UserVolumeConfig: all(volumeName(34), userVolume, maintenance),
+  UserVolumeConfig: all(volumeName(34), userVolume, mountOwner, maintenance),
   RawVolumeConfig: all(volumeName(34), partition, encryption),
   SwapVolumeConfig: all(volumeName(34), partition, encryption),
   ExistingVolumeConfig: all(volumeName(), existingVolume, maintenance),
   ExternalVolumeConfig: all(volumeName(34), externalVolume),
   VolumeConfig: systemVolume,
   ZswapConfig: zswap,
-  FilesystemTrimConfig: (document, context) => trim(at(document, 'interval'), context),
+  DiskSMARTConfig: (document, context) => notNegative(document, 'interval', context),
+  FilesystemTrimConfig: trim,
   FilesystemScrubConfig: (document, context) => scrub(at(document, 'interval'), context),
 };
 
 /** Checks a volume's name. A GPT label is 36 characters, of which a prefix such as `u-` takes two. */
-function volumeName(maxLength?: number): DocumentRule {
+export function volumeName(maxLength?: number): DocumentRule {
   return (document, context) => {
     const name = at(document, 'name');
     if (text(name) === '') context.error(name, 'a name is required');
@@ -36,6 +38,11 @@ function partition(document: Field, context: RuleContext): void {
 
 function userVolume(document: Field, context: RuleContext): void {
   const type = text(at(document, 'volumeType')) || 'partition';
+  if (type === 'tmpfs' && since(context, '1.15')) {
+    tmpfs(document, context);
+    return;
+  }
+
   switch (type) {
     case 'directory':
       directory(document, context);
@@ -72,6 +79,37 @@ function directory(document: Field, context: RuleContext): void {
   }
 }
 
+function tmpfs(document: Field, context: RuleContext): void {
+  const settings = at(document, 'provisioning');
+  const size = at(settings, 'maxSize');
+
+  if (isZero(size)) context.error(size, 'a volume of type tmpfs needs provisioning.maxSize');
+  else if (sizeText(size).startsWith('-')) context.error(size, 'maxSize cannot be negative');
+  else if (sizeText(size).endsWith('%') && Math.floor(Number.parseFloat(sizeText(size))) > 50)
+    context.warning(size, 'the volume may take more than half of the memory, which the OOM killer cannot free');
+
+  const unusable = [
+    ...[at(settings, 'minSize'), at(settings, 'diskSelector'), at(document, 'filesystem')].filter(
+      (one) => !isZero(one),
+    ),
+    ...[at(settings, 'grow'), at(document, 'trim'), at(document, 'scrub')].filter(isSet),
+    ...(isEncrypted(document) ? [at(document, 'encryption')] : []),
+  ];
+  for (const field of unusable) context.error(field, `a volume of type tmpfs takes no ${field.path.join('.')}`);
+}
+
+export const MAX_USER_ID = 2 ** 32 - 2;
+
+function mountOwner(document: Field, context: RuleContext): void {
+  for (const key of ['owner', 'group']) {
+    const id = at(document, 'mount', key);
+    if (integer(id) > MAX_USER_ID) context.error(id, `${key} must be at most ${MAX_USER_ID}`);
+  }
+
+  const mode = at(document, 'mount', 'mode');
+  if (integer(mode) > 0o7777) context.error(mode, 'the mode must be at most 0o7777');
+}
+
 function existingVolume(document: Field, context: RuleContext): void {
   const match = at(document, 'discovery', 'volumeSelector', 'match');
   if (text(match) === '') context.error(match, 'a volume selector is required');
@@ -80,12 +118,23 @@ function existingVolume(document: Field, context: RuleContext): void {
 
 function externalVolume(document: Field, context: RuleContext): void {
   const type = at(document, 'filesystemType');
-  if (text(type) !== 'virtiofs') {
-    context.error(type, `the filesystem type ${quote(text(type))} is not supported for external volumes: use virtiofs`);
+  const types = since(context, '1.15') ? ['virtiofs', 'nfs'] : ['virtiofs'];
+  if (!types.includes(text(type))) {
+    context.error(
+      type,
+      `the filesystem type ${quote(text(type))} is not supported for external volumes: use ${types.join(' or ')}`,
+    );
     return;
   }
 
-  const virtiofs = at(document, 'mount', 'virtiofs');
+  const other = at(document, 'mount', text(type) === 'nfs' ? 'virtiofs' : 'nfs');
+  if (isSet(other)) context.error(other, `a volume of type ${text(type)} takes no ${other.path.join('.')}`);
+
+  if (text(type) === 'nfs') nfsMount(at(document, 'mount', 'nfs'), context);
+  else virtiofsMount(at(document, 'mount', 'virtiofs'), context);
+}
+
+function virtiofsMount(virtiofs: Field, context: RuleContext): void {
   if (!isSet(virtiofs)) context.error(virtiofs, 'mount.virtiofs is required');
   else if (text(at(virtiofs, 'tag')) === '') context.error(at(virtiofs, 'tag'), 'a virtiofs tag is required');
 }
@@ -143,9 +192,10 @@ function provisioning(field: Field, context: RuleContext, needs: ProvisioningNee
   const minField = at(field, 'minSize');
   const maxField = at(field, 'maxSize');
   if (!needs.hasSizes) {
-    const given = [minField, maxField].find((size) => !isZero(size)) ?? [at(field, 'grow')].find(isSet);
-    if (given !== undefined)
-      context.error(given, 'minSize, maxSize and grow are not allowed here: the whole disk is used');
+    const given = [minField, maxField].find((size) => !isZero(size));
+    if (given !== undefined) context.error(given, 'minSize and maxSize are not allowed here: the whole disk is used');
+    if (isSet(at(field, 'grow')) && !since(context, '1.15'))
+      context.error(at(field, 'grow'), 'grow is not allowed here before Talos 1.15: the whole disk is used');
     return;
   }
 
@@ -230,12 +280,33 @@ function encryptionKey(key: Field, slots: Set<number>, context: RuleContext): vo
 }
 
 function maintenance(document: Field, context: RuleContext): void {
-  trim(at(document, 'trim', 'interval'), context);
+  trim(at(document, 'trim'), context);
   scrub(at(document, 'scrub', 'interval'), context);
 }
 
-function trim(interval: Field, context: RuleContext): void {
-  if (integer(interval) < 0) context.error(interval, 'the interval cannot be negative');
+const MIB = 2n ** 20n;
+
+function trim(settings: Field, context: RuleContext): void {
+  for (const key of ['interval', 'chunkDelay']) notNegative(settings, key, context);
+
+  const chunk = at(settings, 'chunkSize');
+  const chunkBytes = signedBytes(chunk);
+  if (text(chunk).startsWith('-') || (chunkBytes > 0n && chunkBytes < MIB))
+    context.error(chunk, 'chunkSize must be at least 1MiB');
+
+  const length = at(settings, 'minLength');
+  if (text(length).startsWith('-') || signedBytes(length) > 128n * MIB)
+    context.error(length, 'minLength must be between 0 and 128MiB');
+}
+
+/** The bytes of a size. An unset size and a percentage count as 0. */
+export function signedBytes(size: Field): bigint {
+  const bytes = parseByteSize(sizeText(size).replace(/^-/, '')) ?? 0n;
+  return sizeText(size).startsWith('-') ? -bytes : bytes;
+}
+
+export function notNegative(parent: Field, key: string, context: RuleContext): void {
+  if (integer(at(parent, key)) < 0) context.error(at(parent, key), `the ${key} cannot be negative`);
 }
 
 const TEN_SECONDS = 10_000_000_000;

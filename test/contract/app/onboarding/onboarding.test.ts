@@ -55,7 +55,7 @@ test('two commands make a cluster, and two more add a node', async () => {
 test.each([
   [1, 'v1.11.6', 'v1.11.6', 1],
   [2, 'v1.12.11', 'v1.12.11', 1],
-  [3, 'v1.14.1', 'v1.14.7', 3],
+  [3, 'v1.14.1', 'v1.14.9', 3],
   [5, 'v1.15.0', 'v1.15.0', 3],
 ])('%i machines in %s get %s, %i control planes, no VIP and no warning', async (count, booted, talos, planes) => {
   const { ichor, file } = await site(

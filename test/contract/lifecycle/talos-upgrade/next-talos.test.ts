@@ -8,19 +8,20 @@ import { activeText, operatorWorld, type OperatorWorld } from '../../../support/
 import { importRunning, valuesIn } from '../../../support/imported-life.ts';
 import { operatorShell } from '../../../support/operator-shell.ts';
 import { saveWorld } from '../../../support/saved-world.ts';
+import { NEXT_TALOS } from '../../../support/next-release.ts';
 
 const file = (talos: string, patches = '', ofPlane = ''): string =>
   `${FILE.replace('v1.12.11', talos).replace('v1.33.6', 'v1.36.3').replace('controlplane,', `controlplane, patches: [${ofPlane}],`)}${line('w-2', 22)}patches: [${patches}]\n`;
 const document = (kind: string, rest: string): string => `{ apiVersion: v1alpha1, kind: ${kind}, ${rest} }`;
 const STARTS = Object.fromEntries(
-  ['v1.13.9', 'v1.14.1', 'v1.15.0'].map((talos) => [talos, once(() => broughtUp(file(talos)))]),
+  ['v1.13.9', 'v1.14.1', 'v1.15.0', NEXT_TALOS].map((talos) => [talos, once(() => broughtUp(file(talos)))]),
 );
 
 const KIND = document('FutureConfig', 'word: hush');
 const FIELD = '{ machine: { future: { word: hush } } }';
 const KEY = document('KubePrismConfig', 'word: hush');
-const VALUE = document('ExternalVolumeConfig', 'name: media, filesystemType: nfs, mount: { nfs: { server: hush } }');
-const CONSENTS = ['reboot:cp-1', 'interrupt:cp-1', 'send:FutureConfig', 'send:machine.future', 'send:EtcdCAConfig'];
+const VALUE = document('ExternalVolumeConfig', 'name: media, filesystemType: smb, mount: { smb: { server: hush } }');
+const CONSENTS = ['reboot:cp-1', 'interrupt:cp-1', 'send:FutureConfig', 'send:machine.future'];
 
 async function expectSettled(world: OperatorWorld): Promise<void> {
   const { steps, differences } = (await world.plan()).plan;
@@ -44,9 +45,9 @@ async function applyAndImport(world: OperatorWorld): Promise<string> {
 }
 
 test.each([
-  ['v1.15.0', 'v1.15.0', [KIND, FIELD, KEY, VALUE]],
+  [NEXT_TALOS, NEXT_TALOS, [KIND, FIELD, KEY, VALUE]],
   ['v1.14.1', 'v1.14.40', [KIND, FIELD, KEY, VALUE]],
-  ['v1.13.9', 'v1.15.0', [KIND, FIELD, VALUE]],
+  ['v1.13.9', NEXT_TALOS, [KIND, FIELD, VALUE]],
 ])('from %s to %s, unknown settings are sent, never shown, imported, and removed again', async (from, to, patches) => {
   const world = await edited(file(to, patches.join()), { confirmed: CONSENTS }, STARTS[from]);
 
@@ -68,16 +69,16 @@ test.each([
 });
 
 test('an unknown kind needs a consent', async () => {
-  const { plan } = await (await edited(file('v1.15.0', KIND), {}, STARTS['v1.15.0'])).plan();
+  const { plan } = await (await edited(file(NEXT_TALOS, KIND), {}, STARTS[NEXT_TALOS])).plan();
 
   expect(plan.steps).toEqual([]);
   expect(plan.differences[0]?.why).toContain('`--confirm send:FutureConfig,interrupt:cp-1`');
 });
 
 test.each([KIND, FIELD, KEY, VALUE])('%s goes to one worker first', async (patch) => {
-  const text = `${file('v1.15.0').replaceAll('worker,', `worker, patches: [${patch}],`)}limits: { maxUnavailable: 2 }\n`;
+  const text = `${file(NEXT_TALOS).replaceAll('worker,', `worker, patches: [${patch}],`)}limits: { maxUnavailable: 2 }\n`;
 
-  const { plan } = await (await edited(text, { confirmed: CONSENTS }, STARTS['v1.15.0'])).plan();
+  const { plan } = await (await edited(text, { confirmed: CONSENTS }, STARTS[NEXT_TALOS])).plan();
   const steps = plan.steps.filter(({ kind }) => kind !== 'probe-pods');
 
   expect(steps.map(({ node }) => node)).toEqual(['w-1', 'w-2']);
@@ -86,17 +87,17 @@ test.each([KIND, FIELD, KEY, VALUE])('%s goes to one worker first', async (patch
 
 test('a volume of an unknown type is ready on one worker before the next gets it', async () => {
   const patch = document('UserVolumeConfig', 'name: data, volumeType: future');
-  const text = file('v1.15.0').replaceAll('worker,', `worker, patches: [${patch}],`);
+  const text = file(NEXT_TALOS).replaceAll('worker,', `worker, patches: [${patch}],`);
 
-  const { steps } = (await (await edited(text, { confirmed: CONSENTS }, STARTS['v1.15.0'])).plan()).plan;
+  const { steps } = (await (await edited(text, { confirmed: CONSENTS }, STARTS[NEXT_TALOS])).plan()).plan;
 
   const ready = steps.find(({ kind, node }) => kind === 'volume-ready' && node === 'w-1');
   expect(steps.find(({ id }) => id === 'apply-volumes/w-2')?.waitsFor).toContain(ready?.id);
 });
 
-describe("a later patch release, and a worker's setting that Talos 1.14.1 refuses", () => {
+describe("a later patch release, and a worker's setting that Talos 1.14.9 refuses", () => {
   const sizeless = document('RawVolumeConfig', 'name: data, provisioning: { diskSelector: { match: "!system_disk" } }');
-  const sound = FILE.replace('v1.12.11', 'v1.14.7').replace('v1.33.6', 'v1.36.3');
+  const sound = FILE.replace('v1.12.11', 'v1.14.40').replace('v1.33.6', 'v1.36.3');
   const text = `${sound.replace('worker,', `worker, patches: [${sizeless}],`)}labels: { a: b }\n`;
   const running = once(async () => {
     const first = await operatorWorld(sound, { inside: await operatorWorld(text) });
@@ -122,7 +123,7 @@ describe("a later patch release, and a worker's setting that Talos 1.14.1 refuse
     const result = await (await open()).using((opened) => opened.run(operation, {}, new AbortController().signal));
 
     expect(result.plan?.findings.filter(({ rule }) => rule === 'newer-than-ichor')).toMatchObject([
-      { node: 'w-1', message: expect.stringContaining('by the rules of Talos v1.14.1'), where: { line: 10 } },
+      { node: 'w-1', message: expect.stringContaining('by the rules of Talos v1.14.9'), where: { line: 10 } },
     ]);
     expect(result).toMatchObject({
       exit: 4,
@@ -132,14 +133,16 @@ describe("a later patch release, and a worker's setting that Talos 1.14.1 refuse
   });
 });
 
+const OTHER_CA = '-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n';
 const AS_FIELD = '{ cluster: { etcd: { extraArgs: { election-timeout: "4321" } } } }';
 const AS_DOCUMENT = document('EtcdMemberConfig', 'extraArgs: { election-timeout: "4321" }');
+const ACCEPTED = document('EtcdCAConfig', `acceptedCAs: [${JSON.stringify(OTHER_CA)}]`);
 
 test.each([
   ['v1.15.0', AS_FIELD, true],
   ['v1.15.0', AS_DOCUMENT, true],
   ['v1.14.1', AS_DOCUMENT, false],
-  ['v1.14.1', document('EtcdCAConfig', 'acceptedCAs: ["4321"]'), true],
+  ['v1.14.1', `${AS_FIELD}, ${ACCEPTED}`, true],
 ])("a control plane that came up with %s takes %s; etcd's documents: %s", async (from, patch, hasDocuments) => {
   const world = await edited(file('v1.15.0', '', patch), { confirmed: CONSENTS }, STARTS[from]);
 

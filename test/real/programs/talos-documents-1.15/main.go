@@ -1,0 +1,1 @@
+../../../../tools/talos-documents/main.go
