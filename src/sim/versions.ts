@@ -214,6 +214,16 @@ export function logsLifecycleAsFields(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.14');
 }
 
+/** LifecycleService logs its result once the call has ended. If the caller has disconnected, that line lacks the installer's exit code. */
+export function logsLifecycleResultLast(version: TalosVersion): boolean {
+  return isAtLeastMinor(version.text, '1.15') || (version.minor === 14 && version.patch >= 6);
+}
+
+/** Controllers manage etcd: they start its service only when the node has a reason to run it, and restart it when its settings change. */
+export function hasEtcdControllers(version: TalosVersion): boolean {
+  return isAtLeastMinor(version.text, '1.15');
+}
+
 /** The installer uses different exit codes for different kinds of failure. */
 export function hasInstallerExitCodes(version: TalosVersion): boolean {
   return isAtLeastMinor(version.text, '1.14');

@@ -8,6 +8,10 @@ it.each([
   ],
   ['performing staged upgrade via "x:v1"', 'x:v1'],
   ['starting upgrade: installer_image=x:v1, disk=/dev/sda', 'x:v1'],
+  [
+    'INFO upgrade via LifecycleService started {"component": "machined", "service": "lifecycle", "installer_image": "x:v1", "disk": "/dev/sda"}',
+    'x:v1',
+  ],
   ['INFO starting upgrade {"component": "machined", "installer_image": "x:v1", "disk": "/dev/sda"}', 'x:v1'],
 ])("the installer image is parsed from machined's log: %s", (line, installer) => {
   expect(parseInstallerEvent(`2026/01/01 00:00:00 [talos] ${line}`)).toEqual({ kind: 'writing', installer });
@@ -32,6 +36,11 @@ it.each([
   ['upgrade failed: exit_code=1', 'failed'],
   ['WARN upgrade failed {"component": "machined", "exit_code": 1}', 'failed'],
   ['stream rpc error: code = Internal desc = upgrade failed: failed to create task: context canceled', 'not-started'],
+  ['INFO upgrade via LifecycleService succeeded {"component": "machined", "service": "lifecycle"}', 'written'],
+  ['INFO install via LifecycleService succeeded {"component": "machined", "service": "lifecycle"}', undefined],
+  ['ERROR upgrade via LifecycleService failed {"component": "machined", "exit_code": 7}', 'failed'],
+  ['ERROR upgrade via LifecycleService failed {"error": "upgrade failed: failed to send exit code: EOF"}', 'ended'],
+  ['stream rpc error: code = Internal desc = upgrade failed: failed to send exit code: EOF', undefined],
   ['stream rpc error: code = Internal desc = upgrade failed: failed to wait for task: EOF', undefined],
 ])("the installer's result is parsed from LifecycleService's log: %s", (line, kind) => {
   expect(parseInstallerEvent(line)?.kind).toBe(kind);

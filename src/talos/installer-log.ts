@@ -9,6 +9,8 @@ export type InstallerEvent =
   /** The installer has made its image GRUB's default, and has yet to run `grub-install`. */
   | { readonly kind: 'default' }
   | { readonly kind: 'failed' }
+  /** The installer has ended after its caller disconnected. From Talos 1.14.6 on, the log then shows neither its output nor its exit code. */
+  | { readonly kind: 'ended' }
   /** The installer of the last `writing` event never ran, for example because the caller disconnected. */
   | { readonly kind: 'not-started' }
   /** The next kernel is loaded from disk, bypassing the firmware and any boot server. */
@@ -18,11 +20,15 @@ export type InstallerEvent =
 const WRITING = [
   /performing (?:staged )?upgrade via "(?<installer>[^"]+)"/,
   /starting upgrade: installer_image=(?<installer>[^,\s]+)/,
-  // From 1.14 on.
-  /starting upgrade\s+\{.*"installer_image": ?"(?<installer>[^"]+)"/,
+  // The first message is that of 1.14.0 to 1.14.5.
+  /(?:starting upgrade|upgrade via LifecycleService started)\s+\{.*"installer_image": ?"(?<installer>[^"]+)"/,
 ];
-const WRITTEN = /upgrade (?:completed )?successful|upgrade completed\s+\{.*"exit_code": ?0\b/;
-const NOT_STARTED = /desc = upgrade failed: (?:failed to create (?:lease|container|task)|installer image .* not found)/;
+const WRITTEN =
+  /upgrade (?:completed )?successful|upgrade completed\s+\{.*"exit_code": ?0\b|upgrade via LifecycleService succeeded/;
+const FAILED = /upgrade (?:via LifecycleService )?failed\b.*exit_code/;
+const ENDED = /upgrade via LifecycleService failed.*failed to send exit code/;
+const NOT_STARTED =
+  /desc = upgrade failed: (?:failed to create (?:lease|installer cgroup|container|task)|installer image .* not found)/;
 
 export function parseInstallerEvent(line: string): InstallerEvent | undefined {
   for (const pattern of WRITING) {
@@ -33,7 +39,8 @@ export function parseInstallerEvent(line: string): InstallerEvent | undefined {
   if (WRITTEN.test(line)) return { kind: 'written' };
   if (NOT_STARTED.test(line)) return { kind: 'not-started' };
   if (/grub\.cfg to disk/.test(line) && line.includes('upgrade progress')) return { kind: 'default' };
-  if (/upgrade failed\b.*exit_code/.test(line)) return { kind: 'failed' };
+  if (FAILED.test(line)) return { kind: 'failed' };
+  if (ENDED.test(line)) return { kind: 'ended' };
   if (line.includes('prepared kexec environment')) return { kind: 'kexec' };
 
   return /rollback via API received|reverting failed upgrade, switching to/.test(line)

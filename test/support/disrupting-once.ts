@@ -30,7 +30,9 @@ export async function disruptingOnce<T>(
 
   // After a kill or a fault, a run asks LifecycleService with empty requests whether its installer still runs.
   const probed = atStart.flatMap(({ name, run: boot }) => {
-    const mayRun = struck.includes(name) || boot?.log.some(({ text }) => text.includes('starting upgrade')) === true;
+    const mayRun =
+      struck.includes(name) ||
+      boot?.log.some(({ text }) => /starting upgrade|LifecycleService started/.test(text)) === true;
     return mayRun && (boot?.version.minor ?? 0) >= 13 ? `${name} Upgrade` : [];
   });
 

@@ -2,7 +2,8 @@
 import { createHash } from 'node:crypto';
 import { compareVersions, isAtLeastMinor, minorOf, parseVersion } from '../../catalog/version.ts';
 import type { EarlierImage } from '../../kubernetes/upgraded-from.ts';
-import { bootEntriesOf, versionOfEntry } from '../../observe/facts/boot-entries.ts';
+import { bootEntriesOf } from '../../observe/facts/boot-entries.ts';
+import { versionOfEntry } from '../../observe/facts/systemd-boot.ts';
 import { hasUnknownDefault } from '../../observe/facts/grub-entries.ts';
 import { recordedInstaller } from '../../observe/facts/installer.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';

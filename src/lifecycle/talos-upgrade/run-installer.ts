@@ -102,6 +102,15 @@ function lastLines(output: string): string {
 /** Throws if the node's last installer has failed: its other boot entry is then gone, or is the image that failed. */
 export async function assertRollbackPossible(node: OpenNode): Promise<void> {
   const last = await readEndedInstaller(node);
+  if (last?.isUnconfirmed === true)
+    throw new IchorError(
+      'refused',
+      `the installer of ${last.image} on ${node.name} was interrupted, and Talos has not logged whether it succeeded`,
+      {
+        hint: `If it failed, a rollback would boot a half-written image. Run \`ichor reboot ${shellWord(node.name)}\` first. If the node then runs the new image, you can roll it back.`,
+      },
+    );
+
   // With the failed image as the default, the other one is the running image.
   if (last?.isWritten !== false || last.isDefault === true) return;
 

@@ -4,6 +4,7 @@ import { parseInstallerEvent } from '../../talos/installer-log.ts';
 import type { FactReaders, FactSource } from './fact-reader.ts';
 import { readExtensions, readTalosVersion } from './machine.ts';
 import { read, unread } from './observation.ts';
+import { readBootedEntry, readEntries } from './systemd-boot.ts';
 
 export const unbootedImageFact: FactReaders<'unbootedImage'> = {
   async unbootedImage({ node, session, mode, options, wantedConfig }) {
@@ -31,6 +32,8 @@ export interface LastInstaller {
   /** It has made its image GRUB's default, which a later failure does not undo. */
   readonly isDefault?: true;
   readonly hasFailed?: true;
+  /** Nothing shows whether the installer has succeeded. It counts as written, since a second one could overwrite the running image. */
+  readonly isUnconfirmed?: true;
 }
 
 export async function readLastInstaller({
@@ -45,10 +48,25 @@ export async function readLastInstaller({
     if (event?.kind === 'writing') [earlier, last] = [last, { image: event.installer, isWritten: false }];
     else if (event?.kind === 'not-started') last = earlier;
     else if (event?.kind === 'written') last &&= { ...last, isWritten: true };
+    else if (event?.kind === 'ended') last &&= { ...last, isWritten: true, isUnconfirmed: true };
     else if (event?.kind === 'default') last &&= { ...last, isDefault: true };
     else if (event?.kind === 'failed') last &&= { ...last, hasFailed: true };
     else if (event?.kind === 'reverted') last = undefined;
   }
 
-  return last;
+  return last?.isUnconfirmed === true ? confirmByBootLoader({ session, options }, last) : last;
+}
+
+/** An installer makes its image systemd-boot's default only after it has copied the image. GRUB's default cannot be read. */
+async function confirmByBootLoader(
+  source: Pick<FactSource, 'session' | 'options'>,
+  last: LastInstaller,
+): Promise<LastInstaller> {
+  const booted = await readBootedEntry(source);
+  if (booted === undefined) return last;
+
+  const [next = booted] = await readEntries(source, 'LoaderEntryDefault');
+  const { image } = last;
+
+  return next === booted ? { image, isWritten: false, hasFailed: true } : { image, isWritten: true };
 }

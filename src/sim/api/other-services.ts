@@ -21,7 +21,12 @@ import {
 import type { DiskDefinition } from '../definition.ts';
 import { diskType, presentDisks } from '../machine/disk-selector.ts';
 import { partitionName, type Partition } from '../machine/disk-content.ts';
-import { startInstaller, installerExitCode, logUnstartedInstaller } from '../machine/lifecycle-installer.ts';
+import {
+  abandonInstaller,
+  startInstaller,
+  installerExitCode,
+  logUnstartedInstaller,
+} from '../machine/lifecycle-installer.ts';
 import type { InstallerRequest, Machine } from '../machine/state.ts';
 import { runOf, updateMachine, updateRun } from '../machine/turn.ts';
 import { locationOf, volumeViews } from '../machine/volume-views.ts';
@@ -213,8 +218,17 @@ function refuseSecondInstaller(call: Call): void {
 async function* runInstaller(call: Call, order: InstallerRequest): AsyncGenerator<LifecycleReply> {
   const error = call.act((turn) => startInstaller(turn, order));
   const exitCode = installerExitCode(call.view().machine, error);
-  yield { progress: { response: { case: 'message', value: 'running Talos installer\n' } } };
-  await sleep(call.simulation.clock, call.simulation.latencies.upgrade, call.signal);
+  let isCallerGone = true;
+
+  try {
+    yield { progress: { response: { case: 'message', value: 'running Talos installer\n' } } };
+    await sleep(call.simulation.clock, call.simulation.latencies.upgrade, call.signal);
+    isCallerGone = false;
+  } finally {
+    if (isCallerGone && call.simulation.view(call.machine).run !== undefined)
+      call.simulation.act(call.machine, abandonInstaller);
+  }
+
   const last = error === undefined ? 'installation of the boot entry is done\n' : `Error: ${error}\n`;
 
   // Talos forwards raw pipe output, so a line can be split across messages.

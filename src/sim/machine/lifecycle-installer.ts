@@ -1,5 +1,5 @@
 /** The installer as LifecycleService runs it: in the background, without a sequence or a reboot. */
-import { hasInstallerExitCodes, logsLifecycleAsFields } from '../versions.ts';
+import { hasInstallerExitCodes, logsLifecycleAsFields, logsLifecycleResultLast } from '../versions.ts';
 import { failsInGrubInstall, hasGrub } from './grub.ts';
 import { entryFor, freshSystemDisk, imageOf, leaveFailedUpgrade, whyUpgradeFails, writeBootEntry } from './install.ts';
 import type { InstallerRequest, Machine } from './state.ts';
@@ -20,10 +20,17 @@ export function startInstaller(turn: Turn, order: InstallerRequest): string | un
 /** Talos logs the start of an upgrade before it creates the installer's container. If creation fails, the RPC's log line is the only trace. */
 export function logUnstartedInstaller(turn: Turn, reference: string, error: string): void {
   logStart(turn, reference);
+  if (logsLifecycleResultLast(runOf(turn).version)) log(turn, `${VIA_SERVICE} failed`, { error });
   logLine(
     turn,
     `machined Internal [/machine.LifecycleService/Upgrade] 1ms stream rpc error: code = Internal desc = ${error}`,
   );
+}
+
+/** The caller has disconnected. The installer continues, and its output goes nowhere. */
+export function abandonInstaller(turn: Turn): void {
+  const { installer } = runOf(turn);
+  if (installer !== undefined) updateRun(turn, { installer: { ...installer, isAbandoned: true } });
 }
 
 export function finishInstaller(turn: Turn): void {
@@ -34,22 +41,24 @@ export function finishInstaller(turn: Turn): void {
   const current = imageOf(installer.reference, run.image, turn.world.images);
   const { installation, contents } = machineOf(turn);
 
+  const isSilent = installer.isAbandoned === true && logsLifecycleResultLast(run.version);
   if (
     installation !== undefined &&
+    !isSilent &&
     hasGrub(machineOf(turn)) &&
     (installer.error === undefined || failsInGrubInstall(installer.error))
   )
-    log(turn, ['upgrade progress', 'upgrade progress'], { message: 'writing /boot/grub/grub.cfg to disk' });
+    log(turn, 'upgrade progress', { message: 'writing /boot/grub/grub.cfg to disk' });
 
   if (installer.error !== undefined) {
-    log(turn, ['upgrade failed', 'upgrade failed'], { exit_code: installerExitCode(machineOf(turn), installer.error) });
+    logResult(turn, installer);
     if (installer.error === machineOf(turn).installError) leaveFailedUpgrade(turn, current, 'lifecycle');
     return;
   }
 
   if (installation !== undefined) {
     writeBootEntry(turn, current, 'lifecycle');
-    log(turn, ['upgrade completed successfully', 'upgrade completed'], { exit_code: 0 });
+    logResult(turn, installer);
     return;
   }
 
@@ -69,18 +78,35 @@ export function installerExitCode({ run, installError }: Machine, error: string 
   return error === installError && run !== undefined && hasInstallerExitCodes(run.version) ? 7 : 1;
 }
 
+const VIA_SERVICE = 'upgrade via LifecycleService';
+const CALLER_GONE = 'upgrade failed: failed to send exit code: rpc error: code = Canceled desc = context canceled';
+
 function logStart(turn: Turn, reference: string): void {
   const disk = machineOf(turn).installation?.disk;
-  if (disk !== undefined)
-    log(turn, ['starting upgrade', 'starting upgrade'], { installer_image: reference, disk: `/dev/${disk}` });
+  if (disk === undefined) return;
+
+  const message = logsLifecycleResultLast(runOf(turn).version) ? `${VIA_SERVICE} started` : 'starting upgrade';
+  log(turn, message, { installer_image: reference, disk: `/dev/${disk}` });
 }
 
-function log(turn: Turn, [older, newer]: readonly [string, string], fields: Record<string, string | number>): void {
+function logResult(turn: Turn, { error, isAbandoned }: InstallerRequest): void {
+  const { version } = runOf(turn);
+  const exit = { exit_code: installerExitCode(machineOf(turn), error) };
+
+  if (!logsLifecycleResultLast(version)) {
+    const success = logsLifecycleAsFields(version) ? 'upgrade completed' : 'upgrade completed successfully';
+    log(turn, error === undefined ? success : 'upgrade failed', exit);
+  } else if (isAbandoned === true) log(turn, `${VIA_SERVICE} failed`, { error: CALLER_GONE });
+  else if (error === undefined) log(turn, `${VIA_SERVICE} succeeded`, { service: 'lifecycle' });
+  else log(turn, `${VIA_SERVICE} failed`, exit);
+}
+
+function log(turn: Turn, message: string, fields: Record<string, string | number>): void {
   const entries = Object.entries(fields);
   logLine(
     turn,
     logsLifecycleAsFields(runOf(turn).version)
-      ? `INFO ${newer} {"component": "machined", ${entries.map(([key, value]) => `"${key}": ${JSON.stringify(value)}`).join(', ')}}`
-      : `${older}: ${entries.map(([key, value]) => `${key}=${value}`).join(', ')}`,
+      ? `INFO ${message} {"component": "machined", ${entries.map(([key, value]) => `"${key}": ${JSON.stringify(value)}`).join(', ')}}`
+      : `${message}: ${entries.map(([key, value]) => `${key}=${value}`).join(', ')}`,
   );
 }

@@ -197,6 +197,8 @@ export interface InstallerRequest {
   readonly disk?: string;
   /** The installer's last output line, if it fails. */
   readonly error?: string;
+  /** The caller has disconnected. */
+  readonly isAbandoned?: true;
 }
 
 export interface Revision {
@@ -281,6 +283,10 @@ export interface Run {
   readonly following: TrackedComponents;
   /** True once a Bootstrap call was accepted in this boot. The boot sequence then stops waiting for etcd. */
   readonly isBootstrapping: boolean;
+  /** From Talos 1.15 on, Bootstrap only stores a request, on which a controller acts later. */
+  readonly bootstrapRequest?: 'pending' | 'handled';
+  /** Why the controller could not restore the uploaded database. */
+  readonly recoveryError?: string | undefined;
   /** Set if the Bootstrap must restore the uploaded database. */
   readonly recoversEtcd?: { readonly skipsHashCheck: boolean };
   /** The objects in the database that etcd was restored from. */

@@ -1,8 +1,10 @@
 /** Which of Talos' calls an upgrade uses, and what happens when the installer fails or the run is killed around it. */
-import { expect, test } from 'vitest';
+import { describe, expect, test } from 'vitest';
 import { once } from '../../../../src/base/once.ts';
 import { broughtUp, edited, FILE, line } from '../../../support/edited-cluster.ts';
 import { operatorWorld, type OperatorWorld } from '../../../support/example-world.ts';
+import { hasGrub } from '../../../../src/sim/machine/grub.ts';
+import type { MachineDefinition } from '../../../../src/sim/definition.ts';
 
 const at = (talos: string, text = FILE): string => text.replace('v1.12.11', talos).replace('v1.33.6', 'v1.35.4');
 const SINGLE = FILE.replace(line('w-1', 21), '');
@@ -11,6 +13,7 @@ const single = (talos: string, more = '') => once(() => broughtUp(at(talos, SING
 const on12 = single('v1.12.11');
 const on13 = single('v1.13.8');
 const on14 = single('v1.14.1');
+const on147 = single('v1.14.7');
 const confirmed = { confirmed: ['reboot:cp-1'] };
 const newer = () => edited(at('v1.13.9', SINGLE), confirmed, on13);
 const machineOf = (run: OperatorWorld, node = 'cp-1') => run.simulation.view(node).machine;
@@ -81,6 +84,8 @@ test.each([
   ['1.13, at once', 'v1.13.8', on13, 0],
   ['1.13, later', 'v1.13.8', on13, 3_600_000],
   ['1.14, later', 'v1.14.1', on14, 3_600_000],
+  ['1.14.7, at once', 'v1.14.7', on147, 0],
+  ['1.14.7, later', 'v1.14.7', on147, 3_600_000],
 ])(
   'after a kill the installer does not run twice, which would overwrite the way back: %s',
   async (_, talos, saved, pauseMs) => {
@@ -96,6 +101,55 @@ test.each([
     expect(calls(run, 'Reboot')).toBe(1);
   },
 );
+
+describe.each([
+  ['GRUB', false],
+  ['systemd-boot', true],
+])('from Talos 1.14.6 on, the log does not show how an interrupted installer ended: %s', (_, hasSystemdBoot) => {
+  const machine = (definition: MachineDefinition) => ({ ...definition, hasSystemdBoot });
+
+  async function interrupted(fault?: string): Promise<OperatorWorld> {
+    const first = await operatorWorld(at('v1.14.7', SINGLE), { machine, latencies: { upgrade: 120_000 } });
+    await first.apply();
+    const run = await operatorWorld(at('v1.14.9', SINGLE), { ...confirmed, inside: first });
+    if (fault !== undefined) run.simulation.fault('cp-1', { kind: 'install-fails', message: fault });
+
+    await killedInInstaller(run);
+    await run.clock.advance(600_000);
+    run.simulation.fault('cp-1', { kind: 'heal' });
+    expect(hasGrub(machineOf(run))).toBe(!hasSystemdBoot);
+
+    return run;
+  }
+
+  test('status reports the next boot, and the next run only reboots', async () => {
+    const run = await interrupted();
+    const installers = machineOf(run).run?.log.filter(({ text }) => text.includes('LifecycleService started'));
+    run.simulation.fault('cp-1', { kind: 'install-fails', message: 'a second installer has run' });
+
+    expect(installers).toHaveLength(1);
+    expect(JSON.stringify(await run.status())).toContain('but its next boot starts');
+    expect(await run.apply()).toMatchObject({ exit: 0 });
+    expect(machineOf(run).installation).toMatchObject({
+      current: { talos: 'v1.14.9' },
+      previous: { talos: 'v1.14.7' },
+    });
+  });
+
+  test('if it has failed, a rollback is refused, and the upgrade can still be finished', async () => {
+    const run = await interrupted('failed to install bootloader: no space left on device');
+
+    expect(await run.work({ verb: 'rollback', node: 'cp-1' })).toMatchObject({ exit: 4 });
+
+    // With GRUB, only the reboot shows that nothing was installed.
+    if (!hasSystemdBoot) expect(await run.apply()).toMatchObject({ exit: 3 });
+    expect(await run.apply()).toMatchObject({ exit: 0 });
+    expect(machineOf(run).installation).toMatchObject({
+      current: { talos: 'v1.14.9' },
+      previous: { talos: 'v1.14.7' },
+    });
+  });
+});
 
 test('another image than the one that waits for the next boot is refused until a rollback has dropped that one', async () => {
   const first = await newer();
