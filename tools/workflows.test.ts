@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { expect, test } from 'vitest';
 import { parse } from 'yaml';
-import { JOBS } from '../test/talos/qemu/jobs.ts';
+import { newestPublished, JOBS } from '../test/talos/qemu/jobs.ts';
 
 interface Job {
   readonly needs?: string | readonly string[];
@@ -76,9 +76,17 @@ test('a pull request follows the README on released Talos, and a release waits f
   expect(read('readme.yml').on).toHaveProperty('pull_request');
   expect(jobsOnTalos('readme.yml', ['readme'])).toEqual(['readme']);
   expect(read('nightly.yml').on).toHaveProperty('schedule');
-  expect(jobsOnTalos('nightly.yml', ['talos'])).toEqual(Object.keys(JOBS));
+  expect(jobsOnTalos('nightly.yml', ['talos'])).toEqual([...Object.keys(JOBS), 'newest-talos']);
   expect(jobsOnTalos('release.yml', Object.keys(release))).toEqual(Object.keys(JOBS));
   expect(jobsOnTalos('release.yml', withEarlierJobs(release, 'release'))).toEqual(['patch-upgrade', 'minor-upgrade']);
+});
+
+test.each([
+  [['v1.14.10', 'v1.15.0', 'v1.16.0-alpha.0', 'v1.16.0-beta.1', ''], 'v1.15.0'],
+  [['v1.15.4', 'v1.16.0-rc.1', 'v1.16.0-rc.0'], 'v1.16.0-rc.1'],
+  [['v1.16.0', 'v1.16.0-rc.1'], 'v1.16.0'],
+])('among %j, the nightly workflow tries %s', (tags, newest) => {
+  expect(newestPublished(tags)).toBe(newest);
 });
 
 test.each(FILES.filter((file) => file !== 'publish.yml'))('%s pushes nothing, and creates only drafts', (file) => {

@@ -5,7 +5,7 @@ on:
   workflow_call:
     inputs:
       job:
-        description: readme, or a job of test/talos/qemu/jobs.ts
+        description: readme, newest-talos, or a job of test/talos/qemu/jobs.ts
         type: string
         required: true
 
@@ -36,7 +36,9 @@ jobs:
         run: test -e /dev/kvm && test "$(awk '/^MemTotal/ { print $2 }' /proc/meminfo)" -gt 14000000
       - name: Install Ichor as the README says
         run: npm run install:global
-      - name: Read the versions that init writes
+      - name: Choose the versions
+        env:
+          GH_TOKEN: ${{ github.token }}
         run: node tools/run.js test/talos/qemu/main.ts versions "$JOB" | grep -E '^(TALOS|KUBERNETES)=' >>"$GITHUB_ENV"
       - name: Make room for the disks, and add swap for the upgrades
         run: |

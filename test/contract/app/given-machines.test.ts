@@ -15,7 +15,8 @@ import { readTestFile, renderFile } from '../../talos/given/test-file.ts';
 import { ichorEnvironment } from '../../talos/given/this-computer.ts';
 import { takeBack } from '../../talos/lab/lent-nodes.ts';
 import { openSimulatedBackend } from '../../talos/lab/simulated-backend.ts';
-import { consentsFor, JOBS } from '../../talos/qemu/jobs.ts';
+import { jobOnPublished, NEWEST, consentsFor, JOBS } from '../../talos/qemu/jobs.ts';
+import { parseVersion } from '../../../src/catalog/version.ts';
 
 const NODE = {
   role: 'controlplane',
@@ -357,13 +358,18 @@ test.each([
   expect(given.read('report.md')).toContain(reason);
 });
 
-test.each(Object.entries(JOBS))("the workflow's job %s passes, and skips none of its scenarios", async (_, job) => {
-  const given = await blankMachines(job.file);
+const NEXT_CANDIDATE = `v1.${parseVersion(NEWEST.talos).minor + 1}.0-rc.0`;
 
-  expect(await given.run({ ...job, confirm: consentsFor(job) }), given.said.join('\n')).toBe(0);
+test.each(Object.entries({ ...JOBS, 'newest-talos': jobOnPublished(NEXT_CANDIDATE) }))(
+  "the workflow's job %s passes, and skips none of its scenarios",
+  async (_, job) => {
+    const given = await blankMachines(job.file);
 
-  for (const name of job.only) expect(given.read('report.md')).toContain(`| ${name} | passed |`);
-});
+    expect(await given.run({ ...job, confirm: consentsFor(job) }), given.said.join('\n')).toBe(0);
+
+    for (const name of job.only) expect(given.read('report.md')).toContain(`| ${name} | passed |`);
+  },
+);
 
 test('the code imports nothing of the lab, not even indirectly', async () => {
   const { metafile } = await build({

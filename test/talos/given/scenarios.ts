@@ -245,7 +245,8 @@ async function backUp({ cluster, witness }: Stage): Promise<string> {
 }
 
 async function restore({ cluster, witness }: Stage): Promise<string> {
-  const consents = ['overwrite:etcd', ...cluster.controlPlanes.map((name) => `erase:${name}`)];
+  // A restore on spare machines is how a new Talos minor gets tested.
+  const consents = ['overwrite:etcd', 'skip:untested-talos', ...cluster.controlPlanes.map((name) => `erase:${name}`)];
   await cluster.ichor(['restore', cluster.progress.backup ?? '', '--yes', '--confirm', consents.join(',')]);
   await cluster.eventually(async () => {
     for (const node of cluster.controlPlanes)

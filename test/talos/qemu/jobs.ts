@@ -1,6 +1,6 @@
 /** The jobs of .github/workflows/qemu.yml. Their versions follow Ichor's catalogue, so they are those that users get. */
 import { addonReleases } from '../../../src/catalog/addon-releases.ts';
-import { minorOf, parseVersion } from '../../../src/catalog/version.ts';
+import { compareVersions, minorOf, parseVersion } from '../../../src/catalog/version.ts';
 import {
   kubernetesRange,
   recommendedKubernetes,
@@ -34,6 +34,9 @@ export const WITHOUT_TIME_SYNC = { machine: { time: { disabled: true } } } as co
 export const NEWEST = versionsFor(recommendedRelease());
 const PREVIOUS_MINOR = versionsFor(recommendedRelease(TALOS_MINORS.at(-2)));
 
+/** The first release of a minor has no earlier patch to upgrade from. */
+const PATCHED = parseVersion(NEWEST.talos).patch > 0 ? NEWEST : PREVIOUS_MINOR;
+
 export const README_MACHINES: Machines = { ...NEWEST, controlPlanes: 1, workers: 1 };
 
 const KUBERNETES_OF_CILIUM = recommendedKubernetes(addonReleases('cilium')[0]?.kubernetesNewest ?? NEWEST.kubernetes);
@@ -46,11 +49,11 @@ const LONGHORN = {
 export const JOBS: Readonly<Record<string, Job>> = {
   'patch-upgrade': {
     ...clusterOn(
-      { ...README_MACHINES, talos: previousPatch(NEWEST.talos), kubernetes: KUBERNETES_OF_CILIUM },
+      { ...README_MACHINES, talos: previousPatch(PATCHED.talos), kubernetes: KUBERNETES_OF_CILIUM },
       { ...LONGHORN, network: { subnet: SUBNET, cni: 'cilium', kubeProxy: false } },
     ),
     keepsStack: true,
-    upgrades: { talos: NEWEST.talos },
+    upgrades: { talos: PATCHED.talos },
     only: ['writer', 'changes', 'talos-upgrade', 'talos-revert', 'backup', 'restore', 'checksum'],
   },
   'minor-upgrade': {
@@ -66,6 +69,27 @@ export const JOBS: Readonly<Record<string, Job>> = {
     only: ['storage'],
   },
 };
+
+/** The one job whose Talos need not be in the catalogue. A new minor always supports the newest Kubernetes of the one before. */
+export function jobOnPublished(talos: string): Job {
+  return {
+    ...clusterOn({ ...README_MACHINES, talos }),
+    keepsStack: false,
+    upgrades: {},
+    only: ['backup', 'restore'],
+  };
+}
+
+/** The newest of these tags that is a release or a release candidate. */
+export function newestPublished(tags: readonly string[]): string {
+  const newest = tags
+    .filter((tag) => /^v\d+\.\d+\.\d+(?:-rc\.\d+)?$/.test(tag))
+    .toSorted(compareVersions)
+    .at(-1);
+  if (newest === undefined) throw new Error('the list of releases has no version of Talos');
+
+  return newest;
+}
 
 export function consentsFor({ file }: Job): readonly string[] {
   return Object.keys(file.nodes).map((name) => `erase:${name}`);
@@ -107,8 +131,5 @@ function versionsFor(talos: string): { readonly talos: string; readonly kubernet
 }
 
 function previousPatch(talos: string): string {
-  const { patch } = parseVersion(talos);
-
-  // A first release has no earlier patch, so the job then refuses its upgrade.
-  return `v${minorOf(talos)}.${Math.max(patch - 1, 0)}`;
+  return `v${minorOf(talos)}.${parseVersion(talos).patch - 1}`;
 }

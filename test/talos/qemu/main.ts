@@ -13,8 +13,10 @@ import {
   addressesOf,
   consentsFor,
   GATEWAY,
+  jobOnPublished,
   JOBS,
   NEWEST,
+  newestPublished,
   README_MACHINES,
   SUBNET,
   WITHOUT_TIME_SYNC,
@@ -28,16 +30,31 @@ const CLUSTER = 'ci';
 const GIT = { port: 8001, token: 'token-of-the-local-git-server' };
 
 const [step, name = ''] = process.argv.slice(2);
-const chosen = JOBS[name];
-if (chosen === undefined && name !== 'readme') throw new Error(`name a job: readme, ${Object.keys(JOBS).join(', ')}`);
+// The step `versions` chooses it, and the workflow passes it on to the later steps.
+const talos = process.env['TALOS'] ?? NEWEST.talos;
+const chosen = name === 'newest-talos' ? jobOnPublished(talos) : JOBS[name];
+if (chosen === undefined && name !== 'readme')
+  throw new Error(`name a job: readme, newest-talos, ${Object.keys(JOBS).join(', ')}`);
 
 const project = chosen === undefined ? join(WORK, 'ops') : resolve('tmp/given/qemu');
 
-if (step === 'versions') process.stdout.write(`TALOS=${NEWEST.talos}\nKUBERNETES=${NEWEST.kubernetes}\n`);
+if (step === 'versions') printVersions();
 else if (step === 'machines') await startMachines(chosen?.machines ?? README_MACHINES);
 else if (step === 'run') process.exitCode = await (chosen === undefined ? followReadme() : runScenarios(chosen));
 else if (step === 'evidence') await collectEvidence();
 else throw new Error('name a step: versions, machines, run, evidence');
+
+function printVersions(): void {
+  const wanted = name === 'newest-talos' ? newestPublished(publishedTags()) : NEWEST.talos;
+
+  process.stdout.write(`TALOS=${wanted}\nKUBERNETES=${NEWEST.kubernetes}\n`);
+}
+
+function publishedTags(): readonly string[] {
+  const args = ['release', 'list', '--repo=siderolabs/talos', '--json=tagName', '--jq=.[].tagName'];
+
+  return execFileSync('gh', args, { encoding: 'utf8' }).split('\n');
+}
 
 /** A standard runner has 16 GB, and carries about 7 GiB of machines: three small ones, or two larger ones. */
 async function startMachines(machines: Machines): Promise<void> {

@@ -79,6 +79,7 @@ export const SYNC_MANIFESTS = 'sync:manifests';
 export const SKIP_WINDOW = 'skip:window';
 export const SKIP_GATES = 'skip:gates';
 export const SKIP_RESTORE = 'skip:volume-restore';
+export const SKIP_UNTESTED = 'skip:untested-talos';
 export const ERASE_PVCS: ConsentToken = 'erase:pvc/all';
 export const ERASE_KEPT = 'erase:kept-secrets';
 

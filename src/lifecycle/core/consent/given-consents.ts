@@ -10,6 +10,7 @@ import {
   offlineMoveToken,
   SKIP_GATES,
   SKIP_RESTORE,
+  SKIP_UNTESTED,
   SKIP_WINDOW,
   SYNC_MANIFESTS,
   systemDisksToken,
@@ -20,7 +21,14 @@ import {
 } from './consent.ts';
 import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
-const FIXED_CONSENTS: readonly ConsentToken[] = [SKIP_GATES, SKIP_RESTORE, SKIP_WINDOW, SYNC_MANIFESTS, ERASE_KEPT];
+const FIXED_CONSENTS: readonly ConsentToken[] = [
+  SKIP_GATES,
+  SKIP_RESTORE,
+  SKIP_UNTESTED,
+  SKIP_WINDOW,
+  SYNC_MANIFESTS,
+  ERASE_KEPT,
+];
 
 /** Lists the things that a consent can be about. */
 export interface Subjects {

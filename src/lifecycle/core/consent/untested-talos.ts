@@ -9,7 +9,7 @@ import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import { controlPlanes } from '../../../spec/model.ts';
 import { requestConsent, type Draft } from '../step/draft.ts';
-import { confirmText } from './consent.ts';
+import { SKIP_UNTESTED, confirmText } from './consent.ts';
 
 function isUntested(talos: string): boolean {
   return tryParseVersion(talos) !== undefined && compareVersions(minorOf(talos), NEWEST_TESTED_MINOR) > 0;
@@ -41,7 +41,7 @@ export function untestedTalosFindings(talos: string): readonly Finding[] {
   return [
     {
       ...byRule('talos-untested'),
-      message: `Ichor has not been tested with Talos ${minorOf(talos)}, so it will refuse to restore or rebuild the cluster without ${confirmText(['skip:untested-talos'])}`,
+      message: `Ichor has not been tested with Talos ${minorOf(talos)}, so it will refuse to restore or rebuild the cluster without ${confirmText([SKIP_UNTESTED])}`,
       hint: `Update Ichor, or stay on Talos ${NEWEST_TESTED_MINOR}.`,
     },
   ];
