@@ -14,7 +14,7 @@ export const etcdHealthy: HealthCheck = {
     checkEveryNode(input, controlPlaneNodes(input), async (node) => {
       const services = await node.session.serviceList({ signal: input.signal });
       const etcd = services.find((service) => service.id === 'etcd');
-      if (etcd === undefined) return 'there is no etcd service';
+      if (etcd === undefined) return 'the etcd service has not started';
       if (etcd.state !== 'Running') return `the etcd service is ${etcd.state}`;
       if (etcd.message.includes(LEARNER_REFUSAL)) return 'its member is still a learner; it becomes a voter by itself';
       return etcd.health === 'healthy' ? undefined : `etcd is not healthy: ${etcd.message || 'no message'}`;

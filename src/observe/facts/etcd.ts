@@ -11,6 +11,7 @@ import { formatEtcdMemberId } from '../../talos-api/etcd-id.ts';
 import type { CallOptions, EtcdMemberStatus, ServiceInfo, TalosNodeSession } from '../../talos-api/port.ts';
 import { read, unread, type EtcdMember, type EtcdObservation, type Fact } from './observation.ts';
 import { readPartitionLabels } from './disks.ts';
+import { readMembership, type Membership } from './etcd-membership.ts';
 
 /** etcd creates this folder at its first start. Reading it as a file gives "invalid argument" if it exists, and "not found" otherwise. */
 const ETCD_DATA = '/var/lib/etcd/member';
@@ -24,9 +25,41 @@ export async function readEtcd(
   options: CallOptions,
 ): Promise<Fact<EtcdObservation>> {
   const etcd = services.find((service) => service.id === 'etcd');
-  if (etcd === undefined) return unread('its etcd service has not been set up yet');
-  if (etcd.state === 'Running') return read(await askMember(session, etcd, options), 'EtcdStatus, EtcdMemberList');
-  return checkForData(session, etcd, options);
+  if (etcd?.state === 'Running') return read(await askMember(session, etcd, options), 'EtcdStatus, EtcdMemberList');
+
+  const membership = await readMembership(session, options);
+  if (membership !== undefined) return factOfMembership(membership, etcd);
+
+  return etcd === undefined ? unread('its etcd service has not been set up yet') : checkForData(session, etcd, options);
+}
+
+/** Only two phases prove that the node has no data. In every other known phase it counts as a member. */
+function factOfMembership(
+  { phase, memberId, error }: Membership,
+  etcd: ServiceInfo | undefined,
+): Fact<EtcdObservation> {
+  const from = 'EtcdMembershipStatuses';
+  const service = etcd?.state ?? 'not started';
+  const silent = (why: string): Fact<EtcdObservation> =>
+    read({ kind: 'silent', service, why: error === '' ? why : `${why}: ${error}` }, from);
+
+  switch (phase) {
+    case 'preparing':
+      return unread('its etcd is waiting for its volume or its certificates');
+    case 'joining':
+      return memberId === ''
+        ? read({ kind: 'none', service, ...optional('problem', error || undefined) }, from)
+        : silent('Talos is removing its interrupted etcd learner');
+    case 'learner':
+    case 'member':
+      return silent(`it is an etcd ${phase}, and the service is ${etcd === undefined ? service : stateText(etcd)}`);
+    case 'leaving':
+      return silent('it is leaving etcd');
+    case 'left':
+      return read({ kind: 'none', service, hasLeft: true }, from);
+    default:
+      return unread(`its etcd is in the phase "${phase}", which Ichor does not know`);
+  }
 }
 
 /** etcd does not run in maintenance mode, but an existing EPHEMERAL partition may hold data that it will use once configured. */
@@ -77,6 +110,7 @@ async function askMember(
     };
     const healthy = service.health === 'healthy' && status.leaderId !== 0n && status.errors.every(isAlarm);
     const alarms = alarmsIn(status);
+    const isRetried = status.isLearner && (await readMembership(session, options)) !== undefined;
     const since = service.events.find((event) => event.state === 'Running')?.atMs;
 
     return {
@@ -88,6 +122,7 @@ async function askMember(
       ...storage,
       ...(alarms.length > 0 && { alarms }),
       ...(status.isLearner && since !== undefined ? { learnerSince: since } : {}),
+      ...(isRetried && { isPromotionRetried: true }),
     };
   } catch (reason) {
     options.signal?.throwIfAborted();

@@ -35,12 +35,14 @@ export function hasLeftEtcd(observed: NodeObservation): boolean {
   return etcd?.kind === 'none' && etcd.hasLeft === true;
 }
 
-/** Talos tries to promote a learner for ten minutes, and only in the boot in which it joined. */
+/** Before 1.15, Talos tries to promote a learner for ten minutes, and only in the boot in which it joined. */
 const PROMOTION_ENDS_MS = 11 * 60_000;
 
 /** Returns true for a learner that will never become a voter. */
 export function isAbandonedLearner(etcd: EtcdObservation, now: number): boolean {
-  return etcd.kind === 'member' && etcd.self.learner && now - (etcd.learnerSince ?? now) >= PROMOTION_ENDS_MS;
+  if (etcd.kind !== 'member' || !etcd.self.learner || etcd.isPromotionRetried === true) return false;
+
+  return now - (etcd.learnerSince ?? now) >= PROMOTION_ENDS_MS;
 }
 
 /** Returns true for a healthy voter that counts towards quorum, even while etcd has an alarm. */

@@ -467,7 +467,7 @@ export type EtcdObservation =
       readonly service: string;
       /** The node has left etcd. Talos does not start etcd again until the next boot. */
       readonly hasLeft?: true;
-      /** Talos' message about a service that has failed. */
+      /** Talos's message about a service, a join or a recovery that has failed. */
       readonly problem?: string;
     }
   /** etcd has data or is running, but does not answer. The node must count as a member. */
@@ -489,6 +489,8 @@ export type EtcdObservation =
       readonly alarms?: readonly EtcdAlarmName[];
       /** When a learner's etcd started, by the node's clock. */
       readonly learnerSince?: number;
+      /** Talos keeps trying to promote this learner, and makes it join again after an interruption. */
+      readonly isPromotionRetried?: true;
       /** The minor of etcd whose format the data has. An older etcd does not start on it. */
       readonly storageVersion?: string;
     };

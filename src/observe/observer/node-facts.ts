@@ -47,6 +47,7 @@ import { secureBootFact } from '../facts/secure-boot.ts';
 import { pciDeviceKind } from '../../talos-api/resources/hardware.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import { exitCount } from '../symptoms/services.ts';
+import { hasControlPlaneServices } from '../symptoms/service-start.ts';
 
 export const NOT_ASKED = 'not asked for';
 
@@ -218,7 +219,7 @@ async function etcdFact(reading: FactsRequest): Promise<NodeFacts['etcd']> {
 
   // A machine that the file calls a worker may run as a control plane.
   const services = await connection.session.serviceList(options);
-  if (!isPlane && !services.some(({ id }) => id === 'etcd')) return unread(NO_ETCD_HERE);
+  if (!isPlane && !hasControlPlaneServices(services)) return unread(NO_ETCD_HERE);
 
   return readEtcd(connection.session, services, options);
 }

@@ -26,6 +26,8 @@ import { readActiveMachineConfig } from '../../talos-api/resources/machine-confi
 import { configValues } from '../../talos/config-values.ts';
 import { textAt } from '../../talos/effective/accessors.ts';
 import { withoutOtherCluster } from './other-cluster.ts';
+import { readOne } from '../../talos-api/resources/kind.ts';
+import { machineTypeKind } from '../../talos-api/resources/machine.ts';
 
 interface Search extends NodeSessionsOptions, Pick<EndpointDeps, 'secretsMade'> {
   readonly reach: NodeSessions;
@@ -169,10 +171,10 @@ async function askForClusterName(session: TalosNodeSession, signal: AbortSignal)
 async function askForEtcd(session: TalosNodeSession, signal: AbortSignal): Promise<EtcdObservation> {
   const { host } = session.target;
   try {
-    const services = await session.serviceList({ signal });
-    // Workers have no etcd service.
-    if (!services.some(({ id }) => id === 'etcd')) return { kind: 'none', service: 'absent' };
-    const etcd = await readEtcd(session, services, { signal });
+    const type = await readOne(session, machineTypeKind, undefined, { signal });
+    if (type === 'worker') return { kind: 'none', service: 'absent' };
+
+    const etcd = await readEtcd(session, await session.serviceList({ signal }), { signal });
     return etcd.kind === 'read' ? etcd.value : unresponsiveEtcd(`${host}: ${etcd.why}`);
   } catch (reason) {
     signal.throwIfAborted();

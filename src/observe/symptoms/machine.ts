@@ -9,6 +9,7 @@ import { volumeStatusKind } from '../../talos-api/resources/volumes.ts';
 import { condenseMessage, readLog, removeEscapes, type NodeProblem, type ProblemSource } from './problem.ts';
 import { usesNtsKind } from '../../talos-api/resources/time.ts';
 import { timeHint } from '../../catalog/time.ts';
+import { hasControlPlaneServices } from './service-start.ts';
 
 const CONTROLLERS = { id: 'controller-runtime' };
 
@@ -68,7 +69,7 @@ const LABEL_ERROR = /NodeApplyController.*is not allowed to modify labels: ([\w.
 /** Checks the log against the current labels, since old errors stay in it. Skips control planes, which write their Node as an administrator. */
 export async function readLabelProblems(source: ProblemSource): Promise<readonly NodeProblem[]> {
   const { session, options, services } = source;
-  if (services.some(({ id }) => id === 'etcd')) return [];
+  if (hasControlPlaneServices(services)) return [];
 
   const wanted = (await readAll(session, nodeLabelKind, options)).map(({ key }) => key).filter(isRefusedToKubelets);
   if (wanted.length === 0) return [];

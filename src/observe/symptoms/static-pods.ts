@@ -1,7 +1,7 @@
 /** Static pods that crash or whose image cannot be pulled, as the kubelet reports them to Talos or logs them. This works without the Kubernetes API. */
 import * as z from 'zod';
 import { count, defineKind, readAll, text } from '../../talos-api/resources/kind.ts';
-import { serviceStartTime } from './service-start.ts';
+import { hasControlPlaneServices, serviceStartTime } from './service-start.ts';
 import { condenseFatal, fatalLine, logEntries } from './fatal-line.ts';
 import { readKubeletLog } from './kubelet-log.ts';
 import { crashLoopText, condenseMessage, readLog, type NodeProblem, type ProblemSource } from './problem.ts';
@@ -32,7 +32,7 @@ const podKind = defineKind({
 
 export async function readPodProblems(source: ProblemSource): Promise<readonly NodeProblem[]> {
   const { session, options, services } = source;
-  if (!services.some(({ id }) => id === 'etcd')) return [];
+  if (!hasControlPlaneServices(services)) return [];
 
   const pods = await readAll(session, podKind, options);
   const problems = (await Promise.all(pods.map((pod) => podProblem(source, pod)))).flatMap((problem) => problem ?? []);

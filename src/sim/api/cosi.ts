@@ -284,6 +284,7 @@ function encode(resource: StoredResource): MessageInitShape<typeof ResourceSchem
       updated: timestampFromMs(resource.updatedMs),
       labels: { ...resource.labels },
       annotations: { ...resource.annotations },
+      finalizers: [...resource.finalizers],
     },
     spec: { yamlSpec: resource.yaml, protoSpec: resource.proto },
   };

@@ -30,6 +30,7 @@ import type { RunningView } from '../machine/resources/resource.ts';
 import { clusterOf, clustersOf, updateCluster, updateRun, type ClusterState } from '../machine/turn.ts';
 import { hang, type Call } from './call.ts';
 import { chunks } from './machine-reads.ts';
+import { hasEtcdControllers } from '../versions.ts';
 
 /** How long Talos' etcd client looks for a member that has a leader. */
 const NO_LEADER_MS = 3_000;
@@ -149,6 +150,12 @@ function changeEtcd(call: Call, change: (etcd: EtcdCluster) => EtcdCluster): voi
 }
 
 export async function leaveCluster(call: Call): Promise<Record<string, never>> {
+  const { run } = requireControlPlane(call, 'etcd leave');
+  if (hasEtcdControllers(run.version) && (run.etcd === 'waiting' || run.etcd === 'left')) {
+    call.act(leaveEtcdCluster);
+    return {};
+  }
+
   await requireEtcd(call, 'etcd leave');
   const since = call.simulation.clock.now();
 

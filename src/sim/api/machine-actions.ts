@@ -30,8 +30,9 @@ import { recordStart } from '../machine/follow-config.ts';
 import { setHealth, setService } from '../machine/services.ts';
 import { volumeViews } from '../machine/volume-views.ts';
 import { logLine, machineOf, runOf, startJob, updateMachine, updateRun } from '../machine/turn.ts';
-import { listsPullErrors, preserveSkipsEtcdChecks } from '../versions.ts';
+import { hasEtcdControllers, listsPullErrors, preserveSkipsEtcdChecks } from '../versions.ts';
 import { refusalToError, hang, type Call } from './call.ts';
+import { requestBootstrap } from '../machine/etcd-controllers.ts';
 
 const MODES: ReadonlyMap<ApplyConfigurationRequest_Mode, ApplyMode> = new Map([
   [ApplyConfigurationRequest_Mode.REBOOT, 'reboot'],
@@ -84,10 +85,11 @@ function encodeMode(mode: ApplyMode, asked: ApplyConfigurationRequest_Mode): App
 }
 
 export function bootstrapNode(call: Call, request: BootstrapRequest): Record<string, never> {
-  const result = call.act((turn) =>
-    bootstrap(turn, { recoverEtcd: request.recoverEtcd, skipsHashCheck: request.recoverSkipHashCheck }),
-  );
+  const wanted = { recoverEtcd: request.recoverEtcd, skipsHashCheck: request.recoverSkipHashCheck };
+  const handle = hasEtcdControllers(call.view().run.version) ? requestBootstrap : bootstrap;
+  const result = call.act((turn) => handle(turn, wanted));
   if (result.kind === 'refused') throw refusalToError(result);
+
   return {};
 }
 

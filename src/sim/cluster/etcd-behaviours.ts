@@ -73,9 +73,15 @@ export const ETCD_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'etcd-learner',
-    what: 'A learner that restarts is never promoted. No member can join while a learner exists or a voter is down.',
+    what: 'Before Talos 1.15, a learner that restarts is never promoted. No member can join while a learner exists or a voter is down.',
     mark: 'read in source',
     source: ETCD_SERVICE + ' promoteMember; etcd server/etcdserver/server.go mayAddMember',
+  },
+  {
+    name: 'etcd-controllers',
+    what: 'From Talos 1.15 on, the etcd service is listed only once the node has data, a bootstrap or a cluster to join. Bootstrap only stores a request, a failed recovery fails no service, an interrupted learner joins again, and new settings restart etcd at once.',
+    mark: 'read in source',
+    source: 'siderolabs/talos v1.15.0 internal/app/machined/pkg/controllers/etcd/membership.go, service.go',
   },
   {
     name: 'etcd-rejoin',

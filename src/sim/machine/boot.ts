@@ -3,7 +3,13 @@
  * install or boot sequence (recording 05).
  */
 import { optional } from '../../base/record.ts';
-import { handoverGraceMs, handoverMs, hasApiDuringInstall, hasUnattendedInstall } from '../versions.ts';
+import {
+  hasEtcdControllers,
+  handoverGraceMs,
+  handoverMs,
+  hasApiDuringInstall,
+  hasUnattendedInstall,
+} from '../versions.ts';
 import { NO_ETCD } from '../cluster/etcd.ts';
 import { NO_KUBERNETES } from '../cluster/kubernetes.ts';
 import type { ConfigFacts } from './config.ts';
@@ -154,10 +160,10 @@ function startServices(turn: Turn, facts: ConfigFacts): void {
     ['cri', 'Waiting for volumes /var/lib, /var/lib/containerd to be mounted, network'],
     ...(facts.role === 'worker'
       ? []
-      : ([
-          ['trustd', 'Waiting for service "containerd" to be "up", time sync, network'],
-          ['etcd', ETCD_WAITING_MESSAGE],
-        ] as const)),
+      : ([['trustd', 'Waiting for service "containerd" to be "up", time sync, network']] as const)),
+    ...(facts.role === 'worker' || hasEtcdControllers(runOf(turn).version)
+      ? []
+      : [['etcd', ETCD_WAITING_MESSAGE] as const]),
   ];
 
   for (const [id, message] of waits) {

@@ -22,7 +22,12 @@ import {
   type KubernetesCluster,
   withoutVips,
 } from '../cluster/kubernetes.ts';
-import { defaultEtcdImage, learnerPromotionMs, workerRefusesBootstrapAsUnimplemented } from '../versions.ts';
+import {
+  hasEtcdControllers,
+  defaultEtcdImage,
+  learnerPromotionMs,
+  workerRefusesBootstrapAsUnimplemented,
+} from '../versions.ts';
 import { addressesOf } from './etcd-peers.ts';
 import { advertisedIp, listenSubnetsOf, peerUrlOf } from './follow-place.ts';
 import { refuse, type Refusal } from './refusal.ts';
@@ -66,7 +71,8 @@ const PROMOTE_TIMEOUT_MS = 10 * 60_000;
 const PULL_PERIOD_MS = 5_000;
 const PULL_TIMEOUT_MS = 20 * 60_000;
 
-export function bootstrap(turn: Turn, request: BootstrapRequest): Refusal | { readonly kind: 'accepted' } {
+/** The refusals of Bootstrap that all versions have in common. */
+export function bootstrapRefusal(turn: Turn): Refusal | undefined {
   const run = runOf(turn);
   if (run.config?.facts.role === 'worker') {
     return workerRefusesBootstrapAsUnimplemented(run.version)
@@ -76,7 +82,15 @@ export function bootstrap(turn: Turn, request: BootstrapRequest): Refusal | { re
 
   if (!isHealthy(turn, 'cri') || run.sequence?.name === 'install')
     return refuse('FailedPrecondition', 'bootstrap is not available yet');
-  if (run.etcdDirectory) return refuse('AlreadyExists', 'etcd data directory is not empty');
+
+  return undefined;
+}
+
+/** Bootstrap before Talos 1.15. */
+export function bootstrap(turn: Turn, request: BootstrapRequest): Refusal | { readonly kind: 'accepted' } {
+  const refusal = bootstrapRefusal(turn);
+  if (refusal !== undefined) return refusal;
+  if (runOf(turn).etcdDirectory) return refuse('AlreadyExists', 'etcd data directory is not empty');
 
   // Bootstrap first stops the service, which cancels a running pull and discards its progress.
   if (hasJob(turn, 'etcd-pull') && !hasImage(turn, etcdImageOf(turn)))
@@ -85,16 +99,21 @@ export function bootstrap(turn: Turn, request: BootstrapRequest): Refusal | { re
 
   for (const job of ['etcd-pull', 'etcd-join', 'etcd-start', 'etcd-health', 'etcd-directory']) endJob(turn, job);
   setService(turn, 'etcd', 'Finished', 'Bootstrap requested');
-  setService(turn, 'etcd', 'Starting', 'Starting service');
-  setService(turn, 'etcd', 'Waiting', ETCD_WAITING_MESSAGE);
+  startEtcdService(turn);
   const { recoversEtcd: _, ...rest } = runOf(turn);
   const recovery = request.recoverEtcd
     ? { recoversEtcd: { skipsHashCheck: request.skipsHashCheck === true } }
     : undefined;
-  updateMachine(turn, { run: { ...rest, ...recovery, isBootstrapping: true, etcd: 'starting' } });
+  updateMachine(turn, { run: { ...rest, ...recovery, isBootstrapping: true } });
   completeBoot(turn);
 
   return { kind: 'accepted' };
+}
+
+export function startEtcdService(turn: Turn): void {
+  updateRun(turn, { etcd: 'starting' });
+  setService(turn, 'etcd', 'Starting', 'Starting service');
+  setService(turn, 'etcd', 'Waiting', ETCD_WAITING_MESSAGE);
 }
 
 const PULL_FAILED = 'Failed to run pre stage: failed to pull image';
@@ -136,7 +155,7 @@ export function isEtcdImagePulled(turn: Turn): boolean {
 
 /** Starts etcd for a bootstrap. It creates its data directory, then answers, then becomes healthy. */
 function startEtcdForBootstrap(turn: Turn): void {
-  const why = restore(turn);
+  const why = restoreUpload(turn);
   if (why !== undefined) {
     setService(turn, 'etcd', 'Failed', `Failed to run pre stage: ${why}`);
     updateRun(turn, { etcd: 'failed' });
@@ -148,7 +167,7 @@ function startEtcdForBootstrap(turn: Turn): void {
 }
 
 /** Restores the uploaded database and deletes the upload. Returns Talos' error text on failure. */
-function restore(turn: Turn): string | undefined {
+export function restoreUpload(turn: Turn): string | undefined {
   const { recoversEtcd, recovery, ...rest } = runOf(turn);
   if (recoversEtcd === undefined) return undefined;
   if (recovery === undefined) return 'error verifying snapshot: stat /var/lib/etcd.snapshot: no such file or directory';
@@ -312,6 +331,8 @@ export function joinEtcd(turn: Turn): void {
   updateCluster(turn, { ...cluster, etcd: addLearner(others, member) });
   updateRun(turn, { etcd: 'starting' });
   persistMembership(turn, cluster.id, member.id);
+  if (hasEtcdControllers(runOf(turn).version)) return startEtcdService(turn);
+
   startJob(turn, 'etcd-start', 300);
 
   // Promotion is requested by the process that joined, so a learner that reboots is never promoted.
@@ -363,6 +384,8 @@ export function enableDowngrade(turn: Turn): void {
 export function leaveEtcdCluster(turn: Turn): void {
   dropMember(turn);
   updateRun(turn, { etcd: 'left', etcdDirectory: false });
+  if (runOf(turn).services['etcd'] === undefined) return;
+
   setService(turn, 'etcd', 'Stopping', 'Sending SIGTERM to task etcd (PID 1841, container etcd)');
   setService(turn, 'etcd', 'Finished', 'Service finished successfully');
   refreshStatus(turn);
@@ -373,8 +396,8 @@ export function completeBoot(turn: Turn): void {
   const run = runOf(turn);
   if (run.stage !== 'booting' || run.sequence?.name !== 'boot' || run.kubelet !== 'healthy') return;
 
-  const isControlPlane = run.config?.facts.role === 'controlplane';
-  if (isControlPlane && !run.isBootstrapping && run.etcd !== 'running') return;
+  const waitsForEtcd = run.config?.facts.role === 'controlplane' && !hasEtcdControllers(run.version);
+  if (waitsForEtcd && !run.isBootstrapping && run.etcd !== 'running') return;
 
   // The last task of the boot waits for every service, including extension services.
   if (Object.entries(run.services).some(([id, { state }]) => id.startsWith('ext-') && state === 'Waiting')) return;

@@ -6,7 +6,7 @@ import { setApiServer } from '../cluster/kubernetes.ts';
 import { seededHex } from '../seeded.ts';
 import { componentImage, COMPONENTS, componentVersion, type Component } from './component-config.ts';
 import type { ConfigFacts } from './config.ts';
-import { CERTIFICATE_NAMES, NODE_IP, desiredNodeIdentity } from './follow-place.ts';
+import { listenSubnetsIn, CERTIFICATE_NAMES, NODE_IP, desiredNodeIdentity } from './follow-place.ts';
 import { hugePagesOf } from './remembered.ts';
 import { setService } from './services.ts';
 import { at, textAt, treeAt } from './tree.ts';
@@ -14,6 +14,8 @@ import { clusterOf, endJob, hasJob, machineNow, runOf, startJob, updateCluster, 
 import { acceptedTokens, type KubernetesSecrets } from './config-secrets.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { failKubelet } from './kubelet.ts';
+import { hasEtcdControllers } from '../versions.ts';
+import { restartEtcd } from './etcd-controllers.ts';
 
 /** The delay before controllers react to a config change. */
 const CONTROLLER_DELAY_MS = 500;
@@ -49,6 +51,9 @@ export function reconcileComponentConfigs(turn: Turn): void {
   if (runOf(turn).kubelet !== 'down')
     for (const componentId of [NODE_IP, CERTIFICATE_NAMES])
       if (runOf(turn).following[componentId]?.started === undefined) recordStart(turn, componentId);
+
+  const { services, following } = runOf(turn);
+  if (services['etcd'] !== undefined && following['etcd']?.started === undefined) recordStart(turn, 'etcd');
 
   const outdated = outdatedComponents(turn);
   if (outdated.some((componentId) => !isPod(componentId)) && !hasJob(turn, 'follow-config'))
@@ -114,7 +119,10 @@ export function restartChanged(turn: Turn): void {
   if (outdatedComponents(turn).includes('cri')) restartRuntime(turn);
   for (const componentId of outdatedComponents(turn)) {
     if (componentId === 'kubelet') restartKubelet(turn);
-    else if (componentId === NODE_IP) {
+    else if (componentId === 'etcd') {
+      recordStart(turn, componentId);
+      if (hasEtcdControllers(runOf(turn).version)) restartEtcd(turn);
+    } else if (componentId === NODE_IP) {
       recordStart(turn, componentId);
       restartKubelet(turn);
     } else if (componentId === CERTIFICATE_NAMES) {
@@ -221,6 +229,14 @@ function versionsIn(facts: ConfigFacts): Readonly<Record<string, string>> {
       seededHex('kubelet-spec', JSON.stringify([facts.images.kubelet, facts.kubelet, facts.secrets.kubelet]), 4),
     ],
     ['cri', seededHex('cri-config', JSON.stringify(facts.documents.flatMap(runtimeSettings)), 4)],
+    [
+      'etcd',
+      seededHex(
+        'etcd-spec',
+        JSON.stringify([facts.images.etcd, facts.etcdArgs, facts.etcdCa?.crt, listenSubnetsIn(facts)]),
+        4,
+      ),
+    ],
     ...pods,
     ...extensions,
   ]);

@@ -134,7 +134,10 @@ function etcdSubnetsOf(facts: Pick<ConfigFacts, 'documents'> | undefined, key: s
 
 /** The subnets on which etcd listens for peers, fixed when it starts. Empty means all (v1alpha1_etcdconfig.go, `ListenSubnets`). */
 export function listenSubnetsOf(turn: Turn): readonly string[] {
-  const facts = runOf(turn).config?.facts;
+  return listenSubnetsIn(runOf(turn).config?.facts);
+}
+
+export function listenSubnetsIn(facts: Pick<ConfigFacts, 'documents'> | undefined): readonly string[] {
   const own = etcdSubnetsOf(facts, 'listenSubnets');
   return own.length > 0 ? own : etcdSubnetsOf(facts, 'advertisedSubnets');
 }

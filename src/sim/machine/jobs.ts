@@ -39,6 +39,7 @@ import { isEphemeralReady, settleVolumes } from './volumes.ts';
 import { endJob, machineOf, runOf, startJob, updateRun, type Turn } from './turn.ts';
 import { crashService } from './crash-loop.ts';
 import { wrongRuntimeValue } from './wrong-values.ts';
+import { handleBootstrapRequest } from './etcd-controllers.ts';
 
 /** Ends the job and runs its action. */
 export function finishJob(turn: Turn, job: string): void {
@@ -110,6 +111,7 @@ const ACTIONS: Readonly<Record<string, (turn: Turn) => void>> = {
     storePulledImage(turn, etcdImageOf(turn));
     etcdImagePulled(turn);
   },
+  'etcd-bootstrap': handleBootstrapRequest,
   'etcd-directory': etcdDirectoryCreated,
   'etcd-start': etcdStarted,
   'etcd-health': checkEtcd,

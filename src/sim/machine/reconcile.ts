@@ -53,6 +53,8 @@ import {
 import { addressesOf } from './etcd-peers.ts';
 import { reconcileCertificateTrust } from './follow-secrets.ts';
 import { publishesRestoredCa, publishSecrets } from '../cluster/secret-objects.ts';
+import { hasEtcdControllers } from '../versions.ts';
+import { reconcileMembership } from './etcd-controllers.ts';
 
 export function reconcile(turn: Turn): void {
   const { run } = machineOf(turn);
@@ -98,7 +100,8 @@ function startContainers(turn: Turn): void {
     );
   }
 
-  if (run.services['etcd']?.state === 'Waiting') {
+  if (hasEtcdControllers(run.version)) reconcileMembership(turn);
+  if (runOf(turn).services['etcd']?.state === 'Waiting') {
     setService(turn, 'etcd', 'Preparing', 'Running pre state');
     startJob(turn, 'etcd-pull', pullTime(turn, etcdImageOf(turn), latencies.etcdPull));
   }

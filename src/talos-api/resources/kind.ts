@@ -36,7 +36,7 @@ export function defineKind<S extends z.ZodType, T>(options: {
 
       throw new TalosApiError(
         'failed',
-        `${describeResource(metadata)} does not have the format of Talos 1.11–1.14: ${messageOf(z.prettifyError(parsed.error))}`,
+        `${describeResource(metadata)} does not have the format that Ichor knows: ${messageOf(z.prettifyError(parsed.error))}`,
       );
     },
   };

@@ -26,6 +26,15 @@ export const systemInformationKind: ResourceKind<SystemInformation> = defineKind
   }),
 });
 
+/** `controlplane`, `init` or `worker`, and `unknown` until the node has loaded its config. */
+export const machineTypeKind: ResourceKind<string> = defineKind({
+  namespace: 'config',
+  type: 'MachineTypes.config.talos.dev',
+  id: 'machine-type',
+  schema: text,
+  map: (type) => type,
+});
+
 export interface KernelCmdline {
   readonly cmdline: string;
 }

@@ -16,7 +16,10 @@ export const etcdCannotJoin: Rule = {
       node.facts.etcd?.kind === 'none' &&
       controlPlaneEvidence(evidence).some(({ facts }) => facts.etcd?.kind === 'member') && {
         involves: namesOf(controlPlaneEvidence(evidence)),
-        evidence: [`its etcd is ${node.facts.etcd.service}, and has no data`],
+        evidence: [
+          `its etcd is ${node.facts.etcd.service}, and has no data`,
+          ...(node.facts.etcd.problem === undefined ? [] : [node.facts.etcd.problem]),
+        ],
       },
   ),
 };

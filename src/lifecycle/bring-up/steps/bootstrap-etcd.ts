@@ -12,6 +12,7 @@ import { hasRebooted } from '../../../observe/facts/boot-id.ts';
 import { type NodeStep, type Step, type Texts } from '../../core/step/step.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import { confirmText, type ConsentToken } from '../../core/consent/consent.ts';
+import { readMembership } from '../../../observe/facts/etcd-membership.ts';
 
 /** `confirmed` lists the control planes that the user has declared permanently lost. With `lacksConsent`, the step may only find etcd, and not start it. */
 export type BootstrapArguments = { controlPlanes: Texts; confirmed: Texts; lacksConsent?: true };
@@ -40,10 +41,7 @@ export const bootstrapEtcd = defineStep<BootstrapStep>({
   },
 });
 
-/**
- * Calls Bootstrap unless the node is still handling an earlier call from any client, since each call stops the etcd service and its image pull.
- * Until etcd runs, the node's log is the only evidence of an earlier call.
- */
+/** Calls Bootstrap unless a control plane is still handling an earlier call from any client. */
 export function bootstrapOnce(
   step: BootstrapStep,
   context: StepContext,
@@ -51,7 +49,7 @@ export function bootstrapOnce(
 ): Promise<ActionOutcome> {
   return changeNode(step, context, async (node) => {
     const hasFailed = etcdServiceFailure(nodeIn(context.observation, node.name)) !== undefined;
-    if (!hasFailed && (await hasLoggedBootstrap(node)))
+    if (!hasFailed && (await hasReceivedBootstrap(node)))
       return context.report(`${node.name} has already received a bootstrap request`);
 
     const earlier = await findEarlierStarter(step, context);
@@ -77,13 +75,17 @@ async function findEarlierStarter(step: BootstrapStep, context: StepContext): Pr
         hint: 'etcd was not started. Run this again when all control planes answer.',
       });
 
-    if (await hasLoggedBootstrap(other)) return name;
+    if (await hasReceivedBootstrap(other)) return name;
   }
 
   return undefined;
 }
 
-async function hasLoggedBootstrap({ session, options }: OpenNode): Promise<boolean> {
+/** Before Talos 1.15, only the log shows an earlier call until etcd runs, and a second call would cancel the pull of its image. */
+async function hasReceivedBootstrap({ session, options }: OpenNode): Promise<boolean> {
+  const membership = await readMembership(session, options);
+  if (membership !== undefined) return membership.isStarting;
+
   for await (const line of session.logs({ id: 'machined' }, options))
     if (line.includes('Bootstrap requested')) return true;
   return false;

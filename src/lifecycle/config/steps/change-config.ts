@@ -4,7 +4,6 @@
  */
 import { noteManifestsDue } from '../../../kubernetes/due-manifests.ts';
 import { whyChangeMustWait, whyClusterNotReady } from '../../../observe/facts/holds.ts';
-import { STATIC_POD_COMPONENTS } from '../../../observe/facts/kubernetes-components.ts';
 import { isEndpointChange, isIssuerChange, missingEndpoint } from '../../../observe/facts/new-endpoint.ts';
 import { nodesInRolloutOrder } from '../../../observe/facts/node-turns.ts';
 import {
@@ -63,6 +62,7 @@ import { RolloutOrder } from '../rollout-order.ts';
 import { OF_CONTROL_PLANE } from '../../../talos/settings/rows/control-plane.ts';
 import { checkStaticPods, STATIC_POD_DELAY_MS } from '../own-static-pods.ts';
 import { changesLeftToReboot } from '../one-outage.ts';
+import { isRewritten, servicesRestartedBy } from '../restarted-services.ts';
 
 export type ChangeStep = NodeStep<
   ConfigChanges & {
@@ -103,6 +103,7 @@ export const changeConfig = defineStep<ChangeStep>({
     sends: args.places,
     needsComponents: args.restarts,
     restartsApiServer: args.restarts.includes('kube-apiserver'),
+    ...(args.restarts.includes('etcd') && { restartsEtcd: true, takesNodeDown: true, outage: 'interrupt' }),
     repairs: args.mends === true,
     ...(args.without && { goesOnWithout: args.without }),
   }),
@@ -346,27 +347,6 @@ export function addsOnlyExistingKernelArgs(
   const { kernelArgs = [] } = wanted;
   const hasAll = kernelArgs.length > 0 && kernelArgs.every((argument) => started.includes(argument));
   return hasAll && nodeImageDrift(observed, wanted).kind === 'same';
-}
-
-/** Returns the services that the changes restart. Static pods count only on control planes. */
-function servicesRestartedBy(
-  differences: readonly ConfigDifference[],
-  { role }: NodeSpec,
-  observed: NodeObservation,
-): readonly string[] {
-  const own = differences.flatMap(({ effect }) => effect?.services ?? []);
-  const services = new Set(differences.length > 0 && isRewritten(observed) ? [...own, ...RESTARTED_BY_REWRITE] : own);
-  return [...services].filter((name) => role === 'controlplane' || !name.startsWith('kube-'));
-}
-
-/**
- * Components that restart when the config is rewritten for Talos 1.14, since the new documents give them
- * different arguments and files.
- */
-const RESTARTED_BY_REWRITE = ['kubelet', ...STATIC_POD_COMPONENTS];
-
-function isRewritten({ facts }: NodeObservation): boolean {
-  return valueOf(facts.config)?.isRewritten === true;
 }
 
 /** A list counts as one setting, and so does a setting that two documents share. */

@@ -11,8 +11,10 @@ import { waitForChange } from './wait-for-change.ts';
 /** A step polls the other control planes every second or two, so it reads only these health facts from them. */
 const HEALTH_FACTS: readonly FactName[] = ['stage', 'services', 'etcd', 'kubernetesNode'];
 
-export function observeRequestFor(engine: Engine, kind: StepDefinition, step: Step): ObserveRequest {
+export function observeRequestFor(engine: Engine, definition: StepDefinition, step: Step): ObserveRequest {
+  const kind = traitsOf(step).restartsEtcd === true ? withQuorumFacts(definition) : definition;
   const ofOthers = [...kind.reads.filter((fact) => HEALTH_FACTS.includes(fact)), ...(kind.readsOfOthers ?? [])];
+
   return {
     nodes: namesInScope(engine, kind, step),
     facts: awaitsControlPlane(engine, kind, step) ? [...new Set([...kind.reads, ...API_SERVER_FACTS])] : kind.reads,
@@ -21,6 +23,10 @@ export function observeRequestFor(engine: Engine, kind: StepDefinition, step: St
     ...(kind.readsPlatform === true ? { platform: true } : {}),
     ...(kind.readsManifests === true ? { manifests: true } : {}),
   };
+}
+
+function withQuorumFacts(kind: StepDefinition): StepDefinition {
+  return { ...kind, scope: 'node-and-control-planes', reads: [...kind.reads, 'etcd'] };
 }
 
 export function wholeRequest({ cluster }: Engine): ObserveRequest {

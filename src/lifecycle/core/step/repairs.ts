@@ -41,15 +41,15 @@ export function mayRepair(observed: NodeObservation, difference: ConfigDifferenc
   if (effect?.kind === 'reboot' && valueOf(mayFallBack) === true) return false;
   if (valueOf(stage)?.stage === 'booting') return true;
 
+  const isEtcdUnhealthy = hasFailingEtcd(observed) && !hasLostLeader(observed);
+  if (ETCD.has(difference)) return isEtcdUnhealthy || etcdAlarms({ nodes: [observed] }).includes('NOSPACE');
+
   const failing = laggingComponents(observed).map(({ part }) => part);
   if (effect?.kind === 'restart') return effect.services?.some((name) => failing.includes(name)) === true;
 
   // A worker that its network has cut off is never Ready, which an ordinary network change waits for.
   const node = valueOf(observed.facts.kubernetesNode);
   if (effect?.kind === 'network' && !hasEtcd(observed) && node?.ready === false && !node.waitsForCni) return true;
-
-  const isEtcdUnhealthy = hasFailingEtcd(observed) && !hasLostLeader(observed);
-  if (ETCD.has(difference)) return isEtcdUnhealthy || etcdAlarms({ nodes: [observed] }).includes('NOSPACE');
 
   return effect?.kind !== 'live' && (isEtcdUnhealthy || failing.some((name) => name.startsWith('kube')));
 }

@@ -28,6 +28,9 @@ const TESTED_KUBELET_STEADY_MS = 1_000;
  */
 const UNPROBED_STEADY_MS = 30_000;
 
+/** Talos does not report which config these services run. etcd's health check passes only on a member that is part of a quorum. */
+const JUDGED_BY_HEALTH = ['cri', 'etcd'];
+
 export interface Restarts {
   /** The components that the change may restart. */
   readonly components: readonly string[];
@@ -44,10 +47,12 @@ export function judgeRestarts(node: NodeObservation, { components, before, evide
     return pending(`${node.node} to report which settings are in effect (${notInEffect.why})`);
 
   const earlier = before && nodeIn(before, node.node)?.facts;
-  const cri = valueOf(services)?.find(({ id, health }) => id === 'cri' && health !== 'healthy');
+  const unhealthy = (valueOf(services) ?? []).filter(
+    ({ id, state, health }) => JUDGED_BY_HEALTH.includes(id) && (state !== 'Running' || health !== 'healthy'),
+  );
   const lagging = [
     ...laggingComponents(node),
-    ...(cri === undefined ? [] : [{ part: 'cri', why: cri.message ?? `it is ${cri.state}` }]),
+    ...unhealthy.map(({ id, state, message }) => ({ part: id, why: message ?? `it is ${state}` })),
     ...(apiServer.kind === 'unread' && earlier?.apiServer.kind === 'read'
       ? [{ part: 'kube-apiserver', why: apiServer.why }]
       : []),

@@ -25,6 +25,8 @@ export interface Traits {
   readonly staysReachable?: boolean;
   /** The node stays up but a shared service restarts, so the disruption limits apply. */
   readonly restartsService?: boolean;
+  /** The node's etcd member restarts, so the step also observes the other members, whatever the scope of its kind. */
+  readonly restartsEtcd?: boolean;
   /** The node's API server restarts, which interrupts an endpoint that no other control plane can take over. */
   readonly restartsApiServer?: boolean;
   /**

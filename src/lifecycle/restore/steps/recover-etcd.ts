@@ -27,14 +27,15 @@ export const recoverEtcd = defineStep<RecoverStep>({
 });
 
 /**
- * Checks the etcd service for a failed restore, which Talos does not retry. The upload and Bootstrap calls succeed even if the database is
+ * Checks for a failed restore, which Talos does not retry. The upload and Bootstrap calls succeed even if the database is
  * unusable.
  */
 function judge(step: RecoverStep, observation: Observation, before?: Observation, accepted = 0): Judgement {
   const node = nodeIn(observation, step.node);
   const etcd = node === undefined ? undefined : valueOf(node.facts.etcd);
   const problem = etcd?.kind === 'none' ? etcd.problem : etcd?.kind === 'silent' ? etcd.why : undefined;
-  const [refusal] = /error (?:verifying|recovering from the) snapshot.*/s.exec(problem ?? '') ?? [];
+  const [refusal] =
+    /(?:error (?:verifying|recovering from the)|failed to recover etcd from the) snapshot.*/s.exec(problem ?? '') ?? [];
 
   // Until this run has made its call, the error refers to an earlier run's file.
   if (refusal === undefined || accepted === 0) return bootstrapEtcd.judge(step, observation, before, accepted);

@@ -13,6 +13,7 @@ export interface ResourceDraft {
   readonly updatedMs?: number | undefined;
   readonly labels?: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
+  readonly finalizers?: readonly string[];
   /** Overrides the default YAML rendering of the spec. */
   readonly yaml?: string;
   readonly proto?: Uint8Array;

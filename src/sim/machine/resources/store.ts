@@ -11,6 +11,7 @@ import { SECRET_PROJECTIONS } from './secrets.ts';
 import { SETTING_PROJECTIONS } from './settings.ts';
 import { createMemo } from '../../../base/once.ts';
 import { differInLeasesOnly } from '../concerned.ts';
+import { MEMBERSHIP_PROJECTIONS } from './etcd-membership.ts';
 
 export interface StoredResource {
   readonly namespace: string;
@@ -22,6 +23,7 @@ export interface StoredResource {
   readonly updatedMs: number;
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
+  readonly finalizers: readonly string[];
   readonly yaml: string;
   readonly proto: Uint8Array;
   readonly fingerprint: string;
@@ -33,6 +35,7 @@ const PROJECTIONS: Readonly<Record<string, Projection>> = {
   'ResourceDefinitions.meta.cosi.dev': ({ run }) => definitionDrafts(run.version),
   ...DISK_PROJECTIONS,
   ...CLUSTER_PROJECTIONS,
+  ...MEMBERSHIP_PROJECTIONS,
   ...SECRET_PROJECTIONS,
   ...SETTING_PROJECTIONS,
   ...KUBESPAN_PROJECTIONS,
@@ -91,7 +94,7 @@ export class ResourceStore {
     const after = new Map<string, StoredResource>();
 
     for (const draft of projection(view)) {
-      const fingerprint = JSON.stringify([draft.spec, draft.labels, draft.version]);
+      const fingerprint = JSON.stringify([draft.spec, draft.labels, draft.version, draft.finalizers]);
       const known = before.get(draft.id);
       after.set(
         draft.id,
@@ -142,6 +145,7 @@ function store(
     updatedMs: draft.updatedMs ?? view.now,
     labels: draft.labels ?? {},
     annotations: draft.annotations ?? {},
+    finalizers: draft.finalizers ?? [],
     yaml: draft.yaml ?? specTexts(fingerprint, () => textOfPlain(draft.spec)),
     proto: draft.proto ?? new Uint8Array(),
     fingerprint,

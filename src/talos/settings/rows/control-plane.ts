@@ -123,6 +123,8 @@ export const CONTROL_PLANE_ROWS: readonly Row[] = [
   // An extender's TLS config may hold its key.
   { setting: fieldsBelow(SCHEDULER_PROGRAM, 'config.extenders'), visibility: 'text' },
 
-  // Talos starts etcd at boot and does not restart it for config changes (etcd/spec.go).
+  // Before 1.15, etcd reads its settings only at boot. Later versions restart it at once, whatever the other members do (etcd/service.go).
+  // New subnets still come with a reboot, since a member that moves must be in step with its peers and the kubelet.
   { setting: ETCD, effect: REBOOT, visibility: 'public' },
+  { setting: anyOf(ETCD_ARGUMENTS, ETCD_IMAGE), effect: { before: REBOOT, since: '1.15', after: restart('etcd') } },
 ];
