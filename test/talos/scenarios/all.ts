@@ -5,6 +5,7 @@ import { bootstrapChain } from './bootstrap-chain.ts';
 import { bringUp, grow } from './bring-up.ts';
 import { cniMigration } from './cni-migration.ts';
 import { deadNode } from './dead-node.ts';
+import { etcdArgument } from './etcd-argument.ts';
 import { defaultClass } from './default-class.ts';
 import { deployment } from './deployment.ts';
 import { doctorFirstDay, doctorNetwork, doctorSettings } from './doctor.ts';
@@ -113,6 +114,7 @@ export const SCENARIOS: readonly Scenario[] = [
   platformGateway,
   firewallTrial,
   wrongClusterDns,
+  etcdArgument,
   removeControlPlane,
   copiedFolder,
   vipFirst,
