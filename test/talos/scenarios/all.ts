@@ -93,6 +93,8 @@ import { copiedFolder, killedRestore, vipFirst } from './safe-defaults.ts';
 import { furtherMistakes, knownMistakes } from './silent-breaks.ts';
 import { soundEdits, soundEtcdEdit } from './sound-edits.ts';
 import { loneControlPlane } from './lone-control-plane.ts';
+import { grubInterruptedUpgrade, vmInterruptedUpgrade } from './interrupted-upgrade.ts';
+import { takeOver } from './take-over.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
   bringUp,
@@ -154,6 +156,7 @@ export const SCENARIOS: readonly Scenario[] = [
   doctorFirstDay,
   doctorLayer,
   talosconfigOnly,
+  takeOver,
   ...doctorPairs,
 
   watching,
@@ -205,6 +208,7 @@ export const SCENARIOS: readonly Scenario[] = [
   volumeStories,
 
   vmInstall,
+  vmInterruptedUpgrade,
   vmUpgrade,
   vmBudget,
   vmExtension,
@@ -249,6 +253,7 @@ export const SCENARIOS: readonly Scenario[] = [
   memberMinorRollback,
 
   grubInstall,
+  grubInterruptedUpgrade,
   grubArguments,
   grubBadImage,
 
