@@ -161,6 +161,17 @@ describe('patches', () => {
     ]);
   });
 
+  test.each([
+    ['a block mapping', '&p\n    machine:\n      nodeLabels: { a: b }'],
+    ['a flow mapping', '&p { machine: { nodeLabels: { a: b } } }'],
+    ['a block of text', '&p |\n    machine: { nodeLabels: { a: b } }'],
+  ])('can be an alias of %s', async (_, patch) => {
+    const cluster = await loadSound(`${SOUND}patches:\n  - ${patch}\n  - *p\n`);
+    const texts = cluster.nodes[0]?.patches.map(({ text }) => text);
+
+    expect(texts).toEqual([expect.stringContaining('nodeLabels'), texts?.[0]]);
+  });
+
   test('are re-serialised if they refer to an anchor outside the patch', async () => {
     const cluster = await loadSound(
       `${SOUND}labels: &l { a: "yes" }\npatches:\n  - machine: { nodeLabels: *l, files: [{ permissions: 0600 }] }\n`,

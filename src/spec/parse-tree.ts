@@ -199,7 +199,9 @@ function mergedIn(parseContext: ParseContext, pair: Pair, path: Path): ReadonlyM
  * Keeps a patch as its original text. Talos has its own YAML rules (`0644` is octal there, but decimal in YAML 1.2), so the text must not
  * pass through our parser. The exception is a patch with aliases: it is re-serialised, because the aliases point outside the patch.
  */
-function patchTree(parseContext: ParseContext, item: unknown, path: Path): Tree {
+function patchTree(parseContext: ParseContext, entry: unknown, path: Path): Tree {
+  const item = isAlias(entry) ? (entry.resolve(parseContext.document) ?? entry) : entry;
+
   if (isScalar(item) && typeof item.value === 'string') {
     const isBlock = item.type === 'BLOCK_LITERAL' || item.type === 'BLOCK_FOLDED';
     const origin = originAt(parseContext, item, path);
