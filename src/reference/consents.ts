@@ -23,7 +23,7 @@ export const CONSENTS: Readonly<Record<string, string>> = {
     'A shutdown of the only control plane, a shutdown while the Kubernetes API is down, or a boot from a USB drive or ISO that halts the node.',
   'start:NODE': 'Powering the machine on during `apply`, although it may have been shut down on purpose.',
   'interrupt:NODE':
-    'A network change on the only control plane, unless it only changes name servers or opens the firewall.',
+    'A restart of etcd on the only control plane, or a network change there, unless it only changes name servers or opens the firewall.',
   'interrupt:pod-network':
     'The move from flannel to another CNI. Pods, Services and DNS are down until every node has rebooted.',
   'interrupt:SECRET':

@@ -83,7 +83,7 @@ function refuseWithoutRoom(members: readonly MemberReport[]): void {
     'refused',
     `etcd on ${full.node} uses ${decimalSize(full.usedBytes)} of its quota of ${decimalSize(full.quotaBytes)}: a defragmentation would not free enough`,
     {
-      hint: `${NOTHING_CHANGED} Patch \`cluster.etcd.extraArgs.quota-backend-bytes\` to "${larger}" and run \`ichor apply\`: it reboots the control planes one at a time, and clears the alarm.`,
+      hint: `${NOTHING_CHANGED} Patch \`cluster.etcd.extraArgs.quota-backend-bytes\` to "${larger}" and run \`ichor apply\`: it restarts etcd on one control plane at a time, and clears the alarm.`,
     },
   );
 }

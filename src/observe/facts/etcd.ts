@@ -9,7 +9,7 @@ import { isTalosError } from '../../talos-api/errors.ts';
 import { alarmsIn, isAlarm } from '../../talos-api/etcd-alarms.ts';
 import { formatEtcdMemberId } from '../../talos-api/etcd-id.ts';
 import type { CallOptions, EtcdMemberStatus, ServiceInfo, TalosNodeSession } from '../../talos-api/port.ts';
-import { read, unread, type EtcdMember, type EtcdObservation, type Fact } from './observation.ts';
+import { ETCD_NOT_STARTED, read, unread, type EtcdMember, type EtcdObservation, type Fact } from './observation.ts';
 import { readPartitionLabels } from './disks.ts';
 import { readMembership, type Membership } from './etcd-membership.ts';
 
@@ -39,7 +39,7 @@ function factOfMembership(
   etcd: ServiceInfo | undefined,
 ): Fact<EtcdObservation> {
   const from = 'EtcdMembershipStatuses';
-  const service = etcd?.state ?? 'not started';
+  const service = etcd?.state ?? ETCD_NOT_STARTED;
   const silent = (why: string): Fact<EtcdObservation> =>
     read({ kind: 'silent', service, why: error === '' ? why : `${why}: ${error}` }, from);
 
@@ -72,7 +72,7 @@ export async function readEtcdInMaintenance(
     return unread(
       'its disk has an EPHEMERAL partition, which may hold etcd data; Ichor can check that once the node has its config',
     );
-  return read({ kind: 'none', service: 'not started' }, 'DiscoveredVolumes');
+  return read({ kind: 'none', service: ETCD_NOT_STARTED }, 'DiscoveredVolumes');
 }
 
 async function askMember(

@@ -1,6 +1,13 @@
 /** Derives a node's state from its observation, and formats it as reasons for a plan's steps. */
 import type { EtcdAlarmName } from '../../talos-api/etcd-alarms.ts';
-import { NO_ETCD_HERE, valueOf, type EtcdObservation, type NodeObservation, type Observation } from './observation.ts';
+import {
+  ETCD_NOT_STARTED,
+  NO_ETCD_HERE,
+  valueOf,
+  type EtcdObservation,
+  type NodeObservation,
+  type Observation,
+} from './observation.ts';
 import type { MachineStage } from './observation.ts';
 
 export function isConfigured(observed: NodeObservation): boolean {
@@ -8,6 +15,15 @@ export function isConfigured(observed: NodeObservation): boolean {
   const stage = valueOf(observed.facts.stage);
   const isBooted = stage !== undefined && (stage.stage === 'running' || stage.stage === 'booting');
   return isBooted && !stage.unmet.some((condition) => condition.name === 'install' || condition.name === 'reboot');
+}
+
+/** Returns true until the node's services are up. From Talos 1.15 on, the stage of a control plane no longer waits for it to join etcd. */
+export function isStillStarting({ facts }: NodeObservation): boolean {
+  const etcd = valueOf(facts.etcd);
+  const stage = valueOf(facts.stage)?.stage;
+  const awaitsEtcd = etcd?.kind === 'none' && etcd.service === ETCD_NOT_STARTED && etcd.hasLeft !== true;
+
+  return stage === 'booting' || (stage === 'running' && awaitsEtcd);
 }
 
 /**

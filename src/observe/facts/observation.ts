@@ -460,6 +460,9 @@ export interface ConfigObservation extends Remnants {
   readonly growing?: readonly string[];
 }
 
+/** The `service` of an etcd that Talos does not list yet. */
+export const ETCD_NOT_STARTED = 'not started';
+
 export type EtcdObservation =
   /** Neither data nor membership: etcd waits to be bootstrapped or to join. */
   | {

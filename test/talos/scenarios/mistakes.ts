@@ -158,11 +158,13 @@ export const fullEtcd: Scenario = {
   on: { controlPlanes: 1 },
   async run(lab) {
     const good = lab.file;
+    // From Talos 1.15 on, etcd restarts without a reboot.
+    const apply = 'apply --yes --confirm reboot:cp-1,interrupt:cp-1';
     const write = (): Promise<void> => lab.witness.put(configMapPath('quota'), configMap('quota'));
     const patches = [{ cluster: { etcd: { extraArgs: { 'quota-backend-bytes': '100000' } } } }];
     lab.edit((file) => Object.assign(file.nodes['cp-1'] ?? {}, { patches }));
 
-    await lab.ichorUntil('apply --yes --confirm reboot:cp-1', /NOSPACE/, 300_000);
+    await lab.ichorUntil(apply, /NOSPACE/, 300_000);
 
     await expect(write()).rejects.toThrow();
     const status = await lab.start('status').ended;
@@ -170,7 +172,7 @@ export const fullEtcd: Scenario = {
     expect(status.code).not.toBe(0);
 
     lab.write(good);
-    await lab.ichor('apply --yes --confirm reboot:cp-1');
+    await lab.ichor(apply);
 
     expect(await configOf(lab, 'cp-1')).not.toContain('quota-backend-bytes');
     await write();

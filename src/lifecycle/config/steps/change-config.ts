@@ -56,7 +56,7 @@ import { KUBELET_DOCUMENT, STATIC_PODS } from '../../../talos/settings/rows/kube
 import { TAILSCALE_SERVICE } from '../../../talos/settings/rows/host.ts';
 import { INSTALL_KERNEL_ARGUMENTS } from '../../../talos/settings/rows/storage.ts';
 import { correctedImages } from '../corrected-images.ts';
-import { repairsApart } from '../lasting-changes.ts';
+import { lastingArgument, repairsApart } from '../lasting-changes.ts';
 import { moveVipAway } from '../../core/step/move-vip.ts';
 import { RolloutOrder } from '../rollout-order.ts';
 import { OF_CONTROL_PLANE } from '../../../talos/settings/rows/control-plane.ts';
@@ -79,6 +79,8 @@ export type ChangeStep = NodeStep<
     /** The changes restart nothing, and can break pods all the same. */
     affectsPods?: true;
     mends?: true;
+    /** Why the changes cannot be reverted. */
+    lasts?: string;
     /** The dead nodes that the restart does not wait for. */
     without?: Texts;
   }
@@ -100,6 +102,7 @@ export const changeConfig = defineStep<ChangeStep>({
     ...((args.changesEndpoint ?? args.changesResolver ?? args.affectsPods) && { affectsTraffic: true }),
     isRoutine: true,
     isRevertible: true,
+    lasts: args.lasts,
     sends: args.places,
     needsComponents: args.restarts,
     restartsApiServer: args.restarts.includes('kube-apiserver'),
@@ -267,6 +270,7 @@ export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<
       }),
       ...(differences.some((difference) => isSentAsRepair(draft.input, observed, difference)) && { mends: true }),
       ...(without.length > 0 && { without }),
+      ...lastingArgument(draft, observed, differences),
     },
     because: 'its running config differs from the file',
     impact: restarts.length === 0 && !needsKubelet ? 'live' : 'restart',

@@ -2,7 +2,7 @@
  * Decides which changes count as repairs. An ordinary change waits for a healthy cluster, but a repair needs neither the Kubernetes API nor a
  * fully healthy etcd. The quorum check still applies.
  */
-import { etcdAlarms, hasEtcd, hasLostLeader, isVoter } from '../../../observe/facts/node-state.ts';
+import { isStillStarting, etcdAlarms, hasEtcd, hasLostLeader, isVoter } from '../../../observe/facts/node-state.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { laggingComponents } from '../../../observe/facts/not-in-effect.ts';
@@ -35,11 +35,11 @@ export function hasFailingEtcd(observed: NodeObservation): boolean {
 /** Returns true if this difference may be causing a fault on the node. */
 export function mayRepair(observed: NodeObservation, difference: ConfigDifference): boolean {
   const { effect } = difference;
-  const { stage, mayFallBack } = observed.facts;
+  const { mayFallBack } = observed.facts;
 
   // A reboot would undo an upgrade that is in its first boot.
   if (effect?.kind === 'reboot' && valueOf(mayFallBack) === true) return false;
-  if (valueOf(stage)?.stage === 'booting') return true;
+  if (isStillStarting(observed)) return true;
 
   const isEtcdUnhealthy = hasFailingEtcd(observed) && !hasLostLeader(observed);
   if (ETCD.has(difference)) return isEtcdUnhealthy || etcdAlarms({ nodes: [observed] }).includes('NOSPACE');

@@ -5,7 +5,7 @@ import { valueOf, type Observation } from '../../../observe/facts/observation.ts
 import type { Draft } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { isRepair } from '../../core/step/repairs.ts';
-import { defineStep, due, pending, type Judgement } from '../../core/step/step-kind.ts';
+import { traitsOf, defineStep, due, pending, type Judgement } from '../../core/step/step-kind.ts';
 import type { ClusterStep } from '../../core/step/step.ts';
 
 export const disarmAlarm = defineStep<ClusterStep>({
@@ -32,12 +32,14 @@ export const disarmAlarm = defineStep<ClusterStep>({
   },
 });
 
-/** Disarms NOSPACE after the reboots that raise the quota, or at once if there is room. Skipped if that would also clear a CORRUPT alarm. */
+/** Disarms NOSPACE after the restarts that raise the quota, or at once if there is room. Skipped if that would also clear a CORRUPT alarm. */
 export function planDisarming(draft: Draft): void {
   const { observation } = draft.input;
   if (etcdAlarms(observation).join() !== 'NOSPACE') return;
 
-  const repairs = draft.steps.filter((step) => step.kind === 'reboot-for-config' && isRepair(step));
+  const repairs = draft.steps.filter(
+    (step) => isRepair(step) && (step.kind === 'reboot-for-config' || traitsOf(step).restartsEtcd === true),
+  );
   if (!fullMembers(observation).every((name) => repairs.some(({ node }) => node === name))) return;
 
   disarmAlarm.add(draft, {

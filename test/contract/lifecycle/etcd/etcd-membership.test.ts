@@ -10,6 +10,7 @@ import { fileOf } from '../../../support/cluster-shape.ts';
 import { broughtUp, edited } from '../../../support/edited-cluster.ts';
 import { callsInTurn, operatorWorld, type OperatorWorld } from '../../../support/example-world.ts';
 import { createMemoryDatabaseFile } from '../../../support/memory-store.ts';
+import { traitsOf } from '../../../../src/lifecycle/core/step/step-kind.ts';
 
 const talos = 'v1.15.0';
 const ONE = fileOf({ controlPlanes: 1, talos });
@@ -189,6 +190,20 @@ describe("a change of etcd's arguments", () => {
     expect([fewestVoters(), votersOf(world)]).toEqual([2, 3]);
   });
 
+  test('that raises the quota also clears NOSPACE', async () => {
+    const world = await edited(withArgument(THREE, QUOTA), {}, three);
+    world.simulation.fault('cp-1', { kind: 'etcd-size', fileBytes: 3 * 2 ** 30, usedBytes: 3 * 2 ** 30 });
+    await world.clock.advance(60_000);
+    expect(JSON.stringify(await world.status())).toContain('NOSPACE');
+    const fewestVoters = trackFewestVoters(world);
+
+    const { exit, message } = await world.apply();
+
+    expect(exit, message).toBe(0);
+    expect(fewestVoters()).toBe(2);
+    expect(JSON.stringify(await world.status())).not.toContain('NOSPACE');
+  });
+
   test('needs a consent on the only control plane', async () => {
     const world = await edited(withArgument(ONE, QUOTA), {}, one);
     const { plan } = await world.plan();
@@ -198,4 +213,41 @@ describe("a change of etcd's arguments", () => {
     expect(await world.apply()).toMatchObject({ exit: 4, hint: expect.stringContaining('interrupt:cp-1') });
     expect(await agreed.apply()).toMatchObject({ exit: 0 });
   });
+});
+
+test('a new minor of etcd is planned as a change that cannot be reverted', async () => {
+  const patch = 'patches: [{ cluster: { etcd: { image: "registry.k8s.io/etcd:v3.8.0" } } }]\n';
+  const { plan } = await (await edited(THREE + patch, {}, three)).plan();
+
+  expect(withoutPrecautions(plan.steps).map((step) => traitsOf(step).lasts)).toEqual(
+    Array(3).fill(expect.stringContaining('a new minor of etcd')),
+  );
+});
+
+test('a misspelt etcd image that stalls the bootstrap is corrected through the file', async () => {
+  const image = 'registry.example/etcd-typo:v3.7.5';
+  const withImage = (name: string): string => `${ONE}patches: [{ cluster: { etcd: { image: "${name}" } } }]\n`;
+  const world = await operatorWorld(withImage(image));
+  world.simulation.fault('cp-1', { kind: 'image-missing', image });
+  await interruptWhen(world, () => world.simulation.view('cp-1').run?.services['etcd']?.state === 'Preparing');
+  const corrected = await operatorWorld(withImage('registry.k8s.io/etcd:v3.7.5'), { inside: world });
+
+  const { exit, message } = await corrected.apply();
+
+  expect(exit, message).toBe(0);
+  expect(world.births()).toBe(1);
+});
+
+test('a control plane that waits to join etcd takes a corrected network setting, although its boot has ended', async () => {
+  const withServer = (address: string): string =>
+    fileOf({ controlPlanes: 1, talos, network: { nameservers: [address] } });
+  const world = await operatorWorld(withServer('10.0.4.53'));
+  await interruptWhen(world, () => world.simulation.view('cp-1').run?.etcd === 'waiting');
+  await world.clock.advance(300_000);
+  const corrected = await operatorWorld(withServer('10.0.4.54'), { inside: world });
+
+  const { plan } = await corrected.plan();
+
+  expect(world.simulation.view('cp-1').run).toMatchObject({ stage: 'running', etcd: 'waiting' });
+  expect(plan.steps.filter((step) => traitsOf(step).repairs).map(({ node }) => node)).toEqual(['cp-1']);
 });
