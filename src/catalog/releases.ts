@@ -24,7 +24,7 @@ export interface TalosRelease {
 export const RELEASES_READ_ON = '2027-01-08';
 
 /** The newest minor on which Ichor has created, restored and rebuilt a real cluster. Tables alone do not raise it. */
-export const NEWEST_TESTED_MINOR = '1.14';
+export const NEWEST_TESTED_MINOR = '1.15';
 
 /** Releases that Ichor only names, as the stages of an upgrade by hand. */
 export const EARLY_RELEASES = [

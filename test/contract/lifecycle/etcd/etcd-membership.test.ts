@@ -114,7 +114,7 @@ test('a control plane that has left etcd is rebooted, and joins again', async ()
 
 describe('a restore', () => {
   async function backedUp() {
-    const confirmed = ['overwrite:etcd', 'erase:cp-1', 'skip:untested-talos'];
+    const confirmed = ['overwrite:etcd', 'erase:cp-1'];
     const world = await edited(THREE, { confirmed }, three);
     const file = createMemoryDatabaseFile('saved.db');
     await world.ask('cp-1', (session) => file.save(session.etcdSnapshot({})));
