@@ -1,6 +1,6 @@
 /**
- * Upgrade notes for Talos, its extensions and etcd: what breaks, and what to do first. Taken from their release notes and sources up to the
- * first beta of 1.15, and from reports about later releases. Each note has a condition that selects the affected nodes. Settings that cannot
+ * Upgrade notes for Talos, its extensions and etcd: what breaks, and what to do first. Taken from their release notes and sources up to
+ * 1.14.9 and 1.15.0, and from reports. Each note has a condition that selects the affected nodes. Settings that cannot
  * work at all are errors of `check` instead.
  */
 import { compareVersions, isAtLeastMinor } from './version.ts';
@@ -38,8 +38,10 @@ export type NodeTrait =
   | 'modules-on-demand'
   | 'ipvs-without-modules'
   | 'containerd-server-settings'
-  | 'token-webhook-arguments'
-  | 'authorizer-kubeconfig'
+  | 'tpm-data-volumes'
+  | 'read-only-volumes'
+  | 'selinux-enforcing'
+  | 'secure-boot'
   | 'trustd-key-usage'
   | 'default-image-gc'
   | 'azure';
@@ -311,6 +313,25 @@ const CHANGES: readonly Change[] = [
     text: 'mdadm is now part of Talos, and the mdadm extension is empty',
   },
   {
+    version: '1.14.9',
+    about: has('tpm-data-volumes'),
+    severity: 'notice',
+    text: 'containerd and the kubelet wait for every volume with a TPM key, so a failed data disk keeps the whole node down',
+  },
+  {
+    version: '1.15',
+    about: runs(/^nvidia-container-toolkit-/),
+    severity: 'warning',
+    text: 'the NVIDIA extension has no container runtime any more: the GPU operator installs the toolkit through NRI, and a pod gets a GPU only by requesting nvidia.com/gpu',
+    before: 'Remove `runtimeClassName: nvidia` from your pods, including those of Jobs and operators.',
+  },
+  {
+    version: '1.15',
+    about: runs(/^nvidia-open-gpu-kernel-modules-lts$/),
+    severity: 'notice',
+    text: 'the NVIDIA long-term driver goes from 580 to 620',
+  },
+  {
     version: '1.15',
     about: has('ipvs-without-modules'),
     severity: 'warning',
@@ -322,22 +343,29 @@ const CHANGES: readonly Change[] = [
     version: '1.15',
     about: has('containerd-server-settings'),
     severity: 'warning',
-    text: "containerd's config goes to version 4, which ignores the top-level sections [metrics] and [grpc]",
+    text: "containerd's config goes to version 4, which ignores the top-level sections [metrics], [grpc] and [ttrpc], and the address in [debug]",
     before: "Move these settings to containerd's server plugins.",
   },
   {
     version: '1.15',
-    about: has('token-webhook-arguments'),
+    about: has('read-only-volumes'),
     severity: 'warning',
-    text: 'KubeAPIServerConfig refuses the arguments authentication-token-webhook-*',
-    before: 'Remove these arguments before the upgrade, and add a KubeAuthenticationWebhookConfig.',
+    text: 'a volume with `mount.readOnly` becomes read-only for pods too',
+    before: 'Remove `readOnly` from a volume to which pods write.',
   },
   {
     version: '1.15',
-    about: has('authorizer-kubeconfig'),
+    about: has('selinux-enforcing'),
     severity: 'warning',
-    text: 'KubeAuthorizerConfig refuses a webhook whose connection is a KubeConfigFile',
-    before: 'Remove that authorizer before the upgrade, and add it again in the 1.15 format.',
+    text: 'with SELinux enforcing, pods can no longer read /etc/kubernetes',
+    before: 'Check the pods that mount this directory, such as compliance scanners.',
+  },
+  {
+    version: '1.15',
+    about: has('secure-boot'),
+    severity: 'notice',
+    text: 'Secure Boot images use the kernel lockdown mode integrity instead of confidentiality',
+    before: 'To keep the stricter mode, add `lockdown=confidentiality` to `image.kernelArgs`.',
   },
   {
     version: '1.15',

@@ -63,6 +63,7 @@ import { withObjectGates } from './core/precautions/object-gates.ts';
 import { versionOwnersPass } from '../observe/observer/version-owners.ts';
 import type { BootServers } from './core/step/step-context.ts';
 import { ConfigSecrets, type ConfigSecretsDeps } from '../observe/observer/config-secrets.ts';
+import { gpuSoftwarePass } from '../observe/observer/gpu-software.ts';
 
 export interface LifecycleDeps extends StatusDeps, Pick<VariableDeps, 'variables'>, Pick<ConfigSecretsDeps, 'samples'> {
   readonly runId: string;
@@ -277,6 +278,7 @@ function openObserver(
       manifestsObservationPass(deps.cluster, () => confirmed.has(SYNC_MANIFESTS)),
       missingObjectsPass(deps.cluster),
       removedObjectsPass(deps.cluster),
+      gpuSoftwarePass(deps.cluster),
       suspendedBudgetsPass(),
       attachedVolumesPass(),
       versionOwnersPass(),

@@ -2,12 +2,13 @@
 import { byRule } from '../../reference/rules/rules.ts';
 import { findHardware } from '../hardware/hardware.ts';
 import type { Probe } from '../probes/probe.ts';
-import { isAtLeastMinor } from '../version.ts';
+import { compareVersions, isAtLeastMinor, tryParseVersion } from '../version.ts';
 import { addonInstallOptions, type FeatureAddon } from './addon.ts';
 import { nodeLabels } from './documents.ts';
 import type { FeatureDefinition, FeatureRemark, FeatureUse, RenderedSettings } from './feature.ts';
 import { CONTROL_PLANE_TAINT, featureNodeLabels, runtimeClass } from './in-cluster.ts';
 import { textOption } from './options.ts';
+import { hasNvidiaRuntime, OPERATOR_CHARTS, OPERATOR_TOOLKIT_VALUES } from '../nvidia.ts';
 
 export const GUIDES = 'https://docs.siderolabs.com/talos/latest/configure-your-talos-cluster/hardware-and-drivers';
 
@@ -21,7 +22,10 @@ export const NVIDIA: FeatureDefinition = {
       brief: 'the kernel modules: open needs Turing or later; open by default',
       values: ['open', 'proprietary'],
     },
-    default: { kind: 'boolean', brief: 'makes nvidia the default runtime, so that pods need no RuntimeClass' },
+    default: {
+      kind: 'boolean',
+      brief: 'makes nvidia the default runtime, so that pods need no RuntimeClass; no effect from Talos 1.15 on',
+    },
     fabricManager: { kind: 'boolean', brief: 'adds the Fabric Manager, for machines with NVSwitch' },
   },
   image: ({ options, node }) => {
@@ -42,7 +46,7 @@ export const NVIDIA: FeatureDefinition = {
   },
   config: (use) => ({
     documents: hasOperator(use) ? [] : [...featureNodeLabels('nvidia', use), nodeLabels(use.node, GPU_PRESENT)],
-    ...(use.options['default'] === true
+    ...(use.options['default'] === true && hasNvidiaRuntime(use.node.talos)
       ? {
           containerd: {
             plugins: { 'io.containerd.cri.v1.runtime': { containerd: { default_runtime_name: 'nvidia' } } },
@@ -50,17 +54,7 @@ export const NVIDIA: FeatureDefinition = {
         }
       : {}),
   }),
-  lint: ({ options }) =>
-    options['default'] === true
-      ? [
-          {
-            ...byRule('nv-default-rt'),
-            message:
-              'every pod of the node goes through the nvidia runtime: remove `default` and reboot the node before you remove the extension',
-            option: 'default',
-          },
-        ]
-      : [],
+  lint: (use) => [...lintDefaultRuntime(use), ...lintOperatorVersion(use)],
   lintRendered: lintPatchedTaints,
   checks: () => [
     ...checksOfHardware('nvidia-production'),
@@ -80,7 +74,7 @@ export const NVIDIA: FeatureDefinition = {
     hasOperator(use) ? [] : [runtimeClass({ feature: 'nvidia', name: 'nvidia', handler: 'nvidia' }, use)],
   addon: nvidiaAddon,
   inCluster:
-    'the device plugin with runtimeClassName=nvidia (Talos up to 1.12), or the GPU operator with driver.enabled=false and toolkit.enabled=false (1.13 and later); pods choose nodes by the label nvidia.com/gpu.present',
+    'the device plugin with runtimeClassName=nvidia (Talos up to 1.12), or the GPU operator with driver.enabled=false and hostPaths.driverInstallDir=/usr/local. On 1.13 and 1.14 it needs toolkit.enabled=false; for 1.15 and later, toolkit.enabled=true, toolkit.installDir=/var/lib/nvidia, cdi.enabled=true and cdi.nriPluginEnabled=true. Pods choose nodes by the label nvidia.com/gpu.present',
   removal: [
     'Remove the pods first, then the device plugin or the GPU operator.',
     'Then remove the feature; one boot removes the extensions and the default runtime.',
@@ -105,6 +99,44 @@ function repelsDiscovery({ key, effect }: RenderedSettings['taints'][number]): b
   return effect !== 'NoSchedule' || ![CONTROL_PLANE_TAINT, 'nvidia.com/gpu'].includes(key);
 }
 
+function lintDefaultRuntime({ options, node }: FeatureUse): readonly FeatureRemark[] {
+  if (options['default'] !== true) return [];
+
+  if (!hasNvidiaRuntime(node.talos))
+    return [
+      {
+        ...byRule('nvidia-default-ignored'),
+        message: `\`default\` has no effect on Talos ${node.talos}, which has no container runtime nvidia`,
+        hint: 'Remove `default`. A pod gets its GPU by requesting `nvidia.com/gpu` from the GPU operator.',
+        option: 'default',
+      },
+    ];
+
+  return [
+    {
+      ...byRule('nv-default-rt'),
+      message:
+        'every pod of the node goes through the nvidia runtime: remove `default` and reboot the node before you remove the extension',
+      option: 'default',
+    },
+  ];
+}
+
+function lintOperatorVersion({ options, node }: FeatureUse): readonly FeatureRemark[] {
+  const { version = '' } = addonInstallOptions(options) ?? {};
+  const isOld = tryParseVersion(version) !== undefined && compareVersions(version, OPERATOR_CHARTS.oldest) < 0;
+  if (!isOld || hasNvidiaRuntime(node.talos)) return [];
+
+  return [
+    {
+      ...byRule('nvidia-operator-old'),
+      message: `the GPU operator ${version} has no NRI plugin, so no pod gets a GPU on Talos ${node.talos}`,
+      hint: `Set \`install.version\` to ${OPERATOR_CHARTS.tested} or later.`,
+      option: 'install',
+    },
+  ];
+}
+
 function lintPatchedTaints(use: FeatureUse, { taints }: RenderedSettings): readonly FeatureRemark[] {
   const wants = addonInstallOptions(use.options);
   const isHandled =
@@ -126,6 +158,9 @@ function nvidiaAddon(uses: readonly FeatureUse[]): FeatureAddon {
     'grep -q NVIDIA /proc/driver/nvidia/version || { echo "the pod does not see the driver"; exit 1; }',
   ];
   const container = { resources: { limits: { 'nvidia.com/gpu': 1 } } };
+
+  // One operator serves all nodes. Talos 1.14 has the NRI that its toolkit needs.
+  const installsToolkit = uses.some(({ node }) => !hasNvidiaRuntime(node.talos));
   if (uses.every(hasOperator))
     return {
       chart: {
@@ -133,9 +168,9 @@ function nvidiaAddon(uses: readonly FeatureUse[]): FeatureAddon {
         repository: 'https://helm.ngc.nvidia.com/nvidia',
         release: 'gpu-operator',
         values: {
-          // The driver and toolkit are in the Talos image.
+          // The driver is in the Talos image, and so is the toolkit up to Talos 1.14.
           driver: { enabled: false },
-          toolkit: { enabled: false },
+          ...(installsToolkit ? OPERATOR_TOOLKIT_VALUES : { toolkit: { enabled: false } }),
           hostPaths: { driverInstallDir: '/usr/local' },
           daemonsets: { tolerations },
           // Only where it is needed, so that no other cluster's release changes.
@@ -144,7 +179,7 @@ function nvidiaAddon(uses: readonly FeatureUse[]): FeatureAddon {
           }),
         },
       },
-      version: 'v26.3.1',
+      version: installsToolkit ? OPERATOR_CHARTS.tested : 'v26.3.1',
       namespace: 'gpu-operator',
       isPrivileged: true,
       proof: { what, scripts, container },

@@ -13,11 +13,11 @@ const NVIDIA_MODULES: readonly KernelModule[] = [
   { name: 'nvidia_drm' },
   { name: 'nvidia_modeset' },
 ];
-/** The driver appears in /proc. The toolkit writes the CDI spec from 1.13 on. */
+/** The driver appears in /proc. The toolkit writes the CDI spec on 1.13 and 1.14. */
 const NVIDIA_CHECKS: readonly Probe[] = [
   { kind: 'pci-driver', vendor: '10de', classes: ['0300', '0302'], driver: 'nvidia' },
   { kind: 'file', path: '/proc/driver/nvidia/version' },
-  { kind: 'file', path: '/run/cdi/nvidia.yaml', since: '1.13' },
+  { kind: 'file', path: '/run/cdi/nvidia.yaml', since: '1.13', until: '1.15' },
 ];
 const pciDevice = (vendor: string, classes?: readonly string[]): Probe => ({
   kind: 'pci-driver',
@@ -33,7 +33,7 @@ const AMD_GPU_CHECKS: readonly Probe[] = [
   { kind: 'kernel-log', says: 'the size of GTT', pattern: 'amdgpu.*GTT' },
 ];
 const NVIDIA_IN_CLUSTER =
-  'Up to Talos 1.12 the RuntimeClass nvidia and the NVIDIA device plugin; from 1.13 on the GPU operator with driver.enabled=false and toolkit.enabled=false.';
+  'Up to Talos 1.12 the RuntimeClass nvidia and the NVIDIA device plugin; from 1.13 on the GPU operator with driver.enabled=false, which must install its toolkit from 1.15 on. `ichor explain nvidia` lists the values.';
 /** From 1.13 on, CDI makes this sysctl unnecessary. */
 const NVIDIA_OLDER = { before: '1.13', sysctls: { 'net.core.bpf_jit_harden': '1' } } as const;
 /** Battlemage, Lunar Lake and Panther Lake, which i915 does not drive. */
@@ -227,7 +227,7 @@ export const MACHINE_PROFILES: readonly HardwareProfile[] = [
     checks: NVIDIA_CHECKS,
     inCluster: NVIDIA_IN_CLUSTER,
     notes: [
-      '580 is the last driver for these cards, so Talos 1.12 and later need the proprietary modules of the LTS branch.',
+      '580 is the last driver for these cards, so Talos 1.12 and later need the proprietary modules of the LTS branch. Talos 1.15 has no driver for them.',
     ],
     source: NVIDIA_GUIDE,
   },

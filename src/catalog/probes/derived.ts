@@ -29,14 +29,25 @@ export function derivedProbes(settings: ProbedSettings, talos: string): readonly
 export function servicesOfExtension(name: string, talos: string): readonly string[] {
   const lookup = findExtension(name, talos);
   if (lookup.kind === 'unknown') return [];
-  return (lookup.extension.services ?? []).filter((id) => {
-    const since = SERVICES_SINCE[id];
-    return since === undefined || isAtLeastMinor(talos, since);
-  });
+  return (lookup.extension.services ?? []).filter((id) => isWithin(SERVICE_VERSIONS[id] ?? {}, talos));
 }
 
-/** Services added to an existing extension, with the Talos minor that added them. */
-const SERVICES_SINCE: Readonly<Record<string, string>> = { 'ext-nvidia-cdi-gen': '1.13' };
+interface TalosRange {
+  readonly since?: string;
+  /** The first minor that is not in the range. */
+  readonly until?: string;
+}
+
+/** Services that an extension has only in some Talos versions. */
+const SERVICE_VERSIONS: Readonly<Record<string, TalosRange>> = {
+  'ext-nvidia-cdi-gen': { since: '1.13', until: '1.15' },
+};
+
+function isWithin({ since, until }: TalosRange, talos: string): boolean {
+  return (
+    (since === undefined || isAtLeastMinor(talos, since)) && (until === undefined || !isAtLeastMinor(talos, until))
+  );
+}
 
 function serviceProbes(name: string, talos: string): readonly NodeProbe[] {
   return servicesOfExtension(name, talos).map((id) => ({ kind: 'service', id }));
@@ -45,5 +56,5 @@ function serviceProbes(name: string, talos: string): readonly NodeProbe[] {
 /** True if the probe applies to this Talos version. */
 export function isForTalos(probe: Probe, talos: string): boolean {
   if (probe.kind !== 'file' && probe.kind !== 'service') return true;
-  return probe.since === undefined || isAtLeastMinor(talos, probe.since);
+  return isWithin(probe, talos);
 }

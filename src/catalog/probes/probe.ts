@@ -15,8 +15,8 @@ export type NodeProbe =
   | { readonly kind: 'kernel-module'; readonly name: string }
   | { readonly kind: 'kernel-argument'; readonly argument: string }
   | { readonly kind: 'sysctl'; readonly key: string; readonly value: string }
-  /** A device node or any other file. */
-  | { readonly kind: 'file'; readonly path: string; readonly since?: string }
+  /** A device node or any other file. `until` is the first Talos minor without it. */
+  | { readonly kind: 'file'; readonly path: string; readonly since?: string; readonly until?: string }
   /** The file's trimmed content equals `content`. */
   | { readonly kind: 'file-content'; readonly path: string; readonly content: string }
   /** The watchdog is armed with this timeout (a Talos duration). The hardware may round it up. */

@@ -140,6 +140,7 @@ import { diskFull } from './storage/disk-full.ts';
 import { diskLocked } from './storage/disk-locked.ts';
 import { proxmoxContentType } from './storage/proxmox-content-type.ts';
 import { proxmoxRootOnly } from './storage/proxmox-root-only.ts';
+import { tpmLockWaits } from './storage/tpm-lock-waits.ts';
 import { tpmRefuses } from './storage/tpm-refuses.ts';
 import { volumeFails } from './storage/volume-fails.ts';
 import { volumeLocked } from './storage/volume-locked.ts';
@@ -338,6 +339,7 @@ export const RULES: readonly Rule[] = [
   volumeWithoutDisk,
   volumeWithoutRoom,
   volumeMismatch,
+  tpmLockWaits,
   tpmRefuses,
   volumeLocked,
   diskLocked,

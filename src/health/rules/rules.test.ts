@@ -390,6 +390,11 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
   'volume-without-disk': failed('no disks matched selector for volume'),
   'volume-without-room': failed('no disks matched for volume (1 matched selector): 1 have not enough space'),
   'volume-mismatch': failed('filesystem type mismatch: ext4 != xfs'),
+  'tpm-lock-waits': both(
+    (message) => all(service('cri', 'Waiting', message), volume('located', '')),
+    'Waiting for TPM to be locked',
+    'Waiting for network',
+  ),
   'tpm-refuses': failed(
     'error opening encrypted volume: failed to validate PCR policy digest for PCRs [7]: sealing policy digest does not match',
   ),

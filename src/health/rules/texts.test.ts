@@ -40,6 +40,7 @@ const MESSAGES: Readonly<Record<string, readonly (readonly [rule: string, messag
       'controller failed {"controller": "k8s.ExtraManifestController", "error": "error updating manifests: yaml"}',
     ],
   ],
+  'siderolabs/talos 1.14.9 and 1.15.0': [['tpm-lock-waits', 'Waiting for TPM to be locked']],
   'siderolabs/extensions: the `depends` of the services': [
     ['guest-agent-waits', 'Waiting for file "/dev/virtio-ports/org.qemu.guest_agent.0" to exist'],
     ['nvidia-driver', 'Waiting for file "/sys/bus/pci/drivers/nvidia" to exist'],

@@ -62,12 +62,16 @@ function unsupportedCard(node: NodeSpec, need: NeededDevice, pci: readonly PciDe
   const cards = new Set(suggestHardware({ pci }).map(({ name }) => name));
   if (driver === undefined || !cards.has('nvidia-legacy') || cards.has('nvidia-production')) return undefined;
 
+  const hint =
+    need.key === 'features'
+      ? 'Set `driver: proprietary` and `branch: lts` under `features.nvidia`.'
+      : `Replace \`${need.name}\` with \`nvidia-legacy\` under \`hardware\`.`;
+
   return {
     ...byRule('nvidia-card-too-old'),
     message: `the NVIDIA card of \`${node.name}\` is older than Turing: it needs the proprietary LTS driver, not ${driver}`,
-    hint:
-      need.key === 'features'
-        ? 'Set `driver: proprietary` and `branch: lts` under `features.nvidia`.'
-        : `Replace \`${need.name}\` with \`nvidia-legacy\` under \`hardware\`.`,
+    hint: isAtLeastMinor(node.talos, '1.15')
+      ? `Talos 1.15 has no such driver, so keep this node on 1.14. ${hint}`
+      : hint,
   };
 }

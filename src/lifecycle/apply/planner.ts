@@ -87,6 +87,7 @@ import {
   planUpgrades,
   planInstallerName,
   releaseFindings,
+  upgradeHazardFindings,
 } from '../talos-upgrade/index.ts';
 import { afterVmChanges, hostFindings, planIsoEjection, planVmChanges } from '../vms/index.ts';
 import {
@@ -105,6 +106,8 @@ import { requestConsentOfOwners, versionOwnerFindings } from '../core/plan/versi
 import { planWhatStays } from './what-stays.ts';
 import { cniLinkFindings } from './cni-links.ts';
 import { sharedBundle } from '../core/plan/bundle.ts';
+import { laterTalosFindings } from './later-stages.ts';
+import { nvidiaUpgradeFindings, operatorBeforeGpuNodes } from './nvidia-upgrade.ts';
 
 /** Adds steps to the draft or puts them in order, and returns what the user should know. */
 type Pass = (
@@ -149,6 +152,7 @@ const PASSES: readonly Pass[] = [
   planVolumePassword,
   planFirstBackups,
   orderingPass(ciliumBeforeKernel),
+  orderingPass(operatorBeforeGpuNodes),
   planVolumes,
   newClusterFindings,
   inconsistentDefaultsFindings,
@@ -170,6 +174,8 @@ const PASSES: readonly Pass[] = [
   forEachNode(noTimeFindings),
   forEachNode(missingHardwareFindings),
   ciliumKernelFindings,
+  nvidiaUpgradeFindings,
+  forEachNode(upgradeHazardFindings),
   cniLinkFindings,
   newDirectoryFindings,
   closedPortStops,
@@ -187,6 +193,7 @@ const PASSES: readonly Pass[] = [
   (draft) => endpointGapFindings(draft),
   (draft, { changesKubernetes, kubernetes }) =>
     changesKubernetes === true ? laterKubernetesFindings(draft, kubernetes) : [],
+  laterTalosFindings,
 ];
 
 export function planCluster(given: PlanInput): Plan {

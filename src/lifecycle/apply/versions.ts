@@ -25,6 +25,8 @@ export interface PlannedVersions {
   readonly changesKubernetes?: boolean;
   /** All stages, if there are several. */
   readonly path?: Plan['path'];
+  /** The stages with their nodes. The first is the one that this plan carries out. */
+  readonly stages?: readonly VersionStage[];
   /** The final Talos version of each node whose version changes. */
   readonly lastTalos?: ReadonlyMap<string, string>;
   readonly findings: readonly Finding[];
@@ -64,6 +66,7 @@ export function planVersions(input: PlanInput, barred: ReadonlySet<string>): Pla
   ];
   const rest = {
     ...several,
+    stages: path.stages,
     lastTalos,
     findings,
     changesKubernetes: path.stages.some(({ part }) => part === 'kubernetes'),
@@ -127,7 +130,7 @@ function imagesAtCurrentVersion(
   );
 }
 
-function imagesAt(
+export function imagesAt(
   input: PlanInput,
   images: ReadonlyMap<string, WantedImage>,
   { version, nodes }: VersionStage,

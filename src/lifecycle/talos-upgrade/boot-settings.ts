@@ -10,6 +10,7 @@ import { isWholeDocument } from '../../talos/settings/setting.ts';
 import { KERNEL_MODULES, MACHINE_FILES, EXTENSION_SERVICES, UDEV_RULES } from '../../talos/settings/rows/host.ts';
 import { RUNTIME_SPEC, CONTAINERD_FILES } from '../../talos/settings/rows/registries.ts';
 import { overlayGuards } from './overlay-guards.ts';
+import { nodesLosingNvidiaRuntime } from '../../observe/facts/nvidia-nodes.ts';
 
 export interface BootSettings {
   /** The changes that the upgrade makes. */
@@ -30,7 +31,8 @@ export function bootSettings(
   const config = valueOf(observed.facts.config);
   if (config === undefined || !acceptsConfigChanges(observed)) return { changes: [], needed: [], late: [], held: [] };
 
-  const changesExtensions = added.length + removed.length > 0;
+  const losesRuntime = nodesLosingNvidiaRuntime(draft.input.cluster, draft.input.observation).includes(observed);
+  const changesExtensions = added.length + removed.length > 0 || losesRuntime;
   const guards = overlayGuards(draft, observed, added);
   const needed = config.differences.filter(
     (one) =>

@@ -9,6 +9,7 @@ import { nameInstaller } from './steps/name-installer.ts';
 export { olderMemberFindings } from './etcd-obstacles.ts';
 export { etcdRollbackFindings } from './etcd-way-back.ts';
 export { grubRollbackTarget, recordGrubRollback } from './grub-default.ts';
+export { stepsTowardUpgrade, upgradeHazardFindings } from './hazards.ts';
 export { refuseBypassedDefault } from './last-good-image.ts';
 export { oldTalosFindings } from './old-talos.ts';
 export { planUpgrades } from './plan-upgrades.ts';

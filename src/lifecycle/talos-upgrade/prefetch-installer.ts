@@ -3,7 +3,7 @@ import { openNode } from '../core/step/change-node.ts';
 import { pullImage } from '../core/step/pull-image.ts';
 import type { StepTools } from '../core/step/step-context.ts';
 import type { NodeStep } from '../core/step/step.ts';
-import { INSTALLER_STORE } from './run-installer.ts';
+import { installerStore } from './run-installer.ts';
 
 /** Resolves with the image's name on the node; undefined if the node does not answer. */
 export async function prefetchInstaller(
@@ -12,5 +12,5 @@ export async function prefetchInstaller(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const node = await openNode(step.node, { reach: tools.reach, signal });
-  return node === undefined ? undefined : pullImage(node, step.args.installer, INSTALLER_STORE, tools);
+  return node === undefined ? undefined : pullImage(node, step.args.installer, await installerStore(node), tools);
 }

@@ -8,8 +8,7 @@ import { kubernetesImages } from '../../observe/machine-config/kubernetes-images
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { readActiveAndStoredConfigs } from '../../talos-api/resources/machine-config.ts';
-import { pathText } from '../../talos/documents/finding.ts';
-import { validateConfig } from '../../talos/validate/validate.ts';
+import { newlyRefusedSettings } from '../../talos/validate/newly-refused.ts';
 import { openNode } from '../core/step/change-node.ts';
 import { requestConsent, wasPlanned, type Draft } from '../core/step/draft.ts';
 import type { StepTools } from '../core/step/step-context.ts';
@@ -44,9 +43,10 @@ export async function readRefusedSettings(
   const talos =
     other.isKnown && isListed ? other.talos : `v${(isListed ? releaseWithTables(other.talos) : OLDEST).patch}`;
   const newlyRefused = (text: string): readonly string[] => {
-    // The running Talos has accepted the config, whatever Ichor's rules say.
-    const accepted = refusedBy(runs, text);
-    return refusedBy(talos, text).filter((name) => !accepted.includes(name));
+    const accepted = unsupportedImages(runs, text);
+    const images = unsupportedImages(talos, text).filter((name) => !accepted.includes(name));
+
+    return [...newlyRefusedSettings(text, { runs, next: talos }), ...images];
   };
   const { active, persistent = active } = configs;
 
@@ -90,23 +90,12 @@ function olderImageOf(seen: NodeObservation): OtherImage | undefined {
   return isOlderMinor(other, runs) && !configNamesEarlierImage(seen) ? other : undefined;
 }
 
-/** Talos loads and validates the config on its disk, and starts no API if that fails (controllers/config/acquire.go, loadConfigFromDisk). */
-function refusedBy(talos: string, text: string): readonly string[] {
-  if (!isAtLeastMinor(talos, OLDEST.minor)) return [];
-
-  // At boot, Talos asks for no install section, as in a cloud.
-  const { load, errors } = validateConfig(text, { talos, mode: 'cloud' });
-  const settings = [...load, ...errors].map(({ document, path }) =>
-    document === undefined ? 'its documents together' : `${document.kind} ${pathText(path)}`.trim(),
-  );
-
-  // Up to 1.13, Talos checks the Kubernetes versions only in a config that is sent to it.
-  const images = [...(isAtLeastMinor(talos, '1.14') ? kubernetesImages(text) : [])].flatMap(([component, image]) => {
+/** Up to 1.13, Talos checks the Kubernetes versions only in a config that is sent to it. */
+function unsupportedImages(talos: string, text: string): readonly string[] {
+  return [...(isAtLeastMinor(talos, '1.14') ? kubernetesImages(text) : [])].flatMap(([component, image]) => {
     const version = imageVersion(image);
     return version === undefined || supportsKubernetes(talos, version) ? [] : `${component} ${version}`;
   });
-
-  return [...new Set([...settings, ...images])];
 }
 
 function configFindings(

@@ -12,13 +12,27 @@ import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { followsReboot } from '../core/plan/disruption-order.ts';
 import type { Obstacle, ObstacleContext } from '../core/step/step-kind.ts';
 import type { NodeStep } from '../core/step/step.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import { readTalosVersion } from '../../observe/facts/machine.ts';
+import type { ImageStore } from '../../talos-api/port.ts';
+import { readOne } from '../../talos-api/resources/kind.ts';
+import { securityKind } from '../../talos-api/resources/security.ts';
 
-/** The on-disk image store, so that the installer stays available if the drain stops an in-cluster registry. */
-export const INSTALLER_STORE = 'system';
 const REASON_LINES = 3;
 const NO_ROLLBACK_HINT =
   'The installer may have deleted the previous image, so `ichor rollback NODE` is not available until an upgrade succeeds. ';
 const KEPT_OUTPUT = 2_000;
+
+/**
+ * The on-disk image store keeps the installer available if the drain stops an in-cluster registry. With SELinux enforcing, an installer
+ * works only from the store in memory, and Talos 1.15 refuses any other. That store can be chosen from Talos 1.13 on.
+ */
+export async function installerStore({ session, options }: OpenNode): Promise<'system' | 'inmem'> {
+  const security = await readOne(session, securityKind, undefined, options);
+  if (security?.enforcesSelinux !== true) return 'system';
+
+  return isAtLeastMinor(await readTalosVersion(session, options), '1.13') ? 'inmem' : 'system';
+}
 
 /**
  * True if this image is already set for the node's next boot. Throws `in-progress` while an installer is running, such as a killed run's
@@ -69,12 +83,16 @@ function otherImageInstalled(node: string, image: string): { readonly message: s
  * Runs the installer, and resolves once the image is set for the next boot. Talos reports a failed install as an exit code, not as an RPC
  * error.
  */
-export async function runInstaller({ name, session, options }: OpenNode, image: string): Promise<void> {
+export async function runInstaller(
+  { name, session, options }: OpenNode,
+  image: string,
+  store: ImageStore,
+): Promise<void> {
   let output = '';
   let code: number | undefined;
 
   // Read the stream to its end, since Talos removes the installer's container after sending the exit code.
-  for await (const progress of session.lifecycleUpgrade({ image, store: INSTALLER_STORE }, options)) {
+  for await (const progress of session.lifecycleUpgrade({ image, store }, options)) {
     // Messages are pieces of the output, not lines.
     if (progress.kind === 'message') output = (output + progress.text).slice(-KEPT_OUTPUT);
     else code = progress.code;
@@ -135,7 +153,7 @@ async function readEndedInstaller(node: OpenNode): Promise<LastInstaller | undef
 /** Talos takes its upgrade lock before validating the request, so a request without an image only probes the lock. */
 async function throwWhileInstallerRuns({ session, options }: OpenNode): Promise<void> {
   try {
-    for await (const _ of session.lifecycleUpgrade({ image: '', store: INSTALLER_STORE }, options));
+    for await (const _ of session.lifecycleUpgrade({ image: '', store: 'system' }, options));
   } catch (reason) {
     if (!isTalosError(reason, 'invalid-argument')) throw reason;
   }

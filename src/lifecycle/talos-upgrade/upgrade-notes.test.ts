@@ -44,6 +44,12 @@ const volume = (fields: string): Edit =>
     'UserVolumeConfig',
     `name: data, provisioning: { diskSelector: { match: "!system_disk" }, minSize: 9GB }${fields}`,
   );
+const existing = (fields: string): Edit =>
+  document(
+    'w-1',
+    'ExistingVolumeConfig',
+    `name: old, discovery: { volumeSelector: { match: 'volume.name == "xfs"' } }${fields}`,
+  );
 const etcdRule = (ports: string): Edit =>
   document(
     'cp-1',
@@ -61,11 +67,12 @@ test.each<[RegExp, string, has: readonly Edit[], lacks: readonly Edit[]]>([
   [/IPVS.*working\n/, TO_15, [IPVS], [IPVS, document('w-1', 'KernelModuleConfig', 'name: ip_vs')]],
   [/version 4/, TO_15, [document('w-1', 'CRICustomizationConfig', 'name: m, content: "[metrics]"')], []],
   [
-    /token-webhook/,
-    TO_15,
-    [document('cp-1', 'KubeAPIServerConfig', 'extraArgs: { authentication-token-webhook-version: v1 }')],
-    [],
+    /TPM key.*\(w-1\)/,
+    '1.14.8 → 1.14.9',
+    [volume(', encryption: { provider: luks2, keys: [{ slot: 0, tpm: {} }] }')],
+    [volume('')],
   ],
+  [/read-only for pods.*\(w-1\)/, TO_15, [existing(', mount: { readOnly: true }')], [existing('')]],
   [/NTS/, TO_14, [], [network('timeservers: [10.0.4.1]')]],
   [
     /NTS.*w-1\)/,
@@ -111,6 +118,8 @@ test.each([
   ['1.12.4 → 1.12.5', 'multipath-tools', /^warning .*do not work/],
   [TO_13, 'nvidia-container-toolkit-lts', /^warning .*CDI.*\n$/],
   [TO_13, 'zfs', /^$/],
+  [TO_15, 'nvidia-container-toolkit-lts', /warning .*no container runtime/],
+  [TO_15, 'nvidia-open-gpu-kernel-modules-lts', /580 to 620/],
   ['1.11.6 → 1.13.9', 'zfs', /1\.12: ZFS/],
   ['1.13.0 → 1.14.1', 'zfs', /3\.6\.11/],
   [TO_14, 'iscsi-tools', /^(?!.*(3\.6\.11|iSCSI|ghcr))/s],

@@ -7,7 +7,7 @@ import { leavesFolderAt114, LONGHORN } from '../../catalog/features/longhorn.ts'
 import { isContainer } from '../../catalog/platforms.ts';
 import { isBeyondTables, isNewerThanCatalogue, recommendedRelease } from '../../catalog/versions.ts';
 import { parseInstallerImage } from '../../images/urls.ts';
-import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import { nodeIn, valueOf, type NodeFacts } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
@@ -17,6 +17,7 @@ import { effectiveConfig, type EffectiveConfig } from '../../talos/effective/eff
 import type { PlanInput } from '../core/step/draft.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import { patchedValues, patchesKey, patchesMention } from '../../spec/patched.ts';
+import { enforcesSecureBoot } from '../../observe/facts/secure-boot.ts';
 
 /** Returns each note once, with its affected nodes. `lastTalos` holds each node's final version. A new cluster inherits no data. */
 export function upgradeNoteFindings(
@@ -37,7 +38,7 @@ export function upgradeNoteFindings(
     // An extension's notes apply only if the node has it both before and after the upgrade.
     const kept = images?.get(node.name)?.extensions?.map(shortName);
     const extensions = (valueOf(facts.extensions) ?? []).filter((name) => kept?.includes(name) !== false);
-    const has = (subject: NodeTrait): boolean => SUBJECTS[subject]({ cluster, node, config, extensions });
+    const has = (subject: NodeTrait): boolean => SUBJECTS[subject]({ cluster, node, config, extensions, facts });
 
     for (const { version, severity, text, before } of upgradeNotes(runs, end, {
       extensions,
@@ -93,6 +94,7 @@ interface Node {
   readonly node: NodeSpec;
   readonly config: EffectiveConfig;
   readonly extensions: readonly string[];
+  readonly facts: NodeFacts;
 }
 
 type Test = (node: Node) => boolean;
@@ -152,13 +154,13 @@ const SUBJECTS: Readonly<Record<NodeTrait, Test>> = {
       .some(isLoadedOnDemand),
   'ipvs-without-modules': ({ cluster, config }) =>
     config.kubernetes.kubeProxy && !config.host.modules.includes('ip_vs') && cluster.nodes.some(patchesIpvs),
-  'containerd-server-settings': ({ node }) => patchesMention(node, /^[ \t]*\[(metrics|grpc)\]/m),
-  'token-webhook-arguments': onPlanes(({ config }) =>
-    Object.keys(config.kubernetes.parts.apiServer.args).some((name) =>
-      name.startsWith('authentication-token-webhook-'),
-    ),
-  ),
-  'authorizer-kubeconfig': onPlanes(({ node }) => patchesMention(node, 'KubeConfigFile')),
+  'containerd-server-settings': ({ node }) => patchesMention(node, /^[ \t]*\[(metrics|grpc|ttrpc)\]/m),
+  'tpm-data-volumes': ({ config }) =>
+    config.host.encrypted.some(({ name, keys }) => keys.includes('tpm') && !['STATE', 'EPHEMERAL'].includes(name)),
+  'read-only-volumes': ({ node }) =>
+    patchedValues(node).some(({ keys, text }) => keys.slice(-2).join('.') === 'mount.readOnly' && text === 'true'),
+  'selinux-enforcing': ({ facts }) => valueOf(facts.kernelArgs)?.commandLine.includes('enforcing=1') === true,
+  'secure-boot': enforcesSecureBoot,
   'default-image-gc': ({ config }) =>
     !Object.keys(config.kubernetes.parts.kubelet.config).some((key) => /^imageGC(High|Low)Threshold/.test(key)),
   'trustd-key-usage': ({ node }) => node.role === 'worker' && patchesKey(node, 'trustdCheckExtKeyUsage'),

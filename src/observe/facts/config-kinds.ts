@@ -5,14 +5,17 @@ import { readActiveMachineConfig } from '../../talos-api/resources/machine-confi
 import { configValues } from '../../talos/config-values.ts';
 import { documentsOf } from '../../talos/effective/documents.ts';
 import { etcdOf } from '../../talos/effective/effective-config.ts';
-import { sealedVolumes } from '../../talos/effective/host.ts';
+import { defaultRuntimeOf, sealedVolumes } from '../../talos/effective/host.ts';
 import { lackedDefaults } from '../machine-config/new-defaults.ts';
 import { textAt } from '../../talos/effective/accessors.ts';
 import type { FactReaders } from './fact-reader.ts';
 import { read, unread } from './observation.ts';
+import { upgradePath } from '../../catalog/versions.ts';
+import { newlyRefusedSettings } from '../../talos/validate/newly-refused.ts';
+import { readTalosVersion } from './machine.ts';
 
 export const configKindsFact: FactReaders<'configKinds'> = {
-  async configKinds({ session, mode, options }) {
+  async configKinds({ session, mode, options, wantedConfig }) {
     const config = mode === 'maintenance' ? undefined : await readActiveMachineConfig(session, options);
     if (config === undefined) return unread('it has no config');
 
@@ -30,7 +33,27 @@ export const configKindsFact: FactReaders<'configKinds'> = {
     const own = etcd.args.length === 0 && etcd.image === undefined ? {} : { etcd };
     const lacks = lackedDefaults(config.text);
     const sealed = sealedVolumes(documentsOf(documents));
+    const wants = wantedConfig?.talos;
+    const refusals =
+      wants === undefined ? [] : refusalsOnTheWay(config.text, await readTalosVersion(session, options), wants);
 
-    return read({ kinds, ...installed, lacks, ...own, ...(sealed.length > 0 && { sealed }) }, 'MachineConfigs');
+    return read(
+      {
+        kinds,
+        ...installed,
+        lacks,
+        ...own,
+        ...(sealed.length > 0 && { sealed }),
+        ...optional('defaultRuntime', defaultRuntimeOf(documentsOf(documents))),
+        ...(refusals.length > 0 && { refusals }),
+      },
+      'MachineConfigs',
+    );
   },
 };
+
+function refusalsOnTheWay(config: string, runs: string, wants: string) {
+  return upgradePath(runs, wants)
+    .map((talos) => ({ talos, settings: newlyRefusedSettings(config, { runs, next: talos }) }))
+    .filter(({ settings }) => settings.length > 0);
+}

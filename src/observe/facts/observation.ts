@@ -41,6 +41,7 @@ import type { EffectiveFirewall } from '../../talos/effective/firewall.ts';
 import type { PciDevice } from '../../catalog/hardware/hardware.ts';
 import type { SecondArgoCd } from '../../kubernetes/addons/second-argocd.ts';
 import type { RemovedObjects } from './removed-objects.ts';
+import type { GpuSoftware } from '../../kubernetes/gpu-software.ts';
 
 export type Fact<T> =
   | { readonly kind: 'read'; readonly value: T; readonly source: string }
@@ -81,6 +82,8 @@ export interface Observation extends VolumeBackupFacts {
   readonly areManifestsDue?: true;
   /** Read only before an upgrade to a Kubernetes version that removes API resources. */
   readonly removedObjects?: Fact<readonly RemovedObjects[]>;
+  /** Read only before an upgrade that takes NVIDIA's container runtime from a node. */
+  readonly gpuSoftware?: Fact<GpuSoftware>;
   /** Machines that have this cluster's certificates but are not in `nodes`, if any. */
   readonly others?: readonly OtherMachine[];
   /** Another cluster that has the same secrets. Its machines and its Kubernetes are left out of the observation. */
@@ -209,8 +212,11 @@ export interface FactValues {
     /** The installer's tag in the config. Ichor's upgrades update it; those of talosctl do not. */
     readonly installedWith?: string;
     readonly installerSchematic?: string;
-    /** The volumes that have a TPM key. */
-    readonly sealed?: readonly { readonly name: string; readonly hasOtherKey: boolean }[];
+    /** The volumes that have a TPM key. An observation of an earlier Ichor has no `id`. */
+    readonly sealed?: readonly { readonly id?: string; readonly name: string; readonly hasOtherKey: boolean }[];
+    readonly defaultRuntime?: string;
+    /** The versions on the way to the file's Talos that would refuse this config, in order, with the names of the settings. */
+    readonly refusals?: readonly { readonly talos: string; readonly settings: readonly string[] }[];
     /** Talos' defaults for new clusters that this config does not enable (`new-defaults.ts`). Absent if not recorded. */
     readonly lacks?: readonly string[];
     /** Present only if the config sets etcd's arguments or image. */

@@ -20,6 +20,12 @@ export const CONFIG_RULES = {
     'Correct or remove the gate.',
     { breaks: ['install', 'config', 'kubernetes'] },
   ],
+  'nvidia-default-runtime': [
+    'warning',
+    "A patch makes nvidia containerd's default runtime, which Talos does not have from 1.15 on. The node would run no pod.",
+    'Remove `default_runtime_name` from the patch.',
+    { breaks: ['install', 'upgrade', 'config'] },
+  ],
   'control-plane-setting-on-worker': [
     'warning',
     'A worker has a setting that only control planes use.',

@@ -169,6 +169,17 @@ export const FEATURE_RULES = {
     'Every pod on the node uses the NVIDIA runtime.',
     'Unset `default` and reboot before you remove the feature.',
   ],
+  'nvidia-default-ignored': [
+    'warning',
+    'The option `default` has no effect from Talos 1.15 on, which has no NVIDIA runtime.',
+    'Remove the option.',
+    'no-effect',
+  ],
+  'nvidia-operator-old': [
+    'error',
+    'The pinned GPU operator cannot install the container toolkit that Talos 1.15 needs.',
+    'Raise `install.version`.',
+  ],
   'proxmox-csi-host': [
     'error',
     "The Proxmox CSI driver does not know a node's Proxmox host.",

@@ -2,6 +2,7 @@
 import type { RuleEntries } from './rule-entry.ts';
 import { RUNNING_VOLUME_RULES } from './running-volumes.ts';
 import { FOREIGN_CERTIFICATE } from '../start-over.ts';
+import { UPGRADE_HAZARD_RULES } from './upgrade-hazards.ts';
 
 export const MACHINE_RULES = {
   'address-of-a-member': [
@@ -397,4 +398,5 @@ export const MACHINE_RULES = {
     'in-plan',
   ],
   ...RUNNING_VOLUME_RULES,
+  ...UPGRADE_HAZARD_RULES,
 } as const satisfies RuleEntries;

@@ -38,6 +38,8 @@ import { healthMessages } from './health.ts';
 import { cacheImageContent, pullImage, refuseInContainer } from './machine-actions.ts';
 import { storedImages } from './machine-service.ts';
 import { reportedSerial } from '../machine/disk-links.ts';
+import { isAtLeastMinor } from '../../catalog/version.ts';
+import { enforcesSelinux } from '../machine/resources/node.ts';
 
 export function storageService(served: ServedNode): ServiceImpl<typeof StorageService> {
   const service = 'storage.StorageService';
@@ -192,6 +194,8 @@ export function lifecycleService(served: ServedNode): ServiceImpl<typeof Lifecyc
         const { machine, run } = call.view();
         const image = request.source?.imageName ?? '';
         if (image === '') throw new ConnectError('installer image name is required', Code.InvalidArgument);
+
+        refuseCriUnderSelinux(call, request.containerd);
         if (machine.installation === undefined)
           throw new ConnectError('machine is not installed', Code.FailedPrecondition);
         if (
@@ -207,6 +211,15 @@ export function lifecycleService(served: ServedNode): ServiceImpl<typeof Lifecyc
       },
     ),
   };
+}
+
+function refuseCriUnderSelinux(call: Call, store: ContainerdInstance | undefined): void {
+  const { run } = call.view();
+  if (store?.driver === ContainerDriver.CRI && enforcesSelinux(run) && isAtLeastMinor(run.version.text, '1.15'))
+    throw new ConnectError(
+      'upgrade using the CRI containerd instance is not supported when SELinux is in enforcing mode',
+      Code.FailedPrecondition,
+    );
 }
 
 function refuseSecondInstaller(call: Call): void {

@@ -2,6 +2,7 @@
 import { listAt, textAt, treeAt, type Tree } from '../machine/tree.ts';
 import { readinessOf, type KubernetesNode } from './kubernetes.ts';
 import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
+import { hasNvidiaRuntime } from '../../catalog/nvidia.ts';
 
 /** Device plugins: the image of the plugin or its operator, the resource it offers, and the name prefix of the driver extension it needs. */
 const PLUGINS = [
@@ -17,11 +18,25 @@ export function extendedResourcesOf(snapshot: ClusterSnapshot, node: KubernetesN
   return Object.fromEntries(
     PLUGINS.flatMap(({ image, resource, extension }) =>
       Object.keys(node.labels).some((label) => label.startsWith(`extensions.talos.dev/${extension}`)) &&
-      images.some((used) => used.includes(image))
+      images.some((used) => used.includes(image)) &&
+      (resource !== 'nvidia.com/gpu' || hasContainerToolkit(snapshot, node))
         ? [[resource, '1'] as const]
         : [],
     ),
   );
+}
+
+/** From Talos 1.15 on, only the operator can bring the toolkit, through NRI and into a writable directory. */
+function hasContainerToolkit(snapshot: ClusterSnapshot, node: KubernetesNode): boolean {
+  if (hasNvidiaRuntime(node.talos)) return true;
+
+  return objectsOfKind(snapshot, 'ClusterPolicy').some((policy) => {
+    const toolkit = treeAt(policy, 'spec', 'toolkit');
+    const cdi = treeAt(policy, 'spec', 'cdi');
+    const isInstalled = toolkit['enabled'] !== false && textAt(toolkit, 'installDir')?.startsWith('/usr/') === false;
+
+    return isInstalled && cdi['enabled'] !== false && cdi['nriPluginEnabled'] === true;
+  });
 }
 
 /** The labels set by the node-feature-discovery that comes with NVIDIA's operator. */

@@ -70,7 +70,16 @@ const FEATURES: Readonly<Record<string, (namespace: string, values: Tree) => rea
       containers: [{ name: 'plugin', image: 'rocm/k8s-device-plugin:simulated' }],
     }),
   ],
-  'gpu-operator': (namespace) => [deployment('gpu-operator', namespace)],
+  'gpu-operator': (namespace, values) => [
+    deployment('gpu-operator', namespace),
+    definition('nvidia.com/v1', 'ClusterPolicy', 'Cluster', 'clusterpolicies'),
+    {
+      apiVersion: 'nvidia.com/v1',
+      kind: 'ClusterPolicy',
+      metadata: { name: 'cluster-policy' },
+      spec: { toolkit: treeAt(values, 'toolkit'), cdi: treeAt(values, 'cdi') },
+    },
+  ],
   'nvidia-device-plugin': (namespace, values) => [
     daemonSet('nvidia-device-plugin', namespace, placementFromValues(values)),
     // The chart always creates this DaemonSet, though few clusters have matching nodes.

@@ -40,6 +40,8 @@ import { endJob, machineOf, runOf, startJob, updateRun, type Turn } from './turn
 import { crashService } from './crash-loop.ts';
 import { wrongRuntimeValue } from './wrong-values.ts';
 import { handleBootstrapRequest } from './etcd-controllers.ts';
+import { TPM_LOCK_CONDITION } from '../../catalog/tpm-lock.ts';
+import { waitsForTpmLock } from './tpm-lock.ts';
 
 /** Ends the job and runs its action. */
 export function finishJob(turn: Turn, job: string): void {
@@ -86,8 +88,11 @@ const ACTIONS: Readonly<Record<string, (turn: Turn) => void>> = {
     // CRI waits for EPHEMERAL. `reconcile` restarts this job once the volume is ready.
     if (!isEphemeralReady(machineOf(turn))) return;
 
-    const { config } = runOf(turn);
-    const lastLog = config && wrongRuntimeValue(config.facts);
+    if (waitsForTpmLock(machineOf(turn)))
+      return setService(turn, 'cri', 'Waiting', `Waiting for ${TPM_LOCK_CONDITION}`);
+
+    const { config, version } = runOf(turn);
+    const lastLog = config && wrongRuntimeValue(config.facts, version.text);
     recordStart(turn, 'cri');
     if (lastLog !== undefined)
       return crashService(turn, { id: 'cri', job: 'cri', lastLog, health: 'connection refused' });

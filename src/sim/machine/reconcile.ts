@@ -55,6 +55,7 @@ import { reconcileCertificateTrust } from './follow-secrets.ts';
 import { publishesRestoredCa, publishSecrets } from '../cluster/secret-objects.ts';
 import { hasEtcdControllers } from '../versions.ts';
 import { reconcileMembership } from './etcd-controllers.ts';
+import { waitsForTpmLock } from './tpm-lock.ts';
 
 export function reconcile(turn: Turn): void {
   const { run } = machineOf(turn);
@@ -65,8 +66,8 @@ export function reconcile(turn: Turn): void {
 
   reconcileInstall(turn);
   reconcileVolumes(turn);
-  if (runOf(turn).services['cri']?.state === 'Waiting' && !hasJob(turn, 'cri') && isEphemeralReady(machineOf(turn)))
-    startJob(turn, 'cri', 0);
+  const isRuntimeDue = runOf(turn).services['cri']?.state === 'Waiting' && !hasJob(turn, 'cri');
+  if (isRuntimeDue && isEphemeralReady(machineOf(turn)) && !waitsForTpmLock(machineOf(turn))) startJob(turn, 'cri', 0);
   reconcileTimeSync(turn);
   if (isHealthy(turn, 'cri') && runOf(turn).lacksTime !== true) startContainers(turn);
   reconcileComponentConfigs(turn);

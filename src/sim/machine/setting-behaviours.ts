@@ -21,6 +21,24 @@ export const SETTING_BEHAVIOURS = [
     source: 'siderolabs/talos v1.14.1 controllers/network/link_status.go',
   },
   {
+    name: 'nvidia-without-runtime',
+    what: 'From 1.15 on, a node has no runtime `nvidia` and no `ext-nvidia-cdi-gen`. It offers a GPU only if the ClusterPolicy installs the toolkit through NRI, and `cri` fails with nvidia as its default runtime.',
+    mark: 'read in source',
+    source: 'siderolabs/extensions v1.15.0 nvidia-gpu/nvidia-container-toolkit',
+  },
+  {
+    name: 'tpm-lock',
+    what: 'From 1.14.9 on, `cri` waits at boot until no volume with a TPM key is pending.',
+    mark: 'read in source',
+    source: 'siderolabs/talos v1.14.9 controllers/hardware/pcr_status.go, system/services/cri.go',
+  },
+  {
+    name: 'selinux-upgrade',
+    what: 'With the kernel argument `enforcing=1`, Talos 1.15 refuses an upgrade from any image store but the one in memory.',
+    mark: 'read in source',
+    source: 'siderolabs/talos v1.15.0 internal/app/lifecycle/lifecycle.go',
+  },
+  {
     name: 'cri-and-kubelet-race',
     what: 'From 1.14 on, a changed registry login or CRI document restarts `cri`. A kubelet that restarts meanwhile is Failed until the next boot. A real node loses this race only sometimes.',
     mark: 'read in source',

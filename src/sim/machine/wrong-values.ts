@@ -2,6 +2,9 @@
 import type { Component } from './component-config.ts';
 import type { ConfigFacts } from './config.ts';
 import { textAt, treeAt } from './tree.ts';
+import { hasNvidiaRuntime } from '../../catalog/nvidia.ts';
+import { documentsOf } from '../../talos/effective/documents.ts';
+import { defaultRuntimeOf } from '../../talos/effective/host.ts';
 
 const EVICTION_SIGNAL =
   /^(memory|pid|allocatableMemory)\.available$|^(nodefs|imagefs|containerfs)\.(available|inodesFree)$/;
@@ -53,7 +56,10 @@ export function wrongEtcdValue({ etcdArgs }: ConfigFacts): string | undefined {
   return ['periodic', 'revision'].includes(mode) ? undefined : `unknown auto-compaction-mode "${mode}"`;
 }
 
-export function wrongRuntimeValue({ documents }: ConfigFacts): string | undefined {
+export function wrongRuntimeValue({ documents }: ConfigFacts, talos: string): string | undefined {
+  if (!hasNvidiaRuntime(talos) && defaultRuntimeOf(documentsOf(documents)) === 'nvidia')
+    return 'no corresponding runtime configured in `containerd.runtimes` for `containerd` `default_runtime_name = "nvidia"';
+
   const isWrong = documents.some(
     (document) =>
       textAt(document, 'kind') === 'CRICustomizationConfig' &&

@@ -4,12 +4,15 @@ import type { InstalledFeature } from '../node-features.ts';
 import { badValueProblem, leavesOf, type ValuesProblem, type ValuesContext } from './values-problem.ts';
 
 const DRIVER_IN_IMAGE_REASON = 'Talos has the driver in its image, and no pod can install one';
+const NRI_REASON = 'from Talos 1.15 on, pods get their GPU only through CDI and NRI';
 
 /** The chart values that must stay as Ichor sets them, with the reason, keyed by feature. */
 const FIXED_CHART_VALUES: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   nvidia: {
     'driver.enabled': DRIVER_IN_IMAGE_REASON,
-    'toolkit.enabled': 'Talos has the toolkit in its image, and no pod can install one',
+    'toolkit.enabled': 'Talos has the toolkit in its image up to 1.14, and needs that of the operator from 1.15 on',
+    'cdi.enabled': NRI_REASON,
+    'cdi.nriPluginEnabled': NRI_REASON,
   },
   'amd-gpu': { 'deviceConfig.spec.driver.enable': DRIVER_IN_IMAGE_REASON },
   longhorn: {

@@ -62,6 +62,7 @@ import { volumeRule } from './volumes.ts';
 import { ciliumKernelRule } from './cilium-kernel.ts';
 import { bootstrapRule } from './bootstrap.ts';
 import { podDnsRule } from './pod-dns.ts';
+import { nvidiaRuntimeRule } from './nvidia-runtime.ts';
 
 const LINT_RULES: readonly LintRule[] = [
   ...topologyRules,
@@ -109,6 +110,7 @@ const CONFIG_RULES: readonly ConfigRule[] = [
   ...familyRules,
   ipv6Rule,
   podDnsRule,
+  nvidiaRuntimeRule,
   ...networkRules,
   overriddenKeysRule,
   nodeProxyRule,

@@ -1,6 +1,7 @@
 /** The host settings of a machine config: time, names, kernel, files, mounts and disk keys. */
 import type { ConfigDocuments } from './documents.ts';
 import { isRecord, listAt, mapAt, textAt, textsAt, valueAt } from './accessors.ts';
+import { optional } from '../../base/record.ts';
 
 export interface EffectiveHost {
   /** The static host name, which may have a domain. */
@@ -31,6 +32,8 @@ export interface EffectiveHost {
   /** Separately mounted user, existing and external volumes that do not set `mount.secure: false`. */
   readonly securedVolumes: readonly string[];
   readonly encrypted: readonly EncryptedVolume[];
+  /** containerd's default runtime, if the config chooses one that it does not define itself. */
+  readonly defaultRuntime?: string;
   readonly isolatesWorkloads: boolean;
   /** `machine.features` switches off checks of the Talos API. */
   readonly hasLaxApi: boolean;
@@ -82,16 +85,38 @@ export function effectiveHost(config: ConfigDocuments): EffectiveHost {
       .filter((volume) => volume['volumeType'] !== 'directory' && valueAt(volume, 'mount', 'secure') !== false)
       .flatMap((volume) => textAt(volume, 'name') ?? []),
     encrypted: encryptedVolumes(config),
+    ...optional('defaultRuntime', defaultRuntimeOf(config)),
     isolatesWorkloads: one('SecurityProfileConfig')['workloadIsolation'] === true,
     hasLaxApi: ['rbac', 'apidCheckExtKeyUsage'].some((name) => valueAt(machine, 'features', name) === false),
   };
 }
 
+export function defaultRuntimeOf({ legacy, all }: ConfigDocuments): string | undefined {
+  const files = listAt(legacy, 'machine', 'files').filter((file) => textAt(file, 'path')?.startsWith('/etc/cri/'));
+  const toml = [...files, ...all('CRICustomizationConfig')]
+    .map((fragment) => textAt(fragment, 'content') ?? '')
+    .join('\n')
+    .replaceAll(/^\s*#.*/gm, '');
+  const name = [...toml.matchAll(/\bdefault_runtime_name["']?\s*=\s*["']([\w-]+)/g)].at(-1)?.[1];
+
+  return name === undefined || new RegExp(`runtimes\\.["']?${name}["']?[\\].]`).test(toml) ? undefined : name;
+}
+
+const VOLUME_PREFIXES: Readonly<Record<string, string>> = {
+  UserVolumeConfig: 'u-',
+  RawVolumeConfig: 'r-',
+  SwapVolumeConfig: 's-',
+};
+
 /** The volumes that have a TPM key. */
-export function sealedVolumes(config: ConfigDocuments): readonly { name: string; hasOtherKey: boolean }[] {
+export function sealedVolumes(config: ConfigDocuments): readonly { id: string; name: string; hasOtherKey: boolean }[] {
   return encryptedVolumes(config)
     .filter(({ keys }) => keys.includes('tpm'))
-    .map(({ name, keys }) => ({ name, hasOtherKey: keys.some((key) => key !== 'tpm') }));
+    .map(({ kind = '', name, keys }) => ({
+      id: `${VOLUME_PREFIXES[kind] ?? ''}${name}`,
+      name,
+      hasOtherKey: keys.some((key) => key !== 'tpm'),
+    }));
 }
 
 function encryptedVolumes({ legacy, all }: ConfigDocuments): readonly EncryptedVolume[] {

@@ -158,6 +158,12 @@ export const CONFIG_ROWS: Rows = {
     'patches: [{ machine: { kubelet: { extraArgs: { v: "2" } } } }]',
   ],
   'longhorn-raw-volume': [CANNOT, 'features: { longhorn: { engine: v2 } }', volume('longhorn', 'RawVolumeConfig')],
+  'nvidia-operator-old': [
+    BREAKS,
+    'talos: v1.15.0, features: { nvidia: { install: { version: v25.10.1 } } }',
+    'talos: v1.14.1',
+    'features: { nvidia: { install: { version: v26.3.1 } } }',
+  ],
   'nebula-shared-identity': [
     RISK,
     'features: { nebula: { config: { env: A }, ca: { env: B }, cert: { env: C }, key: { env: D } } }',

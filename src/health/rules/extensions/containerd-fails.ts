@@ -9,7 +9,7 @@ export const containerdFails: Rule = {
   follows: ['disk'],
   reads: ['symptoms'],
   title: 'containerd does not start',
-  why: 'A fragment that was added to its config is invalid, or names a snapshotter that is not available. Or its data on the disk is damaged.',
+  why: 'A fragment that was added to its config is invalid, or names a snapshotter or default runtime that is not available. Or its data on the disk is damaged.',
   settings: ['machine.files', 'CRICustomizationConfig', 'machine.baseRuntimeSpecOverrides', 'CRIBaseRuntimeSpecConfig'],
   remedy: [
     `Remove the containerd config fragment from ${YOUR_PATCHES}`,
@@ -24,6 +24,7 @@ export const containerdFails: Rule = {
       'failed to generate scratch file',
       'unable to stat scratch file',
       'failed to load TOML',
+      'no corresponding runtime configured in',
     ],
   },
   find: combineFinders(

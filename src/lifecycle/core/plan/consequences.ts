@@ -82,10 +82,12 @@ export function findingsAboutSteps(
     const rule = RULES.get(finding.rule);
     if (rule?.about !== 'file' || finding.severity === 'error') return [];
 
-    const occasions = [...occasionsOf(rule.consequence)];
-    // A Talos upgrade of a later stage has no step yet, so the Kubernetes upgrade that leads to it stands in.
-    if (occasions.includes('upgrade') && path.some(({ part }) => part === 'talos')) occasions.push('kubernetes');
-    const affected = relevant.filter((step) => occasions.some((occasion) => concerns(finding, occasion, step)));
+    const occasions = occasionsOf(rule.consequence);
+    const own = relevant.filter((step) => occasions.some((occasion) => concerns(finding, occasion, step)));
+
+    // A later stage has no steps yet, so those of the first stage, which leads to it, stand in.
+    const isOfLaterStage = path.slice(1).some(({ part }) => occasions.includes(part === 'talos' ? 'upgrade' : part));
+    const affected = own.length === 0 && isOfLaterStage ? relevant.filter((step) => traitsOf(step).isOfStage) : own;
     if (affected.length === 0) return [];
 
     const premise = premiseOf(finding, affected, observation);

@@ -36,6 +36,7 @@ import { readStoredLoad, wipedDataWithoutApi } from './data-without-api.ts';
 import { withCurrentReplicaAdvice, withReplicaAdvice } from './replica-advice.ts';
 import { lostDataFindings, overwrittenClaimFindings, unmountedDataFindings, unmountingsIn } from './lost-claims.ts';
 import { withReplicaWipes } from './replica-wipes.ts';
+import { compareVersions } from '../../../catalog/version.ts';
 
 const WITHOUT_API: Finding = {
   severity: 'warning',
@@ -60,9 +61,8 @@ export async function withDrainFindings(
   signal: AbortSignal,
 ): Promise<Plan> {
   const { observation, plan } = planned;
-  const nodes = [
-    ...new Set(plan.steps.filter((step) => isDrained(step, observation)).flatMap(({ node }) => node ?? [])),
-  ];
+  const drained = plan.steps.filter((step) => isDrained(step, observation)).flatMap(({ node }) => node ?? []);
+  const nodes = [...new Set([...drained, ...drainedInLaterStages(plan, observation)])];
   const wiping = plan.steps.filter(isWipe);
   const deleting = plan.steps.filter((step) => traitsOf(step).deletesNode !== undefined);
   const unmounting = unmountingsIn(plan);
@@ -113,6 +113,16 @@ export async function withDrainFindings(
   };
 
   return withReplicaAdvice(found, load, observation);
+}
+
+/** The nodes that a later stage of the run upgrades. The user approves their drains with the first plan. */
+function drainedInLaterStages({ steps, path: stages = [] }: Plan, { nodes }: Observation): readonly string[] {
+  const last = stages.slice(1).findLast(({ part }) => part === 'talos');
+  if (last === undefined || !steps.some((step) => traitsOf(step).isOfStage)) return [];
+
+  return nodes
+    .filter(({ facts }) => compareVersions(valueOf(facts.talos) ?? last.version, last.version) < 0)
+    .map(({ node }) => node);
 }
 
 /** Reports the lost data when the Kubernetes API is unreachable. `why` has the findings that say so. */

@@ -4,6 +4,7 @@ import { isTransientText, retryDownload } from '../../../base/network-policy.ts'
 import { isTalosError } from '../../../talos-api/errors.ts';
 import type { OpenNode } from './change-node.ts';
 import type { StepContext } from './step-context.ts';
+import type { ImageStore } from '../../../talos-api/port.ts';
 
 /**
  * Resolves with the image's name in the node's store. An image that is already present is not pulled again. A transient failure gets further
@@ -12,7 +13,7 @@ import type { StepContext } from './step-context.ts';
 export async function pullImage(
   { name, session, options }: OpenNode,
   image: string,
-  store: 'cri' | 'system',
+  store: ImageStore,
   { clock }: Pick<StepContext, 'clock'>,
 ): Promise<string> {
   const { signal } = options;

@@ -39,7 +39,7 @@ import { detectDowngrade } from '../../core/step/traits.ts';
 import { prefetchInstaller } from '../prefetch-installer.ts';
 import { withInstallerRecorded, recordUpgradedFrom } from '../record-installer.ts';
 import { confirmInstaller } from '../record-installers.ts';
-import { INSTALLER_STORE, isInstalledForNextBoot, otherImageObstacles, runInstaller } from '../run-installer.ts';
+import { installerStore, isInstalledForNextBoot, otherImageObstacles, runInstaller } from '../run-installer.ts';
 import { isCustomInstaller } from '../../../images/same-installer.ts';
 import { bypassedDefault, nextBootText } from '../../../observe/facts/boot-entries.ts';
 import { recordGrubFallback } from '../grub-default.ts';
@@ -400,7 +400,8 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
     `${node.name} pulls ${isCustomInstaller(installer) ? installer : `the installer of ${step.args.talos}`}`,
     'detail',
   );
-  const image = (await context.prefetched?.()) ?? (await pullImage(node, installer, INSTALLER_STORE, context));
+  const store = await installerStore(node);
+  const image = (await context.prefetched?.()) ?? (await pullImage(node, installer, store, context));
   const isInstalled = !(await needsLegacyCall(node)) && (await isInstalledForNextBoot(node, image));
   await sendInstallerSettings(step, node, context);
 
@@ -414,9 +415,9 @@ async function run(step: UpgradeStep, context: StepContext, node: OpenNode): Pro
     if (!isInstalled) {
       context.report(`${node.name} runs the installer`, 'detail');
       // Pull the installer again after the drain, since Talos deletes an unused image after an hour.
-      const pulled = await pullImage(node, installer, INSTALLER_STORE, context);
+      const pulled = await pullImage(node, installer, store, context);
       await recordGrubFallback(context, node.name, { ...step.args, installer: pulled });
-      await runInstaller(node, pulled);
+      await runInstaller(node, pulled, store);
       context.report(`${node.name} starts ${step.args.talos} with its next boot`, 'detail');
     }
 

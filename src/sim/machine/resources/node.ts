@@ -56,10 +56,10 @@ export const NODE_PROJECTIONS: Readonly<Record<string, Projection>> = {
           bootedEntry: entryOf(run.image).toLowerCase(),
         })
       : [],
-  'SecurityStates.talos.dev': ({ machine }) =>
+  'SecurityStates.talos.dev': ({ machine, run }) =>
     singleResource('securitystate', 'runtime.SecurityStateController', {
       secureBoot: machine.definition.hasSecureBoot === true,
-      selinuxState: 'enabled, permissive',
+      selinuxState: enforcesSelinux(run) ? 'enabled, enforcing' : 'enabled, permissive',
       fipsState: 'disabled',
       bootedWithUKI: hasSystemdBoot(machine),
     }),
@@ -341,4 +341,8 @@ export function nodeIdentity(view: RunningView): string {
     .toString('base64')
     .replace(/[=+/]/g, '')
     .slice(0, 44);
+}
+
+export function enforcesSelinux({ image }: RunningView['run']): boolean {
+  return argumentsOf(image).includes('enforcing=1');
 }
