@@ -11,6 +11,9 @@ import { hasErrors, type LoadResult } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { withRenovateComments } from '../../spec/import/renovate-comments.ts';
 import type { ConfigFile } from '../../spec/import/machine-configs.ts';
+import { optional } from '../../base/record.ts';
+import { isAtLeastMinor, minorOf } from '../../catalog/version.ts';
+import { NEWEST } from '../../catalog/versions.ts';
 
 export interface ImportReport {
   readonly text: string;
@@ -24,6 +27,8 @@ export interface ImportReport {
   readonly chainFindings?: readonly Finding[];
   /** The reason why the old and new configs were not compared. */
   readonly notCompared?: string;
+  /** Set if the comparison may have missed differences, since Ichor does not know the defaults of a node's Talos. */
+  readonly comparedInPart?: string;
   /** Secrets from the imported files. They are never printed or written. */
   readonly secrets: readonly string[];
 }
@@ -100,10 +105,18 @@ async function loadAndVerify(text: string, { verify, readFile, variables }: File
 export function comparison(
   cluster: Cluster | undefined,
   compare: (cluster: Cluster) => readonly ConfigDifference[],
-): Pick<ImportReport, 'differences' | 'notCompared'> {
+): Pick<ImportReport, 'differences' | 'notCompared' | 'comparedInPart'> {
   if (cluster === undefined) return { differences: [], notCompared: 'the file has errors: correct them first' };
+
+  const unknown = cluster.nodes
+    .map(({ talos }) => minorOf(talos))
+    .find((minor) => !isAtLeastMinor(NEWEST.minor, minor));
+  const comparedInPart =
+    unknown &&
+    `Ichor does not know the defaults of Talos ${unknown}, so it cannot tell whether the configs keep their meaning. Check \`ichor plan\` before you apply.`;
+
   try {
-    return { differences: compare(cluster) };
+    return { differences: compare(cluster), ...optional('comparedInPart', comparedInPart) };
   } catch (reason) {
     if (!(reason instanceof IchorError)) throw reason;
     return { differences: [], notCompared: messageOf(reason) };

@@ -133,7 +133,12 @@ function patchFiles(folder: string, above: readonly string[], seen = { entries: 
     const path = join(folder, name);
     if (statSync(path, { throwIfNoEntry: false })?.isDirectory() === true)
       return patchFiles(path, [...above, realpathSync(folder)], seen);
-    return /\.ya?ml/.test(name) ? [path] : [];
+    if (!/\.ya?ml/.test(name)) return [];
+    if (/\.ya?ml(\.tpl)?$/.test(name)) return [path];
+
+    throw new IchorError('invalid-input', `${path} is a patch for topf up to 0.6, and is ignored from 0.7 on`, {
+      hint: 'Remove the file or rename it to end in .yaml, or use `ichor import cluster`, which asks the nodes.',
+    });
   });
 }
 

@@ -100,7 +100,7 @@ export async function reportImport(context: IchorContext, flags: ImportFlags, ma
     await createSchema(context, to);
   }
 
-  const { text, notes, differences, findings, chainFindings, notCompared } = report;
+  const { text, notes, differences, findings, chainFindings, notCompared = report.comparedInPart } = report;
   if (flags.output === 'json') {
     const file = to === undefined ? { spec: text } : { file: to };
     printJson(unredacted(context), {
@@ -151,7 +151,7 @@ const TITLES = {
 } as const;
 
 function summary(report: ImportReport, file: string | undefined): string {
-  const { notes, differences, findings, chainFindings = [], notCompared } = report;
+  const { notes, differences, findings, chainFindings = [], notCompared, comparedInPart } = report;
   const lines = [file === undefined ? 'Imported.' : `Wrote ${file}.`];
 
   for (const kind of ['lost', 'changed', 'secret', 'check'] as const) {
@@ -165,13 +165,14 @@ function summary(report: ImportReport, file: string | undefined): string {
   if (changed.length > 0) lines.push('', 'Differs in the machine configs:', ...groupDifferenceLines(changed));
   const equivalent = new Set(differences.flatMap(({ isSameMeaning, reason }) => (isSameMeaning ? reason : []))).size;
 
-  if (equivalent > 0)
+  if (comparedInPart !== undefined) lines.push('', comparedInPart);
+  else if (equivalent > 0)
     lines.push(
       '',
       `${changed.length > 0 ? 'Otherwise the' : 'The'} machine configs mean the same as before. \`--output json\` lists ${counted(equivalent, 'difference')} of form.`,
     );
 
-  if (differences.length === 0 && notCompared === undefined)
+  if (differences.length === 0 && (notCompared ?? comparedInPart) === undefined)
     lines.push('', 'The machine configs are the same as before.');
   if (notes.some(isMovedComment)) lines.push('', MOVED_COMMENTS_TEXT);
 

@@ -5,6 +5,7 @@
 import type { ConfigRecord } from './accessors.ts';
 import { aliasFor } from './link-alias.ts';
 import { isRecord, listAt, mapAt, textAt, valueAt } from './accessors.ts';
+import { requiredMac } from './required-mac.ts';
 
 export type LinkSelector =
   | { readonly kind: 'mac'; readonly mac: string }
@@ -188,13 +189,12 @@ function selectorOfName(name: string, aliases: ReadonlyMap<string, LinkSelector>
 
 export function aliasSelector(value: ConfigRecord): LinkSelector {
   const match = textAt(value, 'selector', 'match') ?? '';
-  const mac = /["']((?:[0-9a-f]{2}:){5}[0-9a-f]{2})["']/i.exec(match)?.[1];
 
-  // With alternatives or a negation, the selected link need not have that MAC.
+  // With alternatives or a negation, the selected link need not have the first MAC that is mentioned.
   const isOpen = /\|\||[!?]|["']\s*,\s*["']/.test(match);
-  return mac === undefined || isOpen
-    ? { kind: 'selector', selector: { match } }
-    : { kind: 'mac', mac: mac.toLowerCase() };
+  const mac = isOpen ? requiredMac(match) : /["']((?:[0-9a-f]{2}:){5}[0-9a-f]{2})["']/i.exec(match)?.[1];
+
+  return mac === undefined ? { kind: 'selector', selector: { match } } : { kind: 'mac', mac: mac.toLowerCase() };
 }
 
 /** A VLAN has its parent's `hardwareAddr`, but not its permanent address, bus, PCI id or driver. */

@@ -24,6 +24,8 @@ export interface TemplateRunOptions {
   readonly hint: string;
   /** Looks up a field. The default reads a map key, and throws if the key is missing. */
   readonly field?: (holder: unknown, name: string) => unknown;
+  /** Asked for a field that the default lookup does not find. It may throw `unsupported`; undefined means that there is no such field. */
+  readonly otherField?: (holder: unknown, name: string) => { readonly value: unknown } | undefined;
   readonly functions?: Readonly<Record<string, TemplateFunction>>;
 }
 
@@ -183,13 +185,7 @@ class TemplateEvaluator {
     const call = this.#functions.get(name);
     if (call === undefined) throw new TemplateError(action, `the function \`${name}\` is not supported`, true);
 
-    try {
-      return this.#budget.timed(() => call(...values, ...piped));
-    } catch (reason) {
-      throw reason instanceof IchorError
-        ? new TemplateError(action, reason.message, reason.code === 'unsupported')
-        : reason;
-    }
+    return inAction(action, () => this.#budget.timed(() => call(...values, ...piped)));
   }
 
   #value(operand: Operand, scope: Scope, action: Action): unknown {
@@ -208,10 +204,28 @@ class TemplateEvaluator {
       if (this.#use.field !== undefined) value = this.#use.field(value, name);
       else if (isRecord(value) && Object.hasOwn(value, name)) value = value[name];
       else if (typeof value === 'string' && ADDRESS_METHODS.has(name)) value = ADDRESS_METHODS.get(name)?.(value);
-      else throw new TemplateError(action, `there is no \`${name}\``);
+      else value = this.#otherField(value, name, action);
     }
 
     return value;
+  }
+
+  #otherField(holder: unknown, name: string, action: Action): unknown {
+    const found = inAction(action, () => this.#use.otherField?.(holder, name));
+    if (found === undefined) throw new TemplateError(action, `there is no \`${name}\``);
+
+    return found.value;
+  }
+}
+
+/** Gives an error of `task` the position of the action. */
+function inAction<Result>(action: Action, task: () => Result): Result {
+  try {
+    return task();
+  } catch (reason) {
+    throw reason instanceof IchorError
+      ? new TemplateError(action, reason.message, reason.code === 'unsupported')
+      : reason;
   }
 }
 

@@ -22,12 +22,13 @@ import {
   type TemplateInput,
   type TopfFile,
 } from './patches.ts';
-import { foldersOf, installerOf, templateData, type TopfNode, type TopfProject } from './project.ts';
+import { foldersOf, installerOf, type TopfNode, type TopfProject } from './project.ts';
 import type { TopfSecrets } from './secrets.ts';
 import { nodeNameOf } from '../node-name.ts';
 import type { ImportNote } from '../note.ts';
 import { templateParts, type Inputs, type Placeholder, type TemplateParts } from './template-parts.ts';
 import { versionsOf } from '../config-keys.ts';
+import { templateData } from './template-data.ts';
 
 export interface TopfSource {
   readonly project: TopfProject;
@@ -86,7 +87,7 @@ function nodeConfig(
     patches: (source.patches.get(folder) ?? []).map((file) => evaluatedPatch(file, input)),
   }));
   const documents = generatePatchedConfig(source, node, {
-    talos,
+    talos: tagOf(node.talosVersion ?? talos),
     installer: installerOf(project, node, { schematic: id, talos }),
     patches: folders.flatMap(({ patches }) => patches),
   });
@@ -127,11 +128,17 @@ function templateInput(
   const common = secrets.split(project.data, recordOf(source.encrypted)['data'], []);
   const own = secrets.split(data, recordOf(encrypted)['data'], [node.host]);
   const versions = { kubernetesVersion: kubernetes, talosVersion: project.talosVersion && talos };
+  const nodesOn = (name: 'open' | 'marked'): readonly TopfNode[] =>
+    project.nodes.map((other, index) => {
+      const stored = recordOf(listAt(source.encrypted, 'nodes')[index])['data'];
+
+      return { ...other, data: recordOf(secrets.split(other.data, stored, [other.host])[name]) };
+    });
   const side = (name: 'open' | 'marked'): unknown =>
     templateData(
       { ...project, ...versions, data: recordOf(common[name]) },
       { ...node, host, ip, role, data: recordOf(own[name]) },
-      { schematic, talos: tagOf(talos) },
+      { schematic, talos: tagOf(node.talosVersion ?? talos), nodes: () => nodesOn(name) },
     );
 
   return { data: { open: side('open'), marked: side('marked') }, env, secrets };
@@ -224,7 +231,8 @@ function patchesToKeep(
 
       const whole: TemplateParts = { parts: [{ scope: 'cluster', text: draft.text }], frozen: [] };
       const { parts, frozen } = isTemplate(patch.file) ? partsOf(patch.file, keys) : whole;
-      notes.push(...frozen.map((key) => frozenNote(patch.file, key)));
+      const readsNodes = isTemplate(patch.file) && /\.Nodes\b/.test(patch.file.text);
+      notes.push(...[...frozen, ...(readsNodes ? ['nodes'] : [])].map((key) => frozenNote(patch.file, key)));
 
       return parts.map(({ scope, text }, index) => {
         const part = { ...draft, text, ...(index > 0 && { remarks: [] }) };

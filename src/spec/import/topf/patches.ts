@@ -11,6 +11,8 @@ import { plainDocuments, refuseLostValues } from '../plain-yaml.ts';
 import { isControlledByKey, type Key } from '../settings.ts';
 import type { TopfSecrets } from './secrets.ts';
 import { matchSettings, settingAt } from '../../../talos/settings/setting.ts';
+import { TOPF_FUNCTIONS } from './functions.ts';
+import { otherField } from './template-data.ts';
 
 export interface TopfFile {
   /** The path relative to the project folder, for messages. */
@@ -44,12 +46,22 @@ export function isTemplate({ name }: Pick<TopfFile, 'name'>): boolean {
   return name.endsWith('.tpl');
 }
 
+const TEMPLATE_HINT = 'Replace the template with its output (`topf render` shows it), or use `ichor import cluster`.';
+
 export function runTopfTemplate(file: TopfFile, { data, env, secrets }: TemplateInput, side: 'open' | 'marked') {
+  if (/^[^#\n]*\bref\+[a-z0-9]+:\/\//m.test(file.text))
+    throw new IchorError(
+      'invalid-input',
+      `${file.name} has a vals reference (ref+…), which topf resolves in a template only from 0.7 on`,
+      { hint: 'Move the reference into `data` of topf.yaml, or use `ichor import cluster`.' },
+    );
+
   return runTemplate(file.text, {
     data: data[side],
     place: file.name,
-    hint: 'Replace the template with its output (`topf render` shows it), or use `ichor import cluster`.',
-    functions: { env: (name) => secrets.environment(goText(name), env[goText(name)])[side] },
+    hint: TEMPLATE_HINT,
+    otherField,
+    functions: { ...TOPF_FUNCTIONS, env: (name) => secrets.environment(goText(name), env[goText(name)])[side] },
   });
 }
 

@@ -62,6 +62,14 @@ export function parseTopf(written: string, file: string): TopfProject {
       hint: 'Write `patchesDir` and `secretsPath` in its place.',
     });
 
+  const optedOut = result.data.nodes.find(({ secureboot }) => secureboot === false);
+  if (result.data.secureboot === true && optedOut !== undefined)
+    throw new IchorError(
+      'invalid-input',
+      `${file}: ${optedOut.host} has \`secureboot: false\` in a cluster with \`secureboot: true\`, which topf ignores up to 0.6 and follows from 0.7 on`,
+      { hint: 'Set `secureboot` on the nodes alone, or use `ichor import cluster`, which asks the nodes.' },
+    );
+
   return result.data;
 }
 
@@ -115,33 +123,4 @@ export function installerOf(
   const secureboot = one.secureboot === true || read.secureboot === true ? '-secureboot' : '';
   const repository = `${one.factory ?? read.factory ?? 'factory.talos.dev'}/${one.platform ?? read.platform ?? 'metal'}-installer${secureboot}`;
   return `${repository}/${schematic}:${tagOf(one.talosVersion ?? talos)}`;
-}
-
-/** The data passed to a template. `RuntimeData` assumes that the node runs what the file says, whereas topf leaves it empty offline. */
-export function templateData(
-  read: TopfProject,
-  one: TopfNode,
-  { schematic, talos }: { readonly schematic: string; readonly talos: string },
-): unknown {
-  return {
-    ClusterName: read.clusterName,
-    ClusterEndpoint: read.clusterEndpoint,
-    KubernetesVersion: read.kubernetesVersion,
-    TalosVersion: read.talosVersion ?? '',
-    SchematicID: schematic,
-    Data: read.data,
-    Node: {
-      Host: one.host,
-      IP: one.ip,
-      Role: one.role,
-      Data: one.data,
-      Classes: one.classes,
-      TalosVersion: one.talosVersion ?? '',
-      SchematicID: one.schematicId ?? '',
-      Factory: one.factory ?? '',
-      Platform: one.platform ?? '',
-      SecureBoot: one.secureboot === true,
-      RuntimeData: { TalosVersion: talos.replace(/^v/, ''), SchematicID: schematic, Stage: 'running' },
-    },
-  };
 }
