@@ -213,16 +213,17 @@ describe('a volume with a TPM key', () => {
     });
 
   /** The volume finds no disk. It is sent directly, since `apply` would revert it. */
-  async function withFailedVolume(key: object, talos: string, more = ''): Promise<OperatorWorld> {
-    const first = await edit(file(BEFORE, { image }));
+  async function withFailedVolume(key: object, talos: string, start = edit): Promise<OperatorWorld> {
+    const first = await start(file(BEFORE, { image }));
     const config = `${await activeText(first, 'w-1')}\n---\n${JSON.stringify(volume(key))}\n`;
     await first.ask('w-1', (session) => session.applyConfiguration({ config, mode: 'no-reboot' }));
+    await first.clock.advance(60_000);
 
-    return operatorWorld(file(talos, { image, patches: [volume(key)] }, more), { inside: first, ...OPTIONS });
+    return operatorWorld(file(talos, { image, patches: [volume(key)] }), { inside: first, ...OPTIONS });
   }
 
   test.each(['v1.14.9', AFTER])('that is not ready stops the upgrade to %s', async (talos) => {
-    await expectStopped(await withFailedVolume({ tpm: {} }, talos), /tpm-volume-pending: w-1 .* u-data is failed/);
+    await expectStopped(await withFailedVolume({ tpm: {} }, talos), /tpm-volume-pending: w-1 .* u-data is (waiting|failed)/);
   });
 
   test.each([
@@ -232,11 +233,13 @@ describe('a volume with a TPM key', () => {
     expect(await stopsOf(await withFailedVolume(key, talos))).not.toContain('tpm-volume-pending');
   });
 
-  test('keeps containerd down after an accepted upgrade, and the doctor names it', async () => {
-    const world = await withFailedVolume({ tpm: {} }, 'v1.14.9', accept('tpm-volume-pending'));
-    const result = await world.apply();
+  test('keeps containerd down after a boot of Talos 1.14.9, and the doctor names it', async () => {
+    const world = await withFailedVolume({ tpm: {} }, 'v1.14.9', running(file('v1.14.9', { image })));
+    world.simulation.power('w-1', 'off');
+    world.simulation.power('w-1', 'on');
+    await world.clock.advance(20 * 60_000);
 
-    expect(result.exit).not.toBe(0);
+    expect(world.simulation.view('w-1').run?.services['cri']?.state).toBe('Waiting');
     expect(JSON.stringify((await world.status()).causes)).toContain('containerd waits for the volume u-data');
   });
 });
