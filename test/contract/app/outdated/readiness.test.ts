@@ -79,6 +79,31 @@ test('what blocks is what the import, the edit and `plan` find, and the cluster 
   }
 });
 
+test('the next minor is blocked if it takes the NVIDIA runtime from a device plugin', async () => {
+  const modules = ['nvidia', 'nvidia_uvm', 'nvidia_drm', 'nvidia_modeset'].map((name) => ({ name }));
+  const officialExtensions = ['nvidia-container-toolkit-production', 'nvidia-open-gpu-kernel-modules-production'].map(
+    (name) => `siderolabs/${name}`,
+  );
+  const schematic = { customization: { systemExtensions: { officialExtensions } } };
+  const setup = plainSetup('v1.14.7');
+  const opened = await open({
+    ...setup,
+    patches: { worker: [JSON.stringify({ machine: { kernel: { modules } } })] },
+    machines: setup.machines.map((machine) => (machine.role === 'worker' ? { ...machine, schematic } : machine)),
+  });
+  const selector = { matchLabels: { app: 'plugin' } };
+  const containers = [{ name: 'plugin', image: 'nvcr.io/nvidia/k8s-device-plugin:v0.18.0' }];
+  putObject(opened.simulation, 'm1', '/apis/apps/v1/namespaces/kube-system/daemonsets/plugin', {
+    metadata: { name: 'plugin', namespace: 'kube-system' },
+    spec: { selector, template: { metadata: { labels: selector.matchLabels }, spec: { containers } } },
+  });
+
+  const [patch, minor] = (await upgradesOf(opened)).filter(({ name }) => name === 'talos');
+
+  expect([patch?.state, minor?.state]).toEqual(['ready', 'blocked']);
+  expect(JSON.stringify(minor)).toContain('nvidia-runtime-lost');
+});
+
 test('a cluster with a silent node is never called ready', async () => {
   const opened = await open(plainSetup('v1.13.9'));
   opened.simulation.power('m4', 'off');
