@@ -28,11 +28,12 @@ const KEYS: readonly (readonly [Type, string])[] = [
   [
     'text',
     `
-    address apiVersion cgroupDriver cgroupRoot clusterDomain configMapAndSecretChangeDetectionStrategy containerLogMaxSize
-    containerRuntimeEndpoint contentType cpuManagerPolicy hairpinMode healthzBindAddress imagePullCredentialsVerificationPolicy
-    imageServiceEndpoint kind kubeReservedCgroup kubeletCgroups memoryManagerPolicy memoryReservationPolicy podCIDR podLogsDir providerID
-    reservedSystemCPUs resolvConf showHiddenMetricsForVersion staticPodPath staticPodURL systemCgroups systemReservedCgroup tlsCertFile
-    tlsMinVersion tlsPrivateKeyFile topologyManagerPolicy topologyManagerScope volumePluginDir`,
+    address apiVersion cgroupDriver cgroupRoot clientCertificateKeyAlgorithm clusterDomain configMapAndSecretChangeDetectionStrategy
+    containerLogMaxSize containerRuntimeEndpoint contentType cpuManagerPolicy hairpinMode healthzBindAddress
+    imagePullCredentialsVerificationPolicy imageServiceEndpoint kind kubeReservedCgroup kubeletCgroups memoryManagerPolicy
+    memoryReservationPolicy podCIDR podLogsDir providerID reservedSystemCPUs resolvConf serverCertificateKeyAlgorithm
+    showHiddenMetricsForVersion staticPodPath staticPodURL systemCgroups systemReservedCgroup tlsCertFile tlsMinVersion tlsPrivateKeyFile
+    topologyManagerPolicy topologyManagerScope volumePluginDir`,
   ],
   [
     'a number',
@@ -72,6 +73,8 @@ const SINCE: Readonly<Record<string, string>> = {
   tlsCurvePreferences: '1.13',
   memoryReservationPolicy: '1.13',
   defaultPodSysctls: '1.14',
+  clientCertificateKeyAlgorithm: '1.15',
+  serverCertificateKeyAlgorithm: '1.15',
 };
 
 const TYPES = new Map<string, Type | undefined>([

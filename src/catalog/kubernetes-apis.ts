@@ -35,6 +35,7 @@ const REMOVED_RESOURCES: readonly Row[] = [
   ['1.37', 'networking.k8s.io/v1beta1', 'ipaddresses servicecidrs', 'v1'],
   ['1.37', 'scheduling.k8s.io/v1alpha2', 'workloads podgroups'],
   ['1.37', 'storage.k8s.io/v1beta1', 'volumeattributesclasses', 'v1'],
+  ['1.38', 'resource.k8s.io/v1beta1', `${CLAIMS} deviceclasses`, 'v1'],
 ];
 
 export function removedResources(from: string, to: string): readonly RemovedResource[] {

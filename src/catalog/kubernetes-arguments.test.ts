@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { NEXT_KUBERNETES } from '../../test/support/next-release.ts';
 import { argumentProblem, gateRemovedIn } from './kubernetes-arguments.ts';
 
 test.each([
@@ -21,7 +22,12 @@ test.each([
   ['kubelet', 'max_pods', 'v1.37.3', undefined],
   ['apiServer', 'kubelet-port', 'v1.34.3', undefined],
   ['scheduler', 'never-an-argument', 'v1.37.3', 'no such argument exists'],
-  ['scheduler', 'never-an-argument', 'v1.38.0', undefined],
+  ['scheduler', 'never-an-argument', 'v1.38.0', 'no such argument exists'],
+  ['scheduler', 'never-an-argument', NEXT_KUBERNETES, undefined],
+  ['apiServer', 'watch-cache-max-events', 'v1.38.0', undefined],
+  ['controllerManager', 'cluster-domain', 'v1.37.3', 'Kubernetes 1.37 does not know it yet'],
+  ['controllerManager', 'cluster-domain', 'v1.38.0', undefined],
+  ['kubelet', 'cluster-domain', 'v1.37.3', undefined],
 ] as const)('the argument of the %s %s is judged for Kubernetes %s', (component, argument, kubernetes, why) => {
   expect(argumentProblem(component, argument, kubernetes)?.why).toBe(why);
 });

@@ -113,6 +113,8 @@ export const REMOVED_GATES: Readonly<Record<string, string>> = {
     'CSIMigrationPortworx HonorPVReclaimPolicy InPlacePodVerticalScalingAllocatedStatus InTreePluginPortworxUnregister MemoryManager ServiceTrafficDistribution StructuredAuthorizationConfiguration TopologyAwareHints WatchFromStorageWithoutResourceVersion',
   '1.37':
     'APIServerTracing AnonymousAuthConfigurableEndpoints AnyVolumeDataSource AuthorizeNodeWithSelectors AuthorizeWithSelectors BtreeWatchCache ConsistentListFromCache GangScheduling JobBackoffLimitPerIndex JobPodReplacementPolicy JobSuccessPolicy LogarithmicScaleDown OrderedNamespaceDeletion PodLifecycleSleepAction PodLifecycleSleepActionAllowZero PreventStaticPodAPIReferences RelaxedDNSSearchValidation ResilientWatchCacheInitialization RetryGenerateName SchedulerQueueingHints SidecarContainers StreamingCollectionEncodingToJSON StreamingCollectionEncodingToProtobuf StructuredAuthenticationConfiguration WorkloadAwarePreemption',
+  '1.38':
+    'AggregatedDiscoveryRemoveBetaType AllowOverwriteTerminationGracePeriodSeconds CRDValidationRatcheting CustomResourceFieldSelectors DisableAllocatorDualWrite DynamicResourceAllocation ExecProbeTimeout InPlacePodVerticalScaling JobManagedBy KubeletTracing MatchLabelKeysInPodAffinity MultiCIDRServiceAllocator NFTablesProxyMode NodeSwap PodGroupPreemptionPolicy PodSchedulingReadiness PreferSameTrafficDistribution RecoverVolumeExpansionFailure RecursiveReadOnlyMounts RelaxedEnvironmentVariableValidation SeparateTaintEvictionController ServiceAccountTokenJTI ServiceAccountTokenNodeBinding ServiceAccountTokenNodeBindingValidation ServiceAccountTokenPodNodeInfo SupplementalGroupsPolicy SystemdWatchdog WinDSR WinOverlay WindowsHostNetwork',
 };
 
 export interface ArgumentProblem {
@@ -154,7 +156,7 @@ function unknownArgument(
 ): ArgumentProblem | undefined {
   const known = KNOWN_ARGUMENTS[component];
   if (known.has(argument)) {
-    const since = ARGUMENTS_SINCE.get(argument);
+    const since = ARGUMENTS_SINCE.get(`${component}:${argument}`) ?? ARGUMENTS_SINCE.get(argument);
     return since === undefined || isAtLeastMinor(kubernetes, since)
       ? undefined
       : { why: `Kubernetes ${minorOf(kubernetes)} does not know it yet`, isCertain: true };

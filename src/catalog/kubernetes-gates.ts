@@ -2,9 +2,9 @@
 import { gateRemovedIn } from './kubernetes-arguments.ts';
 import { isAtLeastMinor, minorOf } from './version.ts';
 
-/** The minors whose programs were asked for each gate. The gates of 1.35 and 1.36 are dated by the source of 1.37. */
-const READ_MINORS = ['1.33', '1.34', '1.37'];
-const NEWEST_MINOR = '1.37';
+/** The gates of each minor from the first to the last were read from its programs or from its Go module. */
+const OLDEST_MINOR = '1.33';
+const NEWEST_MINOR = '1.38';
 
 /** By the first minor that has them. The first entry includes all older gates. */
 const GATES_SINCE: Readonly<Record<string, string>> = {
@@ -58,22 +58,22 @@ const GATES_SINCE: Readonly<Record<string, string>> = {
     TokenRequestServiceAccountUIDValidation
   `,
   '1.35': `
-    AllowServiceExternalIPs AuthorizePodWebsocketUpgradeCreatePermission CRDObservedGenerationTracking CSIServiceAccountTokenSecrets
-    ChangeContainerStatusOnKubeletRestart CloudControllerManagerWatchBasedRoutesReconciliation ConstrainedImpersonation
-    DRADeviceTaintRules GangScheduling GenericWorkload ImageVolumeWithDigest InOrderInformersBatchProcess
-    InPlacePodLevelResourcesVerticalScaling MutablePVNodeAffinity MutablePodResourcesForSuspendedJobs
-    MutableSchedulingDirectivesForSuspendedJobs NodeDeclaredFeatures OpportunisticBatching RestartAllContainersOnContainerExits
-    StructuredAuthenticationConfigurationJWKSMetrics TaintTolerationComparisonOperators UserNamespacesHostNetworkSupport
-    VolumeLimitScaling WorkloadAwarePreemption
+    AuthorizePodWebsocketUpgradeCreatePermission CRDObservedGenerationTracking CSIServiceAccountTokenSecrets
+    ChangeContainerStatusOnKubeletRestart CloudControllerManagerWatchBasedRoutesReconciliation ConstrainedImpersonation DRADeviceTaintRules
+    GangScheduling GenericWorkload InOrderInformersBatchProcess InPlacePodLevelResourcesVerticalScaling MutablePVNodeAffinity
+    MutablePodResourcesForSuspendedJobs MutableSchedulingDirectivesForSuspendedJobs NodeDeclaredFeatures OpportunisticBatching
+    RestartAllContainersOnContainerExits StructuredAuthenticationConfigurationJWKSMetrics TaintTolerationComparisonOperators
+    UserNamespacesHostNetworkSupport VolumeLimitScaling
   `,
   '1.36': `
-    AtomicFIFO CRIListStreaming ClientsAllowCARotation ClientsAllowTLSCacheGC ControllerManagerReleaseLeaderElectionLockOnExit
-    DRAListTypeAttributes DRANodeAllocatableResources DRAResourceClaimGranularStatusAuthorization DRAResourcePoolStatus
-    DRAWorkloadResourceClaims DeclarativeValidationBeta ExtendWebSocketsToKubelet InPlacePodVerticalScalingInitContainers
-    ManifestBasedAdmissionControlConfig NativeHistograms PLEGOnDemandRelist PersistentVolumeClaimUnusedSinceTime PodLevelResourceManagers
-    PodsAPI ReloadKubeletClientCAFile ResourceHealthStatusMessage ServiceCIDRStatusFieldWiping ShardedListAndWatch
-    StaleControllerConsistencyDaemonSet StaleControllerConsistencyJob StaleControllerConsistencyReplicaSet
-    StaleControllerConsistencyStatefulSet TopologyAwareWorkloadScheduling UnlockWhileProcessingFIFO WorkloadWithJob
+    AllowServiceExternalIPs AtomicFIFO CRIListStreaming ClientsAllowCARotation ClientsAllowTLSCacheGC
+    ControllerManagerReleaseLeaderElectionLockOnExit DRAListTypeAttributes DRANodeAllocatableResources
+    DRAResourceClaimGranularStatusAuthorization DRAResourcePoolStatus DRAWorkloadResourceClaims DeclarativeValidationBeta
+    ExtendWebSocketsToKubelet ImageVolumeWithDigest InPlacePodVerticalScalingInitContainers ManifestBasedAdmissionControlConfig
+    NativeHistograms PLEGOnDemandRelist PersistentVolumeClaimUnusedSinceTime PodLevelResourceManagers PodsAPI ReloadKubeletClientCAFile
+    ResourceHealthStatusMessage ServiceCIDRStatusFieldWiping ShardedListAndWatch StaleControllerConsistencyDaemonSet
+    StaleControllerConsistencyJob StaleControllerConsistencyReplicaSet StaleControllerConsistencyStatefulSet TopologyAwareWorkloadScheduling
+    UnlockWhileProcessingFIFO WorkloadAwarePreemption WorkloadWithJob
   `,
   '1.37': `
     APIServerWebhookAuthenticationToken AtomicWriteVolumeUserFields CompositePodGroup ConsistentListFromCacheSkipTimeoutFallback
@@ -85,6 +85,16 @@ const GATES_SINCE: Readonly<Record<string, string>> = {
     PodLevelResourcesFixDefaulting PodLevelResourcesFixKubeletQOSClass SchedulerPreQueueingHints StaleControllerConsistencyHPA
     StatefulSetRecreateStrategy VolumeBindMountOptions WatchListCompression WebhookRoundTripLoadBalancing
   `,
+  '1.38': `
+    AllocatorPoolBufferCap CSIControllerGetNodeInfo CSIGlobalMountReconstruction CertificateSigningRequestMLDSA CgroupNamespacesSupport
+    CgroupOptions ClientsAllowConnectionPool ClientsAllowConnectionPoolFailureAvoidance CloudNodeAdditionalLabelsReconciliation
+    ConditionalAuthorization ConsistentGetFromCache ContainerScopedProbes DRAExtendedResourceCapacity DRAPreemption
+    DRASharedConsumableCapacity DynamicContainers DynamicNodeLocalEphemeralVolumes InPlaceNodeResourceResize KubeAPIServerWorkloadsTrust
+    KubeServingCertificatesSigner ManagedFieldsOptOut ManagedFieldsOptOutClient NetworkIsolatedPods NodeMemoryReservationPolicy
+    OpenAPIV2LazyBuild PerPodPIDLimit PodCertificateMLDSA PodFailurePolicyName PodLevelResourcesFixInitContainerLimits
+    RequestCostAggregation SecurityProfileOCI ServiceAccountTokenMLDSA WatchCacheStallResume WatchFromStorageWithoutPrevKV
+    WatchListClientConcurrentDecoding WorkloadControlledSwap WorkloadWithDeployment
+  `,
 };
 
 /** The gates of this Kubernetes, as far as they are listed. */
@@ -95,11 +105,10 @@ export function knownGates(kubernetes: string): readonly string[] {
     .filter((gate) => gateRemovedIn(gate, kubernetes) === undefined);
 }
 
-/** A later Kubernetes may have removed any gate, and an unread one may have more. */
-export function gateVerdict(gate: string, kubernetes: string): 'known' | 'unknown' | 'unchecked' {
-  const minor = minorOf(kubernetes);
-  if (!isAtLeastMinor(NEWEST_MINOR, minor)) return 'unchecked';
-  if (knownGates(kubernetes).includes(gate))
-    return isAtLeastMinor(kubernetes, READ_MINORS[0] ?? '') ? 'known' : 'unchecked';
-  return READ_MINORS.includes(minor) ? 'unknown' : 'unchecked';
+/** A later Kubernetes may have removed any gate, and an earlier one may have more. */
+export function gateVerdict(gate: string, kubernetes: string): 'known' | 'unknown' | 'too-old' | 'too-new' {
+  if (!isAtLeastMinor(NEWEST_MINOR, minorOf(kubernetes))) return 'too-new';
+  if (!isAtLeastMinor(kubernetes, OLDEST_MINOR)) return 'too-old';
+
+  return knownGates(kubernetes).includes(gate) ? 'known' : 'unknown';
 }

@@ -126,7 +126,7 @@ function gateProblem(
   }
 
   const message = `the feature gate ${gate} for ${subject} is unchecked: Ichor does not have the list of ${version}`;
-  return { severity: close === undefined ? 'notice' : 'warning', message, hint };
+  return { severity: verdict === 'too-old' && close === undefined ? 'notice' : 'warning', message, hint };
 }
 
 /** In an argument, a gate may have the prefix `kube:`, the name of the component that all programs share. */
