@@ -4,7 +4,7 @@
 ichor: 1
 name: demo
 endpoint: https://10.0.4.100:6443
-talos: v1.14.9
+talos: v1.15.0
 kubernetes: v1.36.3
 
 network:

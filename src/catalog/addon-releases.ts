@@ -33,6 +33,12 @@ export const FLUX_RELEASES: AddonReleases = [
 /** A release of the minor for which Calico's recipe is written. */
 export const CALICO_RELEASE = '3.32.2';
 
+/** The newest Kubernetes minor that the CNI's release is tested with. Undefined for one that Talos ships or that the user brings. */
+export function newestKubernetesOf(cni: string | undefined): string | undefined {
+  if (cni === 'cilium') return CILIUM_RELEASES[0].kubernetesNewest;
+  return cni === 'calico' ? '1.36' : undefined;
+}
+
 /** Empty for a product without a table. */
 export function addonReleases(product: string): readonly AddonRelease[] {
   if (product === 'cilium') return CILIUM_RELEASES;

@@ -1,6 +1,6 @@
-/** Named predicates for the observable differences between Talos 1.11, 1.12, 1.13 and 1.14. The simulator's version checks belong here. */
+/** Named predicates for the observable differences between Talos releases from 1.11 on. The simulator's version checks belong here. */
 import { IchorError } from '../base/errors.ts';
-import { isAtLeastMinor } from '../catalog/version.ts';
+import { compareVersions, isAtLeastMinor } from '../catalog/version.ts';
 
 export interface TalosVersion {
   readonly text: string;
@@ -143,6 +143,7 @@ export function knowsRole(version: TalosVersion, role: string): boolean {
 
 /** The etcd image that a node runs when its config names none. */
 export function defaultEtcdImage(version: TalosVersion): string {
+  if (compareVersions(version.text, 'v1.14.9') >= 0) return 'registry.k8s.io/etcd:v3.7.5';
   if (isAtLeastMinor(version.text, '1.14')) return 'registry.k8s.io/etcd:3.7.1';
   if (isAtLeastMinor(version.text, '1.13')) return 'registry.k8s.io/etcd:v3.6.12';
   if (isAtLeastMinor(version.text, '1.12')) return 'registry.k8s.io/etcd:v3.6.11';

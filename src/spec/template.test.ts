@@ -97,3 +97,11 @@ test('the template loads for any number of machines in any private subnet', asyn
     { numRuns: inCi(25, 5) },
   );
 });
+
+test.each([
+  ['flannel', 'v1.38.0'],
+  ['cilium', 'v1.36.8'],
+  ['calico', 'v1.36.8'],
+] as const)('with %s, a new file gets the newest Kubernetes that it is tested with', (cni, kubernetes) => {
+  expect(renderTemplate({ name: 'a', controlPlanes: 1, workers: 0, cni })).toContain(`\nkubernetes: ${kubernetes}\n`);
+});

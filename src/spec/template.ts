@@ -1,5 +1,11 @@
 /** The cluster file that `ichor init` writes: complete, commented, and valid except for placeholders that the user must fill in. */
-import { CALICO_RELEASE, CILIUM_RELEASES, newestFitting, oldestCiliumFor } from '../catalog/addon-releases.ts';
+import {
+  CALICO_RELEASE,
+  CILIUM_RELEASES,
+  newestFitting,
+  newestKubernetesOf,
+  oldestCiliumFor,
+} from '../catalog/addon-releases.ts';
 import { KUBERNETES_RELEASES } from '../catalog/releases.ts';
 import { recommendedRelease, RELEASES, supportsKubernetes } from '../catalog/versions.ts';
 import { isAtLeastMinor, minorOf, parseVersion, tagOf } from '../catalog/version.ts';
@@ -220,8 +226,8 @@ export function fullVersion(talos: string): string {
 /** The newest known Kubernetes release that this Talos version supports, and with which the CNI is tested. */
 export function kubernetesFor(talos: string, cni?: CniName): string {
   const supported = KUBERNETES_RELEASES.filter((version) => supportsKubernetes(talos, version));
-  const isTested = (version: string): boolean =>
-    cni !== 'cilium' || isAtLeastMinor(CILIUM_RELEASES[0].kubernetesNewest, minorOf(version));
+  const limit = newestKubernetesOf(cni);
+  const isTested = (version: string): boolean => limit === undefined || isAtLeastMinor(limit, minorOf(version));
   const newest = supported.findLast(isTested) ?? supported[0];
   if (newest !== undefined) return newest;
 

@@ -126,6 +126,6 @@ export function usedPc(number: number, ...more: readonly DiskDefinition[]): Mach
   return machine(number, {
     disks: [windows, ...more, STICK],
     bootOrder: ['media', 'disk'],
-    media: { talos: 'v1.14.7' },
+    media: { talos: 'v1.15.0' },
   });
 }

@@ -9,7 +9,7 @@ import { writeVersions } from '../../../../src/app/outdated/write-versions.ts';
 import { requireCluster } from '../../../../src/cli/cluster-file.ts';
 import { realEnvironment } from '../../../../src/app/environment/environment.ts';
 import { RELEASES_READ_ON } from '../../../../src/catalog/releases.ts';
-import { TALOS_MINORS } from '../../../../src/catalog/versions.ts';
+import { recommendedRelease, TALOS_MINORS } from '../../../../src/catalog/versions.ts';
 import { renderTemplate } from '../../../../src/spec/template.ts';
 import { FEATURES } from '../../../../src/catalog/features/features.ts';
 import type { OutdatedRow } from '../../../../src/cli/terminal/outdated.ts';
@@ -80,7 +80,8 @@ function project(text: string, env: Readonly<Record<string, string>> = {}) {
   return { folder, state, run, rows, read: (name = 'cluster.yaml') => readFileSync(folder.path(name), 'utf8') };
 }
 
-const NEEDS_TALOS = 'it needs the update to Talos v1.14.7 first; run this command again after that';
+/** Only the named component is looked up, so Talos' releases are those that Ichor knows. */
+const NEEDS_TALOS = `it needs the update to Talos ${recommendedRelease()} first; run this command again after that`;
 const CILIUM = 'network: { cni: { cilium: { version: 1.18.1 } } }';
 const LONGHORN = 'features: { longhorn: { install: { version: 1.12.1 } } }';
 
@@ -122,7 +123,7 @@ test('--write changes only the versions, in the file that has each', async () =>
 });
 
 test.each([
-  ['talos', 'network: { pods: [10.244.0.0/16, "fd01::/56"] }', 4, 'requires the same number of each'],
+  ['talos', 'network: { pods: [10.244.0.0/16, "fd01::/56"] }', 4, 'as many service subnets as pod subnets'],
   ['talos', 'image: { installer: "registry.example/pi:v1.13.9-2" }', 0, 'the installer image of cp pins the version'],
   ['cilium', 'network: { cni: cilium }', 0, 'the running version is unknown'],
   ['cillium', CILIUM, 1, 'The components are talos, kubernetes, cilium'],
@@ -248,7 +249,7 @@ test.each([
   ['calico', 'v1.37.3', '3.32.2', '2.10.1'],
 ])('init with %s on Kubernetes %s writes %s and Flux %s for Renovate', async (cni, kubernetes, ...versions) => {
   const { folder, read } = project('');
-  const flags = `--cni ${cni} --kubernetes ${kubernetes} --repo https://git.example/ops --public`;
+  const flags = `--cni ${cni} --talos 1.14 --kubernetes ${kubernetes} --repo https://git.example/ops --public`;
 
   const { code, stderr } = await folder.run(['init', ...flags.split(' '), 'new.yaml']);
 
