@@ -195,8 +195,8 @@ describe("a change of etcd's arguments", () => {
     world.simulation.fault('cp-1', { kind: 'etcd-size', fileBytes: 3 * 2 ** 30, usedBytes: 3 * 2 ** 30 });
     await world.clock.advance(60_000);
     expect(JSON.stringify(await world.status())).toContain('NOSPACE');
-    const fewestVoters = trackFewestVoters(world);
 
+    const fewestVoters = trackFewestVoters(world);
     const { exit, message } = await world.apply();
 
     expect(exit, message).toBe(0);
