@@ -21,6 +21,7 @@ const script = z.array(
     machine: z.string().exactOptional(),
     method: z.string().exactOptional(),
     nth: z.number().int().positive().exactOptional(),
+    times: z.number().int().positive().exactOptional(),
     fault,
   }),
 );

@@ -25,10 +25,15 @@ export type CallFault =
 export interface FaultRule {
   /** The name of the simulated machine. If absent, the rule matches every machine. */
   readonly machine?: string;
-  /** The method name without its service, such as `ApplyConfiguration`. If absent, the rule matches every method. */
+  /**
+   * The method name without its service, such as `ApplyConfiguration`, or a Kubernetes request without its query, such as
+   * `GET /api/v1/nodes`. If absent, the rule matches every method, but no Kubernetes request.
+   */
   readonly method?: string;
   /** Limits the fault to the n-th matching call, counting from 1. If absent, every matching call is affected. */
   readonly nth?: number;
+  /** With `nth`, the number of matching calls in a row that are affected. The default is 1. */
+  readonly times?: number;
   readonly fault: CallFault;
 }
 
@@ -96,6 +101,8 @@ export type MachineFault =
 export interface FaultBook {
   /** Counts the call and returns its fault. */
   next(machine: string, method: string): CallFault | undefined;
+  /** Returns the fault of a Kubernetes request. These are not among the `calls`. */
+  nextRequest(machine: string, request: string): CallFault | undefined;
   add(rule: FaultRule): void;
   /** Removes all rules and releases held replies. */
   clear(): void;
@@ -132,23 +139,32 @@ export function createFaultBook(script: FaultScript): FaultBook {
     for (const resolve of all) resolve();
   };
 
+  const faultOf = (candidates: typeof rules, machine: string, method: string): CallFault | undefined => {
+    let hit: CallFault | undefined;
+
+    for (const entry of candidates) {
+      if (!matches(entry.rule, machine, method)) continue;
+      entry.seen += 1;
+      if (hit === undefined && isDue(entry.rule, entry.seen)) hit = entry.rule.fault;
+    }
+
+    if (hit !== undefined && !isAboutReply(hit)) announce({ machine, method, fault: hit });
+    return hit;
+  };
+
   return {
     calls,
     next(machine, method) {
       const key = `${machine} ${method}`;
       calls.set(key, (calls.get(key) ?? 0) + 1);
-      let hit: CallFault | undefined;
-
-      for (const entry of rules) {
-        if (!matches(entry.rule, machine, method)) continue;
-        entry.seen += 1;
-        if (hit === undefined && (entry.rule.nth === undefined || entry.rule.nth === entry.seen))
-          hit = entry.rule.fault;
-      }
-
-      if (hit !== undefined && !isAboutReply(hit)) announce({ machine, method, fault: hit });
-      return hit;
+      return faultOf(rules, machine, method);
     },
+    nextRequest: (machine, request) =>
+      faultOf(
+        rules.filter(({ rule }) => rule.method !== undefined),
+        machine,
+        request,
+      ),
     announce,
     onHit(listener) {
       listeners.add(listener);
@@ -178,4 +194,8 @@ function matches(rule: FaultRule, machine: string, method: string): boolean {
   return (
     (rule.machine === undefined || rule.machine === machine) && (rule.method === undefined || rule.method === method)
   );
+}
+
+function isDue({ nth, times = 1 }: FaultRule, seen: number): boolean {
+  return nth === undefined || (seen >= nth && seen < nth + times);
 }

@@ -120,10 +120,12 @@ export interface FaultBook {
 export interface FaultRule {
   /** Default: every machine. */
   readonly machine?: string;
-  /** Such as `ApplyConfiguration`. Default: every method. */
+  /** Such as `ApplyConfiguration` or `GET /api/v1/nodes`. Default: every method, but no Kubernetes request. */
   readonly method?: string;
   /** Limits the fault to the n-th matching call, counting from 1. */
   readonly nth?: number;
+  /** With `nth`, the number of matching calls in a row that are affected. Default: 1. */
+  readonly times?: number;
   readonly fault: CallFault;
 }
 

@@ -116,6 +116,7 @@ export const simCommand = buildCommand<SimFlags, [string?], IchorContext>({
     '',
     'A fault script is a JSON list of rules: [{"machine":"cp-1","method":"Bootstrap","nth":1,"fault":{"kind":"reply-held"}}]. Machine, method and nth may be left',
     'out (any machine, any call, every time). Faults: slow (ms), silent, reply-held, reply-lost, broken, cut-stream and end-stream (afterMessages), refused (code, message).',
+    'With nth, times fails that many calls in a row. A method such as "GET /api/v1/nodes" fails a Kubernetes request.',
     '',
     'Commands of --control:',
     ...CONTROL_EXAMPLES.map((example) => `  ${example}`),

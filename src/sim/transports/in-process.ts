@@ -9,7 +9,7 @@ import { CertificateCache } from '../api/certificate-book.ts';
 import { ResourceStores, StreamCount, type ServedNode } from '../api/call.ts';
 import { talosRoutes } from '../api/routes.ts';
 import { trustdRoutes } from '../api/trustd.ts';
-import { answerKubernetes } from '../cluster/api-server.ts';
+import { answerWithFaults } from './kubernetes-faults.ts';
 import type { RunningView } from '../machine/resources/resource.ts';
 import { seededHex } from '../seeded.ts';
 import type { Simulation } from '../simulation.ts';
@@ -130,7 +130,7 @@ async function send(
 
   const isKnown =
     credentials.certPem !== '' && acceptedCas.some((one) => certificateCache.isIssuedBy(credentials.certPem, one));
-  const reply = answerKubernetes(simulation, view.name, {
+  const reply = await answerWithFaults(simulation, view.name, {
     method,
     path,
     headers: credentials.headers,

@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { gzipSync } from 'node:zlib';
 import { toOpenSslPem } from '../../pki/keys.ts';
-import { answerKubernetes } from '../cluster/api-server.ts';
+import { answerWithFaults } from './kubernetes-faults.ts';
 import type { Simulation } from '../simulation.ts';
 import type { ServerIdentity } from './certificates.ts';
 import type { ServerGeneration } from './listener.ts';
@@ -32,10 +32,10 @@ export function createKubernetesServer({ simulation, machine, identity }: Kubern
     (request, response) => {
       if (simulation.view(machine).machine.isSilent) return;
       readBody(request)
-        .then((body) => {
+        .then(async (body) => {
           const clientCertificate = certificateOf(request.socket);
           const contentType = request.headers['content-type'];
-          const reply = answerKubernetes(simulation, machine, {
+          const reply = await answerWithFaults(simulation, machine, {
             method: request.method ?? 'GET',
             path: request.url ?? '/',
             body,
