@@ -33,6 +33,30 @@ test.each([
   expect(clock.now() - start).toBe(spentMs);
 });
 
+const failure = (code: string) => Object.assign(new Error(code), { code });
+
+test.each([
+  ['GET', [failure('ECONNRESET'), later(200)], 200],
+  ['GET', [later(500), later(502), failure('EPIPE'), later(200)], 200],
+  ['GET', [later(500), later(500), later(500), later(500), later(200)], 'unreachable'],
+  ['GET', [later(500), later(500), later(500), failure('ECONNRESET'), later(200)], 'unreachable'],
+  ['GET', [failure('ECONNREFUSED'), later(200)], 'unreachable'],
+  ['GET', [later(403), later(200)], 'permission-denied'],
+  ['POST', [failure('ECONNRESET'), later(200)], 'unreachable'],
+  ['DELETE', [later(500), later(200)], 'unreachable'],
+] as const)('only a read is repeated, and only a few times: %s, case %#', async (method, results, outcome) => {
+  const left = [...results];
+  const { clock, exchange } = served(async () => {
+    const result = left.shift() ?? later(500);
+    if (result instanceof Error) throw result;
+    return result;
+  });
+
+  const call = exchange({ method, path: '/x' }, { statuses: [200], read: ({ status }) => status });
+
+  expect(await clock.run(call).catch(({ code }: { code: string }) => code)).toBe(outcome);
+});
+
 test('an expected status is returned without a retry, and an abort ends the retry delay', async () => {
   const stop = new AbortController();
   const { clock, call } = served(async () => later(429, 8_000));

@@ -4,6 +4,7 @@ import { errorOfReply, kubernetesErrorFrom, type KubernetesCall } from './errors
 import { map, objects, parse, text } from './objects.ts';
 import type { KubernetesCallOptions } from './port.ts';
 import type { ExpectedReply, KubernetesReply, KubernetesRequest, KubernetesTransport } from './transport.ts';
+import { fieldsOf } from '../base/record.ts';
 
 export type Exchange = <T>(
   request: KubernetesRequest,
@@ -17,12 +18,16 @@ const TRY_LATER = [429, 503];
 /** Caps a call's total retry delay, as a multiple of its timeout. Beyond that, another server or a later poll is the better choice. */
 const PAUSES_PER_TIMEOUT = 2;
 const MIN_RETRY_DELAY_MS = 1_000;
+/** The pauses before a read is repeated after a reset connection or a server error. A write may have taken effect, so it is not repeated. */
+const READ_PAUSES_MS = [100, 300, 900];
 /** The same page size as kubectl. */
 const PAGE_SIZE = 500;
 
 export function createExchange(clock: Clock, server: string, transport: KubernetesTransport): Exchange {
   return async (request, { statuses, read }, { timeoutMs = DEFAULT_TIMEOUT_MS, signal } = {}) => {
     let retryBudgetMs = timeoutMs * PAUSES_PER_TIMEOUT;
+    const readPauses = request.method === 'GET' ? [...READ_PAUSES_MS] : [];
+
     for (;;) {
       const deadline = withIdleTimeout(clock, timeoutMs, signal);
       const call: KubernetesCall = {
@@ -32,10 +37,14 @@ export function createExchange(clock: Clock, server: string, transport: Kubernet
       };
 
       try {
-        const reply = await transport.send(request, deadline.signal, deadline.restart);
-        if (statuses.includes(reply.status)) return read(reply);
-        const pauseMs = retryDelayMs(reply);
-        if (pauseMs > retryBudgetMs) throw errorOfReply(reply, call);
+        const reply = await transport.send(request, deadline.signal, deadline.restart).catch((reason: unknown) => {
+          if (readPauses.length === 0 || deadline.signal.aborted || !isReset(reason)) throw reason;
+        });
+        if (reply !== undefined && statuses.includes(reply.status)) return read(reply);
+
+        const pauseMs = retryDelayMs(reply, readPauses);
+        if (reply !== undefined && pauseMs > retryBudgetMs) throw errorOfReply(reply, call);
+
         retryBudgetMs -= pauseMs;
         await sleep(clock, pauseMs, signal);
       } catch (reason) {
@@ -47,10 +56,16 @@ export function createExchange(clock: Clock, server: string, transport: Kubernet
   };
 }
 
-function retryDelayMs({ status, retryAfterMs }: KubernetesReply): number {
-  return TRY_LATER.includes(status) && retryAfterMs !== undefined
-    ? Math.max(retryAfterMs, MIN_RETRY_DELAY_MS)
-    : Infinity;
+/** Uses up one of the `readPauses` unless the server has named a delay. Without a reply, the connection was reset. */
+function retryDelayMs(reply: KubernetesReply | void, readPauses: number[]): number {
+  if (reply?.retryAfterMs !== undefined && TRY_LATER.includes(reply.status))
+    return Math.max(reply.retryAfterMs, MIN_RETRY_DELAY_MS);
+
+  return reply === undefined || reply.status >= 500 ? (readPauses.shift() ?? Infinity) : Infinity;
+}
+
+function isReset(reason: unknown): boolean {
+  return ['ECONNRESET', 'EPIPE'].includes(String(fieldsOf(reason)['code']));
 }
 
 /** Aborts `ms` after its start or its last restart, or when `parent` does. */
