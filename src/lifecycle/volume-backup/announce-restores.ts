@@ -8,7 +8,7 @@ import { listLocalPathClaims, type LocalPathClaim } from '../../kubernetes/volum
 import { listLiveReplicas, readClaimUses, stoppableTitles } from '../../kubernetes/volumes/stopped-workloads.ts';
 import { readClaimFolder, type ClaimFolder } from '../../observe/facts/claim-folder.ts';
 import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
-import { nodeIn } from '../../observe/facts/observation.ts';
+import { valueOf, nodeIn } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { SKIP_RESTORE } from '../core/consent/consent.ts';
@@ -16,7 +16,7 @@ import { whyNoLease } from '../core/engine/run-lease.ts';
 import { withoutSteps, type Plan } from '../core/plan/plan.ts';
 import { resumeGitOps } from '../core/precautions/resume-gitops.ts';
 import { startStopped } from '../core/precautions/start-workloads.ts';
-import { erasesCluster } from '../core/runner/claim-backups.ts';
+import { readFact, unreadVolumes, erasesCluster } from '../core/runner/claim-backups.ts';
 import type { RunDeps } from '../core/runner/operation.ts';
 import { openNode } from '../core/step/change-node.ts';
 import { nodeOfHost } from '../core/step/claim-places.ts';
@@ -58,10 +58,11 @@ export async function withRestores(deps: RunDeps, plan: Plan, signal: AbortSigna
   const losing = plan.steps.filter((step) => mayLoseClaims(step, input));
   if (noted.length + losing.length === 0) return plan;
 
-  const [backups, bound] = await Promise.all([
+  const [backups, claims] = await Promise.all([
     unlessFailed(() => volumeBackups.list(timeoutSignal(LIST_TIMEOUT_MS, signal)), signal),
-    unlessFailed(() => listLocalPathClaims(serverOf(deps.tools), { signal }), signal),
+    readFact(async () => listLocalPathClaims(serverOf(deps.tools), { signal }), signal),
   ]);
+  const bound = valueOf(claims);
   const endsCluster = plan.steps.some((step) => erasesCluster(step, input));
   const known = { deps, input, signal, backups, bound, endsCluster };
 
@@ -77,7 +78,13 @@ export async function withRestores(deps: RunDeps, plan: Plan, signal: AbortSigna
   const decisions = (await Promise.all(fresh.map((loss) => decide(loss, known)))).flat();
 
   const restores = [...earlier, ...decisions.flatMap((decision) => ('why' in decision ? [] : decision))];
-  const findings = [...plan.findings, ...decisions.flatMap((decision) => ('why' in decision ? warnOf(decision) : []))];
+  const isReported = plan.findings.some(({ rule }) => rule === 'volumes-unread');
+  const unread = isReported || losing.length === 0 ? [] : unreadVolumes(claims, input);
+  const findings = [
+    ...plan.findings,
+    ...unread,
+    ...decisions.flatMap((decision) => ('why' in decision ? warnOf(decision) : [])),
+  ];
   if (restores.length === 0) return { ...plan, findings };
 
   const steps = withRestoreSteps(plan.steps, restores, known);

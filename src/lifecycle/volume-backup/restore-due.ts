@@ -1,6 +1,6 @@
 /** Restores the PVCs that a run has lost, once the rest of its work is done. What cannot be restored is left out before anything begins. */
 import type { VolumeBackup } from '../../backup/volumes/port.ts';
-import { messageOf } from '../../base/errors.ts';
+import { IchorError } from '../../base/errors.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { monotonic, sleep } from '../../base/system.ts';
 import { FETCH_RESERVE_PERCENT } from '../../catalog/features/volume-backup-script.ts';
@@ -22,8 +22,10 @@ import { planBinding, planVolumeRestore } from './plan-restore.ts';
 import { readVolumeRestore, type RestoreTarget, type VolumeRestoreFacts } from './read-restore.ts';
 import { awaitWorkloads, performRestore } from './restore-operation.ts';
 import { neededBytes } from './steps/restore-steps.ts';
+import { readFact } from '../core/runner/claim-backups.ts';
 
 const POLL_MS = 2_000;
+const REREADS = 3;
 /** How long the wait for GitOps goes on after the last PVC has returned. */
 const RETURN_MS = 5 * 60_000;
 
@@ -75,16 +77,37 @@ export async function restoreDue(run: Run, due: readonly DueRestore[]): Promise<
   return { outcomes, restored: claims, leftOut, unready: await awaitWorkloads(restoring) };
 }
 
-/** No restore has begun yet, so a store or an API that does not answer fails no run. */
+/**
+ * A bucket that does not answer fails no run, since no restore has begun. A failed read of Kubernetes says nothing about the PVCs, so the
+ * run stops, and their restore stays due.
+ */
 async function sortOrLeaveOut(run: Run, due: readonly DueRestore[], first?: typeof awaitClaims): Promise<Sorting> {
-  try {
-    await first?.(run, due);
-    return await sortRestores(run, due);
-  } catch (reason) {
-    run.signal.throwIfAborted();
-    const leftOut = due.map(({ claim, history }) => ({ claim, history, why: messageOf(reason) }));
+  const { parts, signal } = run;
+  const backups = await readFact(async () => (await parts.tools.volumeBackups?.list(signal)) ?? [], signal);
+
+  if (backups.kind === 'unread') {
+    const leftOut = due.map(({ claim, history }) => ({ claim, history, why: backups.why }));
 
     return { facts: { backups: [], targets: [], uses: [] }, candidates: [], leftOut };
+  }
+
+  for (let attempt = 0; ; attempt += 1) {
+    const sorting = await readFact(async () => {
+      await first?.(run, due);
+      return sortRestores(run, due, backups.value);
+    }, signal);
+    if (sorting.kind === 'read') return sorting.value;
+
+    if (attempt === REREADS)
+      throw new IchorError(
+        'unreachable',
+        `the restore of ${due.map(({ claim }) => claim).join(', ')} cannot begin: ${sorting.why}`,
+        {
+          hint: 'The backups are intact, and workloads that were stopped for the restore stay stopped. Run `ichor apply` on this computer to finish it.',
+        },
+      );
+
+    await sleep(parts.clock, POLL_MS, signal);
   }
 }
 
@@ -112,8 +135,11 @@ async function awaitClaims({ parts, input, signal }: Run, due: readonly DueResto
 }
 
 /** A PVC that has kept its files is neither a candidate nor left out. */
-async function sortRestores({ parts, input, signal }: Run, due: readonly DueRestore[]): Promise<Sorting> {
-  const backups = (await parts.tools.volumeBackups?.list(signal)) ?? [];
+async function sortRestores(
+  { parts, input, signal }: Run,
+  due: readonly DueRestore[],
+  backups: readonly VolumeBackup[],
+): Promise<Sorting> {
   const chosen = due.flatMap((restore) => backupFor(restore, backups) ?? []);
   const facts = await readVolumeRestore({ volumes: chosen.map(({ claim }) => claim) }, parts, input, signal);
 

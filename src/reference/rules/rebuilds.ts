@@ -106,6 +106,12 @@ export const REBUILD_RULES = {
     'Check that the backups that it names are new enough.',
     'in-plan',
   ],
+  'volumes-unread': [
+    'warning',
+    'The run may lose PVCs, and Kubernetes has not listed them. It can neither back them up nor restore them.',
+    'Run the command again, unless this is an emergency.',
+    'in-plan',
+  ],
   'volume-backups-unclaimed': [
     'notice',
     'A restore of a namespace or of all PVCs has found backups whose PVC does not exist.',

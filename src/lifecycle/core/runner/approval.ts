@@ -19,6 +19,7 @@ import {
   overwritesNewValue,
 } from './outside-changes.ts';
 import type { StepOutcome } from '../engine/engine.ts';
+import { lostSafeguards, safeguardsOf, type Safeguard } from './safeguards.ts';
 
 export interface Excess {
   /** The steps that the approval does not cover. */
@@ -33,6 +34,8 @@ export class Approval {
   readonly #begun = new Map<string, Step>();
   /** The nodes whose whole config is this run's work. */
   readonly #installed = new Set<string>();
+  /** The ids of the steps that have made their call, or were found done. */
+  readonly #carriedOut = new Set<string>();
   #hasBegunSinceApproval = false;
 
   constructor(approved: Reading) {
@@ -51,8 +54,21 @@ export class Approval {
   noteRound(steps: readonly Step[], outcomes: readonly StepOutcome[]): void {
     for (const { kind, step } of outcomes)
       if (kind !== 'skipped' && traitsOf(step).enrollsMachine === true) this.#installed.add(step.node ?? '');
+    for (const { kind, step } of outcomes) if (kind === 'done' || kind === 'skipped') this.noteCall(step);
+
     this.#hasBegunSinceApproval = true;
     for (const step of steps) if (!onlyWaits(step) || !this.#begun.has(step.id)) this.#begun.set(step.id, step);
+  }
+
+  noteCall({ id }: Step): void {
+    this.#carriedOut.add(id);
+  }
+
+  /** The approved safeguards that are still due, and that this later plan lacks. */
+  safeguardsLostIn(later: Reading): readonly Safeguard[] {
+    const open = safeguardsOf(this.#approved.plan.steps).filter(({ by }) => !this.#carriedOut.has(by.id));
+
+    return lostSafeguards(open, later);
   }
 
   excessOf({ plan, input }: Reading): Excess {

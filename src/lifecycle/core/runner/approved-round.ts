@@ -19,9 +19,13 @@ import { refusalUnderPods } from './mount-guard.ts';
 import { Approval, isHighImpact } from './approval.ts';
 import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 import { awaitStartingNodes } from './starting-nodes.ts';
+import { sleep } from '../../../base/system.ts';
+import { lostSafeguardsError } from './safeguards.ts';
 
 /** No other run can have begun and ended during a prompt that is shorter than this. */
 const BRIEF_PROMPT_MS = 1_000;
+const SAFEGUARD_REREADS = 3;
+const SAFEGUARD_PAUSE_MS = 5_000;
 
 export interface Session extends Pick<Run, 'parts' | 'request' | 'progress' | 'signal'> {
   readonly operation: Operation;
@@ -47,7 +51,7 @@ export async function approvedRound(
 
   for (;;) {
     const wasHeld = parts.lease?.isHeld === true;
-    const reading = await planWithOptionalConsents(session, current);
+    const reading = await withApprovedSafeguards(session, await planWithOptionalConsents(session, current));
     progress.plan = reading.plan;
     const steps = await admitSteps(session, reading, current !== undefined);
     const hasWaited = session.promptedMs >= BRIEF_PROMPT_MS;
@@ -65,6 +69,20 @@ export async function approvedRound(
       });
 
     if (!isSame) for (const event of events) parts.emit(event);
+  }
+}
+
+/** Reads again while the plan lacks a safeguard that was approved, and stops the run if that does not bring it back. */
+async function withApprovedSafeguards(session: Session, first: Reading): Promise<Reading> {
+  const { parts, operation, approval, signal } = session;
+
+  for (let reading = first, attempt = 0; ; attempt += 1) {
+    const lost = approval?.safeguardsLostIn(reading) ?? [];
+    if (lost.length === 0) return reading;
+    if (attempt === SAFEGUARD_REREADS) throw lostSafeguardsError(lost, reading, doneSoFar(session));
+
+    await sleep(parts.clock, SAFEGUARD_PAUSE_MS, signal);
+    reading = await readOperation(parts, operation, signal);
   }
 }
 

@@ -58,7 +58,7 @@ export async function withClaimBackups(plan: Plan, input: PlanInput, tools: Tool
     const findings = findingsWithoutApi(wipes, valueOf(backups) ?? [], input);
     const steps = plan.steps.map((step) => (isWipe(step) ? withArguments(step, { claimBackup: 'not-all' }) : step));
 
-    return { ...plan, steps, findings: [...plan.findings, ...findings] };
+    return { ...plan, steps, findings: [...plan.findings, ...unreadVolumes(claims, input), ...findings] };
   }
 
   const losses = wipes
@@ -77,9 +77,11 @@ export async function withClaimBackups(plan: Plan, input: PlanInput, tools: Tool
 async function withErasedClaims(plan: Plan, input: PlanInput, tools: Tools, signal: AbortSignal): Promise<Plan> {
   if (input.observation.kubernetes.kind === 'unread') return plan;
 
-  const bound = valueOf(await readFact(async () => listLocalPathClaims(serverOf(tools), { signal }), signal)) ?? [];
+  const bound = await readFact(async () => listLocalPathClaims(serverOf(tools), { signal }), signal);
+  if (bound.kind === 'unread') return { ...plan, findings: [...plan.findings, ...unreadVolumes(bound, input)] };
+
   const steps = plan.steps.map((step) => {
-    const erased = isWipe(step) ? claimLoss(step, plan, bound, input).claims.map(({ claim }) => claim) : [];
+    const erased = isWipe(step) ? claimLoss(step, plan, bound.value, input).claims.map(({ claim }) => claim) : [];
 
     return erased.length === 0
       ? step
@@ -87,6 +89,19 @@ async function withErasedClaims(plan: Plan, input: PlanInput, tools: Tools, sign
   });
 
   return { ...plan, steps };
+}
+
+/** Warns that a read has failed although Kubernetes answers. While the whole API is down, other findings say so. */
+export function unreadVolumes(fact: Fact<unknown>, { observation }: PlanInput): readonly Finding[] {
+  if (fact.kind === 'read' || observation.kubernetes.kind === 'unread') return [];
+
+  return [
+    {
+      ...byRule('volumes-unread'),
+      message: `the PVCs cannot be read, so Ichor does not know which data this run loses (${fact.why})`,
+      hint: 'The run can neither back up nor restore them. Unless this is an emergency, run it again when Kubernetes lists its volumes.',
+    },
+  ];
 }
 
 /** If this computer has no right password, the cluster's Secret may be the last copy. No consent lets a run erase it. */
@@ -141,7 +156,7 @@ function abandonsNode(step: Step, { steps }: Plan): boolean {
 
 const LIST_TIMEOUT_MS = 15_000;
 
-function readFact<T>(task: () => Promise<T>, signal: AbortSignal): Promise<Fact<T>> {
+export function readFact<T>(task: () => Promise<T>, signal: AbortSignal): Promise<Fact<T>> {
   return task().then(
     (value) => read(value, 'volume-backup'),
     (reason: unknown) => {

@@ -123,6 +123,7 @@ async function nextRun(session: Session, called: Set<Step>): Promise<Run> {
     cluster: fleetOf(reading.input),
     onCalled(step: Step) {
       called.add(step);
+      session.approval?.noteCall(step);
       return noteCall(parts, step);
     },
     ...optional('deadlineHint', operation.stoppedHint),

@@ -72,6 +72,10 @@ export interface Traits {
   readonly needsBackup?: BackupOccasion | undefined;
   /** The step safeguards other steps and changes no node. */
   readonly isPrecaution?: boolean;
+  /** The step stops the workloads whose PVCs the run loses, until they are restored. */
+  readonly holdsWorkloads?: boolean;
+  /** The PVCs that the step restores after the run has lost them. */
+  readonly restoresClaims?: Texts;
   /**
    * The step may break pod traffic, Services or DNS, so the pod probe surrounds the plan. It is implied by every
    * restart; `false` says that one is harmless.

@@ -12,6 +12,7 @@ export const holdWorkloads = defineStep<ClusterStep<{ workloads: Texts }>>({
   ...ACTS_ONCE,
   kind: 'hold-workloads',
   deadlineMs: 5 * 60_000,
+  traits: () => ({ holdsWorkloads: true }),
   describe: ({ args }) => `stop ${args.workloads.join(', ')} until the restore, with GitOps paused`,
   action: {
     async run({ args }, context) {
@@ -32,7 +33,7 @@ export const restoreLost = defineStep<AnnouncingStep>({
   scope: 'control-planes',
   reads: [],
   deadlineMs: 60_000,
-  traits: () => ({ onlyWaits: false, takesOwnRound: true }),
+  traits: ({ args }) => ({ onlyWaits: false, takesOwnRound: true, restoresClaims: args.claims }),
   describe: ({ args }) => `restore ${args.claims.join(', ')}`,
   outcome: ({ args }) => ({
     does: args.claims.map((claim, index) => `restore ${claim} from ${args.times[index]}`),
