@@ -83,7 +83,7 @@ describe('topf', () => {
   it.each([
     ['{{ semverCompare ">=1.14.0" .TalosVersion }}', 'talos'],
     ['{{ trunc 5 .KubernetesVersion }}', 'kubernetes'],
-    ['{{ .SchematicID }}', 'image'],
+    ['{{ .Node.ResolvedSchematicID }}', 'image'],
   ])('the report says that %s does not follow `%s`', async (value, key) => {
     const { report } = await imported(
       { ...project(), 'all/1.yaml.tpl': `machine: { nodeAnnotations: { a: 'x${value}' } }` },
