@@ -38,7 +38,8 @@ process.exit(status ?? 130);
 
 /** Prints the name and title of each chosen scenario, and starts none. Returns the exit code. */
 function listScenarios() {
-  const listed = spawnSync('npx', ['--no-install', 'vitest', 'list', '--project=talos'], {
+  // The scenarios are registered in a loop, which Vitest cannot see without running the file.
+  const listed = spawnSync('npx', ['--no-install', 'vitest', 'list', '--project=talos', '--no-static-parse'], {
     cwd: root,
     stdio: ['ignore', 'pipe', 'inherit'],
     encoding: 'utf8',
