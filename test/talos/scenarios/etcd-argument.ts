@@ -15,7 +15,7 @@ export const etcdArgument: Scenario = {
     const patch = { cluster: { etcd: { extraArgs: { 'quota-backend-bytes': '4294967296' } } } };
     await lab.witness.put(configMapPath('before-argument'), configMap('before-argument'));
     lab.edit(({ nodes }) => {
-      for (const name of lab.controlPlanes) Object.assign(nodes[name] ?? {}, { patches: [patch] });
+      for (const name of lab.controlPlanes) Object.assign(nodes[name] ?? {}, { patches: [structuredClone(patch)] });
     });
 
     const { events } = await lab.ichor(needsReboot ? `apply --yes --confirm ${consents}` : 'apply --yes');
