@@ -23,6 +23,8 @@ test.each([
   'me@nas:backups',
   '10.0.4.9:/export',
   '~/backups',
+  '$HOME/backups',
+  '${HOME}/backups',
 ])('`backup.to: %s` is an error', async (to) => {
   const { findings } = await loadCluster({ path: 'cluster.yaml', readFile: () => fileWith(to) });
 

@@ -8,6 +8,7 @@ const NOT_A_FOLDER = /^(?:[^/\\:]{2,}:|~(?:\/|$))/;
 export function backupLocationProblem(text: string): string | undefined {
   const address = parseS3Address(text);
   if (address === undefined) {
+    if (text.startsWith('$')) return 'expected a path without variables: only a shell expands them';
     if (text !== '' && !NOT_A_FOLDER.test(text)) return undefined;
     if (text.startsWith('~')) return 'expected an absolute path: only a shell expands ~';
 
@@ -23,5 +24,5 @@ const BUCKET_FORM = 'expected s3://BUCKET/PREFIX, with the address of the store 
 
 /** Writes a folder's path so that it cannot be taken for an address. */
 export function asFolderLocation(path: string): string {
-  return NOT_A_FOLDER.test(path) ? `./${path}` : path;
+  return NOT_A_FOLDER.test(path) || path.startsWith('$') ? `./${path}` : path;
 }

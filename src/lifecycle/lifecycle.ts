@@ -88,6 +88,7 @@ export interface LifecycleDeps extends StatusDeps, Pick<VariableDeps, 'variables
   /** Keeps copies of the etcd database. */
   readonly snapshots: SnapshotStore;
   readonly listBackups?: RunDeps['listBackups'];
+  readonly bundleAge?: RunDeps['bundleAge'];
   readonly volumeBackups?: VolumeBackups | undefined;
   /** Writes Secrets that must outlive the cluster, and resolves with the file. */
   readonly writeKept: (secrets: readonly Manifest[]) => Promise<string>;
@@ -390,6 +391,7 @@ function runDepsOf(deps: LifecycleDeps, observer: LiveObserver, emit: Emit, cons
     computer: deps.owner.host,
     hasNewSecrets: deps.hasNewSecrets,
     listBackups: deps.listBackups,
+    bundleAge: deps.bundleAge,
     admit: (machines) => observer.reach.admit(machines),
     recordApplied: (stage, observation, signal, sending) =>
       recordApplied({ ...deps, observer, stage, sending }, observation, signal),

@@ -44,7 +44,7 @@ export const CONSENTS: Readonly<Record<string, string>> = {
   'orphan:NODE/volumes': 'A rename although persistent volumes are bound to the old name.',
   'forget:NODE': 'Continuing without an unreachable machine. It must never boot from its old disk again.',
   'forget:CLUSTER/etcd':
-    'Starting an empty etcd although the cluster has a backup, or a restore has not finished. The bring-up that follows `ichor destroy` or `ichor rebuild` needs none.',
+    'Starting an empty etcd although the cluster has a backup, its backups cannot be listed, or a restore has not finished. The bring-up that follows `ichor destroy` or `ichor rebuild` needs none.',
   'forget:member/NAME':
     'Removing a dead etcd member if a worker now has its name or, during a restore, if it is not in the cluster file. It must never boot from its old disk again.',
   'downgrade:NODE': 'A downgrade to an earlier patch release of Talos or Kubernetes.',

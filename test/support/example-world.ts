@@ -95,7 +95,10 @@ export interface WorldOptions
   extends
     Pick<RunRequest, 'onPlan' | 'askConsent' | 'onNote'>,
     Partial<Pick<LifecycleDeps, 'snapshots' | 'writeKept'>>,
-    Pick<LifecycleDeps, 'gates' | 'gateCommands' | 'notes' | 'bootServers' | 'gitHistory' | 'listBackups'> {
+    Pick<
+      LifecycleDeps,
+      'gates' | 'gateCommands' | 'notes' | 'bootServers' | 'gitHistory' | 'listBackups' | 'bundleAge'
+    > {
   /** Machines, clock and secrets of this one, instead of new ones. */
   readonly inside?: WorldMachines;
   /** Runs get a new value for this secret, which the operation `rotate` needs. */
@@ -288,6 +291,7 @@ export async function operatorWorld(
       images: wantedImages(cluster),
       gitHistory: options.gitHistory,
       listBackups: options.listBackups,
+      bundleAge: options.bundleAge,
       addonSources: { ...simulatedAddons, ...options.addonSources },
       clock: clockOfRun(clock),
       minPauseMs,

@@ -19,8 +19,9 @@ import { resolverOf } from '../credentials/references.ts';
 import type { Fetch } from '../../images/http.ts';
 import { resolveCredential } from '../../secrets/reference.ts';
 import { fieldsOf } from '../../base/record.ts';
+import { declaredPlace, guardedBy } from './declared-place.ts';
 
-type BackupEnvironment = Pick<Environment, 'stateFolder' | 'volume' | 'simulated' | 'isStateLostWithPod'>;
+type BackupEnvironment = Pick<Environment, 'store' | 'stateFolder' | 'volume' | 'simulated' | 'isStateLostWithPod'>;
 
 /** Lists all backups, newest first, including the automatic copies from before upgrades and recoveries. Rejects if a location cannot be listed. */
 export async function listBackups(
@@ -28,11 +29,17 @@ export async function listBackups(
   cluster: Cluster,
   environment: BackupEnvironment,
 ): Promise<readonly ListedBackup[]> {
-  const named = new Set([defaultBackupLocation(cluster, environment), localFolder(cluster, environment)]);
-  const ofRuns = copyLocation(cluster, environment);
-  if (ofRuns !== undefined) named.add(ofRuns);
-  const lists = [...named].map(async (name) => backupsIn(await openPlace(host, name, cluster), cluster.name));
-  return (await Promise.all(lists)).flat().toSorted(newestFirst);
+  const declared = declaredPlace(host, cluster, environment);
+  const local = localFolder(cluster, environment);
+  const named = declared === undefined ? [] : [declared.named, copiesBelow(declared.named, cluster)];
+  const list = async (name: string): Promise<readonly ListedBackup[]> =>
+    backupsIn(await openPlace(host, name, cluster), cluster.name);
+
+  await declared?.requireMounted();
+  const [here, ...there] = await Promise.all([named.includes(local) ? [] : list(local), ...named.map(list)]);
+  if (there.flat().length > 0) await declared?.noteBackups();
+
+  return [...there.flat(), ...here].toSorted(newestFirst);
 }
 
 export const LIST_TIMEOUT_MS = 10_000;
@@ -70,7 +77,7 @@ export async function openPlaceForCopies(
   if (environment.isStateLostWithPod !== true) return createFolderPlace(localFolder(cluster, environment));
   const named = podCopyLocation(cluster, environment);
   if (named === undefined) throw lostWithPodError(cluster);
-  if (isEncrypted) return openPlace(host, named, cluster);
+  if (isEncrypted) return openUsualPlace(host, named, cluster, environment);
   throw new IchorError('refused', `a copy of etcd would be stored in ${named} unencrypted: set \`backup.recipients\``);
 }
 
@@ -119,6 +126,16 @@ export async function openLocation(
     place: await openPlace(host, isLocalFile ? asFolderLocation(folder) : folder, cluster),
     name: basename(location),
   };
+}
+
+/** Opens the default destination or a place below it. Unlike a place that a flag names, `backup.to` is not created on any path. */
+export async function openUsualPlace(
+  host: Host,
+  named: string,
+  cluster: Cluster,
+  environment: BackupEnvironment,
+): Promise<BackupPlace> {
+  return guardedBy(declaredPlace(host, cluster, environment), await openPlace(host, named, cluster));
 }
 
 export async function openPlace(host: Host, named: string, cluster: Cluster | undefined): Promise<BackupPlace> {

@@ -8,6 +8,8 @@ import type { Environment } from '../environment/environment.ts';
 import type { Host } from '../environment/host.ts';
 import { LIST_TIMEOUT_MS, listBackupsWithTimeout, localFolder, openPlace } from './backup-places.ts';
 import { createFolderPlace } from '../../backup/places/folder.ts';
+import { IchorError } from '../../base/errors.ts';
+import { declaredPlace } from './declared-place.ts';
 
 const NOTE = 'last-backup-place';
 
@@ -24,7 +26,10 @@ export async function rememberPlace(
     .catch(() => undefined);
 }
 
-/** The backups in the usual places and the remembered one, newest first. Rejects only if a place cannot be listed and no other has one. */
+/**
+ * The backups in the usual places and the remembered one, newest first. If none is found, it rejects unless that is certain: a `backup.to`
+ * that is missing, or that is empty after it has held backups, may be a share that is not mounted.
+ */
 export async function listKnownBackups(
   host: Host,
   cluster: Cluster,
@@ -40,5 +45,13 @@ export async function listKnownBackups(
     backupsIn(createFolderPlace(localFolder(cluster, environment)), cluster.name);
   const found = (await Promise.all([usual.catch(local), remembered().catch(() => [])])).flat();
 
-  return found.length === 0 ? usual : found.toSorted(newestFirst);
+  if (found.length > 0) return found.toSorted(newestFirst);
+
+  await usual;
+  const declared = declaredPlace(host, cluster, environment);
+  if (declared?.isMissing() === true) throw new IchorError('not-found', `${declared.named} does not exist`);
+  if (await declared?.hasHeldBackups())
+    throw new IchorError('not-found', `${declared?.named} is empty, although it has held backups`);
+
+  return [];
 }

@@ -15,7 +15,7 @@ import { openPlaceForCopies } from './backup-places.ts';
 export async function openPlaceOffCluster(
   host: Host,
   cluster: Cluster,
-  environment: Pick<Environment, 'stateFolder' | 'volume' | 'simulated'>,
+  environment: Pick<Environment, 'store' | 'stateFolder' | 'volume' | 'simulated'>,
   isEncrypted: boolean,
 ): Promise<BackupPlace> {
   if (!host.env['KUBERNETES_SERVICE_HOST']) return openPlaceForCopies(host, cluster, environment, isEncrypted);

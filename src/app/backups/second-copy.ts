@@ -5,8 +5,9 @@ import type { BackupPlace } from '../../backup/places/port.ts';
 import { messageOf } from '../../base/errors.ts';
 import { timeoutSignal } from '../../base/system.ts';
 import type { Cluster } from '../../spec/model.ts';
+import type { Environment } from '../environment/environment.ts';
 import { sayWarning, type Host } from '../environment/host.ts';
-import { LIST_TIMEOUT_MS, openPlace } from './backup-places.ts';
+import { LIST_TIMEOUT_MS, openUsualPlace } from './backup-places.ts';
 
 /** Well within the deadline of the step that takes the backup. */
 const COPY_TIMEOUT_MS = 10 * 60_000;
@@ -19,9 +20,14 @@ interface SecondCopy {
 }
 
 /** A failure only warns, because the first copy suffices. */
-export async function saveSecondCopy(host: Host, cluster: Cluster, { from, saved, to }: SecondCopy): Promise<void> {
+export async function saveSecondCopy(
+  host: Host,
+  { cluster, environment }: { readonly cluster: Cluster; readonly environment: Environment },
+  { from, saved, to }: SecondCopy,
+): Promise<void> {
   const name = basename(saved);
-  const openFor = (ms: number) => openPlace({ ...host, signal: timeoutSignal(ms, host.signal) }, to, cluster);
+  const openFor = (ms: number) =>
+    openUsualPlace({ ...host, signal: timeoutSignal(ms, host.signal) }, to, cluster, environment);
 
   try {
     // Asking first keeps a silent store from holding up the run.

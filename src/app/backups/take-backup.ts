@@ -16,7 +16,7 @@ import { sayWarning, type Host } from '../environment/host.ts';
 import type { Environment } from '../environment/environment.ts';
 import { openAccess, type At } from '../nodes/access.ts';
 import { findMissingKey, openIncludedBundle } from './backup-keys.ts';
-import { copyLocation, durableBackupLocation, openPlace, openPlaceForCopies } from './backup-places.ts';
+import { copyLocation, durableBackupLocation, openPlace, openPlaceForCopies, openUsualPlace } from './backup-places.ts';
 import { collectProject } from './backup-project.ts';
 import { rememberPlace } from './last-place.ts';
 import { openPlaceOffCluster } from './off-cluster.ts';
@@ -58,7 +58,9 @@ export async function takeBackup(
       },
     );
 
-  const place = await openPlace(host, to ?? durableBackupLocation(cluster, environment), cluster);
+  const place = await (to === undefined
+    ? openUsualPlace(host, durableBackupLocation(cluster, environment), cluster, environment)
+    : openPlace(host, to, cluster));
   const write = await openBackupWriter({
     ...(await collectSettings(host, { cluster, environment, bundle }, true)),
     place,
@@ -111,7 +113,7 @@ export async function takeAutomaticCopy(
     const to = copyLocation(cluster, environment);
     const isRoutine = occasion.isBeforeRecovery !== true && occasion.isBeforeWipe !== true;
     if (to !== undefined && isEncrypted && isRoutine && !isThrowaway)
-      await saveSecondCopy(host, cluster, { from: place, saved: location, to });
+      await saveSecondCopy(host, subject, { from: place, saved: location, to });
 
     return location;
   }

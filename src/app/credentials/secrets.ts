@@ -26,6 +26,7 @@ import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { sayWarning, type Host } from '../environment/host.ts';
 import { secretValuesOf } from '../../secrets/redact.ts';
 import { oldestTalosOf } from '../../spec/node-features.ts';
+import { noteGeneratedBundle } from './new-bundle.ts';
 
 /** Lifetime of a run's own credentials. It does not apply to credentials written for the user. */
 const RUN_CREDENTIALS_MS = 24 * 3_600_000;
@@ -137,6 +138,7 @@ export async function openOrDraftBundle(
     bundle: draft.bundle,
     async keep() {
       const kept = await draft.keep();
+      await noteGeneratedBundle(host, kept.bundle);
       host.say(
         `Created the secrets of ${cluster.name}: ${cluster.secrets}${kept.isEncrypted ? ', encrypted' : ''}. Keep this file: without it you lose access to the cluster.`,
       );

@@ -47,6 +47,8 @@ import { planHeadline } from '../views/plan-outcomes.ts';
 import type { Silences } from '../../observe/discovery/silences.ts';
 import { withKeptPlainVar } from '../../lifecycle/core/index.ts';
 import type { SharedReads } from '../../observe/discovery/shared-reads.ts';
+import { isNewBundle } from '../credentials/new-bundle.ts';
+import { bundleUse } from '../../store/unused-bundles.ts';
 
 /** Number of nodes that are contacted at the same time. */
 const PARALLEL = 32;
@@ -185,12 +187,16 @@ function openSnapshots(host: Host, request: SessionRequest, bundle: SecretsBundl
 function bundleDeps(
   host: Host,
   request: SessionRequest,
-): Pick<LifecycleDeps, 'hasNewSecrets' | 'bundle' | 'findBundleCopy' | 'readUpkeep'> {
+): Pick<LifecycleDeps, 'hasNewSecrets' | 'bundleAge' | 'bundle' | 'findBundleCopy' | 'readUpkeep'> {
   const { bundle, isThrowaway } = request;
   if ('draft' in bundle || isThrowaway === true) return { hasNewSecrets: true };
 
   return {
     hasNewSecrets: false,
+    bundleAge: {
+      isNew: () => isNewBundle(host, request, bundle),
+      markUsed: () => bundleUse(request.environment.stateFolder, bundle.cluster.id).markUsed(),
+    },
     // A bundle that comes from a node needs no comparison with the nodes.
     ...(request.cluster.running === undefined && { bundle, findBundleCopy: () => newestBundleCopy(request) }),
     readUpkeep: (observation, signal, wanted) =>

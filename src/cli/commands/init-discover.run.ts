@@ -43,6 +43,7 @@ import { reportAccess } from '../../app/credentials/file-access.ts';
 import type { Environment } from '../../app/environment/environment.ts';
 import type { Survey } from '../../observe/discovery/survey.ts';
 import { askBucketKeys, bucketNotes, writeBucketKeys } from '../onboarding/bucket-questions.ts';
+import { noteGeneratedBundle } from '../../app/credentials/new-bundle.ts';
 
 export async function initFromMachines(context: IchorContext, flags: InitFlags, file: string): Promise<void> {
   const secrets = join(dirname(file), NEW_SECRETS_FILE);
@@ -297,7 +298,7 @@ async function writeSecrets(
   const hasRule = (await findCreationRule(path, readOptionalFile)) !== undefined;
   const given = age && ({ kind: 'recipients', recipients: age } as const);
   const protection = given ?? (hasRule ? undefined : await ownKeyProtection(context));
-  await createBundle({
+  const { bundle } = await createBundle({
     path,
     now: wallClock.date(),
     random: context.random,
@@ -305,5 +306,7 @@ async function writeSecrets(
     content: { kind: 'new', talos },
     ...optional('protection', protection),
   });
+
+  await noteGeneratedBundle(context, bundle);
   await reportAccess(context, path);
 }

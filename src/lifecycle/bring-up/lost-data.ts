@@ -22,9 +22,12 @@ export async function withFormerData(deps: RunDeps, input: PlanInput, signal: Ab
   if (file !== undefined) return { ...input, formerData: { kind: 'restore', file } };
 
   const isRebuilt = observation.nodes.some(({ facts }) => valueOf(facts.config)?.rebuiltFor === 'cluster');
-  if (isRebuilt || etcdOf(observation).existenceEvidence !== undefined) return input;
+  if (isRebuilt || etcdOf(observation).existenceEvidence !== undefined) {
+    await deps.bundleAge?.markUsed();
+    return input;
+  }
 
-  return { ...input, formerData: await readBackup(deps, note, signal) };
+  return { ...input, formerData: await readBackup(deps, observation, note, signal) };
 }
 
 function markedRestore({ nodes }: Observation): string | undefined {
@@ -32,7 +35,8 @@ function markedRestore({ nodes }: Observation): string | undefined {
 }
 
 async function readBackup(
-  { listBackups, hasNewSecrets }: RunDeps,
+  { listBackups, hasNewSecrets, bundleAge }: RunDeps,
+  { nodes }: Observation,
   note: EtcdNote | undefined,
   signal: AbortSignal,
 ): Promise<FormerData | undefined> {
@@ -45,17 +49,17 @@ async function readBackup(
     return backup && { kind: 'backup', backup };
   } catch (reason) {
     signal.throwIfAborted();
+    if (hasNewSecrets === true || destroyedAt !== undefined) return undefined;
+
     // A cluster that never ran may have no bucket yet.
-    return hasNewSecrets === true || destroyedAt !== undefined
-      ? undefined
-      : { kind: 'unknown', why: messageOf(reason) };
+    const hasRun = nodes.some(({ facts }) => valueOf(facts.kubelet)?.joinedAt != null);
+    return !hasRun && (await bundleAge?.isNew()) ? undefined : { kind: 'unknown', why: messageOf(reason) };
   }
 }
 
-/** The consent that an empty etcd needs, if any. Backups that cannot be listed count only where a node shows that the cluster has run. */
-export function emptyEtcdConsent({ cluster, observation, formerData }: PlanInput): Omit<Consent, 'need'> | undefined {
-  const hasRun = observation.nodes.some(({ facts }) => valueOf(facts.kubelet)?.joinedAt != null);
-  if (formerData === undefined || (formerData.kind === 'unknown' && !hasRun)) return undefined;
+/** The consent that an empty etcd needs, if any. */
+export function emptyEtcdConsent({ cluster, formerData }: PlanInput): Omit<Consent, 'need'> | undefined {
+  if (formerData === undefined) return undefined;
 
   const { message, hint } = findingAbout(cluster.name, formerData);
   return {
@@ -91,7 +95,8 @@ function findingAbout(cluster: string, data: FormerData): Finding & { readonly h
 
     case 'unknown': {
       const message = `the backups of ${cluster} cannot be listed (${data.why})`;
-      const hint = 'If the cluster had data, run `ichor restore BACKUP`.';
+      const hint =
+        'Make the backups readable, for example by mounting their share, and run this again. If the cluster had data, run `ichor restore BACKUP`.';
       return { ...byRule('backups-unread'), message, hint };
     }
   }

@@ -246,7 +246,7 @@ export const RUN_RULES = {
   'backups-unread': [
     'warning',
     'The run creates a new, empty cluster, and Ichor cannot tell whether it has a backup.',
-    'Run `ichor restore` instead if the cluster had data.',
+    'Make `backup.to` readable, and run `ichor restore` if the cluster had data. An empty cluster needs `--confirm forget:CLUSTER/etcd`.',
     'in-plan',
   ],
   'new-cluster': [

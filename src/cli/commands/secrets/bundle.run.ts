@@ -32,6 +32,7 @@ import { reportAccess } from '../../../app/credentials/file-access.ts';
 import { NEWEST } from '../../../catalog/versions.ts';
 import type { Cluster } from '../../../spec/model.ts';
 import { oldestTalosOf } from '../../../spec/node-features.ts';
+import { noteGeneratedBundle } from '../../../app/credentials/new-bundle.ts';
 
 export async function runGenerateSecrets(this: IchorContext, flags: GenerateSecretsFlags): Promise<void> {
   await write(this, flags, { kind: 'new', talos: flags.talosVersion ?? (await localTalosVersion(this)) });
@@ -70,6 +71,8 @@ async function write(context: IchorContext, flags: WriteFlags, content: CreateBu
     content,
     ...(protection === undefined ? {} : { protection }),
   });
+  if (content.kind === 'new') await noteGeneratedBundle(context, created.bundle);
+
   for (const warning of created.warnings) say(context, `warning: ${warning}`);
   await reportAccess(context, to);
   if (flags.output === 'json') return printJson(context, { file: to, isEncrypted: created.isEncrypted });

@@ -101,6 +101,8 @@ export interface RunDeps extends Pick<
   /** Returns a plan as it would be saved. */
   readonly redactPlan?: (plan: Plan) => Plan;
   readonly hasNewSecrets?: boolean | undefined;
+  /** A stored bundle is new if no cluster can have been lost with it. Without this, it is not. */
+  readonly bundleAge?: { isNew(): Promise<boolean>; markUsed(): Promise<void> } | undefined;
   readonly reviewedSteps?: PlanInput['reviewedSteps'];
   readonly reviewedSends?: PlanInput['reviewedSends'];
   /** The cluster's backups, newest first. */

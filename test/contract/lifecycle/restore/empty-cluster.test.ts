@@ -120,18 +120,29 @@ test.each([
   },
 );
 
-test('backups that cannot be listed stop no first bring-up, but one beside workers that have run', async () => {
+describe('backups that cannot be listed', () => {
   const listBackups = () => Promise.reject(new Error('no such bucket'));
-  const shape = { controlPlanes: 1, workers: 1 };
-  const world = await operatorWorld(shape, { listBackups });
-  expect(await world.apply()).toMatchObject({ exit: 0 });
+  const wipe = { verb: 'reset', node: 'cp-1', what: ['EPHEMERAL'], graceful: false } as const;
+  const confirmed = ['erase:cp-1', 'erase:cp-1/etcd'];
 
-  const again = await operatorWorld(shape, {
-    inside: world,
-    listBackups,
-    confirmed: ['erase:cp-1', 'erase:cp-1/etcd'],
+  test('stop no bring-up with a new bundle, but the next one after the cluster is lost', async () => {
+    let isNew = true;
+    const bundleAge = { isNew: async () => isNew, markUsed: async () => void (isNew = false) };
+    const world = await operatorWorld({ controlPlanes: 1 }, { listBackups, bundleAge, confirmed });
+    expect(await world.apply()).toMatchObject({ exit: 0 });
+
+    await world.work(wipe);
+
+    await expectRefusal(world, `forget:${world.cluster.name}/etcd`);
   });
-  await again.work({ verb: 'reset', node: 'cp-1', what: ['EPHEMERAL'], graceful: false });
 
-  await expectRefusal(again, `forget:${world.cluster.name}/etcd`);
+  test('stop a bring-up beside workers that have run, however new the bundle is', async () => {
+    const bundleAge = { isNew: async () => true, markUsed: async () => undefined };
+    const world = await operatorWorld({ controlPlanes: 1, workers: 1 }, { listBackups, bundleAge, confirmed });
+    expect(await world.apply()).toMatchObject({ exit: 0 });
+
+    await world.work(wipe);
+
+    await expectRefusal(world, `forget:${world.cluster.name}/etcd`);
+  });
 });
