@@ -27,7 +27,7 @@ export function isEtcdDocument(document: unknown): boolean {
 }
 
 /** The keys of an etcd document that `cluster.etcd` cannot hold, such as `acceptedCAs`. */
-export function documentOnlyKeys(document: Fields): readonly string[] {
+function documentOnlyKeys(document: Fields): readonly string[] {
   const shared = ['apiVersion', 'kind', ...(SHARED_KEYS.get(document['kind']) ?? [])];
   return Object.keys(document).filter((key) => !shared.includes(key));
 }

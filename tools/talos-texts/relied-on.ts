@@ -80,6 +80,10 @@ export const TEXTS: Readonly<Record<string, readonly ReliedOnText[]>> = {
   'lifecycle/volumes/used-disk.ts': [{ text: 'no disks matched for volume' }],
   // A volume that is encrypted on its disk.
   'observe/facts/volumes.ts': [{ text: 'volume is encrypted' }, { text: 'encrypted volume' }],
+  // A volume with a TPM key that keeps containerd from starting, or that was added after the lock.
+  'catalog/tpm-lock.ts': [{ text: 'TPM to be locked', since: '1.14.9' }, { text: 'a reboot might be required' }],
+  // Which image store an upgrade can use.
+  'talos-api/resources/security.ts': [{ text: 'enabled, enforcing' }],
   // A pull that Talos has already retried.
   'lifecycle/core/step/pull-image.ts': [{ text: 'error(s) occurred' }],
   // The progress of a pull.

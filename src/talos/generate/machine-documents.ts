@@ -72,7 +72,7 @@ function resolverDocuments({ contract, options }: Generation): readonly PlainObj
 }
 
 /** The memory that Talos 1.15 keeps from the workloads, with or without a WorkloadResourceConfig. */
-export const RESERVED_MEMORY = { controlplane: '512Mi', worker: '384Mi' } as const;
+const RESERVED_MEMORY = { controlplane: '512Mi', worker: '384Mi' } as const;
 
 function hostDocuments({ contract, options, type }: Generation): readonly PlainObject[] {
   const documents: PlainObject[] = [];
