@@ -3,7 +3,7 @@
  * key, which messages and plans show.
  */
 import { isScalar, visit, type Document, type Scalar } from 'yaml';
-import { mayNameSecret } from './secret-guesses.ts';
+import { isSecretWord, mayNameSecret } from './secret-guesses.ts';
 import { describeYamlError, placeOf, QUOTES_HINT, type Mistake } from './yaml-mistakes.ts';
 
 const CORE_TAG = /^!!(?:str|int|float|bool|null|map|seq|binary|timestamp|merge)$/;
@@ -15,6 +15,10 @@ const KEY_WITHOUT_VALUE = {
 const ANCHOR_WITHOUT_VALUE = {
   message: 'this value is empty, since YAML takes a word that begins with `&` for an anchor',
   hint: QUOTES_HINT,
+};
+const ANCHOR_IN_SECRET = {
+  message: 'this secret would lose its first word, since YAML takes a word that begins with `&` for an anchor',
+  hint: 'Put the whole value in quotes. If it is an anchor, remove it, since no alias uses it.',
 };
 const COMMENT_AS_VALUE = {
   message: 'this value is empty, since YAML takes a word that begins with `#` for a comment',
@@ -31,9 +35,10 @@ export function findLostValue(text: string, document: Document): Mistake | undef
   );
   if (tag !== undefined) return describeYamlError(text, tag);
 
-  const { bareKey, commented, emptyAnchor } = findSuspects(text, document);
+  const { bareKey, commented, emptyAnchor, secretAnchor } = findSuspects(text, document);
   if (bareKey !== undefined) return { ...at(bareKey), ...KEY_WITHOUT_VALUE };
   if (commented !== undefined) return { ...at(commented), ...COMMENT_AS_VALUE };
+  if (secretAnchor !== undefined) return { ...at(secretAnchor), ...ANCHOR_IN_SECRET };
 
   return emptyAnchor && { ...at(emptyAnchor), ...ANCHOR_WITHOUT_VALUE };
 }
@@ -45,12 +50,15 @@ interface Suspects {
   readonly commented: Scalar | undefined;
   /** The value of `password: &secret`, unless an alias refers to it. */
   readonly emptyAnchor: Scalar | undefined;
+  /** The key of `password: &first rest`, unless an alias refers to its value. */
+  readonly secretAnchor: Scalar | undefined;
 }
 
 function findSuspects(text: string, document: Document): Suspects {
   let bareKey: Scalar | undefined;
   let commented: Scalar | undefined;
   const emptyAnchors = new Map<string, Scalar>();
+  const secretAnchors = new Map<string, Scalar>();
 
   visit(document, {
     Map(_, { flow, items }) {
@@ -60,7 +68,11 @@ function findSuspects(text: string, document: Document): Suspects {
       for (const { key, value } of items) if (value === null && isScalar(key)) bareKey ??= key;
     },
     Pair(_, { key, value }) {
-      if (!isScalar(key) || !isScalar(value) || !isEmpty(value) || !mayNameSecret(String(key.value))) return;
+      if (!isScalar(key) || !isScalar(value)) return;
+
+      const name = String(key.value);
+      if (value.anchor !== undefined && !isEmpty(value) && isSecretWord(name)) secretAnchors.set(value.anchor, key);
+      if (!isEmpty(value) || !mayNameSecret(name)) return;
       if (/^: +#[^\s#]/.test(text.slice(key.range?.[1], value.range?.[2]))) commented ??= value;
     },
     Scalar(_, node) {
@@ -68,12 +80,14 @@ function findSuspects(text: string, document: Document): Suspects {
     },
     Alias(_, { source }) {
       emptyAnchors.delete(source);
+      secretAnchors.delete(source);
     },
   });
 
   const [emptyAnchor] = emptyAnchors.values();
+  const [secretAnchor] = secretAnchors.values();
 
-  return { bareKey, commented, emptyAnchor };
+  return { bareKey, commented, emptyAnchor, secretAnchor };
 }
 
 function isEmpty({ type, source }: Scalar): boolean {

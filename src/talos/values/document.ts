@@ -5,7 +5,7 @@
 import { IchorError } from '../../base/errors.ts';
 import { nearest } from '../../catalog/nearest.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
-import { isBeyondTables, releaseWithTables, type TalosMinor } from '../../catalog/versions.ts';
+import { isOfKnownMinor, isBeyondTables, releaseWithTables, type TalosMinor } from '../../catalog/versions.ts';
 import { documentTable } from '../documents/tables.ts';
 import { documentTableOf, patchNumber } from '../documents/patch-releases.ts';
 import type { DocumentTable, TypeShape } from '../documents/tables.ts';
@@ -53,11 +53,23 @@ export type ConfigDocument = TypedDocument | UnknownDocument;
 export function contextFor(talos: string): ReadContext {
   const minor = releaseWithTables(talos).minor;
   const patch = patchNumber(talos);
-  return { minor, patch, table: documentTableOf(minor, patch), keepsUnknown: isBeyondTables(talos) };
+  return {
+    minor,
+    patch,
+    table: documentTableOf(minor, patch),
+    keepsUnknown: isBeyondTables(talos),
+    keepsOtherTypes: !isOfKnownMinor(talos),
+  };
 }
 
 export function contextOfMinor(minor: TalosMinor): ReadContext {
-  return { minor, patch: Number.POSITIVE_INFINITY, table: documentTable(minor), keepsUnknown: false };
+  return {
+    minor,
+    patch: Number.POSITIVE_INFINITY,
+    table: documentTable(minor),
+    keepsUnknown: false,
+    keepsOtherTypes: false,
+  };
 }
 
 /**

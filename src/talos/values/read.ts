@@ -22,6 +22,8 @@ export interface ReadContext {
   readonly table: DocumentTable;
   /** Keeps fields that this minor does not know instead of refusing them: for a Talos newer than Ichor knows. */
   readonly keepsUnknown: boolean;
+  /** Also keeps a value of another type in a known field. Only a new minor may change a field's type. */
+  readonly keepsOtherTypes: boolean;
 }
 
 /** Decodes a YAML node as the given Go type. Returns undefined if the node is null and the type cannot be nil. */
@@ -83,8 +85,37 @@ function readOrKeep(type: TypeRef, node: YamlNode, context: ReadContext): GoValu
   try {
     return readValue(type, node, context);
   } catch (error) {
-    if (error instanceof IchorError && error.code === 'invalid-input') return KEPT;
+    const isInvalid = error instanceof IchorError && error.code === 'invalid-input';
+    if (isInvalid && (context.keepsOtherTypes || mayBeNewValue(type, node, context))) return KEPT;
+
     throw error;
+  }
+}
+
+/** A patch release may give a type with a format of its own, such as an enum, a new value. */
+function mayBeNewValue(type: TypeRef, node: YamlNode, context: ReadContext): boolean {
+  const target = resolveAlias(node);
+  const inItems = (of: TypeRef): boolean =>
+    target.kind === 'seq' && target.items.every((item) => mayBeNewValue(of, item, context));
+  const inEntries = (of: TypeRef): boolean =>
+    target.kind === 'map' && target.entries.every(({ value }) => mayBeNewValue(of, value, context));
+
+  switch (type.kind) {
+    case 'pointer':
+      return mayBeNewValue(type.of, node, context);
+    case 'list':
+      return inItems(type.of);
+    case 'map':
+      return inEntries(type.of);
+    case 'named': {
+      const { element, go, ownFormat } = shapeNamed(type.name, context.table);
+      if (element === undefined) return Boolean(ownFormat) && target.kind !== 'map';
+
+      return go === 'map' ? inEntries(element) : inItems(element);
+    }
+    case 'any':
+    case 'scalar':
+      return false;
   }
 }
 
