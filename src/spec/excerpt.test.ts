@@ -174,3 +174,41 @@ test('masking keeps every line and column', async () => {
     { seed: 1, numRuns: 500 },
   );
 });
+
+test.each([
+  'variables: { CF_API: CANARY }',
+  'variables:\n  CF_API: CANARY',
+  'variables:\n  CF_API: { env: [CANARY] }',
+  'variables: CF_API=CANARY',
+  'variables:\n- CF_API=CANARY',
+  'backup: { to: "s3://b", s3: { secret_key: CANARY } }',
+  'backup: { to: "s3://b", s3: "id:CANARY" }',
+  'backup:\n  maxage: CANARY',
+  'webhook: https://example.org/CANARY',
+  'webhook:\n  url: CANARY\n  other: CANARY',
+  'webhook:\n- CANARY',
+  '"webhook": |\n  CANARY',
+  '# https://example.org/CANARY\nscheduling: maybe # CANARY\n#CANARY',
+  'scheduling: [ # CANARY',
+])('no finding quotes what may be a secret in the cluster file: %j', async (lines) => {
+  const findings = await findingsOf({ 'cluster.yaml': `${SOUND}\n${lines}\n` });
+
+  expect(findings.map(({ severity }) => severity)).toContain('error');
+  expect(JSON.stringify(findings)).not.toContain('CANARY');
+});
+
+test.each([
+  'machine:\n  env: PASSWORD:CANARY\n',
+  'machine:\n  env: [DB=CANARY]\n',
+  'machine:\n  env: { D: 2027-01-09, TOKEN: CANARY }\n',
+  login('username: me\npassword: [CANARY]'),
+  login('username: me\npassword: &first CANARY'),
+])('a secret of the wrong type, or after an anchor, is an error on a new patch release: %j', async (patch) => {
+  const files = PLACES.file(patch);
+  const text = files['cluster.yaml']?.replace(/^talos: .*/m, 'talos: v1.14.99') ?? '';
+
+  const findings = await findingsOf({ ...files, 'cluster.yaml': text });
+
+  expect(findings.map(({ severity }) => severity)).toContain('error');
+  expect(JSON.stringify(findings)).not.toContain('CANARY');
+});

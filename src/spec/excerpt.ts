@@ -28,7 +28,24 @@ export function maskedLayer(text: string, showsValues: boolean): string {
   const document = sizeMistake(text) === undefined ? readYamlDocument(text) : undefined;
   const isSound = document !== undefined && document.errors.every(({ code }) => code === 'DUPLICATE_KEY');
 
-  return withParts(text, isSound ? inlinePatches(text, document, showsValues) : patchLinesOfBrokenFile(text));
+  const patches = isSound ? inlinePatches(text, document, showsValues) : patchLinesOfBrokenFile(text);
+
+  return withParts(text, [...blankedComments(text), ...patches]);
+}
+
+/** People keep old passwords and webhook URLs in comments. */
+function blankedComments(text: string): readonly Part[] {
+  const parts: Part[] = [];
+  let end = 0;
+
+  for (const token of new Lexer().lex(text)) {
+    if (!text.startsWith(token, end)) continue;
+
+    if (CST.tokenType(token) === 'comment') parts.push({ start: end, shown: ' '.repeat(token.length) });
+    end += token.length;
+  }
+
+  return parts;
 }
 
 /** In a text that does not parse, no value's setting is certain, so none is shown. */

@@ -67,10 +67,17 @@ function maskSecrets(lines: readonly string[], secrets: readonly SourcePosition[
   for (const { line, column } of secrets) {
     const text = lines[line - 1];
     if (text === undefined) continue;
-    result[line - 1] = `${(result[line - 1] ?? '').slice(0, column - 1)}${MASK}`;
+
+    const hasValueOnLine = text.slice(column - 1).trim() !== '';
+    if (hasValueOnLine) result[line - 1] = `${(result[line - 1] ?? '').slice(0, column - 1)}${MASK}`;
+
+    // The items of a list may have the same indentation as its key.
     const margin = indentOf(text);
-    for (let below = line; below < lines.length && indentOf(lines[below] ?? '') > margin; below += 1)
-      result[below] = `${' '.repeat(margin + 2)}${MASK}`;
+    const isPart = (next: string): boolean =>
+      indentOf(next) > margin || (!hasValueOnLine && next.startsWith('- ', margin) && indentOf(next) === margin);
+
+    for (let below = line; below < lines.length && isPart(lines[below] ?? ''); below += 1)
+      if (lines[below]?.trim() !== '') result[below] = `${' '.repeat(margin + 2)}${MASK}`;
   }
 
   return result;

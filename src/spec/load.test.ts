@@ -116,7 +116,7 @@ describe('invalid input', () => {
       [
         '  6 | network:',
         '  7 |   subnet: 10.0.4.0/24',
-        '> 8 |   gatway: 10.0.4.1',
+        '> 8 |   gatway: (hidden)',
         '    |   ^',
         '  9 |   vip: 10.0.4.100',
       ].join('\n'),

@@ -15,7 +15,7 @@ import { readLayers, resolveNodes, type ReadFile } from './layers.ts';
 import type { Cluster } from './model.ts';
 import { documentSchema, type DocumentInput } from './schema/document.ts';
 import { findingsOf, type PlacedFinding } from './schema/issues.ts';
-import { plainValue, type MapTree } from './tree.ts';
+import { plainValue, type MapTree, type Path } from './tree.ts';
 
 export interface LoadOptions {
   readonly path: string;
@@ -55,7 +55,10 @@ export async function loadCluster(options: LoadOptions): Promise<LoadResult> {
   const hiddenBefore =
     checked.length === 0
       ? []
-      : (await checkDocument(correctedTree)).issues.filter(({ finding }) => finding.rule !== 'missing-key');
+      : checkDocument(
+          correctedTree,
+          checked.flatMap(({ suggestedPath }) => (suggestedPath ? [suggestedPath] : [])),
+        ).issues.filter(({ finding }) => finding.rule !== 'missing-key');
   const mistakes = [...checked, ...hiddenBefore];
   found.push(...mistakes.map(({ finding }) => finding));
   const readable = withMistakesCorrected(correctedTree, hiddenBefore);
@@ -72,9 +75,7 @@ export async function loadCluster(options: LoadOptions): Promise<LoadResult> {
     found.push(...lintCluster(assembled.cluster));
   }
 
-  const hidden = mistakes.flatMap(({ isHidden, finding }) =>
-    isHidden === true && finding.where ? [finding.where] : [],
-  );
+  const hidden = mistakes.flatMap(({ hiddenFrom }) => hiddenFrom ?? []);
   const inOrder = (findings: readonly Finding[]): readonly Finding[] =>
     framed(
       dropFollowOnFindings(markAccepted(assembled.cluster ?? {}, findings), {
@@ -132,10 +133,10 @@ interface CheckedDocument {
   readonly issues: readonly PlacedFinding[];
 }
 
-function checkDocument(tree: MapTree): CheckedDocument {
+function checkDocument(tree: MapTree, guessedPaths?: readonly Path[]): CheckedDocument {
   const result = documentSchema.safeParse(plainValue(tree), { jitless: true });
   if (result.success) return { document: result.data, issues: [] };
-  return { issues: findingsOf(documentSchema, tree, result.error.issues) };
+  return { issues: findingsOf(documentSchema, tree, result.error.issues, guessedPaths) };
 }
 
 /** An invisible character is an error if its line has another error, which it probably caused. Otherwise it may be intended. */

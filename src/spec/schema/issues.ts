@@ -10,6 +10,8 @@ import { keyWhereAt, treeAt, type MapTree, type Path, type Tree } from '../tree.
 import { equivalentKey } from './foreign-keys.ts';
 import { findSecretsByPattern, mayNameSecret } from '../../base/secret-guesses.ts';
 import { findFeature } from '../../catalog/features/features.ts';
+import type { SourcePosition } from '../../base/errors.ts';
+import { secretReference } from './scalars.ts';
 
 type Issue = z.core.$ZodIssue;
 
@@ -21,12 +23,18 @@ export interface PlacedFinding {
   readonly suggestedPath?: Path;
   /** The probable correction of a misspelt value. */
   readonly suggestedValue?: string;
-  /** True if the value may be a secret, so the code frame must mask it. */
-  readonly isHidden?: boolean;
+  /** Where a value starts that may be a secret, so that code frames mask it. */
+  readonly hiddenFrom?: SourcePosition | undefined;
 }
 
-export function findingsOf(schema: z.ZodType, tree: MapTree, issues: readonly Issue[]): readonly PlacedFinding[] {
-  const found = issues.flatMap((issue) => findingsOfIssue({ schema, tree }, issue, []));
+/** `guessedPaths` are the keys that stand in for misspelt ones. The guess may be wrong, so their values are not quoted. */
+export function findingsOf(
+  schema: z.ZodType,
+  tree: MapTree,
+  issues: readonly Issue[],
+  guessedPaths: readonly Path[] = [],
+): readonly PlacedFinding[] {
+  const found = issues.flatMap((issue) => findingsOfIssue({ schema, tree, guessedPaths }, issue, []));
   // `nmae` beside a missing `name` is one mistake, not two.
   const suggestedPaths = new Set(
     found.flatMap(({ suggestedPath: path }) => (path === undefined ? [] : [path.join('\0')])),
@@ -37,6 +45,7 @@ export function findingsOf(schema: z.ZodType, tree: MapTree, issues: readonly Is
 interface Context {
   readonly schema: z.ZodType;
   readonly tree: MapTree;
+  readonly guessedPaths: readonly Path[];
 }
 
 function findingsOfIssue(context: Context, issue: Issue, under: Path): readonly PlacedFinding[] {
@@ -87,6 +96,7 @@ function unknownKey(context: Context, parent: Path, key: string): PlacedFinding 
 
   return {
     path,
+    hiddenFrom: where && { ...where, column: where.column + `${key}: `.length },
     finding: { ...byRule('unknown-key'), message, hint, ...(where && { where }), ...nodeOf(path) },
     ...(guess !== undefined && elsewhere === undefined && { suggestedPath: [...parent, guess] }),
   };
@@ -144,13 +154,13 @@ function invalidValueFinding(context: Context, path: Path, issue: Issue): Placed
   const { hint, suggestedValue } = valueHint(context, path, issue);
   const where = value?.origin.where;
   const isHidden =
-    (mayBeSecret(path) && listedFeatures(path, value).length === 0) ||
+    (mayBeSecret(context, path) && listedFeatures(path, value).length === 0) ||
     (value?.kind === 'scalar' && findSecretsByPattern(String(value.value)).length > 0);
   const message = `\`${dottedPath(path)}\`: ${issueMessage(issue)}${value === undefined || isHidden ? '' : foundText(value)}`;
 
   return {
     path,
-    isHidden,
+    hiddenFrom: isHidden ? where : undefined,
     ...(suggestedValue !== undefined && { suggestedValue }),
     finding: {
       ...byRule('invalid-value'),
@@ -162,8 +172,19 @@ function invalidValueFinding(context: Context, path: Path, issue: Issue): Placed
   };
 }
 
-function mayBeSecret(path: Path): boolean {
-  return path[0] === 'features' || mayNameSecret(String(path.at(-1)));
+function mayBeSecret(context: Context, path: Path): boolean {
+  const isGuessed = context.guessedPaths.some((guessed) => guessed.join('\0') === path.join('\0'));
+
+  return path[0] === 'features' || mayNameSecret(String(path.at(-1))) || isGuessed || isNearReference(context, path);
+}
+
+/** True for the place of a reference, for anything within one, and for the map that holds one. */
+function isNearReference({ schema }: Context, path: Path): boolean {
+  const within = path.map((_, index) => path.slice(0, index + 1));
+  const children = [...keysAt(schema, path), 'ANY_NAME'].map((key) => [...path, key]);
+  const forms = unwrapSchema(secretReference);
+
+  return [...within, ...children].some((place) => schemasAt(schema, place).some((found) => forms.includes(found)));
 }
 
 /** The names in `features: [longhorn]`. Empty if the value has anything else, which may be a secret. */
