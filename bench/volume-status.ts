@@ -25,6 +25,7 @@ import { bringUpSimulated, specOf } from './simulated-cluster.ts';
 import { resticRepository, startSlowStore } from './slow-store.ts';
 import type { Host } from '../src/app/environment/host.ts';
 import { createRedactor } from '../src/secrets/redact.ts';
+import { createFileStore } from '../src/store/file-store.ts';
 
 const CLAIMS = Array.from({ length: 200 }, (_, index) => `app-${index}`);
 /** What the default retention keeps of a PVC. */
@@ -166,7 +167,8 @@ async function measureStore(folder: string) {
     signal: new AbortController().signal,
     say() {},
   };
-  const environment = { stateFolder: join(folder, 'state') };
+  const stateFolder = join(folder, 'state');
+  const environment = { stateFolder, store: createFileStore(stateFolder) };
 
   // A newly loaded file has nothing in memory, as in a new process.
   const load = async ({ endpoint } = store) => {

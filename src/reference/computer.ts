@@ -72,6 +72,14 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     'The folder or bucket of the last `ichor backup --to`.',
     'Advice to restore may name an older backup.',
   ],
+  'STATE/CLUSTER/place-with-backups': [
+    'The `backup.to` in which this computer has seen backups.',
+    'If that directory is missing, Ichor creates it again, provided that its parent exists.',
+  ],
+  'STATE/unused-bundles/': [
+    'Marks each secrets bundle that this computer has generated and not yet seen in use, by a digest of its cluster id.',
+    'The first bring-up asks for a consent if `backup.to` cannot be listed and the bundle is older than a day.',
+  ],
   'STATE/CLUSTER/new-cluster': [
     'Marks that a run has begun to create the cluster, so that the run which finishes it suggests `ichor kubeconfig`.',
     'Safe.',

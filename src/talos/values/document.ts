@@ -53,6 +53,7 @@ export type ConfigDocument = TypedDocument | UnknownDocument;
 export function contextFor(talos: string): ReadContext {
   const minor = releaseWithTables(talos).minor;
   const patch = patchNumber(talos);
+
   return {
     minor,
     patch,
