@@ -10,6 +10,7 @@ import { lackedDefaults } from '../machine-config/new-defaults.ts';
 import { textAt } from '../../talos/effective/accessors.ts';
 import type { FactReaders } from './fact-reader.ts';
 import { read, unread } from './observation.ts';
+import { imageVersion } from '../../catalog/kubernetes-upgrade.ts';
 import { upgradePath } from '../../catalog/versions.ts';
 import { newlyRefusedSettings } from '../../talos/validate/newly-refused.ts';
 import { readTalosVersion } from './machine.ts';
@@ -29,8 +30,7 @@ export const configKindsFact: FactReaders<'configKinds'> = {
       ...optional('installedWith', image.talos),
       ...(image.kind === 'factory' && { installerSchematic: image.schematicId }),
     };
-    const etcd = etcdOf(documentsOf(documents));
-    const own = etcd.args.length === 0 && etcd.image === undefined ? {} : { etcd };
+    const own = optional('etcd', ownEtcdSettings(documents));
     const lacks = lackedDefaults(config.text);
     const sealed = sealedVolumes(documentsOf(documents));
     const wants = wantedConfig?.talos;
@@ -51,6 +51,14 @@ export const configKindsFact: FactReaders<'configKinds'> = {
     );
   },
 };
+
+/** Keeps only the version of etcd's image, since a reference may have filled the rest, and reports contain this fact. */
+function ownEtcdSettings(documents: readonly unknown[]) {
+  const { args, image } = etcdOf(documentsOf(documents));
+  if (image !== undefined) return { args, image: `etcd:${imageVersion(image) ?? 'unknown'}` };
+
+  return args.length === 0 ? undefined : { args };
+}
 
 function refusalsOnTheWay(config: string, runs: string, wants: string) {
   return upgradePath(runs, wants)

@@ -219,7 +219,7 @@ export interface FactValues {
     readonly refusals?: readonly { readonly talos: string; readonly settings: readonly string[] }[];
     /** Talos' defaults for new clusters that this config does not enable (`new-defaults.ts`). Absent if not recorded. */
     readonly lacks?: readonly string[];
-    /** Present only if the config sets etcd's arguments or image. */
+    /** Present only if the config sets etcd's arguments or image. The image has no repository: `etcd:v3.6.5`. */
     readonly etcd?: { readonly args: readonly string[]; readonly image?: string };
   };
   readonly configTrial: ConfigTrial;

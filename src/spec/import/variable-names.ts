@@ -25,7 +25,10 @@ function ownerOf({ keys, parents }: PatchValue): string {
 
   for (let depth = keys.length - 1; depth >= 0; depth -= 1) {
     const parent = parents[depth - offset] ?? {};
-    const file = parent['path'] ?? parent['mountPath'];
+    // A name that is made from the value itself would give it away.
+    const file = ['path', 'mountPath'].includes(keys[depth] ?? '')
+      ? undefined
+      : (parent['path'] ?? parent['mountPath']);
     const name = parent['interface'] ?? parent['name'] ?? (typeof file === 'string' ? fileName(file) : file);
     const key = keys[depth - 1] ?? parent['kind'];
 

@@ -6,6 +6,7 @@ import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { stringify } from 'yaml';
+import { minorOf } from '../../../src/catalog/version.ts';
 import { patchConfig } from '../../../src/talos/patch/patch.ts';
 import { standInManifests } from '../../../src/sim/cluster/stand-ins.ts';
 import { reasonForNoCanary } from '../../support/canaries/fields-without-canary.ts';
@@ -32,12 +33,13 @@ interface Form {
 }
 
 const ALL: readonly Origin[] = ['reference', 'clear', 'node'];
-/** The other two forms have all the fields of these, so the file's clear text is tried only there. */
+/** Other forms have all the fields of these, so the file's clear text is tried only there. */
 const UNWRITTEN: readonly Origin[] = ['reference', 'node'];
 
 const FORMS: readonly Form[] = [
   { name: 'the old form on 1.13', talos: 'v1.13.9', templates: ['old-form'], origins: ALL },
   { name: 'documents on 1.14', talos: 'v1.14.1', templates: ['documents', 'documents-1.14'], origins: ALL },
+  { name: 'what is new in 1.15', talos: 'v1.15.0', templates: ['documents-1.15'], origins: ALL },
   { name: 'documents on 1.13', talos: 'v1.13.9', templates: ['documents'], origins: UNWRITTEN },
   {
     name: 'the old form on 1.14',
@@ -174,10 +176,12 @@ test('no secret of a feature or a GitOps tool leaks, whatever kind of reference 
   life.expectNoLeak();
 });
 
-test.each(['1.13', '1.14'] as const)(
+test.each(['1.13', '1.14', '1.15'] as const)(
   'each text field of Talos %s has a canary, or a reason for having none',
   (minor) => {
-    const templates = FORMS.filter(({ talos, upgradesTo = talos }) => upgradesTo.startsWith(`v${minor}.`))
+    // Talos 1.15 only adds fields, so its form leaves the others to that of 1.14.
+    const minors = minor === '1.15' ? ['1.14', minor] : [minor];
+    const templates = FORMS.filter(({ talos, upgradesTo = talos }) => minors.includes(minorOf(upgradesTo)))
       .flatMap((form) => form.templates)
       .flatMap((name) => [name, `${name}-disruptive`]);
     const { canaries } = plant(templates, { origin: 'clear' });

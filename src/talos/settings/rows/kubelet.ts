@@ -63,6 +63,7 @@ export const KUBELET_ROWS: readonly Row[] = [
   { setting: matchSettings('KubeCredentialProviderConfig'), effect: RESTARTS_KUBELET },
   // A provider gets its credentials as arguments or as variables.
   { setting: CREDENTIAL_PROVIDERS, visibility: 'text' },
+  { setting: matchSettings('KubeCredentialProviderConfig.configFiles.name'), visibility: 'public' },
   { setting: matchSettings('KubeCredentialProviderConfig.configFiles.content'), visibility: 'secret' },
 
   { setting: matchSettings('KubeNodeConfig'), effect: RESTARTS_KUBELET, visibility: 'public' },
