@@ -218,12 +218,27 @@ describe.each(['v1.13.9', 'v1.14.7'])('on Talos %s', (talos) => {
         expect(JSON.stringify(outputs)).not.toContain(CANARY.slice(0, 12));
         expect(JSON.stringify(outputs)).toContain('in a patch as plain text');
 
-        // A client's key is valid only with its certificate, so there the refusal is searched.
-        if (!field.startsWith('RegistryTLSConfig')) expect(outputs[0]?.stdout).toContain('<redacted>');
+        // Where Talos refuses the canary, the refusal is searched.
+        const isRefused = field.startsWith('RegistryTLSConfig') || (talos >= 'v1.14' && REFUSED_BY_1_14.has(field));
+        if (!isRefused) expect(outputs[0]?.stdout).toContain('<redacted>');
       }
     },
   );
 });
+
+const REFUSED_BY_1_14 = new Set([
+  // Only Talos 1.15 has these fields.
+  'BGPInstanceConfig neighbors.authPassword',
+  'KubeAuthorizerConfig kubeconfig',
+  'KubeCredentialProviderConfig configFiles.content',
+  // Talos parses these keys.
+  'KubeAPIServerCAConfig issuingCA.key',
+  'KubeAggregatorCAConfig issuingCA.key',
+  'KubeServiceAccountConfig issuer.privateKey',
+  'v1alpha1 cluster.aggregatorCA.key',
+  'v1alpha1 cluster.ca.key',
+  'v1alpha1 cluster.serviceAccount.key',
+]);
 
 /** Also the base64 of 32 bytes, as most keys must be. */
 const CANARY = `Canary${'7x'.repeat(18)}A=`;
