@@ -35,7 +35,8 @@ export const takeOver: Scenario = {
     await lab.ichor('apply -f imported.yaml --yes');
     expect(at(await nodeObject(lab, 'cp-1'), 'metadata', 'annotations', 'example.org/owner')).toBe('ichor');
 
-    lab.writeFile('imported.yaml', imported);
-    await lab.ichor('apply -f imported.yaml --yes');
+    // The closing checks use cluster.yaml, which lacks what talosctl adds without --talos-version.
+    lab.writeFile('cluster.yaml', imported);
+    await lab.ichor('apply --yes');
   },
 };

@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"strings"
 	"time"
 )
 
@@ -32,11 +33,12 @@ type nodeList struct {
 }
 
 // flanneld writes the pod range of its own node for the plugin, and keeps a route to the range of each other node.
-func flanneld([]string) error {
+func flanneld(args []string) error {
 	authority, err := os.ReadFile(account + "ca.crt")
 	if err != nil {
 		return err
 	}
+	serveHealth(args)
 	roots := x509.NewCertPool()
 	roots.AppendCertsFromPEM(authority)
 	client := &http.Client{Timeout: 5 * time.Second, Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: roots}}}
@@ -103,6 +105,15 @@ func get(client *http.Client, path string, into any) error {
 		return fmt.Errorf("%s: %s", path, response.Status)
 	}
 	return json.NewDecoder(response.Body).Decode(into)
+}
+
+// serveHealth answers the kubelet's probes, which a config of talosctl 1.15 asks for.
+func serveHealth(args []string) {
+	for _, arg := range args {
+		if port, found := strings.CutPrefix(arg, "--healthz-port="); found {
+			go http.ListenAndServe("127.0.0.1:"+port, http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+		}
+	}
 }
 
 // flannelPlugin is the CNI plugin: it hands the node's pod range to the plugins bridge and host-local.
