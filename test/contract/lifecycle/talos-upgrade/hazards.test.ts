@@ -223,7 +223,10 @@ describe('a volume with a TPM key', () => {
   }
 
   test.each(['v1.14.9', AFTER])('that is not ready stops the upgrade to %s', async (talos) => {
-    await expectStopped(await withFailedVolume({ tpm: {} }, talos), /tpm-volume-pending: w-1 .* u-data is (waiting|failed)/);
+    await expectStopped(
+      await withFailedVolume({ tpm: {} }, talos),
+      /tpm-volume-pending: w-1 .* u-data is (waiting|failed)/,
+    );
   });
 
   test.each([
