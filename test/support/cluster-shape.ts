@@ -21,7 +21,8 @@ export function fileOf({ controlPlanes, workers = 0, talos = 'v1.13.9', cni, ...
     const usual = { role: isPlane ? 'controlplane' : 'worker', address: `10.0.4.${101 + index}`, mac };
     return [name, { ...usual, install: { disk: '/dev/sda' }, ...given.nodes?.[name] }];
   });
-  const kubernetes = `v${kubernetesRange(talos).default}`;
+  const range = kubernetesRange(talos);
+  const kubernetes = `v${range.default ?? `${range.newest}.0`}`;
   const head = { ichor: 1, name: 'home', endpoint: `https://${network.vip}:6443`, talos, kubernetes };
 
   return stringify({ ...head, secrets: 'secrets.yaml', platform: 'metal', network, nodes: Object.fromEntries(nodes) });
