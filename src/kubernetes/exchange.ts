@@ -20,13 +20,15 @@ const PAUSES_PER_TIMEOUT = 2;
 const MIN_RETRY_DELAY_MS = 1_000;
 /** The pauses before a read is repeated after a reset connection or a server error. A write may have taken effect, so it is not repeated. */
 const READ_PAUSES_MS = [100, 300, 900];
+/** A failure is the answer to a health check. Logs come from a kubelet, so a retry would wait for a dead node once more. */
+const HEALTH_PATHS = /^\/(?:readyz|livez)|\/nodes\/[^/]+\/proxy\/|\/pods\/[^/]+\/log\b/;
 /** The same page size as kubectl. */
 const PAGE_SIZE = 500;
 
 export function createExchange(clock: Clock, server: string, transport: KubernetesTransport): Exchange {
   return async (request, { statuses, read }, { timeoutMs = DEFAULT_TIMEOUT_MS, signal } = {}) => {
     let retryBudgetMs = timeoutMs * PAUSES_PER_TIMEOUT;
-    const readPauses = request.method === 'GET' ? [...READ_PAUSES_MS] : [];
+    const readPauses = request.method === 'GET' && !HEALTH_PATHS.test(request.path) ? [...READ_PAUSES_MS] : [];
 
     for (;;) {
       const deadline = withIdleTimeout(clock, timeoutMs, signal);

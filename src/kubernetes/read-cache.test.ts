@@ -13,7 +13,7 @@ function open(failing?: string) {
   const connector = createInProcessKubernetesConnector(clock, {
     async send({ path }) {
       sent.push(path.replace(/\?.*/, ''));
-      return { status: sent.at(-1) === failing ? 500 : 200, body: BODY };
+      return { status: sent.at(-1) === failing ? 403 : 200, body: BODY };
     },
   });
   const cache = new ReadCache(clock);
@@ -51,7 +51,7 @@ test('no answer outlasts its assessment', async () => {
 test('a failure is not kept', async () => {
   const { cache, session, sent } = open(NODES);
 
-  await expect(cache.during(() => session.nodes().catch(() => session.nodes()))).rejects.toThrow('500');
+  await expect(cache.during(() => session.nodes().catch(() => session.nodes()))).rejects.toThrow('403');
 
   expect(sent).toEqual([NODES, NODES]);
 });
