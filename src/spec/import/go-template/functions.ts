@@ -80,7 +80,7 @@ const LOGIC: Readonly<Record<string, TemplateFunction>> = {
   max: (...values) => Math.max(...values.map(toInteger)),
   int64: (value) => toInteger(value),
   int: (value) => toInteger(value),
-  atoi: (value) => toInteger(value),
+  atoi: (value) => (/^[-+]?\d+$/.test(goText(value)) ? Number(value) : 0),
   semverCompare: (constraint, version) => satisfies(goText(version), goText(constraint)),
   fail: (message) => {
     throw new IchorError('invalid-input', goText(message));
@@ -195,7 +195,14 @@ function goSprintf(format: string, values: readonly unknown[]): string {
   });
 }
 
+/** Go's libraries differ on whether a leading zero means octal, so a text for which that matters is refused. */
 function toInteger(value: unknown): number {
+  if (typeof value === 'string' && /^[-+]?0+(?:[89]|[1-9]\d)/.test(value))
+    throw new IchorError(
+      'invalid-input',
+      'a number with a leading zero may be read as octal; `atoi` reads it as decimal',
+    );
+
   const number = Math.trunc(Number(value));
   return Number.isNaN(number) ? 0 : number;
 }

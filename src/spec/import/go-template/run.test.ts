@@ -31,6 +31,7 @@ it.each([
   ['{{ keys .map | sortAlpha }} {{ dig "map" "z" 7 . }} {{ dig "map" "q" 7 . }}', '[a z] 1 7'],
   ['{{ (split "-" .name)._1 | add1 | mul 3 }} {{ div 7 2 }} {{ mod 7 2 }} {{ trunc -1 .name }}', '6 3 1 1'],
   ['{{ append .list "a" | uniq }} {{ without .list "a" }} {{ print "a" 1 2 }}', '[a b] [b] a1 2'],
+  ['{{ atoi "010" }} {{ atoi "1.5" }} {{ int "07" }}', '10 0 7'],
   ['{{ "}}" }}', '}}'],
   ['{{ regexReplaceAll "^(?P<role>[[:alpha:]]+)\\\\-(.)" .name "${2}.$role$2x$$" }}', '1.cp$'],
   ['{{ regexReplaceAll "a*" "baac" "-" }} {{ regexReplaceAllLiteral "p" .name "$0" }}', '-b-c- c$0-1'],
@@ -52,6 +53,8 @@ it('keeps the comments of the branches that were taken', () => {
 it.each([
   ['a\n{{ .nme }}', 'invalid-input', /^a\.tpl:2: \{\{ \.nme \}\}/],
   ['a\n{{ if .name }}', 'invalid-input', /^a\.tpl:2:/],
+  ['{{ "010" | int }}', 'invalid-input', /octal/],
+  ['{{ "08" | add1 }}', 'invalid-input', /octal/],
   ['{{ fail "no disk" }}', 'invalid-input', /no disk/],
   ['{{ randAlpha 5 }}', 'invalid-input', /does not evaluate: .*randAlpha/],
   [`${'{{range until 10}}'.repeat(9)}${'{{end}}'.repeat(9)}`, 'invalid-input', /^a\.tpl.*200,000 steps/],
