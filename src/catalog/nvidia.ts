@@ -30,3 +30,6 @@ export const OPERATOR_CHARTS = { oldest: 'v26.3.0', tested: 'v26.7.3' } as const
 
 /** The only driver for Maxwell, Pascal and Volta cards. Talos 1.15 does not have it. */
 export const LEGACY_DRIVER = 'nonfree-kmod-nvidia-lts';
+
+export const LEGACY_DRIVER_HINT =
+  'For a Turing or later card, choose the open driver in the file. For a Maxwell, Pascal or Volta card, keep this node on Talos 1.14 with its own `talos`.';

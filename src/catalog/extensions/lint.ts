@@ -10,6 +10,7 @@ import { isNewerThanExtensionList } from '../versions.ts';
 import { awaitedEtcFiles, extensionSource, type Extension } from './extension.ts';
 import { describeLookup, findExtension } from './extensions.ts';
 import { mustBeListed, unlistedModules } from './modules.ts';
+import { LEGACY_DRIVER, LEGACY_DRIVER_HINT } from '../nvidia.ts';
 
 export interface ExtensionUse {
   /** Extension names as the user wrote them, with or without `siderolabs/`. */
@@ -77,6 +78,7 @@ function resolve(use: ExtensionUse): ResolvedUse {
         rule: `extension-${lookup.kind}`,
         message: text,
         ...(lookup.kind === 'renamed' ? { hint: `Write ${lookup.extension.name}.` } : {}),
+        ...(lookup.kind === 'unavailable' && lookup.extension.name === LEGACY_DRIVER && { hint: LEGACY_DRIVER_HINT }),
         ...(lookup.kind === 'unknown' && use.isOwnInstaller !== true && { hint: OWN_EXTENSION_HINT }),
       });
 

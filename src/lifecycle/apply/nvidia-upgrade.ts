@@ -3,7 +3,14 @@
  * run 1.14, so that each node has its GPU again when it returns. An upgrade that would lose the driver or the runtime is stopped.
  */
 import { shortName } from '../../catalog/extensions/extensions.ts';
-import { canRunOperatorToolkit, isNvidiaToolkit, LEGACY_DRIVER, OPERATOR_CHARTS } from '../../catalog/nvidia.ts';
+import {
+  canRunOperatorToolkit,
+  isNvidiaToolkit,
+  LEGACY_DRIVER,
+  LEGACY_DRIVER_HINT,
+  OPERATOR_CHARTS,
+  OPERATOR_TOOLKIT_VALUES,
+} from '../../catalog/nvidia.ts';
 import type { GpuSoftware } from '../../kubernetes/gpu-software.ts';
 import { nodesLosingNvidiaRuntime } from '../../observe/facts/nvidia-nodes.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
@@ -19,6 +26,8 @@ import { traitsOf } from '../core/step/step-kind.ts';
 import type { Step } from '../core/step/step.ts';
 import { stepsTowardUpgrade } from '../talos-upgrade/index.ts';
 import { isSendable } from '../config/index.ts';
+import { leavesOf } from '../../spec/lint/values-problem.ts';
+import { installedFeatures } from '../../spec/node-features.ts';
 
 const UPDATE_STEPS = ['install-addon/nvidia', 'restart-addon/nvidia'];
 
@@ -96,7 +105,7 @@ function nodeProblems(draft: Draft, seen: NodeObservation): readonly Problem[] {
     problems.push({
       ...byRule('nvidia-driver-gone'),
       message: `${node} runs ${LEGACY_DRIVER}, which Talos 1.15 does not have: the Image Factory replaces it by the open driver, which needs a Turing or later card`,
-      hint: 'For such a card, choose the open driver in the file. For a Maxwell, Pascal or Volta card, keep this node on Talos 1.14 with its own `talos`.',
+      hint: LEGACY_DRIVER_HINT,
     });
 
   if (writesOperator(draft) && !canRunOperatorToolkit(runs))
@@ -139,7 +148,14 @@ function softwareProblems(
   const order = 'Make this change while the nodes run Talos 1.14, and then upgrade.';
   const problems: Problem[] = [];
 
-  if (operator !== undefined && operator.lacks.length > 0 && !writesOperator(draft))
+  const switchedOff = valuesSwitchedOff(draft);
+  if (switchedOff.length > 0)
+    problems.push({
+      ...byRule('nvidia-runtime-lost'),
+      message: `${lost}: the cluster file keeps the GPU operator from installing its own`,
+      hint: `Remove ${switchedOff.map((value) => `\`${value}\``).join(', ')} from \`features.nvidia.install.values\`.`,
+    });
+  else if (operator !== undefined && operator.lacks.length > 0 && !writesOperator(draft))
     problems.push({
       ...byRule('nvidia-runtime-lost'),
       message: `${lost}: the GPU operator does not install its own`,
@@ -161,6 +177,14 @@ function softwareProblems(
     });
 
   return problems;
+}
+
+/** The values of Ichor's own operator that the toolkit needs, and that the file sets to false. */
+function valuesSwitchedOff({ input }: Draft): readonly string[] {
+  const { values = {} } = installedFeatures(input.cluster).find(({ name }) => name === 'nvidia')?.wants ?? {};
+  const needed = new Map(leavesOf(OPERATOR_TOOLKIT_VALUES));
+
+  return leavesOf(values).flatMap(([name, value]) => (needed.has(name) && String(value) === 'false' ? name : []));
 }
 
 function unreadFinding(nodes: string, why = 'the plan was made without the cluster'): Finding {

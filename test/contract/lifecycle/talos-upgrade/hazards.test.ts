@@ -79,6 +79,12 @@ describe('the feature nvidia', () => {
     expect(await gpusOf(world)).toBe('1');
   });
 
+  test("stops if the file's own values switch the toolkit off", async () => {
+    const own = { features: { nvidia: { install: { values: { toolkit: { enabled: false } } } } } };
+
+    await expectStopped(await running(file(BEFORE, own))(file(AFTER, own)), /Remove `toolkit.enabled` from/);
+  });
+
   test('asks for a stop at Talos 1.14, since 1.13 has no NRI', async () => {
     await expectStopped(await running(file('v1.13.9', GPU))(file(AFTER, GPU)), /NRI.*Upgrade to Talos 1\.14 first/);
   });
