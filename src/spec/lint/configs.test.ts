@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { SOUND, load, spoiled } from '../../../test/support/cluster-file.ts';
 import { lint, lintWith, rules, type Edit } from '../../../test/support/linted.ts';
+import { NEXT_KUBERNETES, NEXT_TALOS } from '../../../test/support/next-release.ts';
 
 const W1 = 'w-1: { role: worker';
 
@@ -36,7 +37,7 @@ describe('Kubernetes component arguments', () => {
 
   test('an unknown argument is an error, or a warning if the Kubernetes version is newer than Ichor knows', async () => {
     const misspelt = 'patches:\n  - cluster: { apiServer: { extraArgs: { oidc-isuer-url: x } } }\n';
-    const newer = await load(spoiled(['v1.36.3', 'v1.38.0'], ['v1.13.9', 'v1.15.0']) + misspelt);
+    const newer = await load(spoiled(['v1.36.3', NEXT_KUBERNETES], ['v1.13.9', NEXT_TALOS]) + misspelt);
 
     expect(newer.findings.filter(({ rule }) => rule === 'argument-refused')).toMatchObject([
       { severity: 'warning', message: expect.stringContaining('the closest is `oidc-issuer-url`') },

@@ -106,7 +106,7 @@ alpha: {b: 2}
   const { text } = patchConfig(config, ['apiVersion: v1beta1\nkind: FluxConfig\nname: a\nalpha: {c: 3}\n'], NEXT_TALOS);
 
   expect(text).toContain(
-    "    quantum: 'off'\ncluster: null\n---\napiVersion: v1beta1\nkind: FluxConfig\nname: a\nzeta: 1\nalpha:\n    b: 2\n    c: 3\n",
+    '    quantum: "off"\ncluster: null\n---\napiVersion: v1beta1\nkind: FluxConfig\nname: a\nzeta: 1\nalpha:\n    b: 2\n    c: 3\n',
   );
   expect(() => patchConfig(config, ['machine: {}'], 'v1.14.1')).toThrow(/FluxConfig|quantum/);
 });
@@ -180,10 +180,10 @@ test.each([
   ['a part is deleted', 'future: { a: 1, b: 2 }', 'future: { a: { $patch: delete } }', { future: { b: 2 } }],
   ['a new value replaces a known one', 'port: 1', 'port: auto', { port: 'auto' }],
   ['a known value replaces a new one', 'port: auto', 'port: 1', { port: 1 }],
-])('unknown fields of a later patch release: %s', (_, base, patch, wanted) => {
+])('unknown fields and values of a later minor: %s', (_, base, patch, wanted) => {
   const head = 'apiVersion: v1alpha1\nkind: KubePrismConfig\n';
 
-  const { text } = patchConfig(head + base, [head + patch], 'v1.14.40');
+  const { text } = patchConfig(head + base, [head + patch], NEXT_TALOS);
 
   expect(configValues(text)).toEqual([expect.objectContaining(wanted)]);
 });

@@ -143,7 +143,8 @@ test.each([
 });
 
 test("Talos 1.15.0 knows Flannel's healthzPort, and refuses it beside the argument", () => {
-  const text = '{ apiVersion: v1alpha1, kind: KubeFlannelCNIConfig, healthzPort: 8081, extraArgs: [--healthz-ip=::] }';
+  const text =
+    '{ apiVersion: v1alpha1, kind: KubeFlannelCNIConfig, healthzPort: 8081, extraArgs: [--healthz-ip=0.0.0.0] }';
 
   const { load, errors } = validateConfig(text, { talos: 'v1.15.0', mode: 'metal' });
 
