@@ -1,4 +1,5 @@
 /** Adds to a plan of `apply` or `rebuild` the restore of the PVCs that it loses, and of those that an interrupted run has lost. */
+import { posix } from 'node:path';
 import { timeText } from '../../backup/names.ts';
 import { historiesOf, parseHistoryMark } from '../../backup/volumes/histories.ts';
 import type { VolumeBackup } from '../../backup/volumes/port.ts';
@@ -25,7 +26,7 @@ import { criticalPathMs } from '../core/step/estimates.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
 import type { Step } from '../core/step/step.ts';
 import { serverOf } from '../core/step/volume-task.ts';
-import { backupFor, readDueRestores, type DueRestore } from './due-restores.ts';
+import { backupFor, hasOwnRestores, readDueRestores, type DueRestore } from './due-restores.ts';
 import { lossesOf, lossesWithoutApi, mayLoseClaims, type ClaimLoss } from './find-losses.ts';
 import { leftOutText, type LeftOut } from './left-out.ts';
 import { holdWorkloads, restoreLost } from './steps/run-restores.ts';
@@ -74,10 +75,10 @@ export async function withRestores(deps: RunDeps, plan: Plan, signal: AbortSigna
   // A PVC that is lost twice gets the files that it had first.
   const fresh = [...groupBy(losses, ({ claim }) => claim).values()]
     .map(([first]) => first)
-    .filter(({ claim }) => !earlier.some((restore) => restore.claim === claim));
-  const decisions = (await Promise.all(fresh.map((loss) => decide(loss, known)))).flat();
+    .filter(({ claim }) => !earlier.some((restore) => restore.claim === claim && !('why' in restore)));
+  const decisions = [...earlier, ...(await Promise.all(fresh.map((loss) => decide(loss, known)))).flat()];
 
-  const restores = [...earlier, ...decisions.flatMap((decision) => ('why' in decision ? [] : decision))];
+  const restores = decisions.flatMap((decision) => ('why' in decision ? [] : decision));
   const isReported = plan.findings.some(({ rule }) => rule === 'volumes-unread');
   const unread = isReported || losing.length === 0 ? [] : unreadVolumes(claims, input);
   const findings = [
@@ -100,8 +101,8 @@ async function unlessFailed<T>(task: () => Promise<T>, signal: AbortSignal): Pro
   }
 }
 
-/** The run that noted the restore may have stopped before its wipe. */
-async function unlessSound(restore: DueRestore, known: Known): Promise<readonly DueRestore[]> {
+/** The run that noted the restore may have stopped before its wipe. Only that run may replace files that were written since. */
+async function unlessSound(restore: DueRestore, known: Known): Promise<readonly (DueRestore | LeftOut)[]> {
   const backup = known.backups && backupFor(restore, known.backups);
   if (backup === undefined) return known.backups === undefined ? [restore] : [];
 
@@ -109,7 +110,12 @@ async function unlessSound(restore: DueRestore, known: Known): Promise<readonly 
   const node = host && nodeOfHost(host, known.input);
   const folder = node === undefined ? undefined : await readFolder(node, path, known);
 
-  return folder?.kind === 'files' && parseHistoryMark(folder.mark)?.history === backup.history ? [] : [restore];
+  if (folder?.kind !== 'files') return [restore];
+  if (parseHistoryMark(folder.mark)?.history === backup.history) return [];
+  if (hasOwnRestores(known.deps)) return [restore];
+
+  const why = 'an interrupted run was to restore it, but it has new files by now';
+  return [{ claim: restore.claim, history: backup.history, why }];
 }
 
 async function readFolder(node: string, path: string, known: Known): Promise<ClaimFolder | undefined> {
@@ -131,6 +137,13 @@ async function decide(loss: ClaimLoss, known: Known): Promise<readonly (PlannedR
   const history = folder?.kind === 'files' ? parseHistoryMark(folder.mark)?.history : histories[0]?.id;
   const hasBackup = (isSavedFirst && folder?.kind === 'files') || histories.some(({ id }) => id === history);
   if (!hasBackup) return known.backups === undefined ? [{ claim, why: 'its backups cannot be listed' }] : [];
+
+  // A deleted PVC of the same name has left its backups too.
+  const volume = known.bound?.find((one) => one.claim === claim)?.path;
+  const isOwn = (backup: VolumeBackup): boolean =>
+    backup.history === history && backup.folder === posix.basename(volume ?? '');
+  if (volume !== undefined && folder?.kind !== 'files' && known.backups?.some(isOwn) !== true)
+    return [{ claim, history, why: 'its only backups are of an earlier PVC of that name' }];
 
   const after = Math.max(0, ...histories.map(({ newest }) => newest.takenAt));
   const restore = { claim, history: history ?? '', after, loss };

@@ -31,6 +31,11 @@ export async function readDueRestores(deps: RunDeps): Promise<readonly DueRestor
   return memoryOf(deps).restores ?? readNote(deps).catch(() => []);
 }
 
+/** False while the due restores are those of an earlier run's note. */
+export function hasOwnRestores(deps: RunDeps): boolean {
+  return memoryOf(deps).restores !== undefined;
+}
+
 async function readNote({ notes, clock }: RunDeps): Promise<readonly DueRestore[]> {
   const text = await notes?.read(NAME);
   if (!text) return [];

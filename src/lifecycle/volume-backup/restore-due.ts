@@ -5,7 +5,7 @@ import { groupBy } from '../../base/node-names.ts';
 import { monotonic, sleep } from '../../base/system.ts';
 import { FETCH_RESERVE_PERCENT } from '../../catalog/features/volume-backup-script.ts';
 import { listLiveReplicas } from '../../kubernetes/volumes/stopped-workloads.ts';
-import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
+import { nodeIn, valueOf, type Fact } from '../../observe/facts/observation.ts';
 import { gitOpsToolOf } from '../../spec/bootstrap/roles.ts';
 import { backedUpNode } from '../../spec/volume-backup.ts';
 import { runSteps, type StepOutcome } from '../core/engine/engine.ts';
@@ -16,12 +16,14 @@ import { draftOf } from '../core/step/draft.ts';
 import { volumeAt } from '../core/step/volume-paths.ts';
 import { serverOf } from '../core/step/volume-task.ts';
 import { markOf } from './choose-backups.ts';
+import { backUpRestored } from './closing-backup.ts';
 import { backupFor, type DueRestore } from './due-restores.ts';
 import type { LeftOut } from './left-out.ts';
 import { planBinding, planVolumeRestore } from './plan-restore.ts';
 import { readVolumeRestore, type RestoreTarget, type VolumeRestoreFacts } from './read-restore.ts';
 import { awaitWorkloads, performRestore } from './restore-operation.ts';
 import { neededBytes } from './steps/restore-steps.ts';
+import { saveSurvivingFiles } from './surviving-files.ts';
 import { readFact } from '../core/runner/claim-backups.ts';
 
 const POLL_MS = 2_000;
@@ -47,11 +49,15 @@ interface Sorting {
   readonly leftOut: readonly LeftOut[];
 }
 
-export async function restoreDue(run: Run, due: readonly DueRestore[]): Promise<RestoreResult> {
+export async function restoreDue(run: Run, announced: readonly DueRestore[]): Promise<RestoreResult> {
   const { parts, input, engine, signal } = run;
   const nothing = { outcomes: [], restored: [], leftOut: [], unready: [] };
 
-  let sorting = await sortOrLeaveOut(run, due, awaitClaims);
+  await withRereads(run, announced, () => awaitClaims(run, announced));
+  const unsaved = await saveSurvivors(run, announced);
+  const due = announced.filter(({ claim }) => !unsaved.some((one) => one.claim === claim));
+
+  let sorting = await sortOrLeaveOut(run, due);
   const unbound = sorting.candidates.flatMap(({ claim, place }) => (place.kind === 'unbound' ? claim : []));
   const binding = planOf(planBinding(draftOf(input), unbound));
 
@@ -61,7 +67,8 @@ export async function restoreDue(run: Run, due: readonly DueRestore[]): Promise<
 
   if (unbound.length > 0) sorting = await sortOrLeaveOut(run, due);
 
-  const { facts, candidates, leftOut } = await withoutUnplaced(sorting, run);
+  const { facts, candidates, ...placed } = await withoutUnplaced(sorting, run);
+  const leftOut = [...unsaved, ...placed.leftOut];
   if (candidates.length === 0) return { ...nothing, outcomes: bound, leftOut };
 
   // The plan that announced the restore was approved, which stands for these consents.
@@ -74,34 +81,44 @@ export async function restoreDue(run: Run, due: readonly DueRestore[]): Promise<
   const outcomes = [...bound, ...(await performRestore(restoring))];
   if (outcomes.some(({ kind }) => kind !== 'done')) return { ...nothing, outcomes, leftOut };
 
+  await backUpRestored(run, claims);
   return { outcomes, restored: claims, leftOut, unready: await awaitWorkloads(restoring) };
 }
 
-/**
- * A bucket that does not answer fails no run, since no restore has begun. A failed read of Kubernetes says nothing about the PVCs, so the
- * run stops, and their restore stays due.
- */
-async function sortOrLeaveOut(run: Run, due: readonly DueRestore[], first?: typeof awaitClaims): Promise<Sorting> {
-  const { parts, signal } = run;
-  const backups = await readFact(async () => (await parts.tools.volumeBackups?.list(signal)) ?? [], signal);
+/** A bucket that does not answer fails no run, since no restore has begun. */
+function readBackups({ parts, signal }: Run): Promise<Fact<readonly VolumeBackup[]>> {
+  return readFact(async () => (await parts.tools.volumeBackups?.list(signal)) ?? [], signal);
+}
 
-  if (backups.kind === 'unread') {
-    const leftOut = due.map(({ claim, history }) => ({ claim, history, why: backups.why }));
+function allLeftOut(due: readonly DueRestore[], why: string): readonly LeftOut[] {
+  return due.map(({ claim, history }) => ({ claim, history, why }));
+}
 
-    return { facts: { backups: [], targets: [], uses: [] }, candidates: [], leftOut };
-  }
+async function saveSurvivors(run: Run, due: readonly DueRestore[]): Promise<readonly LeftOut[]> {
+  const backups = await readBackups(run);
+  if (backups.kind === 'unread') return allLeftOut(due, backups.why);
 
+  const chosen = due.flatMap((restore) => backupFor(restore, backups.value) ?? []);
+  return withRereads(run, due, () => saveSurvivingFiles(run, chosen));
+}
+
+async function sortOrLeaveOut(run: Run, due: readonly DueRestore[]): Promise<Sorting> {
+  const backups = await readBackups(run);
+  if (backups.kind === 'read') return withRereads(run, due, () => sortRestores(run, due, backups.value));
+
+  return { facts: { backups: [], targets: [], uses: [] }, candidates: [], leftOut: allLeftOut(due, backups.why) };
+}
+
+/** A failed read of the cluster says nothing about the PVCs, so the run stops, and their restore stays due. */
+async function withRereads<T>({ parts, signal }: Run, due: readonly DueRestore[], read: () => Promise<T>): Promise<T> {
   for (let attempt = 0; ; attempt += 1) {
-    const sorting = await readFact(async () => {
-      await first?.(run, due);
-      return sortRestores(run, due, backups.value);
-    }, signal);
-    if (sorting.kind === 'read') return sorting.value;
+    const result = await readFact(read, signal);
+    if (result.kind === 'read') return result.value;
 
     if (attempt === REREADS)
       throw new IchorError(
         'unreachable',
-        `the restore of ${due.map(({ claim }) => claim).join(', ')} cannot begin: ${sorting.why}`,
+        `the restore of ${due.map(({ claim }) => claim).join(', ')} cannot begin: ${result.why}`,
         {
           hint: 'The backups are intact, and workloads that were stopped for the restore stay stopped. Run `ichor apply` on this computer to finish it.',
         },

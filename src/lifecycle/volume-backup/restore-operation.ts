@@ -7,6 +7,7 @@ import { startStopped } from '../core/precautions/start-workloads.ts';
 import type { Ending, Operation, Run } from '../core/runner/operation.ts';
 import type { Step } from '../core/step/step.ts';
 import { serverOf } from '../core/step/volume-task.ts';
+import { backUpRestored } from './closing-backup.ts';
 import { planVolumeRestore } from './plan-restore.ts';
 import { readVolumeRestore, type VolumeRestoreFacts, type VolumeSelection } from './read-restore.ts';
 import { bindClaims, withoutFolder } from './steps/bind-claims.ts';
@@ -81,6 +82,7 @@ async function end(run: Run): Promise<Ending> {
   const swaps = swapVolumes.among(progress.outcomes.map(({ step }) => step));
   const restored = swaps.flatMap(({ args }) => placedClaims(args));
   const message = `restored ${restored.join(', ') || 'no PVC'}`;
+  await backUpRestored(run, restored);
 
   const unplaced = bindClaims
     .among(steps)
