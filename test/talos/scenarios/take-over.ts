@@ -29,7 +29,7 @@ export const takeOver: Scenario = {
 
     expect.soft((await lab.ichor('check -f imported.yaml')).text).not.toContain('newer-than-ichor');
     expect((await lab.ichor('plan -f imported.yaml')).text).toContain('Nothing to do');
-    await lab.ichor('status -f imported.yaml');
+    await lab.eventually(() => lab.ichor('status -f imported.yaml'));
 
     lab.writeFile('imported.yaml', `${imported}\nannotations: { example.org/owner: ichor }\n`);
     await lab.ichor('apply -f imported.yaml --yes');
