@@ -33,7 +33,7 @@ export const OLDER_TALOS: TalosVersion = ALL_TALOS.at(-2) ?? DEFAULT_TALOS;
 
 type Upgrade = Readonly<Record<'older' | 'newer', string>>;
 
-/** By the newer minor. conda-forge has those of 1.34. That of 1.37 is what `ichor init` writes, and is built on request. */
+/** By the newer minor. conda-forge has those of 1.34. That of 1.37 is built on request. */
 const KUBERNETES_PAIRS: Readonly<Record<string, Upgrade>> = {
   '1.34': { older: '1.33.4', newer: '1.34.3' },
   '1.34-patch': { older: '1.34.0', newer: '1.34.3' },

@@ -21,7 +21,10 @@ export const takeOver: Scenario = {
 
     const outdated = await lab.start(`outdated --talosconfig ${TALOSCONFIG}`).ended;
     expect.soft(outdated.text).toContain(`v${DEFAULT_TALOS}`);
-    await lab.eventually(() => lab.ichor(`doctor --talosconfig ${TALOSCONFIG}`));
+
+    // talosctl's bootstrap does not wait for the pod network or CoreDNS.
+    const doctor = `doctor --talosconfig ${TALOSCONFIG}`;
+    await lab.eventually(async () => expect((await lab.ichor(doctor)).text).not.toMatch(/^[!✗] /m), 300_000);
 
     await lab.ichor(IMPORT);
     const imported = lab.readFile('imported.yaml');
@@ -29,7 +32,7 @@ export const takeOver: Scenario = {
 
     expect.soft((await lab.ichor('check -f imported.yaml')).text).not.toContain('newer-than-ichor');
     expect((await lab.ichor('plan -f imported.yaml')).text).toContain('Nothing to do');
-    await lab.eventually(() => lab.ichor('status -f imported.yaml'));
+    await lab.ichor('status -f imported.yaml');
 
     lab.writeFile('imported.yaml', `${imported}\nannotations: { example.org/owner: ichor }\n`);
     await lab.ichor('apply -f imported.yaml --yes');

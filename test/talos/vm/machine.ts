@@ -236,9 +236,9 @@ export class VirtualMachine {
   }
 
   #startServices(): Promise<void> {
-    // The services must find the same built programs as this process.
+    // The services must find the same programs and releases as this process.
     const overrides = Object.entries(process.env).flatMap(([name, value]) =>
-      name.startsWith('ICHOR_REAL_') ? `${name}=${value}` : [],
+      /^ICHOR_(?:REAL|LAB)_/.test(name) ? `${name}=${value}` : [],
     );
     const inCheckout = [
       'env',
