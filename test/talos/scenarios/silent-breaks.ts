@@ -2,14 +2,15 @@
 import { expect } from 'vitest';
 import { SILENT_EDITS } from '../../support/breaking-edits.ts';
 import { SITE } from '../cluster/site.ts';
-import { configOf, expectHealthy } from '../lab/facts.ts';
+import { nodeObject, at, configOf, expectHealthy } from '../lab/facts.ts';
 import type { Outcome } from '../lab/run.ts';
 import type { Scenario } from '../lab/scenario.ts';
 import { chosenEdits, containerd, document, flag, kubelet, mirror, type Edit } from './config-edits.ts';
 
 const KNOWN_MISTAKES: Readonly<Record<string, Edit>> = {
   mirrorPath: mirror(`http://${SITE.registry.name}:5000/v2/dockerhub`),
-  defaultRuntime: containerd('nvidia', '"io.containerd.cri.v1.runtime".containerd', 'default_runtime_name = "nvidia"'),
+  // On Talos 1.15, Ichor refuses the more common `nvidia` before the run.
+  defaultRuntime: containerd('kata', '"io.containerd.cri.v1.runtime".containerd', 'default_runtime_name = "kata"'),
   servingCertificate: SILENT_EDITS.servingCertificate,
   schedulerName: SILENT_EDITS.schedulerName,
   evictionThreshold: kubelet('evictionHard', { 'nodefs.available': '95%' }),
@@ -61,6 +62,10 @@ function healingScenario(name: string, edits: Readonly<Record<string, Edit>>): S
     minutes: 90,
     async run(lab) {
       const base = lab.file;
+
+      // A mirror is tested with an image that the Node lists, and a kubelet lists a new one only after up to a minute.
+      const imagesOf = async (node: string) => JSON.stringify(at(await nodeObject(lab, node), 'status', 'images'));
+      await lab.eventually(async () => expect(await imagesOf('cp-1')).toContain('docker.io/'), 180_000);
 
       for (const [id, { patch, mark }] of chosenEdits(edits)) {
         lab.edit((file) => file.patches.push(patch), base);
