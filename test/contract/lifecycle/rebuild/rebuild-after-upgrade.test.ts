@@ -1,7 +1,7 @@
 /** An upgraded node keeps the config of Talos 1.13, while a rebuild gives it the documents and defaults of 1.14. */
 import { expect, test } from 'vitest';
 import { operations } from '../../../../src/lifecycle/subjects.ts';
-import { lackedDefaults } from '../../../../src/observe/machine-config/new-defaults.ts';
+import { defaultsAfter, lackedDefaults } from '../../../../src/observe/machine-config/new-defaults.ts';
 import { variedFile, verdict } from '../../../support/checked.ts';
 import { activeText, operatorWorld, type OperatorWorld, type WorldOptions } from '../../../support/example-world.ts';
 
@@ -64,7 +64,7 @@ test('the plan names each gained default, and its patch keeps the default off', 
   expect(await gainsOf(world)).toEqual([]);
   const { exit, message } = await rebuild(world);
   expect(exit, message).toBe(0);
-  expect(lackedDefaults(await activeText(world, 'cp'))).toHaveLength(3);
+  expect(lackedDefaults(await activeText(world, 'cp'))).toHaveLength(3 + defaultsAfter('v1.14.7').length);
 });
 
 test('a refusal after the wipe does not claim that nothing was changed', async () => {

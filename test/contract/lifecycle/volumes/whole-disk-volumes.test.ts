@@ -3,6 +3,7 @@ import { expect, test } from 'vitest';
 import { shownActions } from '../../../../src/lifecycle/core/index.ts';
 import { document, variedFile, verdict } from '../../../support/checked.ts';
 import { operatorWorld, volumesOn, type OperatorWorld } from '../../../support/example-world.ts';
+import { NEXT_TALOS } from '../../../support/next-release.ts';
 
 const DATA = 'data: { disk: { serial: D1 } }';
 const ofWorker = (volumes: string, patch = ''): string => `w: { volumes: { ${volumes} }, patches: [${patch}] }`;
@@ -82,7 +83,7 @@ test('a running node gets no volume whose selector matches none of its disks', a
 });
 
 test('a node that runs the volume without any size has nothing to do', async () => {
-  const text = variedFile('w: null, talos: v1.15.0, kubernetes: v1.36.3', `cp: { volumes: { ${DATA} } }`);
+  const text = variedFile(`w: null, talos: ${NEXT_TALOS}, kubernetes: v1.36.3`, `cp: { volumes: { ${DATA} } }`);
   const earlier = await operatorWorld(text, {
     edit: (config) => config.replace(/ +(minSize: 1GiB|grow: true)\n/g, ''),
   });
