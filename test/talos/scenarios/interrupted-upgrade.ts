@@ -29,7 +29,10 @@ function interruptedUpgrade(name: string, vmFirmware?: Firmware): Scenario {
       expect(await lab.vm.isInstalling()).toBe(true);
 
       await lab.eventually(async () => expect(await lab.vm.isInstalling()).toBe(false), 600_000);
-      expect.soft((await lab.start('status').ended).text).toContain('but its next boot starts');
+
+      // A killed run on the simulator shares this process, so it counts as active until its Lease has expired.
+      const status = async () => (await lab.start('status').ended).text;
+      await lab.eventually(async () => expect(await status()).toContain('but its next boot starts'), 300_000);
 
       // A second installer could overwrite the running image. Here it would fail the run.
       lab.vm.setFault('installer-fails');
