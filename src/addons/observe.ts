@@ -212,6 +212,7 @@ interface Edit {
 
 interface ExtrasState {
   readonly extraChanges: string[];
+  readonly secretChanges: NonNullable<AddonObservation['secretChanges']>[number][];
   readonly edits: Edit[];
   readonly notCompared: string[];
   readonly foreignSecrets: { readonly object: string; readonly owner: string }[];
@@ -224,8 +225,8 @@ async function compareExtras(
   tools: ObserveDeps,
   isRefused: boolean,
 ): Promise<ExtrasState> {
-  const state: ExtrasState = { extraChanges: [], edits: [], notCompared: [], foreignSecrets: [] };
-  const { server, sources, signal } = tools;
+  const state: ExtrasState = { extraChanges: [], secretChanges: [], edits: [], notCompared: [], foreignSecrets: [] };
+  const { server, sources, signal, digest } = tools;
   if (recipe === undefined || sources === undefined || addon.plain.length + addon.released.length === 0) return state;
 
   if (addon.otherOwner !== undefined) state.extraChanges.push(...changedObjects(addon, recipe));
@@ -249,7 +250,16 @@ async function compareExtras(
 
     const edited = editedFields(wanted, live).filter(({ manager }) => manager !== UNKNOWN_EDITOR);
     if (edited.length > 0) state.edits.push({ reference, fields: edited });
-    else state.extraChanges.push(...keys.map((key) => `change ${key} in ${name}`));
+
+    for (const key of edited.length > 0 ? [] : keys) {
+      state.extraChanges.push(`change ${key} in ${name}`);
+      state.secretChanges.push({
+        key: `${key} in ${name}`,
+        from: digest(present[key] ?? ''),
+        to: digest(data[key] ?? ''),
+      });
+    }
+
     state.notCompared.push(...[...unread].map(([key, error]) => `${key} in ${name} is not compared: ${error.message}`));
   }
 

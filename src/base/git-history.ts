@@ -52,6 +52,19 @@ export interface SyncedPart {
   readonly folder?: string | undefined;
 }
 
+/** Whether Git can be asked about a directory. `refused` is most often a repository that belongs to another user. */
+export type GitAccess =
+  | { readonly kind: 'readable' | 'no-repository' | 'no-git' }
+  | { readonly kind: 'refused'; readonly root: string; readonly why: string };
+
+/** A file as it is on disk. */
+export interface FileVersion {
+  /** The id that Git gives this content. It is an unkeyed hash of what may be a secret, so never store or show it. */
+  readonly blob: string;
+  /** In milliseconds since 1970. */
+  readonly modifiedAt: number;
+}
+
 /** Each answer is given once and then kept, like the files that a command has read: a `git pull` during a prompt changes neither. */
 export interface GitHistory {
   /** Tells this clone from all others, on any computer. */
@@ -63,6 +76,11 @@ export interface GitHistory {
   /** The edits of the files in the history of HEAD that were committed after that time, newest first. Without a time, those of the last change. */
   edits(files: readonly string[], after?: GitEdit['committedAt']): GitAnswer<readonly GitEdit[]>;
   ancestry(commit: string): GitAnswer<Ancestry>;
+  /** The ids of all file contents in the recent history of HEAD. */
+  blobs(): GitAnswer<readonly string[]>;
+  /** Needs neither Git nor a repository. Undefined for anything but a readable, regular file. */
+  versionOf(file: string): FileVersion | undefined;
+  access(): GitAccess;
   clone(): GitAnswer<GitClone>;
   pushState(synced: SyncedPart): GitAnswer<PushState>;
 }

@@ -32,7 +32,7 @@ export const RECORDS = {
     on: 'ConfigMap',
     version: 1,
     holds:
-      'the last 20 commits of the cluster file that have changed something, each with computer, time and keyed digests of its changes; they reveal an outdated checkout',
+      'the last 20 commits of the cluster file that have changed something, each with computer, time and keyed digests of its changes and of the files that Git did not have; they reveal an outdated checkout',
     removed: 'never',
   },
   variables: {

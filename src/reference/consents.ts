@@ -48,7 +48,8 @@ export const CONSENTS: Readonly<Record<string, string>> = {
   'forget:member/NAME':
     'Removing a dead etcd member if a worker now has its name or, during a restore, if it is not in the cluster file. It must never boot from its old disk again.',
   'downgrade:NODE': 'A downgrade to an earlier patch release of Talos or Kubernetes.',
-  'downgrade:commit/COMMIT': 'Applying this commit, although it undoes a change of a commit that the checkout lacks.',
+  'downgrade:commit/COMMIT':
+    'Applying this commit, although it undoes a change of a commit that the checkout lacks or may lack. Without a commit, `COMMIT` is a digest of the files.',
   'downgrade:NODE/etcd': 'A rollback after which etcd may not start.',
   'downgrade:NODE/config': "A rollback to a Talos version that may reject the node's config.",
   'sync:manifests': 'Updating the objects that Talos created in the cluster, such as kube-proxy and CoreDNS.',

@@ -5,7 +5,7 @@ import { checkoutState } from './checkout-state.ts';
 
 const unknown = () => ({ kind: 'unknown', why: 'the clone is shallow' }) as const;
 /** Each commit is called like the clone's answer. */
-const history: Omit<GitHistory, 'clone' | 'edits' | 'pushState'> = {
+const history: Pick<GitHistory, 'id' | 'head' | 'lastChange' | 'ancestry'> = {
   id: '',
   head: unknown,
   lastChange: unknown,

@@ -43,7 +43,8 @@ test.each([
   ['an annotated tag', 'fetched', origin.git('rev-parse', 'v1'), known('included')],
   ['a commit of another hash function', 'behind', 'a'.repeat(64), known('absent')],
   ['the HEAD of a shallow clone', 'shallow', SECOND, known('included')],
-  ['a commit that a shallow clone has cut off', 'shallow', FIRST, unknown('shallow')],
+  ['the parent that a shallow clone has cut off', 'shallow', FIRST, known('included')],
+  ['any other commit that a shallow clone lacks', 'shallow', THIRD, unknown('shallow')],
   ['text that Git would take for a branch', 'behind', 'main', unknown('no commit')],
   ['a folder outside any repository', 'plain', FIRST, unknown('not in a Git repository')],
 ])('the history answers for %s', (_, name, commit, expected) => {

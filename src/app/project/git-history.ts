@@ -1,9 +1,13 @@
 /** Asks the `git` program about a local clone. The calls take milliseconds, so they are synchronous, like the reading of the cluster file. */
+import { createHash } from 'node:crypto';
+import { readFileSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { isAbsolute, relative, resolve, sep } from 'node:path';
 import { messageOf } from '../../base/errors.ts';
 import type {
   Ancestry,
+  FileVersion,
+  GitAccess,
   GitAnswer,
   GitClone,
   GitEdit,
@@ -23,6 +27,8 @@ type GitHost = Pick<Host, 'cwd' | 'env' | 'checkedOut'>;
 const OPTIONS = ['--literal-pathspecs', '--no-optional-locks'];
 /** The same patches under any user's config. A `textconv` would decrypt files. */
 const PATCHES = ['--unified=0', '--root', '-m', '--no-color', '--no-ext-diff', '--no-textconv', '--no-show-signature'];
+const NO_GIT = 'there is no `git` on the PATH';
+const RECENT_COMMITS = 500;
 export const LOCAL_GIT_VARIABLES: GitHost['env'] = {
   // A partial clone would download a commit that it is asked about. Older releases of Git know only the second variable.
   GIT_NO_LAZY_FETCH: '1',
@@ -61,13 +67,14 @@ class LocalHistory implements GitHistory {
   /** Set for a tree of `ichor watch`. It has no `.git`, and a repository around the state folder is not its own. */
   readonly #checkedOut: GitHost['checkedOut'];
   readonly #outputs = new Map<string, string | undefined>();
+  readonly #versions = new Map<string, FileVersion | undefined>();
 
   constructor(host: GitHost, name: string) {
     [this.#host, this.#name, this.#folder] = [host, name, realPathOf(resolve(host.cwd, name))];
     const tree = realPathOf(host.cwd);
     this.#checkedOut = isWithin(tree, this.#folder) ? host.checkedOut : undefined;
     this.#root = this.#checkedOut === undefined ? findRepositoryRoot(this.#folder) : tree;
-    this.id = `${hostname()}:${this.#root}`;
+    this.id = `${hostname()}:${this.#root ?? this.#folder}`;
   }
 
   head(): GitAnswer<GitRevision> {
@@ -101,10 +108,46 @@ class LocalHistory implements GitHistory {
       const head = this.#head();
       const isFetched = this.#git('rev-parse', '--verify', '--quiet', `${commit}^{commit}`) !== undefined;
       if (isFetched && this.#git('merge-base', '--is-ancestor', commit, head) !== undefined) return 'included';
-      if (this.#git('rev-parse', '--is-shallow-repository') === 'true') throw new Error('the clone is shallow');
+      if (this.#git('rev-parse', '--is-shallow-repository') !== 'true') return isFetched ? 'fetched' : 'absent';
+      if (this.#cutOffParents(head).includes(commit)) return 'included';
 
-      return isFetched ? 'fetched' : 'absent';
+      throw new Error('the clone is shallow');
     });
+  }
+
+  /** The oldest commits of a shallow clone still list the parents that the clone lacks. */
+  #cutOffParents(head: string): readonly string[] {
+    const oldest = this.#git('rev-list', '--max-parents=0', head)?.split('\n') ?? [];
+
+    return oldest.flatMap((commit) => {
+      const [header = ''] = (this.#git('cat-file', 'commit', commit) ?? '').split('\n\n');
+      return header.match(/(?<=^parent )\w+$/gm) ?? [];
+    });
+  }
+
+  blobs(): GitAnswer<readonly string[]> {
+    return answer(() => {
+      const head = this.#head();
+      const raw = ['--format=', '--raw', '--no-abbrev', '--no-renames', '--root', '--no-show-signature'];
+      const changes = this.#git('log', ...raw, `--max-count=${RECENT_COMMITS}`, head);
+      const tree = this.#git('ls-tree', '-r', '--full-tree', head);
+
+      return [...new Set(`${changes}\n${tree}`.match(/\b[\da-f]{40}\b/g))];
+    });
+  }
+
+  versionOf(file: string): FileVersion | undefined {
+    if (!this.#versions.has(file)) this.#versions.set(file, readVersion(resolve(this.#host.cwd, file)));
+    return this.#versions.get(file);
+  }
+
+  access(): GitAccess {
+    if (this.#root === undefined) return { kind: 'no-repository' };
+
+    const found = answer(() => this.#git('rev-parse', '--git-dir'));
+    if (found.kind === 'known') return { kind: 'readable' };
+
+    return found.why === NO_GIT ? { kind: 'no-git' } : { kind: 'refused', root: this.#root, why: found.why };
   }
 
   clone(): GitAnswer<GitClone> {
@@ -196,8 +239,7 @@ class LocalHistory implements GitHistory {
       ...this.#host.env,
       ...LOCAL_GIT_VARIABLES,
     });
-    if (error !== undefined && 'code' in error && error.code === 'ENOENT')
-      throw new Error('there is no `git` on the PATH');
+    if (error !== undefined && 'code' in error && error.code === 'ENOENT') throw new Error(NO_GIT);
     if (status !== 0 && status !== 1) {
       const why = error?.message ?? /^fatal: (.*)/m.exec(stderr)?.[1] ?? `exit code ${status}`;
       throw new Error(`\`git ${args[0]}\` failed: ${visibleText(why)}`);
@@ -205,6 +247,21 @@ class LocalHistory implements GitHistory {
 
     this.#outputs.set(key, status === 0 ? stdout.trim() : undefined);
     return this.#outputs.get(key);
+  }
+}
+
+function readVersion(path: string): FileVersion | undefined {
+  try {
+    // A secret may come from a pipe, which can be read only once.
+    const stats = statSync(path);
+    if (!stats.isFile()) return undefined;
+
+    const bytes = readFileSync(path);
+    const blob = createHash('sha1').update(`blob ${bytes.length}\0`).update(bytes).digest('hex');
+
+    return { blob, modifiedAt: stats.mtimeMs };
+  } catch {
+    return undefined;
   }
 }
 

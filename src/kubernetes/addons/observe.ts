@@ -48,6 +48,8 @@ export interface AddonObservation extends RunningAddon {
   readonly handedOver: readonly string[];
   /** Pending changes to credentials and sync objects. */
   readonly extraChanges?: readonly string[];
+  /** The credentials among `extraChanges`. `from` and `to` are keyed digests of the live and the wanted value. */
+  readonly secretChanges?: readonly { readonly key: string; readonly from: string; readonly to: string }[];
   /** Objects with fields that somebody else has changed. */
   readonly edits?: readonly string[];
   /** The objects of `edits`. */

@@ -1,76 +1,50 @@
 /**
- * Records in the cluster from which commit of the cluster file each change came. A checkout without that commit needs a consent to undo it.
- * A cluster without the record, a folder that is no repository, and any failure give no warning and stop no run.
+ * Records in the cluster from which checkout each change came, so that an older checkout needs a consent to undo it. If Git cannot tell
+ * which checkout is older, only an exact reversal needs that consent.
  */
-import { dirname } from 'node:path';
-import * as z from 'zod';
-import { shortCommit, type GitHistory, type GitRevision } from '../../base/git-history.ts';
-import { texts } from '../../kubernetes/objects.ts';
-import type { ObjectServer } from '../../kubernetes/port.ts';
-import { getRecord, putRecord, RECORDS } from '../../kubernetes/records.ts';
+import { timeText } from '../../backup/names.ts';
+import { IchorError, messageOf } from '../../base/errors.ts';
+import { NewerFormatError } from '../../base/format-version.ts';
+import { shortCommit } from '../../base/git-history.ts';
+import { memoizeByObject } from '../../base/once.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
 import { markOf } from '../../observe/machine-config/applied-settings.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
+import type { Consent } from '../core/consent/consent.ts';
+import type { StepOutcome } from '../core/engine/engine.ts';
+import { whyNoLease } from '../core/engine/run-lease.ts';
 import type { Plan } from '../core/plan/plan.ts';
 import type { Run, RunDeps } from '../core/runner/operation.ts';
 import { titlesText } from '../core/runner/undone-changes.ts';
 import type { PlanInput } from '../core/step/draft.ts';
-import { fingerprintOf, isRewriteOf, type Fingerprint } from './commit-fingerprint.ts';
-import { createdSubjects, fileChanges, type FileChange } from './file-changes.ts';
-import { timeText } from '../../backup/names.ts';
-import { memoizeByObject } from '../../base/once.ts';
-import type { Consent } from '../core/consent/consent.ts';
+import { isRepair } from '../core/step/repairs.ts';
 import { onlyWaits, traitsOf } from '../core/step/step-kind.ts';
 import type { Step } from '../core/step/step.ts';
+import {
+  checkoutOf,
+  hasCommit,
+  lacksSecretFiles,
+  obstacleOf,
+  ownFingerprint,
+  standingOf,
+  uncommittedFiles,
+  type Checkout,
+  type Standing,
+} from './checkout-standing.ts';
+import { MAX_MARKS, readEntries, sourceText, writeEntries, type Entry } from './commit-record.ts';
+import { createdSubjects, fileChanges, type FileChange } from './file-changes.ts';
 
-const KEY = 'commits.json';
-const MARKS = z.array(z.string()).readonly();
-const ENTRY = z.object({
-  /** The last commit that had changed the cluster file, or a file that it includes. */
-  commit: z.string(),
-  isDirty: z.boolean(),
-  /** A keyed digest that tells the clone from others. */
-  clone: z.string(),
-  computer: z.string(),
-  at: z.number().min(0).max(8.64e15),
-  /** Keyed digests of the changes that would undo the run's own. */
-  reversals: z.array(z.string()),
-  /** Keyed digests of the nodes and add-ons that the run has created. */
-  created: z.array(z.string()),
-  /** Keyed digests of the values that the run has set. Ichor 0.5 writes neither this field nor the next two. */
-  results: MARKS.optional(),
-  fingerprint: z.object({ committedAt: z.number(), authorship: z.string(), added: MARKS, removed: MARKS }).optional(),
-  /** The commits of earlier entries that the checkout had. A squash may leave no other trace of them. */
-  ancestors: z.array(z.string()).optional(),
-});
-type Entry = z.infer<typeof ENTRY>;
+type Round = Pick<Run, 'parts' | 'input' | 'steps' | 'signal'>;
 
-/** Together they keep the record below the size limit of a ConfigMap. */
-const MAX_ENTRIES = 20;
-const MAX_MARKS = 1_000;
-const TIMEOUT_MS = 10_000;
-
-interface Checkout extends GitRevision {
-  readonly history: GitHistory;
-  readonly clone: string;
-  readonly files: readonly string[];
-  readonly mark: (text: string) => string;
-}
-
-/** A change of the file that goes against a run whose commit the checkout lacks. */
+/** A change of the file that goes against a run which the checkout does not include. */
 interface Conflict extends FileChange {
   readonly entry: Entry;
   /** False if that run has created the subject, so that its earlier values are unknown. */
   readonly isReversal: boolean;
   readonly standing: Standing;
+  readonly needsConsent: boolean;
 }
-
-/**
- * How a checkout relates to a run. `uncommitted`: it has the run's commit, and the run applied further changes from another clone. `unknown`:
- * its clone is shallow, and nothing tells which of the two commits came first.
- */
-type Standing = 'included' | 'older' | 'uncommitted' | 'unknown';
 
 /** Adds the finding and the consent of an outdated checkout. A plan that changes nothing reads neither the record nor Git. */
 export async function withUndoneCommits(
@@ -83,25 +57,32 @@ export async function withUndoneCommits(
   const certain = conflicts.filter(({ isReversal }) => isReversal);
   const named = certain.length > 0 ? certain : conflicts;
   const [newest] = named;
-  if (newest === undefined) return plan;
+  const checkout = newest && checkoutOf(deps);
+  if (newest === undefined || checkout === undefined) return plan;
 
-  const finding = behindFinding(newest, named);
+  const findings = [...plan.findings, behindFinding(checkout, newest, named)];
   const undone = conflicts.find(
-    ({ standing, subject }) => standing === 'older' && plan.steps.some((step) => isChangeOf(step, subject)),
+    ({ needsConsent, subject }) => needsConsent && plan.steps.some((step) => isChangeOf(step, subject)),
   );
-  const checkout = undone && checkoutOf(deps);
-  if (undone === undefined || checkout === undefined) return { ...plan, findings: [...plan.findings, finding] };
+  if (undone === undefined) return { ...plan, findings };
 
-  // The consent names this checkout, so that one which is left in a pipeline allows no later accident.
-  const consent: Consent = {
-    action: 'downgrade',
-    subject: `commit/${shortCommit(checkout.commit)}`,
-    loss: `this checkout lacks ${sourceText(undone.entry)}, and takes the cluster back to before it`,
-    need: 'required',
-    hint: 'Bring the checkout up to date.',
-  };
+  return { ...plan, findings, consents: [...(plan.consents ?? []), consentToUndo(checkout, undone)] };
+}
 
-  return { ...plan, findings: [...plan.findings, finding], consents: [...(plan.consents ?? []), consent] };
+/** The consent names this checkout, so that one which is left in a pipeline allows no later accident. */
+function consentToUndo(checkout: Checkout, { entry, standing }: Conflict): Consent {
+  const consent = { action: 'downgrade', subject: `commit/${shortCommit(checkout.commit)}`, need: 'required' } as const;
+  if (standing === 'older')
+    return {
+      ...consent,
+      loss: `this checkout lacks ${sourceText(entry)}, and takes the cluster back to before it`,
+      hint: 'Bring the checkout up to date.',
+    };
+
+  const { why, hint } = obstacleOf(checkout, entry);
+  const loss = `this checkout reverses a change that was applied from ${sourceText(entry)}, and may be outdated (${why})`;
+
+  return { ...consent, loss, hint };
 }
 
 function isChangeOf(step: Step, subject: string): boolean {
@@ -112,18 +93,25 @@ function isChangeOf(step: Step, subject: string): boolean {
 }
 
 /** One pull brings all commits, so one warning says it all. */
-function behindFinding({ entry, isReversal, standing }: Conflict, conflicts: readonly Conflict[]): Finding {
+function behindFinding(checkout: Checkout, newest: Conflict, conflicts: readonly Conflict[]): Finding {
+  const { entry, isReversal, standing } = newest;
   const others = conflicts.some((one) => one.entry !== entry) ? ', and earlier changes' : '';
-  const lack = standing === 'unknown' ? 'which this shallow clone cannot show' : 'which this checkout lacks';
+  const obstacle = isUndecided(standing) ? obstacleOf(checkout, entry) : undefined;
+  const lack = obstacle === undefined ? 'which this checkout lacks' : `which this checkout may lack (${obstacle.why})`;
+  const pull = entry.isDirty
+    ? 'Run `git pull`, and plan again. If that brings nothing, those changes are not pushed yet.'
+    : 'Run `git pull`, and plan again. If that brings nothing, the commit is not pushed yet, or was dropped.';
 
   return {
     ...byRule('file-behind'),
     message: `the file ${isReversal ? 'would' : 'may'} undo what ${entry.computer} applied on ${timeText(entry.at)} from ${sourceText(entry)}${others}, ${lack}: ${titlesText(conflicts)}`,
     subject: titlesText(conflicts),
-    hint: entry.isDirty
-      ? 'Run `git pull`, and plan again. If that brings nothing, those changes are not pushed yet.'
-      : 'Run `git pull`, and plan again. If that brings nothing, the commit is not pushed yet, or was dropped.',
+    hint: obstacle?.hint ?? pull,
   };
+}
+
+function isUndecided(standing: Standing): boolean {
+  return standing === 'unordered' || standing === 'unproven';
 }
 
 /** Notes what the round is about to undo. Call it before the first step, so that a run that fails reports it too. */
@@ -160,149 +148,179 @@ function hasSetting(changes: readonly Setting[], { subject, setting }: Setting):
 }
 
 /** Those with the newest run first. */
-async function readConflicts(round: Pick<Run, 'parts' | 'input' | 'steps' | 'signal'>): Promise<readonly Conflict[]> {
-  const { parts: deps, input, steps, signal } = round;
+async function readConflicts(round: Round): Promise<readonly Conflict[]> {
+  const { parts: deps, input, steps } = round;
   const changes = fileChanges(input, steps);
 
   // Also settles the commit that a run will record, before a prompt leaves time to change it.
   const checkout = changes.length + createdSubjects(steps).length === 0 ? undefined : checkoutOf(deps);
-  const server = deps.tools.kubernetes?.()?.objects;
-  if (checkout === undefined || server === undefined || changes.length === 0) return [];
+  if (checkout === undefined || changes.length === 0) return [];
 
-  const entries = await readEntries(server, signal).catch((): readonly Entry[] => []);
-  signal.throwIfAborted();
+  const entries = await readEntriesForPlan(round);
   const standingTo = memoizeByObject((entry: Entry) => standingOf(checkout, entry, entries));
-  const conflicts = changes.flatMap((change): readonly Conflict[] => {
-    const reversal = markFor(deps, [change.subject, change.setting, change.to]);
-    const subject = markFor(deps, [change.subject]);
-    const running = valueMark(deps, change, 'from');
-    const opposed = entries.filter((one) => one.reversals.includes(reversal) || one.created.includes(subject));
 
-    // A setting belongs to the last run that has set it. A checkout that has that run's commit may change it freely.
-    const entry = entries.findLast((one) => opposed.includes(one) || one.results?.includes(running) === true);
-    if (entry === undefined || standingTo(entry) === 'included') return [];
+  return changes
+    .flatMap((change) => conflictOf(change, { deps, checkout, entries, standingTo }) ?? [])
+    .filter((conflict) => !hasFailedItsTest(conflict, entries, round))
+    .toSorted((left, right) => entries.indexOf(right.entry) - entries.indexOf(left.entry));
+}
 
-    const isReversal = entry.reversals.includes(reversal) || entry.results?.includes(running) === true;
-    return [{ ...change, entry, isReversal, standing: standingTo(entry) }];
+/** A record that cannot be read stops the plan, unless the cluster is broken: the plan may then be its repair. */
+async function readEntriesForPlan({ parts, input, steps, signal }: Round): Promise<readonly Entry[]> {
+  const server = parts.tools.kubernetes?.()?.objects;
+  if (server === undefined) return [];
+
+  return readEntries(server, signal).catch((cause: unknown) => {
+    signal.throwIfAborted();
+    if (cause instanceof NewerFormatError || whyNoLease(input.observation) !== undefined || steps.some(isRepair))
+      return [];
+
+    throw new IchorError('unreachable', `the record of applied commits cannot be read: ${messageOf(cause)}`, {
+      hint: 'Without it, Ichor cannot tell whether this checkout is outdated. Run the command again.',
+      cause,
+    });
   });
+}
 
-  return conflicts.toSorted((left, right) => entries.indexOf(right.entry) - entries.indexOf(left.entry));
+interface Comparison {
+  readonly deps: RunDeps;
+  readonly checkout: Checkout;
+  readonly entries: readonly Entry[];
+  readonly standingTo: (entry: Entry) => Standing;
+}
+
+function conflictOf(change: FileChange, { deps, checkout, entries, standingTo }: Comparison): Conflict | undefined {
+  const reversal = markFor(deps, [change.subject, change.setting, change.to]);
+  const subject = markFor(deps, [change.subject]);
+  const running = valueMark(deps, change, 'from');
+  const isReversalOf = ({ reversals, results = [] }: Entry): boolean =>
+    reversals.includes(reversal) || results.includes(running);
+
+  // A setting belongs to the last run that has set it. A checkout that has that run's commit may change it freely.
+  const entry = entries.findLast((one) => isReversalOf(one) || one.created.includes(subject));
+  if (entry === undefined) return undefined;
+
+  const isExact = exactlyReversed(deps, change, entries).some((one) => one === entry || standingTo(one) !== 'included');
+  const isStaleSecret = isExact && mayHoldSecret(change) && lacksSecretFiles(checkout, entry);
+  const standing = isStaleSecret && standingTo(entry) !== 'older' ? 'unproven' : standingTo(entry);
+  if (standing === 'included' || (standing === 'unproven' && !isExact)) return undefined;
+
+  const needsConsent = standing === 'older' || (isExact && isUndecided(standing));
+
+  return { ...change, entry, isReversal: isReversalOf(entry), standing, needsConsent };
+}
+
+/** Returns the runs that replaced the very value which the change brings back. */
+function exactlyReversed(deps: RunDeps, change: FileChange, entries: readonly Entry[]): readonly Entry[] {
+  const { subject, setting, exact = change } = change;
+  if (exact.from === exact.to) return [];
+
+  const reversal = markFor(deps, [subject, setting, exact.to]);
+  // Before 0.10, the value of a removed setting was not recorded.
+  const olderForm = change.to === 'present' ? markFor(deps, [subject, setting, change.to]) : reversal;
+
+  return entries.filter(({ reversals, files }) => reversals.includes(files === undefined ? olderForm : reversal));
+}
+
+function mayHoldSecret({ subject, value, exact }: FileChange): boolean {
+  return subject.startsWith('addon/') || (exact !== undefined && ![exact.from, exact.to].includes(value ?? ''));
+}
+
+/** A run that was killed has recorded no failure. Its setting has still failed if a node now needs its undoing as a repair. */
+function hasFailedItsTest({ entry, setting }: Conflict, entries: readonly Entry[], { parts, steps }: Round): boolean {
+  if (entry.failed?.includes(markFor(parts, [setting])) === true) return true;
+
+  return entry === entries.at(-1) && steps.some((step) => isRepair(step) && traitsOf(step).sends?.includes(setting));
 }
 
 /**
  * Records the changes of a round. A reversal matches only once its change is in effect, so a change that the round does not make does no harm.
  * Returns false if the cluster could not store them.
  */
-export async function recordCommit({ parts: deps, input, steps, signal }: Run): Promise<boolean> {
+export async function recordCommit(run: Run): Promise<boolean> {
+  const { parts: deps, input, steps } = run;
   const changes = fileChanges(input, steps);
-  const reversals = changes.map(({ subject, setting, from }) => markFor(deps, [subject, setting, from]));
+  const reversals = changes.flatMap(({ subject, setting, from, exact }) =>
+    [from, exact?.from ?? from].map((value) => markFor(deps, [subject, setting, value])),
+  );
   const results = changes.map((change) => valueMark(deps, change, 'to'));
   const created = createdSubjects(steps).map((subject) => markFor(deps, [subject]));
   const checkout = reversals.length + created.length === 0 ? undefined : checkoutOf(deps);
   if (checkout === undefined) return true;
 
-  const server = deps.tools.kubernetes?.()?.objects;
-  if (server === undefined) return false;
-
-  const { commit, isDirty, clone } = checkout;
-  try {
-    const entries = await readEntries(server, signal);
-    const same = entries.find((one) => one.commit === commit && one.isDirty === isDirty && one.clone === clone);
-    const merged = (own: readonly string[], earlier: readonly string[] = []): string[] =>
-      [...new Set([...own, ...earlier])].slice(0, MAX_MARKS);
+  return updateEntries(run, (entries) => {
+    const { commit, isDirty, clone } = checkout;
+    const same = entries.find((one) => isEntryOf(checkout, one));
     const entry: Entry = {
       commit,
       isDirty,
       clone,
       computer: deps.computer ?? 'somebody',
       at: deps.clock.now(),
-      reversals: merged(reversals, same?.reversals),
-      created: merged(created, same?.created),
-      results: merged(results, same?.results),
+      reversals: mergeMarks(reversals, same?.reversals),
+      created: mergeMarks(created, same?.created),
+      results: mergeMarks(results, same?.results),
       fingerprint: ownFingerprint(checkout),
-      ancestors: entries.filter((one) => hasCommit(one, entries, checkout) === true).map((one) => one.commit),
+      ancestors: entries.filter((one) => hasCommit(one, entries, checkout)).map((one) => one.commit),
+      ...uncommittedFiles(checkout),
     };
 
     // The user has gone on without such a commit. If it was dropped, every later change of its nodes would get a warning.
+    const isPassedOver = (one: Entry): boolean =>
+      one.created.length > 0 && !['included', 'unproven'].includes(standingOf(checkout, one, entries));
     const earlier = entries
       .filter((one) => one !== same)
-      .map((one) =>
-        one.created.length > 0 && standingOf(checkout, one, entries) !== 'included' ? { ...one, created: [] } : one,
-      );
-    const data = { [KEY]: JSON.stringify([...earlier, entry].slice(-MAX_ENTRIES)) };
-    await putRecord(server, RECORDS.commits, { data }, { signal, timeoutMs: TIMEOUT_MS });
+      .map((one) => (isPassedOver(one) ? { ...one, created: [] } : one));
 
+    return [...earlier, entry];
+  });
+}
+
+/** Records which changes of a round have failed, so that any checkout may undo them. A failed test counts against all that was sent. */
+export async function recordFailedChanges(run: Run, outcomes: readonly StepOutcome[]): Promise<void> {
+  const { parts: deps, input, steps } = run;
+  const failed = outcomes.flatMap((one) => (one.kind === 'failed' && one.error.code === 'failed' ? one.step : []));
+  const done = outcomes.flatMap(({ kind, step }) => (kind === 'done' ? step : []));
+  const suspects = failed.some((step) => traitsOf(step).testsChanges) ? [...done, ...failed] : failed;
+
+  const marks = fileChanges(input, steps)
+    .filter((change) => suspects.some((step) => makesChange(step, change)))
+    .map(({ setting }) => markFor(deps, [setting]));
+  const checkout = marks.length === 0 ? undefined : checkoutOf(deps);
+  if (checkout === undefined) return;
+
+  await updateEntries(run, (entries) =>
+    entries.map((one) => (isEntryOf(checkout, one) ? { ...one, failed: mergeMarks(marks, one.failed) } : one)),
+  );
+}
+
+function makesChange(step: Step, { subject, setting }: FileChange): boolean {
+  const { sends = [], upgrades, addon } = traitsOf(step);
+  return isChangeOf(step, subject) && (sends.includes(setting) || (upgrades ?? addon) !== undefined);
+}
+
+/** Returns false if the cluster could not store the result. That stops no run. */
+async function updateEntries(
+  { parts, signal }: Run,
+  update: (entries: readonly Entry[]) => readonly Entry[],
+): Promise<boolean> {
+  const server = parts.tools.kubernetes?.()?.objects;
+  if (server === undefined) return false;
+
+  try {
+    await writeEntries(server, update(await readEntries(server, signal)), signal);
     return true;
   } catch {
     return false;
   }
 }
 
-/** Uncommitted changes of another clone count as missing until this one has a later commit of the files. */
-function standingOf(checkout: Checkout, entry: Entry, entries: readonly Entry[]): Standing {
-  if (entry.commit === checkout.commit)
-    return entry.isDirty && entry.clone !== checkout.clone ? 'uncommitted' : 'included';
-
-  const isIncluded = hasCommit(entry, entries, checkout);
-  if (isIncluded === undefined) return 'unknown';
-  return isIncluded ? 'included' : 'older';
+function isEntryOf({ commit, isDirty, clone }: Checkout, entry: Entry): boolean {
+  return entry.commit === commit && entry.isDirty === isDirty && entry.clone === clone;
 }
 
-/** Whether the history has the entry's commit, under any id. Undefined if that cannot be told. */
-function hasCommit(entry: Entry, entries: readonly Entry[], checkout: Checkout): boolean | undefined {
-  const descendants = entries.filter(({ ancestors = [] }) => ancestors.includes(entry.commit));
-  if ([entry, ...descendants].some((one) => isInHistory(one, checkout))) return true;
-
-  return checkout.history.ancestry(entry.commit).kind === 'known' ? false : comesAfter(entry, entries, checkout);
-}
-
-/** A shallow clone has no history to ask, so the record's order decides, and then the times of the two commits. */
-function comesAfter(entry: Entry, entries: readonly Entry[], checkout: Checkout): boolean | undefined {
-  const earlier = entries.slice(0, entries.indexOf(entry)).map(({ commit }) => commit);
-  if ([...earlier, ...(entry.ancestors ?? [])].includes(checkout.commit)) return false;
-
-  const own = ownFingerprint(checkout)?.committedAt;
-  const other = entry.fingerprint?.committedAt;
-  return own === undefined || other === undefined || own === other ? undefined : own > other;
-}
-
-function isInHistory({ commit, fingerprint }: Entry, { history, files, mark }: Checkout): boolean {
-  const ancestry = history.ancestry(commit);
-  if (ancestry.kind === 'unknown') return false;
-  if (ancestry.value === 'included') return true;
-  if (fingerprint === undefined) return false;
-  const later = history.edits(files, fingerprint.committedAt);
-  return later.kind === 'known' && later.value.some((edit) => isRewriteOf(fingerprint, edit, mark));
-}
-
-function ownFingerprint({ history, files, mark }: Checkout): Fingerprint | undefined {
-  const last = history.edits(files);
-  const edit = last.kind === 'known' ? last.value[0] : undefined;
-  return edit && fingerprintOf(edit, mark);
-}
-
-/** Only the cluster's own files count: a checkout may lack any commit that changes something else. */
-function checkoutOf({ cluster, gitHistory, tools }: RunDeps): Checkout | undefined {
-  const history = gitHistory?.(dirname(cluster.file));
-  const read = [cluster.file, ...(cluster.filesRead?.() ?? []), ...Object.keys(cluster.addonFiles ?? {})];
-
-  // Ichor itself rewrites the saved Secrets.
-  const files = read.filter((file) => file !== cluster.keep?.file);
-  const answer = history?.lastChange(files);
-  if (history === undefined || answer?.kind !== 'known') return undefined;
-
-  const mark = (text: string): string => markOf(tools.digest, text);
-  return { ...answer.value, history, files, mark, clone: mark(history.id) };
-}
-
-/** Oldest first. A damaged record counts as empty. Rejects if a newer Ichor wrote it, so that it is not overwritten. */
-async function readEntries(server: ObjectServer, signal: AbortSignal): Promise<readonly Entry[]> {
-  const found = await getRecord(server, RECORDS.commits, { signal, timeoutMs: TIMEOUT_MS });
-  try {
-    return z.array(ENTRY).parse(JSON.parse(texts(found ?? {}, 'data')[KEY] ?? '[]'), { jitless: true });
-  } catch {
-    return [];
-  }
+function mergeMarks(own: readonly string[], earlier: readonly string[] = []): string[] {
+  return [...new Set([...own, ...earlier])].slice(0, MAX_MARKS);
 }
 
 function markFor({ tools }: RunDeps, parts: readonly string[]): string {
@@ -313,8 +331,4 @@ function markFor({ tools }: RunDeps, parts: readonly string[]): string {
 function valueMark(deps: RunDeps, change: FileChange, side: 'from' | 'to'): string {
   const { subject, setting, value = 'present' } = change;
   return markFor(deps, [subject, setting, change[side] === 'present' ? value : change[side]]);
-}
-
-function sourceText({ isDirty, commit }: Entry): string {
-  return isDirty ? 'uncommitted changes' : `commit ${shortCommit(commit)}`;
 }

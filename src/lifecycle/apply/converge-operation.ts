@@ -40,7 +40,7 @@ import {
   removeMarks,
   type RebuildScope,
 } from '../teardown/index.ts';
-import { confirmUndone, noteUndoing, recordCommit, withUndoneCommits } from './applied-commits.ts';
+import { confirmUndone, noteUndoing, recordCommit, recordFailedChanges, withUndoneCommits } from './applied-commits.ts';
 import { awaitEffects } from './await-effects.ts';
 import { findCausedFault, noteSentSettings } from './caused-faults.ts';
 import { changedClause } from '../core/runner/changes-made.ts';
@@ -232,10 +232,10 @@ async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promis
   return outcomes;
 }
 
-async function afterFailure(
-  { parts: deps, input, progress, signal }: Run,
-  outcomes: readonly StepOutcome[],
-): Promise<void> {
+async function afterFailure(run: Run, outcomes: readonly StepOutcome[]): Promise<void> {
+  const { parts: deps, input, progress, signal } = run;
+  await recordFailedChanges(run, outcomes);
+
   const hasUnsent = outcomes.some(({ kind, step }) => kind !== 'done' && (traitsOf(step).sends ?? []).length > 0);
   const isRecordStale = hasUnsent || progress.heldEdits !== undefined || input.observation.kubernetes.kind === 'unread';
   if (isRecordStale) await recordAppliedAfterFailure(deps, signal);

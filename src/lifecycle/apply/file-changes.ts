@@ -8,18 +8,20 @@ import { traitsOf } from '../core/step/step-kind.ts';
 import type { Step } from '../core/step/step.ts';
 import { isOfFile } from '../core/plan/find-pending-edits.ts';
 import { asWritten } from '../../observe/machine-config/as-written.ts';
-import { digestedForm } from '../../observe/machine-config/digested-form.ts';
+import { digestedForm, exactForm } from '../../observe/machine-config/digested-form.ts';
 import { isWholeDocument, settingLabel } from '../../talos/settings/setting.ts';
 
 export interface FileChange {
   /** `node/NAME` or `addon/NAME` */
   readonly subject: string;
   readonly setting: string;
-  /** This value and the next two may hold a secret, so only their digests are stored. */
+  /** This value and the next three may hold a secret, so only their digests are stored. */
   readonly from: string;
   readonly to: string;
   /** What is added or removed, where `from` or `to` says only `present`. */
   readonly value?: string;
+  /** The whole values, where `from` or `to` may say only `present` or `(secret)`. */
+  readonly exact?: { readonly from: string; readonly to: string };
   /** Names the setting for the user. */
   readonly title: string;
 }
@@ -46,9 +48,14 @@ export function fileChanges(
     }));
   });
   const ofAddons = installAddon.among(steps).flatMap(({ args: { addon, title, digest, isUpdate } }) => {
-    const from = addonState(addon, observation).installed?.digest;
+    const { digest: from, secretChanges = [] } = addonState(addon, observation).installed ?? {};
     const isChanged = isUpdate === true && from !== undefined && from !== digest;
-    return isChanged ? { subject: `addon/${addon}`, setting: 'recipe', from, to: digest, title } : [];
+    const subject = `addon/${addon}`;
+
+    return [
+      ...(isChanged ? [{ subject, setting: 'recipe', from, to: digest, title }] : []),
+      ...secretChanges.map(({ key, ...values }) => ({ subject, setting: key, title: key, ...values })),
+    ];
   });
 
   return [...ofNodes, ...ofAddons];
@@ -75,8 +82,15 @@ function settingChange(difference: ConfigDifference, written: readonly ConfigDif
     changed: { from: `=${from}`, to: `=${to}` },
   };
   const title = written.map((setting) => settingLabel(setting)).join(', ');
+  if (isWholeDocument(difference)) return { setting: place, ...sides[change], title };
 
-  return { setting: place, ...sides[change], ...(!isWholeDocument(difference) && { value: `=${from ?? to}` }), title };
+  const whole = exactForm(difference);
+  const exact = {
+    from: change === 'added' ? 'absent' : `=${whole.from}`,
+    to: change === 'removed' ? 'absent' : `=${whole.to}`,
+  };
+
+  return { setting: place, ...sides[change], value: `=${from ?? to}`, exact, title };
 }
 
 function versionChanges(node: NodeSpec, facts: NodeFacts, images: PlanInput['images']): readonly NodeChange[] {

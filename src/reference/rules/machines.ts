@@ -247,8 +247,8 @@ export const MACHINE_RULES = {
   ],
   'file-behind': [
     'warning',
-    'The file would undo a change that was applied from a commit which this checkout lacks. That needs a consent, unless the change was never committed, or a shallow clone cannot tell which commit is older.',
-    'Run `git pull`, and plan again.',
+    'The file would undo a change that was applied from a commit which this checkout lacks. That needs a consent, unless the change was never committed. If Git cannot tell, only an exact reversal needs one.',
+    'Run `git pull`, or make the repository readable as the hint says, and plan again.',
     'in-plan',
   ],
   'node-edited': [

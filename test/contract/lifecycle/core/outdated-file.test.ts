@@ -140,9 +140,9 @@ describe('two clones of one cluster file', { timeout: 300_000 }, () => {
     anna.git('reset', '--quiet', '--hard', 'origin/main');
   });
 
-  test('neither a new commit in a shallow clone nor a folder without a repository gets a warning', async () => {
+  test('neither a shallow clone nor a folder without a repository gets a warning for a new value', async () => {
     const shallow = new GitRepository(folder.path('shallow'), '--depth=1', `file://${bob.folder}`);
-    shallow.commit(swappiness('10'));
+    shallow.commit(swappiness('11', { 'net.core.somaxconn': '4096' }));
     expect(await warnings(shallow)).toEqual([]);
 
     const plain = folder.path('plain');
