@@ -10,7 +10,7 @@ import { excludedPatterns, lintVolumeBackupOptions, retentionFlags, scheduleOf }
 import { volumeTaskCommand } from './volume-backup-script.ts';
 
 const NAME = 'volume-backup';
-const RESTIC_VERSION = '0.18.1';
+const RESTIC_VERSION = '0.20.0';
 const STORE_CA = 'volume-backup-ca';
 const CA_FOLDER = '/etc/s3-ca';
 /** The pod mounts the folder above the volume, so that it starts, and says so, if the volume is missing. */

@@ -8,7 +8,8 @@ import { cachedPart, download, LAYOUT, writeFiles } from '../cluster/parts.ts';
 import { busyboxFiles } from '../vm/busybox.ts';
 import { fetching, offer } from '../vm/downloads.ts';
 
-const RESTIC = 'restic/restic:0.18.1';
+/** The tag that the feature asks for. `ICHOR_REAL_RESTIC` names the program of that version, since conda-forge's is older. */
+const RESTIC = 'restic/restic:0.20.0';
 const PACKAGES = ['sqlite3', 'zlib1g'];
 
 /** Debian builds BusyBox without `flock`, so util-linux' takes its place. */
