@@ -14,7 +14,7 @@ export interface OpenItem {
   readonly next?: string | undefined;
 }
 
-/** The warnings that take the headline, the worst first. */
+/** The rules that take the headline even as warnings, the worst first. */
 const HEADLINES: Readonly<Record<string, string>> = {
   'volume-not-restored': 'data not restored',
   'pod-test-fails': 'pod test fails',
@@ -31,7 +31,7 @@ export function worstOpenItem({
   readonly causes?: readonly Cause[] | undefined;
 }): OpenItem | undefined {
   const error = causes.find(({ severity }) => severity === 'error');
-  if (error !== undefined) return itemOf(error, 'degraded');
+  if (error !== undefined) return itemOf(error, HEADLINES[error.rule] ?? 'degraded');
 
   const check = conditions.find(({ state }) => state === 'failed');
   if (check !== undefined) return { severity: 'error', word: 'degraded', summary: unmetText(check) };

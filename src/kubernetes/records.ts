@@ -101,6 +101,14 @@ export const RECORDS = {
       'the workloads that a restore of volumes has stopped, with their former replicas, and the PVCs that it deletes to create them again',
     removed: BY_THE_RUN,
   },
+  volumeLosses: {
+    name: 'ichor-volume-losses',
+    on: 'ConfigMap',
+    version: 1,
+    holds:
+      'the PVCs that a run has erased and not yet restored, so that any computer can finish it, and the losses that you have accepted',
+    removed: 'with its last entry',
+  },
   lease: { name: 'ichor', on: 'Lease', version: 1, holds: 'the run that is changing the cluster', removed: BY_THE_RUN },
   writeTest: {
     name: 'ichor-write-test',

@@ -85,8 +85,8 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     'Safe.',
   ],
   'STATE/CLUSTER/volume-restores': [
-    'The PVCs that a run has lost and not yet restored. It counts for a day.',
-    'The next `apply` leaves them to `ichor restore --volumes all`.',
+    'The PVCs that a run of Ichor 0.9.0 was to restore. The next `apply` reports them, restores none, and empties the note.',
+    'Safe. `ichor status` reports a PVC that has lost its files.',
   ],
   'STATE/CLUSTER/volume-snapshots': [
     'The names, times and sizes of the backups of PVCs that were read from the bucket.',

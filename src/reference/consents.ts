@@ -74,7 +74,8 @@ export const CONSENTS: Readonly<Record<string, string>> = {
     'Restoring a backup over a running cluster. Everything that Kubernetes has stored since the backup is lost.',
   'skip:backup/NODE': 'A wipe or restore although the etcd database of that node could not be saved.',
   'skip:volume-backup/NODE': 'Erasing or replacing the files of PVCs on that node without a new backup of them.',
-  'skip:volume-restore': 'Leaving the PVCs empty that `apply` or `rebuild` erases, or whose disk it replaces.',
+  'skip:volume-restore':
+    'Leaving the PVCs empty that `apply` or `rebuild` erases, or whose disk it replaces. An `apply` that erases nothing accepts the losses that `status` reports. No backup is deleted.',
   'adopt:NODE': 'Taking over a Proxmox VM that Ichor has not created. Ichor then changes it to match the cluster file.',
   'publish:HOST': 'Submitting a schematic with addresses or secrets to a public Image Factory.',
 };

@@ -100,6 +100,21 @@ export function unrestoredHistory(histories: readonly History[], mark: HistoryMa
   );
 }
 
+/**
+ * Leaves out the histories whose loss somebody has accepted. `folder` is the name of the PVC's present one. A history that has been backed
+ * up from there since is in use again, so the acceptance does not cover its next loss.
+ */
+export function withoutAccepted(
+  histories: readonly History[],
+  accepted: readonly { readonly history: string; readonly after: number }[],
+  folder: string | undefined,
+): readonly History[] {
+  return histories.filter(
+    ({ id, newest }) =>
+      !accepted.some(({ history, after }) => history === id && (newest.takenAt <= after || newest.folder !== folder)),
+  );
+}
+
 /** Without a wipe or a new folder, a history may have ended only because the application deleted its mark. */
 function mayGoOnIn(folder: string | undefined, history: History | undefined): boolean {
   return history !== undefined && history.newest.folder === folder && history.newest.occasion !== 'before-wipe';

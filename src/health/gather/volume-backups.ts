@@ -1,5 +1,9 @@
 /** Reads how each local-path PVC stands to its backups, and how each node's last backup job has ended. */
+import { posix } from 'node:path';
 import {
+  type History,
+  type HistoryMark,
+  withoutAccepted,
   historiesOf,
   parseHistoryMark,
   presentBackup,
@@ -12,14 +16,17 @@ import { isExcludedClaim } from '../../catalog/features/volume-backup-options.ts
 import { backupJobName, VOLUME_BACKUP_PLACES } from '../../catalog/features/volume-backup.ts';
 import { map, text } from '../../kubernetes/objects.ts';
 import { podStateOf, type PodState } from '../../kubernetes/pod-state.ts';
-import type { LiveObject, ObjectServer } from '../../kubernetes/port.ts';
+import type { KubernetesSession, LiveObject, ObjectServer } from '../../kubernetes/port.ts';
 import { listLocalPathClaims, type LocalPathClaim } from '../../kubernetes/volumes/local-path-claims.ts';
 import { readClaimFolder, type ClaimFolder } from '../../observe/facts/claim-folder.ts';
 import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
-import type { Fact, Observation } from '../../observe/facts/observation.ts';
+import { nodeIn, type Fact, type Observation } from '../../observe/facts/observation.ts';
 import { backedUpNode, coverageOf, type Coverage } from '../../spec/volume-backup.ts';
 import type { HealthInput } from '../check.ts';
 import { overdueAfterMs } from './overdue-backup.ts';
+import { listRefilledClaims } from '../../kubernetes/volumes/stopped-workloads.ts';
+import { readVolumeLosses, type LostFiles } from '../../kubernetes/volumes/volume-losses.ts';
+import { deadVolumeAt } from '../../observe/facts/working-volumes.ts';
 
 export interface VolumeBackupEvidence {
   /** Why the backups cannot be listed. `claims` is empty then. */
@@ -28,6 +35,8 @@ export interface VolumeBackupEvidence {
   /** The PVCs that have backups, and do not exist. */
   readonly unclaimed?: readonly string[];
   readonly jobs: readonly JobEvidence[];
+  /** Somebody has accepted a loss in this cluster, which `ichor restore --volumes all` would undo too. */
+  readonly hasAcceptedLoss?: boolean;
 }
 
 export interface ClaimEvidence {
@@ -44,6 +53,10 @@ export interface ClaimEvidence {
   readonly overdueAt?: number | undefined;
   /** The backup of the files that it had before it began afresh. */
   readonly unrestored?: Pick<VolumeBackup, 'history' | 'takenAt'> | undefined;
+  /** Why that loss is no fault: somebody has accepted it, or the application copies its data back. */
+  readonly excuse?: 'accepted' | 'refilled' | undefined;
+  /** The id of the volume that holds its folder, if that does not work. Its files may still be on the disk. */
+  readonly deadVolume?: string | undefined;
   /** The ids of its present and its former history, if it is unknown whether files were lost between them. */
   readonly unclear?: readonly [present: string, former: string] | undefined;
 }
@@ -70,18 +83,36 @@ export async function readVolumeBackups(
   if (kubernetes.kind !== 'open') return undefined;
 
   const { session } = kubernetes;
-  const [jobs, bound] = await Promise.all([
+  const [jobs, bound, losses] = await Promise.all([
     readJobs(input, session.objects),
     listLocalPathClaims(session.objects, { signal }),
+    readVolumeLosses(session.objects, { signal }),
   ]);
 
   // Before the feature is installed, its password and its repository need not exist.
   if (listed.kind === 'unread') return { whyUnread: jobs.length > 0 ? listed.why : undefined, claims: [], jobs };
 
-  const known = { input, observation, jobs, backups: listed.value };
+  const known = { input, observation, jobs, backups: listed.value, accepted: losses?.accepted ?? [] };
   const present = await Promise.all(bound.map((claim) => readClaim(claim, known)));
   const others = listed.value.filter((backup) => !bound.some(({ claim }) => claim === backup.claim));
-  if (others.length === 0) return { claims: present.flat(), jobs };
+  const { lost, unclaimed } = await readWithoutFolder(others, session, known);
+
+  const all = [...present.flat(), ...lost];
+  const open = all.flatMap(({ claim, unrestored, excuse }) => (unrestored && excuse === undefined ? claim : []));
+  const refilled = open.length === 0 ? [] : await listRefilledClaims(session.objects, open, { signal });
+  const claims = all.map((one) => (refilled.includes(one.claim) ? { ...one, excuse: 'refilled' as const } : one));
+
+  return { claims, unclaimed, jobs, hasAcceptedLoss: known.accepted.length > 0 };
+}
+
+/** Sorts the backups of PVCs that have no folder of local-path into losses, and those whose PVC does not exist. */
+async function readWithoutFolder(
+  others: readonly VolumeBackup[],
+  session: KubernetesSession,
+  known: Known,
+): Promise<{ readonly lost: readonly ClaimEvidence[]; readonly unclaimed: readonly string[] }> {
+  const { signal } = known.input;
+  if (others.length === 0) return { lost: [], unclaimed: [] };
 
   const objects = await session.objects.list({ apiVersion: 'v1', plural: 'persistentvolumeclaims' }, { signal });
   const claims = new Map(objects.map((one) => [`${one.metadata.namespace}/${one.metadata.name}`, one]));
@@ -98,15 +129,28 @@ export async function readVolumeBackups(
     ...lostInRebuild(elsewhere, await session.bornAt({ signal }), known),
   ];
 
-  return { claims: [...present.flat(), ...lost], unclaimed, jobs };
+  return { lost, unclaimed };
+}
+
+type Loss = Pick<ClaimEvidence, 'unrestored' | 'excuse'>;
+
+/** A loss that nobody has accepted comes before an earlier one that was. `folder` is the name of the PVC's present one. */
+function lossOf(histories: readonly History[], { accepted }: Known, mark?: HistoryMark, folder?: string): Loss {
+  const open = unrestoredHistory(withoutAccepted(histories, accepted, folder), mark);
+  const lost = (open ?? unrestoredHistory(histories, mark))?.newest;
+  if (lost === undefined) return {};
+
+  return { unrestored: { history: lost.history, takenAt: lost.takenAt }, excuse: open ? undefined : 'accepted' };
 }
 
 /** A PVC without a volume has none of the files that were backed up. */
-function unboundClaim(claim: string, { input, backups }: Known): readonly ClaimEvidence[] {
-  const lost = unrestoredHistory(historiesOf(backups, claim), undefined)?.newest;
-  if (lost === undefined || coverageOf(input.cluster, lost.node, { claim, path: '' }) === 'excluded') return [];
+function unboundClaim(claim: string, known: Known): readonly ClaimEvidence[] {
+  const histories = historiesOf(known.backups, claim);
+  const loss = lossOf(histories, known);
+  const isExcluded =
+    coverageOf(known.input.cluster, histories[0]?.newest.node ?? '', { claim, path: '' }) === 'excluded';
 
-  return [{ claim, coverage: 'covered', unrestored: { history: lost.history, takenAt: lost.takenAt } }];
+  return loss.unrestored === undefined || isExcluded ? [] : [{ claim, coverage: 'covered', ...loss }];
 }
 
 async function readJobs({ cluster, signal }: HealthInput, server: ObjectServer): Promise<readonly JobEvidence[]> {
@@ -146,12 +190,11 @@ interface Known {
   readonly observation: Observation;
   readonly jobs: readonly JobEvidence[];
   readonly backups: readonly VolumeBackup[];
+  readonly accepted: readonly LostFiles[];
 }
 
-async function readClaim(
-  bound: LocalPathClaim,
-  { input, observation, jobs, backups }: Known,
-): Promise<readonly ClaimEvidence[]> {
+async function readClaim(bound: LocalPathClaim, known: Known): Promise<readonly ClaimEvidence[]> {
+  const { input, observation, jobs, backups } = known;
   const { cluster, signal } = input;
   const { claim, host, path } = bound;
   const node = input.nodes.find(({ spec }) => nodeObjectName(spec.name, observation) === host);
@@ -159,7 +202,8 @@ async function readClaim(
   const coverage = coverageOf(cluster, name, bound);
   if (coverage === 'excluded') return [];
 
-  const reading = node?.kind === 'open' ? readClaimFolder(node.session, path, { signal }) : undefined;
+  const deadVolume = deadVolumeAt(path, nodeIn(observation, name)?.facts);
+  const reading = node?.kind === 'open' && !deadVolume ? readClaimFolder(node.session, path, { signal }) : undefined;
   const folder = await reading?.catch(() => void signal.throwIfAborted());
   const mark = folder?.kind === 'files' ? parseHistoryMark(folder.mark) : undefined;
   const histories = historiesOf(backups, claim);
@@ -167,8 +211,7 @@ async function readClaim(
   const backedUpAt = (folder === undefined ? latest : presentBackup(backups, claim, mark))?.takenAt;
 
   // A node that has left the file has taken its folders with it.
-  const lost = folder !== undefined || node === undefined ? unrestoredHistory(histories, mark)?.newest : undefined;
-
+  const loss = folder !== undefined || node === undefined ? lossOf(histories, known, mark, posix.basename(path)) : {};
   const unclear = unclearHistory(histories, mark);
 
   const job = jobs.find((one) => one.node === name);
@@ -187,18 +230,16 @@ async function readClaim(
       folder: folder?.kind,
       backedUpAt,
       overdueAt: job && Number.isFinite(overdueAt) ? overdueAt : undefined,
-      unrestored: lost && { history: lost.history, takenAt: lost.takenAt },
+      ...loss,
+      deadVolume,
       unclear: mark && unclear && [mark.history, unclear.id],
     },
   ];
 }
 
 /** The PVCs that were still backed up when the former cluster ended. One that was deleted earlier, or in this cluster, is not missed. */
-function lostInRebuild(
-  others: readonly VolumeBackup[],
-  bornAt: number,
-  { input, backups }: Known,
-): readonly ClaimEvidence[] {
+function lostInRebuild(others: readonly VolumeBackup[], bornAt: number, known: Known): readonly ClaimEvidence[] {
+  const { input, backups } = known;
   const endedAt = Math.max(...backups.map(({ takenAt }) => takenAt).filter((takenAt) => takenAt < bornAt));
 
   return [...groupBy(others, ({ claim }) => claim)].flatMap(([claim, own]) => {
@@ -208,8 +249,6 @@ function lostInRebuild(
     const wasInUse = last !== undefined && endedAt - last.takenAt <= overdueAfterMs(options, last.takenAt);
     if (!wasInUse || isExcludedClaim(options, claim) || own.some(({ since }) => since > bornAt)) return [];
 
-    const { history, takenAt } = unrestoredHistory(histories, undefined)?.newest ?? last;
-
-    return { claim, coverage: 'covered', unrestored: { history, takenAt } };
+    return { claim, coverage: 'covered', ...lossOf(histories, known) };
   });
 }

@@ -18,6 +18,9 @@ const STOPPABLE = {
   CronJob: { apiVersion: 'batch/v1', plural: 'cronjobs', field: 'suspend', stopped: true },
 } as const;
 
+/** The title of a pod that has no controller, or one of Kubernetes' own. */
+const BUILT_IN = /^(Pod|Node|DaemonSet|ReplicaSet|ReplicationController|Deployment|StatefulSet) /;
+
 export interface StoppedWork {
   /** The run that stopped them. */
   readonly by: string;
@@ -40,6 +43,8 @@ export interface ClaimUse {
 export interface UseObstacle {
   readonly why: string;
   readonly hint: string;
+  /** An operator runs the pods, and is expected to give them their data back. */
+  readonly isOperated?: boolean;
 }
 
 /** A workload with several pods has an entry for each. */
@@ -98,7 +103,7 @@ async function listCronJobsUsing(
 
 function obstacleOf(title: string, workload: LiveObject | undefined): UseObstacle | undefined {
   const hint = 'Stop its pods yourself, and keep the PVC. Then run this again.';
-  if (workload === undefined) return { why: `${title} cannot be scaled down`, hint };
+  if (workload === undefined) return { why: `${title} cannot be scaled down`, hint, isOperated: !BUILT_IN.test(title) };
 
   if (text(map(map(workload, 'spec'), 'persistentVolumeClaimRetentionPolicy'), 'whenScaled') === 'Delete')
     return {
@@ -110,7 +115,7 @@ function obstacleOf(title: string, workload: LiveObject | undefined): UseObstacl
   if (owner === undefined) return undefined;
 
   const operator = `${text(owner, 'kind')} ${text(owner, 'name')}`;
-  return { why: `${title} belongs to the ${operator}, whose operator would start it again`, hint };
+  return { why: `${title} belongs to the ${operator}, whose operator would start it again`, hint, isOperated: true };
 }
 
 /** Pauses the GitOps objects that manage the workloads, and stops them. Calling it again keeps the values from before the first call. */
@@ -183,6 +188,22 @@ export async function listLiveReplicas(
     .map(placedPod)
     .map((pod) => ({ title: titleOf(pod), pod }))
     .filter(({ title, pod }) => titles.includes(title) && pod.isReady && pod.endsBy === undefined);
+}
+
+/** Those of the `lost` PVCs that their application refills: an operator runs it, or it has a ready replica that has lost nothing. */
+export async function listRefilledClaims(
+  server: ObjectServer,
+  lost: readonly string[],
+  options: KubernetesCallOptions,
+): Promise<readonly string[]> {
+  const uses = await readClaimUses(server, lost, options);
+  const survivors = (await listLiveReplicas(server, uses, options)).filter(
+    ({ pod }) => !pod.claims.some((name) => lost.includes(`${pod.namespace}/${name}`)),
+  );
+
+  return uses
+    .filter(({ title, obstacle }) => obstacle?.isOperated || survivors.some((replica) => replica.title === title))
+    .flatMap(({ claims }) => claims.filter((claim) => lost.includes(claim)));
 }
 
 /**

@@ -1,229 +1,214 @@
 /** Adds to a plan of `apply` or `rebuild` the restore of the PVCs that it loses, and of those that an interrupted run has lost. */
-import { posix } from 'node:path';
-import { timeText } from '../../backup/names.ts';
-import { historiesOf, parseHistoryMark } from '../../backup/volumes/histories.ts';
-import type { VolumeBackup } from '../../backup/volumes/port.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { timeoutSignal } from '../../base/system.ts';
-import { listLocalPathClaims, type LocalPathClaim } from '../../kubernetes/volumes/local-path-claims.ts';
-import { listLiveReplicas, readClaimUses, stoppableTitles } from '../../kubernetes/volumes/stopped-workloads.ts';
-import { readClaimFolder, type ClaimFolder } from '../../observe/facts/claim-folder.ts';
-import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
-import { valueOf, nodeIn } from '../../observe/facts/observation.ts';
+import { listLocalPathClaims } from '../../kubernetes/volumes/local-path-claims.ts';
+import { NO_LOSSES, readVolumeLosses, type DueRestore } from '../../kubernetes/volumes/volume-losses.ts';
+import { valueOf } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { SKIP_RESTORE } from '../core/consent/consent.ts';
-import { whyNoLease } from '../core/engine/run-lease.ts';
-import { withoutSteps, type Plan } from '../core/plan/plan.ts';
-import { resumeGitOps } from '../core/precautions/resume-gitops.ts';
-import { startStopped } from '../core/precautions/start-workloads.ts';
-import { readFact, unreadVolumes, erasesCluster } from '../core/runner/claim-backups.ts';
+import { dataLoss, SKIP_RESTORE } from '../core/consent/consent.ts';
+import type { Plan } from '../core/plan/plan.ts';
+import { erasesCluster, readFact, unreadVolumes } from '../core/runner/claim-backups.ts';
 import type { RunDeps } from '../core/runner/operation.ts';
-import { openNode } from '../core/step/change-node.ts';
-import { nodeOfHost } from '../core/step/claim-places.ts';
-import { draftOf, type PlanInput } from '../core/step/draft.ts';
+import { draftOf, requestConsent, type Draft, type PlanInput } from '../core/step/draft.ts';
 import { criticalPathMs } from '../core/step/estimates.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
 import type { Step } from '../core/step/step.ts';
 import { serverOf } from '../core/step/volume-task.ts';
-import { backupFor, hasOwnRestores, readDueRestores, type DueRestore } from './due-restores.ts';
+import { findUnacceptedLosses } from './accept-losses.ts';
+import { withAcceptStep, withRestoreSteps } from './announcing-steps.ts';
+import { decideRestore, type PlannedRestore } from './decide-restore.ts';
+import { backupFor, memoryOf, readLocalNote } from './due-restores.ts';
 import { lossesOf, lossesWithoutApi, mayLoseClaims, type ClaimLoss } from './find-losses.ts';
-import { leftOutText, type LeftOut } from './left-out.ts';
-import { holdWorkloads, restoreLost } from './steps/run-restores.ts';
+import type { KnownClaims } from './known-claims.ts';
+import { HAS_NEW_FILES, leftOutText, type LeftOut } from './left-out.ts';
+import { erasedByRebuild, isRebuildUnfinished, readPendingState } from './pending-restores.ts';
+import { findUnsavedSurvivors } from './surviving-files.ts';
 
 const LIST_TIMEOUT_MS = 60_000;
 
-interface Known {
+interface Situation extends KnownClaims {
   readonly deps: RunDeps;
   readonly input: PlanInput;
-  readonly signal: AbortSignal;
-  /** Undefined if they cannot be listed. */
-  readonly backups: readonly VolumeBackup[] | undefined;
-  /** Undefined while Kubernetes does not answer. */
-  readonly bound: readonly LocalPathClaim[] | undefined;
-  readonly endsCluster: boolean;
+  readonly plan: Plan;
+  /** The PVCs that this plan loses. */
+  readonly losses: readonly ClaimLoss[];
+  /** The restores that earlier runs have left. */
+  readonly pending: readonly DueRestore[];
 }
 
-interface PlannedRestore extends DueRestore {
-  readonly loss?: ClaimLoss;
-  /** Those that can be held back. */
-  readonly workloads?: readonly string[];
-}
-
-/** A plan that loses nothing costs no call to the cluster or the store. */
+/** A plan that loses nothing, in a cluster without pending restores, costs one request. */
 export async function withRestores(deps: RunDeps, plan: Plan, signal: AbortSignal, input: PlanInput): Promise<Plan> {
-  const { volumeBackups } = deps.tools;
-  if (volumeBackups === undefined || input.confirmed?.has(SKIP_RESTORE)) return plan;
-
-  const noted = await readDueRestores(deps);
+  const { tools } = deps;
+  const { volumeBackups } = tools;
+  const memory = memoryOf(deps);
   const losing = plan.steps.filter((step) => mayLoseClaims(step, input));
-  if (noted.length + losing.length === 0) return plan;
+  if (volumeBackups === undefined || (memory.isOver && losing.length === 0)) return plan;
 
-  const [backups, claims] = await Promise.all([
-    unlessFailed(() => volumeBackups.list(timeoutSignal(LIST_TIMEOUT_MS, signal)), signal),
-    readFact(async () => listLocalPathClaims(serverOf(deps.tools), { signal }), signal),
+  const isApiUp = input.observation.kubernetes.kind === 'read';
+  const record = await readFact(
+    async () => (isApiUp ? readVolumeLosses(serverOf(tools), { signal }) : undefined),
+    signal,
+  );
+  const stored = valueOf(record) ?? NO_LOSSES;
+  memory.record = isApiUp && record.kind === 'read' ? { stored, waiting: [] } : undefined;
+
+  const noted = await readLocalNote(deps);
+  const isSkipped = input.confirmed?.has(SKIP_RESTORE) === true;
+  const isDerived = valueOf(record) === undefined && memory.own.length === 0 && isRebuildUnfinished(plan, input);
+  const unreadRecord = record.kind === 'unread' ? [warnOfUnreadRecord(record.why)] : [];
+  if (!isSkipped && !isDerived && [losing, stored.due, memory.own, noted].every(({ length }) => length === 0))
+    return { ...plan, findings: [...plan.findings, ...unreadRecord] };
+
+  const [listed, claims] = await Promise.all([
+    readFact(() => volumeBackups.list(timeoutSignal(LIST_TIMEOUT_MS, signal)), signal),
+    readFact(async () => listLocalPathClaims(serverOf(tools), { signal }), signal),
   ]);
-  const bound = valueOf(claims);
-  const endsCluster = plan.steps.some((step) => erasesCluster(step, input));
-  const known = { deps, input, signal, backups, bound, endsCluster };
+  const known = { tools, input, signal, backups: valueOf(listed), bound: valueOf(claims), accepted: stored.accepted };
+  const losses = await readLosses(losing, known, input);
+  const pending = isDerived ? erasedByRebuild(known.backups ?? [], await readBirth(known), input) : stored.due;
 
-  const earlier = (await Promise.all(noted.map((restore) => unlessSound(restore, known)))).flat();
-  const losses = bound
-    ? losing.flatMap((step) => lossesOf(step, bound, input))
-    : lossesWithoutApi(losing, backups ?? [], input);
-
-  // A PVC that is lost twice gets the files that it had first.
-  const fresh = [...groupBy(losses, ({ claim }) => claim).values()]
-    .map(([first]) => first)
-    .filter(({ claim }) => !earlier.some((restore) => restore.claim === claim && !('why' in restore)));
-  const decisions = [...earlier, ...(await Promise.all(fresh.map((loss) => decide(loss, known)))).flat()];
-
-  const restores = decisions.flatMap((decision) => ('why' in decision ? [] : decision));
   const isReported = plan.findings.some(({ rule }) => rule === 'volumes-unread');
   const unread = isReported || losing.length === 0 ? [] : unreadVolumes(claims, input);
-  const findings = [
-    ...plan.findings,
-    ...unread,
-    ...decisions.flatMap((decision) => ('why' in decision ? warnOf(decision) : [])),
-  ];
-  if (restores.length === 0) return { ...plan, findings };
+  const warned = { ...plan, findings: [...plan.findings, ...unread, ...unreadRecord] };
+  const situation = { ...known, deps, plan: warned, losses, pending };
 
-  const steps = withRestoreSteps(plan.steps, restores, known);
-  return { ...plan, steps, findings, estimateMs: criticalPathMs(steps) };
+  return isSkipped ? withAcceptance(situation, losing.length > 0) : withDueRestores(situation, noted);
 }
 
-async function unlessFailed<T>(task: () => Promise<T>, signal: AbortSignal): Promise<T | undefined> {
-  try {
-    return await task();
-  } catch {
-    signal.throwIfAborted();
-    return undefined;
+function warnOfUnreadRecord(why: string): Finding {
+  return {
+    ...byRule('volume-restore-left-to-you'),
+    message: `Ichor cannot read whether an interrupted run has left a restore of PVCs pending (${why})`,
+    hint: '`ichor status` reports a PVC that has lost its files.',
+  };
+}
+
+/** When the cluster was created. One that does not tell is taken to be younger than every backup. */
+async function readBirth({ tools, signal }: KnownClaims): Promise<number> {
+  return valueOf(await readFact(async () => tools.kubernetes?.()?.bornAt({ signal }), signal)) ?? Infinity;
+}
+
+async function readLosses(
+  losing: readonly Step[],
+  known: KnownClaims,
+  input: PlanInput,
+): Promise<readonly ClaimLoss[]> {
+  const { bound, backups = [] } = known;
+  const losses = bound
+    ? losing.flatMap((step) => lossesOf(step, bound, input))
+    : [...(await findUnsavedSurvivors(losing, known, input)), ...lossesWithoutApi(losing, backups, input)];
+
+  return [...groupBy(losses, ({ claim }) => claim).values()].map(([first]) => first);
+}
+
+/** A run that loses nothing itself accepts the losses that the cluster has. Any other accepts only those of its own PVCs. */
+async function withAcceptance(situation: Situation, isLosing: boolean): Promise<Plan> {
+  const { deps, input, plan, losses, pending, backups, bound } = situation;
+  const { givenUp } = memoryOf(deps);
+  if (backups === undefined) return plan;
+
+  const saved = losses.filter(({ claim, isSavedFirst }) => isSavedFirst || backups.some((one) => one.claim === claim));
+  const takesAll = !isLosing && givenUp === undefined && bound !== undefined;
+  const others = takesAll ? await findUnacceptedLosses(situation) : (givenUp ?? []);
+  const claims = [...new Set([...others, ...[...saved, ...pending].map(({ claim }) => claim)])];
+
+  return claims.length === 0 ? plan : withSteps(plan, withAcceptStep(plan.steps, claims, input));
+}
+
+async function withDueRestores(situation: Situation, noted: readonly DueRestore[]): Promise<Plan> {
+  const { deps, input, plan, losses, pending, backups = [] } = situation;
+  const memory = memoryOf(deps);
+  const endsCluster = plan.steps.some((step) => erasesCluster(step, input));
+  const isOwn = ({ claim }: { readonly claim: string }): boolean => memory.own.some((one) => one.claim === claim);
+
+  const decisions = losses.filter((loss) => !isOwn(loss)).map((loss) => decideRestore(loss, situation, endsCluster));
+  const fresh = (await Promise.all(decisions)).flat();
+  const restores: PlannedRestore[] = [...memory.own, ...fresh.flatMap((one) => ('why' in one ? [] : one))];
+
+  const draft = draftOf(input);
+  const leftOut: LeftOut[] = [];
+  const waiting: DueRestore[] = [];
+
+  for (const restore of pending.filter((one) => !isOwn(one))) {
+    const history = backupFor(restore, backups)?.history;
+    const newer = restores.find(({ claim }) => claim === restore.claim);
+    const decision = newer ? undefined : await decidePending(restore, situation, draft);
+
+    if (newer !== undefined && history !== undefined && history !== newer.history)
+      leftOut.push({ claim: restore.claim, history, why: 'it has had newer files since', isSuperseded: true });
+    else if (typeof decision === 'string') {
+      leftOut.push({ claim: restore.claim, history, why: decision });
+      waiting.push(restore);
+    } else if (decision !== undefined) restores.push(endsCluster ? { ...restore, isMoved: true } : decision);
+  }
+
+  memory.record &&= { ...memory.record, waiting };
+
+  const isRestored = ({ claim }: { readonly claim: string }): boolean => restores.some((one) => one.claim === claim);
+  const ofNote = await Promise.all(noted.filter((one) => !isRestored(one)).map((one) => reportNoted(one, situation)));
+  const warnings = [
+    ...fresh.flatMap((one) => ('why' in one && !isRestored(one) ? one : [])),
+    ...leftOut,
+    ...ofNote.flat(),
+  ];
+  const reported = {
+    ...plan,
+    findings: [...plan.findings, ...warnings.map(warnOf)],
+    ...(draft.consents.length > 0 && { consents: [...(plan.consents ?? []), ...draft.consents] }),
+  };
+
+  return restores.length === 0
+    ? reported
+    : withSteps(reported, withRestoreSteps(plan.steps, restores, { input, backups, endsCluster }));
+}
+
+/** Resolves with the restore, with the reason why it has to wait, or with nothing if it is no longer due. */
+async function decidePending(
+  restore: DueRestore,
+  situation: Situation,
+  draft: Draft,
+): Promise<PlannedRestore | string | undefined> {
+  const { plan } = situation;
+  const state = await readPendingState(restore, plan, situation);
+
+  switch (state.kind) {
+    case 'settled':
+      return undefined;
+    case 'unplaced':
+      return restore;
+    case 'empty':
+      return { ...restore, keepsFiles: true };
+    case 'unread':
+      return plan.steps.some((step) => traitsOf(step).cleansUp !== true) ? { ...restore, keepsFiles: true } : state.why;
+    case 'blocked':
+      return state.why;
+    case 'has-new-files': {
+      const loss = dataLoss(state.node, `the files that the PVC ${restore.claim} has gained since an interrupted run`);
+      const isGiven = requestConsent(draft, {
+        action: 'erase',
+        subject: `pvc/${restore.claim}`,
+        need: 'optional',
+        ...loss,
+      });
+
+      return isGiven ? restore : HAS_NEW_FILES;
+    }
   }
 }
 
-/** The run that noted the restore may have stopped before its wipe. Only that run may replace files that were written since. */
-async function unlessSound(restore: DueRestore, known: Known): Promise<readonly (DueRestore | LeftOut)[]> {
-  const backup = known.backups && backupFor(restore, known.backups);
-  if (backup === undefined) return known.backups === undefined ? [restore] : [];
+async function reportNoted(restore: DueRestore, situation: Situation): Promise<readonly LeftOut[]> {
+  const { kind } = await readPendingState(restore, situation.plan, situation);
+  if (kind === 'settled') return [];
 
-  const { host, path = '' } = known.bound?.find(({ claim }) => claim === restore.claim) ?? {};
-  const node = host && nodeOfHost(host, known.input);
-  const folder = node === undefined ? undefined : await readFolder(node, path, known);
-
-  if (folder?.kind !== 'files') return [restore];
-  if (parseHistoryMark(folder.mark)?.history === backup.history) return [];
-  if (hasOwnRestores(known.deps)) return [restore];
-
-  const why = 'an interrupted run was to restore it, but it has new files by now';
-  return [{ claim: restore.claim, history: backup.history, why }];
-}
-
-async function readFolder(node: string, path: string, known: Known): Promise<ClaimFolder | undefined> {
-  const { deps, input, signal } = known;
-  if (nodeIn(input.observation, node)?.reached.kind !== 'secure') return undefined;
-
-  return unlessFailed(async () => {
-    const open = await openNode(node, { ...deps.tools, signal });
-    return open && readClaimFolder(open.session, path, open.options);
-  }, signal);
-}
-
-/** Empty for a PVC whose files have no backup, and get none. */
-async function decide(loss: ClaimLoss, known: Known): Promise<readonly (PlannedRestore | LeftOut)[]> {
-  const { claim, node, path, isSavedFirst } = loss;
-  const folder = path === undefined ? undefined : await readFolder(node, path, known);
-  const histories = historiesOf(known.backups ?? [], claim).filter(({ isReplaced }) => !isReplaced);
-
-  const history = folder?.kind === 'files' ? parseHistoryMark(folder.mark)?.history : histories[0]?.id;
-  const hasBackup = (isSavedFirst && folder?.kind === 'files') || histories.some(({ id }) => id === history);
-  if (!hasBackup) return known.backups === undefined ? [{ claim, why: 'its backups cannot be listed' }] : [];
-
-  // A deleted PVC of the same name has left its backups too.
-  const volume = known.bound?.find((one) => one.claim === claim)?.path;
-  const isOwn = (backup: VolumeBackup): boolean =>
-    backup.history === history && backup.folder === posix.basename(volume ?? '');
-  if (volume !== undefined && folder?.kind !== 'files' && known.backups?.some(isOwn) !== true)
-    return [{ claim, history, why: 'its only backups are of an earlier PVC of that name' }];
-
-  const after = Math.max(0, ...histories.map(({ newest }) => newest.takenAt));
-  const restore = { claim, history: history ?? '', after, loss };
-  if (known.bound === undefined) return [restore];
-
-  const server = serverOf(known.deps.tools);
-  const options = { signal: known.signal };
-  const uses = await readClaimUses(server, [claim], options);
-  const [obstacle] = uses.flatMap((use) => use.obstacle ?? []);
-  if (obstacle !== undefined) return [{ claim, history, why: obstacle.why }];
-
-  const host = nodeObjectName(node, known.input.observation);
-  const replicas = known.endsCluster ? [] : await listLiveReplicas(server, uses, options);
-  const other = replicas.find(({ pod }) => pod.node !== host);
-  if (other !== undefined) return [{ claim, history, why: `${other.title} has a live replica on another node` }];
-
-  return [{ ...restore, workloads: stoppableTitles(uses) }];
+  const history = backupFor(restore, situation.backups ?? [])?.history;
+  return [{ claim: restore.claim, history, why: 'Ichor 0.9.0 noted a restore of it, which may be out of date' }];
 }
 
 function warnOf(leftOut: LeftOut): Finding {
   return { ...byRule('volume-restore-left-to-you'), ...leftOutText(leftOut) };
 }
 
-function withRestoreSteps(
-  planned: readonly Step[],
-  restores: readonly PlannedRestore[],
-  { input, backups = [], endsCluster }: Known,
-): readonly Step[] {
-  // The restore itself starts what an earlier round has held back.
-  let steps = withoutSteps(planned, ({ kind }) => kind !== startStopped.kind && kind !== resumeGitOps.kind);
-
-  // The install of an add-on may wait for a sync, which a paused GitOps never makes.
-  const canHold =
-    !endsCluster && whyNoLease(input.observation) === undefined && !steps.some((step) => traitsOf(step).addon);
-  for (const [id, own] of groupBy(canHold ? restores : [], ({ loss }) => loss?.step.id))
-    steps = withHold(steps, id, [...new Set(own.flatMap(({ workloads = [] }) => workloads))], input);
-
-  const timeOf = (restore: PlannedRestore): string => {
-    const backup = restore.loss?.isSavedFirst === true ? undefined : backupFor(restore, backups);
-    return backup === undefined ? 'its last backup' : timeText(backup.takenAt);
-  };
-  const restore = restoreLost.make(draftOf(input), {
-    args: {
-      claims: restores.map(({ claim }) => claim),
-      histories: restores.map(({ history }) => history),
-      afters: restores.map(({ after }) => String(after)),
-      times: restores.map(timeOf),
-    },
-    because: 'the run loses the files of these PVCs, or an interrupted one has',
-    impact: 'live',
-    waitsFor: steps.map(({ id }) => id),
-    waitingFor: 'the restore of the PVCs',
-    estimateMs: 60_000,
-  });
-
-  return [...steps, restore];
-}
-
-/** The workloads run until the step that loses their PVCs is next. */
-function withHold(
-  steps: readonly Step[],
-  id: string | undefined,
-  workloads: readonly string[],
-  input: PlanInput,
-): readonly Step[] {
-  if (workloads.length === 0) return steps;
-
-  return steps.flatMap((step) => {
-    if (step.id !== id) return step;
-
-    const hold = holdWorkloads.make(draftOf(input), {
-      item: id,
-      args: { workloads },
-      because: 'they would start without their files',
-      impact: 'live',
-      waitsFor: step.waitsFor,
-      waitingFor: 'the workloads to be scaled down',
-      estimateMs: 2_000,
-    });
-
-    return [hold, { ...step, waitsFor: [...step.waitsFor, hold.id] }];
-  });
+function withSteps(plan: Plan, steps: readonly Step[]): Plan {
+  return { ...plan, steps, estimateMs: criticalPathMs(steps) };
 }

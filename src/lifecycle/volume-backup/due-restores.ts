@@ -1,62 +1,58 @@
-/** Remembers the PVCs that a run is about to lose. The cluster may not outlive that run, so the note is this computer's. */
+/** What a run knows of the restores that are due: its own, and those that earlier runs have left. */
 import * as z from 'zod';
 import { historiesOf } from '../../backup/volumes/histories.ts';
 import type { VolumeBackup } from '../../backup/volumes/port.ts';
 import { memoizeByObject } from '../../base/once.ts';
+import type { DueRestore, VolumeLosses } from '../../kubernetes/volumes/volume-losses.ts';
 import type { RunDeps } from '../core/runner/operation.ts';
+import type { RestoreResult } from './restore-due.ts';
 
-export interface DueRestore {
-  /** NAMESPACE/NAME */
-  readonly claim: string;
-  /** The history of the lost files. Empty if the backup before the wipe is their first. */
-  readonly history: string;
-  /** The time of the PVC's newest backup when the run was planned, or 0. */
-  readonly after: number;
+/** The cluster may not outlive a run, so the run carries its restores from round to round itself. */
+interface RunMemory {
+  /** The PVCs that the run has begun to erase, or found without a directory. It may replace what is written to them meanwhile. */
+  own: readonly DueRestore[];
+  /** The PVCs that it has begun to erase with `skip:volume-restore`. Absent until it has begun such a plan. */
+  givenUp?: readonly string[];
+  /** The cluster's record as the last plan has read it, and those of its restores that have to wait. Absent if it was not read. */
+  record?: { readonly stored: VolumeLosses; readonly waiting: readonly DueRestore[] } | undefined;
+  /** The run has restored what it could, or has accepted the losses. */
+  isOver?: true;
+  result?: RestoreResult;
 }
 
-const NAME = 'volume-restores';
-const NOTE = z.object({
-  v: z.literal(1),
-  at: z.number(),
-  restores: z.array(z.object({ claim: z.string(), history: z.string(), after: z.number() })),
-});
-
-/** After that, an application may have lived on its new files, and a restore needs a consent of its own. */
-const VALID_MS = 24 * 3_600_000;
-
-/** A run goes by its own memory, so a failing store of notes costs only the next run its restores. */
-const memoryOf = memoizeByObject<RunDeps, { restores?: readonly DueRestore[] }>(() => ({}));
-
-export async function readDueRestores(deps: RunDeps): Promise<readonly DueRestore[]> {
-  return memoryOf(deps).restores ?? readNote(deps).catch(() => []);
-}
-
-/** False while the due restores are those of an earlier run's note. */
-export function hasOwnRestores(deps: RunDeps): boolean {
-  return memoryOf(deps).restores !== undefined;
-}
-
-async function readNote({ notes, clock }: RunDeps): Promise<readonly DueRestore[]> {
-  const text = await notes?.read(NAME);
-  if (!text) return [];
-
-  const { at, restores } = NOTE.parse(JSON.parse(text), { jitless: true });
-  return clock.now() - at < VALID_MS ? restores : [];
-}
-
-export async function noteDueRestores(deps: RunDeps, restores: readonly DueRestore[]): Promise<void> {
-  const text = restores.length === 0 ? '' : JSON.stringify({ v: 1, at: deps.clock.now(), restores });
-
-  memoryOf(deps).restores = restores;
-  await deps.notes?.write(NAME, text).catch(() => undefined);
-}
+export const memoryOf: (deps: RunDeps) => RunMemory = memoizeByObject(() => ({ own: [] }));
 
 /** The newest backup of the lost files. */
 export function backupFor(
-  { claim, history, after }: DueRestore,
+  { claim, history, after, survivor }: DueRestore,
   backups: readonly VolumeBackup[],
 ): VolumeBackup | undefined {
-  return historiesOf(backups, claim).find(({ id, newest }) =>
-    history === '' ? newest.occasion === 'before-wipe' && newest.takenAt > after : id === history,
-  )?.newest;
+  return historiesOf(backups, claim).find(({ id, newest }) => {
+    if (survivor !== '') return `${newest.node}/${newest.folder}` === survivor;
+
+    return history === '' ? newest.occasion === 'before-wipe' && newest.takenAt > after : id === history;
+  })?.newest;
+}
+
+const LOCAL_NOTE = 'volume-restores';
+const LOCAL_NOTE_SCHEMA = z.object({
+  v: z.literal(1),
+  restores: z.array(z.object({ claim: z.string(), history: z.string(), after: z.number() })),
+});
+
+/** The restores that Ichor 0.9.0 has noted on this computer. It did so before it erased anything, so they are only reported. */
+export async function readLocalNote({ notes }: RunDeps): Promise<readonly DueRestore[]> {
+  try {
+    const text = await notes?.read(LOCAL_NOTE);
+    const restores = text ? LOCAL_NOTE_SCHEMA.parse(JSON.parse(text), { jitless: true }).restores : [];
+
+    return restores.map((restore) => ({ ...restore, isMoved: true, survivor: '' }));
+  } catch {
+    // `status` reports a PVC that has lost its files without this note.
+    return [];
+  }
+}
+
+export async function clearLocalNote(deps: RunDeps): Promise<void> {
+  if ((await readLocalNote(deps)).length > 0) await deps.notes?.write(LOCAL_NOTE, '').catch(() => undefined);
 }

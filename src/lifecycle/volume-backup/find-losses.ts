@@ -6,7 +6,7 @@ import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { backedUpNode, coverageOf } from '../../spec/volume-backup.ts';
 import { erasesCluster } from '../core/runner/claim-backups.ts';
-import { isWorkingVolume } from '../core/runner/mount-guard.ts';
+import { isWorkingVolume } from '../../observe/facts/working-volumes.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 import { claimsErasedBy, isSavedFirst } from '../core/step/save-claims.ts';
 import { traitsOf } from '../core/step/step-kind.ts';
@@ -21,6 +21,8 @@ export interface ClaimLoss {
   /** Absent if the files are out of reach already, as on a dead disk. */
   readonly path?: string;
   readonly isSavedFirst: boolean;
+  /** The name of its directory, if that has no backup yet and stays on its disk. */
+  readonly survivor?: string;
 }
 
 /** A PVC that missed the last backups of its node by more than this had been deleted. */
@@ -72,6 +74,11 @@ export function lossesWithoutApi(
   const step = steps.find((candidate) => erasesCluster(candidate, input));
   if (step === undefined) return [];
 
+  return lastBackupsInUse(backups, input).map(({ claim, node }) => ({ claim, node, step, isSavedFirst: false }));
+}
+
+/** The newest backup of each PVC that its node was still backing up. */
+export function lastBackupsInUse(backups: readonly VolumeBackup[], { cluster }: PlanInput): readonly VolumeBackup[] {
   return [...new Set(backups.map(({ claim }) => claim))].toSorted().flatMap((claim) => {
     const last = historiesOf(backups, claim).find(({ isReplaced }) => !isReplaced)?.newest;
     if (last === undefined) return [];
@@ -79,9 +86,8 @@ export function lossesWithoutApi(
     const { node, takenAt } = last;
     const wasDeleted = backups.some((other) => other.node === node && other.takenAt - takenAt > IN_USE_MS);
     const isWanted =
-      backedUpNode(input.cluster, node) !== undefined &&
-      coverageOf(input.cluster, node, { claim, path: '' }) !== 'excluded';
+      backedUpNode(cluster, node) !== undefined && coverageOf(cluster, node, { claim, path: '' }) !== 'excluded';
 
-    return isWanted && !wasDeleted ? { claim, node, step, isSavedFirst: false } : [];
+    return isWanted && !wasDeleted ? last : [];
   });
 }

@@ -4,11 +4,23 @@ export interface LeftOut {
   /** The history of its lost files, if that is known. */
   readonly history?: string | undefined;
   readonly why: string;
+  /** The run restores the PVC from another history. */
+  readonly isSuperseded?: boolean;
+  /** The next run tries again. */
+  readonly staysDue?: boolean;
 }
 
-export function leftOutText({ claim, history, why }: LeftOut): { readonly message: string; readonly hint: string } {
+export const HAS_NEW_FILES = 'an interrupted run was to restore it, but it has new files by now';
+
+export function leftOutText({ claim, history, why, isSuperseded }: LeftOut): {
+  readonly message: string;
+  readonly hint: string;
+} {
+  const files = isSuperseded ? `the files that ${claim} lost earlier` : claim;
+  const command = `ichor restore --volumes ${claim}${history ? ` --history ${history}` : ''}`;
+
   return {
-    message: `this run does not restore ${claim}: ${why}`,
-    hint: `\`ichor restore --volumes ${claim}${history ? ` --history ${history}` : ''}\` restores it afterwards.`,
+    message: `this run does not restore ${files}: ${why}`,
+    hint: `\`${command}\` restores ${isSuperseded ? 'them' : 'it'} afterwards.`,
   };
 }

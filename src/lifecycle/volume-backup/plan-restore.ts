@@ -32,7 +32,8 @@ export function planVolumeRestore(input: PlanInput, selection: VolumeSelection, 
   const uses = facts.uses.filter(({ claims }) => chosen.some(({ claim }) => claims.includes(claim)));
   const restored = chosen.map((one): Restored => {
     const { place } = one;
-    const mayGainFiles = selection.expectsWrites === true && uses.some(({ claims }) => claims.includes(one.claim));
+    const mayGainFiles =
+      selection.expectsWrites?.includes(one.claim) === true && uses.some(({ claims }) => claims.includes(one.claim));
     if (place.kind === 'folder')
       return { ...one, node: place.node, isReplaced: place.folder.kind === 'files' || mayGainFiles };
 

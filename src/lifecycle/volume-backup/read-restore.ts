@@ -22,8 +22,8 @@ export interface VolumeSelection {
   readonly time?: number | undefined;
   /** The ids of the histories to restore from, for the PVCs that have several. One PVC takes any PVC's history. */
   readonly histories?: readonly string[] | undefined;
-  /** An empty folder that a pod uses counts as having files, since its application is just starting. */
-  readonly expectsWrites?: boolean;
+  /** For these PVCs, an empty folder that a pod uses counts as having files, since its application is just starting. */
+  readonly expectsWrites?: readonly string[];
 }
 
 /** Where a PVC's files would go. */

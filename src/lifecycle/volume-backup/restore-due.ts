@@ -17,14 +17,16 @@ import { volumeAt } from '../core/step/volume-paths.ts';
 import { serverOf } from '../core/step/volume-task.ts';
 import { markOf } from './choose-backups.ts';
 import { backUpRestored } from './closing-backup.ts';
-import { backupFor, type DueRestore } from './due-restores.ts';
-import type { LeftOut } from './left-out.ts';
+import { backupFor } from './due-restores.ts';
+import type { DueRestore } from '../../kubernetes/volumes/volume-losses.ts';
+import { HAS_NEW_FILES, type LeftOut } from './left-out.ts';
 import { planBinding, planVolumeRestore } from './plan-restore.ts';
 import { readVolumeRestore, type RestoreTarget, type VolumeRestoreFacts } from './read-restore.ts';
 import { awaitWorkloads, performRestore } from './restore-operation.ts';
 import { neededBytes } from './steps/restore-steps.ts';
 import { saveSurvivingFiles } from './surviving-files.ts';
 import { readFact } from '../core/runner/claim-backups.ts';
+import type { Texts } from '../core/step/step.ts';
 
 const POLL_MS = 2_000;
 const REREADS = 3;
@@ -49,7 +51,8 @@ interface Sorting {
   readonly leftOut: readonly LeftOut[];
 }
 
-export async function restoreDue(run: Run, announced: readonly DueRestore[]): Promise<RestoreResult> {
+/** `keeps` are the PVCs in which no file may be replaced. */
+export async function restoreDue(run: Run, announced: readonly DueRestore[], keeps: Texts): Promise<RestoreResult> {
   const { parts, input, engine, signal } = run;
   const nothing = { outcomes: [], restored: [], leftOut: [], unready: [] };
 
@@ -67,13 +70,14 @@ export async function restoreDue(run: Run, announced: readonly DueRestore[]): Pr
 
   if (unbound.length > 0) sorting = await sortOrLeaveOut(run, due);
 
-  const { facts, candidates, ...placed } = await withoutUnplaced(sorting, run);
+  const { facts, candidates, ...placed } = await withoutUnplaced(withoutNewFiles(sorting, keeps), run);
   const leftOut = [...unsaved, ...placed.leftOut];
   if (candidates.length === 0) return { ...nothing, outcomes: bound, leftOut };
 
   // The plan that announced the restore was approved, which stands for these consents.
   const claims = candidates.map(({ claim }) => claim);
-  const selection = { volumes: claims, histories: candidates.map(({ backup }) => backup.history), expectsWrites: true };
+  const histories = candidates.map(({ backup }) => backup.history);
+  const selection = { volumes: claims, histories, expectsWrites: claims.filter((claim) => !keeps.includes(claim)) };
   const { consents: _, ...plan } = planVolumeRestore(input, selection, { ...facts, targets: candidates });
   parts.emit({ kind: 'plan', plan });
 
@@ -91,15 +95,14 @@ function readBackups({ parts, signal }: Run): Promise<Fact<readonly VolumeBackup
 }
 
 function allLeftOut(due: readonly DueRestore[], why: string): readonly LeftOut[] {
-  return due.map(({ claim, history }) => ({ claim, history, why }));
+  return due.map(({ claim, history }) => ({ claim, history, why, staysDue: true }));
 }
 
 async function saveSurvivors(run: Run, due: readonly DueRestore[]): Promise<readonly LeftOut[]> {
   const backups = await readBackups(run);
   if (backups.kind === 'unread') return allLeftOut(due, backups.why);
 
-  const chosen = due.flatMap((restore) => backupFor(restore, backups.value) ?? []);
-  return withRereads(run, due, () => saveSurvivingFiles(run, chosen));
+  return withRereads(run, due, () => saveSurvivingFiles(run, due, backups.value));
 }
 
 async function sortOrLeaveOut(run: Run, due: readonly DueRestore[]): Promise<Sorting> {
@@ -120,7 +123,7 @@ async function withRereads<T>({ parts, signal }: Run, due: readonly DueRestore[]
         'unreachable',
         `the restore of ${due.map(({ claim }) => claim).join(', ')} cannot begin: ${result.why}`,
         {
-          hint: 'The backups are intact, and workloads that were stopped for the restore stay stopped. Run `ichor apply` on this computer to finish it.',
+          hint: 'The backups are intact, and workloads that were stopped for the restore stay stopped. Run `ichor apply` to finish it.',
         },
       );
 
@@ -185,14 +188,21 @@ async function sortRestores(
   return without({ facts, candidates: lost, leftOut: [] }, whyNot);
 }
 
-function without(sorting: Sorting, whyNot: (candidate: Candidate) => string | undefined): Sorting {
+function withoutNewFiles(sorting: Sorting, keeps: Texts): Sorting {
+  const whyNot = ({ claim, place }: Candidate): string | undefined =>
+    keeps.includes(claim) && place.kind === 'folder' && place.folder.kind === 'files' ? HAS_NEW_FILES : undefined;
+
+  return without(sorting, whyNot, true);
+}
+
+function without(sorting: Sorting, whyNot: (candidate: Candidate) => string | undefined, staysDue = false): Sorting {
   const candidates: Candidate[] = [];
   const leftOut = [...sorting.leftOut];
 
   for (const candidate of sorting.candidates) {
     const why = whyNot(candidate);
     if (why === undefined) candidates.push(candidate);
-    else leftOut.push({ claim: candidate.claim, history: candidate.backup.history, why });
+    else leftOut.push({ claim: candidate.claim, history: candidate.backup.history, why, staysDue });
   }
 
   return { facts: sorting.facts, candidates, leftOut };

@@ -1,12 +1,17 @@
 /** Makes `apply` and `rebuild` bring back the PVCs that they lose (docs/design/41-volume-backups.md). */
-import { memoizeByObject } from '../../base/once.ts';
-import type { StepOutcome } from '../core/engine/engine.ts';
+import { isDeepStrictEqual } from 'node:util';
+import { messageOf } from '../../base/errors.ts';
+import { writeVolumeLosses, type DueRestore } from '../../kubernetes/volumes/volume-losses.ts';
+import { runSteps, type StepOutcome } from '../core/engine/engine.ts';
 import { withoutSteps } from '../core/plan/plan.ts';
 import { startStopped } from '../core/precautions/start-workloads.ts';
-import type { Ending, Operation, Run, RunDeps } from '../core/runner/operation.ts';
+import type { Ending, Operation, Run } from '../core/runner/operation.ts';
 import { draftOf } from '../core/step/draft.ts';
+import type { Texts } from '../core/step/step.ts';
+import { serverOf } from '../core/step/volume-task.ts';
+import { acceptLosses } from './accept-losses.ts';
 import { withRestores } from './announce-restores.ts';
-import { noteDueRestores, readDueRestores } from './due-restores.ts';
+import { clearLocalNote, memoryOf } from './due-restores.ts';
 import { leftOutText } from './left-out.ts';
 import { restoreDue, type RestoreResult } from './restore-due.ts';
 import { putBack } from './restore-operation.ts';
@@ -16,39 +21,87 @@ import { capitalised } from '../../base/capitalised.ts';
 
 type Performing<Facts> = Operation<Facts> & Required<Pick<Operation<Facts>, 'perform'>>;
 
-const memoryOf = memoizeByObject<RunDeps, { result?: RestoreResult }>(() => ({}));
-
 export function restoringVolumes<Facts>(operation: Performing<Facts>): Operation<Facts> {
   return {
     ...operation,
     protectData: withRestores,
     async perform(run) {
-      const [announced] = restoreLost.among(run.steps);
-      if (announced === undefined) return operation.perform(run);
+      const memory = memoryOf(run.parts);
+      const [restore] = restoreLost.among(run.steps);
+      const [accept] = acceptLosses.among(run.steps);
+      const steps = withoutSteps(run.steps, (step) => step !== restore && step !== accept);
 
-      const due = restoresOf(announced);
-      const steps = withoutSteps(run.steps, (step) => step !== announced);
-      if (steps.length > 0) {
-        await noteDueRestores(run.parts, due);
-        return releasingOnFailure(run, () => operation.perform({ ...run, steps }));
+      if (accept !== undefined) {
+        memory.givenUp = accept.args.claims;
+        if (steps.length > 0) return operation.perform({ ...run, steps });
+
+        memory.isOver = true;
+        memory.record = undefined;
+        return runSteps({ ...run.engine, changes: undefined }, [accept], run.signal);
       }
 
-      // A restore needs no way back: it saves the files that it replaces.
-      const result = await restoreDue({ ...run, engine: { ...run.engine, changes: undefined } }, due);
-      if (result.outcomes.every(({ kind }) => kind === 'done')) await noteDueRestores(run.parts, []);
-      memoryOf(run.parts).result = result;
+      if (restore === undefined) return operation.perform(run);
 
-      return result.outcomes;
+      const due = restoresOf(restore);
+      memory.own = due.filter(({ claim }) => !restore.args.keeps.includes(claim));
+      await recordDue(run, due);
+
+      return steps.length > 0
+        ? releasingOnFailure(run, () => operation.perform({ ...run, steps }))
+        : performRestores(run, due, restore.args.keeps);
     },
     async end(run) {
-      if ((await readDueRestores(run.parts)).length > 0) await noteDueRestores(run.parts, []);
+      const { result, isOver } = memoryOf(run.parts);
+      if (!isOver) await recordDue(run, []);
+      await clearLocalNote(run.parts);
 
-      return withResult(await operation.end(run), memoryOf(run.parts).result);
+      return withResult(await operation.end(run), result);
     },
   };
 }
 
-/** A run that fails or is stopped leaves no application stopped. The next run saves what it writes meanwhile. */
+async function performRestores(run: Run, due: readonly DueRestore[], keeps: Texts): Promise<readonly StepOutcome[]> {
+  const memory = memoryOf(run.parts);
+
+  // A restore needs no revert: it saves the files that it replaces.
+  const result = await restoreDue({ ...run, engine: { ...run.engine, changes: undefined } }, due, keeps);
+  memory.result = result;
+  if (result.outcomes.some(({ kind }) => kind !== 'done')) return result.outcomes;
+
+  memory.own = [];
+  memory.isOver = true;
+  await recordDue(
+    run,
+    due.filter(({ claim }) => result.leftOut.some((one) => one.claim === claim && one.staysDue)),
+  );
+
+  return result.outcomes;
+}
+
+/** Makes these restores, and those that have to wait, the cluster's pending ones. The run goes by its own memory, so a failure only warns. */
+async function recordDue({ parts, input, request, signal }: Run, restores: readonly DueRestore[]): Promise<void> {
+  const memory = memoryOf(parts);
+  if (memory.record === undefined) return;
+
+  const { stored, waiting } = memory.record;
+  const losses = { ...stored, due: [...restores, ...waiting] };
+  if (isDeepStrictEqual(losses, stored)) return;
+
+  // A plan without steps has no Lease, and the run that wrote the record may still be going on.
+  await parts.lease?.acquire(input.observation, signal);
+
+  try {
+    await writeVolumeLosses(serverOf(parts.tools), losses, { signal });
+    memory.record = { stored: losses, waiting };
+  } catch (reason) {
+    signal.throwIfAborted();
+    request.onNote?.(
+      `warning: the record of pending restores could not be written (${messageOf(reason)}). If this run is interrupted, \`ichor status\` shows how to restore the PVCs.`,
+    );
+  }
+}
+
+/** A run that fails or is stopped leaves no application stopped. Replacing what it writes meanwhile then needs a consent. */
 async function releasingOnFailure(
   run: Run,
   perform: () => Promise<readonly StepOutcome[]>,

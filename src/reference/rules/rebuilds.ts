@@ -125,7 +125,7 @@ export const REBUILD_RULES = {
   ],
   'volume-restore-left-to-you': [
     'warning',
-    'The run loses the files of a PVC and does not restore them: Ichor cannot stop what uses it, its workload has a live replica elsewhere, or its backups cannot be listed.',
+    'The run does not restore a PVC that it loses, or that an interrupted run has lost: Ichor cannot stop what uses it, its workload has a live replica elsewhere, it has new files by now, or its backups cannot be listed.',
     'Let the application copy its data from a replica, or run the printed command afterwards.',
     'in-plan',
   ],

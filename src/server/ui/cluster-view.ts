@@ -347,10 +347,11 @@ const PROTECTION_RULES: ReadonlySet<string> = new Set([
 ]);
 
 function claimBadge(
-  { coverage, folder, backedUpAt, overdueAt = Infinity, unrestored }: ClaimEvidence,
+  { coverage, folder, backedUpAt, overdueAt = Infinity, unrestored, excuse }: ClaimEvidence,
   now: number,
 ): Badge {
-  if (unrestored !== undefined) return { word: 'not restored', tone: 'warning' };
+  if (unrestored !== undefined && excuse !== 'accepted')
+    return { word: 'not restored', tone: excuse === undefined ? 'bad' : 'warning' };
   if (coverage !== 'covered') return { word: 'not covered', tone: 'warning' };
   if (folder === 'empty') return { word: 'empty', tone: 'idle' };
   if (backedUpAt === undefined) return { word: 'no backup', tone: 'warning' };
@@ -362,7 +363,7 @@ function volumeRows({ evidence: { volumeBackups, localClaims, at } }: PollResult
   const judged = (volumeBackups?.claims ?? []).map((one) => ({
     claim: one.claim,
     node: one.node,
-    backedUpAt: one.unrestored?.takenAt ?? one.backedUpAt,
+    backedUpAt: one.excuse === 'accepted' ? one.backedUpAt : (one.unrestored?.takenAt ?? one.backedUpAt),
     ...claimBadge(one, at),
   }));
 

@@ -1,7 +1,9 @@
-import type { NodeEvidence } from '../../evidence.ts';
+import { ageText } from '../../../backup/names.ts';
+import { withMore } from '../../combined-verdict.ts';
+import type { Evidence, NodeEvidence } from '../../evidence.ts';
 import type { Detection, Rule } from '../../rule.ts';
 import { inVolumes } from '../../search.ts';
-import { inspect, thenApply } from '../../remedy.ts';
+import { inspect, thenApply, type Remedy } from '../../remedy.ts';
 import { THE_FILE } from '../../file-terms.ts';
 
 /** The paths that a node's list of disks is certain to have. */
@@ -14,15 +16,39 @@ export const volumeWithoutDisk: Rule = {
   title: 'No disk matches a volume',
   why: 'The disk is missing, or the selector is too strict.',
   settings: ['UserVolumeConfig', 'VolumeConfig'],
-  remedy: [
+  remedy: remedyEndingIn('.'),
+  texts: { talos: ['no disks matched selector for volume'] },
+  find: (evidence, matches) => [
+    ...inVolumes(evidence, matches).map((found) => withClaims(found, evidence)),
+    ...evidence.nodes.flatMap(missingUserDisks),
+  ],
+};
+
+function remedyEndingIn(end: string): Remedy {
+  return [
     inspect('ichor discover'),
     ` lists the disks. Reconnect a missing disk, or correct the volume's \`disk\` in ${THE_FILE}`,
     thenApply(),
-    '.',
-  ],
-  texts: { talos: ['no disks matched selector for volume'] },
-  find: (evidence, matches) => [...inVolumes(evidence, matches), ...evidence.nodes.flatMap(missingUserDisks)],
-};
+    end,
+  ];
+}
+
+/** The disk may only be loose, and then still has the newest files. So the PVCs are named, and no restore is advised. */
+function withClaims(found: Detection, { volumeBackups, at }: Evidence): Detection {
+  const claims = volumeBackups?.claims.filter(({ node, deadVolume }) => node === found.node && deadVolume) ?? [];
+  if (claims.length === 0) return found;
+
+  const texts = claims.map(
+    ({ claim, backedUpAt }) =>
+      `${claim} (${backedUpAt === undefined ? 'no backup' : `last backup ${ageText(at - backedUpAt)} old`})`,
+  );
+  const names = withMore(texts.slice(0, 3).join(', '), Math.max(texts.length - 2, 1));
+  const restores = claims.some(({ backedUpAt }) => backedUpAt !== undefined)
+    ? ' On a new disk, that run also restores them from their backups.'
+    : '';
+
+  return { ...found, remedy: remedyEndingIn(`. These PVCs are on the missing disk: ${names}.${restores}`) };
+}
 
 /** Talos makes no volume for a device of `machine.disks` that it cannot find (`UserDiskConfigController`), so no volume reports it. */
 function missingUserDisks({ name, config, facts: { disks } }: NodeEvidence): readonly Detection[] {

@@ -42,12 +42,12 @@ function failureOf({ node, state, startedAt = 0 }: JobEvidence): readonly string
 }
 
 function lapseOf(
-  { claim, folder, backedUpAt, overdueAt = Infinity, unrestored }: ClaimEvidence,
+  { claim, folder, backedUpAt, overdueAt = Infinity, unrestored, deadVolume }: ClaimEvidence,
   now: number,
 ): readonly string[] {
   // A folder that a restore would bring back is the matter of `volume-not-restored`.
   if (folder === 'missing') return unrestored ? [] : [`The folder of ${claim} is missing, so it cannot be backed up.`];
-  if (folder === 'empty' || now <= overdueAt) return [];
+  if (folder === 'empty' || deadVolume !== undefined || now <= overdueAt) return [];
 
   return [
     backedUpAt === undefined

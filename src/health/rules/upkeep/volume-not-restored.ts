@@ -1,31 +1,64 @@
 import { timeText } from '../../../backup/names.ts';
+import { restoreArguments } from '../../../backup/volumes/histories.ts';
 import { withMore } from '../../combined-verdict.ts';
-import { conditional } from '../../remedy.ts';
-import type { Rule } from '../../rule.ts';
-import { onCluster } from '../../search.ts';
+import type { ClaimEvidence } from '../../gather/volume-backups.ts';
+import { conditional, type Remedy, type RemedyCommand } from '../../remedy.ts';
+import type { Detection, Rule } from '../../rule.ts';
 import { whyVolumesUnknown } from '../unread.ts';
+
+const RESTORE_ALL = conditional('ichor restore --volumes all');
 
 export const volumeNotRestored: Rule = {
   id: 'volume-not-restored',
   component: 'upkeep',
   reads: ['upkeep'],
+  fails: 'status',
+  normalDuring: ['run'],
   title: 'A PVC has a backup, and was not restored',
-  why: 'Its folder is new, as after a rebuild or on a new disk, so the application runs without its former files.',
-  remedy: [
-    'Run ',
-    conditional('ichor restore --volumes all'),
-    '. If you do not want the former files, delete their history (docs/guide/volume-restore.md).',
-  ],
-  severity: 'warning',
+  why: 'Its directory is new or empty, as after a rebuild or on a new disk, so the application lacks its former files.',
+  remedy: remedyWith(RESTORE_ALL),
   whyUnknown: whyVolumesUnknown,
-  find: onCluster(({ volumeBackups }) => {
-    const evidence = (volumeBackups?.claims ?? [])
-      .flatMap(({ claim, unrestored }) => (unrestored ? `${claim} (backup of ${timeText(unrestored.takenAt)})` : []))
-      .toSorted();
-    const names = withMore(evidence.slice(0, 3).join('; '), Math.max(evidence.length - 2, 1));
+  find({ volumeBackups: { claims = [], hasAcceptedLoss } = {} }) {
+    const lost = claims.filter(({ unrestored, excuse }) => unrestored !== undefined && excuse === undefined);
+    const refilled = claims.filter(({ excuse }) => excuse === 'refilled');
 
-    return (
-      evidence.length > 0 && { evidence, summary: () => `These PVCs have a backup, and were not restored: ${names}.` }
-    );
-  }),
+    // `all` would also replace the files of the PVCs that are fine as they are.
+    const isAll = hasAcceptedLoss !== true && (lost.length === 0 || refilled.length === 0);
+    const remedyFor = (some: readonly ClaimEvidence[]): Remedy => remedyWith(isAll ? RESTORE_ALL : restoreOf(some));
+
+    const detections: readonly Detection[] = [
+      { ...describe(lost, 'and were not restored'), remedy: remedyFor(lost) },
+      {
+        ...describe(refilled, 'and were left for their application to refill'),
+        remedy: remedyFor(refilled),
+        subject: 'refilled',
+        severity: 'warning',
+      },
+    ];
+
+    return detections.filter(({ evidence }) => evidence.length > 0);
+  },
 };
+
+function remedyWith(restore: RemedyCommand): Remedy {
+  return [
+    'Run ',
+    restore,
+    '. To go on without the former files, run `ichor apply --confirm skip:volume-restore`, which keeps their backups.',
+  ];
+}
+
+function restoreOf(claims: readonly ClaimEvidence[]): RemedyCommand {
+  const chosen = claims.flatMap(({ claim, unrestored }) => (unrestored ? { claim, history: unrestored.history } : []));
+
+  return conditional('ichor', ...restoreArguments(chosen));
+}
+
+function describe(claims: readonly ClaimEvidence[], state: string): Pick<Detection, 'evidence' | 'summary'> {
+  const evidence = claims
+    .flatMap(({ claim, unrestored }) => (unrestored ? `${claim} (backup of ${timeText(unrestored.takenAt)})` : []))
+    .toSorted();
+  const names = withMore(evidence.slice(0, 3).join('; '), Math.max(evidence.length - 2, 1));
+
+  return { evidence, summary: () => `These PVCs have a backup, ${state}: ${names}.` };
+}

@@ -22,10 +22,10 @@ import { skipSaveToken, type ErasedBackup } from '../step/save-claims.ts';
 import type { StepTools } from '../step/step-context.ts';
 import { onlyWaits, traitsOf } from '../step/step-kind.ts';
 import type { Step, Texts } from '../step/step.ts';
-import { isBelowMountOf, wipedPathMatcher } from '../step/volume-paths.ts';
+import { wipedPathMatcher } from '../step/volume-paths.ts';
 import { readLivePassword, serverOf } from '../step/volume-task.ts';
 import { isWipe } from '../step/wipes.ts';
-import { isWorkingVolume } from './mount-guard.ts';
+import { deadVolumeAt } from '../../../observe/facts/working-volumes.ts';
 
 type Tools = Pick<StepTools, 'kubernetes' | 'volumeBackups' | 'reach'>;
 
@@ -193,10 +193,8 @@ function whyNoSave(node: string, claims: readonly LocalPathClaim[], input: PlanI
   if (seen?.reached.kind !== 'secure') return `${node} is down`;
   if (registeredNode(node, observation)?.ready !== true) return `${node} is not Ready`;
 
-  const dead = (valueOf(seen.facts.volumes) ?? []).find(
-    ({ id }) => claims.some(({ path }) => isBelowMountOf(id)(path)) && !isWorkingVolume(id, seen.facts),
-  );
-  return dead && `the volume ${dead.id} does not work`;
+  const [dead] = claims.flatMap(({ path }) => deadVolumeAt(path, seen.facts) ?? []);
+  return dead && `the volume ${dead} does not work`;
 }
 
 function coveredClaims({ node, claims }: Loss, { cluster }: PlanInput): Texts {

@@ -8,7 +8,7 @@ import { mountPathOf } from '../../../images/disks/volume-documents.ts';
 import { readLoad } from '../../../kubernetes/drain/load.ts';
 import { podName } from '../../../kubernetes/drain/pods.ts';
 import type { ClusterLoad } from '../../../kubernetes/drain/preview.ts';
-import { nodeIn, valueOf, type NodeFacts } from '../../../observe/facts/observation.ts';
+import { nodeIn } from '../../../observe/facts/observation.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { Plan } from '../plan/plan.ts';
 import { wouldBeRefused } from '../plan/refusal.ts';
@@ -22,6 +22,7 @@ import { readConfiguredMounts } from './configured-mounts.ts';
 import { placeFindings } from './lost-claims.ts';
 import { replicasIn } from '../../../health/longhorn/lost-replicas.ts';
 import { nodeObjectName } from '../../../observe/facts/kubernetes-nodes.ts';
+import { isWorkingVolume } from '../../../observe/facts/working-volumes.ts';
 
 type Access = Pick<StepContext, 'cluster' | 'kubernetes' | 'reach' | 'observation' | 'signal'>;
 
@@ -188,14 +189,6 @@ async function readConfiguredUse(
     takesFrom: [...new Set(owners)],
     findings: changes.flatMap((change) => placeFindings({ ...change, name }, load, access.observation)),
   };
-}
-
-/** Returns false for a volume that has failed, or whose disk is gone. Device-mapper devices are not among the disks. */
-export function isWorkingVolume(id: string, facts: NodeFacts | undefined): boolean {
-  const { phase, disk } = (facts && valueOf(facts.volumes))?.find((volume) => volume.id === id) ?? {};
-  if (phase !== 'ready') return false;
-  if (disk === undefined || /^\/dev\/(dm-|mapper\/|loop)/.test(disk)) return true;
-  return (facts && valueOf(facts.disks))?.some(({ devPath }) => devPath === disk) ?? true;
 }
 
 function findUsers(load: ClusterLoad, node: string, place: Place): Pick<MountUse, 'owners' | 'users'> {

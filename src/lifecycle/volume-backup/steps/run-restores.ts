@@ -1,10 +1,11 @@
 /** The steps by which a plan that loses PVCs holds their workloads back, and announces their restore. */
 import { counted } from '../../../base/plural.ts';
 import { stopWorkloads } from '../../../kubernetes/volumes/stopped-workloads.ts';
-import { defineStep } from '../../core/step/step-kind.ts';
+import { defineStep, pending } from '../../core/step/step-kind.ts';
 import type { ClusterStep, Texts } from '../../core/step/step.ts';
 import { serverOf } from '../../core/step/volume-task.ts';
-import type { DueRestore } from '../due-restores.ts';
+import { readVolumeLosses, writeVolumeLosses, type DueRestore } from '../../../kubernetes/volumes/volume-losses.ts';
+import { NO_OUTCOME } from '../../core/step/outcome.ts';
 import { ACTS_ONCE } from './restore-steps.ts';
 
 /** It does not wait for the pods: the backup before a wipe does, and so does the restore. */
@@ -24,8 +25,34 @@ export const holdWorkloads = defineStep<ClusterStep<{ workloads: Texts }>>({
   },
 });
 
-/** For each of `claims`: the fields of its `DueRestore`, and its backup in words. */
-type AnnouncingStep = ClusterStep<{ claims: Texts; histories: Texts; afters: Texts; times: Texts }>;
+/** For each of `claims`, the fields of its `DueRestore`. `moved` are those with `isMoved`. */
+type RestoreArguments = { claims: Texts; histories: Texts; afters: Texts; survivors: Texts; moved: Texts };
+
+/** A cluster that has the record already keeps it, since the plan could not read it. */
+export const recordRestores = defineStep<ClusterStep<RestoreArguments>>({
+  ...ACTS_ONCE,
+  kind: 'record-restores',
+  deadlineMs: 30 * 60_000,
+  describe: ({ args }) => `record the pending restore of ${counted(args.claims.length, 'PVC')}`,
+  outcome: () => NO_OUTCOME,
+  judge: (step, observation, before, accepted) =>
+    observation.kubernetes.kind === 'unread'
+      ? pending(`the Kubernetes API (${observation.kubernetes.why})`)
+      : ACTS_ONCE.judge(step, observation, before, accepted),
+  action: {
+    async run(step, context) {
+      const server = serverOf(context);
+      const options = { signal: context.signal };
+      if ((await readVolumeLosses(server, options)) === undefined)
+        await writeVolumeLosses(server, { due: restoresOf(step), accepted: [] }, options);
+
+      return { kind: 'accepted', evidence: 'any computer can finish the restore' };
+    },
+  },
+});
+
+/** `times` has each backup in words. `keeps` are the PVCs in which no file may be replaced. */
+type AnnouncingStep = ClusterStep<RestoreArguments & { times: Texts; keeps: Texts }>;
 
 /** It stands for the steps of a restore, which are planned when no other step is left. */
 export const restoreLost = defineStep<AnnouncingStep>({
@@ -42,10 +69,22 @@ export const restoreLost = defineStep<AnnouncingStep>({
   judge: () => ({ kind: 'replan', why: 'the restore has steps of its own' }),
 });
 
-export function restoresOf({ args }: AnnouncingStep): readonly DueRestore[] {
+export function argumentsOf(restores: readonly DueRestore[]): RestoreArguments {
+  return {
+    claims: restores.map(({ claim }) => claim),
+    histories: restores.map(({ history }) => history),
+    afters: restores.map(({ after }) => String(after)),
+    survivors: restores.map(({ survivor }) => survivor),
+    moved: restores.flatMap(({ claim, isMoved }) => (isMoved ? claim : [])),
+  };
+}
+
+export function restoresOf({ args }: { readonly args: RestoreArguments }): readonly DueRestore[] {
   return args.claims.map((claim, index) => ({
     claim,
     history: args.histories[index] ?? '',
     after: Number(args.afters[index]),
+    isMoved: args.moved.includes(claim),
+    survivor: args.survivors[index] ?? '',
   }));
 }
