@@ -95,7 +95,7 @@ export class VirtualMachine {
   /** Cuts the power, and leaves both disks and the firmware's boot entries blank. A single node gets a used second disk. */
   async replaceDisks(): Promise<void> {
     await this.#host.kill(VM.name);
-    rmSync(join(VM_FOLDER, 'spare-disk'), { force: true });
+    for (const name of ['spare-disk', 'loose-cable']) rmSync(join(VM_FOLDER, name), { force: true });
     writeFiles(VM_FOLDER, { ...each('system data', { text: '' }), variables: { copy: OVMF.variables } });
     truncateSync(join(VM_FOLDER, 'system'), VM.systemDisk.sizeBytes);
     truncateSync(join(VM_FOLDER, 'data'), VM.dataDisk.sizeBytes);
@@ -111,11 +111,18 @@ export class VirtualMachine {
     for (const size of [0, VM.systemDisk.sizeBytes]) truncateSync(join(VM_FOLDER, 'system'), size);
   }
 
-  /** Cuts the power, and puts a blank disk with another serial number in the data disk's place. */
-  async replaceDataDisk(): Promise<void> {
+  /** Cuts the power, and puts a blank disk in the data disk's place. A `spare` has another serial number, and a `twin` the same. */
+  async replaceDataDisk(kind: 'spare' | 'twin' = 'spare'): Promise<void> {
     await this.#host.kill(VM.name);
     for (const size of [0, VM.dataDisk.sizeBytes]) truncateSync(join(VM_FOLDER, 'data'), size);
-    writeFileSync(join(VM_FOLDER, 'spare-disk'), '');
+    if (kind === 'spare') writeFileSync(join(VM_FOLDER, 'spare-disk'), '');
+  }
+
+  /** Cuts the power, and unplugs the data disk or plugs it in again. Its content stays. */
+  async setDataCable(state: 'loose' | 'plugged'): Promise<void> {
+    await this.#host.kill(VM.name);
+    if (state === 'loose') writeFileSync(join(VM_FOLDER, 'loose-cable'), '');
+    else rmSync(join(VM_FOLDER, 'loose-cable'), { force: true });
   }
 
   /** Cuts the power, and makes it a second-hand PC: the partitions of Windows, and a drive with an image like the Talos ISO. */

@@ -58,6 +58,7 @@ export async function qemuCommand(source: BootSource, { role, firmware }: VmKind
   const hasTwoCards = existsSync(join(VM_FOLDER, 'second-card'));
   const firstBoard = { mac: macOf(VM.name), uuid: '7d1c5a3e-94b2-4f68-a0c7-3e5b8d26f131' };
   const board = existsSync(join(VM_FOLDER, 'spare-board')) ? VM.spareBoard : firstBoard;
+  const dataDisk = disk('data', 1, existsSync(join(VM_FOLDER, 'spare-disk')) ? 'drive-spare' : undefined);
   const options = [
     // Talos demands x86-64-v2. One emulated processor needs no locking, and a boot translates over 400 MB of code.
     hasKvm() ? '-accel kvm -cpu host -smp 2' : '-accel tcg,tb-size=2000 -cpu Nehalem,+aes,+pclmulqdq -smp 1',
@@ -70,7 +71,7 @@ export async function qemuCommand(source: BootSource, { role, firmware }: VmKind
     // Without QEMU's ROM, which is iPXE, a network boot starts with the firmware's own PXE.
     `-device virtio-net-pci,id=card0,netdev=net0,mac=${board.mac},romfile=${source === 'network' ? ',bootindex=2' : ''}`,
     `${disk('system', 0)},bootindex=1`,
-    disk('data', 1, existsSync(join(VM_FOLDER, 'spare-disk')) ? 'drive-spare' : undefined),
+    ...(existsSync(join(VM_FOLDER, 'loose-cable')) ? [] : [dataDisk]),
     // The kernel has no USB drivers, so a SCSI disk stands in for a USB drive.
     ...(existsSync(join(VM_FOLDER, 'stick')) ? [`${disk('stick', 9)},id=stick`] : []),
     ...(source === 'network' ? [] : [`${medium(firmware)},bootindex=${source === 'medium-first' ? 0 : 2}`]),
@@ -104,8 +105,7 @@ function throughSwitch(): string {
   ].join(' ');
 }
 
-/** The drive's id ends its link in /dev/disk/by-id. */
-/** `id` is also the disk's serial number. */
+/** `id` is the disk's serial number, which ends its link in /dev/disk/by-id. */
 function disk(file: string, target: number, id = `drive-scsi${target}`): string {
   return `-drive if=none,id=${id},format=raw,cache=unsafe,discard=unmap,detect-zeroes=unmap,file=${file} -device scsi-hd,drive=${id},scsi-id=${target}`;
 }

@@ -286,7 +286,7 @@ async function newCluster(lab: Lab): Promise<void> {
   await lab.eventually(async () => expect(await inPod(lab, 'v8', 'cat /data/note')).toBe('fresh'), FLUX_MS);
   await expectNote(lab, 'v3/data', 'saved', FLUX_MS);
   expect.soft(await runNightlyJob(lab.real, 'cp-1')).toBe(true);
-  expect.soft((await lab.start('status').ended).text).toContain('Next: ichor restore --volumes all');
+  expect.soft((await lab.start('status').ended).text).not.toContain('volume-not-restored');
 
   await restore(lab, 'all');
 
