@@ -83,14 +83,16 @@ export const RECORDS = {
     name: 'ichor-probe-baseline',
     on: 'ConfigMap',
     version: 1,
-    holds: 'what the pod probe found before a change, so that any computer can finish the run; it counts for a day',
+    holds:
+      'what the pod probe found before a change, and keyed digests of the edits, so that any computer can finish the run; it counts for a day',
     removed: 'when a closing probe has passed',
   },
   probeFailure: {
     name: 'ichor-probe-failure',
     on: 'ConfigMap',
     version: 1,
-    holds: 'the tests of the pod probe that failed after a change, so that `ichor status` reports them',
+    holds:
+      'the tests of the pod probe that failed after a change, and keyed digests of the edits, so that `ichor status` reports them and the next run holds the edits back',
     removed: 'when any later pod probe passes them',
   },
   stopped: {

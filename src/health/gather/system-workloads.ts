@@ -59,7 +59,9 @@ export async function readSystemWorkloads(
     emptyOnFailure(source, 'the last pod test', readFailedTests(session.objects, signal)),
   ]);
   const tests = recorded.filter(({ node }) => nodes.some(({ name }) => name === node));
-  const failedTests = tests.filter(({ isOld }) => isOld !== true);
+  const failedTests = tests
+    .filter(({ isOld }) => isOld !== true)
+    .map(({ node, what, suspects }) => ({ node, what, suspects }));
   const olderFailedTests = tests.filter(({ isOld }) => isOld === true);
   const { servers, ...workloads } = found ?? { servers: [] };
   const dnsPlacement = await readDnsPlacement(session.objects, servers, nodes, signal).catch(

@@ -17,19 +17,37 @@ export interface FailedTest {
   readonly isOld?: boolean | undefined;
   /** The settings and lines of the change that the failure followed, if the nodes have kept it. */
   readonly suspects?: string | undefined;
+  /** The edits that were under test, as `editMark` names them. All failures that followed a change share one list. */
+  readonly edits?: readonly string[] | undefined;
 }
 
 const KEY = 'failed.json';
+const EDITS_KEY = 'edits.json';
+const MARK_DIGITS = 12;
 const FAILED_TESTS = z.array(
   z.object({ node: z.string(), what: z.string(), isOld: z.boolean().optional(), suspects: z.string().optional() }),
 );
 const TIMEOUT_MS = 10_000;
 
-export async function readFailedTests(objects: ObjectServer, signal: AbortSignal): Promise<readonly FailedTest[]> {
-  const record = await getRecord(objects, RECORDS.probeFailure, { signal, timeoutMs: TIMEOUT_MS });
-  const text = textAt(record, 'data', KEY);
+/** Names an edit by the keyed digests of its setting and of its new value. */
+export function editMark(place: string, value: string): string {
+  return `${place.slice(0, MARK_DIGITS)}=${value.slice(0, MARK_DIGITS)}`;
+}
 
-  return text === undefined ? [] : FAILED_TESTS.parse(JSON.parse(text));
+export function isEditOf(edit: string, place: string): boolean {
+  return edit.startsWith(editMark(place, ''));
+}
+
+export function isSameTest(one: FailedTest, other: FailedTest): boolean {
+  return one.node === other.node && one.what === other.what;
+}
+
+export async function readFailedTests(objects: ObjectServer, signal?: AbortSignal): Promise<readonly FailedTest[]> {
+  const record = await getRecord(objects, RECORDS.probeFailure, { ...(signal && { signal }), timeoutMs: TIMEOUT_MS });
+  const tests = FAILED_TESTS.parse(JSON.parse(textAt(record, 'data', KEY) ?? '[]'));
+  const edits = z.array(z.string()).parse(JSON.parse(textAt(record, 'data', EDITS_KEY) ?? '[]'));
+
+  return tests.map((test) => (edits.length === 0 || test.isOld === true ? test : { ...test, edits }));
 }
 
 /** Replaces the record, or removes it if no test is left. */
@@ -42,7 +60,9 @@ export async function recordFailedTests(
   if (tests.length === 0) return removeRecord(objects, RECORDS.probeFailure, options);
 
   const text = JSON.stringify(tests.map(({ node, what, isOld, suspects }) => ({ node, what, isOld, suspects })));
-  return putRecord(objects, RECORDS.probeFailure, { data: { [KEY]: text } }, options);
+  const edits = JSON.stringify([...new Set(tests.flatMap((test) => test.edits ?? []))]);
+
+  return putRecord(objects, RECORDS.probeFailure, { data: { [KEY]: text, [EDITS_KEY]: edits } }, options);
 }
 
 /** Forgets the failures that these results disprove. A node that was not tested keeps its failures. */
@@ -61,7 +81,5 @@ export function stillFailing(recorded: readonly FailedTest[], results: readonly 
   const tested = new Set(results.flatMap(({ kind, node }) => (kind === 'tested' ? node : [])));
   const faults = probeFaults([], results);
 
-  return recorded.filter(
-    ({ node, what }) => !tested.has(node) || faults.some((fault) => fault.node === node && fault.what === what),
-  );
+  return recorded.filter((test) => !tested.has(test.node) || faults.some((fault) => isSameTest(fault, test)));
 }

@@ -7,6 +7,7 @@ import { IchorError, messageOf } from '../../base/errors.ts';
 import { NewerFormatError } from '../../base/format-version.ts';
 import { shortCommit } from '../../base/git-history.ts';
 import { memoizeByObject } from '../../base/once.ts';
+import { isEditOf, readFailedTests } from '../../health/pod-probe/failure-record.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
 import { markOf } from '../../observe/machine-config/applied-settings.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -159,8 +160,11 @@ async function readConflicts(round: Round): Promise<readonly Conflict[]> {
   const entries = await readEntriesForPlan(round);
   const standingTo = memoizeByObject((entry: Entry) => standingOf(checkout, entry, entries));
 
-  return changes
-    .flatMap((change) => conflictOf(change, { deps, checkout, entries, standingTo }) ?? [])
+  const conflicts = changes.flatMap((change) => conflictOf(change, { deps, checkout, entries, standingTo }) ?? []);
+  const failedEdits = conflicts.length === 0 ? [] : await readFailedEdits(round);
+
+  return conflicts
+    .filter(({ setting }) => !failedEdits.some((edit) => isEditOf(edit, setting)))
     .filter((conflict) => !hasFailedItsTest(conflict, entries, round))
     .toSorted((left, right) => entries.indexOf(right.entry) - entries.indexOf(left.entry));
 }
@@ -180,6 +184,14 @@ async function readEntriesForPlan({ parts, input, steps, signal }: Round): Promi
       cause,
     });
   });
+}
+
+/** The edits whose pod test is failing. Unlike an entry's `failed`, they are also known if their run was killed. */
+async function readFailedEdits({ parts, signal }: Round): Promise<readonly string[]> {
+  const server = parts.tools.kubernetes?.()?.objects;
+  const tests = server && (await readFailedTests(server, signal).catch(() => void signal.throwIfAborted()));
+
+  return tests?.find(({ edits }) => edits !== undefined)?.edits ?? [];
 }
 
 interface Comparison {

@@ -38,16 +38,11 @@ export {
   nodeImageDrift,
   type NodeImageDrift,
 } from '../core/plan/image-drift.ts';
-export { changesForInstaller } from './installer-settings.ts';
+export { addsOnlyExistingKernelArgs, changesForInstaller } from './installer-settings.ts';
 export { EFFECT_FACTS, firecrackerFindings, notInEffectOn, notInEffectText, planReadBacks } from './not-in-effect.ts';
+export { manifestEditsLast } from './manifests-last.ts';
 export { oneConfigAtATime } from './one-config-at-a-time.ts';
-export {
-  changeConfig,
-  configChangeSketch,
-  planConfigChanges,
-  addsOnlyExistingKernelArgs,
-  type ChangeStep,
-} from './steps/change-config.ts';
+export { changeConfig, configChangeSketch, planConfigChanges, type ChangeStep } from './steps/change-config.ts';
 export { reservationObstacles } from './kubelet-reservations.ts';
 export { isImageRelated, matchImage, neededNames, needText, planImageMatches } from './steps/match-image.ts';
 export {

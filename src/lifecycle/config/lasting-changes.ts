@@ -8,6 +8,7 @@ import { absentControlPlanes, absentWorkers } from '../core/plan/absent-nodes.ts
 import { fleetOf, type Draft } from '../core/step/draft.ts';
 import { isSentAsRepair } from '../core/step/repairs.ts';
 import { isSameMinor, revertsOnFailure } from '../core/step/way-back.ts';
+import { needsManifestSync } from './steps/sync-manifests.ts';
 
 /** The step argument that says why these changes stay. A file that asks for no way back gets none, so its steps are as they were. */
 export function lastingArgument(
@@ -39,6 +40,19 @@ export function repairsApart(
   );
 
   return absent.length > 0 && others.some(({ effect }) => effect?.kind === 'restart') ? [] : repairs;
+}
+
+/** The edits of Talos's manifests, which go last in a step of their own. Empty if the node has no other change. */
+export function manifestEditsApart(
+  draft: Draft,
+  observed: NodeObservation,
+  differences: readonly ConfigDifference[],
+): readonly ConfigDifference[] {
+  const edits = differences.filter(
+    (difference) => needsManifestSync(draft, difference) && !isSentAsRepair(draft.input, observed, difference),
+  );
+
+  return edits.length < differences.length ? edits : [];
 }
 
 /** No config step sends a key: only a rotation does, or a step of a volume. */

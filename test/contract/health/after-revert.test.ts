@@ -25,9 +25,10 @@ async function brokenBy(...patches: readonly object[]): Promise<OperatorWorld> {
   return world;
 }
 
-/** A run stops at the first node, so the worker needs a run of its own. */
+/** An edit that has failed on the first node reaches no other, so the worker gets another wrong address. */
 async function withoutDns(): Promise<OperatorWorld> {
-  const world = await brokenBy(dnsAddress.patch);
+  const text = withPatches(`${PAIR}${STOP}`, { machine: { kubelet: { clusterDNS: ['10.96.0.54'] } } });
+  const world = await operatorWorld({ text }, { inside: await brokenBy(dnsAddress.patch) });
   await world.using((opened) => opened.apply({ nodes: new Set(['w-1']) }, new AbortController().signal));
 
   return world;

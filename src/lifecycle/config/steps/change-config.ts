@@ -20,8 +20,7 @@ import type { NodeSpec } from '../../../spec/model.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { deadNodesLeftOut, isSafeBesideDeadNode } from '../dead-nodes.ts';
-import { nodeImageDrift } from '../../core/plan/image-drift.ts';
-import { isInstallerSetting } from '../installer-settings.ts';
+import { addsOnlyExistingKernelArgs, isInstallerSetting } from '../installer-settings.ts';
 import { changeText, isSendable, isRegistrationOnlyTaint } from '../config-differences.ts';
 import { factDigests, type Draft, type Sketch } from '../../core/step/draft.ts';
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
@@ -54,9 +53,8 @@ import { confirmingComponent, testOf } from '../../../talos/settings/table.ts';
 import { settingLabel } from '../../../talos/settings/setting.ts';
 import { KUBELET_DOCUMENT, STATIC_PODS } from '../../../talos/settings/rows/kubelet.ts';
 import { TAILSCALE_SERVICE } from '../../../talos/settings/rows/host.ts';
-import { INSTALL_KERNEL_ARGUMENTS } from '../../../talos/settings/rows/storage.ts';
 import { correctedImages } from '../corrected-images.ts';
-import { lastingArgument, repairsApart } from '../lasting-changes.ts';
+import { lastingArgument, manifestEditsApart, repairsApart } from '../lasting-changes.ts';
 import { moveVipAway } from '../../core/step/move-vip.ts';
 import { RolloutOrder } from '../rollout-order.ts';
 import { OF_CONTROL_PLANE } from '../../../talos/settings/rows/control-plane.ts';
@@ -72,6 +70,7 @@ export type ChangeStep = NodeStep<
     /** Changes whose effect the node does not report. */
     unreported?: Texts;
     changesManifests?: true;
+    goesLast?: true;
     changesEndpoint?: true;
     changesResolver?: true;
     /** The user's own static pods change. */
@@ -99,6 +98,7 @@ export const changeConfig = defineStep<ChangeStep>({
     isIndependent: impact === 'live',
     mayBreakAddons: true,
     precedesManifests: args.changesManifests === true,
+    followsAllNodes: args.goesLast === true,
     ...((args.changesEndpoint ?? args.changesResolver ?? args.affectsPods) && { affectsTraffic: true }),
     isRoutine: true,
     isRevertible: true,
@@ -168,7 +168,7 @@ export function planConfigChanges(draft: Draft): void {
     if (differences.length === 0) continue;
 
     const serviceWaits = planServiceWaits(draft, failing, { node, differences });
-    addChange(draft, { node, observed, differences, after: order.predecessors(node, serviceWaits) });
+    addChanges(draft, { node, observed, differences, after: order.predecessors(node, serviceWaits) });
 
     // Two nodes that replace their DNS pods together may leave the cluster without one.
     order.add(node, { goesAlone: state.hasDeadNode || isCompletedBy('restart-dns', observed, differences) });
@@ -216,7 +216,17 @@ interface PendingChange {
   readonly after: readonly string[];
 }
 
-/** The node's last step has the plain id, for which other steps wait. */
+function addChanges(draft: Draft, whole: PendingChange): void {
+  const { node, observed, differences } = whole;
+  const ofManifests = manifestEditsApart(draft, observed, differences);
+  addChange(draft, { ...whole, differences: differences.filter((difference) => !ofManifests.includes(difference)) });
+  if (ofManifests.length === 0) return;
+
+  const edit = { node, observed, differences: ofManifests, after: [`change-config/${node.name}`] };
+  changeConfig.add(draft, { ...configChangeSketch(draft, edit), item: 'manifests' });
+}
+
+/** The last of these steps has the plain id, for which other steps wait. */
 function addChange(draft: Draft, whole: PendingChange): void {
   const change = addRepairs(draft, whole);
   const { early, item, late } = splitRestarts(change.differences, change.observed);
@@ -337,20 +347,6 @@ function changesWithoutReboot(
 function appliesWithoutReboot(difference: ConfigDifference): boolean {
   const { effect } = difference;
   return effect?.kind === 'live' || effect?.kind === 'restart' || isInstallerSetting(difference);
-}
-
-/** Returns true if the change only adds kernel arguments that the running image already has. It is deferred until the next upgrade. */
-export function addsOnlyExistingKernelArgs(
-  { input }: Draft,
-  observed: NodeObservation,
-  difference: ConfigDifference,
-): boolean {
-  const wanted = input.images?.get(observed.node);
-  if (wanted === undefined || difference.change !== 'added' || !INSTALL_KERNEL_ARGUMENTS.is(difference)) return false;
-  const started = valueOf(observed.facts.kernelArgs)?.commandLine ?? [];
-  const { kernelArgs = [] } = wanted;
-  const hasAll = kernelArgs.length > 0 && kernelArgs.every((argument) => started.includes(argument));
-  return hasAll && nodeImageDrift(observed, wanted).kind === 'same';
 }
 
 /** A list counts as one setting, and so does a setting that two documents share. */

@@ -18,8 +18,7 @@ export class DisruptionLog {
   constructor(steps: readonly Step[]) {
     this.#remainingStepCounts = new Map();
     for (const step of steps) {
-      // An outage of all nodes waits for the other nodes' steps, so its own must not keep a node counted until then.
-      if (step.node !== undefined && traitsOf(step).continuesOutage !== true)
+      if (step.node !== undefined && !waitsForOtherNodes(step))
         this.#remainingStepCounts.set(step.node, (this.#remainingStepCounts.get(step.node) ?? 0) + 1);
     }
   }
@@ -37,7 +36,7 @@ export class DisruptionLog {
     if (step.node === undefined) return;
 
     if (hasFailed && this.#activeDisruptions.get(step.node) === step) this.#failedStepId ??= step.id;
-    if (traitsOf(step).continuesOutage === true) return void this.#activeDisruptions.delete(step.node);
+    if (waitsForOtherNodes(step)) return void this.#activeDisruptions.delete(step.node);
 
     const left = (this.#remainingStepCounts.get(step.node) ?? 1) - 1;
     this.#remainingStepCounts.set(step.node, left);
@@ -48,4 +47,10 @@ export class DisruptionLog {
   inProgress(): readonly Step[] {
     return [...this.#activeDisruptions.values()];
   }
+}
+
+/** Such a step must not keep its node counted, or the other nodes could never have their turn. */
+function waitsForOtherNodes(step: Step): boolean {
+  const { continuesOutage, followsAllNodes } = traitsOf(step);
+  return continuesOutage === true || followsAllNodes === true;
 }

@@ -92,7 +92,8 @@ export function withHeldEdits(input: PlanInput, heldEdits: readonly HeldEdit[]):
   return { ...input, heldEdits, observation: { ...input.observation, nodes: input.observation.nodes.map(mark) } };
 }
 
-function valueDigests(
+/** Maps each of the settings to a keyed digest of the value that the file has for the node. */
+export function valueDigests(
   { rendered, observation, digest }: PlanInput,
   node: string,
   places: readonly string[],

@@ -18,13 +18,14 @@ export function wayBackFindings(cluster: Cluster, steps: readonly Step[]): reado
     steps.filter((step) => wayBackOf(step).kind === kind),
   );
   const trials = steps.filter((step) => step.impact === 'network' && wayBackOf(step).kind === 'unconcerned');
-  const synced = configsKeptBySync(steps, configs);
+  const hasSync = steps.some((step) => traitsOf(step).syncsManifests);
+  const synced = configs.filter((step) => hasSync && traitsOf(step).precedesManifests);
 
   const partial = [
     versions.some(bringsEtcdMinor) &&
       'the upgrade brings a new minor of etcd, so it cannot be reverted once the last control plane has it',
     trials.length > 0 && `the network change on ${nodesOf(trials)} cannot be reverted once it has passed its trial`,
-    synced.length > 0 && `once Talos' manifests are synced, no changed setting on ${nodesOf(synced)} can be reverted`,
+    synced.length > 0 && `the change of Talos' manifests on ${nodesOf(synced)} cannot be reverted once they are synced`,
   ];
 
   // A node that is only being installed has no former config to speak of.
@@ -44,14 +45,6 @@ export function wayBackFindings(cluster: Cluster, steps: readonly Step[]): reado
   });
 
   return [...partial, ...limits].flatMap((message) => (message === false ? [] : { ...byRule('way-back'), message }));
-}
-
-/** A step that edits Talos' manifests stays whole. Traffic is then tested only after the sync, so an upgrade before it keeps the other steps too. */
-function configsKeptBySync(steps: readonly Step[], configs: readonly Step[]): readonly Step[] {
-  const edits = configs.filter((step) => traitsOf(step).precedesManifests);
-  if (edits.length === 0 || !steps.some((step) => traitsOf(step).syncsManifests)) return [];
-
-  return steps.some((step) => traitsOf(step).upgrades === 'kubernetes') ? configs : edits;
 }
 
 function bringsEtcdMinor(step: Step): boolean {

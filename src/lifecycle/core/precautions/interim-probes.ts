@@ -1,6 +1,6 @@
 /**
- * Puts a pod probe between a plan's repairs, its canary or the first node of a role, and the changes that follow them, and another before an
- * upgrade of Kubernetes. The planner's order stays.
+ * Puts a pod probe between a plan's repairs, its canary or the first node of a role, and the changes that follow them. Others come before an
+ * edit of Talos's manifests, an upgrade of Kubernetes, and the rest of an earlier run's rollout. The planner's order stays.
  */
 import { ancestorsOf } from '../plan/disruption-order.ts';
 import { isRepair } from '../step/repairs.ts';
@@ -19,6 +19,8 @@ export interface Rollout {
   readonly unproven: Texts;
   /** The first node of each role that gets a change. */
   readonly firstNodes: Texts;
+  /** The nodes that got the step's edit from an earlier run, which has not seen it pass. */
+  readonly holdersOf: (step: Step) => Texts;
 }
 
 /** Makes each risky step wait for a probe of the repairs and the canary's changes before it. Adds a probe only where no earlier one covers them. */
@@ -29,16 +31,17 @@ export function withInterimProbes(steps: readonly Step[], rollout: Rollout, make
   let lastProbe: Texts = [];
 
   for (const [index, step] of steps.entries()) {
-    const proof = proofNeededBy(step, rollout, { before: steps.slice(0, index), ancestorIds: ancestors.get(step.id) });
+    const before = steps.slice(0, index);
+    const proof = proofNeededBy(step, rollout, { before, ancestorIds: ancestors.get(step.id) });
     if (proof === undefined) {
       ordered.push(step);
       continue;
     }
 
-    const missingProbe = coverage.cover(proof, upgradesKubernetes(step) ? 'upgrade' : 'first');
+    const missingProbe = coverage.cover(proof, momentBefore(step, proof));
     if (missingProbe !== undefined) {
-      const isMidway = missingProbe.when === 'first' || missingProbe.when === 'upgrade';
-      const skipsTraffic = isMidway && steps.slice(index).some((later) => completesTraffic(later, steps));
+      const isMidway = missingProbe.when !== 'repair' && missingProbe.when !== 'canary';
+      const skipsTraffic = isMidway && steps.slice(index).some((later) => completesTraffic(later, before));
       const waitsFor = [...step.waitsFor, ...proof.firstSteps.map(({ id }) => id), ...lastProbe];
       const probe = makeProbe({ ...missingProbe, ...(skipsTraffic && { skipsTraffic }) }, [...new Set(waitsFor)]);
       ordered.push(probe);
@@ -51,13 +54,22 @@ export function withInterimProbes(steps: readonly Step[], rollout: Rollout, make
   return ordered;
 }
 
+type Moment = Extract<ProbeArguments['when'], 'first' | 'resume' | 'manifests' | 'upgrade'>;
+
+function momentBefore(step: Step, { holders }: Proof): Moment {
+  if (upgradesKubernetes(step)) return 'upgrade';
+  if (holders.length > 0) return 'resume';
+
+  return editsManifests(step) ? 'manifests' : 'first';
+}
+
 /**
- * True for a step of `plan` that an earlier change may need before traffic works again: an add-on, Talos' manifests, new DNS pods or a node's
- * network. A sync that only brings the versions of an upgrade is none of them.
+ * True for a step that the `earlier` changes may need before traffic works again: an add-on, new DNS pods, a node's network, or the sync of
+ * manifests that they have edited.
  */
-export function completesTraffic(step: Step, plan: readonly Step[]): boolean {
+export function completesTraffic(step: Step, earlier: readonly Step[]): boolean {
   const { addon, syncsManifests, completesEdit } = traitsOf(step);
-  if (syncsManifests === true) return !plan.some(upgradesKubernetes) || plan.some(editsManifests);
+  if (syncsManifests === true) return earlier.some(editsManifests);
 
   return addon !== undefined || completesEdit === true || step.impact === 'network';
 }
@@ -93,18 +105,20 @@ interface Proof {
   readonly firstSteps: readonly Step[];
   /** True if the step gives another node a change that the canary got in an earlier run, and that no probe has passed. */
   readonly spreadsUnproven: boolean;
+  /** The nodes on which an earlier run's edit must pass before the step spreads it. */
+  readonly holders: Texts;
 }
 
 /** Returns undefined if the step waits for no probe. */
 function proofNeededBy(
   step: Step,
-  { risky, canary, unproven, firstNodes }: Rollout,
+  { risky, canary, unproven, firstNodes, holdersOf }: Rollout,
   {
     before,
     ancestorIds = new Set(),
   }: { readonly before: readonly Step[]; readonly ancestorIds: ReadonlySet<string> | undefined },
 ): Proof | undefined {
-  if (!risky.includes(step)) return undefined;
+  if (!risky.includes(step) && !editsManifests(step)) return undefined;
 
   const earlier = risky.filter(({ id }) => ancestorIds.has(id));
   const repairs = earlier.filter(isRepair);
@@ -114,19 +128,25 @@ function proofNeededBy(
   const canarySteps = followsCanary ? earlier.filter(({ node }) => node === canary) : [];
   const spreadsUnproven = followsCanary && !isRepair(step) && changeKeys(step).some((key) => unproven.includes(key));
 
-  const rolledOut = before.filter((other) => risky.includes(other) && isRolledOut(other));
-  const firstSteps = stepsToTestFirst(step, rolledOut, firstNodes);
+  // A later step of such a node may be its correction, which a failed test must not block.
+  const holders = holdersOf(step).filter((holder) =>
+    risky.every((other) => other.node !== holder || before.includes(other)),
+  );
 
-  const mustWait = awaitsRepairs || canarySteps.length + firstSteps.length > 0 || spreadsUnproven;
-  return mustWait ? { repairs, awaitsRepairs, canarySteps, firstSteps, spreadsUnproven } : undefined;
+  const rolledOut = before.filter((other) => risky.includes(other) && isRolledOut(other));
+  const firstSteps = stepsToTestFirst(step, rolledOut, [...firstNodes, ...holders]);
+
+  const mustWait = awaitsRepairs || canarySteps.length + firstSteps.length + holders.length > 0 || spreadsUnproven;
+  return mustWait ? { repairs, awaitsRepairs, canarySteps, firstSteps, spreadsUnproven, holders } : undefined;
 }
 
 /**
- * A rollout waits for a test of the first nodes, other than its own. An upgrade of Kubernetes waits for a test of all earlier changes, since a
- * failed test takes back neither the upgrade nor what came before it.
+ * A rollout waits for a test of the first nodes, other than its own. An upgrade of Kubernetes and an edit of the manifests cannot be reverted,
+ * so they wait for a test of all earlier changes.
  */
 function stepsToTestFirst(step: Step, earlier: readonly Step[], firstNodes: Texts): readonly Step[] {
   if (upgradesKubernetes(step)) return earlier;
+  if (editsManifests(step)) return earlier.filter((other) => !editsManifests(other));
   if (!isRolledOut(step)) return [];
 
   return earlier.filter(({ node = '' }) => node !== step.node && firstNodes.includes(node));
@@ -137,6 +157,7 @@ class ProbeCoverage {
   readonly #repairs = new Set<Step>();
   readonly #canarySteps = new Set<Step>();
   readonly #firstSteps = new Set<Step>();
+  readonly #holders = new Set<string>();
   /** The keys of the canary's changes from earlier runs. The first probe of the canary tests them all. */
   #unproven: Texts;
 
@@ -146,24 +167,29 @@ class ProbeCoverage {
 
   /** Returns the arguments of the probe that `proof` still lacks, if any, and counts that probe as planned. `moment` names a probe of `firstSteps` alone. */
   cover(
-    { repairs, awaitsRepairs, canarySteps, firstSteps, spreadsUnproven }: Proof,
-    moment: 'first' | 'upgrade',
+    { repairs, awaitsRepairs, canarySteps, firstSteps, spreadsUnproven, holders }: Proof,
+    moment: Moment,
   ): ProbeArguments | undefined {
     const testsRepair = awaitsRepairs && repairs.some((step) => !this.#repairs.has(step));
     const testsCanary =
       canarySteps.some((step) => !this.#canarySteps.has(step)) || (spreadsUnproven && this.#unproven.length > 0);
     const testsFirst = firstSteps.some((step) => !this.#firstSteps.has(step));
-    if (!testsRepair && !testsCanary && !testsFirst) return undefined;
+    const testsHolders = holders.some((node) => !this.#holders.has(node));
+    if (!testsRepair && !testsCanary && !testsFirst && !testsHolders) return undefined;
 
     for (const step of repairs) this.#repairs.add(step);
     for (const step of firstSteps) this.#firstSteps.add(step);
-    if (!testsCanary) return { when: testsRepair ? 'repair' : moment };
+    for (const node of holders) this.#holders.add(node);
+
+    const held = testsHolders ? { holders } : {};
+    const when = moment === 'resume' && !testsHolders ? 'first' : moment;
+    if (!testsCanary) return { when: testsRepair ? 'repair' : when, ...held };
 
     const releases = [...new Set([...this.#unproven, ...canarySteps.flatMap(changeKeys)])];
     for (const step of canarySteps) this.#canarySteps.add(step);
     this.#unproven = [];
 
-    return { when: 'canary', releases };
+    return { when: 'canary', releases, ...held };
   }
 }
 

@@ -1,14 +1,14 @@
 /** Tests the cluster after a change, until all that worked before works again, or something has failed throughout its grace period. */
 import { roughDuration } from '../../../base/duration.ts';
 import { IchorError } from '../../../base/errors.ts';
+import { nodeNames } from '../../../base/node-names.ts';
 import { monotonic, sleep } from '../../../base/system.ts';
 import { NO_SERVING_CERTIFICATE } from '../../../health/orphans.ts';
 import type { ProbeResult } from '../../../health/object-evidence.ts';
 import { isTrafficTest, probeFaults, type ProbeFault } from '../../../health/pod-probe/comparison.ts';
-import { readFailedTests, recordFailedTests } from '../../../health/pod-probe/failure-record.ts';
+import { isSameTest } from '../../../health/pod-probe/failure-record.ts';
 import { nodeObjectName } from '../../../observe/facts/kubernetes-nodes.ts';
 import { overlapsSetting } from '../../../talos/settings/setting.ts';
-import { probeSetting } from '../step/probe-setting.ts';
 import type { ActionOutcome, ProbeCause, ProbeMemory, ProbeTries, StepContext } from '../step/step-context.ts';
 import { BrokenError, GRACE_MS, revertsOnFailure } from '../step/way-back.ts';
 import {
@@ -27,6 +27,7 @@ import {
   type Suspects,
 } from './lost-results.ts';
 import type { ProbeArguments } from './probe-arguments.ts';
+import { recordLosses, recordOlderFaults } from './probe-failures.ts';
 import { keepBaseline } from './probe-note.ts';
 import { isClean, readChecks, summariseResults, testedNodes, testPods, unlessBroken } from './probe-reading.ts';
 import { ANY_REGISTRY } from './expected-tests.ts';
@@ -37,6 +38,8 @@ const FAILURE_HINTS = {
   after: 'The changes stay in place.',
   repair: 'The repair stays in place, and the changes that wait for it were not made.',
   first: 'The changes so far stay in place, and no further node was changed.',
+  resume: 'No further node was changed.',
+  manifests: "The changes so far stay in place, and Talos' manifests were not changed.",
   upgrade: 'The changes so far stay in place, and Kubernetes was not upgraded.',
   canary:
     'The canary keeps its change, and the nodes after it wait until the test passes. Correct the file and run this again, or remove `limits.canary` to go on anyway.',
@@ -94,6 +97,8 @@ export async function probeAfter(
       isUnproven: true,
     };
 
+  // A node that is out of reach says nothing about its last failure.
+  if (losses.length > 0 || unknown === undefined) await recordLosses(losses, context, memory);
   await refuseLastingLoss(args, { attempt, tries }, context, memory);
 
   const waitedMs = monotonic(clock) - tries.since;
@@ -103,7 +108,6 @@ export async function probeAfter(
   }
 
   if (isOpen) {
-    await recordFailure(losses, context);
     const message = `it is not known whether the cluster works as before the change: ${evidence}`;
     throw new IchorError(losses.length > 0 ? 'failed' : 'unreachable', message, {
       hint: failureHint(args, DOCTOR_HINT),
@@ -129,7 +133,8 @@ async function tryProbe(args: ProbeArguments, context: StepContext, memory: Prob
   memory.changed = machines;
 
   const results = await testPods(context, { pulls: memory.pulls, stuckMs: stuckMsOf(memory.tries, context) });
-  const faults = faultsSince(baselines, results).filter((fault) => isExpected(fault, args));
+  const inherited = faultsOfHolders(args, results, memory, context);
+  const faults = faultsSince(baselines, results, inherited).filter((fault) => isExpected(fault, args));
 
   // The checks come second, so that they see what the pods have made a node notice.
   const regressed = memory.checks === undefined ? [] : regressions(memory.checks, await readChecks(context));
@@ -158,6 +163,21 @@ async function tryProbe(args: ProbeArguments, context: StepContext, memory: Prob
     mayImprove: (isAnyUntested && expectsApi) || faults.some(({ history }) => history === 'unknown'),
     suspects: { changed, hasOtherFault: worse.some((result) => !own.includes(result) || result.id === 'talos-api') },
   };
+}
+
+/** Returns what the nodes with an earlier run's edit could do before that run, and cannot do now. */
+function faultsOfHolders(
+  { holders = [] }: ProbeArguments,
+  results: readonly ProbeResult[],
+  { inherited = [], earlierFailures = [] }: ProbeMemory,
+  { observation }: StepContext,
+): readonly ProbeFault[] {
+  const nodes = holders.map((name) => nodeObjectName(name, observation));
+
+  return probeFaults(inherited, results)
+    .filter(({ node, test }) => nodes.some((holder) => holder === node || test.endsWith(`:${holder}`)))
+    .filter((fault) => fault.history === 'broke' || earlierFailures.some((test) => isSameTest(test, fault)))
+    .map((fault) => ({ ...fault, history: 'broke' }));
 }
 
 /** Later tries wait for a stuck pod until the grace period ends, so that a slow node is never cut short twice. */
@@ -229,7 +249,6 @@ async function refuseLastingLoss(
   const decided = lasting.length > 0 || !namesSentSetting(cause, context) ? lasting : repeated.filter(isOfTraffic);
   if (decided.length === 0) return;
 
-  await recordFailure(losses, context);
   const message = `${lossesText(losses)}${args.mustPass ? '' : ', although that worked before the change'}${cause ? `. ${cause.message}` : ''}`;
   const advice = cause?.hint ?? DOCTOR_HINT;
   const hint = failureHint(args, advice);
@@ -273,33 +292,6 @@ async function pauseForRetry(
   return { kind: 'retry', why: `the test pods to pass (${evidence})` };
 }
 
-/** Records the failed tests in the cluster. A record that cannot be written must not hide the failure itself. */
-async function recordFailure(losses: readonly Loss[], context: StepContext): Promise<void> {
-  const server = probeSetting(context)?.server;
-  const faults = losses.flatMap((loss) => (loss.kind === 'test' ? loss.fault : []));
-  if (server === undefined || faults.length === 0) return;
-
-  await recordFailedTests(server, faults, context.signal).catch(() => context.signal.throwIfAborted());
-}
-
-/** Keeps `status` from calling the cluster healthy. What lies outside it may be closed on purpose, and is left out. */
-async function recordOlderFaults(faults: readonly ProbeFault[], context: StepContext): Promise<void> {
-  const { signal } = context;
-  const server = probeSetting(context)?.server;
-  const own = faults.filter(({ test }) => test !== 'upstream' && !test.startsWith('pull:'));
-  if (server === undefined || own.length === 0) return;
-
-  await readFailedTests(server, signal)
-    .then((recorded) =>
-      recordFailedTests(
-        server,
-        [...recorded.filter(({ isOld }) => isOld !== true), ...own.map((fault) => ({ ...fault, isOld: true }))],
-        signal,
-      ),
-    )
-    .catch(() => signal.throwIfAborted());
-}
-
 /**
  * Returns the results to compare with. Only the final probe must also pass what an earlier run broke, or the correction would never get
  * past the canary.
@@ -316,10 +308,11 @@ function baselinesFor(
 function faultsSince(
   baselines: readonly (readonly ProbeResult[])[],
   results: readonly ProbeResult[],
+  inherited: readonly ProbeFault[],
 ): readonly ProbeFault[] {
   const verdicts = baselines.toReversed().map((baseline) => probeFaults(baseline, results));
   const broken = verdicts.flat().filter(({ history }) => history === 'broke');
-  const all = [...(verdicts[0] ?? probeFaults([], results)), ...broken];
+  const all = [...(verdicts[0] ?? probeFaults([], results)), ...broken, ...inherited];
 
   return [...new Map(all.map((fault) => [lossOfTest(fault).key, fault])).values()];
 }
@@ -336,6 +329,8 @@ async function notePassed(args: ProbeArguments, results: readonly ProbeResult[],
       isDue: false,
       inherited: undefined,
       canary: undefined,
+      edits: undefined,
+      earlierEdits: undefined,
       changed: undefined,
       pulls: undefined,
     });
@@ -353,6 +348,12 @@ function adviceOn([fault]: readonly ProbeFault[]): string {
   return `${history} before this run. \`ichor doctor --probe\` looks for the cause.`;
 }
 
-function failureHint({ when, followsRevert }: ProbeArguments, advice: string): string {
-  return followsRevert === true ? advice : `${FAILURE_HINTS[when]} ${advice}`;
+function failureHint({ when, followsRevert, holders }: ProbeArguments, advice: string): string {
+  if (followsRevert === true) return advice;
+
+  const held =
+    holders &&
+    `An earlier run left its edit on ${nodeNames(holders)}, and no other node gets it until the test passes. Undo or correct the edit in the file, and run \`ichor apply\`.`;
+
+  return [FAILURE_HINTS[when], held, advice].filter(Boolean).join(' ');
 }

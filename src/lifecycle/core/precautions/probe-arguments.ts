@@ -2,8 +2,13 @@
 import type { Texts } from '../step/step.ts';
 
 export type ProbeArguments = {
-  /** The probes `repair`, `canary` and `first` come after that part of the plan, and `upgrade` before that of Kubernetes. The other steps wait for them. */
-  when: 'before' | 'repair' | 'canary' | 'first' | 'upgrade' | 'after';
+  /**
+   * The probes `repair`, `canary` and `first` come after that part of the plan. `resume` comes before the rest of an earlier run's rollout,
+   * `manifests` before their edit, and `upgrade` before that of Kubernetes. The other steps wait for them.
+   */
+  when: 'before' | 'repair' | 'canary' | 'first' | 'resume' | 'manifests' | 'upgrade' | 'after';
+  /** The nodes that have an earlier run's edit. They must do all that they did before that run. */
+  holders?: Texts;
   mustPass?: true;
   /** The canary's changes that reach no other node until this probe has passed. */
   releases?: Texts;

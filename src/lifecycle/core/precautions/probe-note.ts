@@ -4,6 +4,7 @@
  */
 import * as z from 'zod';
 import type { Clock } from '../../../base/system.ts';
+import { readFailedTests } from '../../../health/pod-probe/failure-record.ts';
 import type { ObjectServer } from '../../../kubernetes/port.ts';
 import { getRecord, putRecord, RECORDS, removeRecord } from '../../../kubernetes/records.ts';
 import type { Notes } from '../../../store/notes.ts';
@@ -20,6 +21,7 @@ const NOTE_FORM = z.object({
   results: z.array(TESTED).min(1),
   notRun: z.array(NOT_RUN).default([]),
   canary: z.object({ changes: texts, baseline: z.array(z.union([TESTED, NOT_RUN])) }).optional(),
+  edits: texts.optional(),
 });
 type Note = z.infer<typeof NOTE_FORM>;
 
@@ -59,6 +61,7 @@ export function openProbeMemory({ notes, tools, clock }: Stores, finishesEarlier
         results,
         notRun: all.filter(({ kind }) => kind !== 'tested'),
         canary: memory.canary && { baseline: memory.baseline ?? [], ...memory.canary },
+        edits: memory.edits,
       });
       const written =
         results.length === 0
@@ -79,6 +82,7 @@ export function openProbeMemory({ notes, tools, clock }: Stores, finishesEarlier
         inherit(note);
         memory.canary = note?.canary;
         memory.isDue = finishesEarlier && note !== undefined;
+        await recallEdits(memory, note, finishesEarlier ? tools.kubernetes?.()?.objects : undefined);
       } else if (!isRead && finishesEarlier)
         // Ichor 0.5 also kept a copy on this computer. It counts until the cluster answers.
         inherit(parseNote((await notes?.read(NOTE).catch(() => undefined)) ?? '', clock));
@@ -86,6 +90,15 @@ export function openProbeMemory({ notes, tools, clock }: Stores, finishesEarlier
   };
 
   return memory;
+}
+
+/** The record of a failed test has its edits too, since it outlives the baseline. */
+async function recallEdits(memory: ProbeMemory, note: Note | undefined, objects?: ObjectServer): Promise<void> {
+  const recorded = objects && (await readFailedTests(objects).catch(() => memory.earlierFailures));
+  const failures = recorded?.filter(({ isOld }) => isOld !== true) ?? [];
+  const edits = [...new Set([...(note?.edits ?? []), ...(failures[0]?.edits ?? [])])];
+
+  Object.assign(memory, { edits, earlierEdits: edits, earlierFailures: failures });
 }
 
 export async function keepBaseline(memory: ProbeMemory): Promise<void> {

@@ -1,4 +1,5 @@
 /** Tests the cluster before, during and after a change. Only what worked before and fails afterwards fails the run. */
+import type { PlanInput } from '../step/draft.ts';
 import { NO_OUTCOME } from '../step/outcome.ts';
 import type { ProbeMemory } from '../step/step-context.ts';
 import { defineStep, done, due } from '../step/step-kind.ts';
@@ -8,12 +9,15 @@ import type { ProbeArguments } from './probe-arguments.ts';
 import { probeBefore } from './probe-before.ts';
 import { keepBaseline } from './probe-note.ts';
 import { SUBJECT } from './probe-reading.ts';
+import { withEditsOf } from './unproven-edits.ts';
 
 const MOMENTS = {
   before: 'before the change',
   repair: 'after the repair',
   canary: "after the canary's change",
   first: "after the first node's change",
+  resume: "before an earlier run's change goes on",
+  manifests: "before the change of Talos' manifests",
   upgrade: 'before the upgrade of Kubernetes',
   after: 'after the change',
 };
@@ -33,7 +37,8 @@ export const probePods = defineStep<ClusterStep<ProbeArguments>>({
   describe: ({ args }) => `test ${SUBJECT} ${MOMENTS[args.when]}`,
   outcome({ args: { when } }) {
     if (when === 'before') return { ...NO_OUTCOME, finished: 'tested the pod network before the change' };
-    if (when === 'first') return { ...NO_OUTCOME, finished: 'tested pods before the next node' };
+    if (when === 'manifests') return { ...NO_OUTCOME, finished: 'tested pods before the change of manifests' };
+    if (when === 'first' || when === 'resume') return { ...NO_OUTCOME, finished: 'tested pods before the next node' };
     if (when === 'upgrade') return { ...NO_OUTCOME, finished: 'tested pods before the upgrade' };
     return { does: [when === 'canary' ? 'test the canary' : 'test Services and DNS'] };
   },
@@ -45,9 +50,15 @@ export const probePods = defineStep<ClusterStep<ProbeArguments>>({
 });
 
 /** Call this before a round's steps, so that another run can judge them if this one is killed. */
-export async function noteProbedRound(steps: readonly Step[], memory: ProbeMemory = {}): Promise<void> {
+export async function noteProbedRound(
+  steps: readonly Step[],
+  input: PlanInput,
+  memory: ProbeMemory = {},
+): Promise<void> {
   const probes = probePods.among(steps);
   if (probes.length === 0) return;
+
+  memory.edits = withEditsOf(steps, input, memory.edits);
   const changes = new Set([...(memory.canary?.changes ?? []), ...probes.flatMap(({ args }) => args.releases ?? [])]);
   if (changes.size > 0) memory.canary = { ...memory.canary, changes: [...changes] };
   if (memory.baseline !== undefined) await keepBaseline(memory);

@@ -16,6 +16,7 @@ import { byRule } from '../../../reference/rules/rules.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import { readyNodes } from '../step/probe-setting.ts';
 import { saveEtcd } from './save-etcd.ts';
+import { findHolders } from './unproven-edits.ts';
 
 /**
  * Adds the pod probes to a plan. Each round of a run ends with a probe, which is the next round's baseline, so an upgrade path stops at
@@ -31,6 +32,7 @@ export function withProbes(plan: Plan, input: PlanInput, memory: ProbeMemory = {
     canary: hasInterimProbes ? input.cluster.limits.canary : undefined,
     unproven: memory.canary?.changes ?? [],
     firstNodes: firstNodesOf(risky.filter(isRolledOut), input),
+    holdersOf: findHolders(input, memory.earlierEdits),
   };
   const makeProbe = probeMaker(input, risky);
 
@@ -70,7 +72,10 @@ function baselineArguments(steps: readonly Step[], rollout: Rollout, input: Plan
     stepsOnCanary(rollout).length > 0 || probePods.among(steps).some(({ args }) => args.when === 'repair');
   const omits = nodesWithoutKubelet(input, rollout.risky);
 
-  const pullsOn = pullingNodes(rollout.risky, input);
+  // One node that already has an edit of the registries shows whether it works.
+  const pulling = pullingNodes(rollout.risky, input);
+  const holders = probePods.among(steps).flatMap(({ args }) => args.holders ?? []);
+  const pullsOn = pulling.length === 0 ? [] : [...new Set([...pulling, ...holders.slice(0, 1)])];
 
   return {
     when: 'before',

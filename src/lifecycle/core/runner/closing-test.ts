@@ -37,7 +37,8 @@ function isTestOwed({ request, steps }: Run, log: ChangeLog, outcomes: readonly 
   // Traffic may have to fail while an edit is half made.
   const changed = new Set<string | undefined>([undefined, ...log.changes.map(({ step }) => step.node)]);
   const undone = outcomes.flatMap(({ kind, step }) => (kind === 'done' || kind === 'skipped' ? [] : step));
-  if (steps.some(isPartOfOutage) || undone.some((step) => changed.has(step.node) && completesTraffic(step, steps)))
+  const sent = log.changes.map(({ step }) => step);
+  if (steps.some(isPartOfOutage) || undone.some((step) => changed.has(step.node) && completesTraffic(step, sent)))
     return false;
 
   const ancestors = ancestorsOf(steps);

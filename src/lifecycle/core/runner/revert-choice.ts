@@ -62,14 +62,14 @@ function choose(
       wayBack.kind === 'none' && wayBack.why,
       closedNodes.has(step.node) && 'a later step on that node stays',
       wayBack.kind === 'version' && !takesVersions && 'a pod test takes no upgrade back',
-      areManifestsSynced && traitsOf(step).precedesManifests === true && "Talos' manifests have been synced with it",
     ].find((reason) => reason !== false);
+    const isSynced = areManifestsSynced && traitsOf(step).precedesManifests === true;
 
-    if (why === undefined) reverted.push(change);
-    else {
-      kept.push({ step, why });
-      closedNodes.add(step.node);
-    }
+    // An edit of the manifests has a step of its own, and the node's other settings do not depend on it.
+    if (why !== undefined || (isSynced && wayBack.kind !== 'config')) closedNodes.add(step.node);
+
+    if (why === undefined && !isSynced) reverted.push(change);
+    else kept.push({ step, why: why ?? "Talos' manifests have been synced with it" });
   }
 
   return { reverted, kept };

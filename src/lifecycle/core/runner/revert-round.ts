@@ -12,6 +12,7 @@ import { heldEditOf } from '../plan/held-edits.ts';
 import { nodesText } from '../plan/pending-text.ts';
 import { probePods } from '../precautions/probe-pods.ts';
 import { makeRevertStep, revertIdOf } from '../step/revert-change.ts';
+import type { ProbeMemory } from '../step/step-context.ts';
 import { kindOf, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import { BrokenError, revertsOnFailure } from '../step/way-back.ts';
@@ -133,13 +134,17 @@ async function recordSuspects({ parts, signal }: Run, suspects: string): Promise
 }
 
 /** Tells the user of an interrupted run what becomes of the changes that only this run could have reverted. Returns undefined if there are none. */
-export function lostWayBackHint(log: ChangeLog | undefined, { outcomes }: Progress): string | undefined {
+export function lostWayBackHint(
+  log: ChangeLog | undefined,
+  { outcomes }: Progress,
+  { failing = [] }: ProbeMemory,
+): string | undefined {
   const isBack = ({ step }: Change): boolean =>
     outcomes.some((outcome) => outcome.kind === 'done' && outcome.step.id === revertIdOf(step));
   const left = log?.revertible.filter((change) => !isBack(change)) ?? [];
   if (log === undefined || left.length === 0) return undefined;
 
-  return hasBreak(log, outcomes) || outcomes.some(({ kind }) => kind === 'failed')
+  return failing.length > 0 || hasBreak(log, outcomes) || outcomes.some(({ kind }) => kind === 'failed')
     ? `The failed change may still be on ${changedNodesText(left)}, and no later run takes it back. Correct the edit in the file, and run \`ichor apply\`.`
     : `Run the same command again to continue. It cannot take back what this run has changed on ${changedNodesText(left)}.`;
 }

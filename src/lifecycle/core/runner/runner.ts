@@ -72,7 +72,7 @@ export async function runOperation(
   const called = new Set<Step>();
   const ended = await runRounds(session, called, windDown).catch((reason: unknown): Ending =>
     signal.aborted
-      ? { exit: 130, message: 'stopped', hint: lostWayBackHint(windDown.log, progress) ?? hint }
+      ? { exit: 130, message: 'stopped', hint: lostWayBackHint(windDown.log, progress, probes) ?? hint }
       : endingForError(reason),
   );
   windDown.close();
@@ -146,7 +146,7 @@ async function runRound({ operation, approval }: Session, run: Run, windDown: Wi
   await run.request.prepare?.(steps, signal);
   const preparing = preparingSteps(steps);
   const onlyPrepares = preparing.length > 0;
-  if (!onlyPrepares) await noteProbedRound(steps, parts.tools.probes);
+  if (!onlyPrepares) await noteProbedRound(steps, run.input, parts.tools.probes);
 
   // Only an operation that applies the file has changes to take back.
   const changes = operation.converges === true ? windDown.beginRound(parts.tools) : undefined;

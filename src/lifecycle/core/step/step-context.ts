@@ -17,6 +17,7 @@ import type { Rotation } from './rotation-tools.ts';
 import type { SnapshotStore } from '../../../store/snapshots.ts';
 import type { Report } from '../../../base/report.ts';
 import type { IchorError } from '../../../base/errors.ts';
+import type { FailedTest } from '../../../health/pod-probe/failure-record.ts';
 import type { PullTest } from '../../../health/pod-probe/pulls.ts';
 import type { HealthResult } from '../../../health/results.ts';
 import type { CauseOfProbe } from '../../../health/run-causes.ts';
@@ -118,6 +119,14 @@ export interface ProbeMemory {
   inherited?: readonly ProbeResult[] | undefined;
   /** The canary's changes that no probe has passed yet. `baseline` is set if an earlier run made them. */
   canary?: { readonly changes: readonly string[]; readonly baseline?: readonly ProbeResult[] } | undefined;
+  /** The edits of this run and of earlier ones that no closing probe has passed, as `editMark` names them. */
+  edits?: readonly string[] | undefined;
+  /** Those of earlier runs. */
+  earlierEdits?: readonly string[] | undefined;
+  /** The tests that earlier runs have seen fail after a change. */
+  earlierFailures?: readonly FailedTest[] | undefined;
+  /** The tests that this run has recorded as failed, and has not seen pass since. */
+  failing?: readonly FailedTest[] | undefined;
   /** Reads what an earlier run has left, until this run has its own baseline. Call it after an observation, which finds the API server. */
   readonly recall?: () => Promise<void>;
   /** Stores the baseline and `canary` for later runs. An empty list ends that. */

@@ -165,6 +165,8 @@ export interface Traits {
   readonly pulls?: 'boot-medium' | 'installer' | 'kubernetes';
   /** The step changes the inputs of Talos' manifests, so the manifest sync must wait for it. */
   readonly precedesManifests?: boolean;
+  /** The step waits for the changes of all nodes, so its own node has recovered from an earlier disruption without it. */
+  readonly followsAllNodes?: boolean;
   /** The step is the manifest sync. */
   readonly syncsManifests?: boolean;
   /** The step is ordered after other steps only out of caution, and can run while they are postponed. */

@@ -203,24 +203,6 @@ describe.each(['pair', 'three'] as const)('on the cluster "%s", a breaking edit'
   });
 });
 
-test.each([
-  ['v1.35.4', 'cp-1'],
-  ['v1.35.5', 'cp-1, w-1'],
-])(
-  'with Kubernetes %s, the plan names each node that keeps an edit beside a sync of manifests',
-  async (version, nodes) => {
-    const proxy = { cluster: { proxy: { extraArgs: { v: '2' } } } };
-    const text = withPatches(onNode(PAIR.replace('v1.35.4', version), 'cp-1', proxy), dnsAddress.patch);
-    const world = await edited(text, { confirmed: ['sync:manifests'] }, SAVED.pair);
-    const { findings } = (await world.plan()).plan;
-
-    expect((await world.apply()).exit).toBe(3);
-
-    expect((await nodesWith(world, dnsAddress.mark)).join(', ')).toBe(nodes);
-    expect(findings.map(({ message }) => message).join()).toContain(`no changed setting on ${nodes} can be reverted`);
-  },
-);
-
 test('a sound edit and a patch release are applied by one run', async () => {
   const world = await edited(withPatches(FILES.three.replace('v1.35.4', 'v1.35.5'), SOUND), {}, SAVED.three);
 
@@ -317,7 +299,8 @@ test('a run that goes on after an interruption takes its own changes back, and s
   const text = withPatches(FILES.three, dnsAddress.patch);
   const first = await withEventAt(text, /^step-done change-config\/cp-1/, () => stop.abort());
   await first.apply(stop.signal);
-  const second = await operatorWorld({ text }, { inside: first });
+  const other = withPatches(FILES.three, { machine: { kubelet: { clusterDNS: ['10.96.0.54'] } } });
+  const second = await operatorWorld({ text: other }, { inside: first });
 
   const { message, hint } = await second.apply();
 

@@ -186,7 +186,10 @@ describe('a checkout', { timeout: 300_000 }, () => {
     const { apply, consents } = await cluster();
     const origin = repository();
     const flux = `{ repo: "https://git.example/ops", path: home, credentials: { username: git, password: { file: password.txt } } }`;
-    origin.commit({ 'cluster.yaml': `${BASE}scheduling: true\ngitops: { flux: ${flux} }\n`, 'password.txt': 'first-token' });
+    origin.commit({
+      'cluster.yaml': `${BASE}scheduling: true\ngitops: { flux: ${flux} }\n`,
+      'password.txt': 'first-token',
+    });
     const older = [repository(origin.folder), archiveOf(origin)];
     await apply(origin);
     origin.commit({ 'password.txt': 'second-token' });
@@ -227,6 +230,23 @@ describe('a checkout', { timeout: 300_000 }, () => {
     await apply(origin, 3);
 
     for (const place of older) expect(await consents(place)).toEqual([]);
+  });
+
+  test('may undo an edit whose run was killed after a failed test', async () => {
+    const { apply, consents, open } = await cluster();
+    const origin = repository();
+    origin.commit({ 'cluster.yaml': BASE });
+    const older = archiveOf(origin);
+    await apply(origin);
+    origin.commit(withPatch(BREAKING_EDITS.dnsAddress.patch));
+
+    const kill = new AbortController();
+    const world = await open(origin, {
+      onEvent: (event) => void (JSON.stringify(event).includes('The test is repeated') && kill.abort()),
+    });
+    expect((await world.apply(kill.signal)).exit).toBe(130);
+
+    expect(await consents(older)).toEqual([]);
   });
 
   test('is not taken for current because the record cannot be read', async () => {
