@@ -2,7 +2,7 @@
 import { basename } from 'node:path';
 import type { SnapshotOccasion } from '../store/snapshots.ts';
 import { removeBackup } from './missing-key.ts';
-import { backupsIn, timeForName } from './names.ts';
+import { backupsIn, goodBackups, timeForName } from './names.ts';
 import type { BackupPlace } from './places/port.ts';
 import { openBackupWriter, writeVerified, type BackupSettings, type TakenBackup } from './write-backup.ts';
 
@@ -39,8 +39,8 @@ function suffixFor({ isBeforeRecovery, isBeforeWipe, isResumed }: SnapshotOccasi
 /** Keeps the last three good copies, not counting those of resumed upgrades. The new copy stays even if the clock was set back. */
 async function pruneCopies(place: BackupPlace, newName: string): Promise<void> {
   const others = (await backupsIn(place, undefined)).filter(({ name }) => PRUNABLE_NAME.test(name) && name !== newName);
-  const kept = others
-    .filter(({ name, isMissingKey }) => isMissingKey !== true && !name.includes('-resumed'))
+  const kept = goodBackups(others)
+    .filter(({ name }) => !name.includes('-resumed'))
     .slice(0, newName.includes('-resumed') ? COPIES_TO_KEEP : COPIES_TO_KEEP - 1);
   for (const copy of others) if (!kept.includes(copy)) await removeBackup(place, copy);
   for (const name of (await place.listUnfinished?.()) ?? []) if (PRUNABLE_NAME.test(name)) await place.remove(name);

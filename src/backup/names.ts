@@ -4,8 +4,11 @@ import { counted } from '../base/plural.ts';
 import { markerName } from './missing-key.ts';
 import type { BackupPlace, StoredFile } from './places/port.ts';
 
-/** `automatic`: saved by Ichor before it changed the cluster. These have their own retention. */
-export type BackupSource = 'ichor' | 'talos-backup' | 'automatic';
+/**
+ * An `automatic` backup was saved by a run before it changed the cluster, and a `daily` one belongs to a cluster without backup settings. Each
+ * of the two has its own retention.
+ */
+export type BackupSource = 'ichor' | 'talos-backup' | 'automatic' | 'daily';
 
 export interface ListedBackup extends Pick<StoredFile, 'name' | 'sizeBytes'> {
   /** The path or URL to pass to `backup verify` and `restore`. */
@@ -20,6 +23,10 @@ export interface ListedBackup extends Pick<StoredFile, 'name' | 'sizeBytes'> {
 const ICHOR_BACKUP = /^(.+)-(\d{4}-\d\d-\d\d)T(\d\d)-(\d\d)-(\d\d)Z\.tar(?:\.age)?$/;
 /** `CLUSTER-TIME.snap[.zst][.age]`, with the time in RFC 3339. */
 const TALOS_BACKUP = /^(.+)-(\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:Z|[+-]\d\d:\d\d))\.snap(?:\.zst)?(?:\.age)?$/;
+const DAILY_BACKUP = /^etcd-[\dT-]+-daily\.tar\.age$/;
+
+/** How far the clock of the computer that took a backup may be ahead. */
+const CLOCK_SKEW_MS = 86_400_000;
 
 /** `home-2026-03-04T05-06-07Z.tar.age`. The name has no colons, because network shares and USB drives reject them. */
 export function backupName(cluster: string, takenAt: number, isEncrypted: boolean): string {
@@ -44,7 +51,7 @@ export function parseBackupName(
   const takenAt =
     cluster === undefined ? parseCopyTime(name) : Date.parse(ours === undefined ? time : `${day}T${clock.join(':')}Z`);
   if (Number.isNaN(takenAt)) return undefined;
-  if (cluster === undefined) return { source: 'automatic', takenAt };
+  if (cluster === undefined) return { source: DAILY_BACKUP.test(name) ? 'daily' : 'automatic', takenAt };
 
   return { cluster, source: ours === undefined ? 'talos-backup' : 'ichor', takenAt };
 }
@@ -79,9 +86,27 @@ export async function backupsIn(place: BackupPlace, cluster: string | undefined)
     .toSorted(newestFirst);
 }
 
-/** Filters out backups whose secrets bundle is known to lack a key. */
+/** Says why a listed file is known to be no usable backup. */
+export function backupDefect({ sizeBytes, isMissingKey }: ListedBackup): 'empty' | 'key missing' | undefined {
+  if (sizeBytes === 0) return 'empty';
+
+  return isMissingKey === true ? 'key missing' : undefined;
+}
+
+/** `ichor`, or `ichor (empty)` for a backup with a defect. */
+export function sourceText(backup: ListedBackup, source: string = backup.source): string {
+  const defect = backupDefect(backup);
+
+  return defect === undefined ? source : `${source} (${defect})`;
+}
+
 export function goodBackups(backups: readonly ListedBackup[]): readonly ListedBackup[] {
-  return backups.filter(({ isMissingKey }) => isMissingKey !== true);
+  return backups.filter((backup) => backupDefect(backup) === undefined);
+}
+
+/** The backup whose age all views report. One that is dated far ahead is ignored, since it would hide a schedule that has stopped. */
+export function newestGoodBackup(backups: readonly ListedBackup[], now: number): ListedBackup | undefined {
+  return goodBackups(backups).find(({ takenAt }) => takenAt <= now + CLOCK_SKEW_MS);
 }
 
 export function newestFirst(one: Pick<ListedBackup, 'takenAt'>, other: Pick<ListedBackup, 'takenAt'>): number {

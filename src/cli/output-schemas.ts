@@ -83,6 +83,7 @@ const status = z.looseObject({
       claims: z.number().optional(),
       savedClaims: z.number().optional(),
       isWarning: flag,
+      daily: z.enum(['taken', 'ci', 'pod', 'no-key', 'no-file']).optional(),
     })
     .optional(),
   unreadyWorkloads: z

@@ -12,6 +12,8 @@ export const VARIABLES: Readonly<Record<string, string>> = {
     'How many seconds a process can be unresponsive before it loses its clusters and locks in the shared store. Default: 75.',
   ICHOR_VOLUME:
     'A persistent directory for `STATE/snapshots/` and `STATE/bundles/`, so that they outlive the pod. Used with a shared store.',
+  'CI, GITHUB_ACTIONS, TF_BUILD, JENKINS_URL, TEAMCITY_VERSION, CODEBUILD_BUILD_ID':
+    'Set by CI services. Ichor then takes no [daily backup](../guide/backup.md#daily-backups), since it would be lost with the job.',
   ICHOR_WORLD_STORE: 'Replaces `ICHOR_STORE` when the machines are simulated. `ICHOR_STORE` is then ignored.',
   ICHOR_UI_TOKEN:
     'A fixed access token for the web view. Ichor does not print it. By default, Ichor generates a new token at each start.',
@@ -113,7 +115,7 @@ export const LOCAL_FILES: Readonly<Record<string, readonly [holds: string, ifDel
     'Safe once the current bundle is committed and pushed.',
   ],
   'STATE/snapshots/CLUSTER/': [
-    'The backups that Ichor takes before upgrades, restores, recoveries and wipes. An encrypted backup from before an upgrade is copied to `backup.to`. All other backups go here unless `backup.to` is set. Backups are encrypted if the secrets bundle is encrypted or `backup.recipients` is set.',
+    'The backups that Ichor takes before upgrades, restores, recoveries and wipes, and the daily backups of a cluster without backup settings (`etcd-TIME-daily.tar.age`). An encrypted backup from before an upgrade is copied to `backup.to`. All other backups go here unless `backup.to` is set. Backups are encrypted if the secrets bundle is encrypted or `backup.recipients` is set.',
     'You lose these backups, which may be the only copy.',
   ],
   'CACHE/images/': ['Downloaded ISOs, kernels and other boot assets.', 'Ichor downloads them again.'],

@@ -8,6 +8,16 @@ export interface SnapshotStore {
   save(chunks: AsyncIterable<Uint8Array>, how?: SnapshotOccasion): Promise<string>;
   /** Why `save` is certain to be refused. It changes nothing. */
   obstacle?(): Promise<{ readonly message: string; readonly hint?: string | undefined } | undefined>;
+  /** Absent if the run can never take the daily backup of a cluster without backup settings. */
+  readonly daily?: DailyBackupStore | undefined;
+}
+
+export interface DailyBackupStore {
+  /** True if this computer takes the cluster's daily backup, and today's is missing. */
+  readonly isDue: () => Promise<boolean>;
+  /** Works like `SnapshotStore.save`, and then deletes the daily backups that have expired. */
+  readonly save: (chunks: AsyncIterable<Uint8Array>) => Promise<string>;
+  readonly warn: (text: string) => void;
 }
 
 export interface SnapshotOccasion {

@@ -46,7 +46,9 @@ export async function pruneBackups(
       hint: 'Set `backup: { retention: { hourly: 24, daily: 7, weekly: 4 } }`, and adjust the numbers.',
     });
 
-  const all = (await backupsIn(place, cluster.name)).filter(({ source }) => source !== 'automatic');
+  const all = (await backupsIn(place, cluster.name)).filter(
+    ({ source }) => source === 'ichor' || source === 'talos-backup',
+  );
   const backups = all.filter(({ name, takenAt }) => name === verified || takenAt <= now + SKEW_MS);
   const futureBackups = all.filter((one) => !backups.includes(one)).map((one) => ({ ...one, keptAs: ['dated ahead'] }));
   if (backups.length === 0) return futureBackups;

@@ -1,9 +1,12 @@
 /** Takes backups of a running cluster: manual and scheduled backups, and a run's automatic copies. */
+import { basename } from 'node:path';
 import { saveAutomaticCopy } from '../../backup/automatic-copies.ts';
+import { dailyBackupName, pruneDailyBackups } from '../../backup/daily-backups.ts';
+import { createFolderPlace } from '../../backup/places/folder.ts';
 import { MissingKeyError } from '../../backup/missing-key.ts';
 import { backupName } from '../../backup/names.ts';
 import { openBackupWriter, type BackupSettings, type TakenBackup } from '../../backup/write-backup.ts';
-import { IchorError } from '../../base/errors.ts';
+import { IchorError, messageOf } from '../../base/errors.ts';
 import { bundleRefusal, outdatedBundle, saveBestDatabase } from '../../lifecycle/core/index.ts';
 import { NodeSessions } from '../../observe/discovery/node-sessions.ts';
 import type { BundleState } from '../../observe/facts/bundle-state.ts';
@@ -16,7 +19,14 @@ import { sayWarning, type Host } from '../environment/host.ts';
 import type { Environment } from '../environment/environment.ts';
 import { openAccess, type At } from '../nodes/access.ts';
 import { findMissingKey, openIncludedBundle } from './backup-keys.ts';
-import { copyLocation, durableBackupLocation, openPlace, openPlaceForCopies, openUsualPlace } from './backup-places.ts';
+import {
+  copyLocation,
+  durableBackupLocation,
+  localFolder,
+  openPlace,
+  openPlaceForCopies,
+  openUsualPlace,
+} from './backup-places.ts';
 import { collectProject } from './backup-project.ts';
 import { rememberPlace } from './last-place.ts';
 import { openPlaceOffCluster } from './off-cluster.ts';
@@ -29,7 +39,7 @@ export interface BackupRequest {
   readonly at?: readonly At[] | undefined;
 }
 
-interface BackupSubject {
+export interface BackupSubject {
   readonly cluster: Cluster;
   readonly environment: Environment;
   /** The run's bundle. If the backup includes no bundle, decryption is tested with this one. */
@@ -72,18 +82,63 @@ export async function takeBackup(
     taken = await write(snapshot);
     return taken.location;
   };
-  const { way } = await openAccess(host, { cluster, bundle, environment, at });
-  reportOutdated(host, await verifyBundleOver(way, { cluster, bundle, environment }, host.signal), cluster);
-  const reach = new NodeSessions(way);
-  const nodes = controlPlanes(cluster).map((node) => node.name);
-  const location = await saveBestDatabase({ reach, nodes, save, signal: host.signal }, (text) =>
-    sayWarning(host, text),
-  ).finally(() => reach.close());
+  const location = await saveFromCluster(host, { cluster, environment, bundle, at }, save);
   if (to !== undefined) await rememberPlace(host, cluster, environment, to);
   if (taken === undefined) throw new IchorError('internal', 'no backup was written');
   if (taken.manifest.missingKey === undefined) return taken;
 
   throw new MissingKeyError(location, cluster.secrets, taken.manifest.missingKey);
+}
+
+/** Takes the daily backup outside a run. Resolves with its path. */
+export async function takeDailyBackup(
+  host: Host,
+  { cluster, environment }: Pick<BackupSubject, 'cluster' | 'environment'>,
+): Promise<string> {
+  const subject = { cluster, environment, bundle: await openBundle(host, cluster) };
+
+  return saveFromCluster(host, subject, (snapshot) => saveDailyBackup(host, subject, snapshot));
+}
+
+/** Saves the snapshot in the default directory, always encrypted, and deletes the daily backups that have expired. */
+export async function saveDailyBackup(
+  host: Host,
+  subject: BackupSubject,
+  snapshot: AsyncIterable<Uint8Array>,
+): Promise<string> {
+  const { cluster, environment } = subject;
+  const recipients = await backupRecipients(host, cluster);
+  if (recipients.length === 0) throw new IchorError('refused', `${cluster.secrets} has no age recipients`);
+
+  const place = createFolderPlace(localFolder(cluster, environment));
+  const settings = await collectSettings(host, subject, true);
+  const write = await openBackupWriter({ ...settings, place, recipients, nameAt: dailyBackupName });
+  const { location, manifest } = await write(snapshot);
+
+  await pruneDailyBackups(place, basename(location)).catch((reason: unknown) =>
+    sayWarning(host, `old daily backups could not be deleted: ${messageOf(reason)}`),
+  );
+  if (manifest.missingKey !== undefined) throw new MissingKeyError(location, cluster.secrets, manifest.missingKey);
+
+  return location;
+}
+
+/** Connects to the control planes, and passes the best etcd database that they have to `save`. */
+async function saveFromCluster(
+  host: Host,
+  subject: BackupSubject & Pick<BackupRequest, 'at'>,
+  save: (snapshot: AsyncIterable<Uint8Array>) => Promise<string>,
+): Promise<string> {
+  const { cluster } = subject;
+  const { way } = await openAccess(host, subject);
+  reportOutdated(host, await verifyBundleOver(way, subject, host.signal), cluster);
+
+  const reach = new NodeSessions(way);
+  const nodes = controlPlanes(cluster).map((node) => node.name);
+
+  return saveBestDatabase({ reach, nodes, save, signal: host.signal }, (text) => sayWarning(host, text)).finally(() =>
+    reach.close(),
+  );
 }
 
 /** Warns about an outdated bundle. Throws only if every control plane has a different Talos CA. */

@@ -19,6 +19,7 @@ import {
   listBackupsWithTimeout,
   localFolder,
 } from '../backups/backup-places.ts';
+import { dailyBackupPolicy } from '../backups/daily-policy.ts';
 import { openVolumeBackups } from '../backups/volume-backups.ts';
 import { bundleExpiries, clientExpiries, nodeExpiries } from '../credentials/certificates.ts';
 import type { Host } from '../environment/host.ts';
@@ -71,7 +72,10 @@ export async function readUpkeep(
 
   return {
     backups: isJudged(reading) ? backups : undefined,
-    ...(isSummarized && { summarizedBackups: backups }),
+    ...(isSummarized && {
+      summarizedBackups: backups,
+      dailyBackups: await dailyBackupPolicy(host, way.cluster, way.environment),
+    }),
     volumeBackups,
     ...(reading.timeouts.length > 0 && { isStoreSlow: true }),
     certificates: [...local, ...ofNodes],

@@ -20,6 +20,7 @@ import type { Finding } from '../../spec/finding.ts';
 import type { Cluster, RebootMode } from '../../spec/model.ts';
 import type { SnapshotStore } from '../../store/snapshots.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
+import { openDailyBackups } from '../backups/daily-store.ts';
 import { listKnownBackups } from '../backups/last-place.ts';
 import { withSimulatedKept, writeKeptSecrets } from '../backups/kept-secrets.ts';
 import { openVolumeBackups } from '../backups/volume-backups.ts';
@@ -176,6 +177,7 @@ function openSnapshots(host: Host, request: SessionRequest, bundle: SecretsBundl
       const { takeAutomaticCopy } = await import('../backups/take-backup.ts');
       return takeAutomaticCopy(host, { ...request, bundle }, chunks, occasion);
     },
+    daily: request.isThrowaway === true ? undefined : openDailyBackups(host, { ...request, bundle }),
     obstacle: () =>
       backupRecipients(host, request.cluster).then(
         () => undefined,

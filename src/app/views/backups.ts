@@ -4,6 +4,8 @@ import { counted } from '../../base/plural.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { installedFeatures } from '../../spec/node-features.ts';
 import { backupPeriodMs, isBackupDue, writtenPeriodMs } from '../watch/scheduled-backups.ts';
+import { DAILY_RETENTION } from '../../backup/daily-backups.ts';
+import type { DailyBackups } from '../../health/gather/protection.ts';
 
 export interface ScheduleText {
   /** `every 6 hours` */
@@ -11,6 +13,37 @@ export interface ScheduleText {
   readonly tone: 'warning' | 'idle';
   readonly text: string;
   readonly hint?: string;
+}
+
+const NOT_SCHEDULED = {
+  word: 'not scheduled',
+  tone: 'warning',
+  text: 'The cluster file schedules no backup.',
+} as const;
+
+const DAILY_ADVICE: Readonly<Record<Exclude<DailyBackups, 'taken'>, string>> = {
+  ci: 'Set `backup.to`: Ichor keeps no daily backup in CI.',
+  pod: 'Set `backup.to`: a daily backup would be lost with this pod.',
+  'no-key': 'Set `backup.to` and `backup.recipients`: Ichor has no age key to encrypt a daily backup.',
+  'no-file': 'Set `backup.to` in a cluster file: Ichor takes no daily backup with --talosconfig.',
+};
+
+/** Says what to set if a cluster without backup settings gets no daily backup from this computer. */
+export function dailyBackupAdvice(daily: DailyBackups | undefined): string | undefined {
+  return daily === undefined || daily === 'taken' ? undefined : DAILY_ADVICE[daily];
+}
+
+/** Undefined for a cluster file with backup settings. */
+export function dailyScheduleText(daily: DailyBackups | undefined): ScheduleText | undefined {
+  if (daily === undefined) return undefined;
+  if (daily !== 'taken') return { ...NOT_SCHEDULED, hint: DAILY_ADVICE[daily] };
+
+  return {
+    word: 'every day',
+    tone: 'idle',
+    text: `\`ichor watch\` and \`ichor apply\` take a backup every day, and keep ${DAILY_RETENTION.daily} daily and ${DAILY_RETENTION.weekly} weekly ones on this computer.`,
+    hint: 'Set `backup.to` to keep backups somewhere else.',
+  };
 }
 
 /**
@@ -27,9 +60,7 @@ export function scheduleText(
   if (periodMs === undefined)
     return (
       job ?? {
-        word: 'not scheduled',
-        tone: 'warning',
-        text: 'The cluster file schedules no backup.',
+        ...NOT_SCHEDULED,
         hint: 'Set `backup.every` and run `ichor watch`, unless a timer of your own runs `ichor backup`.',
       }
     );

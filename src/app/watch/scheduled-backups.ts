@@ -1,12 +1,13 @@
 /** Takes scheduled backups. The due time is derived from existing backups, so a restart or takeover causes no duplicates. */
 import { basename } from 'node:path';
 import { monotonic, withDeadline } from '../../base/system.ts';
+import { isDailyBackupDue } from '../../backup/daily-backups.ts';
 import { goodBackups, type ListedBackup } from '../../backup/names.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { openPlace, defaultBackupLocation } from '../backups/backup-places.ts';
 import { pruneBackups } from '../backups/prune-backups.ts';
-import { takeBackup } from '../backups/take-backup.ts';
+import { takeBackup, takeDailyBackup } from '../backups/take-backup.ts';
 import { isUnreachable } from './problems.ts';
 import type { Actor, ActorContext } from './extension-points.ts';
 import { troubleOf, type Problem } from './state.ts';
@@ -19,7 +20,7 @@ const MONDAY = Date.UTC(1970, 0, 5);
 const RETRY_MS = 5 * 60_000;
 const DEADLINE_MS = 2 * HOUR_MS;
 
-/** The backup interval. A file that has `backup.to` and no schedule of any kind gets one backup a day. Undefined if none are taken. */
+/** The backup interval that the file's settings give. A file that has `backup.to` and no schedule of any kind gets one backup a day. Undefined if none are taken. */
 export function backupPeriodMs(cluster: Pick<Cluster, 'backup' | 'features'>): number | undefined {
   const hasJob = cluster.features.some(({ name }) => name === 'etcd-backup');
 
@@ -36,14 +37,11 @@ export function writtenPeriodMs({ backup }: Pick<Cluster, 'backup'>): number | u
 
 /** One good backup is due per UTC period. Manual backups count. talos-backup's snapshots do not, since they lack the files. */
 export function isBackupDue(backups: readonly ListedBackup[], periodMs: number, now: number): boolean {
-  return inPresentPeriod(goodBackups(backups), periodMs, now).length === 0;
-}
-
-function inPresentPeriod(backups: readonly ListedBackup[], periodMs: number, now: number): readonly ListedBackup[] {
   const periodOf = (time: number): number => Math.floor((time - MONDAY) / periodMs);
+
   // Count backups dated slightly in the future, since another replica's clock may be ahead. Ignore those dated far in the future, which would
   // otherwise suppress all backups until that date.
-  return backups.filter(
+  return !goodBackups(backups).some(
     ({ source, takenAt }) => source === 'ichor' && periodOf(takenAt) >= periodOf(now) && takenAt <= now + periodMs,
   );
 }
@@ -56,10 +54,14 @@ export function scheduledBackups(): Actor {
     async act(turn) {
       const { poll, host, environment, report, state } = turn;
       const { spec, backups, run } = poll;
-      const periodMs = backupPeriodMs(spec);
       const now = environment.clock.now();
+      const isDaily = poll.evidence.backupSummary?.daily === 'taken';
+      const periodMs = isDaily ? PERIODS_MS.daily : backupPeriodMs(spec);
+      const isDue = (listed: readonly ListedBackup[]): boolean =>
+        isDaily ? isDailyBackupDue(listed, now) : periodMs !== undefined && isBackupDue(listed, periodMs, now);
+
       if (periodMs !== undefined && backups.kind === 'unread') return false;
-      if (periodMs === undefined || !isBackupDue(valueOf(backups) ?? [], periodMs, now)) {
+      if (periodMs === undefined || !isDue(valueOf(backups) ?? [])) {
         const isPruned = spec.backup?.retention !== undefined;
         report((state.reports['backup'] ?? []).filter(({ name }) => isPruned && name === 'PruneFailed'));
         return false;
@@ -70,10 +72,11 @@ export function scheduledBackups(): Actor {
       if (monotonic(environment.clock) - (failedAt.get(spec) ?? -Infinity) < Math.min(RETRY_MS, periodMs)) return false;
 
       // This period already has a backup with a missing key. Retrying with the same files would pile up more bad backups, without pruning any.
-      if (failedAt.has(spec) && inPresentPeriod(valueOf(backups) ?? [], periodMs, now).length > 0) return false;
+      const withKeys = (valueOf(backups) ?? []).map((backup) => ({ ...backup, isMissingKey: false }));
+      if (failedAt.has(spec) && !isDue(withKeys)) return false;
 
       const deadline = withDeadline(environment.clock, DEADLINE_MS, host.signal);
-      const problem = await takeAndPrune({ ...turn, host: { ...host, signal: deadline.signal } });
+      const problem = await takeAndPrune({ ...turn, host: { ...host, signal: deadline.signal } }, isDaily);
       deadline.dispose();
       if (host.signal.aborted) return false;
 
@@ -87,14 +90,14 @@ export function scheduledBackups(): Actor {
   };
 }
 
-async function takeAndPrune({
-  poll: { spec: cluster },
-  host,
-  environment,
-}: ActorContext): Promise<Problem | undefined> {
+async function takeAndPrune(
+  { poll: { spec: cluster }, host, environment }: ActorContext,
+  isDaily: boolean,
+): Promise<Problem | undefined> {
   let failure = { name: 'BackupFailed', text: 'The scheduled backup failed' };
   try {
-    const { location } = await takeBackup(host, { cluster, environment }, {});
+    const subject = { cluster, environment };
+    const location = isDaily ? await takeDailyBackup(host, subject) : (await takeBackup(host, subject, {})).location;
     host.say(`Took the backup ${location}.`);
     if (cluster.backup?.retention === undefined || writtenPeriodMs(cluster) === undefined) return undefined;
 

@@ -62,7 +62,7 @@ const list = buildCommand<ListFlags, [], IchorContext>({
   parameters: { flags: listFlags, aliases },
   docs: docsOf(
     'List the backups of the cluster, newest first',
-    "It lists Ichor's backups, those of talos-backup, and the copies that this computer has saved before upgrades and restores. With --from it needs no cluster file.",
+    "It lists Ichor's backups, those of talos-backup, and the daily and pre-upgrade copies that this computer has saved. With --from it needs no cluster file.",
     'With the feature volume-backup, it also lists the backups of each PVC.',
   ),
 });

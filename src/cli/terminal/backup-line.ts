@@ -3,11 +3,39 @@ import { ageText } from '../../backup/names.ts';
 import { counted } from '../../base/plural.ts';
 import { NO_BACKUP_RULE, type BackupSummary } from '../../health/gather/protection.ts';
 import type { Colours } from '../output.ts';
+import { dailyBackupAdvice } from '../../app/views/backups.ts';
+import type { Cause } from '../../health/diagnose.ts';
 
-export function renderBackupLine(summary: BackupSummary, now: number, colours: Colours): string {
-  const line = `Backups: ${etcdText(summary, now)}; ${claimsText(summary)}`;
+/** The rules that warn about the state of the backups, the most urgent first. Those about a PVC's lost files are not among them. */
+const BACKUP_RULES = ['backups-unreadable', 'volume-backup-failed', 'backup-old', 'volume-not-covered'];
 
-  return summary.isWarning ? `${colours.yellow('!')} ${line} ${colours.dim(`[${NO_BACKUP_RULE}]`)}` : line;
+/** The line is no warning if one of `causes` already warns about the backups. */
+export function renderBackupLine(
+  summary: BackupSummary,
+  { now, causes }: { readonly now: number; readonly causes: readonly Cause[] },
+  colours: Colours,
+): string {
+  const state = `Backups: ${etcdText(summary, now)}; ${claimsText(summary)}`;
+  const line = [state, dailyBackupAdvice(summary.daily) ?? []].flat().join('. ');
+  const isWarning = summary.isWarning && backupWarnings(causes).length === 0;
+
+  return isWarning ? `${colours.yellow('!')} ${line} ${colours.dim(`[${NO_BACKUP_RULE}]`)}` : line;
+}
+
+/** Keeps only the most urgent warning about backups, which then says that the doctor has more. */
+export function withOneBackupWarning(causes: readonly Cause[]): readonly Cause[] {
+  const [first, ...others] = backupWarnings(causes);
+  if (first === undefined || others.length === 0) return causes;
+
+  const summary = `${first.summary} \`ichor doctor\` shows ${others.length} more about backups.`;
+
+  return causes
+    .filter((cause) => !others.includes(cause))
+    .map((cause) => (cause === first ? { ...first, summary } : cause));
+}
+
+function backupWarnings(causes: readonly Cause[]): readonly Cause[] {
+  return BACKUP_RULES.flatMap((id) => causes.filter(({ rule, severity }) => rule === id && severity === 'warning'));
 }
 
 function etcdText({ etcd }: BackupSummary, now: number): string {

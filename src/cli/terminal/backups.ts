@@ -2,7 +2,7 @@
 import type { PrunedBackup } from '../../app/backups/prune-backups.ts';
 import type { Rehearsal } from '../../app/backups/rehearse-restore.ts';
 import type { WholeDatabase } from '../../backup/database-file.ts';
-import { ageText, timeText, type ListedBackup } from '../../backup/names.ts';
+import { ageText, sourceText, timeText, type ListedBackup } from '../../backup/names.ts';
 import type { VolumeBackup } from '../../backup/volumes/port.ts';
 import type { TakenBackup } from '../../backup/write-backup.ts';
 import { decimalSize } from '../../base/byte-size.ts';
@@ -50,12 +50,12 @@ export function renderSavedBackup({ location, sizeBytes, recipients, manifest }:
 export function renderBackups(backups: readonly ListedBackup[], now: number): string {
   return renderTable(
     ['TAKEN', 'AGE', 'SIZE', 'BY', 'BACKUP'],
-    backups.map(({ takenAt, sizeBytes, source, location, isMissingKey }) => [
-      timeText(takenAt),
-      ageText(now - takenAt),
-      decimalSize(sizeBytes),
-      isMissingKey === true ? `${source} (key missing)` : source,
-      location,
+    backups.map((backup) => [
+      timeText(backup.takenAt),
+      ageText(now - backup.takenAt),
+      decimalSize(backup.sizeBytes),
+      sourceText(backup),
+      backup.location,
     ]),
   );
 }

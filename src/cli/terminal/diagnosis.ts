@@ -36,7 +36,9 @@ export function renderDiagnosis(evidence: Evidence, causes: readonly Cause[], co
     colours.bold(head),
     ...versionOwners.map((owner) => `  ${visibleText(ownerText(owner))}`),
     ...untried.map((line) => visibleText(withAccessFlags(line, accessFlags))),
-    ...(backupSummary === undefined ? [] : [`  ${renderBackupLine(backupSummary, evidence.at, colours)}`]),
+    ...(backupSummary === undefined
+      ? []
+      : [`  ${renderBackupLine(backupSummary, { now: evidence.at, causes }, colours)}`]),
   ];
   const shown = causes.map((cause) => renderCause(cause, colours));
   const hint = importHint(shown, accessFlags, nodes);

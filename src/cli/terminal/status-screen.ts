@@ -10,7 +10,7 @@ import { renderUnreadyWorkloads, renderWorkloadLine } from './unready-workloads.
 import { wrapText } from './wrap.ts';
 import type { Application } from '../../kubernetes/addons/applications.ts';
 import type { BackupSummary } from '../../health/gather/protection.ts';
-import { renderBackupLine } from './backup-line.ts';
+import { renderBackupLine, withOneBackupWarning } from './backup-line.ts';
 
 export interface StatusScreen extends StatusView {
   readonly unreadyWorkloads: readonly UnreadyWorkload[];
@@ -23,20 +23,21 @@ export interface StatusScreen extends StatusView {
 /** What needs no attention takes a line at most, so that the verdict stays in sight. `isVerbose` gives tables instead. */
 export function renderStatusScreen(screen: StatusScreen): string {
   const { observation, conditions, unreadyWorkloads, isVerbose = false } = screen;
+  const causes = withOneBackupWarning(screen.causes);
   const countsWorkloads = !isVerbose && observation.nodes.some(({ reached }) => reached.kind === 'unreachable');
   const lines = [
     ...(screen.growth ?? []),
     countsWorkloads ? renderWorkloadLine(unreadyWorkloads) : undefined,
     isVerbose ? undefined : renderAddonLine(observation, countsWorkloads && unreadyWorkloads.length > 0),
     renderGitOps(observation, conditions),
-    screen.backupSummary && renderBackupLine(screen.backupSummary, observation.at, screen.colours),
+    screen.backupSummary && renderBackupLine(screen.backupSummary, { now: observation.at, causes }, screen.colours),
   ].flatMap((line) => (line === undefined ? [] : wrapText(line, screen.columns)));
   const tables = [
     countsWorkloads ? undefined : renderUnreadyWorkloads(unreadyWorkloads, isVerbose),
     isVerbose ? renderAddons(observation) : undefined,
     renderApplications(screen),
   ].flatMap((table) => table ?? []);
-  const parts = [[renderStatus(screen), ...lines].join('\n'), ...tables];
+  const parts = [[renderStatus({ ...screen, causes }), ...lines].join('\n'), ...tables];
 
   return [...parts, ...notesWithoutFile(screen, parts)].join('\n\n');
 }

@@ -30,7 +30,7 @@ import { volumeId } from '../conditions/volumes-ready.ts';
 import { formerAddress } from '../../observe/facts/node-moves.ts';
 import { isNetwork, mediaOf } from '../../catalog/boot.ts';
 import { isSilentMachine } from '../../observe/discovery/silences.ts';
-import { readProtection } from './protection.ts';
+import { readProtection, type DailyBackups } from './protection.ts';
 import type { SecretResolver } from '../../secrets/reference.ts';
 import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
 import { titleParts } from '../../kubernetes/addons/inventory.ts';
@@ -40,6 +40,8 @@ export interface Upkeep {
   readonly backups?: BackupEvidence['listed'] | undefined;
   /** The backups of etcd, if a summary was requested, whether or not a rule judges them. */
   readonly summarizedBackups?: BackupEvidence['listed'] | undefined;
+  /** Present in a summary of a cluster without backup settings. */
+  readonly dailyBackups?: DailyBackups | undefined;
   /** A listing has run out of time. */
   readonly isStoreSlow?: boolean;
   /** Absent without the feature `volume-backup`. */

@@ -1,5 +1,5 @@
 /** Reads which PVCs lie on a node's own disk, and sums up what Ichor knows of the backups. */
-import { goodBackups, type ListedBackup } from '../../backup/names.ts';
+import { newestGoodBackup, type ListedBackup } from '../../backup/names.ts';
 import { optional } from '../../base/record.ts';
 import { localClaim } from '../../kubernetes/drain/load.ts';
 import { map, text } from '../../kubernetes/objects.ts';
@@ -18,6 +18,9 @@ export interface NodeLocalClaim {
   readonly node: string;
 }
 
+/** Whether this computer takes the daily backup of a cluster without backup settings. Any other value than `taken` is the reason why not. */
+export type DailyBackups = 'taken' | 'ci' | 'pod' | 'no-key' | 'no-file';
+
 /** It counts only the backups that Ichor can see. Another tool may have more. */
 export interface BackupSummary {
   /** The time of etcd's newest backup. */
@@ -28,6 +31,8 @@ export interface BackupSummary {
   readonly savedClaims?: number | undefined;
   /** etcd or all PVCs lack a backup, and the cluster file does not accept that. */
   readonly isWarning: boolean;
+  /** Absent if the cluster file has backup settings, or accepts that no backup is taken. */
+  readonly daily?: DailyBackups;
 }
 
 export const NO_BACKUP_RULE = 'no-backup';
@@ -40,7 +45,7 @@ export async function readProtection(
 ): Promise<Pick<Evidence, 'volumeBackups' | 'localClaims' | 'backupSummary' | 'isStoreSlow'>> {
   if (upkeep === undefined) return {};
 
-  const { volumeBackups: listed, summarizedBackups: etcd, isStoreSlow } = upkeep;
+  const { volumeBackups: listed, summarizedBackups: etcd, dailyBackups, isStoreSlow } = upkeep;
   const needsClaims = etcd !== undefined || observation.nodes.some(({ reached }) => reached.kind === 'unreachable');
   const [volumeBackups, localClaims] = await Promise.all([
     listed &&
@@ -54,13 +59,13 @@ export async function readProtection(
 
   const isListed = listed === undefined || (volumeBackups !== undefined && volumeBackups.whyUnread === undefined);
   const volumes = { localClaims, volumeBackups, isListed };
+  const summary = etcd && summaryOf(input, { listed: etcd, now: observation.at, daily: dailyBackups }, volumes);
 
   return {
     ...optional('volumeBackups', volumeBackups),
     ...optional('localClaims', localClaims),
     ...optional('isStoreSlow', isStoreSlow),
-    ...(etcd !== undefined &&
-      input.cluster.running === undefined && { backupSummary: summaryOf(input, etcd, volumes) }),
+    ...optional('backupSummary', summary),
   };
 }
 
@@ -79,6 +84,12 @@ async function readLocalClaims(
     .map(({ claim, host }) => ({ claim, node: names.get(host) ?? host }));
 }
 
+interface EtcdBackups {
+  readonly listed: Fact<readonly ListedBackup[]>;
+  readonly now: number;
+  readonly daily: DailyBackups | undefined;
+}
+
 interface Volumes {
   readonly localClaims: readonly NodeLocalClaim[] | undefined;
   readonly volumeBackups: VolumeBackupEvidence | undefined;
@@ -87,10 +98,10 @@ interface Volumes {
 
 function summaryOf(
   { cluster }: HealthInput,
-  listed: Fact<readonly ListedBackup[]>,
+  { listed, now, daily }: EtcdBackups,
   { localClaims, volumeBackups, isListed }: Volumes,
 ): BackupSummary {
-  const etcd = listed.kind === 'unread' ? 'unread' : (goodBackups(listed.value)[0]?.takenAt ?? 'none');
+  const etcd = listed.kind === 'unread' ? 'unread' : (newestGoodBackup(listed.value, now)?.takenAt ?? 'none');
 
   // A PVC that has lost its files still has their backup.
   const bound = volumeBackups?.claims.filter(({ node }) => node !== undefined) ?? [];
@@ -102,5 +113,9 @@ function summaryOf(
   const hasNone = etcd === 'none' || (savedClaims === 0 && needy.length > 0);
   const isAccepted = cluster.accept?.some(({ rule }) => rule === NO_BACKUP_RULE) === true;
 
-  return { etcd, claims: localClaims?.length, savedClaims, isWarning: hasNone && !isAccepted };
+  // Without a cluster file, Ichor does not know where to look, and the user could not accept the warning.
+  const isWarning = hasNone && !isAccepted && cluster.running === undefined;
+  const showsDaily = daily === 'taken' || !isAccepted;
+
+  return { etcd, claims: localClaims?.length, savedClaims, isWarning, ...(showsDaily && optional('daily', daily)) };
 }

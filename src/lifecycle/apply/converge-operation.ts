@@ -44,6 +44,7 @@ import { confirmUndone, noteUndoing, recordCommit, recordFailedChanges, withUndo
 import { awaitEffects } from './await-effects.ts';
 import { findCausedFault, noteSentSettings } from './caused-faults.ts';
 import { changedClause } from '../core/runner/changes-made.ts';
+import { keepDailyBackup } from './daily-backup.ts';
 import { withStaleMedia } from './stale-media.ts';
 import { withRebootForGrowth } from './growing-volumes.ts';
 import { endBeforeTransport, powersClusterOff, refusePartialMove } from './move-house.ts';
@@ -205,6 +206,7 @@ async function endRestore({ parts: deps, input: { observation }, signal }: Run):
 async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promise<readonly StepOutcome[]> {
   const { parts: deps, input, steps, request, signal } = run;
   await validateOnNodes(run);
+  await keepDailyBackup(run);
   noteSentSettings(run);
 
   // Record which settings come from the file before sending any, in case the run is killed.

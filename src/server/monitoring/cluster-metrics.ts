@@ -6,6 +6,7 @@ import type { ClusterState, PollResult } from '../../app/watch/state.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { diagnosedChecks } from '../../health/check-subjects.ts';
 import { isHealthy } from '../../health/health.ts';
+import { goodBackups } from '../../backup/names.ts';
 
 /** A metric value with its labels. An undefined value omits the series instead of reporting zero. */
 export type Sample = readonly [
@@ -40,7 +41,9 @@ function nodeMetric(help: string, value: (seen: NodeObservation, result: PollRes
 
 /** The backups that can restore the cluster. Pre-upgrade copies are excluded, since they would hide a stalled schedule. */
 function backupsOf({ backups }: PollResult) {
-  return valueOf(backups)?.filter(({ source, isMissingKey }) => source !== 'automatic' && isMissingKey !== true);
+  return backups.kind === 'read'
+    ? goodBackups(backups.value).filter(({ source }) => source !== 'automatic')
+    : undefined;
 }
 
 function seconds(ms: number | undefined): number | undefined {
@@ -158,7 +161,7 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
     samples: ({ apply }) => [[apply && 1, { revision: apply?.revision }]],
   },
   ichor_backups: clusterMetric(
-    'Number of backups, excluding those whose secrets bundle cannot decrypt their Secrets.',
+    'Number of backups, excluding empty files and those whose secrets bundle cannot decrypt their Secrets.',
     (result) => backupsOf(result)?.length,
   ),
   ichor_backup_timestamp_seconds: clusterMetric('When the newest backup was taken.', (result) =>

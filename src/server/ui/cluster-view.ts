@@ -1,13 +1,13 @@
 /** Builds a cluster's web views: fleet summary, overview, backups, certificates and diagnosis. */
 import { addonRows } from '../../app/views/addons.ts';
-import { scheduleText } from '../../app/views/backups.ts';
+import { dailyScheduleText, scheduleText } from '../../app/views/backups.ts';
 import { announcedGrowth } from '../../app/views/volumes.ts';
 import { conditionText, listedCauses, sortConditions } from '../../app/views/conditions.ts';
 import { healthOf, nodeRows, type HealthViewInput, vipOf } from '../../app/views/health.ts';
 import { quorumLine } from '../../health/lost-quorum.ts';
 import { shortCommit } from '../../base/git-history.ts';
 import { troubleText, type ClusterState, type PollResult, type Trouble } from '../../app/watch/state.ts';
-import { goodBackups, type BackupSource } from '../../backup/names.ts';
+import { newestGoodBackup, sourceText, type BackupSource } from '../../backup/names.ts';
 import { nodeNames } from '../../base/node-names.ts';
 import { counted } from '../../base/plural.ts';
 import { syncRows, unsyncedIn } from '../../app/views/gitops.ts';
@@ -203,7 +203,7 @@ export function clusterSummary(state: ClusterState, run: RunSummary | undefined)
     rollout: rolloutOf(state),
     lostQuorum,
     cause: lostQuorum ?? headlineCause(state),
-    backupAt: result && goodBackups(valueOf(result.backups) ?? [])[0]?.takenAt,
+    backupAt: result && newestGoodBackup(valueOf(result.backups) ?? [], result.observation.at)?.takenAt,
     backupSchedule: schedule && { word: schedule.word, tone: schedule.tone },
     observedAt: result?.observation.at,
     isElsewhere: !isMine,
@@ -299,8 +299,9 @@ const addonsOf = memoizeByObject(({ spec, observation }: PollResult) => {
   });
 });
 
-const scheduleOf = memoizeByObject(({ spec, backups, observation }: PollResult) =>
-  scheduleText(spec, valueOf(backups), observation.at),
+const scheduleOf = memoizeByObject(
+  ({ spec, backups, observation, evidence }: PollResult) =>
+    dailyScheduleText(evidence.backupSummary?.daily) ?? scheduleText(spec, valueOf(backups), observation.at),
 );
 
 function etcdView({ inventory: { etcd }, observation }: PollResult): ClusterView['etcd'] {
@@ -326,6 +327,7 @@ const TAKEN_BY: Readonly<Record<BackupSource, string>> = {
   ichor: 'Ichor',
   'talos-backup': 'talos-backup',
   automatic: 'a run, before its changes',
+  daily: 'Ichor, daily',
 };
 
 const NO_VOLUMES: Note = {
@@ -383,11 +385,11 @@ export function protectionView(result: PollResult): ProtectionView {
 
   return {
     place: backups.kind === 'read' ? backups.source : undefined,
-    backups: (valueOf(backups) ?? []).map(({ takenAt, sizeBytes, source, location, isMissingKey }) => ({
-      takenAt,
-      sizeBytes,
-      source: `${TAKEN_BY[source]}${isMissingKey === true ? ' (key missing)' : ''}`,
-      location,
+    backups: (valueOf(backups) ?? []).map((backup) => ({
+      takenAt: backup.takenAt,
+      sizeBytes: backup.sizeBytes,
+      source: sourceText(backup, TAKEN_BY[backup.source]),
+      location: backup.location,
     })),
     volumes: volumeRows(result),
     certificates: certificates

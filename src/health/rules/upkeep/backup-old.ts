@@ -1,6 +1,6 @@
 import type { Rule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
-import { ageText, goodBackups } from '../../../backup/names.ts';
+import { ageText, backupDefect, newestGoodBackup, type ListedBackup } from '../../../backup/names.ts';
 import { cure } from '../../remedy.ts';
 
 export const backupOld: Rule = {
@@ -16,23 +16,25 @@ export const backupOld: Rule = {
     if (backups?.maxAgeMs === undefined || backups.listed.kind === 'unread') return false;
 
     const { maxAgeMs, hasJob } = backups;
-    // Ignore automatic pre-upgrade backups and those dated far in the future: they would hide a job that has stopped.
-    const counted = backups.listed.value.filter(
-      ({ source, takenAt }) => source !== 'automatic' && takenAt <= at + maxAgeMs,
-    );
-    const [newest] = goodBackups(counted);
+    const newest = newestGoodBackup(backups.listed.value, at);
     if (newest !== undefined && at - newest.takenAt <= maxAgeMs) return false;
 
     const found =
       newest === undefined ? 'There is no backup' : `The newest backup is ${ageText(at - newest.takenAt)} old`;
     const evidence = [
       `${found} (wanted: at most ${ageText(maxAgeMs)} old).`,
-      ...(counted[0]?.isMissingKey === true
-        ? [`${counted[0].name} does not count: its secrets bundle does not decrypt it.`]
-        : []),
+      ...backups.listed.value.slice(0, 1).flatMap(whyNotCounted),
       ...(hasJob ? ['The CronJob talos-backup has not created a recent backup.'] : []),
     ];
 
     return { evidence, summary: () => evidence.join(' ') };
   }),
 };
+
+function whyNotCounted(backup: ListedBackup): readonly string[] {
+  const defect = backupDefect(backup);
+  if (defect === undefined) return [];
+
+  const why = defect === 'empty' ? 'the file is empty' : 'its secrets bundle does not decrypt it';
+  return [`${backup.name} does not count: ${why}.`];
+}

@@ -297,7 +297,7 @@ test('status warns of a cluster without any backup until it has one or accepts t
   await ichor(INIT, 0, person());
   await ichor('apply --yes');
 
-  expect(await summary()).toEqual({ etcd: 'none', claims: 0, savedClaims: 0, isWarning: true });
+  expect(await summary()).toEqual({ etcd: 'none', claims: 0, savedClaims: 0, isWarning: true, daily: 'taken' });
   for (const command of ['status', 'doctor']) expect(await ichor(command)).toContain('[no-backup]');
 
   edit((file) => Object.assign(file, { accept: [{ rule: 'no-backup', reason: 'Velero takes them' }] }));
