@@ -85,7 +85,7 @@ export function settingsOf(input: RenderInput, minor: TalosMinor): readonly Sett
     timeSetting(node, formOf('time')),
     ...hardwareSettings(node, image, minor),
     ...featureSettings(input, minor),
-    ...volumeSettings(node),
+    ...volumeSettings(node, input.features),
     registrationSetting(node, minor),
     kubeletImageSetting(node, minor),
     nodeMaskSetting(cluster, node, minor),

@@ -26,6 +26,7 @@ import { KEY_SAMPLE, TEXT_SAMPLE, variableSamples } from './variable-samples.ts'
 import type { ProxmoxApi, VirtualMachine } from './virtual-machine.ts';
 import { hasKubeletFields } from './deleted-documents.ts';
 import { patchedValues, patchesMention } from './patched.ts';
+import { PASSPHRASE_SAMPLE, referencedPassphrases, VOLUMES } from './volume-passphrases.ts';
 
 export interface NodeFeature {
   readonly feature: Feature;
@@ -284,7 +285,7 @@ export interface FeatureSecret {
 
 /** Every reference in the options of every feature, in spec order. */
 export function secretsOf(cluster: Cluster): readonly FeatureSecret[] {
-  return withVariables(cluster).flatMap(({ name, options, ofNodes = {} }) => [
+  return withPseudoFeatures(cluster).flatMap(({ name, options, ofNodes = {} }) => [
     ...referencesIn(options, [], cluster.file).map((found) => ({ feature: name, ...found })),
     ...Object.entries(ofNodes).flatMap(([node, own]) =>
       referencesIn(own, [], cluster.file).map((found) => ({ feature: name, node, ...found })),
@@ -294,7 +295,7 @@ export function secretsOf(cluster: Cluster): readonly FeatureSecret[] {
 
 /** Returns the features with each secret reference replaced by the result of `valueOf`. */
 export function withSecrets(cluster: Cluster, valueOf: (secret: FeatureSecret) => string): readonly ResolvedFeature[] {
-  return withVariables(cluster).map(({ name, options, ofNodes }) => {
+  return withPseudoFeatures(cluster).map(({ name, options, ofNodes }) => {
     const filled = (map: FeatureOptions, node?: string): FeatureOptions => {
       const replace = (value: unknown, path: readonly string[]): unknown => {
         const reference = parseSecretReference(value, cluster.file);
@@ -315,9 +316,12 @@ export function withSecrets(cluster: Cluster, valueOf: (secret: FeatureSecret) =
   });
 }
 
-/** Adds patch variables as a pseudo-feature, so that they are resolved with the features' secrets. */
-function withVariables({ features, variables }: Cluster): readonly ResolvedFeature[] {
-  return variables === undefined ? features : [...features, { name: VARIABLES, options: variables }];
+/** Adds patch variables and the volumes' passphrases as pseudo-features, so that they are resolved with the features' secrets. */
+function withPseudoFeatures(cluster: Cluster): readonly ResolvedFeature[] {
+  const { features, variables } = cluster;
+  const ofPatches = variables === undefined ? [] : [{ name: VARIABLES, options: variables }];
+
+  return [...features, ...ofPatches, ...referencedPassphrases(cluster)];
 }
 
 /** Returns the features with each secret replaced by a sample value of the same format. */
@@ -336,6 +340,8 @@ export function sampleValues(cluster: Cluster): readonly string[] {
 
 export function sampleOf({ feature, path: [option = ''] }: FeatureSecret): string {
   if (feature === VARIABLES) return KEY_SAMPLE;
+  if (feature === VOLUMES) return PASSPHRASE_SAMPLE;
+
   const lookup = findFeature(feature);
   const sample = lookup.kind === 'exact' ? lookup.definition.options[option]?.sample : undefined;
   return sample ?? TEXT_SAMPLE;

@@ -15,6 +15,7 @@ import {
 } from '../../spec/node-features.ts';
 import { VARIABLES, variablesIn } from '../../spec/patch-variables.ts';
 import { findUnfilledValues } from '../../spec/unfilled.ts';
+import { passphraseFrom, VOLUMES } from '../../spec/volume-passphrases.ts';
 import type { Host } from '../environment/host.ts';
 import { resolverOf } from '../credentials/references.ts';
 
@@ -43,7 +44,7 @@ export async function openFeatures(
     const isFetched = !isEphemeral || fetchesEphemeral;
     const value = isFetched ? await resolver.resolve(secret.reference) : sampleOf(secret);
     if (isFetched) checkValue(host, cluster, secret, value);
-    values.set(keyOf(secret), value.trim());
+    values.set(keyOf(secret), secret.feature === VOLUMES ? passphraseFrom(value, secret.reference) : value.trim());
     if (isEphemeral) ephemeral.push(value.trim());
   }
 
@@ -61,19 +62,23 @@ export function sampleFeatures(host: Host, cluster: Cluster): OpenedFeatures {
 }
 
 /**
- * The samples that stand for variables of SOPS files. A simulated node has the real values if the cluster file was imported from it, and a
- * sample that differs from those is no edit.
+ * The samples that stand for variables of SOPS files and for passphrases. A simulated node has the real values if the cluster file was
+ * imported from it or had them in the clear, and a sample that differs from those is no edit.
  */
-export function samplesOfEncryptedVariables(cluster: Cluster): readonly string[] {
+export function uncomparedSamples(cluster: Cluster): readonly string[] {
   const samples = variablesIn(samplesFor(cluster));
 
-  return secretsOf(cluster)
-    .filter(({ feature, reference }) => feature === VARIABLES && reference.kind === 'sops')
-    .flatMap(({ path }) => samples.get(path.join('.')) ?? []);
+  return secretsOf(cluster).flatMap((secret) => {
+    if (secret.feature === VOLUMES) return sampleOf(secret);
+
+    const isEncrypted = secret.feature === VARIABLES && secret.reference.kind === 'sops';
+    return isEncrypted ? (samples.get(secret.path.join('.')) ?? []) : [];
+  });
 }
 
 function checkValue(host: Host, cluster: Cluster, secret: FeatureSecret, value: string): void {
-  const [unresolved] = secret.feature === VARIABLES ? placeholdersOfVariable(cluster, value) : findUnresolved(value);
+  const isOfConfig = secret.feature === VARIABLES || secret.feature === VOLUMES;
+  const [unresolved] = isOfConfig ? placeholdersOfVariable(cluster, value) : findUnresolved(value);
   if (unresolved !== undefined)
     throw new IchorError(
       'invalid-input',

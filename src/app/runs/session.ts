@@ -32,7 +32,7 @@ import { sayWarning, type Host } from '../environment/host.ts';
 import type { Environment } from '../environment/environment.ts';
 import { openAccess, withDnsNames, type At } from '../nodes/access.ts';
 import { refuseErrors } from '../project/cluster-file.ts';
-import { openFeatures, sampleFeatures, samplesOfEncryptedVariables } from '../project/features.ts';
+import { openFeatures, sampleFeatures, uncomparedSamples } from '../project/features.ts';
 import { gitHistories } from '../project/git-history.ts';
 import { manifestFindings } from '../project/own-manifests.ts';
 import { verifySome } from '../project/verify.ts';
@@ -240,7 +240,7 @@ async function configsOf(
     refuseErrors(cluster.file, findings);
   }
 
-  const uncompared = request.environment.simulated === undefined ? ephemeral : samplesOfEncryptedVariables(cluster);
+  const uncompared = request.environment.simulated === undefined ? ephemeral : uncomparedSamples(cluster);
   const rendered = wantedConfigs(configs, { cluster, secrets, ephemeral: uncompared });
   const variables = usesSamples
     ? []

@@ -54,7 +54,7 @@ function remarksOf(
       talos: read('v1.12.4', 'test'),
     },
   };
-  const documents = [...volumeSettings(node).flatMap(({ fragments }) => fragments), ...(seen.documents ?? [])];
+  const documents = [...volumeSettings(node, []).flatMap(({ fragments }) => fragments), ...(seen.documents ?? [])];
   const install = parse(installConfig(node));
   const config = [{ machine: { ...install.machine, disks: seen.userDisks } }, ...documents];
 

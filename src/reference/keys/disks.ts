@@ -84,7 +84,7 @@ export const DISK_KEYS: KeyEntries = {
   ],
   'volumes.NAME.filesystem': ['The file system.', '`xfs`', 'ext4', 'volume'],
   'volumes.NAME.encryption': [
-    'Disk encryption, in Talos syntax.',
+    'Disk encryption, in Talos syntax. The `passphrase` of a `static` key may be a secret reference.',
     'none',
     '{ provider: luks2, keys: [{ slot: 0, nodeID: {} }] }',
     'volume',

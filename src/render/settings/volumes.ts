@@ -1,6 +1,8 @@
 /** Volumes as `VolumeConfig`, `UserVolumeConfig`, `RawVolumeConfig`, `SwapVolumeConfig` and `ExistingVolumeConfig` documents. */
 import type { NodeSpec, Volume } from '../../spec/model.ts';
 import { volumesToRender } from '../../spec/node-volumes.ts';
+import type { ResolvedFeature } from '../../spec/node-features.ts';
+import { withPassphrases } from '../../spec/volume-passphrases.ts';
 import { diskExpression } from '../disk-expression.ts';
 import { compact, talosDocument, type Fragment, type Setting } from '../setting.ts';
 
@@ -12,10 +14,10 @@ const KINDS = {
   existing: 'ExistingVolumeConfig',
 } as const;
 
-export function volumeSettings(node: NodeSpec): readonly Setting[] {
+export function volumeSettings(node: NodeSpec, resolved: readonly ResolvedFeature[]): readonly Setting[] {
   return node.volumes.map((volume) => ({
     from: ['nodes', node.name, 'volumes', volume.name],
-    fragments: [volumeDocument(withDefaultSize(volume, node))],
+    fragments: [volumeDocument(withPassphrases(withDefaultSize(volume, node), node, resolved))],
   }));
 }
 

@@ -17,6 +17,8 @@ import {
   version,
 } from './scalars.ts';
 import { DNS_NAME } from '../ip.ts';
+import { parseSecretReference } from '../secret-reference.ts';
+import { writtenPassphrases } from '../volume-passphrases.ts';
 
 const diskType = z.enum(['ssd', 'hdd', 'nvme', 'sd', 'virtio']);
 
@@ -115,6 +117,23 @@ const link = z
   })
   .meta({ id: 'link' });
 
+const PASSPHRASE =
+  'expected a passphrase, or a reference: {env: NAME}, {file: PATH}, {sops: "FILE#KEY"} or {exec: [PROGRAM, …]}';
+
+/** Talos judges all of it, except a reference in place of a passphrase. */
+const encryption = freeMap.superRefine((written, context) => {
+  for (const [index, passphrase] of writtenPassphrases(written).entries()) {
+    if (typeof passphrase !== 'object' || passphrase === null) continue;
+
+    const reference = parseSecretReference(passphrase, '');
+    const path = ['keys', index, 'static', 'passphrase'];
+
+    if (reference === undefined) context.addIssue({ code: 'custom', path, message: PASSPHRASE });
+    else if (reference.isEphemeral === true)
+      context.addIssue({ code: 'custom', path, message: 'a passphrase must not change, so remove `ephemeral`' });
+  }
+});
+
 const volume = z
   .strictObject({
     kind: z.enum(['user', 'raw', 'existing', 'swap', 'system']).optional(),
@@ -124,7 +143,7 @@ const volume = z
     grow: z.boolean('expected true or false').optional(),
     disk: disk.optional(),
     filesystem: z.enum(['xfs', 'ext4']).optional(),
-    encryption: freeMap.optional(),
+    encryption: encryption.optional(),
   })
   .meta({ id: 'volume' });
 
