@@ -41,6 +41,11 @@ export function hasEtcd(observed: NodeObservation): boolean {
   return kind === 'member' || kind === 'silent';
 }
 
+/** True for a machine that waits in maintenance mode, and for a VM that does not exist yet. */
+export function isBlank({ reached, facts }: NodeObservation): boolean {
+  return reached.kind === 'maintenance' || valueOf(facts.virtualMachine)?.kind === 'absent';
+}
+
 export function isResetting({ facts }: NodeObservation): boolean {
   return valueOf(facts.stage)?.stage === 'resetting';
 }

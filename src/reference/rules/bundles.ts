@@ -14,7 +14,7 @@ export const RUN_BUNDLE_RULES = {
   ],
   'etcd-not-of-file': [
     'error',
-    'A control plane would join an etcd that has a running member which the cluster file lacks.',
+    'A control plane would join an etcd that has a running member which the cluster file lacks, or a worker would join a cluster whose control planes are all missing from the file.',
     'List every running control plane in the file.',
   ],
   'bundle-outdated-unused': [

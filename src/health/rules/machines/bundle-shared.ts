@@ -7,7 +7,7 @@ export const bundleShared: Rule = {
   reads: ['observation'],
   fails: 'status',
   title: 'The secrets bundle belongs to another cluster',
-  why: 'A cluster of another name runs with these secrets, on machines that the cluster file does not name. Usually its folder was copied.',
+  why: 'A cluster runs with these secrets, and none of its control planes is in the cluster file. Usually its directory was copied.',
   remedy: ['A cluster that has run keeps the bundle. Give the new one its own.'],
   find: (evidence, matches) =>
     inFindings('bundle-shared')(evidence, matches).map((one) => ({

@@ -9,6 +9,7 @@ import { SECRET_TITLES, type SecretName } from '../../../talos/secrets-bundle.ts
 import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 import { visibleText } from '../../../base/visible-text.ts';
 import type { Cluster } from '../../../spec/model.ts';
+import { isBlank } from '../../../observe/facts/node-state.ts';
 
 type HintedFinding = Finding & { readonly hint: string };
 
@@ -48,10 +49,20 @@ export function sharedBundle(
 
   const owner = visibleText(bundleOwner.cluster);
   const planes = visibleText(bundleOwner.controlPlanes.join(', '));
-  const isBlank = nodes.every(
-    ({ reached, facts }) => reached.kind === 'maintenance' || valueOf(facts.virtualMachine)?.kind === 'absent',
-  );
-  const ownAdvice = isBlank
+  if (bundleOwner.cluster === name)
+    return {
+      ...byRule('bundle-shared'),
+      message: `${secrets} has the secrets of a running cluster whose control planes are not in this file: ${planes}`,
+      hint: [
+        nodes.some(({ reached }) => reached.kind === 'secure')
+          ? 'Machines of this file run with these secrets, so keep the bundle. A new cluster needs its own.'
+          : 'If this file is a copy for a new cluster, give it another `name` and `endpoint`, point `secrets` at a file that does not exist yet, and run `ichor secrets generate`.',
+        'To replace a control plane, keep it in the file until the new one has joined under another name.',
+        'To restore a backup onto new machines, switch the old control planes off first.',
+      ].join(' '),
+    };
+
+  const ownAdvice = nodes.every(isBlank)
     ? `If ${name} is a new cluster, it needs its own: point \`secrets\` at a file that does not exist yet, and run \`ichor secrets generate\`.`
     : `Keep the bundle if ${name} has ever run with it, and switch its control planes on. A new cluster needs its own.`;
 

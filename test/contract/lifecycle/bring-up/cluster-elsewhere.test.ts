@@ -27,17 +27,17 @@ function spareFile(): string {
 
 describe('a cluster that runs on machines which the file does not name', () => {
   test.each([
-    ['its endpoint shows it', []],
-    ['a search meets it', ['10.0.4.100']],
-    ['only its endpoint answers', ['10.0.4.101', '10.0.4.102']],
-  ])('gets neither a second etcd nor a new member, if %s', async (_, cutOff) => {
+    ['its endpoint shows it', [], 'bundle-shared'],
+    ['a search meets it', ['10.0.4.100'], 'bundle-shared'],
+    ['only its endpoint answers', ['10.0.4.101', '10.0.4.102'], 'etcd-not-of-file'],
+  ])('gets neither a second etcd nor a new member, if %s', async (_, cutOff, rule) => {
     const before = await running();
     const simulated = await onlyTheSpare(before, cutOff);
 
     const { plan } = await simulated.plan();
     const result = await simulated.apply();
 
-    expect(plan.findings).toContainEqual(expect.objectContaining({ rule: 'etcd-not-of-file', node: 'cp-9' }));
+    expect(plan.findings).toContainEqual(expect.objectContaining({ rule }));
     expect(plan.findings.map(({ rule }) => rule)).not.toContain('vip-taken');
     expect(result).toMatchObject({ exit: 4, outcomes: [] });
     expect(before.births()).toBe(1);
@@ -113,6 +113,61 @@ describe('a cluster that runs on machines which the file does not name', () => {
     expect(result).toMatchObject({ exit: 4, message: 'cp-2 is a member of etcd, but not in the file' });
     expect(result.hint).toContain('ichor remove cp-2');
     expect(simulated.clock.now() - startedAt).toBeLessThan(60_000);
+  });
+});
+
+describe('a copied directory that keeps its name', () => {
+  const OTHER_WORKER = { mac: '00:23:24:00:00:77', address: '10.0.4.177' };
+  const copyFile = (plane: object): string =>
+    fileOf({ controlPlanes: 1, workers: 1, nodes: { 'cp-1': plane, 'w-1': OTHER_WORKER } });
+
+  /** One control plane that runs. Two more machines wait in maintenance. */
+  async function first(): Promise<OperatorWorld> {
+    const world = await operatorWorld({ controlPlanes: 3, workers: 1, nodes: { 'w-1': OTHER_WORKER } });
+    const only = { command: 'ichor apply', nodes: new Set(['cp-1']) };
+    const result = await world.using((opened) => opened.apply(only, new AbortController().signal));
+    expect(result.exit, result.message).toBe(0);
+
+    return world;
+  }
+
+  test.each<[string, string, string[]]>([
+    ['the same endpoint', copyFile(SPARE), []],
+    ['its own endpoint', copyFile(SPARE).replaceAll('10.0.4.100', '10.0.4.99'), []],
+    ['other node names', copyFile(SPARE).replace('cp-1:', 'cp-9:'), []],
+    ['the same addresses', copyFile({ mac: SPARE.mac }), []],
+    ['a control plane that is off', copyFile({ mac: '00:23:24:00:00:99', address: '10.0.4.199' }), []],
+    ['the same addresses, and a control plane that is off', copyFile({ mac: '00:23:24:00:00:99' }), []],
+    ['the first Talos API out of reach', copyFile(SPARE), ['10.0.4.101']],
+  ])('installs nothing with %s', async (_, text, cutOff) => {
+    const before = await first();
+    const changes = before.changes();
+
+    const result = await (await operatorWorld(text, { inside: before, cutOff })).apply();
+
+    expect(result.exit, result.message).not.toBe(0);
+    expect(before.changes()).toEqual(changes);
+  });
+
+  test('is told how to become a cluster of its own, and not to remove the first one', async () => {
+    const { plan } = await (await operatorWorld(copyFile(SPARE), { inside: await first() })).plan();
+
+    expect(plan.findings).toMatchObject([
+      {
+        rule: 'bundle-shared',
+        message: expect.stringContaining('cp-1 at 10.0.4.101'),
+        hint: expect.stringContaining('secrets generate'),
+      },
+    ]);
+  });
+
+  test('is no copy while the file has the old control plane beside the new one', async () => {
+    const before = await first();
+    const both = { controlPlanes: 2, workers: 1, nodes: { 'w-1': OTHER_WORKER } };
+
+    const result = await (await operatorWorld(both, { inside: before })).apply();
+
+    expect(result.exit, result.message).toBe(0);
   });
 });
 
