@@ -1,16 +1,21 @@
-/** Keeps the kubelet and etcd on a node's `address` where a lower address would win. It follows the patches, which may add addresses or choose. */
+/**
+ * Keeps the kubelet and etcd on a node's `address`, since Talos would give them any lower one, such as a second card's lease or a tailnet's
+ * address. It follows the patches, which may add addresses or choose.
+ */
 import { fieldsOf, type Fields } from '../base/record.ts';
-import { passesSubnetFilter } from '../spec/ip.ts';
+import { canonicalIp, passesSubnetFilter } from '../spec/ip.ts';
 import { wantedIp, type NodeSpec } from '../spec/model.ts';
 import {
   filterOf,
   pinnedFilter,
+  plainPin,
   type AddressFilters,
   type AddressPin,
   type AddressUser,
 } from '../spec/node-address.ts';
 import { mapDocuments, plainDocuments, typedDocuments } from '../talos/documents-text.ts';
 import { effectiveConfig, type EffectiveConfig } from '../talos/effective/effective-config.ts';
+import { ipOf } from '../talos/effective/links.ts';
 import { contextFor, type ConfigDocument } from '../talos/values/document.ts';
 
 interface PinnedDocuments {
@@ -20,27 +25,52 @@ interface PinnedDocuments {
 
 export function withAddressPin(documents: readonly ConfigDocument[], node: NodeSpec): PinnedDocuments {
   const ip = wantedIp(node);
-  const mayHaveOthers = node.links.length > 0 || node.patches.some(({ text }) => /address|cidr/.test(text));
-  if (ip === undefined || !mayHaveOthers) return { documents };
+  const mayBeStatic =
+    node.address.kind === 'static' ||
+    node.links.length > 0 ||
+    node.patches.some(({ text }) => /address|cidr/.test(text));
+  if (ip === undefined || !mayBeStatic) return { documents };
 
   const context = contextFor(node.talos);
   const plain = plainDocuments(documents, context);
   const config = effectiveConfig(plain.map(({ value }) => value));
   const filters: Partial<Record<AddressUser, readonly string[]>> = {};
   const replaced: typeof filters = {};
+  const precautionary: AddressUser[] = [];
 
   for (const user of usersOf(node, ip, config)) {
-    const filter = pinnedFilter(ip, filterOf(user, config), { user, config });
+    const needed = pinnedFilter(ip, filterOf(user, config), { user, config });
+    const filter = needed ?? (takesPrecaution(user, ip, config) ? plainPin(ip, user, config) : undefined);
     if (filter === undefined) continue;
 
+    if (needed === undefined) precautionary.push(user);
     filters[user] = filter;
     replaced[user] = filterOf(user, config);
   }
 
   if (Object.keys(filters).length === 0) return { documents };
 
-  const pinned = mapDocuments(plain, (values) => withAddressFilters(values, filters));
-  return { documents: typedDocuments(pinned, context), pin: { ip, replaced } };
+  // The other documents keep their identity, by which the renderer caches what nodes have in common.
+  const pinned = mapDocuments(plain, (values) => withAddressFilters(values, filters)).flatMap((document, index) =>
+    document.value === plain[index]?.value ? (documents[index] ?? []) : typedDocuments([document], context),
+  );
+
+  return { documents: pinned, pin: { ip, replaced, precautionary } };
+}
+
+/**
+ * True if nothing chooses the component's address, and the config itself puts `ip` on a card, bond, bridge or VLAN. A reserved address is not
+ * certain: behind NAT, or until the DHCP server knows it, the node lacks it, and a pin would keep the kubelet from starting.
+ */
+function takesPrecaution(user: AddressUser, ip: string, config: EffectiveConfig): boolean {
+  const hasOwnUrls = Object.keys(config.etcdValues).some((name) => /-(peer|client)-urls$/.test(name));
+  if (filterOf(user, config).length > 0 || (user === 'etcd' && hasOwnUrls)) return false;
+
+  return config.links.some(
+    ({ addresses, isVirtual, bond, parent, portMacs, portNames }) =>
+      addresses.some((cidr) => canonicalIp(ipOf(cidr)) === canonicalIp(ip)) &&
+      (!isVirtual || (bond ?? parent ?? portMacs ?? portNames) !== undefined),
+  );
 }
 
 /** Leaves out a component whose address a patch has chosen by other means than its filter. */

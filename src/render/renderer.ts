@@ -44,7 +44,7 @@ export interface RenderedNode {
   readonly released?: string;
   /** The conditions that a node must meet before it may get the `released` config. */
   readonly gates?: readonly FeatureGate[];
-  /** Present if a lower address would win over the node's `address`. */
+  /** Present if Ichor keeps the kubelet or etcd on the node's `address`. */
   readonly pin?: AddressPin;
   readonly documents: readonly Document[];
   /** The YAML trees from which `config` is written. */

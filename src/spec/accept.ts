@@ -59,6 +59,9 @@ export function unusedAcceptances(
 
     // Only `status` and the doctor look for backups.
     if (entry.rule === 'no-backup') return [];
+    // Only a plan knows whether a running node lacks the pin of its address.
+    if (entry.rule === 'depends-on-extension') return [];
+
     // The CNI's values may be in Git, which only a plan that installs the CNI reads.
     if (entry.rule === 'cni-needs-crds' && cluster.gitops !== undefined) return [];
 

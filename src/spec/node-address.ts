@@ -16,6 +16,8 @@ export interface AddressPin {
   readonly ip: string;
   /** The filters that the pin has replaced. */
   readonly replaced: AddressFilters;
+  /** The components that no address in the config would take away. Only a lease or a tailnet might, so a running node is left as it is. */
+  readonly precautionary: readonly AddressUser[];
 }
 
 export function staticAddresses({ links }: EffectiveConfig): readonly string[] {
@@ -53,14 +55,31 @@ export function pinnedFilter(
 ): readonly string[] | undefined {
   const winner = lowerWinner(ip, staticAddresses(config), filter);
   if (winner === undefined) return undefined;
-  if (user === 'etcd') return filter.length === 0 ? [hostSubnet(ip)] : undefined;
+  if (filter.length === 0) return plainPin(ip, user, config);
+  if (user === 'etcd') return undefined;
+
+  const index = filter.findIndex((subnet) => passesSubnetFilter(winner, [subnet]));
+  if (!passesSubnetFilter(ip, [filter[index] ?? ''])) return undefined;
+
+  return filter.toSpliced(index, 0, hostSubnet(ip));
+}
+
+/** The filter that gives a component `ip` whatever other addresses appear. Undefined if the Services lack that IP family. */
+export function plainPin(ip: string, user: AddressUser, config: EffectiveConfig): readonly string[] | undefined {
+  if (user === 'etcd') return [hostSubnet(ip)];
 
   // Without a filter, the Node gets one address for each family of the Services.
-  const subnets = filter.length > 0 ? filter : serviceFamilies(config);
-  const index = subnets.findIndex((subnet) => passesSubnetFilter(winner, [subnet]));
-  if (!passesSubnetFilter(ip, [subnets[index] ?? ''])) return undefined;
+  const families = serviceFamilies(config);
+  const index = families.findIndex((subnet) => isIpv6(subnet) === isIpv6(ip));
 
-  return subnets.toSpliced(index, filter.length > 0 ? 0 : 1, hostSubnet(ip));
+  return index < 0 ? undefined : families.with(index, hostSubnet(ip));
+}
+
+/** The address of a filter that `plainPin` has made. Undefined for any other filter. */
+export function plainlyPinned(filter: readonly string[]): string | undefined {
+  const [only, ...others] = filter.filter((subnet) => subnet !== '::/0' && subnet !== '0.0.0.0/0');
+
+  return only !== undefined && others.length === 0 && only === hostSubnet(ipOf(only)) ? ipOf(only) : undefined;
 }
 
 /** The subnet that has only this address. */

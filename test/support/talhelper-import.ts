@@ -5,6 +5,7 @@ import { plannedInstaller } from '../../src/app/import/planned-installer.ts';
 import { importedImageKeys } from '../../src/app/import/image-keys.ts';
 import { VANILLA_SCHEMATIC_ID } from '../../src/talos/schematic/schematic.ts';
 import { loadConfigured } from '../../src/render/configured.ts';
+import { withoutNewPin } from '../../src/app/import/without-pin.ts';
 import { renderAll } from '../../src/observe/machine-config/render-nodes.ts';
 import { parseBundle } from '../../src/secrets/bundle.ts';
 import { configDifferences, type ConfigDifference } from '../../src/spec/import/differences.ts';
@@ -66,13 +67,17 @@ export function differencesOf({ project, imported, cluster }: ImportedProject): 
   if (cluster === undefined) throw new Error('the imported file cannot be loaded');
 
   const rendered = renderAll(cluster, { bundle, features: [resolvedVariables(imported.variables)] });
-  return imported.nodes.flatMap(({ name, source }) =>
-    configDifferences(
+
+  return imported.nodes.flatMap(({ name, source }) => {
+    const original = renderAsTalhelper(project, source, bundle);
+    const own = rendered.get(name);
+
+    return configDifferences(
       name,
-      migrateToDocuments(renderAsTalhelper(project, source, bundle), project.talos),
-      migrateToDocuments(rendered.get(name)?.documents ?? [], project.talos),
-    ),
-  );
+      migrateToDocuments(original, project.talos),
+      migrateToDocuments(own === undefined ? [] : withoutNewPin(own, original), project.talos),
+    );
+  });
 }
 
 const tools: ImportTools = {

@@ -3,6 +3,7 @@ import { configOf, unpinnedConfigOf } from '../../render/configured.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
 import { otherAddressProblem } from '../../spec/lint/second-address.ts';
+import { mayHaveTailnet, tailnetProblem } from '../../spec/lint/tailnet-address.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { staticAddresses } from '../../spec/node-address.ts';
 import { ipOf } from '../../talos/effective/links.ts';
@@ -10,8 +11,23 @@ import { valueOf, type NodeObservation } from '../../observe/facts/observation.t
 import { findingAboutNode } from '../core/step/node-finding.ts';
 import { handoverOf } from '../../observe/facts/node-moves.ts';
 
-/** Reports a node that uses an unexpected address. Skips what `ichor check` reports already. */
+/** Reports a node that uses an unexpected address, or will. Skips what `ichor check` reports already. */
 export function usedAddressFindings(cluster: Cluster, node: NodeSpec, observed: NodeObservation): readonly Finding[] {
+  const onTailnet = unpinnedTailnetFindings(cluster, node, observed);
+
+  return onTailnet.length > 0 ? onTailnet : otherAddressFindings(cluster, node, observed);
+}
+
+/** `ichor check` judges the config of a new node, which has the pin. A node that runs without it is still at risk. */
+function unpinnedTailnetFindings(cluster: Cluster, node: NodeSpec, { facts }: NodeObservation): readonly Finding[] {
+  const isAtRisk = valueOf(facts.config)?.isUnpinned === true && mayHaveTailnet(node);
+  const unpinned = isAtRisk ? unpinnedConfigOf(cluster, node) : undefined;
+  const problem = unpinned && tailnetProblem(cluster, node, unpinned);
+
+  return problem === undefined ? [] : [findingAboutNode(node, problem)];
+}
+
+function otherAddressFindings(cluster: Cluster, node: NodeSpec, observed: NodeObservation): readonly Finding[] {
   const { facts } = observed;
   const own = wantedIp(node);
   const present = (valueOf(facts.addresses) ?? []).map(ipOf);

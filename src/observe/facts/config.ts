@@ -32,7 +32,7 @@ import { leftoversIn } from '../machine-config/extension-leftovers.ts';
 import { closestVariant, fullVariant } from '../machine-config/closest-variant.ts';
 import type { Digest } from '../machine-config/digest.ts';
 import { withEtcdEffects } from '../machine-config/etcd-subnets.ts';
-import { withKeptAddress, withPinEffects } from '../machine-config/kept-address.ts';
+import { lacksPin, withKeptAddress, withPinEffects } from '../machine-config/kept-address.ts';
 import { inWantedFormat } from '../machine-config/mixed-format.ts';
 import { withImageNeeds } from '../machine-config/image-needs.ts';
 import { remnantsOf } from '../machine-config/remnants.ts';
@@ -151,7 +151,7 @@ async function compareNodeConfigs(
   }
 
   const comparison = nearestComparison(running, wanted, await reading.links?.(), reading.origin);
-  const { config, growing } = comparison;
+  const { config, growing, isUnpinned } = comparison;
   reading.onConfigs?.({ held: heldTexts(running, nodeConfigs), wanted: config });
 
   const { differences, transitions } = await withEffects(session, { running, wanted, comparison }, reading, options);
@@ -166,6 +166,7 @@ async function compareNodeConfigs(
     differences: isRewritten ? annotateRewritten(differences, active, digest) : differences,
     ...heldParts,
     ...(isRewritten && { isRewritten }),
+    ...(isUnpinned && { isUnpinned }),
     ...remnantsOf(running, config, differences),
     ...(differences.some(FIREWALL.has) && { firewall: effectiveConfig(configValues(running) ?? []).firewall }),
     ...(await compareStagedConfig(nodeConfigs, running, reading)),
@@ -393,6 +394,7 @@ interface Comparison {
   readonly config: string;
   readonly differences: readonly SettingDifference[];
   readonly growing: readonly string[];
+  readonly isUnpinned: boolean;
 }
 
 const lastComparisons = new WeakMap<WantedConfig, Comparison & { readonly of: string }>();
@@ -431,6 +433,7 @@ function compareForms(
     return {
       config: form,
       growing,
+      isUnpinned: lacksPin(form, wanted),
       differences: withInertMarked(withoutSameNetwork(differences, { ...configs, links }), configs),
     };
   };

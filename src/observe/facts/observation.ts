@@ -439,6 +439,8 @@ export interface ConfigObservation extends Remnants {
   readonly heldBackBy?: string;
   /** The config was compared in the Talos 1.14 format, and will be converted to it with its next change. */
   readonly isRewritten?: true;
+  /** The node runs without the pin of its address that a new node would get. */
+  readonly isUnpinned?: true;
   /** The running firewall, if it differs from the spec's. */
   readonly firewall?: EffectiveFirewall;
   /** Changes staged for the next boot that the spec does not ask for, if any. */

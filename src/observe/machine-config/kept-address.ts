@@ -6,6 +6,7 @@ import {
   filterOf,
   lowerWinner,
   pinnedFilter,
+  plainlyPinned,
   staticAddresses,
   type AddressPin,
   type AddressUser,
@@ -21,7 +22,10 @@ import type { WantedConfig } from './wanted-config.ts';
 const USERS = ['kubelet', 'etcd'] as const;
 const FILTER_SETTINGS = { kubelet: NODE_IP, etcd: ETCD_ADVERTISED_SUBNETS };
 
-/** A component that runs on another static address stays on it while the node has it. `form` is the wanted config in one of its formats. */
+/**
+ * A component that runs on another static address stays on it while the node has it, and one that runs without a precautionary pin gets
+ * none. `form` is the wanted config in one of its formats.
+ */
 export function withKeptAddress(form: string, running: string, { pin, talos = '' }: WantedConfig): string {
   if (pin === undefined) return form;
 
@@ -30,6 +34,11 @@ export function withKeptAddress(form: string, running: string, { pin, talos = ''
   const filters: Partial<Record<AddressUser, readonly string[]>> = {};
 
   for (const user of USERS) {
+    if (pin.precautionary.includes(user)) {
+      if (!hasPinToKeep(user, pin, { before, config })) filters[user] = [];
+      continue;
+    }
+
     const replaced = pin.replaced[user];
     const used = chosenAddress(pin.ip, staticAddresses(before), filterOf(user, before));
     if (replaced === undefined || used === undefined || used === canonicalIp(pin.ip)) continue;
@@ -50,6 +59,25 @@ export function withKeptAddress(form: string, running: string, { pin, talos = ''
   madeForms.set(pin, (madeForms.get(pin) ?? new Set<string>()).add(result));
 
   return result;
+}
+
+/** True if the running config pins the component to the node's address, or to a static address that the node gives up for it. */
+function hasPinToKeep(
+  user: AddressUser,
+  { ip }: AddressPin,
+  { before, config }: { readonly before: EffectiveConfig; readonly config: EffectiveConfig },
+): boolean {
+  const pinned = plainlyPinned(filterOf(user, before));
+  if (pinned === undefined) return false;
+
+  const isIn = (one: EffectiveConfig): boolean => staticAddresses(one).map(canonicalIp).includes(canonicalIp(pinned));
+
+  return canonicalIp(pinned) === canonicalIp(ip) || (isIn(before) && !isIn(config));
+}
+
+/** True if `form`, which `withKeptAddress` has made, leaves a component without its precautionary pin. */
+export function lacksPin(form: string, { pin }: WantedConfig): boolean {
+  return pin?.precautionary.some((user) => filterOf(user, effectiveOf(form)).length === 0) === true;
 }
 
 const madeForms = new WeakMap<AddressPin, Set<string>>();
@@ -74,8 +102,9 @@ export async function withPinEffects(
   differences: readonly ConfigDifference[],
   { running, wanted: { pin, config }, addresses }: PinChange,
 ): Promise<readonly ConfigDifference[]> {
+  const needed = USERS.filter((user) => pin?.replaced[user] !== undefined && !pin.precautionary.includes(user));
   const userOf = (one: ConfigDifference): AddressUser | undefined =>
-    USERS.find((user) => pin?.replaced[user] !== undefined && FILTER_SETTINGS[user].has(one));
+    needed.find((user) => FILTER_SETTINGS[user].has(one));
   if (pin === undefined || addresses === undefined || !differences.some(userOf)) return differences;
 
   // A node that lacks its address is about to move, and the move brings the filters.

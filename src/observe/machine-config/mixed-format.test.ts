@@ -17,11 +17,15 @@ test.each([
   const node = cluster?.nodes.find((one) => one.name === name);
   if (cluster === undefined || node === undefined) throw new Error('the import has the node');
 
-  const config = renderAll(cluster, { bundle, features: [] }).get(name)?.config ?? '';
+  const { config = '', pin } = renderAll(cluster, { bundle, features: [] }).get(name) ?? {};
 
   const seen = await readConfig(
     nodeWith(running),
-    { wanted: { config, defaults: defaultsOf(node) }, digest: createDigest('key'), talos: async () => 'v1.14.1' },
+    {
+      wanted: { config, talos: node.talos, defaults: defaultsOf(node), ...(pin && { pin }) },
+      digest: createDigest('key'),
+      talos: async () => 'v1.14.1',
+    },
     {},
   );
 

@@ -22,7 +22,7 @@ test.each([
     expect(configs.map((config) => config?.vips)).toEqual([[], [], [], []]);
     expect(configs.map((config) => config?.nodeSubnets)).toEqual([
       ...Array.from({ length: 3 }, () => ['10.0.4.0/24', '!10.0.4.100/32']),
-      [],
+      ['10.0.4.111/32'],
     ]);
     expect(configs[0]?.etcdSubnets).toEqual(['10.0.4.0/24', '!10.0.4.100/32']);
   },

@@ -2,6 +2,9 @@ import { describe, expect, test } from 'vitest';
 import { SOUND, load, places, spoiled } from '../../../test/support/cluster-file.ts';
 import { lint, lintWith, rules, type Edit } from '../../../test/support/linted.ts';
 
+/** Ichor does not pin the kubelet and etcd to a reserved address. */
+const withReservations = (text: string): string => text.replaceAll(/address: ([\d.]+)/g, 'address: { reserved: $1 }');
+
 describe('the effective network', () => {
   const W1 = 'w-1: { role: worker, address: 10.0.4.111, mac: "00:23:24:00:00:11"';
 
@@ -129,16 +132,18 @@ describe('the effective network', () => {
     expect(await lint(second('{ network: 10.7.0.1/32 }, { network: 10.8.0.0/16, gateway: 10.7.0.1 }'))).toEqual([]);
   });
 
-  test('a LAN that sorts after 100.64.0.0/10 is a warning, because etcd and the kubelet would pick the tailnet address', async () => {
+  test('a LAN that sorts after 100.64.0.0/10 is a warning where etcd and the kubelet are not pinned, and would pick the tailnet address', async () => {
     const tailscale =
       'image: { extensions: [tailscale] }\npatches:\n  - { apiVersion: v1alpha1, kind: ExtensionServiceConfig, name: tailscale, environment: [TS_HOSTNAME=a] }\n';
-    const moved = SOUND.replaceAll('10.0.4.', '192.168.4.') + tailscale;
+    const pinned = SOUND.replaceAll('10.0.4.', '192.168.4.') + tailscale;
+    const moved = withReservations(pinned);
     const bound =
       '  - { machine: { kubelet: { nodeIP: { validSubnets: [192.168.4.0/24] } } }, cluster: { etcd: { advertisedSubnets: [192.168.4.0/24] } } }\n';
     const toldOf = async (text: string): Promise<readonly string[]> =>
       rules((await load(text)).findings).filter((rule) => rule.includes('depends'));
 
     expect(await toldOf(moved)).toEqual(['warning depends-on-extension']);
+    expect(await toldOf(pinned)).toEqual([]);
     expect(await toldOf(moved + bound)).toEqual([]);
     expect(await toldOf(SOUND + tailscale)).toEqual([]);
   });
@@ -228,7 +233,7 @@ describe('the effective network', () => {
     expect(rules((await load(tailscale)).findings)).toContain('warning lan-in-cgnat');
 
     // The feature binds etcd and the kubelet to the subnet automatically. Adding just the extension does not.
-    const byHand = `${text}image: { extensions: [tailscale] }\npatches:\n  - { apiVersion: v1alpha1, kind: ExtensionServiceConfig, name: tailscale, environment: [TS_AUTH_ONCE=true] }\n`;
+    const byHand = `${withReservations(text)}image: { extensions: [tailscale] }\npatches:\n  - { apiVersion: v1alpha1, kind: ExtensionServiceConfig, name: tailscale, environment: [TS_AUTH_ONCE=true] }\n`;
     expect(rules((await load(byHand)).findings)).toContain('error lan-in-cgnat');
 
     const declared = `${byHand}  - cluster: { etcd: { advertisedSubnets: [100.64.4.0/24] } }\n    machine: { kubelet: { nodeIP: { validSubnets: [100.64.4.0/24] } } }\n`;

@@ -6,6 +6,7 @@ import { renderAll } from '../../../src/observe/machine-config/render-nodes.ts';
 import { broughtUp, edited, FILE, line, patched } from '../../support/edited-cluster.ts';
 import { operatorWorld, type OperatorWorld } from '../../support/example-world.ts';
 import { RunLog } from '../../../src/cli/terminal/run-log.ts';
+import { withoutPin } from '../../support/without-pin.ts';
 
 const THREE = `${FILE}${line('cp-2', 12)}${line('cp-3', 13)}`;
 const three = once(() => broughtUp(THREE));
@@ -166,8 +167,9 @@ describe('a database over its quota', () => {
 });
 
 describe('a second address that sorts lower', () => {
-  test('that the file does not know of is a warning of the plan', async () => {
+  test('that the file does not know of is a warning of the plan, on a node without the pin', async () => {
     const world = await operatorWorld(FILE, {
+      edit: withoutPin,
       machine: (made) => ({
         ...made,
         links: [...made.links, { name: 'eth1', mac: made.links[0]?.mac.replace('00:23', '02:23') ?? '' }],

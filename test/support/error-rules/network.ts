@@ -74,7 +74,7 @@ export const NETWORK_ROWS: Rows = {
   ],
   'lan-in-cgnat': [
     BREAKS,
-    `network: { subnet: 100.64.0.0/24, gateway: null }, image: { extensions: [tailscale] }, patches: [${document('ExtensionServiceConfig', 'name: tailscale, environment: [A=b]')}]`,
+    `network: { subnet: 100.64.0.0/24, gateway: null }, cp: { address: { reserved: 10.0.4.101 } }, image: { extensions: [tailscale] }, patches: [${document('ExtensionServiceConfig', 'name: tailscale, environment: [A=b]')}]`,
     'image: null, patches: null',
   ],
   'link-without-address': [

@@ -93,7 +93,7 @@ describe('a control plane gets a new address', () => {
 
     expect(result, result.message).toMatchObject(CONVERGED);
     expect(peerUrls(inside).slice(2)).toEqual(['https://10.0.4.33:2380']);
-    expect(await activeText(inside, 'cp-3')).not.toMatch(/10\.0\.4\.13|ichor-move|advertisedSubnets/);
+    expect(await activeText(inside, 'cp-3')).not.toMatch(/10\.0\.4\.13|ichor-move/);
     expectNodePortsAtOwnAddresses(inside);
   });
 

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { listensAtPeerUrl } from '../../../../src/sim/machine/follow-place.ts';
 import { callsInTurn, operatorWorld, type WorldOptions } from '../../../support/example-world.ts';
+import { withoutPin } from '../../../support/without-pin.ts';
 
 const PLANES = ['cp-1', 'cp-2', 'cp-3'];
 
@@ -27,7 +28,8 @@ patches: [${subnets && `{ cluster: { etcd: { advertisedSubnets: ${subnets} } } }
 test.each([
   { change: 'another subnet', from: '[10.0.4.0/24]', to: '[10.0.5.0/24]', network: '10.0.5', reboots: 3 },
   { change: 'no subnet any more', from: '[10.0.5.0/24]', to: '', network: '10.0.4', reboots: 3 },
-  { change: 'a first subnet', from: '', to: '[10.0.5.0/24]', network: '10.0.5', reboots: 0 },
+  { change: 'a first subnet', from: '', to: '[10.0.5.0/24]', network: '10.0.5', reboots: 0, edit: withoutPin },
+  { change: 'a subnet in place of the pin', from: '', to: '[10.0.5.0/24]', network: '10.0.5', reboots: 3 },
   {
     change: 'one more exclusion',
     from: '[10.0.4.0/24]',
@@ -37,8 +39,8 @@ test.each([
   },
 ])(
   'with $change, every member listens at its peer URL when the run has ended',
-  async ({ from, to, network, reboots }) => {
-    const before = await world(from);
+  async ({ from, to, network, reboots, edit }) => {
+    const before = await world(from, edit && { edit });
     expect(await before.apply()).toMatchObject({ exit: 0 });
 
     const unconfirmed = await (await world(to, { inside: before })).apply();

@@ -5,6 +5,7 @@ import type { Plan } from '../../../../src/lifecycle/core/plan/plan.ts';
 import { configValues } from '../../../../src/talos/config-values.ts';
 import { fileOf } from '../../../support/cluster-shape.ts';
 import { activeText, operatorWorld, submitByHand, type OperatorWorld } from '../../../support/example-world.ts';
+import { withoutPin } from '../../../support/without-pin.ts';
 
 const document = (kind: string, name: string, fields = {}) => ({ apiVersion: 'v1alpha1', kind, name, ...fields });
 const MODULES = ['nvidia', 'nvidia_uvm', 'nvidia_drm', 'nvidia_modeset'];
@@ -216,7 +217,9 @@ describe('the subnets that keep etcd and the kubelet off a tailnet', () => {
     const elsewhere = { cluster: { etcd: { advertisedSubnets: ['10.9.0.0/24'] } } };
     const links = [{ name: 'dummy0', dummy: true, addresses: ['10.9.0.2/24'] }];
     const after = plane('v1.13.9', { links, ...withImage(['tailscale'], SERVICE, elsewhere) });
-    const world = await edited(plane('v1.13.9', { links }), after, { confirmed: ['reboot:cp-1', 'interrupt:cp-1'] });
+    const inside = await operatorWorld(plane('v1.13.9', { links }), { edit: withoutPin });
+    await inside.apply();
+    const world = await operatorWorld(after, { inside, confirmed: ['reboot:cp-1', 'interrupt:cp-1'] });
 
     expect(changesOf((await world.plan()).plan)).toEqual(['upgrade/cp-1', 'change-network/cp-1']);
   });
