@@ -30,6 +30,7 @@ import type { Report } from '../base/report.ts';
 import { withChartLogins } from './helm/login.ts';
 import { agentImagesIn } from './agent-images.ts';
 import { GitItems } from './chain/git-items.ts';
+import { fixedValueChanges } from './cilium-fixed-values.ts';
 
 export interface AddonCall {
   readonly session: KubernetesSession;
@@ -93,9 +94,13 @@ export class AddonInstaller {
       );
       const own = found.filter(({ live }) => live && (addon.otherOwner !== undefined || isOwnObject(addon, live)));
       const isUnpinned = chartRequest !== undefined && tryParseVersion(chartRequest.version ?? '') === undefined;
+      const fixedValues = own.flatMap(({ live, applied }) =>
+        live?.kind === 'ConfigMap' && live.metadata.name === 'cilium-config' ? fixedValueChanges(live, applied) : [],
+      );
 
       return {
         immutable: await immutableChanges(session.objects, own, signal),
+        ...(fixedValues.length > 0 && { fixedValues }),
         ...optional('version', isUnpinned ? await chartVersion(helm, chartRequest, session, signal) : undefined),
       };
     } catch (reason) {

@@ -78,6 +78,8 @@ export interface Evidence {
   readonly networkAgents?:
     | readonly { readonly product: string; readonly object: string; readonly isIchors: boolean }[]
     | undefined;
+  /** What the CNI that Ichor installs sends between the nodes, such as `UDP 8472`. Empty if it routes without a tunnel. */
+  readonly cniTunnels?: readonly string[] | undefined;
   readonly secondArgoCds?: readonly SecondArgoCd[];
   /** The items of the bootstrap chain that name nothing in Git. Only `ichor doctor` looks for them. */
   readonly missingChainItems?: readonly MissingChainItem[];

@@ -4,6 +4,7 @@ import { map, objects as objectsIn, text } from '../../kubernetes/objects.ts';
 import type { LiveObject } from '../../kubernetes/port.ts';
 import { skipped, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
+import { whyNoAddress, whyUnannounced } from './cilium-addresses.ts';
 
 /** The Cilium and MetalLB annotations that pin a Service's address, like the deprecated `loadBalancerIP` field. */
 const ADDRESS_PIN_ANNOTATIONS = [
@@ -30,15 +31,26 @@ export const ingress: HealthCheck = {
       const seen = [...balanced.map(serviceState), ...gateways.map(gatewayState)];
       const evidence = seen.map(({ line }) => line);
       const trouble = seen.find(({ isPending }) => isPending);
-      if (trouble === undefined) return succeeded(`${seen.length} of ${seen.length} have an address`, evidence);
+      if (trouble !== undefined) {
+        const why = trouble.unassigned && (await whyNoAddress(trouble.unassigned, input, objects));
+        return waiting(
+          `${trouble.line}${why ? `: ${why}` : ' (`kubectl get services,gateways -A` shows them)'}`,
+          evidence,
+        );
+      }
 
-      return waiting(`${trouble.line} (\`kubectl get services,gateways -A\` shows them)`, evidence);
+      const unannounced = await whyUnannounced(balanced, input, objects);
+      return unannounced === undefined
+        ? succeeded(`${seen.length} of ${seen.length} have an address`, evidence)
+        : waiting(unannounced, evidence);
     }),
 };
 
 interface AddressReport {
   readonly line: string;
   readonly isPending: boolean;
+  /** The Service, if it has no address at all. */
+  readonly unassigned?: LiveObject;
 }
 
 function serviceState(service: LiveObject): AddressReport {
@@ -51,7 +63,7 @@ function serviceState(service: LiveObject): AddressReport {
     text(map(service, 'spec'), 'loadBalancerIP'),
     ...ADDRESS_PIN_ANNOTATIONS.map((key) => annotations[key]),
   ].flatMap((value) => value?.split(',').map((part) => part.trim()) ?? []);
-  if (addresses.length === 0) return { line: `${name} has no address`, isPending: true };
+  if (addresses.length === 0) return { line: `${name} has no address`, isPending: true, unassigned: service };
 
   const missing = pinned.filter((address) => !addresses.includes(address));
   if (missing.length > 0)

@@ -14,13 +14,15 @@ function live(apiVersion: string, kind: string, name: string, status: object): L
   return { apiVersion, kind, metadata, status };
 }
 
-async function judge(check: HealthCheck, found: readonly LiveObject[]): Promise<Verdict> {
+async function judge(check: HealthCheck, found: readonly LiveObject[], file = SOUND): Promise<Verdict> {
   const list = async ({ apiVersion, plural }: Omit<ObjectAddress, 'name'>): Promise<readonly LiveObject[]> =>
-    found.filter((object) => object.apiVersion === apiVersion && plural.startsWith(object.kind.toLowerCase()));
+    found.filter(
+      (object) => object.apiVersion === apiVersion && plural.startsWith(object.kind.toLowerCase().slice(0, -1)),
+    );
   const kubeletHealthy = () => Promise.reject(new Error('remote error: tls: internal error'));
   const session = { ...EMPTY_KUBERNETES, kubeletHealthy, objects: { ...EMPTY_KUBERNETES.objects, list } };
   const { signal } = new AbortController();
-  const cluster = await loadSound(SOUND);
+  const cluster = await loadSound(file);
 
   return check.check({ cluster, nodes: [], images: new Map(), kubernetes: { kind: 'open', session }, signal });
 }
@@ -90,4 +92,32 @@ test.each([
   ],
 ])('$name derives its state from live objects', async (...[check, found, state, words]) => {
   expect(await judge(check, found)).toMatchObject({ state, message: expect.stringContaining(words) });
+});
+
+const WITH_CILIUM = SOUND.replace(
+  '  vip:',
+  '  kubeProxy: false\n  cni: { cilium: { values: { l2announcements: { enabled: true } } } }\n  vip:',
+);
+const allocated = (ip: string, status: string, reason: string): LiveObject => ({
+  ...service(ip, ip),
+  status: {
+    loadBalancer: { ingress: ip === '' ? [] : [{ ip }] },
+    conditions: [{ type: 'cilium.io/IPAMRequestSatisfied', status, reason }],
+  },
+});
+const POOL = live('cilium.io/v2', 'CiliumLoadBalancerIPPool', 'lan', {});
+const policy = (interfaces: readonly string[]): LiveObject => ({
+  ...live('cilium.io/v2alpha1', 'CiliumL2AnnouncementPolicy', 'lan', {}),
+  spec: { interfaces },
+});
+
+test.each([
+  [[service('', '')], 'waiting', 'has no CiliumLoadBalancerIPPool'],
+  [[service('', ''), POOL], 'waiting', 'has no address (`kubectl get'],
+  [[allocated('', 'False', 'out_of_ips'), POOL], 'waiting', 'is used up'],
+  [[allocated('10.0.4.9', 'True', 'satisfied')], 'waiting', 'has no CiliumL2AnnouncementPolicy'],
+  [[allocated('10.0.4.9', 'True', 'satisfied'), policy(['eno1'])], 'waiting', 'CiliumL2AnnouncementPolicy has eno1'],
+  [[allocated('10.0.4.9', 'True', 'satisfied'), policy([])], 'succeeded', '1 of 1'],
+])("a dead LoadBalancer of Cilium's is reported with its cause (%#)", async (found, state, message) => {
+  expect(await judge(ingress, found, WITH_CILIUM)).toMatchObject({ state, message: expect.stringContaining(message) });
 });

@@ -34,6 +34,7 @@ import { readProtection, type DailyBackups } from './protection.ts';
 import type { SecretResolver } from '../../secrets/reference.ts';
 import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
 import { titleParts } from '../../kubernetes/addons/inventory.ts';
+import { tunnelsOf } from '../../spec/lint/cni-ports.ts';
 
 /** Backup and certificate data, read outside the nodes. */
 export interface Upkeep {
@@ -138,7 +139,7 @@ export async function gatherBasics(
     ...observed,
     ...optional('pending', input.pending),
     missingObjects: observation.missingObjects && valueOf(observation.missingObjects),
-    ...runningSoftware(observation),
+    ...runningSoftware(input, observation),
     changedObjects: changedAddonObjects(observation),
     ...unfinishedWork(observation),
     backups: backupsOf(cluster, upkeep?.backups),
@@ -257,12 +258,18 @@ function describeUnreportedFacts({ reached, facts }: NodeObservation): readonly 
   );
 }
 
-function runningSoftware({
-  platform,
-  versionOwners,
-}: Observation): Pick<Evidence, 'networkAgents' | 'secondArgoCds' | 'versionOwners'> {
+function runningSoftware(
+  { cluster }: HealthInput,
+  { platform, versionOwners }: Observation,
+): Pick<Evidence, 'networkAgents' | 'cniTunnels' | 'secondArgoCds' | 'versionOwners'> {
   const { networkAgents, secondArgoCds } = (platform && valueOf(platform)) ?? {};
-  return { networkAgents, ...optional('secondArgoCds', secondArgoCds), ...optional('versionOwners', versionOwners) };
+
+  return {
+    networkAgents,
+    ...optional('cniTunnels', tunnelsOf(cluster.network.cni)),
+    ...optional('secondArgoCds', secondArgoCds),
+    ...optional('versionOwners', versionOwners),
+  };
 }
 
 function changedAddonObjects({ platform }: Observation): Evidence['changedObjects'] {

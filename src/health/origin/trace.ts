@@ -59,7 +59,11 @@ const TALOS_PARTS = {
 export function questionOf(problem: Problem, evidence: Evidence): Question {
   const [{ rule }] = problem;
   const text = problem.flatMap((one) => one.evidence).join('\n');
-  const shared = partsOf(problem).flatMap(({ settings }) => settings);
+  const parts = partsOf(problem);
+
+  // Another CNI takes no setting from the machine config.
+  const isFlannel = evidence.networkAgents?.every(({ product }) => product === 'flannel') !== false;
+  const shared = parts.flatMap((part) => (part === TALOS_PARTS.cni && !isFlannel ? [] : part.settings));
   const readsManifests = problem.some(({ culprits = [] }) => culprits.length > 0);
 
   // Only the control planes have the settings of manifests.
@@ -73,7 +77,7 @@ export function questionOf(problem: Problem, evidence: Evidence): Question {
       .map(({ name }) => name),
     patterns: [...new Set(problem.flatMap(({ settings = rule.settings ?? [] }) => settings)), ...shared],
     text,
-    readsObjects: shared.length > 0,
+    readsObjects: parts.length > 0,
     readsManifests,
   };
 }

@@ -80,6 +80,8 @@ export interface ForeignAddon extends RunningAddon {
 
 export interface AddonPreview {
   readonly immutable: readonly ImmutableChange[];
+  /** The changed values of Cilium that running pods do not follow. */
+  readonly fixedValues?: readonly { readonly value: string; readonly needs: 'restart' | 'rebuild' }[];
   /** The resolved chart version, if the cluster file names a folder or a range. */
   readonly version?: string;
   /** Present for a Cilium with Gateway API on. */

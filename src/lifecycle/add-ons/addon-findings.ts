@@ -6,7 +6,7 @@ import type { AddonPreview, ForeignAddon } from '../../kubernetes/addons/observe
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { AddonState, WantedAddon } from './addon-state.ts';
-import { newMinorFindings } from './cilium-update.ts';
+import { fixedValueFindings, newMinorFindings } from './cilium-update.ts';
 import { confirmFlag, consentHint } from '../core/consent/offer.ts';
 
 /** Reports known or possible differences from the file that the plan leaves unresolved. */
@@ -76,7 +76,7 @@ export function updateFindings(
       },
     ];
 
-  const notes = newMinorFindings(product, change);
+  const notes = [...newMinorFindings(product, change), ...fixedValueFindings(preview)];
   if (preview?.failure === undefined)
     return [
       ...notes,

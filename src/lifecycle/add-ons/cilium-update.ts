@@ -35,6 +35,21 @@ export function newMinorFindings(product: string, change: VersionChange | undefi
   ];
 }
 
+export function fixedValueFindings(preview: AddonPreview | undefined): readonly Finding[] {
+  return (preview?.fixedValues ?? []).map(({ value, needs }) => ({
+    ...byRule('cilium-value-fixed'),
+    ...(needs === 'rebuild'
+      ? {
+          message: `Cilium does not support a change of \`${value}\` on a running cluster: pods can lose their network for good`,
+          hint: 'Undo the edit, or bring it in with `ichor rebuild`.',
+        }
+      : {
+          message: `running pods do not follow a change of Cilium's \`${value}\``,
+          hint: 'Run `ichor reboot` for each node afterwards, so that every pod is created again.',
+        }),
+  }));
+}
+
 /** Undefined unless a change of a Cilium with Gateway API is pending. */
 export function gatewayApiIn(observation: Observation): AddonPreview['gatewayApi'] {
   const { installed, foreign } = addonState('cni', observation);

@@ -12,6 +12,8 @@ import type { Plan } from '../core/plan/plan.ts';
 import type { RunDeps } from '../core/runner/operation.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 import { firewallChange } from './closed-ports.ts';
+import { cniWants } from '../../spec/bootstrap/roles.ts';
+import type { Cluster } from '../../spec/model.ts';
 
 interface NodePort {
   /** `NAMESPACE/NAME` */
@@ -49,18 +51,45 @@ export async function findCutNodePorts(
     ];
   }
 
-  const cuts = changes.map(({ node, before, after }) => ({
-    node,
-    closed: ports.flatMap((port) => (losesClients(port, before, after) ? describe(port, after) : [])).join(', '),
-  }));
+  const isBypassed = bypassesFirewall(input.cluster);
+  const cuts = changes.map(({ node, before, after }) => {
+    const texts = ports
+      .filter((port) => losesClients(port, before, after))
+      .map((port) => (isBypassed ? nameOf(port) : describe(port, after)));
+
+    return { node, closed: texts.join(', ') };
+  });
 
   return [...groupBy(cuts, ({ closed }) => closed)]
     .filter(([closed]) => closed !== '')
-    .map(([closed, alike]) => ({
-      ...byRule('node-port-closed'),
-      message: `the firewall of ${nodeNames(alike.map(({ node }) => node))} closes NodePorts that Services use: ${closed}`,
-      hint: 'To keep them open, add a NetworkRuleConfig with these ports and the subnets of their clients.',
-    }));
+    .map(([closed, alike]) => (isBypassed ? staysOpen : getsClosed)(nodeNames(alike.map(({ node }) => node)), closed));
+}
+
+/** Cilium answers on the link itself, before Talos' nftables rules see the packet. */
+function bypassesFirewall({ network: { cni, kubeProxy } }: Cluster): boolean {
+  const { product = 'cilium', values } = cniWants(cni) ?? {};
+
+  return (
+    cni.kind !== 'flannel' &&
+    product === 'cilium' &&
+    (!kubeProxy || String(values?.['kubeProxyReplacement']) === 'true')
+  );
+}
+
+function getsClosed(nodes: string, ports: string): Finding {
+  return {
+    ...byRule('node-port-closed'),
+    message: `the firewall of ${nodes} closes NodePorts that Services use: ${ports}`,
+    hint: 'To keep them open, add a NetworkRuleConfig with these ports and the subnets of their clients.',
+  };
+}
+
+function staysOpen(nodes: string, ports: string): Finding {
+  return {
+    ...byRule('node-port-stays-open'),
+    message: `the firewall of ${nodes} does not close these NodePorts, because Cilium serves them before the firewall sees a packet: ${ports}`,
+    hint: 'To close one, make its Service a ClusterIP, or give a LoadBalancer `allocateLoadBalancerNodePorts: false`. To limit its clients, set `loadBalancerSourceRanges` and the Cilium value `bpf.lbSourceRangeAllTypes: true`.',
+  };
 }
 
 function nodePortsOf(service: LiveObject): readonly NodePort[] {
@@ -74,9 +103,13 @@ function nodePortsOf(service: LiveObject): readonly NodePort[] {
   });
 }
 
+function nameOf({ port, protocol, service }: NodePort): string {
+  return `${port}/${protocol} of ${service}`;
+}
+
 function describe(port: NodePort, firewall: EffectiveFirewall): string {
   const left = clientsOf(port, firewall);
-  return `${port.port}/${port.protocol} of ${port.service}${left.length === 0 ? '' : ` (still open for ${left.join(' and ')})`}`;
+  return `${nameOf(port)}${left.length === 0 ? '' : ` (still open for ${left.join(' and ')})`}`;
 }
 
 function losesClients(port: NodePort, before: EffectiveFirewall, after: EffectiveFirewall): boolean {

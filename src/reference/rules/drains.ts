@@ -42,6 +42,11 @@ export const DRAIN_RULES = {
     'No other node can take these pods, so they are down until the node is back.',
     'Nothing to do.',
   ],
+  'drain-override': [
+    'notice',
+    'A PodDisruptionBudget forbids evicting pods that no other node can take. They stop with their node all the same.',
+    'Nothing to do, unless another tool drains the node: change the budget first.',
+  ],
   'drain-storage': [
     'warning',
     'The storage system is not healthy enough to lose a node.',

@@ -93,6 +93,12 @@ export const FEATURE_RULES = {
     "Cilium's `nodePort.addresses` has no node's address, so host ports and NodePorts do not answer there.",
     "Add the nodes' subnet.",
   ],
+  'cilium-without-routes': [
+    'warning',
+    "Cilium routes natively, and nothing in its values gives a node the routes to the other nodes' pods.",
+    'Add `autoDirectNodeRoutes: true` or BGP, unless your routers have those routes.',
+    { mattersTo: ['addon-install', 'addon-update'] },
+  ],
   'cilium-api-address': [
     'warning',
     'Cilium reaches the API at the VIP or at one control plane, although KubePrism is on.',

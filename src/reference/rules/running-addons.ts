@@ -39,6 +39,18 @@ export const RUNNING_ADDON_RULES = {
     'Cilium moves to a new minor version, which may change defaults and remove values.',
     'Read its upgrade notes, and set `upgradeCompatibility` to keep the old defaults.',
   ],
+  'cni-untested': [
+    'warning',
+    'The upgrade goes to a Kubernetes minor that no known release of the CNI is tested with.',
+    'Wait for a release that is, or check the requirements of the one that you run.',
+    'in-plan',
+  ],
+  'cilium-value-fixed': [
+    'warning',
+    'A value of Cilium changes that running pods cannot follow, such as its IPAM mode or its datapath.',
+    'Undo the edit, or reboot or rebuild as the hint says.',
+    'in-plan',
+  ],
   'leftover-addon': [
     'warning or notice',
     'The cluster has an add-on that is no longer in the cluster file.',

@@ -6,6 +6,7 @@ import { CNI_RULES } from './cni.ts';
 import { DRAIN_RULES } from './drains.ts';
 import { WAIT_RULES } from './waits.ts';
 import { WIPE_OLD_TALOS } from '../start-over.ts';
+import { EDIT_EFFECT_RULES } from './edit-effects.ts';
 
 export const RUN_RULES = {
   'backup-differs': [
@@ -261,12 +262,6 @@ export const RUN_RULES = {
     'Repair the cluster first, if the change can wait.',
     'in-plan',
   ],
-  'node-port-closed': [
-    'warning',
-    "The new firewall closes a Service's NodePort for clients that could reach it.",
-    'Open the port with a NetworkRuleConfig.',
-    'in-plan',
-  ],
   'node-disk-pressure': [
     'warning',
     'A node has DiskPressure, so new images are evicted before they are used.',
@@ -396,5 +391,6 @@ export const RUN_RULES = {
     'Include the earlier wave.',
     'in-plan',
   ],
+  ...EDIT_EFFECT_RULES,
   ...WAIT_RULES,
 } as const satisfies RuleEntries;

@@ -32,6 +32,14 @@ async function messagesOf(text: string): Promise<readonly string[]> {
 }
 
 const BPF = 'bpf: { masquerade: true, hostLegacyRouting: false }';
+const NATIVE = 'routingMode: native, autoDirectNodeRoutes: true';
+const ROUTED = `${NATIVE}, enableIPv4Masquerade: false`;
+const DSR = 'loadBalancer: { mode: dsr }';
+const GENEVE_DSR = 'loadBalancer: { mode: hybrid, dsrDispatch: geneve }';
+const NO_CONNTRACK = 'installNoConntrackIptablesRules: true';
+const SKIPS = 'directRoutingSkipUnreachable: true';
+const FIREWALL = 'hostFirewall: { enabled: true }';
+const EGRESS = 'egressGateway: { enabled: true }';
 const MONITOR = 'prometheus: { enabled: true, serviceMonitor: { enabled: true } }';
 const pool = (fields: string, more = ''): string => `calicoNetwork: { ipPools: [{ ${fields} }]${more} }`;
 
@@ -67,13 +75,40 @@ test.each<[keyof typeof FILES, wrong: string, right: string, said: string]>([
     'ipam: { mode: cluster-pool, operator: { clusterPoolIPv4PodCIDRList: [10.42.0.0/16] } }',
     'address of cp-1',
   ],
-  ['cilium', 'routingMode: native', 'routingMode: native, enableIPv4Masquerade: false', 'must contain the pod range'],
+  ['cilium', NATIVE, ROUTED, 'must contain the pod range'],
   [
     'cilium',
-    'routingMode: native, ipv4NativeRoutingCIDR: 10.42.0.0/16',
-    'routingMode: native, ipv4NativeRoutingCIDR: 10.0.0.0/8',
+    `${NATIVE}, ipv4NativeRoutingCIDR: 10.42.0.0/16`,
+    `${NATIVE}, ipv4NativeRoutingCIDR: 10.0.0.0/8`,
     'must contain',
   ],
+  ['cilium', 'routingMode: native, enableIPv4Masquerade: false', ROUTED, 'routes to the pods'],
+  ['cilium', DSR, `${DSR}, ${ROUTED}`, 'needs `routingMode: native`, or `geneve`'],
+  ['cilium', `${DSR}, tunnelProtocol: geneve`, `${GENEVE_DSR}, tunnelProtocol: geneve`, 'dsrDispatch'],
+  ['cilium', `${GENEVE_DSR}, ${ROUTED}`, `${GENEVE_DSR}, ${ROUTED}, tunnelProtocol: geneve`, 'tunnelProtocol'],
+  ['cilium', NO_CONNTRACK, `${NO_CONNTRACK}, ${ROUTED}`, 'needs `routingMode: native`'],
+  ['cilium', SKIPS, `${SKIPS}, ${ROUTED}`, 'autoDirectNodeRoutes'],
+  [
+    'cilium',
+    `${FIREWALL}, encryption: { enabled: true }`,
+    `${FIREWALL}, encryption: { enabled: true, type: wireguard }`,
+    'IPsec',
+  ],
+  [
+    'cilium',
+    'ipMasqAgent: { enabled: true }, bpf: { masquerade: false }',
+    'ipMasqAgent: { enabled: true }',
+    'bpf.masq',
+  ],
+  ['cilium', `${EGRESS}, enableIPv4Masquerade: false`, EGRESS, 'enableIPv4Masquerade'],
+  ['cilium', `${EGRESS}, ciliumEndpointSlice: { enabled: true }`, EGRESS, 'ciliumEndpointSlice'],
+  [
+    'cilium',
+    'enableMasqueradeRouteSource: true, bpf: { masquerade: true }',
+    'enableMasqueradeRouteSource: true',
+    'bpf.masq',
+  ],
+  ['cilium', 'cluster: { id: 1 }', 'cluster: { id: 1, name: home }', 'cluster.name'],
   ['cilium', 'autoDirectNodeRoutes: true', 'autoDirectNodeRoutes: false', 'routingMode'],
   ['cilium', 'gatewayAPI: { enabled: true }, l7Proxy: false', 'gatewayAPI: { enabled: true }', 'l7Proxy'],
   ['cilium with kube-proxy', 'l2announcements: { enabled: true }', '', 'kubeProxy: false'],

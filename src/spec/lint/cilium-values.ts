@@ -15,6 +15,7 @@ import {
 import { hasUnknownContent } from '../../catalog/manifest-urls.ts';
 import { addressesOutsideNodePorts } from '../cilium-host-ports.ts';
 import { cniWants, mayBringCrdsBeforeCni } from '../bootstrap/roles.ts';
+import { conflictProblems } from './cilium-conflicts.ts';
 
 type OptionalProblems = readonly (ValuesProblem | false)[];
 
@@ -26,6 +27,7 @@ export function ciliumProblems(context: ValuesContext): readonly ValuesProblem[]
     nodePortProblems,
     podRangeProblems,
     dependencyProblems,
+    conflictProblems,
     crdProblems,
   ]
     .flatMap((check) => check(context))

@@ -21,6 +21,15 @@ export function cniPorts(cni: Cni, ofPlane: EffectiveKubernetes | undefined): re
   return product === 'calico' ? calicoPorts(mapAt(values, 'calicoNetwork')) : [];
 }
 
+/** The protocols and ports that carry the pods' traffic, such as `UDP 8472`. Undefined unless Ichor installs the CNI. */
+export function tunnelsOf(cni: Cni): readonly string[] | undefined {
+  if (cni.kind !== 'none' || cni.install === undefined) return undefined;
+
+  return cniPorts(cni, undefined)
+    .filter(({ protocol }) => protocol !== 'tcp')
+    .map(({ protocol, port }) => (protocol === 'esp' ? 'ESP' : `UDP ${port}`));
+}
+
 /** True if the CNI's values may give pods addresses outside the pod ranges of the machine config. */
 export function hasOwnPodRanges(cni: Cni, ranges: readonly string[]): boolean {
   const { product, values = {} } = (cni.kind === 'none' ? cni.install : undefined) ?? {};

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 import { fileOf } from '../../../support/cluster-shape.ts';
 import { operatorWorld } from '../../../support/example-world.ts';
+import { FILE as SMALL } from '../../../support/edited-cluster.ts';
 
 const FILE = fileOf({ controlPlanes: 1, workers: 1 });
 const BLOCK = { apiVersion: 'v1alpha1', kind: 'NetworkDefaultActionConfig', ingress: 'block' };
@@ -41,4 +42,20 @@ test('names each NodePort that loses clients, and no other', async () => {
   expect(await cut(...BASE, rule('tcp', ['30000-32767'], '0.0.0.0/0'))).toEqual(['30053/udp of default/site']);
   expect(await cut(rule('tcp', [30_808], '10.0.4.0/24'))).toEqual(['30808/tcp of default/site']);
   expect(await cut(rule('tcp', [9100], '10.0.4.0/24'))).toEqual([]);
+});
+
+test('says that the firewall closes no NodePort that Cilium serves', async () => {
+  const text = SMALL.replace('network: {', 'network: { kubeProxy: false, cni: { cilium: {} },');
+  const before = await operatorWorld(text);
+  await before.apply();
+  before.put('/api/v1/namespaces/default/services/site', {
+    metadata: { name: 'site', namespace: 'default' },
+    spec: { type: 'NodePort', ports: [{ port: 80, nodePort: 30_808 }] },
+  });
+
+  const { plan } = await (await operatorWorld(`${text}patches: ${JSON.stringify(BASE)}\n`, { inside: before })).plan();
+
+  expect(plan.findings.filter(({ rule: id }) => id.startsWith('node-port'))).toMatchObject([
+    { rule: 'node-port-stays-open', message: expect.stringContaining('30808/tcp of default/site') },
+  ]);
 });
