@@ -26,7 +26,7 @@ export interface ClusterToJudge extends Pick<
 }
 
 export interface Readiness extends Pick<NextUpgrade, 'name' | 'kind' | 'version'> {
-  /** `unknown` if nothing is known to block, and a part of the cluster could not be examined. */
+  /** `unknown` if nothing is known to block, and a part of the cluster could not be examined, or its CNI is not tested with the version. */
   readonly state: 'ready' | 'blocked' | 'unknown';
   readonly blockers: readonly Finding[];
   /** The other warnings of the check and the plan that the present versions do not have. */
@@ -48,8 +48,11 @@ export function judgeUpgrades(
   return Promise.all(
     upgrades.map(async (upgrade): Promise<Readiness> => {
       const { name, kind, version } = upgrade;
-      const { findings, planned, whyUnknown } = await tryUpgrade(target, upgrade, silences);
+      const { findings, planned, ...trial } = await tryUpgrade(target, upgrade, silences);
       const blockers = findings.filter(isBlocker);
+      const untested = findings.find(({ rule }) => rule === 'cni-untested');
+      const whyUnknown = trial.whyUnknown ?? untested?.message;
+      const warnings = findings.filter((one) => one.severity === 'warning' && !isBlocker(one) && isNew(one));
 
       return {
         name,
@@ -57,12 +60,17 @@ export function judgeUpgrades(
         version,
         state: blockers.length > 0 ? 'blocked' : whyUnknown === undefined ? 'ready' : 'unknown',
         blockers,
-        warnings: findings.filter((one) => one.severity === 'warning' && !isBlocker(one) && isNew(one)),
+        warnings: [...overriddenBudgets(findings), ...warnings.filter(({ message }) => message !== whyUnknown)],
         planned,
         whyUnknown,
       };
     }),
   );
+}
+
+/** Ichor goes on despite such a budget, but another tool's drain would hang on it. */
+function overriddenBudgets(findings: readonly Finding[]): readonly Finding[] {
+  return findings.filter(({ rule }) => rule === 'drain-override').map((one) => ({ ...one, severity: 'warning' }));
 }
 
 function isBlocker(finding: Finding): boolean {

@@ -44,6 +44,9 @@ function isStated(input: PlanViewInput, finding: Finding): boolean {
       return severity === 'notice' && beginsPath(plan);
     case 'drain-outage':
       return isOnlyNode(input);
+    case 'drain-override':
+      // The note on the outage names the budgets too.
+      return true;
     case 'extensions-removed':
       return subject === undefined && plan.steps.some((step) => step.node === node && traitsOf(step).setsVersion);
     case 'volumes-backed-up':

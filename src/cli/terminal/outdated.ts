@@ -78,7 +78,7 @@ export function renderOutdated(report: OutdatedReport, now: number): string {
     .join('\n\n');
 }
 
-/** A screen has room for this many findings of one upgrade. */
+/** A screen has room for this many findings of one upgrade, besides the budgets that it overrides. */
 const MAX_FINDINGS = 3;
 const MARKS = { ready: '✓', blocked: '✗', unknown: '?' } as const;
 
@@ -95,13 +95,14 @@ function renderReadiness({
   const time = state === 'ready' && estimateMs !== undefined ? `, about ${roughDuration(estimateMs)}` : '';
   const verdict = state === 'unknown' ? `not known, since ${whyUnknown}` : `${state}${time}`;
   const findings = state === 'blocked' ? blockers : warnings;
-  const more = findings.length - MAX_FINDINGS;
+  const shown = MAX_FINDINGS + findings.filter(({ rule }) => rule === 'drain-override').length;
+  const more = findings.length - shown;
 
   return [
     `${MARKS[state]} ${name} ${version}: ${verdict}`,
     ...(state === 'blocked' || outage.length === 0 ? [] : [`    Unavailable: ${outage.join('. ')}`]),
     ...findings
-      .slice(0, MAX_FINDINGS)
+      .slice(0, shown)
       .flatMap(({ message, rule, hint }) => [
         `    ${state === 'blocked' ? '' : 'warning: '}${visibleText(message)} [${rule}]`,
         ...(hint === undefined || state !== 'blocked' ? [] : [`      hint: ${visibleText(hint)}`]),

@@ -23,7 +23,7 @@ export function claimsOn(node: string | undefined, { localClaims }: ClusterLoad)
 }
 
 export interface DrainRemark {
-  readonly kind: 'budget' | 'finalizer' | 'no-room' | 'no-replica' | 'local-data' | 'outage';
+  readonly kind: 'budget' | 'finalizer' | 'no-room' | 'no-replica' | 'local-data' | 'outage' | 'override';
   /** True if the user should act first, because the drain would hang or data is at risk. */
   readonly blocks: boolean;
   /** True if no wait lets the drain succeed. */
@@ -78,6 +78,7 @@ export function previewDrain(
     ...(kind === 'whole'
       ? unmanagedRemarks(staying)
       : outageRemarks(returning(staying), load.budgets, kind === 'partial')),
+    ...(kind === 'whole' ? [] : budgets.flatMap((budget) => overrideRemark(budget, staying) ?? [])),
     ...dataRemarks(leaving.filter((pod) => !isOfAddon(pod))),
     ...hostPathRemarks(leaving),
   ];
@@ -314,6 +315,17 @@ function outageRemarks(
   const cause = doOthersMove ? 'some of its pods cannot move to another node' : 'no other node can take its pods';
 
   return [remark('outage', `${cause}, so ${fates.join('; ')}${unenforced}`)];
+}
+
+/** Pods that cannot move stop with their node, although an eviction would be refused. */
+function overrideRemark(budget: Budget, staying: readonly PlacedPod[]): DrainRemark | undefined {
+  const covered = staying.filter((pod) => budgetSelectsPod(budget, pod) && budgetApplies(budget, pod));
+  if (covered.length <= budget.allowed) return undefined;
+
+  return remark(
+    'override',
+    `the PodDisruptionBudget ${budgetName(budget)} forbids evicting ${namesOf(covered)}. Ichor overrides it, but the drain of another tool would hang`,
+  );
 }
 
 function unmanagedRemarks(unmanaged: readonly PlacedPod[]): readonly DrainRemark[] {

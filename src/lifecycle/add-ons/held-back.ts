@@ -1,20 +1,39 @@
 /** Warns of an upgrade to a Kubernetes that `ichor outdated` holds back for an add-on, and gives the order that works. */
 import { rangeObstacle } from '../../addons/upgrade-path.ts';
-import { ciliumNeededFor } from '../../catalog/addon-releases.ts';
-import { minorOf, parseVersion } from '../../catalog/version.ts';
+import { CALICO_RELEASE, addonReleases, ciliumNeededFor, newestKubernetesOf } from '../../catalog/addon-releases.ts';
+import { isAtLeastMinor, minorOf, parseVersion, tryParseVersion } from '../../catalog/version.ts';
 import { valueOf } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { Plan } from '../core/plan/plan.ts';
 import type { PlanInput } from '../core/step/draft.ts';
 import { runningCilium } from './cilium-kernel.ts';
+import { capitalised } from '../../base/capitalised.ts';
 
 type Stage = NonNullable<Plan['path']>[number];
 
 /** `runs` is the cluster's Kubernetes. A patch release is never held back. */
 export function heldBackFindings(input: PlanInput, stages: readonly Stage[], runs: string): readonly Finding[] {
   const moves = stages.filter(({ part, version }) => part === 'talos' || minorOf(version) !== minorOf(runs));
-  return [...ciliumFindings(input, moves), ...chartFindings(input, moves)];
+  return [...ciliumFindings(input, moves), ...untestedCniFindings(input, moves), ...chartFindings(input, moves)];
+}
+
+/** A release that is newer than Ichor's table may well be tested with more, so it gets no warning. */
+function untestedCniFindings({ observation: { platform } }: PlanInput, stages: readonly Stage[]): readonly Finding[] {
+  const last = stages.findLast(({ part }) => part === 'kubernetes')?.version;
+
+  return ((platform && valueOf(platform))?.networkAgents ?? []).flatMap(({ product, version = '' }) => {
+    const limit = newestKubernetesOf(product);
+    const newest = addonReleases(product)[0]?.version ?? CALICO_RELEASE;
+    const isNewer = tryParseVersion(version) !== undefined && !isAtLeastMinor(newest, minorOf(version));
+    if (last === undefined || limit === undefined || isNewer || isAtLeastMinor(limit, minorOf(last))) return [];
+
+    return {
+      ...byRule('cni-untested'),
+      message: `${capitalised(product)} is not tested with Kubernetes ${minorOf(last)}: its release ${minorOf(newest)} is tested up to ${limit}`,
+      hint: `A Kubernetes upgrade cannot be reverted. Stay on ${limit} until a release of ${capitalised(product)} supports ${minorOf(last)}.`,
+    };
+  });
 }
 
 function ciliumFindings(input: PlanInput, stages: readonly Stage[]): readonly Finding[] {

@@ -51,6 +51,15 @@ test('a healthy cluster is ready for all four upgrades, on one screen, and nothi
   expect(opened.sent.filter((request) => !/^GET |dryRun=All/.test(request))).toEqual([]);
 });
 
+test('an upgrade that is ready names the budget that it overrides', async () => {
+  const opened = await open(plainSetup('v1.13.9'));
+  addTightBudget(opened);
+
+  const { text } = await opened.ask('outdated');
+
+  expect(text.replaceAll(/\s+/g, ' ')).toMatch(/✓ talos [^✓]* the PodDisruptionBudget default\/db forbids evicting/);
+});
+
 test('what blocks is what the import, the edit and `plan` find, and the cluster file gives the same verdicts', async () => {
   const opened = await open(plainSetup('v1.13.9', [REMOVED, 'cluster: { allowSchedulingOnControlPlanes: true }']));
   addTightBudget(opened);

@@ -92,6 +92,18 @@ test('the plan gives the order for a Kubernetes that Cilium holds back, and no p
   }
 });
 
+test('a Kubernetes minor that no Cilium is tested with is a warning, and a patch release is none', async () => {
+  const versions = (kubernetes: string): string =>
+    file(`talos: v1.14.7, kubernetes: ${kubernetes}, network: { cni: { cilium: { version: 1.20.6 } } }`);
+  const inside = await edited(versions('v1.36.8'), {}, () => broughtUp(versions('v1.36.3')));
+  const minor = await operatorWorld(versions('v1.37.3'), { inside });
+
+  expect(found((await inside.plan()).plan, 'cni-untested')).toEqual([]);
+  expect(found((await minor.plan()).plan, 'cni-untested')).toMatchObject([
+    { severity: 'warning', message: expect.stringContaining('not tested with Kubernetes 1.37') },
+  ]);
+});
+
 test.each([', ', ' } }, { cluster: { '])('manifests stay beside their headers, divided by %j', async (between) => {
   const manifests = 'proxy: { mode: nftables }, extraManifests: ["https://a.test/m.yaml"]';
   const patches = `cp: { patches: [{ cluster: { ${manifests}${between}extraManifestHeaders: { Accept: yaml } } }] }`;
