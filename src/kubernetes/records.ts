@@ -35,6 +35,14 @@ export const RECORDS = {
       'the last 20 commits of the cluster file that have changed something, each with computer, time and keyed digests of its changes and of the files that Git did not have; they reveal an outdated checkout',
     removed: 'never',
   },
+  warnings: {
+    name: 'ichor-warnings',
+    on: 'ConfigMap',
+    version: 1,
+    holds:
+      'keyed digests of the warnings that the cluster file had at the last complete apply, so that a plan shows the new ones in full',
+    removed: 'when the file has no warning',
+  },
   variables: {
     name: 'ichor-variables',
     on: 'ConfigMap',

@@ -21,6 +21,7 @@ import { createRenderer, type Renderer } from './renderer.ts';
 import { representatives } from './representatives.ts';
 import type { NodeImage } from './settings/hardware.ts';
 import { newerThanIchor } from './verify.ts';
+import { loadFindingsOf, rememberLoadFindings } from '../spec/load-findings.ts';
 
 /** Like `loadCluster`, but adds the findings about the rendered configs. */
 export function loadConfigured(options: LoadOptions): Promise<LoadResult> {
@@ -32,7 +33,10 @@ export async function loadWithTexts(options: LoadOptions, texts: ReadonlyMap<str
   const loaded = await loadCluster(options);
   const { understood } = loaded;
   if (understood === undefined) return loaded;
+
   rememberTexts(understood, texts);
+  rememberLoadFindings(understood, loaded.findings);
+
   return { ...loaded, findings: loaded.framed([...loaded.findings, ...configFindings(understood)]) };
 }
 
@@ -46,6 +50,14 @@ export function fileFindings(cluster: Cluster): readonly Finding[] {
   const cache = renderCacheFor(cluster);
   cache.findings ??= lintEachNode(cache.written, configsOf(cache.written));
   return cache.findings;
+}
+
+/** Like `fileFindings`, with those about the file's syntax and layers. */
+export function allFileFindings(cluster: Cluster): readonly Finding[] {
+  const linted = fileFindings(cluster);
+  const rules = new Set(linted.map(({ rule }) => rule));
+
+  return [...loadFindingsOf(renderCacheFor(cluster).written).filter(({ rule }) => !rules.has(rule)), ...linted];
 }
 
 /** The settings of a node's rendered config that only its own Talos can judge, since that is newer than Ichor's tables. */

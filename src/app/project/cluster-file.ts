@@ -15,6 +15,7 @@ import { IchorError } from '../../base/errors.ts';
 import { publicNamesOf } from '../credentials/references.ts';
 import { missingFileHint, recogniseFile } from './other-files.ts';
 import { CLUSTER_FILE_KIND, refuseOtherFile } from '../../spec/other-file.ts';
+import { rememberLoadFindings } from '../../spec/load-findings.ts';
 
 type ReadFile = (path: string, named: string) => string | undefined;
 
@@ -55,6 +56,7 @@ export async function loadFile(
     ...gates,
   ]);
   const findings = [...loaded.findings, ...more];
+  rememberLoadFindings(cluster, findings);
   if (!findings.some(({ rule }) => rule === 'talos-too-old')) return { ...loaded, findings };
 
   const { withManualUpgrade } = await import('../../images/manual-upgrade.ts');

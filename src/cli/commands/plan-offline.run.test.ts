@@ -221,7 +221,7 @@ test.each([
   expect(JSON.parse(plan.stdout).plan.steps.map(({ id }: { id: string }) => id)).toEqual(steps);
 });
 
-test('a plan shows outcomes and their warnings, and counts advice; --verbose shows the steps and the advice', async () => {
+test('a plan shows outcomes and the warnings that are new; --verbose shows the steps', async () => {
   write(
     'patches: [{ machine: { sysctls: { vm.swappiness: "2" } } }]\nimage: { extensions: [qemu-guest-agent] }\nannotations:\n',
   );
@@ -232,9 +232,8 @@ test('a plan shows outcomes and their warnings, and counts advice; --verbose sho
   expect(brief.stdout).toMatch(
     /~ all 4 nodes +add extension qemu-guest-agent\n(.*\n)?.*vm\.swappiness:.* 2 +no restart\n/,
   );
-  expect(brief.stdout).toMatch(/About \d+ minutes\. \d more warnings? \(`ichor check` shows/);
   expect(brief.stderr).toMatch(/warning: .*qemu-guest-agent/);
-  expect(brief.stderr).not.toContain('null-removes-nothing');
+  expect(brief.stderr).toContain('null-removes-nothing');
   expect(verbose.stdout).toMatch(/# +NODE +STEP +IMPACT +AFTER +BECAUSE/);
   expect(verbose.stderr).toContain('null-removes-nothing');
 });

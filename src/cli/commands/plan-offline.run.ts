@@ -10,7 +10,7 @@ import { runGitSync } from '../../base/git.ts';
 import { wallClock } from '../../base/system.ts';
 import { wantedImages } from '../../images/node-image.ts';
 import { issuerToKeep, withKeptIssuer } from '../../observe/machine-config/token-issuer.ts';
-import { planCluster } from '../../lifecycle/apply/index.ts';
+import { warningsSince, planCluster } from '../../lifecycle/apply/index.ts';
 import {
   GivenConsents,
   isDisruption,
@@ -65,10 +65,11 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
   const bundle = await sampleBundle(cluster.talos, context.random);
   const ofFile = configsOf(context, cluster, bundle);
   const digest = offlineDigest();
+  const earlier = flags.since === undefined ? undefined : await earlierRevision(context, flags, cluster);
   const seen =
-    flags.since === undefined
+    earlier === undefined
       ? readObservationFile(context.cwd, flags.observation ?? '', cluster.name)
-      : await earlierRevision(context, flags, { cluster, bundle });
+      : asObserved(context, earlier, bundle);
   const matched = withNodesOf(cluster, seen);
   const issuer = issuerToKeep(cluster, ofFile, new Map(Object.entries(matched.configs)));
   const rendered = withKeptIssuer(cluster, ofFile, issuer);
@@ -95,7 +96,8 @@ export async function runPlanOffline(context: IchorContext, flags: PlanFlags): P
   const partialPlan = withoutRefusedWork(withConsents(withPrecautions(judged, input), input, given), input);
   const isDisruptive = partialPlan.steps.some((step) => isDisruption(step, observation));
   const unseen = [...changedSopsFindings(context, flags, cluster), ...(isDisruptive ? [DRAIN_UNCHECKED_NOTICE] : [])];
-  const plan = { ...partialPlan, findings: [...partialPlan.findings, ...unseen] };
+  const introduced = earlier === undefined ? [] : warningsSince(earlier, cluster, partialPlan);
+  const plan = { ...partialPlan, findings: [...partialPlan.findings, ...introduced, ...unseen] };
   const configs = selected.map(({ name }) => redactedConfig(rendered.get(name)?.config ?? ''));
   const isUncompared = (document: string, keys: readonly string[]): boolean =>
     flags.since === undefined || !hasFreeName({ document, keys });
@@ -148,12 +150,12 @@ function configsOf(context: IchorContext, cluster: Cluster, bundle: SecretsBundl
   return wantedConfigs(renderAll(cluster, secrets), { cluster, secrets, ephemeral: [] });
 }
 
-/** Builds an observation in which all nodes run the `--since` revision. */
+/** The cluster as the `--since` revision describes it. */
 async function earlierRevision(
   context: IchorContext,
   { file, since = '' }: PlanFlags,
-  { cluster, bundle }: { readonly cluster: Cluster; readonly bundle: SecretsBundle },
-): Promise<SeenCluster> {
+  cluster: Cluster,
+): Promise<Cluster> {
   const loaded = await loadAtRevision(context, file, since);
   if (loaded.cluster === undefined) {
     const [first] = loaded.findings.filter(({ severity }) => severity === 'error');
@@ -163,7 +165,11 @@ async function earlierRevision(
     );
   }
 
-  const before = withEffectiveNetwork(loaded.cluster);
+  return withEffectiveNetwork(loaded.cluster);
+}
+
+/** Builds an observation in which all nodes run that revision. */
+function asObserved(context: IchorContext, before: Cluster, bundle: SecretsBundle): SeenCluster {
   const configs = configsOf(context, before, bundle);
   const images = wantedImages(before);
 

@@ -7,6 +7,7 @@ import type { ObjectReadings, Refusal } from '../object-evidence.ts';
 import { isSystem } from '../object-facts.ts';
 import { warningOf, type KubernetesSource } from './kubernetes.ts';
 import { conditionOf, nameOf, titleOf, lacksPods, wantedPods } from './object-fields.ts';
+import type { KubernetesReading } from './system-workloads.ts';
 
 const MAX_DRY_RUNS = 30;
 /** The dry-run timeout. It outlasts a webhook's 30 s timeout, after which the API server's error names the webhook. */
@@ -35,10 +36,7 @@ export async function readRefusals(source: KubernetesSource): Promise<Partial<Ob
     return message === undefined ? [] : [{ object, message, by: 'controller' }];
   });
 
-  // Skip StatefulSets, whose pod templates are invalid without their volume claims.
-  const candidates = workloads.filter(
-    (one) => one.kind !== 'StatefulSet' && !reported.some(({ object }) => object === titleOf(one)),
-  );
+  const candidates = workloads.filter((one) => !reported.some(({ object }) => object === titleOf(one)));
   const tried = [...groupBy(candidates, ({ metadata }) => metadata.namespace)]
     .flatMap(([namespace, own]) => (namespace === 'kube-system' ? own : own[0]))
     .toSorted((left, right) => Number(isSystem(nameOf(right))) - Number(isSystem(nameOf(left))))
@@ -53,6 +51,25 @@ export async function readRefusals(source: KubernetesSource): Promise<Partial<Ob
     refusals: [...reported.filter((one) => !ended.includes(one)), ...answers.flat()],
     ...(ended.length > 0 && { endedRefusals: ended }),
   };
+}
+
+/** Dry-runs a pod for every workload that wants one, and resolves with those that admission refuses. */
+export async function dryRunWorkloads(reading: KubernetesReading): Promise<readonly Refusal[]> {
+  const { session, signal } = reading;
+  const lists = ['deployments', 'daemonsets', 'statefulsets'].map((plural) =>
+    session.objects.list({ apiVersion: 'apps/v1', plural }, { signal }),
+  );
+  const workloads = (await Promise.all(lists)).flat().filter((workload) => wantedPods(workload) > 0);
+  const refusals: Refusal[] = [];
+
+  for (let start = 0; start < workloads.length; start += MAX_DRY_RUNS) {
+    const answers = workloads
+      .slice(start, start + MAX_DRY_RUNS)
+      .map((workload) => dryRun(reading, dryRunPodFor(workload), { object: titleOf(workload), by: 'dry-run' }));
+    refusals.push(...(await Promise.all(answers)).flat());
+  }
+
+  return refusals;
 }
 
 /** A controller keeps its last error until it tries again, which may take a quarter of an hour. */
@@ -85,13 +102,20 @@ function dryRunPodFor({
     ownerReferences,
   };
 
-  return { apiVersion: 'v1', kind: 'Pod', metadata, spec: mapAt(spec, 'template', 'spec') };
+  // A StatefulSet adds a volume for each of its claims, without which its template is invalid.
+  const template = mapAt(spec, 'template', 'spec');
+  const claimed = listAt(spec, 'volumeClaimTemplates')
+    .flatMap((claim) => textAt(claim, 'metadata', 'name') ?? [])
+    .map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } }));
+  const volumes = [...listAt(template, 'volumes'), ...claimed];
+
+  return { apiVersion: 'v1', kind: 'Pod', metadata, spec: claimed.length === 0 ? template : { ...template, volumes } };
 }
 
 const BY_ADMISSION = /failed calling webhook|is forbidden|denied (the )?request/;
 
 async function dryRun(
-  { session, signal, onUnread }: KubernetesSource,
+  { session, signal, onUnread }: KubernetesReading,
   manifest: Manifest,
   about: Omit<Refusal, 'message'>,
 ): Promise<readonly Refusal[]> {

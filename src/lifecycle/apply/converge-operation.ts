@@ -67,6 +67,9 @@ import { findCutNodePorts } from '../network/index.ts';
 import { worstOpenItem } from '../../health/open-item.ts';
 import { restoringVolumes } from '../volume-backup/index.ts';
 import { withRemarks } from '../core/runner/remarks.ts';
+import { findEditEffects } from './edit-effects.ts';
+import { findNewWarnings, recordWarnings } from './new-warnings.ts';
+import { noteRefusedWorkloads, withRefusedWorkloads } from './refused-workloads.ts';
 
 /** This says how long to wait after the last step for components that start on their own, such as CoreDNS. */
 const HEALTH_TIMEOUT_MS = 10 * 60_000;
@@ -94,11 +97,15 @@ function matchFile({ nodes, rebuilds }: ConvergeWork): Operation & Required<Pick
     completeInput: async (deps, input, signal) =>
       withFormerData(deps, await withChainFindings(deps, input, signal), signal),
     review: withUndoneCommits,
-    checkFiles: findRepositoryProblems,
+    checkFiles: async (deps, plan, signal) => [
+      ...(await findRepositoryProblems(deps, plan, signal)),
+      ...(await findNewWarnings(deps, plan, signal)),
+    ],
     readFindings: async (deps, plan, signal, input) => [
       ...findCheckoutBehind(deps, plan, input.observation),
       ...(await findUnusableCredentials(deps)),
       ...(await findCutNodePorts(deps, plan, signal, input)),
+      ...(await findEditEffects(deps, plan, signal, input)),
       ...(await findFirstSyncProblems(deps, plan, signal, input)),
     ],
     plan: (given) =>
@@ -208,6 +215,7 @@ async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promis
   await validateOnNodes(run);
   await keepDailyBackup(run);
   noteSentSettings(run);
+  await noteRefusedWorkloads(run);
 
   // Record which settings come from the file before sending any, in case the run is killed.
   await deps.recordApplied?.('begun', input.observation, signal, steps);
@@ -295,9 +303,10 @@ async function finishRun(run: Run, work: ConvergeWork, wasHealthy = true): Promi
 
   progress.plan = await awaitEffects(run);
   const pending = pendingEnding(progress.plan, deps.cluster);
-  if (pending !== undefined) return withChanged(run, pending);
+  if (pending !== undefined) return withRefusedWorkloads(run, withChanged(run, pending));
 
-  return successfulEnding(run, work, { ...health, failedCheck, plan: progress.plan });
+  if (work.nodes === undefined) await recordWarnings(run);
+  return withRefusedWorkloads(run, successfulEnding(run, work, { ...health, failedCheck, plan: progress.plan }));
 }
 
 /** Skips the checks of image and feature components while steps that may install them are deferred. */
@@ -320,7 +329,8 @@ function successfulEnding(
   { conditions, causes, failedCheck, plan }: FinalState,
 ): Ending {
   const { cluster } = run.parts;
-  const fault = causes.find(({ severity, rule }) => severity === 'error' && rule !== 'run-unfinished');
+  const isFault = ({ severity, rule }: Cause): boolean => severity === 'error' && rule !== 'volume-not-restored';
+  const fault = causes.find((cause) => isFault(cause) && cause.rule !== 'run-unfinished');
   const faultText = failedCheck === undefined ? fault?.summary : unmetText(failedCheck);
   if (nodes !== undefined) return { exit: 0, message: partialRunText(cluster, nodes, faultText) };
 
@@ -331,7 +341,7 @@ function successfulEnding(
   if (faultText !== undefined)
     return withChanged(run, { exit: 0, message: `${cluster.name} is degraded: ${faultText}` });
 
-  const open = worstOpenItem({ conditions: [], causes: causes.filter(({ severity }) => severity === 'warning') });
+  const open = worstOpenItem({ conditions: [], causes: causes.filter((cause) => !isFault(cause)) });
   if (open !== undefined)
     return {
       exit: 0,

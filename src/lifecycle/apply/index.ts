@@ -4,3 +4,4 @@ export { INSTALL_ONLY, TAINTS_IN_EFFECT } from './differences.ts';
 export { planCluster } from './planner.ts';
 export { dryRunOn, verdictOf } from './node-validation.ts';
 export { noteUndoing, withUndoneCommits } from './applied-commits.ts';
+export { warningsSince } from './new-warnings.ts';

@@ -39,6 +39,10 @@ export interface EffectiveKubernetes {
   /** The prefix length of each node's pod CIDR, if configured. */
   readonly nodeMask: { readonly ipv4?: number; readonly ipv6?: number };
   readonly certSANs: readonly string[];
+  /** Those of `certSANs` that go into the API server's certificate. */
+  readonly apiCertSANs: readonly string[];
+  /** The kubelet leaves a new Node to a cloud controller, and taints it until then. */
+  readonly hasExternalCloudProvider: boolean;
   readonly nodeLabels: Readonly<Record<string, string>>;
   readonly taints?: readonly EffectiveTaint[];
   /** The arguments, config and image of each Kubernetes component. */
@@ -75,6 +79,10 @@ export function effectiveKubernetes(config: ConfigDocuments): EffectiveKubernete
   const endpoint = textAt(cluster, 'controlPlane', 'endpoint') ?? textAt(one('KubeClusterConfig'), 'endpoint');
   const features = mapAt(legacy, 'machine', 'features');
   const kubePrism = valueAt(features, 'kubePrism', 'enabled') === true || config.has('KubePrismConfig');
+  const apiCertSANs = [
+    ...textsAt(cluster, 'apiServer', 'certSANs'),
+    ...textsAt(one('KubeAPIServerConfig'), 'certExtraSANs'),
+  ];
 
   return {
     ...(endpoint !== undefined && { endpoint }),
@@ -100,11 +108,11 @@ export function effectiveKubernetes(config: ConfigDocuments): EffectiveKubernete
     ),
     manifests: manifestsOf(config),
     nodeMask: nodeMaskOf(network, parts.controllerManager),
-    certSANs: [
-      ...textsAt(legacy, 'machine', 'certSANs'),
-      ...textsAt(cluster, 'apiServer', 'certSANs'),
-      ...textsAt(one('KubeAPIServerConfig'), 'certExtraSANs'),
-    ],
+    certSANs: [...textsAt(legacy, 'machine', 'certSANs'), ...apiCertSANs],
+    apiCertSANs,
+    hasExternalCloudProvider:
+      parts.kubelet.args['cloud-provider']?.at(-1) === 'external' ||
+      valueAt(cluster, 'externalCloudProvider', 'enabled') === true,
     nodeLabels: textMap({ ...mapAt(legacy, 'machine', 'nodeLabels'), ...mapAt(one('KubeNodeConfig'), 'labels') }),
     taints: taintsOf(config, parts.kubelet),
     parts,
@@ -150,6 +158,7 @@ function manifestsOf({ legacy, all }: ConfigDocuments): readonly string[] {
     ...listAt(legacy, 'cluster', 'inlineManifests').flatMap((entry) => textAt(entry, 'contents') ?? []),
     ...all('KubeInlineManifestConfig').flatMap((document) => textAt(document, 'manifest') ?? []),
     ...textsAt(legacy, 'cluster', 'extraManifests'),
+    ...textsAt(legacy, 'cluster', 'externalCloudProvider', 'manifests'),
     ...all('KubeExternalManifestConfig').flatMap((document) => textAt(document, 'url') ?? []),
   ];
 }
