@@ -90,7 +90,8 @@ import { argoCd } from '../argocd/argocd.ts';
 import { revertBeforeUpgrade } from './revert-before-upgrade.ts';
 import { moreRevertsOfThree, revertsAlone, revertsOfThree } from './reverts.ts';
 import { copiedFolder, killedRestore, vipFirst } from './safe-defaults.ts';
-import { furtherMistakes, knownMistakes } from './silent-breaks.ts';
+import { fatalMistakes, furtherMistakes, knownMistakes } from './silent-breaks.ts';
+import { warnedEdits } from './warned-edits.ts';
 import { soundEdits, soundEtcdEdit } from './sound-edits.ts';
 import { loneControlPlane } from './lone-control-plane.ts';
 import { grubInterruptedUpgrade, vmInterruptedUpgrade } from './interrupted-upgrade.ts';
@@ -184,6 +185,8 @@ export const SCENARIOS: readonly Scenario[] = [
   refusedApiServerArgument,
   revertsAlone,
   knownMistakes,
+  fatalMistakes,
+  warnedEdits,
   furtherMistakes,
   soundEdits,
   loneControlPlane,

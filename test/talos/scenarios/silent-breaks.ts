@@ -1,4 +1,5 @@
 /** Edits that break a cluster without a crash must heal by themselves. */
+import { availableParallelism } from 'node:os';
 import { expect } from 'vitest';
 import { SILENT_EDITS } from '../../support/breaking-edits.ts';
 import { SITE } from '../cluster/site.ts';
@@ -45,17 +46,29 @@ const FURTHER_MISTAKES: Readonly<Record<string, Edit>> = {
   fewPods: kubelet('maxPods', 2),
 };
 
+/** These stop the kubelet, the API server, or all static pods of a control plane. */
+const FATAL_MISTAKES: Readonly<Record<string, Edit>> = {
+  allCoresReserved: kubelet(
+    'systemReserved',
+    { cpu: String(availableParallelism()) },
+    `cpu: "${availableParallelism()}"`,
+  ),
+  unsafeSysctl: kubelet('allowedUnsafeSysctls', ['vm.max_map_count']),
+  removedPlugin: flag('apiServer', 'enable-admission-plugins', 'PodSecurityPolicy'),
+};
+
 /** These break nothing in the lab, so they may stay if the witness application agrees. */
 const HARMLESS: ReadonlySet<string> = new Set(['noForwarding', 'tooManyFiles']);
 
 export const knownMistakes = healingScenario('silent-breaks', KNOWN_MISTAKES);
 export const furtherMistakes = healingScenario('silent-breaks-more', FURTHER_MISTAKES);
+export const fatalMistakes = healingScenario('fatal-breaks', FATAL_MISTAKES);
 
 /** Goes on after an edit that did not heal, so that one run gives the result of each. */
 function healingScenario(name: string, edits: Readonly<Record<string, Edit>>): Scenario {
   return {
     name,
-    title: `${Object.keys(edits).length} edits that break without a crash are taken back`,
+    title: `${Object.keys(edits).length} breaking edits are reverted`,
     on: { controlPlanes: 1, workers: 1 },
     isRealOnly: true,
     makesFaults: true,
