@@ -14,7 +14,7 @@ import type { FactReaders, FactSource } from './fact-reader.ts';
 import { read, unread, valueOf, type NodeObservation } from './observation.ts';
 import { serviceStartTime } from '../symptoms/service-start.ts';
 import { unappliedArguments } from './pod-arguments.ts';
-import { KUBELET_SPEC, readStaticPods, STATIC_PODS, whyPodLags } from './static-pods.ts';
+import { KUBELET_SPEC, POD_MISSING, readStaticPods, STATIC_PODS, whyPodLags } from './static-pods.ts';
 import { type Shown, showValue } from '../../talos/settings/shown.ts';
 import { isKubeletStuck } from './stuck-kubelet.ts';
 
@@ -239,6 +239,11 @@ const WHY_STUCK = 'its settings have changed, and the kubelet replaces no API se
 /** Returns true if the node's API server starts only after a restart of the kubelet. Plans, waits and the doctor all ask here. */
 export function hasStuckKubelet(lagging: readonly LaggingComponent[] | undefined): boolean {
   return lagging?.some(({ needsKubeletRestart }) => needsKubeletRestart === true) === true;
+}
+
+/** Returns the static pods that the config asks for, and that the kubelet does not report. That is normal for 15 seconds after its start. */
+export function missingStaticPods(lagging: readonly LaggingComponent[] = []): readonly string[] {
+  return lagging.flatMap(({ part, why }) => (why === POD_MISSING ? part : []));
 }
 
 /** Returns the node's components that do not run its current config, plus its API server if `/readyz` fails. */

@@ -14,6 +14,8 @@ export const STATIC_POD_COMPONENTS = ['kube-apiserver', 'kube-controller-manager
 export const STATIC_PODS = { namespace: 'k8s', type: 'StaticPods.kubernetes.talos.dev' } as const;
 export const KUBELET_SPEC = { namespace: 'k8s', type: 'KubeletSpecs.kubernetes.talos.dev', id: 'kubelet' } as const;
 
+export const POD_MISSING = 'its pod does not exist';
+
 /** Kubernetes reports times in whole seconds. */
 const SECOND_MS = 1_000;
 
@@ -51,7 +53,7 @@ export async function readStaticPods(source: Source): Promise<readonly StaticPod
 
 /** Returns undefined if the pod is Ready with its current manifest. */
 export function whyPodLags({ wanted, status }: StaticPod): string | undefined {
-  if (status === undefined) return 'its pod does not exist';
+  if (status === undefined) return POD_MISSING;
   if (status.startedMs !== undefined && status.startedMs + SECOND_MS <= wanted.metadata.updatedMs)
     return 'it has not restarted since the change';
   if (status.hasEnded) return 'it has ended, and the kubelet restarts it after a pause of up to five minutes';

@@ -58,6 +58,12 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
     source: 'siderolabs/talos k8s/control_plane_static_pod.go',
   },
   {
+    name: 'refused-static-pods',
+    what: 'A kubelet whose reservations leave too little CPU refuses all three static pods; a real one may refuse only some. If it then restarts with a valid config and reaches an API server, it refuses them once more, since the Node still has the old capacity.',
+    mark: 'assumed',
+    source: 'Talos 1.14.1 with Kubernetes 1.34.3, and all cores in `systemReserved`',
+  },
+  {
     name: 'manifests',
     what: 'Talos creates flannel, kube-proxy, CoreDNS and the objects of inline manifests if they are missing, and never updates or deletes them. From 1.13 on, an inventory prevents Talos from recreating them. Their service accounts and roles are omitted. No device plugin advertises resources.',
     mark: 'read in source',

@@ -178,6 +178,13 @@ function restartExtension(turn: Turn, id: string): void {
   recordStart(turn, id);
 }
 
+export function stopStaticPods(turn: Turn): void {
+  for (const pod of Object.keys(runOf(turn).staticPods)) {
+    endJob(turn, pod);
+    restartPod(turn, pod);
+  }
+}
+
 /** Stops the pod. `reconcile` starts it again. */
 function restartPod(turn: Turn, pod: string): void {
   const { staticPods, following } = runOf(turn);

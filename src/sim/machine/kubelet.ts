@@ -8,6 +8,8 @@ import { crashService } from './crash-loop.ts';
 
 /** How long a kubelet passes its health check before it starts its container manager. */
 const CONTAINER_MANAGER_MS = 5_000;
+/** The CPU that the three static pods request together. */
+const STATIC_POD_CORES = 0.26;
 
 export function kubeletStarted(turn: Turn): void {
   const { config } = runOf(turn);
@@ -21,6 +23,19 @@ export function kubeletStarted(turn: Turn): void {
   if (excess === undefined) updateRun(turn, { kubelet: 'healthy' });
   else startJob(turn, 'kubelet', CONTAINER_MANAGER_MS);
   setHealth(turn, 'kubelet', { healthy: true });
+  admitStaticPods(turn);
+}
+
+/** A kubelet that reaches an API server admits its pods by the Node, which still has the capacity that the last kubelet wrote. */
+function admitStaticPods(turn: Turn): void {
+  const { config, refusesPods } = runOf(turn);
+  if (config === undefined || config.facts.role === 'worker') return;
+
+  const isFull = machineOf(turn).definition.cores - reservationOf(turn, 'cpu') < STATIC_POD_CORES;
+  const isStale = refusesPods === 'reservation' && Object.keys(clusterOf(turn)?.kubernetes.apiServers ?? {}).length > 0;
+  if (!isFull && refusesPods === undefined) return;
+
+  updateRun(turn, { refusesPods: isFull ? 'reservation' : isStale ? 'stale-node' : undefined });
 }
 
 /** The old task has survived a restart of containerd, and keeps every new kubelet from starting until the next boot. */
@@ -48,21 +63,26 @@ function crash(turn: Turn, line: string): void {
 }
 
 function excessReservation(turn: Turn): string | undefined {
-  const settings = runOf(turn).config?.facts.kubelet.rest;
   const { memoryBytes, cores } = machineOf(turn).definition;
 
   for (const [resource, capacity] of [
     ['memory', memoryBytes],
     ['cpu', cores],
   ] as const) {
-    const reserved = ['extraConfig', 'config']
-      .flatMap((form) => ['systemReserved', 'kubeReserved'].map((field) => textAt(settings, form, field, resource)))
-      .reduce((sum, text) => sum + amountOf(text ?? ''), 0);
+    const reserved = reservationOf(turn, resource);
     if (reserved > capacity)
       return `invalid Node Allocatable configuration. Resource "${resource}" has a reservation of ${reserved} but capacity of ${capacity}. Expected capacity >= reservation.`;
   }
 
   return undefined;
+}
+
+function reservationOf(turn: Turn, resource: 'memory' | 'cpu'): number {
+  const settings = runOf(turn).config?.facts.kubelet.rest;
+
+  return ['extraConfig', 'config']
+    .flatMap((form) => ['systemReserved', 'kubeReserved'].map((field) => textAt(settings, form, field, resource)))
+    .reduce((sum, text) => sum + amountOf(text ?? ''), 0);
 }
 
 function amountOf(text: string): number {

@@ -26,7 +26,7 @@ import { CORDONED_BY_TALOS } from './drain.ts';
 import { completeBoot, etcdImageOf, hasImage, HEALTH_PERIOD_MS } from './etcd.ts';
 import { reconcileEtcdQuota } from './etcd-quota.ts';
 import { extensionServices } from './extension-services.ts';
-import { reconcileComponentConfigs, recordStart, type TrackedComponent } from './follow-config.ts';
+import { reconcileComponentConfigs, recordStart, type TrackedComponent, stopStaticPods } from './follow-config.ts';
 import { reconcilePeerUrl, NODE_IP, ownAddresses } from './follow-place.ts';
 import { reconcileInstall } from './install.ts';
 import { reconcileIsolation } from './isolation.ts';
@@ -155,6 +155,8 @@ function reconcileControlPlane(turn: Turn, cluster: ClusterState): void {
     startJob(turn, 'etcd-health', HEALTH_PERIOD_MS);
 
   reconcilePeerUrl(turn);
+  if (run.refusesPods !== undefined) return stopStaticPods(turn);
+
   // Wait for the local etcd member, which kube-apiserver connects to (siderolabs/talos k8s/control_plane_static_pod.go).
   if (!isHealthy(turn, 'etcd') || run.kubelet !== 'healthy') return;
 

@@ -279,6 +279,8 @@ export interface Run {
   /** The images pulled through ImageService, each with its store. */
   readonly pulled?: readonly string[];
   readonly staticPods: Readonly<Record<string, 'pulling' | 'running' | 'crashing'>>;
+  /** Why the kubelet has refused the static pods at its start. It does not try them again. */
+  readonly refusesPods?: 'reservation' | 'stale-node' | undefined;
   /** The desired and running config version of each component that restarts on a config change. */
   readonly following: TrackedComponents;
   /** True once a Bootstrap call was accepted in this boot. The boot sequence then stops waiting for etcd. */

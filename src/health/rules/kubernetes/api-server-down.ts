@@ -4,7 +4,8 @@ import { conditional, inspect, cure } from '../../remedy.ts';
 import { quotesTimeout } from '../../../base/system.ts';
 import { failedDials } from '../../messages/failed-dials.ts';
 import { API_SERVER } from '../settings.ts';
-import { hasStuckKubelet } from '../../../observe/facts/not-in-effect.ts';
+import { hasStuckKubelet, missingStaticPods } from '../../../observe/facts/not-in-effect.ts';
+import type { NodeEvidence } from '../../evidence.ts';
 
 export const apiServerDown: Rule = {
   id: 'api-server-down',
@@ -65,11 +66,36 @@ export const apiServerDown: Rule = {
             ' shows the log of an API server. If that one runs, allow TCP port 6443 from this computer.',
           ],
           evidence: [`Kubernetes: ${evidence.whyNoKubernetes}`],
+          ...adviceOnMissingPod(controlPlaneEvidence(evidence)),
         },
     ),
     onNodes(
-      ({ facts: { apiServer } }, { kubernetes }) =>
-        kubernetes !== undefined && apiServer?.isReady === false && { evidence: [apiServer.why], mayPass: true },
+      (node, { kubernetes }) =>
+        kubernetes !== undefined &&
+        node.facts.apiServer?.isReady === false && {
+          evidence: [node.facts.apiServer.why],
+          mayPass: true,
+          ...adviceOnMissingPod([node]),
+        },
     ),
   ),
 };
+
+/** An API server whose pod does not exist has no log, and has never read its settings, so none of them is a suspect. */
+function adviceOnMissingPod(nodes: readonly NodeEvidence[]): Pick<Rule, 'settings' | 'remedy'> | undefined {
+  const [first] = nodes;
+  const lacksPod = ({ facts }: NodeEvidence): boolean =>
+    missingStaticPods(facts.notInEffect).includes('kube-apiserver');
+  if (first === undefined || !nodes.every(lacksPod)) return undefined;
+
+  return {
+    settings: [],
+    remedy: [
+      `The kubelet of ${first.name} does not run the API server's pod. Wait two minutes after a start. `,
+      inspect('ichor logs', first.name, 'kubelet'),
+      ' shows why, such as a reservation that leaves too little CPU. If the config is right, run ',
+      conditional('ichor talosctl', first.name, '--', 'service', 'kubelet', 'restart'),
+      '.',
+    ],
+  };
+}

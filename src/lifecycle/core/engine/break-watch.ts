@@ -6,7 +6,7 @@ import { IchorError } from '../../../base/errors.ts';
 import { monotonic } from '../../../base/system.ts';
 import { hasRebooted } from '../../../observe/facts/boot-id.ts';
 import { isBootStuck } from '../../../observe/facts/node-state.ts';
-import { laggingComponents } from '../../../observe/facts/not-in-effect.ts';
+import { laggingComponents, missingStaticPods } from '../../../observe/facts/not-in-effect.ts';
 import { nodeIn, valueOf, type NodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import { withReadCache } from '../../../observe/observer/cached-session.ts';
 import { openProblemSource, readEarlierIds, readNewCrashes, type Crash } from '../../../observe/symptoms/crashes.ts';
@@ -68,6 +68,8 @@ interface Followed {
   crashes: readonly CountedCrash[];
   /** Set while the component is down although all its dependencies are up. */
   down?: { readonly since: number; readonly why: string } | undefined;
+  /** Set while it is down because the kubelet does not have its static pod at all. */
+  missingSince?: number | undefined;
   problem?: NodeProblem | undefined;
 }
 
@@ -198,9 +200,11 @@ export class BreakWatch {
   async readEvidence({ component }: Break, signal: AbortSignal): Promise<Texts> {
     if (component === undefined) return [];
 
-    let log = this.#followed.get(component)?.crashes.at(-1)?.log;
+    const followed = this.#followed.get(component);
+    let log = followed?.crashes.at(-1)?.log;
 
-    if (log === undefined && ![BOOT, NODE].includes(component))
+    // A pod that does not exist has no log.
+    if (log === undefined && ![BOOT, NODE].includes(component) && followed?.missingSince === undefined)
       await this.#tryTo(signal, async () => {
         const source = await this.#openSource(signal);
         log = source && (await readLog(source, { id: component, tailLines: EVIDENCE_LINES }));
@@ -241,6 +245,10 @@ export class BreakWatch {
         return this.#downBreak(component, followed, down.why);
     }
 
+    // An upgrade may pull its images for any length of time, but a pod that pulls is not missing.
+    if (monotonic(this.#deps.clock) - (followed.missingSince ?? Infinity) >= DOWN_MS)
+      return this.#downBreak(component, followed, down.why);
+
     // Without a way back, waiting is the cure: Talos boots the former image after 70 minutes.
     const stuckMs = monotonic(this.#deps.clock) - (this.#stuckSince ?? Infinity);
     const endsBoot = component === BOOT && revertsOnFailure(this.#deps.cluster) && stuckMs >= DOWN_MS;
@@ -259,14 +267,17 @@ export class BreakWatch {
     return this.#downBreak(component, followed, (component === BOOT && this.#bootWaits.join('; ')) || down.why);
   }
 
-  #downBreak(component: string, { problem }: Followed, why: string): Break {
+  #downBreak(component: string, { problem, missingSince }: Followed, why: string): Break {
     if (problem !== undefined && problem.kind !== 'crash' && component !== BOOT)
       return this.#breakOf(component, problem);
 
     return {
       component,
       message: `${component} does not ${component === BOOT ? 'end' : 'come up'}: ${why}`,
-      hint: '`ichor doctor` looks for the cause.',
+      hint:
+        missingSince === undefined
+          ? '`ichor doctor` looks for the cause.'
+          : hintFor(this.#node, { hint: '`ichor logs NODE kubelet` shows why the kubelet does not run it.' }),
     };
   }
 
@@ -312,7 +323,8 @@ export class BreakWatch {
 
     // Nothing is known of the time in which the node was away.
     if (this.#latest === undefined)
-      for (const followed of this.#followed.values()) Object.assign(followed, { needs: undefined, down: undefined });
+      for (const followed of this.#followed.values())
+        Object.assign(followed, { needs: undefined, down: undefined, missingSince: undefined });
   }
 
   async #update(node: NodeObservation, all: readonly NodeObservation[], signal: AbortSignal): Promise<void> {
@@ -324,6 +336,7 @@ export class BreakWatch {
       ([name, followed]) => stateOfComponent(node, name).kind !== 'down' && followed.crashes.length === 0,
     );
     const problems = isQuiet && crashes.length === 0 ? [] : await readProblems(source);
+    const missing = missingStaticPods(laggingComponents(node));
     const now = monotonic(this.#deps.clock);
 
     for (const [name, followed] of this.#followed) {
@@ -340,6 +353,7 @@ export class BreakWatch {
       ];
       followed.down =
         state.kind === 'down' && !isExcused ? { since: followed.down?.since ?? now, why: state.why } : undefined;
+      followed.missingSince = followed.down && missing.includes(name) ? (followed.missingSince ?? now) : undefined;
       followed.problem = needs === undefined ? undefined : problems.find(({ service }) => service === name);
     }
 

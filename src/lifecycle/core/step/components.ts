@@ -53,12 +53,15 @@ export function componentsRestartedBy(step: Step): Texts {
   ];
 }
 
-/** Also returns those that go down with them: the kubelet with containerd, and the controllers with their API server. */
+/**
+ * Also returns those that may go down with them: the kubelet with containerd, the static pods with a kubelet that no longer admits them,
+ * and the controllers with their API server.
+ */
 export function componentsAffectedBy(step: Step): Texts {
   const restarted = componentsRestartedBy(step);
   const dependents = [
     ...(restarted.includes('cri') ? ['kubelet', NODE] : []),
-    ...(restarted.includes('kube-apiserver') ? STATIC_POD_COMPONENTS : []),
+    ...(['cri', 'kubelet', 'kube-apiserver'].some((name) => restarted.includes(name)) ? STATIC_POD_COMPONENTS : []),
   ];
 
   return [...new Set([...restarted, ...dependents])];

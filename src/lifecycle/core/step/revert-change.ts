@@ -93,7 +93,7 @@ function definitionFor(revert: Revert): StepDefinition {
     }),
     describe: () => `take back the step "${original.describe(step)}"`,
     judge: (_step, observation, before, accepted = 0) => judge(revert, observation, before, accepted),
-    whileWaiting: ({ node = '' }, tools, report) => endBackOff(node, tools, report),
+    whileWaiting: ({ node = '' }, tools, report) => endBackOff(node, tools, report, { revivesPods: true }),
     action: {
       ...(reboots && { settleMs: 30_000 }),
       run: (own, context) => changeNode(own, context, (node) => run(revert, context, node), { goesAway: reboots }),
