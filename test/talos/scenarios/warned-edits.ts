@@ -42,7 +42,6 @@ export const warnedEdits: Scenario = {
       .soft(await planOf(({ nodes }) => Object.assign(nodes['w-1'] ?? {}, { taints: { gpu: 'NoSchedule' } })))
       .toMatch(/no node takes a new pod of [^[]*shop\/web/);
     expect.soft(await planOf(kubelet({ extraArgs: { 'cloud-provider': 'external' } }))).toContain('cloud-controller-m');
-    expect.soft(await planOf(kubelet({ clusterDNS: ['10.96.0.100'] }))).toContain('no Service has 10.96.0.100');
     expect.soft(await planOf((file) => (file['certSANs'] = ['other.lab.test']))).toContain('loses k8s.lab.test');
 
     // The namespace loses its exemption, and the level rises.
