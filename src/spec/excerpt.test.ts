@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { SOUND } from '../../test/support/cluster-file.ts';
+import { load, SOUND } from '../../test/support/cluster-file.ts';
 import { runInProcess } from '../../test/support/cli-in-process.ts';
 import { maskedLayer, maskedPatch } from './excerpt.ts';
 import type { Finding } from './finding.ts';
@@ -210,5 +210,26 @@ test.each([
   const findings = await findingsOf({ ...files, 'cluster.yaml': text });
 
   expect(findings.map(({ severity }) => severity)).toContain('error');
+  expect(JSON.stringify(findings)).not.toContain('CANARY');
+});
+
+const volumeKey = (text: string): string =>
+  `volumes:\n  vault:\n    disk: system\n    size: 1GB\n    encryption:\n      provider: luks2\n      keys:\n        - slot: 0\n          ${text}\n`;
+
+test.each([
+  'variables: { T:CANARY }\n',
+  ...['*CANARY', '!CANARY', '"CANARY', '@CANARY', 'CANARY: x', 'CANARY\n  T: CANARY'].map(
+    (value) => `variables:\n  T: ${value}\n`,
+  ),
+  'variables:\n\tT: CANARY\n',
+  'backup:\n  to: s3://b/h\n  s3:\n    sk: "CANARY\n',
+  'backup:\n  to: s3://b/h\n  s3:\n    secretAccessKey: { CANARY }\n',
+  ...['&CANARY rest', 'a,CANARY'].map((value) => volumeKey(`static: { passphrase: ${value} }`)),
+  volumeKey('static: { passphrase:CANARY }'),
+  'features: { tailscale: { key: CANARY } }\n',
+])('a secret that breaks the cluster file is not shown: %j', async (text) => {
+  const { findings } = await load(`${SOUND}${text}`);
+
+  expect(findings.some(({ severity }) => severity === 'error')).toBe(true);
   expect(JSON.stringify(findings)).not.toContain('CANARY');
 });

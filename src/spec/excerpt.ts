@@ -30,7 +30,30 @@ export function maskedLayer(text: string, showsValues: boolean): string {
 
   const patches = isSound ? inlinePatches(text, document, showsValues) : patchLinesOfBrokenFile(text);
 
-  return withParts(text, [...blankedComments(text), ...patches]);
+  return withParts(text, [...secretSections(text, isSound), ...blankedComments(text), ...patches]);
+}
+
+/** Keys below which people write a secret by mistake, under any name. */
+const NEAR_SECRETS = /^(?:variables|static|tailscale)$/;
+/** In a file that parses, the schema knows which values below these keys to hide. */
+const AROUND_SECRETS = /^(?:s3|credentials|redfish|power|proxmox)$/;
+
+/** A section is the rest of its key's line, and the lines below that are indented further. No parser is asked, since it may have failed there. */
+function secretSections(text: string, isSound: boolean): readonly Part[] {
+  const parts: Part[] = [];
+  let end = 0;
+
+  for (const { 1: key = '', index: start } of text.matchAll(/(?<![\w./-])["']?([\w-]{1,60})\+?["']?[ \t]*:/g)) {
+    const isSecret = NEAR_SECRETS.test(key) || (key !== 'secrets' && mayNameSecret(key));
+    if (start < end || !(isSecret || (!isSound && AROUND_SECRETS.test(key)))) continue;
+
+    const indent = `${text.slice(text.lastIndexOf('\n', start) + 1, start)}.`.search(/[^\s-]/);
+    const length = text.slice(start).search(new RegExp(`\\n[ \\t]{0,${indent}}[^\\s#\\]}]`));
+    end = length < 0 ? text.length : start + length;
+    parts.push(partOf(text, start, end));
+  }
+
+  return parts;
 }
 
 /** People keep old passwords and webhook URLs in comments. */
