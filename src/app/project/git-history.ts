@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
-import { isAbsolute, relative, resolve, sep } from 'node:path';
+import { dirname, isAbsolute, relative, resolve, sep } from 'node:path';
 import { messageOf } from '../../base/errors.ts';
 import type {
   Ancestry,
@@ -195,7 +195,17 @@ class LocalHistory implements GitHistory {
   #pathsOf(files: readonly string[]): readonly string[] {
     return files
       .map((file) => realPathOf(resolve(this.#host.cwd, file)))
-      .filter((path) => isWithin(this.#root ?? this.#folder, path));
+      .filter((path) => isWithin(this.#root ?? this.#folder, path))
+      .map((path) => this.#submoduleOf(path) ?? path);
+  }
+
+  /** The repository records only a submodule's commit, so that stands for the files in it. */
+  #submoduleOf(path: string): string | undefined {
+    const inner = findRepositoryRoot(dirname(path));
+    if (inner === undefined || this.#root === undefined || inner === this.#root || !isWithin(this.#root, inner))
+      return undefined;
+
+    return this.#submoduleOf(inner) ?? inner;
   }
 
   ask<T>(question: (git: RunGit) => T): GitAnswer<T> {

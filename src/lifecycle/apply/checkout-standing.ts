@@ -15,6 +15,8 @@ export interface Checkout extends GitRevision {
   readonly clone: string;
   readonly files: readonly string[];
   readonly secretFiles: readonly string[];
+  /** The secrets bundle, which nobody edits by hand. */
+  readonly bundle: string;
   readonly mark: (text: string) => string;
   /** The marks of the files' contents, now and in the history. */
   readonly contents: () => ReadonlySet<string>;
@@ -50,7 +52,7 @@ export function checkoutOf({ cluster, gitHistory, tools }: RunDeps): Checkout | 
   const revision =
     last.kind === 'known' ? last.value : { commit: shortCommit(tools.digest(blobs.join())), isDirty: false };
 
-  return { ...revision, history, files, secretFiles, mark, contents, clone: mark(history.id) };
+  return { ...revision, history, files, secretFiles, bundle: cluster.secrets, mark, contents, clone: mark(history.id) };
 }
 
 /** The saved Secrets do not count, since Ichor itself rewrites them. */
@@ -70,8 +72,9 @@ export function uncommittedFiles(checkout: Checkout): Pick<Entry, 'files' | 'mod
   };
   const own = isCommit(commit) ? checkout.secretFiles.filter(isUncommitted) : checkout.files;
   const files = versionsOf(history, own).map(({ blob }) => mark(blob));
+  const times = isCommit(commit) ? [] : timesOf(checkout);
 
-  return { files, modifiedAt: isCommit(commit) ? undefined : lastEditOf(checkout) };
+  return { files, modifiedAt: times.length === 0 ? undefined : Math.max(...times) };
 }
 
 export function standingOf(checkout: Checkout, entry: Entry, entries: readonly Entry[]): Standing {
@@ -144,15 +147,21 @@ function hasFilesOf({ contents }: Checkout, { files = [] }: Entry): boolean {
   return files.every((file) => contents().has(file));
 }
 
-/** Somebody who uses no version control edits one directory in place. An older archive that is unpacked there has older times. */
-function isEditedSince(checkout: Checkout, { clone, modifiedAt }: Entry): boolean {
-  return clone === checkout.clone && (lastEditOf(checkout) ?? -Infinity) >= (modifiedAt ?? Infinity);
+/**
+ * Somebody who uses no version control edits one directory in place. An older archive that is unpacked there has older times, and a copy
+ * renews the time of every file.
+ */
+function isEditedSince(checkout: Checkout, { clone, modifiedAt = Infinity }: Entry): boolean {
+  const times = timesOf(checkout);
+  const isCopy = times.length > 1 && times.every((time) => time > modifiedAt);
+
+  return clone === checkout.clone && !isCopy && times.some((time) => time >= modifiedAt);
 }
 
-/** Undefined in a repository that Git cannot read, where a checkout of any commit gives the files a new time. */
-function lastEditOf({ history, files }: Checkout): number | undefined {
-  if (['no-git', 'refused'].includes(history.access().kind)) return undefined;
-  return Math.max(0, ...versionsOf(history, files).map(({ modifiedAt }) => modifiedAt));
+/** Empty in a repository that Git cannot read, where a checkout of any commit gives the files a new time. */
+function timesOf({ history, files, bundle }: Checkout): readonly number[] {
+  if (['no-git', 'refused'].includes(history.access().kind)) return [];
+  return versionsOf(history, [...files, bundle]).map(({ modifiedAt }) => modifiedAt);
 }
 
 function versionsOf(history: GitHistory, files: readonly string[]): readonly FileVersion[] {

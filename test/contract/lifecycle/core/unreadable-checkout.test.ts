@@ -1,5 +1,5 @@
 /** A checkout that Git cannot vouch for needs a consent to reverse a recorded change exactly, and none for any other edit. */
-import { cpSync, existsSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
+import { symlinkSync, cpSync, existsSync, readFileSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterAll, describe, expect, test } from 'vitest';
 import { gitHistories } from '../../../../src/app/project/git-history.ts';
@@ -217,6 +217,46 @@ describe('a checkout', { timeout: 300_000 }, () => {
     expect(await consents(directory)).toEqual([]);
     write('10', 1_000);
     expect(await consents(directory)).toEqual(GOING_BACK);
+  });
+
+  test('without version control needs the consent if a job has copied older files into it', async () => {
+    const { apply, consents } = await cluster();
+    const directory = archiveOf(repository());
+    const copy = (files: Readonly<Record<string, string>>, modifiedAt: number): void => {
+      for (const [name, text] of Object.entries({ ...files, 'secrets.yaml': 'unchanged' })) {
+        writeFileSync(join(directory.folder, name), text);
+        utimesSync(join(directory.folder, name), modifiedAt, modifiedAt);
+      }
+    };
+    copy(password('first'), 1_000);
+    await apply(directory);
+    copy(password('second'), 2_000);
+    await apply(directory);
+
+    copy(password('first'), 3_000);
+
+    expect(await consents(directory)).toEqual(GOING_BACK);
+  });
+
+  test('cannot bring back the password of an earlier commit of a submodule', async () => {
+    const { apply, consents } = await cluster();
+    const shared = repository();
+    const origin = repository();
+    const local = ['-c', 'protocol.file.allow=always', 'submodule'];
+    shared.commit({ 'password.txt': 'first' });
+    origin.git(...local, 'add', shared.folder, 'shared');
+    symlinkSync('shared/password.txt', join(origin.folder, 'password.txt'));
+    origin.commit({ 'cluster.yaml': password('first')['cluster.yaml'] });
+
+    const stale = repository(origin.folder);
+    stale.git(...local, 'update', '--init');
+    await apply(origin);
+    shared.commit({ 'password.txt': 'second' });
+    origin.git('-C', 'shared', 'pull', '--quiet');
+    origin.commit();
+    await apply(origin);
+
+    expect(await consents(stale)).toEqual(GOING_BACK);
   });
 
   test.each(['dnsAddress', 'reservation'] as const)('may undo the edit "%s", which failed its test', async (id) => {
