@@ -160,7 +160,7 @@ describe.skipIf(!canRun)('volume-backup with real restic', { timeout: 240_000 },
     const backups = await volume.backups();
     const { id = '', history = '' } = backups[0] ?? {};
 
-    expect(await volume.run('fetch', [NOTES, id, NOTES, history, 100_000])).toMatch(
+    expect(await volume.run('fetch', [NOTES, id, NOTES, history, 'restored', 100_000])).toMatch(
       /no room.*needs 98 MiB, and 63 MiB/,
     );
     expect(await volume.runWith({ RESTIC_PASSWORD: 'wrong' }, 'nightly')).toContain('wrong password or no key found');
@@ -264,7 +264,8 @@ describe.skipIf(!canRun)('volume-backup with real restic', { timeout: 240_000 },
     const VOLUME = join(volume.volume, 'directory');
     await volume.write('directory', {});
     await once(volume.start(['mount', '--bind', VOLUME, VOLUME]), 'close');
-    const fetch = (neededKiB: number) => volume.runWith({ VOLUME }, 'fetch', [NOTES, id, NOTES, history, neededKiB]);
+    const fetch = (neededKiB: number) =>
+      volume.runWith({ VOLUME }, 'fetch', [NOTES, id, NOTES, history, 'restored', neededKiB]);
     expect(await fetch(4_096)).toBeUndefined();
 
     await volume.write('other', { large: Buffer.alloc(47 * MIB) });

@@ -32,7 +32,14 @@ export interface VolumeTasks {
   readonly prove: readonly [];
   readonly save: readonly [folder: string, occasion: 'before-wipe' | 'before-restore'];
   /** Restores a snapshot beside the folder, and verifies it. */
-  readonly fetch: readonly [folder: string, snapshot: string, savedFolder: string, history: string, neededKiB: number];
+  readonly fetch: readonly [
+    folder: string,
+    snapshot: string,
+    savedFolder: string,
+    history: string,
+    origin: 'new' | 'restored',
+    neededKiB: number,
+  ];
   /** Puts what was fetched in the folder's place. */
   readonly swap: readonly [folder: string, present: 'replace' | 'keep'];
   /** Ends an interrupted swap, and deletes what was fetched. */
@@ -339,7 +346,7 @@ task_prove() {
 const RESTORE = `
 split_item() {
   echo "$1" | tr : ' ' >"$TMP/item"
-  read -r folder snapshot saved wanted needed <"$TMP/item"
+  read -r folder snapshot saved wanted next_origin needed <"$TMP/item"
 }
 
 # The free room. On EPHEMERAL, where the kubelet evicts pods before it is full, the given percentage does not count.
@@ -371,7 +378,7 @@ fetch_one() {
   # A folder that stays in its history keeps its place there.
   find_mark "$folder" && [ "$history" = "$wanted" ] || since=$(date +%s)
   mv "$WORK/fetching/$folder/$saved" "$WORK/ready/$folder" &&
-    write_mark "$WORK/ready/marks/$folder" "$wanted $since $folder restored" ||
+    write_mark "$WORK/ready/marks/$folder" "$wanted $since $folder $next_origin" ||
     { report "$(claim_of "$folder"): the restored files cannot be prepared"; return 1; }
 }
 

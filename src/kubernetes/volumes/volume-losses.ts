@@ -16,8 +16,6 @@ export interface LostFiles {
 export interface DueRestore extends LostFiles {
   /** The PersistentVolume ended with its cluster, so the files go into a directory of another name. */
   readonly isMoved: boolean;
-  /** `NODE/DIRECTORY` of files without a backup that outlive their cluster on a disk. Empty for all others. */
-  readonly survivor: string;
 }
 
 export interface VolumeLosses {
@@ -36,11 +34,7 @@ export async function readVolumeLosses(
   if (record === undefined) return undefined;
 
   const stored = fieldsOf(JSON.parse(text(map(record, 'data'), 'losses') ?? '{}'));
-  const due = objects(stored['due']).map((entry) => ({
-    ...lostFilesOf(entry),
-    isMoved: entry['isMoved'] === true,
-    survivor: text(entry, 'survivor') ?? '',
-  }));
+  const due = objects(stored['due']).map((entry) => ({ ...lostFilesOf(entry), isMoved: entry['isMoved'] === true }));
 
   return { due, accepted: objects(stored['accepted']).map(lostFilesOf) };
 }

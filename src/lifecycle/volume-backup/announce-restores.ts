@@ -51,6 +51,7 @@ export async function withRestores(deps: RunDeps, plan: Plan, signal: AbortSigna
     signal,
   );
   const stored = valueOf(record) ?? NO_LOSSES;
+  memory.accepted = valueOf(record)?.accepted.length ? stored.accepted : memory.accepted;
   memory.record = isApiUp && record.kind === 'read' ? { stored, waiting: [] } : undefined;
 
   const noted = await readLocalNote(deps);

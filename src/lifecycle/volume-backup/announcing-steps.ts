@@ -38,7 +38,7 @@ export function withRestoreSteps(
 
   const timeOf = (restore: PlannedRestore): string => {
     const backup = restore.loss?.isSavedFirst === true ? undefined : backupFor(restore, backups);
-    if (restore.survivor !== '') return 'its files on the disk';
+    if (restore.loss?.survives) return 'its files on the disk';
 
     return backup === undefined ? 'its last backup' : timeText(backup.takenAt);
   };

@@ -24,13 +24,13 @@ export async function decideRestore(
   known: KnownClaims,
   endsCluster: boolean,
 ): Promise<readonly (PlannedRestore | LeftOut)[]> {
-  const { claim, node, path, isSavedFirst, survivor } = loss;
+  const { claim, node, path, isSavedFirst, survives } = loss;
   const volume = known.bound?.find((one) => one.claim === claim)?.path;
   const directory = volume && posix.basename(volume);
   const histories = historiesOf(known.backups ?? [], claim).filter(({ isReplaced }) => !isReplaced);
   const after = Math.max(0, ...histories.map(({ newest }) => newest.takenAt));
-  const due = { claim, after, isMoved: endsCluster, survivor: '', loss };
-  if (survivor !== undefined) return [{ ...due, history: '', survivor: `${node}/${survivor}` }];
+  const due = { claim, after, isMoved: endsCluster, loss };
+  if (survives) return [{ ...due, history: '' }];
 
   // A directory that cannot be read may have files, and the backup before the wipe then names their history.
   const folder = path === undefined ? undefined : await readFolder(node, path, known);

@@ -3,7 +3,7 @@ import * as z from 'zod';
 import { historiesOf } from '../../backup/volumes/histories.ts';
 import type { VolumeBackup } from '../../backup/volumes/port.ts';
 import { memoizeByObject } from '../../base/once.ts';
-import type { DueRestore, VolumeLosses } from '../../kubernetes/volumes/volume-losses.ts';
+import type { DueRestore, LostFiles, VolumeLosses } from '../../kubernetes/volumes/volume-losses.ts';
 import type { RunDeps } from '../core/runner/operation.ts';
 import type { RestoreResult } from './restore-due.ts';
 
@@ -11,6 +11,8 @@ import type { RestoreResult } from './restore-due.ts';
 interface RunMemory {
   /** The PVCs that the run has begun to erase, or found without a directory. It may replace what is written to them meanwhile. */
   own: readonly DueRestore[];
+  /** The accepted losses, as last read. A new cluster lacks the record of its predecessor. */
+  accepted: readonly LostFiles[];
   /** The PVCs that it has begun to erase with `skip:volume-restore`. Absent until it has begun such a plan. */
   givenUp?: readonly string[];
   /** The cluster's record as the last plan has read it, and those of its restores that have to wait. Absent if it was not read. */
@@ -20,18 +22,16 @@ interface RunMemory {
   result?: RestoreResult;
 }
 
-export const memoryOf: (deps: RunDeps) => RunMemory = memoizeByObject(() => ({ own: [] }));
+export const memoryOf: (deps: RunDeps) => RunMemory = memoizeByObject(() => ({ own: [], accepted: [] }));
 
 /** The newest backup of the lost files. */
 export function backupFor(
-  { claim, history, after, survivor }: DueRestore,
+  { claim, history, after }: DueRestore,
   backups: readonly VolumeBackup[],
 ): VolumeBackup | undefined {
-  return historiesOf(backups, claim).find(({ id, newest }) => {
-    if (survivor !== '') return `${newest.node}/${newest.folder}` === survivor;
-
-    return history === '' ? newest.occasion === 'before-wipe' && newest.takenAt > after : id === history;
-  })?.newest;
+  return historiesOf(backups, claim).find(({ id, newest }) =>
+    history === '' ? newest.occasion === 'before-wipe' && newest.takenAt > after : id === history,
+  )?.newest;
 }
 
 const LOCAL_NOTE = 'volume-restores';
@@ -46,7 +46,7 @@ export async function readLocalNote({ notes }: RunDeps): Promise<readonly DueRes
     const text = await notes?.read(LOCAL_NOTE);
     const restores = text ? LOCAL_NOTE_SCHEMA.parse(JSON.parse(text), { jitless: true }).restores : [];
 
-    return restores.map((restore) => ({ ...restore, isMoved: true, survivor: '' }));
+    return restores.map((restore) => ({ ...restore, isMoved: true }));
   } catch {
     // `status` reports a PVC that has lost its files without this note.
     return [];

@@ -21,8 +21,8 @@ export interface ClaimLoss {
   /** Absent if the files are out of reach already, as on a dead disk. */
   readonly path?: string;
   readonly isSavedFirst: boolean;
-  /** The name of its directory, if that has no backup yet and stays on its disk. */
-  readonly survivor?: string;
+  /** It has a directory without a backup, which stays on its disk. */
+  readonly survives?: boolean;
 }
 
 /** A PVC that missed the last backups of its node by more than this had been deleted. */

@@ -31,7 +31,7 @@ export async function readPendingState(restore: DueRestore, plan: Plan, known: K
   if (backups === undefined) return { kind: 'blocked', why: 'its backups cannot be listed' };
 
   const backup = backupFor(restore, backups);
-  if (backup === undefined && restore.survivor === '') return { kind: 'settled' };
+  if (backup === undefined && !restore.isMoved) return { kind: 'settled' };
   if (plan.steps.some((step) => traitsOf(step).startsEtcd === 'empty')) return { kind: 'unplaced' };
   if (bound === undefined) return { kind: 'unread', why: 'the PVCs cannot be read' };
 
@@ -83,6 +83,5 @@ export function erasedByRebuild(
     history,
     after: takenAt,
     isMoved: true,
-    survivor: '',
   }));
 }

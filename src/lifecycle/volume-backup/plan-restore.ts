@@ -46,7 +46,7 @@ export function planVolumeRestore(input: PlanInput, selection: VolumeSelection, 
     requestConsent(draft, { ...consentFor(one), ...optional('coveredBy', cover) });
 
   addBinding(draft, restored);
-  addSteps(draft, restored, uses);
+  addSteps(draft, restored, uses, selection);
   return planOf(draft);
 }
 
@@ -92,7 +92,12 @@ export function planBinding(draft: Draft, claims: Texts): Draft {
   return draft;
 }
 
-function addSteps(draft: Draft, restored: readonly Restored[], uses: readonly ClaimUse[]): void {
+function addSteps(
+  draft: Draft,
+  restored: readonly Restored[],
+  uses: readonly ClaimUse[],
+  { keepsLossOpen }: VolumeSelection,
+): void {
   const { confirmed, observation } = draft.input;
   const claims = claimsOf(restored);
 
@@ -110,7 +115,7 @@ function addSteps(draft: Draft, restored: readonly Restored[], uses: readonly Cl
   for (const { where, own } of groups) {
     const backups = own.map(({ backup }) => backup.id);
     const histories = own.map(({ history }) => history);
-    const args = { claims: claimsOf(own), backups, histories, times: own.map(backupText) };
+    const args = { claims: claimsOf(own), backups, histories, times: own.map(backupText), afresh: keepsLossOpen };
     fetchVolumes.add(draft, { ...fetching, ...where, args });
   }
 

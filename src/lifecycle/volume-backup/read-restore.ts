@@ -24,6 +24,8 @@ export interface VolumeSelection {
   readonly histories?: readonly string[] | undefined;
   /** For these PVCs, an empty folder that a pod uses counts as having files, since its application is just starting. */
   readonly expectsWrites?: readonly string[];
+  /** For these PVCs, `status` goes on reporting the loss that preceded the restored files. Any other restore settles it. */
+  readonly keepsLossOpen?: readonly string[];
 }
 
 /** Where a PVC's files would go. */

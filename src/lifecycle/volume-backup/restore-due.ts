@@ -17,7 +17,7 @@ import { volumeAt } from '../core/step/volume-paths.ts';
 import { serverOf } from '../core/step/volume-task.ts';
 import { markOf } from './choose-backups.ts';
 import { backUpRestored } from './closing-backup.ts';
-import { backupFor } from './due-restores.ts';
+import { memoryOf, backupFor } from './due-restores.ts';
 import type { DueRestore } from '../../kubernetes/volumes/volume-losses.ts';
 import { HAS_NEW_FILES, type LeftOut } from './left-out.ts';
 import { planBinding, planVolumeRestore } from './plan-restore.ts';
@@ -27,6 +27,7 @@ import { neededBytes } from './steps/restore-steps.ts';
 import { saveSurvivingFiles } from './surviving-files.ts';
 import { readFact } from '../core/runner/claim-backups.ts';
 import type { Texts } from '../core/step/step.ts';
+import { historiesOf, unrestoredHistory, withoutAccepted } from '../../backup/volumes/histories.ts';
 
 const POLL_MS = 2_000;
 const REREADS = 3;
@@ -57,8 +58,9 @@ export async function restoreDue(run: Run, announced: readonly DueRestore[], kee
   const nothing = { outcomes: [], restored: [], leftOut: [], unready: [] };
 
   await withRereads(run, announced, () => awaitClaims(run, announced));
-  const unsaved = await saveSurvivors(run, announced);
-  const due = announced.filter(({ claim }) => !unsaved.some((one) => one.claim === claim));
+  const located = await saveSurvivors(run, announced);
+  const unsaved = located.flatMap((one) => ('why' in one ? one : []));
+  const due = located.flatMap((one) => ('why' in one ? [] : one));
 
   let sorting = await sortOrLeaveOut(run, due);
   const unbound = sorting.candidates.flatMap(({ claim, place }) => (place.kind === 'unbound' ? claim : []));
@@ -77,7 +79,12 @@ export async function restoreDue(run: Run, announced: readonly DueRestore[], kee
   // The plan that announced the restore was approved, which stands for these consents.
   const claims = candidates.map(({ claim }) => claim);
   const histories = candidates.map(({ backup }) => backup.history);
-  const selection = { volumes: claims, histories, expectsWrites: claims.filter((claim) => !keeps.includes(claim)) };
+  const selection = {
+    volumes: claims,
+    histories,
+    expectsWrites: claims.filter((claim) => !keeps.includes(claim)),
+    keepsLossOpen: candidates.filter((one) => followsOpenLoss(one, facts, run)).map(({ claim }) => claim),
+  };
   const { consents: _, ...plan } = planVolumeRestore(input, selection, { ...facts, targets: candidates });
   parts.emit({ kind: 'plan', plan });
 
@@ -89,6 +96,14 @@ export async function restoreDue(run: Run, announced: readonly DueRestore[], kee
   return { outcomes, restored: claims, leftOut, unready: await awaitWorkloads(restoring) };
 }
 
+/** True if these files began after a loss that nobody has restored or accepted. A restore that nobody asked for must not settle that. */
+function followsOpenLoss({ claim, backup }: Candidate, { backups }: VolumeRestoreFacts, { parts }: Run): boolean {
+  const histories = withoutAccepted(historiesOf(backups, claim), memoryOf(parts).accepted, backup.folder);
+  const mark = { history: backup.history, since: backup.since, isRestored: false };
+
+  return backup.isFresh === true && unrestoredHistory(histories, mark) !== undefined;
+}
+
 /** A bucket that does not answer fails no run, since no restore has begun. */
 function readBackups({ parts, signal }: Run): Promise<Fact<readonly VolumeBackup[]>> {
   return readFact(async () => (await parts.tools.volumeBackups?.list(signal)) ?? [], signal);
@@ -98,7 +113,7 @@ function allLeftOut(due: readonly DueRestore[], why: string): readonly LeftOut[]
   return due.map(({ claim, history }) => ({ claim, history, why, staysDue: true }));
 }
 
-async function saveSurvivors(run: Run, due: readonly DueRestore[]): Promise<readonly LeftOut[]> {
+async function saveSurvivors(run: Run, due: readonly DueRestore[]): Promise<readonly (DueRestore | LeftOut)[]> {
   const backups = await readBackups(run);
   if (backups.kind === 'unread') return allLeftOut(due, backups.why);
 

@@ -18,6 +18,7 @@ import { putBack } from './restore-operation.ts';
 import { holdWorkloads, restoreLost, restoresOf } from './steps/run-restores.ts';
 import { withRemarks } from '../core/runner/remarks.ts';
 import { capitalised } from '../../base/capitalised.ts';
+import { erasesCluster } from '../core/runner/claim-backups.ts';
 
 type Performing<Facts> = Operation<Facts> & Required<Pick<Operation<Facts>, 'perform'>>;
 
@@ -44,7 +45,10 @@ export function restoringVolumes<Facts>(operation: Performing<Facts>): Operation
 
       const due = restoresOf(restore);
       memory.own = due.filter(({ claim }) => !restore.args.keeps.includes(claim));
-      await recordDue(run, due);
+
+      // If the run stops before the end of this cluster, the PVCs still have their directories.
+      const endsCluster = steps.some((step) => erasesCluster(step, run.input));
+      await recordDue(run, endsCluster ? due.map((one) => ({ ...one, isMoved: false })) : due);
 
       return steps.length > 0
         ? releasingOnFailure(run, () => operation.perform({ ...run, steps }))

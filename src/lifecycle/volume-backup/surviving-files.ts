@@ -18,6 +18,7 @@ import { backupFor } from './due-restores.ts';
 import type { ClaimLoss } from './find-losses.ts';
 import type { KnownClaims } from './known-claims.ts';
 import type { LeftOut } from './left-out.ts';
+import { lastFilesOf, type LeftDirectory } from './last-directory.ts';
 
 /** local-path names a folder `VOLUME_NAMESPACE_NAME`. */
 const CLAIM_FOLDER = /^pvc-[a-z0-9-]+_([a-z0-9-]+)_([a-z0-9.-]+)$/;
@@ -41,81 +42,94 @@ export async function findUnsavedSurvivors(
     if (volume === undefined || seen?.reached.kind !== 'secure') return [];
     if (steps.some((one) => one.node === node && wipedPathMatcher(one, seen.facts)(volume))) return [];
 
-    const unsaved = valueOf(await readFact(() => listUnsavedFolders(node, volume, known), known.signal)) ?? [];
-    return unsaved
-      .map((survivor) => ({
-        claim: survivor.replace(CLAIM_FOLDER, '$1/$2'),
-        node,
-        step,
-        isSavedFirst: false,
-        survivor,
-      }))
+    const left = valueOf(await readFact(() => readDirectories(node, () => true, known), known.signal)) ?? [];
+    return left
+      .filter(({ hasFiles, mark }) => hasFiles && mark === undefined)
+      .map(({ folder }) => ({ claim: claimOf(folder), node, step, isSavedFirst: false, survives: true }))
       .filter(({ claim }) => coverageOf(cluster, node, { claim, path: '' }) !== 'excluded');
   });
 
   return (await Promise.all(found)).flat();
 }
 
-/** A folder gets its mark with its first backup. */
-async function listUnsavedFolders(node: string, volume: string, known: KnownClaims): Promise<readonly string[]> {
-  const open = await openNode(node, { ...known.tools, signal: known.signal });
-  if (open === undefined) return [];
+function claimOf(folder: string): string {
+  return folder.replace(CLAIM_FOLDER, '$1/$2');
+}
 
-  const entries = (await open.session.listFiles(volume, open.options)) ?? [];
-  const names = entries.map(({ path }) => posix.basename(path)).filter((name) => CLAIM_FOLDER.test(name));
-  const unsaved: string[] = [];
+type Access = Pick<KnownClaims, 'tools' | 'input' | 'signal'>;
 
-  for (const name of names) {
-    const folder = await readClaimFolder(open.session, posix.join(volume, name), open.options);
-    if (folder.kind === 'files' && parseHistoryMark(folder.mark) === undefined) unsaved.push(name);
+/** Undefined if the node does not answer. */
+async function readDirectories(
+  node: string,
+  isWanted: (folder: string) => boolean,
+  { tools, input, signal }: Access,
+): Promise<readonly LeftDirectory[] | undefined> {
+  const volume = backedUpNode(input.cluster, node)?.folder;
+  if (volume === undefined) return [];
+
+  const open = await openNode(node, { ...tools, signal });
+  if (open === undefined) return undefined;
+
+  const directories: LeftDirectory[] = [];
+  for (const { path, modifiedMs } of (await open.session.listFiles(volume, open.options)) ?? []) {
+    const folder = posix.basename(path);
+    if (!CLAIM_FOLDER.test(folder) || !isWanted(folder)) continue;
+
+    const found = await readClaimFolder(open.session, path, open.options);
+    const mark = found.kind === 'files' ? parseHistoryMark(found.mark) : undefined;
+    directories.push({ node, folder, modifiedMs, mark, hasFiles: found.kind === 'files' });
   }
 
-  return unsaved;
+  return directories;
 }
 
 /**
- * Resolves with the PVCs that the run must leave out, because their newer files may still be on a disk and could not be saved. Rejects if
- * Kubernetes or a node cannot be read.
+ * Backs up the files that PVCs of the former cluster have left on the disks. Resolves with each restore, which then names their history, or
+ * with the reason why it is left out. Rejects if Kubernetes or a node cannot be read.
  */
 export async function saveSurvivingFiles(
-  run: Run,
+  { parts: { tools, emit }, input, signal }: Run,
   due: readonly DueRestore[],
   backups: readonly VolumeBackup[],
-): Promise<readonly LeftOut[]> {
-  const { parts, signal } = run;
-  const bound = await listLocalPathClaims(serverOf(parts.tools), { signal });
-  const leftOut: LeftOut[] = [];
+): Promise<readonly (DueRestore | LeftOut)[]> {
+  // The backup before this run's wipe has the PVC's last files for certain.
+  const isOpen = (restore: DueRestore): boolean => {
+    const backup = backupFor(restore, backups);
+    return restore.isMoved && !(backup?.occasion === 'before-wipe' && backup.takenAt > restore.after);
+  };
+  const open = new Set(due.filter(isOpen).map(({ claim }) => claim));
+  if (open.size === 0) return due;
 
-  for (const restore of due) {
-    const { claim, survivor } = restore;
-    const unsaved = { node: posix.dirname(survivor), folder: posix.basename(survivor), history: undefined };
-    const place = backupFor(restore, backups) ?? (survivor === '' ? undefined : unsaved);
-    if (place === undefined || bound.some(({ path }) => posix.basename(path) === place.folder)) continue;
+  const access = { tools, input, signal };
+  const bound = new Set(
+    (await listLocalPathClaims(serverOf(tools), { signal })).map(({ path }) => posix.basename(path)),
+  );
+  const isLeft = (folder: string): boolean => open.has(claimOf(folder)) && !bound.has(folder);
+  const byNode = new Map<string, readonly LeftDirectory[] | undefined>();
+  for (const { name } of input.cluster.nodes) byNode.set(name, await readDirectories(name, isLeft, access));
 
-    const why = await saveIfPresent(run, { ...place, claim });
-    if (why !== undefined) leftOut.push({ claim, history: place.history, why, staysDue: true });
-  }
+  const save = async (restore: DueRestore): Promise<DueRestore | LeftOut> => {
+    const { claim } = restore;
+    const backup = backupFor(restore, backups);
+    const leftOut = (why: string): LeftOut => ({ claim, history: backup?.history, why, staysDue: true });
+    if (backup !== undefined && byNode.has(backup.node) && byNode.get(backup.node) === undefined)
+      return leftOut(`newer files may still be on ${backup.node}, which does not answer`);
 
-  return leftOut;
-}
+    const own = [...byNode.values()].flatMap((all = []) => all.filter(({ folder }) => claimOf(folder) === claim));
+    const last = lastFilesOf(own, backup);
+    if (last.kind !== 'on-disk') return last.kind === 'unknown' ? { claim, why: last.why } : restore;
 
-type FormerPlace = Pick<VolumeBackup, 'claim' | 'node' | 'folder'> & { readonly history: string | undefined };
+    const { node, folder } = last.directory;
+    emit({ kind: 'step-progress', message: `backing up the files of ${claim} that are still on ${node}` });
+    const why = await runVolumeTask({ node, task: 'save', items: [[folder, 'before-wipe']] }, { ...tools, signal });
+    if (why !== undefined) return leftOut(`its newest files are still on ${node}, and could not be backed up (${why})`);
 
-async function saveIfPresent({ parts, input, signal }: Run, place: FormerPlace): Promise<string | undefined> {
-  const { claim, node, folder, history } = place;
-  const volume = backedUpNode(input.cluster, node)?.folder;
-  if (volume === undefined) return undefined;
+    const [saved] = (await readDirectories(node, (name) => name === folder, access)) ?? [];
+    return saved?.mark ? { ...restore, history: saved.mark.history } : leftOut(`${node} no longer shows its files`);
+  };
 
-  const tools = { ...parts.tools, signal };
-  const open = await openNode(node, tools);
-  if (open === undefined) return `newer files may still be on ${node}, which does not answer`;
+  const results: (DueRestore | LeftOut)[] = [];
+  for (const restore of due) results.push(open.has(restore.claim) ? await save(restore) : restore);
 
-  const found = await readClaimFolder(open.session, posix.join(volume, folder), open.options);
-  if (found.kind !== 'files' || (history !== undefined && parseHistoryMark(found.mark)?.history !== history))
-    return undefined;
-
-  parts.emit({ kind: 'step-progress', message: `backing up the files of ${claim} that are still on ${node}` });
-  const why = await runVolumeTask({ node, task: 'save', items: [[folder, 'before-wipe']] }, tools);
-
-  return why && `its newest files are still on ${node}, and could not be backed up (${why})`;
+  return results;
 }

@@ -141,13 +141,13 @@ class VolumeTask {
     this.#turn.world = { ...world, volumeSnapshots: [...volumeSnapshots, snapshot] };
   }
 
-  #fetch([folder = '', id, , history]: readonly string[]): void {
+  #fetch([folder = '', id, , history, origin]: readonly string[]): void {
     const { files } = this.#turn.world.volumeSnapshots?.find((snapshot) => snapshot.id === id) ?? {};
     const [present, former] = this.#mark(folder);
     const since = present === history ? former : this.#seconds;
 
     this.#replace(`${READY}/${folder}`, withoutInnerMark(files ?? {}));
-    this.#add(`${READY}/marks`, { [folder]: `${history} ${since} ${folder} restored\n` });
+    this.#add(`${READY}/marks`, { [folder]: `${history} ${since} ${folder} ${origin}\n` });
   }
 
   #swap(items: readonly (readonly string[])[]): string | undefined {

@@ -33,7 +33,7 @@ export async function restoreInto(
 ): Promise<void> {
   const { id = '', folder: saved = '', history = '' } = backup ?? {};
 
-  expect(await volume.run('fetch', [folder, id, saved, history, 1])).toBeUndefined();
+  expect(await volume.run('fetch', [folder, id, saved, history, 'restored', 1])).toBeUndefined();
   expect(await volume.run('swap', [folder, 'replace'])).toBeUndefined();
 }
 
@@ -119,7 +119,7 @@ export function describeVolumeTasks(name: string, open: () => Promise<BackedUpVo
       const [good] = await volume.backups();
       await volume.write(NOTES, { note: 'damaged', added: 'since' });
 
-      await volume.run('fetch', [NOTES, good?.id ?? '', NOTES, good?.history ?? '', 1]);
+      await volume.run('fetch', [NOTES, good?.id ?? '', NOTES, good?.history ?? '', 'restored', 1]);
       expect(await volume.run('swap', [NOTES, 'keep'])).toContain('has gained files');
       await volume.run('save', [NOTES, 'before-restore']);
       await volume.run('swap', [NOTES, 'replace']);

@@ -43,8 +43,8 @@ const UNCHANGED = 'No file was changed.';
  */
 type ClaimArguments = { claims: Texts; unplaced?: Texts };
 
-/** For each of `claims`: a snapshot's id, the history that the folder goes on with, and the backup in words. */
-type FetchStep = Step<ClaimArguments & { backups: Texts; histories: Texts; times: Texts }>;
+/** For each of `claims`: a snapshot's id, the history that the folder goes on with, and the backup in words. The PVCs in `afresh` keep the origin `new`. */
+type FetchStep = Step<ClaimArguments & { backups: Texts; histories: Texts; times: Texts; afresh?: Texts }>;
 
 /** A file system needs about one block for each file beside its bytes. */
 const BLOCK_BYTES = 4_096;
@@ -71,7 +71,9 @@ export const fetchVolumes = defineStep<FetchStep>({
           });
 
         const neededKiB = Math.ceil(neededBytes(backup) / 1_024);
-        return [folder, backup.id, backup.folder, args.histories[index] ?? backup.history, neededKiB] as const;
+        const origin = args.afresh?.includes(claim) ? 'new' : 'restored';
+
+        return [folder, backup.id, backup.folder, args.histories[index] ?? backup.history, origin, neededKiB] as const;
       };
 
       for (const [node, places] of await placesByNode(args, context)) {

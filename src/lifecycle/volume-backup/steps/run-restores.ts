@@ -26,7 +26,7 @@ export const holdWorkloads = defineStep<ClusterStep<{ workloads: Texts }>>({
 });
 
 /** For each of `claims`, the fields of its `DueRestore`. `moved` are those with `isMoved`. */
-type RestoreArguments = { claims: Texts; histories: Texts; afters: Texts; survivors: Texts; moved: Texts };
+type RestoreArguments = { claims: Texts; histories: Texts; afters: Texts; moved: Texts };
 
 /** A cluster that has the record already keeps it, since the plan could not read it. */
 export const recordRestores = defineStep<ClusterStep<RestoreArguments>>({
@@ -74,7 +74,6 @@ export function argumentsOf(restores: readonly DueRestore[]): RestoreArguments {
     claims: restores.map(({ claim }) => claim),
     histories: restores.map(({ history }) => history),
     afters: restores.map(({ after }) => String(after)),
-    survivors: restores.map(({ survivor }) => survivor),
     moved: restores.flatMap(({ claim, isMoved }) => (isMoved ? claim : [])),
   };
 }
@@ -85,6 +84,5 @@ export function restoresOf({ args }: { readonly args: RestoreArguments }): reado
     history: args.histories[index] ?? '',
     after: Number(args.afters[index]),
     isMoved: args.moved.includes(claim),
-    survivor: args.survivors[index] ?? '',
   }));
 }

@@ -3,9 +3,18 @@ import { expect, test } from 'vitest';
 import { operations } from '../../../../src/lifecycle/subjects.ts';
 import { restoreVolumes } from '../../../../src/lifecycle/volume-backup/index.ts';
 import { runConsenting } from '../../../support/any-operation.ts';
-import { deployWithClaim, filesIn, passNight, setFiles } from '../../../support/backed-up-volumes.ts';
-import { backedUpOnDataDisk, deleteVolume, FOLDER, NODE, unplugDisk, withDisk } from '../../../support/data-disk.ts';
+import { failStore, deployWithClaim, filesIn, passNight, setFiles } from '../../../support/backed-up-volumes.ts';
+import {
+  blankDisk,
+  backedUpOnDataDisk,
+  deleteVolume,
+  FOLDER,
+  NODE,
+  unplugDisk,
+  withDisk,
+} from '../../../support/data-disk.ts';
 import { operatorWorld, type OperatorWorld } from '../../../support/example-world.ts';
+import type { RunEvent } from '../../../../src/lifecycle/core/engine/event.ts';
 
 const { signal } = new AbortController();
 const SUCCESSOR = 'pvc-2222_default_notes';
@@ -15,31 +24,104 @@ async function applyAfterDiskLoss(inside: OperatorWorld) {
 
   const world = await operatorWorld(withDisk('NEW'), { inside });
   const { findings } = (await world.plan()).plan;
-  const { message } = await world.apply();
+  const { message, causes } = await world.apply();
 
-  return { findings, message };
+  return { findings, message, causes };
 }
 
-test.each([
-  ['that has a backup', FOLDER],
-  ['that was created again since the last backup', 'pvc-3333_default_notes'],
-])('the files of a PVC %s come back from the disk on which they have outlived the cluster', async (_, folder) => {
-  const inside = await backedUpOnDataDisk();
-  setFiles(inside, NODE, FOLDER, {});
-  setFiles(inside, NODE, folder, { note: 'today' });
-  await runConsenting(inside, operations.reset({ node: 'cp-1', what: ['EPHEMERAL'], graceful: false }), signal);
+const loseControlPlane = (world: OperatorWorld) =>
+  runConsenting(world, operations.reset({ node: 'cp-1', what: ['EPHEMERAL'], graceful: false }), signal);
 
-  const world: OperatorWorld = await operatorWorld(withDisk('OLD'), {
+/** GitOps creates the PVC with this id. `onEvent` can stop the run. */
+async function rebuild(
+  inside: OperatorWorld,
+  id: string,
+  onEvent?: (event: RunEvent, stop: AbortController) => unknown,
+) {
+  const stop = new AbortController();
+  const world = await operatorWorld(withDisk('OLD'), {
     inside,
     onEvent(event) {
       if (event.kind === 'step-done' && event.step === 'try-addon/volume-backup')
-        deployWithClaim(world, NODE, 'notes', '2222');
+        deployWithClaim(inside, NODE, 'notes', id);
+      onEvent?.(event, stop);
     },
   });
-  const result = await runConsenting(world, operations.rebuildAll(), signal);
+
+  return runConsenting(world, operations.rebuildAll(), stop.signal);
+}
+
+async function recreate(world: OperatorWorld): Promise<void> {
+  setFiles(world, NODE, FOLDER, {});
+  setFiles(world, NODE, 'pvc-3333_default_notes', { note: 'today' });
+  await loseControlPlane(world);
+}
+
+test.each<[string, (world: OperatorWorld) => Promise<unknown>]>([
+  [
+    'it has a backup',
+    (world) => {
+      setFiles(world, NODE, FOLDER, { note: 'today' });
+      return loseControlPlane(world);
+    },
+  ],
+  ['it was created again since the last backup', recreate],
+  [
+    'its node is in maintenance mode too',
+    async (world) => {
+      await recreate(world);
+      await runConsenting(world, operations.reset({ node: NODE, graceful: false }), signal);
+    },
+  ],
+  [
+    'the rebuild is interrupted',
+    async (world) => {
+      await recreate(world);
+      await rebuild(
+        world,
+        '2222',
+        ({ kind, step }, stop) => kind === 'step-done' && step?.startsWith('bootstrap') && stop.abort(),
+      );
+    },
+  ],
+  [
+    'an earlier restore got no closing backup',
+    async (world) => {
+      await loseControlPlane(world);
+      await rebuild(
+        world,
+        '3333',
+        ({ kind, step }) => kind === 'step-done' && step === 'start-workloads' && failStore(world, 'full'),
+      );
+      failStore(world, undefined);
+      setFiles(world, NODE, 'pvc-3333_default_notes', { note: 'today' });
+      await loseControlPlane(world);
+    },
+  ],
+])('the files of a PVC come back from the disk on which they have outlived the cluster, if %s', async (_, arrange) => {
+  const world = await backedUpOnDataDisk();
+  await arrange(world);
+
+  const result = await rebuild(world, '2222');
 
   expect(result.message).toContain('restored default/notes');
   expect(filesIn(world, NODE, SUCCESSOR)).toEqual({ note: 'today' });
+});
+
+test.each([
+  ['stays reported', [], ['volume-not-restored']],
+  ['that was accepted stays settled', ['skip:volume-restore'], []],
+])('a loss before the files that a run restores %s', async (_, confirmed, rules) => {
+  const world = await backedUpOnDataDisk();
+  blankDisk(world);
+  setFiles(world, NODE, FOLDER, { note: 'empty database' });
+  await passNight(world, NODE);
+  await (await operatorWorld(withDisk('OLD'), { inside: world, confirmed })).apply();
+
+  const { causes } = await applyAfterDiskLoss(world);
+
+  expect(filesIn(world, NODE, FOLDER)).toEqual({ note: 'empty database' });
+  expect(causes?.flatMap(({ rule, severity }) => (severity === 'error' ? rule : []))).toEqual(rules);
 });
 
 test('restored files survive a disk loss before the next night', async () => {
