@@ -71,6 +71,7 @@ export async function install(run: Installation): Promise<AddonOutcome> {
     objects,
     isSyncDue: await changesRoot(objects, run, { addon, server, signal }),
     baseline: baselineOf(addonConfigReaders(addon), addon.inventory?.baseline ?? {}, run.digest),
+    keepsProof: recipe.name === 'cni',
     takes: (live) => mayTake(live, run),
     ...optional('onlyMissing', recipe.onlyMissing),
     ...optional('defaultedBy', recipe.defaultedBy),

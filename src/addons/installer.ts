@@ -31,6 +31,8 @@ import { withChartLogins } from './helm/login.ts';
 import { agentImagesIn } from './agent-images.ts';
 import { GitItems } from './chain/git-items.ts';
 import { fixedValueChanges } from './cilium-fixed-values.ts';
+import { readHelmRevision } from '../kubernetes/helm-releases.ts';
+import { storageOf } from './helm/records.ts';
 
 export interface AddonCall {
   readonly session: KubernetesSession;
@@ -141,6 +143,32 @@ export class AddonInstaller {
       await this.#finish(recipe, addon, call);
 
     return outcome;
+  }
+
+  /** Installs the recipe's chart with the values of an earlier revision. `digest` is that of the recipe which the revision came from. */
+  async restoreValues(
+    recipe: Recipe,
+    { revision, digest }: { readonly revision: number; readonly digest: string },
+    call: AddonCall,
+  ): Promise<AddonOutcome> {
+    const { sourceFor: _, keptValues: __, firstValues: ___, source, ...rest } = recipe;
+    const { release, otherOwner } = await this.#read(recipe.name, recipe, call);
+    const place = release && { ...storageOf(release), revision };
+    const values = place && (await readHelmRevision(call.session.objects, place, { signal: call.signal }))?.values;
+    if (values === undefined || source.kind !== 'chart' || otherOwner !== undefined)
+      throw new IchorError(
+        'failed',
+        `the Helm release of ${recipe.title} has a new owner, or has lost its revision ${revision}`,
+        {
+          hint: 'Undo the change in the cluster file, and run `ichor apply`.',
+        },
+      );
+
+    // The files of a local chart may have changed too, so the result matches no recipe.
+    const recipeDigest = recipe.contents === undefined ? digest : 'reverted';
+    const options = { recipeDigest, overwrites: false, adopts: false, onlyRepairs: false };
+
+    return this.install({ ...rest, source: { ...source, values } }, options, call);
   }
 
   /** Restarts like `kubectl rollout restart`, so each workload follows its own update strategy. */

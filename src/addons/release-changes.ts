@@ -87,6 +87,11 @@ export function changedValues(running: Fields, wanted: Fields): readonly string[
   ];
 }
 
+/** Returns the name of the value that a line of `changedValues` is about, and undefined for any other change. */
+export function valueNamedBy(change: string): string | undefined {
+  return /^(?:set|change|unset) Helm value (.*)/s.exec(change)?.[1];
+}
+
 /** Flattens the values. A list counts as one value, as in Helm. Skips empty maps, which set nothing, and nulls, which Helm may not record. */
 function flattenValues(values: Fields, prefix = ''): readonly (readonly [string, unknown])[] {
   return Object.entries(values).flatMap(([key, value]) => {

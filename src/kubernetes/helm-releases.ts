@@ -39,6 +39,17 @@ export async function readHelmHistory(
   return decodeAll(await server.list({ ...SECRETS, namespace, labelSelector: `name=${name},${CURRENT}` }, options));
 }
 
+/** Reads one revision, also a superseded one. Undefined if Helm no longer keeps it. */
+export async function readHelmRevision(
+  server: ObjectServer,
+  { namespace, name, revision }: NamespacedName & { readonly revision: number },
+  options?: KubernetesCallOptions,
+): Promise<HelmRelease | undefined> {
+  const secret = await server.get({ ...SECRETS, namespace, name: `sh.helm.release.v1.${name}.v${revision}` }, options);
+
+  return secret && decode(secret);
+}
+
 /** The last deployed revision, or the last attempt if none has succeeded. */
 export function runningRevision(history: readonly HelmRelease[]): HelmRelease | undefined {
   if (history.at(-1)?.status === 'uninstalled') return undefined;

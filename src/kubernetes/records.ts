@@ -100,7 +100,7 @@ export const RECORDS = {
     on: 'ConfigMap',
     version: 1,
     holds:
-      'the tests of the pod probe that failed after a change, and keyed digests of the edits, so that `ichor status` reports them and the next run holds the edits back',
+      'the tests of the pod probe that failed in a run or in `ichor doctor --probe`, and keyed digests of the edits, so that `ichor status` reports them and the next run holds the edits back',
     removed: 'when any later pod probe passes them',
   },
   stopped: {

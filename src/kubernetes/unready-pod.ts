@@ -12,6 +12,8 @@ export interface UnreadyPod extends NamespacedName {
   /** The container that holds the pod back, if it has run and so has a log. */
   readonly container: string | undefined;
   readonly restarts: number;
+  /** The container has exited, and waits for its next start. */
+  readonly hasCrashed?: true;
 }
 
 export async function unreadyPodOf(
@@ -64,5 +66,6 @@ function unreadyPod(pod: LiveObject): UnreadyPod | undefined {
     message: text(cause, 'message') || undefined,
     container: hasRun ? text(container, 'name') : undefined,
     restarts,
+    ...(('terminated' in state || text(cause, 'reason') === 'CrashLoopBackOff') && { hasCrashed: true }),
   };
 }

@@ -202,7 +202,7 @@ test('a file that Talos would refuse gets no plan', async () => {
 
 test.each([
   ['nothing', ['', ''], 0, []],
-  ['the version of the CNI', ['1.19.6', '1.20.0'], 2, probed(['install-addon/cni', 'try-addon/cni'])],
+  ['the version of the CNI', ['1.19.6', '1.20.0'], 2, probed(['install-addon/cni'])],
   ['the path in Git', ['path: a', 'path: b'], 2, probed(['install-addon/gitops'])],
 ])('installed add-ons get steps only if they change: %s', async (_, [from = '', to = ''], code, steps) => {
   const more = 'gitops: { flux: { repo: "https://git.lan/ops", path: a } }\n';

@@ -20,6 +20,8 @@ import { readObjects } from './objects.ts';
 import { readPodLog } from './pod-logs.ts';
 import { isSilentMachine } from '../../observe/discovery/silences.ts';
 import { readLargestFolders } from './largest-folders.ts';
+import { probeFaults } from '../pod-probe/comparison.ts';
+import { recordOtherFaults } from '../pod-probe/failure-record.ts';
 
 export interface GatherOptions {
   readonly sessions: {
@@ -182,7 +184,13 @@ async function gatherProbe({
     return [];
   });
 
-  return nodes.length === 0
-    ? undefined
-    : runProbe({ ...probe, server, podLog: sessions.kubernetes()?.podLog, nodes, clock, signal });
+  if (nodes.length === 0) return undefined;
+
+  const results = await runProbe({ ...probe, server, podLog: sessions.kubernetes()?.podLog, nodes, clock, signal });
+  const stuck = results.flatMap(({ kind, node }) => (kind === 'stuck' ? { node, test: 'start', what: 'start' } : []));
+
+  // A record that cannot be written must not hide the failure itself.
+  await recordOtherFaults(server, [...probeFaults([], results), ...stuck], signal).catch(() => signal.throwIfAborted());
+
+  return results;
 }

@@ -78,6 +78,11 @@ export function isTrafficTest(test: string): boolean {
   return !['start', 'schedule', 'log', 'pull'].includes(test.split(':')[0] ?? '');
 }
 
+/** True for a failure between two pods, given as `what`. */
+export function isPathFault({ what }: Pick<ProbeFault, 'what'>): boolean {
+  return ['pod', 'large'].some((test) => what.startsWith(describe(test)));
+}
+
 function describe(test: string): string {
   const [kind = '', ...peer] = test.split(':');
   return [TESTS[kind] ?? kind, peer.join(':')].join(' ').trim();

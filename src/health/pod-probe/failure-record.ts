@@ -1,5 +1,5 @@
 /**
- * Remembers that a run's pod test has failed, until a later test shows otherwise. `ichor status` starts no pods, so it would else call such a
+ * Remembers that a pod test has failed, until a later test shows otherwise. `ichor status` starts no pods, so it would else call such a
  * cluster healthy.
  */
 import * as z from 'zod';
@@ -7,13 +7,13 @@ import type { ObjectServer } from '../../kubernetes/port.ts';
 import { getRecord, putRecord, RECORDS, removeRecord } from '../../kubernetes/records.ts';
 import { textAt } from '../../talos/effective/accessors.ts';
 import type { ProbeResult } from '../object-evidence.ts';
-import { probeFaults } from './comparison.ts';
+import { isPathFault, probeFaults, type ProbeFault } from './comparison.ts';
 
 /** What pods on a Node could not do. */
 export interface FailedTest {
   readonly node: string;
   readonly what: string;
-  /** It had failed before the run too. */
+  /** No change is known to have caused it: it had failed before the run too, or the doctor has found it. */
   readonly isOld?: boolean | undefined;
   /** The settings and lines of the change that the failure followed, if the nodes have kept it. */
   readonly suspects?: string | undefined;
@@ -65,14 +65,31 @@ export async function recordFailedTests(
   return putRecord(objects, RECORDS.probeFailure, { data: { [KEY]: text, [EDITS_KEY]: edits } }, options);
 }
 
+/** Adds failures that followed no change. What lies outside the cluster may be closed on purpose, and is left out. */
+export async function recordOtherFaults(
+  objects: ObjectServer,
+  faults: readonly Pick<ProbeFault, 'node' | 'what' | 'test'>[],
+  signal: AbortSignal,
+): Promise<void> {
+  const own = faults.filter(({ test }) => test !== 'upstream' && !test.startsWith('pull:'));
+  if (own.length === 0) return;
+
+  const recorded = await readFailedTests(objects, signal);
+  const added = own.filter((fault) => !recorded.some((test) => isSameTest(test, fault)));
+
+  await recordFailedTests(objects, [...recorded, ...added.map((fault) => ({ ...fault, isOld: true }))], signal);
+}
+
 /** Forgets the failures that these results disprove. A node that was not tested keeps its failures. */
 export async function forgetPassedTests(
   objects: ObjectServer,
   results: readonly ProbeResult[],
   signal: AbortSignal,
+  isOnlyForPods = false,
 ): Promise<void> {
   const recorded = await readFailedTests(objects, signal);
-  const remaining = stillFailing(recorded, results);
+  const failing = stillFailing(recorded, results);
+  const remaining = recorded.filter((test) => failing.includes(test) || (isOnlyForPods && !isPathFault(test)));
 
   if (remaining.length < recorded.length) await recordFailedTests(objects, remaining, signal);
 }

@@ -40,8 +40,7 @@ export async function runProbe(probe: Probe): Promise<readonly ProbeResult[]> {
   const results = await withProbeObjects(probe, probe.nodes, (objects) => runNetworkTests(probe, objects));
 
   // A record that stays only makes `status` ask for another test.
-  if (probe.isOnlyForPods !== true)
-    await forgetPassedTests(server, results, signal).catch(() => signal.throwIfAborted());
+  await forgetPassedTests(server, results, signal, probe.isOnlyForPods).catch(() => signal.throwIfAborted());
 
   return results;
 }

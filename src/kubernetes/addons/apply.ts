@@ -42,6 +42,8 @@ export interface Addon extends Pick<Inventory, 'releases' | 'baseline' | 'isSync
   readonly installRelease?: () => Promise<void>;
   /** Uninstalls a Helm release that is in the inventory but not in `releases`. */
   readonly removeRelease?: (place: NamespacedName) => Promise<void>;
+  /** The nodes on which the add-on has passed its test stay recorded. */
+  readonly keepsProof?: boolean;
   /** A hook that runs as the last step before the add-on counts as applied. */
   readonly record?: () => Promise<void>;
 }
@@ -87,7 +89,13 @@ export async function applyAddon(server: ObjectServer, addon: Addon, options: Ap
   const former = others(before?.objects);
   const { title, digest, releases = [], baseline = {}, retains = () => false } = addon;
   const replaced = (before?.releases ?? []).filter((old) => !releases.some(({ name }) => name === old.name));
-  const common = { title, baseline, isSyncDue: addon.isSyncDue === true || before?.isSyncDue === true };
+  const proved = addon.keepsProof === true ? before?.proved : undefined;
+  const common = {
+    title,
+    baseline,
+    ...(proved && { proved }),
+    isSyncDue: addon.isSyncDue === true || before?.isSyncDue === true,
+  };
   const begun = {
     objects: [...wanted, ...former],
     releases: [...releases, ...replaced],

@@ -19,7 +19,7 @@ export interface Inventory {
   readonly baseline?: Baseline;
   /** Name and version of the add-on, for people and for the next run: `cilium 1.18.12`. */
   readonly title: string;
-  /** The nodes on which the add-on has passed its test since the last apply. */
+  /** The nodes on which the add-on has passed its test since the last apply. For the CNI, any earlier pass counts. */
   readonly proved?: readonly string[];
   /** The source or login of the GitOps root has changed, and no run has seen a sync since. Saved before the change. */
   readonly isSyncDue?: boolean;

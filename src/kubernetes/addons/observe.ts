@@ -29,7 +29,7 @@ export interface AddonObservation extends RunningAddon {
   readonly title: string;
   /** Absent until the add-on is fully applied. */
   readonly digest?: string;
-  /** The nodes on which the add-on has passed its test since the last apply. */
+  /** The nodes on which the add-on has passed its test since the last apply. For the CNI, any earlier pass counts. */
   readonly proved: readonly string[];
   /** A `name=digest` line for the running version and each Helm value, for callers that compare observations. The digests are keyed. */
   readonly settings?: string;

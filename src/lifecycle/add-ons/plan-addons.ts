@@ -39,6 +39,7 @@ import { chainFindings } from './chain-findings.ts';
 import { gitOpsToolOf, leavesCniToUser } from '../../spec/bootstrap/roles.ts';
 import { unnamedKeyFindings } from './unnamed-keys.ts';
 import { releaseNameFindings } from './argocd-release.ts';
+import { revertOfCni } from './cni-revert.ts';
 
 export function planAddons(draft: Draft): readonly Finding[] {
   const { cluster, observation } = draft.input;
@@ -170,6 +171,8 @@ function planUpdate(draft: Draft, recipe: Recipe, wanted: WantedAddon, state: Ad
     ...(changes.length > 0 && { changes }),
     ...(disruptsPods(recipe) && { disruptsPods: true }),
     wayBack: rollbackHint(running, change),
+    ...(recipe.name === 'cni' &&
+      revertOfCni({ recipe, wanted, state, isNewVersion: change !== undefined }, draft.input.observation)),
   };
 
   return { args, findings };

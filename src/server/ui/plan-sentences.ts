@@ -13,7 +13,7 @@ import { laterStages, stageName } from '../../app/views/plan-stages.ts';
 import { namesIn, type PlanViewInput } from '../../app/views/plan-view-input.ts';
 import { groupBy, joinWithAnd, nodesInProse } from '../../base/node-names.ts';
 import { notesOf } from '../../app/views/plan-notes.ts';
-import { revertsOnFailure, wayBackOf } from '../../lifecycle/core/index.ts';
+import { revertsOnFailure, traitsOf, wayBackOf } from '../../lifecycle/core/index.ts';
 import type { Finding } from '../../spec/finding.ts';
 
 export interface OutcomeSentence {
@@ -132,6 +132,9 @@ function revertSentences(input: PlanViewInput): readonly string[] {
   return [
     ...sentence('config', (nodes) => `If the new settings break the cluster, Ichor takes them back on ${nodes}`),
     ...sentence('version', (nodes) => `If the upgrade of ${nodes} breaks a node, Ichor takes it back there`),
+    ...input.plan.steps
+      .flatMap((step) => traitsOf(step).changesValues ?? [])
+      .map(({ title }) => `If the new values of ${title} break the cluster, Ichor restores the previous ones`),
   ];
 }
 

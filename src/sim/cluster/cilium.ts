@@ -10,6 +10,7 @@ import { remoteManifests } from './remote-manifests.ts';
 /** Simulator-only annotations on the agents' DaemonSet. */
 const VERSION = 'simulated/cilium-version';
 const CRASHES = 'simulated/crashes';
+const LACKS_ROUTES = 'simulated/lacks-routes';
 
 /** Helm's error for these values, if there is one. */
 export function ciliumChartError(turn: Turn, values: Tree): string | undefined {
@@ -63,7 +64,17 @@ export function ciliumAnnotations(version: string | undefined, values: Tree): Tr
   const isLegacyByDefault = Number(/^v?1\.(\d+)/.exec(version ?? '')?.[1]) >= 21;
   const lacksBpfRouting = needsBpfRouting && isOn(values, 'bpf.hostLegacyRouting', isLegacyByDefault);
   const crashes = routesInTunnel || lacksBpfRouting || (asksForModules && !isOn(values, 'securityContext.privileged'));
-  return { [VERSION]: version, ...(crashes && { [CRASHES]: 'true' }) };
+  const lacksRoutes =
+    values['routingMode'] === 'native' &&
+    !isOn(values, 'autoDirectNodeRoutes') &&
+    !isOn(values, 'bgpControlPlane.enabled');
+
+  return { [VERSION]: version, ...(crashes && { [CRASHES]: 'true' }), ...(lacksRoutes && { [LACKS_ROUTES]: 'true' }) };
+}
+
+/** True if the agents are ready, and no node has a route to the pods of another. */
+export function ciliumLacksRoutes(daemonSet: Tree): boolean {
+  return textAt(daemonSet, 'metadata', 'annotations', LACKS_ROUTES) !== undefined;
 }
 
 export function ciliumCrashesOn(daemonSet: Tree, { talos }: KubernetesNode): boolean {

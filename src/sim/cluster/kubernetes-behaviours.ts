@@ -184,7 +184,7 @@ export const KUBERNETES_BEHAVIOURS: readonly Behaviour[] = [
   },
   {
     name: 'cilium-failures',
-    what: 'Cilium’s chart fails without the CRDs of its ServiceMonitors and Certificates, or with a part of Hubble missing. Its agent crashes with SYS_MODULE, with direct routes in tunnel mode, with legacy host routing (the default from 1.21 on) beside BBR, BIG TCP or netkit, and in older releases on Talos 1.15. The Node stays Ready.',
+    what: 'Cilium’s chart fails without the CRDs of its ServiceMonitors and Certificates, or with a part of Hubble missing. Its agent crashes with SYS_MODULE, with direct routes in tunnel mode, with legacy host routing (the default from 1.21 on) beside BBR, BIG TCP or netkit, and in older releases on Talos 1.15. The Node stays Ready. With native routing, pods reach other nodes only with direct routes or BGP.',
     mark: 'assumed',
     source:
       'cilium/cilium issue 48016, pull request 47631, pkg/datapath/linux/bigtcp/bigtcp.go, pkg/datapath/connector/config.go; reports of operators',

@@ -8,6 +8,7 @@ import { storedObjects } from './manifests.ts';
 import { hasLostResolver } from './pod-resolver.ts';
 import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 import { pullProblem } from '../machine/pull-problem.ts';
+import { ciliumLacksRoutes } from './cilium.ts';
 
 /** Returns an empty status if the pod is not a probe or the probe passes. */
 export function probeStatus(snapshot: ClusterSnapshot, pod: KubernetesObject): Tree {
@@ -42,7 +43,11 @@ function wordsOf(pod: KubernetesObject, name: string): readonly string[] {
 function failedPeers(snapshot: ClusterSnapshot, pod: KubernetesObject): readonly string[] {
   const old = nodesLeftOnFlannel(snapshot);
   const peers = wordsOf(pod, 'PEERS').map((peer) => peer.split('=')[0] ?? '');
-  return peers.filter((peer) => old.includes(peer)).map((peer) => `pod:${peer}`);
+  const lacksRoutes = storedObjects(snapshot, 'DaemonSet').some(ciliumLacksRoutes);
+  const isCutOff = (peer: string): boolean =>
+    old.includes(peer) || (lacksRoutes && peer !== textAt(pod, 'spec', 'nodeName'));
+
+  return peers.filter(isCutOff).map((peer) => `pod:${peer}`);
 }
 
 function failedServices(snapshot: ClusterSnapshot, pod: KubernetesObject): readonly string[] {

@@ -16,6 +16,7 @@ import { countsOf } from './workload-counts.ts';
 import { probeStatus, pullStatus } from './probe-pods.ts';
 import { withResolver } from './pod-resolver.ts';
 import { ciliumCrashesOn } from './cilium.ts';
+import { podCrashCount } from '../machine/crash-loop.ts';
 
 /** Pods are evicted from an unreachable node after this long (`DefaultTolerationSeconds`). */
 const UNREACHABLE_MS = 300_000;
@@ -283,16 +284,34 @@ function daemonPodsOf(snapshot: ClusterSnapshot, set: KubernetesObject): readonl
   return Object.values(snapshot.cluster.kubernetes.nodes)
     .filter((node) => matchesPlacement(template, node))
     .toSorted((left, right) => (left.name < right.name ? -1 : 1))
-    .map((node, index) =>
-      podObject(snapshot, node, {
+    .map((node, index) => {
+      const pod = podObject(snapshot, node, {
         name: `${name}-${index}`,
         namespace,
         labels: textMapAt(template, 'metadata', 'labels'),
         image: textAt(listAt(template, 'spec', 'containers')[0], 'image') ?? '',
         isReady: (needsNoNetwork ? node.isKubeletUp : isReady(snapshot, node)) && !crashesOnNode(set, node),
         daemonSet: name,
-      }),
-    );
+      });
+
+      return crashesOnNode(set, node) && node.isKubeletUp ? inCrashLoop(pod, set, snapshot.now) : pod;
+    });
+}
+
+/** The crashes count from the DaemonSet's creation or last restart. */
+function inCrashLoop(pod: KubernetesObject, set: KubernetesObject, now: number): KubernetesObject {
+  const restartedAt = textAt(set, 'spec', 'template', 'metadata', 'annotations', 'kubectl.kubernetes.io/restartedAt');
+  const restartCount = podCrashCount(
+    now - Date.parse(restartedAt ?? textAt(set, 'metadata', 'creationTimestamp') ?? ''),
+  );
+  const container = {
+    name: set.metadata.name,
+    ready: false,
+    restartCount,
+    state: { waiting: { reason: 'CrashLoopBackOff' } },
+  };
+
+  return { ...pod, status: { ...treeAt(pod, 'status'), containerStatuses: [container] } };
 }
 
 /**

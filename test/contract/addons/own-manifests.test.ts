@@ -116,9 +116,7 @@ test('simulated machines get the manifest and the saved Secrets, and an offline 
   });
 
   writeFileSync(folder.path('cni.yaml'), CNI.replace('agent:1', 'agent:2'));
-  expect((await offline(seen.addons)).plan.steps.map(({ id }) => id)).toEqual(
-    probed(['install-addon/cni', 'try-addon/cni']),
-  );
+  expect((await offline(seen.addons)).plan.steps.map(({ id }) => id)).toEqual(probed(['install-addon/cni']));
 }, 600_000);
 
 test('without the key, a simulation gets a SOPS Secret whose name is in the clear, with sample values', async () => {

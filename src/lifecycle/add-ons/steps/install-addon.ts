@@ -10,7 +10,6 @@ import { foreignText, type AddonOutcome } from '../../../kubernetes/addons/apply
 import { writeInventory, FROM_GIT } from '../../../kubernetes/addons/inventory.ts';
 import { oldCrdObstacles, pullAgentImages } from '../cilium-update.ts';
 import { findUnmetPrerequisite, runsAlready } from '../feature-gate.ts';
-import { readNodeFile } from '../node-file.ts';
 import { missingLinks } from '../pinned-links.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import type {
@@ -48,42 +47,44 @@ import {
 import type { AddonCall } from '../../../addons/installer.ts';
 import type { KubernetesSession } from '../../../kubernetes/port.ts';
 import type { RuleId } from '../../../reference/rules/rules.ts';
-import { effectiveEgress } from '../../../talos/effective/egress.ts';
-import { documentsOf } from '../../../talos/effective/documents.ts';
-import { configValues } from '../../../talos/config-values.ts';
 import { refetchWhileWaiting } from '../refetch.ts';
+import { addonCall } from '../addon-call.ts';
+import { restoreCniValues, type PreviousValues } from '../cni-revert.ts';
 
 export type InstallStep = ClusterStep<
-  WantedAddon & {
-    /** The user's next step once the add-on runs. */
-    next: string;
-    needsNoNetwork?: true;
-    runsNoPods?: true;
-    /** The GitOps tool that another step installs, and that this one only gives its repository. */
-    connects?: string;
-    /** The feature cannot work until a node gets its held-back config. */
-    isHeldBack?: true;
-    /** Nothing was left to apply at planning time, so the step only waits. */
-    isApplied?: true;
-    /** The cluster's add-ons could not be read, so this one may be installed already. */
-    isUnseen?: true;
-    /** The add-on is installed but differs from the file. */
-    isUpdate?: true;
-    /** An earlier run began to install the GitOps tool, and ended before it could print `next`. */
-    isUnfinished?: true;
-    /** The settings that an update changes, if known. */
-    changes?: readonly string[];
-    /** The old and new versions, if an update changes the version. */
-    from?: string;
-    to?: string;
-    /** In the bootstrap chain, these are the chart's version and the commit or file that gives it. */
-    version?: string;
-    origin?: string;
-    disruptsPods?: true;
-    awaitsOnlyAgent?: true;
-    /** This advice on a rollback is shown if the update fails. */
-    wayBack?: string;
-  }
+  WantedAddon &
+    Partial<PreviousValues> & {
+      /** The user's next step once the add-on runs. */
+      next: string;
+      needsNoNetwork?: true;
+      runsNoPods?: true;
+      /** The GitOps tool that another step installs, and that this one only gives its repository. */
+      connects?: string;
+      /** The feature cannot work until a node gets its held-back config. */
+      isHeldBack?: true;
+      /** Nothing was left to apply at planning time, so the step only waits. */
+      isApplied?: true;
+      /** The cluster's add-ons could not be read, so this one may be installed already. */
+      isUnseen?: true;
+      /** The add-on is installed but differs from the file. */
+      isUpdate?: true;
+      /** An earlier run began to install the GitOps tool, and ended before it could print `next`. */
+      isUnfinished?: true;
+      /** The settings that an update changes, if known. */
+      changes?: readonly string[];
+      /** The old and new versions, if an update changes the version. */
+      from?: string;
+      to?: string;
+      /** In the bootstrap chain, these are the chart's version and the commit or file that gives it. */
+      version?: string;
+      origin?: string;
+      disruptsPods?: true;
+      awaitsOnlyAgent?: true;
+      /** This advice on a rollback is shown if the update fails. */
+      wayBack?: string;
+      /** Why an update of the CNI cannot be reverted. */
+      lasts?: string;
+    }
 >;
 
 const DELAY_RULES: Readonly<Record<string, readonly RuleId[]>> = {
@@ -112,7 +113,11 @@ export const installAddon = defineStep<InstallStep>({
     isRoutine: true,
     onlyWaits: args.isApplied === true,
     disruptsPods: args.disruptsPods === true,
+    changesValues: args.changedValues && { title: args.title, names: args.changedValues, digest: args.digest },
+    lasts: args.lasts,
+    undoHint: args.wayBack,
   }),
+  restoreValues: ({ args }) => restoreCniValues(args),
   outcome: ({ args }) => {
     if (args.isApplied === true) return args.isUnfinished ? { ...NO_OUTCOME, next: nextText(args) } : NO_OUTCOME;
 
@@ -436,19 +441,4 @@ async function obstacles({ args, waitsFor }: InstallStep, context: ObstacleConte
     ...(missing === undefined ? [] : [withoutInterface(args.title, missing)]),
     ...(mayBringCrds ? [] : oldCrdObstacles(args.to, context.observation)),
   ];
-}
-
-export function addonCall(context: StepContext, session: KubernetesSession): AddonCall {
-  const { signal, report, cluster, rendered } = context;
-  return {
-    session,
-    signal,
-    report,
-    readNodeFile: (node, path) => readNodeFile(context, node, path),
-    egressTo(host) {
-      const controlPlane = cluster.nodes.find(({ role }) => role === 'controlplane');
-      const config = rendered.get(controlPlane?.name ?? '')?.config ?? '';
-      return effectiveEgress(documentsOf(configValues(config) ?? []), host);
-    },
-  };
 }

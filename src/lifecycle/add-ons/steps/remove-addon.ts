@@ -4,7 +4,7 @@ import { asManifest } from '../../../addons/feature-recipe.ts';
 import { recipesOf } from '../../../addons/recipes.ts';
 import type { AddonObservation } from '../../../kubernetes/addons/observe.ts';
 import { objectText } from '../../../kubernetes/addons/manifests.ts';
-import { addonCall } from './install-addon.ts';
+import { addonCall } from '../addon-call.ts';
 import type { Finding } from '../../../spec/finding.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { valueOf, type Observation } from '../../../observe/facts/observation.ts';

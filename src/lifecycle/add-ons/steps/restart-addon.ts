@@ -23,7 +23,12 @@ export const restartAddon = defineStep<RestartStep>({
   readsKubernetes: true,
   readsPlatform: true,
   deadlineMs: 20 * 60_000,
-  traits: ({ args }) => ({ isRoutine: true, affectsTraffic: true, disruptsPods: args.disruptsPods === true }),
+  traits: ({ args }) => ({
+    isRoutine: true,
+    affectsTraffic: true,
+    restartsCni: args.addon === 'cni',
+    disruptsPods: args.disruptsPods === true,
+  }),
   describe: ({ args }) => `restart ${args.workloads?.join(', ') ?? `the pods of ${args.title} whose config changes`}`,
   judge,
   action: { run },

@@ -4,7 +4,7 @@ import { IchorError } from '../../../base/errors.ts';
 import { kubernetesNameOf } from '../../../spec/kubernetes-name.ts';
 import { gatesOf } from '../../../spec/node-features.ts';
 import { readInventory, writeInventory } from '../../../kubernetes/addons/inventory.ts';
-import { runProof } from '../../../kubernetes/addons/proof.ts';
+import { runProof, type ProofOutcome } from '../../../kubernetes/addons/proof.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import type { Draft } from '../../core/step/draft.ts';
@@ -12,9 +12,11 @@ import { nodeIn, valueOf, type Observation } from '../../../observe/facts/observ
 import { ESTIMATES_MS } from '../../core/step/estimates.ts';
 import { defineStep, done, due, GO, pending, wait, type Admission, type Judgement } from '../../core/step/step-kind.ts';
 import type { ClusterStep, Texts } from '../../core/step/step.ts';
-import { wantedRecipes } from '../addon-state.ts';
+import { addonState, wantedRecipes } from '../addon-state.ts';
 import { gatewayApiIn, requireAccepted } from '../cilium-update.ts';
 import { testPodNetwork } from '../pod-network.ts';
+import { tunnelsOf } from '../../../spec/lint/cni-ports.ts';
+import type { Cluster } from '../../../spec/model.ts';
 
 type TryStep = ClusterStep<{
   addon: string;
@@ -39,7 +41,7 @@ export const tryAddon = defineStep<TryStep>({
   action: { admit, run },
 });
 
-function judge(step: TryStep, observation: Observation): Judgement {
+function judge(step: TryStep, observation: Observation, _before?: Observation, accepted = 0): Judgement {
   const { platform } = observation;
   if (platform?.kind !== 'read') return pending(`the Kubernetes API (${platform?.why ?? 'not read'})`);
 
@@ -48,6 +50,7 @@ function judge(step: TryStep, observation: Observation): Judgement {
 
   const untried = untestedNodes(step, observation);
   if (untried.length > 0) return due(`a test that ${step.args.what} (${untried.join(', ')})`);
+  if (step.args.gatewayClasses !== undefined && accepted === 0) return due('its GatewayClasses to be checked');
 
   return done(`${step.args.what}: tried on ${nodes.join(', ')}`);
 }
@@ -81,11 +84,13 @@ async function run(step: TryStep, context: StepContext): Promise<ActionOutcome> 
 
   const nodes = readyTestNodes(step, observation);
   const own = proof.of?.(nodes);
-  const outcome = await (own ? runProof(session.objects, own, signal) : testPodNetwork(context, nodes));
-  if (outcome.kind === 'waiting') return { kind: 'retry', why: outcome.waitingFor };
-  if (outcome.kind === 'failed')
+  const test = (): Promise<ProofOutcome> =>
+    own ? runProof(session.objects, own, signal) : testPodNetwork(context, nodes);
+  const outcome = untestedNodes(step, observation).length > 0 ? await test() : undefined;
+  if (outcome?.kind === 'waiting') return { kind: 'retry', why: outcome.waitingFor };
+  if (outcome?.kind === 'failed')
     throw new IchorError('failed', `${step.args.title} is running, but failed its test: ${outcome.why}`, {
-      hint: HINTS[step.args.addon] ?? `\`kubectl get events -A\` shows details. The next run repeats the test.`,
+      hint: step.args.addon === 'cni' ? networkHint(step, cluster) : (HINTS[step.args.addon] ?? EVENTS_HINT),
     });
 
   if (step.args.gatewayClasses !== undefined) await requireAccepted(step.args.gatewayClasses, session.objects, context);
@@ -102,8 +107,20 @@ const HINTS: Readonly<Record<string, string>> = {
     'Check the bucket and its keys with `ichor backup list`. A network policy must let the job reach port 50000 of the control planes: `ichor export feature etcd-backup` has one for Cilium.',
   'volume-backup':
     'The pods must reach `backup.s3.endpoint`, the bucket must exist, and its keys need list, read, write and delete rights. The next run repeats the test.',
-  cni: 'A firewall between the nodes may drop the tunnel: VXLAN is UDP 8472 for Cilium, 4789 for Calico and Flannel. If the MTU is too large, only small packets get through.',
 };
+
+const EVENTS_HINT = '`kubectl get events -A` shows details. The next run repeats the test.';
+
+function networkHint({ args: { title } }: TryStep, { network: { cni } }: Cluster): string {
+  const tunnels = tunnelsOf(cni) ?? [];
+  const isKnown = cni.kind === 'none' && ['cilium', 'calico'].includes(cni.install?.product ?? '');
+  if (isKnown && tunnels.length === 0)
+    return `${title} uses no tunnel here, so each node needs a route to the pods of the others. Check the routing in its \`values\`.`;
+
+  const ports = tunnels.length === 0 ? '' : ` (${tunnels.join(' and ')})`;
+
+  return `A firewall between the nodes may drop the traffic of ${title}${ports}. If the MTU is too large, only small packets get through.`;
+}
 
 /** The steps that make nodes Ready. */
 function networkSteps({ steps }: Draft): readonly string[] {
@@ -140,6 +157,11 @@ export function planAddonTest(draft: Draft, { name, title, proof, needsNoNetwork
   const args = { addon: name, title, what: proof.what, nodes, ...(gatewayClasses.length > 0 && { gatewayClasses }) };
   const untried = untestedNodes({ args }, observation);
   if (!isNew && (!isInstalled || (installs.length === 0 && untried.length === 0))) return;
+
+  // The run's own pod test judges an update of the CNI, since only that test knows what worked before.
+  const isProved = name === 'cni' && (addonState(name, observation).installed?.proved.length ?? 0) > 0;
+  const hasNewNodes = untried.length > 0 || draft.steps.some(({ kind }) => kind === 'node-ready');
+  if (isNew && isProved && !hasNewNodes && gatewayClasses.length === 0) return;
 
   tryAddon.add(draft, {
     item: name,

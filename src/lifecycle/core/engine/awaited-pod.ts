@@ -15,15 +15,25 @@ type Tools = Pick<StepTools, 'cluster' | 'clock' | 'reach' | 'kubernetes'>;
 /** The first query also waits this long, and most pods become ready meanwhile. */
 const QUERY_INTERVAL_MS = 15_000;
 const MAX_QUOTE_LENGTH = 240;
+const FATAL_CRASHES = 3;
+const FATAL_LINE = /\blevel=(?:fatal|panic)\b|^panic:/;
 
 export class AwaitedPod {
   readonly #tools: Tools;
   #workload: ReturnType<typeof workloadNamedIn>;
   #askedAt = 0;
   #note: string | undefined;
+  /** For each pod and way to crash, the restart counts at which it was seen. Crashes from before this wait count as one. */
+  readonly #crashes = new Map<string, Set<number>>();
+  #crashesAlike = false;
 
   constructor(tools: Tools) {
     this.#tools = tools;
+  }
+
+  /** True once a pod of the awaited DaemonSet has crashed the same way three times during this wait. */
+  get keepsCrashing(): boolean {
+    return this.#crashesAlike && this.#workload?.kind === 'DaemonSet';
   }
 
   /** Returns undefined unless the wait is for a workload, named as by `objectText`. A failed query never fails the step. */
@@ -35,6 +45,7 @@ export class AwaitedPod {
       this.#workload = workload;
       this.#askedAt = now;
       this.#note = undefined;
+      this.#crashesAlike = false;
     }
 
     const server = workload && this.#tools.kubernetes?.()?.objects;
@@ -46,8 +57,15 @@ export class AwaitedPod {
     signal.throwIfAborted();
     const detail = line ? `; its last log line: ${quote(line)}` : pod?.message && `: ${quote(pod.message)}`;
     this.#note = pod && `pod ${pod.name}${pod.node ? ` on ${pod.node}` : ''} is ${pod.state}${detail ?? ''}`;
+    this.#crashesAlike = pod?.hasCrashed === true && this.#countCrash(pod, line ?? '') >= FATAL_CRASHES;
 
     return this.#note;
+  }
+
+  #countCrash({ name, restarts }: UnreadyPod, line: string): number {
+    const way = `${name} ${line.replaceAll(/\w*\d\w*/g, '#')}`;
+
+    return this.#crashes.getOrInsertComputed(way, () => new Set()).add(restarts).size;
   }
 
   /** Asks the node, since the API server serves no logs while the kubelet's certificate waits for an approver. */
@@ -56,8 +74,11 @@ export class AwaitedPod {
     const spec = cluster.nodes.find(({ name }) => nodeObjectName(name, seen) === pod.node);
     const node = spec && pod.container !== undefined ? await openNode(spec.name, { reach, signal }) : undefined;
     if (node === undefined) return undefined;
+
     const containers = (await node.session.containers(node.options)).filter(({ name }) => name === pod.container);
-    return (await readContainerLogs(node, containers, `${pod.namespace}/${pod.name}`)).at(-1)?.text;
+    const lines = await readContainerLogs(node, containers, `${pod.namespace}/${pod.name}`);
+
+    return (lines.findLast(({ text }) => FATAL_LINE.test(text)) ?? lines.at(-1))?.text;
   }
 }
 

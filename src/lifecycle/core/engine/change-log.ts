@@ -5,7 +5,7 @@ import { openNode } from '../step/change-node.ts';
 import type { StepTools } from '../step/step-context.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import { revertsOnFailure, wayBackOf } from '../step/way-back.ts';
+import { changesCniValues, revertsOnFailure, wayBackOf } from '../step/way-back.ts';
 import type { Break, BreakWatch } from './break-watch.ts';
 
 export interface Change {
@@ -21,6 +21,8 @@ export interface Change {
 export class ChangeLog {
   readonly #tools: Pick<StepTools, 'cluster' | 'reach'>;
   readonly #formerConfigs = new Map<Step, string>();
+  /** The steps that have begun a revertible change of the CNI's values. Helm keeps the previous ones. */
+  readonly #sentValues = new Set<Step>();
   readonly #changes = new Map<Step, Change>();
 
   readonly #windDown: AbortSignal | undefined;
@@ -37,7 +39,7 @@ export class ChangeLog {
 
   /** Returns the changes that can be reverted. */
   get revertible(): readonly Change[] {
-    return this.changes.filter(({ former }) => former !== undefined);
+    return this.changes.filter(({ step, former }) => former !== undefined || this.#sentValues.has(step));
   }
 
   /** The changes that are watched. What crashes after a later restart of a node's components is judged by that later step. */
@@ -48,11 +50,14 @@ export class ChangeLog {
 
   /** True if a change that can be taken back was sent, or is being sent. */
   get hasWayBack(): boolean {
-    return [...this.#formerConfigs.keys()].some((step) => this.#isSent(step));
+    return this.#sentValues.size > 0 || [...this.#formerConfigs.keys()].some((step) => this.#isSent(step));
   }
 
   /** A step that reboots may still be draining its node, so only its call counts. Any other sends its config at once. */
   #isSent(step: Step): boolean {
+    // New values show their effect only after the restart that follows them.
+    if (this.#sentValues.has(step) || (this.#sentValues.size > 0 && traitsOf(step).restartsCni === true)) return true;
+
     return this.#formerConfigs.has(step) && (this.#changes.has(step) || !rebootsNode(step));
   }
 
@@ -76,6 +81,8 @@ export class ChangeLog {
 
   /** Call it before each try of the step's action. The result is false if the step has to wait, since it would have no way back. */
   async keepFormerConfig(step: Step, signal: AbortSignal): Promise<boolean> {
+    if (revertsOnFailure(this.#tools.cluster) && changesCniValues(step)) this.#sentValues.add(step);
+
     const isNeeded = revertsOnFailure(this.#tools.cluster) && ['config', 'version'].includes(wayBackOf(step).kind);
     if (!isNeeded || this.#formerConfigs.has(step)) return true;
 

@@ -6,14 +6,17 @@ import { wayBackOf } from '../step/way-back.ts';
 import { breakError } from './break-watch.ts';
 import type { ChangeLog } from './change-log.ts';
 import type { Engine } from './engine.ts';
+import { traitsOf } from '../step/step-kind.ts';
 
 /** `open` are the steps without an outcome. Those watch their nodes themselves. */
 export function viewOfRound(engine: Engine, log: ChangeLog, open: ReadonlySet<Step>): RoundView {
   const nodesOf = (steps: readonly Step[]): readonly string[] => [...new Set(steps.flatMap(({ node }) => node ?? []))];
   const ended = log.newestOfNodes.filter(({ step }) => !open.has(step));
+  const sent = log.changes.map(({ step }) => step);
+  const hasUpdatedCni = sent.map(traitsOf).some(({ cni, addon }) => cni === 'install' && addon?.isUpdate === true);
 
   return {
-    changed: nodesOf(log.changes.map(({ step }) => step)),
+    changed: hasUpdatedCni ? engine.cluster.nodes.map(({ name }) => name) : nodesOf(sent),
     toChange: nodesOf([...open].filter((step) => ['config', 'version'].includes(wayBackOf(step).kind))),
     sentSettings: () =>
       log.changes.flatMap(({ former, left }) =>

@@ -1,10 +1,13 @@
 /** Defines the errors with which a step's loop ends, and those that do not end it. */
 import { DownloadError, IchorError, type IchorErrorCode } from '../../../base/errors.ts';
-import type { Judgement, StepDefinition } from '../step/step-kind.ts';
+import { optional } from '../../../base/record.ts';
+import { traitsOf, type Judgement, type StepDefinition } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { Engine } from './engine.ts';
 import type { Wait } from './step-wait.ts';
 import type { WaitCause } from './wait-cause.ts';
+import { BrokenError, changesCniValues } from '../step/way-back.ts';
+import type { ChangeLog } from './change-log.ts';
 
 export function deadlineError(
   { engine, kind, step }: { readonly engine: Engine; readonly kind: StepDefinition; readonly step: Step },
@@ -43,4 +46,16 @@ export function isLostReply(reason: unknown): boolean {
 
 export function createError(code: IchorErrorCode, message: string, hint: string | undefined): IchorError {
   return new IchorError(code, message, hint === undefined ? {} : { hint });
+}
+
+/** Returns the error for a CNI whose agents keep crashing. If this round has changed its values, the error starts their revert. */
+export function agentCrashError(step: Step, wait: Wait, changes: ChangeLog | undefined): IchorError | undefined {
+  const { cni, restartsCni } = traitsOf(step);
+  if (cni !== 'install' && restartsCni !== true) return undefined;
+
+  const message = [`the agent of the CNI keeps crashing: ${wait.what}`, wait.note].filter(Boolean).join('; ');
+  const isOfValues = changes?.changes.some((change) => changesCniValues(change.step)) === true;
+  const options = optional('hint', wait.hint);
+
+  return isOfValues ? new BrokenError(message, options) : new IchorError('failed', message, options);
 }

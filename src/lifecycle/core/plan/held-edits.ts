@@ -14,7 +14,7 @@ export interface HeldEdit {
   readonly node: string;
   /** Maps the digest of each setting's path to the digest of its value in the file. */
   readonly settings: Readonly<Record<string, string>>;
-  /** For an upgrade, this is the digest of the image or version. */
+  /** For an upgrade, this is the digest of the image or version, and for the CNI that of its values. */
   readonly target?: string | undefined;
 }
 
@@ -23,7 +23,7 @@ export const WHY_HELD =
 
 /** If a `component` has broken, only the settings that restart it are held. */
 export function heldEditOf(step: Step, input: PlanInput, component?: string): HeldEdit {
-  const node = step.node ?? '';
+  const node = step.node ?? input.cluster.nodes[0]?.name ?? '';
   const target = upgradeTargetOf(step);
 
   // The settings that came with an image are not what is known to be wrong.
@@ -41,7 +41,8 @@ export function heldEditOf(step: Step, input: PlanInput, component?: string): He
 
 /** Returns a key for the upgrade's target, which is the same on all nodes that get the same image or version. */
 export function upgradeTargetOf(step: Step): string | undefined {
-  const { upgrades, setsVersion } = traitsOf(step);
+  const { upgrades, setsVersion, changesValues } = traitsOf(step);
+  if (changesValues !== undefined) return changesValues.digest;
   if (upgrades === undefined || setsVersion === undefined) return undefined;
 
   const target = [setsVersion.product, setsVersion.to, step.args['installer'] ?? ''];

@@ -36,6 +36,8 @@ export function wayBackFindings(cluster: Cluster, steps: readonly Step[]): reado
   const changes = steps.filter((step) => wayBackOf(step).kind !== 'unconcerned');
   const limits = [...groupBy(lasting, ({ why }) => why)].map(([why, alike]) => {
     const nodes = nodesOf(alike.map(({ step }) => step));
+    const [{ step: first }] = alike;
+    if (first.node === undefined) return `"${kindOf(first).describe(first)}" cannot be reverted, since ${why}`;
     if (alike.length === changes.length) return `the change on ${nodes} cannot be reverted, since ${why}`;
 
     const titles = new Set(alike.map(({ step }) => withoutNodeName(kindOf(step).describe(step), step.node)));

@@ -1,13 +1,14 @@
 /**
  * Puts a pod probe between a plan's repairs, its canary or the first node of a role, and the changes that follow them. Others come before an
- * edit of Talos's manifests, an upgrade of Kubernetes, and the rest of an earlier run's rollout. The planner's order stays.
+ * edit of Talos's manifests, an upgrade of Kubernetes, an add-on that follows new values of the CNI, and the rest of an earlier run's
+ * rollout. The planner's order stays.
  */
 import { ancestorsOf } from '../plan/disruption-order.ts';
 import { isRepair } from '../step/repairs.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step, Texts } from '../step/step.ts';
 import type { ProbeArguments } from './probe-arguments.ts';
-import { wayBackOf } from '../step/way-back.ts';
+import { changesCniValues, wayBackOf } from '../step/way-back.ts';
 
 export type MakeProbe = (args: ProbeArguments, waitsFor: Texts) => Step;
 
@@ -41,7 +42,10 @@ export function withInterimProbes(steps: readonly Step[], rollout: Rollout, make
     const missingProbe = coverage.cover(proof, momentBefore(step, proof));
     if (missingProbe !== undefined) {
       const isMidway = missingProbe.when !== 'repair' && missingProbe.when !== 'canary';
-      const skipsTraffic = isMidway && steps.slice(index).some((later) => completesTraffic(later, before));
+      const rest = steps
+        .slice(index)
+        .filter((later) => missingProbe.when !== 'cni' || traitsOf(later).addon === undefined);
+      const skipsTraffic = isMidway && rest.some((later) => completesTraffic(later, before));
       const waitsFor = [...step.waitsFor, ...proof.firstSteps.map(({ id }) => id), ...lastProbe];
       const probe = makeProbe({ ...missingProbe, ...(skipsTraffic && { skipsTraffic }) }, [...new Set(waitsFor)]);
       ordered.push(probe);
@@ -54,9 +58,10 @@ export function withInterimProbes(steps: readonly Step[], rollout: Rollout, make
   return ordered;
 }
 
-type Moment = Extract<ProbeArguments['when'], 'first' | 'resume' | 'manifests' | 'upgrade'>;
+type Moment = Extract<ProbeArguments['when'], 'first' | 'cni' | 'resume' | 'manifests' | 'upgrade'>;
 
-function momentBefore(step: Step, { holders }: Proof): Moment {
+function momentBefore(step: Step, { holders, firstSteps }: Proof): Moment {
+  if (firstSteps.some(changesCniValues)) return 'cni';
   if (upgradesKubernetes(step)) return 'upgrade';
   if (holders.length > 0) return 'resume';
 
@@ -109,6 +114,15 @@ interface Proof {
   readonly holders: Texts;
 }
 
+const NO_PROOF: Proof = {
+  repairs: [],
+  awaitsRepairs: false,
+  canarySteps: [],
+  firstSteps: [],
+  spreadsUnproven: false,
+  holders: [],
+};
+
 /** Returns undefined if the step waits for no probe. */
 function proofNeededBy(
   step: Step,
@@ -118,9 +132,13 @@ function proofNeededBy(
     ancestorIds = new Set(),
   }: { readonly before: readonly Step[]; readonly ancestorIds: ReadonlySet<string> | undefined },
 ): Proof | undefined {
-  if (!risky.includes(step) && !editsManifests(step)) return undefined;
-
   const earlier = risky.filter(({ id }) => ancestorIds.has(id));
+
+  // On a broken pod network, a later add-on would wait until its deadline, and the values would never be tested.
+  const cniSteps = traitsOf(step).addon === undefined ? [] : earlier.filter(changesCniValues);
+  if (!risky.includes(step) && !editsManifests(step))
+    return cniSteps.length === 0 ? undefined : { ...NO_PROOF, firstSteps: cniSteps };
+
   const repairs = earlier.filter(isRepair);
   const awaitsRepairs = !isRepair(step) && repairs.length > 0;
 
@@ -134,7 +152,7 @@ function proofNeededBy(
   );
 
   const rolledOut = before.filter((other) => risky.includes(other) && isRolledOut(other));
-  const firstSteps = stepsToTestFirst(step, rolledOut, [...firstNodes, ...holders]);
+  const firstSteps = [...stepsToTestFirst(step, rolledOut, [...firstNodes, ...holders]), ...cniSteps];
 
   const mustWait = awaitsRepairs || canarySteps.length + firstSteps.length + holders.length > 0 || spreadsUnproven;
   return mustWait ? { repairs, awaitsRepairs, canarySteps, firstSteps, spreadsUnproven, holders } : undefined;

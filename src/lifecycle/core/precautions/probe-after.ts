@@ -38,6 +38,7 @@ const FAILURE_HINTS = {
   after: 'The changes stay in place.',
   repair: 'The repair stays in place, and the changes that wait for it were not made.',
   first: 'The changes so far stay in place, and no further node was changed.',
+  cni: 'The changes so far stay in place, and no further add-on was changed.',
   resume: 'No further node was changed.',
   manifests: "The changes so far stay in place, and Talos' manifests were not changed.",
   upgrade: 'The changes so far stay in place, and Kubernetes was not upgraded.',

@@ -3,10 +3,10 @@ import type { Texts } from '../step/step.ts';
 
 export type ProbeArguments = {
   /**
-   * The probes `repair`, `canary` and `first` come after that part of the plan. `resume` comes before the rest of an earlier run's rollout,
+   * The probes `repair`, `canary`, `first` and `cni` come after that part of the plan. `resume` comes before the rest of an earlier run's rollout,
    * `manifests` before their edit, and `upgrade` before that of Kubernetes. The other steps wait for them.
    */
-  when: 'before' | 'repair' | 'canary' | 'first' | 'resume' | 'manifests' | 'upgrade' | 'after';
+  when: 'before' | 'repair' | 'canary' | 'first' | 'cni' | 'resume' | 'manifests' | 'upgrade' | 'after';
   /** The nodes that have an earlier run's edit. They must do all that they did before that run. */
   holders?: Texts;
   mustPass?: true;

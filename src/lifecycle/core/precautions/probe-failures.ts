@@ -4,6 +4,7 @@ import {
   isSameTest,
   readFailedTests,
   recordFailedTests,
+  recordOtherFaults,
   type FailedTest,
 } from '../../../health/pod-probe/failure-record.ts';
 import { probeSetting } from '../step/probe-setting.ts';
@@ -28,15 +29,12 @@ export async function recordLosses(losses: readonly Loss[], context: StepContext
   ]);
 }
 
-/** Keeps `status` from calling the cluster healthy. What lies outside it may be closed on purpose, and is left out. */
+/** Keeps `status` from calling the cluster healthy. */
 export async function recordOlderFaults(faults: readonly ProbeFault[], context: StepContext): Promise<void> {
-  const own = faults.filter(({ test }) => test !== 'upstream' && !test.startsWith('pull:'));
-  if (own.length === 0) return;
+  const { signal } = context;
+  const server = probeSetting(context)?.server;
 
-  await updateRecord(context, (recorded) => [
-    ...recorded.filter(({ isOld }) => isOld !== true),
-    ...own.map((fault) => ({ ...fault, isOld: true })),
-  ]);
+  if (server !== undefined) await recordOtherFaults(server, faults, signal).catch(() => signal.throwIfAborted());
 }
 
 async function updateRecord(

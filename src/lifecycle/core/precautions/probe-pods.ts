@@ -16,6 +16,7 @@ const MOMENTS = {
   repair: 'after the repair',
   canary: "after the canary's change",
   first: "after the first node's change",
+  cni: 'after the change of the CNI',
   resume: "before an earlier run's change goes on",
   manifests: "before the change of Talos' manifests",
   upgrade: 'before the upgrade of Kubernetes',
@@ -39,6 +40,7 @@ export const probePods = defineStep<ClusterStep<ProbeArguments>>({
     if (when === 'before') return { ...NO_OUTCOME, finished: 'tested the pod network before the change' };
     if (when === 'manifests') return { ...NO_OUTCOME, finished: 'tested pods before the change of manifests' };
     if (when === 'first' || when === 'resume') return { ...NO_OUTCOME, finished: 'tested pods before the next node' };
+    if (when === 'cni') return { ...NO_OUTCOME, finished: 'tested pods before the next add-on' };
     if (when === 'upgrade') return { ...NO_OUTCOME, finished: 'tested pods before the upgrade' };
     return { does: [when === 'canary' ? 'test the canary' : 'test Services and DNS'] };
   },

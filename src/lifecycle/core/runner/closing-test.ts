@@ -7,6 +7,7 @@ import { probePods } from '../precautions/probe-pods.ts';
 import { affectsTraffic, isPartOfOutage } from '../precautions/with-probes.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Run } from './operation.ts';
+import { BrokenError } from '../step/way-back.ts';
 
 /** Runs the round's closing pod test if it was blocked, by a run that winds down or by a step that has failed for a reason of its own. */
 export async function withClosingTest(
@@ -33,6 +34,7 @@ function isTestOwed({ request, steps }: Run, log: ChangeLog, outcomes: readonly 
 
   // A failed test has given its verdict, and so has a change that was sent and has failed.
   if (probePods.among(failed).length > 0 || log.revertible.some(({ step }) => failed.includes(step))) return false;
+  if (outcomes.some((outcome) => outcome.kind === 'failed' && outcome.error instanceof BrokenError)) return false;
 
   // Traffic may have to fail while an edit is half made.
   const changed = new Set<string | undefined>([undefined, ...log.changes.map(({ step }) => step.node)]);

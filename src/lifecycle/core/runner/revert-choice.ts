@@ -4,7 +4,7 @@ import type { Change } from '../engine/change-log.ts';
 import { affectsTraffic } from '../precautions/with-probes.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
-import { wayBackOf } from '../step/way-back.ts';
+import { changesCniValues, wayBackOf } from '../step/way-back.ts';
 
 export interface RevertChoice {
   /** These changes are reverted, the newest first. */
@@ -42,6 +42,11 @@ export function chooseForCluster(changes: readonly Change[]): RevertChoice {
   return { reverted: reverted.some(({ step }) => affectsTraffic(step)) ? reverted : [], kept };
 }
 
+/** Chooses only the CNI's values, after its agents have crashed with them. */
+export function chooseForAgents(changes: readonly Change[]): RevertChoice {
+  return { reverted: changes.filter(({ step }) => changesCniValues(step)), kept: [] };
+}
+
 function choose(
   changes: readonly Change[],
   suspects: ReadonlySet<Change>,
@@ -60,7 +65,7 @@ function choose(
 
     const why = [
       wayBack.kind === 'none' && wayBack.why,
-      closedNodes.has(step.node) && 'a later step on that node stays',
+      step.node !== undefined && closedNodes.has(step.node) && 'a later step on that node stays',
       wayBack.kind === 'version' && !takesVersions && 'a pod test takes no upgrade back',
     ].find((reason) => reason !== false);
     const isSynced = areManifestsSynced && traitsOf(step).precedesManifests === true;

@@ -11,13 +11,13 @@ import { StepReport } from '../engine/step-report.ts';
 import { heldEditOf } from '../plan/held-edits.ts';
 import { nodesText } from '../plan/pending-text.ts';
 import { probePods } from '../precautions/probe-pods.ts';
-import { makeRevertStep, revertIdOf } from '../step/revert-change.ts';
+import { makeRevertStep, makeValuesRevertStep, revertIdOf } from '../step/revert-change.ts';
 import type { ProbeMemory } from '../step/step-context.ts';
 import { kindOf, traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import { BrokenError, revertsOnFailure } from '../step/way-back.ts';
 import type { Ending, Progress, Run } from './operation.ts';
-import { chooseForCluster, chooseForNodes, stepsToAwait, type RevertChoice } from './revert-choice.ts';
+import { chooseForAgents, chooseForCluster, chooseForNodes, stepsToAwait, type RevertChoice } from './revert-choice.ts';
 import { suspectedSettings } from './suspected-settings.ts';
 import { wholeRequest } from '../engine/step-polling.ts';
 import { rebootsNode } from '../plan/disruption-order.ts';
@@ -84,7 +84,11 @@ export async function revertRound(
   run.progress.hasBreak = true;
 
   const isOfNodes = log.changes.some(({ broke }) => broke !== undefined);
-  const choice = isOfNodes ? chooseForNodes(log.changes) : chooseForCluster(log.changes);
+  const isOfAgents = outcomes.some(
+    (outcome) => failedPodTest([outcome]) !== undefined && probePods.among([outcome.step]).length === 0,
+  );
+  const chooseForRest = isOfAgents ? chooseForAgents : chooseForCluster;
+  const choice = isOfNodes ? chooseForNodes(log.changes) : chooseForRest(log.changes);
   const suspects = suspectedSettings(
     run.input,
     choice.reverted.map(({ step }) => step),
@@ -98,7 +102,7 @@ export async function revertRound(
     ]);
   }
 
-  const doubt = isOfNodes ? undefined : await whyPodTestMayMislead(run, log);
+  const doubt = isOfNodes || isOfAgents ? undefined : await whyPodTestMayMislead(run, log);
   if (doubt !== undefined)
     return withHints(failure, [failure.hint, `Nothing was taken back, since the test may fail only because ${doubt}.`]);
   if (choice.reverted.length === 0)
@@ -185,6 +189,8 @@ function revertSteps({ parts }: Run, reverted: readonly Change[], outcomes: read
   const steps: Step[] = [];
 
   for (const { step, former, left, watch, broke } of reverted) {
+    const ofValues = makeValuesRevertStep(step, stepsToAwait(parts.cluster, undefined, steps));
+    if (ofValues !== undefined) steps.push(ofValues);
     if (former === undefined) continue;
 
     const drains = broke === undefined || outcomes.some((outcome) => outcome.step === step && outcome.kind === 'done');
@@ -237,6 +243,7 @@ function describeResult(failure: Ending, { choice, log, results, suspects, follo
   const isBack = ({ step }: Change): boolean =>
     results.some((result) => result.kind === 'done' && result.step.id === revertIdOf(step));
   const back = choice.reverted.filter(isBack);
+  const backOnNodes = back.filter(({ step }) => step.node !== undefined);
   const [error] = results.flatMap((result) => (result.kind === 'failed' ? result.error : []));
   const isComplete = back.length === choice.reverted.length;
 
@@ -252,11 +259,14 @@ function describeResult(failure: Ending, { choice, log, results, suspects, follo
   const doubt = isCleared ? ', so the change was probably not the cause' : '';
 
   // Advice on how to examine a crash is of no use once the crash is gone.
-  const isCrashGone = isAllBack && back.some(({ broke }) => broke !== undefined);
+  const isCrashGone = isAllBack && back.some(({ step, broke }) => broke !== undefined || step.node === undefined);
 
   const sentences = [
     failure.message,
-    back.length > 0 && `The change was taken back on ${changedNodesText(back)}${how}`,
+    ...back
+      .flatMap(({ step }) => traitsOf(step).changesValues ?? [])
+      .map(({ title }) => `${title} has its previous values again`),
+    backOnNodes.length > 0 && `The change was taken back on ${changedNodesText(backOnNodes)}${how}`,
     error && `${isComplete ? `The cluster is not sound again${doubt}` : 'The way back has failed'}: ${error.message}`,
   ];
 
@@ -270,13 +280,15 @@ function describeResult(failure: Ending, { choice, log, results, suspects, follo
     isComplete && keeping.length > 0 && `The change stays on ${changedNodesText(keeping)}.`,
     !isComplete && `The way back is not tried again, and the change may still be on ${changedNodesText(keeping)}.`,
     ...keptTexts(choice),
-    ...credentialTexts(back),
+    ...credentialTexts(backOnNodes),
     error?.hint ?? (!isCrashGone && failure.hint),
   ]);
 }
 
 function sharesEdit({ step }: Change, reverted: readonly Change[]): boolean {
   const { sends = [], upgrades } = traitsOf(step);
+
+  if (reverted.some((other) => other.step === step)) return true;
 
   return reverted.some((other) =>
     upgrades === undefined
@@ -286,7 +298,12 @@ function sharesEdit({ step }: Change, reverted: readonly Change[]): boolean {
 }
 
 function keptTexts({ kept }: RevertChoice): readonly string[] {
-  return kept.map(({ step, why }) => `The step "${kindOf(step).describe(step)}" is not taken back, since ${why}.`);
+  return kept
+    .flatMap(({ step, why }) => [
+      `The step "${kindOf(step).describe(step)}" is not taken back, since ${why}.`,
+      traitsOf(step).undoHint ?? [],
+    ])
+    .flat();
 }
 
 function credentialTexts(back: readonly Change[]): readonly string[] {
@@ -301,7 +318,7 @@ function credentialTexts(back: readonly Change[]): readonly string[] {
 }
 
 function changedNodesText(changes: readonly Change[]): string {
-  return nodesText([...new Set(changes.flatMap(({ step }) => step.node ?? []))].toSorted());
+  return nodesText(changes.map(({ step }) => step.node ?? 'the cluster').toSorted());
 }
 
 function withHints(ending: Ending, hints: readonly (string | false | undefined)[]): Ending {

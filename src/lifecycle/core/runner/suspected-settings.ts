@@ -8,6 +8,7 @@ import { NO_SECRETS } from '../../../render/configured.ts';
 import type { PlanInput } from '../step/draft.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
+import { plural } from '../../../base/plural.ts';
 
 /**
  * Returns the settings that the failure quotes, or else all that the steps have sent. The result is empty for an upgrade, whose image is
@@ -34,10 +35,18 @@ export function suspectedSettings(
   const suspects = quoted.length > 0 ? quoted : sent;
   const firsts = [...groupBy(suspects, settingName).values()].map(([first]) => first);
 
-  return listed(
-    firsts.map((setting) => {
+  const values = steps
+    .flatMap((step) => traitsOf(step).changesValues ?? [])
+    .map(
+      ({ title, names }) =>
+        `${title}'s ${plural(names.length, 'value', 'values')} ${listed(names.map((name) => `\`${name}\``))}`,
+    );
+
+  return listed([
+    ...values,
+    ...firsts.map((setting) => {
       const lines = linesOfSetting({ cluster, bundle: NO_SECRETS }, setting.node, setting);
       return `\`${settingName(setting)}\`${lines.length === 0 ? '' : ` (${lines.join(', ')})`}`;
     }),
-  );
+  ]);
 }

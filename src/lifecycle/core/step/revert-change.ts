@@ -50,8 +50,18 @@ export function revertIdOf({ id }: Step): string {
 }
 
 export function makeRevertStep(revert: Revert, waitsFor: Texts): Step {
-  const { step } = revert;
-  const made: Step = {
+  return withKind(reverseOf(revert.step, waitsFor), definitionFor(revert));
+}
+
+/** Returns undefined unless the step has changed the values of the CNI. */
+export function makeValuesRevertStep(step: Step, waitsFor: Texts): Step | undefined {
+  const definition = kindOf(step).restoreValues?.(step);
+
+  return definition && withKind(reverseOf(step, waitsFor), definition);
+}
+
+function reverseOf(step: Step, waitsFor: Texts): Step {
+  return {
     ...step,
     id: revertIdOf(step),
     kind: 'revert-change',
@@ -61,10 +71,8 @@ export function makeRevertStep(revert: Revert, waitsFor: Texts): Step {
     preconditions: [],
     facts: [],
     waitsFor,
-    waitingFor: `${step.node} to be sound again`,
+    waitingFor: `${step.node ?? 'the cluster'} to be sound again`,
   };
-
-  return withKind(made, definitionFor(revert));
 }
 
 /** The configs must not become arguments of the step, so each revert has a definition of its own. */

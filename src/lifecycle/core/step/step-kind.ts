@@ -127,6 +127,8 @@ export interface StepDefinition<S extends Step = Step> {
   whileWaiting?(step: S, tools: StepTools, report: Report): WhileWaiting | undefined;
   /** Runs right before the node gets the config back that it had before this step. */
   beforeRevert?(this: void, step: S, context: StepContext, node: OpenNode): Promise<void>;
+  /** Defines the revert of a step with the trait `changesValues`. */
+  restoreValues?(this: void, step: S): StepDefinition | undefined;
   /** This reverts a step that installs an image. */
   readonly rollback?: Rollback<S>;
   /** Absent for steps that only wait. */

@@ -101,6 +101,12 @@ export interface Traits {
   readonly isRevertible?: boolean;
   /** This says why neither the step nor an earlier one on its node can be taken back, phrased to follow "since". */
   readonly lasts?: string | undefined;
+  /** The step changes only Helm values of the CNI, and its kind can restore the previous ones. `digest` names the new values. */
+  readonly changesValues?: { readonly title: string; readonly names: Texts; readonly digest: string } | undefined;
+  /** The step restarts the pods of the CNI, so that they read its values. */
+  readonly restartsCni?: boolean;
+  /** Tells the user how to undo the step by hand. */
+  readonly undoHint?: string | undefined;
   /** The step gives the node its former config, against the file. */
   readonly takesChangeBack?: boolean;
   /** The step leaves an image whose first boot does not end. Whatever permits an upgrade of the node permits this too. */

@@ -10,6 +10,8 @@ export type WayBack =
   | { readonly kind: 'config' }
   /** The node gets its former version or image, but only for a failure of its own. */
   | { readonly kind: 'version' }
+  /** The CNI gets its previous Helm values. */
+  | { readonly kind: 'values' }
   /** Neither this step nor an earlier one on its node is taken back. `why` follows "since". */
   | { readonly kind: 'none'; readonly why: string }
   /** The step sends no config, or reverts its own change. */
@@ -26,10 +28,15 @@ export function wayBackOf(step: Step): WayBack {
   const why = whyNoWayBack(step);
   if (why !== undefined) return { kind: 'none', why };
 
-  const { isRevertible, upgrades } = traitsOf(step);
+  const { isRevertible, upgrades, changesValues } = traitsOf(step);
+  if (changesValues !== undefined) return { kind: 'values' };
   if (isRevertible !== true) return { kind: 'unconcerned' };
 
   return { kind: upgrades === undefined ? 'config' : 'version' };
+}
+
+export function changesCniValues(step: Step): boolean {
+  return wayBackOf(step).kind === 'values';
 }
 
 function whyNoWayBack(step: Step): string | undefined {
