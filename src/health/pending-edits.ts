@@ -28,6 +28,8 @@ export interface PendingEdits {
   readonly isVipNew: boolean;
   /** A phrase for each change. Versions and removed nodes are left to their own rules. */
   readonly changes: readonly string[];
+  /** Says when and why a run has reverted one of the changes. */
+  readonly reverted?: string;
 }
 
 export interface PendingOnNode {

@@ -103,6 +103,14 @@ export const RECORDS = {
       'the tests of the pod probe that failed in a run or in `ichor doctor --probe`, and keyed digests of the edits, so that `ichor status` reports them and the next run holds the edits back',
     removed: 'when any later pod probe passes them',
   },
+  reverts: {
+    name: 'ichor-reverts',
+    on: 'ConfigMap',
+    version: 1,
+    holds:
+      'the time and the failure of the last reverts, with keyed digests of their edits, so that `status` and `plan` say that a pending edit was tried',
+    removed: 'by the first `apply` that ends without those edits pending',
+  },
   stopped: {
     name: 'ichor-stopped-workloads',
     on: 'ConfigMap',

@@ -70,6 +70,8 @@ import { withRemarks } from '../core/runner/remarks.ts';
 import { findEditEffects } from './edit-effects.ts';
 import { findNewWarnings, recordWarnings } from './new-warnings.ts';
 import { noteRefusedWorkloads, withRefusedWorkloads } from './refused-workloads.ts';
+import { findRevertedEdit, forgetSettledReverts, recordRevert } from './revert-record.ts';
+import { findKubePrismClients } from './kubeprism-clients.ts';
 
 /** This says how long to wait after the last step for components that start on their own, such as CoreDNS. */
 const HEALTH_TIMEOUT_MS = 10 * 60_000;
@@ -106,6 +108,8 @@ function matchFile({ nodes, rebuilds }: ConvergeWork): Operation & Required<Pick
       ...(await findUnusableCredentials(deps)),
       ...(await findCutNodePorts(deps, plan, signal, input)),
       ...(await findEditEffects(deps, plan, signal, input)),
+      ...(await findKubePrismClients(deps, plan, signal, input)),
+      ...(await findRevertedEdit(deps, plan, signal, input)),
       ...(await findFirstSyncProblems(deps, plan, signal, input)),
     ],
     plan: (given) =>
@@ -245,6 +249,7 @@ async function perform(run: Run, begun: ReadonlySet<string> = new Set()): Promis
 async function afterFailure(run: Run, outcomes: readonly StepOutcome[]): Promise<void> {
   const { parts: deps, input, progress, signal } = run;
   await recordFailedChanges(run, outcomes);
+  await recordRevert(run, outcomes);
 
   const hasUnsent = outcomes.some(({ kind, step }) => kind !== 'done' && (traitsOf(step).sends ?? []).length > 0);
   const isRecordStale = hasUnsent || progress.heldEdits !== undefined || input.observation.kubernetes.kind === 'unread';
@@ -274,6 +279,7 @@ async function finishRun(run: Run, work: ConvergeWork, wasHealthy = true): Promi
   await deps.recordApplied?.('done', observation, signal);
   await recordInstallers(run);
   await recordRootSync(run);
+  if (work.nodes === undefined) await forgetSettledReverts(run);
 
   const [barring] = barringFindings(plan);
   // An interrupted rename leaves a duplicate NotReady Node, which remains while the step waits for its window.

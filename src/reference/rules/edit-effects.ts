@@ -32,4 +32,10 @@ export const EDIT_EFFECT_RULES = {
     'Change their kubeconfigs first, or keep the name.',
     'in-plan',
   ],
+  'edit-reverted': [
+    'warning',
+    'An earlier run applied this very edit, saw it break something, and reverted it.',
+    'Undo or correct the edit, unless you have fixed the cause.',
+    'in-plan',
+  ],
 } as const satisfies RuleEntries;

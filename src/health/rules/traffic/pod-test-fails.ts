@@ -9,8 +9,8 @@ export const podTestFails: Rule = {
   follows: COMPONENTS.slice(COMPONENTS.indexOf('machine'), COMPONENTS.indexOf('lookups') + 1),
   reads: ['system-workloads'],
   severity: 'warning',
-  title: 'The pod test failed before and after the last change',
-  why: 'The change is not the cause, so it has stayed. No health check sees such a fault, and no test has passed since.',
+  title: 'The last pod test has failed',
+  why: 'It had also failed before the last change, or the doctor or the first test of the CNI has found it. No health check sees such a fault, and no test has passed since.',
   remedy: [inspect('ichor doctor --probe'), ' repeats the test and looks for the cause. A test that passes ends this.'],
   find: onCluster(({ kubernetes, probe }) => {
     const failed = faultsText(kubernetes?.olderFailedTests ?? []);

@@ -30,6 +30,7 @@ import { followHealthWait } from './health-wait.ts';
 import { SECRET } from '../../../talos/settings/shown.ts';
 import { resultsOfChecks, type HealthResult } from '../../../health/results.ts';
 import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
+import { describeRevert } from '../plan/reverted-edits.ts';
 
 export interface StatusDeps extends ObserverDeps, Pick<VerifyDeps, 'images' | 'minPauseMs'> {
   /** Finds which API server answers at an address. It is absent if load balancers are not checked. */
@@ -100,12 +101,12 @@ export class StatusReader {
     return sentFromHere.length === 0 ? found : { ...found, evidence: { ...found.evidence, sentFromHere } };
   }
 
-  #pendingEdits({ observation, plan }: Planned, hasSamples: boolean, signal: AbortSignal): Promise<PendingEdits> {
+  async #pendingEdits({ observation, plan }: Planned, hasSamples: boolean, signal: AbortSignal): Promise<PendingEdits> {
     const { cluster, images, rendered, digest } = this.#deps;
     const session = this.#observer.kubernetes.session();
     let record: ReturnType<typeof readRecord> | undefined;
 
-    return findPendingEdits({
+    const pending = await findPendingEdits({
       cluster,
       images,
       rendered,
@@ -115,6 +116,11 @@ export class StatusReader {
       hasSamples,
       readRecord: async () => session && (record ??= readRecord(session, signal).catch(() => undefined)),
     });
+    if (pending.changes.length === 0) return pending;
+
+    const reverted = await describeRevert(session?.objects, { input: { rendered, digest, observation }, plan }, signal);
+
+    return reverted === undefined ? pending : { ...pending, reverted };
   }
 
   /** Assesses the cluster after all steps have ended, when the run itself no longer explains a fault. */

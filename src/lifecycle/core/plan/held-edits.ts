@@ -18,6 +18,8 @@ export interface HeldEdit {
   readonly target?: string | undefined;
 }
 
+export type EditInput = Pick<PlanInput, 'rendered' | 'observation' | 'digest'>;
+
 export const WHY_HELD =
   'it has broken a node and was taken back, so it waits until the file changes it or a person applies it';
 
@@ -53,7 +55,7 @@ export function upgradeTargetOf(step: Step): string | undefined {
  * Returns the reverted edits that the file still has unchanged. Nobody knows which setting of an edit was wrong, so a new value for any of
  * them releases them all.
  */
-export function unchangedEdits(edits: readonly HeldEdit[], input: PlanInput): readonly HeldEdit[] {
+export function unchangedEdits(edits: readonly HeldEdit[], input: EditInput): readonly HeldEdit[] {
   return edits.filter(({ node, settings }) => {
     const seen = nodeIn(input.observation, node);
     if (seen === undefined) return false;
@@ -95,7 +97,7 @@ export function withHeldEdits(input: PlanInput, heldEdits: readonly HeldEdit[]):
 
 /** Maps each of the settings to a keyed digest of the value that the file has for the node. */
 export function valueDigests(
-  { rendered, observation, digest }: PlanInput,
+  { rendered, observation, digest }: EditInput,
   node: string,
   places: readonly string[],
 ): Readonly<Record<string, string>> {
