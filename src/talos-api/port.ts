@@ -121,6 +121,8 @@ export interface ServiceCalls {
   logIds(options?: CallOptions): Promise<readonly string[]>;
   /** Lists pod containers. Fails with `not-available-yet` until the CRI runs. */
   containers(options?: CallOptions): Promise<readonly ContainerInfo[]>;
+  /** Ends a pod's container, so that the kubelet starts it again. `id` is as `containers` gives it. */
+  containerRestart(id: string, options?: CallOptions): Promise<void>;
   /** Yields log lines without their newline. */
   logs(request: LogsRequest, options?: CallOptions): AsyncIterable<string>;
 }

@@ -44,6 +44,14 @@ export function createServiceCalls(caller: Caller): ServiceCalls {
         run: (wire) => machine.serviceRestart({ id }, wire),
       });
     },
+    async containerRestart(id, options) {
+      await callUnary(caller, {
+        call: `Restart of ${id}`,
+        deadlineMs: DEADLINES_MS.change,
+        options,
+        run: (wire) => machine.restart({ namespace: 'k8s.io', driver: ContainerDriver.CRI, id }, wire),
+      });
+    },
     ...logCalls(caller, machine),
   };
 }

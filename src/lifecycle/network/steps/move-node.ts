@@ -53,6 +53,7 @@ import { completesControlPlane } from '../../core/step/later-rounds.ts';
 import { isTalosError } from '../../../talos-api/errors.ts';
 import { bootText, type BootChanges } from '../shared-reboot.ts';
 import { LATER_NODES_UNCHANGED, NOTHING_CHANGED } from '../../../base/no-change.ts';
+import { stopAdvertising } from '../advertised-address.ts';
 
 type MoveStep = NodeStep<ConfigChanges & BootChanges & RecoveryArguments & { from: string; to: string }>;
 
@@ -287,6 +288,9 @@ async function run(step: MoveStep, context: StepContext, node: OpenNode): Promis
   if (source === 'cloud-init') await storeBootChanges(step, seen, node, context);
   if (source !== undefined) return dropPlatformAddress(step.args, seen, node, context);
   if (formerAddress(seen, to) === undefined) {
+    if (!(await stopAdvertising(step, node, objects, context)))
+      return { kind: 'retry', why: `the API server of ${node.name} to advertise its new address` };
+
     await completeMove(objects, name, { signal: context.signal });
     context.expireNodes?.();
     return { kind: 'accepted' };
