@@ -349,6 +349,7 @@ export const CLUSTER_SERVICE_CASES: Readonly<Record<string, readonly Change[]>> 
   'pods-not-managed': probed('schedule', 'dns'),
   'pod-dns-fails': probed('dns', 'upstream'),
   'upstream-dns-fails': probed('upstream', 'dns'),
+  'service-name-wrong': probed('address', 'dns'),
   'probe-not-run': each(
     (kind) => cluster({ probe: [{ kind, node: 'w-1', why: 'ErrImagePull' }] }),
     'untested',

@@ -22,16 +22,21 @@ const TESTS: Readonly<Record<string, string>> = {
   service: 'reach a new Service',
   api: 'reach the Kubernetes API',
   dns: 'resolve the names of Services',
+  address: "resolve a Service's name to the right address",
   upstream: 'resolve external names',
   schedule: 'be scheduled',
   log: 'have their logs read',
   pull: 'get images from',
 };
 
-/** A test runs only after this one has passed. */
-const PREREQUISITES: Readonly<Record<string, string>> = { large: 'pod', upstream: 'dns' };
+/** A test shows something only if these have passed. A wildcard record is seen only through the upstream resolver. */
+const PREREQUISITES: Readonly<Record<string, readonly string[]>> = {
+  large: ['pod'],
+  upstream: ['dns'],
+  address: ['dns', 'upstream'],
+};
 /** These tests end at a pod on any node, so they pass or fail by chance while a path between two nodes is broken. */
-const BALANCED = new Set(['service', 'dns', 'upstream']);
+const BALANCED = new Set(['service', 'dns', 'upstream', 'address']);
 
 export function probeFaults(before: readonly ProbeResult[], after: readonly ProbeResult[]): readonly ProbeFault[] {
   const tested = before.filter((result) => result.kind === 'tested');
@@ -67,7 +72,7 @@ function historyOf(test: string, node: string, all: readonly ProbeResult[]): Pro
   // A new or renamed node, or a path that was not sampled, must do what all others did.
   const wasTested = own !== undefined && (peer === undefined || own.peers.includes(peer));
   const failures = kindsOf(wasTested ? own.failed.filter((one) => one.split(':')[1] === peer) : everywhere);
-  if (failures.includes(kind) || failures.includes(PREREQUISITES[kind])) return 'old';
+  if ([kind, ...(PREREQUISITES[kind] ?? [])].some((name) => failures.includes(name))) return 'old';
 
   // A node that could not pull the image may have had this fault all along.
   return all.some((one) => one.kind === 'untested' && [node, peer].includes(one.node)) ? 'unknown' : 'broke';

@@ -59,6 +59,7 @@ export function clientPod(
   const env = [
     { name: 'PEERS', value: peers.map(({ node, ip }) => `${node}=${urlOf(ip)}`).join(' ') },
     { name: 'SERVICE', value: serviceIp === undefined ? '' : urlOf(serviceIp) },
+    { name: 'ADDRESS', value: serviceIp ?? '' },
     { name: 'NAME', value: `${name}.${RECORD_NAMESPACE}` },
   ];
   const nodeSelectorTerms = [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: [nodeName] }] }];
@@ -145,18 +146,37 @@ try() {
 const SCRIPT_END = `wait
 [ ! -e failures ] || { cat failures; exit 1; }`;
 
-/** To test the upstream resolver it looks up a nonexistent name; any answer passes. */
+/**
+ * To test the upstream resolver it looks up a nonexistent name; any answer passes.
+ *
+ * `rightly` tries the search domains before the Service's full name, as an application's resolver does, and demands that the first answer has
+ * the Service's address. A wildcard record in a search domain fails that. The script never connects to such an address.
+ */
 export const CLIENT_SCRIPT: string = `${SCRIPT_START}
 get() { timeout 4 wget -q -Y off -O /dev/null "$1"; }
 resolves() { timeout 6 nslookup "$1" | grep -q "$2"; }
 zone=\`grep -o ' svc\\.[^ ]*' /etc/resolv.conf | head -n 1 | tr -d ' '\`
+full=$NAME.\${zone%.}
+rightly() {
+  for domain in \`grep '^search' /etc/resolv.conf | cut -c 8-\` ''; do
+    query=$full.\${domain%.}
+    timeout 2 nslookup "\${query%.}." | grep -A 1 '^Name:' > answer || continue
+    grep -qwF "$ADDRESS" answer
+    return
+  done
+  return 0
+}
 for peer in $PEERS; do
   { try "pod:\${peer%%=*}" get "\${peer#*=}/small" && try "large:\${peer%%=*}" get "\${peer#*=}/large"; } &
 done
 if [ -n "$SERVICE" ]; then
   try service get "$SERVICE/small" &
   try api timeout 6 nc -w 3 "$KUBERNETES_SERVICE_HOST" "$KUBERNETES_SERVICE_PORT" &
-  { try dns resolves "$NAME.\${zone%.}." '^Name:' && try upstream resolves "$HOSTNAME.invalid." 'NXDOMAIN\\|^Name:'; } &
+  try dns resolves "$full." '^Name:' && {
+    try upstream resolves "$HOSTNAME.invalid." 'NXDOMAIN\\|^Name:' &
+    try address rightly
+    wait
+  } &
 fi
 ${SCRIPT_END}`;
 

@@ -59,6 +59,7 @@ import { podsOnDeadNode } from './kubernetes/pods-on-dead-node.ts';
 import { nodeOutOfService } from './kubernetes/node-out-of-service.ts';
 import { podsNotManaged } from './traffic/pods-not-managed.ts';
 import { podTestFails } from './traffic/pod-test-fails.ts';
+import { serviceNameWrong } from './traffic/service-name-wrong.ts';
 
 export const CLUSTER_SERVICE_RULES: readonly Rule[] = [
   manifestObjectMissing,
@@ -106,6 +107,7 @@ export const CLUSTER_SERVICE_RULES: readonly Rule[] = [
   podTestFailed,
   podTestFails,
   upstreamDnsFails,
+  serviceNameWrong,
   nicHangs,
   kernelRepeatsError,
   podRepeatsError,

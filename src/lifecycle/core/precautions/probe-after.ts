@@ -206,7 +206,13 @@ function isExpected({ test, why = '' }: ProbeFault, args: ProbeArguments): boole
   if (!isTrafficTest(test)) return true;
 
   const needs =
-    { dns: ['dns', 'service'], upstream: ['dns', 'service'], service: ['service'], api: ['service'] }[test] ?? [];
+    {
+      dns: ['dns', 'service'],
+      upstream: ['dns', 'service'],
+      address: ['dns', 'service'],
+      service: ['service'],
+      api: ['service'],
+    }[test] ?? [];
   return skipsTraffic !== true && !needs.some((name) => spares.includes(name));
 }
 
