@@ -16,7 +16,7 @@ import {
 } from '../../../observe/facts/observation.ts';
 import { shownName, type ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import { isImageOf, affectsTalosManifests } from '../../../observe/machine-config/kubernetes-images.ts';
-import type { NodeSpec } from '../../../spec/model.ts';
+import { controlPlanes, type NodeSpec } from '../../../spec/model.ts';
 import { changeNode, renderedConfig, type OpenNode } from '../../core/step/change-node.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { deadNodesLeftOut, isSafeBesideDeadNode } from '../dead-nodes.ts';
@@ -288,7 +288,7 @@ export function configChangeSketch(draft: Draft, change: PendingChange): Sketch<
     facts: factDigests(draft, observed, ['config']),
     waitsFor: after,
     waitingFor: `the changes to be in effect on ${node.name}`,
-    estimateMs: changeMs(restarts) + (changesPods ? STATIC_POD_DELAY_MS : 0),
+    estimateMs: changeMs(restarts, draft) + (changesPods ? STATIC_POD_DELAY_MS : 0),
   };
 }
 
@@ -320,8 +320,10 @@ function isConfirmed(node: PendingChange['node'], observed: NodeObservation, dif
   return component !== undefined || servicesRestartedBy([difference], node, observed).length > 0;
 }
 
-function changeMs(restarts: readonly string[]): number {
-  if (restarts.includes('kube-apiserver')) return ESTIMATES_MS.restartApiServer;
+function changeMs(restarts: readonly string[], { input }: Draft): number {
+  if (restarts.includes('kube-apiserver'))
+    return controlPlanes(input.cluster).length > 1 ? ESTIMATES_MS.restartApiServer : ESTIMATES_MS.restartOnlyApiServer;
+
   return restarts.length === 0 ? ESTIMATES_MS.apply : ESTIMATES_MS.restart;
 }
 

@@ -10,8 +10,12 @@ import { GRACE_MS } from '../step/way-back.ts';
 /** Proxies, CNI agents and CoreDNS may take this long to recover from a sound change. */
 export const TRAFFIC_GRACE_MS = 3 * 60_000;
 
+/** A registry that refuses a login has answered, and a longer wait does not change its answer. This allows for a restart of containerd. */
+const REFUSAL_GRACE_MS = 20_000;
+const REFUSED_LOGIN = /\b401 Unauthorized|\b403 Forbidden/;
+
 /** Something that worked before the change, and has now failed. */
-export type Loss = { readonly key: string; readonly graceMs: number } & (
+export type Loss = { readonly key: string; readonly graceMs: number; readonly isRefused?: true } & (
   | { readonly kind: 'test'; readonly fault: ProbeFault }
   | { readonly kind: 'check'; readonly result: NotGood }
 );
@@ -19,8 +23,13 @@ export type Loss = { readonly key: string; readonly graceMs: number } & (
 export type NotGood = Exclude<HealthResult, { readonly state: 'good' }>;
 
 export function lossOfTest(fault: ProbeFault): Loss {
-  const graceMs = isTrafficTest(fault.test) ? TRAFFIC_GRACE_MS : GRACE_MS;
-  return { kind: 'test', fault, key: `${fault.test} ${fault.node}`, graceMs };
+  const { test, node, why = '' } = fault;
+  const key = `${test} ${node}`;
+  if (isTrafficTest(test)) return { kind: 'test', fault, key, graceMs: TRAFFIC_GRACE_MS };
+
+  const isRefused = test.startsWith('pull:') && REFUSED_LOGIN.test(why);
+
+  return { kind: 'test', fault, key, graceMs: GRACE_MS, ...(isRefused && { isRefused }) };
 }
 
 export function lossOfCheck(result: NotGood): Loss {
@@ -35,19 +44,19 @@ export function regressions(before: readonly HealthResult[], now: readonly Healt
 
 /** Counts a try that began at `startedAt`. A loss that it does not show has to fail for its whole grace period anew. */
 export function withTry(tries: ProbeTries | undefined, losses: readonly Loss[], startedAt: number): ProbeTries {
-  const faults = losses.map(({ key }) => {
-    const { since = startedAt, count = 0 } = tries?.faults.get(key) ?? {};
-    return [key, { since, count: count + 1 }] as const;
+  const faults = losses.map(({ key, isRefused }) => {
+    const { since = startedAt, count = 0, refusedSince = startedAt, refusals = 0 } = tries?.faults.get(key) ?? {};
+    return [key, { since, count: count + 1, ...(isRefused && { refusedSince, refusals: refusals + 1 }) }] as const;
   });
 
   return { since: tries?.since ?? startedAt, count: (tries?.count ?? 0) + 1, faults: new Map(faults) };
 }
 
-/** The losses that were seen in at least two tries, throughout their grace period. */
+/** The losses that were seen in at least two tries, throughout their grace period. A refused login has a short one of its own. */
 export function lastingLosses(losses: readonly Loss[], { faults }: ProbeTries, now: number): readonly Loss[] {
   return losses.filter(({ key, graceMs }) => {
-    const { since = now, count = 0 } = faults.get(key) ?? {};
-    return count > 1 && now - since >= graceMs;
+    const { since = now, count = 0, refusedSince = now, refusals = 0 } = faults.get(key) ?? {};
+    return (count > 1 && now - since >= graceMs) || (refusals > 1 && now - refusedSince >= REFUSAL_GRACE_MS);
   });
 }
 

@@ -31,6 +31,7 @@ import { recordLosses, recordOlderFaults } from './probe-failures.ts';
 import { keepBaseline } from './probe-note.ts';
 import { isClean, readChecks, summariseResults, testedNodes, testPods, unlessBroken } from './probe-reading.ts';
 import { ANY_REGISTRY } from './expected-tests.ts';
+import { sampleOf, withKnownPaths } from './probe-sample.ts';
 
 const DOCTOR_HINT = '`ichor doctor --probe` repeats the test and looks for the cause.';
 const FAILURE_HINTS = {
@@ -64,6 +65,8 @@ interface Attempt {
   /** Something without a baseline is not good yet, so waiting may help, and is no reason to fail. */
   readonly mayImprove: boolean;
   readonly suspects: Suspects;
+  /** Only some nodes were tested, each with other peers than usual, so the results are no baseline. */
+  readonly isSample: boolean;
 }
 
 /**
@@ -115,7 +118,7 @@ export async function probeAfter(
     });
   }
 
-  await notePassed(args, results, memory);
+  await notePassed(args, attempt.isSample ? [] : results, memory);
   if (isClean(results, faults)) return { kind: 'accepted', evidence };
 
   if (args.when === 'after') {
@@ -133,7 +136,11 @@ async function tryProbe(args: ProbeArguments, context: StepContext, memory: Prob
   const machines = [...new Set([...(memory.changed ?? []), ...(context.round?.changed ?? [])])];
   memory.changed = machines;
 
-  const results = await testPods(context, { pulls: memory.pulls, stuckMs: stuckMsOf(memory.tries, context) });
+  const nodes = machines.map((name) => nodeObjectName(name, context.observation));
+  const sample = args.when === 'first' && args.holders === undefined ? sampleOf(nodes, baselines.at(-1)) : undefined;
+  const tested = await testPods(context, { pulls: memory.pulls, stuckMs: stuckMsOf(memory.tries, context), sample });
+  const results = sample === undefined ? tested : withKnownPaths(tested, baselines.at(-1));
+
   const inherited = faultsOfHolders(args, results, memory, context);
   const faults = faultsSince(baselines, results, inherited).filter((fault) => isExpected(fault, args));
 
@@ -141,7 +148,7 @@ async function tryProbe(args: ProbeArguments, context: StepContext, memory: Prob
   const regressed = memory.checks === undefined ? [] : regressions(memory.checks, await readChecks(context));
   const worse = regressed.filter(({ why }) => !awaitsApprover(why, args));
   const own = worse.filter(({ node }) => node === undefined || machines.includes(node));
-  const changed = machines.flatMap((name) => [name, nodeObjectName(name, context.observation)]);
+  const changed = [...machines, ...nodes];
 
   const testedBefore = new Set(testedNodes(baselines.flat()));
   const expectsApi = args.followsRepair === true ? testedBefore.size > 0 : memory.baseline?.length !== 0;
@@ -161,6 +168,7 @@ async function tryProbe(args: ProbeArguments, context: StepContext, memory: Prob
       [...testedBefore].filter((node) => changed.includes(node)),
       faults,
     ),
+    isSample: sample !== undefined,
     mayImprove: (isAnyUntested && expectsApi) || faults.some(({ history }) => history === 'unknown'),
     suspects: { changed, hasOtherFault: worse.some((result) => !own.includes(result) || result.id === 'talos-api') },
   };
@@ -213,6 +221,7 @@ function isExpected({ test, why = '' }: ProbeFault, args: ProbeArguments): boole
       service: ['service'],
       api: ['service'],
     }[test] ?? [];
+
   return skipsTraffic !== true && !needs.some((name) => spares.includes(name));
 }
 

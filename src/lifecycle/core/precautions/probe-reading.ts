@@ -11,14 +11,16 @@ import type { Texts } from '../step/step.ts';
 
 export const SUBJECT = 'pod traffic, Services and DNS';
 
-/** Tests from every Ready node. The result is empty if there is none, or the API does not answer. */
+/** Tests from every Ready node, or from those of the `sample`. The result is empty if there is none, or the API does not answer. */
 export async function testPods(
   context: StepContext,
-  options: Pick<Probe, 'pulls' | 'stuckMs'> = {},
+  { sample, ...options }: Pick<Probe, 'pulls' | 'stuckMs'> & { readonly sample?: Texts | undefined } = {},
   omitted: Texts = [],
 ): Promise<readonly ProbeResult[]> {
   const setting = probeSetting(context);
-  const nodes = readyNodes(context.observation).flatMap(({ name, machine }) => (omitted.includes(machine) ? [] : name));
+  const nodes = readyNodes(context.observation).flatMap(({ name, machine }) =>
+    omitted.includes(machine) || sample?.includes(name) === false ? [] : name,
+  );
 
   return setting === undefined || nodes.length === 0 ? [] : runProbe({ ...setting, ...options, nodes });
 }

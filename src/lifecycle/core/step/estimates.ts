@@ -19,6 +19,8 @@ export const ESTIMATES_MS = {
   restart: 30_000,
   /** The time to move the VIP away, restart the API server and see it stay up. Three took 195 to 245 s. */
   restartApiServer: 65_000,
+  /** Without another API server, the controllers crash too, and must start again. Five such edits took 111 to 195 s with their pod tests. */
+  restartOnlyApiServer: 2 * MINUTE,
   /** The time to pull a Kubernetes release's images, on all nodes in parallel. */
   pullKubernetes: 60_000,
   /** The time to pull the installer, write the disk and reboot. A server's firmware takes most of it. */

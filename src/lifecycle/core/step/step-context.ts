@@ -149,8 +149,16 @@ export interface ProbeTries {
   /** The start of the first try, in monotonic time. */
   readonly since: number;
   readonly count: number;
-  /** For each fault of the last try: since when, and in how many tries in a row, it was seen. */
-  readonly faults: ReadonlyMap<string, { readonly since: number; readonly count: number }>;
+  /** The faults of the last try. */
+  readonly faults: ReadonlyMap<string, FaultStreak>;
+}
+
+/** Since when, and in how many tries in a row, a fault was seen, and the same for its refusals of a login. */
+interface FaultStreak {
+  readonly since: number;
+  readonly count: number;
+  readonly refusedSince?: number;
+  readonly refusals?: number;
 }
 
 /** What a step sees of the other steps of its round. */

@@ -41,3 +41,14 @@ test("the doctor points to the kubelet, and to none of the API server's settings
   expect(advice).toContain('ichor logs cp-1 kubelet');
   expect(advice).not.toMatch(/certSANs|certExtraSANs|ichor logs cp-1 kube-apiserver/);
 });
+
+test('an edit of the only API server is estimated to take longer than that of one among three', async () => {
+  const estimateOn = async (shape: keyof typeof FILES): Promise<number> => {
+    const text = `${FILES[shape]}patches: [{ cluster: { apiServer: { extraArgs: { event-ttl: 2h } } } }]\n`;
+    const { steps } = (await (await edited(text, {}, SAVED[shape])).plan()).plan;
+
+    return steps.find(({ id }) => id === 'change-config/cp-1')?.estimateMs ?? NaN;
+  };
+
+  expect(await estimateOn('pair')).toBeGreaterThan(await estimateOn('three'));
+});
