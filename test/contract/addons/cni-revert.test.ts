@@ -63,6 +63,7 @@ test('after a revert, the previous file has nothing to do, and a correction take
   await world.apply();
   const text = fileWith({ ...NATIVE, autoDirectNodeRoutes: true });
 
+  expect((await world.plan()).plan.findings.map(({ rule }) => rule)).toContain('edit-reverted');
   expect(await stepsFor(fileWith({}), world)).toEqual([]);
   expect(await stepsFor(text, world)).toEqual([
     'probe-pods/before',
@@ -119,4 +120,18 @@ test('`status` reports the failure of any pod test, until one passes', async () 
   await edit('"native"', '"native","autoDirectNodeRoutes":true');
   await ichor('apply --yes');
   expect(await ichor('status')).toContain('home: healthy');
+});
+
+test('a run that winds down after it has sent the values still restarts the agents, tests and reverts', async () => {
+  const windDown = new AbortController();
+  const world = await worldWith(fileWith(NATIVE), {
+    onEvent: ({ kind, step }) => kind === 'step-done' && step === 'install-addon/cni' && windDown.abort(),
+  });
+
+  const { exit, message, outcomes } = await world.using((opened) =>
+    opened.apply({ windDown: windDown.signal }, new AbortController().signal),
+  );
+
+  expect([exit, message]).toEqual([3, expect.stringMatching(/Cilium has its previous values again$/)]);
+  expect(outcomes.find(({ step }) => step.id === 'restart-addon/cni')?.kind).toBe('done');
 });
