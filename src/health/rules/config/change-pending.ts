@@ -22,7 +22,7 @@ export const changePending: Rule = {
     return {
       evidence: changes,
       summary: () => `${summary}. ${capitalised(reverted)}`,
-      remedy: 'Undo or correct the edit in the file, unless you have fixed the cause.',
+      remedy: 'Undo or correct the edit, unless you have fixed the cause.',
     };
   }),
 };
