@@ -1,4 +1,4 @@
-/** Today's readers understand each record, mark and note as Ichor 0.8.0 has written it. */
+/** Today's readers understand each record, mark and note as Ichor 0.8.0 has written it, and the records that came later. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -32,19 +32,22 @@ import { createFileStore } from '../../../src/store/file-store.ts';
 import { serveObjects } from '../../support/stored-objects.ts';
 import { type Clock } from '../../../src/base/system.ts';
 import { type KubernetesNode } from '../../../src/kubernetes/port.ts';
+import { readVolumeLosses } from '../../../src/kubernetes/volumes/volume-losses.ts';
+import { readReverts } from '../../../src/lifecycle/core/plan/reverted-edits.ts';
 
 const SAMPLES = 'test/fixtures/stored/0.8.0';
 const { signal } = new AbortController();
 const call = { signal };
 
 const sample = (name: string): string => readFileSync(join(SAMPLES, name), 'utf8');
+const RECORDS_OF_0_10 = sample('../0.10.0/records.json');
 const openRecords = () => JSON.parse(sample('records.json'));
 
 test('each record in the cluster that outlasts a step has a sample', () => {
   // `test/fixtures/sent/` has the marks of add-ons. The others have no content, and are only deleted.
   const { addon, revision, writeTest, helm, proof, probe } = RECORDS;
   const exempt: readonly object[] = [addon, revision, writeTest, helm, proof, probe];
-  const samples = ['records.json', 'applied.json', 'interrupted.json'].map(sample).join('');
+  const samples = ['records.json', 'applied.json', 'interrupted.json'].map(sample).join('') + RECORDS_OF_0_10;
 
   expect(Object.values(RECORDS).filter((one) => !exempt.includes(one) && !samples.includes(`"${one.name}`))).toEqual(
     [],
@@ -103,6 +106,18 @@ test('the ConfigMaps and the Secret', async () => {
     baseline: { 'DaemonSet kube-system/cilium': 'd3' },
     proved: ['w-1'],
     isSyncDue: true,
+  });
+});
+
+test('the ConfigMaps that came with 0.10.0', async () => {
+  const objects = serveObjects(JSON.parse(RECORDS_OF_0_10));
+
+  expect(await readReverts(objects, signal)).toMatchObject([
+    { at: 1_000, edits: [{ node: 'w-1', settings: { p1: 'd1' } }, { target: 'd2' }] },
+  ]);
+  expect(await readVolumeLosses(objects, call)).toEqual({
+    due: [{ claim: 'shop/db', history: 'h1', after: 1_000, isMoved: true }],
+    accepted: [],
   });
 });
 
