@@ -99,13 +99,19 @@ export const movedAlready: Scenario = {
     const cutPower = (): Promise<unknown> => Promise.all(lab.nodes.map((node) => lab.machines.erase(node, [])));
     const old = networkOf(lab);
     const before = lab.file;
+    const hasEtcdDocument = (await configOf(lab, 'cp-1')).includes('kind: EtcdMemberConfig');
     editNetwork(lab);
+
+    // An etcd that only a reboot restarts must listen on the second address from its start.
+    const listening = { cluster: { etcd: { listenSubnets: ['0.0.0.0/0'] } } };
+    const flags = hasEtcdDocument ? '' : ` --config-patch ${JSON.stringify(listening)}`;
+    if (!hasEtcdDocument) lab.edit((file) => file.patches.push(listening));
 
     for (const node of lab.nodes) {
       const lines = (await configOf(lab, node)).split('\n');
       const moved = lines.map((line) => (/issuer|audiences/.test(line) ? line : line.replace(old, networkOf(lab))));
       lab.writeFile('moved.yaml', moved.join('\n'));
-      await talosctl(node, 'apply-config --mode staged --file moved.yaml');
+      await talosctl(node, `apply-config --mode staged --file moved.yaml${flags}`);
     }
 
     await cutPower();
@@ -115,8 +121,11 @@ export const movedAlready: Scenario = {
 
     for (const node of lab.nodes) {
       const addresses = [{ address: `${String(before.nodes[node]?.['address'])}/24` }];
+      const etcd = { advertisedSubnets: [lab.file.network['subnet']] };
       const patch = [
-        { cluster: { etcd: { advertisedSubnets: [lab.file.network['subnet']] } } },
+        hasEtcdDocument
+          ? { apiVersion: 'v1alpha1', kind: 'EtcdMemberConfig', ...etcd, listenSubnets: ['0.0.0.0/0'] }
+          : { cluster: { etcd } },
         { apiVersion: 'v1alpha1', kind: 'LinkConfig', name: 'eth0', addresses },
       ];
       lab.writeFile('old-address.yaml', patch.map((document) => stringify(document)).join('---\n'));
