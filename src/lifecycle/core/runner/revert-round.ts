@@ -26,6 +26,7 @@ import { draftOf } from '../step/draft.ts';
 import { visibleText } from '../../../base/visible-text.ts';
 import { COMPONENT_FACTS, componentsRestartedBy, stateOfComponent } from '../step/components.ts';
 import { readFailedTests, recordFailedTests } from '../../../health/pod-probe/failure-record.ts';
+import { nodeNames } from '../../../base/node-names.ts';
 
 /**
  * Turns late crashes into failed outcomes. A component may crash only after its step has ended, as a controller does when it becomes the
@@ -118,7 +119,11 @@ export async function revertRound(
   run.progress.outcomes = [...run.progress.outcomes, ...results];
   run.signal.throwIfAborted();
 
-  return describeResult(failure, { choice, log, results, suspects, followsRun });
+  const installed = run.progress.outcomes.flatMap(({ kind, step }) =>
+    kind === 'done' && traitsOf(step).enrollsMachine === true ? (step.node ?? []) : [],
+  );
+
+  return describeResult(failure, { choice, log, results, suspects, followsRun, installed });
 }
 
 /** Lets the advice of a later `status` or doctor begin at this change. */
@@ -237,9 +242,11 @@ interface Result {
   readonly suspects: string;
   /** An earlier run has left its change unfinished. */
   readonly followsRun: boolean;
+  /** The nodes that got their first config in this run. They have no earlier one to go back to. */
+  readonly installed: readonly string[];
 }
 
-function describeResult(failure: Ending, { choice, log, results, suspects, followsRun }: Result): Ending {
+function describeResult(failure: Ending, { choice, log, results, suspects, followsRun, installed }: Result): Ending {
   const isBack = ({ step }: Change): boolean =>
     results.some((result) => result.kind === 'done' && result.step.id === revertIdOf(step));
   const back = choice.reverted.filter(isBack);
@@ -255,7 +262,8 @@ function describeResult(failure: Ending, { choice, log, results, suspects, follo
 
   // A suspected step that stays may be the cause, and so may what an earlier run has sent.
   const isAllBack = isComplete && choice.kept.length === 0;
-  const isCleared = isAllBack && !followsRun && error !== undefined;
+  const isNowhere = isAllBack && !followsRun && installed.length === 0;
+  const isCleared = isNowhere && error !== undefined;
   const doubt = isCleared ? ', so the change was probably not the cause' : '';
 
   // Advice on how to examine a crash is of no use once the crash is gone.
@@ -274,7 +282,9 @@ function describeResult(failure: Ending, { choice, log, results, suspects, follo
     isCleared
       ? 'The file still has the edit.'
       : `Undo or correct ${suspects === '' ? 'the edit' : suspects} in the file before the next \`ichor apply\`.`,
-    isAllBack && keeping.length + others.length === 0 && !followsRun && 'No node has the change.',
+    isNowhere && keeping.length + others.length === 0 && 'No node has the change.',
+    installed.length > 0 &&
+      `${nodeNames(installed)} got the edited config at the install, and the next \`ichor apply\` corrects that.`,
     others.length > 0 && `The other settings that this run has sent stay on ${changedNodesText(others)}.`,
     followsRun && 'What an earlier run has changed stays.',
     isComplete && keeping.length > 0 && `The change stays on ${changedNodesText(keeping)}.`,

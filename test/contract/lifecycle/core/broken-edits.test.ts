@@ -161,3 +161,15 @@ describe('after a run that was killed', { timeout: 300_000 }, () => {
     expect([exit, await nodesWith(world, HEALTHY.mark)], message).toEqual([0, ALL]);
   });
 });
+
+test('a revert names the new node that got the edit with its first config', async () => {
+  const more = `${FILE}${line('w-2', 22)}`;
+  const inside = await operatorWorld({ text: more });
+  await (await operatorWorld({ text: FILE }, { inside })).apply();
+
+  const text = `${more}patches: ${JSON.stringify([dnsAddress.patch])}\n`;
+  const { exit, message, hint } = await (await operatorWorld({ text }, { inside })).apply();
+
+  expect([exit, hint]).toEqual([3, expect.stringContaining('w-2 got the edited config')]);
+  expect(`${message} ${hint}`).not.toMatch(/No node has the change|probably not the cause/);
+});
