@@ -34,9 +34,9 @@ export function maskedLayer(text: string, showsValues: boolean): string {
 }
 
 /** Keys below which people write a secret by mistake, under any name. */
-const NEAR_SECRETS = /^(?:variables|static|tailscale)$/;
+const NEAR_SECRETS = /^(?:variables|static)$/;
 /** In a file that parses, the schema knows which values below these keys to hide. */
-const AROUND_SECRETS = /^(?:s3|credentials|redfish|power|proxmox)$/;
+const AROUND_SECRETS = /^(?:s3|credentials|redfish|power|proxmox|tailscale)$/;
 
 /** A section is the rest of its key's line, and the lines below that are indented further. No parser is asked, since it may have failed there. */
 function secretSections(text: string, isSound: boolean): readonly Part[] {

@@ -61,6 +61,9 @@ export function run(
   return on.clock.run(runOperation(partsOf(on), converge(request), { command: 'ichor apply', ...request }, signal));
 }
 
+/** The small cluster's nodes have no gateway, and no run has recorded that warning as known. */
 export async function planOf(on: Bench): Promise<Plan> {
-  return (await on.clock.run(readOperation(partsOf(on), converge(), new AbortController().signal))).plan;
+  const { plan } = await on.clock.run(readOperation(partsOf(on), converge(), new AbortController().signal));
+
+  return { ...plan, findings: plan.findings.filter(({ rule }) => rule !== 'no-default-route') };
 }

@@ -316,7 +316,9 @@ describe('the only worker, beside a tainted control plane', () => {
       localClaims: new Map([['n/data', 'a']]),
     });
 
-    expect(remarks).toMatchObject([{ kind, blocks: kind === 'budget' }]);
+    expect(remarks).toMatchObject(
+      kind === 'budget' ? [{ kind, blocks: true }] : [{ kind, blocks: false }, { kind: 'override' }],
+    );
   });
 });
 

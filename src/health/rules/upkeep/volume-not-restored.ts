@@ -44,7 +44,9 @@ function remedyWith(restore: RemedyCommand): Remedy {
   return [
     'Run ',
     restore,
-    '. To go on without the former files, run `ichor apply --confirm skip:volume-restore`, which keeps their backups.',
+    '. To go on without the former files and keep their backups, run ',
+    { ...conditional('ichor apply'), confirm: ['skip:volume-restore'] },
+    '.',
   ];
 }
 
