@@ -16,6 +16,7 @@ export const volumeNotRestored: Rule = {
   normalDuring: ['run'],
   title: 'A PVC has a backup, and was not restored',
   why: 'Its directory is new or empty, as after a rebuild or on a new disk, so the application lacks its former files.',
+  settings: [],
   remedy: remedyWith(RESTORE_ALL),
   whyUnknown: whyVolumesUnknown,
   find({ volumeBackups: { claims = [], hasAcceptedLoss } = {} }) {
