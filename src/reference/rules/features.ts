@@ -97,7 +97,7 @@ export const FEATURE_RULES = {
     'warning',
     "Cilium routes natively, and nothing in its values gives a node the routes to the other nodes' pods.",
     'Add `autoDirectNodeRoutes: true` or BGP, unless your routers have those routes.',
-    { mattersTo: ['addon-install', 'addon-update'] },
+    { breaks: ['addon-install', 'addon-update'] },
   ],
   'cilium-api-address': [
     'warning',

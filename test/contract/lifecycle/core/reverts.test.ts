@@ -231,7 +231,7 @@ test('after a revert, the records are those of a cluster that has never had the 
   await world.apply();
 
   expect(JSON.stringify(before)).toContain('systemReserved');
-  expect(await pendingEdits()).toEqual(before);
+  expect(await pendingEdits()).toEqual({ ...before, reverted: expect.stringContaining('reverted') });
 });
 
 test('a revert that restores a credential says so, and does not show it', async () => {
