@@ -123,7 +123,7 @@ test('nodes that only the endpoint reaches are examined through it', async () =>
   expect((await ask('doctor')).text).toMatch(/no problem found on 4 nodes[^]*each API server by itself/);
   simulation.power('m4', 'off');
   await wait(120_000);
-  expect((await ask('doctor')).text).toMatch(/: 1 problem\n\n✗ talos-[^,\n]+\[node-down\]/);
+  expect((await ask('doctor')).text).toMatch(/: 1 problem\n.*Backups.*\n\n✗ talos-[^,\n]+\[node-down\]/);
 });
 
 test('the advice names the setting on its node, and no secret is printed or reported', async () => {
@@ -189,7 +189,7 @@ test.each([
 
   const { code, text } = await ask('doctor');
 
-  expect(text).toMatch(new RegExp(`: 1 warning\n\n! .*\\[${rule}\\]`));
+  expect(text).toMatch(new RegExp(`: 1 warning\n.*Backups.*\n\n! .*\\[${rule}\\]`));
   expect(text).not.toMatch(/ichor apply|the cluster file/);
   expect(code).toBe(0);
 });
@@ -200,7 +200,7 @@ test('a changed hostname is named, with the Node that it has left', async () => 
   await wait(360_000);
 
   expect((await ask('doctor')).text).toMatch(
-    /: 1 problem.*\n\n✗ renamed: .*\[hostname-changed\][^]*`kubectl delete node talos-\S+`/,
+    /: 1 problem.*\n.*Backups.*\n\n✗ renamed: .*\[hostname-changed\][^]*`kubectl delete node talos-\S+`/,
   );
 });
 
