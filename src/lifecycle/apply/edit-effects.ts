@@ -162,7 +162,7 @@ async function findDroppedNames({ plan, input, readRunning }: Edit): Promise<rea
     {
       ...byRule('certificate-name-dropped'),
       message: `the API server's certificate loses ${visibleText([...names].join(', '))}, so a client that uses such a name fails with an x509 error`,
-      hint: 'Point every kubeconfig at a name that stays, or keep the name in `certSANs`.',
+      hint: 'Point every kubeconfig at a name that stays, or keep the name.',
     },
   ];
 }

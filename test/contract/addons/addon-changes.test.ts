@@ -57,9 +57,9 @@ test('Cilium goes one minor at a time, back only with a consent, and unattended 
     message: expect.stringContaining('1.19.6 → 1.17.6 skips a minor'),
   });
   expect(await refused('1.18.12')).toMatchObject({ exit: 4, hint: expect.stringContaining('downgrade:addon/cni') });
-  expect(await unattended([-1, 2])).toEqual({ attended: 5, runs: 3, held: 0, left: 0 });
-  expect(await unattended([2, 4])).toEqual({ attended: 5, runs: 0, held: 3, left: 0 });
-  expect(await unattended([])).toEqual({ attended: 5, runs: 0, held: 0, left: 3 });
+  expect(await unattended([-1, 2])).toEqual({ attended: 4, runs: 2, held: 0, left: 0 });
+  expect(await unattended([2, 4])).toEqual({ attended: 4, runs: 0, held: 2, left: 0 });
+  expect(await unattended([])).toEqual({ attended: 4, runs: 0, held: 0, left: 2 });
 
   await applied(cilium('1.18.12'), { inside, confirmed: ['downgrade:addon/cni'] });
   expect(await planned(cilium('1.18.12'), { inside })).toEqual([]);
