@@ -26,7 +26,8 @@ const FILTER_SETTINGS = { kubelet: NODE_IP, etcd: ETCD_ADVERTISED_SUBNETS };
  * A component that runs on another static address stays on it while the node has it, and one that runs without a precautionary pin gets
  * none. `form` is the wanted config in one of its formats.
  */
-export function withKeptAddress(form: string, running: string, { pin, talos = '' }: WantedConfig): string {
+export function withKeptAddress(form: string, running: string, wanted: WantedConfig): string {
+  const { pin, talos = '', isRedacted } = wanted;
   if (pin === undefined) return form;
 
   const before = effectiveOf(running);
@@ -51,6 +52,7 @@ export function withKeptAddress(form: string, running: string, { pin, talos = ''
 
   const values = withAddressFilters(configValues(form) ?? [], filters);
   const kept = values.map((value) => `${JSON.stringify(value)}\n`).join('---\n');
+  if (isRedacted === true) return kept;
 
   const result = withSettings(form, kept, {
     talos,

@@ -33,6 +33,8 @@ export interface WantedConfig {
   readonly correction?: (form: string, running: string, wanted: WantedConfig) => string;
   /** A node that runs on another address stays there, whatever this pins. */
   readonly pin?: AddressPin;
+  /** Its secrets are replaced by placeholders, so Talos' types can no longer encode it. */
+  readonly isRedacted?: boolean;
   /** Values that change with every render. A running node may have any value in their place. */
   readonly ephemeral?: readonly string[];
   /** The config fragments that the node's image needs, in that Talos version's format. If absent, none are sent. */

@@ -196,5 +196,6 @@ function redactedWanted(wanted: WantedConfig): WantedConfig {
     ...(defaults === undefined ? {} : { defaults }),
     ...optional('correction', correction),
     ...optional('pin', pin),
+    isRedacted: true,
   };
 }

@@ -43,9 +43,10 @@ test('the VIP comes with kube-vip, which no node waits for, and moves to another
   expect(drill.silentMs).toBeGreaterThan(0);
 }, 900_000);
 
-test('without the feature Talos takes the address of a kube-vip that somebody else has installed for that of the node', async () => {
+test('without the feature Talos takes the address of a kube-vip that somebody else has installed for that of an unpinned node', async () => {
   const cluster = await operatorWorld(
-    SPEC.replace(`https://${VIP}`, 'https://10.0.4.101').replace(`, vip: ${VIP}`, ''),
+    SPEC.replace(`https://${VIP}`, 'https://10.0.4.101').replace(`, vip: ${VIP}`, '') +
+      'patches: [{ machine: { kubelet: { nodeIP: { validSubnets: [10.0.4.0/24] } } } }]\n',
   );
   expect((await cluster.apply()).exit).toBe(0);
 

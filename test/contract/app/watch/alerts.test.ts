@@ -64,7 +64,7 @@ test('a failed backup of PVCs raises its alert, which outlasts an unreadable rep
   await fleet.told('resolved home BackupsUnreadable');
 });
 
-test('a PVC that runs without its former files takes the headline of every view, and changes no exit code', async () => {
+test('a PVC that runs without its former files takes the headline of every view, and fails `status`', async () => {
   const fleet = await withVolumeBackups();
   const tags = ['pvc=default/notes', 'history=0a1b2c3d', 'since=1'];
   const fields = { time: new Date(fleet.clock.now()).toISOString(), hostname: 'node-0', paths: ['/pvc-1'], tags };
@@ -76,12 +76,12 @@ test('a PVC that runs without its former files takes the headline of every view,
   const watch = await watched(fleet);
   await fleet.told('firing home VolumeNotRestored');
 
-  expect([status.exit, apply.exit]).toEqual([0, 0]);
+  expect([status.exit, apply.exit]).toEqual([3, 0]);
   expect(status.text).toContain('home: data not restored');
   expect(apply.text).not.toContain('home is up');
 
   for (const { text } of [status, apply]) expect(text).toMatch(/^Next: ichor restore --volumes /m);
-  expect((await watch.view('fleet')).clusters).toMatchObject([{ word: 'data not restored', tone: 'warning' }]);
+  expect((await watch.view('fleet')).clusters).toMatchObject([{ word: 'data not restored', tone: 'bad' }]);
   expect((await watch.view('clusters/home/protection')).volumes).toMatchObject([
     { claim: 'default/notes', node: 'node-0', word: 'not restored' },
   ]);
