@@ -27,10 +27,17 @@ test.each(['1.11', '1.12', '1.13', '1.14'])('Talos %s: no node differs from the 
   const secrets = { bundle, features: [] };
   const olderOf = createOlderForms(cluster, secrets);
 
-  for (const [node, { config, released, imageNeeds }] of renderAll(cluster, secrets)) {
+  for (const [node, { config, released, imageNeeds, pin }] of renderAll(cluster, secrets)) {
     const spec = cluster.nodes.find(({ name }) => name === node);
     const older = spec === undefined ? () => [] : olderOf(spec);
-    const wanted = { config, imageNeeds, older, ...(released === undefined ? {} : { released }) };
+    const wanted = {
+      config,
+      imageNeeds,
+      older,
+      pin,
+      talos: cluster.talos,
+      ...(released === undefined ? {} : { released }),
+    };
     const seen = await readConfig(
       nodeWith(fixture(`rendered/${minor}/${node}.yaml`)),
       { wanted, digest: createDigest('key'), talos: async () => cluster.talos },

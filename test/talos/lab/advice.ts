@@ -31,7 +31,7 @@ export const ADVICE = {
   'port-blocked': { byHand: /Allow (the )?port/ },
   'mtu-too-large': { byHand: /Check the MTU/ },
   'packet-loss': { byHand: /cable, switch port/ },
-  'pod-traffic-fails': { byHand: /Allow the CNI's traffic/ },
+  'pod-traffic-fails': { byHand: /Allow the traffic of flannel/ },
   'address-taken': { byHand: /another address/ },
   'node-down': { byHand: /Check power/ },
   corefile: { byHand: /Correct the Corefile/ },
