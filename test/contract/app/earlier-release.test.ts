@@ -34,7 +34,7 @@ test.each(['1.11', '1.12', '1.13', '1.14'])('Talos %s: no node differs from the 
       config,
       imageNeeds,
       older,
-      pin,
+      ...(pin && { pin }),
       talos: cluster.talos,
       ...(released === undefined ? {} : { released }),
     };
