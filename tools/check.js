@@ -15,9 +15,11 @@ async function check(what, command) {
   process.stdout.write(`Checked ${what}\n`);
 }
 
+async function checkTypes() {
+  await check('the types', [bin('tsc'), '-p', '.']);
+  await check('the types of the web view', [bin('tsc'), '-p', 'ui']);
+}
+
 await check('the format', [bin('oxfmt'), '--check', ...FOLDERS]);
-await Promise.all([
-  check('the types', ['node', 'tools/check-types.js', 'tsconfig.json', 'ui/tsconfig.json']),
-  check('the generated files', ['node', 'tools/generated.js']),
-]);
+await Promise.all([checkTypes(), check('the generated files', ['node', 'tools/generated.js'])]);
 await check('the lint rules', [bin('oxlint'), '--quiet', ...FOLDERS]);

@@ -45,7 +45,7 @@ export function argoCdRecipe(cluster: Cluster, wants: ArgoCdWants, running?: str
     name: 'gitops',
     product: 'argocd',
     title: 'Argo CD',
-    ...(version === undefined ? {} : { version }),
+    version,
     ...(manifests === undefined && !isPath(mirror?.chart ?? '')
       ? { latest: mirror === undefined ? CHART : MIRRORED_CHART }
       : {}),

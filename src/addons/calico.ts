@@ -11,7 +11,7 @@ export function calicoRecipe(cluster: Cluster, { version, values = {}, manifests
     name: 'cni',
     product: 'calico',
     title: 'Calico',
-    ...(version === undefined ? {} : { version: version.replace(/^v/, '') }),
+    version: version === undefined ? undefined : version.replace(/^v/, ''),
     latest: '3.32.1',
     defaultedBy: 'operator',
     source: {

@@ -49,13 +49,13 @@ export function ciliumRecipe(cluster: Cluster, { version, values = {}, mirror }:
     name: 'cni',
     product: 'cilium',
     title: 'Cilium',
-    ...(version === undefined ? {} : { version }),
+    version,
     // A local chart gets no default version, because it declares its own.
-    ...(isPath(mirror?.chart ?? '') ? {} : { latest: defaultCiliumVersion(cluster.kubernetes) }),
+    latest: isPath(mirror?.chart ?? '') ? undefined : defaultCiliumVersion(cluster.kubernetes),
     source: sourceWith(AGENT_CAPABILITIES),
-    ...(routesByBpf && { digestedSource: sourceWith(AGENT_CAPABILITIES, true) }),
-    ...(allowsLegacy && { keptValues: LEGACY_ROUTING }),
-    ...(isIpv6Only && { firstValues: IPV6_TUNNEL }),
+    digestedSource: routesByBpf ? sourceWith(AGENT_CAPABILITIES, true) : undefined,
+    keptValues: allowsLegacy ? LEGACY_ROUTING : undefined,
+    firstValues: isIpv6Only ? IPV6_TUNNEL : undefined,
     sourceFor(chart) {
       // Charts before 1.19 do not grant SYSLOG.
       const source = sourceWith([...AGENT_CAPABILITIES, ...(/^v?1\.1[0-8]\b/.test(chart) ? [] : ['SYSLOG'])]);

@@ -6,7 +6,7 @@ import { testPod } from '../kubernetes/addons/test-pod.ts';
 import { map, objects as listOf, text } from '../kubernetes/objects.ts';
 import type { LiveObject, Manifest } from '../kubernetes/port.ts';
 import { IchorError } from '../base/errors.ts';
-import { fieldsOf, isRecord, optional } from '../base/record.ts';
+import { fieldsOf, isRecord } from '../base/record.ts';
 import { locateChart } from '../spec/chart-mirror.ts';
 import type { InstalledFeature } from '../spec/node-features.ts';
 import { merge } from '../base/merge.ts';
@@ -24,13 +24,14 @@ export function featureRecipe({ name, addon, wants, uses }: InstalledFeature, im
     name,
     product: name,
     title: name,
-    ...(version === undefined ? {} : { version }),
+    version,
     source: sourceOf(name, addon, wants),
     objects: [...(isPrivileged ? [privilegedNamespace(namespace)] : []), ...objects.flatMap(asManifest)],
-    ...(secrets.length === 0
-      ? {}
-      : { secrets: secrets.map((secret) => ({ ...secret, namespace, file, ...EMPTY_SECRET_FIELDS })) }),
-    ...(needsNoNetwork ? { needsNoNetwork } : {}),
+    secrets:
+      secrets.length === 0
+        ? undefined
+        : secrets.map((secret) => ({ ...secret, namespace, file, ...EMPTY_SECRET_FIELDS })),
+    needsNoNetwork: needsNoNetwork || undefined,
     proof: buildProof(name, proof, { image, nodes: addon.nodes ?? uses.map(({ node }) => node.name) }),
   };
 }
@@ -63,7 +64,7 @@ function sourceOf(name: string, addon: FeatureAddon, wants: AddonInstallOptions)
     places,
     namespace,
     changes: changes.flatMap(asManifest),
-    ...optional('movedFrom', movedFrom),
+    movedFrom,
   };
 }
 
@@ -76,7 +77,7 @@ function chartOf(
   if (place === undefined || wants.manifests !== undefined) return undefined;
 
   return {
-    ...locateChart({ chart: place, ...optional('repository', chart?.repository) }, wants),
+    ...locateChart({ chart: place, ...(chart?.repository !== undefined && { repository: chart?.repository }) }, wants),
     release: chart?.release ?? name,
     values: merge(chart?.values ?? {}, wants.values ?? {}),
   };

@@ -1,6 +1,5 @@
 /** Applies the smallest change that an add-on needs: Helm runs only if the release differs, and a new token downloads no manifest. */
 import { IchorError } from '../base/errors.ts';
-import { optional } from '../base/record.ts';
 import { tryParseVersion } from '../catalog/version.ts';
 import { writeAppliedManifests } from '../kubernetes/addons/applied-manifests.ts';
 import { applyAddon, type Addon, type AddonOutcome } from '../kubernetes/addons/apply.ts';
@@ -73,8 +72,8 @@ export async function install(run: Installation): Promise<AddonOutcome> {
     baseline: baselineOf(addonConfigReaders(addon), addon.inventory?.baseline ?? {}, run.digest),
     keepsProof: recipe.name === 'cni',
     takes: (live) => mayTake(live, run),
-    ...optional('onlyMissing', recipe.onlyMissing),
-    ...optional('defaultedBy', recipe.defaultedBy),
+    onlyMissing: recipe.onlyMissing,
+    defaultedBy: recipe.defaultedBy,
     record: () => recordManifests(manifests, core, run),
   };
 

@@ -1,6 +1,5 @@
 /** Previews, installs, restarts and removes add-ons. Each chart is rendered once for a command, and each manifest is downloaded once. */
 import { IchorError, messageOf } from '../base/errors.ts';
-import { optional } from '../base/record.ts';
 import { timeoutSignal, type Clock } from '../base/system.ts';
 import { tryParseVersion } from '../catalog/version.ts';
 import type { AddonOutcome } from '../kubernetes/addons/apply.ts';
@@ -102,8 +101,8 @@ export class AddonInstaller {
 
       return {
         immutable: await immutableChanges(session.objects, own, signal),
-        ...(fixedValues.length > 0 && { fixedValues }),
-        ...optional('version', isUnpinned ? await chartVersion(helm, chartRequest, session, signal) : undefined),
+        fixedValues: fixedValues.length > 0 ? fixedValues : undefined,
+        version: isUnpinned ? await chartVersion(helm, chartRequest, session, signal) : undefined,
       };
     } catch (reason) {
       parent.throwIfAborted();
@@ -280,8 +279,8 @@ export class AddonInstaller {
     const podHelm = createPodHelm({
       clock: this.#clock,
       image: this.sources.helmImage,
-      ...optional('readNodeFile', call.readNodeFile),
-      ...optional('egressTo', call.egressTo),
+      readNodeFile: call.readNodeFile,
+      egressTo: call.egressTo,
     });
     const inPod = withRetriedDownloads(podHelm, this.#clock);
     const helm: Helm = (command, session, signal) =>

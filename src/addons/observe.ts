@@ -1,6 +1,6 @@
 /** Compares an add-on in the cluster with the cluster file. The result names objects and keys, but never contains their values. */
 import { isDeepStrictEqual } from 'node:util';
-import { fieldsOf, optional, textField } from '../base/record.ts';
+import { fieldsOf, textField } from '../base/record.ts';
 import { editText } from '../kubernetes/addons/conflicts.ts';
 import { differsFrom, editedFields, UNKNOWN_EDITOR } from '../kubernetes/addons/edits.ts';
 import { KindResolver } from '../kubernetes/addons/kinds.ts';
@@ -86,19 +86,17 @@ export async function observeAddon(
   return {
     ...runningAddon(addon),
     title: addonTitle({ ...titleParts(inventory.title), version }),
-    ...optional(
-      'digest',
+    digest:
       recipe && runsAsDeclared(addon, recipe)
         ? tools.digest(recipeText(recipe))
         : migratedDigest(inventory.digest, recipe, tools.digest),
-    ),
     settings: settingDigests(version, addon.release?.values ?? {}, tools.digest),
     proved: inventory.proved ?? [],
-    ...(isGitOps && tools.sources?.isSimulated === true && { isSyncSimulated: true }),
+    isSyncSimulated: isGitOps && tools.sources?.isSimulated === true ? true : undefined,
     size: otherOwner === undefined ? objects.length : handedOver.length,
     missing: objects.filter(isMissing).map(({ reference }) => objectText(reference)),
     unready: [...unreadyLines(live), ...(root?.awaited ?? [])],
-    ...(inventory.isSyncDue === true && { isSyncDue: true }),
+    isSyncDue: inventory.isSyncDue === true ? true : undefined,
     handedOver,
     ...Object.fromEntries(Object.entries(details).filter(([, list]) => list.length > 0)),
   };
@@ -135,9 +133,9 @@ export function runningAddon({ name, version, release }: LiveAddon): RunningAddo
 
   return {
     name,
-    ...optional('version', version),
-    ...optional('release', revision),
-    ...optional('kubeVersion', kubeVersion),
+    version,
+    release: revision,
+    kubeVersion,
   };
 }
 

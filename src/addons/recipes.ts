@@ -81,7 +81,7 @@ function cniRecipe(cluster: Cluster, wants: CniWants): Recipe {
     ...common,
     product: release,
     title: release,
-    ...(version === undefined ? {} : { version }),
+    version,
     source: { kind: 'chart', chart: name, ...from, release, namespace, values },
   };
 }
@@ -92,10 +92,10 @@ export function recipeFromGit({ name, product, title, follows }: Recipe, { versi
     name,
     product,
     title,
-    ...(version === undefined ? {} : { version }),
+    version,
     source,
     objects: [],
-    ...(follows && { follows }),
+    follows,
   };
 }
 

@@ -57,7 +57,7 @@ export function skippedMinor(product: string, change: VersionChange): string | u
 /** Says which Kubernetes the add-on's chart needs, if this one is outside its `kubeVersion`. */
 export function rangeObstacle(
   name: string,
-  { version, kubeVersion }: { readonly version: string; readonly kubeVersion?: string | undefined },
+  { version, kubeVersion }: { readonly version: string; readonly kubeVersion?: string },
   kubernetes: string,
 ): string | undefined {
   // Helm allows commas between the conditions of a version range, but the semver library needs spaces.

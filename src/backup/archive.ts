@@ -15,7 +15,7 @@ export interface ProjectFile {
   /** A relative path with forward slashes. */
   readonly path: string;
   readonly content: Uint8Array;
-  readonly namedAs?: string | undefined;
+  readonly namedAs?: string;
 }
 
 export interface Project extends Pick<BackupManifest, 'clusterFile' | 'bundle' | 'notIncluded'> {

@@ -11,7 +11,7 @@ export interface SnapshotContents {
   /** The newest version among the API servers: `v1.36.3`. */
   readonly kubernetes: string | undefined;
   /** The oldest version among the API servers. Set only in the middle of an upgrade. */
-  readonly olderKubernetes?: string | undefined;
+  readonly olderKubernetes?: string;
   /** The CA that pods trust, as PEM. */
   readonly kubernetesCa: string | undefined;
   /** The CAs that extension API servers trust, as PEM. */
@@ -53,7 +53,7 @@ export interface EntrySummary {
   readonly revision: number;
   readonly isDeletion: boolean;
   readonly detail: string | undefined;
-  readonly selected?: string | undefined;
+  readonly selected?: string;
 }
 
 export interface BucketEntrySummary {
@@ -118,7 +118,7 @@ export class ContentsReader {
     return {
       etcd: inBucket('/cluster').find(({ key }) => key === 'clusterVersion')?.detail,
       kubernetes: versions.at(-1),
-      ...(versions[0] !== versions.at(-1) && { olderKubernetes: versions[0] }),
+      olderKubernetes: versions[0] !== versions.at(-1) ? versions[0] : undefined,
       kubernetesCa: under(ROOT_CA)[0]?.detail,
       extensionCas: under(EXTENSION_CAS).flatMap(({ detail }) => detail?.match(CERTIFICATES) ?? []),
       nodes: namesUnder(NODES).toSorted(),
@@ -133,9 +133,8 @@ export class ContentsReader {
       bootstrapTokens: namesUnder(TOKENS).toSorted(),
       alarms: [...new Set(inBucket('/alarm').flatMap(({ detail }) => detail ?? []))],
       objects: this.#countsObjects ? Object.fromEntries(tally(current.map(({ key }) => resourceOf(key)))) : undefined,
-      ...(this.#selection && {
-        selected: new Map(this.#selection.prefixes.flatMap(under).map(({ key, selected }) => [key, selected])),
-      }),
+      selected:
+        this.#selection && new Map(this.#selection.prefixes.flatMap(under).map(({ key, selected }) => [key, selected])),
     };
   }
 }

@@ -79,7 +79,7 @@ export async function backupsIn(place: BackupPlace, cluster: string | undefined)
           location: place.locate(file.name),
           source: named.source,
           takenAt: named.takenAt,
-          ...(names.has(markerName(file.name)) && { isMissingKey: true }),
+          isMissingKey: names.has(markerName(file.name)) || undefined,
         },
       ];
     })

@@ -1,9 +1,9 @@
 /** Retention policy: keeps the newest backup per hour, day and week, for a given number of each. Periods are in UTC; a week begins on Monday. */
 
 export interface Retention {
-  readonly hourly?: number | undefined;
-  readonly daily?: number | undefined;
-  readonly weekly?: number | undefined;
+  readonly hourly?: number;
+  readonly daily?: number;
+  readonly weekly?: number;
 }
 
 const HOUR_MS = 3_600_000;

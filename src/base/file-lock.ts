@@ -30,7 +30,7 @@ export async function tryFileLock(
   isGone: (owner: LockOwner, isReused: boolean, isOfLinux: boolean) => boolean,
 ): Promise<FileLock> {
   const marked = processIdentity(owner.pid);
-  const own: Entry = { v: 1, ...owner, id: randomUUID(), ...(marked !== undefined && { process: marked }) };
+  const own: Entry = { v: 1, ...owner, id: randomUUID(), process: marked };
 
   for (let attempt = 0; attempt < 3; attempt += 1) {
     if (await create(path, own)) return { kind: 'held', release: () => release(path, own) };

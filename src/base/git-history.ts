@@ -47,9 +47,9 @@ export type PushState =
 
 export interface SyncedPart {
   /** A branch, tag or commit. Without it, any branch of a remote counts. */
-  readonly revision?: string | undefined;
+  readonly revision?: string;
   /** Only changes below it count. Without it, all commits do, and uncommitted changes do not. */
-  readonly folder?: string | undefined;
+  readonly folder?: string;
 }
 
 /** Whether Git can be asked about a directory. `refused` is most often a repository that belongs to another user. */

@@ -18,9 +18,9 @@ export interface HttpCall {
   readonly method: string;
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
-  readonly body?: string | undefined;
+  readonly body?: string;
   /** The value of an Upgrade header. The server is expected to decline, and the connection is not used again. */
-  readonly upgrade?: string | undefined;
+  readonly upgrade?: string;
   /** A longer response is truncated to about its last `keptBytes` bytes. */
   readonly keptBytes?: number;
   /** Called for the headers, and for each chunk of the body. */

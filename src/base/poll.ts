@@ -3,7 +3,7 @@ import { monotonic, sleep, type Clock } from './system.ts';
 
 export interface Polling {
   readonly clock: Clock;
-  readonly signal?: AbortSignal | undefined;
+  readonly signal?: AbortSignal;
   readonly withinMs: number;
   /** The pause between two readings, which may depend on the time spent. */
   readonly pauseMs: number | ((spentMs: number) => number);

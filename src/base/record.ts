@@ -21,9 +21,8 @@ export function listField(fields: Fields, key: string): readonly unknown[] {
   return Array.isArray(value) ? value : [];
 }
 
-/** Returns `{key: value}`, or `{}` if the value is undefined. Helps to build objects under exactOptionalPropertyTypes. */
-export function optional<K extends string, V>(key: K, value: V | undefined): { readonly [P in K]?: V } {
-  const result: { [P in K]?: V } = {};
-  if (value !== undefined) result[key] = value;
-  return result;
+/** Drops the keys whose value is undefined. For an object that is merged, compared or listed, where such a key would count. */
+export function withoutUndefined<T extends object>(fields: T): Partial<T>;
+export function withoutUndefined(fields: object): object {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 }

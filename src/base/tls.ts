@@ -11,7 +11,7 @@ export interface TlsServer {
   readonly trust?: {
     /** SHA-256 in lower-case hexadecimal. It replaces the check against a CA. */
     readonly fingerprint: string | undefined;
-    readonly isInsecure?: boolean | undefined;
+    readonly isInsecure?: boolean;
     /** Makes the error for a server that is not trusted. `why` is absent if the fingerprint differs. */
     refusal(shownFingerprint: string, why?: string): Error;
   };

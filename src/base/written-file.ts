@@ -54,7 +54,7 @@ export interface FolderRequest {
 /** Creates the folder and any missing parents. */
 export async function makeFolder(path: string, { mode, hint }: FolderRequest): Promise<void> {
   try {
-    mkdirSync(path, { recursive: true, ...(mode === undefined ? {} : { mode }) });
+    mkdirSync(path, { recursive: true, mode });
   } catch (cause) {
     const why = describeFileError(parentFolderError(path, cause));
     throw new IchorError('invalid-input', `the folder ${path} cannot be created: ${why}`, { hint, cause });
@@ -75,8 +75,8 @@ function parentFolderError(path: string, cause: unknown): unknown {
 }
 
 interface Permissions {
-  readonly mode?: number | undefined;
-  readonly present?: Stats | undefined;
+  readonly mode?: number;
+  readonly present?: Stats;
 }
 
 async function writeTemporaryFile(

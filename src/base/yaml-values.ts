@@ -37,7 +37,7 @@ export function readYamlValues(written: string, { convert = plainYaml, ...option
     return {
       values: [],
       mistake: describeYamlError(text, error),
-      ...(mayPassInGo && { mayPassInGo }),
+      mayPassInGo: mayPassInGo || undefined,
     };
   }
 

@@ -76,7 +76,7 @@ export interface BootFacts {
   readonly talos: string;
   readonly secureboot: boolean;
   /** The node's `power.netboot`. */
-  readonly isNetworkFirst?: boolean | undefined;
+  readonly isNetworkFirst?: boolean;
   readonly kernelArgs: readonly string[];
 }
 

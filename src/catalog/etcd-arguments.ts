@@ -12,7 +12,7 @@ export interface EtcdSettings {
   /** The names of etcd's extra arguments, without leading dashes. */
   readonly args: readonly string[];
   /** The etcd image, if the config overrides it. */
-  readonly image?: string | undefined;
+  readonly image?: string;
 }
 
 export interface EtcdProblem {
@@ -126,7 +126,7 @@ function unknownFlagReason(argument: string, etcd: string | undefined, isListed:
   return {
     why: `etcd ${minorOf(etcd)} has no such flag`,
     isCertain: isListed,
-    ...(suggestion !== undefined && { hint: `Did you mean \`${suggestion}\`?` }),
+    hint: suggestion === undefined ? undefined : `Did you mean \`${suggestion}\`?`,
   };
 }
 

@@ -50,8 +50,8 @@ export function findMissingFirmware(kernelLog: Iterable<string>): readonly Missi
     found.set(file, {
       file,
       line,
-      ...(device === undefined ? {} : { device }),
-      ...(extension === undefined ? {} : { extension }),
+      device,
+      extension,
     });
   }
 

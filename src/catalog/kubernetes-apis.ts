@@ -41,9 +41,7 @@ const REMOVED_RESOURCES: readonly Row[] = [
 export function removedResources(from: string, to: string): readonly RemovedResource[] {
   return REMOVED_RESOURCES.filter(([minor]) => isAtLeastMinor(to, minor) && !isAtLeastMinor(from, minor)).flatMap(
     ([minor, apiVersion, plurals, successor]) =>
-      plurals
-        .split(' ')
-        .map((plural) => ({ apiVersion, plural, minor, ...(successor === undefined ? {} : { successor }) })),
+      plurals.split(' ').map((plural) => ({ apiVersion, plural, minor, successor })),
   );
 }
 

@@ -5,7 +5,7 @@ export interface Reinstall {
   /** The installer has to run again, as for another disk. Without it only the system volumes are made anew, which needs no boot medium. */
   readonly wholeDisk: boolean;
   /** The node is the only control plane, so its cluster survives only through a backup. */
-  readonly isAlone?: boolean | undefined;
+  readonly isAlone?: boolean;
 }
 
 /** On the only control plane, this command refuses and prints the way through a backup. */

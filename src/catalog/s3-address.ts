@@ -18,7 +18,7 @@ export interface S3Store {
 
 /** Resolves the S3 store for both Ichor and the in-cluster job. `backup.s3` in the cluster file overrides the AWS environment variables. */
 export function resolveS3Store(
-  inFile: { readonly endpoint?: string | undefined; readonly region?: string | undefined } | undefined,
+  inFile: { readonly endpoint?: string; readonly region?: string } | undefined,
   env: Readonly<Record<string, string | undefined>>,
 ): S3Store {
   const firstSet = (...names: string[]): string | undefined => names.map((name) => env[name]).find(Boolean);

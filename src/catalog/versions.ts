@@ -3,7 +3,6 @@
  * `pkg/machinery/compatibility`, its constants and release notes, and operators' reports.
  */
 import { IchorError } from '../base/errors.ts';
-import { optional } from '../base/record.ts';
 import { byRule } from '../reference/rules/rules.ts';
 import type { CatalogFinding } from './finding.ts';
 import {
@@ -132,7 +131,7 @@ export function lintKubernetes(talos: string, kubernetes: string): readonly Cata
       severity: range.isKnown && !isNewerThanCatalogue(talos) ? 'error' : 'warning',
       rule: 'kubernetes-outside-range',
       message: `Talos ${tagOf(talos)} runs Kubernetes ${range.oldest} to ${range.newest}, not ${tagOf(kubernetes)}`,
-      ...(range.default === undefined ? {} : { hint: `This Talos version defaults to Kubernetes v${range.default}.` }),
+      hint: range.default === undefined ? undefined : `This Talos version defaults to Kubernetes v${range.default}.`,
       source: 'https://docs.siderolabs.com/talos/latest/getting-started/support-matrix',
     },
   ];
@@ -249,7 +248,7 @@ export function versionAdvice(
       rule: 'talos-known-bad',
       message: `Talos ${tagOf(talos)}: ${bad.why}${bad.source === undefined ? ' (unconfirmed)' : ''}`,
       hint: `Use v${firstSoundRelease(bad.until)} or later.`,
-      ...optional('source', bad.source),
+      source: bad.source,
     });
   }
 

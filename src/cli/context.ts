@@ -9,8 +9,8 @@ export interface OutputStream {
   write(text: string): void;
   readonly isTTY?: boolean;
   /** 0 if the terminal does not know its size. */
-  readonly columns?: number | undefined;
-  readonly rows?: number | undefined;
+  readonly columns?: number;
+  readonly rows?: number;
 }
 
 /** The warnings of a valid cluster file. Those that are not printed at once are left to the plan, which prints or counts them. */
@@ -31,7 +31,7 @@ export interface IchorContext extends CommandContext, Host {
   /** Overrides the environment (network and clock). If absent, `--world` selects the real or the simulated one. */
   readonly environment?: Environment;
   /** Answers the questions of `init`, `add` and a run in place of the terminal. */
-  readonly prompts?: Prompts | undefined;
+  readonly prompts?: Prompts;
   /** Set by commands that show a plan. */
   readonly fileWarnings?: FileWarnings;
   /** The command line after `ichor`. */

@@ -74,7 +74,7 @@ function errorOutput(reason: unknown): ErrorOutput | undefined {
   }
 
   const { code, message, hint, where } = reason;
-  return { code, exit, message, ...(hint !== undefined && { hint }), ...(where !== undefined && { where }) };
+  return { code, exit, message, hint, where };
 }
 
 /** True if the arguments request JSON. In some talosctl-compatible commands, `-o` names a file instead. */

@@ -31,9 +31,9 @@ export interface HealthInput {
    */
   readonly isThorough?: boolean;
   /** Runs only the checks with these names. */
-  readonly only?: ReadonlySet<string> | undefined;
+  readonly only?: ReadonlySet<string>;
   /** Absent in a run, whose checks expect everything that the file says. */
-  readonly pending?: PendingEdits | undefined;
+  readonly pending?: PendingEdits;
   /** Milliseconds since the epoch, to tell work in progress from a stall. */
   readonly now?: number;
   readonly signal: AbortSignal;

@@ -47,7 +47,7 @@ export function undecided(silent: readonly string[], count: number, evidence: re
     state: 'running',
     message: `${known} of ${count} nodes; unknown for ${silent.join(', ')}`,
     evidence,
-    ...(known === 0 && { isNotChecked: true }),
+    isNotChecked: known === 0 ? true : undefined,
   };
 }
 

@@ -12,7 +12,6 @@ import {
 } from './rule.ts';
 import { isMessageOf, withOtherCauses } from './messages/match.ts';
 import { RULES } from './rules/all.ts';
-import { optional } from '../base/record.ts';
 import { nodeNames } from '../base/node-names.ts';
 import { diagnosedChecks, looksAt } from './check-subjects.ts';
 import { resolveRemedies, type Remedy, type RemedyCommand } from './remedy.ts';
@@ -257,7 +256,7 @@ function faultOf(group: Problem): Fault {
     rule: rule.id,
     nodes: [...new Set(group.flatMap(({ node }) => node ?? []))],
     message,
-    ...optional('subject', subject),
+    subject,
   };
 }
 
@@ -283,8 +282,8 @@ function causeOf(
     ...fault,
     severity: group.some(isError) ? 'error' : 'warning',
     summary: summaryOf(group, fault),
-    ...optional('fails', group.some(isError) ? widestFailureScope([...group, ...following]) : undefined),
-    ...(group.some(({ mayPass }) => mayPass) && { mayPass: true }),
+    fails: group.some(isError) ? widestFailureScope([...group, ...following]) : undefined,
+    mayPass: group.some(({ mayPass }) => mayPass) || undefined,
     why: rule.why,
     evidence: [...new Set(lines)].slice(0, MAX_EVIDENCE_LINES),
     remedy: mayBeEdit(rule.id, fault.nodes, evidence.pending) ? `${text} ${MAY_BE_EDIT}` : text,

@@ -9,7 +9,7 @@ export interface DnsPod {
   readonly name: string;
   readonly uid: string;
   /** Absent while the pod is unscheduled. */
-  readonly node?: string | undefined;
+  readonly node?: string;
   readonly isReady: boolean;
 }
 

@@ -34,9 +34,9 @@ export interface Evidence {
   /** Present if there is no cluster file: the flags that give `ichor` and `talosctl` access, such as `--talosconfig FILE`. */
   readonly accessFlags?: readonly string[];
   /** The run that is currently changing the cluster. */
-  readonly run?: ActiveRun | undefined;
+  readonly run?: ActiveRun;
   /** Absent if not recorded, as during a run. */
-  readonly pending?: PendingEdits | undefined;
+  readonly pending?: PendingEdits;
   /** The nodes that got all of the file's settings from this computer, by its own record. Read only while Kubernetes does not answer. */
   readonly sentFromHere?: readonly string[];
   /** Descriptions of the work that earlier runs left unfinished. */
@@ -44,13 +44,13 @@ export interface Evidence {
   /** The workloads that a restore has stopped, and not started again. */
   readonly stoppedWorkloads?: readonly string[];
   /** The nodes that still have pods on flannel. Present only during a migration. */
-  readonly nodesOnFlannel?: readonly string[] | undefined;
+  readonly nodesOnFlannel?: readonly string[];
   /** When `ichor apply` would upgrade Kubernetes: now, or in a maintenance window. Absent if it would not upgrade. */
-  readonly kubernetesUpgrade?: 'now' | 'window' | undefined;
+  readonly kubernetesUpgrade?: 'now' | 'window';
   /** The controllers in the cluster that also upgrade it. */
   readonly versionOwners?: readonly VersionOwner[];
   /** Present only if the cluster file has `backup`. */
-  readonly backups?: BackupEvidence | undefined;
+  readonly backups?: BackupEvidence;
   /** Present only if the cluster file has the feature `volume-backup`. */
   readonly volumeBackups?: VolumeBackupEvidence;
   /** Read only for the summary, or while a node does not answer. */
@@ -65,33 +65,31 @@ export interface Evidence {
   /** Absent while no API server answers. */
   readonly kubernetes?: KubernetesEvidence;
   /** Why no API server answers. */
-  readonly whyNoKubernetes?: string | undefined;
+  readonly whyNoKubernetes?: string;
   /** The objects of Talos' built-in manifests that the cluster lacks. */
-  readonly missingObjects?: readonly MissingObject[] | undefined;
+  readonly missingObjects?: readonly MissingObject[];
   /** The objects of add-ons that somebody has deleted or edited, and the edited ones of Talos' manifests if they may cause a fault. */
-  readonly changedObjects?: readonly ChangedObject[] | undefined;
+  readonly changedObjects?: readonly ChangedObject[];
   /** The nodes whose maintenance window is closed. */
-  readonly closedWindows?: readonly string[] | undefined;
+  readonly closedWindows?: readonly string[];
   /** The unreachable nodes whose STATE volume opens only with a TPM or a KMS. Talos starts no API while it is locked. */
-  readonly sealedNodes?: readonly string[] | undefined;
+  readonly sealedNodes?: readonly string[];
   /** The CNI agents that run, in any namespace. */
-  readonly networkAgents?:
-    | readonly { readonly product: string; readonly object: string; readonly isIchors: boolean }[]
-    | undefined;
+  readonly networkAgents?: readonly { readonly product: string; readonly object: string; readonly isIchors: boolean }[];
   /** What the CNI that Ichor installs sends between the nodes, such as `UDP 8472`. Empty if it routes without a tunnel. */
-  readonly cniTunnels?: readonly string[] | undefined;
+  readonly cniTunnels?: readonly string[];
   readonly secondArgoCds?: readonly SecondArgoCd[];
   /** The items of the bootstrap chain that name nothing in Git. Only `ichor doctor` looks for them. */
   readonly missingChainItems?: readonly MissingChainItem[];
   /** What the plans of the advised runs show, by `cureKey`. Advice without an entry promises nothing. */
-  readonly plannedCures?: Readonly<Record<string, PlannedCure>> | undefined;
+  readonly plannedCures?: Readonly<Record<string, PlannedCure>>;
   readonly probe?: readonly ProbeResult[];
   /** The image for a pod that the advice starts. Only `ichor doctor` sets it. */
   readonly podImage?: string;
   /** Findings of `ichor plan`, and about the local talosconfig. */
   readonly findings: readonly Finding[];
   /** Those of the plan's findings that are about the running cluster. */
-  readonly clusterFindings?: readonly Finding[] | undefined;
+  readonly clusterFindings?: readonly Finding[];
   /** The conditions that `ichor status` shows. */
   readonly conditions: readonly Condition[];
   /** Failed reads, each with its reason. */
@@ -101,7 +99,7 @@ export interface Evidence {
 /** The values of `--prune`, `--node` and `--confirm`. */
 export interface ApplyFlags {
   readonly prunes: boolean;
-  readonly nodes?: readonly string[] | undefined;
+  readonly nodes?: readonly string[];
   readonly confirm: readonly string[];
 }
 
@@ -115,7 +113,7 @@ export interface CureRequest {
 export interface PlannedCure {
   readonly flags: ApplyFlags;
   /** Why the run may not correct the settings, as a sentence without a full stop. */
-  readonly obstacle?: string | undefined;
+  readonly obstacle?: string;
   /** The plan's other changes, as phrases: `restart kubelet on w-1`. */
   readonly also: readonly string[];
   /** The pending changes that the same run may take up after the repair. */
@@ -166,7 +164,7 @@ export interface ActiveRun {
 }
 
 export interface BackupEvidence {
-  readonly maxAgeMs?: number | undefined;
+  readonly maxAgeMs?: number;
   /** True if the talos-backup CronJob should create the backups. */
   readonly hasJob: boolean;
   /** Newest first. */
@@ -201,9 +199,9 @@ export interface NodeEvidence extends Partial<NodeReadings> {
   /** The claims, host folders and last Longhorn replicas that a wipe of EPHEMERAL would erase. Read only if a service keeps failing. */
   readonly dataOnEphemeral?: readonly string[];
   /** Present if the node's BMC or plug controls another machine. */
-  readonly miswired?: string | undefined;
+  readonly miswired?: string;
   /** Present if the machine contradicts the file. */
-  readonly conflict?: Conflict | undefined;
+  readonly conflict?: Conflict;
 }
 
 /** Data read over the Talos API. A field is absent if the node did not provide it. */
@@ -277,7 +275,7 @@ export interface FailingController {
 
 export interface FolderSize {
   readonly path: string;
-  readonly sizeBytes?: number | undefined;
+  readonly sizeBytes?: number;
 }
 
 export interface LogLine {

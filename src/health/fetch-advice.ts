@@ -38,7 +38,7 @@ export function fetchAdvice(cluster: Cluster, live: LiveObject): FetchAdvice | u
 
   return {
     text: `Check that ${url} exists. A valid token that may read it must be in ${place}${source}.${permission}`,
-    ...(password?.kind === 'sops' && { store: { file: password.path, key: password.key } }),
+    store: password?.kind === 'sops' ? { file: password.path, key: password.key } : undefined,
   };
 }
 

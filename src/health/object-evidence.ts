@@ -69,7 +69,7 @@ export interface Deletion {
   /** The time since the grace period ended. */
   readonly overdueMs: number;
   readonly why: string;
-  readonly node?: string | undefined;
+  readonly node?: string;
 }
 
 /** The pod ranges, taints and pods assigned to a Node. */

@@ -2,7 +2,6 @@
  * The reader of a doctor's report: it gives the reports of every release today's fields. Those of Ichor 0.3 and 0.4 have some facts only in
  * sentences, whose wording can no longer change. Data that has the fields passes unchanged.
  */
-import { optional } from '../base/record.ts';
 import { isStackTrace } from '../observe/symptoms/fatal-line.ts';
 import type { NodeProblem } from '../observe/symptoms/problem.ts';
 import { withFatalLine } from '../observe/symptoms/services.ts';
@@ -28,11 +27,8 @@ export function upgradeEvidence(evidence: StoredEvidence): Evidence {
     ...evidence,
     nodes: nodes.map((node) => ({
       ...node,
-      ...optional('config', node.config && { ...UNRECORDED_CONFIG, ...node.config }),
-      ...optional(
-        'problems',
-        node.problems?.map((problem) => upgradeProblem(problem, node)),
-      ),
+      config: node.config && { ...UNRECORDED_CONFIG, ...node.config },
+      problems: node.problems?.map((problem) => upgradeProblem(problem, node)),
     })),
     conditions: conditions.map(upgradeCondition).map(withUnsyncedObjects),
     findings: findings.map(upgradeFinding),
@@ -45,11 +41,11 @@ function upgradeCondition(condition: Condition): Condition {
   const { name, state, message, evidence, hint } = condition;
   return {
     nodes: evidence.flatMap((line) => /^([^\s:]+): (?!OK$|Ready$)/.exec(line)?.[1] ?? []),
-    ...(state === 'running' && /^(comes after: |0 of )/.test(message) && { isNotChecked: true }),
-    ...(name === 'no-diagnostics' &&
-      hint !== undefined && { explainedNodes: message.replace(/: .*/s, '').split(', ') }),
-    ...(name === 'gitops' && { unmet: evidence.filter((line) => !line.endsWith(': in sync')) }),
-    ...(name === 'endpoint' && optional('failure', failureIn(message))),
+    isNotChecked: state === 'running' && /^(comes after: |0 of )/.test(message) ? true : undefined,
+    explainedNodes:
+      name === 'no-diagnostics' && hint !== undefined ? message.replace(/: .*/s, '').split(', ') : undefined,
+    unmet: name === 'gitops' ? evidence.filter((line) => !line.endsWith(': in sync')) : undefined,
+    failure: name === 'endpoint' ? failureIn(message) : undefined,
     ...condition,
   };
 }
@@ -78,7 +74,7 @@ function upgradeProblem(problem: NodeProblem, { logs }: NodeEvidence): NodeProbl
   if (id !== undefined || (kind !== 'etcd-alarm' && kind !== 'diagnostic')) return problem;
 
   const pattern = kind === 'etcd-alarm' ? /NOSPACE|CORRUPT/ : /^[^:]+/;
-  return { ...problem, ...optional('id', pattern.exec(message)?.[0]) };
+  return { ...problem, id: pattern.exec(message)?.[0] };
 }
 
 function upgradeFinding(finding: Finding): Finding {

@@ -11,7 +11,7 @@ export interface OpenItem {
   readonly summary: string;
   readonly rule?: string;
   /** The command that is due, if there is no choice of ways. */
-  readonly next?: string | undefined;
+  readonly next?: string;
 }
 
 /** The rules that take the headline even as warnings, the worst first. */
@@ -28,7 +28,7 @@ export function worstOpenItem({
   causes = [],
 }: {
   readonly conditions: readonly Condition[];
-  readonly causes?: readonly Cause[] | undefined;
+  readonly causes?: readonly Cause[];
 }): OpenItem | undefined {
   const error = causes.find(({ severity }) => severity === 'error');
   if (error !== undefined) return itemOf(error, HEADLINES[error.rule] ?? 'degraded');

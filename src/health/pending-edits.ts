@@ -23,7 +23,7 @@ export interface PendingEdits {
   readonly removedNodes: readonly string[];
   readonly newAddons: readonly string[];
   /** The endpoint of all nodes, if the file has another. */
-  readonly runningEndpoint?: Endpoint | undefined;
+  readonly runningEndpoint?: Endpoint;
   /** No control plane was given the file's VIP. */
   readonly isVipNew: boolean;
   /** A phrase for each change. Versions and removed nodes are left to their own rules. */

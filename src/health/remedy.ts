@@ -60,7 +60,7 @@ const MAX_PRINTED_COMMANDS = 3;
  * Words the first remedy of a fault that was found in several places. Each of its fixing commands is repeated for the other places that have the
  * same prose, since fixing one node or object would leave the fault.
  */
-export function resolveRemedies(found: readonly { readonly remedy: Remedy; readonly node?: string | undefined }[]): {
+export function resolveRemedies(found: readonly { readonly remedy: Remedy; readonly node?: string }[]): {
   readonly text: string;
   readonly commands: readonly RemedyCommand[];
 } {

@@ -5,9 +5,9 @@ export type HealthResult = {
   /** The name of the check, or the id of the rule. */
   readonly id: string;
   /** The node's name in the cluster file. Absent for a result of the whole cluster. */
-  readonly node?: string | undefined;
+  readonly node?: string;
   /** What it is about, if a rule judges several things: a certificate, or an object. */
-  readonly subject?: string | undefined;
+  readonly subject?: string;
 } & ({ readonly state: 'good' } | { readonly state: 'failed' | 'unknown'; readonly why: string });
 
 /** A node by its name in the cluster file, and by that of its Node. */

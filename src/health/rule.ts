@@ -163,10 +163,10 @@ export interface Detection {
   readonly message?: string;
   readonly evidence: readonly string[];
   /** The service whose crash loop is the first line of the evidence. */
-  readonly crashes?: string | undefined;
+  readonly crashes?: string;
   readonly remedy?: Remedy;
   readonly severity?: Severity;
-  readonly fails?: FailureScope | undefined;
+  readonly fails?: FailureScope;
   readonly normalDuring?: readonly Transition[];
   /** Those of the rule's `follows` that can produce this very evidence. */
   readonly follows?: readonly Component[];
@@ -180,7 +180,7 @@ export interface Detection {
   readonly objects?: ObjectPattern;
   readonly isOfObject?: true;
   readonly withoutSetting?: Remedy;
-  readonly renews?: string | undefined;
+  readonly renews?: string;
   /** The user's objects that are at fault, such as `ResourceQuota kube-system/small`. An inline manifest of the file may define them. */
   readonly culprits?: readonly string[];
   /** Distinguishes faults of the same rule: the name of a check or certificate. */

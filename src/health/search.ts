@@ -1,5 +1,4 @@
 /** Helpers with which rules search the evidence. */
-import { optional } from '../base/record.ts';
 import { condenseMessage, removeEscapes, type NodeProblem } from '../observe/symptoms/problem.ts';
 import type { ServiceObservation } from '../observe/facts/observation.ts';
 import type { Evidence, NodeEvidence, TroubledPod } from './evidence.ts';
@@ -174,7 +173,7 @@ export function onPods(find: PodFinder, more?: (pod: TroubledPod) => Partial<Det
       return lines.length === 0
         ? []
         : {
-            ...optional('node', pod.node && nodeNamed(evidence, pod.node)),
+            node: pod.node && nodeNamed(evidence, pod.node),
             ...confinedTo([pod.name]),
             ...more?.(pod),
             evidence: lines,
@@ -199,9 +198,9 @@ export function ofVolumes(
   return {
     evidence: volumes.map(({ id, error = '' }) => `volume ${id}: ${condenseMessage(error)}`),
     // Only pods wait for a user volume.
-    ...(volumes.every(({ id }) => id.startsWith('u-')) && {
-      produces: ['volume-fails', 'pod-stuck', 'system-pod-crashes', 'health'],
-    }),
+    produces: volumes.every(({ id }) => id.startsWith('u-'))
+      ? ['volume-fails', 'pod-stuck', 'system-pod-crashes', 'health']
+      : undefined,
     settings: volumes.map(({ id }) => (id.startsWith('u-') ? `UserVolumeConfig/${id.slice(2)}` : `VolumeConfig/${id}`)),
   };
 }
@@ -253,12 +252,12 @@ export function inFindings(...rules: readonly string[]): Finder {
     findings
       .filter(({ rule }) => rules.includes(rule))
       .map(({ node, message, hint }) => ({
-        ...optional('node', node),
+        ...(node !== undefined && { node }),
         // What hinders a new node does the cluster no harm.
-        ...(pending?.newNodes.includes(node ?? '') === true && { severity: 'warning' as const }),
+        severity: pending?.newNodes.includes(node ?? '') === true ? ('warning' as const) : undefined,
         evidence: [message],
         summary: (nodes: string, isPlural: boolean) => (isPlural ? `${message} (affects ${nodes})` : message),
-        ...optional('remedy', hint),
+        remedy: hint,
       }));
 }
 
@@ -272,7 +271,7 @@ export function preferringRestore(find: Finder): Finder {
         ? `No control plane has etcd data, and ${former.message}. ${former.hint}`
         : undefined;
 
-    return find(evidence, matches).map((detection) => ({ ...detection, ...optional('remedy', remedy) }));
+    return find(evidence, matches).map((detection) => ({ ...detection, ...(remedy !== undefined && { remedy }) }));
   };
 }
 

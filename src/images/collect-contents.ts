@@ -130,7 +130,7 @@ function argumentComponent({ text, because }: { readonly text: string; readonly 
   const known = findKernelArgument(text);
   const meaning = known?.meaning ?? 'unknown to the catalogue';
   const purpose = isRemoval(text) ? `removed: ${meaning}` : meaning;
-  return { kind: 'kernel-argument', text, because, purpose, ...(known === undefined ? {} : { source: known.source }) };
+  return { kind: 'kernel-argument', text, because, purpose, source: known?.source };
 }
 
 /** Returns the request's overlay, or else the board's. Throws if several boards are named. */

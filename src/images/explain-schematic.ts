@@ -50,7 +50,7 @@ export function explainSchematic(schematic: Schematic, talos: string): readonly 
         text,
         because,
         purpose: isRemoval(text) ? `removed: ${meaning}` : meaning,
-        ...(known === undefined ? {} : { source: known.source }),
+        source: known?.source,
       };
     }),
     ...(customization.meta ?? []).map(({ key }): ImagePart => ({
@@ -73,6 +73,6 @@ function extensionComponent(name: string, talos: string): ImagePart {
     text: name,
     because: 'schematic',
     purpose: text,
-    ...(lookup.kind === 'unknown' ? {} : { source: extensionSource(lookup.extension) }),
+    source: lookup.kind === 'unknown' ? undefined : extensionSource(lookup.extension),
   };
 }

@@ -81,7 +81,7 @@ function imageRequest(cluster: Cluster, node: NodeSpec, added: FeatureImageNeeds
     ),
     kernelArgs: [...added.kernelArgs.map(({ value }) => value), ...image.kernelArgs],
     use: {
-      ...(isVirtual(node) && { isVirtual: true }),
+      isVirtual: isVirtual(node) || undefined,
       serviceConfigs: [...serviceConfigs(cluster, node)],
       modules: added.modules.map(({ value }) => value),
     },
@@ -144,10 +144,10 @@ export function wantedImage(plan: ImagePlan): WantedImage {
   return {
     talos: comparableVersion(talos),
     ...content,
-    ...(isListed && { listed: { extensions, kernelArgs } }),
+    listed: isListed ? { extensions, kernelArgs } : undefined,
     installer: urls.installer,
     schematicId: isNamed ? installer.schematicId : schematicId,
-    ...(schematicIdOlder === undefined || isNamed ? {} : { schematicIdOlder }),
+    schematicIdOlder: schematicIdOlder === undefined || isNamed ? undefined : schematicIdOlder,
   };
 }
 

@@ -128,7 +128,7 @@ function identify(request: ImageRequest, inputs: SchematicInputs): IdentifiedSch
 
   const schematic = schematicOf(request, inputs);
   const { id, idOlder } = schematicId(schematic);
-  return { schematic, schematicId: id, ...(idOlder === undefined ? {} : { schematicIdOlder: idOlder }) };
+  return { schematic, schematicId: id, schematicIdOlder: idOlder };
 }
 
 function schematicOf(request: ImageRequest, { extensions, args, overlay }: SchematicInputs): Schematic {

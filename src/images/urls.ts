@@ -18,11 +18,11 @@ export interface ImageTarget {
   readonly arch: Arch;
   readonly secureboot: boolean;
   /** `https://factory.example:8080`; the public factory when absent. */
-  readonly factory?: string | undefined;
+  readonly factory?: string;
   /** The URL for PXE scripts, if it differs from the factory's. */
-  readonly pxeFactory?: string | undefined;
+  readonly pxeFactory?: string;
   /** Registry host to pull installers from instead of the factory: a mirror. */
-  readonly registry?: string | undefined;
+  readonly registry?: string;
 }
 
 export interface ImageUrls {
@@ -103,7 +103,7 @@ export function parseInstallerImage(reference: string): InstallerReference {
     return {
       kind: 'factory',
       host,
-      ...(platform === undefined ? {} : { platform }),
+      platform,
       secureboot: secureboot !== undefined,
       schematicId,
       ...tag,
@@ -112,7 +112,7 @@ export function parseInstallerImage(reference: string): InstallerReference {
 
   if (repository === VANILLA_INSTALLER_REPOSITORY) return { kind: 'vanilla', ...tag };
 
-  return { kind: 'custom', reference, ...tag, ...(digest === undefined ? {} : { digest }) };
+  return { kind: 'custom', reference, ...tag, digest };
 }
 
 function factoryBase(target: ImageTarget): string {

@@ -30,6 +30,6 @@ export async function readAttachedVolumes(
     const name = text(map(spec, 'source'), 'persistentVolumeName') ?? attachment.metadata.name;
     const { claim = name, handle = '' } = byName.get(name) ?? {};
     const disk = findDisk(node, [handle, ...Object.values(texts(map(attachment, 'status'), 'attachmentMetadata'))]);
-    return { node, claim, ...(disk !== undefined && { disk }) };
+    return { node, claim, disk };
   });
 }

@@ -176,9 +176,9 @@ async function compare(
   const live = place === undefined ? undefined : await server.get(place, options);
   if (place === undefined || live === undefined) return { manifestStatus: { object, state: 'absent' } };
 
-  const images = { ...optionalField('image', imageOf(live)), ...optionalField('wantedImage', imageOf(manifest)) };
+  const images = { image: imageOf(live), wantedImage: imageOf(manifest) };
   const state = stateOf(live);
-  const head = { object, ...images, ...(state.kind === 'current' ? {} : { unready: state.why }) };
+  const head = { object, ...images, unready: state.kind === 'current' ? undefined : state.why };
 
   // Users add ownership labels before Helm or Argo CD adopts an object, so the labels alone count. The exception is a rendered chart in Talos'
   // manifest, which already carries such labels.
@@ -202,12 +202,6 @@ async function compare(
     manifestStatus: { ...head, ...created, state: isBehind ? 'behind' : 'same' },
     change: { place, object: wanted },
   };
-}
-
-function optionalField<K extends string>(key: K, value: string | undefined): { readonly [P in K]?: string } {
-  const result: { [P in K]?: string } = {};
-  if (value !== undefined) result[key] = value;
-  return result;
 }
 
 /** Adds the inventory annotation, without which the object would no longer count as owned by Talos. */

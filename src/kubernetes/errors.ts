@@ -17,7 +17,7 @@ export function kubernetesErrorFrom(reason: unknown, call: KubernetesCall): Icho
   const { code, why, hint } = classify(reason, call.signal);
   return new IchorError(code, `Kubernetes API at ${call.server}: ${call.call} failed: ${why}`, {
     cause: reason,
-    ...(hint === undefined ? {} : { hint }),
+    hint,
   });
 }
 
@@ -27,7 +27,7 @@ export function errorOfReply(reply: KubernetesReply, call: Omit<KubernetesCall, 
   const text = statusMessage(reply.body);
   return new ReplyError(code, `Kubernetes API at ${call.server}: ${call.call} answered ${reply.status}: ${text}`, {
     reply: { status: reply.status, text },
-    ...(hint !== undefined && { hint }),
+    hint,
   });
 }
 

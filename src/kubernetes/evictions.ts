@@ -37,7 +37,7 @@ export function parseEviction({ status, body, retryAfterMs }: KubernetesReply): 
     // The budget was changed at the same moment.
     case 429:
     case 504:
-      return { kind: 'held', why, ...(pauseMs === undefined ? {} : { retryAfterMs: pauseMs }) };
+      return { kind: 'held', why, retryAfterMs: pauseMs };
     default:
       return causes.some((cause) => text(cause, 'reason') === 'NamespaceTerminating')
         ? { kind: 'gone' }

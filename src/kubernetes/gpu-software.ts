@@ -32,7 +32,7 @@ export async function readGpuSoftware(server: ObjectServer, options: KubernetesC
   );
 
   return {
-    ...(policy && { operator: { owner: ownerText(ownerOf(policy)), lacks: lackedValues(policy) } }),
+    operator: policy && { owner: ownerText(ownerOf(policy)), lacks: lackedValues(policy) },
     plugins: running.filter(isDevicePlugin).map(workloadText),
     runtimeUsers: runtimeUsers.map(workloadText),
   };

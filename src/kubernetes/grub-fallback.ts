@@ -5,19 +5,19 @@ import { RECORDS } from './records.ts';
 
 export interface GrubFallback {
   /** The record is invalid once the node has been reinstalled. */
-  readonly machineId?: string | undefined;
+  readonly machineId?: string;
   /** The boot during which the installer ran. */
   readonly bootId: string;
   /** The installer, as Talos was asked for it. */
   readonly installer: string;
   /** The version and content of the image that ran. Absent if nothing will tell it from the new one. */
-  readonly image?: string | undefined;
+  readonly image?: string;
   /** Its slot. Unknown after a kexec. */
-  readonly slot?: string | undefined;
+  readonly slot?: string;
   /** Kernel arguments that it lacks, if only they tell it from the new one. */
-  readonly lacks?: readonly string[] | undefined;
+  readonly lacks?: readonly string[];
   /** The boot during which Ichor asked for a rollback. */
-  readonly rolledBackIn?: string | undefined;
+  readonly rolledBackIn?: string;
 }
 
 const text = z.string().optional();

@@ -1,5 +1,4 @@
 /** Lists a cluster's top-level installations, leaving out objects created by GitOps or an operator. */
-import { optional } from '../base/record.ts';
 import { ownerOf, type Owner } from './addons/owner.ts';
 import { map, objects, text } from './objects.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectServer } from './port.ts';
@@ -54,7 +53,7 @@ export async function listInstallations(list: ListKind): Promise<readonly Instal
     .map((object) => ({
       object,
       owner: ownerOf(object, { isMarkEnough: true }),
-      ...optional('sync', syncSourceOf(object, repositories)),
+      sync: syncSourceOf(object, repositories),
     }));
 }
 

@@ -5,12 +5,12 @@ import { RECORDS } from './records.ts';
 
 export interface InstallerRecord {
   /** The installer image. Absent after a rollback. */
-  readonly image?: string | undefined;
+  readonly image?: string;
   /** The Talos version. The record is invalid if the node runs another version or was reinstalled. */
   readonly talos: string;
-  readonly machineId?: string | undefined;
+  readonly machineId?: string;
   /** The id of the boot during which the installer ran. Removed once a run has seen the node boot the new image. */
-  readonly writtenIn?: string | undefined;
+  readonly writtenIn?: string;
 }
 
 const text = z.string().optional();

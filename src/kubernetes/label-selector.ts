@@ -3,7 +3,7 @@ import { fieldsOf, listField } from '../base/record.ts';
 import { map, objects, text } from './objects.ts';
 
 interface Labelled {
-  readonly metadata: { readonly labels?: Readonly<Record<string, string>> | undefined };
+  readonly metadata: { readonly labels?: Readonly<Record<string, string>> };
 }
 
 /** An empty or absent selector selects everything. */

@@ -1,5 +1,5 @@
 /** Converts the JSON of Kubernetes objects to the port's types. Missing fields get Kubernetes' defaults. */
-import { isRecord, optional } from '../base/record.ts';
+import { isRecord } from '../base/record.ts';
 import { IchorError } from '../base/errors.ts';
 import type {
   ConfigMap,
@@ -45,13 +45,13 @@ export function nodeOf(object: Json): KubernetesNode {
       address['type'] === 'InternalIP' ? [text(address, 'address') ?? ''] : [],
     ),
     kubeletVersion: text(info, 'kubeletVersion') ?? '',
-    ...optional('osImage', text(info, 'osImage')),
-    ...(bootId === undefined || bootId === '' ? {} : { bootId }),
-    ...(systemUuid === undefined || systemUuid === '' ? {} : { systemUuid: systemUuid.toLowerCase() }),
-    ...(machineId === undefined || machineId === '' ? {} : { machineId }),
+    osImage: text(info, 'osImage'),
+    bootId: bootId === undefined || bootId === '' ? undefined : bootId,
+    systemUuid: systemUuid === undefined || systemUuid === '' ? undefined : systemUuid.toLowerCase(),
+    machineId: machineId === undefined || machineId === '' ? undefined : machineId,
     conditions: conditionsOf(status),
     unschedulable: spec['unschedulable'] === true,
-    ...(Array.isArray(spec['podCIDRs']) && { podRanges: spec['podCIDRs'].map(String) }),
+    podRanges: Array.isArray(spec['podCIDRs']) ? spec['podCIDRs'].map(String) : undefined,
     allocatable: texts(status, 'allocatable'),
     taints: objects(spec['taints']).map((taint) => {
       const value = text(taint, 'value');
@@ -73,7 +73,7 @@ function writersOf(entries: readonly Json[]): Readonly<Record<string, FieldWrite
   return Object.fromEntries(
     sorted.flatMap((entry) => {
       const at = Date.parse(text(entry, 'time') ?? '');
-      const writer = { manager: text(entry, 'manager') ?? '', ...(Number.isNaN(at) ? {} : { at }) };
+      const writer = { manager: text(entry, 'manager') ?? '', at: Number.isNaN(at) ? undefined : at };
       const fields = map(entry, 'fieldsV1');
       const keysOf = (kind: string): readonly string[] =>
         Object.keys(map(map(fields, 'f:metadata'), `f:${kind}`)).flatMap((key) =>
@@ -95,8 +95,8 @@ export function podOf(object: Json): KubernetesPod {
     ...meta(object),
     phase: text(status, 'phase') ?? 'Unknown',
     conditions: conditionsOf(status),
-    ...(nodeName === undefined ? {} : { nodeName }),
-    ...(hostIp === undefined ? {} : { hostIp }),
+    nodeName,
+    hostIp,
   };
 }
 
@@ -146,7 +146,7 @@ export function eventOf(object: Json): KubernetesEvent {
     object: { kind: text(about, 'kind') ?? '', name: text(about, 'name') ?? '' },
     count: number(series, 'count') ?? number(object, 'count') ?? 1,
     at: text(series, 'lastObservedTime') ?? text(object, 'lastTimestamp') ?? text(object, 'eventTime') ?? '',
-    ...(nodeName === undefined || nodeName === '' ? {} : { nodeName }),
+    nodeName: nodeName === undefined || nodeName === '' ? undefined : nodeName,
   };
 }
 

@@ -1,7 +1,6 @@
 /** The records that Ichor stores in a cluster for its own later use. `docs/reference/records.md` is generated from this list. */
 import { refuseNewerFormat } from '../base/format-version.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectAddress, ObjectServer } from './port.ts';
-import { optional } from '../base/record.ts';
 
 interface ClusterRecord {
   /** The name of an object in `kube-system`, or the key of an annotation or label. */
@@ -339,6 +338,6 @@ export async function removeRecord(
   record: ClusterRecord,
   { suffix, ...options }: RecordOptions = {},
 ): Promise<void> {
-  const found = await getRecord(objects, record, { ...options, ...optional('suffix', suffix) });
+  const found = await getRecord(objects, record, { ...options, suffix });
   if (found !== undefined) await objects.remove(recordAddress(record, suffix), found.metadata.uid, options);
 }

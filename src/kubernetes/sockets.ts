@@ -132,6 +132,6 @@ async function readReply({ status, headers, body: sent }: HttpResponse): Promise
   return {
     status,
     body: body.toString('utf8'),
-    ...(seconds !== undefined && { retryAfterMs: Number(seconds) * 1_000 }),
+    retryAfterMs: seconds === undefined ? undefined : Number(seconds) * 1_000,
   };
 }

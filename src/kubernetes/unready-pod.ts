@@ -66,6 +66,6 @@ function unreadyPod(pod: LiveObject): UnreadyPod | undefined {
     message: text(cause, 'message') || undefined,
     container: hasRun ? text(container, 'name') : undefined,
     restarts,
-    ...(('terminated' in state || text(cause, 'reason') === 'CrashLoopBackOff') && { hasCrashed: true }),
+    hasCrashed: 'terminated' in state || text(cause, 'reason') === 'CrashLoopBackOff' ? true : undefined,
   };
 }

@@ -1,5 +1,5 @@
 /** Finds the controllers that upgrade Talos or Kubernetes from inside the cluster. What they do was read in their sources; only tuppr's Kubernetes upgrade was also run. */
-import { listField, optional } from '../base/record.ts';
+import { listField } from '../base/record.ts';
 import { selects } from './label-selector.ts';
 import { map, number, objects, text } from './objects.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectServer } from './port.ts';
@@ -82,7 +82,7 @@ function tupprOwner(upgrade: LiveObject, product: VersionOwner['product'], nodes
     product,
     version,
     enforced: Object.fromEntries(selected.map((node) => [node.metadata.name, versionOf(node)])),
-    ...((TUPPR_ACTIVE_PHASES.has(phase) || isBetweenNodes) && { activity }),
+    activity: TUPPR_ACTIVE_PHASES.has(phase) || isBetweenNodes ? activity : undefined,
   };
 }
 
@@ -115,7 +115,7 @@ function planOwner(plan: LiveObject, nodes: readonly LiveObject[]): VersionOwner
     product,
     version,
     enforced: Object.fromEntries(affected.map((node) => [node.metadata.name, version])),
-    ...optional('activity', applying === '' ? undefined : `applying to ${applying}`),
+    activity: applying === '' ? undefined : `applying to ${applying}`,
   };
 }
 

@@ -89,7 +89,7 @@ export interface LifecycleDeps extends StatusDeps, Pick<VariableDeps, 'variables
   readonly snapshots: SnapshotStore;
   readonly listBackups?: RunDeps['listBackups'];
   readonly bundleAge?: RunDeps['bundleAge'];
-  readonly volumeBackups?: VolumeBackups | undefined;
+  readonly volumeBackups?: VolumeBackups;
   /** Writes Secrets that must outlive the cluster, and resolves with the file. */
   readonly writeKept: (secrets: readonly Manifest[]) => Promise<string>;
   readonly rotation?: NonNullable<StepTools['rotation']>;
@@ -362,20 +362,20 @@ function runDepsOf(deps: LifecycleDeps, observer: LiveObserver, emit: Emit, cons
       rebootMode: deps.rebootMode,
       rotation: deps.rotation,
       clock: deps.clock,
-      ...(deps.machines === undefined ? {} : { machines: deps.machines }),
+      machines: deps.machines,
       powerOf: deps.powerOf,
       bootServers: deps.bootServers,
       kubernetes: () => observer.kubernetes.session(),
       readResults: (only, seen, signal) => status.results(only, seen, signal),
       explainProbe: (results, signal) => status.probeCause(results, sessionsOf(observer), signal),
       expireNodes: () => observer.kubernetes.expire(),
-      ...(gates === undefined ? {} : { gates }),
+      gates,
       gateCommands: deps.gateCommands ?? [],
       snapshots: deps.snapshots,
       volumeBackups: deps.volumeBackups,
       saveKept: async (signal) =>
         deps.writeKept(await readKeptFrom(observer.kubernetes.session(), deps.cluster, signal)),
-      ...(deps.secretsMade === undefined ? {} : { secretsMade: deps.secretsMade }),
+      secretsMade: deps.secretsMade,
     },
     clock: deps.clock,
     emit,

@@ -58,9 +58,9 @@ export function bootTarget(node: NodeSpec, image: ImagePlan, { args, config = []
   return {
     node: node.name,
     macs,
-    ...(uuid !== undefined && { uuid }),
-    ...(serial !== undefined && { serial }),
-    ...(node.address.kind === 'reserved' && { reserved: node.address.ip }),
+    uuid,
+    serial,
+    reserved: node.address.kind === 'reserved' ? node.address.ip : undefined,
     usesHttpBoot: mediaOf(node.boot).includes('http'),
     image: netbootImage(image, line),
   };

@@ -19,7 +19,7 @@ export interface KeyReadBack {
 }
 
 function entry(keys: string, evidence: readonly Evidence[], text: string, notCompared?: string): KeyReadBack {
-  return { keys, evidence, text, ...(notCompared !== undefined && { notCompared }) };
+  return { keys, evidence, text, notCompared };
 }
 
 function below(parent: string, keys: string): string {

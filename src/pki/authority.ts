@@ -30,8 +30,8 @@ export async function createAuthority(options: AuthorityOptions): Promise<PemPai
   const crt = await signCertificate(
     {
       subject: {
-        ...(options.organization !== undefined && { organization: [options.organization] }),
-        ...(options.commonName !== undefined && { commonName: options.commonName }),
+        organization: options.organization === undefined ? undefined : [options.organization],
+        commonName: options.commonName,
       },
       publicKey: publicKeyDer(signer),
       notBefore: options.now,

@@ -83,7 +83,7 @@ const OID = {
 function signatureAlgorithm({ x509 }: Asn1, algorithm: KeyAlgorithm): AlgorithmIdentifier {
   return new x509.AlgorithmIdentifier({
     algorithm: keyTypeOf(algorithm).signature,
-    ...(isRsa(algorithm) && { parameters: null }),
+    parameters: isRsa(algorithm) ? null : undefined,
   });
 }
 

@@ -16,7 +16,6 @@ import { inspectCertificate, readCertificate } from './inspect.ts';
 import { algorithmOf } from './key-types.ts';
 import { generateKey, publicKeyDer, readPrivateKey } from './keys.ts';
 import type { PemPair } from './pem.ts';
-import { optional } from '../base/record.ts';
 
 const HOUR_MS = 3_600_000;
 /** Talos' own default for client certificates and for its kubeconfig: one year. */
@@ -103,7 +102,7 @@ export async function crossSign(authority: PemPair, otherPem: string, random: Ra
   const { organization, commonName, notBefore, notAfter } = inspectCertificate(otherPem);
   const [{ key, issuerName, keyId }, other] = await Promise.all([readSigner(authority), readIssuer(otherPem)]);
   const content: CertificateContent = {
-    subject: { organization, ...optional('commonName', commonName) },
+    subject: { organization, commonName },
     issuerName,
     publicKey: new Uint8Array(readCertificate(otherPem).publicKey.export({ type: 'spki', format: 'der' })),
     notBefore,
@@ -111,8 +110,8 @@ export async function crossSign(authority: PemPair, otherPem: string, random: Ra
     uses: ['digitalSignature', 'keyCertSign'],
     purposes: ['clientAuth'],
     isAuthority: true,
-    ...optional('subjectKeyId', other.keyId),
-    ...optional('authorityKeyId', keyId),
+    subjectKeyId: other.keyId,
+    authorityKeyId: keyId,
   };
 
   return signCertificate(content, key, random);
@@ -143,11 +142,7 @@ async function signLeaf(authority: PemPair, publicKey: Uint8Array, leaf: Leaf): 
   const { random, ...content } = leaf;
   const { key, issuerName, keyId } = await readSigner(authority);
 
-  return signCertificate(
-    { ...content, publicKey, issuerName, ...(keyId === undefined ? {} : { authorityKeyId: keyId }) },
-    key,
-    random,
-  );
+  return signCertificate({ ...content, publicKey, issuerName, authorityKeyId: keyId }, key, random);
 }
 
 interface Signer extends Issuer {

@@ -76,5 +76,5 @@ function documentNameOf(document: { get(key: string): unknown }): DocumentName {
   const kind = document.get('kind');
   const name = document.get('name');
   if (typeof kind !== 'string') return { kind: 'v1alpha1' };
-  return { kind, ...(typeof name === 'string' ? { name } : {}) };
+  return { kind, name: typeof name === 'string' ? name : undefined };
 }

@@ -46,7 +46,7 @@ export function traceToFeatures(input: RenderInput): readonly TracedValue[] {
 function valuesIn(snapshot: Replay['snapshots'][number] | undefined) {
   return (snapshot?.documents ?? []).flatMap(({ kind = 'v1alpha1', name, value: whole }) =>
     settingLeaves(whole).map(({ keys, value }) => ({
-      name: { kind, ...(name !== undefined && { name }) },
+      name: { kind, name },
       keys,
       document: name === undefined ? kind : `${kind}/${name}`,
       path: keys

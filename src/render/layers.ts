@@ -67,7 +67,7 @@ export function generateInput(cluster: Cluster, node: NodeSpec, bundle: SecretsB
     bundle,
     talos: node.talos,
     // Early pre-releases of Talos 1.15 lack the documents that its release generates.
-    ...(minorOf(node.talos) === '1.15' && compareVersions(node.talos, '1.15.0') < 0 && { contract: '1.14' }),
+    contract: minorOf(node.talos) === '1.15' && compareVersions(node.talos, '1.15.0') < 0 ? '1.14' : undefined,
     kubernetes: node.kubernetes,
     options: generateOptions(cluster, node),
   };

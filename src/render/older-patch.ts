@@ -31,7 +31,7 @@ export interface MovedField {
 export type FormChoice = (field: MovedField) => boolean | undefined;
 
 interface Conversion {
-  readonly asDocument?: FormChoice | undefined;
+  readonly asDocument?: FormChoice;
   /** Gets each setting that the conversion drops. */
   readonly onLoss?: (loss: MigrationNotice) => void;
 }

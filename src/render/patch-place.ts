@@ -7,7 +7,7 @@ import { positionAt } from '../talos/documents/position.ts';
 import { resolveAlias, type YamlNode } from '../talos/yaml/node.ts';
 import { parseDocuments } from '../talos/yaml/parse.ts';
 import { once } from '../base/once.ts';
-import { fieldsOf, isRecord, optional, textField } from '../base/record.ts';
+import { fieldsOf, isRecord, textField } from '../base/record.ts';
 import { configValues } from '../talos/config-values.ts';
 
 type Path = readonly (string | number)[];
@@ -72,7 +72,7 @@ export function createValueLocator(
   const leaves = once(() =>
     (patch.written === undefined ? (configValues(patch.text) ?? []) : [patch.written.value]).flatMap((whole) => {
       const [kind = 'v1alpha1', name] = ['kind', 'name'].map((key) => textField(fieldsOf(whole), key));
-      return leavesOf(whole).map((leaf) => ({ ...leaf, document: { kind, ...optional('name', name) } }));
+      return leavesOf(whole).map((leaf) => ({ ...leaf, document: { kind, name } }));
     }),
   );
   const roots = once(() => parseDocuments(patch.text, minor));

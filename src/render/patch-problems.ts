@@ -19,8 +19,8 @@ export function unknownPatchKeys(patch: Patch, node: NodeSpec): readonly Finding
         ...byRule('patch-unknown-key'),
         message: `Talos ${node.talos} has no key \`${pathText([...problem.path.slice(0, -1), shownKey(key, patch)])}\`${problem.document?.kind === 'v1alpha1' ? '' : ` in ${problem.document?.kind}`}`,
         node: node.name,
-        ...(problem.hint === undefined ? {} : { hint: problem.hint }),
-        ...(where === undefined ? {} : { where }),
+        hint: problem.hint,
+        where,
       },
     ];
   });

@@ -141,7 +141,7 @@ export function settingsOfFile(input: RenderInput): readonly FileSetting[] {
   const { snapshots } = replayed;
   const values = (snapshots.at(-1)?.documents ?? []).flatMap(({ kind = 'v1alpha1', name, value: whole }) =>
     settingLeaves(whole).flatMap(({ keys, value }) => {
-      const document = { kind, ...(name !== undefined && { name }) };
+      const document = { kind, name };
       const layer = findSourceLayer(replayed, document, keys);
       if (layer === undefined || layer.kind === 'talos') return [];
 
@@ -165,7 +165,7 @@ export function settingsOfFile(input: RenderInput): readonly FileSetting[] {
 function deletedDocuments(replayed: Replay): readonly FileSetting[] {
   const { snapshots } = replayed;
   return (snapshots[0]?.documents ?? []).flatMap(({ kind = 'v1alpha1', name }) => {
-    const document = { kind, ...(name !== undefined && { name }) };
+    const document = { kind, name };
     if (valueIn(snapshots.at(-1), document, []) !== undefined) return [];
 
     const layer = findSourceLayer(replayed, document, []);
@@ -253,7 +253,7 @@ function specLayer(cluster: Cluster, node: NodeSpec, from: readonly string[]): C
   const places = [...prefixes(own).filter((path) => path.length > 2), ...prefixes(from)];
   const found = places.find((path) => cluster.originOf(path) !== undefined);
   const origin = found === undefined ? undefined : cluster.originOf(found);
-  return { kind: 'spec', key: (found ?? from).join('.'), ...(origin === undefined ? {} : { origin }) };
+  return { kind: 'spec', key: (found ?? from).join('.'), origin };
 }
 
 function prefixes(path: readonly string[]): readonly (readonly string[])[] {
@@ -286,7 +286,7 @@ function documentAt(documents: readonly Document[], path: string): PathInDocumen
       throw new IchorError('invalid-input', `the config has several ${kind} documents`, {
         hint: `Name one: ${names.map((name) => `${kind}/${name}`).join(', ')}.`,
       });
-    return { document: { kind, ...(only === undefined ? {} : { name: only }) }, rest: tail.replace(/^\./, '') };
+    return { document: { kind, name: only }, rest: tail.replace(/^\./, '') };
   }
 
   const name = names.find((candidate) => tail === `/${candidate}` || tail.startsWith(`/${candidate}.`));

@@ -72,7 +72,7 @@ export interface RendererInput {
 /** Chooses the format of settings that Talos accepts as fields or as documents. The default is the format for a new node. */
 export interface Forms {
   /** Chooses the format of each patch field. */
-  readonly asDocument?: FormChoice | undefined;
+  readonly asDocument?: FormChoice;
   /** Cluster file settings to write as v1alpha1 fields. */
   readonly legacyFields?: readonly LegacyField[];
 }
@@ -161,7 +161,7 @@ class TalosRenderer {
       talos: node.talos,
       config,
       ...(!hasHeldBack && gates.length > 0 && { released: this.render(node, image, forms, true).config, gates }),
-      ...(pin !== undefined && { pin }),
+      pin,
       notices: noticesOf(config, node.talos),
       // Computed lazily, because most callers need only the text.
       get documents() {
@@ -311,8 +311,8 @@ export function withPatchErrors<Result>(patch: Patch, node: NodeSpec, step: () =
       'invalid-input',
       `this patch does not fit the config of ${node.name} (Talos ${node.talos}): ${unknown?.message ?? messageOf(reason)}`,
       {
-        ...(place === undefined ? {} : { where: place }),
-        ...(hint === undefined ? {} : { hint }),
+        where: place,
+        hint,
         cause: reason,
       },
     );

@@ -55,8 +55,8 @@ function unknownKey(cluster: Cluster, node: NodeSpec, { from, fragments }: Setti
     'invalid-input',
     `\`${key}\` of \`${node.name}\`: Talos ${node.talos} has no such key in this section`,
     {
-      ...(hint !== undefined && { hint }),
-      ...(where !== undefined && { where }),
+      hint,
+      where,
     },
   );
 }

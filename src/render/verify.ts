@@ -3,7 +3,6 @@
  * placeholders. Each finding points to where the value was set.
  */
 import type { SourcePosition } from '../base/errors.ts';
-import { optional } from '../base/record.ts';
 import { byRule, type RuleId } from '../reference/rules/rules.ts';
 import type { Finding } from '../spec/finding.ts';
 import type { NodeSpec } from '../spec/model.ts';
@@ -44,7 +43,7 @@ function lostSettings({ node }: RenderInput, { losses = [] }: RenderedNode, plac
     ...byRule('patch-setting-dropped'),
     node: node.name,
     message: `\`${node.name}\` (Talos ${node.talos}): ${path}: ${message}`,
-    ...optional('where', places.inPatch({ kind: 'v1alpha1' }, path.split('.'))),
+    where: places.inPatch({ kind: 'v1alpha1' }, path.split('.')),
   }));
 }
 
@@ -68,7 +67,7 @@ function findingsMaker(input: RenderInput, places: SourceLocator) {
       node: input.node.name,
       ...messageAndHint(finding, input),
       ...places.of(finding),
-      ...(finding.isMistake && { failsCheck: true }),
+      failsCheck: finding.isMistake || undefined,
     }));
 }
 
@@ -109,7 +108,7 @@ function messageAndHint(
 
   return {
     message: `\`${node.name}\` (Talos ${node.talos}): ${subject === '' ? '' : `${subject}: `}${message}`,
-    ...(hint === undefined ? {} : { hint }),
+    hint,
     ...(clash === undefined
       ? {}
       : {
@@ -119,7 +118,7 @@ function messageAndHint(
 }
 
 function documentNameOf({ kind, name }: Document): DocumentName {
-  return { kind: kind ?? 'v1alpha1', ...(name === undefined ? {} : { name }) };
+  return { kind: kind ?? 'v1alpha1', name };
 }
 
 /** Finds where a value was set; the layers are replayed only when there is a finding. */
@@ -136,7 +135,7 @@ class SourceLocator {
     // If a document conflicts with a v1alpha1 field, point at the field: Ichor writes documents, so the field must come from the user.
     const older = clash === undefined ? undefined : this.where({ kind: 'v1alpha1' }, clash);
     if (older !== undefined) return { where: older };
-    const where = this.where({ kind: document.kind, ...(document.name === '' ? {} : { name: document.name }) }, path);
+    const where = this.where({ kind: document.kind, name: document.name === '' ? undefined : document.name }, path);
     return where === undefined ? {} : { where };
   }
 

@@ -34,7 +34,7 @@ export function checkBundle(bundle: SecretsBundle, options: CheckBundleOptions):
 
   return problems.map(({ path, ...problem }) => {
     const where = place(path);
-    return { ...problem, message: `${path}: ${problem.message}`, ...(where === undefined ? {} : { where }) };
+    return { ...problem, message: `${path}: ${problem.message}`, where };
   });
 }
 

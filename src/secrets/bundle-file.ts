@@ -38,7 +38,7 @@ export interface LoadBundleOptions {
   /** The values of `${NAME}` in a bundle. */
   readonly env?: Readonly<Record<string, string | undefined>>;
   /** Runs `vals` to resolve `ref+…` values. If absent, a bundle that contains them is refused. */
-  readonly exec?: RunSecretCommand | undefined;
+  readonly exec?: RunSecretCommand;
   /** Called only when the file turns out to be encrypted. */
   readonly identities: () => Promise<Identities>;
   /** If set, CAs that have expired or will expire soon cause warnings. */

@@ -4,7 +4,7 @@
  */
 import { Document } from 'yaml';
 import { IchorError } from '../base/errors.ts';
-import { fieldsOf, optional } from '../base/record.ts';
+import { fieldsOf, withoutUndefined } from '../base/record.ts';
 import { textAt, valueAt } from '../talos/effective/accessors.ts';
 import {
   SECRET_NAMES,
@@ -36,7 +36,7 @@ function certificatePath(name: SecretName): readonly string[] {
 /** Returns the named secret from `tree`, an object with the same structure as a secrets bundle. */
 export function secretIn(tree: unknown, name: SecretName): SecretValue | undefined {
   const key = textAt(tree, ...SECRET_PATHS[name]);
-  return key === undefined ? undefined : { key, ...optional('crt', textAt(tree, ...certificatePath(name))) };
+  return key === undefined ? undefined : { key, ...withoutUndefined({ crt: textAt(tree, ...certificatePath(name)) }) };
 }
 
 export function parseNotes(value: unknown, file: string): BundleNotes | undefined {
@@ -63,18 +63,20 @@ export function parseNotes(value: unknown, file: string): BundleNotes | undefine
     retiredKey(name, entry, file),
   );
 
-  return {
-    ...(request !== undefined && next.length > 0 && { rotation: { request, next: Object.fromEntries(next), skipped } }),
-    ...optional('secretsKeyName', textAt(value, 'secretboxname')),
-    ...(retired.length > 0 && { retired }),
-    ...optional('digestKey', textAt(value, 'digests', 'cluster', 'secret')),
-  };
+  return withoutUndefined({
+    rotation:
+      request !== undefined && next.length > 0 ? { request, next: Object.fromEntries(next), skipped } : undefined,
+    secretsKeyName: textAt(value, 'secretboxname'),
+    retired: retired.length > 0 ? retired : undefined,
+    digestKey: textAt(value, 'digests', 'cluster', 'secret'),
+  });
 }
 
 function retiredKey(name: string, entry: unknown, file: string): RetiredKey {
   for (const provider of ['secretbox', 'aescbc'] as const) {
     const secret = textAt(entry, 'secrets', `${provider}encryptionsecret`);
-    if (secret !== undefined) return { provider, name, secret, ...optional('until', textAt(entry, 'until')) };
+    const until = textAt(entry, 'until');
+    if (secret !== undefined) return { provider, name, secret, ...(until !== undefined && { until }) };
   }
   throw new IchorError('invalid-input', `${file}: ichor.retired.${name} holds no key`, {
     hint: 'Restore the last good version of the file from Git.',

@@ -55,7 +55,7 @@ export async function beginBundle(options: GenerateBundleOptions): Promise<Pendi
         algorithm: authorityAlgorithm(name, options.talos),
         now,
         random,
-        ...(organization === undefined ? {} : { organization }),
+        organization,
       }),
     );
   const encryption = base64(random.bytes(32));

@@ -18,7 +18,6 @@ import {
   type MergeOptions,
   type TalosContext,
 } from './talosconfig.ts';
-import { optional } from '../base/record.ts';
 
 export interface MergedFile extends Merged {
   readonly path: string;
@@ -111,5 +110,5 @@ async function mergeFile({ path, replacement }: Omit<MergeFileOptions, 'name'>, 
 
   await ensurePrivateFolder(dirname(path));
   await replacePrivateFile(path, merged.text);
-  return { ...merged, path, ...optional('copy', copy) };
+  return { ...merged, path, copy };
 }

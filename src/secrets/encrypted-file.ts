@@ -66,7 +66,7 @@ export interface EncryptedFile extends FileChange {
 
 export interface FileChange {
   /** Why the file has kept its data key. */
-  readonly whyKeyStays?: string | undefined;
+  readonly whyKeyStays?: string;
 }
 
 export type RecipientChange = FileChange & Readonly<Record<'recipients' | 'removed', readonly string[]>>;

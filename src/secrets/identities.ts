@@ -52,7 +52,7 @@ export async function findIdentities(sources: IdentitySources): Promise<Identiti
   return {
     keys: [...new Set(found.flatMap(({ keys }) => keys))],
     looked: found.map(({ summary }) => summary),
-    ...(found.some(({ hasKeysOfSops }) => hasKeysOfSops) && { hasKeysOfSops: true }),
+    hasKeysOfSops: found.some(({ hasKeysOfSops }) => hasKeysOfSops) || undefined,
   };
 }
 

@@ -43,7 +43,7 @@ export interface KubeconfigOptions {
   /** CAs to trust in addition to the bundle's, as PEM, for example during a CA rotation. */
   readonly acceptedAuthorities?: readonly string[];
   /** Whom the certificate is for. Defaults to the admin. */
-  readonly subject?: { readonly user: string; readonly groups: readonly string[] } | undefined;
+  readonly subject?: { readonly user: string; readonly groups: readonly string[] };
 }
 
 export async function createKubeconfig(bundle: SecretsBundle, options: KubeconfigOptions): Promise<KubeconfigEntry> {
@@ -56,7 +56,7 @@ export async function createKubeconfig(bundle: SecretsBundle, options: Kubeconfi
 
   return {
     clusterName: options.clusterName,
-    ...(subject && { user: subject.user }),
+    user: subject?.user,
     server: options.endpoint,
     ca: encodePem(authorities.join('')),
     crt: encodePem(client.certPem),

@@ -66,7 +66,7 @@ export function readableSecrets(text: string, facts: TextFacts = {}): readonly R
       what,
       ...within[0],
       key,
-      ...(kind === 'secret' && { secret: name }),
+      secret: kind === 'secret' ? name : undefined,
     };
   });
 

@@ -18,7 +18,7 @@ import {
 } from '../talos/secrets-bundle.ts';
 import { SECRET_PATHS, secretIn } from './bundle-notes.ts';
 import { decodePem, encodePair, encodePem, generateToken } from './bundle.ts';
-import { fieldsOf, optional } from '../base/record.ts';
+import { fieldsOf } from '../base/record.ts';
 import { successorAlgorithm, type KeyName } from './bundle-keys.ts';
 
 interface GenerationContext {
@@ -65,9 +65,7 @@ async function newSecret(
 
   // Backdate the CA by an hour, so that a node with a slow clock accepts it.
   const since = new Date(now.getTime() - 3_600_000);
-  return encodePair(
-    await createAuthority({ algorithm, commonName, now: since, random, ...optional('organization', organization) }),
-  );
+  return encodePair(await createAuthority({ algorithm, commonName, now: since, random, organization }));
 }
 
 function currentSecret(bundle: SecretsBundle, name: SecretName): SecretValue {
@@ -145,7 +143,7 @@ function withSecret(bundle: SecretsBundle, { name, next }: SecretChange, now: Da
     return {
       ...bundle,
       secrets: { bootstraptoken: secrets.bootstraptoken, secretboxencryptionsecret: next.key },
-      ichor: { ...notes, ...optional('secretsKeyName', next.name), retired },
+      ichor: { ...notes, ...(next.name !== undefined && { secretsKeyName: next.name }), retired },
     };
   }
 

@@ -56,7 +56,7 @@ function runSops(args: readonly string[], file: string, { env, signal }: SopsPro
   const child = spawn('sops', args, {
     env: { ...own, GPG_TTY: env['GPG_TTY'] || terminalName() },
     stdio: ['ignore', 'ignore', 'pipe'],
-    ...(signal && { signal }),
+    signal,
   });
 
   // The option `timeout` would keep this process alive for that long if sops does not start.

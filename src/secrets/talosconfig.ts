@@ -55,7 +55,7 @@ export async function createTalosContext(bundle: SecretsBundle, options: TalosCo
   });
   return {
     endpoints: options.endpoints ?? [],
-    ...(options.nodes === undefined || options.nodes.length === 0 ? {} : { nodes: options.nodes }),
+    nodes: options.nodes === undefined || options.nodes.length === 0 ? undefined : options.nodes,
     ca: encodePem(client.caPem),
     crt: encodePem(client.certPem),
     key: encodePem(client.keyPem),
@@ -66,10 +66,7 @@ export async function createTalosContext(bundle: SecretsBundle, options: TalosCo
 export function renderTalosconfig(name: string, context: TalosContext): string {
   const { endpoints, nodes, ca, crt, key } = context;
   const certificate = { crt, key };
-  return renderContext(
-    { context: name, endpoints, ca, certificate, ...(nodes === undefined ? {} : { nodes }) },
-    '1.13',
-  );
+  return renderContext({ context: name, endpoints, ca, certificate, nodes }, '1.13');
 }
 
 /** Skips contexts that authenticate without certificates. */
@@ -230,8 +227,8 @@ function readContext(context: Readonly<Record<string, unknown>>): TalosContext |
 
   return {
     endpoints: [...list(context['endpoints']), ...target],
-    ...(typeof context['proxy-url'] === 'string' && { proxy: context['proxy-url'] }),
-    ...(nodes.length === 0 ? {} : { nodes }),
+    proxy: typeof context['proxy-url'] === 'string' ? context['proxy-url'] : undefined,
+    nodes: nodes.length === 0 ? undefined : nodes,
     ca,
     crt,
     key,

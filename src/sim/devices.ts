@@ -19,7 +19,7 @@ const nvidia = (productId: string, extension?: string): Device => ({
   productId,
   classId: '0302',
   driver: 'nvidia',
-  ...(extension === undefined ? {} : { extension }),
+  extension,
   isListedOnly: true,
   files: ['/dev/nvidia0', '/proc/driver/nvidia/version'],
 });

@@ -18,10 +18,10 @@ const fault = z.discriminatedUnion('kind', [
 
 const script = z.array(
   z.strictObject({
-    machine: z.string().exactOptional(),
-    method: z.string().exactOptional(),
-    nth: z.number().int().positive().exactOptional(),
-    times: z.number().int().positive().exactOptional(),
+    machine: z.string().optional(),
+    method: z.string().optional(),
+    nth: z.number().int().positive().optional(),
+    times: z.number().int().positive().optional(),
     fault,
   }),
 );

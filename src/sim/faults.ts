@@ -85,15 +85,15 @@ export type MachineFault =
   /** EPHEMERAL fills up with unused images and an image that is being pulled. */
   | {
       readonly kind: 'images';
-      readonly unusedBytes?: number | undefined;
-      readonly pulling?: { readonly image: string; readonly sizeBytes: number } | undefined;
+      readonly unusedBytes?: number;
+      readonly pulling?: { readonly image: string; readonly sizeBytes: number };
     }
   /** etcd's image cannot be pulled. `image` is the prefix of a missing image's name, or the endpoint of a mirror that refuses connections. */
   | { readonly kind: 'image-missing'; readonly image: string }
   /** Somebody writes a file below /var, as a pod with a hostPath does. */
   | { readonly kind: 'file'; readonly path: string }
   /** The machine is plugged into another network. `ip` replaces the address that DHCP or a container engine gives it. */
-  | { readonly kind: 'moved'; readonly subnet: string; readonly gateway: string; readonly ip?: string | undefined }
+  | { readonly kind: 'moved'; readonly subnet: string; readonly gateway: string; readonly ip?: string }
   /** DHCP assigns this address at the next boot, or immediately if `atOnce` is set. */
   | { readonly kind: 'address'; readonly ip: string; readonly atOnce: boolean };
 

@@ -43,7 +43,7 @@ function parseDiskContentEntry(text: string): DiskContentEntry {
       hint: `Write NODE=KIND or NODE/DISK=KIND; kinds are ${DISK_CONTENT_KINDS.join(', ')}.`,
     });
 
-  return { text, machine, kind, ...(disk === undefined ? {} : { disk: disk.replace(/^\/dev\//, '') }) };
+  return { text, machine, kind, disk: disk === undefined ? undefined : disk.replace(/^\/dev\//, '') };
 }
 
 function withDiskContent(
@@ -76,7 +76,7 @@ function withDiskContent(
 
 function holdingOf({ kind }: DiskContentEntry, { media }: MachineDefinition, config: string | undefined): DiskHolding {
   if (kind === 'boot-stick')
-    return { kind: 'iso', ...(media && { label: `TALOS_${media.talos.toUpperCase().replaceAll(/[.-]/g, '_')}` }) };
+    return { kind: 'iso', label: media && `TALOS_${media.talos.toUpperCase().replaceAll(/[.-]/g, '_')}` };
   if (kind !== 'talos') return { kind };
-  return { kind, ...(config === undefined ? {} : { config }) };
+  return { kind, config };
 }

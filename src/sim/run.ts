@@ -72,11 +72,11 @@ export async function runSimulator(options: RunSimulatorOptions): Promise<Runnin
     clock: time.clock,
     seed: options.seed ?? 'ichor',
     machines: options.machines,
-    ...(options.latencies === undefined ? {} : { latencies: options.latencies }),
-    ...(options.faults === undefined ? {} : { faults: options.faults }),
-    ...(options.validator === undefined ? {} : { validator: options.validator }),
-    ...(options.imageSource === undefined ? {} : { imageSource: options.imageSource }),
-    ...(options.factories === undefined ? {} : { pull: options.factories.pull }),
+    latencies: options.latencies,
+    faults: options.faults,
+    validator: options.validator,
+    imageSource: options.imageSource,
+    pull: options.factories?.pull,
   });
   const { services, close: closeServices } = await openServices(options, simulation);
   const factoryServer = options.factories === undefined ? undefined : await openFactoryServer(options.factories);
@@ -85,11 +85,11 @@ export async function runSimulator(options: RunSimulatorOptions): Promise<Runnin
     speed: options.speed,
     services,
     servesMachines: options.servesMachines ?? true,
-    ...(time.socket === undefined ? {} : { clock: time.socket }),
-    ...(factoryServer === undefined ? {} : { factory: factoryServer.socket }),
-    ...(options.worldFile === undefined ? {} : { worldFile: options.worldFile }),
-    ...(options.bindRealAddresses === undefined ? {} : { bindRealAddresses: options.bindRealAddresses }),
-    ...(options.onProblem === undefined ? {} : { onProblem: options.onProblem }),
+    clock: time.socket,
+    factory: factoryServer?.socket,
+    worldFile: options.worldFile,
+    bindRealAddresses: options.bindRealAddresses,
+    onProblem: options.onProblem,
   });
   const endFetches = fetchConfigs({
     simulation,

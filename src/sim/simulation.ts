@@ -365,8 +365,8 @@ function summaryOf(view: MachineView): MachineSummary {
     nodeReady: view.node !== undefined && view.node.hasNetwork && view.node.isKubeletUp,
     ownsVip: network.addresses.some(({ source }) => source === 'vip'),
     ...(run === undefined ? {} : { talos: run.version.text, bootId: run.bootId }),
-    ...(machine.installation === undefined ? {} : { installedOn: machine.installation.disk }),
-    ...(schematic === undefined ? {} : { schematic }),
+    installedOn: machine.installation?.disk,
+    schematic,
   };
 }
 
@@ -376,7 +376,7 @@ function imagesOf(machines: readonly MachineDefinition[]): World['images'] {
     machines.flatMap(({ media }) => {
       if (media?.schematic === undefined) return [];
       const { schematic, extensions = [], kernelArgs = [], overlay } = media;
-      return [[schematic, { extensions, kernelArgs, ...(overlay && { overlay }) }] as const];
+      return [[schematic, { extensions, kernelArgs, overlay }] as const];
     }),
   );
 }

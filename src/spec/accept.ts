@@ -1,5 +1,4 @@
 /** `accept`: warnings that the owner of the file has decided to live with. */
-import { optional } from '../base/record.ts';
 import { nearest } from '../catalog/nearest.ts';
 import { byRule, RULES, whyNotAcceptable, type Rule } from '../reference/rules/rules.ts';
 import type { Finding } from './finding.ts';
@@ -38,7 +37,7 @@ export function invalidAcceptances(cluster: ClusterAcceptances): readonly Findin
         ...byRule('accept-invalid'),
         message: `\`${name}\` cannot be accepted: ${why}`,
         hint: guess === undefined ? 'Remove the entry.' : `Did you mean \`${guess}\`?`,
-        ...optional('where', where),
+        where,
       },
     ];
   });
@@ -85,7 +84,7 @@ export function unusedAcceptances(
           : isPartly
             ? `Remove ${unaffectedNodes.join(', ')} from the entry.`
             : 'Remove the entry.',
-        ...optional('where', cluster.originOf(['accept', index, 'rule'])?.where),
+        where: cluster.originOf(['accept', index, 'rule'])?.where,
       },
     ];
   });

@@ -29,7 +29,7 @@ export function readAddonFiles(
       ...byRule('manifest-not-found'),
       message: `the manifest ${place} cannot be read: there is no such file`,
       hint: 'The path is relative to the cluster file.',
-      ...(where && { where }),
+      where,
     });
   }
 

@@ -1,5 +1,5 @@
 /** Converts each form of `network.cni`, from a plain name to a custom chart, to the model. */
-import { isRecord, optional } from '../base/record.ts';
+import { isRecord } from '../base/record.ts';
 import { mirrorOf } from './chart-mirror.ts';
 import type { Cni, CniWants } from './model.ts';
 import type { DocumentInput } from './schema/document.ts';
@@ -35,14 +35,14 @@ function assembleCniInstall(written: Exclude<CniMapInput, { urls: string[] }>, f
     return {
       product: 'cilium',
       ...versionAndValues(written.cilium.version, written.cilium.values),
-      ...optional('mirror', mirrorOf(written.cilium, file)),
+      mirror: mirrorOf(written.cilium, file),
     };
 
   const { version, values, manifests } = written.calico;
   return {
     product: 'calico',
     ...versionAndValues(version, values),
-    ...(manifests !== undefined && { manifests: resolveLocations(manifests, file) }),
+    manifests: manifests && resolveLocations(manifests, file),
   };
 }
 

@@ -1,5 +1,5 @@
 /** Builds the model of one node, expanding short forms such as `disk: nvme`, `address: 10.0.4.101` and `taints: {x: NoSchedule}`. */
-import { optional } from '../base/record.ts';
+import { withoutUndefined } from '../base/record.ts';
 import { isEmptyYaml } from '../base/yaml-text.ts';
 import type { BootPolicy } from '../catalog/boot.ts';
 import { splitPins } from '../catalog/extensions/pins.ts';
@@ -71,31 +71,29 @@ export function assembleNode(assembly: NodeAssembly): NodeSpec {
     kubernetes: withVPrefix(node.kubernetes ?? assembly.document.kubernetes),
     address: addressOf(assembly),
     ...unmanagedFlags(node),
-    ...optional('dnsName', node.dnsName),
-    ...optional('rebootMode', node.rebootMode),
+    dnsName: node.dnsName,
+    rebootMode: node.rebootMode,
     identity: identityOf(assembly),
     // A MAC or selector can match only a physical link, and containers have no physical links.
-    ...(node.platform === 'container' && { link: 'eth0' }),
+    link: node.platform === 'container' ? 'eth0' : undefined,
     ...(node.link !== undefined && { link: node.link }),
     links: (node.links ?? []).map((link) => linkOf(withOwnMac(assembly, link))),
     nameservers: node.nameservers ?? [],
     timeservers: node.timeservers ?? [],
-    ...(node.gateway !== undefined && { gateway: node.gateway }),
+    gateway: node.gateway,
     install: installOf(assembly),
     hardware: node.hardware ?? [],
     image: imageOf(node),
     volumes: Object.entries(node.volumes ?? {}).map(([volume, written]) => volumeOf(assembly, volume, written)),
     labels: node.labels ?? {},
-    ...(assembly.loadBalancerNodes.has(name) && { servesLoadBalancers: true }),
+    servesLoadBalancers: assembly.loadBalancerNodes.has(name) || undefined,
     annotations: node.annotations ?? {},
     taints: taintsOf(assembly),
     certSANs: node.certSANs ?? [],
     boot: bootOf(node),
-    ...(node.proxmox && {
-      proxmox: vmOf(node.proxmox, assembly),
-    }),
-    ...(node.power && { power: powerOf(node.power, assembly.file) }),
-    ...(node.notes && { notes: notesOf(node.notes) }),
+    proxmox: node.proxmox && vmOf(node.proxmox, assembly),
+    power: node.power && powerOf(node.power, assembly.file),
+    notes: node.notes && notesOf(node.notes),
     patches: patchesOf(assembly),
     origin: originAt(tree, ['nodes', name]) ?? { layer: { kind: 'node', name } },
   };
@@ -108,16 +106,14 @@ export function assembleNode(assembly: NodeAssembly): NodeSpec {
 function bootOf({ boot = {} }: NodeInput): BootPolicy {
   const { primary, backup, persistent, server, media } = boot;
   return {
-    ...(primary !== undefined && { primary }),
-    ...(backup !== undefined && { backup }),
-    ...(persistent === true && { persistent: true as const }),
-    ...(server !== undefined && { server: server.replace(/\/+$/, '') }),
-    ...(media !== undefined && {
-      media: {
-        ...(media.talos !== undefined && { talos: withVPrefix(media.talos) }),
-        ...(media.schematic !== undefined && { schematic: media.schematic }),
-      },
-    }),
+    primary,
+    backup,
+    persistent: persistent === true ? (true as const) : undefined,
+    server: server === undefined ? undefined : server.replace(/\/+$/, ''),
+    media: media && {
+      ...(media.talos !== undefined && { talos: withVPrefix(media.talos) }),
+      ...(media.schematic !== undefined && { schematic: media.schematic }),
+    },
   };
 }
 
@@ -129,7 +125,7 @@ function report(
   const where = (
     originAt(assembly.tree, ['nodes', assembly.name, ...path]) ?? originAt(assembly.tree, ['nodes', assembly.name])
   )?.where;
-  assembly.findings.push({ severity: 'error', ...problem, ...(where && { where }), node: assembly.name });
+  assembly.findings.push({ severity: 'error', ...problem, where, node: assembly.name });
 }
 
 function unmanagedFlags({
@@ -138,8 +134,8 @@ function unmanagedFlags({
 }: NodeInput): Pick<NodeSpec, 'hasUnmanagedLinks' | 'hasUnmanagedHostname'> {
   const isUnmanaged = address === 'unmanaged' || (typeof address === 'object' && 'unmanaged' in address);
   return {
-    ...(isUnmanaged && { hasUnmanagedLinks: true }),
-    ...(hostname === 'unmanaged' && { hasUnmanagedHostname: true }),
+    hasUnmanagedLinks: isUnmanaged || undefined,
+    hasUnmanagedHostname: hostname === 'unmanaged' ? true : undefined,
   };
 }
 
@@ -175,9 +171,9 @@ function identityOf({ node, document }: NodeAssembly): Identity {
 
   return {
     macs: macs.map(canonicalMac),
-    ...(node.uuid !== undefined && { uuid: node.uuid.toLowerCase() }),
-    ...(node.serial !== undefined && { serial: node.serial }),
-    ...(node.proxmox?.vmid !== undefined && { vmid: node.proxmox.vmid }),
+    uuid: node.uuid === undefined ? undefined : node.uuid.toLowerCase(),
+    serial: node.serial,
+    vmid: node.proxmox?.vmid,
   };
 }
 
@@ -253,7 +249,7 @@ function installOf(assembly: NodeAssembly): Install {
 
 function diskOf(assembly: NodeAssembly, path: Path, written: DiskInput): DiskSelector {
   if (typeof written === 'object') {
-    return withoutUndefined(written);
+    return selectorOf(written);
   }
 
   const type = DISK_TYPES.find((known) => known === written);
@@ -271,21 +267,10 @@ function diskOf(assembly: NodeAssembly, path: Path, written: DiskInput): DiskSel
   return {};
 }
 
-/** Drops undefined values. Zod types optional keys as `T | undefined`, but the model requires them to be absent. */
-function withoutUndefined(written: Exclude<DiskInput, string>): DiskSelector {
+/** Has only the keys that are written, in a fixed order. */
+function selectorOf(written: Exclude<DiskInput, string>): DiskSelector {
   const { serial, wwid, model, type, size, busPath, name, modalias, uuid, match } = written;
-  return {
-    ...(serial !== undefined && { serial }),
-    ...(wwid !== undefined && { wwid }),
-    ...(model !== undefined && { model }),
-    ...(type !== undefined && { type }),
-    ...(size !== undefined && { size }),
-    ...(busPath !== undefined && { busPath }),
-    ...(name !== undefined && { name }),
-    ...(modalias !== undefined && { modalias }),
-    ...(uuid !== undefined && { uuid }),
-    ...(match !== undefined && { match }),
-  };
+  return withoutUndefined({ serial, wwid, model, type, size, busPath, name, modalias, uuid, match });
 }
 
 function imageOf(node: NodeInput): ImageWants {
@@ -293,10 +278,10 @@ function imageOf(node: NodeInput): ImageWants {
   return {
     ...splitPins(written.extensions ?? []),
     kernelArgs: written.kernelArgs ?? [],
-    ...(written.schematic !== undefined && { schematic: written.schematic }),
-    ...(written.overlay !== undefined && { overlay: written.overlay }),
-    ...(written.installer !== undefined && { installer: written.installer }),
-    ...(written.factory !== undefined && { factory: factoryAddress(written.factory) }),
+    schematic: written.schematic,
+    overlay: written.overlay,
+    installer: written.installer,
+    factory: written.factory === undefined ? undefined : factoryAddress(written.factory),
     secureboot: written.secureboot ?? false,
     arch:
       written.arch ?? (written.overlay !== undefined || node.hardware?.some(findBoard) === true ? 'arm64' : 'amd64'),
@@ -331,17 +316,17 @@ function volumeOf(assembly: NodeAssembly, name: string, written: VolumeInput): V
 
   return {
     name,
-    ...(minSizeBytes !== undefined && { minSizeBytes }),
-    ...(maxSizeBytes !== undefined && { maxSizeBytes }),
-    ...(isRelativeSize(String(written.maxSize)) && { relativeMaxSize: String(written.maxSize) }),
+    minSizeBytes,
+    maxSizeBytes,
+    relativeMaxSize: isRelativeSize(String(written.maxSize)) ? String(written.maxSize) : undefined,
     grow: written.grow ?? false,
-    ...(written.grow === false && { neverGrows: true }),
+    neverGrows: written.grow === false ? true : undefined,
     disk:
       written.disk === undefined
         ? {}
         : volumeDiskOf(assembly, written, diskOf(assembly, [...path, 'disk'], written.disk)),
-    ...(written.filesystem !== undefined && { filesystem: written.filesystem }),
-    ...(written.encryption && { encryption: written.encryption }),
+    filesystem: written.filesystem,
+    encryption: written.encryption,
     kind: written.kind ?? (SYSTEM_VOLUMES.includes(name) ? 'system' : 'user'),
   };
 }
@@ -395,8 +380,7 @@ function patchesOf(assembly: NodeAssembly): readonly Patch[] {
     }
 
     if (!item.value.startsWith('@')) {
-      if (!isEmptyYaml(item.value))
-        patches.push({ text: item.value, origin: item.origin, ...(item.written && { written: item.written }) });
+      if (!isEmptyYaml(item.value)) patches.push({ text: item.value, origin: item.origin, written: item.written });
       continue;
     }
 

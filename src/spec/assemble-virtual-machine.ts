@@ -1,4 +1,5 @@
 /** Converts a node's `proxmox` key to the model, with sizes in bytes and the API URL parsed. */
+import { withoutUndefined } from '../base/record.ts';
 import { derivedMac } from './made-identity.ts';
 import type { NodeSpec } from './model.ts';
 import type { NodeInput } from './schema/node.ts';
@@ -132,12 +133,4 @@ export function apiOf(
 
 function sizeOf(written: string | number | undefined): bigint | undefined {
   return written === undefined ? undefined : parseSize(String(written));
-}
-
-type WithoutUndefined<T> = { [Key in keyof T]?: Exclude<T[Key], undefined> };
-
-/** Drops undefined values. Zod types optional keys as `T | undefined`, but the model requires them to be absent. */
-function withoutUndefined<T extends object>(written: T): WithoutUndefined<T>;
-function withoutUndefined(written: object): object {
-  return Object.fromEntries(Object.entries(written).filter(([, value]) => value !== undefined));
 }

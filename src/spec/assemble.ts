@@ -44,24 +44,20 @@ export function assembleCluster(input: AssembleInput): {
     scheduleOnControlPlanes: document.scheduling ?? false,
     certSANs: document.certSANs ?? [],
     limits: limitsOf(document.limits, nodes),
-    ...(document.gates && { gates: Object.entries(document.gates).map(([name, gate]) => ({ name, ...gate })) }),
-    ...(document.accept && { accept: document.accept }),
+    gates: document.gates && Object.entries(document.gates).map(([name, gate]) => ({ name, ...gate })),
+    accept: document.accept,
     features: featuresOf(input),
-    ...(document.bootstrap && {
-      bootstrap: assembleBootstrap(document.bootstrap, { ...input, cni: network.cni, findings }),
-    }),
-    ...(document.gitops && { gitops: document.gitops }),
-    ...(document.keep && {
-      keep: {
-        secrets: document.keep.secrets,
-        file: resolveRelativeToFile(file, document.keep.file ?? 'kept.sops.yaml'),
-      },
-    }),
-    ...(document.backup && { backup: backupOf(document.backup, file) }),
-    ...(document.chartLogins && { chartLogins: chartLoginsOf(document.chartLogins, input.file) }),
-    ...(document.podImages && { podImages: podImagesOf(document.podImages) }),
-    ...(document.variables && { variables: document.variables }),
-    ...(document.literal && { literal: document.literal }),
+    bootstrap: document.bootstrap && assembleBootstrap(document.bootstrap, { ...input, cni: network.cni, findings }),
+    gitops: document.gitops,
+    keep: document.keep && {
+      secrets: document.keep.secrets,
+      file: resolveRelativeToFile(file, document.keep.file ?? 'kept.sops.yaml'),
+    },
+    backup: document.backup && backupOf(document.backup, file),
+    chartLogins: document.chartLogins && chartLoginsOf(document.chartLogins, input.file),
+    podImages: document.podImages && podImagesOf(document.podImages),
+    variables: document.variables,
+    literal: document.literal,
     nodes,
     originOf: (path) => originAt(tree, path),
   };
@@ -75,11 +71,11 @@ function limitsOf(written: DocumentInput['limits'], nodes: readonly NodeSpec[]):
   const { maxUnavailable = 1, canary, waves, windows, upgradeOnlyControlPlane, onFailure } = written ?? {};
   return {
     maxUnavailable,
-    ...(upgradeOnlyControlPlane === 'unattended' && { upgradeOnlyControlPlane }),
-    ...(onFailure !== 'stop' && { onFailure: 'revert' }),
-    ...(canary === undefined ? {} : { canary }),
-    ...(waves === undefined ? {} : { waves: waves.map((wave) => waveOf(wave, nodes)) }),
-    ...(windows === undefined ? {} : { windows: windows.map(readWindow) }),
+    upgradeOnlyControlPlane: upgradeOnlyControlPlane === 'unattended' ? upgradeOnlyControlPlane : undefined,
+    onFailure: onFailure !== 'stop' ? 'revert' : undefined,
+    canary,
+    waves: waves && waves.map((wave) => waveOf(wave, nodes)),
+    windows: windows && windows.map(readWindow),
   };
 }
 
@@ -91,7 +87,7 @@ function waveOf({ nodes: named = [], labels, windows }: WrittenWave, nodes: read
   );
   return {
     nodes: [...new Set([...named, ...labelled.map(({ name }) => name)])],
-    ...(windows === undefined ? {} : { windows: windows.map(readWindow) }),
+    windows: windows && windows.map(readWindow),
   };
 }
 
@@ -106,7 +102,7 @@ function chartLoginsOf(
 }
 
 function podImagesOf({ test, helm }: NonNullable<DocumentInput['podImages']>): NonNullable<Cluster['podImages']> {
-  return { ...(test === undefined ? {} : { test }), ...(helm === undefined ? {} : { helm }) };
+  return { test, helm };
 }
 
 function endpointOf(document: DocumentInput, tree: MapTree, findings: Finding[]): Endpoint {
@@ -135,7 +131,7 @@ function endpointOf(document: DocumentInput, tree: MapTree, findings: Finding[])
     url: match === null || isImplied ? written.url : `https://${match[1]}:${port}`,
     host,
     port,
-    ...(outside !== undefined && { outside }),
+    outside,
   };
 }
 
@@ -146,12 +142,12 @@ function networkOf(document: DocumentInput, file: string): ClusterNetwork {
   const prism = written.kubePrism;
 
   return {
-    ...(written.subnet !== undefined && { subnet: written.subnet }),
-    ...(written.gateway !== undefined && { gateway: written.gateway }),
+    subnet: written.subnet,
+    gateway: written.gateway,
     nameservers: written.nameservers ?? [],
     timeservers: written.timeservers ?? [],
     searchDomains: written.searchDomains ?? [],
-    ...(written.vip !== undefined && { vip: written.vip }),
+    vip: written.vip,
     pods: listOf(written.pods, IPV4_RANGES.pods),
     services: listOf(written.services, IPV4_RANGES.services),
     domain: written.domain ?? 'cluster.local',
@@ -204,7 +200,7 @@ function featureOf({ document, tree, file }: AssembleInput, name: string): reado
     {
       name,
       options: written === undefined && first !== undefined ? (ofNodes[first] ?? {}) : common,
-      ...(first === undefined ? {} : { ofNodes }),
+      ofNodes: first === undefined ? undefined : ofNodes,
       nodes,
       origin: origin ?? { layer: { kind: 'cluster' } },
     },

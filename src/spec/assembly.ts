@@ -22,7 +22,7 @@ export function originAt(tree: MapTree, path: Path): Origin | undefined {
   const found = treeAt(tree, path);
   if (found === undefined) return undefined;
   const where = found.kind === 'scalar' ? found.origin.where : (keyWhereAt(tree, path) ?? found.origin.where);
-  return { layer: found.origin.layer, ...(where && { where }) };
+  return { layer: found.origin.layer, where };
 }
 
 /** Internally, versions always have a `v` prefix. */

@@ -1,5 +1,4 @@
 /** The keys `chart` and `repository`, which make Ichor fetch an add-on's Helm chart from a mirror. */
-import { optional } from '../base/record.ts';
 import { resolveRelativeToFile } from './secret-reference.ts';
 
 export interface ChartMirror {
@@ -36,7 +35,7 @@ export function locateChart(published: ChartLocation, mirror: ChartMirror = {}):
   const { chart = published.chart, repository = published.repository } = mirror;
   if (chart.includes('/')) return { chart };
   if (repository?.startsWith('oci://') === true) return { chart: `${repository.replace(/\/+$/, '')}/${chart}` };
-  return { chart, ...optional('repository', repository) };
+  return { chart, ...(repository !== undefined && { repository }) };
 }
 
 /** A value without a slash is a chart name, not a path. */

@@ -49,12 +49,14 @@ export function staticAddressText(node: NodeSpec, network: ClusterNetwork): stri
       gateways: gateway === undefined ? [] : [gateway],
       nameservers: node.nameservers.length > 0 ? node.nameservers : network.nameservers,
       timeservers: node.timeservers.length > 0 ? node.timeservers : network.timeservers,
-      ...(vlan !== undefined && { vlan: Number(vlan) }),
+      vlan: vlan === undefined ? undefined : Number(vlan),
       // Use the same VLAN link name as the machine config will.
-      ...(parent !== undefined &&
-        (own !== undefined || name.length > MAX_LINK_NAME_LENGTH) && { vlanName: vlanLinkName(parent, vlan) }),
-      ...(node.hasUnmanagedHostname !== true && { hostname }),
-      ...(domain.length > 0 && { domain: domain.join('.') }),
+      vlanName:
+        parent !== undefined && (own !== undefined || name.length > MAX_LINK_NAME_LENGTH)
+          ? vlanLinkName(parent, vlan)
+          : undefined,
+      hostname: node.hasUnmanagedHostname !== true ? hostname : undefined,
+      domain: domain.length > 0 ? domain.join('.') : undefined,
     }),
   );
 }

@@ -1,5 +1,4 @@
 /** `gitops` of the cluster file, with its references to secrets. */
-import { optional } from '../base/record.ts';
 import { mirrorOf, type ChartMirror } from './chart-mirror.ts';
 import type { Cluster, SecretReference } from './model.ts';
 import { resolveLocations } from './assemble-cni.ts';
@@ -71,13 +70,13 @@ function argoCdOf(written: RawSettings, file: string): ArgoCdWants {
   const { values, labels, annotations, pullSecrets, recurse, release } = written;
   return {
     ...repositoryOf(written, file),
-    ...optional('mirror', mirrorOf(written, file)),
-    ...(isRecord(values) && { values }),
-    ...(typeof release === 'string' && { release }),
-    ...(recurse === true && { recurse }),
-    ...(isRecord(labels) && { labels: pickStrings(labels, Object.keys(labels)) }),
-    ...(isRecord(annotations) && { annotations: pickStrings(annotations, Object.keys(annotations)) }),
-    ...(isRecord(pullSecrets) && { pullSecrets: pullSecretsOf(pullSecrets, file) }),
+    mirror: mirrorOf(written, file),
+    values: isRecord(values) ? values : undefined,
+    release: typeof release === 'string' ? release : undefined,
+    recurse: recurse === true ? recurse : undefined,
+    labels: isRecord(labels) ? pickStrings(labels, Object.keys(labels)) : undefined,
+    annotations: isRecord(annotations) ? pickStrings(annotations, Object.keys(annotations)) : undefined,
+    pullSecrets: isRecord(pullSecrets) ? pullSecretsOf(pullSecrets, file) : undefined,
   };
 }
 

@@ -95,13 +95,13 @@ function nullable(schema: Json): Json {
   if (!isRecord(schema)) return schema;
 
   const { description, anyOf, ...rest } = schema;
-  const descriptionField = description === undefined ? {} : { description };
+
   if (typeof schema['type'] === 'string' && schema['enum'] === undefined && schema['const'] === undefined)
     return { ...schema, type: [schema['type'], 'null'] };
 
   const branches =
     Array.isArray(anyOf) && Object.keys(rest).length === 0 ? anyOf : [anyOf === undefined ? rest : { ...rest, anyOf }];
-  return { ...descriptionField, anyOf: [...branches, { type: 'null' }] };
+  return { ...(description !== undefined && { description }), anyOf: [...branches, { type: 'null' }] };
 }
 
 /** Adds the catalogue's profile names as completions for `hardware`. */
@@ -144,7 +144,7 @@ function featureSchema({ title, options }: FeatureDefinition): Json {
 
 function optionSchema({ kind, brief, values }: FeatureOption): Json {
   // Options that accept a reference or several forms get no type here; the loader validates them.
-  const type = kind === 'boolean' || kind === 'number' ? { type: [kind, 'null'] } : {};
+  const type = (kind === 'boolean' || kind === 'number') && { type: [kind, 'null'] };
   return { description: brief, ...type, ...(values === undefined ? {} : { examples: values }) };
 }
 

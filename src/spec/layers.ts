@@ -46,7 +46,7 @@ const NETWORK_KEYS = ['nameservers', 'timeservers', 'gateway'];
 export function readLayers(path: string, readFile: ReadFile): Layers {
   const readContext: ReadContext = { readFile, findings: [] };
   const tree = readFileLayer(readContext, { path, isBase: false, chain: [] });
-  return { ...(tree && { tree }), findings: readContext.findings };
+  return { tree, findings: readContext.findings };
 }
 
 export interface ResolvedNodes {

@@ -89,8 +89,8 @@ export async function loadCluster(options: LoadOptions): Promise<LoadResult> {
   found.push(...invisibleCharacterFindings(sources, found));
 
   return {
-    ...(isWhole && assembled.cluster && { cluster: assembled.cluster }),
-    ...(assembled.cluster && { understood: assembled.cluster }),
+    cluster: isWhole && assembled.cluster ? assembled.cluster : undefined,
+    understood: assembled.cluster,
     findings: inOrder(found),
     framed: inOrder,
   };

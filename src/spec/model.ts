@@ -144,7 +144,7 @@ export interface ImageWants {
   readonly overlay?: {
     readonly name: string;
     readonly image: string;
-    readonly options?: Readonly<Record<string, unknown>> | undefined;
+    readonly options?: Readonly<Record<string, unknown>>;
   };
   readonly installer?: string;
   readonly factory?: string;
@@ -219,11 +219,11 @@ export interface Feature {
 
 /** Free-form notes for operators, used only by `ichor runbook`. */
 export interface MachineNotes {
-  readonly description?: string | undefined;
-  readonly location?: string | undefined;
+  readonly description?: string;
+  readonly location?: string;
   readonly firmware?: readonly string[];
   readonly spareMedia?: readonly string[];
-  readonly lastDrill?: string | undefined;
+  readonly lastDrill?: string;
 }
 
 export interface NodeSpec {
@@ -315,9 +315,9 @@ export type Gate =
 export interface ObjectGate {
   readonly apiVersion: string;
   readonly kind: string;
-  readonly namespace?: string | undefined;
-  readonly name?: string | undefined;
-  readonly labels?: Readonly<Record<string, string>> | undefined;
+  readonly namespace?: string;
+  readonly name?: string;
+  readonly labels?: Readonly<Record<string, string>>;
   /** `Ready`, `Synchronizing=False` or `status.phase!=InProgress`. */
   readonly condition: string;
 }
@@ -325,16 +325,16 @@ export interface ObjectGate {
 interface GateCommands {
   readonly name: string;
   /** Runs before a node goes down, when all checks have passed. */
-  readonly before?: readonly string[] | undefined;
+  readonly before?: readonly string[];
   /** Runs when the node is back, before the checks. */
-  readonly after?: readonly string[] | undefined;
+  readonly after?: readonly string[];
 }
 
 /** An entry under `accept`: a warning that the user has acknowledged, with the reason. */
 export interface Acceptance {
   readonly rule: string;
   /** If absent, the entry covers every node and the cluster as a whole. */
-  readonly nodes?: readonly string[] | undefined;
+  readonly nodes?: readonly string[];
   readonly reason: string;
 }
 

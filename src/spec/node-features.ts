@@ -177,15 +177,15 @@ function featureContext(cluster: Cluster, node: NodeSpec, feature: Feature): Omi
       isChosen:
         feature.ofNodes?.[node.name] !== undefined ||
         cluster.originOf(['features', feature.name, 'nodes']) !== undefined,
-      ...(node.proxmox === undefined ? {} : { proxmox: proxmoxLocation(node.proxmox) }),
-      ...(hasKubeletFields(node) && { hasKubeletFields: true }),
+      proxmox: node.proxmox && proxmoxLocation(node.proxmox),
+      hasKubeletFields: hasKubeletFields(node) || undefined,
       isPatched: (word) => patchesMention(node, word),
       optionsOf: (name) => featureOptionsOn(cluster, name, node.name),
     },
     cluster: {
       name: cluster.name,
-      ...(network.subnet === undefined ? {} : { subnet: network.subnet }),
-      ...(network.vip === undefined ? {} : { vip: network.vip }),
+      subnet: network.subnet,
+      vip: network.vip,
       pods: network.pods,
       services: network.services,
       nodeCount: cluster.nodes.length,
@@ -230,8 +230,8 @@ function oldestTalosVersion(nodes: readonly NodeSpec[]): string | undefined {
 
 function proxmoxLocation({ host, vmid, api }: VirtualMachine): NonNullable<FeatureUse['node']['proxmox']> {
   return {
-    ...(host === undefined ? {} : { host }),
-    ...(vmid === undefined ? {} : { vmid }),
+    host,
+    vmid,
     ...(api === undefined ? {} : { url: `https://${api.host}:${api.port}`, trust: trustOf(api) }),
   };
 }
@@ -299,7 +299,7 @@ export function withSecrets(cluster: Cluster, valueOf: (secret: FeatureSecret) =
     const filled = (map: FeatureOptions, node?: string): FeatureOptions => {
       const replace = (value: unknown, path: readonly string[]): unknown => {
         const reference = parseSecretReference(value, cluster.file);
-        const place = { feature: name, path, ...(node === undefined ? {} : { node }) };
+        const place = { feature: name, path, node };
         if (reference !== undefined) return valueOf({ ...place, reference });
         if (Array.isArray(value)) return value.map((item, index) => replace(item, [...path, String(index)]));
         return isRecord(value) ? replaceAll(value, path) : value;

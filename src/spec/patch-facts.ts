@@ -100,7 +100,7 @@ function documentOf(patch: Patch, { value, place }: WrittenPatch): PatchDocument
   const { kind, name } = value;
   return {
     kind: typeof kind === 'string' ? kind : 'v1alpha1',
-    ...(typeof name === 'string' && { name }),
+    name: typeof name === 'string' ? name : undefined,
     value,
     patch,
     place,

@@ -1,5 +1,4 @@
 /** The model of a node's `power` key: how its machine is powered on and off. A VM with `proxmox.url` does not need the key. */
-import { optional } from '../base/record.ts';
 import { parseIp } from './ip.ts';
 import type { SecretReference } from './model.ts';
 import type { PowerInput } from './schema/power.ts';
@@ -77,19 +76,19 @@ export function powerOf(written: PowerInput, file: string): PowerSpec {
   });
 
   return {
-    ...(wol !== false && { wol: wol === true ? {} : optional('broadcast', wol.broadcast) }),
-    ...(shelly && { shelly: plugOf('shelly', shelly, file) }),
-    ...(tasmota && { tasmota: plugOf('tasmota', tasmota, file) }),
-    ...(command && { command: { ...command, env: Object.fromEntries(references) } }),
+    ...(wol !== false && { wol: wol === true ? {} : wol.broadcast === undefined ? {} : { broadcast: wol.broadcast } }),
+    shelly: shelly && plugOf('shelly', shelly, file),
+    tasmota: tasmota && plugOf('tasmota', tasmota, file),
+    command: command && { ...command, env: Object.fromEntries(references) },
     manual: manual === true ? {} : manual,
     netboot: written.netboot === true,
-    ...(redfish && { redfish: deviceOf('redfish', redfish, file) }),
-    ...(ipmi && { ipmi: deviceOf('ipmi', ipmi, file) }),
-    ...(pikvm && { pikvm: deviceOf('pikvm', pikvm, file) }),
-    ...(amt && { amt: deviceOf('amt', amt, file) }),
+    redfish: redfish && deviceOf('redfish', redfish, file),
+    ipmi: ipmi && deviceOf('ipmi', ipmi, file),
+    pikvm: pikvm && deviceOf('pikvm', pikvm, file),
+    amt: amt && deviceOf('amt', amt, file),
     offMs: millisecondsOf(written.offTime) ?? DEFAULT_POWER.offMs,
     bootMs: millisecondsOf(written.bootTimeout) ?? DEFAULT_POWER.bootMs,
-    ...optional('console', written.console),
+    console: written.console,
     written,
   };
 }
@@ -124,8 +123,8 @@ function plugOf(kind: 'shelly' | 'tasmota', written: NonNullable<PowerInput['she
     ...deviceOf(kind, written, file),
     outlet: written.outlet ?? (kind === 'shelly' ? 0 : 1),
     acRestore: written.acRestore === true,
-    ...optional('id', written.id?.replaceAll(/[:-]/g, '').toLowerCase()),
-    ...optional('minWatts', written.minWatts),
+    id: written.id?.replaceAll(/[:-]/g, '').toLowerCase(),
+    minWatts: written.minWatts,
   };
 }
 
@@ -140,12 +139,12 @@ function deviceOf(
 
   return {
     ...parseDeviceAddress(kind, address),
-    ...(secret && { login: { ...optional('username', pair?.username), secret } }),
-    ...optional('fingerprint', fingerprint?.replaceAll(/^sha256[:=]|:/gi, '').toLowerCase()),
-    ...optional('ca', ca === undefined ? undefined : resolveRelativeToFile(file, ca)),
-    ...optional('isInsecure', insecure),
-    ...optional('system', system),
-    ...optional('cipherSuite', cipherSuite),
+    login: secret && { username: pair?.username, secret },
+    fingerprint: fingerprint?.replaceAll(/^sha256[:=]|:/gi, '').toLowerCase(),
+    ca: ca === undefined ? undefined : resolveRelativeToFile(file, ca),
+    isInsecure: insecure,
+    system,
+    cipherSuite,
   };
 }
 

@@ -123,7 +123,7 @@ export function repositoryAt(text: string): RepositoryUrl | undefined {
     port,
     path,
     username,
-    ...(protocol === 'ssh' && isRelative && !isOfForge && { belowHome: text.trim() }),
+    belowHome: protocol === 'ssh' && isRelative && !isOfForge ? text.trim() : undefined,
   };
 }
 

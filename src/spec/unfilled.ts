@@ -50,7 +50,7 @@ export function unfilledFinding(
   // Empty variables and placeholders in files or manifests may be intended. They are warnings, unless the name suggests a secret.
   const mayBeIntended = kind === 'empty' || path.some((step) => PASS_THROUGH_KEYS.has(step));
   const severity = mayBeIntended && !isSecretVariable(text.replaceAll(/\W/g, '')) ? 'warning' : 'error';
-  return { severity, ...problem, node, ...(where === undefined ? {} : { where }) };
+  return { severity, ...problem, node, where };
 }
 
 /** Keys whose values Talos passes on to other programs. */

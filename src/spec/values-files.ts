@@ -61,7 +61,7 @@ function documentsOf(
   const [, name = item, key] = /^@?(.*?)(?:#([\w-]+))?$/.exec(item) ?? [];
   const path = resolveRelativeToFile(where?.file ?? file, name);
   const none = (finding: Finding): readonly Fields[] => {
-    findings.push({ ...(where && { where }), ...finding });
+    findings.push({ where, ...finding });
     return [];
   };
   const text = readThirdPartyFile(path);

@@ -7,9 +7,9 @@ export interface SnapshotStore {
    */
   save(chunks: AsyncIterable<Uint8Array>, how?: SnapshotOccasion): Promise<string>;
   /** Why `save` is certain to be refused. It changes nothing. */
-  obstacle?(): Promise<{ readonly message: string; readonly hint?: string | undefined } | undefined>;
+  obstacle?(): Promise<{ readonly message: string; readonly hint?: string } | undefined>;
   /** Absent if the run can never take the daily backup of a cluster without backup settings. */
-  readonly daily?: DailyBackupStore | undefined;
+  readonly daily?: DailyBackupStore;
 }
 
 export interface DailyBackupStore {

@@ -43,7 +43,7 @@ export function createInProcessConnector(options: InProcessOptions): TalosConnec
     },
     secure(target, credentials, { via } = {}) {
       const channel = createRouterChannel(network, via ?? target, { mode: 'secure', credentials });
-      return createSession({ clock, channel, target, specs, ...(via === undefined ? {} : { via }) });
+      return createSession({ clock, channel, target, specs, via });
     },
     either(target, credentials, pin = {}) {
       const channel = createRouterChannel(network, target, { mode: 'either', credentials, ...pin });

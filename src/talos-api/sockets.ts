@@ -39,7 +39,7 @@ export function createTalosConnector(options: SocketOptions): TalosConnector {
     secure(target, credentials, { via } = {}) {
       const identity: ConnectionIdentity = { mode: 'secure', context: () => contexts.of(credentials) };
       const channel = createSocketChannel(via ?? target, identity, dialer);
-      return createSession({ clock, target, specs, channel, ...(via === undefined ? {} : { via }) });
+      return createSession({ clock, target, specs, channel, via });
     },
     either(target, credentials, pin = {}) {
       const identity: ConnectionIdentity = { mode: 'either', context: () => contexts.of(credentials), ...pin };

@@ -29,8 +29,8 @@ export interface Document {
 export function documentOf(value: PlainObject): Document {
   const { apiVersion, kind, name } = value;
   return {
-    ...(typeof apiVersion === 'string' ? { apiVersion } : {}),
-    ...(typeof kind === 'string' ? { kind } : {}),
+    apiVersion: typeof apiVersion === 'string' ? apiVersion : undefined,
+    kind: typeof kind === 'string' ? kind : undefined,
     ...(typeof kind === 'string' && typeof name === 'string' ? { name } : {}),
     value,
   };

@@ -1,6 +1,5 @@
 /** Completes the items of the bootstrap chain that name something in Git. Git is read once for a command, so a run installs what it planned. */
 import { IchorError } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
 import type { Manifest } from '../../kubernetes/port.ts';
 import { repositoryToRead } from '../../spec/gitops.ts';
 import type { Cluster } from '../../spec/model.ts';
@@ -46,7 +45,12 @@ export class GitItems {
 
     const { checkout } = repositoryToRead(cluster) ?? {};
     const chart = findNamedChart(inGit, charts, role === 'crds');
-    return { ...recipe, ...optional('version', chart.version), source: { ...sourceOf(chart, checkout), role } };
+
+    return {
+      ...recipe,
+      ...(chart.version !== undefined && { version: chart.version }),
+      source: { ...sourceOf(chart, checkout), role },
+    };
   }
 
   /** Undefined if no repository is read, as in a simulation without a checkout. */

@@ -1,5 +1,4 @@
 /** Turns the bootstrap chain into add-ons, each of which follows the earlier ones. */
-import { optional } from '../../base/record.ts';
 import type {
   Bootstrap,
   BootstrapChart,
@@ -120,17 +119,17 @@ function releaseRecipe(item: BootstrapChart): Recipe {
 function chartFields(item: BootstrapChart, role: ChartRole): Omit<Recipe, 'name' | 'product' | 'title'> {
   const { name, path, chart, repository, version, values = {}, manifests = [] } = item;
   const namespace = item.namespace ?? USUAL_NAMESPACES[role] ?? 'default';
-  const inGit = { name, ...optional('namespace', item.namespace), ...optional('values', item.values) };
+  const inGit = { name, namespace: item.namespace, values: item.values };
 
   return {
-    ...optional('version', version),
-    written: { ...optional('version', version), values },
+    version,
+    written: { ...(version !== undefined && { version }), values },
     source:
       chart === undefined
         ? files(manifests, namespace)
-        : { kind: 'chart', chart, ...optional('repository', repository), release: name, namespace, values, role },
+        : { kind: 'chart', chart, repository, release: name, namespace, values, role },
     objects: [],
-    item: { role, path, ...optional('helmfile', item.helmfile), ...(isInGit(item) && { inGit }) },
+    item: { role, path, helmfile: item.helmfile, inGit: isInGit(item) ? inGit : undefined },
   };
 }
 

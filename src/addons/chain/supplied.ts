@@ -1,5 +1,4 @@
 /** Reads the objects that `bootstrap.secrets` supplies before the first sync. */
-import { optional } from '../../base/record.ts';
 import { readManifests } from '../../kubernetes/addons/manifests.ts';
 import type { Manifest } from '../../kubernetes/port.ts';
 import type { ReferencedSecret } from '../../spec/bootstrap/model.ts';
@@ -33,5 +32,5 @@ async function readSecret(
   for (const [key, reference] of Object.entries(references))
     if (reference.isEphemeral !== true) data[key] = Buffer.from(await sources.secret(reference)).toString('base64');
 
-  return { apiVersion: 'v1', kind: 'Secret', metadata: { name, ...optional('namespace', namespace) }, data };
+  return { apiVersion: 'v1', kind: 'Secret', metadata: { name, ...(namespace !== undefined && { namespace }) }, data };
 }

@@ -1,6 +1,6 @@
 /** Finds the charts that Argo CD renders: in Applications, and in ApplicationSets whose only variables are repository folders. */
 import { matchesGlob } from '../../base/glob.ts';
-import { fieldsOf, isRecord, listField, optional, textField, type Fields } from '../../base/record.ts';
+import { fieldsOf, isRecord, listField, textField, type Fields } from '../../base/record.ts';
 import { merge } from '../../base/merge.ts';
 import {
   chartReference,
@@ -44,7 +44,7 @@ function chartsOf(application: Fields, document: GitDocument, files: GitFiles): 
       sources,
       files,
       file: document.file,
-      ...optional('folder', folder),
+      folder,
     });
     const found =
       folder === undefined ? (remote ?? []).map((one) => ({ ...one, values })) : chartsOfFolder(folder, files, values);
@@ -53,7 +53,7 @@ function chartsOf(application: Fields, document: GitDocument, files: GitFiles): 
       withDoubts<GitChart>(
         {
           name,
-          ...optional('isFolder', one.isFolder),
+          isFolder: one.isFolder,
           place: `${String(document.fields['kind'])} ${name} (${document.file})`,
           ...declaredBy(document),
           source: {
@@ -63,7 +63,7 @@ function chartsOf(application: Fields, document: GitDocument, files: GitFiles): 
             namespace: textField(fieldsOf(spec['destination']), 'namespace') ?? 'kube-system',
             values: one.values,
           },
-          ...optional('version', one.version),
+          version: one.version,
           unknown: [],
         },
         doubts,
@@ -84,7 +84,7 @@ function remoteChart(source: Fields): readonly Omit<Dependency, 'values'>[] | un
     if (chart === undefined) return undefined;
     return repository === undefined
       ? []
-      : [{ chart: chartReference(chart, repository), ...optional('version', version) }];
+      : [{ chart: chartReference(chart, repository), ...(version !== undefined && { version }) }];
   }
 
   // Such a source only lends its files to another.
@@ -99,7 +99,7 @@ function remoteChart(source: Fields): readonly Omit<Dependency, 'values'>[] | un
   return [
     {
       chart: { chart: repository.replace(/\/+$/, '') },
-      ...optional('version', isDigest ? undefined : version),
+      version: isDigest ? undefined : version,
       unknown,
     },
   ];

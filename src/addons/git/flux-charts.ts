@@ -1,5 +1,5 @@
 /** Charts that Flux installs: HelmReleases with their HelmRepository or OCIRepository. */
-import { fieldsOf, isRecord, listField, optional, textField, type Fields } from '../../base/record.ts';
+import { fieldsOf, isRecord, listField, textField, type Fields } from '../../base/record.ts';
 import { merge } from '../../base/merge.ts';
 import {
   chartReference,
@@ -34,7 +34,7 @@ export function fluxCharts(documents: readonly GitDocument[], files: GitFiles): 
         {
           // A prefix of an overlay does not change the name by which the chain knows the release.
           name: written.includes('${') ? name : written,
-          ...optional('isFolder', isFolder),
+          isFolder,
           place: `HelmRelease ${name} (${document.file})`,
           ...declaredBy(document),
           source: {
@@ -46,7 +46,7 @@ export function fluxCharts(documents: readonly GitDocument[], files: GitFiles): 
             storage: textField(spec, 'storageNamespace') ?? storage,
             values: own.values,
           },
-          ...optional('version', version),
+          version,
           unknown: [],
         },
         doubts,
@@ -86,11 +86,11 @@ function chartsOfRelease(
     const pin = fieldsOf(repository['ref']);
     const version = textField(pin, 'semver') ?? textField(pin, 'tag');
     const unknown = version === undefined && 'digest' in pin ? ['the version of its digest'] : [];
-    return found({ chart: { chart: url }, ...optional('version', version), unknown });
+    return found({ chart: { chart: url }, version, unknown });
   }
 
   if (url !== undefined && name !== undefined && reference['kind'] === 'HelmRepository')
-    return found({ chart: chartReference(name, url), ...optional('version', textField(template, 'version')) });
+    return found({ chart: chartReference(name, url), version: textField(template, 'version') });
 
   const chart = { chart: name ?? nameOf(document).name };
   if ((document.unreadable ?? source?.unreadable) !== undefined) return found({ chart });

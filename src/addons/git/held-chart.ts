@@ -1,5 +1,5 @@
 /** A chart as declared in the GitOps repository, with all inputs needed to render it as the GitOps tool does. */
-import { fieldsOf, isRecord, optional, textField, type Fields } from '../../base/record.ts';
+import { fieldsOf, isRecord, textField, type Fields } from '../../base/record.ts';
 import { KUBERNETES_YAML } from '../../base/yaml-text.ts';
 import { readYamlValues } from '../../base/yaml-values.ts';
 import type { ChartSource } from '../recipe.ts';
@@ -109,9 +109,9 @@ export function withDoubts<Item extends Doubts>(item: Item, ...others: readonly 
 export function declaredBy({ file, through, isForeign, unresolved }: GitDocument) {
   return {
     file,
-    ...optional('through', through),
-    ...optional('isForeign', isForeign),
-    ...optional('unresolved', unresolved),
+    through,
+    isForeign,
+    unresolved,
   };
 }
 

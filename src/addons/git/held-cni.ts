@@ -130,11 +130,11 @@ function resolveVariables(found: GitChart, wants: CniWants, cluster: Cluster): C
     chart,
     summary: {
       place,
-      ...(version === undefined ? {} : { version }),
+      version,
       differences,
       missing,
-      ...(isCilium && loadsModules(values) && { loadsModules: true }),
-      ...(needsCrds.length > 0 && { needsCrds }),
+      loadsModules: isCilium && loadsModules(values) ? true : undefined,
+      needsCrds: needsCrds.length > 0 ? needsCrds : undefined,
     },
   };
 }

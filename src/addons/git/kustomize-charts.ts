@@ -1,5 +1,5 @@
 /** Charts that kustomize renders: `helmCharts` of a kustomization. */
-import { fieldsOf, isRecord, listField, optional, textField, type Fields } from '../../base/record.ts';
+import { fieldsOf, isRecord, listField, textField, type Fields } from '../../base/record.ts';
 import { merge } from '../../base/merge.ts';
 import { chartReference, declaredBy, folderOf, resolveInRepository, withDoubts } from './held-chart.ts';
 import type { GitDocument, GitFiles, GitChart } from './held-chart.ts';
@@ -24,7 +24,7 @@ export function kustomizeCharts(kustomizations: readonly GitDocument[], files: G
             namespace: textField(entry, 'namespace') ?? textField(document.fields, 'namespace') ?? 'kube-system',
             values,
           },
-          ...optional('version', version),
+          version,
           unknown: [],
         };
 

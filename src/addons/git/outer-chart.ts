@@ -43,7 +43,7 @@ export function resolveDependencies(folder: string, files: GitFiles, values: Fie
     return withDoubts<Dependency>(
       {
         chart: chartReference(name, repository),
-        ...(version === undefined ? {} : { version }),
+        version,
         values: Object.keys(shared).length === 0 ? own : { ...own, global: merge(fieldsOf(own['global']), shared) },
         // `@name` is a local repository alias. Without a repository, the chart is vendored in the wrapper.
         unknown: /^(?:https?|oci):\/\//.test(repository) ? [] : [`the repository of the chart ${name}`],

@@ -23,8 +23,8 @@ export interface SourceUse extends Source {
 /** What the cluster file says of the repository. */
 export interface ClusterPlace {
   /** The cluster's folder. */
-  readonly path?: string | undefined;
-  readonly repo?: string | undefined;
+  readonly path?: string;
+  readonly repo?: string;
 }
 
 /** Flux' bootstrap, its operator and Ichor all give this name to the cluster's source. */

@@ -1,7 +1,7 @@
 /** Parses the repository's files as Kustomize and Helm do. A file that cannot be parsed leaves a trace, so it never counts as absent. */
 import type { ScalarTag } from 'yaml';
 import { IchorError } from '../../base/errors.ts';
-import { fieldsOf, isRecord, listField, optional, type Fields } from '../../base/record.ts';
+import { fieldsOf, isRecord, listField, withoutUndefined, type Fields } from '../../base/record.ts';
 import { KUBERNETES_YAML, OCTAL } from '../../base/yaml-text.ts';
 import { readYamlValues, type ValuesOptions } from '../../base/yaml-values.ts';
 import { DOCUMENT_START, unreadableText } from './held-chart.ts';
@@ -185,7 +185,7 @@ function outlineOf(kind: string, text: string): Fields {
   return {
     apiVersion: valueOf('apiVersion', text),
     kind,
-    metadata: optional('name', valueOf('name', metadata)),
-    spec: optional('path', valueOf('path', text)),
+    metadata: withoutUndefined({ name: valueOf('name', metadata) }),
+    spec: withoutUndefined({ path: valueOf('path', text) }),
   };
 }

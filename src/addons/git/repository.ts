@@ -9,7 +9,6 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { IchorError, messageOf } from '../../base/errors.ts';
 import { runGit, runProgram } from '../../base/git.ts';
-import { optional } from '../../base/record.ts';
 import { timeoutSignal, wallClock } from '../../base/system.ts';
 import { CodePageError, codePageText, decodeText, readFileBytes } from '../../base/text-file.ts';
 import { readOnDemand } from './deferred-files.ts';
@@ -105,7 +104,7 @@ export function readGitFiles(folder: string, paths: readonly string[]): GitFiles
           ? { file, why: codePageText('it', 'this line'), hint, line: reason.line }
           : { file, why: messageOf(reason), hint };
       const sketch = bytes && Buffer.from(bytes).toString('latin1').replaceAll('\0', '');
-      unreadable.set(file, { problem, ...optional('sketch', sketch) });
+      unreadable.set(file, { problem, ...(sketch !== undefined && { sketch }) });
     }
   }
 

@@ -29,7 +29,7 @@ export interface ApiAccess {
   readonly socket: KubernetesTarget;
   readonly credentials: KubernetesCredentials;
   /** The URL of the proxy to the API server, including credentials. */
-  readonly proxy?: string | undefined;
+  readonly proxy?: string;
 }
 
 export interface HelmOptions {

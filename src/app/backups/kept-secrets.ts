@@ -38,7 +38,7 @@ export async function writeKeptSecrets(
   const fallback = async () => (recipients === undefined ? bundleRecipients(host, cluster) : { recipients });
   const options = { path, now: wallClock.date(), random: host.random, identities: identitiesOf(host, cluster) };
   const before = await readFileKeys(host, path);
-  await writeEncrypted(text, { ...options, fallback, ...(recipients && { recipients }) });
+  await writeEncrypted(text, { ...options, fallback, recipients });
   const file = simulated === undefined ? named : path;
   if (simulated === undefined) await reportAccess(host, file);
 

@@ -34,9 +34,9 @@ import { saveSecondCopy } from './second-copy.ts';
 
 export interface BackupRequest {
   /** A folder or `s3://BUCKET/PREFIX`. Defaults to `backup.to`. */
-  readonly to?: string | undefined;
-  readonly plaintext?: boolean | undefined;
-  readonly at?: readonly At[] | undefined;
+  readonly to?: string;
+  readonly plaintext?: boolean;
+  readonly at?: readonly At[];
 }
 
 export interface BackupSubject {

@@ -1,7 +1,6 @@
 /** Implements `ichor secrets check`, and says what it has searched. */
 import { basename, dirname, relative, resolve } from 'node:path';
 import { once } from '../../base/once.ts';
-import { optional } from '../../base/record.ts';
 import { wallClock } from '../../base/system.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { checkBundle } from '../../secrets/bundle-check.ts';
@@ -76,8 +75,8 @@ export async function checkSecrets(host: Host, check: SecretsCheck): Promise<Che
       ...(await recipientFindings(host.cwd, [...encrypted.values()])),
     ],
     searched: {
-      ...(index && { files: index.count }),
-      ...(accepted.length > 0 && { accepted }),
+      files: index?.count,
+      accepted: accepted.length > 0 ? accepted : undefined,
       encrypted: encrypted.size,
     },
   };
@@ -92,7 +91,7 @@ export async function checkSecrets(host: Host, check: SecretsCheck): Promise<Che
     findings: [...result.findings, ...history.findings],
     searched: {
       ...result.searched,
-      ...optional('history', history.searched),
+      history: history.searched,
       unread: [...gathered.unread, ...unread],
     },
   };

@@ -42,7 +42,7 @@ export async function defaultEncryption(
 
   const flux = cluster && (await readFluxKey(host, cluster));
   const rules = await findRulesFile(path, readOptionalFile);
-  if (flux === undefined) return { ...owners, ...(rules && { rule: SECRET_VALUES_RULE }) };
+  if (flux === undefined) return { ...owners, rule: rules ? SECRET_VALUES_RULE : undefined };
 
   const keys = given === undefined ? alsoFor(flux.recipients, owners) : owners;
   const hint = `Write a rule for it in .sops.yaml, with your key, Flux' public key and \`encrypted_regex: ${SECRET_VALUES_RULE.value}\`.`;

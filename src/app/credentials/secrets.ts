@@ -131,7 +131,7 @@ export async function openOrDraftBundle(
     random: host.random,
     identities: identitiesOf(host, cluster),
     content: { kind: 'new', talos: oldestTalosOf(cluster) },
-    ...(protection === undefined ? {} : { protection }),
+    protection,
   });
 
   return {

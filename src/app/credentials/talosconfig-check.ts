@@ -43,8 +43,8 @@ export async function readAndCheckTalosconfig(
       {
         ...byRule('talosconfig-unreadable'),
         message: messageOf(reason),
-        ...(hint === undefined ? {} : { hint }),
-        ...(where === undefined ? {} : { where }),
+        hint,
+        where,
       },
     ];
   }

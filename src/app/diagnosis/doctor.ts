@@ -27,7 +27,7 @@ import { secretsOf } from '../../spec/node-features.ts';
 export { diagnose } from '../../health/diagnose.ts';
 
 interface Examination extends ClusterTarget {
-  readonly isProbing?: boolean | undefined;
+  readonly isProbing?: boolean;
   /** Leaves out the checkout, which takes long to read and holds up no run. */
   readonly isDuringRun?: boolean;
 }
@@ -59,7 +59,7 @@ export async function examine(
     onLeftover: (reason: unknown) =>
       host.say(`The probe's pods could not be removed (${messageOf(reason)}). They expire in five minutes.`),
   };
-  const options = { clock, findings, onSecrets: host.redactor.add, ...(isProbing && { probe }) };
+  const options = { clock, findings, onSecrets: host.redactor.add, probe: isProbing ? probe : undefined };
   const session = {
     cluster,
     environment,

@@ -1,6 +1,6 @@
 /** Adds to the evidence what tells where its faults come from. For a cluster without such a fault, it renders and reads nothing. */
 import { messageOf } from '../../base/errors.ts';
-import { isRecord, optional } from '../../base/record.ts';
+import { isRecord } from '../../base/record.ts';
 import { findProblems } from '../../health/diagnose.ts';
 import type { Evidence, FileSetting } from '../../health/evidence.ts';
 import { readEditedObjects } from '../../health/gather/edited-objects.ts';
@@ -70,12 +70,9 @@ function fileSettings(
     return {
       ...place,
       where,
-      ...(hasSecret && { hasSecret }),
-      ...(isManifest && { objects: objectsIn(value) }),
-      ...optional(
-        'value',
-        isInlineManifest(place) ? undefined : quotedPart(asking.map(({ text }) => text).join('\n'), value),
-      ),
+      hasSecret: hasSecret || undefined,
+      objects: isManifest ? objectsIn(value) : undefined,
+      value: isInlineManifest(place) ? undefined : quotedPart(asking.map(({ text }) => text).join('\n'), value),
     };
   });
 }

@@ -37,7 +37,7 @@ export interface RunningCluster {
 export interface RunningRequest {
   readonly context: TalosContext;
   /** Replace those of the context. */
-  readonly endpoints?: readonly string[] | undefined;
+  readonly endpoints?: readonly string[];
   /** The flags that have chosen the context and the endpoints. */
   readonly flags: readonly string[];
   readonly environment: Environment;

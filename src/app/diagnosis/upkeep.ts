@@ -77,7 +77,7 @@ export async function readUpkeep(
       dailyBackups: await dailyBackupPolicy(host, way.cluster, way.environment),
     }),
     volumeBackups,
-    ...(reading.timeouts.length > 0 && { isStoreSlow: true }),
+    isStoreSlow: reading.timeouts.length > 0 ? true : undefined,
     certificates: [...local, ...ofNodes],
   };
 }

@@ -38,7 +38,7 @@ export interface Environment {
   /** The path of the simulator's world file. Set only if the machines are simulated. */
   readonly simulated?: string;
   /** Makes steps poll less often than on real machines. */
-  readonly minPauseMs?: ((quietMs: number) => number) | undefined;
+  readonly minPauseMs?: (quietMs: number) => number;
   /** Connectors that replace sockets when the simulation runs in this process. */
   readonly ports?: {
     readonly talos: TalosConnector;

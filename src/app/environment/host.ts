@@ -18,7 +18,7 @@ export interface Host {
   /** Receives warnings and progress messages for the user. */
   say(text: string): void;
   /** Takes the warnings in place of `say`, for a log with levels. */
-  readonly onWarning?: ((text: string) => void) | undefined;
+  readonly onWarning?: (text: string) => void;
   /** Takes a warning about the user's files that can wait for the notes of a plan. Without it, `say` gets the warning. */
   readonly warn?: (text: string) => void;
   /** Learns every secret that is read. All output passes through it. */

@@ -44,7 +44,7 @@ export function placeRepository(host: Host, folder: string, repository: Reposito
     checkout: slashed(relative(own, root)) || '.',
     prefix: root === own ? '' : `${slashed(relative(root, own))}/`,
     branch,
-    ...(withheldPush && { withheldPush }),
+    withheldPush,
     commandsFor(paths) {
       const words = paths
         .map((path) => relative(resolve(host.cwd, folder), resolve(host.cwd, path)))

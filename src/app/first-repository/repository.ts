@@ -104,9 +104,9 @@ export async function draftRepository(host: Host, request: RepositoryRequest): P
     files: new Map(Object.entries(files).map(([path, text]) => [join(folder, path), text])),
     bundle: cluster.secrets,
     synced: join(folder, KUBERNETES_FOLDER, sep),
-    ...(key && { deployKey: key.publicKey }),
-    ...(rules && { missingRule: { file: relative(host.cwd, rules), rule: appRule(below, shared) } }),
-    ...(ownRenovateConfig && { ownRenovateConfig }),
+    deployKey: key?.publicKey,
+    missingRule: rules ? { file: relative(host.cwd, rules), rule: appRule(below, shared) } : undefined,
+    ownRenovateConfig: ownRenovateConfig || undefined,
   };
 }
 

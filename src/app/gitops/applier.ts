@@ -34,18 +34,16 @@ export interface ApplierOptions {
   readonly order: RolloutOrder;
   /** The states of all clusters, including those that other replicas watch. */
   readonly states: () => readonly ClusterState[];
-  readonly branch?: Pick<Branch, 'line' | 'includes'> | undefined;
+  readonly branch?: Pick<Branch, 'line' | 'includes'>;
   readonly attempt: typeof attempt;
 }
 
 /** In-memory state for one cluster. */
 interface ClusterRetryState {
   /** A failure that is not yet saved in the store. */
-  unsaved?: ApplyRecord | undefined;
+  unsaved?: ApplyRecord;
   /** Backoff after a run that could not start. */
-  pause?:
-    | { readonly revision: string; readonly ms: number; readonly until: number; readonly status: StatusReport }
-    | undefined;
+  pause?: { readonly revision: string; readonly ms: number; readonly until: number; readonly status: StatusReport };
 }
 
 type StatusReport = Pick<ApplyStatus, 'state' | 'message' | 'fix'>;

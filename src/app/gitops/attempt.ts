@@ -19,7 +19,7 @@ export type Attempt =
   | ({
       readonly kind: 'busy' | 'refused' | 'failed';
       readonly message: string;
-      readonly hint?: string | undefined;
+      readonly hint?: string;
     } & Pick<RunResult, 'hasBreak' | 'heldEdits'>);
 
 export interface AttemptOptions {

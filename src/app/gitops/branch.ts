@@ -23,7 +23,7 @@ export interface BranchOptions extends Remote {
   /** The cluster files or folders to watch, relative to the repository root. Defaults to `cluster.yaml` in the root. */
   readonly paths: readonly string[];
   /** Accept only this commit and its descendants, and forget the previously followed commit. */
-  readonly fromCommit?: string | undefined;
+  readonly fromCommit?: string;
   readonly confinement: Confinement;
   readonly stateFolder: string;
 }

@@ -9,7 +9,6 @@ import { isAbsolute, join, relative, sep } from 'node:path';
 import { passwordHelper } from '../../addons/git/repository.ts';
 import { renderDuration } from '../../base/duration.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
 import { timeoutSignal, wallClock } from '../../base/system.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import type { Host } from '../environment/host.ts';
@@ -20,7 +19,7 @@ import { runGit } from '../../base/git.ts';
 export interface Remote {
   readonly url: string;
   /** Default: the server's default branch. */
-  readonly branch?: string | undefined;
+  readonly branch?: string;
 }
 
 /** Timeouts for `ls-remote` and `fetch`. A fetch gets longer, because the first one downloads the whole history. */
@@ -161,7 +160,11 @@ function gitCredentialEnv(env: Host['env']): Host['env'] {
   const file = env['ICHOR_GIT_PASSWORD_FILE'];
   const text = file ? readTextFile(file).trim() : env['ICHOR_GIT_PASSWORD'];
   const password = text && parseCredential('password', text, file || 'ICHOR_GIT_PASSWORD');
-  return passwordHelper({ ...optional('username', env['ICHOR_GIT_USERNAME']), ...optional('password', password) });
+
+  return passwordHelper({
+    ...(env['ICHOR_GIT_USERNAME'] !== undefined && { username: env['ICHOR_GIT_USERNAME'] }),
+    ...(password !== undefined && { password }),
+  });
 }
 
 /** Checks every symlink before removing any, since one link may resolve through another. */

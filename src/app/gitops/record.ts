@@ -14,19 +14,19 @@ export interface ApplyRecord {
   readonly v: 1;
   readonly revision: string;
   /** The id of the Git history that the commit belongs to (see `Branch.line`). Absent if the revision is not a commit. */
-  readonly line?: string | undefined;
+  readonly line?: string;
   /** `begun`: a run has started. `applied`: the cluster is healthy and matches the file. `drifted`: it was applied, but that no longer holds. */
   readonly state: 'begun' | 'applied' | 'drifted' | 'failed';
   /** The reason for a failure. */
-  readonly message?: string | undefined;
+  readonly message?: string;
   /** Set during a run: a digest of its steps, and the number of consecutive runs that started with the same steps. */
-  readonly unfinished?: { readonly steps: string; readonly starts: number } | undefined;
+  readonly unfinished?: { readonly steps: string; readonly starts: number };
   /** The only control plane before a run that may upgrade it. It stays if the watcher dies with that node. */
-  readonly beforeUpgrade?: NodeBoot | undefined;
+  readonly beforeUpgrade?: NodeBoot;
   /** The failed run has broken something, so the same files must not be sent again. */
-  readonly hasBreak?: boolean | undefined;
+  readonly hasBreak?: boolean;
   /** It outlives its revision. */
-  readonly hold?: Hold | undefined;
+  readonly hold?: Hold;
 }
 
 /** The edits that a run has taken back. */

@@ -19,7 +19,7 @@ export interface RemainingWork {
   readonly message: string;
   /** The `--confirm` values that let `ichor apply` do the work now. */
   readonly confirm: readonly string[];
-  readonly hint?: string | undefined;
+  readonly hint?: string;
 }
 
 const MAX_REASONS = 5;

@@ -70,7 +70,7 @@ export interface ImportTools extends Pick<FileCheck, 'verify' | 'readFile'>, Pic
   /** True if the cluster file is written to disk instead of printed. Long patches can then go into separate files beside it. */
   readonly writesFiles?: boolean;
   /** If absent, no Image Factory is queried. */
-  readonly readSchematic?: ReadSchematic | undefined;
+  readonly readSchematic?: ReadSchematic;
 }
 
 export interface ConfigsInput {
@@ -83,7 +83,7 @@ export interface ConfigsInput {
    */
   readonly paths: {
     readonly bundle: string;
-    readonly variables?: string | undefined;
+    readonly variables?: string;
     readonly isBundlePlain?: boolean;
   };
   /** Patch files found beside the configs. They may already have been applied. */
@@ -201,7 +201,7 @@ function draftWithReferences(made: ConfigsDraft, input: ConfigsInput, bundle: Se
     isRecordUnread: input.isRecordUnread === true,
     isOfConfigs: true,
     unknownFields: unknownFieldsOf(configs),
-    ...(paths.variables !== undefined && { targetFile: paths.variables }),
+    targetFile: paths.variables,
   });
 }
 

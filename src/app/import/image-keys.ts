@@ -99,7 +99,7 @@ function schematicAsImageKeys(
       arch: 'amd64',
       extensions,
       kernelArgs,
-      ...(overlay !== undefined && { overlay }),
+      overlay,
     });
     if (plan.schematic === undefined || contentId(plan.schematic) !== contentId(schematic)) return undefined;
   } catch (reason) {

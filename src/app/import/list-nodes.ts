@@ -18,7 +18,7 @@ export interface ListedNode {
   readonly name: string;
   readonly addresses: readonly string[];
   /** Absent if only the user names it. */
-  readonly role?: Role | undefined;
+  readonly role?: Role;
 }
 
 export interface UnreadList {

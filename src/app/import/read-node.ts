@@ -82,7 +82,7 @@ export async function readNode(session: TalosNodeSession, options: ReadOptions):
     ...(prefix !== undefined && { prefix }),
     ...(gateway !== undefined && { gateway }),
     booted: {
-      ...(image.schematic !== undefined && { schematic: image.schematic.id }),
+      schematic: image.schematic?.id,
       extensions: image.extensions.map((extension) => extension.name),
       commandLine: isContainer ? [] : (cmdline?.cmdline ?? '').split(/\s+/),
     },
@@ -190,8 +190,8 @@ async function readHardwareFacts(
 
   return {
     secureboot: security?.isSecureBoot === true,
-    ...(system !== undefined && isUuid(system.uuid) && { uuid: system.uuid }),
-    ...(installDisk !== undefined && { installDisk }),
+    uuid: system !== undefined && isUuid(system.uuid) ? system.uuid : undefined,
+    installDisk,
   };
 }
 

@@ -11,7 +11,6 @@ import { hasErrors, type LoadResult } from '../../spec/load.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { withRenovateComments } from '../../spec/import/renovate-comments.ts';
 import type { ConfigFile } from '../../spec/import/machine-configs.ts';
-import { optional } from '../../base/record.ts';
 import { isAtLeastMinor, minorOf } from '../../catalog/version.ts';
 import { NEWEST } from '../../catalog/versions.ts';
 
@@ -40,7 +39,7 @@ export interface FileCheck {
   /** Runs the machine config checks of `ichor check`. */
   readonly verify: (cluster: Cluster) => Promise<readonly Finding[]>;
   /** Reads a referenced file, given its path as written in the cluster file. */
-  readonly readFile?: ((path: string) => string | undefined) | undefined;
+  readonly readFile?: (path: string) => string | undefined;
   readonly secrets: readonly string[];
   /** The variables of the file. Rules examine their texts, although no file has them yet. */
   readonly variables?: readonly SecretVariable[];
@@ -74,7 +73,7 @@ export function redacted(findings: readonly Finding[], secrets: readonly string[
   return findings.map(({ message, hint, ...finding }) => ({
     ...finding,
     message: redact(message),
-    ...(hint !== undefined && { hint: redact(hint) }),
+    hint: hint === undefined ? undefined : redact(hint),
   }));
 }
 
@@ -116,7 +115,7 @@ export function comparison(
     `Ichor does not know the defaults of Talos ${unknown}, so it cannot tell whether the configs keep their meaning. Check \`ichor plan\` before you apply.`;
 
   try {
-    return { differences: compare(cluster), ...optional('comparedInPart', comparedInPart) };
+    return { differences: compare(cluster), comparedInPart };
   } catch (reason) {
     if (!(reason instanceof IchorError)) throw reason;
     return { differences: [], notCompared: messageOf(reason) };

@@ -15,8 +15,8 @@ import type { Host } from '../environment/host.ts';
 import { readAs, wayInFrom } from '../project/other-files.ts';
 
 export interface ContextChoice {
-  readonly talosconfig?: string | undefined;
-  readonly context?: string | undefined;
+  readonly talosconfig?: string;
+  readonly context?: string;
 }
 
 export function readTalosContext({ env, cwd }: Host, choice: ContextChoice): Promise<TalosContext> {

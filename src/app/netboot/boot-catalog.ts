@@ -49,10 +49,10 @@ export async function loadBootCatalog(cluster: Cluster, { fetchImage, matchbox }
       macs,
       target: fetched?.target ?? bootTarget(node, planOf(node), { args: [] }),
       isDeferred,
-      ...(uuid !== undefined && { uuid }),
-      ...(serial !== undefined && { serial }),
-      ...(node.boot.persistent === true && { isPersistent: true }),
-      ...(node.power?.netboot === true && { isNetworkFirst: true }),
+      uuid,
+      serial,
+      isPersistent: node.boot.persistent === true ? true : undefined,
+      isNetworkFirst: node.power?.netboot === true ? true : undefined,
     });
   }
 

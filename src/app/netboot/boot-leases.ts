@@ -129,7 +129,7 @@ function networkIn(
     plan: { from: from ?? NO_RANGE.from, to: to ?? NO_RANGE.to, reserved, taken: new Set(taken) },
     network: {
       subnet,
-      ...(gateway !== undefined && { gateway }),
+      gateway,
       nameservers: network.nameservers.filter((address) => address.includes('.')),
       nameOf: (mac) => reserved.get(mac)?.name,
     },

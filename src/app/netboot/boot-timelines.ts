@@ -45,13 +45,13 @@ export async function followTimelines(
 
         reported.add(id);
         const { node, mac, address } = timeline;
-        const subject = { ...(node !== undefined && { node }), ...(mac !== undefined && { mac }) };
+        const subject = { node, mac };
         emit({
           v: 1,
           time: Math.round(clock.now()),
           kind: 'stuck',
           ...subject,
-          ...(address !== undefined && { address }),
+          address,
           ...stuck,
         });
       }

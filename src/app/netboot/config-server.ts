@@ -74,7 +74,7 @@ export async function startConfigServer(host: ServerHost, request: ConfigServerR
   });
   const listener = createConfigListener({
     server,
-    ...(!isInsecure && { tls }),
+    tls: !isInsecure ? tls : undefined,
     neighbourOf: readNeighbour,
     onProblem: (reason) => host.warn(`a request failed: ${messageOf(reason)}`),
   });

@@ -84,8 +84,8 @@ function nodesWith(
 ): readonly NodeSpec[] {
   const identity = {
     macs: mac === undefined ? [] : [mac],
-    ...(uuid !== undefined && { uuid }),
-    ...(serial !== undefined && { serial }),
+    uuid,
+    serial,
   };
   return cluster.nodes.filter((node) => compareIdentity(node, identity).kind === 'same');
 }

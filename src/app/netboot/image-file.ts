@@ -31,7 +31,7 @@ export function createImageFetcher(deps: ImageFetcherDeps): FetchImage {
     await submit(cluster, node, asset);
     const checksum = await readPublishedChecksum(fetch, url, signal);
     inform(`Downloading ${url}`);
-    const file = await cache.get({ url, signal, onProgress, ...(checksum === undefined ? {} : { checksum }) });
+    const file = await cache.get({ url, signal, onProgress, checksum });
     if (checksum === undefined)
       inform('This factory publishes no checksums: only size, type and structure of the file were checked.');
 

@@ -53,10 +53,10 @@ export async function gatherNetbootEvidence(host: ProbeHost, request: EvidenceRe
     timelines: await readBootTimelines(store, cluster.name),
     now: clock.now(),
     isRoot: process.getuid?.() === 0,
-    ...(offers !== undefined && { offers }),
+    offers,
     taken: server === 'running' ? [] : takenPorts(own.address, port),
     isContained: isContainerInterface(own.name),
-    ...(closed !== undefined && { closed }),
+    closed,
     fetched:
       server === 'running' ? [...(await fetchBinaries(host, own)), ...(await fetchImages(host, request, http))] : [],
   };
@@ -90,7 +90,7 @@ function takenPorts(address: string, httpPort: number): readonly TakenPort[] {
     const use = portUse(protocol, port);
     if (use === undefined || (use.address !== '0.0.0.0' && use.address !== address)) return [];
     // Port 67 can be shared with another DHCP server: both receive every broadcast.
-    return [{ name, isShared: port === 67, ...(use.owner !== undefined && { owner: use.owner }) }];
+    return [{ name, isShared: port === 67, owner: use.owner }];
   });
 }
 
@@ -135,7 +135,7 @@ async function fetchBinaries({ signal }: ProbeHost, { address }: Interface): Pro
     signal.throwIfAborted();
 
     // Ignore a missing ARM64 binary: most networks have no such machines, and Debian ships no iPXE for them.
-    if (problem === undefined || arch === 'amd64') found.push({ url, ...(problem !== undefined && { problem }) });
+    if (problem === undefined || arch === 'amd64') found.push({ url, problem });
   }
 
   return found;
@@ -165,7 +165,7 @@ async function fetchImages(
     [...urls].map(async (url) => {
       const answer = await fetch(url, { method: 'HEAD', signal }).catch(messageOf);
       const problem = typeof answer === 'string' ? answer : answer.ok ? undefined : `status ${answer.status}`;
-      return { url, ...(problem !== undefined && { problem }) };
+      return { url, problem };
     }),
   );
 }

@@ -120,7 +120,7 @@ interface ServerState {
   catalog: BootCatalog;
   configs: BootConfigs | undefined;
   /** The reason why the latest edit of the cluster file is not being served. */
-  problem?: string | undefined;
+  problem?: string;
 }
 
 interface MachineTrackers {
@@ -170,8 +170,8 @@ async function assemble(setting: StartupContext): Promise<Omit<RunningNetboot, '
       unknown,
       remote: remoteNetworks(cluster, own),
       ...ports,
-      ...(addresses !== undefined && { range: addresses }),
-      ...(others !== undefined && { others }),
+      range: addresses,
+      others,
     },
     configServer,
     orders: createBootOrders({
@@ -303,8 +303,8 @@ async function openPorts(
     problems: () => [served.problem, boots.problem()].filter((one) => one !== undefined),
     emit,
     otherFile: (path) => diskTargets.files.get(path) ?? matchbox?.asset(path),
-    ...(leases !== undefined && { leases }),
-    ...(matchbox !== undefined && { profileFor: (labels) => matchbox.tree().find(labels) }),
+    leases,
+    profileFor: matchbox && ((labels) => matchbox.tree().find(labels)),
   });
   closeLater(server);
   if (leases !== undefined && !server.hearsBroadcasts)

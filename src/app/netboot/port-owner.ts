@@ -13,7 +13,7 @@ export function portUse(protocol: 'udp' | 'tcp', port: number): PortUse | undefi
   const row = [...rowsOf(protocol), ...rowsOf(`${protocol}6`)].find((one) => one.port === port);
   if (row === undefined) return undefined;
   const owner = ownerOf(row.inode);
-  return { address: row.address, ...(owner !== undefined && { owner }) };
+  return { address: row.address, owner };
 }
 
 export interface OpenPort {

@@ -27,9 +27,9 @@ export interface AccessRequest {
   readonly cluster: Cluster;
   readonly bundle: SecretsBundle;
   readonly environment: Environment;
-  readonly at?: readonly At[] | undefined;
-  readonly silences?: Silences | undefined;
-  readonly sharedReads?: SharedReads | undefined;
+  readonly at?: readonly At[];
+  readonly silences?: Silences;
+  readonly sharedReads?: SharedReads;
 }
 
 export interface OpenedAccess {

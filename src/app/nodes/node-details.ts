@@ -15,13 +15,13 @@ import { readLoad, type NodeLoad } from './node-usage.ts';
 
 /** A field is undefined if the node did not report it. */
 export interface MachineDetails {
-  readonly version?: TalosVersion | undefined;
-  readonly system?: SystemInformation | undefined;
-  readonly processors?: readonly ProcessorModel[] | undefined;
-  readonly memory?: MemoryUsage | undefined;
-  readonly load?: NodeLoad | undefined;
-  readonly partitions?: readonly DiscoveredVolume[] | undefined;
-  readonly mounts?: readonly Mount[] | undefined;
+  readonly version?: TalosVersion;
+  readonly system?: SystemInformation;
+  readonly processors?: readonly ProcessorModel[];
+  readonly memory?: MemoryUsage;
+  readonly load?: NodeLoad;
+  readonly partitions?: readonly DiscoveredVolume[];
+  readonly mounts?: readonly Mount[];
   /** One message for each field that could not be read. */
   readonly unread: readonly string[];
 }

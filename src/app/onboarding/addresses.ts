@@ -13,8 +13,8 @@ export interface AddressSpace {
 }
 
 interface KnownNetwork {
-  readonly gateway?: string | undefined;
-  readonly vip?: string | undefined;
+  readonly gateway?: string;
+  readonly vip?: string;
   readonly nameservers: readonly string[];
 }
 

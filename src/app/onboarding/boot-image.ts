@@ -87,7 +87,7 @@ function obstacles(
     platform,
     talos,
     arch: arch === 'arm64' ? arch : 'amd64',
-    ...(profiles.some(({ group }) => group === 'guest') && { isVirtual: true }),
+    isVirtual: profiles.some(({ group }) => group === 'guest') || undefined,
   }).filter(({ severity, rule }) => severity === 'error' || rule === 'extension-wrong-platform');
 }
 

@@ -105,7 +105,7 @@ export function nodeComments({ machine, hardware }: NodeProposal, talos: string)
 
 /** Cluster-wide settings that every node inherits. */
 interface NodeDefaults {
-  readonly subnet?: string | undefined;
+  readonly subnet?: string;
   readonly talos: string;
 }
 

@@ -34,8 +34,8 @@ export interface ClusterProposal {
   readonly cni: CniName;
   readonly nodes: readonly NodeProposal[];
   /** Undefined until a person has been asked. */
-  readonly dataVolumes?: DataVolumePlace | undefined;
-  readonly bucket?: BackupBucket | undefined;
+  readonly dataVolumes?: DataVolumePlace;
+  readonly bucket?: BackupBucket;
 }
 
 /** With `second-disk`, a node that has none uses its install disk. */

@@ -26,11 +26,11 @@ export interface Component {
   /** The running versions: several during an upgrade, and none if unknown. */
   readonly running: readonly string[];
   /** The version for a first install if the file sets none. */
-  readonly fallback?: string | undefined;
+  readonly fallback?: string;
   readonly feed: Feed | undefined;
   readonly releases: readonly Release[];
   /** The reason why editing the version in the file would not upgrade the component. */
-  readonly unwritable?: string | undefined;
+  readonly unwritable?: string;
 }
 
 export function componentsOf(cluster: Cluster, observation?: Observation): readonly Component[] {

@@ -11,12 +11,12 @@ export type Feed =
   | { readonly kind: 'factory'; readonly url: string }
   | { readonly kind: 'helm'; readonly url: string; readonly chart: string }
   | { readonly kind: 'registry'; readonly image: string }
-  | { readonly kind: 'github'; readonly repository: string; readonly token?: string | undefined };
+  | { readonly kind: 'github'; readonly repository: string; readonly token?: string };
 
 export interface Release {
   readonly version: string;
   /** The supported Kubernetes versions, as a semver range. */
-  readonly kubeVersion?: string | undefined;
+  readonly kubeVersion?: string;
 }
 
 const MAX_BYTES = 32 * 2 ** 20;

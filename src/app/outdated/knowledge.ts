@@ -90,7 +90,7 @@ function withReleasesOf(
     const source = component.feed === undefined ? '' : feedName(component.feed);
     const answer = cache.get(source);
     const failure = failures.get(source);
-    const origin = { ...(source !== '' && { source }), ...(failure !== undefined && { failure }) };
+    const origin = { source: source !== '' ? source : undefined, failure };
     const isLive = asked.has(source) && failure === undefined;
 
     // After an Ichor update, the built-in tables may be newer than the cache.

@@ -22,7 +22,7 @@ export interface ClusterToJudge extends Pick<
   readonly host: Host;
   readonly readFile: (path: string, named: string) => string | undefined;
   /** Set if the file lacks nodes of the cluster. */
-  readonly whyPartial?: string | undefined;
+  readonly whyPartial?: string;
 }
 
 export interface Readiness extends Pick<NextUpgrade, 'name' | 'kind' | 'version'> {
@@ -32,8 +32,8 @@ export interface Readiness extends Pick<NextUpgrade, 'name' | 'kind' | 'version'
   /** The other warnings of the check and the plan that the present versions do not have. */
   readonly warnings: readonly Finding[];
   /** Absent if the check has ended the trial. */
-  readonly planned?: PlanViewInput | undefined;
-  readonly whyUnknown?: string | undefined;
+  readonly planned?: PlanViewInput;
+  readonly whyUnknown?: string;
 }
 
 /** `standing` are the findings of the file and the plan as they are now. */
@@ -83,7 +83,7 @@ function isBlocker(finding: Finding): boolean {
 interface Trial {
   readonly findings: readonly Finding[];
   readonly planned?: PlanViewInput;
-  readonly whyUnknown?: string | undefined;
+  readonly whyUnknown?: string;
 }
 
 async function tryUpgrade(target: ClusterToJudge, upgrade: NextUpgrade, silences: Silences): Promise<Trial> {

@@ -131,7 +131,7 @@ async function verifyOther(
     'refused',
     `${file} also uses ${shared.join(', ')}, and would have an error with the new versions: ${error.message}`,
     {
-      ...(error.where && { where: error.where }),
+      where: error.where,
       hint: `Nothing was written. Update ${file} first, give it a version of its own, or add --patch to write only patch releases.`,
     },
   );
@@ -148,7 +148,7 @@ async function verify(
   const [error] = errors;
   if (cluster === undefined || error !== undefined)
     throw new IchorError('refused', `with the new versions, ${before.file} would have an error: ${error?.message}`, {
-      ...(error?.where && { where: error.where }),
+      where: error?.where,
       hint: 'Nothing was written. Fix that error first, add --patch to write only patch releases, or specify which components to update.',
     });
 

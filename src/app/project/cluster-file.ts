@@ -6,7 +6,6 @@ import { loadCluster, type LoadOptions, type LoadResult } from '../../spec/load.
 import { defaultFile, shadowedFileFindings } from './default-file.ts';
 import { readTextFileIfThere } from '../../base/text-file.ts';
 import type { Finding } from '../../spec/finding.ts';
-import { optional } from '../../base/record.ts';
 import { canonicalIp } from '../../spec/ip.ts';
 import { wantedIp, type Cluster, type NodeSpec } from '../../spec/model.ts';
 import { desiredLinks } from '../../spec/network/wanted-links.ts';
@@ -78,7 +77,11 @@ async function loadConfined(limits: Confinement, { path, readFile }: LoadOptions
   });
   if (cluster !== undefined) refused.push(...confinementFindings(limits, cluster));
 
-  return { ...loaded, ...(refused.length === 0 && cluster && { cluster }), findings: [...refused, ...loaded.findings] };
+  return {
+    ...loaded,
+    cluster: refused.length === 0 && cluster ? cluster : undefined,
+    findings: [...refused, ...loaded.findings],
+  };
 }
 
 /** Runs the checks from `images/`. Each module is imported only if it applies, since the disk checks pull in CEL. */
@@ -135,8 +138,8 @@ export function refuseErrors(file: string, findings: readonly Finding[]): void {
 
   const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
   throw new IchorError('invalid-input', `${file}: ${first.message}${more}`, {
-    ...optional('hint', first.hint),
-    ...optional('where', first.where),
+    hint: first.hint,
+    where: first.where,
   });
 }
 

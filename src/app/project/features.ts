@@ -127,8 +127,8 @@ function report(host: Host, cluster: Cluster, feature: string, remark: FeatureRe
 
   const where = cluster.originOf(['features', feature, ...(option === undefined ? [] : [option])])?.where;
   throw new IchorError('invalid-input', message, {
-    ...(where === undefined ? {} : { where }),
-    ...(hint === undefined ? {} : { hint }),
+    where,
+    hint,
   });
 }
 

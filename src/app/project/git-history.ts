@@ -157,7 +157,7 @@ class LocalHistory implements GitHistory {
       const branch = this.#git('symbolic-ref', '--quiet', 'HEAD')?.replace(/^refs\/heads\//, '');
       return {
         root: this.#root,
-        ...(branch !== undefined && { branch }),
+        branch,
         remotes: this.#remotes(),
         hasCommit: this.#has('HEAD'),
         hasFolder: Boolean(this.#git('ls-files', '--', '.')),

@@ -136,8 +136,8 @@ function refusal(reason: unknown, node: string): Finding {
     rule: 'patch-refused',
     message,
     node,
-    ...(hint === undefined ? {} : { hint }),
-    ...(where === undefined ? {} : { where }),
+    hint,
+    where,
   };
 }
 

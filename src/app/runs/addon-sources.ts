@@ -110,11 +110,11 @@ async function fetchOptions(
     repo,
     revision,
     env,
-    ...(username !== undefined && { username }),
-    ...(knownHosts !== undefined && { knownHosts }),
-    ...(password !== undefined && { password: await secret(password) }),
+    username,
+    knownHosts,
+    password: password && (await secret(password)),
     // Flux and Argo CD read a key with Windows line ends, but OpenSSH does not.
-    ...(sshKey !== undefined && { sshKey: (await secret(sshKey)).replaceAll('\r', '') }),
+    sshKey: sshKey && (await secret(sshKey)).replaceAll('\r', ''),
   };
 }
 

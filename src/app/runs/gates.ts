@@ -58,8 +58,8 @@ export function declaredCommands(host: Pick<Host, 'cwd' | 'env'>, cluster: Clust
       ? []
       : {
           name,
-          ...(before && { before: commandOf(before, 'before') }),
-          ...(after && { after: commandOf(after, 'after') }),
+          before: before && commandOf(before, 'before'),
+          after: after && commandOf(after, 'after'),
         },
   );
 }

@@ -16,9 +16,9 @@ export interface FactoryAccess {
   /** The fetch function for Image Factory requests. Undefined in a simulation without a factory, where machines already have every image. */
   readonly fetch: Fetch | undefined;
   /** The `--confirm` values, which may include hosts of public factories. */
-  readonly confirmed?: readonly string[] | undefined;
+  readonly confirmed?: readonly string[];
   /** Asks a yes/no question. Absent in non-interactive use. */
-  readonly ask?: ((question: string) => Promise<boolean>) | undefined;
+  readonly ask?: (question: string) => Promise<boolean>;
   readonly isSimulated?: boolean;
   /** If true, prints the question instead of asking it. */
   readonly isRehearsal?: boolean;

@@ -17,9 +17,9 @@ export type ClusterTarget = Omit<SessionRequest, 'bundle' | 'command' | 'configs
 
 export interface OperateRequest extends Omit<RunRequest, 'prepare' | 'onNote'>, Pick<FactoryAccess, 'ask'> {
   /** How the secrets of a new cluster are stored. */
-  readonly protection?: BundleProtection | undefined;
+  readonly protection?: BundleProtection;
   /** If false, no schematic is submitted to an Image Factory. */
-  readonly submit?: boolean | undefined;
+  readonly submit?: boolean;
 }
 
 const CONFIGS = { none: 'samples', parts: 'checked', configs: 'sent', 'configs-if-planned': 'compared' } as const;

@@ -58,7 +58,7 @@ export function bootImage(cluster: Cluster, node: NodeSpec): BootImage {
 
   return {
     iso: node.proxmox?.source === 'qcow2' ? qcow2 : iso,
-    ...(isKnown ? { hasGuestAgent: extensions.includes('qemu-guest-agent') } : {}),
+    hasGuestAgent: isKnown ? extensions.includes('qemu-guest-agent') : undefined,
   };
 }
 

@@ -70,21 +70,21 @@ export interface SessionRequest {
   readonly environment: Environment;
   /** The command that the user would rerun, such as `ichor apply`. */
   readonly command: string;
-  readonly at?: readonly At[] | undefined;
-  readonly confirmed?: readonly string[] | undefined;
+  readonly at?: readonly At[];
+  readonly confirmed?: readonly string[];
   /** If true, also removes node settings that never came from the cluster file. */
   readonly prunes?: boolean;
   /** Replaces each node's `rebootMode` in the calls of this run. */
-  readonly rebootMode?: RebootMode | undefined;
-  readonly sink?: EventSink | undefined;
+  readonly rebootMode?: RebootMode;
+  readonly sink?: EventSink;
   /** Set to false to keep events out of the journal, which a polling service would fill. */
   readonly isJournaled?: boolean;
   /** Does not compare the checkout with the cluster's commits. That takes many Git processes, and says nothing of health. */
   readonly skipsGit?: boolean;
   /** Shared by all sessions of a command that only reads. A run must have none, since it waits for nodes to return. */
-  readonly silences?: Silences | undefined;
+  readonly silences?: Silences;
   /** Likewise only for a command that reads. */
-  readonly sharedReads?: SharedReads | undefined;
+  readonly sharedReads?: SharedReads;
   readonly onNode?: LifecycleDeps['onNode'];
   readonly rotation?: PreparedRotation;
 }
@@ -114,10 +114,10 @@ export async function openLifecycle(host: Host, request: SessionRequest): Promis
 
   return createLifecycle({
     ...way,
-    ...(request.rotation && { rotation: { ...request.rotation, ...connections } }),
+    rotation: request.rotation && { ...request.rotation, ...connections },
     cluster: withSimulatedKept(withEffectiveNetwork(cluster), environment.simulated),
     reach,
-    ...(machines === undefined ? {} : { machines }),
+    machines,
     powerOf: openPower(host, { cluster, clusterId: bundle.cluster.id, environment, machines }),
     bootServers: openBootServers(environment, { name: cluster.name, id: bundle.cluster.id }),
     ...bundleDeps(host, request),
@@ -288,7 +288,7 @@ export function wantedConfigs(
       const older = olderOf(node);
       const defaults = defaultsOf(node);
       const others = released === undefined ? {} : { released, gates };
-      const kept = { ...(mayHavePlainVar(cluster, node) && { correction: withKeptPlainVar }), ...(pin && { pin }) };
+      const kept = { correction: mayHavePlainVar(cluster, node) ? withKeptPlainVar : undefined, pin };
 
       return [[node.name, { config, talos: node.talos, imageNeeds, ephemeral, older, defaults, ...others, ...kept }]];
     }),

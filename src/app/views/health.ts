@@ -17,7 +17,7 @@ export interface HealthViewInput {
   readonly observation: Observation;
   readonly conditions: readonly Condition[];
   readonly causes: readonly Cause[];
-  readonly run?: ActiveRun | undefined;
+  readonly run?: ActiveRun;
 }
 
 export interface Health {

@@ -29,11 +29,11 @@ export interface WorkRow {
   /** Absent if the row only waits. */
   readonly change?: Change;
   /** In the order of the rollout. Absent for the cluster as a whole. */
-  readonly nodes?: readonly string[] | undefined;
+  readonly nodes?: readonly string[];
   /** Imperative phrases, in the order in which they happen. */
   readonly actions: readonly string[];
   /** How many nodes go down at a time, if they take turns. */
-  readonly atOnce?: number | undefined;
+  readonly atOnce?: number;
 }
 
 export interface ChartRow {

@@ -21,10 +21,10 @@ import { OF_CONTROL_PLANE } from '../../talos/settings/rows/control-plane.ts';
 export interface StepSetting {
   /** The text of the step's outcome, or the name of a document that it sends whole. */
   readonly declared: string;
-  readonly difference?: ConfigDifference | undefined;
+  readonly difference?: ConfigDifference;
   /** The feature whose line stands for this setting. */
-  readonly feature?: string | undefined;
-  readonly extension?: string | undefined;
+  readonly feature?: string;
+  readonly extension?: string;
   /** The setting takes effect with the node's new image, and not by itself. */
   readonly isWithImage?: boolean;
 }
@@ -44,7 +44,7 @@ export interface SettingLine extends SettingWords {
   readonly node: string;
   /** The setting. Lines with the same name count as one edit. */
   readonly name: string;
-  readonly effect?: SettingEffect | undefined;
+  readonly effect?: SettingEffect;
   /** A long list never cuts this line. */
   readonly isEssential: boolean;
 }

@@ -16,11 +16,11 @@ export interface PlanViewInput {
   /** The reader is about to be asked for the missing consents, and so is not shown their `--confirm` flags. */
   readonly willAsk?: boolean;
   /** The operation's headline, which overrides the derived one. */
-  readonly goal?: string | undefined;
+  readonly goal?: string;
   /** An explanatory note from the operation. */
-  readonly note?: string | undefined;
+  readonly note?: string;
   /** If true, shows every step with its dependencies and reasons. */
-  readonly isVerbose?: boolean | undefined;
+  readonly isVerbose?: boolean;
   /** True if `--node` excluded some nodes. */
   readonly isPartial?: boolean;
   /** The number of warnings in the cluster file that are not printed with the plan. */
@@ -42,7 +42,7 @@ export function namesIn(
 /** Deduplicates the texts, and replaces `NODES` with the names of the nodes that share each text. */
 export function withNodes(
   input: PlanViewInput,
-  texts: readonly { readonly text: string; readonly node?: string | undefined }[],
+  texts: readonly { readonly text: string; readonly node?: string }[],
 ): readonly string[] {
   return [...groupBy(texts, ({ text }) => text)].map(([text, alike]) =>
     text.replace('NODES', () =>

@@ -16,19 +16,19 @@ export interface StepProgress {
   readonly state: 'waiting' | 'working' | 'done' | 'unproven' | 'failed' | 'blocked';
   readonly text: string;
   /** Absent for a step that no plan has announced. */
-  readonly step?: Step | undefined;
-  readonly wordings?: Wordings | undefined;
+  readonly step?: Step;
+  readonly wordings?: Wordings;
   readonly isRevert?: boolean;
   /** What the step's line says when it is done, unless that is its evidence. */
-  readonly finished?: string | undefined;
+  readonly finished?: string;
   /** Epoch times of the step's first and latest events. */
-  readonly since?: number | undefined;
+  readonly since?: number;
   readonly until?: number;
 }
 
 export interface Progress {
   /** Lets the lines name settings by the keys of this file. A reader of the journal lacks it. */
-  readonly cluster?: Cluster | undefined;
+  readonly cluster?: Cluster;
   /** Keyed by step id, in plan order. */
   readonly steps: ReadonlyMap<string, StepProgress>;
   readonly stepsDone: number;

@@ -9,7 +9,7 @@ export interface BoardRow {
   readonly state: StepProgress['state'];
   readonly text: string;
   /** Time since the node's first step, including waits. */
-  readonly ms?: number | undefined;
+  readonly ms?: number;
 }
 
 /** A finished row keeps its last results. */

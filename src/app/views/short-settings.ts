@@ -49,7 +49,7 @@ export function reworded(text: string, wordings: Wordings | undefined): string {
 /** A long list of the step's settings loses its values, or becomes their number if it is still too long. */
 export function withShortSettings(
   given: string,
-  { step, wordings }: { readonly step?: Step | undefined; readonly wordings?: Wordings | undefined } = {},
+  { step, wordings }: { readonly step?: Step; readonly wordings?: Wordings } = {},
 ): string {
   const text = reworded(given, wordings);
   if (step === undefined || text.length <= MAX_LIST_LENGTH) return text;

@@ -163,6 +163,6 @@ function activeRunFromEvents(events: readonly RunEvent[], now: number): ActiveRu
   return {
     holder: `\`${started.command}\``,
     nodes: touched.has(undefined) ? 'any' : nodes,
-    ...(isBringUp && { isBringUp }),
+    isBringUp: isBringUp || undefined,
   };
 }

@@ -17,9 +17,9 @@ export interface SourceFiles {
   readonly host: Host;
   /** Cluster files, and folders of them. */
   readonly paths: readonly string[];
-  readonly revision?: string | undefined;
+  readonly revision?: string;
   /** An error that means these files may be out of date. */
-  readonly error?: Trouble | undefined;
+  readonly error?: Trouble;
 }
 
 export interface Ownership {

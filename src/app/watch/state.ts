@@ -2,7 +2,6 @@
 import { shortCommit } from '../../base/git-history.ts';
 import type { ListedBackup } from '../../backup/names.ts';
 import { IchorError, messageOf, type IchorErrorCode, type SourcePosition } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
 import type { Condition } from '../../health/condition.ts';
 import type { Cause } from '../../health/diagnose.ts';
 import type { ActiveRun, Evidence } from '../../health/evidence.ts';
@@ -18,19 +17,19 @@ export interface ClusterState {
   readonly name: string;
   readonly file: string;
   /** The last spec that loaded without errors. */
-  readonly spec?: Cluster | undefined;
+  readonly spec?: Cluster;
   /** The commit that `spec` was loaded from. */
-  readonly revision?: string | undefined;
+  readonly revision?: string;
   /** The error that prevents using the current files. */
-  readonly fileError?: Trouble | undefined;
+  readonly fileError?: Trouble;
   /** False while another replica watches the cluster. */
   readonly isMine: boolean;
   /** The result of the last successful poll. */
-  readonly poll?: PollResult | undefined;
+  readonly poll?: PollResult;
   /** The error of the latest poll. Unreachable machines are reported in `poll`, not here. */
-  readonly error?: Trouble | undefined;
+  readonly error?: Trouble;
   /** The time when the latest poll succeeded or failed, in epoch milliseconds. */
-  readonly polledAt?: number | undefined;
+  readonly polledAt?: number;
   readonly polls: number;
   readonly failedPolls: number;
   /** Problems keyed by actor name. Undefined until that actor first reports. */
@@ -38,7 +37,7 @@ export interface ClusterState {
   /** The actors whose last turn ended with an error. */
   readonly failingActors?: readonly string[];
   /** Set only with `--apply`. */
-  readonly apply?: ApplyStatus | undefined;
+  readonly apply?: ApplyStatus;
 }
 
 /** The rollout status of a revision. */
@@ -48,7 +47,7 @@ export interface ApplyStatus {
   /** The commit, or a digest of the file. */
   readonly revision: string;
   readonly message: string;
-  readonly fix?: string | undefined;
+  readonly fix?: string;
   /** True only in the first `applied` status after a run. */
   readonly hasRun: boolean;
   /** The cluster has matched this revision, and no run has begun since. A difference is then drift. */
@@ -71,26 +70,26 @@ export interface PollResult {
   readonly applications?: readonly Application[];
   /** The cluster's backups, newest first. */
   readonly backups: Fact<readonly ListedBackup[]>;
-  readonly run?: ActiveRun | undefined;
+  readonly run?: ActiveRun;
 }
 
 /** A problem to alert on. Name, node and subject identify it within its cluster. */
 export interface Problem {
   /** The alert name, such as `NodeDown`. */
   readonly name: string;
-  readonly node?: string | undefined;
-  readonly subject?: string | undefined;
+  readonly node?: string;
+  readonly subject?: string;
   readonly severity: 'critical' | 'warning';
   /** Describes the problem in a complete sentence. */
   readonly summary: string;
   /** What differs, in a `Drift` alert. */
-  readonly difference?: string | undefined;
+  readonly difference?: string;
   /** The suggested fix, as a command or a sentence. */
-  readonly fix?: string | undefined;
+  readonly fix?: string;
   /** The health rule that diagnosed the problem's cause. */
-  readonly cause?: string | undefined;
+  readonly cause?: string;
   /** True if a run or rollout in progress explains the problem. */
-  readonly isPlanned?: boolean | undefined;
+  readonly isPlanned?: boolean;
   /** The actor that reported the problem. Absent if a poll found it. */
   readonly reportedBy?: string;
 }
@@ -101,7 +100,7 @@ export interface Trouble {
   readonly hint?: string;
   readonly where?: SourcePosition;
   /** The commit whose files have the error. */
-  readonly revision?: string | undefined;
+  readonly revision?: string;
 }
 
 /** The message with its location: `clusters/home.yaml:12: not valid YAML … (commit 1a2b3c4)`. */
@@ -114,7 +113,7 @@ export function troubleText({ message, where, revision }: Trouble): string {
 export function troubleOf(reason: unknown): Trouble {
   if (!(reason instanceof IchorError)) return { code: 'failed', message: messageOf(reason) };
   const { code, message, hint, where } = reason;
-  return { code, message, ...optional('hint', hint), ...optional('where', where) };
+  return { code, message, hint, where };
 }
 
 export type WatchEvent =

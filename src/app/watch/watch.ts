@@ -17,12 +17,12 @@ export interface WatchOptions {
   /** The delay between the end of a poll and the start of the next. */
   readonly intervalMs: number;
   /** The timeout for one poll, and for one read of the source. */
-  readonly deadlineMs?: number | undefined;
+  readonly deadlineMs?: number;
   /** Overrides the cluster's secrets, for rehearsals. */
-  readonly bundle?: OpenedClusterContext['bundle'] | undefined;
+  readonly bundle?: OpenedClusterContext['bundle'];
   /** By default, this watch owns all clusters. */
-  readonly ownership?: Ownership | undefined;
-  readonly actors?: readonly Actor[] | undefined;
+  readonly ownership?: Ownership;
+  readonly actors?: readonly Actor[];
 }
 
 /** A source of local files and folders. Uses the default cluster file if `paths` is empty. */
@@ -54,9 +54,12 @@ export class Watch {
   static async open(host: Host, options: WatchOptions): Promise<Watch> {
     const watch = new Watch(host, options);
     const { found, error } = await watch.#read();
-    const { code = 'not-found', message = 'there is no cluster file to watch', ...more } = found[0]?.error ?? {};
+    const { code = 'not-found', message = 'there is no cluster file to watch', hint, where } = found[0]?.error ?? {};
     if (found.every(({ good }) => good === undefined))
-      throw new IchorError(code, message, { hint: 'Specify a cluster file, or a folder of cluster files.', ...more });
+      throw new IchorError(code, message, {
+        where,
+        hint: hint ?? 'Specify a cluster file, or a folder of cluster files.',
+      });
 
     [watch.#watchedFiles, watch.#sourceError] = [found, error];
     for (const file of found) watch.#loops.set(file.name, new ClusterLoop(watch.#deps, file));

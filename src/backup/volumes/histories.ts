@@ -33,7 +33,7 @@ export function parseHistoryMark(text: string): HistoryMark | undefined {
         history,
         since: Number(seconds) * 1_000,
         isRestored: origin === 'restored',
-        ...(origin === 'unknown' && { unclearFolder: folder }),
+        unclearFolder: origin === 'unknown' ? folder : undefined,
       };
 }
 

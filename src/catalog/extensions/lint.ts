@@ -23,7 +23,7 @@ export interface ExtensionUse {
   /** Names of the EtcFileConfig documents; absent when not known. */
   readonly etcFiles?: readonly string[];
   /** Names under `machine.kernel.modules`, with their parameters; absent when not known. */
-  readonly modules?: readonly { readonly name: string; readonly parameters?: readonly string[] | undefined }[];
+  readonly modules?: readonly { readonly name: string; readonly parameters?: readonly string[] }[];
   /** Add-ons of the cluster that need something on the node: `longhorn`, `trident`, `iscsi-csi`. */
   readonly addons?: readonly string[];
   /** Whether the machine is a virtual one even if its platform is `metal`. */
@@ -77,7 +77,7 @@ function resolve(use: ExtensionUse): ResolvedUse {
         severity: severityOf(lookup.kind, use),
         rule: `extension-${lookup.kind}`,
         message: text,
-        ...(lookup.kind === 'renamed' ? { hint: `Write ${lookup.extension.name}.` } : {}),
+        hint: lookup.kind === 'renamed' ? `Write ${lookup.extension.name}.` : undefined,
         ...(lookup.kind === 'unavailable' && lookup.extension.name === LEGACY_DRIVER && { hint: LEGACY_DRIVER_HINT }),
         ...(lookup.kind === 'unknown' && use.isOwnInstaller !== true && { hint: OWN_EXTENSION_HINT }),
       });
@@ -282,7 +282,7 @@ function lintPlatform(names: ReadonlySet<string>, use: ExtensionUse): readonly C
       message: `${name} on ${isBareMetal ? 'bare metal' : `platform ${use.platform}`}: outside ${where} ${BOOT_HANG_TEXT}`,
       hint: `${ifVirtual === '' ? 'Remove' : `If the node is such a VM, write \`hardware: [${ifVirtual}]\` in place of the extension. If not, remove`} ${name} from this node's image.`,
       source: BOOT_HANG_SOURCE,
-      ...(isBareMetal && { certain: 'on-bare-metal' }),
+      certain: isBareMetal ? 'on-bare-metal' : undefined,
     });
   };
   if (names.has('qemu-guest-agent') && (isBareMetal || use.platform === 'vmware'))

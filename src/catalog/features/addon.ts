@@ -1,5 +1,5 @@
 /** Describes a feature's in-cluster add-on: what `install` deploys, how it is tested, and what must precede its removal. */
-import { isRecord, listField, optional, textField } from '../../base/record.ts';
+import { isRecord, listField, textField, withoutUndefined } from '../../base/record.ts';
 import type { FeatureDocument, FeatureOptions, FeatureUse } from './feature.ts';
 import type { KubernetesName } from '../../base/kubernetes-name.ts';
 
@@ -104,13 +104,13 @@ export function addonInstallOptions({ install }: FeatureOptions): AddonInstallOp
   const { values } = install;
   const manifests = listField(install, 'manifests').filter((place) => typeof place === 'string');
 
-  return {
-    ...optional('version', textField(install, 'version')),
-    ...optional('chart', textField(install, 'chart')),
-    ...optional('repository', textField(install, 'repository')),
-    ...(manifests.length === 0 ? {} : { manifests }),
-    ...(isRecord(values) ? { values } : {}),
-  };
+  return withoutUndefined({
+    version: textField(install, 'version'),
+    chart: textField(install, 'chart'),
+    repository: textField(install, 'repository'),
+    manifests: manifests.length === 0 ? undefined : manifests,
+    values: isRecord(values) ? values : undefined,
+  });
 }
 
 /** Persistence test for a volume at /data: the second pod reads the file that the first wrote. */

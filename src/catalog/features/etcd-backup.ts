@@ -171,7 +171,7 @@ function addonOf(use: FeatureUse): FeatureAddon {
 }
 
 function storeVariables(
-  { endpoint, region }: { readonly endpoint?: string | undefined; readonly region?: string | undefined },
+  { endpoint, region }: { readonly endpoint?: string; readonly region?: string },
   version: string,
 ): Readonly<Record<string, string>> {
   return {

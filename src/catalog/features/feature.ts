@@ -87,7 +87,7 @@ export interface FeatureCluster {
   readonly nodesSharing: (option: string) => number;
   /** The lowest Talos version among the nodes with this feature. */
   readonly oldestTalos?: string;
-  readonly backup?: BackupSpec | undefined;
+  readonly backup?: BackupSpec;
   /** True if a node with this feature also has the other one. */
   readonly sharesNodeWith?: (feature: string) => boolean;
   /** True for the name or address of a Service, a pod or a node of this cluster, and for the loopback address. */
@@ -100,18 +100,18 @@ export interface BackupSpec {
   readonly to: string | undefined;
   /** The two access keys are unresolved secret references. */
   readonly s3: {
-    readonly endpoint?: string | undefined;
-    readonly region?: string | undefined;
-    readonly ca?: string | undefined;
+    readonly endpoint?: string;
+    readonly region?: string;
+    readonly ca?: string;
     readonly accessKeyId?: unknown;
     readonly secretAccessKey?: unknown;
   };
   /** `s3.ca`, resolved relative to the cluster file. */
-  readonly caFile?: string | undefined;
+  readonly caFile?: string;
   readonly recipients: readonly string[];
   readonly retention: Readonly<Partial<Record<'hourly' | 'daily' | 'weekly', number | undefined>>> | undefined;
   readonly maxAgeMs: number | undefined;
-  readonly everyMs?: number | undefined;
+  readonly everyMs?: number;
 }
 
 /** A feature's image settings. They cannot depend on secrets, which are resolved later. */

@@ -72,12 +72,12 @@ function featureFromProfile(profile: HardwareProfile): FeatureDefinition {
       modules: modulesOf(profile, node.talos),
       sysctls: sysctlsOf(profile, node.talos),
     }),
-    ...(checks === undefined ? {} : { checks: () => checks }),
-    ...(profile.inCluster === undefined ? {} : { inCluster: profile.inCluster.replace(/\.$/, '') }),
+    checks: checks && (() => checks),
+    inCluster: profile.inCluster === undefined ? undefined : profile.inCluster.replace(/\.$/, ''),
     removal: [
       'Remove the workloads that use the feature first. Then remove the feature; an upgrade removes the extensions.',
     ],
-    ...(notes === undefined ? {} : { notes }),
+    notes,
     source,
   };
 }
@@ -92,5 +92,5 @@ export function findFeature(name: string): FeatureLookup {
   const definition = BY_NAME.get(name);
   if (definition !== undefined) return { kind: 'exact', definition };
   const guess = nearest(name, BY_NAME.keys());
-  return { kind: 'unknown', name, ...(guess === undefined ? {} : { nearest: guess }) };
+  return { kind: 'unknown', name, nearest: guess };
 }

@@ -212,7 +212,7 @@ function lintFirecracker(use: FeatureUse): readonly FeatureRemark[] {
     ...byRule('blockfile-scratch'),
     message,
     hint,
-    ...(options['snapshotter'] === undefined ? {} : { option: 'snapshotter' }),
+    option: options['snapshotter'] === undefined ? undefined : 'snapshotter',
   });
   if (node.isPatched('scratch_file'))
     return [

@@ -41,18 +41,17 @@ export const NVIDIA: FeatureDefinition = {
         ...(options['fabricManager'] === true ? [`nvidia-fabricmanager-${branch}`] : []),
       ],
       modules: ['nvidia', 'nvidia_uvm', 'nvidia_drm', 'nvidia_modeset'].map((name) => ({ name })),
-      ...(isAtLeastMinor(node.talos, '1.13') ? {} : { sysctls: { 'net.core.bpf_jit_harden': '1' } }),
+      sysctls: isAtLeastMinor(node.talos, '1.13') ? undefined : { 'net.core.bpf_jit_harden': '1' },
     };
   },
   config: (use) => ({
     documents: hasOperator(use) ? [] : [...featureNodeLabels('nvidia', use), nodeLabels(use.node, GPU_PRESENT)],
-    ...(use.options['default'] === true && hasNvidiaRuntime(use.node.talos)
-      ? {
-          containerd: {
+    containerd:
+      use.options['default'] === true && hasNvidiaRuntime(use.node.talos)
+        ? {
             plugins: { 'io.containerd.cri.v1.runtime': { containerd: { default_runtime_name: 'nvidia' } } },
-          },
-        }
-      : {}),
+          }
+        : undefined,
   }),
   lint: (use) => [...lintDefaultRuntime(use), ...lintOperatorVersion(use)],
   lintRendered: lintPatchedTaints,

@@ -163,7 +163,7 @@ function localPathAddon(uses: readonly [FeatureUse, ...FeatureUse[]]): FeatureAd
     ],
     version: VERSION.slice(1),
     namespace,
-    ...(namespace === UPSTREAM ? {} : { movedFrom: UPSTREAM }),
+    movedFrom: namespace === UPSTREAM ? undefined : UPSTREAM,
     changes: files.filter(({ name }) => PATCHES.includes(name)).map(({ document }) => document),
     proof: {
       what: 'a volume keeps a file when its pod is replaced',

@@ -60,7 +60,7 @@ export const BOARD_PROFILES: readonly HardwareProfile[] = BOARDS.flatMap(({ imag
       extensions: [],
       arch: 'arm64',
       overlay: { image, name },
-      ...(since === '1.9' ? {} : { since }),
+      since: since === '1.9' ? undefined : since,
       notes: ['Its disk image is written to SD or eMMC: the machine counts as installed from the start.'],
       source,
     })),

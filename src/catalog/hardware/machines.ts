@@ -22,7 +22,7 @@ const NVIDIA_CHECKS: readonly Probe[] = [
 const pciDevice = (vendor: string, classes?: readonly string[]): Probe => ({
   kind: 'pci-driver',
   vendor,
-  ...(classes && { classes }),
+  classes,
 });
 const MICROCODE: Probe = { kind: 'kernel-log', says: 'the microcode’s revision', pattern: 'microcode: ' };
 const RENDER_NODE: Probe = { kind: 'file', path: '/dev/dri/renderD128' };

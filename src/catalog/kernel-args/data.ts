@@ -42,7 +42,7 @@ export const KERNEL_ARGUMENTS: readonly KernelArgument[] = [
     (part): KernelArgument => ({
       key: `talos.config.oauth.${part}`,
       meaning: 'Part of the OAuth2 device flow for talos.config, which talos.config.oauth.client_id turns on.',
-      ...(part === 'scope' || part === 'extra_variable' ? { note: 'Repeatable.' } : {}),
+      note: part === 'scope' || part === 'extra_variable' ? 'Repeatable.' : undefined,
       source: TALOS,
     }),
   ),

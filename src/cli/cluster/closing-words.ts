@@ -1,7 +1,6 @@
 /** Shortens a run's ending by what its screen has said already, and gives it one last hint with all missing consents. JSON keeps the whole. */
 import { notesOf } from '../../app/views/plan-notes.ts';
 import { groupBy, nodeNames } from '../../base/node-names.ts';
-import { optional } from '../../base/record.ts';
 import {
   barringFindings,
   confirmText,
@@ -32,7 +31,7 @@ export function withClosingWords(result: RunResult, screen: Screen): RunResult {
 
   const news = screen.said.news(hint ?? '');
 
-  return { ...rest, message, ...optional('hint', news === '' ? undefined : news) };
+  return { ...rest, message, hint: news === '' ? undefined : news };
 }
 
 /** A failure has had its line when it happened. The hints come here, where the user looks for what to do next. */

@@ -225,7 +225,7 @@ async function explainId(
       kind: 'schematic',
       title: id,
       lines: parts.length === 0 ? ['Plain Talos: no extensions, no arguments.'] : parts.map(describeImageComponent),
-      ...(familiar === undefined ? { source: `${base}/schematics/${id}` } : {}),
+      source: familiar === undefined ? `${base}/schematics/${id}` : undefined,
     },
   ];
 }

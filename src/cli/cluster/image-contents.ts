@@ -32,14 +32,7 @@ export function imageContents(cluster: Cluster): ReadonlyMap<string, ImageConten
       if (installer.kind === 'custom') return [[urls.installer, { talos, extensions, kernelArgs, files }]];
 
       const isOwn = schematic !== undefined && installer.kind === 'factory' && installer.schematicId === schematicId;
-      return isOwn
-        ? [
-            [
-              urls.installer,
-              { talos, extensions, kernelArgs, ...(schematic.overlay && { overlay: schematic.overlay }) },
-            ],
-          ]
-        : [];
+      return isOwn ? [[urls.installer, { talos, extensions, kernelArgs, overlay: schematic.overlay }]] : [];
     }),
   );
 }

@@ -1,7 +1,6 @@
 /** Runs an operation from the CLI: shows the plan, asks for approval, displays progress and prints the result. */
 import { selectNodes } from '../../app/project/cluster-file.ts';
 import { operate, preview, type OperateRequest, type ClusterTarget } from '../../app/runs/operate.ts';
-import { optional } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import {
   barringFindings,
@@ -242,7 +241,7 @@ function printDryRun(
   const { plan, note } = shown;
   const isRefused = isStopped(plan) || (plan.steps.length === 0 && barringFindings(plan).length > 0);
 
-  if (flags.output === 'json') printJson(context, { plan, ...optional(noteKey, note) });
+  if (flags.output === 'json') printJson(context, { plan, [noteKey]: note });
   else {
     printPreview(context, flags, shown, { text: plan.steps.length === 0 && !isRefused ? 'Nothing to do.' : undefined });
     const line = context.words && renderSuggestedCommand(context.words, plan);

@@ -22,7 +22,7 @@ export interface PlanViewFlags {
 
 interface Preview {
   /** Takes the place of the plan's own text. */
-  readonly text?: string | undefined;
+  readonly text?: string;
   /** Paragraphs that belong to the plan. */
   readonly more?: readonly string[];
   /** Lines that follow the notes, such as the cluster's first fault. */

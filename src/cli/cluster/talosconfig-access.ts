@@ -11,8 +11,8 @@ import type { IchorContext } from '../context.ts';
 
 interface Choice extends Pick<ClusterAccess, 'skipsUnreachable'> {
   /** Replace those of the talosconfig. */
-  readonly endpoints?: readonly string[] | undefined;
-  readonly nodes?: readonly string[] | undefined;
+  readonly endpoints?: readonly string[];
+  readonly nodes?: readonly string[];
 }
 
 export function talosconfigAccess(

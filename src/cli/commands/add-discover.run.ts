@@ -6,7 +6,7 @@ import { noDiskMessage, proposedDisk, usedDisksFor } from '../../app/onboarding/
 import { nodeComments, nodeFields } from '../../app/onboarding/proposal-file.ts';
 import { lacksDisk, proposeNode, type NodeProposal } from '../../app/onboarding/proposal.ts';
 import { IchorError } from '../../base/errors.ts';
-import { optional, type Fields } from '../../base/record.ts';
+import type { Fields } from '../../base/record.ts';
 import { readTextFile } from '../../base/text-file.ts';
 import { isDiskAt, resolveInstallTarget } from '../../lifecycle/volumes/index.ts';
 import { knownAddresses, nearRanges } from '../../observe/discovery/subnet-scan.ts';
@@ -56,7 +56,7 @@ export async function nodeFromMachine(context: IchorContext, cluster: Cluster, r
   const usedDisks = usedDisksFor({ isAllowed: flags.usedDisks, isReviewed });
   const plain = {
     ...proposeNode(machine, { name: request.name, role: flags.role ?? 'worker', talos: cluster.talos, usedDisks }),
-    ...optional('address', flags.address),
+    ...(flags.address !== undefined && { address: flags.address }),
   };
   const entry = { hasClass: flags.class !== undefined, overrides: isReviewed ? {} : fieldsFromFlags(request, machine) };
   const inherited =
@@ -128,7 +128,7 @@ async function fileEntry(
 
   return {
     name: node.name,
-    fields: { ...fields, ...(!inheritsLinks && optional('links', links)) },
+    fields: { ...fields, ...(!inheritsLinks && links !== undefined && { links }) },
     comments: nodeComments(node, talos),
   };
 }
@@ -206,7 +206,10 @@ async function reviewProposal(
     ? await nextNodeAddress(nodeAddresses, proposed.address, { subnet, owners, isInUse })
     : undefined;
 
-  return reviewNode({ prompts, isInUse, talos, owners, others: nodes }, { ...proposed, ...optional('address', next) });
+  return reviewNode(
+    { prompts, isInUse, talos, owners, others: nodes },
+    { ...proposed, ...(next !== undefined && { address: next }) },
+  );
 }
 
 /** Says what happens to the proposed disk. Throws if there is none. */

@@ -1,7 +1,6 @@
 import { resolve } from 'node:path';
 import { diffLines } from 'diff';
 import { IchorError } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
 import type { Timeline } from '../../netboot/boot/timeline.ts';
 import { parseMac } from '../../netboot/mac.ts';
 import { loadConfigured } from '../../render/configured.ts';
@@ -110,7 +109,7 @@ function nodeFieldsFromFlags({ role, class: kind, address, disk }: AddFlags, mac
     ...(kind !== undefined && { class: kind }),
     ...((role !== undefined || kind === undefined) && { role: role ?? 'worker' }),
     ...(address !== undefined && { address }),
-    ...optional('mac', mac),
+    ...(mac !== undefined && { mac }),
     ...(disk !== undefined && { install: { disk: parseDiskFlag(disk) } }),
   };
 }

@@ -1,5 +1,4 @@
 import { selectNodes } from '../../app/project/cluster-file.ts';
-import { optional } from '../../base/record.ts';
 import { converge } from '../../lifecycle/apply/index.ts';
 import type { BundleProtection } from '../../secrets/bundle-file.ts';
 import { withDeferredWarnings, requireClusterAndWarn } from '../cluster-file.ts';
@@ -18,7 +17,11 @@ export async function runApply(this: IchorContext, flags: ApplyFlags): Promise<v
   await runOperation(context, flags, converge({ nodes }), {
     cluster,
     withoutTerminal: 'Add --yes, or save a plan with `ichor plan --out FILE` and run it with --plan FILE.',
-    request: { ...optional('expected', expected), protection: bundleProtectionFromFlags(flags), submit: flags.submit },
+    request: {
+      ...(expected !== undefined && { expected }),
+      protection: bundleProtectionFromFlags(flags),
+      submit: flags.submit,
+    },
   });
 }
 

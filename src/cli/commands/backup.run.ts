@@ -14,7 +14,6 @@ import { requireIntactDatabase } from '../../backup/database-file.ts';
 import { missingKeyText } from '../../backup/missing-key.ts';
 import { backupsIn, newestFirst } from '../../backup/names.ts';
 import { IchorError } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
 import { requireCluster } from '../cluster-file.ts';
 import { clusterIfThere, openBackup } from '../cluster/open-backup.ts';
 import type { IchorContext } from '../context.ts';
@@ -77,8 +76,7 @@ export async function runList(this: IchorContext, flags: ListFlags): Promise<voi
   const now = environment.clock.now();
   const store = cluster && openVolumeBackups(this, cluster, environment);
 
-  if (flags.output === 'json')
-    return printJson(this, { backups, ...optional('volumes', await store?.list(this.signal)) });
+  if (flags.output === 'json') return printJson(this, { backups, volumes: await store?.list(this.signal) });
 
   // The backups of etcd come first, so that they are shown even if those of the PVCs cannot be read.
   if (backups.length > 0) print(this, renderBackups(backups, now));

@@ -55,7 +55,7 @@ export async function checkLive(context: IchorContext, cluster: Cluster, flags: 
       nodes: observation.nodes.map(({ node, reached, facts }) => ({
         node,
         reached,
-        ...(valueOf(facts.virtualMachine)?.kind === 'absent' ? { isToBeMade: true } : {}),
+        isToBeMade: valueOf(facts.virtualMachine)?.kind === 'absent' ? true : undefined,
       })),
       findings: [
         ...found,

@@ -34,7 +34,7 @@ export async function runDiscover(this: IchorContext, flags: DiscoverFlags): Pro
     connector: createTalosConnector({ clock, dialer }),
     credentials: credentials.talos,
     probe: createTcpProbe(dialer, clock),
-    ...(cluster === undefined ? {} : { cluster }),
+    cluster,
   };
   const machines: DiscoveredMachine[] = [];
 

@@ -79,7 +79,7 @@ async function readMembers(context: IchorContext, flags: EtcdFlags): Promise<Nod
   );
 }
 
-type Alarm = MemberReport['alarms'][number] & { readonly node?: string | undefined };
+type Alarm = MemberReport['alarms'][number] & { readonly node?: string };
 
 /** Deduplicates alarms, since each member reports those of the whole cluster. */
 function alarmsOf(members: readonly MemberReport[]): readonly Alarm[] {

@@ -68,7 +68,7 @@ export async function runExportNetboot(this: IchorContext, flags: ExportNetbootF
     tftp: resolveTftpAddress(flags.tftp, server),
     kind: flags.for,
     isFromFactory: flags.download,
-    ...(cluster.network.subnet !== undefined && { subnet: cluster.network.subnet }),
+    subnet: cluster.network.subnet,
   };
   const files = netbootFiles(request);
   const { written, removed } = await writeServedFiles(folder, files);

@@ -55,7 +55,7 @@ export async function writeSecretFiles(
     random: context.random,
     identities: identitiesOf(context, undefined),
     content: { kind: 'given', bundle },
-    ...(age !== undefined && { protection: { kind: 'recipients', recipients: age } }),
+    protection: age && { kind: 'recipients', recipients: age },
   });
   say(context, `Wrote the secrets bundle to ${file}, encrypted.`);
   await reportAccess(context, file);

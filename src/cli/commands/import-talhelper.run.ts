@@ -171,8 +171,8 @@ async function openProject(
     has,
     variablesFile,
     env: context.env,
-    ...(envFiles !== undefined && { envFiles }),
-    ...(secretFiles !== undefined && { secretFiles: secretFiles.map((name) => pathFrom(folder, name)) }),
+    envFiles,
+    secretFiles: secretFiles && secretFiles.map((name) => pathFrom(folder, name)),
   });
 
   return { project, sources: [...texts].map(([name, text]) => ({ file: name, text })) };

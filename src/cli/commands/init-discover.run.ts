@@ -8,7 +8,6 @@ import { NEW_SECRETS_FILE, proposalText } from '../../app/onboarding/proposal-fi
 import { lacksDisk, proposeCluster, type ClusterProposal } from '../../app/onboarding/proposal.ts';
 import { ownKeyProtection } from '../../app/credentials/own-key.ts';
 import { IchorError } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { wallClock } from '../../base/system.ts';
 import { checkProtection, createBundle } from '../../secrets/bundle-file.ts';
@@ -285,7 +284,7 @@ async function checkSopsRule(context: IchorContext, path: string, { age }: InitF
     now: wallClock.date(),
     random: context.random,
     identities: identitiesOf(context, undefined),
-    ...(age && { protection: { kind: 'recipients', recipients: age } }),
+    protection: age && { kind: 'recipients', recipients: age },
   });
 }
 
@@ -304,7 +303,7 @@ async function writeSecrets(
     random: context.random,
     identities: identitiesOf(context, undefined),
     content: { kind: 'new', talos },
-    ...optional('protection', protection),
+    protection,
   });
 
   await noteGeneratedBundle(context, bundle);

@@ -109,7 +109,7 @@ function credentialOptions(flags: ClientConfigFlags, context: IchorContext) {
   return {
     now: wallClock.date(),
     random: context.random,
-    ...(flags.days === undefined ? {} : { ttlMs: flags.days * 24 * 3_600_000 }),
+    ttlMs: flags.days === undefined ? undefined : flags.days * 24 * 3_600_000,
   };
 }
 

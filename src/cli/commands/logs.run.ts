@@ -13,7 +13,7 @@ export async function runLogs(this: IchorContext, flags: LogsFlags, node: string
     const request = {
       ...findLog(logs, name),
       follow: flags.follow,
-      ...(flags.tail === undefined ? {} : { tailLines: flags.tail }),
+      tailLines: flags.tail,
     };
     const learn = await watchLog();
     const print = async (): Promise<void> => {

@@ -21,7 +21,6 @@ import { readTextFileIfThere } from '../../base/text-file.ts';
 import { fileFindings } from '../../render/configured.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
-import { optional } from '../../base/record.ts';
 import { SharedReads } from '../../observe/discovery/shared-reads.ts';
 
 export async function runOutdated(this: IchorContext, flags: OutdatedFlags, ...names: string[]): Promise<void> {
@@ -116,7 +115,7 @@ function withoutFile(readiness: Readiness): Readiness {
     severity,
     rule,
     message,
-    ...optional('node', node),
+    node,
   });
 
   return { ...readiness, blockers: readiness.blockers.map(plain), warnings: readiness.warnings.map(plain) };
@@ -133,7 +132,7 @@ function requireNames(cluster: Cluster, names: readonly string[]): void {
 
 interface Observed {
   readonly observation?: Observation;
-  readonly unread?: string | undefined;
+  readonly unread?: string;
   /** Absent if no node answers. */
   readonly judge?: (upgrades: readonly NextUpgrade[]) => Promise<readonly Readiness[]>;
 }

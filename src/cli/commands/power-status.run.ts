@@ -3,7 +3,6 @@ import { openPower } from '../../app/runs/power.ts';
 import { openMachines } from '../../app/runs/proxmox.ts';
 import { hasBundle, openBundle } from '../../app/credentials/secrets.ts';
 import { ERROR_CODES } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
 import { unread, type Observation } from '../../observe/facts/observation.ts';
 import { whyMiswired } from '../../observe/inventory/power.ts';
 import { METHOD_TITLES, powerStateOf, type MethodReport } from '../../providers/power/port.ts';
@@ -68,7 +67,7 @@ function statusOf(cluster: Cluster, spec: NodeSpec, reports: readonly MethodRepo
   const host = methods.find(({ method }) => method === 'proxmox')?.reading?.host;
   const console = consoleOf(spec.power ?? DEFAULT_POWER) ?? consoleUrl(spec.proxmox, host);
 
-  return { node: spec.name, state: powerStateOf({ methods }).state, methods, ...optional('console', console) };
+  return { node: spec.name, state: powerStateOf({ methods }).state, methods, console };
 }
 
 function methodText({ method, reading, failure }: MethodReport): string {

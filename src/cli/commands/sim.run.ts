@@ -74,9 +74,9 @@ export async function runSim(this: IchorContext, flags: SimFlags, argument?: str
     factories,
     imageSource: (reference) => loadImageContent(this, file, { reference, factories }),
     bindRealAddresses: flags.realAddresses,
-    ...(netboot === undefined ? {} : { netboot }),
-    ...(faults === undefined ? {} : { faults }),
-    ...(latencies === undefined ? {} : { latencies }),
+    netboot,
+    faults,
+    latencies,
     onProblem: (message) => say(this, `simulator: ${message}`),
     onConsole: (machine, line) =>
       flags.output === 'json'

@@ -46,7 +46,7 @@ export async function runStatus(this: IchorContext, flags: StatusFlags): Promise
     command: 'ichor status',
     at: flags.at,
     skipsGit: true,
-    ...(cluster.running && { isJournaled: false }),
+    isJournaled: cluster.running ? false : undefined,
     silences,
     onNode: (seen) => early.add(seen),
   });
@@ -187,11 +187,11 @@ function statusJson(
     observation: ofSelected,
     conditions,
     causes,
-    ...(cluster.running && { unread: cluster.running.unread }),
-    ...(unreadyWorkloads.length > 0 && { unreadyWorkloads }),
-    ...(applications.length > 0 && { applications }),
-    ...(backups && { backups }),
-    ...(boots.size > 0 && { boots: [...boots.values()] }),
+    unread: cluster.running?.unread,
+    unreadyWorkloads: unreadyWorkloads.length > 0 ? unreadyWorkloads : undefined,
+    applications: applications.length > 0 ? applications : undefined,
+    backups,
+    boots: boots.size > 0 ? [...boots.values()] : undefined,
   };
 }
 

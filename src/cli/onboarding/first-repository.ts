@@ -9,7 +9,6 @@ import { networkOwners, type IsInUse } from '../../app/onboarding/addresses.ts';
 import { loadFile, refuseErrors } from '../../app/project/cluster-file.ts';
 import { isMoreThanToken } from '../../base/credential.ts';
 import { IchorError } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
 import { readTextFileIfThere } from '../../base/text-file.ts';
 import { cniWants, gitOpsToolOf } from '../../spec/bootstrap/roles.ts';
 import { wantedIp, type Cluster } from '../../spec/model.ts';
@@ -132,9 +131,9 @@ export function repositoryJson(context: IchorContext, drafted: DraftedRepository
   return {
     url: repository.url,
     files: [...files.keys()],
-    ...optional('deployKey', deployKey),
+    ...(deployKey !== undefined && { deployKey }),
     ...(access.kind === 'ssh' && { hostKeys: access.hostKeys.map(({ fingerprint }) => fingerprint) }),
-    ...optional('missingRule', missingRule),
+    ...(missingRule !== undefined && { missingRule }),
     ...publicationOf(context, drafted),
   };
 }

@@ -34,7 +34,7 @@ export interface Interview {
   readonly prompts: Prompts;
   readonly isInUse: IsInUse;
   /** The proposed answer for the first static address. */
-  readonly firstAddress?: string | undefined;
+  readonly firstAddress?: string;
 }
 
 /** The settings that a question has decided. */

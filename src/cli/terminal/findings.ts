@@ -1,5 +1,4 @@
 /** Formats findings with their severity, location, message, source excerpt and hint. */
-import { optional } from '../../base/record.ts';
 import { groupBy, replaceNodeName } from '../../base/node-names.ts';
 import { counted, plural } from '../../base/plural.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -99,8 +98,8 @@ function withoutRepeats(findings: readonly Finding[]): readonly Finding[] {
     return {
       ...short,
       ...(stops !== undefined && { severity: 'error' as const }),
-      ...(!sharesHint && optional('hint', hint)),
-      ...(!sharesStop && optional('stops', stops)),
+      hint: !sharesHint ? hint : undefined,
+      stops: !sharesStop ? stops : undefined,
     };
   });
 }

@@ -15,11 +15,11 @@ import { namesIn, type PlanViewInput } from '../../app/views/plan-view-input.ts'
 
 export interface OutcomeRow {
   /** Absent if nothing changes, or if the row continues the previous one. */
-  readonly change?: Change | undefined;
+  readonly change?: Change;
   /** Empty if the row continues the previous one. */
   readonly names: string;
   readonly text: string;
-  readonly note?: string | undefined;
+  readonly note?: string;
   /** True for the "and N more settings" row that ends a truncated list. */
   readonly isAside?: true;
 }
@@ -28,7 +28,7 @@ export interface RiskRow {
   /** Nodes, a gate or a flag. Empty in a row that continues the one above. */
   readonly label: string;
   readonly text: string;
-  readonly note?: string | undefined;
+  readonly note?: string;
 }
 
 export function outcomeRows(input: PlanViewInput): readonly OutcomeRow[] {

@@ -9,9 +9,9 @@ import { renderRows } from './rows.ts';
 export interface PlanScreen extends PlanViewInput {
   readonly colours: Colours;
   /** Undefined if the output is not a terminal. */
-  readonly columns?: number | undefined;
+  readonly columns?: number;
   /** An earlier plan of the run has announced these steps. */
-  readonly isApprovedStage?: boolean | undefined;
+  readonly isApprovedStage?: boolean;
 }
 
 export function renderHeadline(screen: PlanScreen): string {

@@ -5,7 +5,7 @@ export interface Row {
   /** The label includes its indentation and mark. */
   readonly label: string;
   readonly text: string;
-  readonly note?: string | undefined;
+  readonly note?: string;
 }
 
 const GAP = 2;

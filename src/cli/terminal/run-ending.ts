@@ -10,7 +10,7 @@ import { worstOpenItem } from '../../health/open-item.ts';
 export interface EndingView {
   readonly colours: Colours;
   /** The nodes as observed after the last step. */
-  readonly nodes?: readonly NodeObservation[] | undefined;
+  readonly nodes?: readonly NodeObservation[];
   /** Flags that the next command needs as well: ` --file lab.yaml`. */
   readonly flags?: string;
   /** The run found nothing to do, and its message does not say so. */

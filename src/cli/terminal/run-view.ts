@@ -23,7 +23,7 @@ export interface RunView {
 export interface RunViewOptions {
   readonly output: OutputFormat;
   /** Prints a line for every event, even on a terminal. */
-  readonly verbose?: boolean | undefined;
+  readonly verbose?: boolean;
   readonly cluster?: Progress['cluster'];
   /** What the command has printed before the run. The run adds its own lines. */
   readonly said?: Said;

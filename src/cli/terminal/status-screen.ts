@@ -15,7 +15,7 @@ import { renderBackupLine, withOneBackupWarning } from './backup-line.ts';
 export interface StatusScreen extends StatusView {
   readonly unreadyWorkloads: readonly UnreadyWorkload[];
   readonly applications?: readonly Application[];
-  readonly backupSummary?: BackupSummary | undefined;
+  readonly backupSummary?: BackupSummary;
   /** A sentence for each volume that grows at the next boot. */
   readonly growth?: readonly string[];
 }

@@ -14,7 +14,7 @@ export interface StatusView extends HealthViewInput, VolumeView {
   /** The nodes to list in the tables. Default: all. */
   readonly selected?: ReadonlySet<string>;
   /** Undefined if the output is not a terminal. */
-  readonly columns?: number | undefined;
+  readonly columns?: number;
   /** If true, lists every condition with its evidence. */
   readonly hasEvidence?: boolean;
 }

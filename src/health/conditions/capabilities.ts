@@ -51,7 +51,7 @@ function expectedFeatures(cluster: Cluster): readonly ExpectedCapability[] {
         name: feature.name,
         spec,
         probes: probesOfFeature(definition, use),
-        ...(definition.inCluster === undefined ? {} : { installation: installationHint(definition) }),
+        installation: definition.inCluster === undefined ? undefined : installationHint(definition),
       })),
   );
   const names = [...new Set(perNode.map(({ name }) => name))];
@@ -59,7 +59,7 @@ function expectedFeatures(cluster: Cluster): readonly ExpectedCapability[] {
   return names.map((name) => {
     const nodes = perNode.filter((node) => node.name === name);
     const installation = nodes[0]?.installation;
-    return { kind: 'feature', name, nodes, ...(installation === undefined ? {} : { installation }) };
+    return { kind: 'feature', name, nodes, installation };
   });
 }
 

@@ -40,7 +40,7 @@ export const diskPressure: HealthCheck = {
               .filter((pull) => pull.nodeName === node.name && isFailingPull(pull, pulled))
               .toSorted(byCount)[0],
             longhorn: longhorn.find(({ name }) => name === node.name),
-            ...(ephemeralBytes === undefined ? {} : { ephemeralBytes }),
+            ephemeralBytes,
           };
         }),
       );

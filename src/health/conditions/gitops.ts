@@ -5,7 +5,6 @@ import type { LiveObject, ObjectSelection } from '../../kubernetes/port.ts';
 import { skipped, succeeded, waiting, type HealthCheck, type Verdict } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { fetchAdvice } from '../fetch-advice.ts';
-import { optional } from '../../base/record.ts';
 import { withResourceHealth } from '../../kubernetes/addons/argo-health.ts';
 import { APPLICATION_SETS } from '../../kubernetes/addons/first-sync.ts';
 
@@ -35,7 +34,7 @@ export const gitOps: HealthCheck = {
       const advice = new Map(all.map((live) => [objectText(referenceOf(live)), fetchAdvice(input.cluster, live)]));
       const unsynced = unsyncedObjects(all, input.now).map((one) => ({
         ...one,
-        ...optional('advice', advice.get(one.object)),
+        advice: advice.get(one.object) ?? one.advice,
       }));
       const listed = new Set(unsynced.map(({ object }) => object));
       const inSync = synced.map((live) => objectText(referenceOf(live))).filter((name) => !listed.has(name));

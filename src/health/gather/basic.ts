@@ -2,7 +2,6 @@
 import type { VolumeBackup } from '../../backup/volumes/port.ts';
 import { messageOf } from '../../base/errors.ts';
 import { groupBy } from '../../base/node-names.ts';
-import { optional } from '../../base/record.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import { addonInstallOptions } from '../../catalog/features/addon.ts';
 import { isContainer } from '../../catalog/platforms.ts';
@@ -38,15 +37,15 @@ import { tunnelsOf } from '../../spec/lint/cni-ports.ts';
 
 /** Backup and certificate data, read outside the nodes. */
 export interface Upkeep {
-  readonly backups?: BackupEvidence['listed'] | undefined;
+  readonly backups?: BackupEvidence['listed'];
   /** The backups of etcd, if a summary was requested, whether or not a rule judges them. */
-  readonly summarizedBackups?: BackupEvidence['listed'] | undefined;
+  readonly summarizedBackups?: BackupEvidence['listed'];
   /** Present in a summary of a cluster without backup settings. */
-  readonly dailyBackups?: DailyBackups | undefined;
+  readonly dailyBackups?: DailyBackups;
   /** A listing has run out of time. */
   readonly isStoreSlow?: boolean;
   /** Absent without the feature `volume-backup`. */
-  readonly volumeBackups?: Fact<readonly VolumeBackup[]> | undefined;
+  readonly volumeBackups?: Fact<readonly VolumeBackup[]>;
   readonly certificates: readonly Expiry[];
 }
 
@@ -63,7 +62,7 @@ export interface UpkeepRequest {
 /** The times are those of the monotonic clock. */
 export interface UpkeepCache {
   /** Has the store's credentials. */
-  secrets?: SecretResolver | undefined;
+  secrets?: SecretResolver;
   local?: { readonly at: number; readonly expiries: readonly Expiry[] };
   readonly nodes: Map<
     string,
@@ -77,9 +76,9 @@ export interface ObservedState extends Pick<
   'conditions' | 'findings' | 'clusterFindings' | 'run' | 'kubernetesUpgrade' | 'closedWindows' | 'sealedNodes'
 > {
   readonly observation: Observation;
-  readonly upkeep?: Upkeep | undefined;
+  readonly upkeep?: Upkeep;
   /** Also looks for file systems that the kernel has shut down, which costs the kernel log of each node. */
-  readonly checksFileSystems?: boolean | undefined;
+  readonly checksFileSystems?: boolean;
 }
 
 type Reading = Omit<NodeReading, 'session'> & { readonly now: number };
@@ -129,15 +128,15 @@ export async function gatherBasics(
     cluster: cluster.name,
     at: observation.at,
     sources: CHEAP_SOURCES.filter((source) => source !== 'upkeep' || upkeep !== undefined),
-    ...optional('accessFlags', cluster.running?.flags),
+    accessFlags: cluster.running?.flags,
     endpoint: { host: cluster.endpoint.host, port: cluster.endpoint.port },
-    ...optional('vip', cluster.network.vip),
-    ...optional('bundle', observation.bundle),
+    vip: cluster.network.vip,
+    bundle: observation.bundle,
     nodes: await reading,
-    ...optional('kubernetes', kubernetes),
+    kubernetes,
     whyNoKubernetes: input.kubernetes.kind === 'closed' ? input.kubernetes.why : undefined,
     ...observed,
-    ...optional('pending', input.pending),
+    pending: input.pending,
     missingObjects: observation.missingObjects && valueOf(observation.missingObjects),
     ...runningSoftware(input, observation),
     changedObjects: changedAddonObjects(observation),
@@ -197,7 +196,7 @@ async function readKubernetes(
   const leaderless = await readLeaderless(kubernetes.session, at, signal).catch(
     (reason: unknown) => void onUnread('Leases', reason),
   );
-  return found && { ...found, ...optional('leaderless', leaderless) };
+  return found && { ...found, ...(leaderless !== undefined && { leaderless }) };
 }
 
 function baseNodeEvidence(
@@ -214,12 +213,12 @@ function baseNodeEvidence(
       talos: spec.talos,
       kubernetes: spec.kubernetes,
       platform: spec.platform,
-      ...optional('address', wantedIp(spec)),
-      ...optional('extensions', image?.extensions),
-      ...(encrypted.length > 0 && { encrypted }),
-      ...optional('kernelArgs', image?.kernelArgs),
-      ...(keepsBootMedium(spec) && { keepsBootMedium: true }),
-      ...(bootsFrom(spec).length > 0 && { bootsFrom: bootsFrom(spec) }),
+      address: wantedIp(spec),
+      extensions: image?.extensions,
+      encrypted: encrypted.length > 0 ? encrypted : undefined,
+      kernelArgs: image?.kernelArgs,
+      keepsBootMedium: keepsBootMedium(spec) || undefined,
+      bootsFrom: bootsFrom(spec).length > 0 ? bootsFrom(spec) : undefined,
     },
     reached,
     facts: Object.fromEntries(
@@ -266,9 +265,9 @@ function runningSoftware(
 
   return {
     networkAgents,
-    ...optional('cniTunnels', tunnelsOf(cluster.network.cni)),
-    ...optional('secondArgoCds', secondArgoCds),
-    ...optional('versionOwners', versionOwners),
+    cniTunnels: tunnelsOf(cluster.network.cni),
+    secondArgoCds,
+    versionOwners,
   };
 }
 
@@ -288,9 +287,13 @@ function changedAddonObjects({ platform }: Observation): Evidence['changedObject
 
 function unfinishedWork(observation: Observation): Pick<Evidence, 'leftovers' | 'stoppedWorkloads' | 'nodesOnFlannel'> {
   const stoppedWorkloads = Object.keys(observation.stoppedWork?.workloads ?? {}).map(visibleText);
-  const left = { leftovers: leftoversIn(observation), ...(stoppedWorkloads.length > 0 && { stoppedWorkloads }) };
+  const left = {
+    leftovers: leftoversIn(observation),
+    stoppedWorkloads: stoppedWorkloads.length > 0 ? stoppedWorkloads : undefined,
+  };
   const flannel = observation.flannel && valueOf(observation.flannel);
   if (flannel?.begun === undefined) return left;
+
   return { ...left, nodesOnFlannel: Object.keys(flannel.nodes).filter((node) => flannel.nodes[node] === 'pods') };
 }
 

@@ -1,7 +1,6 @@
 /** Adds the doctor-only sources to the evidence of `status`, continuing past failed reads. Only the probe writes anything. */
 import pLimit from 'p-limit';
 import { onceFor } from '../../base/once.ts';
-import { optional } from '../../base/record.ts';
 import type { Clock } from '../../base/system.ts';
 import { withReadCache } from '../../observe/observer/cached-session.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -34,7 +33,7 @@ export interface GatherOptions {
   /** Receives the secrets in the nodes' configs, for the redactor. */
   readonly onSecrets: (values: readonly string[]) => void;
   /** The settings of the pod network probe. Absent if the probe should not run. */
-  readonly probe?: Pick<Probe, 'name' | 'image' | 'onLeftover'> | undefined;
+  readonly probe?: Pick<Probe, 'name' | 'image' | 'onLeftover'>;
 }
 
 const PARALLEL = 32;
@@ -89,8 +88,8 @@ export async function gatherEvidence(
     ...basics,
     sources,
     nodes,
-    ...optional('kubernetes', kubernetes),
-    ...optional('probe', probe),
+    ...(kubernetes !== undefined && { kubernetes }),
+    ...(probe !== undefined && { probe }),
     findings,
     unread,
   };
@@ -162,7 +161,7 @@ async function gatherKubernetes({
     ),
   ]);
 
-  return { ...basics.kubernetes, ...pods, ...objects, ...optional('corefileEdit', edit) };
+  return { ...basics.kubernetes, ...pods, ...objects, ...(edit !== undefined && { corefileEdit: edit }) };
 }
 
 async function gatherProbe({

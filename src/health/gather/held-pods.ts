@@ -25,7 +25,10 @@ export async function readHeldPods(
   };
   const heldPods = (await Promise.all(dead.filter(({ name }) => !outOfService.includes(name)).map(read))).flat();
 
-  return { ...(heldPods.length > 0 && { heldPods }), ...(outOfService.length > 0 && { outOfService }) };
+  return {
+    heldPods: heldPods.length > 0 ? heldPods : undefined,
+    outOfService: outOfService.length > 0 ? outOfService : undefined,
+  };
 }
 
 /** A StatefulSet waits for its old pod to end. The new pod of a Deployment waits for the old one's volume. */

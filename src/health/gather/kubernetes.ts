@@ -1,5 +1,4 @@
 /** Reads failing pods, warning events and exhausted disruption budgets from Kubernetes. */
-import { optional } from '../../base/record.ts';
 import type { LiveObject } from '../../kubernetes/port.ts';
 import { listAt, textAt, textsAt, valueAt } from '../../talos/effective/accessors.ts';
 import type { KubernetesEvidence, LogLine, TroubledPod, WarningEvent } from '../evidence.ts';
@@ -26,9 +25,7 @@ export async function readKubernetes(
   const [pods, events, budgets] = await Promise.all([list('pods'), list('events'), list('poddisruptionbudgets')]);
   const warnings = events.flatMap((event) => {
     const warning = warningOf(event, now);
-    return warning === undefined
-      ? []
-      : { ...warning, ...optional('provisionerNamespace', provisionerNamespaceOf(event, pods)) };
+    return warning === undefined ? [] : { ...warning, provisionerNamespace: provisionerNamespaceOf(event, pods) };
   });
   const troubled = pods.flatMap((pod) => toTroubledPod(pod, warnings, now) ?? []).slice(0, MAX_PODS);
 
@@ -57,7 +54,7 @@ export function warningOf(event: LiveObject, now: number): WarningEvent | undefi
     object: `${kind} ${namespace ? `${namespace}/` : ''}${name}`,
     reason: textAt(event, 'reason') ?? '',
     message: textAt(event, 'message') ?? '',
-    ...optional('node', textAt(event, 'source', 'host')),
+    node: textAt(event, 'source', 'host'),
   };
 }
 
@@ -98,9 +95,9 @@ export function toTroubledPod(
 
   return {
     name,
-    ...(since > 0 && { unreadyMs: now - since }),
-    ...optional('node', textAt(pod, 'spec', 'nodeName')),
-    ...(reason === 'Unschedulable' && optional('selectedNode', selectedNodeOf(pod))),
+    unreadyMs: since > 0 ? now - since : undefined,
+    node: textAt(pod, 'spec', 'nodeName'),
+    selectedNode: reason === 'Unschedulable' ? selectedNodeOf(pod) : undefined,
     reason,
     messages,
   };

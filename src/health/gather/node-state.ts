@@ -1,6 +1,5 @@
 /** Reads a node's cheap evidence sources. A caching session already has most of the answers. */
 import * as z from 'zod';
-import { optional } from '../../base/record.ts';
 import { readEtcdStatus } from '../../observe/symptoms/etcd.ts';
 import { readNodeProblems } from '../../observe/symptoms/node-problems.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
@@ -41,11 +40,11 @@ const READERS: Readers<NodeReading> = {
   memory: async ({ session, options }) => ({ memory: await session.memory(options) }),
   async etcd({ session, options }) {
     const status = await readEtcdStatus({ session, options, services: await session.serviceList(options) });
-    return optional('etcd', status && { sizeBytes: status.dbSizeBytes, usedBytes: status.dbSizeInUseBytes });
+    return { etcd: status && { sizeBytes: status.dbSizeBytes, usedBytes: status.dbSizeInUseBytes } };
   },
   async config({ session, options }) {
     const config = await readActiveMachineConfig(session, options);
-    return optional('config', config && { ...runningConfig(config.text), changedAt: config.updatedMs });
+    return { config: config && { ...runningConfig(config.text), changedAt: config.updatedMs } };
   },
 };
 
@@ -91,7 +90,7 @@ async function readKubeSpanPeers({
   ]);
   return peers.map(({ id, ...peer }) => ({
     ...peer,
-    ...(routes.some((one) => one.id === id && !one.isRouted) && { isUnrouted: true }),
+    isUnrouted: routes.some((one) => one.id === id && !one.isRouted) || undefined,
   }));
 }
 

@@ -1,6 +1,5 @@
 /** Reads a node over the Talos API alone, so it works while Kubernetes and etcd are down. It changes nothing. */
 import * as z from 'zod';
-import { optional } from '../../base/record.ts';
 import type { Clock } from '../../base/system.ts';
 import { defineKind, readAll, readOne, text, texts } from '../../talos-api/resources/kind.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
@@ -74,7 +73,7 @@ async function readLogs({ session, options, isContainer }: NodeSource): Promise<
   return {
     ...(lacksNodeIp && { lacksNodeIp }),
     logs: Object.fromEntries(logs.map(([id, lines]) => [id, notableLines(id, withoutRecovered(lines, now))])),
-    ...optional('now', now === 0 ? undefined : now),
+    now: now === 0 ? undefined : now,
   };
 }
 
@@ -125,7 +124,7 @@ const kubeletDnsKind = defineKind({
 });
 
 async function readKubeletDns({ session, options }: NodeSource): Promise<Partial<NodeReadings>> {
-  return optional('podDns', await readOne(session, kubeletDnsKind, undefined, options));
+  return { podDns: await readOne(session, kubeletDnsKind, undefined, options) };
 }
 
 /** True for EPHEMERAL and the user volumes, the file systems that can fill up. */

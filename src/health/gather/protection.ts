@@ -1,6 +1,5 @@
 /** Reads which PVCs lie on a node's own disk, and sums up what Ichor knows of the backups. */
 import { newestGoodBackup, type ListedBackup } from '../../backup/names.ts';
-import { optional } from '../../base/record.ts';
 import { localClaim } from '../../kubernetes/drain/load.ts';
 import { map, text } from '../../kubernetes/objects.ts';
 import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
@@ -26,9 +25,9 @@ export interface BackupSummary {
   /** The time of etcd's newest backup. */
   readonly etcd: number | 'none' | 'unread';
   /** The number of node-local PVCs. Absent while Kubernetes does not answer. */
-  readonly claims?: number | undefined;
+  readonly claims?: number;
   /** Absent if their backups cannot be listed. */
-  readonly savedClaims?: number | undefined;
+  readonly savedClaims?: number;
   /** etcd or all PVCs lack a backup, and the cluster file does not accept that. */
   readonly isWarning: boolean;
   /** Absent if the cluster file has backup settings, or accepts that no backup is taken. */
@@ -62,10 +61,10 @@ export async function readProtection(
   const summary = etcd && summaryOf(input, { listed: etcd, now: observation.at, daily: dailyBackups }, volumes);
 
   return {
-    ...optional('volumeBackups', volumeBackups),
-    ...optional('localClaims', localClaims),
-    ...optional('isStoreSlow', isStoreSlow),
-    ...optional('backupSummary', summary),
+    volumeBackups,
+    localClaims,
+    isStoreSlow,
+    backupSummary: summary,
   };
 }
 
@@ -117,5 +116,5 @@ function summaryOf(
   const isWarning = hasNone && !isAccepted && cluster.running === undefined;
   const showsDaily = daily === 'taken' || !isAccepted;
 
-  return { etcd, claims: localClaims?.length, savedClaims, isWarning, ...(showsDaily && optional('daily', daily)) };
+  return { etcd, claims: localClaims?.length, savedClaims, isWarning, daily: showsDaily ? daily : undefined };
 }

@@ -1,5 +1,4 @@
 /** Extracts the settings that the doctor needs from a machine config. The config itself never becomes evidence. */
-import { optional } from '../../base/record.ts';
 import { quotaOf } from '../../observe/facts/etcd-room.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { secretFieldsIn } from '../../talos/settings/secret-fields.ts';
@@ -25,7 +24,7 @@ export function runningConfig(text: string): RunningConfig {
     links: links
       .filter(({ isVirtual }) => !isVirtual)
       .map(({ selector, dhcp, addresses }) => ({
-        ...optional('name', selector.kind === 'name' ? selector.name : undefined),
+        name: selector.kind === 'name' ? selector.name : undefined,
         dhcp,
         addresses,
       })),
@@ -34,9 +33,9 @@ export function runningConfig(text: string): RunningConfig {
     hasKubeProxy: kubernetes.kubeProxy,
     hasFirewall: firewall.blocks || firewall.rules.length > 0,
     mirrors: registries.mirrors.flatMap(({ endpoints }) => endpoints),
-    ...(mirrorsWithoutApi.length > 0 && { mirrorsWithoutApi }),
+    mirrorsWithoutApi: mirrorsWithoutApi.length > 0 ? mirrorsWithoutApi : undefined,
     nameServers: nameservers,
-    ...(userDisks.length > 0 && { userDisks }),
+    userDisks: userDisks.length > 0 ? userDisks : undefined,
     etcdQuotaBytes: quotaOf(text),
   };
 }

@@ -2,7 +2,6 @@
 import { isIPv4 } from 'node:net';
 import * as z from 'zod';
 import { groupBy } from '../../base/node-names.ts';
-import { optional } from '../../base/record.ts';
 import { queryDns } from '../../observe/probes/network-tests.ts';
 import { defineKind, readOne, text, texts } from '../../talos-api/resources/kind.ts';
 import type { HealthInput, OpenNode } from '../check.ts';
@@ -62,7 +61,7 @@ const resolverKind = defineKind({
 });
 
 export async function readResolvers({ session, options }: NodeReading): Promise<Partial<NodeReadings>> {
-  return optional('resolvers', await readOne(session, resolverKind, undefined, options));
+  return { resolvers: await readOne(session, resolverKind, undefined, options) };
 }
 
 async function testNameServers(source: Source): Promise<Partial<NodeReadings>> {

@@ -1,5 +1,4 @@
 /** Reads the cheap Kubernetes evidence: a fixed number of lists. */
-import { optional } from '../../base/record.ts';
 import { readStorage } from '../../kubernetes/gates/storage.ts';
 import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
 import { textAt } from '../../talos/effective/accessors.ts';
@@ -80,20 +79,22 @@ export async function readSystemWorkloads(
       kubeletVersion,
     })),
     ...workloads,
-    ...optional('dnsPlacement', dnsPlacement),
-    ...optional('storage', storage),
-    ...(failedTests.length > 0 && { failedTests }),
-    ...(olderFailedTests.length > 0 && { olderFailedTests }),
+    dnsPlacement,
+    storage,
+    failedTests: failedTests.length > 0 ? failedTests : undefined,
+    olderFailedTests: olderFailedTests.length > 0 ? olderFailedTests : undefined,
     ...(await readHeldPods(source, nodes)),
     pods: [],
     events: [],
     tightBudgets: [],
     pendingCertificates: requests,
-    ...(daemonSets === undefined && { areDaemonSetsUnread: true }),
+    areDaemonSetsUnread: daemonSets === undefined ? true : undefined,
     workloads: [...deployments, ...(daemonSets ?? [])].map(({ name, desired, ready }) => ({ name, desired, ready })),
     ciliumReplacesKubeProxy: /^(true|strict)$/.test(cilium?.data['kube-proxy-replacement'] ?? ''),
-    ...(cilium?.data['enable-bpf-masquerade'] === 'true' &&
-      cilium.data['enable-host-legacy-routing'] !== 'true' && { ciliumBypassesHost: true }),
+    ciliumBypassesHost:
+      cilium?.data['enable-bpf-masquerade'] === 'true' && cilium.data['enable-host-legacy-routing'] !== 'true'
+        ? true
+        : undefined,
     unavailableApis: apis.flatMap((api) => toUnavailableApi(api) ?? []),
   };
 }

@@ -30,7 +30,7 @@ import { deadVolumeAt } from '../../observe/facts/working-volumes.ts';
 
 export interface VolumeBackupEvidence {
   /** Why the backups cannot be listed. `claims` is empty then. */
-  readonly whyUnread?: string | undefined;
+  readonly whyUnread?: string;
   readonly claims: readonly ClaimEvidence[];
   /** The PVCs that have backups, and do not exist. */
   readonly unclaimed?: readonly string[];
@@ -46,19 +46,19 @@ export interface ClaimEvidence {
   readonly node?: string;
   readonly coverage: Coverage;
   /** Absent if the node could not be asked. */
-  readonly folder?: ClaimFolder['kind'] | undefined;
+  readonly folder?: ClaimFolder['kind'];
   /** The time of the newest backup of the folder's present files. */
-  readonly backedUpAt?: number | undefined;
+  readonly backedUpAt?: number;
   /** When its next backup is overdue. Absent while the feature is not installed on its node. */
-  readonly overdueAt?: number | undefined;
+  readonly overdueAt?: number;
   /** The backup of the files that it had before it began afresh. */
-  readonly unrestored?: Pick<VolumeBackup, 'history' | 'takenAt'> | undefined;
+  readonly unrestored?: Pick<VolumeBackup, 'history' | 'takenAt'>;
   /** Why that loss is no fault: somebody has accepted it, or the application copies its data back. */
-  readonly excuse?: 'accepted' | 'refilled' | undefined;
+  readonly excuse?: 'accepted' | 'refilled';
   /** The id of the volume that holds its folder, if that does not work. Its files may still be on the disk. */
-  readonly deadVolume?: string | undefined;
+  readonly deadVolume?: string;
   /** The ids of its present and its former history, if it is unknown whether files were lost between them. */
-  readonly unclear?: readonly [present: string, former: string] | undefined;
+  readonly unclear?: readonly [present: string, former: string];
 }
 
 export interface JobEvidence {

@@ -1,5 +1,4 @@
 /** Reads which workloads lack ready pods, and whether anything serves the cluster's DNS. */
-import { optional } from '../../base/record.ts';
 import type { ClusterDns } from '../../spec/cluster-dns.ts';
 import { readDnsServers, type DnsServers } from '../cluster-dns.ts';
 import type { LiveObject, ObjectServer } from '../../kubernetes/port.ts';
@@ -32,8 +31,8 @@ export async function readWorkloads(
       .map(stateOf)
       .filter(({ ready, desired }) => ready < desired)
       .toSorted((left, right) => left.name.localeCompare(right.name, 'en')),
-    ...optional('whyNoDns', whyNoDns(found, slices)),
-    ...(service && { ownDns: { service: nameOf(service), servers: servers.map(nameOf) } }),
+    whyNoDns: whyNoDns(found, slices),
+    ownDns: service && { service: nameOf(service), servers: servers.map(nameOf) },
   };
 }
 
@@ -49,7 +48,7 @@ function stateOf(workload: LiveObject): UnreadyWorkload {
     name: nameOf(workload),
     desired: Number(desired),
     ready: Number(ready),
-    ...optional('why', refusal && refusalText(refusal)),
+    why: refusal && refusalText(refusal),
   };
 }
 

@@ -1,5 +1,4 @@
 /** Says what a plan's wipes and removals mean for Longhorn, and which commands it then needs from a person. It knows nothing of steps. */
-import { optional } from '../../base/record.ts';
 import type { ClusterLoad } from '../../kubernetes/drain/preview.ts';
 import { isBroken, type Longhorn, type LonghornDisk, type ReplicaPlace } from '../../kubernetes/drain/longhorn.ts';
 import {
@@ -81,7 +80,7 @@ export function wipeWaitFindings(
   if (wait === undefined) return [];
 
   const message = `the run waits before it wipes ${node}: ${wait.why}`;
-  return [{ ...byRule('drain-storage'), message, ...optional('hint', wait.hint) }];
+  return [{ ...byRule('drain-storage'), message, hint: wait.hint }];
 }
 
 /** Adds the commands that Longhorn needs from a person: for what the plan wipes or removes, and for what is broken already. */

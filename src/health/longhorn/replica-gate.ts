@@ -70,7 +70,7 @@ export class ReplicaGate {
   }
 
   /** Says what only a person can do about a gate that Longhorn keeps closed. */
-  adviseCures(storage: { readonly longhorn?: Longhorn | undefined } | undefined): void {
+  adviseCures(storage: { readonly longhorn?: Longhorn } | undefined): void {
     if (storage?.longhorn === undefined) return;
     for (const { why, steps } of longhornCures(storage.longhorn)) this.#advise({ why, hint: stepsText(steps) });
   }

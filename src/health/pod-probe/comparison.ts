@@ -1,7 +1,6 @@
 /** Compares the pod probes before and after a run. Pure. */
 import { groupBy, nodeNames } from '../../base/node-names.ts';
 import type { ProbeResult } from '../object-evidence.ts';
-import { optional } from '../../base/record.ts';
 import { condenseMessage } from '../../observe/symptoms/problem.ts';
 
 export interface ProbeFault {
@@ -48,7 +47,7 @@ export function probeFaults(before: readonly ProbeResult[], after: readonly Prob
         test,
         history: historyOf(test, node, before),
         what: describe(test),
-        ...optional('why', result.errors?.[test]),
+        why: result.errors?.[test],
       }));
 
     // A node that ran the test before has failed, whatever keeps it from that now.

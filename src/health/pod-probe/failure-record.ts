@@ -14,11 +14,11 @@ export interface FailedTest {
   readonly node: string;
   readonly what: string;
   /** No change is known to have caused it: it had failed before the run too, or the doctor has found it. */
-  readonly isOld?: boolean | undefined;
+  readonly isOld?: boolean;
   /** The settings and lines of the change that the failure followed, if the nodes have kept it. */
-  readonly suspects?: string | undefined;
+  readonly suspects?: string;
   /** The edits that were under test, as `editMark` names them. All failures that followed a change share one list. */
-  readonly edits?: readonly string[] | undefined;
+  readonly edits?: readonly string[];
 }
 
 const KEY = 'failed.json';
@@ -43,7 +43,7 @@ export function isSameTest(one: FailedTest, other: FailedTest): boolean {
 }
 
 export async function readFailedTests(objects: ObjectServer, signal?: AbortSignal): Promise<readonly FailedTest[]> {
-  const record = await getRecord(objects, RECORDS.probeFailure, { ...(signal && { signal }), timeoutMs: TIMEOUT_MS });
+  const record = await getRecord(objects, RECORDS.probeFailure, { signal, timeoutMs: TIMEOUT_MS });
   const tests = FAILED_TESTS.parse(JSON.parse(textAt(record, 'data', KEY) ?? '[]'));
   const edits = z.array(z.string()).parse(JSON.parse(textAt(record, 'data', EDITS_KEY) ?? '[]'));
 

@@ -15,7 +15,7 @@ export interface ProbeSetting extends ProbeSpec {
   /** Called if the objects could not be removed. They then expire. */
   readonly onLeftover: (reason: unknown) => void;
   /** How long to wait for a pod that its node ignores or fails to start. One that is visibly starting always gets 90 seconds. */
-  readonly stuckMs?: number | undefined;
+  readonly stuckMs?: number;
 }
 
 /** If the API refuses an object, each of the nodes is `untested`. Rejects only when aborted. */
@@ -32,7 +32,7 @@ export async function withProbeObjects(
   } catch (reason) {
     probe.signal.throwIfAborted();
     const why = refusalText(messageOf(reason));
-    return nodes.map((node) => ({ kind: 'untested', node, why, ...(isUnanswered(reason) && { open: 'unread' }) }));
+    return nodes.map((node) => ({ kind: 'untested', node, why, open: isUnanswered(reason) ? 'unread' : undefined }));
   } finally {
     await objects.remove().catch(probe.onLeftover);
   }
@@ -134,7 +134,7 @@ export function notRunResult(pod: LiveObject, events: readonly LiveObject[]): Pr
 
   return {
     kind: isStuck ? 'stuck' : 'untested',
-    ...(!isStuck && !hasPodFailed(pod) && { open: 'starting' }),
+    open: !isStuck && !hasPodFailed(pod) ? 'starting' : undefined,
     node: nodeOf(pod),
     why:
       messages.find(Boolean)?.trim() ??

@@ -30,8 +30,8 @@ export interface Probe extends ProbeSetting {
   /** Leaves out the scheduler, logs, Services and DNS, which a new cluster may get only after its CNI. */
   readonly isOnlyForPods?: boolean;
   /** Reads a pod's log through the API server. Without it, that is not tested. */
-  readonly podLog?: KubernetesSession['podLog'] | undefined;
-  readonly pulls?: readonly PullTest[] | undefined;
+  readonly podLog?: KubernetesSession['podLog'];
+  readonly pulls?: readonly PullTest[];
 }
 
 /** Returns a result for each node, and forgets the recorded failures that have ended. Rejects only when aborted. */
@@ -89,8 +89,8 @@ async function runNetworkTests(probe: Probe, objects: ProbeObjects): Promise<rea
         node,
         peers: peersOf(serving, index).map((peer) => peer.node),
         failed: [...failuresOf(pod), ...(isIgnored ? ['schedule'] : []), ...Object.keys(errors)],
-        ...(Object.keys(errors).length > 0 && { errors }),
-        ...(pulled.length > 0 && { pulled }),
+        errors: Object.keys(errors).length > 0 ? errors : undefined,
+        pulled: pulled.length > 0 ? pulled : undefined,
       };
     }),
   ];

@@ -36,7 +36,7 @@ export function asUnreachable(
   const isSealed = evidence.sealedNodes?.includes(node.name) === true;
 
   return {
-    ...(isOn && { subject: node.name }),
+    subject: isOn ? node.name : undefined,
     summary: (nodes, isPlural) =>
       isPlural
         ? `${nodes} do not answer: ${first === undefined ? why : describePort(first).replace(/^\S+/, `port ${first.port}`)}.${note}`

@@ -102,9 +102,9 @@ async function collectAssets(
       const checksum = await readPublishedChecksum(fetch, url, signal);
       const asset = await cache.get({
         url,
-        ...(checksum && { checksum }),
-        ...(signal && { signal }),
-        ...(onProgress && { onProgress }),
+        checksum,
+        signal,
+        onProgress,
       });
       const path = blobPath(folder, asset.sha256);
       await copyFile(asset.path, `${path}.new`);

@@ -25,7 +25,7 @@ export interface PullOptions {
   readonly architectures: readonly ('amd64' | 'arm64')[];
   /** Hosts of the registries that use plain HTTP. */
   readonly insecure?: readonly string[];
-  readonly signal?: AbortSignal | undefined;
+  readonly signal?: AbortSignal;
 }
 
 const descriptor = z.object({
@@ -75,7 +75,7 @@ export async function pullImage(text: string, options: PullOptions): Promise<Bun
     reference: text,
     host: reference.host,
     repository: reference.repository,
-    ...(reference.tag === undefined ? {} : { tag: reference.tag }),
+    tag: reference.tag,
     sha256: root.sha256,
     manifests: [root, ...inner].map(({ sha256, sizeBytes, mediaType }) => ({ sha256, sizeBytes, mediaType })),
     blobs: [...blobs.values()].map(({ digest, size }) => ({ sha256: digest.slice('sha256:'.length), sizeBytes: size })),
@@ -102,7 +102,7 @@ async function readManifest(registry: Registry, reference: string, options: Pull
     headers: { accept: ACCEPT },
     // An Image Factory builds an installer when its manifest is first requested.
     headersTimeoutMs: NETWORK_LIMITS_MS.build,
-    ...(options.signal === undefined ? {} : { signal: options.signal }),
+    signal: options.signal,
   });
   if (response.status !== 200) throw await responseError(response, url);
 

@@ -16,14 +16,14 @@ import { isTransientStatus, NETWORK_LIMITS_MS } from '../../base/network-policy.
 export interface DownloadOptions {
   readonly fetch: Fetch;
   readonly clock: Clock;
-  readonly onProgress?: ((progress: DownloadProgress) => void) | undefined;
-  readonly signal?: AbortSignal | undefined;
+  readonly onProgress?: (progress: DownloadProgress) => void;
+  readonly signal?: AbortSignal;
   /** Default: 30 minutes, because a factory builds the image on the first request. */
-  readonly firstByteTimeoutMs?: number | undefined;
+  readonly firstByteTimeoutMs?: number;
   /** Timeout between two chunks. Default: 60 seconds. */
-  readonly stallTimeoutMs?: number | undefined;
+  readonly stallTimeoutMs?: number;
   /** Maximum number of attempts without progress. Default: 5. */
-  readonly attempts?: number | undefined;
+  readonly attempts?: number;
 }
 
 interface PartialDownload {
@@ -109,11 +109,7 @@ async function receive(response: Response, receiveContext: ReceiveContext, optio
   if (!isContinued) await truncate(partial.path, 0).catch(() => undefined);
   await rememberValidator(response, partial);
   const total = expectedSize(response, start);
-  const meter = createMeter(
-    options.clock,
-    { startBytes: start, ...(total === undefined ? {} : { totalBytes: total }) },
-    options.onProgress,
-  );
+  const meter = createMeter(options.clock, { startBytes: start, totalBytes: total }, options.onProgress);
   const size = await append(response, {
     partial,
     start,

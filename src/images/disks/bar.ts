@@ -38,10 +38,7 @@ export function renderDiskBar(budget: DiskBudget, width: number): DiskBar {
 }
 
 /** A partition without a label is one of Talos' small ones, or of another system. */
-export type Stretch = { readonly sizeBytes: number } & (
-  | { readonly label?: string | undefined }
-  | { readonly isFree: true }
-);
+export type Stretch = { readonly sizeBytes: number } & ({ readonly label?: string } | { readonly isFree: true });
 
 /** Draws the stretches of a disk in their order. Each takes at least one character. */
 export function renderPartitionBar(stretches: readonly Stretch[], width: number): DiskBar {

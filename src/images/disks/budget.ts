@@ -25,12 +25,12 @@ export interface BudgetRequest {
 }
 
 export interface VolumeSize {
-  readonly minSizeBytes?: bigint | undefined;
+  readonly minSizeBytes?: bigint;
   /** Without a maximum, the volume takes all free space. */
-  readonly maxSizeBytes?: bigint | undefined;
+  readonly maxSizeBytes?: bigint;
   /** `60%` or `-100GiB`, relative to the free space when the volume is created. */
-  readonly relativeMaxSize?: string | undefined;
-  readonly grow?: boolean | undefined;
+  readonly relativeMaxSize?: string;
+  readonly grow?: boolean;
 }
 
 export interface BudgetVolume extends VolumeSize {

@@ -69,8 +69,8 @@ export function budgetFindings(cluster: Cluster): readonly Finding[] {
       rule,
       message: `the disk of \`${node.name}\`: ${message}`,
       node: node.name,
-      ...(hint === undefined ? {} : { hint }),
-      ...(where === undefined ? {} : { where }),
+      hint,
+      where,
     }));
   });
 }
@@ -91,8 +91,8 @@ export function declaredSizeFindings(cluster: Cluster): readonly Finding[] {
         rule,
         message,
         node: node.name,
-        ...(hint === undefined ? {} : { hint }),
-        ...(where === undefined ? {} : { where }),
+        hint,
+        where,
       }),
     );
   });
@@ -121,8 +121,8 @@ interface DiskUse {
 
 function budgetRequest(node: NodeSpec, { sizeBytes, volumes, isSystem }: DiskUse): BudgetRequest {
   const ephemeral = ephemeralOf(node);
-  const system = { talos: node.talos, layout: bootLayout(node), ...(ephemeral && { ephemeral }) };
-  return { diskSizeBytes: sizeBytes, volumes, ...(isSystem && { system }) };
+  const system = { talos: node.talos, layout: bootLayout(node), ephemeral };
+  return { diskSizeBytes: sizeBytes, volumes, system: isSystem ? system : undefined };
 }
 
 /** Proxmox creates BIOS machines by default, and Ichor creates UEFI ones. The layouts differ by 2 MiB. */

@@ -13,19 +13,19 @@ import { isProvisioned } from '../../talos/volume-ids.ts';
 export interface PresentVolume {
   /** Volume id, which is the partition label: `u-data`, `EPHEMERAL`. */
   readonly id: string;
-  readonly type?: string | undefined;
+  readonly type?: string;
   readonly sizeBytes: bigint | undefined;
-  readonly filesystem?: string | undefined;
+  readonly filesystem?: string;
   readonly isEncrypted: boolean | undefined;
   /** Free space directly after the partition. */
-  readonly freeBehindBytes?: bigint | undefined;
+  readonly freeBehindBytes?: bigint;
 }
 
 export interface WantedVolume {
   readonly id: string;
-  readonly type?: string | undefined;
-  readonly minSizeBytes?: bigint | undefined;
-  readonly maxSizeBytes?: bigint | undefined;
+  readonly type?: string;
+  readonly minSizeBytes?: bigint;
+  readonly maxSizeBytes?: bigint;
   readonly grow: boolean;
   readonly filesystem?: string;
   readonly isEncrypted: boolean;
@@ -101,7 +101,7 @@ function planVolumeChange(now: PresentVolume, want: WantedVolume, node: VolumeOw
       id: now.id,
       text: `destroys ${now.id}: ${reasons.join('; ')}`,
       reasons,
-      ...(reasons.length === 1 && reasons[0] === whyTooSmall(now, want) && { isTooSmall: true }),
+      isTooSmall: reasons.length === 1 && reasons[0] === whyTooSmall(now, want) ? true : undefined,
       procedure: recreateProcedure(now.id, node),
     };
 

@@ -1,5 +1,5 @@
 /** Reads the declared volumes from a machine config's documents, whether they came from `volumes:` in the spec or from patches. */
-import { isRecord, optional } from '../../base/record.ts';
+import { isRecord } from '../../base/record.ts';
 import { parseSize } from '../../spec/size.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { isVolumeOf, kindOfDocument, VOLUME_KINDS, volumeNameOf } from '../../talos/volume-ids.ts';
@@ -61,14 +61,14 @@ function volumeOf(document: Tree): readonly DeclaredVolume[] {
       document: `${VOLUME_KINDS[kind].document}/${own}`,
       kind,
       type: typeOf(document),
-      ...(match === undefined ? {} : { match }),
-      ...optional('selectedLabel', selectedLabelOf(document)),
+      match,
+      selectedLabel: selectedLabelOf(document),
       ...sizeAt(provisioning, 'minSize', 'minSizeBytes'),
       ...sizeAt(provisioning, 'maxSize', 'maxSizeBytes'),
-      ...(/^-|%$/.test(textAt(provisioning, 'maxSize') ?? '') && { hasRelativeMax: true }),
+      hasRelativeMax: /^-|%$/.test(textAt(provisioning, 'maxSize') ?? '') || undefined,
       grow: provisioning['grow'] === true || (kind === 'system' && provisioning['grow'] !== false),
       // The file system that Talos uses for a user volume by default.
-      ...(kind === 'user' ? { filesystem: filesystem ?? 'xfs' } : {}),
+      filesystem: kind === 'user' ? (filesystem ?? 'xfs') : undefined,
       isEncrypted: isRecord(document['encryption']),
     },
   ];

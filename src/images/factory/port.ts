@@ -32,8 +32,8 @@ export interface OfficialExtension {
   readonly name: string;
   readonly ref: string;
   readonly digest: string;
-  readonly author?: string | undefined;
-  readonly description?: string | undefined;
+  readonly author?: string;
+  readonly description?: string;
 }
 
 export interface OfficialOverlay {

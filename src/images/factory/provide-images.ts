@@ -19,7 +19,7 @@ export interface RequiredImage {
   /** True if the node needs the installer image. False if it needs only boot media. */
   readonly installs: boolean;
   /** Digests of pinned extensions, by short name. */
-  readonly digests?: Readonly<Record<string, string>> | undefined;
+  readonly digests?: Readonly<Record<string, string>>;
 }
 
 export interface ProvideDependencies {
@@ -28,7 +28,7 @@ export interface ProvideDependencies {
   publish(publication: Publication): Promise<void>;
   readonly report: (text: string) => void;
   /** Builds the hint for a factory that only the machines may be able to reach. If absent, an unreachable factory is always an error. */
-  readonly elsewhere?: ((nodes: readonly string[], factory: string) => string) | undefined;
+  readonly elsewhere?: (nodes: readonly string[], factory: string) => string;
 }
 
 export interface Publication {

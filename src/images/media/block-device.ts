@@ -56,15 +56,15 @@ interface Row {
   readonly size: number | null;
   readonly rm: boolean;
   readonly ro: boolean;
-  readonly hotplug?: boolean | null | undefined;
+  readonly hotplug?: boolean | null;
   readonly type: string;
-  readonly mountpoints?: readonly (string | null)[] | undefined;
-  readonly model?: string | null | undefined;
-  readonly serial?: string | null | undefined;
-  readonly tran?: string | null | undefined;
-  readonly fstype?: string | null | undefined;
-  readonly label?: string | null | undefined;
-  readonly children?: readonly Row[] | undefined;
+  readonly mountpoints?: readonly (string | null)[];
+  readonly model?: string | null;
+  readonly serial?: string | null;
+  readonly tran?: string | null;
+  readonly fstype?: string | null;
+  readonly label?: string | null;
+  readonly children?: readonly Row[];
 }
 
 const text = z.string().nullish();
@@ -103,11 +103,11 @@ function deviceOf(found: Row): BlockDevice {
     isRemovable: found.rm || found.hotplug === true || tran === 'usb',
     mountpoints: (found.mountpoints ?? []).filter((mountpoint) => mountpoint !== null),
     children: (found.children ?? []).map(deviceOf),
-    ...(model === null || model === undefined ? {} : { model: model.trim() }),
-    ...(serial === null || serial === undefined ? {} : { serial }),
-    ...(tran === null || tran === undefined ? {} : { transport: tran }),
-    ...(fstype === null || fstype === undefined ? {} : { filesystem: fstype }),
-    ...(label === null || label === undefined ? {} : { label }),
+    model: model === null || model === undefined ? undefined : model.trim(),
+    serial: serial === null || serial === undefined ? undefined : serial,
+    transport: tran === null || tran === undefined ? undefined : tran,
+    filesystem: fstype === null || fstype === undefined ? undefined : fstype,
+    label: label === null || label === undefined ? undefined : label,
   };
 }
 

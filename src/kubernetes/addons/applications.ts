@@ -41,7 +41,7 @@ export async function readApplications(
 
 interface Route extends Pick<Application, 'url' | 'unready'> {
   /** The Service that answers at the URL. */
-  readonly service?: string | undefined;
+  readonly service?: string;
 }
 
 async function lacksPods(

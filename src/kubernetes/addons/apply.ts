@@ -93,7 +93,7 @@ export async function applyAddon(server: ObjectServer, addon: Addon, options: Ap
   const common = {
     title,
     baseline,
-    ...(proved && { proved }),
+    proved,
     isSyncDue: addon.isSyncDue === true || before?.isSyncDue === true,
   };
   const begun = {
@@ -177,7 +177,7 @@ async function applyObject(run: Run, object: Manifest, dryRun = false): Promise<
     await claimObject(server, { address, live }, { addon: addon.name }, signal);
   }
 
-  const mark = addon.onlyMissing === true ? {} : { [ADDON_ANNOTATION]: addon.name };
+  const mark = addon.onlyMissing !== true && { [ADDON_ANNOTATION]: addon.name };
   const annotations = { ...object.metadata.annotations, ...mark };
   const { namespace } = address;
   const metadata = { ...object.metadata, annotations, ...(namespace === undefined ? {} : { namespace }) };

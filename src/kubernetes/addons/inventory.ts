@@ -27,7 +27,7 @@ export interface Inventory {
 
 interface TitleParts {
   readonly product: string;
-  readonly version?: string | undefined;
+  readonly version?: string;
 }
 
 /** The stored form of an inventory's `title`. */
@@ -117,9 +117,9 @@ function inventoryOf({ metadata, data }: LiveObject): Inventory {
     ],
     foreign: linesOf(RECORD_FIELDS.foreign).flatMap((line) => parseInventoryLine(line) ?? []),
     baseline: Object.fromEntries(linesOf(RECORD_FIELDS.baseline).map((line) => line.split('='))),
-    ...(digest === undefined ? {} : { digest }),
-    ...(proved === undefined ? {} : { proved: proved.split(' ').filter(Boolean) }),
-    ...(RECORD_FIELDS.syncDue in annotations && { isSyncDue: true }),
+    digest,
+    proved: proved === undefined ? undefined : proved.split(' ').filter(Boolean),
+    isSyncDue: RECORD_FIELDS.syncDue in annotations ? true : undefined,
   };
 }
 

@@ -4,7 +4,6 @@ import type { KubernetesCallOptions, LiveObject, ObjectServer, Manifest } from '
 import { objectText, type ObjectReference } from './manifests.ts';
 import { ownerOf, ownerText, type Owner } from './owner.ts';
 import { stateOf } from './state.ts';
-import { optional } from '../../base/record.ts';
 
 export interface RunningAddon {
   readonly name: string;
@@ -205,11 +204,11 @@ function runningProduct(product: string, live: LiveObject, owner: Owner): Runnin
     product,
     object: objectText({ ...live, name, ...(namespace === undefined ? {} : { namespace }) }),
     owner: ownerText(owner),
-    ...optional('version', imageVersionOf(live)),
-    ...optional('release', product === 'argocd' ? releaseNameOf(live) : undefined),
+    version: imageVersionOf(live),
+    release: product === 'argocd' ? releaseNameOf(live) : undefined,
     isIchors: owner.kind === 'ichor',
     isReady: state.kind === 'current',
-    ...(state.kind === 'current' ? {} : { why: state.why }),
-    ...('unreadyPods' in state && { unreadyPods: state.unreadyPods }),
+    why: state.kind === 'current' ? undefined : state.why,
+    unreadyPods: 'unreadyPods' in state ? state.unreadyPods : undefined,
   };
 }

@@ -1,5 +1,4 @@
 /** Finds two installations of Argo CD in one namespace. They share its Applications and ConfigMaps, and both act on them. */
-import { optional } from '../../base/record.ts';
 import { map, objects, text } from '../objects.ts';
 import type { LiveObject } from '../port.ts';
 import { objectText, referenceOf } from './manifests.ts';
@@ -40,7 +39,7 @@ export function findSecondArgoCds(workloads: readonly LiveObject[]): readonly Se
     return {
       namespace,
       controllers: controllers.map((one) => ({ object: objectText(referenceOf(one)), owner: ownerName(one) })),
-      ...optional('leftover', leftoverOf(controllers, workloads.filter(isHere))),
+      leftover: leftoverOf(controllers, workloads.filter(isHere)),
     };
   });
 }
@@ -81,9 +80,9 @@ function leftoverOf(controllers: readonly LiveObject[], neighbours: readonly Liv
     workloads: workloadsOf(old, neighbours)
       .filter((one) => !isInGit(one))
       .map(({ kind, metadata }) => `${kind.toLowerCase()}/${metadata.name}`),
-    ...optional('release', release),
-    ...(isSelectable && { selector: `${PART_OF}=argocd,${INSTANCE}=${release}` }),
-    ...optional('releaseInGit', releaseInGit),
+    release,
+    selector: isSelectable ? `${PART_OF}=argocd,${INSTANCE}=${release}` : undefined,
+    releaseInGit,
   };
 }
 

@@ -1,5 +1,4 @@
 /** Which revision of its repository Flux or Argo CD has applied, as the cluster itself reports it. */
-import { optional } from '../../base/record.ts';
 import { map, objects, text } from '../objects.ts';
 import type { LiveObject } from '../port.ts';
 import { objectText, referenceOf } from './manifests.ts';
@@ -46,9 +45,9 @@ function ofKustomization(root: LiveObject, all: readonly LiveObject[]): readonly
     {
       tool: 'flux',
       object: objectText(referenceOf(root)),
-      ...optional('url', withoutLogin(text(map(source, 'spec'), 'url'))),
+      url: withoutLogin(text(map(source, 'spec'), 'url')),
       revision,
-      ...optional('ref', /^(?:refs\/(?:heads|tags)\/)?(.+)@/.exec(revision)?.[1]),
+      ref: /^(?:refs\/(?:heads|tags)\/)?(.+)@/.exec(revision)?.[1],
       ...(kind === 'GitRepository' && commits(revision, fetched)),
     },
   ];
@@ -72,9 +71,9 @@ function ofApplication(root: LiveObject): readonly SyncedRevision[] {
       {
         tool: 'argocd',
         object: objectText(referenceOf(root)),
-        ...optional('url', withoutLogin(text(source, 'repoURL'))),
+        url: withoutLogin(text(source, 'repoURL')),
         revision,
-        ...optional('ref', !target || target === 'HEAD' || target === revision ? undefined : target),
+        ref: !target || target === 'HEAD' || target === revision ? undefined : target,
         ...(!revision.includes(':') && commits(revision, revisionAt(sync, index))),
       },
     ];
@@ -92,7 +91,7 @@ function revisionAt(fields: Fields, index: number): string | undefined {
 
 function commits(applied: string, fetched = ''): Pick<SyncedRevision, 'commit' | 'fetchedCommit'> {
   const [commit, newer] = [applied, fetched].map((one) => /(?:^|[:/])([0-9a-f]{40}|[0-9a-f]{64})$/.exec(one)?.[1]);
-  return { ...optional('commit', commit), ...optional('fetchedCommit', newer === commit ? undefined : newer) };
+  return { commit, fetchedCommit: newer === commit ? undefined : newer };
 }
 
 /** The user name of an HTTP URL may be a token. That of SSH is none. */

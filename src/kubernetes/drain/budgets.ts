@@ -45,8 +45,8 @@ export function budgetOf(object: LiveObject): Budget {
         ? undefined
         : { labels: map(selector, 'matchLabels'), expressions: objects(selector['matchExpressions']) },
     sparesUnready: text(spec, 'unhealthyPodEvictionPolicy') === 'AlwaysAllow',
-    ...(unknown === undefined ? {} : { unknown }),
-    ...(objects(map(object, 'metadata')['ownerReferences']).length > 0 && { isOwned: true }),
+    unknown,
+    isOwned: objects(map(object, 'metadata')['ownerReferences']).length > 0 ? true : undefined,
     expected: number(status, 'expectedPods') ?? 0,
     desired: number(status, 'desiredHealthy') ?? 0,
     healthy: number(status, 'currentHealthy') ?? 0,

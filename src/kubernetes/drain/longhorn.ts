@@ -1,6 +1,6 @@
 /** The replica locations of Longhorn volumes (longhorn/longhorn-manager k8s/pkg/apis/longhorn/v1beta2: Volume, Replica, Node). */
 import { cleanPath } from './pods.ts';
-import { optional, type Fields } from '../../base/record.ts';
+import type { Fields } from '../../base/record.ts';
 import { map, number, objects, text } from '../objects.ts';
 import type { LiveObject } from '../port.ts';
 
@@ -67,7 +67,7 @@ export function replicatedVolumes(
     return {
       name: claim === '' ? name : `${name} (claim ${text(user, 'namespace') ?? ''}/${claim})`,
       id: name,
-      ...optional('wanted', number(map(volume, 'spec'), 'numberOfReplicas')),
+      wanted: number(map(volume, 'spec'), 'numberOfReplicas'),
       isIdle:
         text(map(volume, 'status'), 'state') !== 'attached' &&
         text(map(volume, 'spec'), 'offlineRebuilding') !== 'enabled',
@@ -109,7 +109,7 @@ export function longhornDisks(nodes: readonly LiveObject[], replicas: readonly L
       const held = replicas
         .filter((replica) => liesOn(map(replica, 'spec'), place))
         .map((replica) => ({ name: replica.metadata.name, volume: text(map(replica, 'spec'), 'volumeName') ?? '' }));
-      const state = { isNodeGone, ...(notReady && { notReady }), ...optional('whyFull', whyFull(own)) };
+      const state = { isNodeGone, notReady, whyFull: whyFull(own) };
 
       return { ...place, name, namespace, spec, replicas: held, ...state };
     });

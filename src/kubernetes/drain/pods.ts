@@ -1,6 +1,5 @@
 /** Parses pods for a drain: which must be evicted, and what data they lose. */
 import { posix } from 'node:path';
-import { optional } from '../../base/record.ts';
 import { map, number, objects, text } from '../objects.ts';
 import type { LiveObject } from '../port.ts';
 import { pinnedNodes } from './pinned-nodes.ts';
@@ -73,12 +72,12 @@ export function placedPod(pod: LiveObject): PlacedPod {
     name: metadata.name,
     uid: metadata.uid,
     labels: metadata.labels ?? {},
-    ...(node === undefined ? {} : { node }),
-    ...(owner === undefined ? {} : { controller: controllerOf(owner, metadata.labels ?? {}) }),
+    node,
+    controller: owner && controllerOf(owner, metadata.labels ?? {}),
     phase: text(status, 'phase') ?? 'Unknown',
     isReady: objects(status['conditions']).some(({ type, status: state }) => type === 'Ready' && state === 'True'),
     isMirror: metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined,
-    ...(Number.isNaN(endsBy) ? {} : { endsBy }),
+    endsBy: Number.isNaN(endsBy) ? undefined : endsBy,
     graceMs: (grace ?? DEFAULT_GRACE_S) * 1_000,
     finalizers: textsIn(metadata['finalizers']).filter((name) => !OWN_FINALIZERS.includes(name)),
     hasScratchData: volumes.some(
@@ -91,14 +90,14 @@ export function placedPod(pod: LiveObject): PlacedPod {
       })
       .filter(isDataPath),
     claims: volumes.flatMap((volume) => text(map(volume, 'persistentVolumeClaim'), 'claimName') ?? []),
-    ...(claimFolders.length > 0 && { claimFolders: Object.fromEntries(claimFolders) }),
+    claimFolders: claimFolders.length > 0 ? Object.fromEntries(claimFolders) : undefined,
     requests: requestsOf(spec),
     nodeSelector: Object.fromEntries(
       Object.entries(map(spec, 'nodeSelector')).flatMap(([key, value]) =>
         typeof value === 'string' ? [[key, value]] : [],
       ),
     ),
-    ...optional('pinnedTo', pinnedNodes(pod, owner && text(owner, 'kind'))),
+    pinnedTo: pinnedNodes(pod, owner && text(owner, 'kind')),
     ...affinityOf(spec),
     tolerations: objects(spec['tolerations']),
   };
@@ -114,8 +113,8 @@ function affinityOf(spec: Fields): Pick<PlacedPod, 'nodeAffinityTerms' | 'antiAf
   const antiAffinityTerms = objects(map(affinity, 'podAntiAffinity')[REQUIRED]);
 
   return {
-    ...(nodeAffinityTerms.length > 0 && { nodeAffinityTerms }),
-    ...(antiAffinityTerms.length > 0 && { antiAffinityTerms }),
+    nodeAffinityTerms: nodeAffinityTerms.length > 0 ? nodeAffinityTerms : undefined,
+    antiAffinityTerms: antiAffinityTerms.length > 0 ? antiAffinityTerms : undefined,
   };
 }
 

@@ -38,7 +38,7 @@ export interface DrainPreviewOptions {
   /** True if the node is being removed permanently. */
   readonly isForGood?: boolean;
   /** The name with which the node returns, if that is another. */
-  readonly renamedTo?: string | undefined;
+  readonly renamedTo?: string;
   /** The workloads of Ichor's own add-ons, as `namespace/name`. A single replica and scratch data are their design, and get no remark. */
   readonly addonWorkloads?: ReadonlySet<string>;
 }

@@ -31,7 +31,7 @@ const KINDS = ['deployments', 'statefulsets', 'daemonsets'] as const;
 export interface WorkloadSnapshotQuery extends KubernetesCallOptions {
   readonly node: string;
   /** The snapshot from before the disruption. Its pods are looked up wherever they run now. */
-  readonly before?: WorkloadSnapshot | undefined;
+  readonly before?: WorkloadSnapshot;
   /** PVCs that the disruption erases, as NAMESPACE/NAME. Their users are left out, since they may not start before a restore. */
   readonly erasedClaims?: readonly string[];
 }

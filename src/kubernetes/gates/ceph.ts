@@ -47,7 +47,7 @@ export function judgeCeph(cluster: LiveObject, freshSince: number): Verdict | un
     text: `the Ceph cluster ${name} reports ${[health, ...risks.map(({ code }) => code)].join(' ')}`,
     quotes: [...new Set([...outages, ...errors, ...risks])].map(({ message }) => message).filter(Boolean),
     isOutage: outages.length > 0,
-    ...(health === 'HEALTH_ERR' && outages.length === 0 && { isOtherError: true }),
+    isOtherError: health === 'HEALTH_ERR' && outages.length === 0 ? true : undefined,
   };
 }
 

@@ -18,7 +18,7 @@ export const LONGHORN_API = 'longhorn.io/v1beta2';
 
 export interface LonghornWait {
   readonly why: string;
-  readonly hint?: string | undefined;
+  readonly hint?: string;
 }
 
 export async function readLonghorn(server: ObjectServer, options: KubernetesCallOptions): Promise<Longhorn> {

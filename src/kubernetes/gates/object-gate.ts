@@ -7,9 +7,9 @@ import type { KubernetesCallOptions, LiveObject, ObjectServer } from '../port.ts
 interface ObjectCheck {
   readonly apiVersion: string;
   readonly kind: string;
-  readonly namespace?: string | undefined;
-  readonly name?: string | undefined;
-  readonly labels?: Readonly<Record<string, string>> | undefined;
+  readonly namespace?: string;
+  readonly name?: string;
+  readonly labels?: Readonly<Record<string, string>>;
   readonly condition: string;
 }
 

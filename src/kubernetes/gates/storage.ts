@@ -68,7 +68,7 @@ export async function readStorage(server: ObjectServer, { now, ...options }: Sto
     served.includes(LONGHORN_API) ? readLonghorn(server, options) : undefined,
   ]);
 
-  return { troubles, ...(longhorn && { longhorn }) };
+  return { troubles, longhorn };
 }
 
 async function readTroubles(

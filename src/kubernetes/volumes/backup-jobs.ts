@@ -7,7 +7,7 @@ export interface RepositoryPlace {
   /** BUCKET/PREFIX, as restic gets it. */
   readonly path: string;
   /** Absent unless the cluster file names it. */
-  readonly endpoint?: string | undefined;
+  readonly endpoint?: string;
 }
 
 export function cronJobPodSpec(job: LiveObject): Fields {

@@ -37,7 +37,7 @@ export interface ClaimUse {
   readonly title: string;
   readonly claims: readonly string[];
   /** Why it can be neither stopped nor awaited. */
-  readonly obstacle?: UseObstacle | undefined;
+  readonly obstacle?: UseObstacle;
 }
 
 export interface UseObstacle {
@@ -256,7 +256,7 @@ export async function readStoppedWork(
   });
 
   return {
-    ...(claims.length > 0 && { claims: Object.fromEntries(claims) }),
+    claims: claims.length > 0 ? Object.fromEntries(claims) : undefined,
     by: text(work, 'by') ?? 'somebody',
     workloads: map(work, 'workloads'),
     nodes: listField(work, 'nodes').map(String),

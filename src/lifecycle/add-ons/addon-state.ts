@@ -58,7 +58,7 @@ export function addonState(name: string, { platform }: Observation): AddonState 
 
   return {
     installed,
-    ...(leftToGit.includes(name) && { isLeftToGit: true }),
+    isLeftToGit: leftToGit.includes(name) || undefined,
     foreign:
       foreign ?? (product && !product.isIchors ? { name, owner: product.owner, ignored: [], unready: [] } : undefined),
   };

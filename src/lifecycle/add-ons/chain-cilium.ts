@@ -45,7 +45,7 @@ export function ciliumFindings(
   return [
     {
       ...byRule('bootstrap-fails'),
-      ...(!forecast.mayHaveOtherWorkloads && { certain: 'in-new-cluster' }),
+      certain: !forecast.mayHaveOtherWorkloads ? 'in-new-cluster' : undefined,
       message: `the agents of ${title} cannot reach the Kubernetes API: there is no kube-proxy, and their values name no address`,
       hint: 'Set `k8sServiceHost: localhost`, `k8sServicePort: 7445` and `kubeProxyReplacement: true` in its values.',
     },

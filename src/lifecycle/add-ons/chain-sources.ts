@@ -4,7 +4,6 @@ import type { Recipe } from '../../addons/recipe.ts';
 import { recipeFromGit } from '../../addons/recipes.ts';
 import { wantedVersion } from '../../addons/release-changes.ts';
 import { shortCommit } from '../../base/git-history.ts';
-import { optional } from '../../base/record.ts';
 import type { PlatformObservation } from '../../observe/facts/observation.ts';
 import { repositoryToRead } from '../../spec/gitops.ts';
 import type { RunDeps } from '../core/runner/operation.ts';
@@ -49,7 +48,7 @@ export async function readChainSources(
     const content = source.kind === 'chart' && [isLocalChart(source) || source.chart, source.repository, source.values];
     found.push({
       addon: name,
-      ...optional('version', version),
+      version,
       origin: isFromGit ? gitOrigin(deps) : fileOrigin(recipe),
       ...(isFromGit && { digest: deps.tools.digest(JSON.stringify([version, content])) }),
     });

@@ -144,7 +144,7 @@ function podSecurityFindings(
       message: `${refused.kind} ${refused.metadata.name} of ${title} needs privileges, which Pod Security refuses in the namespace ${namespace}`,
       hint: `Add \`{ name: ${namespace}, labels: { ${ENFORCE_LABEL}: privileged } }\` to \`bootstrap.namespaces\`.`,
       // An unread manifest or Git may label the namespace.
-      ...(!mayHaveOtherWorkloads && !hasSync && { certain: 'in-new-cluster' }),
+      certain: !mayHaveOtherWorkloads && !hasSync ? 'in-new-cluster' : undefined,
     },
   ];
 }
@@ -214,7 +214,7 @@ function missingDnsFindings(
   const base = {
     ...byRule('bootstrap-without-dns'),
     addon: affected.name,
-    ...(sync && { certain: 'always' as const }),
+    certain: sync ? ('always' as const) : undefined,
   };
   if (dnsService === undefined)
     return [
@@ -250,7 +250,7 @@ function syncStartFindings({ title, onlySyncs }: Recipe, forecast: Forecast): re
       message: `${title} needs the Secret ${login}, and nothing in the chain creates it`,
       hint: 'Add its file to `bootstrap.secrets`.',
       // With several sources, the first sync may bring the login for another.
-      ...(forecast.sourceCount === 1 && { certain: 'in-new-cluster' }),
+      certain: forecast.sourceCount === 1 ? 'in-new-cluster' : undefined,
     }));
 }
 
@@ -264,7 +264,7 @@ function crdFindings({ title }: Recipe, objects: readonly Manifest[], forecast: 
       ...byRule('bootstrap-needs-crds'),
       message: `${title} needs the CRD of ${missing.join(', ')}, and nothing before it installs that${doubt}`,
       hint: 'Add the chart or manifest with that CRD to `bootstrap.crds`, or turn the object off in the values.',
-      ...(!forecast.mayHaveOtherCrds && { certain: 'always' }),
+      certain: !forecast.mayHaveOtherCrds ? 'always' : undefined,
     },
   ];
 }

@@ -14,7 +14,7 @@ import { wantedVersion } from '../../addons/release-changes.ts';
 interface Cilium {
   readonly version: string | undefined;
   /** Whoever sets the version, if the cluster file does not. */
-  readonly owner?: string | undefined;
+  readonly owner?: string;
 }
 
 /** Makes Talos upgrades wait for the update of a Cilium that would crash after them. */

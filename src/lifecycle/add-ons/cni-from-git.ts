@@ -86,7 +86,7 @@ function chartFindings({ title }: Recipe, cluster: Cluster, { cniInGit }: Observ
       : [
           {
             ...byRule('cni-lacks-for-talos'),
-            ...(loadsModules && { certain: 'always' as const }),
+            certain: loadsModules ? ('always' as const) : undefined,
             message: `${place} in Git lacks values that ${title} needs on Talos: ${missing.join('; ')}`,
             hint: missingValuesHint(missing),
             ...where,

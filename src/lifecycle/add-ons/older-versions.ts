@@ -2,7 +2,6 @@
 import type { Recipe } from '../../addons/recipe.ts';
 import { wantedVersion } from '../../addons/release-changes.ts';
 import { isDowngrade, versionChange } from '../../addons/upgrade-path.ts';
-import { optional } from '../../base/record.ts';
 import { valueOf, type Observation } from '../../observe/facts/observation.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
@@ -27,7 +26,7 @@ export async function olderVersionFindings(
     const { name, release } = running;
     // Flux appends the digest of an OCI chart to its version.
     const runs = running.version.replace(/\+.*/, '');
-    const change = versionChange({ ...recipe, version }, { name, version: runs, ...optional('release', release) });
+    const change = versionChange({ ...recipe, version }, { name, version: runs, release });
     if (change === undefined || !isDowngrade(change)) continue;
 
     findings.push({

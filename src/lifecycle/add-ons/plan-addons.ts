@@ -2,7 +2,6 @@
 import { type Recipe, runsNoPods } from '../../addons/recipe.ts';
 import { recipeText, recipesOf } from '../../addons/recipes.ts';
 import { disruptsPods, isDowngrade, versionChange, rollbackHint } from '../../addons/upgrade-path.ts';
-import { optional } from '../../base/record.ts';
 import { FROM_GIT } from '../../kubernetes/addons/inventory.ts';
 import type { AddonObservation } from '../../kubernetes/addons/observe.ts';
 import { registeredNode } from '../../observe/facts/kubernetes-nodes.ts';
@@ -122,7 +121,7 @@ function wantedAddon(draft: Draft, recipe: Recipe, { installed, foreign }: Addon
     digest: `${isHeld ? FROM_GIT : ''}${digest(recipeText(recipe))}`,
     ...(isOnce && { isOnce }),
     ...(recipe.item !== undefined && gitOpsToolOf(cluster) !== undefined && { goesToGit: true }),
-    ...optional('onlySyncs', recipe.onlySyncs),
+    ...(recipe.onlySyncs !== undefined && { onlySyncs: recipe.onlySyncs }),
     ...(adopts && { adopts }),
     ...(overwrites && { overwrites }),
   };
@@ -202,7 +201,7 @@ function installStep(
       origin,
       ...(isUnseen && { isUnseen }),
       ...(isUnfinishedGitOps(state, observation) && { isUnfinished: true }),
-      ...optional('needsNoNetwork', recipe.needsNoNetwork),
+      ...(recipe.needsNoNetwork !== undefined && { needsNoNetwork: recipe.needsNoNetwork }),
       ...(runsNoPods(recipe) && { runsNoPods: true }),
       ...(recipe.onlySyncs && { connects: recipe.product === 'flux' ? 'Flux' : 'Argo CD' }),
       ...(precedesItsNeeds(recipe, wanted, observation) && { awaitsOnlyAgent: true }),

@@ -134,7 +134,7 @@ async function ageKeyFindings(
       message: `the age key in \`bootstrap.secrets\` opens none of the Secrets in Git, such as ${locked}`,
       hint: 'Give Flux the key for which they are encrypted. A cluster that syncs now has it in its decryption Secret.',
       // An operator or a kept Secret may bring another key.
-      ...(forecast.secrets !== undefined && { certain: 'in-new-cluster' }),
+      certain: forecast.secrets === undefined ? undefined : 'in-new-cluster',
     },
   ];
 }

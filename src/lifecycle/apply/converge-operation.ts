@@ -80,9 +80,9 @@ const REBUILT_TIMEOUT_MS = 3 * 60_000;
 
 export interface ConvergeWork {
   /** The nodes to change. All nodes are still observed. */
-  readonly nodes?: ReadonlySet<string> | undefined;
+  readonly nodes?: ReadonlySet<string>;
   /** Set if this run is the last phase of a rebuild. */
-  readonly rebuilds?: RebuildScope | undefined;
+  readonly rebuilds?: RebuildScope;
 }
 
 export function converge(work: ConvergeWork = {}): Operation {
@@ -297,7 +297,7 @@ async function finishRun(run: Run, work: ConvergeWork, wasHealthy = true): Promi
   if (barring !== undefined) {
     const { message, hint } = barring;
     const reason = { kind: 'plan-error', finding: barring } as const;
-    return withChanged(run, { exit: ERROR_CODES.refused.exit, message, ...(hint !== undefined && { hint }), reason });
+    return withChanged(run, { exit: ERROR_CODES.refused.exit, message, hint, reason });
   }
 
   const failedCheck = firstFailedCheck(health.conditions, plan);

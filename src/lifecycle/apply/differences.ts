@@ -42,7 +42,7 @@ interface LaterStages {
   /** The same run upgrades Kubernetes after this plan's steps. */
   readonly isKubernetesNext?: boolean;
   /** The nodes whose Talos version the run changes. */
-  readonly lastTalos?: ReadonlyMap<string, string> | undefined;
+  readonly lastTalos?: ReadonlyMap<string, string>;
 }
 
 export function differencesOf(

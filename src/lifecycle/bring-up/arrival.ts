@@ -1,5 +1,4 @@
 /** Plans the steps that create a node's machine, find it, send its config and install Talos. */
-import { optional } from '../../base/record.ts';
 import { joiningEndpoint } from '../../observe/facts/new-endpoint.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { diskIdentity, identityExpression } from '../../images/disks/identity.ts';
@@ -45,7 +44,7 @@ export function planArrival(draft: Draft, node: NodeSpec): void {
       node: node.name,
       args: {
         lacksIso: vm?.kind === 'managed' ? vm.machine.hasEmptyDrive : undefined,
-        ...(isOpenEnded && { isOpenEnded }),
+        isOpenEnded: isOpenEnded || undefined,
       },
       because: observed.reached.why,
       facts: [reachedDigest(draft, observed)],
@@ -93,16 +92,16 @@ function planApply(draft: Draft, node: NodeSpec, observed: NodeObservation): voi
         : `no config was seen on ${node.name}: sent only if it comes back in maintenance mode`,
     // Talos writes its own partitions over the install disk.
     args: {
-      ...(disk === undefined ? {} : { disk }),
-      ...(target?.kind === 'found' && hasNoKnownContent(target.disk) && { hasNoKnownContent: true }),
-      ...(kubernetes === undefined ? {} : { kubernetes }),
-      ...(without.length > 0 && { without }),
-      ...optional('endpoint', joiningEndpoint(draft.input.cluster, draft.input.observation)),
-      ...optional('form', olderConfigVersion(draft, node)),
-      ...optional('medium', oldMedium(draft, node)?.talos),
-      ...(mayRunAlready(draft, observed) && { mayRun: true }),
+      disk,
+      hasNoKnownContent: target?.kind === 'found' && hasNoKnownContent(target.disk) ? true : undefined,
+      kubernetes,
+      without: without.length > 0 ? without : undefined,
+      endpoint: joiningEndpoint(draft.input.cluster, draft.input.observation),
+      form: olderConfigVersion(draft, node),
+      medium: oldMedium(draft, node)?.talos,
+      mayRun: mayRunAlready(draft, observed) || undefined,
       ...(losses.length > 0 ? { destroys: losses, confirm: names } : {}),
-      ...(volumes.length > 0 && { overwrites: volumes }),
+      overwrites: volumes.length > 0 ? volumes : undefined,
     },
     impact: losses.length > 0 ? 'destroys' : isInstall ? 'reinstall' : 'live',
     preconditions: [
@@ -186,7 +185,7 @@ function configuredArgs(draft: Draft, node: NodeSpec, observed: NodeObservation)
 
   return {
     installs: installsToDisk(node),
-    ...(disk === undefined ? {} : { disk: disk.devPath }),
-    ...optional('diskMatch', identity && identityExpression(identity)),
+    disk: disk?.devPath,
+    diskMatch: identity && identityExpression(identity),
   };
 }

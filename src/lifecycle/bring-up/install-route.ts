@@ -30,7 +30,7 @@ interface Arrival {
   readonly node: NodeSpec;
   readonly wanted: WantedConfig | undefined;
   /** The version with which the node joins, if that is older than the file's. */
-  readonly kubernetes?: string | undefined;
+  readonly kubernetes?: string;
 }
 
 export function routeFrom(medium: string, { node, wanted, kubernetes = node.kubernetes }: Arrival): InstallRoute {

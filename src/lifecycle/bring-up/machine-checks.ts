@@ -1,5 +1,4 @@
 /** Turns an observation into findings for the user: machines that differ from the spec, missing disks, and facts that could not be read. */
-import { optional } from '../../base/record.ts';
 import { comparableVersion } from '../../catalog/builds.ts';
 import { MEMORY_HINT, memoryShortage } from '../../catalog/memory.ts';
 import { isContainer } from '../../catalog/platforms.ts';
@@ -169,7 +168,7 @@ export function installDiskFindings(cluster: Cluster, { node, observed, config }
   const patch = patchThatSets(node, configOf(cluster, node), INSTALL_DISK_VALUE);
   const about = (remark: Parameters<typeof findingAboutNode>[1]): Finding => ({
     ...findingAboutNode(node, remark),
-    ...optional('where', patch),
+    ...(patch !== undefined && { where: patch }),
   });
 
   switch (chosen.kind) {
@@ -282,9 +281,10 @@ function rewriteFindings(node: NodeSpec, { isRewritten, differences }: ConfigObs
     findingAboutNode(node, {
       ...byRule('config-rewritten'),
       message: `${node.name}: this change rewrites its whole config as Talos 1.14 documents, which earlier versions cannot read`,
-      ...(node.role === 'controlplane' && {
-        hint: 'As in a new cluster, its API server then answers /livez, /readyz and /healthz without credentials.',
-      }),
+      hint:
+        node.role === 'controlplane'
+          ? 'As in a new cluster, its API server then answers /livez, /readyz and /healthz without credentials.'
+          : undefined,
     }),
   ];
 }
@@ -313,7 +313,7 @@ function vipFindings(cluster: Cluster, { vipTaken }: Observation): readonly Find
       ...byRule('vip-taken'),
       message: `another machine has the address ${vipTaken}, the VIP of the control planes`,
       hint: 'Choose an address that is free and that no DHCP server hands out, as `network.vip` and in `endpoint`.',
-      ...(where === undefined ? {} : { where }),
+      where,
     },
   ];
 }
@@ -326,7 +326,7 @@ function balancerFindings(cluster: Cluster, { balancer }: Observation): readonly
     ...byRule('balancer-backends'),
     message: `the load balancer at ${host} (${outside}): ${problem}`,
     hint: BALANCER_HINT,
-    ...(where === undefined ? {} : { where }),
+    where,
   }));
 }
 

@@ -21,7 +21,6 @@ import {
   readyText,
 } from '../../observe/facts/node-state.ts';
 import { knownIpsIn } from '../../observe/facts/known-ips.ts';
-import { optional } from '../../base/record.ts';
 import { etcdStarters } from '../../spec/etcd-starter.ts';
 import { onlyWayToEtcd } from './joins-at-endpoint.ts';
 import { bootstrapEtcd } from './steps/bootstrap-etcd.ts';
@@ -82,7 +81,7 @@ function planEtcd(draft: Draft): void {
     if (isStuckLearner || hasLeftEtcd(observed)) planRestart(draft, node, observed);
     joinEtcd.add(draft, {
       node: node.name,
-      args: optional('emptyEndpoint', emptyEndpointOf(draft, node)),
+      args: { emptyEndpoint: emptyEndpointOf(draft, node) },
       because: etcdText(observed),
       facts: factDigests(draft, observed, ['etcd']),
       waitsFor: plannedStepIds(draft, [

@@ -4,7 +4,7 @@
  */
 import { stringify } from 'yaml';
 import { matchesGlob } from '../../base/glob.ts';
-import { fieldsOf, listField, optional, textField, type Fields } from '../../base/record.ts';
+import { fieldsOf, listField, textField, type Fields } from '../../base/record.ts';
 import type { Link } from '../../talos-api/resources/links.ts';
 import { configValues, documentName } from '../../talos/config-values.ts';
 import { mapAt } from '../../talos/effective/accessors.ts';
@@ -83,10 +83,7 @@ function byName(device: Fields, namesOf: (selector: unknown) => readonly string[
   return names.map((name) => ({
     interface: name,
     ...only(device, ['dummy', ...ADDRESSING_KEYS]),
-    ...optional(
-      'bond',
-      'bond' in device ? { mode: DEFAULT_BOND_MODE, ...only(bond, BOND_KEYS), interfaces: ports } : undefined,
-    ),
+    ...('bond' in device && { bond: { mode: DEFAULT_BOND_MODE, ...only(bond, BOND_KEYS), interfaces: ports } }),
     vlans,
   }));
 }

@@ -6,7 +6,6 @@ import { isImageRelated } from './steps/match-image.ts';
 import { acceptsConfigChanges } from '../core/step/repairs.ts';
 import { isWholeDocument } from '../../talos/settings/setting.ts';
 import { NODE_TAINTS, REGISTRATION_TAINTS } from '../../talos/settings/rows/kubelet.ts';
-import { optional } from '../../base/record.ts';
 import { SECRET } from '../../talos/settings/value-text.ts';
 
 /** Describes one config change, such as `machine.sysctls.vm.max_map_count = 262144` */
@@ -21,8 +20,8 @@ export function changePhrase(difference: ConfigDifference): string {
   const { from, to, ...rest } = withContentShown(difference);
   const subject = changeSubject({
     ...rest,
-    ...optional('from', from === SECRET ? undefined : from),
-    ...optional('to', to === SECRET ? undefined : to),
+    from: from === SECRET ? undefined : from,
+    to: to === SECRET ? undefined : to,
   });
 
   return difference.change === 'removed' ? `the removal of ${subject}` : subject;

@@ -1,5 +1,4 @@
 /** Reports settings that a node has accepted but that are not in effect. No step can help, since its config is already right. */
-import { optional } from '../../base/record.ts';
 import { isContainer } from '../../catalog/platforms.ts';
 import { isCustomInstaller } from '../../images/same-installer.ts';
 import { metaHash } from '../../observe/facts/ineffective.ts';
@@ -73,8 +72,8 @@ export function notInEffectOn(seen: NodeObservation): readonly NodeDifference[] 
         document: 'running',
         path: setting,
         change: running === undefined ? 'added' : 'changed',
-        ...optional('from', running),
-        ...optional('to', wanted),
+        ...(running !== undefined && { from: running }),
+        ...(wanted !== undefined && { to: wanted }),
       })),
     why: `its config has the setting, which is not in effect until ${until}`,
     isNotInEffect: true,
@@ -83,7 +82,7 @@ export function notInEffectOn(seen: NodeObservation): readonly NodeDifference[] 
 
 /** Describes a setting that the node has stored but that is not in effect, with its desired and running values. */
 export function notInEffectText({ path, from, to }: ConfigDifference): string {
-  return describeIneffective({ setting: path, ...optional('wanted', to), ...optional('running', from) });
+  return describeIneffective({ setting: path, wanted: to, running: from });
 }
 
 /** Lists the settings that the node rejected. Stopped or restarting services are left to the health checks. */
@@ -104,8 +103,8 @@ function unwrittenNodeKeys({ facts }: NodeObservation): readonly IneffectiveSett
     .map(({ what, key, wanted, present }) => ({
       readBack: 'nodeDrift',
       setting: `${what} ${key}`,
-      ...optional('wanted', wanted),
-      ...optional('running', present),
+      wanted,
+      running: present,
       until: 'Kubernetes lets the node write it to its Node',
     }));
 }

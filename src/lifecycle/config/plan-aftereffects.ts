@@ -1,6 +1,5 @@
 /** Plans the restarts that complete an edit, also for an earlier run, and says what the nodes keep until their next boot. */
 import { groupBy } from '../../base/node-names.ts';
-import { optional } from '../../base/record.ts';
 import { aftereffectsOn } from '../../observe/facts/aftereffects.ts';
 import { whyChangeMustWait, whyClusterNotReady } from '../../observe/facts/holds.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
@@ -110,7 +109,7 @@ function noticesOf(node: NodeSpec, effects: readonly Aftereffect[]): readonly Fi
     return findingAboutNode(node, {
       ...byRule('setting-stays'),
       message: `${node.name}: ${effect.text}${end}`,
-      ...optional('hint', effect.instead),
+      hint: effect.instead,
     });
   });
 }

@@ -61,10 +61,10 @@ export async function watchDrill(deps: NodeDrillDeps, node: string, signal: Abor
       const gap = unwatched.longest(now);
 
       return {
-        ...(!wasSilent && { endpointSilentMs: silence.longest(now)?.ms ?? 0 }),
+        endpointSilentMs: !wasSilent ? (silence.longest(now)?.ms ?? 0) : undefined,
         notReadyMs: unready.longest(now)?.ms ?? 0,
-        ...(gap && { unwatchedMs: gap.ms }),
-        ...(longest && { longestPending: { pod: longest.name, ms: longest.ms } }),
+        unwatchedMs: gap?.ms,
+        longestPending: longest && { pod: longest.name, ms: longest.ms },
         healthyMs: Math.round(now - (begunAt ?? now)),
       };
     },

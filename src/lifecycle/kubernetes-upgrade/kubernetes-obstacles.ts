@@ -144,6 +144,6 @@ function obstacle(message: string, hint: string, node?: NodeSpec): Finding {
     ...byRule('kubernetes-upgrade'),
     message,
     hint,
-    ...(node === undefined ? {} : { node: node.name }),
+    node: node?.name,
   };
 }

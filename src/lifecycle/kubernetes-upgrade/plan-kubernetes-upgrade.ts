@@ -215,7 +215,7 @@ function planManifests(draft: Draft, version: string, after: readonly string[]):
   const hasDns = configs.some(({ coreDns }) => coreDns);
   const workloads = [hasProxy ? 'kube-proxy' : [], hasDns ? 'CoreDNS' : []].flat().join(' and ') || "Talos' manifests";
   syncManifests.add(draft, {
-    args: { version, ...(!hasProxy && { hasNoProxy: true }), ...(!hasDns && { hasNoDns: true }) },
+    args: { version, hasNoProxy: !hasProxy || undefined, hasNoDns: !hasDns || undefined },
     because: 'Talos does not update the objects that its manifests created',
     impact: 'live',
     preconditions: ['objects owned by GitOps, Helm or a person are left alone'],

@@ -19,8 +19,8 @@ export function addMemberRemoval(draft: Draft, node: MachineSpec, { id, hostname
     node: node.name,
     args: {
       memberId: id,
-      ...(hostname !== '' && hostname !== node.name && { name: hostname }),
-      ...(node.role === 'worker' && { isNamesake: true }),
+      name: hostname !== '' && hostname !== node.name ? hostname : undefined,
+      isNamesake: node.role === 'worker' ? true : undefined,
     },
     because: `etcd counts ${hostname || node.name} towards quorum until the member is removed`,
     impact: 'live',

@@ -19,8 +19,8 @@ import { FIREWALL } from '../../talos/settings/rows/network.ts';
 interface FirewallChange {
   readonly node: NodeSpec;
   readonly isRunning: boolean;
-  readonly before?: EffectiveFirewall | undefined;
-  readonly after?: EffectiveFirewall | undefined;
+  readonly before?: EffectiveFirewall;
+  readonly after?: EffectiveFirewall;
   /** The steps that send the firewall. */
   readonly steps: readonly Step[];
 }

@@ -1,6 +1,5 @@
 /** Plans power actions through a BMC, a smart plug or the user. The observation must include the node's `power` fact. */
 import { IchorError } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { HALT_ARGUMENT, isHaltRemoved } from '../../catalog/boot.ts';
 import { isContainer } from '../../catalog/platforms.ts';
@@ -110,7 +109,7 @@ export function planPowerCycle(
   const place = isTarget(machine) && valueOf(seen.facts.bootId) !== undefined ? captureBootState(draft, machine) : {};
   powerCycleStep.add(draft, {
     ...powerCutSketch(draft, machine),
-    ...optional('because', because),
+    ...(because !== undefined && { because }),
     args: { ...methodArgs, ...args, ...place, isOff, mark: bootMarkOf(seen), from: choice?.source, url: choice?.url },
     waitingFor: `${name} to restart`,
     estimateMs: rebootMs(node),
@@ -273,7 +272,7 @@ function toPowerArguments(
   return {
     by: by === undefined ? 'hand' : METHOD_TITLES[by.method],
     bootMs: power.bootMs,
-    ...optional('console', consoleOf(power)),
+    console: consoleOf(power),
   };
 }
 

@@ -38,7 +38,6 @@ import { shutDown } from './steps/shut-down.ts';
 import { rolloutGroupsOf, nodesInRolloutOrder } from '../../observe/facts/node-turns.ts';
 import { afterLeftovers, planLeftovers } from '../core/precautions/leftovers.ts';
 import { orderDisruptions } from '../core/plan/disruption-order.ts';
-import { optional } from '../../base/record.ts';
 import { HOSTNAME } from '../../talos/settings/rows/network.ts';
 import { NOTHING_CHANGED } from '../../base/no-change.ts';
 
@@ -82,7 +81,7 @@ export function planRollback(
   const into = grubRollbackTarget(target.seen) ?? rollbackTarget(target.seen);
 
   return [
-    ...addBoot(draft, rollBack, target, { ...optional('into', into), ...etcd.args }),
+    ...addBoot(draft, rollBack, target, { into, ...etcd.args }),
     ...etcd.findings,
     ...rollbackFindings(draft, target.seen, refused),
   ];
@@ -194,7 +193,7 @@ function addBoot(
   const findings = planUnstaging(draft, spec.name);
   kind.add(draft, {
     node: spec.name,
-    args: { ...captureBootState(draft, target), ...(isBootStuck(seen) && { isStuck: true }), ...args },
+    args: { ...captureBootState(draft, target), isStuck: isBootStuck(seen) || undefined, ...args },
     because: 'you requested it',
     impact: 'reboot',
     preconditions: ['the other control planes are up', 'etcd keeps quorum without this node'],
@@ -249,7 +248,7 @@ function addShutdown(
 ): void {
   shutDown.add(draft, {
     node: node.name,
-    args: { force, isLast, ...(isContainer(node) && { isManual: true }), ...(isWhole ? { endsCluster: true } : {}) },
+    args: { force, isLast, isManual: isContainer(node) || undefined, endsCluster: isWhole || undefined },
     because: isWhole ? 'the whole cluster is switched off' : 'you requested it',
     impact: 'reboot',
     preconditions: isWhole ? [] : ['the other control planes are up', 'etcd keeps quorum without this node'],

@@ -57,7 +57,7 @@ export function powerCycle({ node, force = false }: NodePowerOptions): Operation
 export interface BootWork extends NodePowerOptions {
   readonly from?: BootSource;
   /** The image to boot. For `cd` it defaults to the node's ISO at the Image Factory. */
-  readonly url?: string | undefined;
+  readonly url?: string;
   /** The boot wipes the system disk of a node that does not answer. */
   readonly wipe?: boolean;
 }

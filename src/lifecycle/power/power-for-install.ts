@@ -67,7 +67,7 @@ function powerMethodProblem({ input }: Draft, spec: NodeSpec, { seen }: Binding)
   return findingAboutNode(spec, {
     ...byRule('power-unread'),
     message: `Ichor cannot tell whether ${spec.name} is powered on: ${failure.message}`,
-    ...(failure.hint !== undefined && { hint: failure.hint }),
+    hint: failure.hint,
   });
 }
 

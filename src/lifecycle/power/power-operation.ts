@@ -1,6 +1,5 @@
 /** Operations that reboot, roll back or shut down a node, or shut down the whole cluster. */
 import { IchorError } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
 import { planOnNode } from '../core/plan/on-node.ts';
@@ -118,7 +117,7 @@ export function shutdownAll({ force = false }: { readonly force?: boolean } = {}
 
       const on = findings.find(({ rule }) => rule === 'stays-on');
       if (on !== undefined)
-        return { exit: 2, message: `the nodes that answered are off; ${on.message}`, ...optional('hint', on.hint) };
+        return { exit: 2, message: `the nodes that answered are off; ${on.message}`, hint: on.hint };
 
       const others = cluster.nodes.flatMap(({ name }) => (steps.some(({ node }) => node === name) ? [] : name));
       const left = others.length === 0 ? '' : `; ${others.join(', ')} did not answer, and got no shutdown request`;

@@ -1,6 +1,5 @@
 /** Shared code of the power steps: access to a machine's power devices, identity checks, and manual instructions. */
 import { IchorError } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { withDeadline } from '../../base/system.ts';
 import type { PowerCall } from '../../providers/power/control.ts';
@@ -41,7 +40,7 @@ export async function switchMachine(
   } catch (cause) {
     if (signal.aborted || !(cause instanceof IchorError) || !['unreachable', 'deadline'].includes(cause.code))
       throw cause;
-    throw new IchorError('failed', cause.message, { cause, ...optional('hint', cause.hint) });
+    throw new IchorError('failed', cause.message, { cause, hint: cause.hint });
   } finally {
     context.reach.release(node);
   }

@@ -26,7 +26,6 @@ import { newerReleaseFindings, upgrade, upgradeNoteFindings } from '../talos-upg
 import { buildAnew, nextInstallFindings, nextMediumFindings, resetNode } from '../teardown/index.ts';
 import { replaceSystemDisk } from '../vms/index.ts';
 import { installDiskMoved, lockedFinding, volumeNeeds } from '../volumes/index.ts';
-import { optional } from '../../base/record.ts';
 import { findingsAboutSteps } from '../core/plan/consequences.ts';
 import { predictsFailure, RULES } from '../../reference/rules/rules.ts';
 import { outcomeOf, traitsOf } from '../core/step/step-kind.ts';
@@ -83,11 +82,11 @@ export function announceBuild(draft: Draft, only: string | undefined): readonly 
   const upgrades = upgrade.among(plan.steps).map((step) => step.node);
   const installs = only === undefined ? installAddon.among(plan.steps) : [];
   buildAnew.add(draft, {
-    ...(only !== undefined && { node: only }),
+    node: only,
     args: {
       talos: node?.talos ?? '',
       kubernetes: node?.kubernetes ?? '',
-      ...(upgrades.length > 0 && { upgrades }),
+      upgrades: upgrades.length > 0 ? upgrades : undefined,
       ...chartArguments(installs),
     },
     facts: installs.flatMap(({ facts }) => facts),
@@ -192,7 +191,7 @@ function observationAfterWipes(
   });
   if (only !== undefined) return { ...observation, nodes };
 
-  return { v: 1, at: observation.at, nodes, kubernetes: unread(WIPED), ...optional('cniInGit', observation.cniInGit) };
+  return { v: 1, at: observation.at, nodes, kubernetes: unread(WIPED), cniInGit: observation.cniInGit };
 }
 
 /** Predicts a VM's state after its disk is replaced. If it is unreachable or its hardware also changes, it is treated as not yet created. */
@@ -227,7 +226,7 @@ function inMaintenance(
   const disks = (valueOf(facts.disks) ?? []).map(({ foreign, ...disk }) => {
     if (args.lostDisks.includes(disk.devPath)) return { ...disk, contents: [] };
     const contents = disk.contents.filter((label) => !args.lostVolumes.includes(label));
-    return { ...disk, contents, ...(foreign && { foreign }) };
+    return { ...disk, contents, foreign };
   });
   const booted = args.systemDisk
     ? { talos: read(medium ?? node.talos, WIPED), systemDisk: read(null, WIPED) }
@@ -241,9 +240,9 @@ function inMaintenance(
       ...booted,
       identity,
       links,
-      ...optional('pciDevices', facts.pciDevices),
+      ...(facts.pciDevices !== undefined && { pciDevices: facts.pciDevices }),
       virtualMachine,
-      ...optional('secureBoot', facts.secureBoot),
+      ...(facts.secureBoot !== undefined && { secureBoot: facts.secureBoot }),
       disks: read(disks, WIPED),
       etcd: node.role === 'worker' ? unread(NO_ETCD_HERE) : read({ kind: 'none', service: 'not started' }, WIPED),
     },

@@ -33,7 +33,6 @@ import {
 } from '../teardown/index.ts';
 import { announceBuild, planAfterWipes, withoutAddonUpdates } from './after-wipes.ts';
 import { readNotReinstalled } from './read-not-reinstalled.ts';
-import { optional } from '../../base/record.ts';
 import type { Observation } from '../../observe/facts/observation.ts';
 import { readCniFact } from '../../observe/observer/cni-in-git.ts';
 import type { Consent } from '../core/consent/consent.ts';
@@ -128,7 +127,7 @@ function createRebuildOperation(
   return restoringVolumes<Facts>({
     command: 'ichor rebuild',
     goal: node === undefined ? 'rebuild the cluster' : `rebuild ${node}`,
-    ...(node !== undefined && { node }),
+    node,
     sends: 'configs',
     withoutLease: 'runs',
     converges: true,
@@ -154,7 +153,7 @@ function createRebuildOperation(
       return { ...memory, ...(await readBeforeClusterWipe(deps, input, signal)) };
     },
     plan(input, facts) {
-      const observation = { ...input.observation, ...optional('cniInGit', facts.cniInGit) };
+      const observation = { ...input.observation, ...(facts.cniInGit !== undefined && { cniInGit: facts.cniInGit }) };
       const { chainFindings, chainSources } = facts;
       const wipes = facts.isBuilding
         ? undefined

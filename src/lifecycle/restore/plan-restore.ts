@@ -54,7 +54,7 @@ export interface RestoreSource {
   readonly configOf: (plane: string) => string;
   /** True for `ichor recover`, which includes only nodes that need no further consent or repair. */
   readonly isRecovery: boolean;
-  readonly choice?: MemberChoice | undefined;
+  readonly choice?: MemberChoice;
 }
 
 /** The part that each machine has in a restore. */
@@ -400,7 +400,7 @@ function addEndpointWait(draft: Draft, restored: readonly ObservedNode[]): void 
   const behind = atEndpoint.length > 0 ? atEndpoint : restored;
 
   awaitEndpoint.add(draft, {
-    args: { controlPlanes: behind.map(nameOf), ...(endpoint.host === network.vip && { vip: endpoint.host }) },
+    args: { controlPlanes: behind.map(nameOf), vip: endpoint.host === network.vip ? endpoint.host : undefined },
     because: 'a worker that reboots finds the cluster only at the endpoint',
     waitsFor: ['kubernetes-api'],
     waitingFor: `the endpoint ${endpoint.host} to answer`,

@@ -40,7 +40,7 @@ export interface RestoreFacts {
   /** The data is still on the surviving control planes, and this run saves it. */
   readonly isUnsaved?: boolean;
   readonly planes: readonly ControlPlaneSetup[];
-  readonly choice?: MemberChoice | undefined;
+  readonly choice?: MemberChoice;
 }
 
 export function restore({ snapshot }: { readonly snapshot: StoredDatabase }): Operation<RestoreFacts> {

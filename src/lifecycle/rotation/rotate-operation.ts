@@ -146,6 +146,6 @@ function endingOf({ input, plan, facts: { changes, file, copy } }: Run<Rotation>
     exit: 0,
     message: `${isDrop ? 'dropped the Secrets key' : 'rotated:'} ${titles.join(', ') || 'no further secret'}`,
     hint: hints.join('\n'),
-    ...(configs.length > 0 && { next: configs.join(' && ') }),
+    next: configs.length > 0 ? configs.join(' && ') : undefined,
   };
 }

@@ -348,7 +348,7 @@ function waitForAdded(plan: RotationDraft, from: number): void {
 function addBackup(plan: RotationDraft, isFinal = false): void {
   const { draft } = plan;
   saveEtcd.add(draft, {
-    ...(isFinal && { item: 'final' }),
+    item: isFinal ? 'final' : undefined,
     args: { occasion: 'routine', ...(isFinal && { isLast: true }) },
     because: BECAUSE,
     impact: 'live',
@@ -371,7 +371,7 @@ function addTask(
 
   const earlier = kind.among(draft.steps).length;
   kind.add(draft, {
-    ...(earlier > 0 && { item: String(earlier + 1) }),
+    item: earlier > 0 ? String(earlier + 1) : undefined,
     args: { secrets: changes.map(({ id }) => id) },
     because: BECAUSE,
     impact: 'live',

@@ -76,7 +76,7 @@ function refusedConfigFindings(
       ...byRule('saved-config-refused'),
       message: `Talos ${talos} refuses the config that ${node.name} runs (${settings.join(', ')}), so the upgrade to it would fail${mayBeCorrected ? ', unless an earlier stage corrects that' : ''}`,
       hint: `Keep \`talos: ${valueOf(facts.talos) ?? ''}\`, correct or remove these settings, and run \`ichor apply\`. Then upgrade. If a setting was never in the file, \`ichor apply --prune\` removes it.`,
-      ...(!mayBeCorrected && { stops }),
+      stops: !mayBeCorrected ? stops : undefined,
     },
   ];
 }

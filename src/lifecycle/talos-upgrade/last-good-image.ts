@@ -63,7 +63,7 @@ export function planRevert(
       args: {
         bootId,
         talos,
-        ...(keeps !== undefined && { keeps }),
+        keeps,
         ...etcd.args,
         ...recoveryArguments(draft.input.cluster, node, observed),
       },

@@ -2,7 +2,6 @@
  * Plans upgrades for nodes whose image differs from the spec, and lists the nodes that must wait, with the reason. An upgrade disrupts a node, so
  * none is planned until the cluster is up.
  */
-import { optional } from '../../base/record.ts';
 import type { CatalogFinding } from '../../catalog/finding.ts';
 import { compareVersions } from '../../catalog/version.ts';
 import { lintKubernetes, lintUpgrade } from '../../catalog/versions.ts';
@@ -231,20 +230,20 @@ function upgradeArgs(
     installer: wanted.installer,
     talos: wanted.talos,
     schematic: wanted.schematicId,
-    ...(wanted.schematicIdOlder === undefined ? {} : { schematicOlder: wanted.schematicIdOlder }),
-    ...(wanted.extensions === undefined ? {} : { extensions: wanted.extensions }),
-    ...(wanted.mayHaveMore === true && { mayHaveMore: true }),
+    schematicOlder: wanted.schematicIdOlder,
+    extensions: wanted.extensions,
+    mayHaveMore: wanted.mayHaveMore === true ? true : undefined,
     fromTalos: valueOf(observed.facts.talos) ?? 'unknown',
     fromSchematic: valueOf(observed.facts.schematic) ?? 'none',
     addedExtensions: drift.extensions.added,
     removedExtensions: drift.extensions.removed,
     addedArgs: drift.kernelArgs.added,
     removedArgs: drift.kernelArgs.removed,
-    ...(isResumed(draft, node, wanted) && { isResumed: true }),
-    ...(valueOf(observed.facts.unbootedImage) != null && { isInstalled: true }),
+    isResumed: isResumed(draft, node, wanted) || undefined,
+    isInstalled: valueOf(observed.facts.unbootedImage) != null ? true : undefined,
     ...filesAfterBoot(draft, observed, wanted),
     needs: neededNames(valueOf(observed.facts.config)),
-    ...(node.boot.persistent === true && { persistentBoot: true }),
+    persistentBoot: node.boot.persistent === true ? true : undefined,
     ...(changes.length + settings.length > 0 && {
       changes: [...settings, ...changes].map(changeText),
       places: placesOf([...settings, ...changes]),
@@ -252,7 +251,7 @@ function upgradeArgs(
     }),
     ...(needed.length > 0 && { neededPlaces: placesOf(needed) }),
     ...(late.length > 0 && { latePlaces: placesOf(late) }),
-    ...(held.length > 0 && { waitsWith: held.map(changeText) }),
+    waitsWith: held.length > 0 ? held.map(changeText) : undefined,
     ...(settings.length > 0 && { installerPlaces: placesOf(settings) }),
     ...recoveryArguments(draft.input.cluster, node, observed),
   };
@@ -325,8 +324,8 @@ function onlyVoterFindings({ input, steps }: Draft): readonly Finding[] {
         ? {
             ...byRule('only-voter'),
             message,
-            ...optional('hint', hint),
-            ...optional('node', consent.node),
+            hint,
+            node: consent.node,
           }
         : [],
     );
@@ -367,7 +366,7 @@ function toNodeFinding(
     rule,
     message: message.startsWith(node.name) ? message : `${node.name}: ${message}`,
     node: node.name,
-    ...(hint === undefined ? {} : { hint }),
-    ...(where === undefined ? {} : { where }),
+    hint,
+    where,
   };
 }

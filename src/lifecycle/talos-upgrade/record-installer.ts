@@ -1,6 +1,5 @@
 /** Records a node's installer image on its Kubernetes Node. A node that never had a custom installer needs no record. */
 import { IchorError } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
 import { isCustomInstaller } from '../../images/same-installer.ts';
 import { writeInstallerRecord, type InstallerRecord } from '../../kubernetes/installer-record.ts';
 import { nodeIn, valueOf } from '../../observe/facts/observation.ts';
@@ -20,12 +19,9 @@ export async function recordInstaller(
   const objects = context.kubernetes?.()?.objects;
   if (node == null || objects === undefined) return;
 
-  await writeInstallerRecord(
-    objects,
-    node.name,
-    record && { machineId: node.machineId, ...record },
-    optional('signal', context.signal),
-  );
+  await writeInstallerRecord(objects, node.name, record && { machineId: node.machineId, ...record }, {
+    signal: context.signal,
+  });
   context.expireNodes?.();
 }
 

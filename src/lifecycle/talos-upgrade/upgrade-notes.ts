@@ -1,5 +1,4 @@
 /** Selects the release notes along the upgrade path that affect this cluster, based on each node's running state and config. */
-import { optional } from '../../base/record.ts';
 import { upgradeNotes, type NodeTrait } from '../../catalog/changes.ts';
 import { EXTENSIONS, shortName } from '../../catalog/extensions/extensions.ts';
 import { isLoadedOnDemand, unlistedModules } from '../../catalog/extensions/modules.ts';
@@ -48,7 +47,7 @@ export function upgradeNoteFindings(
     })) {
       const message = `Talos ${version}: ${text}`;
       const known = byMessage.get(message) ?? {
-        finding: { severity, rule: 'talos-change', message, ...optional('hint', before) },
+        finding: { severity, rule: 'talos-change', message, hint: before },
         nodes: [],
       };
       known.nodes.push(node.name);

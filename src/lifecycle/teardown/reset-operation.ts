@@ -118,7 +118,7 @@ export function remove({
       const unwiped = plan.findings.find(({ rule }) => rule === 'not-wiped');
       const hint = [unwiped?.hint, externalCleanupHint(input.cluster, node)].filter(Boolean).join(' ');
       const message = `${node} is out of the cluster${deletesVm && !unwiped ? ', and its VM is deleted' : ''}${unwiped ? '; it did not answer, and was not wiped by this run' : ''}`;
-      return { exit: 0, message, ...(hint === '' ? {} : { hint }) };
+      return { exit: 0, message, hint: hint === '' ? undefined : hint };
     },
   };
 }

@@ -23,7 +23,7 @@ export function planIsoEjection(draft: Draft, { name, proxmox }: NodeSpec): void
   const changes = draft.steps.filter(({ node, impact }) => node === name && impact !== 'none');
   ejectIso.add(draft, {
     node: name,
-    args: { vmid: proxmox.vmid, ...(install.length > 0 && { endsInstall: true }) },
+    args: { vmid: proxmox.vmid, endsInstall: install.length > 0 ? true : undefined },
     because: 'Proxmox does not migrate a VM with a local ISO, nor start one whose ISO is missing',
     impact: 'live',
     waitsFor: [...new Set([...install, ...changes.map(({ id }) => id)])],

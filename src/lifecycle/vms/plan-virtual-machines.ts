@@ -28,7 +28,7 @@ export function planMachine(draft: Draft, node: NodeSpec, observed: NodeObservat
     const changes = edits.map(({ key, from, to }) => `${key}: ${from} -> ${to}`);
     startVm.add(draft, {
       ...common,
-      args: { vmid: found.vmid, host: found.host ?? '', ...(changes.length > 0 && { changes }) },
+      args: { vmid: found.vmid, host: found.host ?? '', changes: changes.length > 0 ? changes : undefined },
       because: `the virtual machine ${found.vmid} exists, but is stopped`,
       estimateMs: ESTIMATES_MS.startVm,
     });

@@ -214,7 +214,7 @@ function vmChangeSketch(
       ...vmStepArguments(machine),
       keys: [...new Set(differences.map(({ key }) => key))],
       changes: differences.map(describe),
-      ...(growths.length > 0 && { growths }),
+      growths: growths.length > 0 ? growths : undefined,
     },
     because: `VM ${machine.vmid} differs from the file`,
     preconditions: ['the mark and UUID of the VM still match the plan'],

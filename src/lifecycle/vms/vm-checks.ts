@@ -44,7 +44,7 @@ export function unseenMachines(cluster: Cluster, observation: Observation): read
     return {
       ...byRule('vm-unread'),
       message: `Ichor cannot check the virtual machines of ${nodes.join(', ')}: ${why}`,
-      ...(where === undefined ? {} : { where }),
+      where,
     };
   });
 }

@@ -14,7 +14,6 @@ import type { VolumeBackup } from '../../backup/volumes/port.ts';
 import { decimalSize } from '../../base/byte-size.ts';
 import { IchorError } from '../../base/errors.ts';
 import { NOTHING_CHANGED } from '../../base/no-change.ts';
-import { optional } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import type { UseObstacle } from '../../kubernetes/volumes/stopped-workloads.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -169,7 +168,7 @@ function nothingToRestoreError(findings: readonly Finding[], wasAsked: boolean):
     hints.unshift(`${NOTHING_CHANGED} To set sound PVCs back to a backup, add --time, or name them.`);
   }
 
-  return new IchorError('refused', lines.join('\n'), optional('hint', hints.join(' ') || undefined));
+  return new IchorError('refused', lines.join('\n'), { hint: hints.join(' ') || undefined });
 }
 
 function openChoiceError(choices: readonly Choice[], { time }: VolumeSelection): IchorError {

@@ -16,7 +16,7 @@ interface RunMemory {
   /** The PVCs that it has begun to erase with `skip:volume-restore`. Absent until it has begun such a plan. */
   givenUp?: readonly string[];
   /** The cluster's record as the last plan has read it, and those of its restores that have to wait. Absent if it was not read. */
-  record?: { readonly stored: VolumeLosses; readonly waiting: readonly DueRestore[] } | undefined;
+  record?: { readonly stored: VolumeLosses; readonly waiting: readonly DueRestore[] };
   /** The run has restored what it could, or has accepted the losses. */
   isOver?: true;
   result?: RestoreResult;

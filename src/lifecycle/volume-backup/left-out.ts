@@ -2,7 +2,7 @@
 export interface LeftOut {
   readonly claim: string;
   /** The history of its lost files, if that is known. */
-  readonly history?: string | undefined;
+  readonly history?: string;
   readonly why: string;
   /** The run restores the PVC from another history. */
   readonly isSuperseded?: boolean;

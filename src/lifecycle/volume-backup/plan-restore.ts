@@ -1,7 +1,6 @@
 /** Plans a restore of PVCs: orders its steps, and asks for its consents. */
 import { timeText } from '../../backup/names.ts';
 import { groupBy } from '../../base/node-names.ts';
-import { optional } from '../../base/record.ts';
 import { map, text } from '../../kubernetes/objects.ts';
 import { isJob, stoppableTitles, type ClaimUse } from '../../kubernetes/volumes/stopped-workloads.ts';
 import { dataLoss, ERASE_PVCS, type Consent } from '../core/consent/consent.ts';
@@ -43,7 +42,7 @@ export function planVolumeRestore(input: PlanInput, selection: VolumeSelection, 
 
   const cover = selection.volumes.includes('all') ? ERASE_PVCS : undefined;
   for (const one of restored.filter(({ isReplaced }) => isReplaced))
-    requestConsent(draft, { ...consentFor(one), ...optional('coveredBy', cover) });
+    requestConsent(draft, { ...consentFor(one), ...(cover !== undefined && { coveredBy: cover }) });
 
   addBinding(draft, restored);
   addSteps(draft, restored, uses, selection);
@@ -104,7 +103,7 @@ function addSteps(
   // A node fetches all its PVCs in one task, so one PVC without a node makes one group of all.
   const isPlaced = restored.every(({ node }) => node !== undefined);
   const groups = [...groupBy(restored, ({ node }) => (isPlaced ? node : undefined))].map(([node, own]) => ({
-    where: optional('node', node),
+    where: node === undefined ? {} : { node },
     own,
     replaced: claimsOf(own.filter(({ isReplaced }) => isReplaced)),
     isSaved: node === undefined || confirmed?.has(skipSaveToken(node)) !== true,

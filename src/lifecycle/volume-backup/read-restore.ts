@@ -19,9 +19,9 @@ export interface VolumeSelection {
   /** `NAMESPACE/NAME`, `NAMESPACE` or `all`, which is the lost PVCs unless `time` is given. */
   readonly volumes: readonly string[];
   /** Takes the newest backup up to this time, in milliseconds since the epoch. */
-  readonly time?: number | undefined;
+  readonly time?: number;
   /** The ids of the histories to restore from, for the PVCs that have several. One PVC takes any PVC's history. */
-  readonly histories?: readonly string[] | undefined;
+  readonly histories?: readonly string[];
   /** For these PVCs, an empty folder that a pod uses counts as having files, since its application is just starting. */
   readonly expectsWrites?: readonly string[];
   /** For these PVCs, `status` goes on reporting the loss that preceded the restored files. Any other restore settles it. */

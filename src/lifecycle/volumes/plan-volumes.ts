@@ -305,18 +305,18 @@ export function planDocuments(
   const growing = grows.filter((document) => documents.includes(document));
   applyVolumes.add(draft, {
     node: node.name,
-    ...(wasPlanned(draft, `apply-volumes/${node.name}`) && { item: 'rest' }),
+    item: wasPlanned(draft, `apply-volumes/${node.name}`) ? 'rest' : undefined,
     ...(isLast && { item: 'old' }),
     args: {
       volumes: documents,
-      ...(isLast && { isLast }),
+      isLast,
       ...replacementArguments(
         work,
         old.filter(({ document }) => documents.includes(document)),
       ),
-      ...(removed.length > 0 && { removed }),
-      ...(adds.length > 0 && { adds }),
-      ...(growing.length > 0 && { grows: growing }),
+      removed: removed.length > 0 ? removed : undefined,
+      adds: adds.length > 0 ? adds : undefined,
+      grows: growing.length > 0 ? growing : undefined,
       ...defaultsKeptOff(draft.input, observed),
     },
     because: `the running config differs in ${documents.join(', ')}`,
@@ -342,7 +342,7 @@ export function planReady(work: VolumeWork, need: VolumeNeed): void {
     args: {
       ...volumeArguments(need),
       ...formatArguments(work, need),
-      ...(isSent && present !== undefined && present.location === undefined && { isNew: true }),
+      isNew: isSent && present !== undefined && present.location === undefined ? true : undefined,
       ...(present !== undefined &&
         (freeing.length > 0 || (isSent && present.phase !== 'undeclared')) && { getsRoom: true }),
     },
@@ -411,11 +411,10 @@ function undeclaredVolumeFindings(
       findingAboutNode(node, {
         ...byRule('volume-left'),
         message: `${node.name}: ${volumeText(volume)} is no longer declared; its data ${volume.type === 'partition' ? 'and its partition stay' : 'stays'}`,
-        ...(volume.location === undefined
-          ? {}
-          : {
-              hint: `\`ichor wipe ${node.name} ${shellWord(volume.id)}\` frees the space.`,
-            }),
+        hint:
+          volume.location === undefined
+            ? undefined
+            : `\`ichor wipe ${node.name} ${shellWord(volume.id)}\` frees the space.`,
       }),
     );
 }

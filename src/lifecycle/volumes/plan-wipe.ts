@@ -57,8 +57,8 @@ export function findWipeTarget(input: PlanInput, node: NodeSpec, name: string): 
     node,
     observed,
     id,
-    ...(own === undefined ? {} : { declared: own }),
-    ...(present === undefined ? {} : { present }),
+    declared: own,
+    present,
   };
 }
 
@@ -91,7 +91,7 @@ function addSteps(work: VolumeWork, { id, declared, present, observed, node }: W
       });
 
     if (differing.includes(volume.document)) planDocuments(work, [volume.document]);
-    planReady(work, { volume, ...(present === undefined ? {} : { present }) });
+    planReady(work, { volume, present });
     return;
   }
 

@@ -1,5 +1,4 @@
 /** Plans the step that recreates a volume, on request or because it cannot be changed in place. */
-import { optional } from '../../base/record.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { resetDropsPartitions, type VolumeOwner } from '../../images/disks/volume-changes.ts';
 import { whyClusterNotReady } from '../../observe/facts/holds.ts';
@@ -60,9 +59,9 @@ export function planVolumeRecreation(work: VolumeWork, need: VolumeNeed, options
       procedure: procedure.map((line) => fillPlaceholders(line, observed, present)),
       role: node.role,
       ...placementArguments(work, need, wipes),
-      ...optional('blockedBy', blockedBy),
-      ...(whyNoRoom !== undefined &&
-        whyNoRoom === (options.whyNoRoom ?? work.space.whyNoRoom(need)) && { lacksRoom: true }),
+      blockedBy,
+      lacksRoom:
+        whyNoRoom !== undefined && whyNoRoom === (options.whyNoRoom ?? work.space.whyNoRoom(need)) ? true : undefined,
     },
     because: change.reasons.join('; '),
     impact: 'destroys',
@@ -95,10 +94,10 @@ function placementArguments(
   const { volume, present, isOnOtherDisk } = need;
 
   return {
-    ...(wipes !== undefined && optional('partition', present?.partition)),
+    partition: wipes === undefined ? undefined : present?.partition,
     ...(wipes === 'left' ? { isLeft: true } : typeChangeArguments(work, need)),
-    ...(volume.kind !== 'system' && { keepsNode: true }),
-    ...(isOnOtherDisk && wipes !== 'left' && optional('movesTo', matchingDisks(volume, work.observed)?.join(' or '))),
+    keepsNode: volume.kind !== 'system' ? true : undefined,
+    ...(isOnOtherDisk && wipes !== 'left' && { movesTo: matchingDisks(volume, work.observed)?.join(' or ') }),
   };
 }
 
@@ -144,8 +143,8 @@ function typeChangeArguments(
   const takesOwnDisk = formerType === 'partition' && need.volume.type === 'disk' && need.disk === need.present?.disk;
   return {
     formerType,
-    ...optional('movesTo', matchingDisks(need.volume, observed)?.join(' or ')),
-    ...((formerType === 'disk' || takesOwnDisk) && { wipesDisk: true }),
+    movesTo: matchingDisks(need.volume, observed)?.join(' or '),
+    wipesDisk: formerType === 'disk' || takesOwnDisk ? true : undefined,
   };
 }
 

@@ -16,7 +16,7 @@ export interface Release {
   readonly id: string;
   readonly document: string;
   /** The device to wipe once the volume is unmounted. */
-  readonly erases?: { readonly path: string; readonly dropPartition: boolean } | undefined;
+  readonly erases?: { readonly path: string; readonly dropPartition: boolean };
 }
 
 /** How long to wait for the unmount, since recently removed pods may still be terminating. */

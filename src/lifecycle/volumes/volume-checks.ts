@@ -171,7 +171,7 @@ function sizeFindings(cluster: Cluster, node: NodeSpec, disk: ObservedDisk): rea
       severity,
       rule,
       message: `${node.name}: ${message}`,
-      ...(hint === undefined ? {} : { hint }),
+      hint,
     }),
   );
 }
@@ -186,7 +186,7 @@ function budgetFindings(
       severity,
       rule,
       message: `${node.name} ${devPath}: ${message}`,
-      ...(hint === undefined ? {} : { hint }),
+      hint,
     })),
   );
 }
@@ -213,7 +213,7 @@ function selectorFindings(
   const written = node.volumes.find((one) => one.name === name && diskExpression(one.disk) === match)?.disk;
   const resolved = resolveDiskSelector(written ?? match, {
     disks,
-    ...(target === undefined ? {} : { systemDisk: target.devPath }),
+    systemDisk: target?.devPath,
   });
   const what = `${node.name}: volume \`${name}\``;
 

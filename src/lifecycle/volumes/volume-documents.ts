@@ -14,9 +14,9 @@ export interface VolumeDocuments {
   /** The documents to replace with the file's version, or to remove if the file has none. All others are unchanged. */
   readonly documents: readonly string[];
   /** Talos' defaults for new clusters that are omitted from this node's config, to match the other nodes. */
-  readonly without?: readonly string[] | undefined;
+  readonly without?: readonly string[];
   /** Those of `documents` whose volumes must grow to reach their size. */
-  readonly grows?: readonly string[] | undefined;
+  readonly grows?: readonly string[];
 }
 
 export async function sendVolumeDocuments(

@@ -40,10 +40,10 @@ export function volumeNeeds(
 
     return {
       volume,
-      ...(present === undefined ? {} : { present }),
-      ...(change === undefined ? {} : { change }),
-      ...(disk === undefined ? {} : { disk }),
-      ...(present?.disk !== undefined && disks?.includes(present.disk) === false && { isOnOtherDisk: true }),
+      present,
+      change,
+      disk,
+      isOnOtherDisk: present?.disk !== undefined && disks?.includes(present.disk) === false ? true : undefined,
     };
   });
 }
@@ -91,14 +91,14 @@ export function volumeArguments({ volume, disk, change }: VolumeNeed): VolumeArg
   return {
     volume: volume.id,
     document: volume.document,
-    ...(volume.kind === 'user' && { type: volume.type }),
+    type: volume.kind === 'user' ? volume.type : undefined,
     grow: volume.grow || change?.kind === 'grow',
     encrypted: volume.isEncrypted,
     mounts: volume.kind === 'user' || volume.kind === 'existing',
-    ...(volume.minSizeBytes === undefined ? {} : { minSizeBytes: Number(volume.minSizeBytes) }),
-    ...(volume.maxSizeBytes === undefined ? {} : { maxSizeBytes: Number(volume.maxSizeBytes) }),
-    ...(volume.filesystem === undefined ? {} : { filesystem: volume.filesystem }),
-    ...(disk === undefined ? {} : { disk }),
+    minSizeBytes: volume.minSizeBytes === undefined ? undefined : Number(volume.minSizeBytes),
+    maxSizeBytes: volume.maxSizeBytes === undefined ? undefined : Number(volume.maxSizeBytes),
+    filesystem: volume.filesystem,
+    disk,
   };
 }
 
@@ -109,9 +109,9 @@ export function wantedIn({ args }: Step<VolumeArguments>): WantedVolume {
     type: args.type,
     grow: args.grow,
     isEncrypted: args.encrypted,
-    ...(typeof minSizeBytes === 'number' ? { minSizeBytes: BigInt(minSizeBytes) } : {}),
-    ...(typeof maxSizeBytes === 'number' ? { maxSizeBytes: BigInt(maxSizeBytes) } : {}),
-    ...(typeof filesystem === 'string' ? { filesystem } : {}),
+    minSizeBytes: typeof minSizeBytes === 'number' ? BigInt(minSizeBytes) : undefined,
+    maxSizeBytes: typeof maxSizeBytes === 'number' ? BigInt(maxSizeBytes) : undefined,
+    filesystem: typeof filesystem === 'string' ? filesystem : undefined,
   };
 }
 
@@ -146,7 +146,7 @@ export function matchingDisks(
 
   const resolved = resolveDiskSelector(match, {
     disks,
-    ...(system === undefined ? {} : { systemDisk: system?.devPath ?? null }),
+    systemDisk: system === undefined ? undefined : (system?.devPath ?? null),
   });
 
   switch (resolved.kind) {
@@ -168,9 +168,9 @@ function toWantedVolume(volume: DeclaredVolume): WantedVolume {
     // Ichor adds `grow` where that saves the data.
     grow: volume.grow || hasFixedSize(volume),
     isEncrypted: volume.isEncrypted,
-    ...(volume.minSizeBytes === undefined ? {} : { minSizeBytes: volume.minSizeBytes }),
-    ...(volume.maxSizeBytes === undefined ? {} : { maxSizeBytes: volume.maxSizeBytes }),
-    ...(volume.filesystem === undefined ? {} : { filesystem: volume.filesystem }),
+    minSizeBytes: volume.minSizeBytes,
+    maxSizeBytes: volume.maxSizeBytes,
+    filesystem: volume.filesystem,
   };
 }
 
@@ -180,7 +180,7 @@ function toPresentVolume(volume: ObservedVolume): PresentVolume {
     type: storedType(volume),
     sizeBytes: volume.sizeBytes ? BigInt(volume.sizeBytes) : undefined,
     isEncrypted: volume.isEncrypted,
-    ...(volume.filesystem === undefined ? {} : { filesystem: volume.filesystem }),
-    ...(volume.freeBehindBytes === undefined ? {} : { freeBehindBytes: BigInt(volume.freeBehindBytes) }),
+    filesystem: volume.filesystem,
+    freeBehindBytes: volume.freeBehindBytes === undefined ? undefined : BigInt(volume.freeBehindBytes),
   };
 }

@@ -21,7 +21,7 @@ import { DISK_IS_TRIED_FIRST } from './event.ts';
 export type Standalone = 'keyless' | 'armed';
 
 export interface BootDeciderOptions {
-  readonly standalone?: Standalone | undefined;
+  readonly standalone?: Standalone;
   /** Returns the nodes of the current cluster file. */
   directory(): BootDirectory;
   /** Returns the last known state of the node's disk. */

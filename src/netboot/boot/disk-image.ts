@@ -57,5 +57,5 @@ function isSameImage(one: DiskImage, other: DiskImage): boolean {
 }
 
 function withBefore(current: DiskImage, before: DiskImage | undefined): DiskImages {
-  return { current, ...(before !== undefined && { before }) };
+  return { current, before };
 }

@@ -91,9 +91,9 @@ interface NodeBootState {
   readonly isOrdered?: boolean;
   readonly images?: DiskImages;
   readonly start?: BootStart;
-  readonly single?: SingleBoot | undefined;
+  readonly single?: SingleBoot;
   readonly wipes?: number;
-  readonly resetAt?: number | undefined;
+  readonly resetAt?: number;
 }
 
 export interface DiskStateStoreOptions {

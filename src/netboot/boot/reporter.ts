@@ -47,8 +47,8 @@ export class Reporter {
       ...this.#subject({ ...client, ...(mac !== undefined && { mac }) }),
       port,
       why,
-      ...(client !== undefined && { firmware: firmwareTitle(client) }),
-      ...(answer.kind === 'reply' && { file: answer.file }),
+      firmware: client && firmwareTitle(client),
+      file: answer.kind === 'reply' ? answer.file : undefined,
     });
   }
 
@@ -102,9 +102,9 @@ export class Reporter {
   #subject(machine: BootingMachine, address?: string): Subject {
     const found = this.#options.directory().find(machine);
     return {
-      ...(found.kind === 'node' && { node: found.node.name }),
+      node: found.kind === 'node' ? found.node.name : undefined,
       ...(machine.mac !== undefined && { mac: machine.mac }),
-      ...(address !== undefined && { address }),
+      address,
     };
   }
 

@@ -26,7 +26,7 @@ export interface BootServerOptions {
   readonly server: BootServer;
   readonly clock: Clock;
   readonly unknown: 'hold' | 'ignore';
-  readonly standalone?: Standalone | undefined;
+  readonly standalone?: Standalone;
   /** Set if this server also leases addresses. */
   readonly leases?: Leases;
   readonly binaries: readonly IpxeBinary[];
@@ -97,8 +97,8 @@ export async function startBootServer(deps: BootServerOptions): Promise<RunningB
       server,
       clock,
       planFor: decider.planFor,
-      ...(deps.leases !== undefined && { leases: deps.leases }),
-      ...(deps.sockets !== undefined && { sockets: deps.sockets }),
+      leases: deps.leases,
+      sockets: deps.sockets,
       emit(event) {
         if (event.kind === 'answer' && event.answer.client?.mac !== undefined)
           scripts.recordNewBoot(event.answer.client.mac);
@@ -144,7 +144,7 @@ async function listenHttp(
     clock,
     findFile,
     problems,
-    ...(catchUp !== undefined && { wipes: { catchUp, holdScript: (why) => holdScript(why, server.http) } }),
+    wipes: catchUp && { catchUp, holdScript: (why) => holdScript(why, server.http) },
     emit(event) {
       if (event.kind === 'script' && !scripts.isNew(event, monotonic(clock))) return;
 

@@ -3,6 +3,7 @@
  * step a failed boot stopped.
  */
 import * as z from 'zod';
+import { withoutUndefined } from '../../base/record.ts';
 import { isDiskFile } from '../dhcp/answer.ts';
 import type { NetbootEvent } from './event.ts';
 
@@ -57,7 +58,7 @@ export const bootRecord = z.object({
 export type BootRecord = z.infer<typeof bootRecord>;
 
 export interface Timeline extends Pick<BootRecord, keyof typeof identity> {
-  readonly steps: readonly { readonly step: BootStep; readonly time: number; readonly detail?: string | undefined }[];
+  readonly steps: readonly { readonly step: BootStep; readonly time: number; readonly detail?: string }[];
 }
 
 /** Timelines by node name, or by MAC for machines that are not in the cluster file. */
@@ -76,7 +77,7 @@ export function addRecord(timelines: Map<string, Timeline>, record: BootRecord):
   // Merge steps recorded under the MAC before the node was identified, either by an edit to the cluster file or by details from iPXE.
   const earlier = { ...timelines.get(key), ...timelines.get(mac ?? '') };
   if (node !== undefined && mac !== undefined) timelines.delete(mac);
-  const entry = { step, time, ...(detail !== undefined && { detail }) };
+  const entry = { step, time, detail };
   timelines.delete(key);
   timelines.set(key, {
     ...earlier,
@@ -123,7 +124,7 @@ export function recordOf(timelines: Timelines, event: TimelineEvent): BootRecord
     !isFirst && before.steps.some((one) => one.step === step && [detail, NOT_FOLLOWED].includes(one.detail));
   if (isKnown) return undefined;
 
-  return { kind: 'boot-step', time: event.time, step, isFirst, ...(detail !== undefined && { detail }), ...about };
+  return { kind: 'boot-step', time: event.time, step, isFirst, detail, ...about };
 }
 
 function stepOf(event: TimelineEvent): { readonly step: BootStep; readonly detail?: string } | undefined {
@@ -171,10 +172,6 @@ function subjectOf(event: TimelineEvent): Pick<BootRecord, 'node' | 'mac' | 'add
     ...(mac !== undefined && { mac }),
     ...(address !== undefined && { address }),
   };
-}
-
-function withoutUndefined<T extends object>(value: T): Partial<T> {
-  return Object.fromEntries(Object.entries(value).filter(([, one]) => one !== undefined)) as Partial<T>;
 }
 
 /** How long a machine may stay at a step before it counts as stuck. Unlisted steps have no limit. */

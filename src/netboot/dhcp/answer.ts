@@ -53,7 +53,7 @@ export interface DhcpQuery {
 
 export type Answer =
   | { readonly kind: 'ordinary' }
-  | { readonly kind: 'silent'; readonly mac?: string | undefined; readonly client?: BootClient; readonly why: string }
+  | { readonly kind: 'silent'; readonly mac?: string; readonly client?: BootClient; readonly why: string }
   | {
       readonly kind: 'reply';
       readonly client: BootClient;

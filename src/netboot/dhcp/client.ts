@@ -51,7 +51,7 @@ export function readBootClient(message: DhcpMessage): ClientReading {
 
   return {
     kind: 'client',
-    client: { mac, firmware, protocol, ...(uuid !== undefined && { uuid }), ...(ipxe !== undefined && { ipxe }) },
+    client: { mac, firmware, protocol, uuid, ipxe },
   };
 }
 

@@ -61,7 +61,7 @@ export function readIpv6Boot(bytes: Buffer, sender: string): Ipv6Boot | undefine
   const mac =
     macIn(sender) ?? ((id[1] === 1 || id[1] === 3) && id.length >= 10 ? macText([...id.subarray(-6)]) : undefined);
 
-  return { protocol, ...(mac !== undefined && { mac }), ...(uuid !== undefined && { uuid }) };
+  return { protocol, mac, uuid };
 }
 
 /** Recovers the MAC from the firmware's link-local address (EUI-64). */

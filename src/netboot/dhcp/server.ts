@@ -241,7 +241,7 @@ interface ListenAddress {
   /** The address to listen on. If absent, the socket listens on all addresses. */
   readonly address?: string;
   /** The file descriptor of an already bound socket. */
-  readonly descriptor?: number | undefined;
+  readonly descriptor?: number;
 }
 
 async function bind(socket: Socket, port: number, { address, descriptor }: ListenAddress): Promise<void> {
@@ -279,7 +279,7 @@ export function portProblem(reason: unknown, { protocol, address, port }: Listen
     `cannot listen at ${address}, ${protocol} port ${port}: ${code || messageOf(reason)}`,
     {
       cause: reason,
-      ...(hints[code] !== undefined && { hint: hints[code] }),
+      hint: hints[code],
     },
   );
 }

@@ -208,7 +208,7 @@ function judgeMachines({ timelines, now }: NetbootEvidence): readonly NetbootChe
     if (stuck === undefined) return [];
 
     const { why, symptom } = stuck;
-    return [{ state: 'unknown', message: `${name} has stopped: ${why}`, ...(symptom !== undefined && { symptom }) }];
+    return [{ state: 'unknown', message: `${name} has stopped: ${why}`, symptom }];
   });
 }
 

@@ -185,10 +185,10 @@ function parseSelfReport(fields: URLSearchParams): MachineSelfReport {
 
   return {
     ...(mac !== undefined && { mac }),
-    ...(otherMacs.length > 0 && { otherMacs }),
-    ...(uuid !== undefined && { uuid: uuid.toLowerCase() }),
-    ...(serial !== undefined && { serial }),
-    ...(maker !== undefined && { maker }),
-    ...(product !== undefined && { product }),
+    otherMacs: otherMacs.length > 0 ? otherMacs : undefined,
+    uuid: uuid === undefined ? undefined : uuid.toLowerCase(),
+    serial,
+    maker,
+    product,
   };
 }

@@ -22,10 +22,10 @@ export type DeliveryStates = ReadonlyMap<string, DeliveryState>;
 export interface DeliveryEvent {
   readonly kind: ConfigServerFact['kind'];
   readonly time: number;
-  readonly node?: string | undefined;
-  readonly until?: number | undefined;
-  readonly machine?: PartialMachineIdentity | undefined;
-  readonly by?: 'window' | 'code' | undefined;
+  readonly node?: string;
+  readonly until?: number;
+  readonly machine?: PartialMachineIdentity;
+  readonly by?: 'window' | 'code';
 }
 
 /** Applies one event. All servers apply the events in stored order, and so reach the same state. */

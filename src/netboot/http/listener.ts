@@ -2,7 +2,6 @@
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import { createServer as createSecureServer } from 'node:https';
 import { messageOf } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
 import type { ConfigServer } from './config-server.ts';
 import type { Answer, ConfigRequest } from './exchange.ts';
 
@@ -52,7 +51,7 @@ async function handleRequest(
     origin: `${tls === undefined ? 'http' : 'https'}://${request.headers.host ?? ''}`,
     form,
     address,
-    ...(bearer !== undefined && { bearer }),
+    bearer,
     // Look up the MAC only for the first request, which identifies the machine. The lookup may have to run a program.
     ...(path === '/device/code' && (await lookUpNeighbour(neighbourOf, address))),
   };
@@ -64,7 +63,7 @@ async function lookUpNeighbour(
   address: string,
 ): Promise<Pick<ConfigRequest, 'neighbour' | 'neighbourError'>> {
   try {
-    return optional('neighbour', await neighbourOf(address));
+    return { neighbour: await neighbourOf(address) };
   } catch (reason) {
     return { neighbourError: messageOf(reason) };
   }

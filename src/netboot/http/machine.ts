@@ -30,12 +30,12 @@ export function machineFrom({ form, address, neighbour, neighbourError }: Config
   const serial = field('serial');
 
   return {
-    ...(uuid !== undefined && { uuid }),
-    ...(mac !== undefined && { mac }),
-    ...(serial !== undefined && { serial }),
+    uuid,
+    mac,
+    serial,
     address,
-    ...(neighbour !== undefined && { neighbour }),
-    ...(neighbourError !== undefined && { neighbourError }),
+    neighbour,
+    neighbourError,
   };
 }
 

@@ -28,7 +28,7 @@ export interface TftpServerOptions {
   readonly address: string;
   readonly port?: number;
   /** The file descriptor of an already bound socket. */
-  readonly descriptor?: number | undefined;
+  readonly descriptor?: number;
   readonly clock: Clock;
   /** Looks up the content for a request. The path is relative and contains no `..`. */
   find(path: string, options: ReadonlyMap<string, string>): Promise<TftpContent | undefined>;

@@ -70,7 +70,12 @@ describe('a transfer', () => {
     await fc.assert(
       fc.property(
         fc.nat({ max: 60_000 }),
-        fc.constantFrom({}, { blksize: '1468' }, { blksize: '512', windowsize: '4' }, { windowsize: '16' }),
+        fc.constantFrom<Record<string, string>>(
+          {},
+          { blksize: '1468' },
+          { blksize: '512', windowsize: '4' },
+          { windowsize: '16' },
+        ),
         fc.integer({ min: 1, max: 0xffff }),
         (size, options, start) => {
           let state = start;

@@ -18,7 +18,7 @@ export class AbsenceLog {
     const last = phases.at(-1);
     if (last !== undefined && last.isUp === isUp && last.barrier === barrier) return;
 
-    this.#phases.set(node, [...phases, { isUp, ...(barrier === undefined ? {} : { barrier }), since: now }]);
+    this.#phases.set(node, [...phases, { isUp, barrier, since: now }]);
   }
 
   /** Clears the log once the node answers. */

@@ -46,7 +46,7 @@ export interface ConnectRequest extends Patience {
   readonly name: string;
   readonly address: string;
   readonly fingerprint?: string;
-  readonly silences?: Silences | undefined;
+  readonly silences?: Silences;
 }
 
 export interface Patience {
@@ -148,7 +148,7 @@ function classifyConnectFailure(address: string, reason: unknown): FailedContact
     tried: [address],
     code,
     why: shortErrorText(reason),
-    ...(hint === undefined ? {} : { hint }),
+    hint,
   };
 }
 

@@ -11,7 +11,6 @@ import type { PortProbe } from './tcp-probe.ts';
 import { readOwnAddresses } from './list-machines.ts';
 import { scanSubnet } from './subnet-scan.ts';
 import { diskIdentity, type DiskIdentity } from '../../images/disks/identity.ts';
-import { optional } from '../../base/record.ts';
 
 export interface DiscoverRequest {
   readonly connector: TalosConnector;
@@ -84,13 +83,13 @@ async function examine(request: DiscoverRequest, address: string, signal: AbortS
       kind: mode,
       address,
       identity,
-      disks: disks.map((disk) => ({ ...disk, ...optional('selector', diskIdentity(disk, disks)) })),
+      disks: disks.map((disk) => ({ ...disk, selector: diskIdentity(disk, disks) })),
       links,
       hardware,
-      ...(address === cluster?.network.vip || (own.length > 0 && !own.includes(address)) ? { isShared: true } : {}),
+      isShared: address === cluster?.network.vip || (own.length > 0 && !own.includes(address)) ? true : undefined,
       ...(node === undefined ? {} : { node: node.name }),
-      ...(fingerprint === undefined ? {} : { fingerprint }),
-      ...(talos === undefined ? {} : { talos }),
+      fingerprint,
+      talos,
     };
   } finally {
     session.close();

@@ -106,7 +106,7 @@ export class Search {
     const { probe, connect, reached, hints = [], cluster, adopt } = this.#options;
     const { vip } = cluster.network;
     const connections = await scanForMachines(
-      { probe, connect, reached: reached(), ranges: this.#ranges, hints, ...(vip === undefined ? {} : { vip }) },
+      { probe, connect, reached: reached(), ranges: this.#ranges, hints, vip },
       signal,
     );
 

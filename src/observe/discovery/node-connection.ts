@@ -17,7 +17,7 @@ export interface OpenConnection {
   /** The links, if they were just read to identify the machine. Saves a second read in the same observation. */
   readonly links?: readonly ObservedLink[];
   /** The resources that were just read to identify the machine. */
-  readonly resources?: ResourceCache | undefined;
+  readonly resources?: ResourceCache;
 }
 
 const RANKS = ['secure', 'maintenance', 'mistaken', 'foreign', 'unreachable'] as const;

@@ -49,7 +49,7 @@ export interface NodeSessionsOptions {
   readonly hints?: readonly string[];
   /** Pinned keys of machines in maintenance, as their consoles show them. */
   readonly fingerprints?: ReadonlyMap<string, string>;
-  readonly silences?: Silences | undefined;
+  readonly silences?: Silences;
 }
 
 /** `thorough` waits for a subnet search. `quick` uses the last search's result, and starts a new search in the background. */
@@ -436,10 +436,7 @@ export class NodeSessions {
 
   #connectToMachine(name: string, address: string, signal: AbortSignal, patience?: Patience): Promise<ConnectResult> {
     const fingerprint = this.#options.fingerprints?.get(name);
-    return connectToMachine(
-      { ...this.#options, name, address, ...patience, ...(fingerprint === undefined ? {} : { fingerprint }) },
-      signal,
-    );
+    return connectToMachine({ ...this.#options, name, address, ...patience, fingerprint }, signal);
   }
 
   /**
@@ -473,11 +470,11 @@ export class NodeSessions {
     const reached = {
       kind: kept.mode,
       address,
-      ...(kept.via === undefined ? {} : { via: kept.via }),
-      ...(fingerprint === undefined ? {} : { fingerprint }),
+      via: kept.via,
+      fingerprint,
     };
 
-    return { kind: 'open', reached, session, identity, talos, status, ...(links === undefined ? {} : { links }) };
+    return { kind: 'open', reached, session, identity, talos, status, links };
   }
 
   async #findElsewhere(node: MachineSpec, effort: Effort, signal: AbortSignal): Promise<readonly NodeConnection[]> {

@@ -1,7 +1,6 @@
 /** Reads the facts needed for a node's entry in the cluster file from a machine in maintenance mode. */
 import * as z from 'zod';
 import { IchorError } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
 import { isInside, networkOf, parseCidr } from '../../spec/ip.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
@@ -84,13 +83,13 @@ export async function surveyMachine(session: TalosNodeSession, address: string, 
         : 'amd64',
     isSecureBoot: security?.isSecureBoot === true,
     disks,
-    ...optional('systemDisk', system?.devPath),
+    systemDisk: system?.devPath,
     image: {
       extensions: image.extensions.map(({ name }) => name),
-      ...optional('schematic', image.schematic?.yaml || undefined),
+      schematic: image.schematic?.yaml || undefined,
     },
     ...(await surveyNetwork(session, address, options)),
-    ...optional('missingTime', await readMissingTime(session, options)),
+    missingTime: await readMissingTime(session, options),
     ...(await surveyHardware(session, options)),
   };
 }
@@ -138,7 +137,7 @@ async function surveyNetwork(session: TalosNodeSession, ip: string, options: Cal
       mac: permanentAddress || hardwareAddress,
       hasPermanentMac: permanentAddress !== '',
     },
-    ...optional('gateway', route?.gateway),
+    gateway: route?.gateway,
     nameservers,
     timeservers,
   };
@@ -160,7 +159,7 @@ async function surveyHardware(session: TalosNodeSession, options: CallOptions) {
   // Suggest `qemu` only if the VM has the agent device. Without it, the guest agent blocks the boot from finishing.
   const hasAgent = devices.some(({ vendorId, productId }) => AGENT_DEVICES.includes(`${vendorId}:${productId}`));
   return {
-    ...(first && { processor: { model: first.model, cores: sum(sockets.map(({ cores }) => cores)) } }),
+    processor: first && { model: first.model, cores: sum(sockets.map(({ cores }) => cores)) },
     ...(memory && { memoryBytes: memory.installedBytes, usableMemoryBytes: memory.usableBytes }),
     hardware: fitting.filter((name) => name !== 'qemu' || hasAgent),
   };

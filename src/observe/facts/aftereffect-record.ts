@@ -3,7 +3,6 @@ import * as z from 'zod';
 import type { Aftereffect } from '../../talos/aftereffects/aftereffect.ts';
 import type { KubernetesCallOptions, ObjectServer } from '../../kubernetes/port.ts';
 import { RECORDS } from '../../kubernetes/records.ts';
-import { optional } from '../../base/record.ts';
 import type { Digest } from '../machine-config/digest.ts';
 
 export interface AftereffectRecord {
@@ -45,7 +44,7 @@ export function parseAftereffects(annotations: Readonly<Record<string, string>>)
     return { ...(hasClearValues(entry) ? withoutValues : entry), text: withoutCommands(entry.text) };
   });
 
-  return { bootId: written.bootId, entries, ...(known.some(hasClearValues) && { hasClearValues: true }) };
+  return { bootId: written.bootId, entries, hasClearValues: known.some(hasClearValues) || undefined };
 }
 
 /**
@@ -103,7 +102,7 @@ export function updateAftereffects(
 
 /** Digests the values that Ichor 0.7.0 has written, whichever boot they belong to. */
 export function cleanAftereffects(node: AnnotatedNode, { signal }: KubernetesCallOptions): Promise<void> {
-  return rewrite(node, { ...optional('signal', signal) }, (present) => present);
+  return rewrite(node, { signal }, (present) => present);
 }
 
 /** Every write digests the entries of Ichor 0.7.0 and passes the redactor. */
@@ -130,5 +129,5 @@ function withDigests(written: unknown, digest: Digest): unknown {
   if (!isKnownEntry(written) || !hasClearValues(written)) return written;
 
   const { from, to } = written;
-  return { ...written, ...optional('from', from && digest(from)), ...optional('to', to && digest(to)), ...DIGESTED };
+  return { ...written, from: from && digest(from), to: to && digest(to), ...DIGESTED };
 }

@@ -1,5 +1,4 @@
 /** Determines the state of each secret in the bundle from the values that the nodes use. See docs/design/18-the-bundle-is-verified.md. */
-import { optional } from '../../base/record.ts';
 import { SECRET_NAMES, type SecretName, type SecretsBundle } from '../../talos/secrets-bundle.ts';
 
 /**
@@ -64,7 +63,7 @@ export function judgeBundle(
     return { name, state: holders.length > 0 ? 'current' : 'unknown', differsOn };
   });
 
-  return { file, secrets, ...optional('rotation', rotation?.request) };
+  return { file, secrets, rotation: rotation?.request };
 }
 
 /**

@@ -1,6 +1,6 @@
 /** Reads the aspects of a node's config that matter when changing the Talos version. */
 import { parseInstallerImage } from '../../images/urls.ts';
-import { fieldsOf, textField, optional } from '../../base/record.ts';
+import { fieldsOf, textField } from '../../base/record.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { documentsOf } from '../../talos/effective/documents.ts';
@@ -27,10 +27,10 @@ export const configKindsFact: FactReaders<'configKinds'> = {
     );
     const image = parseInstallerImage(installer);
     const installed = {
-      ...optional('installedWith', image.talos),
-      ...(image.kind === 'factory' && { installerSchematic: image.schematicId }),
+      installedWith: image.talos,
+      installerSchematic: image.kind === 'factory' ? image.schematicId : undefined,
     };
-    const own = optional('etcd', ownEtcdSettings(documents));
+
     const lacks = lackedDefaults(config.text);
     const sealed = sealedVolumes(documentsOf(documents));
     const wants = wantedConfig?.talos;
@@ -42,10 +42,10 @@ export const configKindsFact: FactReaders<'configKinds'> = {
         kinds,
         ...installed,
         lacks,
-        ...own,
-        ...(sealed.length > 0 && { sealed }),
-        ...optional('defaultRuntime', defaultRuntimeOf(documentsOf(documents))),
-        ...(refusals.length > 0 && { refusals }),
+        etcd: ownEtcdSettings(documents),
+        sealed: sealed.length > 0 ? sealed : undefined,
+        defaultRuntime: defaultRuntimeOf(documentsOf(documents)),
+        refusals: refusals.length > 0 ? refusals : undefined,
       },
       'MachineConfigs',
     );

@@ -44,7 +44,6 @@ import { isStagedByOthers } from '../machine-config/staged-mark.ts';
 import { readTransitions, withMemoryEffects } from '../machine-config/transitions.ts';
 import { unwantedStored } from '../machine-config/unwanted-stored.ts';
 import type { WantedConfig } from '../machine-config/wanted-config.ts';
-import { optional } from '../../base/record.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { effectOf } from '../../talos/settings/table.ts';
 import type { Origin } from '../../talos/settings/shown.ts';
@@ -75,7 +74,7 @@ export interface ConfigReading {
   /** A container ignores the settings for the install and for Talos' own partitions. */
   readonly isContainer?: boolean;
   /** Gets the texts that are compared. They hold secrets. */
-  readonly onConfigs?: ((configs: HeldConfigs) => void) | undefined;
+  readonly onConfigs?: (configs: HeldConfigs) => void;
   /** `file` if the running config was rendered from an earlier version of the cluster file. */
   readonly origin?: Origin;
 }
@@ -86,7 +85,7 @@ export interface HeldConfigs {
   /** The cluster file's config in the node's form. It is absent if there is no file. */
   readonly wanted?: string;
   /** Recognises the settings of the running config that are Talos' defaults. */
-  readonly isDefault?: IsDefault | undefined;
+  readonly isDefault?: IsDefault;
 }
 
 /** Returns undefined when the node has no active config. Needs os:admin. */
@@ -125,9 +124,9 @@ export async function readConfig(
   };
 
   return {
-    ...(await compareNodeConfigs(session, { active, ...(persistent && { persistent }) }, reading, options)),
-    ...optional('rebuiltFor', rebuiltFor),
-    ...optional('restoredFrom', restoredFrom),
+    ...(await compareNodeConfigs(session, { active, persistent }, reading, options)),
+    ...(rebuiltFor !== undefined && { rebuiltFor }),
+    ...(restoredFrom !== undefined && { restoredFrom }),
   };
 }
 
@@ -161,14 +160,14 @@ async function compareNodeConfigs(
 
   return {
     ...configDigests(wanted, { running, config, digest }),
-    ...(transitions.length > 0 && { transitions }),
-    ...(growing.length > 0 && { growing }),
+    transitions: transitions.length > 0 ? transitions : undefined,
+    growing: growing.length > 0 ? growing : undefined,
     differences: isRewritten ? annotateRewritten(differences, active, digest) : differences,
     ...heldParts,
-    ...(isRewritten && { isRewritten }),
-    ...(isUnpinned && { isUnpinned }),
+    isRewritten: isRewritten || undefined,
+    isUnpinned: isUnpinned || undefined,
     ...remnantsOf(running, config, differences),
-    ...(differences.some(FIREWALL.has) && { firewall: effectiveConfig(configValues(running) ?? []).firewall }),
+    firewall: differences.some(FIREWALL.has) ? effectiveConfig(configValues(running) ?? []).firewall : undefined,
     ...(await compareStagedConfig(nodeConfigs, running, reading)),
     ...(wanted.imageNeeds && (await compareImageNeeds({ running, stored, wanted, talos: await reading.talos() }))),
   };
@@ -194,7 +193,7 @@ async function chooseVariant(
 
   return {
     wanted: isDue ? full : nearer,
-    heldParts: hasHeldParts ? { hasHeldParts } : optional('heldBackBy', heldBackBy),
+    heldParts: hasHeldParts ? { hasHeldParts } : { heldBackBy },
   };
 }
 
@@ -285,7 +284,7 @@ async function compareStagedConfig(
   });
   if (unwanted.length === 0) return { wantedStored: all };
 
-  return { unwantedStored: all, ...(isStagedByOthers(nodeConfigs) ? {} : { isStagedByIchor: true }) };
+  return { unwantedStored: all, isStagedByIchor: isStagedByOthers(nodeConfigs) ? undefined : true };
 }
 
 /** Returns the wanted config in the running config's format. Changes are taken from this form. */

@@ -15,7 +15,6 @@ import { nonEmptyField } from './filled.ts';
 import { extentsOn, largestGapBytes } from './free-space.ts';
 import type { ObservedDisk, SystemDisk } from './observation.ts';
 import { readPartitions } from './partitions.ts';
-import { optional } from '../../base/record.ts';
 
 /** Partitions that every install recreates. They hold no user data. */
 const BOOT_PARTITIONS = new Set(['EFI', 'BIOS', 'BOOT', 'META']);
@@ -94,17 +93,17 @@ function toObservedDisk(
     ...nonEmptyField('busPath', disk.busPath),
     ...nonEmptyField('transport', disk.transport),
     ...nonEmptyField('isoLabel', iso?.label),
-    ...optional('operatingSystem', unknown.length > 0 ? 'possible' : operatingSystemOn(name, volumes)),
+    operatingSystem: unknown.length > 0 ? 'possible' : operatingSystemOn(name, volumes),
     rotational: disk.isRotational,
-    ...(symlinks.length === 0 ? {} : { symlinks }),
-    ...(foreign.length === 0 ? {} : { foreign: foreign.map(({ text }) => text) }),
+    symlinks: symlinks.length === 0 ? undefined : symlinks,
+    foreign: foreign.length === 0 ? undefined : foreign.map(({ text }) => text),
     contents: [
       ...volumes.flatMap((volume) => contentOf(name, volume)),
       ...unknown.map((partition) => partition.devPath.slice('/dev/'.length)),
     ],
-    ...(volumes.some((volume) => volume.name === name) ? {} : { isUnread: true }),
-    ...(free === undefined ? {} : { freeBytes: free }),
-    ...optional('partitions', extentsOn(devPath, volumes)),
+    isUnread: volumes.some((volume) => volume.name === name) ? undefined : true,
+    freeBytes: free,
+    partitions: extentsOn(devPath, volumes),
   };
 }
 
@@ -131,7 +130,7 @@ function toContentRow(volume: DiscoveredVolume): ContentRow {
     ...nonEmptyField('label', volume.label),
     ...nonEmptyField('partitionLabel', volume.partitionLabel),
     ...nonEmptyField('partitionType', volume.partitionType),
-    ...(volume.sizeBytes === 0 ? {} : { sizeBytes: volume.sizeBytes }),
+    sizeBytes: volume.sizeBytes === 0 ? undefined : volume.sizeBytes,
   };
 }
 

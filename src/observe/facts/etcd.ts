@@ -3,7 +3,6 @@
  * proof that there is no data.
  */
 import { messageOf } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
 import { ETCD_ANSWER_MS, isLeaderless } from '../symptoms/etcd.ts';
 import { isTalosError } from '../../talos-api/errors.ts';
 import { alarmsIn, isAlarm } from '../../talos-api/etcd-alarms.ts';
@@ -48,7 +47,7 @@ function factOfMembership(
       return unread('its etcd is waiting for its volume or its certificates');
     case 'joining':
       return memberId === ''
-        ? read({ kind: 'none', service, ...optional('problem', error || undefined) }, from)
+        ? read({ kind: 'none', service, problem: error || undefined }, from)
         : silent('Talos is removing its interrupted etcd learner');
     case 'learner':
     case 'member':
@@ -83,7 +82,7 @@ async function askMember(
   const short = { ...options, timeoutMs: ETCD_ANSWER_MS };
   try {
     const status = await session.etcdStatus(short);
-    const storage = optional('storageVersion', storageVersionOf(status));
+    const storage = { storageVersion: storageVersionOf(status) };
     if (isLeaderless(status))
       return {
         kind: 'silent',
@@ -120,9 +119,9 @@ async function askMember(
       self,
       members: list,
       ...storage,
-      ...(alarms.length > 0 && { alarms }),
-      ...(status.isLearner && since !== undefined ? { learnerSince: since } : {}),
-      ...(isRetried && { isPromotionRetried: true }),
+      alarms: alarms.length > 0 ? alarms : undefined,
+      learnerSince: status.isLearner && since !== undefined ? since : undefined,
+      isPromotionRetried: isRetried || undefined,
     };
   } catch (reason) {
     options.signal?.throwIfAborted();
@@ -177,8 +176,8 @@ function noDataObservation({ state, events }: ServiceInfo): EtcdObservation {
   return {
     kind: 'none',
     service: state,
-    ...(state === 'Finished' && hasRun ? { hasLeft: true } : {}),
-    ...(problem === undefined ? {} : { problem }),
+    hasLeft: state === 'Finished' && hasRun ? true : undefined,
+    problem,
   };
 }
 

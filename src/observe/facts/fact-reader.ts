@@ -13,15 +13,15 @@ export interface FactSource {
   readonly mode: 'maintenance' | 'secure';
   readonly options: CallOptions;
   /** Returns why `/readyz` fails on this machine's API server, or undefined. It is absent if the machine is reached only through another node. */
-  readonly askApiServer?: (() => Promise<string | undefined>) | undefined;
+  readonly askApiServer?: () => Promise<string | undefined>;
   /** Reads the control plane's Pods from this machine's API server. The list is empty if that does not answer. */
-  readonly readMirrorPods?: (() => Promise<readonly LiveObject[]>) | undefined;
+  readonly readMirrorPods?: () => Promise<readonly LiveObject[]>;
   /** The rendered config. It is undefined when there is none to compare with. */
-  readonly wantedConfig?: WantedConfig | undefined;
+  readonly wantedConfig?: WantedConfig;
   /** Undefined while the cluster has no bundle. */
-  readonly bundle?: SecretsBundle | undefined;
+  readonly bundle?: SecretsBundle;
   /** The secrets that this run rotates. */
-  readonly secretChanges?: readonly SecretChange[] | undefined;
+  readonly secretChanges?: readonly SecretChange[];
 }
 
 /** If a reader throws, the fact is marked unread, with the error as the reason. */

@@ -20,9 +20,9 @@ export async function readLinks(session: TalosNodeSession, options: CallOptions)
       // Kind is empty for hardware; bonds, bridges, VLANs and veths have one.
       physical: link.kind === '',
       up: link.operationalState === 'up',
-      ...(link.altNames.length > 0 && { altNames: link.altNames }),
+      altNames: link.altNames.length > 0 ? link.altNames : undefined,
       ...nonEmptyField('permanentMac', link.permanentAddress === link.hardwareAddress ? '' : link.permanentAddress),
-      ...(link.kind === '' && link.permanentAddress === '' && { lacksPermanentMac: true as const }),
+      lacksPermanentMac: link.kind === '' && link.permanentAddress === '' ? (true as const) : undefined,
     }));
 }
 

@@ -9,7 +9,7 @@ import { INSTALLER_IMAGE } from '../../talos/settings/rows/storage.ts';
 export interface InstallerState {
   readonly verdict: InstallerVerdict;
   /** The last installer that is known for the node. */
-  readonly from?: string | undefined;
+  readonly from?: string;
 }
 
 /**

@@ -52,9 +52,9 @@ async function readStaticPodStates(source: FactSource): Promise<readonly Kuberne
     return {
       name,
       wantedImage: textField(container, 'image') ?? '',
-      ...(status?.image === undefined ? {} : { runningImage: status.image }),
+      runningImage: status?.image,
       isReady: status?.isReady === true,
-      ...(why === undefined ? {} : { why }),
+      why,
       flags: parseComponentFlags(COMPONENTS[name], [
         ...listField(container, 'command'),
         ...listField(container, 'args'),
@@ -107,6 +107,6 @@ function parseComponentFlags(component: ComponentFlags['component'], command: re
     flags: [...new Set(args.map(({ name }) => name))],
     gates: listed('feature-gates').map((gate) => gate.split('=')[0] ?? gate),
     admissionPlugins: listed('enable-admission-plugins'),
-    ...(apiVersions.length === 0 ? {} : { apiVersions }),
+    apiVersions: apiVersions.length === 0 ? undefined : apiVersions,
   };
 }

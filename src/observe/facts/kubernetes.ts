@@ -13,7 +13,6 @@ import {
   type KubernetesSession,
   type LiveObject,
 } from '../../kubernetes/port.ts';
-import { optional } from '../../base/record.ts';
 import { monotonic, type Clock } from '../../base/system.ts';
 import { read, unread, type Fact, type KubernetesNodeObservation, type KubernetesObservation } from './observation.ts';
 import type { MachineSpec } from './machine-spec.ts';
@@ -210,29 +209,29 @@ export function observationOf(node: KubernetesNode): KubernetesNodeObservation {
     name: node.name,
     internalIps: node.internalIps,
     kubelet: node.kubeletVersion,
-    ...optional('bootId', node.bootId),
-    ...optional('systemUuid', node.systemUuid),
-    ...optional('machineId', node.machineId),
-    ...optional('installer', installerRecordOf(node.annotations)),
-    ...optional('aftereffects', parseAftereffects(node.annotations)),
-    ...optional('tailscaleKept', parseKeptFlags(node)),
-    ...optional('grubFallback', parseGrubFallback(node.annotations)),
-    ...optional('upgradedFrom', parseUpgradedFrom(node.annotations)),
+    bootId: node.bootId,
+    systemUuid: node.systemUuid,
+    machineId: node.machineId,
+    installer: installerRecordOf(node.annotations),
+    aftereffects: parseAftereffects(node.annotations),
+    tailscaleKept: parseKeptFlags(node),
+    grubFallback: parseGrubFallback(node.annotations),
+    upgradedFrom: parseUpgradedFrom(node.annotations),
     ready,
-    ...(ready ? {} : { why }),
+    why: ready ? undefined : why,
     // The kubelet says `container runtime network not ready: NetworkReady=false reason:NetworkPluginNotReady
     // message:…cni plugin not initialized`.
     waitsForCni:
       !ready &&
       /NetworkPluginNotReady|cni plugin not initialized|cni config uninitialized/i.test(condition?.message ?? ''),
     schedulable: !node.unschedulable,
-    ...(cordonedBy === undefined ? {} : { cordonedBy }),
-    ...(CORDONED_BY_TALOS in node.annotations && { isCordonedByTalos: true }),
-    ...((GATES_DUE in node.annotations || COMMANDS_DUE in node.annotations) && { areGatesDue: true }),
-    ...(formerPlace === undefined ? {} : { formerPlace }),
-    ...('node-role.kubernetes.io/control-plane' in node.labels && { isControlPlane: true }),
-    ...(taints.length === 0 ? {} : { taints }),
-    ...(node.unschedulable && cordonedAt !== undefined ? { cordonedAt } : {}),
-    ...(isTrue(node.conditions, 'DiskPressure') ? { hasDiskPressure: true } : {}),
+    cordonedBy,
+    isCordonedByTalos: CORDONED_BY_TALOS in node.annotations ? true : undefined,
+    areGatesDue: GATES_DUE in node.annotations || COMMANDS_DUE in node.annotations ? true : undefined,
+    formerPlace,
+    isControlPlane: 'node-role.kubernetes.io/control-plane' in node.labels ? true : undefined,
+    taints: taints.length === 0 ? undefined : taints,
+    cordonedAt: node.unschedulable && cordonedAt !== undefined ? cordonedAt : undefined,
+    hasDiskPressure: isTrue(node.conditions, 'DiskPressure') || undefined,
   };
 }

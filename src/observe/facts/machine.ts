@@ -108,7 +108,7 @@ function schematicArguments(schematicText: string): Omit<KernelArguments, 'comma
     return {
       ofSchematic,
       contentId: contentId(schematic),
-      ...(schematic.overlay?.name && { overlay: schematic.overlay.name }),
+      overlay: schematic.overlay?.name || undefined,
     };
   } catch {
     return {};

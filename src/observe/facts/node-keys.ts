@@ -9,7 +9,6 @@ import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import { nodeAnnotationKind, nodeLabelKind, nodeTaintKind } from '../../talos-api/resources/kubernetes.ts';
-import { optional } from '../../base/record.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
 import { RECORDS } from '../../kubernetes/records.ts';
@@ -107,9 +106,9 @@ function unappliedTaints({ taints }: NodeSpec, registered: Keys, node: Kubernete
     kind: 'not-brought',
     what: 'taint',
     key,
-    ...optional('wanted', wanted[key]),
-    ...optional('present', present[key]),
-    ...(!(key in wanted) && own.has(key) && { isOwn: true }),
+    wanted: wanted[key],
+    present: present[key],
+    isOwn: !(key in wanted) && own.has(key) ? true : undefined,
   }));
 }
 
@@ -134,8 +133,8 @@ export function driftAfterEdit(seen: readonly NodeDrift[], before: Keys, spec: N
     const known = outdated.find((drift) => drift.key === key);
     const present = known === undefined ? before[key] : known.present;
     if (wanted === present) return [];
-    const values = { ...optional('wanted', wanted), ...optional('present', present) };
-    return [{ kind: 'not-brought', what: 'taint', key, ...values, ...(wanted === undefined && { isOwn: true }) }];
+    const values = { wanted, present };
+    return [{ kind: 'not-brought', what: 'taint', key, ...values, isOwn: wanted === undefined ? true : undefined }];
   });
 
   return [...seen.filter((drift) => !outdated.includes(drift)), ...fresh];
@@ -163,11 +162,8 @@ export function compareNodeKeys(spec: NodeSpec, wanted: NodeKeys, node: Kubernet
       node.writers[kind === 'taints' ? kind : `${kind}/${key}`];
     const drift = (is: NodeDrift['kind'], key: string): NodeDrift => {
       const writer = writerOf(key);
-      const shown =
-        kind === 'annotations'
-          ? {}
-          : { ...optional('wanted', wanted[kind][key]), ...optional('present', present[key]) };
-      return { kind: is, what: WORDS[kind], key, ...shown, ...(writer === undefined ? {} : { writer }) };
+      const shown = kind === 'annotations' ? {} : { wanted: wanted[kind][key], present: present[key] };
+      return { kind: is, what: WORDS[kind], key, ...shown, writer };
     };
     const differing = Object.entries(wanted[kind]).flatMap(([key, value]) => {
       if (present[key] === value) return [];

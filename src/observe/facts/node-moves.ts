@@ -30,7 +30,7 @@ export function movesOf(cluster: Cluster, observation: Observation): readonly No
       const { from, isKept, isOffline } = handover;
       // A trial for another address than the file's ends by itself.
       if (isOffline || (!isKept && handover.to !== (to ?? ''))) return [];
-      return [{ node, observed, from, ...(handover.to !== '' && { to: handover.to }), isBegun: isKept }];
+      return [{ node, observed, from, to: handover.to !== '' ? handover.to : undefined, isBegun: isKept }];
     }
 
     const former = formerAddress(observed, to);

@@ -227,7 +227,7 @@ async function laggingStaticPods(
     lagging.push(
       isStuck
         ? { part: pod.name, why: WHY_STUCK, needsKubeletRestart: true }
-        : { part: pod.name, why, ...(isPaused && { isPaused }) },
+        : { part: pod.name, why, isPaused: isPaused || undefined },
     );
   }
 

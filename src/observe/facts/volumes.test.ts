@@ -134,7 +134,7 @@ test('trailing free space is omitted if the node reports no partition offsets', 
     {},
   );
 
-  expect(volume).not.toHaveProperty('freeBehindBytes');
+  expect(volume).toMatchObject({ id: 'EPHEMERAL', freeBehindBytes: undefined });
 });
 
 test('a failed volume is located by its partition label', async () => {

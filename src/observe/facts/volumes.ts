@@ -1,5 +1,4 @@
 /** Reads a machine's volumes: their state in its volume manager, where they are mounted, and partitions of volumes that are not declared. */
-import { optional } from '../../base/record.ts';
 import { LOCKED_VOLUME } from '../../catalog/locked-volume.ts';
 import type { DeclaredVolume } from '../../images/disks/volume-documents.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
@@ -56,13 +55,13 @@ function toObservedVolume(status: VolumeStatus, table: Table): ObservedVolume {
     id: status.id,
     phase: status.phase,
     type: isDirectory ? 'directory' : status.type || 'partition',
-    ...optional('isEncrypted', location !== undefined && readEncryption(status, content)),
-    ...(status.failedKeySyncs.length > 0 && { lacksKeys: true }),
+    isEncrypted: location !== undefined && readEncryption(status, content),
+    lacksKeys: status.failedKeySyncs.length > 0 ? true : undefined,
     ...nonEmptyField('error', status.errorMessage),
     ...nonEmptyField('location', location),
     ...nonEmptyField('disk', disk),
     ...nonEmptyField('partition', status.partitionUuid || own?.partitionUuid),
-    ...(status.sizeBytes === 0 ? {} : { sizeBytes: status.sizeBytes }),
+    sizeBytes: status.sizeBytes === 0 ? undefined : status.sizeBytes,
     // Raw volumes and those that are not formatted yet have `none`.
     ...nonEmptyField('filesystem', status.filesystem === 'none' ? '' : status.filesystem),
     ...nonEmptyField('mountedAt', table.mountedAt.get(status.id)),
@@ -110,8 +109,8 @@ function freeSpaceFields(
   const free = location === undefined ? undefined : freeBytesAfter(location, table);
   const room = location === undefined || disk === undefined ? undefined : largestGapBytes(disk, table, location);
   return {
-    ...(free === undefined ? {} : { freeBehindBytes: free }),
-    ...(free === undefined || room === undefined ? {} : { roomBytes: room }),
+    freeBehindBytes: free,
+    roomBytes: free === undefined || room === undefined ? undefined : room,
   };
 }
 
@@ -132,11 +131,11 @@ function undeclaredVolume(
       id: label,
       phase: 'undeclared',
       type: 'partition',
-      ...(content !== '' && { isEncrypted: content === 'luks' }),
+      isEncrypted: content !== '' ? content === 'luks' : undefined,
       ...nonEmptyField('location', location),
       ...nonEmptyField('disk', disk),
       ...nonEmptyField('partition', partition.partitionUuid),
-      ...(sizeBytes === 0 ? {} : { sizeBytes }),
+      sizeBytes: sizeBytes === 0 ? undefined : sizeBytes,
       ...nonEmptyField('filesystem', content === 'luks' ? '' : content),
       ...freeSpaceFields({ location, disk }, table),
     },

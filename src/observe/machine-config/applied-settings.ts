@@ -69,9 +69,9 @@ export function readApplied(data: Readonly<Record<string, string>>): AppliedReco
   return {
     applied: listOf(KEYS.applied),
     found: listOf(KEYS.found),
-    ...(unconfirmed.size > 0 && { unconfirmed }),
-    ...(values.size > 0 && { values }),
-    ...(departed.size > 0 && { departed }),
+    unconfirmed: unconfirmed.size > 0 ? unconfirmed : undefined,
+    values: values.size > 0 ? values : undefined,
+    departed: departed.size > 0 ? departed : undefined,
   };
 }
 

@@ -3,7 +3,6 @@
  * rendered into documents whose names the file does not have.
  */
 import { memoizeByObject } from '../../base/once.ts';
-import { optional } from '../../base/record.ts';
 import { leavesOf } from '../../render/patch-place.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
 import { createPatchReader } from '../../spec/patch-facts.ts';
@@ -35,10 +34,10 @@ export function asWritten(cluster: Cluster, node: string, difference: ConfigDiff
   const { content, ...shown } = withContentShown(difference);
   const parts = content?.settings?.map((setting) => ({ ...shown, ...setting })) ?? [];
   const kept = {
-    ...optional('lines', content?.lines),
-    ...optional('variable', content?.variable),
-    ...optional('item', content?.item),
-    ...optional('parts', content?.parts),
+    ...(content?.lines !== undefined && { lines: content?.lines }),
+    ...(content?.variable !== undefined && { variable: content?.variable }),
+    ...(content?.item !== undefined && { item: content?.item }),
+    ...(content?.parts !== undefined && { parts: content?.parts }),
   };
   const whole = Object.keys(kept).length === 0 ? shown : { ...shown, content: kept };
 
@@ -54,8 +53,8 @@ function renamed(cluster: Cluster, node: NodeSpec, difference: ConfigDifference)
     older.item === undefined ? text : text?.replaceAll(new RegExp(`\\{${older.item}: ([^,{}]*)\\}`, 'g'), '$1');
   const named = (name: string): ConfigDifference => ({
     ...difference,
-    ...optional('from', unwrapped(from)),
-    ...optional('to', unwrapped(to)),
+    from: unwrapped(from),
+    to: unwrapped(to),
     document: 'v1alpha1',
     path: name,
   });

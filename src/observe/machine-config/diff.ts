@@ -2,7 +2,7 @@
  * Diffs a running config against a wanted one, down to single values and list entries. The same traversal lists the differences and applies
  * the chosen ones, so nothing unlisted is ever sent.
  */
-import { fieldsOf, isRecord, optional } from '../../base/record.ts';
+import { fieldsOf, isRecord, withoutUndefined } from '../../base/record.ts';
 import { configValues, isEmpty, isEmptySetting, isSameValue, withoutEmpty } from '../../talos/config-values.ts';
 import { documentOf, encodeDocumentsFor, isPlainObject } from '../../talos/documents-text.ts';
 import { etcdAsDocuments, etcdAsFields, isEtcdDocument } from '../../talos/etcd-documents.ts';
@@ -426,17 +426,17 @@ function describeSides(
   const before = { document, keys, origin: origins.from, isInPlainCommand };
   const after = { document, keys, origin: origins.to, isInPlainCommand };
 
-  const content = {
-    ...optional('from', contentOf(before, from)),
-    ...optional('to', contentOf(after, to)),
-    ...optional('lines', changedLinesText(keys, from, to)),
-    ...optional('variable', keys.at(-1) === 'environment' ? variableOf(to ?? from) : undefined),
-  };
+  const content = withoutUndefined({
+    from: contentOf(before, from),
+    to: contentOf(after, to),
+    lines: changedLinesText(keys, from, to),
+    variable: keys.at(-1) === 'environment' ? variableOf(to ?? from) : undefined,
+  });
 
   return {
-    ...(change !== 'added' && { from: showValue(before, from) }),
-    ...(change !== 'removed' && { to: showValue(after, to) }),
-    ...(Object.keys(content).length > 0 && { content }),
+    from: change !== 'added' ? showValue(before, from) : undefined,
+    to: change !== 'removed' ? showValue(after, to) : undefined,
+    content: Object.keys(content).length > 0 ? content : undefined,
   };
 }
 
@@ -498,7 +498,11 @@ function documentContent(
 
 /** The difference as people review it: with its content in place of the summaries. */
 export function withContentShown<Difference extends ConfigDifference>(one: Difference): Difference {
-  return { ...one, ...optional('from', one.content?.from), ...optional('to', one.content?.to) };
+  return {
+    ...one,
+    ...(one.content?.from !== undefined && { from: one.content?.from }),
+    ...(one.content?.to !== undefined && { to: one.content?.to }),
+  };
 }
 
 export function settingId(document: string, steps: readonly string[]): string {

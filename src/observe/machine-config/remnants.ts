@@ -1,5 +1,4 @@
 /** What other programs would keep of a node's running config, once it has the wanted one. */
-import { optional } from '../../base/record.ts';
 import type { TailscaleEdit } from '../../catalog/features/tailscale-edits.ts';
 import type { ConfigDifference } from './diff.ts';
 import { isInlineManifestChange } from './inert-differences.ts';
@@ -15,7 +14,7 @@ export interface Remnants {
 
 export function remnantsOf(running: string, wanted: string, differences: readonly ConfigDifference[]): Remnants {
   return {
-    ...optional('leftObjects', differences.some(isInlineManifestChange) ? leftObjects(running, wanted) : undefined),
-    ...optional('tailscale', tailscaleEditIn(running, wanted)),
+    leftObjects: differences.some(isInlineManifestChange) ? leftObjects(running, wanted) : undefined,
+    tailscale: tailscaleEditIn(running, wanted),
   };
 }

@@ -1,6 +1,6 @@
 /** The objects of inline manifests that leave a config. Neither Talos nor Ichor deletes them. */
 import type { ConfigDifference } from './diff.ts';
-import { fieldsOf, optional, textField } from '../../base/record.ts';
+import { fieldsOf, textField } from '../../base/record.ts';
 import { findFeature } from '../../catalog/features/features.ts';
 import { isInlineManifestChange, objectsIn } from './inert-differences.ts';
 import { isWholeDocument, nameOfDocument } from '../../talos/settings/setting.ts';
@@ -26,7 +26,10 @@ export function leftObjects(running: string, wanted: string): readonly LeftObjec
     if (kind === undefined || name === undefined) return [];
 
     return [
-      { name: `${[kind.toLowerCase(), group ?? []].flat().join('.')}/${name}`, ...optional('namespace', namespace) },
+      {
+        name: `${[kind.toLowerCase(), group ?? []].flat().join('.')}/${name}`,
+        ...(namespace !== undefined && { namespace }),
+      },
     ];
   });
 

@@ -80,6 +80,10 @@ function hasNewName(list: string, running: string): boolean {
 function documentsIn(config: string): readonly NamedDocument[] {
   return (configValues(config) ?? []).filter(isRecord).map((value) => {
     const { kind, name } = value;
-    return { value, ...(typeof kind === 'string' && { kind }), ...(typeof name === 'string' && { name }) };
+    return {
+      value,
+      kind: typeof kind === 'string' ? kind : undefined,
+      name: typeof name === 'string' ? name : undefined,
+    };
   });
 }

@@ -169,7 +169,7 @@ function acceptedList<Item>(
 
 function plainField(path: Path, kind?: string): Slot {
   return {
-    ...(kind !== undefined && { kind }),
+    kind,
     uses(document, { key }) {
       const text = nonEmptyTextAt(document, ...path);
       return text === undefined ? undefined : text === key;

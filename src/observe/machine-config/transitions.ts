@@ -1,7 +1,6 @@
 /** Finds the differences that change a value which can outlive the edit, and asks the node what it holds of them. */
 import { IchorError } from '../../base/errors.ts';
 import { createMemo, once } from '../../base/once.ts';
-import { optional } from '../../base/record.ts';
 import type { CallOptions, ResourceCalls } from '../../talos-api/port.ts';
 import { kernelParamKind, loadedKernelModuleKind } from '../../talos-api/resources/kernel.ts';
 import { readAll } from '../../talos-api/resources/kind.ts';
@@ -52,7 +51,7 @@ export async function readTransitions(
     known(id, () => pendingTransitions(relevant, pair)).map(async (one): Promise<PendingTransition> => {
       if (one.memory === 'kernel' && one.to === undefined) {
         const original = (await values())?.find(({ id }) => id === one.key)?.original;
-        return { ...one, ...optional('original', shownMemoryValue('kernel', one.key, original)) };
+        return { ...one, original: shownMemoryValue('kernel', one.key, original) ?? one.original };
       }
 
       if (one.memory !== 'module' || (one.from === undefined && one.to === '')) return one;

@@ -114,8 +114,8 @@ function volumeOf({ id, type, isEncrypted, filesystem, maxSizeBytes, minSizeByte
     disk: DISK,
     mountedAt: SOURCE,
     isEncrypted,
-    ...(filesystem === undefined ? {} : { filesystem }),
-    ...(sizeBytes === undefined ? {} : { sizeBytes: Number(sizeBytes) }),
+    filesystem,
+    sizeBytes: sizeBytes === undefined ? undefined : Number(sizeBytes),
   };
 }
 

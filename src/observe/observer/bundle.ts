@@ -1,5 +1,4 @@
 /** Adds the state of the secrets bundle to a full observation. */
-import { optional } from '../../base/record.ts';
 import { controlPlanes } from '../../spec/model.ts';
 import type { SecretsBundle } from '../../talos/secrets-bundle.ts';
 import { judgeBundle, outdatedSecrets, type BundleState, type NodeBundleEvidence } from '../facts/bundle-state.ts';
@@ -41,5 +40,5 @@ export async function readBundleState(
   }));
   const state = judgeBundle(cluster.secrets, bundle, nodeEvidence);
 
-  return outdatedSecrets(state).length === 0 ? state : { ...state, ...optional('copy', await findBundleCopy?.()) };
+  return outdatedSecrets(state).length === 0 ? state : { ...state, copy: await findBundleCopy?.() };
 }

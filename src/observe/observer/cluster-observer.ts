@@ -11,7 +11,6 @@ import { readNodeKeys } from '../facts/node-keys.ts';
 import type { KubernetesConnector, KubernetesCredentials } from '../../kubernetes/port.ts';
 import type { NodeMachines } from '../../providers/proxmox/machines.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import { optional } from '../../base/record.ts';
 import { TALOS_API_PORT } from '../../talos-api/port.ts';
 import type { Digest } from '../machine-config/digest.ts';
 import { NO_QUORUM_FACT } from '../facts/etcd.ts';
@@ -69,7 +68,7 @@ export interface ObserverDeps extends NodeSessionsOptions {
   /** Gets the configs of each node as they are read. They hold secrets. */
   readonly onConfigs?: (node: string, configs: HeldConfigs) => void;
   /** Gets each node that answers as soon as it is read, without its Kubernetes facts. */
-  readonly onNode?: ((seen: NodeObservation) => void) | undefined;
+  readonly onNode?: (seen: NodeObservation) => void;
 }
 
 /** Sessions are kept between observations; `close` ends them. */
@@ -266,7 +265,7 @@ async function withInstall({ reader, spec, signal }: NodeReadContext, seen: Node
       ? undefined
       : await readInstallerPull(session, { signal }).catch(() => undefined);
   signal.throwIfAborted();
-  const install = { ...optional('pull', pull), ...optional('failure', failure) };
+  const install = { pull, failure };
 
   return { ...seen, facts: { ...seen.facts, install: read(install, 'Events, log of machined') } };
 }

@@ -1,7 +1,6 @@
 /** Observes what is left of Talos' flannel, but only if the file turns away from it or a migration has begun. */
 import { messageOf } from '../../base/errors.ts';
 import { rethrowIfNewerFormat } from '../../base/format-version.ts';
-import { optional } from '../../base/record.ts';
 import { countFlannelPods, findFlannelObjects, FLANNEL_AGENT, readMigration } from '../../kubernetes/flannel.ts';
 import { readNetworkUsers } from '../../kubernetes/network-users.ts';
 import type { ObjectServer } from '../../kubernetes/port.ts';
@@ -26,7 +25,7 @@ export function flannelPass(cluster: Cluster): ObservationPass {
     const observe = async (): Promise<Observation> => {
       const begun = await readMigration(server, { signal: call.signal });
       if (begun === undefined && !leavesFlannel(cluster, seen)) return seen;
-      const flannel = { ...optional('begun', begun), ...(await readFlannel(server, seen, call)) };
+      const flannel = { ...(begun !== undefined && { begun }), ...(await readFlannel(server, seen, call)) };
       return { ...seen, flannel: read(flannel, 'Kubernetes API, /run/flannel, /sys/class/net/cni0') };
     };
 
@@ -76,7 +75,7 @@ async function readFlannel(
     hasObjects: pods > 0 || names.some((name) => name !== 'kube-proxy'),
     hasProxy: names.includes('kube-proxy'),
     nodes: Object.fromEntries(nodes.flat()),
-    ...optional('users', users),
+    users,
   };
 }
 

@@ -80,7 +80,7 @@ async function askKubelet(session: TalosNodeSession, options: CallOptions): Prom
   return {
     startedAt,
     joinedAt: Math.min(...signed),
-    ...((await saysNodeIsLost(session, options)) && { hasLostNode: true }),
+    hasLostNode: (await saysNodeIsLost(session, options)) ? true : undefined,
   };
 }
 

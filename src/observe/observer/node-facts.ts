@@ -230,8 +230,8 @@ function serviceOf(service: ServiceInfo): ServiceObservation {
     id: service.id,
     state: service.state,
     health: service.health,
-    ...(service.message === '' ? {} : { message: service.message }),
-    ...(exits > 0 && { exits }),
+    message: service.message === '' ? undefined : service.message,
+    exits: exits > 0 ? exits : undefined,
   };
 }
 

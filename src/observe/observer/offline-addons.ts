@@ -7,7 +7,6 @@ import type { Cluster } from '../../spec/model.ts';
 import { read, valueOf, type Fact, type Observation, type PlatformObservation } from '../facts/observation.ts';
 import { createDigest, type Digest } from '../machine-config/digest.ts';
 import { FROM_GIT } from '../../kubernetes/addons/inventory.ts';
-import { optional } from '../../base/record.ts';
 
 /** The digest for offline plans. Its key is public, so use it only for texts without secrets. */
 export function offlineDigest(): Digest {
@@ -68,7 +67,7 @@ export function addonsAsIfRunning(cluster: Cluster, source: string): Fact<Platfo
     ...sound,
     name,
     title: product,
-    ...optional('version', written?.version),
+    version: written?.version,
     digest: digests[name] ?? '',
   }));
 

@@ -2,7 +2,6 @@
  * Plans without network or secrets. The running configs come redacted from a saved observation, and are compared with the cluster file's
  * configs, redacted in the same way.
  */
-import { optional } from '../../base/record.ts';
 import { readActiveMachineConfig } from '../../talos-api/resources/machine-config.ts';
 import { annotateRewritten, readConfig } from '../facts/config.ts';
 import {
@@ -189,13 +188,13 @@ function redactedWanted(wanted: WantedConfig): WantedConfig {
   const { config, talos: version, released, older, imageNeeds, defaults, correction, pin } = wanted;
   return {
     config: redactedConfig(config),
-    ...optional('talos', version),
-    ...(released === undefined ? {} : { released: redactedConfig(released) }),
-    ...(older === undefined ? {} : { older: (running?: string) => older(running).map(redactedConfig) }),
-    ...(imageNeeds === undefined ? {} : { imageNeeds: (talos: string) => imageNeeds(talos).map(redactedDocument) }),
-    ...(defaults === undefined ? {} : { defaults }),
-    ...optional('correction', correction),
-    ...optional('pin', pin),
+    talos: version,
+    released: released === undefined ? undefined : redactedConfig(released),
+    older: older && ((running?: string) => older(running).map(redactedConfig)),
+    imageNeeds: imageNeeds && ((talos: string) => imageNeeds(talos).map(redactedDocument)),
+    defaults,
+    correction,
+    pin,
     isRedacted: true,
   };
 }

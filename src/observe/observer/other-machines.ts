@@ -3,7 +3,6 @@
  * old one, removing a running etcd member, or starting a second etcd.
  */
 import { messageOf } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
 import { wantedIp } from '../../spec/model.ts';
 import { TALOS_API_PORT, type TalosNodeSession } from '../../talos-api/port.ts';
@@ -156,7 +155,7 @@ async function readOtherMachine(
     () => session.close(),
   );
 
-  return { address, ...optional('hostname', identity.hostname), etcd, ...optional('cluster', cluster) };
+  return { address, hostname: identity.hostname, etcd, cluster };
 }
 
 async function askForClusterName(session: TalosNodeSession, signal: AbortSignal): Promise<string | undefined> {

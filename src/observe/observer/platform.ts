@@ -25,7 +25,6 @@ import type { Digest } from '../machine-config/digest.ts';
 import { isFullObservation, type ObservationPass } from './passes.ts';
 import { readChainOwnership } from '../../addons/chain/ownership.ts';
 import type { Recipe } from '../../addons/recipe.ts';
-import { optional } from '../../base/record.ts';
 import { findSecondArgoCds } from '../../kubernetes/addons/second-argocd.ts';
 
 export interface PlatformDeps {
@@ -94,10 +93,10 @@ export async function readPlatform(
 
   return {
     addons: comparisons.flatMap(({ own }) => own ?? []),
-    ...(foreignAddons.length > 0 && { foreignAddons }),
-    ...(leftToGit.length > 0 && { leftToGit }),
-    ...(secondArgoCds.length > 0 && { secondArgoCds }),
-    ...(synced.length > 0 && { synced }),
+    foreignAddons: foreignAddons.length > 0 ? foreignAddons : undefined,
+    leftToGit: leftToGit.length > 0 ? leftToGit : undefined,
+    secondArgoCds: secondArgoCds.length > 0 ? secondArgoCds : undefined,
+    synced: synced.length > 0 ? synced : undefined,
     // Talos creates the Service of its CoreDNS together with the Deployment.
     hasDns: services === undefined ? workloads.some(isDnsServer) : servesClusterDns([...services, ...workloads], dns),
     ...products,
@@ -209,8 +208,8 @@ function withoutDifferences({
   proved,
   unready,
 }: AddonObservation): AddonObservation {
-  const identity = { name, title, ...optional('version', version), ...optional('digest', digest) };
-  return { ...identity, ...optional('release', release), proved, unready, size: 0, missing: [], handedOver: [] };
+  const identity = { name, title, version, digest };
+  return { ...identity, release, proved, unready, size: 0, missing: [], handedOver: [] };
 }
 
 /** Returns the workload's owner, or the add-on's owner if the workload belongs to an add-on. */

@@ -5,7 +5,7 @@
 import { removedResources, type RemovedResource } from '../../catalog/kubernetes-apis.ts';
 import { messageOf } from '../../base/errors.ts';
 import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
-import { fieldsOf, listField, optional, textField } from '../../base/record.ts';
+import { fieldsOf, listField, textField } from '../../base/record.ts';
 import type { Cluster } from '../../spec/model.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import { read, unread, type Fact } from '../facts/observation.ts';
@@ -35,9 +35,7 @@ export async function readRemovedObjects(
         const names =
           successor === undefined ? objects.map(nameOf) : objects.flatMap((one) => writtenIn(apiVersion, one));
 
-        return names.length === 0
-          ? []
-          : [{ resource: `${plural}.${apiVersion}`, names, minor, ...optional('successor', successor) }];
+        return names.length === 0 ? [] : [{ resource: `${plural}.${apiVersion}`, names, minor, successor }];
       }),
     );
     return read(found.flat(), `Kubernetes API at ${session.target.host}`);

@@ -1,5 +1,4 @@
 /** The reader of a stored observation: it gives those of every release today's fields. */
-import { optional } from '../../base/record.ts';
 import type {
   EtcdObservation,
   NodeObservation,
@@ -42,8 +41,8 @@ export function upgradeObservation(stored: StoredObservation): Observation {
     ...observation,
     nodes,
     ...(platform?.kind === 'read' && { platform: { ...platform, value: upgradePlatform(platform.value) } }),
-    ...optional('others', unlessEmpty(others)),
-    ...optional('served', unlessEmpty(served)),
+    others: unlessEmpty(others),
+    served: unlessEmpty(served),
   };
 }
 
@@ -54,18 +53,15 @@ function upgradePlatform(platform: PlatformObservation): PlatformObservation {
 
   // Ichor 0.3 saved only the sentences, which begin with the object.
   const addons = platform.addons.map((addon) => ({
-    ...optional('editedObjects', addon.edits),
-    ...optional('foreignSecretObjects', addon.foreignSecrets),
+    ...(addon.edits !== undefined && { editedObjects: addon.edits }),
+    ...(addon.foreignSecrets !== undefined && { foreignSecretObjects: addon.foreignSecrets }),
     ...addon,
   }));
 
   return {
     ...platform,
     addons,
-    ...optional(
-      'foreignAddons',
-      foreignAddons?.map((addon) => ({ ...UNRECORDED_READINESS, ...addon })),
-    ),
+    foreignAddons: foreignAddons?.map((addon) => ({ ...UNRECORDED_READINESS, ...addon })),
   };
 }
 

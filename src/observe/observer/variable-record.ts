@@ -14,7 +14,7 @@ export interface VariableDeps {
   /** The current values of the file's variables. Samples are left out. */
   readonly variables?: readonly string[];
   readonly digest: Digest;
-  readonly notes?: Notes | undefined;
+  readonly notes?: Notes;
   readonly redactor?: Pick<Redactor, 'isHarmless'>;
 }
 

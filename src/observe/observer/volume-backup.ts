@@ -1,5 +1,4 @@
 /** Finds what the feature `volume-backup` leaves to a plan: a missing password, a new repository, and workloads that a restore has stopped. */
-import { optional } from '../../base/record.ts';
 import {
   resticPathOf,
   VOLUME_BACKUP,
@@ -31,8 +30,8 @@ export function volumeBackupPass(cluster: Cluster, hasPassword: (() => boolean) 
 
     return {
       ...seen,
-      ...optional('newVolumeRepository', repository),
-      ...optional('stoppedWork', stoppedWork),
+      ...(repository !== undefined && { newVolumeRepository: repository }),
+      ...(stoppedWork !== undefined && { stoppedWork }),
       ...(hasPassword?.() === false && { lacksVolumePassword: true }),
     };
   };
@@ -56,7 +55,7 @@ async function readNewRepository(
 
   const former = jobs.map((job) => repositoryOf(cronJobPodSpec(job))).find(isFormer);
   const claims = await listLocalPathClaims(server, { signal });
-  if (jobs.length === 0 || former !== undefined) return { ...optional('former', former), claims };
+  if (jobs.length === 0 || former !== undefined) return { former, claims };
 
   // A run may have been killed between the install of the jobs and their first backup.
   const pods = await server.list({ apiVersion: 'v1', plural: 'pods', namespace }, { signal });

@@ -134,7 +134,12 @@ async function askPci(probe: ProbeOfKind<'pci-driver'>, reader: NodeReader): Pro
 
   // An empty list may be one that Talos has not filled yet.
   if (first === undefined)
-    return { kind: 'fails', text: `there is ${missingDeviceText(probe)}`, ...(all.length > 0 && { isLasting: true }) };
+    return {
+      kind: 'fails',
+      text: `there is ${missingDeviceText(probe)}`,
+      isLasting: all.length > 0 ? true : undefined,
+    };
+
   if (probe.driver === undefined || devices.some(({ driver }) => driver === probe.driver))
     return holds(describeProbe(probe));
 

@@ -1,5 +1,4 @@
 /** All read-backs of a machine config, and their comparison with what a node runs. */
-import { optional } from '../../base/record.ts';
 import { configValues } from '../../talos/config-values.ts';
 import { documentsOf } from '../../talos/effective/documents.ts';
 import { effectiveConfig } from '../../talos/effective/effective-config.ts';
@@ -101,8 +100,8 @@ export function ineffectiveSettings(
     if (found === wanted) return [];
 
     const values = {
-      ...optional('wanted', shownLive(name, setting, wanted)),
-      ...optional('running', shownLive(name, setting, found)),
+      wanted: shownLive(name, setting, wanted),
+      running: shownLive(name, setting, found),
     };
 
     return { readBack: name, setting, ...values, until: readBack.until ?? UNTIL_APPLIED };

@@ -23,7 +23,7 @@ export interface NodeProblem {
   readonly message: string;
   readonly hint: string;
   /** Present if the service crashes because it refuses a setting. For a static pod it includes the image. */
-  readonly refused?: RefusedSetting & { readonly image?: string | undefined };
+  readonly refused?: RefusedSetting & { readonly image?: string };
   /** The component has ended only because it lost its API server. */
   readonly isHandover?: true;
   /** The node's present config still has the refused setting. A node reports a crash for a while after its config is corrected. */

@@ -15,9 +15,9 @@ const REFUSALS: readonly RegExp[] = [
 
 export interface RefusedSetting {
   /** The flag's name, without leading dashes. */
-  readonly flag?: string | undefined;
+  readonly flag?: string;
   /** The whole value, or one entry of a list. */
-  readonly value?: string | undefined;
+  readonly value?: string;
 }
 
 /** Undefined for every other crash, such as a lost leader election or a port in use. */

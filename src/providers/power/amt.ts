@@ -1,6 +1,5 @@
 /** Intel AMT over WS-Management, using the messages of Intel's library. Never tested on a real machine, and no emulator exists. */
 import type * as Wsman from '@device-management-toolkit/wsman-messages';
-import { optional } from '../../base/record.ts';
 import type { Device } from '../../spec/power.ts';
 import { createHttpDevice, sanitizeDeviceText } from './device.ts';
 import type { BootChoice, PowerMethod } from './port.ts';
@@ -68,7 +67,7 @@ export function createAmt(spec: Device, access: DeviceAccess): PowerMethod {
       const uuid = guid?.toLowerCase().replace(/^(\w{8})(\w{4})(\w{4})(\w{4})(\w{12})$/, '$1-$2-$3-$4-$5');
       const word = state === ON ? 'on' : Number.isNaN(state) ? 'unknown' : 'off';
 
-      return { state: word, ...([3, 4, 7].includes(state) && { detail: 'asleep' }), machine: optional('uuid', uuid) };
+      return { state: word, detail: [3, 4, 7].includes(state) ? 'asleep' : undefined, machine: { uuid } };
     },
     on: power(ON),
     off: power(OFF),

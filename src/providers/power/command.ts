@@ -45,7 +45,7 @@ export function createCommands(
 
   return {
     name: 'command',
-    ...(commands.status && { read }),
+    read: commands.status ? read : undefined,
     on: commands.on && (async (signal) => void (await run('on', signal))),
     off: commands.off && (async (signal) => void (await run('off', signal))),
     boot: commands.boot && {

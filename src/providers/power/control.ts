@@ -3,7 +3,6 @@
  * action, and the effect is read back afterwards. An action resolves with false if it must be done by hand.
  */
 import { IchorError, messageOf } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
 import { sleep, type Clock } from '../../base/system.ts';
 import { pollUntilTrue } from './device.ts';
 import {
@@ -141,7 +140,8 @@ export class PowerControl {
     for (const one of able) {
       const { failure } = one.seen;
       try {
-        if (failure !== undefined) throw new IchorError(failure.code, failure.message, optional('hint', failure.hint));
+        if (failure !== undefined)
+          throw new IchorError(failure.code, failure.message, failure.hint === undefined ? {} : { hint: failure.hint });
         await act(one);
         return one.method;
       } catch (reason) {
@@ -220,7 +220,7 @@ export class PowerControl {
       signal.throwIfAborted();
       const { code, message, hint } =
         reason instanceof IchorError ? reason : new IchorError('failed', messageOf(reason));
-      const report = { ...able, failure: { code, message, ...optional('hint', hint) } };
+      const report = { ...able, failure: { code, message, hint } };
       if (code === 'permission-denied') this.#refusedLogins.set(method, report);
       return report;
     }
@@ -233,7 +233,7 @@ interface CycleOptions {
 }
 
 interface Action {
-  readonly send?: ((signal: AbortSignal) => Promise<void>) | undefined;
+  readonly send?: (signal: AbortSignal) => Promise<void>;
   readonly isDone: (reading: PowerReading) => boolean;
   readonly ms?: number;
 }

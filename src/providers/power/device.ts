@@ -2,7 +2,7 @@
 import { createHash, randomUUID } from 'node:crypto';
 import { pollUntil } from '../../base/poll.ts';
 import { IchorError, messageOf, type IchorErrorCode } from '../../base/errors.ts';
-import { fieldsOf, optional, type Fields } from '../../base/record.ts';
+import { fieldsOf, type Fields } from '../../base/record.ts';
 import { withDeadline, type Clock } from '../../base/system.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import { socketKey } from '../../base/world.ts';
@@ -58,7 +58,11 @@ export async function callWithDeadline<T>(
   } catch (cause) {
     signal.throwIfAborted();
     if (cause instanceof IchorError)
-      throw new IchorError(cause.code, `${label}: ${cause.message}`, optional('hint', cause.hint));
+      throw new IchorError(
+        cause.code,
+        `${label}: ${cause.message}`,
+        cause.hint === undefined ? {} : { hint: cause.hint },
+      );
 
     const code = fieldsOf(cause)['code'];
     const why = deadline.signal.aborted
@@ -102,7 +106,7 @@ export function createHttpDevice(
 ): HttpDevice {
   const label = deviceLabel(kind, device);
   const error: HttpDevice['error'] = (code, why, hint) =>
-    new IchorError(code, `${label}: ${why}`, optional('hint', hint));
+    new IchorError(code, `${label}: ${why}`, hint === undefined ? {} : { hint });
   const send: HttpDevice['send'] = async ({ method = 'GET', path, headers = {}, body, timeoutMs }, signal) => {
     const [user, tls] = await Promise.all([
       scheme === 'none' ? undefined : login(),
@@ -110,7 +114,7 @@ export function createHttpDevice(
     ]);
     const ms = timeoutMs ?? (method === 'GET' ? READ_TIMEOUT_MS : COMMAND_TIMEOUT_MS);
     const attempt = (authorization: string | undefined): Promise<HttpReply> => {
-      const all = { ...headers, ...optional('authorization', authorization) };
+      const all = { ...headers, ...(authorization !== undefined && { authorization }) };
       const request = { host: device.host, port: device.port, tls, method, path, body, headers: all };
       return callWithDeadline({ clock, label, ms }, signal, (own) => wire.http(request, own));
     };
@@ -165,7 +169,7 @@ function answerChallenge(challenge: string, user: Login, call: string, uri: stri
     uri,
     cnonce,
     response,
-    ...optional('opaque', opaque),
+    ...(opaque !== undefined && { opaque }),
   });
 
   return `Digest ${texts.map(([name, value]) => `${name}="${value}"`).join(', ')}, qop=auth, nc=00000001, algorithm=${algorithm}`;

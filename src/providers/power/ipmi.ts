@@ -1,6 +1,5 @@
 /** IPMI 2.0 through `ipmitool`. The tool exits with 0 even if the BMC refuses, so only the expected output counts as success. */
 import { IchorError } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
 import { sleep } from '../../base/system.ts';
 import type { Device } from '../../spec/power.ts';
 import { deviceLabel, COMMAND_TIMEOUT_MS, sanitizeDeviceText, loginRefusedError, callWithDeadline } from './device.ts';
@@ -45,7 +44,7 @@ export function createIpmi(device: Device, access: DeviceAccess): PowerMethod {
       const selector =
         first === '00' || Number.parseInt(first, 16) >= 0x80 ? (Number.parseInt(second, 16) >> 2) & 15 : 0;
       const nextBoot = DEVICES.find(([, , code]) => code === selector)?.[0];
-      return { state: state === 'on' ? 'on' : 'off', machine, ...optional('nextBoot', nextBoot) };
+      return { state: state === 'on' ? 'on' : 'off', machine, nextBoot };
     },
     on: power('on'),
     off: power('off'),
@@ -72,7 +71,7 @@ export function createIpmi(device: Device, access: DeviceAccess): PowerMethod {
 async function readMachine(tool: Ipmitool, device: Device, signal: AbortSignal): Promise<ControlledMachine> {
   const { stdout } = await tool.run(['mc', 'guid'], signal);
   const uuid = /GUID\s*: ([\da-f-]{36})/i.exec(stdout)?.[1]?.toLowerCase();
-  if (device.system === undefined) return optional('uuid', uuid);
+  if (device.system === undefined) return uuid === undefined ? {} : { uuid };
   if (uuid === device.system.toLowerCase()) return { uuid, isPinned: true };
   const message = `${deviceLabel('ipmi', device)}: its GUID is ${uuid ?? 'unknown'}, but \`power.ipmi.system\` is ${device.system}`;
   throw new IchorError('identity-mismatch', message, { hint: 'Another BMC has this address. Nothing was switched.' });

@@ -27,9 +27,9 @@ export interface PowerDependencies {
   /** Reads the CA certificate file named in a device's `ca` setting. */
   readonly authority: (path: string) => Promise<string>;
   readonly bootServer: (node: string) => BootServer;
-  readonly machines?: NodeMachines | undefined;
+  readonly machines?: NodeMachines;
   /** If set, this login is used for every device instead of the credentials in the cluster file. */
-  readonly sampleLogin?: Login | undefined;
+  readonly sampleLogin?: Login;
 }
 
 export interface MachinePower {

@@ -29,7 +29,7 @@ export function createNetboot(server: BootServer): PowerMethod {
       return {
         state: 'unknown',
         nextBoot: order === 'disk' ? 'disk' : 'pxe',
-        ...(order === 'wipe' && { detail: 'wipes the disk' }),
+        detail: order === 'wipe' ? 'wipes the disk' : undefined,
       };
     },
     boot: { sources: ['disk', 'pxe', 'http'], isReadBack: false },

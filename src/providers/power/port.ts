@@ -14,16 +14,16 @@ export type BootSource = 'disk' | 'pxe' | 'http' | 'usb' | 'cd' | 'bios';
 export interface BootChoice {
   readonly source: BootSource;
   /** The ISO's URL for `cd`. For `http`, the boot file's URL if DHCP does not supply it. */
-  readonly url?: string | undefined;
+  readonly url?: string;
 }
 
 /** Every failure is an `IchorError` without a secret. */
 export interface PowerMethod {
   readonly name: MethodName;
   readonly read?: (signal: AbortSignal) => Promise<PowerReading>;
-  readonly on?: DeviceCommand | undefined;
+  readonly on?: DeviceCommand;
   /** Cuts the power. */
-  readonly off?: DeviceCommand | undefined;
+  readonly off?: DeviceCommand;
   /** Presses the power button, which makes Talos shut down. */
   readonly shutDown?: DeviceCommand;
   /** Outlet control, for plugs only. */
@@ -32,7 +32,7 @@ export interface PowerMethod {
     /** The plug's own timer restores power, even if Ichor is killed or loses its network meanwhile. */
     cycle(offMs: number, signal: AbortSignal): Promise<void>;
   };
-  readonly boot?: BootControl | undefined;
+  readonly boot?: BootControl;
 }
 
 type DeviceCommand = (signal: AbortSignal) => Promise<void>;

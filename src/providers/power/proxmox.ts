@@ -3,7 +3,6 @@
  * ISO.
  */
 import { IchorError } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import type { NodeMachines, PowerAction } from '../proxmox/machines.ts';
 import type { PowerMethod } from './port.ts';
@@ -24,7 +23,7 @@ export function createProxmoxPower(node: NodeSpec, machines: NodeMachines): Powe
         state: vm.isRunning ? 'on' : 'off',
         detail: `VM ${vm.vmid} on ${vm.host}`,
         host: vm.host,
-        machine: { ...optional('uuid', vm.uuid), macs: vm.macs, ...(vm.isOurs && { isPinned: true }) },
+        machine: { uuid: vm.uuid, macs: vm.macs, isPinned: vm.isOurs || undefined },
       };
     },
     on: order('on'),

@@ -3,7 +3,7 @@
  * occupy one of the BMC's few slots.
  */
 import type { IchorError } from '../../base/errors.ts';
-import { fieldsOf, listField, optional, textField, type Fields } from '../../base/record.ts';
+import { fieldsOf, listField, textField, type Fields } from '../../base/record.ts';
 import type { Device } from '../../spec/power.ts';
 import { createHttpDevice, pollUntilTrue, parseJson, sanitizeDeviceText, type HttpDevice } from './device.ts';
 import type { DeviceAccess, HttpReply } from './transport.ts';
@@ -124,11 +124,15 @@ export class RedfishClient {
     signal: AbortSignal,
     { body, tag }: RequestPayload = {},
   ): Promise<HttpReply> {
-    const headers = { ...HEADERS, ...optional('if-match', tag), ...(body && { 'content-type': 'application/json' }) };
+    const headers = {
+      ...HEADERS,
+      ...(tag !== undefined && { 'if-match': tag }),
+      ...(body && { 'content-type': 'application/json' }),
+    };
     const attempt = (to: string): Promise<HttpReply> => {
       const { pathname, search } = new URL(to, 'https://bmc');
       return this.#device.send(
-        { method, path: pathname + search, headers, ...(body && { body: JSON.stringify(body) }) },
+        { method, path: pathname + search, headers, body: body && JSON.stringify(body) },
         signal,
       );
     };

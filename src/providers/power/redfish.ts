@@ -1,5 +1,5 @@
 /** A BMC with Redfish: power, the source of the next boot, and virtual media. */
-import { fieldsOf, listField, optional, textField, type Fields } from '../../base/record.ts';
+import { fieldsOf, listField, textField, type Fields } from '../../base/record.ts';
 import type { Device } from '../../spec/power.ts';
 import { sanitizeDeviceText } from './device.ts';
 import type { BootChoice, BootSource, PowerMethod, PowerReading, PowerState } from './port.ts';
@@ -68,13 +68,13 @@ class RedfishSystem {
 
     return {
       state: STATES[word] ?? 'unknown',
-      ...optional('detail', detail && sanitizeDeviceText(detail)),
+      detail: detail && sanitizeDeviceText(detail),
       machine: {
-        ...optional('uuid', textField(fields, 'UUID')?.toLowerCase()),
-        ...optional('serial', serialOf(fields)),
+        uuid: textField(fields, 'UUID')?.toLowerCase(),
+        serial: serialOf(fields),
         macs: this.#macs,
       },
-      ...optional('nextBoot', currentBootOverride(fields)),
+      nextBoot: currentBootOverride(fields),
       boots: SOURCES.filter((source) => bootTargetFor(fields, source) !== undefined),
     };
   }
@@ -111,7 +111,7 @@ class RedfishSystem {
     const wanted = {
       BootSourceOverrideTarget: target,
       BootSourceOverrideEnabled: 'Once',
-      ...(source === 'http' && optional('HttpBootUri', url)),
+      ...(source === 'http' && url !== undefined && { HttpBootUri: url }),
     };
 
     // Supermicro and AMI forget the boot mode unless it is sent again, but iLO rejects that field.

@@ -14,18 +14,18 @@ export interface HttpRequest {
   readonly host: string;
   readonly port: number;
   /** How to verify the server's TLS certificate. If absent, the request uses plain HTTP. */
-  readonly tls?: Trust | undefined;
+  readonly tls?: Trust;
   readonly method: string;
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
-  readonly body?: string | undefined;
+  readonly body?: string;
 }
 
 /** How to verify the server. With no field set, the system's CAs are used. */
 export interface Trust {
-  readonly fingerprint?: string | undefined;
-  readonly caPem?: string | undefined;
-  readonly isInsecure?: boolean | undefined;
+  readonly fingerprint?: string;
+  readonly caPem?: string;
+  readonly isInsecure?: boolean;
   /** If true, allows outdated TLS. Old Intel AMT firmware supports neither secure renegotiation nor TLS 1.2. */
   readonly isLegacy?: boolean;
 }

@@ -46,9 +46,9 @@ export function disksOf(vmid: number, config: VmOptions, pending: PendingOptions
     return {
       key,
       volume,
-      ...(amount !== undefined && { sizeBytes: Number(amount) * 1024 ** UNITS.indexOf(unit) }),
-      ...(keys['serial'] !== undefined && { serial: keys['serial'] }),
-      ...(keys['wwn'] !== undefined && { wwn: keys['wwn'] }),
+      sizeBytes: amount === undefined ? undefined : Number(amount) * 1024 ** UNITS.indexOf(unit),
+      serial: keys['serial'],
+      wwn: keys['wwn'],
       role: roles.find((role) => role !== false) ?? 'data',
     };
   });

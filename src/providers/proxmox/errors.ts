@@ -34,7 +34,7 @@ export function errorOfReply(reply: ProxmoxReply, { server, call }: ProxmoxCall)
   const text = replyErrorText(reply);
   return new ReplyError(code, `Proxmox API at ${server}: ${call} answered ${reply.status}: ${text}`, {
     reply: { status: reply.status, text },
-    ...(hint !== undefined && { hint }),
+    hint,
   });
 }
 

@@ -37,11 +37,11 @@ export interface HardwareEdit extends HardwareDifference {
 
 export interface DesiredHardware {
   readonly vm: VirtualMachine;
-  readonly hasGuestAgent?: boolean | undefined;
+  readonly hasGuestAgent?: boolean;
   /** The node's MAC addresses, which identify its primary card. */
   readonly macs?: readonly string[];
   /** The value of `ipconfig0` that gives the node its address. */
-  readonly address?: string | number | undefined;
+  readonly address?: string | number;
 }
 
 export function hardwareEdits(

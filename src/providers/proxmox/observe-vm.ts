@@ -1,6 +1,5 @@
 /** Reads a node's VM from Proxmox: where it is, whose it is, its disks, and how it differs from the file. */
 import { IchorError } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
 import type { Clock } from '../../base/system.ts';
 import { derivedUuid } from '../../spec/made-identity.ts';
 import type { Cluster, NodeSpec } from '../../spec/model.ts';
@@ -105,7 +104,10 @@ export async function observeVm(work: VmContext): Promise<VmObservation> {
   if (found !== 'absent' && !found.edits.some(({ key }) => key === 'memory')) return found.machine;
 
   const load = await session.load(found === 'absent' ? host : found.host, { signal, timeoutMs: READ_TIMEOUT_MS });
-  return { ...(found === 'absent' ? { kind: 'absent', host, vmid } : found.machine), ...optional('load', load) };
+  return {
+    ...(found === 'absent' ? { kind: 'absent', host, vmid } : found.machine),
+    ...(load !== undefined && { load }),
+  };
 }
 
 /** Reads the VM from whichever host has it. Returns `hidden` if the id belongs to a guest that the API token may not see. */
@@ -176,22 +178,22 @@ async function readAt(work: VmContext, host: string): Promise<VmReading | undefi
     name: String(config['name'] ?? ''),
     ...ownerOf(work, config),
     ...status,
-    ...(isOn(config['protection']) && { isProtected: true }),
+    isProtected: isOn(config['protection']) || undefined,
     macs: macsOf(config),
     disks,
-    ...(installDriveOf(config) !== undefined && { hasInstallIso: true }),
-    ...(emptyDriveOf(config) !== undefined && { hasEmptyDrive: true }),
-    ...(systemSnapshots.length > 0 && { systemSnapshots }),
-    ...(replicationJobs.length > 0 && { replicationJobs }),
-    ...(unapplied.length > 0 && { unapplied }),
-    ...(larger.length > 0 && { largerDisks: larger }),
-    ...optional('snapshot', config['parent']?.toString()),
+    hasInstallIso: installDriveOf(config) === undefined ? undefined : true,
+    hasEmptyDrive: emptyDriveOf(config) === undefined ? undefined : true,
+    systemSnapshots: systemSnapshots.length > 0 ? systemSnapshots : undefined,
+    replicationJobs: replicationJobs.length > 0 ? replicationJobs : undefined,
+    unapplied: unapplied.length > 0 ? unapplied : undefined,
+    largerDisks: larger.length > 0 ? larger : undefined,
+    snapshot: config['parent']?.toString(),
     differences: edits.map(({ key, from, to, change, action }) => ({
       key,
       from,
       to,
       change,
-      ...(action === 'grow' && { growsDisk: true }),
+      growsDisk: action === 'grow' ? true : undefined,
     })),
   };
 
@@ -210,8 +212,8 @@ function ownerOf(
 
   return {
     isOurs,
-    ...(isOurs && (uuid === undefined || !known.includes(uuid)) && { isCopy: true }),
-    ...optional('ofCluster', marked === cluster.name ? undefined : marked),
-    ...optional('uuid', uuid),
+    isCopy: isOurs && (uuid === undefined || !known.includes(uuid)) ? true : undefined,
+    ofCluster: marked === cluster.name ? undefined : marked,
+    uuid,
   };
 }

@@ -19,7 +19,7 @@ export function parseProperties(text: string): Properties {
     else first ??= word;
   }
 
-  return { keys, ...(first === undefined ? {} : { first }) };
+  return { keys, first };
 }
 
 export function renderProperties(first: string, keys: Readonly<Record<string, string | number | undefined>>): string {

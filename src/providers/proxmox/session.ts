@@ -173,8 +173,8 @@ function machineCalls(
       const { status: state, lock, ha } = await caller.get(`${vm(host, vmid)}/status/current`, status, options);
       return {
         isRunning: state === 'running',
-        ...(lock === undefined ? {} : { lock }),
-        ...(ha?.managed === 1 && { isHaManaged: true }),
+        lock,
+        isHaManaged: ha?.managed === 1 ? true : undefined,
       };
     },
     async create(host, vmid, wanted, options) {

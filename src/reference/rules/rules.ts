@@ -75,7 +75,7 @@ export interface Rule extends Pick<RuleGroup, 'about'> {
   readonly meaning: string;
   readonly remedy: string;
   /** Undefined for a rule that is never a warning. */
-  readonly consequence?: Consequence | undefined;
+  readonly consequence?: Consequence;
 }
 
 export const RULES: ReadonlyMap<string, Rule> = new Map(

@@ -26,7 +26,7 @@ export function linkSetting(cluster: Cluster, node: NodeSpec, minor: TalosMinor)
   const links = desiredLinks(node, vip);
   const setting = (fragments: readonly Fragment[]): Setting => ({
     from: ['nodes', node.name, 'address'],
-    ...(node.address.kind === 'static' && { isOwn: true }),
+    isOwn: node.address.kind === 'static' ? true : undefined,
     fragments,
   });
 

@@ -39,7 +39,7 @@ export async function findCreationRule(path: string, readFile: ReadFile): Promis
   const isAllAge = names.every(isAgeName) && listField(rule, 'key_groups').length <= 1;
   return {
     recipients: names.filter(isAgeName),
-    ...(!isAllAge && { allKeys: keysOfRule(rule) }),
+    allKeys: !isAllAge ? keysOfRule(rule) : undefined,
     rule: ruleOf(rule, name),
     macOnlyEncrypted: rule['mac_only_encrypted'] === true,
     from: file.config,
@@ -108,7 +108,7 @@ export function checkCreationRules(text: string, config: string): readonly Findi
       rule: 'sops-rules',
       message: `rule ${index + 1}: ${message}`,
       where: place,
-      ...(hint !== undefined && { hint }),
+      hint,
     });
     if (!isRecord(rule)) return [finding('error', 'it is not a YAML map')];
 

@@ -16,7 +16,7 @@ export interface KeyContext {
   readonly file: string;
   readonly random: Random;
   /** Asked only if the file gets keys that need `sops`. */
-  readonly identities?: (() => Promise<Identities>) | undefined;
+  readonly identities?: () => Promise<Identities>;
 }
 
 /** Encrypts the data key for each recipient. */

@@ -71,7 +71,7 @@ export function readKeys(block: Readonly<Record<string, unknown>>): SopsKeys {
 
   return {
     age: keys.flat(),
-    ...(groups.length > 0 && { keyGroups: { groups: keys, threshold } }),
+    keyGroups: groups.length > 0 ? { groups: keys, threshold } : undefined,
     otherKeys: OTHER_KEYS.filter((key) => holders.some((holder) => recordsIn(holder[key]).length > 0)),
     fields: {
       ...keyListsIn(block),

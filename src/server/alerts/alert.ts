@@ -1,7 +1,7 @@
 /** Tracks alerts: problems that persist and are not caused by a run. */
 import { canResolveProblem } from '../../app/watch/resolution.ts';
 import type { ClusterState, Problem } from '../../app/watch/state.ts';
-import { fieldsOf, optional } from '../../base/record.ts';
+import { fieldsOf } from '../../base/record.ts';
 
 export interface Alert extends Omit<Problem, 'isPlanned'> {
   /** The time when the problem was first seen, in epoch milliseconds. */
@@ -46,7 +46,7 @@ export function nextAlertState(before: AlertState, { state, problems, now, after
     const alert = {
       ...problem,
       summary: problem.summary.slice(0, SUMMARY_LENGTH),
-      ...optional('difference', problem.difference?.slice(0, SUMMARY_LENGTH)),
+      difference: problem.difference?.slice(0, SUMMARY_LENGTH),
       since,
     };
 

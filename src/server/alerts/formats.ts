@@ -12,7 +12,7 @@ export interface Change {
   /** All firing alerts, including those in `started`. */
   readonly firing: readonly Alert[];
   /** Set after an `--apply` run completes a revision. It is not an alert, so Alertmanager does not receive it. */
-  readonly applied?: AppliedRevision | undefined;
+  readonly applied?: AppliedRevision;
   /** True if the cluster's file was removed. `resolved` then holds the alerts that were still firing. */
   readonly isRemoved?: boolean;
   /** The wall-clock time, even in a simulation. */

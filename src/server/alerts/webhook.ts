@@ -125,7 +125,7 @@ async function failureFromResponse({ ok, status, headers, body }: Response): Pro
   const seconds = Number(headers.get('retry-after'));
   return ok
     ? undefined
-    : { why: `it answered with status ${status}`, ...(seconds > 0 && { retryAfterMs: seconds * 1000 }) };
+    : { why: `it answered with status ${status}`, retryAfterMs: seconds > 0 ? seconds * 1000 : undefined };
 }
 
 /** Reports only the innermost error's code, since error messages contain the URL. */

@@ -149,7 +149,7 @@ function panelOf({ type, title, query, legend = '{{cluster}}', unit, good }: Pan
     title,
     datasource: DATASOURCE,
     targets: [{ refId: 'A', expr, legendFormat: legend, instant: isInstant, range: !isInstant, format }],
-    fieldConfig: { defaults: { unit, ...colours, ...(good === 'one' && { mappings }) }, overrides: [] },
-    ...(type === 'table' && { transformations: [hidden] }),
+    fieldConfig: { defaults: { unit, ...colours, mappings: good === 'one' ? mappings : undefined }, overrides: [] },
+    transformations: type === 'table' ? [hidden] : undefined,
   };
 }

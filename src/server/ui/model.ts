@@ -15,11 +15,11 @@ export interface Badge {
 export interface Note {
   readonly tone: Tone;
   readonly text: string;
-  readonly hint?: string | undefined;
+  readonly hint?: string;
   /** Set if the note reports a cause, which the doctor and the alerts report too. */
   readonly cause?: CauseId;
   /** When the alert for that cause began. */
-  readonly began?: Pick<AlertView, 'since' | 'mayBeOlder'> | undefined;
+  readonly began?: Pick<AlertView, 'since' | 'mayBeOlder'>;
 }
 
 export interface CauseId {
@@ -41,7 +41,7 @@ export interface ClusterSummary extends Badge {
   /** `4 of 5 nodes ready` */
   readonly count: string;
   /** Says that etcd has no quorum, and how many nodes must return. */
-  readonly lostQuorum?: string | undefined;
+  readonly lostQuorum?: string;
   readonly nodes: Readonly<Record<'good' | 'warning' | 'bad' | 'idle', number>>;
   readonly talos: readonly string[];
   readonly kubernetes: readonly string[];
@@ -244,7 +244,7 @@ export interface ConfigView {
   readonly lines: readonly {
     readonly text: string;
     /** The source of the line's value, if it has one. */
-    readonly origin?: { readonly text: string; readonly isDefault: boolean } | undefined;
+    readonly origin?: { readonly text: string; readonly isDefault: boolean };
   }[];
   /** Differences between the running and the rendered config. */
   readonly differences: readonly Difference[];
@@ -257,7 +257,7 @@ export interface Difference {
   readonly to: string | undefined;
   readonly effect: string | undefined;
   /** The lines that ask for the new value, such as `cluster.yaml:17`. */
-  readonly where?: string | undefined;
+  readonly where?: string;
 }
 
 export interface PlanView {

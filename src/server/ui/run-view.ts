@@ -23,7 +23,7 @@ export interface RunBounds {
   readonly first: RunEvent & { readonly kind: 'run-started' };
   readonly title: string | undefined;
   /** What the finished steps have changed, in sentences. */
-  readonly changes?: string | undefined;
+  readonly changes?: string;
   /** The time of the first event of a step. */
   readonly beganAt: number | undefined;
   readonly last: Pick<RunEvent, 'time' | 'seq'>;

@@ -77,7 +77,7 @@ function startAfterEventId(call: Call, request: EventsRequest): string {
 }
 
 function encodeEvent(event: TalosEvent): EventInit {
-  return { id: event.id, ...(event.actor === undefined ? {} : { actorId: event.actor }), data: encodeData(event.data) };
+  return { id: event.id, actorId: event.actor, data: encodeData(event.data) };
 }
 
 interface ProtobufAny {

@@ -58,7 +58,7 @@ export async function apply(
         text: Buffer.from(request.data).toString('utf8'),
         mode: MODES.get(request.mode) ?? request.mode,
         isDryRun: request.dryRun,
-        ...(timeout === undefined ? {} : { tryTimeoutMs: Number(timeout.seconds) * 1000 + timeout.nanos / 1e6 }),
+        tryTimeoutMs: timeout && Number(timeout.seconds) * 1000 + timeout.nanos / 1e6,
       },
       call.simulation.validator,
     );

@@ -38,7 +38,7 @@ export function version(call: Call): MessageInitShape<typeof VersionSchema> {
   return {
     version: { tag: run.version.text, sha: 'simulated', built: '', goVersion: 'go1.26.8', os: 'linux', arch },
     platform: { name: platform, mode },
-    ...(run.config?.facts.isComplete === true ? { features: { rbac: true } } : {}),
+    features: run.config?.facts.isComplete === true ? { rbac: true } : undefined,
   };
 }
 
@@ -183,7 +183,7 @@ export interface PodContainer {
   /** The id as `talosctl containers -k` prints it: pod, container name and a prefix of the container id. */
   readonly id: string;
   /** The last error message, if the container has exited. */
-  readonly problem?: string | undefined;
+  readonly problem?: string;
 }
 
 /** Containers of the static pods, and of the other pods that crash. */

@@ -36,8 +36,8 @@ export interface ApiRequest {
   /** The client's certificate as PEM, after the transport has verified its issuer. Absent for an anonymous client. */
   readonly clientCertificate?: string;
   /** The certificate that the client presented, whether or not it is valid. */
-  readonly shownCertificate?: string | undefined;
-  readonly headers?: Readonly<Record<string, unknown>> | undefined;
+  readonly shownCertificate?: string;
+  readonly headers?: Readonly<Record<string, unknown>>;
   readonly body?: string;
   /** For a PATCH, the content type selects the kind of patch. */
   readonly contentType?: string;

@@ -23,7 +23,7 @@ export interface EtcdMember {
   /** True if the member last started as etcd 3.7, not 3.6. */
   readonly isNewer?: boolean;
   /** The `quota-backend-bytes` that etcd started with, and the id of that boot. */
-  readonly quota?: { readonly bytes: number; readonly bootId: string } | undefined;
+  readonly quota?: { readonly bytes: number; readonly bootId: string };
   /** The size of the member's database file, which only defragmentation shrinks. */
   readonly fileBytes?: number;
 }

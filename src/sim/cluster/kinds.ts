@@ -91,7 +91,7 @@ export function parseObjectPath(pathname: string, kinds: readonly ObjectKind[] =
   const kind = kinds.find((candidate) => candidate.apiVersion === apiVersion && candidate.plural === plural);
   if (kind === undefined) return undefined;
 
-  return { kind, ...(namespace === undefined ? {} : { namespace }), ...(name === undefined ? {} : { name }) };
+  return { kind, ...(namespace === undefined ? {} : { namespace }), name };
 }
 
 /** Serves enough of API discovery for kubectl. Returns undefined for other paths. */

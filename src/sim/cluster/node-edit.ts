@@ -5,18 +5,18 @@ import type { Simulation } from '../simulation.ts';
 import { updateNode } from './kubernetes.ts';
 import { patchNodeKeys, type NodePatch } from './node-keys.ts';
 
-const keys = z.record(z.string(), z.string().nullable()).exactOptional();
-const taint = z.object({ key: z.string(), value: z.string().exactOptional(), effect: z.string() });
+const keys = z.record(z.string(), z.string().nullable()).optional();
+const taint = z.object({ key: z.string(), value: z.string().optional(), effect: z.string() });
 
 /** The simulated fields of a Node merge patch. Other fields are ignored. */
 export const nodePatch: z.ZodType<WirePatch> = z.object({
-  metadata: z.object({ labels: keys, annotations: keys }).exactOptional(),
+  metadata: z.object({ labels: keys, annotations: keys }).optional(),
   spec: z
     .object({
-      taints: z.array(taint).nullable().exactOptional(),
-      unschedulable: z.boolean().nullable().exactOptional(),
+      taints: z.array(taint).nullable().optional(),
+      unschedulable: z.boolean().nullable().optional(),
     })
-    .exactOptional(),
+    .optional(),
 });
 
 export interface WirePatch {

@@ -6,8 +6,8 @@ import { isBootstrapToken } from './secret-objects.ts';
 import { tokenSigningOf } from '../../pki/key-types.ts';
 
 interface PresentedCredentials {
-  readonly shownCertificate?: string | undefined;
-  readonly headers?: Readonly<Record<string, unknown>> | undefined;
+  readonly shownCertificate?: string;
+  readonly headers?: Readonly<Record<string, unknown>>;
 }
 
 /** Checks against the secrets that this API server started with. For a service account token, the signature, issuer and audience are checked. */

@@ -226,7 +226,7 @@ function withStatus(snapshot: ClusterSnapshot, pod: KubernetesObject): Kubernete
   const image = textAt(listAt(pod, 'spec', 'containers')[0], 'image') ?? '';
   const basePod = podObject(snapshot, node, {
     name,
-    ...(namespace === undefined ? {} : { namespace }),
+    namespace,
     labels,
     image,
     isReady: isRunning,

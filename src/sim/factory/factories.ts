@@ -62,7 +62,7 @@ function pull(at: SimFactories['at'], reference: string): PulledImage {
     talos: name.talos,
     extensions,
     kernelArgs: extraKernelArgs,
-    ...(overlay && { overlay }),
+    overlay,
   };
 
   return { kind: 'there', content };

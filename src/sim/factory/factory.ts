@@ -69,7 +69,7 @@ export function createSimFactory(options: SimFactoryOptions): SimFactory {
   const { versions = DEFAULT_VERSIONS, isPublic = true } = options;
   const state: State = {
     options,
-    offer: { isPublic, ...(versions === 'every' ? {} : { versions }) },
+    offer: { isPublic, versions: versions === 'every' ? undefined : versions },
     schematics: new Map(),
     built: new Set(),
     faults: createFaultPlan(),
@@ -231,7 +231,7 @@ function contentOf(wanted: AssetRequest): Buffer {
     schematicId: wanted.id,
     talos: wanted.talos,
     file: wanted.file,
-    ...(text === undefined ? {} : { text }),
+    text,
   });
 }
 

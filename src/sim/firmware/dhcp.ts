@@ -85,14 +85,14 @@ export function readReply(message: Buffer): DhcpReply | undefined {
   return {
     type,
     xid: message.readUInt32BE(4),
-    ...(given !== '0.0.0.0' && { address: given }),
-    ...(mask?.length === 4 && { prefix: 32 - Math.log2(2 ** 32 - mask.readUInt32BE(0)) }),
-    ...(router !== undefined && router.length >= 4 && { gateway: addressText(router, 0) }),
+    address: given !== '0.0.0.0' ? given : undefined,
+    prefix: mask?.length === 4 ? 32 - Math.log2(2 ** 32 - mask.readUInt32BE(0)) : undefined,
+    gateway: router !== undefined && router.length >= 4 ? addressText(router, 0) : undefined,
     server: addressText(server, 0),
     next: next === '0.0.0.0' ? '' : next,
     file: textOf(options.get(67)) || textOf(message.subarray(108, 236)),
     isPxe,
-    ...(control !== undefined && { control }),
+    control,
     isLocalBoot: menu !== undefined && menu.length >= 2 && menu.readUInt16BE(0) === 0 && vendor.get(10)?.[0] === 0,
     priority: optionsIn(options.get(175) ?? Buffer.alloc(0)).get(1)?.[0] ?? 0,
   };

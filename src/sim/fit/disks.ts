@@ -125,7 +125,7 @@ function plainDisk(transport: Transport, request: DiskRequest): DiskDefinition {
     ...(transport === 'virtio'
       ? { model: 'QEMU HARDDISK', busPath: `/pci0000:00/0000:00:0${5 + number}.0/virtio${1 + number}` }
       : { model: 'SIMULATED SSD', serial: `S${hex(`disk/${number}`, 5).toUpperCase()}` }),
-    ...(partitions.length > 0 && { partitions }),
+    partitions: partitions.length > 0 ? partitions : undefined,
   };
 }
 

@@ -2,7 +2,6 @@
  * From a config to running services: what happens when a complete config becomes active, the hand-over of port 50000, and the start of the
  * install or boot sequence (recording 05).
  */
-import { optional } from '../../base/record.ts';
 import {
   hasEtcdControllers,
   handoverGraceMs,
@@ -44,10 +43,7 @@ export function activateConfig(turn: Turn, text: string): void {
   updateRun(turn, {
     config: { text, facts },
     // A config in try mode is never stored.
-    ...optional(
-      'stored',
-      machineOf(turn).installation?.config ?? run.stored ?? (run.trial === undefined ? text : undefined),
-    ),
+    stored: machineOf(turn).installation?.config ?? run.stored ?? (run.trial === undefined ? text : undefined),
     api: { kind: 'down' },
     apiGeneration: run.apiGeneration + 1,
   });

@@ -2,7 +2,7 @@
  * Reads the desired network from v1alpha1's `machine.network` and from the network documents of Talos 1.12 and later. Bonds, bridges and VLANs
  * become separate links, and member links lose their addresses.
  */
-import { isRecord, optional } from '../../base/record.ts';
+import { isRecord } from '../../base/record.ts';
 import { desiredFirewall, type DesiredFirewall } from './firewall.ts';
 import { at, flagAt, listAt, numberAt, textAt, textsAt, treeAt, type Tree } from './tree.ts';
 
@@ -29,7 +29,7 @@ export interface DesiredLink {
   readonly bridge?: string;
   readonly parent?: string;
   readonly vlanId?: number;
-  readonly vip?: string | undefined;
+  readonly vip?: string;
 }
 
 /** A route from the config. Its destination or its gateway may be empty. */
@@ -75,7 +75,7 @@ export function readDesiredNetwork(legacy: Tree | undefined, documents: readonly
 
   return {
     links: [...interfaces.flatMap(fromInterface), ...documentLinks, ...dhcpLinks, ...dhcp6Links],
-    ...(hostname === undefined ? {} : { hostname }),
+    hostname,
     autoHostname: autoHostname(legacy, hostnameDocument),
     nameservers: [
       ...textsAt(legacy, 'machine', 'network', 'nameservers'),
@@ -97,8 +97,8 @@ export function readDesiredNetwork(legacy: Tree | undefined, documents: readonly
         at(time, 'enabled') === false ||
         /[1-9]/.test(textAt(time, 'bootTimeout') ?? ''),
     ),
-    ...(vip === undefined ? {} : { vip }),
-    ...(firewall === undefined ? {} : { firewall }),
+    vip,
+    firewall,
     vipDocuments: ['Layer2VIPConfig', 'HCloudVIPConfig']
       .flatMap(ofKind)
       .map((document) => ({ ip: textAt(document, 'name') ?? '', link: textAt(document, 'link') ?? '' })),
@@ -140,9 +140,9 @@ function fromDocument(document: Tree, kind: DesiredLink['kind']): DesiredLink {
       .filter((address) => address !== ''),
     ...routesOf(document, 'destination'),
     members: textsAt(document, 'links'),
-    ...(mtu === undefined ? {} : { mtu }),
-    ...(parent === undefined ? {} : { parent }),
-    ...(vlanId === undefined ? {} : { vlanId }),
+    mtu,
+    parent,
+    vlanId,
   });
 }
 
@@ -150,19 +150,19 @@ function fromInterface(item: Tree): readonly DesiredLink[] {
   const name = textAt(item, 'interface');
   const selector = at(item, 'deviceSelector');
   const selected = isRecord(selector) ? { selector, match: selectorExpression(selector) } : {};
-  if (flagAt(item, 'ignore') === true) return [plainLink({ ...optional('name', name), ...selected })];
+  if (flagAt(item, 'ignore') === true) return [plainLink({ name, ...selected })];
 
   const dhcp = flagAt(item, 'dhcp');
   const mtu = numberAt(item, 'mtu');
   const bonds = at(item, 'bond') !== undefined;
   const bridges = at(item, 'bridge') !== undefined;
   const link = plainLink({
-    ...(name === undefined ? {} : { name }),
+    name,
     ...selected,
-    ...optional('bridge', textAt(item, 'bridgePort', 'master')),
+    bridge: textAt(item, 'bridgePort', 'master'),
     memberMatches: listAt(item, 'bond', 'deviceSelectors').map(selectorExpression),
-    ...(dhcp === undefined ? {} : { dhcp }),
-    ...(mtu === undefined ? {} : { mtu }),
+    dhcp,
+    mtu,
     kind: bonds
       ? 'bond'
       : bridges
@@ -186,11 +186,11 @@ function fromInterface(item: Tree): readonly DesiredLink[] {
       kind: 'vlan',
       vlanId: id,
       ...selected,
-      ...(name === undefined ? {} : { parent: name }),
-      ...(vlanDhcp === undefined ? {} : { dhcp: vlanDhcp }),
+      parent: name,
+      dhcp: vlanDhcp,
       addresses: addressesOf(vlan),
       vip: textAt(vlan, 'vip', 'ip'),
-      ...optional('mtu', numberAt(vlan, 'mtu')),
+      mtu: numberAt(vlan, 'mtu'),
       ...routesOf(vlan, 'network'),
     });
   });
@@ -250,7 +250,7 @@ function vipOf(
   const ip = textAt(document, 'name');
   if (ip !== undefined) {
     const link = textAt(document, 'link');
-    return { ip, ...(link === undefined ? {} : { link }) };
+    return { ip, link };
   }
 
   for (const item of interfaces) {
@@ -260,7 +260,7 @@ function vipOf(
         .map((vlan) => textAt(vlan, 'vip', 'ip'))
         .find((found) => found !== undefined);
     const link = textAt(item, 'interface');
-    if (own !== undefined) return { ip: own, ...(link === undefined ? {} : { link }) };
+    if (own !== undefined) return { ip: own, link };
   }
 
   return undefined;

@@ -163,7 +163,7 @@ function volumesFromDocument(document: Tree): readonly DesiredVolume[] {
       grow: type === 'disk' || (flagAt(document, 'provisioning', 'grow') ?? false),
       filesystem: textAt(document, 'filesystem', 'type') ?? kind.filesystem,
       ...encryptionOf(document),
-      ...(isMounted ? { target: `/var/mnt/${name}` } : {}),
+      target: isMounted ? `/var/mnt/${name}` : undefined,
     },
   ];
 }

@@ -122,37 +122,28 @@ export function readConfig(text: string): ConfigFacts {
     documents,
     role,
     clusterName,
-    ...optional(
-      'endpoint',
-      textAt(legacy, 'cluster', 'controlPlane', 'endpoint') ?? textAt(kind('KubeClusterConfig'), 'endpoint'),
-    ),
-    ...optional('clusterId', clusterId),
-    ...optional(
-      'clusterSecret',
-      textAt(legacy, 'cluster', 'secret') ?? textAt(kind('DiscoveryIdentityConfig'), 'clusterSecret'),
-    ),
+    endpoint: textAt(legacy, 'cluster', 'controlPlane', 'endpoint') ?? textAt(kind('KubeClusterConfig'), 'endpoint'),
+    clusterId,
+    clusterSecret: textAt(legacy, 'cluster', 'secret') ?? textAt(kind('DiscoveryIdentityConfig'), 'clusterSecret'),
     clusterKey: clusterId ?? digest(talosCa?.crt ?? clusterName),
     isDiscoveryOn: flagAt(legacy, 'cluster', 'discovery', 'enabled') ?? kind('DiscoveryServiceConfig') !== undefined,
-    ...optional('talosCa', talosCa),
+    talosCa,
     acceptedCas: listAt(legacy, 'machine', 'acceptedCAs')
       .map((item) => encodedPair(item)?.crt)
       .filter((crt) => crt !== undefined),
     certSans: textsAt(legacy, 'machine', 'certSANs'),
-    ...optional(
-      'etcdCa',
-      encodedPair(at(legacy, 'cluster', 'etcd', 'ca')) ?? kubernetesCa(undefined, kind('EtcdCAConfig')),
-    ),
+    etcdCa: encodedPair(at(legacy, 'cluster', 'etcd', 'ca')) ?? kubernetesCa(undefined, kind('EtcdCAConfig')),
     etcdArgs: {
       ...textMapAt(legacy, 'cluster', 'etcd', 'extraArgs'),
       ...textMapAt(kind('EtcdMemberConfig'), 'extraArgs'),
     },
-    ...optional('kubernetesCa', kubernetesCa(legacy, kind('KubeAPIServerCAConfig'))),
+    kubernetesCa: kubernetesCa(legacy, kind('KubeAPIServerCAConfig')),
     kubernetesCertSans: [
       ...textsAt(legacy, 'cluster', 'apiServer', 'certSANs'),
       ...textsAt(kind('KubeAPIServerConfig'), 'certExtraSANs'),
     ],
     secrets: secretFacts(legacy, kind),
-    ...optional('install', desiredInstall(legacy, kind('UnattendedInstallConfig'))),
+    install: desiredInstall(legacy, kind('UnattendedInstallConfig')),
     network: readDesiredNetwork(legacy, documents),
     ...kubernetesFacts(legacy, kind, role),
     ...desiredComponents(legacy, kind),
@@ -180,14 +171,10 @@ function hostFacts(
       ...Object.assign({}, ...named('SysctlConfig').map((document) => textMapAt(document, 'params'))),
     },
     sysfs: { ...textMapAt(legacy, 'machine', 'sysfs'), ...textMapAt(named('SysfsConfig')[0], 'params') },
-    ...(watchdog === undefined
-      ? {}
-      : {
-          watchdog: {
-            device: textAt(watchdog, 'device') ?? '/dev/watchdog0',
-            timeout: textAt(watchdog, 'timeout') ?? '1m0s',
-          },
-        }),
+    watchdog: watchdog && {
+      device: textAt(watchdog, 'device') ?? '/dev/watchdog0',
+      timeout: textAt(watchdog, 'timeout') ?? '1m0s',
+    },
   };
 }
 
@@ -282,7 +269,7 @@ function kubernetesFacts(
       ]),
       scheduler: image('kube-scheduler', 'KubeSchedulerConfig', ['cluster', 'scheduler']),
       proxy: image('kube-proxy', 'KubeProxyConfig', ['cluster', 'proxy']),
-      ...optional('etcd', textAt(legacy, 'cluster', 'etcd', 'image') ?? textAt(kind('EtcdMemberConfig'), 'image')),
+      etcd: textAt(legacy, 'cluster', 'etcd', 'image') ?? textAt(kind('EtcdMemberConfig'), 'image'),
     },
     cni: cniOf(legacy, kind, hasOldNetwork),
     ...flannelFacts(legacy, kind('KubeFlannelCNIConfig')),
@@ -337,8 +324,8 @@ function desiredInstall(legacy: Tree | undefined, unattended: Tree | undefined):
   if (unattended !== undefined) {
     const image = textAt(unattended, 'installer', 'image');
     return {
-      ...optional('match', textAt(unattended, 'provisioning', 'diskSelector', 'match')),
-      ...optional('image', image),
+      match: textAt(unattended, 'provisioning', 'diskSelector', 'match'),
+      image,
       wipe: flagAt(unattended, 'provisioning', 'wipe') ?? false,
       isUnattended: true,
       reboots: flagAt(unattended, 'reboot') ?? image !== undefined,
@@ -351,9 +338,9 @@ function desiredInstall(legacy: Tree | undefined, unattended: Tree | undefined):
 
   const selector = at(install, 'diskSelector');
   return {
-    ...optional('device', textAt(install, 'disk')),
-    ...optional('selector', isRecord(selector) ? selector : undefined),
-    ...optional('image', textAt(install, 'image')),
+    device: textAt(install, 'disk'),
+    selector: isRecord(selector) ? selector : undefined,
+    image: textAt(install, 'image'),
     wipe: flagAt(install, 'wipe') ?? false,
     isUnattended: false,
     reboots: true,
@@ -366,7 +353,7 @@ function kubernetesCa(legacy: Tree | undefined, document: Tree | undefined): Pem
   const encoded = encodedPair(at(legacy, 'cluster', 'ca'));
   if (encoded !== undefined || document === undefined) return encoded;
   const crt = textAt(document, 'issuingCA', 'cert') ?? textsAt(document, 'acceptedCAs')[0];
-  return crt === undefined ? undefined : { crt, ...optional('key', textAt(treeAt(document, 'issuingCA'), 'key')) };
+  return crt === undefined ? undefined : { crt, key: textAt(treeAt(document, 'issuingCA'), 'key') };
 }
 
 /** Decodes a `{crt, key}` pair of base64-encoded PEM. */
@@ -374,7 +361,7 @@ function encodedPair(value: unknown): PemPairFacts | undefined {
   const crt = textAt(value, 'crt');
   if (crt === undefined) return undefined;
   const key = textAt(value, 'key');
-  return { crt: decode(crt), ...optional('key', key === undefined ? undefined : decode(key)) };
+  return { crt: decode(crt), key: key === undefined ? undefined : decode(key) };
 }
 
 function decode(text: string): string {
@@ -386,8 +373,3 @@ function digest(text: string): string {
 }
 
 /** Returns `{ [key]: value }`, or an empty object if the value is undefined. */
-function optional<K extends string, V>(key: K, value: V | undefined): { readonly [P in K]?: V } {
-  const found: { [P in K]?: V } = {};
-  if (value !== undefined) found[key] = value;
-  return found;
-}

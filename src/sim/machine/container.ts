@@ -31,6 +31,6 @@ export function recreateContainer(turn: Turn, { talos, wipe = [] }: ContainerCha
 }
 
 export interface ContainerChange {
-  readonly talos?: string | undefined;
-  readonly wipe?: readonly ('STATE' | 'EPHEMERAL')[] | undefined;
+  readonly talos?: string;
+  readonly wipe?: readonly ('STATE' | 'EPHEMERAL')[];
 }

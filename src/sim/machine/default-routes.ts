@@ -5,7 +5,7 @@ export interface DefaultRoute {
   readonly link: string;
   readonly gateway: string;
   /** The route metric. If absent, Talos' default metric applies. */
-  readonly metric?: number | undefined;
+  readonly metric?: number;
   /** True if the route comes from META or a cloud-init drive. */
   readonly isOfPlatform?: boolean;
 }

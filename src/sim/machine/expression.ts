@@ -15,7 +15,7 @@ export function selects(expression: string, fields: SelectorFields): boolean {
   return expr !== undefined && evaluate(expr, fields) === true;
 }
 
-const parsed = createMemo<{ readonly expr?: Expr | undefined }>(1_024);
+const parsed = createMemo<{ readonly expr?: Expr }>(1_024);
 
 /** Undefined if the text is not CEL. */
 export function parseSelector(expression: string): Expr | undefined {

@@ -41,7 +41,7 @@ export interface TrackedComponent {
   /** The pod limit (kubelet only). */
   readonly maxPods?: string;
   /** The huge pages that it has found (kubelet only). */
-  readonly hugePages?: string | undefined;
+  readonly hugePages?: string;
 }
 
 export type TrackedComponents = Readonly<Record<string, TrackedComponent>>;
@@ -190,7 +190,7 @@ function restartPod(turn: Turn, pod: string): void {
   const { staticPods, following } = runOf(turn);
   const { [pod]: _, ...others } = staticPods;
   const { wanted = '', wantedAt = 0, firstStartedAt } = following[pod] ?? {};
-  const replaced = { wanted, wantedAt, ...(firstStartedAt !== undefined && { firstStartedAt }) };
+  const replaced = { wanted, wantedAt, firstStartedAt };
   updateRun(turn, { staticPods: others, following: { ...following, [pod]: replaced } });
   if (pod === 'kube-apiserver') endJob(turn, 'api-ready');
   const cluster = clusterOf(turn);

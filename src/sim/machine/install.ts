@@ -232,7 +232,7 @@ function writeSystemDisk(turn: Turn, { disk, image }: { readonly disk: string; r
       disk,
       current: entryFor(turn, image, 'sequence'),
       images: [],
-      ...(config === undefined ? {} : { config }),
+      config,
     },
     contents: { ...machineOf(turn).contents, [disk]: freshSystemDisk(turn, disk, image) },
   });
@@ -276,5 +276,5 @@ export function imageOf(reference: string, running: BootImage, images: World['im
   const isPublished = schematic !== undefined || name === 'ghcr.io/siderolabs/installer';
   const signature = isPublished && { isSigned: name.includes('installer-secureboot/') };
 
-  return { talos, ...signature, ...content, ...(schematic === undefined ? {} : { schematic }) };
+  return { talos, ...signature, ...content, schematic };
 }

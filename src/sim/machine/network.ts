@@ -11,7 +11,6 @@ import { initialAddresses, NETWORK_ID } from './meta-network.ts';
 import type { Machine } from './state.ts';
 import { isResolver, isAddressReachable, type Attachment } from './surroundings.ts';
 import { acceptedRoutes, usedRoutes, type DefaultRoute } from './default-routes.ts';
-import { optional } from '../../base/record.ts';
 import { portsOf, resolveLinks, type ResolvedLinks } from './link-selection.ts';
 import { ipOf } from '../../talos/effective/links.ts';
 
@@ -271,11 +270,11 @@ function effectiveLink(name: string, { cards, resolved, earlier, hasDefaultDhcp 
     mtu: Math.min(given.findLast(({ mtu }) => mtu !== undefined)?.mtu ?? card?.mtu ?? 1500, card?.mtu ?? Infinity),
     isUp: card?.carrier !== false,
     runsDhcp: wantsDhcp,
-    ...optional('master', master),
-    ...(own.some(({ dhcp6 }) => dhcp6 === true) && { runsDhcp6: true }),
+    master,
+    runsDhcp6: own.some(({ dhcp6 }) => dhcp6 === true) || undefined,
     vips: [...own.flatMap(({ vip }) => vip ?? []), ...vipDocuments.map(({ ip }) => ip)],
-    ...optional('definition', card),
-    ...optional('alias', resolved.aliases.get(name)),
+    definition: card,
+    alias: resolved.aliases.get(name),
   };
 }
 

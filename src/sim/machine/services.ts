@@ -40,7 +40,7 @@ export function setHealth(turn: Turn, id: string, change: HealthChange): void {
     ...rest,
     healthMessage: change.message ?? '',
     healthChanged: at,
-    ...(change.healthy === undefined ? {} : { healthy: change.healthy }),
+    healthy: change.healthy,
     notes: [...before.notes, { message, state: before.state, at }].slice(-MAX_SERVICE_NOTES),
   };
   store(turn, id, service, message);
@@ -69,6 +69,6 @@ function store(turn: Turn, id: string, service: Service, message: string): void 
     message,
     healthMessage: service.healthMessage,
     healthChanged: service.healthChanged,
-    ...(service.healthy === undefined ? {} : { healthy: service.healthy }),
+    healthy: service.healthy,
   });
 }

@@ -280,7 +280,7 @@ export interface Run {
   readonly pulled?: readonly string[];
   readonly staticPods: Readonly<Record<string, 'pulling' | 'running' | 'crashing'>>;
   /** Why the kubelet has refused the static pods at its start. It does not try them again. */
-  readonly refusesPods?: 'reservation' | 'stale-node' | undefined;
+  readonly refusesPods?: 'reservation' | 'stale-node';
   /** The desired and running config version of each component that restarts on a config change. */
   readonly following: TrackedComponents;
   /** True once a Bootstrap call was accepted in this boot. The boot sequence then stops waiting for etcd. */
@@ -288,7 +288,7 @@ export interface Run {
   /** From Talos 1.15 on, Bootstrap only stores a request, on which a controller acts later. */
   readonly bootstrapRequest?: 'pending' | 'handled';
   /** Why the controller could not restore the uploaded database. */
-  readonly recoveryError?: string | undefined;
+  readonly recoveryError?: string;
   /** Set if the Bootstrap must restore the uploaded database. */
   readonly recoversEtcd?: { readonly skipsHashCheck: boolean };
   /** The objects in the database that etcd was restored from. */
@@ -361,9 +361,9 @@ export interface Machine {
   /** Set while the firmware attempts a network boot. `otherwise` lists the remaining boot sources. */
   readonly asksNetwork: { readonly otherwise: readonly BootSource[] } | undefined;
   /** A BMC's one-time boot override. `source` is undefined if the chosen device is not bootable. */
-  readonly nextBoot?: { readonly name: string; readonly source: BootSource | 'setup' | undefined } | undefined;
+  readonly nextBoot?: { readonly name: string; readonly source: BootSource | 'setup' | undefined };
   /** The image in the BMC's virtual drive. */
-  readonly virtualMedia?: string | undefined;
+  readonly virtualMedia?: string;
   /** The completion time of each pending job, by name. */
   readonly jobs: Readonly<Record<string, number>>;
   /** Number of values drawn from the seed so far. */
@@ -407,7 +407,7 @@ function initialInstallation({ disks, platform, media }: MachineDefinition): Ins
   for (const { name, holds } of disks) {
     if (holds?.kind !== 'talos') continue;
     const { config, talos = 'v1.12.4' } = holds;
-    return { disk: name, current: { talos }, images: [], ...(config === undefined ? {} : { config }) };
+    return { disk: name, current: { talos }, images: [], config };
   }
 
   return undefined;

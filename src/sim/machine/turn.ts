@@ -50,7 +50,7 @@ export interface World {
   /** The restic repository of the feature `volume-backup`, which outlives every cluster. */
   readonly volumeSnapshots?: readonly SimulatedSnapshot[];
   /** The error with which that repository's store answers. */
-  readonly storeFailure?: string | undefined;
+  readonly storeFailure?: string;
 }
 
 export interface Turn {
@@ -182,6 +182,6 @@ export function emit(turn: Turn, data: TalosEventData, actor?: string): void {
   const at = machineNow(turn);
   const process = seededHex(turn.world.seed, `${turn.name}/events/${run.bootId}`, 5);
   const id = nextEventId({ at, process }, run.events.at(-1)?.id);
-  const event = { id, at, data, ...(actor === undefined ? {} : { actor }) };
+  const event = { id, at, data, actor };
   updateRun(turn, { events: [...run.events, event].slice(-EVENT_HISTORY) });
 }

@@ -55,10 +55,10 @@ export function viewOf(name: string, moment: Moment): MachineView | undefined {
     world,
     now,
     latencies,
-    ...(run === undefined ? {} : { run }),
-    ...(cluster === undefined ? {} : { cluster }),
-    ...(member === undefined ? {} : { member }),
-    ...(node?.machine === name ? { node } : {}),
+    run,
+    cluster,
+    member,
+    node: node?.machine === name ? node : undefined,
   };
 }
 

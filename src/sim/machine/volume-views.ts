@@ -60,7 +60,7 @@ export function volumeViews(machine: Machine): readonly VolumeView[] {
         type: desired.type,
         isEncrypted: desired.isEncrypted,
         filesystem: desired.filesystem,
-        ...(desired.target === undefined ? {} : { target: desired.target }),
+        target: desired.target,
         ...state,
         ...place,
         ...(place.partition !== undefined && { isEncrypted: place.partition.content === 'luks' }),
@@ -83,7 +83,7 @@ function partitionAndSize(machine: Machine, { disk, index }: VolumeState): Pick<
   if (disk === undefined) return {};
   const partition = contentOf(machine, disk).partitions.find((candidate) => candidate.index === index);
   const size = partition?.size ?? presentDisks(machine).find(({ name }) => name === disk)?.sizeBytes;
-  return { ...(partition === undefined ? {} : { partition }), ...(size === undefined ? {} : { size }) };
+  return { partition, size };
 }
 
 function directoryVolume(id: string): VolumeView {

@@ -60,10 +60,10 @@ export function withoutData(installation: Installation, label: string): Installa
 
   return {
     ...rest,
-    ...(config === undefined || label === 'STATE' ? {} : { config }),
-    ...(etcd === undefined || isEphemeral || label === 'ETCD' ? {} : { etcd }),
+    config: config === undefined || label === 'STATE' ? undefined : config,
+    etcd: etcd === undefined || isEphemeral || label === 'ETCD' ? undefined : etcd,
     ...(kubeletJoinedAt === undefined || isEphemeral ? {} : { kubeletJoinedAt }),
-    ...(log === undefined || isEphemeral || label === 'LOG' ? {} : { log }),
+    log: log === undefined || isEphemeral || label === 'LOG' ? undefined : log,
     ...(isEphemeral ? { images: [] } : {}),
   };
 }

@@ -7,7 +7,7 @@ export interface DeviceRequest {
   readonly method: string;
   readonly path: string;
   readonly headers: Readonly<Record<string, string | undefined>>;
-  readonly body?: string | undefined;
+  readonly body?: string;
 }
 
 export interface DeviceReply {

@@ -44,7 +44,7 @@ class RedfishBmc {
   constructor(board: Board, quirks: ReadonlySet<RedfishQuirk>) {
     this.#board = board;
     this.#quirks = quirks;
-    const cd = quirks.has('supermicro') ? { UsbCd: 'cd', Cd: 'none' } : { Cd: 'cd' };
+    const cd: Record<string, string> = quirks.has('supermicro') ? { UsbCd: 'cd', Cd: 'none' } : { Cd: 'cd' };
     this.#targets = {
       Hdd: 'disk',
       Pxe: 'pxe',

@@ -8,7 +8,7 @@ export interface ApiRequest {
   /** The path below `/api2/json`. */
   readonly path: string;
   readonly form?: string;
-  readonly authorization?: string | undefined;
+  readonly authorization?: string;
 }
 
 const ROUTES: readonly Route[] = [

@@ -51,15 +51,16 @@ export function machineOfVm(config: VmConfig, context: VmContext): MachineDefini
     productName: config['machine'] === 'q35' ? 'Standard PC (Q35 + ICH9, 2009)' : 'Standard PC (i440FX + PIIX, 1996)',
     links,
     disks: disksOf(config, context),
-    ...(keysLike(config, /^hostpci\d+$/).length > 0 && { devices: context.devicesOf?.(config['name'] ?? '') ?? [] }),
+    devices:
+      keysLike(config, /^hostpci\d+$/).length > 0 ? (context.devicesOf?.(config['name'] ?? '') ?? []) : undefined,
     memoryBytes: Number(config['memory'] ?? 512) * MIB,
     cores: Number(config['cores'] ?? 1) * Number(config['sockets'] ?? 1),
     arch: image?.arch ?? 'amd64',
     platform,
-    ...(media === undefined ? {} : { media }),
+    media,
     bootOrder: ['disk', 'media'],
     // A signed image enrols its keys in an empty EFI disk.
-    ...(config['bios'] === 'ovmf' && image?.isSigned === true && { hasSecureBoot: true }),
+    hasSecureBoot: config['bios'] === 'ovmf' && image?.isSigned === true ? true : undefined,
     // Only the first NIC's network has a DHCP server.
     addresses: links
       .slice(0, 1)
@@ -82,10 +83,11 @@ function linksOf(config: VmConfig, hasPlainNames: boolean, { isConnected }: VmCo
     name: hasPlainNames ? `eth${index}` : `ens${18 + index}`,
     mac: (propertyValue(config[key], 'virtio') ?? '').toLowerCase(),
     driver: 'virtio_net',
-    ...(Number(propertyValue(config[key], 'mtu')) > 1 && { mtu: Number(propertyValue(config[key], 'mtu')) }),
-    ...(isConnected?.(propertyValue(config[key], 'bridge') ?? '', propertyValue(config[key], 'tag')) === false && {
-      carrier: false,
-    }),
+    mtu: Number(propertyValue(config[key], 'mtu')) > 1 ? Number(propertyValue(config[key], 'mtu')) : undefined,
+    carrier:
+      isConnected?.(propertyValue(config[key], 'bridge') ?? '', propertyValue(config[key], 'tag')) === false
+        ? false
+        : undefined,
     busPath: `0000:06:${(0x12 + index).toString(16)}.0`,
   }));
 }

@@ -28,7 +28,7 @@ export interface Vm {
   snapshots?: Record<string, VmConfig>;
   /** The id of the VM's replication job, such as `301-0`. */
   replicationJob?: string;
-  lock?: string | undefined;
+  lock?: string;
   /** The state that HA enforces. */
   ha?: 'started' | 'stopped';
   /** True for a running guest that is not a simulated machine. */

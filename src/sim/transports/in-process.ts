@@ -135,9 +135,9 @@ async function send(
     path,
     headers: credentials.headers,
     shownCertificate: credentials.certPem,
-    ...(isKnown ? { clientCertificate: credentials.certPem } : {}),
-    ...(body === undefined ? {} : { body }),
-    ...(contentType === undefined ? {} : { contentType }),
+    clientCertificate: isKnown ? credentials.certPem : undefined,
+    body,
+    contentType,
   });
 
   // A real API server sends 504 only after a minute, and no client here waits that long.

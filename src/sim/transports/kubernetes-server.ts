@@ -40,11 +40,10 @@ export function createKubernetesServer({ simulation, machine, identity }: Kubern
             path: request.url ?? '/',
             body,
             headers: request.headers,
-            ...(request.socket instanceof TLSSocket && {
-              shownCertificate: request.socket.getPeerX509Certificate()?.toString(),
-            }),
-            ...(clientCertificate === undefined ? {} : { clientCertificate }),
-            ...(contentType === undefined ? {} : { contentType }),
+            shownCertificate:
+              request.socket instanceof TLSSocket ? request.socket.getPeerX509Certificate()?.toString() : undefined,
+            clientCertificate,
+            contentType,
           });
           const isPacked =
             Buffer.byteLength(reply.body) > GZIP_BYTES && /\bgzip\b/.test(request.headers['accept-encoding'] ?? '');

@@ -76,7 +76,7 @@ function toServedBoot(boot: NetworkBoot): ServedBoot | undefined {
   return {
     talos,
     schematic,
-    ...(commandLine !== undefined && { commandLine }),
+    commandLine,
     lease: { ip, prefix, ...(gateway !== undefined && { gateway }) },
   };
 }

@@ -87,8 +87,8 @@ class SocketTransport {
             path: options.worldFile,
             speed: options.speed,
             services: options.services ?? [],
-            ...(options.clock === undefined ? {} : { clock: options.clock }),
-            ...(options.factory === undefined ? {} : { factory: options.factory }),
+            clock: options.clock,
+            factory: options.factory,
           });
 
     // Write the world file now if there are no machines yet, because nothing else would trigger the write.

@@ -30,7 +30,7 @@ export function createTalosServer({ routes, identity, version }: TalosServerOpti
     minVersion: requiresTls13(version) ? 'TLSv1.3' : 'TLSv1.2',
     requestCert: asksClients,
     rejectUnauthorized: asksClients,
-    ...(identity.clientAuthorities === undefined ? {} : { ca: [...identity.clientAuthorities] }),
+    ca: identity.clientAuthorities && [...identity.clientAuthorities],
   });
   const sessions = new Set<ServerHttp2Session>();
   server.on('session', (session) => {

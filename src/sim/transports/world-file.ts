@@ -39,10 +39,10 @@ export function createWorldFile({ path, speed, clock, factory, services = [] }: 
         speed,
         pid: process.pid,
         sockets: sorted,
-        ...(Object.keys(names).length === 0 ? {} : { names }),
-        ...(services.length === 0 ? {} : { fingerprints }),
-        ...(clock === undefined ? {} : { clock }),
-        ...(factory === undefined ? {} : { factory }),
+        names: Object.keys(names).length === 0 ? undefined : names,
+        fingerprints: services.length === 0 ? undefined : fingerprints,
+        clock,
+        factory,
       };
       const text = `${JSON.stringify(world, undefined, 2)}\n`;
       if (text === written) return;

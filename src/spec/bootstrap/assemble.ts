@@ -1,6 +1,6 @@
 /** Converts `bootstrap` of the cluster file to the model. */
 import { IchorError } from '../../base/errors.ts';
-import { isRecord, optional } from '../../base/record.ts';
+import { isRecord } from '../../base/record.ts';
 import { byRule } from '../../reference/rules/rules.ts';
 import { resolveLocations } from '../assemble-cni.ts';
 import { originAt, type AssembleInput } from '../assembly.ts';
@@ -68,7 +68,7 @@ function referencedSecret({ name, namespace, data }: ReferencedInput, path: Path
     return reference === undefined ? [] : [[key, reference] as const];
   });
 
-  return { name, ...optional('namespace', namespace), references: Object.fromEntries(references), path };
+  return { name, ...(namespace !== undefined && { namespace }), references: Object.fromEntries(references), path };
 }
 
 function existingSecrets(written: SecretsInput, path: Path, input: Assembly): readonly BootstrapSecrets[] {
@@ -86,7 +86,8 @@ function withOverrides(items: readonly BootstrapChart[], input: Assembly): reado
     if (helmfile === undefined) return namesakes.some((other) => other.helmfile !== undefined) ? [] : item;
 
     const override = namesakes.find((other) => other.helmfile === undefined);
-    if (override !== undefined) return { ...optional('namespace', item.namespace), ...override };
+    if (override !== undefined)
+      return { ...(item.namespace !== undefined && { namespace: item.namespace }), ...override };
 
     const isCniOfFile = item.provides === 'cni' && cniWants(input.cni) !== undefined;
     if (!isInGit(item) || isCniOfFile || namesRepository(input)) return item;
@@ -114,13 +115,18 @@ function secretsOf(written: SecretsInput, from: string): Omit<BootstrapSecrets, 
   const { file, namespace } = typeof written === 'string' ? { file: written, namespace: undefined } : written;
   const stem = file.replace(/(\.sops|\.enc)?\.(ya?ml|json)$/, '');
   const words = `${stem} ${namespace ?? ''}`.toLowerCase().match(/[a-z\d]+/g) ?? ['file'];
-  return { name: words.join('-'), file: resolveRelativeToFile(from, file), ...optional('namespace', namespace) };
+
+  return {
+    name: words.join('-'),
+    file: resolveRelativeToFile(from, file),
+    ...(namespace !== undefined && { namespace }),
+  };
 }
 
 function withRole(release: BootstrapChart, written: ChartInput, cni: Cni): BootstrapChart {
   const stated = typeof written === 'object' && 'provides' in written ? written.provides : undefined;
   if (stated === 'nothing') return release;
-  return { ...release, ...optional('provides', stated ?? recognisedRole(release, cni)) };
+  return { ...release, provides: stated ?? recognisedRole(release, cni) ?? release.provides };
 }
 
 function chartsOf(written: ChartInput, path: Path, input: Assembly): readonly BootstrapChart[] {
@@ -137,18 +143,18 @@ function chartsOf(written: ChartInput, path: Path, input: Assembly): readonly Bo
     {
       name,
       path,
-      ...optional('namespace', namespace),
+      ...(namespace !== undefined && { namespace }),
       ...(chart !== undefined &&
-        locateChart({ chart: resolveChartPath(from, chart), ...optional('repository', repository) })),
-      ...optional('version', version),
+        locateChart({ chart: resolveChartPath(from, chart), ...(repository !== undefined && { repository }) })),
+      ...(version !== undefined && { version }),
       ...(isRecord(values) && { values }),
-      ...optional('manifests', manifests && resolveLocations(manifests, from)),
+      ...(manifests && { manifests: resolveLocations(manifests, from) }),
     },
   ];
 }
 
 function helmfileCharts(file: string, path: Path, input: Assembly): readonly BootstrapChart[] {
-  const where = optional('where', originAt(input.tree, path)?.where);
+  const where = { where: originAt(input.tree, path)?.where };
   try {
     const releases = readHelmfile(file, input.readThirdPartyFile);
     const hooked = releases.filter(({ hasHooks }) => hasHooks).map(({ name }) => name);

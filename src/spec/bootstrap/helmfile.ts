@@ -4,7 +4,7 @@
  */
 import { IchorError } from '../../base/errors.ts';
 import { merge } from '../../base/merge.ts';
-import { fieldsOf, isRecord, listField, optional, textField, type Fields } from '../../base/record.ts';
+import { fieldsOf, isRecord, listField, textField, type Fields } from '../../base/record.ts';
 import { KUBERNETES_YAML } from '../../base/yaml-text.ts';
 import { readYamlValues } from '../../base/yaml-values.ts';
 import { locateChart, resolveChartPath, type ChartLocation } from '../chart-mirror.ts';
@@ -62,7 +62,7 @@ function releaseOf(release: Fields, helmfile: Helmfile): HelmfileRelease {
     fail(`the release ${String(name)} of ${file} depends on a condition`);
   const named = {
     name: String(name),
-    ...optional('namespace', textField(release, 'namespace')),
+    namespace: textField(release, 'namespace'),
     helmfile: file,
     hasHooks: listField(release, 'hooks').length > 0,
   };
@@ -79,7 +79,8 @@ function releaseOf(release: Fields, helmfile: Helmfile): HelmfileRelease {
   // helmfile resolves `ref+…` through vals.
   if (/"(secret)?ref\+\w+:\/\//.test(JSON.stringify(values))) return named;
 
-  return { ...named, ...location, ...optional('version', textField(release, 'version')), values };
+  const version = textField(release, 'version');
+  return { ...named, ...location, ...(version !== undefined && { version }), values };
 }
 
 function isLiteral(release: Fields): boolean {

@@ -54,8 +54,8 @@ export function configDifferences(
       node,
       document: one.document,
       path: one.path,
-      ...(one.was !== undefined && { was: jsonText(one.was) }),
-      ...(one.is !== undefined && { is: jsonText(one.is) }),
+      was: one.was === undefined ? undefined : jsonText(one.was),
+      is: one.is === undefined ? undefined : jsonText(one.is),
       reason: known?.reason ?? 'not explained: compare the two before you apply',
       isSameMeaning: known?.isSameMeaning ?? false,
     };

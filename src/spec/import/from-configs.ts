@@ -49,7 +49,7 @@ export interface DraftOptions {
   /** Describes where the configs came from, for the header comment "Imported from …". */
   readonly source: string;
   /** Values of encrypted files, which the cluster file should not show. */
-  readonly encrypted?: readonly SecretVariable[] | undefined;
+  readonly encrypted?: readonly SecretVariable[];
   /** Returns a machine's `platform`, `image` and `boot` keys. */
   readonly imageOf?: (config: MachineConfig) => PlainMap;
   /** Returns true if a key would render differently from the node's config, so patches must carry its settings. `vip` means `network.vip`. */

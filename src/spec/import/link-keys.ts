@@ -108,7 +108,7 @@ export function importedLinkKeys(config: MachineConfig, vip: string | undefined)
       links: links.length === 0 ? undefined : isFoundByAddress ? withAddress(links, listed, found) : links,
     }),
     vip: asText(holder['vip']),
-    ...(card !== undefined && { card }),
+    card,
   };
 }
 
@@ -167,7 +167,7 @@ function withoutAddress(
     vip: holder['vip'] === vip ? undefined : holder['vip'],
   });
 
-  return { rest, ...(gateway !== undefined && { gateway }) };
+  return { rest, gateway };
 }
 
 function isDefaultRoute(route: PlainMap): boolean {
@@ -204,8 +204,8 @@ function primaryLinkKeys(
     const card = config.facts?.hasSeveralCards === true ? undefined : config.facts?.macs?.[0];
     return {
       mac: card === undefined ? undefined : mac,
-      ...(card !== undefined && { card }),
-      ...(!(isBare && isAlone) && { listed: entry }),
+      card,
+      listed: !(isBare && isAlone) ? entry : undefined,
     };
   }
 

@@ -167,8 +167,8 @@ export function configOf(
     {
       file,
       role: type === 'worker' || type === 'join' ? 'worker' : 'controlplane',
-      ...(hostname !== undefined && { hostname }),
-      ...(address !== undefined && { address }),
+      hostname,
+      address,
       documents: documents.map((document) => documentOf(plainObject(document))),
     },
   ];

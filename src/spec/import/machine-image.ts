@@ -11,10 +11,10 @@ export interface MachineImage {
   /** The installer image reference. */
   readonly installer: string | undefined;
   /** The running image, if the machine was queried. */
-  readonly booted?: BootedFacts | undefined;
-  readonly platform?: string | undefined;
-  readonly arch?: string | undefined;
-  readonly secureboot?: boolean | undefined;
+  readonly booted?: BootedFacts;
+  readonly platform?: string;
+  readonly arch?: string;
+  readonly secureboot?: boolean;
   /** Kernel arguments beyond those of the schematic. */
   readonly kernelArgs: readonly string[];
 }

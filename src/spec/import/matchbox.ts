@@ -89,8 +89,8 @@ export function readMatchbox(files: readonly ConfigFile[]): MatchboxData {
 export function factsOf({ macs, uuid, serial, kernelArgs, server, arch }: MatchboxMachine): MachineFacts {
   return {
     macs,
-    ...(uuid !== undefined && { uuid }),
-    ...(serial !== undefined && { serial }),
+    uuid,
+    serial,
     arch,
     kernelArgs: kernelArgs.filter(isCopiedByInstaller),
     values: { boot: { primary: 'pxe', ...(server !== undefined && { server }) } },
@@ -241,8 +241,8 @@ function machineOf({ file, id, group, profile, profileName }: Group, notes: Impo
       {
         id,
         macs: mac === undefined ? [] : [mac],
-        ...(uuid !== undefined && { uuid }),
-        ...(serial !== undefined && { serial }),
+        uuid,
+        serial,
         kernelArgs: [],
         arch: 'amd64',
       },
@@ -253,8 +253,8 @@ function machineOf({ file, id, group, profile, profileName }: Group, notes: Impo
     {
       id,
       macs: mac === undefined ? [] : [mac],
-      ...(uuid !== undefined && { uuid }),
-      ...(serial !== undefined && { serial }),
+      uuid,
+      serial,
       ...bootOf(`profiles/${profileName}.json`, profile, note),
     },
   ];
@@ -309,7 +309,7 @@ function bootOf(
     );
 
   return {
-    ...(talos !== undefined && { talos }),
+    talos,
     kernelArgs: kernelArgs.filter((argument) => !holdsSecret(argument)),
     arch,
     ...url,
@@ -348,7 +348,7 @@ function configUrl(text: string): Pick<MatchboxMachine, 'server' | 'configPath'>
   const url = URL.canParse(text) ? new URL(text) : undefined;
   if (url === undefined) return {};
   const path = /^\/assets\/(.+)$/.exec(url.pathname)?.[1];
-  return { server: url.origin, ...(path !== undefined && { configPath: `assets/${decodeURIComponent(path)}` }) };
+  return { server: url.origin, configPath: path === undefined ? undefined : `assets/${decodeURIComponent(path)}` };
 }
 
 /** Merges the groups of one machine. `ichor export netboot` writes one group per network card, each naming its node. */

@@ -26,7 +26,7 @@ export function documentsOfFile(text: string, file: string): readonly unknown[] 
     if (!(cause instanceof IchorError)) throw cause;
     throw new IchorError('invalid-input', `${file}: ${cause.message}`, {
       cause,
-      ...(cause.hint !== undefined && { hint: cause.hint }),
+      hint: cause.hint,
     });
   }
 }

@@ -140,7 +140,7 @@ function withGroups(node: DraftNode, groups: readonly ChangeGroup[], origin: Pic
       patchesOf(changes).map((fragment) => ({
         text: patchYaml(fragment),
         ...origin,
-        ...(reach !== undefined && { reach }),
+        reach,
       })),
     );
 

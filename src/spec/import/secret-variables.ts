@@ -367,10 +367,10 @@ class VariableNames {
 
     const variable = same ?? {
       name: this.#freeName(this.#withoutVariableValues(wanted), node),
-      ...(this.isDecrypted(whole) && { isCopy: true }),
+      isCopy: this.isDecrypted(whole) || undefined,
       value: text,
       setting: settingLabel(setting),
-      ...(this.#targetFile !== undefined && { file: this.#targetFile }),
+      file: this.#targetFile,
     };
     this.#used.set(variable.name, variable);
 

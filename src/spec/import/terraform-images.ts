@@ -24,7 +24,7 @@ export interface StateImage {
   readonly schematic: string;
   readonly talos?: string;
   /** The volume id by which a VM refers to the image. */
-  readonly volume?: string | undefined;
+  readonly volume?: string;
   readonly facts?: Pick<MachineFacts, 'installer' | 'arch'>;
 }
 

@@ -74,7 +74,7 @@ function machineLines({ name, values, patches, remarks }: DraftClass): readonly 
 interface Entry {
   readonly indent: number;
   readonly remarks: readonly Remark[];
-  readonly comment?: string | undefined;
+  readonly comment?: string;
 }
 
 function entryLines(key: string, value: unknown, { indent, remarks, comment }: Entry): readonly string[] {

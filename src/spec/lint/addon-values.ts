@@ -46,7 +46,7 @@ function check(cluster: ConfiguredCluster): readonly Finding[] {
     return found.map(({ value, message, certain, ...problem }) =>
       findingAt(
         cluster,
-        { ...problem, addon, message: `${title}: ${message}`, ...(certain && !isLocal && { certain }) },
+        { ...problem, addon, message: `${title}: ${message}`, certain: certain && !isLocal ? certain : undefined },
         [...key, 'values', ...value.split('.')],
         [...key, 'values'],
         key.slice(0, 2),

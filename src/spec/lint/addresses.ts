@@ -75,11 +75,7 @@ function checkAddress(
   if (text === undefined || ip === undefined) return [];
 
   const at = (rule: RuleId, message: string, hint?: string): Finding =>
-    findingAt(cluster, { severity: 'error', rule, message, node: node.name, ...(hint !== undefined && { hint }) }, [
-      'nodes',
-      node.name,
-      'address',
-    ]);
+    findingAt(cluster, { severity: 'error', rule, message, node: node.name, hint }, ['nodes', node.name, 'address']);
   const found: Finding[] = [];
   const gateways = defaultGateways(cluster.configOf(node));
   const hasOwnGateway = gateways.some((one) => one.ip !== gateway);

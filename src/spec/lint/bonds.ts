@@ -38,7 +38,7 @@ function checkLink(cluster: ConfiguredCluster, node: NodeSpec, link: EffectiveLi
       message: `the bond ${name} of \`${node.name}\` has no \`miimon\`: it keeps sending on a port that has lost its link`,
       hint: `Add ${lines} ${inDocument === undefined ? 'under its `bond`' : 'to its BondConfig'}.`,
       node: node.name,
-      ...(where && { where }),
+      where,
     },
   ];
 }

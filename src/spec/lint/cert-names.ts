@@ -19,7 +19,7 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
   // Check only the names that the user wrote. Other rules validate the endpoint and the VIP, which Ichor adds.
   return writtenNames(cluster, node).flatMap(({ name, where }) => {
     const problem = names.has(name) ? problemOf(name) : undefined;
-    return problem === undefined ? [] : [{ ...problem, node: node.name, ...(where && { where }) }];
+    return problem === undefined ? [] : [{ ...problem, node: node.name, where }];
   });
 }
 
@@ -67,7 +67,7 @@ function problemOf(name: string): Problem | undefined {
     severity: 'warning',
     rule: 'cert-name',
     message: `the certificate name ${JSON.stringify(name)} is not a host name or address: no client can use it`,
-    ...(hint !== undefined && { hint }),
+    hint,
   };
 }
 

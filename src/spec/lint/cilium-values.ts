@@ -76,7 +76,7 @@ export function missingCrdProblems(needing: readonly string[], manifests: readon
       value,
       message: `the install fails in a new or rebuilt cluster, which lacks the CRDs for ${names.map((name) => `\`${name}\``).join(', ')}`,
       hint: 'Add the CRDs to `bootstrap.crds`, or remove these values.',
-      ...(!manifests.some(hasUnknownContent) && { certain: 'in-new-cluster' }),
+      certain: !manifests.some(hasUnknownContent) ? 'in-new-cluster' : undefined,
     },
   ];
 }

@@ -110,7 +110,7 @@ function checkOrder(cluster: LintedCluster): readonly Finding[] {
       featureFinding(cluster, feature, {
         ...byRule('feature-order'),
         message,
-        ...(guess === undefined || guess === after ? {} : { hint: `Did you mean \`${guess}\`?` }),
+        hint: guess === undefined || guess === after ? undefined : `Did you mean \`${guess}\`?`,
         option: 'after',
       }),
     ];
@@ -219,7 +219,7 @@ function checkContainerd(cluster: ConfiguredCluster): readonly Finding[] {
             message: `a patch of \`${node.name}\` writes ${CONTAINERD_PART}, which feature \`${writers.join('`, `')}\` writes as well: with two entries for it the node does not come up`,
             hint: 'Remove either the patch or the feature.',
             node: node.name,
-            ...(where && { where }),
+            where,
           } satisfies Finding,
         ];
       }),
@@ -245,7 +245,7 @@ function checkObsoleteCriTables(cluster: ConfiguredCluster): readonly Finding[] 
         ...byRule('cri-fragment'),
         message,
         hint,
-        ...(place && { where: place }),
+        where: place,
       });
     }
   }
@@ -288,7 +288,7 @@ function featureFinding(cluster: Cluster, feature: Feature, remark: FeatureRemar
 
   return findingAt(
     cluster,
-    { severity, rule, message, ...(hint === undefined ? {} : { hint }) },
+    { severity, rule, message, hint },
     ...(option === undefined ? [] : paths.map((path) => [...path, option])),
     ...paths,
   );

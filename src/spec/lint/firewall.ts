@@ -194,7 +194,7 @@ function checkReturnTraffic(cluster: ConfiguredCluster, node: NodeSpec, config: 
         message: `the firewall rule ${name} of \`${node.name}\` covers the source ports of outgoing connections: Talos ${isAtLeastMinor(node.talos, '1.14') ? 'may drop' : 'drops'} replies from ${protocol === 'udp' ? 'name and time servers' : 'registries and other servers'} that the rule does not list`,
         hint: `Leave ${EPHEMERAL_PORTS.low}-${EPHEMERAL_PORTS.high} out of the rule, or block by default (NetworkDefaultActionConfig), which always allows replies.`,
         node: node.name,
-        ...(where && { where }),
+        where,
       };
     });
 }

@@ -117,7 +117,7 @@ function checkGatewayReachable(cluster: ConfiguredCluster, node: NodeSpec): read
           message: `the gateway ${gateway} of \`${node.name}\` is outside the networks of ${describeLink(link.selector, 'its link')} (${link.addresses.join(', ')}): ${effect}`,
           hint: 'Write the address with the prefix of its network, such as 10.0.4.101/24, or add a route to the gateway itself before this route.',
           node: node.name,
-          ...(where && { where }),
+          where,
         } satisfies Finding;
       }),
   );

@@ -60,7 +60,7 @@ function fluxDomainProblem(cluster: ConfiguredCluster, { title, isPublished, syn
   return {
     message: `Flux's published manifest addresses its services under cluster.local, but this cluster's domain is ${domain}: no controller can fetch a source`,
     hint: `Save the output of \`flux install --export --cluster-domain ${domain}\` to a file, and list it in \`gitops.flux.manifests\`.`,
-    ...(syncs && kubernetes?.coreDns === true && { certain: 'in-new-cluster' }),
+    certain: syncs && kubernetes?.coreDns === true ? 'in-new-cluster' : undefined,
   };
 }
 
@@ -70,7 +70,7 @@ function fluxRevisionProblem(revision: string | undefined, { syncs }: Tool): Pro
   return {
     message: `Flux treats \`revision\` as a branch name, but ${revision} is not a branch`,
     hint: 'Name a branch, such as main.',
-    ...(syncs && { certain: 'always' }),
+    certain: syncs ? 'always' : undefined,
   };
 }
 
@@ -96,7 +96,7 @@ function dnsProblem(cluster: ConfiguredCluster, { title, isPublished, syncs }: T
   return {
     message: `${cause}, and ${title} needs the cluster's DNS before it can install anything from Git`,
     hint: `${remedy}, or add your own DNS chart to \`bootstrap.releases\`.`,
-    ...(syncs && isPublished && !mayBringDns(cluster, kubernetes) && { certain: 'without-dns' }),
+    certain: syncs && isPublished && !mayBringDns(cluster, kubernetes) ? 'without-dns' : undefined,
   };
 }
 

@@ -126,7 +126,7 @@ function extensionUse(cluster: LintedCluster, node: NodeSpec): ExtensionUse {
     platform: node.platform,
     talos: node.talos,
     arch: node.image.arch,
-    ...(isVirtual(node) && { isVirtual: true }),
+    isVirtual: isVirtual(node) || undefined,
     isOwnInstaller: ownInstaller(node) !== undefined,
     isOwnFactory: (node.image.factory ?? ownInstaller(node)) !== undefined,
   };
@@ -187,8 +187,8 @@ function checkServiceDocuments(cluster: ConfiguredCluster): readonly Finding[] {
               ...byRule('service-config-without-extension'),
               message: `ExtensionServiceConfig ${name}: no extension of ${isOwn ? `\`${node.name}\`` : 'any node'} has that service, so the document has no effect`,
               hint: `Add the extension to \`image: {extensions: […]}\`${findFeature(name).kind === 'exact' ? `, or write it as a feature: \`features: {${name}: …}\`` : ''}.`,
-              ...(isOwn ? { node: node.name } : {}),
-              ...(where && { where }),
+              node: isOwn ? node.name : undefined,
+              where,
             } satisfies Finding,
           ];
         }),
@@ -256,7 +256,7 @@ function nodeFinding(cluster: LintedCluster, node: NodeSpec, finding: CatalogFin
   const { severity, rule, message, hint, certain } = finding;
   return findingAt(
     cluster,
-    { severity, rule, message, node: node.name, ...(hint !== undefined && { hint }), ...(certain && { certain }) },
+    { severity, rule, message, node: node.name, hint, certain },
     ...paths.map((path) => ['nodes', node.name, ...path]),
     ['nodes', node.name],
   );

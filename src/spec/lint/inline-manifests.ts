@@ -33,7 +33,7 @@ function checkDocument(cluster: ConfiguredCluster, node: NodeSpec, document: Pat
       message: `the inline manifest ${JSON.stringify(name)} is not YAML: Talos would create none of its objects`,
       hint: 'Look for an open bracket or quote, and for wrong indentation.',
       node: node.name,
-      ...(where && { where }),
+      where,
     };
   });
 }

@@ -129,8 +129,8 @@ function choiceOf(target: InstallTarget): DiskChoice {
       return { expression: target.match };
     case 'selector':
       return {
-        ...(target.selector['name'] !== undefined && { path: target.selector['name'] }),
-        ...(target.selector['type'] !== undefined && { type: target.selector['type'] }),
+        path: target.selector['name'],
+        type: target.selector['type'],
       };
     case 'none':
       return {};
@@ -248,7 +248,7 @@ function checkKernelArguments(cluster: ConfiguredCluster, node: NodeSpec, docume
       message,
       hint: 'Move the arguments to `image: {kernelArgs: […]}`.',
       node: node.name,
-      ...(where && { where }),
+      where,
     },
   ];
 }
@@ -271,7 +271,7 @@ function checkInstallExtensions(
       message,
       hint: 'List the extensions under `hardware`, `features` or `image: {extensions: […]}`.',
       node: node.name,
-      ...(where && { where }),
+      where,
     },
   ];
 }
@@ -289,7 +289,7 @@ function checkExtensionFiles(cluster: ConfiguredCluster, node: NodeSpec, documen
         message: `the file ${path} does nothing: Talos reads no list of extensions from disk`,
         hint: 'List the extensions under `hardware` or `image: {extensions: […]}`.',
         node: node.name,
-        ...(where && { where }),
+        where,
       } satisfies Finding,
     ];
   });

@@ -53,7 +53,7 @@ function checkInstallArguments(cluster: ConfiguredCluster, node: NodeSpec): read
           rule,
           message,
           node: node.name,
-          ...(hint !== undefined && { hint }),
+          hint,
         },
         { node, config: [IN_CONFIG], spec: [['nodes', node.name]] },
       ),

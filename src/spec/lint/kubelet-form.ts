@@ -55,5 +55,5 @@ function checkStaticPodDirectory(node: NodeSpec, documents: readonly PatchDocume
 }
 
 function warning(node: NodeSpec, where: Finding['where'], problem: Omit<Problem, 'severity'>): readonly Finding[] {
-  return [{ severity: 'warning', ...problem, node: node.name, ...(where && { where }) }];
+  return [{ severity: 'warning', ...problem, node: node.name, where }];
 }

@@ -114,5 +114,5 @@ function containerdProblem(node: NodeSpec, path: string): Problem | undefined {
 }
 
 function nodeFinding(node: NodeSpec, problem: Problem, where: SourcePosition | undefined): Finding {
-  return { ...problem, node: node.name, ...(where && { where }) };
+  return { ...problem, node: node.name, where };
 }

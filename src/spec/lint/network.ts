@@ -53,7 +53,7 @@ type LinkProblem = Omit<Finding, 'where' | 'frame' | 'node'>;
 
 function findingAtLink(cluster: LintedCluster, node: NodeSpec, link: EffectiveLink, problem: LinkProblem): Finding {
   const where = linkSourcePosition(cluster, node, link);
-  return { ...problem, node: node.name, ...(where && { where }) };
+  return { ...problem, node: node.name, where };
 }
 
 /** Talos reselects the node address for every new pod veth. With two candidates the address flips, and containerd dies. */

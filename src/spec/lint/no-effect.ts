@@ -41,7 +41,7 @@ function noEffectFindings(
       .map((path) => {
         const message = `\`${path.join('.')}\` has no effect${node === undefined ? '' : ` on \`${node}\``}: ${why}`;
         const problem = { ...byRule('no-effect'), message, hint: 'Remove the key.' } as const;
-        return findingAt(cluster, { ...problem, ...(node !== undefined && { node }) }, [...under, ...path]);
+        return findingAt(cluster, { ...problem, node }, [...under, ...path]);
       }),
   );
 }

@@ -6,7 +6,6 @@
 import { isDeepStrictEqual } from 'node:util';
 import type { SourcePosition } from '../../base/errors.ts';
 import { groupBy } from '../../base/node-names.ts';
-import { optional } from '../../base/record.ts';
 import type { ConfigHistory, EffectiveConfig } from '../../talos/effective/effective-config.ts';
 import type { Finding } from '../finding.ts';
 import type { Cluster, NodeSpec, Patch } from '../model.ts';
@@ -100,7 +99,7 @@ function checkNode(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
     const { message, hint, where } = conflict;
     const severity = key.isVital === true ? 'warning' : 'notice';
 
-    return [{ severity, rule: 'overridden-by-patch', node: node.name, message, hint, ...optional('where', where) }];
+    return [{ severity, rule: 'overridden-by-patch', node: node.name, message, hint, where }];
   });
 }
 

@@ -57,7 +57,7 @@ function checkMtuOverride(cluster: LintedCluster, node: NodeSpec, links: readonl
 function overrideFindingFields(cluster: LintedCluster, node: NodeSpec, link: EffectiveLink): Omit<Finding, 'message'> {
   const where = linkSourcePosition(cluster, node, link);
   const hint = 'Write the same value into the patch, or remove the link from the patches.';
-  return { severity: 'warning', rule: 'overridden-by-patch', hint, node: node.name, ...(where && { where }) };
+  return { severity: 'warning', rule: 'overridden-by-patch', hint, node: node.name, where };
 }
 
 function checkAddressOverride(

@@ -294,7 +294,7 @@ function routeKeys(node: NodeSpec): readonly PatchableKey[] {
     return [
       {
         ...own(node, 'links'),
-        ...(destination === undefined && { isVital: true }),
+        isVital: destination === undefined ? true : undefined,
         part,
         read: ({ links }) => (links.some((link) => link.routes.some(isSame)) ? [part] : []),
         fields: LINK_FIELDS,

@@ -49,7 +49,7 @@ function checkReadable(cluster: LintedCluster, node: NodeSpec): readonly Finding
     const hint =
       'Keep the patch readable with `${NAME}` for each secret, and declare the secret’s source under `variables`: `NAME: {sops: "FILE#KEY"}`.';
 
-    return [{ ...byRule('patch-encrypted'), message, hint, ...(where && { where }) } satisfies Finding];
+    return [{ ...byRule('patch-encrypted'), message, hint, where } satisfies Finding];
   });
   const broken = cluster.patchesOf(node).broken.map(
     ({ why, hint, where }) =>
@@ -57,7 +57,7 @@ function checkReadable(cluster: LintedCluster, node: NodeSpec): readonly Finding
         ...byRule('patch-unreadable'),
         message: `a patch cannot be read: ${why}`,
         hint,
-        ...(where && { where }),
+        where,
       }) satisfies Finding,
   );
 
@@ -90,7 +90,7 @@ function checkRepeated(cluster: LintedCluster, node: NodeSpec): readonly Finding
         message,
         hint,
         node: node.name,
-        ...(where && { where }),
+        where,
       } satisfies Finding,
     ];
   });
@@ -147,7 +147,7 @@ function checkEviction(cluster: ConfiguredCluster, node: NodeSpec): readonly Fin
         message,
         hint: `Set all of ${EVICTION_SIGNALS.join(', ')}, or \`mergeDefaultEvictionSettings: true\`.`,
         node: node.name,
-        ...(where && { where }),
+        where,
       } satisfies Finding,
     ];
   });

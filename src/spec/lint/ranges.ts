@@ -131,7 +131,7 @@ function checkOverlaps(cluster: ConfiguredCluster): readonly Finding[] {
           severity: isWhole ? 'error' : 'warning',
           rule: 'ranges-overlap',
           message,
-          ...(hint !== undefined && { hint }),
+          hint,
         } as const;
 
         return where === undefined ? findingIn(cluster, problem, origin) : { ...problem, where };
@@ -367,7 +367,7 @@ function advertisedWithHostBits(cluster: ConfiguredCluster, node: NodeSpec): rea
               rule: 'host-bits',
               message,
               node: node.name,
-              ...(where && { where }),
+              where,
             } satisfies Finding;
           }),
       ),

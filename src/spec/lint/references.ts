@@ -183,7 +183,7 @@ function checkRole(cluster: LintedCluster, node: NodeSpec): readonly Finding[] {
           message: `\`cluster.${key}\` is set on the worker \`${node.name}\`, which does not run that component`,
           hint: 'Move the patch to a class of control planes.',
           node: node.name,
-          ...(where && { where }),
+          where,
         } satisfies Finding,
       ];
     });

@@ -48,7 +48,7 @@ export function fatalSettings(...settings: readonly SettingMatcher[]): Pick<Prob
 /** Creates a finding, positioned at the first of the given paths that is set in the file. */
 export function findingAt(cluster: Cluster, problem: Problem, ...paths: readonly Path[]): Finding {
   const where = firstSourcePosition(cluster, ...paths);
-  return { ...problem, ...(where && { where }) };
+  return { ...problem, where };
 }
 
 export function firstSourcePosition(cluster: Cluster, ...paths: readonly Path[]): SourcePosition | undefined {
@@ -72,7 +72,7 @@ export interface ConfigOrigin {
 
 export function findingIn(cluster: LintedCluster, problem: Problem, origin: ConfigOrigin): Finding {
   const where = patchPosition(cluster, origin) ?? firstSourcePosition(cluster, ...origin.spec);
-  return { ...problem, ...(where && { where }) };
+  return { ...problem, where };
 }
 
 /** The source position in the node's last patch that sets one of the paths. */

@@ -139,7 +139,7 @@ function checkPatches(cluster: LintedCluster): readonly Finding[] {
           message,
           hint,
           node: node.name,
-          ...(where && { where }),
+          where,
         } satisfies Finding;
       });
     }),

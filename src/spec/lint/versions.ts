@@ -53,7 +53,7 @@ function checkKubernetes(cluster: LintedCluster): readonly Finding[] {
     lintKubernetes(node.talos, node.kubernetes).map(({ severity, rule, message, hint }) =>
       findingAt(
         cluster,
-        { severity, rule, message, ...(hint !== undefined && { hint }), ...nodeIfOverridden(cluster, node) },
+        { severity, rule, message, hint, ...nodeIfOverridden(cluster, node) },
         ['nodes', node.name, 'kubernetes'],
         ['kubernetes'],
       ),
@@ -84,7 +84,7 @@ function checkTalos(cluster: LintedCluster): readonly Finding[] {
             severity: severity === 'error' ? 'warning' : severity,
             rule,
             message,
-            ...(hint !== undefined && { hint }),
+            hint,
           }),
       ),
     ];

@@ -24,7 +24,7 @@ function checkLink(cluster: ConfiguredCluster, node: NodeSpec, link: EffectiveLi
       message: `\`hardwareAddr: ${describeSelector(link.selector)}\` of \`${node.name}\` also matches the link's VLANs, so its addresses and routes can end up on a VLAN`,
       hint: 'Add `physical: true` to the selector.',
       node: node.name,
-      ...(where && { where }),
+      where,
     },
   ];
 }

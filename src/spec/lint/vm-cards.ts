@@ -61,7 +61,7 @@ function checkMtus(cluster: ConfiguredCluster, node: NodeSpec): readonly Finding
     const message = `\`${node.name}\` sets the MTU ${link.mtu} on ${describeLink(link.selector)}, but that network card supports at most ${limit}`;
     const hint = 'Set `mtu` only under `proxmox`: the link inherits that MTU.';
     const where = linkSourcePosition(cluster, node, link);
-    return [{ ...byRule('vm-mtu'), message, hint, node: node.name, ...(where && { where }) }];
+    return [{ ...byRule('vm-mtu'), message, hint, node: node.name, where }];
   });
 }
 

@@ -1,5 +1,4 @@
 /** Checks volume disk selectors that are missing, use unstable names, match no disk, or choose a disk with no free space. */
-import { optional } from '../../base/record.ts';
 import { directoryPatchText } from '../../catalog/features/documents.ts';
 import { isAtLeastMinor } from '../../catalog/version.ts';
 import { byRule } from '../../reference/rules/rules.ts';
@@ -50,7 +49,7 @@ function checkUserDisks(cluster: ConfiguredCluster, node: NodeSpec): readonly Fi
   const config = cluster.configOf(node);
 
   return (config?.userDisks ?? []).flatMap((path): readonly Finding[] => {
-    const place = () => ({ node: node.name, ...optional('where', userDiskPosition(cluster, node, path)) });
+    const place = () => ({ node: node.name, where: userDiskPosition(cluster, node, path) });
     if (path === installPathOf(config?.install)) return [{ ...sharedDiskProblem(node.name, path), ...place() }];
 
     const subject = `\`machine.disks\` of \`${node.name}\``;
@@ -111,7 +110,7 @@ function volumeFinding(
   const where =
     documentPosition(cluster, node, { kind, name }, inPatch) ??
     firstSourcePosition(cluster, [...path, 'disk', 'match'], [...path, 'disk'], path, ['nodes', node.name]);
-  return { ...problem, node: node.name, ...(where && { where }) };
+  return { ...problem, node: node.name, where };
 }
 
 /** NVMe numbers change between boots. A volume selected this way has ended up on a Ceph OSD's disk. */

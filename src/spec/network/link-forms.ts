@@ -82,10 +82,10 @@ export function linkForm(link: Link): LinkForm {
     }),
     type,
     choice: choiceOf(link, type),
-    ...(link.name !== undefined && { ownName: link.name }),
+    ownName: link.name,
     options: isRecord(wireguard) ? wireguard : options,
     ports: portsOf(grouped),
-    ...(typeof master === 'string' && { master }),
+    master: typeof master === 'string' ? master : undefined,
     vlans: link.vlans.map(vlanForm),
     isIgnored: ignore === true,
   };
@@ -146,7 +146,7 @@ export function exactMac(selector: LinkFields): string | undefined {
 
 function vlanForm(words: LinkFields): VlanForm {
   const { vlanId, vlanID, name, ...rest } = words;
-  return { ...addressing(rest), id: vlanID ?? vlanId, ...(typeof name === 'string' && { name }) };
+  return { ...addressing(rest), id: vlanID ?? vlanId, name: typeof name === 'string' ? name : undefined };
 }
 
 function addressing(words: LinkFields): Addressing {
@@ -185,8 +185,8 @@ function routeForm(words: LinkFields): DesiredRoute {
   const target = typeof destination === 'string' && !isDefaultDestination(destination) ? destination : undefined;
 
   return {
-    ...(target !== undefined && { destination: target }),
-    ...(typeof gateway === 'string' && { gateway }),
+    destination: target,
+    gateway: typeof gateway === 'string' ? gateway : undefined,
     rest,
   };
 }

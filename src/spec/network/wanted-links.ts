@@ -83,7 +83,7 @@ function findLinks(node: NodeSpec, vip: string | undefined): readonly DesiredLin
         return { ...vlan, ...placed, name: vlanName, dhcp: placed.dhcp ?? false, isPrimary: carries };
       }),
       ports: ports[index] ?? [],
-      ...(masterName !== undefined && { masterName }),
+      masterName,
       isBridgePort: forms.some(({ type }, group) => type === 'bridge' && names[group] === masterName),
       ...(!isImplied ? { index } : index > 0 && { index: index - 1 }),
       isAnyPhysical: isImplied && index === 0 && form.choice.kind === 'selector',
@@ -197,7 +197,7 @@ function emptyLinkForm(choice: LinkChoice): LinkForm {
   return {
     type: 'physical',
     choice,
-    ...(choice.kind === 'name' && { ownName: choice.name }),
+    ownName: choice.kind === 'name' ? choice.name : undefined,
     options: {},
     ports: [],
     vlans: [],

@@ -24,7 +24,7 @@ export interface PlacedFinding {
   /** The probable correction of a misspelt value. */
   readonly suggestedValue?: string;
   /** Where a value starts that may be a secret, so that code frames mask it. */
-  readonly hiddenFrom?: SourcePosition | undefined;
+  readonly hiddenFrom?: SourcePosition;
 }
 
 /** `guessedPaths` are the keys that stand in for misspelt ones. The guess may be wrong, so their values are not quoted. */
@@ -97,8 +97,8 @@ function unknownKey(context: Context, parent: Path, key: string): PlacedFinding 
   return {
     path,
     hiddenFrom: where && { ...where, column: where.column + `${key}: `.length },
-    finding: { ...byRule('unknown-key'), message, hint, ...(where && { where }), ...nodeOf(path) },
-    ...(guess !== undefined && elsewhere === undefined && { suggestedPath: [...parent, guess] }),
+    finding: { ...byRule('unknown-key'), message, hint, where, ...nodeOf(path) },
+    suggestedPath: guess !== undefined && elsewhere === undefined ? [...parent, guess] : undefined,
   };
 }
 
@@ -130,7 +130,7 @@ function missingKey(context: Context, path: Path): PlacedFinding {
 
   return {
     path,
-    finding: { ...byRule('missing-key'), message, ...(where && { where }), ...nodeOf(path) },
+    finding: { ...byRule('missing-key'), message, where, ...nodeOf(path) },
   };
 }
 
@@ -145,7 +145,7 @@ function invalidNameFinding(
 
   return {
     path,
-    finding: { ...byRule('invalid-name'), message, ...(where && { where }), ...nodeOf(path) },
+    finding: { ...byRule('invalid-name'), message, where, ...nodeOf(path) },
   };
 }
 
@@ -161,12 +161,12 @@ function invalidValueFinding(context: Context, path: Path, issue: Issue): Placed
   return {
     path,
     hiddenFrom: isHidden ? where : undefined,
-    ...(suggestedValue !== undefined && { suggestedValue }),
+    suggestedValue,
     finding: {
       ...byRule('invalid-value'),
       message,
-      ...(hint !== undefined && { hint }),
-      ...(where && { where }),
+      hint,
+      where,
       ...nodeOf(path),
     },
   };

@@ -5,7 +5,7 @@ export const WEEKDAYS = ['sun', 'mon', 'tue', 'wed', 'thu', 'fri', 'sat'] as con
 export const HOURS = /^([01]\d|2[0-3]):([0-5]\d)-([01]\d|2[0-4]):([0-5]\d)$/;
 
 interface WrittenWindow {
-  readonly days?: readonly (typeof WEEKDAYS)[number][] | undefined;
+  readonly days?: readonly (typeof WEEKDAYS)[number][];
   readonly hours: string;
   readonly timezone: string;
 }

@@ -96,7 +96,7 @@ async function pullLegacy(
 }
 
 async function* installerProgress(
-  messages: AsyncIterable<{ readonly progress?: LifecycleServiceInstallProgress | undefined }>,
+  messages: AsyncIterable<{ readonly progress?: LifecycleServiceInstallProgress }>,
 ): AsyncGenerator<InstallerProgress, void, undefined> {
   for await (const { progress } of messages) {
     const response = progress?.response;

@@ -81,7 +81,7 @@ async function applyConfiguration(
     mode: APPLY_MODES[request.mode],
     dryRun: request.dryRun ?? false,
     // Omit the timeout unless given, because zero means "roll back at once".
-    ...(request.tryTimeoutMs === undefined ? {} : { tryModeTimeout: durationFromMs(request.tryTimeoutMs) }),
+    tryModeTimeout: request.tryTimeoutMs === undefined ? undefined : durationFromMs(request.tryTimeoutMs),
   };
   const reply = await callUnary(caller, {
     call,

@@ -7,7 +7,7 @@ import type { Caller, UnaryCall } from '../caller.ts';
 import { redactServerMessage, TalosApiError } from '../errors.ts';
 
 interface Element {
-  readonly metadata?: Metadata | undefined;
+  readonly metadata?: Metadata;
 }
 
 /** Makes a unary call and returns the only element of its reply. */

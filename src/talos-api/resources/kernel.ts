@@ -32,7 +32,7 @@ export const kernelParamKind: ResourceKind<KernelParam> = defineKind({
   map: (spec, { id }) => ({
     id,
     current: spec.current,
-    ...(spec.default !== '' && { original: spec.default }),
+    original: spec.default !== '' ? spec.default : undefined,
     isUnsupported: spec.unsupported,
   }),
 });

@@ -28,7 +28,7 @@ export function defineKind<S extends z.ZodType, T>(options: {
   return {
     namespace,
     type,
-    ...(id === undefined ? {} : { id }),
+    id,
     decode({ metadata, spec }) {
       const parsed = (isRecord(spec) ? checked.get(spec) : undefined) ?? schema.safeParse(spec);
       if (isRecord(spec)) checked.set(spec, parsed);

@@ -47,7 +47,7 @@ export const staticPodStatusKind: ResourceKind<StaticPodStatus> = defineKind({
     ...startTimeField(containerStatuses?.[0]?.state?.running?.startedAt),
     isReady: (conditions ?? []).some(({ type, status }) => type === 'Ready' && status === 'True'),
     ...imageField(containerStatuses?.[0]?.image),
-    ...(containerStatuses?.[0]?.state?.terminated && { hasEnded: true as const }),
+    hasEnded: containerStatuses?.[0]?.state?.terminated ? (true as const) : undefined,
     waiting: (containerStatuses ?? []).flatMap(({ state }) => {
       const waiting = state?.waiting;
       return waiting === undefined || waiting === null

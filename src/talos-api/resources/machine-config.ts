@@ -47,7 +47,7 @@ export async function readActiveAndStoredConfigs(
   const { namespace, type, decode } = machineConfigKind;
   const all = await session.listResources({ namespace, type }, options);
   const [active, persistent] = ['v1alpha1', 'persistent'].map((id) => all.find(({ metadata }) => metadata.id === id));
-  return active && { active: decode(active), ...(persistent && { persistent: decode(persistent) }) };
+  return active && { active: decode(active), persistent: persistent && decode(persistent) };
 }
 
 /**

@@ -2,7 +2,7 @@
  * Says what the kernel, a device or a program keeps of a setting after an edit. The table of settings names each setting's memory. Sources: siderolabs/talos v1.14.1 internal/app/machined/pkg/controllers, named at
  * each entry. The scenarios `laws` and `single-laws` hold them against real nodes.
  */
-import { optional } from '../../base/record.ts';
+import { withoutUndefined } from '../../base/record.ts';
 import { listAt, mapAt, textAt, textsAt, valueAt } from '../effective/accessors.ts';
 import { documentsOf, type ConfigDocuments } from '../effective/documents.ts';
 import { effectiveConfig, type EffectiveConfig } from '../effective/effective-config.ts';
@@ -206,17 +206,17 @@ export function transitionsOf(
     const to = later.get(key);
     if (from === to) return [];
 
-    const shown = {
-      ...optional('from', shownMemoryValue(memory, key, from)),
-      ...optional('to', shownMemoryValue(memory, key, to)),
-    };
+    const shown = withoutUndefined({
+      from: shownMemoryValue(memory, key, from),
+      to: shownMemoryValue(memory, key, to),
+    });
     const transition = {
       memory,
       // A udev rule has no name, so the rule itself is its key.
       key: memory === 'udev' ? digest(key) : key,
-      ...optional('from', from && digest(from)),
-      ...optional('to', to && digest(to)),
-      ...(behaviour.placeOf !== undefined && { shown }),
+      from: from && digest(from),
+      ...(to !== undefined && { to: to && digest(to) }),
+      shown: behaviour.placeOf === undefined ? undefined : shown,
     };
 
     return (behaviour.refine === undefined ? transition : behaviour.refine(transition, before, after)) ?? [];
@@ -238,7 +238,7 @@ export function aftereffectsOf(transition: Transition, earlier: readonly Afteref
   // A module keeps its first parameters through any number of edits. Pods that started since have the value in between.
   const kept = earlier.find((entry) => entry.kind === 'stays' && isSameSubject(entry, transition));
   const from = kept !== undefined && memory === 'module' ? kept.from : transition.from;
-  const digests = { memory, key, ...optional('from', from), ...optional('to', to) };
+  const digests = { memory, key, from, ...(to !== undefined && { to }) };
 
   const consequences = BEHAVIOURS[memory].consequences({ ...rest, ...digests, ...shown });
   return consequences.map((consequence) => ({ ...consequence, ...digests }));
@@ -258,7 +258,7 @@ function hostEntriesOf({ legacy, all }: ReadConfig): readonly string[] {
 }
 
 function stays(text: string, instead?: string): Consequence {
-  return { kind: 'stays', text, ...optional('instead', instead) };
+  return { kind: 'stays', text, ...(instead !== undefined && { instead }) };
 }
 
 function podsKeep(text: string): Consequence {

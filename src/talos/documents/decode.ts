@@ -3,7 +3,6 @@
  * and validation checks their meaning.
  */
 import { IchorError } from '../../base/errors.ts';
-import { optional } from '../../base/record.ts';
 import { nearest } from '../../catalog/nearest.ts';
 import { isOfKnownMinor, isBeyondTables } from '../../catalog/versions.ts';
 import { assemble } from '../values/assemble.ts';
@@ -129,8 +128,7 @@ function problemsOf(root: YamlNode, reason: unknown, context: ReadContext): read
     document: identity,
     path,
     message: `${identity.kind} of Talos ${context.minor} has no key ${JSON.stringify(key)} here`,
-    ...(nearest === undefined ? {} : { hint: `Did you mean ${nearest}?` }),
-    ...optional('hint', olderKeyHint(context.table, identity.kind, path)),
+    hint: olderKeyHint(context.table, identity.kind, path) ?? (nearest && `Did you mean ${nearest}?`),
     position: positionAt(target, path),
   }));
 }

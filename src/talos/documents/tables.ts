@@ -209,7 +209,7 @@ function parseShape(raw: RawShapes, name: string): TypeShape {
     ownFormat: shape.ownFormat ?? false,
     ownMerge: shape.ownMerge ?? false,
     ownWrite: shape.ownWrite ?? false,
-    ...(shape.shorthand !== undefined && { shorthand: shape.shorthand }),
+    shorthand: shape.shorthand,
   };
 }
 

@@ -116,7 +116,7 @@ export function effectiveConfig(documents: readonly unknown[]): EffectiveConfig 
     kubeSpan: hasKubeSpan(config),
     mesh: effectiveMesh(config),
     firewall: effectiveFirewall(config),
-    ...(installer !== undefined && { installer }),
+    installer,
     install: installTarget(config),
     volumes: effectiveVolumes(config),
     userDisks: listAt(legacy, 'machine', 'disks').flatMap((disk) => textAt(disk, 'device') ?? []),
@@ -131,7 +131,7 @@ export function effectiveConfig(documents: readonly unknown[]): EffectiveConfig 
 
 export function etcdOf({ legacy }: ConfigDocuments): EffectiveConfig['etcd'] {
   const image = textAt(legacy, 'cluster', 'etcd', 'image');
-  return { args: Object.keys(mapAt(legacy, 'cluster', 'etcd', 'extraArgs')), ...(image ? { image } : {}) };
+  return { args: Object.keys(mapAt(legacy, 'cluster', 'etcd', 'extraArgs')), image: image || undefined };
 }
 
 function linksOf({ legacy, all }: ConfigDocuments, documents: readonly ConfigRecord[]): readonly EffectiveLink[] {

@@ -226,7 +226,7 @@ function deviceSettings(value: unknown): Omit<LinkEntry, 'selector' | 'isVirtual
     isRouteLeased: isDhcpEnabled && options['ipv4'] !== false,
     addresses: [...addressesOf(value), ...(textAt(value, 'cidr') === undefined ? [] : [textAt(value, 'cidr') ?? ''])],
     vips: vip === undefined || vip === '' ? [] : [vip],
-    ...(typeof mtu === 'number' && mtu > 0 && { mtu }),
+    mtu: typeof mtu === 'number' && mtu > 0 ? mtu : undefined,
     routes: listAt(value, 'routes').map(routeOf),
   };
 }
@@ -246,8 +246,8 @@ function routeOf(value: unknown): EffectiveRoute {
   const metric = valueAt(value, 'metric');
 
   return {
-    ...(!['', '0.0.0.0/0', '::/0'].includes(network) && { network }),
-    ...(gateway !== undefined && { gateway }),
-    ...(typeof metric === 'number' && { metric }),
+    network: !['', '0.0.0.0/0', '::/0'].includes(network) ? network : undefined,
+    gateway,
+    metric: typeof metric === 'number' ? metric : undefined,
   };
 }

@@ -1,7 +1,6 @@
 /** The host settings of a machine config: time, names, kernel, files, mounts and disk keys. */
 import type { ConfigDocuments } from './documents.ts';
 import { isRecord, listAt, mapAt, textAt, textsAt, valueAt } from './accessors.ts';
-import { optional } from '../../base/record.ts';
 
 export interface EffectiveHost {
   /** The static host name, which may have a domain. */
@@ -85,7 +84,7 @@ export function effectiveHost(config: ConfigDocuments): EffectiveHost {
       .filter((volume) => volume['volumeType'] !== 'directory' && valueAt(volume, 'mount', 'secure') !== false)
       .flatMap((volume) => textAt(volume, 'name') ?? []),
     encrypted: encryptedVolumes(config),
-    ...optional('defaultRuntime', defaultRuntimeOf(config)),
+    defaultRuntime: defaultRuntimeOf(config),
     isolatesWorkloads: one('SecurityProfileConfig')['workloadIsolation'] === true,
     hasLaxApi: ['rbac', 'apidCheckExtKeyUsage'].some((name) => valueAt(machine, 'features', name) === false),
   };

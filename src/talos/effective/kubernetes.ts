@@ -1,6 +1,5 @@
 /** The Kubernetes settings of a machine config: endpoint, address ranges, CNI and component arguments. */
 import { KUBERNETES_API_PORT } from '../../base/kubernetes-port.ts';
-import { optional } from '../../base/record.ts';
 import type { ConfigDocuments } from './documents.ts';
 import type { ConfigRecord } from './accessors.ts';
 import { isRecord, listAt, mapAt, textAt, textsAt, valueAt } from './accessors.ts';
@@ -85,23 +84,23 @@ export function effectiveKubernetes(config: ConfigDocuments): EffectiveKubernete
   ];
 
   return {
-    ...(endpoint !== undefined && { endpoint }),
+    endpoint,
     apiPort: typeof port === 'number' && port > 0 ? port : KUBERNETES_API_PORT,
     pods: firstNonEmpty(textsAt(cluster, 'network', 'podSubnets'), textsAt(network, 'podSubnets')),
     services: effectiveServiceSubnets(config, parts),
     cni: cniOf(config),
-    ...optional('flannelPort', flannelPortOf(one('KubeFlannelCNIConfig'))),
+    flannelPort: flannelPortOf(one('KubeFlannelCNIConfig')),
     coreDns: valueAt(cluster, 'coreDNS', 'disabled') !== true && one('KubeCoreDNSConfig')['enabled'] !== false,
-    ...optional('clusterDns', clusterDnsOf(config, parts.kubelet)),
+    clusterDns: clusterDnsOf(config, parts.kubelet),
     taintsControlPlane: config.has('KubeNodeConfig')
       ? CONTROL_PLANE in mapAt(one('KubeNodeConfig'), 'taints')
       : (cluster['allowSchedulingOnControlPlanes'] ?? cluster['allowSchedulingOnMasters']) !== true,
-    ...optional('access', apiAccessSettings(config, parts.apiServer)),
+    access: apiAccessSettings(config, parts.apiServer),
     kubeProxy: valueAt(cluster, 'proxy', 'disabled') !== true && one('KubeProxyConfig')['enabled'] !== false,
     kubePrism,
-    ...(kubePrism && {
-      kubePrismPort: Number(valueAt(features, 'kubePrism', 'port') ?? one('KubePrismConfig')['port']) || KUBEPRISM_PORT,
-    }),
+    kubePrismPort: kubePrism
+      ? Number(valueAt(features, 'kubePrism', 'port') ?? one('KubePrismConfig')['port']) || KUBEPRISM_PORT
+      : undefined,
     domain: textAt(cluster, 'network', 'dnsDomain') || textAt(network, 'dnsDomain') || 'cluster.local',
     forwardsDnsToHost: [features, one('ResolverConfig')].some(
       (part) => valueAt(part, 'hostDNS', 'forwardKubeDNSToHost') === true,
@@ -169,7 +168,7 @@ function effectiveComponents({ legacy, one }: ConfigDocuments): EffectiveKuberne
     return {
       args: { ...argsOf(old), ...argsOf(document) },
       config: { ...mapAt(old, configKey), ...mapAt(document, 'config') },
-      ...(image !== undefined && { image }),
+      image,
     };
   };
   const cluster = mapAt(legacy, 'cluster');
@@ -252,7 +251,7 @@ function nodeMaskOf(network: ConfigRecord, { args }: EffectiveComponent): Effect
   const both = args['node-cidr-mask-size']?.at(-1);
   const ipv4 = numberOf(args['node-cidr-mask-size-ipv4']?.at(-1), both, network['nodeCIDRMaskSizeIPv4']);
   const ipv6 = numberOf(args['node-cidr-mask-size-ipv6']?.at(-1), both, network['nodeCIDRMaskSizeIPv6']);
-  return { ...(ipv4 !== undefined && { ipv4 }), ...(ipv6 !== undefined && { ipv6 }) };
+  return { ipv4, ipv6 };
 }
 
 function firstNonEmpty(...lists: readonly (readonly string[])[]): readonly string[] {

@@ -63,14 +63,14 @@ function joinLinks(one: EffectiveLink, other: EffectiveLink): EffectiveLink {
     isRouteLeased: one.isRouteLeased || other.isRouteLeased,
     addresses: [...new Set([...one.addresses, ...other.addresses])],
     vips: [...new Set([...one.vips, ...other.vips])],
-    ...(mtu !== undefined && { mtu }),
+    mtu,
     routes: [...one.routes, ...other.routes],
     isVirtual: one.isVirtual || other.isVirtual,
-    ...(parent !== undefined && { parent }),
-    ...(bond !== undefined && { bond }),
+    parent,
+    bond,
     ...(portMacs !== undefined && { portMacs }),
     ...(portNames !== undefined && { portNames }),
-    ...((one.selectsOwnVlans ?? other.selectsOwnVlans) === true && { selectsOwnVlans: true }),
+    selectsOwnVlans: (one.selectsOwnVlans ?? other.selectsOwnVlans) === true ? true : undefined,
     isConfigured: one.isConfigured || other.isConfigured,
   };
 }

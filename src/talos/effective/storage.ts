@@ -63,10 +63,10 @@ function volumeOf(kind: EffectiveVolume['kind'], document: ConfigRecord): Effect
   return {
     kind,
     name: textAt(document, 'name') ?? '',
-    ...(match !== undefined && match !== '' && { match }),
-    ...(maxSize !== undefined && maxSize !== null && maxSize !== '' && { maxSize: String(maxSize) }),
+    match: match !== undefined && match !== '' ? match : undefined,
+    maxSize: maxSize !== undefined && maxSize !== null && maxSize !== '' ? String(maxSize) : undefined,
     type: type === 'disk' || type === 'directory' ? type : 'partition',
-    ...(type !== undefined && !['', 'partition', 'disk', 'directory'].includes(type) && { hasUnknownType: true }),
+    hasUnknownType: type !== undefined && !['', 'partition', 'disk', 'directory'].includes(type) ? true : undefined,
   };
 }
 

@@ -90,7 +90,7 @@ export function noticeRule(since: TalosMinor, path: string, notice: string): Mig
 export function target(kind: string, fields: Readonly<Record<string, Node | PlainValue>>, name?: string): Target {
   return {
     kind,
-    ...(name === undefined ? {} : { name }),
+    name,
     fields: Object.entries(fields).map(([path, value]) => ({ path: path.split('.'), value })),
   };
 }
@@ -106,7 +106,7 @@ export function entryTarget(
 }
 
 export function deletion(kind: string, name?: string): Target {
-  return { kind, ...(name === undefined ? {} : { name }), fields: [], isDelete: true };
+  return { kind, name, fields: [], isDelete: true };
 }
 
 export function recordOf(value: unknown): Readonly<Record<string, unknown>> {

@@ -179,7 +179,7 @@ function createMergeSettings({ minor, patch, table }: ReadContext, options: Patc
     table,
     keepsSelectors,
     quiet: new SkippableTypes(minor, table),
-    ...(keepsSelectors && options.shared !== undefined && { memo: new MergeMemo(options.shared) }),
+    memo: keepsSelectors && options.shared !== undefined ? new MergeMemo(options.shared) : undefined,
   };
 }
 
@@ -357,7 +357,7 @@ function withPatchName<Result>(name: string, step: () => Result): Result {
   } catch (error) {
     if (!(error instanceof PatchRefused) || name === 'the patch') throw error;
     const { stage, message, hint, cause } = error;
-    throw new PatchRefused(stage, `${name}: ${message}`, { cause, ...(hint === undefined ? {} : { hint }) });
+    throw new PatchRefused(stage, `${name}: ${message}`, { cause, hint });
   }
 }
 

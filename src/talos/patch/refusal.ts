@@ -27,7 +27,7 @@ export function atStage<Result>(stage: PatchStage, what: string, step: () => Res
     const hint = error instanceof IchorError ? error.hint : undefined;
     throw new PatchRefused(stage, `${what}: ${messageOf(error)}`, {
       cause: error,
-      ...(hint === undefined ? {} : { hint }),
+      hint,
     });
   }
 }

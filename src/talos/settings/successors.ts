@@ -49,7 +49,7 @@ export interface OlderForm {
   readonly field: string;
   /** The setting's path, at or below `field`. */
   readonly path: string;
-  readonly item?: string | undefined;
+  readonly item?: string;
 }
 
 /** The setting as a field of the old form. Undefined if it has none that reads alike. */

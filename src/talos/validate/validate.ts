@@ -133,7 +133,7 @@ function createRuleContext(report: Report, options: ValidateOptions): RuleContex
       document: owner === undefined ? undefined : identityOf(owner),
       path: field.path,
       message,
-      ...(clash === undefined ? {} : { clash: clash.path }),
+      clash: clash?.path,
       position: owner === undefined ? undefined : positionAt(owner.node, field.path),
     });
   };

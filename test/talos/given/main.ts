@@ -7,7 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { IchorError, messageOf } from '../../../src/base/errors.ts';
 import { isProcessAlive, tryFileLock } from '../../../src/base/file-lock.ts';
-import { optional } from '../../../src/base/record.ts';
+import { withoutUndefined } from '../../../src/base/record.ts';
 import { readTextFileIfThere } from '../../../src/base/text-file.ts';
 import { runOnGiven, type Request } from './sequence.ts';
 import { readTestFile } from './test-file.ts';
@@ -57,15 +57,14 @@ function readArguments(): { readonly path: string; readonly keepsStack: boolean;
   try {
     const { values } = parseArgs({ options });
     const items = (flag: 'at' | 'confirm' | 'only') => (values[flag] ?? []).flatMap((value) => value.split(','));
-    const version = <Part extends 'talos' | 'kubernetes'>(part: Part, value?: string) =>
-      optional(part, value?.replace(/^v?/, 'v'));
+    const version = (value?: string) => value?.replace(/^v?/, 'v');
     const pairs = items('at').map((pair) => pair.split('='));
     if (pairs.some(([, ip = '']) => isIP(ip) === 0)) throw new Error('--at takes NODE=IP');
 
-    const upgrades = {
-      ...version('talos', values['upgrade-talos']),
-      ...version('kubernetes', values['upgrade-kubernetes']),
-    };
+    const upgrades = withoutUndefined({
+      talos: version(values['upgrade-talos']),
+      kubernetes: version(values['upgrade-kubernetes']),
+    });
 
     // npm runs scripts in the checkout, and names the user's folder in INIT_CWD.
     const path = resolve(process.env['INIT_CWD'] ?? '.', values.file ?? '');

@@ -20,7 +20,7 @@ export const talosconfigOnly: Scenario = {
   minutes: 45,
   async run(lab) {
     // The simulator has no sockets for talosctl. `test/contract/health/talosconfig-faults.test.ts` has its faults.
-    const stages = lab.isReal
+    const stages: Record<string, (lab: Lab) => Promise<void>> = lab.isReal
       ? { bringUpWithTalosctl, healthy, expired, ...faultStages, lostQuorum }
       : { bringUp: () => lab.bringUp().then(() => writeTalosconfig(lab)), healthy, lostQuorum };
     await runStages(lab, stages, undefined, async () => {});

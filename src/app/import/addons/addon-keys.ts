@@ -12,8 +12,8 @@ import { ImportedSecret } from './reading.ts';
 
 export interface RunningAddons {
   /** The settings for `network.cni`. Values here and in `gitops` may be `undefined` or an `ImportedSecret`. */
-  readonly cni?: Fields | undefined;
-  readonly gitops?: Fields | undefined;
+  readonly cni?: Fields;
+  readonly gitops?: Fields;
   readonly bootstrap?: Fields;
   /** What the GitOps tool deploys. */
   readonly charts?: readonly DeployedChart[];
@@ -32,7 +32,7 @@ export function withAddons(
     const taken = new Set(all.map(({ name }) => name));
     let { name } = secret;
     while (taken.has(name)) name = `${name}_2`;
-    all.push({ name, value: secret.reveal(), ...(file !== undefined && { file }) });
+    all.push({ name, value: secret.reveal(), file });
     return file === undefined ? { env: name } : { sops: `${file}#${name}` };
   };
   const written = (fields: Fields): Fields =>

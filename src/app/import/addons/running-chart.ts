@@ -15,11 +15,11 @@ import type { KnownSecrets } from './public-values.ts';
 
 export interface RunningChart {
   readonly release: string;
-  readonly version?: string | undefined;
+  readonly version?: string;
   /** The values may contain secrets. */
   readonly values: Fields;
   /** The chart's source. Flux and Argo CD record it; Helm does not. */
-  readonly location?: ChartLocation | undefined;
+  readonly location?: ChartLocation;
   /** Chart inputs that cannot be read from the cluster, or that the cluster file cannot express. */
   readonly unknown: readonly string[];
   readonly isInstalledByIchor?: boolean;

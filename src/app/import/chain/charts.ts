@@ -2,7 +2,7 @@
 import { argoCharts } from '../../../addons/git/argo-charts.ts';
 import { fluxCharts } from '../../../addons/git/flux-charts.ts';
 import { hasUnknownForm, type GitChart, type GitDocument, type GitFiles } from '../../../addons/git/held-chart.ts';
-import { optional, type Fields } from '../../../base/record.ts';
+import type { Fields } from '../../../base/record.ts';
 import type { ListKind } from '../../../kubernetes/installations.ts';
 import { leavesOf } from '../../../spec/lint/values-problem.ts';
 
@@ -90,8 +90,8 @@ export function crdSourcesFor(
     const item = {
       name: chartName(chart),
       ...location,
-      ...optional('version', chart.version),
-      ...optional('values', need.values),
+      ...(chart.version !== undefined && { version: chart.version }),
+      ...(need.values !== undefined && { values: need.values }),
     };
 
     return { chart, item, keys };

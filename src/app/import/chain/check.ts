@@ -33,7 +33,7 @@ async function readSurroundingClone(host: Host, cluster: Cluster): Promise<GitFi
 }
 
 export interface ChainCheck {
-  readonly checkChain?: ((cluster: Cluster) => Promise<readonly Finding[]>) | undefined;
+  readonly checkChain?: (cluster: Cluster) => Promise<readonly Finding[]>;
 }
 
 /** Adds what a new cluster's chain would run into, as findings and as comments. A file with errors is not checked. */
@@ -66,7 +66,7 @@ export async function withChainFindings<Report extends ImportReport>(
     severity,
     rule,
     message,
-    ...(hint && { hint }),
+    hint: hint || undefined,
   }));
 
   return { ...report, notes, text: withFixComments(report.text, toFix, CLUSTER_FILE), chainFindings };

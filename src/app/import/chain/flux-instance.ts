@@ -3,7 +3,7 @@
  * has the same settings under `instance`. Git takes the object over at the first sync.
  */
 import { nameOf, isOfGroup, type GitDocument } from '../../../addons/git/held-chart.ts';
-import { fieldsOf, optional } from '../../../base/record.ts';
+import { fieldsOf } from '../../../base/record.ts';
 import type { ImportNote } from '../../../spec/import/note.ts';
 import { chartName, type DeployedChart } from './charts.ts';
 import { nearest } from './clone.ts';
@@ -53,7 +53,13 @@ export function withFluxInstance(
   };
 
   // The two charts are released together.
-  const item = { name: chart.name, namespace, chart: CHART, ...optional('version', operator?.version), values };
+  const item = {
+    name: chart.name,
+    namespace,
+    chart: CHART,
+    ...(operator?.version !== undefined && { version: operator?.version }),
+    values,
+  };
   const added = hasOperator || operator === undefined ? [] : [operator];
 
   return {

@@ -2,7 +2,7 @@
 import { documentsOf, resolveInRepository, type GitDocument } from '../../../addons/git/held-chart.ts';
 import { readRepositoryCharts } from '../../../addons/git/repository-charts.ts';
 import { IchorError } from '../../../base/errors.ts';
-import { optional, type Fields } from '../../../base/record.ts';
+import { withoutUndefined, type Fields } from '../../../base/record.ts';
 import type { ImportNote } from '../../../spec/import/note.ts';
 import { INSTALL_KEYS } from '../../../spec/lint/bootstrap.ts';
 import { firstSourcePosition } from '../../../spec/lint/rule.ts';
@@ -23,8 +23,8 @@ export interface ChainInput {
   readonly name: string;
   /** These settings come from a control plane's machine config. */
   readonly kubernetes: EffectiveKubernetes | undefined;
-  readonly addons?: RunningAddons | undefined;
-  readonly readClone?: (() => Promise<Clone | undefined>) | undefined;
+  readonly addons?: RunningAddons;
+  readonly readClone?: () => Promise<Clone | undefined>;
 }
 
 interface Chain {
@@ -214,9 +214,11 @@ function gitOpsKeys(chain: Chain, { addons, inGit }: Found): Fields | undefined 
   const kept = Object.entries(mapAt(addons?.gitops, tool)).filter(([key]) => !replaced.includes(key));
 
   // The path tells this cluster's charts from those of another cluster.
-  const path = optional('path', textAt(fluxInstanceSync(links), 'path'));
+  const path = textAt(fluxInstanceSync(links), 'path');
+  const checkout = held && clone && pathFromHome(clone, '');
+
   return {
-    [tool]: { ...optional('checkout', held && clone && pathFromHome(clone, '')), ...path, ...Object.fromEntries(kept) },
+    [tool]: { ...withoutUndefined({ checkout, path }), ...Object.fromEntries(kept) },
   };
 }
 

@@ -55,7 +55,7 @@ export async function runGenerate(
     bundle,
     talos,
     contract: machines,
-    ...(flags.kubernetesVersion === undefined ? {} : { kubernetes: flags.kubernetesVersion }),
+    kubernetes: flags.kubernetesVersion,
     options: generateOptionsFromFlags(flags, talos),
   });
   const client = await createTalosContext(bundle, { now: wallClock.date(), random: this.random });
@@ -143,11 +143,11 @@ function generateOptionsFromFlags(flags: GenerateFlags, talos: string) {
     findsLinks: true,
     installImage: flags.installImage ?? defaultInstaller(talos),
     certSANs: nonEmptyEntries(flags.additionalSans),
-    ...(flags.dnsDomain === undefined ? {} : { dnsDomain: flags.dnsDomain }),
-    ...(byHost.size === 0 ? {} : { registryMirrors: Object.fromEntries(byHost) }),
+    dnsDomain: flags.dnsDomain,
+    registryMirrors: byHost.size === 0 ? undefined : Object.fromEntries(byHost),
     discovery: flags.withClusterDiscovery,
-    ...(flags.withKubespan ? { kubeSpan: true } : {}),
-    ...(flags.skipK8sEtcd ? { skipKubernetes: true } : {}),
+    kubeSpan: flags.withKubespan || undefined,
+    skipKubernetes: flags.skipK8sEtcd || undefined,
   };
 }
 

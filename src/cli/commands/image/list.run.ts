@@ -28,7 +28,7 @@ export async function runList(this: IchorContext, flags: ImageFlags): Promise<vo
         arch: image.arch,
         secureboot: image.secureboot,
         schematicId: image.schematicId,
-        ...(image.schematicIdOlder === undefined ? {} : { schematicIdOlder: image.schematicIdOlder }),
+        schematicIdOlder: image.schematicIdOlder,
         extensions: image.extensions,
         kernelArgs: image.kernelArgs,
         installer: image.urls.installer,

@@ -154,7 +154,7 @@ async function promptForDeviceName(context: IchorContext, device: BlockDevice): 
 
 function progress(
   context: IchorContext,
-): (phase: 'write' | 'verify', progress: { receivedBytes: number; totalBytes?: number | undefined }) => void {
+): (phase: 'write' | 'verify', progress: { receivedBytes: number; totalBytes?: number }) => void {
   let shown = '';
   return (phase, { receivedBytes, totalBytes }) => {
     const tenth = totalBytes === undefined ? 0 : Math.floor((receivedBytes / totalBytes) * 10);

@@ -69,7 +69,7 @@ async function write(context: IchorContext, flags: WriteFlags, content: CreateBu
     random: context.random,
     identities: identitiesOf(context, undefined),
     content,
-    ...(protection === undefined ? {} : { protection }),
+    protection,
   });
   if (content.kind === 'new') await noteGeneratedBundle(context, created.bundle);
 

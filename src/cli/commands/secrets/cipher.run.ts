@@ -170,7 +170,7 @@ function optionsOf(context: IchorContext, file: string, flags: CipherFlags) {
     now: wallClock.date(),
     random: context.random,
     identities: identitiesOf(context),
-    ...(flags.age === undefined ? {} : { recipients: flags.age }),
+    recipients: flags.age,
   };
 }
 

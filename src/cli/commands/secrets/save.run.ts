@@ -30,7 +30,7 @@ export async function runSave(this: IchorContext, flags: SaveFlags): Promise<voi
     const items = await lifecycle.keptSecrets(this.signal);
     const file = await writeKeptSecrets(
       this,
-      { cluster, simulated: environment.simulated, ...(flags.age === undefined ? {} : { recipients: flags.age }) },
+      { cluster, simulated: environment.simulated, recipients: flags.age },
       items,
     );
     const names = items.flatMap(({ kind, metadata }) =>

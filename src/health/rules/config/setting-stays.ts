@@ -1,4 +1,3 @@
-import { optional } from '../../../base/record.ts';
 import { aftereffectsIn, stayingTexts } from '../../../observe/facts/aftereffects.ts';
 import type { Evidence } from '../../evidence.ts';
 import { conditional } from '../../remedy.ts';
@@ -27,7 +26,7 @@ export const settingStays: Rule = {
     return {
       evidence,
       subject: evidence.join(),
-      ...optional('remedy', warningAgainstReboot(cluster)),
+      remedy: warningAgainstReboot(cluster),
       summary: (nodes, isPlural) => `Until ${nodes} ${isPlural ? 'reboot' : 'reboots'}, ${evidence.join('; ')}`,
     };
   }),

@@ -26,7 +26,7 @@ export const etcdNoQuorum: Rule = {
         message: lost.message,
         involves: namesOf(controlPlaneEvidence(evidence)),
         evidence: lost.evidence,
-        ...(lost.hasEnoughMembers && { remedy: PEER_CHECK_HINT }),
+        remedy: lost.hasEnoughMembers ? PEER_CHECK_HINT : undefined,
       }
     );
   }),

@@ -1,4 +1,3 @@
-import { optional } from '../../../base/record.ts';
 import { COMPONENTS, type Rule, POD_COMPONENTS, type Component } from '../../rule.ts';
 import { namesOf } from '../../search.ts';
 import { inspect } from '../../remedy.ts';
@@ -31,7 +30,7 @@ export const checkFails: Rule = {
         message: `A health check fails: ${conditionLabel({ name, title })}`,
         involves: namesOf(nodes),
         evidence: [message, ...evidence],
-        ...optional('remedy', hint),
+        remedy: hint,
       })),
 };
 

@@ -1,6 +1,5 @@
 import type { Rule } from '../../rule.ts';
 import { namesOf } from '../../search.ts';
-import { optional } from '../../../base/record.ts';
 import { inspect, thenApply, type Remedy } from '../../remedy.ts';
 import { conditionLabel } from '../../condition-labels.ts';
 
@@ -29,6 +28,6 @@ export const checkWaits: Rule = {
         message: `A health check needs attention: ${conditionLabel({ name, title })}`,
         involves: namesOf(nodes),
         evidence: [message],
-        ...optional('remedy', hint ?? REMEDIES.get(name)),
+        remedy: hint ?? REMEDIES.get(name),
       })),
 };

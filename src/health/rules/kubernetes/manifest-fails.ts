@@ -30,7 +30,7 @@ export const manifestFails: Rule = {
       .filter((line) => !ETCD_FAILURE.test(line));
     return {
       evidence: lastQuotedLines(failures, 1).map((line) => `controller-runtime: ${line}`),
-      ...(failures.at(-1)?.includes('error downloading') === true && { settings: EXTRA_MANIFESTS }),
+      settings: failures.at(-1)?.includes('error downloading') === true ? EXTRA_MANIFESTS : undefined,
       follows: possibleCauses(failures.at(-1) ?? ''),
     };
   }),

@@ -32,7 +32,7 @@ export const nodeStarting: Rule = {
       evidence: [
         `its stage is ${stage.stage}, and Talos does not report it as ready yet${pods === undefined ? '' : ` (${pods.reason})`}`,
       ],
-      ...(mayBeBlocked && { remedy: BEHIND_FIREWALL }),
+      remedy: mayBeBlocked ? BEHIND_FIREWALL : undefined,
     };
   }),
 };

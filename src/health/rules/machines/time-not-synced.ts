@@ -20,9 +20,10 @@ export const timeNotSynced: Rule = {
     return (
       problem && {
         evidence: [problem.message],
-        ...(problem.hint === timeHint(true) && {
-          remedy: [`${problem.hint} Make any edit in ${THE_FILE}`, thenApply(), '.'],
-        }),
+        remedy:
+          problem.hint === timeHint(true)
+            ? [`${problem.hint} Make any edit in ${THE_FILE}`, thenApply(), '.']
+            : undefined,
       }
     );
   }),

@@ -40,7 +40,7 @@ export const mtuTooLarge: Rule = {
     const mtu = node.links?.find(({ names }) => names.includes(own))?.mtu;
 
     return {
-      ...(new Set(stalled).size === 1 && { message: `Large packets get lost on the way to ${stalled[0]}` }),
+      message: new Set(stalled).size === 1 ? `Large packets get lost on the way to ${stalled[0]}` : undefined,
       involves: stalled,
       evidence: [...new Set(stalled)].map(
         (name) =>

@@ -24,7 +24,7 @@ export const portBlocked: Rule = {
     return {
       message: `${nodeNames([...new Set(blocked.map(({ from }) => from))])} cannot connect to port ${ports.map(describeService).join(', ')}`,
       // Only the API server calls a kubelet. The same firewall may also drop the pods' tunnel.
-      ...(ports.every((port) => port === KUBELET_PORT) && { produces: ['kubelet-unreachable', ...POD_COMPONENTS] }),
+      produces: ports.every((port) => port === KUBELET_PORT) ? ['kubelet-unreachable', ...POD_COMPONENTS] : undefined,
       involves: blocked.map(({ from }) => from),
       evidence:
         blocked.length === 0

@@ -1,4 +1,3 @@
-import { optional } from '../../../base/record.ts';
 import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import { OVERDUE_MS, formatSeconds } from '../../object-facts.ts';
 import { nodeNamed } from '../../search.ts';
@@ -21,7 +20,7 @@ export const deletionStuck: Rule = {
     (evidence.kubernetes?.deletions ?? [])
       .filter(({ overdueMs }) => overdueMs > OVERDUE_MS)
       .map(({ object, overdueMs, why, node }) => ({
-        ...optional('node', node && nodeNamed(evidence, node)),
+        node: node && nodeNamed(evidence, node),
         severity: overdueMs > CLEANUP_MS ? 'error' : 'warning',
         evidence: [`${object} is Terminating, ${formatSeconds(overdueMs)} overdue: ${condenseMessage(why)}`],
       })),

@@ -1,4 +1,3 @@
-import { optional } from '../../../base/record.ts';
 import { hasActiveWorkload } from '../../object-facts.ts';
 import { onCluster } from '../../search.ts';
 import type { Evidence } from '../../evidence.ts';
@@ -29,7 +28,7 @@ export const manifestObjectMissing: Rule = {
 
     return {
       evidence: missing.map(({ object }) => `${object} does not exist`),
-      ...optional('remedy', notRestored?.hint),
+      remedy: notRestored?.hint,
     };
   }),
 };

@@ -20,6 +20,6 @@ export const permissionMissing: Rule = {
   ],
   find: onCluster(({ kubernetes, missingObjects = [] }) => ({
     evidence: kubernetes?.denials ?? [],
-    ...(!missingObjects.some(({ object }) => /^(Cluster)?Role/.test(object)) && { follows: [] }),
+    follows: !missingObjects.some(({ object }) => /^(Cluster)?Role/.test(object)) ? [] : undefined,
   })),
 };

@@ -66,7 +66,7 @@ function detectionOf({ device, lines }: DiskErrors, node: NodeEvidence, now: num
     subject: device,
     message,
     severity: isError ? 'error' : 'warning',
-    ...(!(volumes.includes('EPHEMERAL') && isLasting) && { produces: [] }),
+    produces: !(volumes.includes('EPHEMERAL') && isLasting) ? [] : undefined,
     evidence: [
       ...(quoted.length > 4 ? [...quoted.slice(0, 2), ...quoted.slice(-2)] : quoted),
       ...(lines.length > Math.min(quoted.length, 4) ? [`${counted(lines.length, 'such line')} in all`] : []),

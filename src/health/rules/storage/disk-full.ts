@@ -45,7 +45,7 @@ export const diskFull: Rule = {
           ? 'error'
           : 'warning',
       // The kubelet's thresholds may be at fault, so only a measured disk is called full.
-      ...(full.length === 0 && { message: "The node's free disk space is below the kubelet's threshold" }),
+      message: full.length === 0 ? "The node's free disk space is below the kubelet's threshold" : undefined,
       evidence: [
         ...(isPressed ? ['the Node has DiskPressure'] : []),
         ...full.map(
@@ -54,7 +54,7 @@ export const diskFull: Rule = {
         ),
         ...(largest ? [`largest: ${largestFolders.map(sizeText).join(', ')}`] : []),
       ],
-      ...(largest && { remedy: remedyFor(largest.path, nodeObjectOf(node), podImage) }),
+      remedy: largest && remedyFor(largest.path, nodeObjectOf(node), podImage),
     };
   }),
 };

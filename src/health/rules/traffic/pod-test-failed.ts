@@ -30,8 +30,8 @@ export const podTestFailed: Rule = {
 
     return {
       evidence: [faultsText(failed)],
-      ...(!isDoctor && { follows: [] }),
-      ...(suspects !== undefined && { remedy: undo }),
+      follows: !isDoctor ? [] : undefined,
+      remedy: suspects === undefined ? undefined : undo,
     };
   }),
 };

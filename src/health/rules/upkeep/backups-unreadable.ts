@@ -21,6 +21,6 @@ export const backupsUnreadable: Rule = {
     if (why === undefined) return false;
     if (isStoreSlow === true) return { evidence: [why], remedy: SLOW_REMEDY };
 
-    return { evidence: [why], ...(backups?.listed.kind !== 'unread' && { remedy: VOLUME_REMEDY }) };
+    return { evidence: [why], remedy: backups?.listed.kind !== 'unread' ? VOLUME_REMEDY : undefined };
   }),
 };

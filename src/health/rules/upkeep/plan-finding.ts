@@ -1,4 +1,3 @@
-import { optional } from '../../../base/record.ts';
 import { inspect } from '../../remedy.ts';
 import type { Rule, RuleDetection } from '../../rule.ts';
 
@@ -15,12 +14,12 @@ export const planFinding: Rule = {
   remedy: [inspect('ichor plan'), ' shows it in full.'],
   find: ({ clusterFindings = [] }) =>
     clusterFindings.map(({ rule, node, message, hint }) => ({
-      ...optional('node', node),
+      ...(node !== undefined && { node }),
       subject: rule,
       message: `The plan reports ${rule}`,
       evidence: [message],
       summary: (nodes: string, isPlural: boolean) => `${message} (${rule}${isPlural ? `, affects ${nodes}` : ''})`,
-      ...optional('remedy', hint),
+      remedy: hint,
     })),
 };
 

@@ -39,7 +39,7 @@ export const volumesOnDeadNode: Rule = {
           subject: name,
           evidence: lines,
           summary: () => `${name} does not answer, and holds ${lines.join(', ')}`,
-          ...(volumeBackups === undefined && { remedy: WITHOUT_FEATURE }),
+          remedy: volumeBackups === undefined ? WITHOUT_FEATURE : undefined,
         };
       }),
 };

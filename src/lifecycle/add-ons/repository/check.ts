@@ -2,7 +2,6 @@
 import type { GitFiles } from '../../../addons/git/held-chart.ts';
 import type { AddonSources } from '../../../addons/sources.ts';
 import { IchorError } from '../../../base/errors.ts';
-import { optional } from '../../../base/record.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
 import { markAccepted } from '../../../spec/accept.ts';
 import type { Finding } from '../../../spec/finding.ts';
@@ -46,7 +45,7 @@ export async function checkRepository(
   } catch (reason) {
     signal.throwIfAborted();
     if (!(reason instanceof IchorError)) throw reason;
-    const problem = { message: `the repository was not checked: ${reason.message}`, ...optional('hint', reason.hint) };
+    const problem = { message: `the repository was not checked: ${reason.message}`, hint: reason.hint };
     return markAccepted(cluster, [findingAt(cluster, { ...byRule('git-not-checked'), ...problem }, ['gitops'])]);
   }
 }

@@ -410,10 +410,11 @@ async function refuseMissingLinks(
 ): Promise<void> {
   const missing = await missingLinks({
     ...context,
-    ...(inGit?.kind === 'held' && { values: inGit.chart.source.values }),
-    ...(item !== undefined &&
-      product === 'cilium' &&
-      source.kind === 'chart' && { ofChain: { product, values: source.values } }),
+    values: inGit?.kind === 'held' ? inGit.chart.source.values : undefined,
+    ofChain:
+      item !== undefined && product === 'cilium' && source.kind === 'chart'
+        ? { product, values: source.values }
+        : undefined,
   });
   if (missing === undefined) return;
 

@@ -49,7 +49,7 @@ async function run(step: RemoveStep, context: StepContext): Promise<ActionOutcom
   const outcome = await addons.remove(
     addon,
     {
-      ...(provisioner === undefined ? {} : { provisioner }),
+      provisioner,
       announcement: objects.flatMap(asManifest),
     },
     addonCall(context, session),

@@ -154,7 +154,13 @@ export function planAddonTest(draft: Draft, { name, title, proof, needsNoNetwork
     return registeredNode(node, observation)?.name ?? (spec === undefined ? node : kubernetesNameOf(spec));
   });
   const { gatewayClasses = [] } = (name === 'cni' && isNew && gatewayApiIn(observation)) || {};
-  const args = { addon: name, title, what: proof.what, nodes, ...(gatewayClasses.length > 0 && { gatewayClasses }) };
+  const args = {
+    addon: name,
+    title,
+    what: proof.what,
+    nodes,
+    gatewayClasses: gatewayClasses.length > 0 ? gatewayClasses : undefined,
+  };
   const untried = untestedNodes({ args }, observation);
   if (!isNew && (!isInstalled || (installs.length === 0 && untried.length === 0))) return;
 

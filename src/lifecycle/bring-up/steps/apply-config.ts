@@ -163,7 +163,7 @@ function admit(step: ApplyStep, observation: Observation, accepted = 0): Admissi
   return {
     kind: 'wait',
     waitingFor: `${step.node} to answer${why === undefined ? '' : ` (${why})`}`,
-    ...(hint === undefined ? {} : { hint }),
+    hint,
   };
 }
 

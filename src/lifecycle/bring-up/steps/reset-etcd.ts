@@ -20,7 +20,7 @@ export const resetEtcd = defineStep<ResetEtcdStep>({
   outcome: ({ args }) => ({
     does: ['erase its etcd data', 'reboot'],
     // `recover-etcd` names the outage of a restore.
-    ...(args.endsEtcd && { unavailable: false }),
+    unavailable: args.endsEtcd ? false : undefined,
   }),
   traits: ({ args }) => ({
     destroys: args,

@@ -192,7 +192,7 @@ function planNode(draft: Draft, { node, observed, config, leftovers, isUpgraded 
       ...byRule('counts-from-next-boot'),
       message: `${node.name}: ${neededNames(config).join(', ')} is stored, and takes effect at its next boot`,
       node: node.name,
-      ...(where === undefined ? {} : { where }),
+      where,
     },
   ];
 }

@@ -21,7 +21,6 @@ import { ESTIMATES_MS } from '../step/estimates.ts';
 import type { PendingEdits } from '../../../health/pending-edits.ts';
 import { notePossibleEdits } from '../../../health/possible-edits.ts';
 import { clusterFindings } from '../plan/cluster-findings.ts';
-import { optional } from '../../../base/record.ts';
 
 export interface Planned {
   readonly observation: Observation;
@@ -112,7 +111,7 @@ export async function assessOnce(deps: AssessDeps, checksMs: number, known?: Pla
     conditions,
     evidence,
     causes: diagnose(evidence),
-    ...optional('backups', upkeep?.backups),
+    backups: upkeep?.backups,
   };
 }
 

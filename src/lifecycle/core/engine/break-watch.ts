@@ -67,10 +67,10 @@ interface Followed {
   needs: string | undefined;
   crashes: readonly CountedCrash[];
   /** Set while the component is down although all its dependencies are up. */
-  down?: { readonly since: number; readonly why: string } | undefined;
+  down?: { readonly since: number; readonly why: string };
   /** Set while it is down because the kubelet does not have its static pod at all. */
-  missingSince?: number | undefined;
-  problem?: NodeProblem | undefined;
+  missingSince?: number;
+  problem?: NodeProblem;
 }
 
 type Deps = Pick<Engine, 'clock' | 'observer' | 'tools' | 'cluster'>;

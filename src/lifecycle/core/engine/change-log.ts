@@ -14,8 +14,8 @@ export interface Change {
   /** The node's config before the step. It is absent if the file does not ask for reverts, or the step cannot be reverted. */
   readonly former: string | undefined;
   /** The node's config after the step, if it could be read. */
-  left?: string | undefined;
-  broke?: Break | undefined;
+  left?: string;
+  broke?: Break;
 }
 
 export class ChangeLog {

@@ -35,12 +35,12 @@ export interface Engine {
   /** The maximum number of concurrent actions. Control planes and workers are counted separately. */
   readonly parallel: number;
   /** Lengthens a step's pause between polls, given how long nothing has changed. A node's event still ends the pause. Real runs have none. */
-  readonly minPauseMs?: ((quietMs: number) => number) | undefined;
+  readonly minPauseMs?: (quietMs: number) => number;
   readonly kindOf?: (step: Step) => StepDefinition;
   /** True if the step still fits its maintenance window. It is absent if no window applies. */
   readonly isInTime?: (step: Step, observation: Observation) => boolean;
   /** The Lease that locks out other runs. It is absent if no other program can change the cluster. */
-  readonly lease?: RunLease | undefined;
+  readonly lease?: RunLease;
   /** Diagnoses the cluster as `status` does. `known` is a fresh observation with its plan. */
   readonly readCauses?: (signal: AbortSignal, known?: Planned) => Promise<RunCauses>;
   /**
@@ -49,7 +49,7 @@ export interface Engine {
    */
   readonly deadlineHint?: string;
   /** Gets what the steps change, so that it can be taken back. */
-  readonly changes?: ChangeLog | undefined;
+  readonly changes?: ChangeLog;
   /** Called when a step's request was accepted or may have arrived. */
   readonly onCalled?: (step: Step) => void | Promise<void>;
 }
@@ -143,10 +143,7 @@ async function runInTurn(
   let outcome: StepOutcome;
 
   if (obstacle) {
-    engine.emit(
-      { kind: 'step-blocked', by: obstacle.step.id },
-      { step: step.id, ...(step.node === undefined ? {} : { node: step.node }) },
-    );
+    engine.emit({ kind: 'step-blocked', by: obstacle.step.id }, { step: step.id, node: step.node });
     outcome = { kind: 'blocked', step, by: obstacle.step.id };
   } else {
     const role = roleOf(engine, step);
@@ -163,10 +160,7 @@ async function runInTurn(
     const isDone = outcome.kind === 'done';
 
     for (const message of (await kind.afterwards?.(step, engine.tools, isDone, stepRun.latestObservation)) ?? [])
-      engine.emit(
-        { kind: 'step-progress', message, isNotice: true },
-        { step: step.id, ...(step.node === undefined ? {} : { node: step.node }) },
-      );
+      engine.emit({ kind: 'step-progress', message, isNotice: true }, { step: step.id, node: step.node });
   }
 
   prefetch?.cancel();

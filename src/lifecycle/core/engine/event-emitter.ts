@@ -13,8 +13,8 @@ export function createEmitter(runId: string, clock: Clock, sinks: readonly Event
       runId,
       seq,
       time: clock.now(),
-      ...(node === undefined ? {} : { node }),
-      ...(step === undefined ? {} : { step }),
+      node,
+      step,
       ...body,
     };
     for (const sink of sinks) sink(event);

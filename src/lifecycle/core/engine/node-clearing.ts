@@ -282,7 +282,7 @@ export class NodeClearing {
       signal,
       report,
       isNotReady: !ready,
-      ...(chosen !== undefined && { only: new Set(chosen.map(({ uid }) => uid)) }),
+      only: chosen && new Set(chosen.map(({ uid }) => uid)),
     });
 
     const state = chosen === undefined ? 'drained' : 'drained of what can move';

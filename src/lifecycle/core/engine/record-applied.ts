@@ -43,7 +43,7 @@ export type ApplyStage = 'begun' | 'done';
 export interface RecordDeps extends VariableDeps {
   readonly stage: ApplyStage;
   /** The steps that the run is about to take. */
-  readonly sending?: readonly Step[] | undefined;
+  readonly sending?: readonly Step[];
   readonly observer: Pick<LiveObserver, 'kubernetes'>;
   readonly rendered: ReadonlyMap<string, WantedConfig>;
   readonly images: ReadonlyMap<string, WantedImage>;

@@ -26,8 +26,7 @@ export interface RunLeaseDeps {
 
 export type Acquisition =
   /** `releasedBy`: the holder that finished its work while this run waited. */
-  | { readonly kind: 'held'; readonly releasedBy?: string | undefined }
-  | { readonly kind: 'unwritable'; readonly why: string };
+  { readonly kind: 'held'; readonly releasedBy?: string } | { readonly kind: 'unwritable'; readonly why: string };
 
 /**
  * This says how long to wait for another holder's Lease to expire: twice the duration of Ichor's own Lease. A longer Lease was written by

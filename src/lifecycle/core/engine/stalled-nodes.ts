@@ -46,7 +46,7 @@ export async function runStepsWatched(
 
   try {
     const outcomes = await runSteps({ ...engine, emit: watch.emit }, steps, stop.signal);
-    return { outcomes, ...(refusal === undefined ? {} : { refusal }) };
+    return { outcomes, refusal };
   } finally {
     watch.close();
     signal.removeEventListener('abort', onParent);
@@ -144,10 +144,7 @@ class StalledNodes {
 
     for (const [node, { obstacle }] of due) {
       const step = steps.find((candidate) => candidate.node === node)?.id;
-      emit(
-        { kind: 'step-progress', message: `${obstacle.why}. ${obstacle.hint}` },
-        { node, ...(step === undefined ? {} : { step }) },
-      );
+      emit({ kind: 'step-progress', message: `${obstacle.why}. ${obstacle.hint}` }, { node, step });
     }
   }
 

@@ -1,6 +1,5 @@
 /** Defines the errors with which a step's loop ends, and those that do not end it. */
 import { DownloadError, IchorError, type IchorErrorCode } from '../../../base/errors.ts';
-import { optional } from '../../../base/record.ts';
 import { traitsOf, type Judgement, type StepDefinition } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { Engine } from './engine.ts';
@@ -55,7 +54,7 @@ export function agentCrashError(step: Step, wait: Wait, changes: ChangeLog | und
 
   const message = [`the agent of the CNI keeps crashing: ${wait.what}`, wait.note].filter(Boolean).join('; ');
   const isOfValues = changes?.changes.some((change) => changesCniValues(change.step)) === true;
-  const options = optional('hint', wait.hint);
+  const options = wait.hint === undefined ? {} : { hint: wait.hint };
 
   return isOfValues ? new BrokenError(message, options) : new IchorError('failed', message, options);
 }

@@ -19,9 +19,9 @@ export function observeRequestFor(engine: Engine, definition: StepDefinition, st
     nodes: namesInScope(engine, kind, step),
     facts: awaitsControlPlane(engine, kind, step) ? [...new Set([...kind.reads, ...API_SERVER_FACTS])] : kind.reads,
     kubernetes: kind.readsKubernetes === true,
-    ...(kind.scope === 'node-and-control-planes' ? { others: { than: step.node ?? '', facts: ofOthers } } : {}),
-    ...(kind.readsPlatform === true ? { platform: true } : {}),
-    ...(kind.readsManifests === true ? { manifests: true } : {}),
+    others: kind.scope === 'node-and-control-planes' ? { than: step.node ?? '', facts: ofOthers } : undefined,
+    platform: kind.readsPlatform === true ? true : undefined,
+    manifests: kind.readsManifests === true ? true : undefined,
   };
 }
 

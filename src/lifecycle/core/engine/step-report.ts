@@ -143,8 +143,8 @@ export class StepReport {
     this.emit({
       kind: 'step-progress',
       message,
-      ...(kind === 'notice' && { isNotice: true }),
-      ...(kind === 'detail' && { isDetail: true }),
+      isNotice: kind === 'notice' ? true : undefined,
+      isDetail: kind === 'detail' ? true : undefined,
     });
   };
 
@@ -160,8 +160,8 @@ export class StepReport {
         kind: 'step-done',
         evidence,
         tookMs,
-        ...(remark !== undefined && { remark }),
-        ...(ofAction?.isUnproven && { isUnproven: true }),
+        remark,
+        isUnproven: ofAction?.isUnproven || undefined,
       });
       return { kind: 'done', step: this.#step };
     }
@@ -176,7 +176,7 @@ export class StepReport {
       kind: 'step-failed',
       code: error.code,
       message: error.message,
-      ...(error.hint === undefined ? {} : { hint: error.hint }),
+      hint: error.hint,
     });
 
     return { kind: 'failed', step: this.#step, error };
@@ -184,6 +184,6 @@ export class StepReport {
 
   emit(body: EventBody): void {
     const { id, node } = this.#step;
-    this.#engine.emit(body, { step: id, ...(node === undefined ? {} : { node }) });
+    this.#engine.emit(body, { step: id, node });
   }
 }

@@ -1,7 +1,6 @@
 /** Runs one step to its outcome: observe, judge, act if needed and allowed, and repeat. All waiting for a step happens in this loop. */
 import { hasSecondNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import { assertNever, IchorError, messageOf } from '../../../base/errors.ts';
-import { optional } from '../../../base/record.ts';
 import { monotonic } from '../../../base/system.ts';
 import { AwaitedPod } from './awaited-pod.ts';
 import type { BudgetHolds } from './budget-holds.ts';
@@ -172,7 +171,7 @@ export class StepRun {
       const known = this.#bootNews.addTo(turn.wait, this.#latestObservation);
       const cause = await this.#causes.current(known, this.#latestObservation, this.#isDue, signal);
       const podNote = await this.#awaitedPod.note(known.what, this.#latestObservation, signal);
-      const wait = { ...optional('note', this.#causes.bootNote(this.#latestObservation) ?? podNote), ...known };
+      const wait = { ...known, note: known.note ?? this.#causes.bootNote(this.#latestObservation) ?? podNote };
       if (cause?.isFinal === true) return this.#report.fail(deadEndError(cause));
 
       const crash = this.#awaitedPod.keepsCrashing ? agentCrashError(this.#deps.step, wait, engine.changes) : undefined;

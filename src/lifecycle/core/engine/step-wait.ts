@@ -9,7 +9,7 @@ export interface Wait {
   readonly patienceMs?: number;
   readonly isFault?: true;
   /** The other nodes that are down, if the step waits for one of them to return. */
-  readonly nodes?: readonly string[] | undefined;
+  readonly nodes?: readonly string[];
   /** Present while the step waits for its turn. It is true if it waits for steps of this run, which does not count towards its deadline. */
   readonly isQueued?: boolean;
 }

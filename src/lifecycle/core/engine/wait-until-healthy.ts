@@ -31,10 +31,10 @@ export interface VerifyRequest {
   readonly patienceMs: number;
   /** Nodes that are known to be away. They are neither checked nor waited for. */
   readonly absent?: readonly string[];
-  readonly pending?: PendingEdits | undefined;
+  readonly pending?: PendingEdits;
   readonly only?: HealthInput['only'];
   /** Called before each round of checks, with its sessions. */
-  readonly onInput?: ((input: HealthInput) => void) | undefined;
+  readonly onInput?: (input: HealthInput) => void;
   /** Asked after each round that fails. True ends the wait. */
   readonly isHopeless?: (conditions: readonly Condition[]) => boolean;
   /** Called for each condition whose state or message is new. */

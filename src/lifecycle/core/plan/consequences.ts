@@ -1,5 +1,4 @@
 /** Gives warnings the consequences that the rule table states: puts them into the plans that they concern, and marks the steps that would fail. */
-import { optional } from '../../../base/record.ts';
 import { occasionsOf, type Occasion } from '../../../reference/rules/rule-entry.ts';
 import { predictsFailure, RULES } from '../../../reference/rules/rules.ts';
 import { fileFindings, newerSettingFindings } from '../../../render/configured.ts';
@@ -36,7 +35,7 @@ export function withConsequences(plan: Plan, input: Input, { canStop }: { readon
   // `--node` may have removed the steps that a finding is about.
   const ofPlanner = [...plan.findings, ...(plan.accepted ?? [])].flatMap((finding): readonly Finding[] => {
     const stops = finding.stops?.filter((id) => steps.some((step) => step.id === id));
-    return stops?.length === 0 ? [] : [{ ...finding, ...optional('stops', stops) }];
+    return stops?.length === 0 ? [] : [{ ...finding, ...(stops !== undefined && { stops }) }];
   });
 
   // The planner has seen the machine, so its finding replaces the file's.
@@ -56,7 +55,7 @@ export function withConsequences(plan: Plan, input: Input, { canStop }: { readon
     findings: all
       .filter(isPrinted)
       .map((finding) => (isAccepted(finding) ? { ...finding, severity: 'warning' } : finding)),
-    ...optional('accepted', accepted.length > 0 ? accepted : undefined),
+    accepted: accepted.length > 0 ? accepted : undefined,
   };
 }
 

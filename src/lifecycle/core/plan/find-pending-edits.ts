@@ -46,7 +46,7 @@ export async function findPendingEdits(input: PendingInput): Promise<PendingEdit
 
   return {
     nodes,
-    ...(undecidedNodes.length > 0 && { undecidedNodes }),
+    undecidedNodes: undecidedNodes.length > 0 ? undecidedNodes : undefined,
     newNodes,
     removedNodes: unlistedMachines(cluster, observation).flatMap(({ name, isRunning }) => (isRunning ? name : [])),
     newAddons: addons.flatMap(({ name, isUpdate }) => (isUpdate ? [] : name)),
@@ -108,14 +108,14 @@ async function provenEdits(node: PendingOnNode, input: PendingInput): Promise<Ju
     const settings = unrecordedSettings(input, seen, node.settings, confirmed);
     const undecided = { ...node, settings: node.settings.filter((setting) => !settings.includes(setting)) };
 
-    return { proven: { name, hasNewImage: false, settings }, ...(confirmed.size > 0 && { undecided }) };
+    return { proven: { name, hasNewImage: false, settings }, undecided: confirmed.size > 0 ? undecided : undefined };
   }
 
   const hasNewImage = node.hasNewImage && image !== undefined && applied.hasOtherThan(IMAGE_ID, imageValue(image));
   const proven = {
     name,
     hasNewImage,
-    ...(hasNewImage && { imageFaults: imageFaults(seen, image, applied) }),
+    imageFaults: hasNewImage ? imageFaults(seen, image, applied) : undefined,
     settings: editedSettings(input, seen, node.settings, applied),
   };
 

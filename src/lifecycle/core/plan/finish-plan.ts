@@ -19,9 +19,9 @@ export function planOf({ input, steps, differences, findings, consents }: Draft,
     steps,
     differences,
     findings: marked.filter((finding) => !isAccepted(finding)),
-    ...(accepted.length > 0 && { accepted }),
-    ...(consents.length > 0 && { consents }),
-    ...(path === undefined ? {} : { path }),
+    accepted: accepted.length > 0 ? accepted : undefined,
+    consents: consents.length > 0 ? consents : undefined,
+    path,
     estimateMs: criticalPathMs(steps),
   };
 }

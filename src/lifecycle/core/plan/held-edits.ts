@@ -15,7 +15,7 @@ export interface HeldEdit {
   /** Maps the digest of each setting's path to the digest of its value in the file. */
   readonly settings: Readonly<Record<string, string>>;
   /** For an upgrade, this is the digest of the image or version, and for the CNI that of its values. */
-  readonly target?: string | undefined;
+  readonly target?: string;
 }
 
 export type EditInput = Pick<PlanInput, 'rendered' | 'observation' | 'digest'>;

@@ -33,11 +33,11 @@ export function nodeImageDrift(observed: NodeObservation, wanted: WantedImage): 
     {
       talos: facts.talos.value,
       extensions: facts.extensions.value,
-      ...(schematic === undefined ? {} : { schematic }),
-      ...(kernelArgs === undefined ? {} : { kernelArgs }),
-      ...(contentId === undefined ? {} : { contentId }),
+      schematic,
+      kernelArgs,
+      contentId,
       commandLine,
-      ...(namesInstaller(observed) ? { configuredInstaller: wanted.installer } : {}),
+      configuredInstaller: namesInstaller(observed) ? wanted.installer : undefined,
     },
     wanted.kernelArgs === undefined ? wanted : { ...wanted, kernelArgs: wanted.kernelArgs.map(shownArgument) },
   );

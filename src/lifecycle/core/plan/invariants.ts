@@ -389,8 +389,8 @@ function planeLimitViolations(
       invariant: 'max-unavailable',
       step: step.id,
       message: `${why}; only one control plane may be down at a time`,
-      ...(inDisruption.length === 0 && { absent: absent.map((node) => node.name) }),
-      ...(first?.hint === undefined ? {} : { hint: first.hint }),
+      absent: inDisruption.length === 0 ? absent.map((node) => node.name) : undefined,
+      hint: first?.hint,
     },
   ];
 }

@@ -53,5 +53,5 @@ function endpointFindings(
   if (isForGood && answers)
     throw new IchorError('refused', message, { hint: `${NOTHING_CHANGED} ${hint} Then remove it.` });
 
-  return [{ ...byRule('endpoint-goes'), message, ...(isForGood && { hint }), node }];
+  return [{ ...byRule('endpoint-goes'), message, hint: isForGood ? hint : undefined, node }];
 }

@@ -1,6 +1,5 @@
 /** Collects the consents that a plan still lacks, for one command that gives them all. */
 import { IchorError } from '../../../base/errors.ts';
-import { optional } from '../../../base/record.ts';
 import { consentTokens, type Consent, type ConsentToken } from '../consent/consent.ts';
 import { pendingDifferences, type Plan } from './plan.ts';
 
@@ -26,7 +25,7 @@ export class MissingConsents extends IchorError {
   readonly tokens: readonly ConsentToken[];
 
   constructor(message: string, { hint, required, tokens }: Pick<MissingConsents, 'hint' | 'required' | 'tokens'>) {
-    super('refused', message, optional('hint', hint));
+    super('refused', message, hint === undefined ? {} : { hint });
     this.required = required;
     this.tokens = tokens;
   }

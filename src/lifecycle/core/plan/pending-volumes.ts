@@ -42,7 +42,7 @@ function findingsOn(observed: NodeObservation, config: string, steps: readonly S
       subject: volume.id,
       message: `${node}: ${volume.id} changes from a ${pending.from} to a ${pending.to} at the next boot, which hides its data`,
       hint: `To keep the data, declare the volume as a ${pending.from} again and run \`ichor apply\`. Otherwise \`ichor wipe ${shellWord(node)} ${shellWord(volume.id)}\` recreates it now.`,
-      ...(stops.length > 0 && { stops }),
+      stops: stops.length > 0 ? stops : undefined,
     };
   });
 }

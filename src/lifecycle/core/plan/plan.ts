@@ -5,7 +5,6 @@ import type { Step } from '../step/step.ts';
 import type { NodeDifference } from '../step/draft.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { PlannedConsent } from '../consent/consent.ts';
-import { optional } from '../../../base/record.ts';
 
 export interface Plan {
   readonly v: 1;
@@ -85,10 +84,7 @@ export function subplanForNodes(plan: Plan, names: ReadonlySet<string>): Plan {
   return {
     ...plan,
     steps,
-    ...optional(
-      'consents',
-      plan.consents?.filter(({ node }) => node === undefined || names.has(node)),
-    ),
+    consents: plan.consents?.filter(({ node }) => node === undefined || names.has(node)),
     differences: plan.differences.filter((difference) => names.has(difference.node)),
     estimateMs: criticalPathMs(steps),
   };

@@ -1,5 +1,4 @@
 /** A plan with a step that is certain to fail or be refused has no steps: its findings say why, and its run ends before any change. */
-import { optional } from '../../../base/record.ts';
 import { byRule, predictsFailure, RULES } from '../../../reference/rules/rules.ts';
 import { acceptanceHint } from '../../../spec/accept.ts';
 import type { Finding } from '../../../spec/finding.ts';
@@ -10,7 +9,7 @@ import { IchorError } from '../../../base/errors.ts';
 
 export interface Refusal {
   readonly message: string;
-  readonly hint?: string | undefined;
+  readonly hint?: string;
 }
 
 /**
@@ -43,7 +42,7 @@ function refusalFor(failures: readonly Finding[]): Refusal | undefined {
 
 export function wouldBeRefused({ message, hint }: Refusal): Finding {
   const text = `this would be refused: ${message}`;
-  return { ...byRule('would-be-refused'), message: text, subject: message, ...optional('hint', hint) };
+  return { ...byRule('would-be-refused'), message: text, subject: message, hint };
 }
 
 /** Adds a finding for each invariant that the steps violate and that no consent lifts. */
@@ -74,6 +73,6 @@ export function emptiedIfRefused(plan: Plan): Plan {
 /** A run has ended before its first step, because its plan cannot run. */
 export class PlanRefused extends IchorError {
   constructor({ message, hint }: Refusal) {
-    super('refused', message, optional('hint', hint));
+    super('refused', message, hint === undefined ? {} : { hint });
   }
 }

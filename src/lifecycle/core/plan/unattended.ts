@@ -112,9 +112,9 @@ export function unattendedSubplan(whole: Plan, input: UnattendedInput): Plan {
   return {
     ...rest,
     steps,
-    ...(held.length > 0 && { held }),
+    held: held.length > 0 ? held : undefined,
     ...(left.size > 0 && { left: [...left.values()] }),
-    ...(offers.length > 0 && { consents: offers }),
+    consents: offers.length > 0 ? offers : undefined,
     estimateMs: criticalPathMs(steps),
   };
 }

@@ -29,7 +29,7 @@ export function lossOfTest(fault: ProbeFault): Loss {
 
   const isRefused = test.startsWith('pull:') && REFUSED_LOGIN.test(why);
 
-  return { kind: 'test', fault, key, graceMs: GRACE_MS, ...(isRefused && { isRefused }) };
+  return { kind: 'test', fault, key, graceMs: GRACE_MS, isRefused: isRefused || undefined };
 }
 
 export function lossOfCheck(result: NotGood): Loss {

@@ -49,7 +49,7 @@ export async function probeBefore(
   return {
     kind: 'accepted',
     evidence: summariseResults(results, faults),
-    ...(!isClean(results, faults) && { isUnproven: true }),
+    isUnproven: !isClean(results, faults) || undefined,
   };
 }
 

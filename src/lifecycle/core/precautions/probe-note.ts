@@ -31,7 +31,7 @@ const MAX_AGE_MS = 24 * 3_600_000;
 const CALL = { timeoutMs: 10_000 };
 
 interface Stores {
-  readonly notes?: Notes | undefined;
+  readonly notes?: Notes;
   readonly tools: { readonly kubernetes?: () => { readonly objects: ObjectServer } | undefined };
   readonly clock: Clock;
 }

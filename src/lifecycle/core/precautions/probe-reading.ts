@@ -14,7 +14,7 @@ export const SUBJECT = 'pod traffic, Services and DNS';
 /** Tests from every Ready node, or from those of the `sample`. The result is empty if there is none, or the API does not answer. */
 export async function testPods(
   context: StepContext,
-  { sample, ...options }: Pick<Probe, 'pulls' | 'stuckMs'> & { readonly sample?: Texts | undefined } = {},
+  { sample, ...options }: Pick<Probe, 'pulls' | 'stuckMs'> & { readonly sample?: Texts } = {},
   omitted: Texts = [],
 ): Promise<readonly ProbeResult[]> {
   const setting = probeSetting(context);

@@ -1,7 +1,6 @@
 /** Gets one round of a run ready: its plan, the consents, the approval and the Lease. */
 import { BusyError, IchorError } from '../../../base/errors.ts';
 import { groupBy } from '../../../base/node-names.ts';
-import { optional } from '../../../base/record.ts';
 import { consentToken, consentTokens, type Consent } from '../consent/consent.ts';
 import { isFirstInstall } from '../consent/install-disks.ts';
 import { firstRefusal, type Violation } from '../plan/invariants.ts';
@@ -157,7 +156,7 @@ function withOpenConsents(plan: Plan, offers: readonly Consent[]): Plan {
     const { givenAs: _, ...open } = consent;
     return tokens.has(consentToken(consent)) ? open : consent;
   });
-  return { ...plan, ...optional('consents', consents) };
+  return { ...plan, ...(consents !== undefined && { consents }) };
 }
 
 /** Returns the consents still to ask for. */
@@ -357,7 +356,8 @@ function refuseForConsents(violations: readonly Violation[], plan: Plan): void {
 
 function refuse(violations: readonly Violation[]): void {
   const refusal = firstRefusal(violations);
-  if (refusal !== undefined) throw new IchorError('refused', refusal.message, optional('hint', refusal.hint));
+  if (refusal !== undefined)
+    throw new IchorError('refused', refusal.message, refusal.hint === undefined ? {} : { hint: refusal.hint });
 }
 
 /** Warns before the first question if the run cannot take the Lease, unless the cluster does not exist yet. */

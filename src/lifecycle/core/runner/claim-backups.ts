@@ -238,7 +238,7 @@ function findingOf(loss: DatedLoss, backups: Fact<readonly VolumeBackup[]>, inpu
   return {
     ...byRule(isSafe ? 'volumes-backed-up' : 'volumes-not-backed-up'),
     message,
-    ...(hints.length > 0 && { hint: hints.join(' ') }),
+    hint: hints.length > 0 ? hints.join(' ') : undefined,
     node,
   };
 }

@@ -48,7 +48,7 @@ interface Planned {
   readonly observation: Observation;
   readonly plan: Plan;
   readonly converges: boolean;
-  readonly isPreview?: boolean | undefined;
+  readonly isPreview?: boolean;
 }
 
 /**
@@ -274,9 +274,9 @@ function nodeDrainFindings(
     rule: `drain-${kind}`,
     message: `${name}: ${message}`,
     node: name,
-    ...(hint === undefined ? {} : { hint }),
+    hint,
     // Kubernetes itself deletes the pods of a node that is not Ready, whatever their budget.
-    ...(isFinal === true && node.ready && stops.length > 0 && { stops }),
+    stops: isFinal === true && node.ready && stops.length > 0 ? stops : undefined,
   });
 
   return previewDrain(node.name, load, previewOptions).map(findingOf);

@@ -1,5 +1,4 @@
 /** Finds the claims, host folders and storage replicas whose data a step destroys or unmounts. */
-import { optional } from '../../../base/record.ts';
 import { shellWord } from '../../../base/shell-word.ts';
 import { VOLUME_BACKUP_PLACES } from '../../../catalog/features/volume-backup.ts';
 import { mountPathOf } from '../../../images/disks/volume-documents.ts';
@@ -183,7 +182,7 @@ interface Loss extends Place {
   /** This says whether a wipe's run backs up the local-path PVCs that it has `erased`. */
   readonly backup?: ReturnType<typeof claimBackupOf>;
   readonly erased?: readonly string[];
-  readonly endsCluster?: boolean | undefined;
+  readonly endsCluster?: boolean;
 }
 
 function lossByWipe(step: Step, observation: Observation): Loss {
@@ -364,7 +363,7 @@ function volumeWarningFactory(
             ...byRule('volumes-lost'),
             message: `${shown}: ${what}: ${names.join('; ')}`,
             hint,
-            ...optional('node', node),
+            node,
           },
         ];
 }

@@ -1,6 +1,5 @@
 /** Asks each step of a plan what would make it refuse, so that the run says so before its first change. */
 import { IchorError } from '../../../base/errors.ts';
-import { optional } from '../../../base/record.ts';
 import { byRule } from '../../../reference/rules/rules.ts';
 import { saveEtcd } from '../precautions/save-etcd.ts';
 import type { Observation } from '../../../observe/facts/observation.ts';
@@ -28,7 +27,7 @@ export async function withBackupObstacle({ snapshots }: StepTools, plan: Plan): 
   const { message, hint } = obstacle;
   const stops = saveEtcd.among(plan.steps).flatMap(({ id, args }) => (args.into === undefined ? id : []));
   if (stops.length > 0) return withStops(plan, [{ ...wouldBeRefused(obstacle), stops }]);
-  return { ...plan, findings: [...plan.findings, { ...byRule('no-backup-key'), message, ...optional('hint', hint) }] };
+  return { ...plan, findings: [...plan.findings, { ...byRule('no-backup-key'), message, hint }] };
 }
 
 async function obstacleFindings(step: Step, context: ObstacleContext): Promise<readonly Finding[]> {

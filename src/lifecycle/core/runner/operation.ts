@@ -100,21 +100,21 @@ export interface RunDeps extends Pick<
   readonly consents: GivenConsents;
   /** Returns a plan as it would be saved. */
   readonly redactPlan?: (plan: Plan) => Plan;
-  readonly hasNewSecrets?: boolean | undefined;
+  readonly hasNewSecrets?: boolean;
   /** A stored bundle is new if no cluster can have been lost with it. Without this, it is not. */
-  readonly bundleAge?: { isNew(): Promise<boolean>; markUsed(): Promise<void> } | undefined;
+  readonly bundleAge?: { isNew(): Promise<boolean>; markUsed(): Promise<void> };
   readonly reviewedSteps?: PlanInput['reviewedSteps'];
   readonly reviewedSends?: PlanInput['reviewedSends'];
   /** The cluster's backups, newest first. */
-  readonly listBackups?: ((signal: AbortSignal) => Promise<readonly ListedBackup[]>) | undefined;
+  readonly listBackups?: (signal: AbortSignal) => Promise<readonly ListedBackup[]>;
   /** Set by `--prune`, which also removes node settings that were never in the cluster file. */
-  readonly prunes?: boolean | undefined;
+  readonly prunes?: boolean;
   /** The node addresses given with `--at NODE=IP`, by node name. */
-  readonly at?: ReadonlyMap<string, string> | undefined;
-  readonly notes?: Notes | undefined;
-  readonly gitHistory?: OpenGitHistory | undefined;
+  readonly at?: ReadonlyMap<string, string>;
+  readonly notes?: Notes;
+  readonly gitHistory?: OpenGitHistory;
   /** Sums a plan up for its event. It needs the cluster file, which a reader of the journal lacks. */
-  readonly headlineOf?: ((plan: Plan, observation: Observation) => string) | undefined;
+  readonly headlineOf?: (plan: Plan, observation: Observation) => string;
   /** The host name of this computer. */
   readonly computer?: string;
   /** Lets the observer and the steps reach machines that the file lacks. */
@@ -146,7 +146,7 @@ export interface RunDeps extends Pick<
 export interface RunRequest {
   /** Overrides the operation's command name. */
   readonly command?: string;
-  readonly commit?: string | undefined;
+  readonly commit?: string;
   /** A plan that was reviewed: it is run exactly like this or not at all. */
   readonly expected?: Plan;
   /**
@@ -168,7 +168,7 @@ export interface RunRequest {
   /** Called right before steps are run, to prepare what they need from outside of the cluster. Rejects when that fails. */
   readonly prepare?: (steps: readonly Step[], signal: AbortSignal) => Promise<void>;
   /** Stops the run, but only after it has judged the changes that it has sent and could take back. */
-  readonly windDown?: AbortSignal | undefined;
+  readonly windDown?: AbortSignal;
   /** Receives messages about the run that belong to no step. */
   readonly onNote?: (text: string) => void;
 }

@@ -46,7 +46,7 @@ import { wayBackFindings } from '../plan/way-back-findings.ts';
 import { NOTHING_CHANGED } from '../../../base/no-change.ts';
 
 export interface ReadOptions {
-  readonly bundleGuard?: BundleGuard | undefined;
+  readonly bundleGuard?: BundleGuard;
   /** The plan only measures drift, so it keeps its steps even if no run could take them. */
   readonly isForDrift?: boolean;
   /** The plan is only shown, so its run may still be given consents. */
@@ -85,7 +85,7 @@ export async function readOperation<Facts>(
   plan = await withLiveFindings(plan, review);
 
   const title = plan.steps.length === 0 ? undefined : (operation.goal ?? deps.headlineOf?.(plan, observation));
-  emit({ kind: 'plan', plan, ...(title !== undefined && { title }) });
+  emit({ kind: 'plan', plan, title });
 
   return { input, facts, plan, note: operation.note?.(input, facts) };
 }

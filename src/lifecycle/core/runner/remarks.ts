@@ -1,5 +1,4 @@
 /** Adds clauses to the last line of a run. */
-import { optional } from '../../../base/record.ts';
 import type { Ending } from './operation.ts';
 
 export function withRemarks(ending: Ending, remarks: readonly string[]): Ending {
@@ -8,6 +7,6 @@ export function withRemarks(ending: Ending, remarks: readonly string[]): Ending 
   return {
     ...ending,
     message: [message, ...remarks].join('; '),
-    ...optional('up', up && { remarks: [...up.remarks, ...remarks] }),
+    up: up && { remarks: [...up.remarks, ...remarks] },
   };
 }

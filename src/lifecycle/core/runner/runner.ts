@@ -3,7 +3,6 @@
  * left. All changes go through the runner, which keeps no state between runs.
  */
 import { ERROR_CODES, IchorError, type IchorErrorCode } from '../../../base/errors.ts';
-import { optional } from '../../../base/record.ts';
 import { sleep } from '../../../base/system.ts';
 import type { SavedFile, VipDrill } from '../step/step-context.ts';
 import { runSteps, type StepOutcome } from '../engine/engine.ts';
@@ -48,7 +47,7 @@ export async function runOperation(
     kind: 'run-started',
     cluster: deps.cluster.name,
     command: request.command ?? operation.command,
-    ...(request.commit !== undefined && { commit: request.commit }),
+    commit: request.commit,
   });
   const hint = operation.stoppedHint ?? 'Nothing is lost: run the same command again to continue.';
   const noteSaved = (file: SavedFile): void => void (progress.saved = [...(progress.saved ?? []), file]);
@@ -126,7 +125,7 @@ async function nextRun(session: Session, called: Set<Step>): Promise<Run> {
       session.approval?.noteCall(step);
       return noteCall(parts, step);
     },
-    ...optional('deadlineHint', operation.stoppedHint),
+    deadlineHint: operation.stoppedHint,
   };
 
   return { ...reading, parts, request, engine, steps, progress, signal };
@@ -245,5 +244,5 @@ function endingForError(reason: unknown): Ending {
     reason instanceof IchorError
       ? reason
       : new IchorError('internal', `a defect in Ichor: ${String(reason)}`, { cause: reason });
-  return { exit: ERROR_CODES[error.code].exit, message: error.message, ...optional('hint', error.hint), error };
+  return { exit: ERROR_CODES[error.code].exit, message: error.message, hint: error.hint, error };
 }

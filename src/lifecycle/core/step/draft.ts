@@ -78,7 +78,7 @@ interface Outline {
 
 export function buildStep(
   draft: Draft,
-  sketch: Outline & { readonly kind: string; readonly node?: string | undefined; readonly args?: object },
+  sketch: Outline & { readonly kind: string; readonly node?: string; readonly args?: object },
 ): Step {
   const where = sketch.node === undefined ? undefined : draft.input.cluster.originOf(['nodes', sketch.node])?.where;
   const spec = where === undefined ? undefined : `${where.file}:${where.line}:${where.column}`;
@@ -87,9 +87,9 @@ export function buildStep(
     v: 1,
     id: [sketch.kind, sketch.node, sketch.item].filter((part) => part !== undefined).join('/'),
     kind: sketch.kind,
-    ...(sketch.node === undefined ? {} : { node: sketch.node }),
+    node: sketch.node,
     args: Object.fromEntries(Object.entries(sketch.args ?? {}).filter(([, value]) => value !== undefined)),
-    reason: { ...(spec === undefined ? {} : { spec }), fact: sketch.because },
+    reason: { spec, fact: sketch.because },
     impact: sketch.impact ?? 'none',
     preconditions: sketch.preconditions ?? [],
     facts: sketch.facts ?? [],
@@ -138,29 +138,29 @@ export interface PlanInput {
   readonly now: number;
   readonly digest: Digest;
   /** The nodes named with `--node`. The planner still plans for all nodes. */
-  readonly selected?: ReadonlySet<string> | undefined;
+  readonly selected?: ReadonlySet<string>;
   /** Observed machines that are not in the file. */
   readonly admitted?: readonly MachineSpec[];
   readonly confirmed?: Confirmed;
   /** True if the secrets were generated for this run, so no machine can have been in this cluster before. */
-  readonly hasNewSecrets?: boolean | undefined;
+  readonly hasNewSecrets?: boolean;
   /** Add-ons get samples in place of secrets. */
-  readonly isSimulated?: boolean | undefined;
+  readonly isSimulated?: boolean;
   /** The step ids of the saved plan that this run applies. */
-  readonly reviewedSteps?: ReadonlySet<string> | undefined;
+  readonly reviewedSteps?: ReadonlySet<string>;
   /** The digests of the settings that each step of that plan sends. */
-  readonly reviewedSends?: ReadonlyMap<string, readonly string[]> | undefined;
+  readonly reviewedSends?: ReadonlyMap<string, readonly string[]>;
   /** Nobody reviews this plan. */
-  readonly isUnattended?: boolean | undefined;
+  readonly isUnattended?: boolean;
   /** The edits that have broken a node, and that this unattended run does not send again. */
-  readonly heldEdits?: readonly HeldEdit[] | undefined;
+  readonly heldEdits?: readonly HeldEdit[];
   /** This says what rendering the bootstrap chain has shown. Only operations that apply the file render it. */
-  readonly chainFindings?: readonly Finding[] | undefined;
+  readonly chainFindings?: readonly Finding[];
   /** The charts of the chain that the plan may install. */
-  readonly chainSources?: readonly ChainSource[] | undefined;
+  readonly chainSources?: readonly ChainSource[];
   /** A boot server that shares this run's state has answered. It is read only before the disk of a network-first node is wiped. */
-  readonly hasBootServer?: boolean | undefined;
-  readonly formerData?: FormerData | undefined;
+  readonly hasBootServer?: boolean;
+  readonly formerData?: FormerData;
 }
 
 /** The data that an empty etcd would take the place of. */

@@ -7,7 +7,7 @@ export function findingAboutNode(
   remark: Pick<Finding, 'severity' | 'rule' | 'message' | 'hint'>,
 ): Finding {
   const where = node.origin.where;
-  return { ...remark, node: node.name, ...(where === undefined ? {} : { where }) };
+  return { ...remark, node: node.name, where };
 }
 
 /** Returns the nodes that get no steps because of an error finding, such as a foreign machine, a wrong identity or a config that would break them. */

@@ -19,7 +19,7 @@ export interface Outcome {
    * This text goes into the plan's headline: `upgrade Talos v1.13.9 -> v1.14.1`. Equal goals are printed once, with
    * `NODES` replaced by their nodes.
    */
-  readonly goal?: string | undefined;
+  readonly goal?: string;
   /** The goal only sums up `settings`, so the headline omits it if features account for them all. */
   readonly isGoalOfSettings?: boolean;
   /** The goal if the plan also removes the node. */
@@ -27,50 +27,50 @@ export interface Outcome {
   /** Takes the place of its actions in the headline of a plan that has no goal. */
   readonly goalIfAlone?: string;
   /** What a step that only waits is waiting for, without the node's name. Default: `waitingFor`, with "it" for the node. */
-  readonly awaits?: string | undefined;
+  readonly awaits?: string;
   /** `finished` needs no remark on what has restarted. */
   readonly impliesRestarts?: boolean;
   /** The add-on that the goal installs. The headline omits the goal if it names a feature of that name. */
-  readonly installs?: string | undefined;
+  readonly installs?: string;
   /**
    * Names the config document that a phrase of `does` is about. Of a node's phrases about one document, the plan shows
    * the last.
    */
   readonly documents?: Readonly<Record<string, string>>;
   /** Changed settings. Each gets a line of its own, with all nodes that have it. */
-  readonly settings?: Texts | undefined;
+  readonly settings?: Texts;
   /** The charts that the step installs, such as `cilium 1.20.5`. Those of one origin share a line. */
-  readonly charts?: readonly { readonly title: string; readonly origin: string }[] | undefined;
+  readonly charts?: readonly { readonly title: string; readonly origin: string }[];
   /**
    * A node-specific fact, such as the disk model. It is shown in brackets after `does`, unless that makes the
    * plan too long.
    */
-  readonly detail?: string | undefined;
+  readonly detail?: string;
   /** Shows the outcome on the cluster's line, although the step runs on a node. */
   readonly isOfCluster?: boolean;
   /** The data that is lost. It defaults to the `destroys` trait. */
-  readonly erases?: Texts | undefined;
+  readonly erases?: Texts;
   /**
    * A disk that is overwritten although nothing was recognised on it. It needs no consent, and is listed with
    * the erased data.
    */
-  readonly overwrites?: string | undefined;
+  readonly overwrites?: string;
   /**
    * This says what a run prints when the step is done, if its evidence is only of use with `--verbose`: `Talos
    * installed`. `SETTINGS` stands for the number of changed settings.
    */
-  readonly finished?: string | undefined;
+  readonly finished?: string;
   /** An irreversible effect other than data loss: `the old CA is no longer trusted`. */
-  readonly irreversible?: string | undefined;
+  readonly irreversible?: string;
   /**
    * The outage and its duration: `the VIP, for a few seconds`. It may use `NODES`. If the step takes its node
    * down, defaults to that node and the step's estimate.
    */
-  readonly unavailable?: Outage | false | undefined;
+  readonly unavailable?: Outage | false;
   /** A precaution that is taken first: `an etcd backup`. */
-  readonly before?: string | undefined;
+  readonly before?: string;
   /** The command that is printed when the run has succeeded: `ichor kubeconfig`. */
-  readonly next?: string | undefined;
+  readonly next?: string;
 }
 
 /** The outcome of a step that only waits or prepares another step. */

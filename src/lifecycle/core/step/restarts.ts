@@ -75,8 +75,8 @@ export function judgeRestarts(node: NodeObservation, { components, before, evide
   return {
     kind: 'done',
     evidence: [evidence, ...remarks].join('; '),
-    ...(remarks.length > 0 && { remark: remarks.join('; ') }),
-    ...(components.length > 0 && { steady: steadinessOf(node, components, isApiServerUnread) }),
+    remark: remarks.length > 0 ? remarks.join('; ') : undefined,
+    steady: components.length > 0 ? steadinessOf(node, components, isApiServerUnread) : undefined,
   };
 }
 
@@ -93,7 +93,7 @@ export function steadinessOf(
       isUnprobed ? UNPROBED_STEADY_MS : 0,
       hasCrashed === true ? HEALTHY_MOMENT_MS : 0,
     ),
-    ...(components.join() === 'kubelet' && hasCrashed !== true && { testedMs: TESTED_KUBELET_STEADY_MS }),
+    testedMs: components.join() === 'kubelet' && hasCrashed !== true ? TESTED_KUBELET_STEADY_MS : undefined,
     waitingFor: `${components.join(', ')} on ${node} to keep running`,
     mark: JSON.stringify([isUnprobed, components.map((part) => valueOf(facts.starts)?.[part])]),
   };

@@ -103,7 +103,7 @@ function definitionFor(revert: Revert): StepDefinition {
     judge: (_step, observation, before, accepted = 0) => judge(revert, observation, before, accepted),
     whileWaiting: ({ node = '' }, tools, report) => endBackOff(node, tools, report, { revivesPods: true }),
     action: {
-      ...(reboots && { settleMs: 30_000 }),
+      settleMs: reboots ? 30_000 : undefined,
       run: (own, context) => changeNode(own, context, (node) => run(revert, context, node), { goesAway: reboots }),
     },
   };

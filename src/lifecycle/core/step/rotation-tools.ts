@@ -39,14 +39,14 @@ export interface Rotation {
   readonly random: Random;
 }
 
-export function rotationOf({ rotation }: { readonly rotation?: Rotation | undefined }): Rotation {
+export function rotationOf({ rotation }: { readonly rotation?: Rotation }): Rotation {
   if (rotation !== undefined) return rotation;
   throw new IchorError('refused', 'a rotation needs the secrets bundle as a file, to store the new secrets', {
     hint: `${NOTHING_CHANGED} Run it through \`openCluster\`, or with \`ichor rotate\`.`,
   });
 }
 
-export function changeOf(tools: { readonly rotation?: Rotation | undefined }, id: string): SecretChange {
+export function changeOf(tools: { readonly rotation?: Rotation }, id: string): SecretChange {
   const change = rotationOf(tools).changes.find((candidate) => candidate.id === id);
   if (change !== undefined) return change;
   throw new IchorError('internal', `this run does not rotate ${id}`);

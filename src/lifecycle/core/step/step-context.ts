@@ -63,12 +63,12 @@ export interface StepTools {
   /** Removes secrets, and values that are only for the screen, from what a step writes into the cluster for Ichor itself. */
   readonly redactRecord: <T>(value: T) => T;
   readonly confirmed: Confirmed;
-  readonly rebootMode?: RebootMode | undefined;
+  readonly rebootMode?: RebootMode;
   /** Resolves once a new cluster's secrets are generated and included in the `rendered` configs. It is absent if the secrets already exist. */
   readonly secretsMade?: Promise<void>;
   readonly machines?: NodeMachines;
-  readonly powerOf?: PowerLookup | undefined;
-  readonly bootServers?: BootServers | undefined;
+  readonly powerOf?: PowerLookup;
+  readonly bootServers?: BootServers;
   /** Returns a session with the API server that answered last; undefined while none answers. */
   readonly kubernetes?: () => KubernetesSession | undefined;
   /** Opens a new connection to an API server, which the caller closes. */
@@ -77,9 +77,9 @@ export interface StepTools {
   readonly onVipMoved?: (drill: VipDrill) => void;
   /** Invalidates the cached Nodes. Call it after writing a Node. */
   readonly expireNodes?: () => void;
-  readonly addons?: AddonInstaller | undefined;
+  readonly addons?: AddonInstaller;
   /** Set only during a rotation. */
-  readonly rotation?: Rotation | undefined;
+  readonly rotation?: Rotation;
   /** Reads the CNI as the GitOps repository holds it. */
   readonly cniInGit?: (signal: AbortSignal) => Promise<CniInGit | undefined>;
   /** Runs the gate checks from the cluster file. */
@@ -90,7 +90,7 @@ export interface StepTools {
   /** Saves the Secrets that the cluster file lists under `keep`, and resolves with the path of the saved file. */
   readonly saveKept: (signal: AbortSignal) => Promise<string>;
   /** Absent unless the cluster file has the feature `volume-backup`. */
-  readonly volumeBackups?: VolumeBackups | undefined;
+  readonly volumeBackups?: VolumeBackups;
   readonly probes?: ProbeMemory;
   /** Runs these health checks once. `seen` tells the names of the Nodes. */
   readonly readResults?: (
@@ -103,7 +103,7 @@ export interface StepTools {
   /** Records a written file, to be listed at the end of the run's output. */
   readonly noteSaved?: (file: SavedFile) => void;
   /** The database that etcd starts from. It is absent unless the run restores etcd. */
-  readonly snapshot?: (StoredDatabase & Partial<DatabaseFile>) | undefined;
+  readonly snapshot?: StoredDatabase & Partial<DatabaseFile>;
 }
 
 export interface ProbeCause extends Omit<CauseOfProbe, 'cause'> {
@@ -116,17 +116,17 @@ export interface ProbeMemory {
   /** The newest result of each node. A probe that passes is the baseline of the next. */
   baseline?: readonly ProbeResult[];
   /** The baseline of an earlier run whose closing probe has not passed. */
-  inherited?: readonly ProbeResult[] | undefined;
+  inherited?: readonly ProbeResult[];
   /** The canary's changes that no probe has passed yet. `baseline` is set if an earlier run made them. */
-  canary?: { readonly changes: readonly string[]; readonly baseline?: readonly ProbeResult[] } | undefined;
+  canary?: { readonly changes: readonly string[]; readonly baseline?: readonly ProbeResult[] };
   /** The edits of this run and of earlier ones that no closing probe has passed, as `editMark` names them. */
-  edits?: readonly string[] | undefined;
+  edits?: readonly string[];
   /** Those of earlier runs. */
-  earlierEdits?: readonly string[] | undefined;
+  earlierEdits?: readonly string[];
   /** The tests that earlier runs have seen fail after a change. */
-  earlierFailures?: readonly FailedTest[] | undefined;
+  earlierFailures?: readonly FailedTest[];
   /** The tests that this run has recorded as failed, and has not seen pass since. */
-  failing?: readonly FailedTest[] | undefined;
+  failing?: readonly FailedTest[];
   /** Reads what an earlier run has left, until this run has its own baseline. Call it after an observation, which finds the API server. */
   readonly recall?: () => Promise<void>;
   /** Stores the baseline and `canary` for later runs. An empty list ends that. */
@@ -134,13 +134,13 @@ export interface ProbeMemory {
   /** No closing probe has followed the baseline yet, as when a round was cut short. */
   isDue?: boolean;
   /** The results of the health checks before the first change that has not passed its closing probe. */
-  checks?: readonly HealthResult[] | undefined;
+  checks?: readonly HealthResult[];
   /** The images that the baseline has resolved, which later probes ask for again. */
-  pulls?: readonly PullTest[] | undefined;
+  pulls?: readonly PullTest[];
   /** The nodes that were changed since the baseline. */
-  changed?: readonly string[] | undefined;
+  changed?: readonly string[];
   /** The tries of the probe that is in progress. */
-  tries?: ProbeTries | undefined;
+  tries?: ProbeTries;
   /** This says what its peers reached of each node before it tried a new firewall. */
   beforeFirewall?: Readonly<Record<string, readonly ProbeResult[]>>;
 }
@@ -186,9 +186,9 @@ export interface StepContext extends StepTools {
   readonly observation: Observation;
   readonly report: Report;
   /** Absent unless the run applies the cluster file. */
-  readonly round?: RoundView | undefined;
+  readonly round?: RoundView;
   /** This run's name in what it records in the cluster. */
-  readonly holder?: string | undefined;
+  readonly holder?: string;
   /** Reads all facts of all nodes, for a guard that a planner shares. */
   readonly observeAll?: () => Promise<Observation>;
   /** This step, or one that the round has yet to finish, wipes data. */
@@ -197,7 +197,7 @@ export interface StepContext extends StepTools {
    * The result of the action's `prefetch`, which may still be under way. Without one, the action must download
    * by itself.
    */
-  readonly prefetched?: (() => Promise<string | undefined>) | undefined;
+  readonly prefetched?: () => Promise<string | undefined>;
   /**
    * Call just before disrupting the node. Rechecks its peers, cordons it and evicts its pods; the engine uncordons it when the step ends.
    * `whenEmpty` runs after the drain, and the peers are then checked again.

@@ -4,7 +4,6 @@
  */
 import { IchorError, type IchorErrorCode } from '../../../base/errors.ts';
 import { counted } from '../../../base/plural.ts';
-import { optional } from '../../../base/record.ts';
 import type { ConfigObservation, FactName, NodeObservation, Observation } from '../../../observe/facts/observation.ts';
 import type { ConfigDifference } from '../../../observe/machine-config/diff.ts';
 import type { Finding } from '../../../spec/finding.ts';
@@ -271,11 +270,11 @@ export interface StepAction<S extends Step = Step> {
 export const GO: Admission = { kind: 'go' };
 
 export function wait(waitingFor: string, hint?: string): Admission {
-  return { kind: 'wait', waitingFor, ...optional('hint', hint) };
+  return { kind: 'wait', waitingFor, hint };
 }
 
 export function failed(message: string, hint?: string, code: IchorErrorCode = 'failed'): Judgement {
-  return { kind: 'failed', code, message, ...optional('hint', hint) };
+  return { kind: 'failed', code, message, hint };
 }
 
 export function done(evidence: string): Judgement {
@@ -284,7 +283,7 @@ export function done(evidence: string): Judgement {
 
 /** Works like `pending`, but signals that the step's action must run because its effect is missing. */
 export function due(waitingFor: string, hint?: string): Judgement {
-  return { kind: 'pending', waitingFor, ...(hint === undefined ? {} : { hint }), isDue: true };
+  return { kind: 'pending', waitingFor, hint, isDue: true };
 }
 
 /** Works like `pending`, but the node reports a fault, so a timeout counts as a failure. */
@@ -293,5 +292,5 @@ export function faulty(waitingFor: string, hint: string): Judgement {
 }
 
 export function pending(waitingFor: string, hint?: string): Judgement {
-  return { kind: 'pending', waitingFor, ...(hint === undefined ? {} : { hint }) };
+  return { kind: 'pending', waitingFor, hint };
 }

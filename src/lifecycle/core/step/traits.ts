@@ -7,7 +7,7 @@ export interface Traits {
   /** The step may run unattended, unless another trait forbids it (`plan/unattended.ts`). */
   readonly isRoutine?: boolean;
   /** This says why this step of a routine kind may not run unattended. */
-  readonly needsPerson?: string | undefined;
+  readonly needsPerson?: string;
   /** The step changes nothing, although its kind has an action. */
   readonly onlyWaits?: boolean;
   /** The node is unavailable for a while, so the disruption limits and the quorum check apply. */
@@ -32,7 +32,7 @@ export interface Traits {
   /**
    * Dead nodes that do not count against the disruption limits, since the step stops neither etcd nor a pod.
    */
-  readonly goesOnWithout?: Texts | undefined;
+  readonly goesOnWithout?: Texts;
   /** The step changes the pod network or storage, so an unattended run waits for a maintenance window. */
   readonly disruptsPods?: boolean;
   /** The step begins an outage of all nodes' pods that lasts this long, so every node's maintenance window must have room for it. */
@@ -67,9 +67,9 @@ export interface Traits {
    * The backup that etcd starts from. If `revision` is absent, the file does not exist yet, and the surviving
    * members' data is saved to it.
    */
-  readonly restores?: { readonly path: string; readonly revision?: number | undefined };
+  readonly restores?: { readonly path: string; readonly revision?: number };
   /** Requests an etcd backup first. A step that erases the last copy of etcd gets one automatically. */
-  readonly needsBackup?: BackupOccasion | undefined;
+  readonly needsBackup?: BackupOccasion;
   /** The step safeguards other steps and changes no node. */
   readonly isPrecaution?: boolean;
   /** The step stops the workloads whose PVCs the run loses, until they are restored. */
@@ -90,23 +90,23 @@ export interface Traits {
   /** The step runs in a round of its own, when no other step is left. */
   readonly takesOwnRound?: boolean;
   /** The volume that Talos creates empty, unless it finds the former one. */
-  readonly fillsAnew?: string | undefined;
+  readonly fillsAnew?: string;
   /** The step destroys this data. Each subject needs a consent. */
-  readonly destroys?: Erasure | undefined;
+  readonly destroys?: Erasure;
   /** The step downgrades its node, which needs consent. */
-  readonly goesBack?: VersionDowngrade | undefined;
+  readonly goesBack?: VersionDowngrade;
   /** The version that the step's node has before and after it. */
   readonly setsVersion?: { readonly product: 'Talos' | 'Kubernetes'; readonly from: string; readonly to: string };
   /** After a failure, the node's former config undoes the step. An image also needs its kind's `rollback`. */
   readonly isRevertible?: boolean;
   /** This says why neither the step nor an earlier one on its node can be taken back, phrased to follow "since". */
-  readonly lasts?: string | undefined;
+  readonly lasts?: string;
   /** The step changes only Helm values of the CNI, and its kind can restore the previous ones. `digest` names the new values. */
-  readonly changesValues?: { readonly title: string; readonly names: Texts; readonly digest: string } | undefined;
+  readonly changesValues?: { readonly title: string; readonly names: Texts; readonly digest: string };
   /** The step restarts the pods of the CNI, so that they read its values. */
   readonly restartsCni?: boolean;
   /** Tells the user how to undo the step by hand. */
-  readonly undoHint?: string | undefined;
+  readonly undoHint?: string;
   /** The step gives the node its former config, against the file. */
   readonly takesChangeBack?: boolean;
   /** The step leaves an image whose first boot does not end. Whatever permits an upgrade of the node permits this too. */
@@ -125,15 +125,15 @@ export interface Traits {
   /** The new volumes that hide files at their paths. */
   readonly covers?: Texts;
   /** The claims and folders whose data the step unmounts or hides, so that it never runs unattended. */
-  readonly takesFrom?: Texts | undefined;
+  readonly takesFrom?: Texts;
   /** The changes that belong to the step and wait for a consent, so that it never runs unattended. */
-  readonly waitsWith?: Texts | undefined;
+  readonly waitsWith?: Texts;
   /** The step sends its config after the node's other steps, since it may wait for them. */
   readonly sendsLast?: boolean;
   /** The step erases EPHEMERAL, although it does not list what it `wipes`. */
   readonly erasesEphemeral?: boolean;
   /** The digests of the settings that the step sends to the node. */
-  readonly sends?: Texts | undefined;
+  readonly sends?: Texts;
   /**
    * The services and static pods without which the step cannot end. It fails if one of them is in a final
    * state.
@@ -154,7 +154,7 @@ export interface Traits {
   /** The step sends a machine its first config, including the cluster's secrets. */
   readonly enrollsMachine?: boolean;
   /** The volumes of an earlier Talos that an install erases, such as `EPHEMERAL` and `u-data`. */
-  readonly overwrites?: readonly string[] | undefined;
+  readonly overwrites?: readonly string[];
   /** The step stands for the install of all nodes, which a later round plans. */
   readonly announcesCluster?: boolean;
   /** The step belongs to a cluster rebuild, after the wipes. */
@@ -184,14 +184,17 @@ export interface Traits {
   /** The rules of the findings by which an earlier plan of the run says that this step will follow. */
   readonly announcedBy?: Texts;
   /** The step's role in providing the pod network. */
-  readonly cni?: 'install' | 'test' | undefined;
+  readonly cni?: 'install' | 'test';
   /**
    * The add-on that the step applies. `isUnseen` means that the cluster could not be read, and may have it
    * already.
    */
-  readonly addon?:
-    | { readonly name: string; readonly isUpdate: boolean; readonly isFromGit: boolean; readonly isUnseen: boolean }
-    | undefined;
+  readonly addon?: {
+    readonly name: string;
+    readonly isUpdate: boolean;
+    readonly isFromGit: boolean;
+    readonly isUnseen: boolean;
+  };
   /** The step makes Talos choose disks for volumes. */
   readonly makesVolumes?: boolean;
   readonly deletesNode?: string;

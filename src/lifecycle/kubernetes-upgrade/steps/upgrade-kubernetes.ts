@@ -32,7 +32,6 @@ import {
 } from '../../core/step/step-kind.ts';
 import type { NodeStep, Step, Texts } from '../../core/step/step.ts';
 import { detectDowngrade } from '../../core/step/traits.ts';
-import { optional } from '../../../base/record.ts';
 import { LATER_NODES_UNCHANGED } from '../../../base/no-change.ts';
 
 type ComponentStep = NodeStep<{
@@ -228,7 +227,8 @@ function upgradesApiServer(step: Step): boolean {
 
 async function run(step: ComponentStep, context: StepContext, node: OpenNode): Promise<void> {
   const [skew] = obstacles(step, { observation: context.observation, steps: [] });
-  if (skew !== undefined) throw new IchorError('refused', skew.message, optional('hint', skew.hint));
+  if (skew !== undefined)
+    throw new IchorError('refused', skew.message, skew.hint === undefined ? {} : { hint: skew.hint });
 
   let wanted = renderedConfig(context, node.name);
   const lastImages = kubernetesImages(wanted.config);

@@ -3,7 +3,6 @@
  * old one is deleted once the new one is Ready.
  */
 import { IchorError } from '../../../base/errors.ts';
-import { optional } from '../../../base/record.ts';
 import { readLoad } from '../../../kubernetes/drain/load.ts';
 import type { KubernetesSession } from '../../../kubernetes/port.ts';
 import { inheritNode } from '../../../kubernetes/renamed-node.ts';
@@ -181,7 +180,8 @@ async function run(step: RenameStep, context: StepContext, node: OpenNode): Prom
   if (valueOf(seen.facts.identity)?.hostname === node.name) return takeOver(from, context, session, node.name);
 
   const [bound] = await obstacles(step, context);
-  if (bound !== undefined) throw new IchorError('refused', bound.message, optional('hint', bound.hint));
+  if (bound !== undefined)
+    throw new IchorError('refused', bound.message, bound.hint === undefined ? {} : { hint: bound.hint });
 
   await storeForBoot(step, context, node);
   return drainAndReboot(node, context);

@@ -367,7 +367,7 @@ function targetImage(step: UpgradeStep): WantedImage {
     talos: step.args.talos,
     installer: step.args.installer,
     schematicId: step.args.schematic,
-    ...(typeof older === 'string' ? { schematicIdOlder: older } : {}),
+    schematicIdOlder: typeof older === 'string' ? older : undefined,
     ...(step.args.extensions === undefined
       ? {}
       : { extensions: step.args.extensions, mayHaveMore: step.args.mayHaveMore === true }),

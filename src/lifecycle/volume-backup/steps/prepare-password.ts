@@ -4,7 +4,6 @@
  */
 import { WrongPasswordError, type VolumeBackups } from '../../../backup/volumes/port.ts';
 import { IchorError } from '../../../base/errors.ts';
-import { optional } from '../../../base/record.ts';
 import { VOLUME_BACKUP } from '../../../catalog/features/volume-backup.ts';
 import { volumePasswordOf } from '../../../spec/volume-backup.ts';
 import type { Draft } from '../../core/step/draft.ts';
@@ -94,7 +93,7 @@ function asFailure(reason: unknown): unknown {
   if (!(reason instanceof IchorError)) return reason;
 
   return new IchorError('failed', `volume-backup was not changed: ${reason.message}`, {
-    ...optional('hint', reason.hint),
+    hint: reason.hint,
     cause: reason,
   });
 }

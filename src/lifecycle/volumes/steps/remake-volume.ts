@@ -140,7 +140,7 @@ function obstacles({ node, args: { volume, blockedBy, lacksRoom, procedure } }: 
   const message = `${volume} on ${node} is not recreated: ${blockedBy}`;
   if (lacksRoom === true) return [{ message, hint: MAKE_ROOM }];
 
-  return [{ message, ...(procedure.length > 0 && { hint: procedureText(procedure) }) }];
+  return [{ message, hint: procedure.length > 0 ? procedureText(procedure) : undefined }];
 }
 
 function procedureText(procedure: Texts): string {

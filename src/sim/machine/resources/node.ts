@@ -307,8 +307,7 @@ function unattendedInstall({ run, machine }: RunningView): readonly ResourceDraf
 
 function installPhase({ installation, jobs, installError }: Machine, run: Run): InstallPhase {
   if (installation !== undefined) return { phase: run.source === 'disk' ? 'installed' : 'waiting-for-reboot' };
-  if (jobs['install-again'] !== undefined)
-    return { phase: 'failed', ...(installError === undefined ? {} : { error: installError }) };
+  if (jobs['install-again'] !== undefined) return { phase: 'failed', error: installError };
   return jobs['install'] !== undefined || jobs['install-failed'] !== undefined
     ? { phase: 'installing' }
     : { phase: 'pending', error: 'no disk matched the selector' };

@@ -10,7 +10,7 @@ export interface ResourceDraft {
   /** A fixed resource version, for when it must match a version shown elsewhere. By default, the version counts up. */
   readonly version?: number;
   /** When the content last changed. Defaults to when the change was first read. */
-  readonly updatedMs?: number | undefined;
+  readonly updatedMs?: number;
   readonly labels?: Readonly<Record<string, string>>;
   readonly annotations?: Readonly<Record<string, string>>;
   readonly finalizers?: readonly string[];

@@ -22,7 +22,7 @@ export function namedDevices(interfaces: unknown): readonly Device[] {
   return values.map((value) => {
     const own = asText(value['interface']) ?? '';
     const selector = isRecord(value['deviceSelector']) ? value['deviceSelector'] : undefined;
-    if (own !== '' || selector === undefined) return { name: own, value, ...(selector && { selector }) };
+    if (own !== '' || selector === undefined) return { name: own, value, selector };
     const name = freeName(prefixOf(value), taken, counters);
     return { name, value, selector };
   });

@@ -321,15 +321,15 @@ function draftPatch(source: PatchSource, tools: ImportTools): DraftPatch {
   const { text, referring, reference, asWritten, remarks, isForeign } = source;
   const patch = {
     text: referring ?? text,
-    ...(referring !== undefined && { hasOwnVariables: true }),
-    ...(remarks !== undefined && { remarks }),
-    ...(isForeign === true && { isForeign }),
+    hasOwnVariables: referring === undefined ? undefined : true,
+    remarks,
+    isForeign: isForeign === true ? isForeign : undefined,
   };
   if (needsSplitting(text)) return patch;
   if (asWritten !== undefined)
     return { ...patch, asWritten: { ...asWritten, reference: `@${tools.relocated(asWritten.reference.slice(1))}` } };
 
-  return { ...patch, ...(reference !== undefined && { reference: `@${tools.relocated(reference.slice(1))}` }) };
+  return { ...patch, reference: reference === undefined ? undefined : `@${tools.relocated(reference.slice(1))}` };
 }
 
 /** Talos before 1.14 allows one v1alpha1 document per patch. talhelper's newer library allowed several, so such a patch is split. */

@@ -104,7 +104,7 @@ function managedDraft(devices: readonly Device[], context: LinkContext): Network
       links: nonEmpty(devices.flatMap((device) => linkEntries(device, context))),
     }),
     patches: usesDocuments ? devices.flatMap(devicePatches) : [],
-    ...(vip !== undefined && { vip }),
+    vip,
   };
 }
 
@@ -129,7 +129,7 @@ function unmanagedDraft(devices: readonly Device[], address: unknown, clusterVip
   return {
     values: withoutUnsetKeys({ address, mac, link: shared?.['link'] }),
     patches: documents.filter((document) => document !== shared).map((document) => ({ text: patchYaml(document) })),
-    ...(vip !== undefined && { vip }),
+    vip,
   };
 }
 

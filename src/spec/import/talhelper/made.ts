@@ -109,7 +109,7 @@ function generateBaseConfig(project: Project, node: ProjectNode, bundle: Secrets
         podSubnets: pods.length > 0 ? pods : ['10.244.0.0/16'],
         serviceSubnets: services.length > 0 ? services : ['10.96.0.0/12'],
         allowSchedulingOnControlPlanes: allowsScheduling(values),
-        ...(asText(values['domain']) !== undefined && { dnsDomain: asText(values['domain']) ?? '' }),
+        dnsDomain: asText(values['domain']) === undefined ? undefined : (asText(values['domain']) ?? ''),
         skipUnattendedInstall: true,
       },
     },

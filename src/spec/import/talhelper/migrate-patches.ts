@@ -80,7 +80,7 @@ class PatchMigrator {
     const referring = migrated.referring === undefined ? undefined : divideByRole(migrated.referring);
     const part = (key: 'all' | 'controlPlanes'): PatchSource =>
       withText(migrated, parts[key], referring === undefined ? undefined : referring[key]);
-    return { ...(parts.all !== '' && { all: part('all') }), controlPlanes: part('controlPlanes') };
+    return { all: parts.all !== '' ? part('all') : undefined, controlPlanes: part('controlPlanes') };
   }
 
   notes(): readonly ImportNote[] {
@@ -130,8 +130,8 @@ function withText(
     text,
     place,
     origin,
-    ...(isForeign === true && { isForeign }),
-    ...(referring !== undefined && { referring }),
+    isForeign: isForeign === true ? isForeign : undefined,
+    referring,
     ...(remarks !== undefined && { remarks }),
   };
 }

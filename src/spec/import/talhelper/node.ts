@@ -122,7 +122,7 @@ function machinePatches(project: Project, node: ProjectNode): readonly DraftPatc
   const found: DraftPatch[] = [];
   const add = (machine: PlainMap, comment?: string): void => {
     const text = migratePatchForTalos(patchYaml({ machine }), project.talos);
-    found.push({ text, ...(comment !== undefined && { comment }) });
+    found.push({ text, comment });
   };
   if (values['ignoreHostname'] === true) found.push(...withoutHostname(hasNetworkDocuments(contract)));
   if (modules.length > 0) add({ kernel: { modules } });

@@ -27,7 +27,7 @@ export function inlinePatchText(talconfig: string, place: string): string {
 
 /** The first of these patches that does not load. Undefined if it loads as it is written, and a variable has brought the fault. */
 export function firstPatchError(
-  patches: readonly { readonly text: string; readonly origin?: WrittenPatch | undefined }[],
+  patches: readonly { readonly text: string; readonly origin?: WrittenPatch }[],
   talos: string,
 ): IchorError | undefined {
   for (const { text, origin } of patches) {
@@ -59,6 +59,6 @@ export function writtenPatchError(
   return new IchorError('invalid-input', field === '' ? message : `${field}: ${message}`, {
     where,
     frame: codeFrame(maskedPatch(text, false), where),
-    ...(hint !== undefined && { hint }),
+    hint,
   });
 }

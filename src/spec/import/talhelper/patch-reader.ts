@@ -20,7 +20,7 @@ export interface PatchSource {
   readonly text: string;
   /** The text with secret variables left as `${NAME}`. Undefined if that form cannot be derived. */
   readonly referring?: string;
-  readonly origin?: WrittenPatch | undefined;
+  readonly origin?: WrittenPatch;
   /** The original `@path`. Set if the file can be used unchanged. */
   readonly reference?: string;
   readonly place: string;
@@ -170,7 +170,7 @@ export class PatchReader {
     });
     const { isForeign = false } = patch;
 
-    return { text, place: patch.place, ...(isForeign && { isForeign }), ...(referring !== undefined && { referring }) };
+    return { text, place: patch.place, isForeign: isForeign || undefined, referring };
   }
 
   /** Talos' loader also accepts a path without @. Variables are not substituted in such a file. */
@@ -206,7 +206,7 @@ export class PatchReader {
       text: closed,
       place: path,
       ...this.#textWithReferences(closed, referring),
-      ...(isPlain && { asWritten: { reference: `@${path}`, text: file.text } }),
+      asWritten: isPlain ? { reference: `@${path}`, text: file.text } : undefined,
     };
   }
 

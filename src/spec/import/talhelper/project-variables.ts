@@ -86,7 +86,7 @@ export class ProjectVariables {
   secrets(): readonly SecretVariable[] {
     const ofFiles = [...this.#fileBySecretName].map(([name, file]) => {
       const value = this.#values.get(name);
-      return { name, file, ...(value !== undefined && { value }) };
+      return { name, file, value };
     });
     const ofEnvironment = [...this.#environmentNames]
       .filter((name) => this.#used.has(name) && !this.#fileBySecretName.has(name))
@@ -142,7 +142,7 @@ export class ProjectVariables {
       kind: 'secret',
       place,
       what,
-      ...(variable !== undefined && { variable }),
+      variable,
       reason:
         'the value comes from an encrypted file and cannot be referenced, so it is written to the cluster file in the clear',
     };

@@ -42,7 +42,7 @@ export interface ProjectSource {
   /** The process' environment, which talhelper reads too; `talenv` files win. */
   readonly env: Readonly<Record<string, string | undefined>>;
   /** The encrypted file that the import may write, as the cluster file names it. */
-  readonly variablesFile?: string | undefined;
+  readonly variablesFile?: string;
   /** The variable files, and the candidate secrets files (the last existing one wins). Both default to talhelper's names. */
   readonly envFiles?: readonly string[];
   readonly secretFiles?: readonly string[];
@@ -139,7 +139,7 @@ async function readProjectWithVariables(
       secret: variables.secrets(),
       nonSecret: variables.plaintextVariables(),
       decryptedTexts: variables.decryptedTexts,
-      ...(source.variablesFile !== undefined && { targetFile: source.variablesFile }),
+      targetFile: source.variablesFile,
     },
     comments: talconfig.comments,
   };

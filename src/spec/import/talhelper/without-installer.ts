@@ -30,5 +30,5 @@ export function withoutInstaller(patch: DraftPatch): DraftPatch | undefined {
 
   const text = kept.map((document) => document.toString({ lineWidth: 0 })).join('---\n');
   const { comment, remarks } = patch;
-  return { text, ...(comment !== undefined && { comment }), ...(remarks !== undefined && { remarks }) };
+  return { text, comment, remarks };
 }

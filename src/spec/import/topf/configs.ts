@@ -114,7 +114,7 @@ function nodeConfig(
     templateParts((given) => keptPatch(evaluatedPatch(file, inputFor(given)), keys)?.text ?? '', real, placeholders),
   );
 
-  return { config: { ...config, facts, kept }, notes, ...(text !== undefined && { schematic: text }) };
+  return { config: { ...config, facts, kept }, notes, schematic: text };
 }
 
 function templateInput(

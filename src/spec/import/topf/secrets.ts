@@ -63,7 +63,7 @@ export class TopfSecrets {
     const known = this.variables().find((one) => one.reference?.['env'] === name);
     return this.#valueAndMarker(
       known ??
-        this.#add({ name: this.#freeName([name]), reference: { env: name }, isOwn: true, ...(value && { value }) }),
+        this.#add({ name: this.#freeName([name]), reference: { env: name }, isOwn: true, value: value || undefined }),
     );
   }
 
@@ -135,9 +135,7 @@ export class TopfSecrets {
       reference === undefined ? one.value === value : JSON.stringify(one.reference) === JSON.stringify(reference),
     );
     const source =
-      reference === undefined
-        ? { value, setting: words.join('.'), isCopy: true, ...(this.#file !== undefined && { file: this.#file }) }
-        : { reference };
+      reference === undefined ? { value, setting: words.join('.'), isCopy: true, file: this.#file } : { reference };
 
     return known ?? this.#add({ name: this.#freeName(words), isOwn: true, ...source });
   }
