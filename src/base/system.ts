@@ -79,10 +79,9 @@ export class DeadlineExceeded extends Error {
   override readonly name = 'DeadlineExceeded';
 }
 
-export interface Deadline {
+/** Declare it with `using`, which releases the timer and the link to the parent. */
+export interface Deadline extends Disposable {
   readonly signal: AbortSignal;
-  /** Releases the timer and the link to the parent. Always call it. */
-  dispose(): void;
 }
 
 /** A signal that aborts after `ms` of the clock's time, or when `parent` does. */
@@ -95,7 +94,7 @@ export function withDeadline(clock: Clock, ms: number, parent?: AbortSignal): De
 
   return {
     signal: controller.signal,
-    dispose() {
+    [Symbol.dispose]() {
       cancel();
       parent?.removeEventListener('abort', onParent);
     },

@@ -110,12 +110,8 @@ async function writeTemporaryFile(
 async function writeToDevice(path: string, content: string | Uint8Array): Promise<void> {
   try {
     // O_NONBLOCK makes a pipe without a reader fail instead of block.
-    const file = await open(path, constants.O_WRONLY | (constants.O_NONBLOCK ?? 0));
-    try {
-      await file.writeFile(content);
-    } finally {
-      await file.close();
-    }
+    await using file = await open(path, constants.O_WRONLY | (constants.O_NONBLOCK ?? 0));
+    await file.writeFile(content);
   } catch (cause) {
     throw cannotWriteError(path, cause);
   }

@@ -33,15 +33,11 @@ export function retryingFetch(fetch: Fetch, clock: Clock): Fetch {
 }
 
 async function attempt(fetch: Fetch, clock: Clock, url: string, init: WebRequest): Promise<Response> {
-  const headers = withDeadline(clock, init.headersTimeoutMs ?? NETWORK_LIMITS_MS.headers);
+  using headers = withDeadline(clock, init.headersTimeoutMs ?? NETWORK_LIMITS_MS.headers);
   // The caller's signal must still abort the body after the limit for the headers is over.
   const signal = init.signal ? AbortSignal.any([init.signal, headers.signal]) : headers.signal;
 
-  try {
-    return await fetch(url, { ...init, signal });
-  } finally {
-    headers.dispose();
-  }
+  return await fetch(url, { ...init, signal });
 }
 
 async function readAhead(response: Response): Promise<Response> {

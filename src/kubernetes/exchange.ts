@@ -31,7 +31,7 @@ export function createExchange(clock: Clock, server: string, transport: Kubernet
     const readPauses = request.method === 'GET' && !HEALTH_PATHS.test(request.path) ? [...READ_PAUSES_MS] : [];
 
     for (;;) {
-      const deadline = withIdleTimeout(clock, timeoutMs, signal);
+      using deadline = withIdleTimeout(clock, timeoutMs, signal);
       const call: KubernetesCall = {
         server,
         call: `${request.method} ${request.path.replace(PAGING, '')}`,
@@ -51,8 +51,6 @@ export function createExchange(clock: Clock, server: string, transport: Kubernet
         await sleep(clock, pauseMs, signal);
       } catch (reason) {
         throw kubernetesErrorFrom(reason, signal?.aborted === true ? { ...call, signal } : call);
-      } finally {
-        deadline.dispose();
       }
     }
   };
@@ -92,7 +90,7 @@ function withIdleTimeout(
   return {
     signal: controller.signal,
     restart: () => void (restartedAt = monotonic(clock)),
-    dispose() {
+    [Symbol.dispose]() {
       cancel();
       parent?.removeEventListener('abort', onParent);
     },

@@ -32,37 +32,33 @@ export function createServerInspector(deps: {
     const target = deps.dialer.dial(host, port);
     if (target === undefined) return undefined;
 
-    const deadline = withDeadline(deps.clock, TIMEOUT_MS, signal);
-    try {
-      const connecting =
-        deps.dialer.proxies?.connect(target, deadline.signal) ?? connectDirectly(target, deadline.signal);
-      const plain = await connecting.catch(() => undefined);
-      if (plain === undefined) return undefined;
+    using deadline = withDeadline(deps.clock, TIMEOUT_MS, signal);
+    const connecting =
+      deps.dialer.proxies?.connect(target, deadline.signal) ?? connectDirectly(target, deadline.signal);
+    const plain = await connecting.catch(() => undefined);
+    if (plain === undefined) return undefined;
 
-      return await new Promise<ServerCertificateInfo | undefined>((resolve) => {
-        const socket = connect({
-          socket: plain,
-          ca: deps.caPem,
-          servername: isIP(host) === 0 ? host : '',
-          // Accept any certificate: the goal is to inspect it, and no data is sent.
-          rejectUnauthorized: false,
-          checkServerIdentity: () => undefined,
-        });
-        const end = (info?: ServerCertificateInfo): void => {
-          resolve(info);
-          socket.destroy();
-        };
-        deadline.signal.addEventListener('abort', () => end(), { once: true });
-        socket.once('error', () => end());
-        socket.once('close', () => end());
-        socket.once('secureConnect', () => {
-          const { fingerprint256, subjectaltname = '' } = socket.getPeerCertificate();
-          const names = subjectaltname.split(', ').map((name) => name.replace(/^[^:]*:/, ''));
-          end({ fingerprint: fingerprint256, isOurs: socket.authorized, names });
-        });
+    return await new Promise<ServerCertificateInfo | undefined>((resolve) => {
+      const socket = connect({
+        socket: plain,
+        ca: deps.caPem,
+        servername: isIP(host) === 0 ? host : '',
+        // Accept any certificate: the goal is to inspect it, and no data is sent.
+        rejectUnauthorized: false,
+        checkServerIdentity: () => undefined,
       });
-    } finally {
-      deadline.dispose();
-    }
+      const end = (info?: ServerCertificateInfo): void => {
+        resolve(info);
+        socket.destroy();
+      };
+      deadline.signal.addEventListener('abort', () => end(), { once: true });
+      socket.once('error', () => end());
+      socket.once('close', () => end());
+      socket.once('secureConnect', () => {
+        const { fingerprint256, subjectaltname = '' } = socket.getPeerCertificate();
+        const names = subjectaltname.split(', ').map((name) => name.replace(/^[^:]*:/, ''));
+        end({ fingerprint: fingerprint256, isOurs: socket.authorized, names });
+      });
+    });
   };
 }

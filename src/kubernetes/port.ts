@@ -30,7 +30,7 @@ export interface KubernetesCallOptions {
 }
 
 /** Every failure is an `IchorError`: `unreachable`, `deadline`, `permission-denied`, `identity-mismatch`, `not-found`, `failed`. */
-export interface KubernetesSession {
+export interface KubernetesSession extends Disposable {
   readonly target: KubernetesTarget;
   /** The API server's version, such as `v1.36.3`. */
   version(options?: KubernetesCallOptions): Promise<string>;

@@ -89,6 +89,9 @@ function createSession(
     ...leaseCalls(send),
     objects: objectCalls(exchange),
     close: () => transport.close(),
+    [Symbol.dispose]() {
+      this.close();
+    },
   };
 }
 
@@ -122,7 +125,16 @@ function reads(
   list: List,
 ): Omit<
   KubernetesSession,
-  keyof LeaseServer | 'target' | 'version' | 'ready' | 'bornAt' | 'nodes' | 'isAllowed' | 'objects' | 'close'
+  | keyof LeaseServer
+  | keyof Disposable
+  | 'target'
+  | 'version'
+  | 'ready'
+  | 'bornAt'
+  | 'nodes'
+  | 'isAllowed'
+  | 'objects'
+  | 'close'
 > {
   return {
     pods: (query, options) => list(`/api/v1/namespaces/${query.namespace}/pods${selectorOf(query)}`, podOf, options),

@@ -114,14 +114,15 @@ class RequestLimiter {
   }
 }
 
-function openSocket(
+async function openSocket(
   address: SocketAddress,
   { clock, dialer }: SocketConnectorOptions,
   signal: AbortSignal,
 ): Promise<Socket> {
   if (dialer.proxies === undefined) return connectDirectly(address, signal);
-  const deadline = withDeadline(clock, TUNNEL_MS, signal);
-  return dialer.proxies.connect(address, deadline.signal).finally(() => deadline.dispose());
+
+  using deadline = withDeadline(clock, TUNNEL_MS, signal);
+  return await dialer.proxies.connect(address, deadline.signal);
 }
 
 async function readReply({ status, headers, body: sent }: HttpResponse): Promise<KubernetesReply> {

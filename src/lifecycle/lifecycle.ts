@@ -106,7 +106,7 @@ export interface LifecycleDeps extends StatusDeps, Pick<VariableDeps, 'variables
   readonly onJournalFailure?: (why: string) => void;
 }
 
-export interface Lifecycle {
+export interface Lifecycle extends AsyncDisposable {
   /** Plans `apply` without running it, optionally only for `nodes`. */
   plan(
     request: { readonly nodes?: ReadonlySet<string> },
@@ -198,6 +198,9 @@ function assembleLifecycle(deps: DepsWithIssuer): Lifecycle {
     keptSecrets: async (signal) => readKept(runDeps, (await plan({}, signal)).observation, signal),
     rest: (pauseMs, signal) => waitForChange(deps.clock, pollPauseFor(deps, observer, pauseMs), signal),
     sessions: sessionsOf(observer),
+    [Symbol.asyncDispose]() {
+      return this.close();
+    },
     async close() {
       observer.close();
       await journal.settled();

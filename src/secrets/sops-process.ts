@@ -1,6 +1,6 @@
 /** Starts the installed `sops`, on files in a private temporary folder that hold only public keys and ciphertext. */
 import { spawn, spawnSync } from 'node:child_process';
-import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
+import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isatty } from 'node:tty';
@@ -34,19 +34,15 @@ export function installedSops(options: SopsProcessOptions): SopsProgram {
 
 function createSopsRunner(options: SopsProcessOptions): RunSops {
   return async ({ action, rule, content }) => {
-    const folder = await mkdtemp(join(tmpdir(), 'ichor-sops-'));
-    try {
-      const config = join(folder, 'rules.yaml');
-      const file = join(folder, 'key.json');
-      await writeFile(config, JSON.stringify({ creation_rules: [rule] }));
-      await writeFile(file, JSON.stringify(content));
-      const words = action === 'encrypt' ? ['--encrypt', '--in-place'] : ['updatekeys', '--yes'];
-      await runSops(['--config', config, ...words, file], file, options);
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'ichor-sops-'));
+    const config = join(folder.path, 'rules.yaml');
+    const file = join(folder.path, 'key.json');
+    await writeFile(config, JSON.stringify({ creation_rules: [rule] }));
+    await writeFile(file, JSON.stringify(content));
+    const words = action === 'encrypt' ? ['--encrypt', '--in-place'] : ['updatekeys', '--yes'];
+    await runSops(['--config', config, ...words, file], file, options);
 
-      return fieldsOf(JSON.parse(await readFile(file, 'utf8')));
-    } finally {
-      await rm(folder, { recursive: true, force: true });
-    }
+    return fieldsOf(JSON.parse(await readFile(file, 'utf8')));
   };
 }
 

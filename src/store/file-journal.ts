@@ -122,17 +122,13 @@ async function write(path: string, text: string, writing: AppendOptions): Promis
 
 /** Appends in one write, so a crash truncates at most the last line. After a truncated line, the next append starts a new one. */
 async function appendLines(path: string, text: string, { flush }: AppendOptions): Promise<void> {
-  const file = await open(path, 'a+', 0o600);
-  try {
-    const { size } = await file.stat();
-    const end = Buffer.alloc(1);
-    if (size > 0) await file.read(end, 0, 1, size - 1);
-    const isCutOff = size > 0 && end.toString() !== '\n';
-    await file.appendFile(isCutOff ? `\n${text}` : text);
-    if (flush) await file.sync();
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, 'a+', 0o600);
+  const { size } = await file.stat();
+  const end = Buffer.alloc(1);
+  if (size > 0) await file.read(end, 0, 1, size - 1);
+  const isCutOff = size > 0 && end.toString() !== '\n';
+  await file.appendFile(isCutOff ? `\n${text}` : text);
+  if (flush) await file.sync();
 }
 
 function runFilePath(directory: string, cluster: string, runId: string): string {

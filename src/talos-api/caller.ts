@@ -112,15 +112,13 @@ export class Caller {
   async unary<T>(request: UnaryCall<T>): Promise<T> {
     await this.#waitForProbe(request);
     const { clock } = this.#options;
-    const deadline = withDeadline(clock, request.options?.timeoutMs ?? request.deadlineMs, request.options?.signal);
+    using deadline = withDeadline(clock, request.options?.timeoutMs ?? request.deadlineMs, request.options?.signal);
 
     try {
       deadline.signal.throwIfAborted();
       return await raceWithSignal(deadline.signal, request.run({ signal: deadline.signal, headers: this.#headers }));
     } catch (reason) {
       throw this.#handleFailure(reason, request.call, deadline.signal);
-    } finally {
-      deadline.dispose();
     }
   }
 
@@ -212,15 +210,13 @@ export class Caller {
    * HTTP/2 pings are avoided because nodes limit them.
    */
   async #isAlive(timeoutMs: number): Promise<boolean> {
-    const deadline = withDeadline(this.#options.clock, timeoutMs);
+    using deadline = withDeadline(this.#options.clock, timeoutMs);
     try {
       await raceWithSignal(deadline.signal, this.client(MachineService).version({}, { signal: deadline.signal }));
       return true;
     } catch (reason) {
       const error = talosErrorFrom(reason, { node: this.#options.node, call: 'Version', signal: deadline.signal });
       return !isTalosError(error, 'deadline', 'unreachable');
-    } finally {
-      deadline.dispose();
     }
   }
 

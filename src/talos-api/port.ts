@@ -49,7 +49,7 @@ export interface TalosConnector {
   trustd(target: TalosTarget, credentials: TalosCredentials): TrustdSession;
 }
 
-export interface TrustdSession {
+export interface TrustdSession extends Disposable {
   acceptsToken(token: string, options?: CallOptions): Promise<boolean>;
   close(): void;
 }
@@ -65,7 +65,8 @@ export interface CallOptions {
  * dies. Breaking out of a stream's loop cancels the call. If the node goes down, Events ends without an error, and watches fail as
  * `unreachable`.
  */
-export interface TalosNodeSession extends NodeCalls, ServiceCalls, EtcdCalls, ImageCalls, DiskCalls, ResourceCalls {
+export interface TalosNodeSession
+  extends NodeCalls, ServiceCalls, EtcdCalls, ImageCalls, DiskCalls, ResourceCalls, Disposable {
   readonly target: TalosTarget;
   /** For an `either` session, undefined until the first connection. */
   mode(): NodeMode | undefined;

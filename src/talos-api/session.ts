@@ -44,6 +44,9 @@ export function createSession({
     ...createResourceCalls(caller, specs),
     peerFingerprint: () => channel.peerFingerprint(),
     close: () => caller.close(),
+    [Symbol.dispose]() {
+      this.close();
+    },
   };
 }
 

@@ -29,5 +29,8 @@ export function createTrustdSession(clock: Clock, target: TalosTarget, channel: 
       }
     },
     close: () => channel.close(),
+    [Symbol.dispose]() {
+      this.close();
+    },
   };
 }

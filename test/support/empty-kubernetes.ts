@@ -37,4 +37,7 @@ export const EMPTY_KUBERNETES: KubernetesSession = {
     remove: nothing,
   },
   close: () => undefined,
+  [Symbol.dispose]() {
+    this.close();
+  },
 };

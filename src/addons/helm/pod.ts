@@ -80,9 +80,8 @@ export function createPodHelm({ clock, image, readNodeFile, egressTo }: PodHelmO
       }
     } finally {
       // The cleanup also runs after an interruption. If the cleanup fails, the objects are removed when the Job expires.
-      const limit = withDeadline(clock, REMOVAL_TIMEOUT_MS);
+      using limit = withDeadline(clock, REMOVAL_TIMEOUT_MS);
       await removeHelmPod(session.objects, limit.signal).catch(() => undefined);
-      limit.dispose();
     }
   };
 }

@@ -124,7 +124,7 @@ export async function planCures(
 ): Promise<Evidence> {
   if (cluster.running !== undefined) return evidence;
 
-  const deadline = withDeadline(environment.clock, isDuringRun ? PLANS_MS.duringRun : PLANS_MS.alone, host.signal);
+  using deadline = withDeadline(environment.clock, isDuringRun ? PLANS_MS.duringRun : PLANS_MS.alone, host.signal);
   const quiet = { ...host, signal: deadline.signal, say() {} };
   const session = { cluster, environment, at, bundle, silences, command: 'ichor plan', isJournaled: false };
   const plan: PlanApply = ({ prunes, nodes, confirm }) =>
@@ -132,11 +132,7 @@ export async function planCures(
       lifecycle.plan(nodes === undefined ? {} : { nodes: new Set(nodes) }, deadline.signal),
     );
 
-  try {
-    return await withPlannedCures(evidence, plan, host.signal);
-  } finally {
-    deadline.dispose();
-  }
+  return await withPlannedCures(evidence, plan, host.signal);
 }
 
 async function withChainItems(

@@ -57,12 +57,8 @@ export async function withTalosSession<T>(
   via: TalosTarget | undefined,
   task: (session: TalosNodeSession) => Promise<T>,
 ): Promise<T> {
-  const session = access.talos.secure(target, access.credentials, via === undefined ? {} : { via });
-  try {
-    return await task(session);
-  } finally {
-    session.close();
-  }
+  using session = access.talos.secure(target, access.credentials, via === undefined ? {} : { via });
+  return await task(session);
 }
 
 /** Stand-ins for the secrets that a cluster can do without, and that give no access. */
@@ -111,11 +107,7 @@ export async function withKubernetes<T>(
     random: access.random,
     ttlMs: 15 * 60_000,
   });
-  const session = access.kubernetes.connect(target, { caPem: decodePem(authority.crt), certPem: crt, keyPem: key });
+  using session = access.kubernetes.connect(target, { caPem: decodePem(authority.crt), certPem: crt, keyPem: key });
 
-  try {
-    return await task(session);
-  } finally {
-    session.close();
-  }
+  return await task(session);
 }

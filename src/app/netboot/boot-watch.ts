@@ -176,7 +176,9 @@ async function readStage(
   const meeting = await connectToMachine({ connector, credentials, name: node.name, address }, signal);
   if (meeting.kind === 'closed') return undefined;
 
-  const { session, mode, identity, status } = meeting;
+  using session = meeting.session;
+  const { mode, identity, status } = meeting;
+
   try {
     if (compareIdentity(node, identity).kind === 'other') return undefined;
     if (mode === 'maintenance') return 'maintenance';
@@ -191,7 +193,5 @@ async function readStage(
     return isOnDisk ? 'installed' : undefined;
   } catch {
     return undefined;
-  } finally {
-    session.close();
   }
 }

@@ -30,7 +30,7 @@ export interface ConfigServerRequest {
   emit(event: ConfigServerEvent): void;
 }
 
-export interface RunningConfigServer {
+export interface RunningConfigServer extends Disposable {
   readonly server: ConfigServer;
   readonly port: number;
   /** The arming and delivery status restored from the previous server's journal. */
@@ -84,14 +84,10 @@ export async function startConfigServer(host: ServerHost, request: ConfigServerR
   listener.on('connection', (socket) => sockets.add(socket.once('close', () => sockets.delete(socket))));
   const port = await startListening(listener, listen);
 
-  return {
-    server,
-    port,
-    deliveries: journal.deliveries,
-    authority: authority.crt,
-    close() {
-      for (const socket of sockets) socket.destroy();
-      listener.close();
-    },
+  const close = (): void => {
+    for (const socket of sockets) socket.destroy();
+    listener.close();
   };
+
+  return { server, port, deliveries: journal.deliveries, authority: authority.crt, close, [Symbol.dispose]: close };
 }

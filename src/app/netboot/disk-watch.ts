@@ -80,17 +80,15 @@ class DiskWatch {
       const meeting = await connectToMachine({ connector, credentials, name: node.name, address }, signal);
       if (meeting.kind === 'closed') continue;
 
-      const { session, mode, identity, talos, status } = meeting;
-      try {
-        if (compareIdentity(node, identity).kind === 'other') continue;
-        if (mode === 'maintenance') return await this.#deps.onEmpty(node.name);
-        if (talos === undefined || (await readOne(session, systemDiskKind, undefined, { signal })) === undefined)
-          continue;
-        const isInProgress = status?.stage === 'upgrading' || status?.stage === 'rebooting';
-        return await this.#followDisk(node.name, session, { talos, isInProgress });
-      } finally {
-        session.close();
-      }
+      using session = meeting.session;
+      const { mode, identity, talos, status } = meeting;
+      if (compareIdentity(node, identity).kind === 'other') continue;
+      if (mode === 'maintenance') return await this.#deps.onEmpty(node.name);
+      if (talos === undefined || (await readOne(session, systemDiskKind, undefined, { signal })) === undefined)
+        continue;
+
+      const isInProgress = status?.stage === 'upgrading' || status?.stage === 'rebooting';
+      return await this.#followDisk(node.name, session, { talos, isInProgress });
     }
   }
 

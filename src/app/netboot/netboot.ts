@@ -74,7 +74,7 @@ export interface NetbootSummary {
   readonly remote: readonly RemoteNetwork[];
 }
 
-export interface RunningNetboot {
+export interface RunningNetboot extends Disposable {
   readonly summary: NetbootSummary;
   /** The config server. Undefined unless a node was armed at startup. */
   readonly configServer: ConfigServer | undefined;
@@ -98,7 +98,9 @@ export async function startNetboot(host: ServerHost, request: NetbootRequest): P
     const bundle = await openServerBundle(request.source, request.cluster, request.standalone);
     const running = await assemble({ host: { ...host, signal }, request, bundle, clock: wallClock, closeLater });
     const orders = request.standalone === 'keyless' ? KEYLESS_ORDERS : running.orders;
-    return { ...running, orders, close: () => shutdownController.abort() };
+    const close = (): void => shutdownController.abort();
+
+    return { ...running, orders, close, [Symbol.dispose]: close };
   } catch (reason) {
     shutdownController.abort();
     throw reason;
@@ -130,7 +132,7 @@ interface MachineTrackers {
   emit(event: NetbootEvent): void;
 }
 
-async function assemble(setting: StartupContext): Promise<Omit<RunningNetboot, 'close'>> {
+async function assemble(setting: StartupContext): Promise<Omit<RunningNetboot, 'close' | keyof Disposable>> {
   const { host, request, clock } = setting;
   const { cluster, own, arming, unknown, addresses, ipxeFolder, matchboxFolder } = request;
   const matchbox = matchboxFolder === undefined ? undefined : openMatchboxFolder(host, matchboxFolder, clock);

@@ -77,10 +77,6 @@ async function withNode<T>(
   node: string,
   task: (session: TalosNodeSession) => Promise<T>,
 ): Promise<T> {
-  const reach = new NodeSessions((await openAccess(host, request)).way);
-  try {
-    return await task((await openNode(reach, request.cluster, node, host.signal)).session);
-  } finally {
-    reach.close();
-  }
+  using reach = new NodeSessions((await openAccess(host, request)).way);
+  return await task((await openNode(reach, request.cluster, node, host.signal)).session);
 }

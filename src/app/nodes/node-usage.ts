@@ -134,16 +134,12 @@ export async function withKubernetes<T>(
 
   const connector =
     environment.ports?.kubernetes ?? createSocketKubernetesConnector(withDnsNames(environment, cluster));
-  const session = connector.connect(
+  using session = connector.connect(
     { host: server, port: KUBERNETES_API_PORT },
     (await issueCredentials(bundle, host)).kubernetes,
   );
 
-  try {
-    return await read(session);
-  } finally {
-    session.close();
-  }
+  return await read(session);
 }
 
 /** Also reports failed and terminating pods, which the doctor skips. Most pods on a dead node end up in these states. */

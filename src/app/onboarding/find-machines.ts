@@ -45,8 +45,9 @@ export async function findMachines(host: Host, environment: Environment, subnet:
         why: meeting.reached.kind === 'foreign' ? HAS_CONFIG : meeting.reached.why,
       };
 
+    using session = meeting.session;
     try {
-      const survey = await surveyWithDisks(() => surveyMachine(meeting.session, address, { signal }), clock, signal);
+      const survey = await surveyWithDisks(() => surveyMachine(session, address, { signal }), clock, signal);
       const isPlain = survey.link.kind === '' || survey.platform === 'container';
 
       return isPlain
@@ -58,8 +59,6 @@ export async function findMachines(host: Host, environment: Environment, subnet:
     } catch (reason) {
       signal.throwIfAborted();
       return { address, why: messageOf(reason) };
-    } finally {
-      meeting.session.close();
     }
   };
   const addresses: string[] = [];

@@ -136,13 +136,9 @@ async function fetchReleases(
     throw new Error('the simulator has no release list for this component');
 
   const opened = await withCredentials(host, feed, findLogin);
-  const deadline = withDeadline(wallClock, DEADLINE_MS, host.signal);
+  using deadline = withDeadline(wallClock, DEADLINE_MS, host.signal);
 
-  try {
-    return await readFeed(opened, (url, init) => fetchImages(url, { ...init, signal: deadline.signal }));
-  } finally {
-    deadline.dispose();
-  }
+  return await readFeed(opened, (url, init) => fetchImages(url, { ...init, signal: deadline.signal }));
 }
 
 /** The cache counts as empty if it is missing, damaged or in a newer format. */

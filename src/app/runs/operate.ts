@@ -29,12 +29,8 @@ export async function withLifecycle<T>(
   request: SessionRequest,
   task: (lifecycle: Lifecycle) => Promise<T>,
 ): Promise<T> {
-  const lifecycle = await openLifecycle(host, request);
-  try {
-    return await task(lifecycle);
-  } finally {
-    await lifecycle.close();
-  }
+  await using lifecycle = await openLifecycle(host, request);
+  return await task(lifecycle);
 }
 
 export async function preview(

@@ -17,18 +17,13 @@ export async function runWithTimeLimit<T>(
   work: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   signal.throwIfAborted();
-  const deadline = withDeadline(clock, ms, signal);
+  using deadline = withDeadline(clock, ms, signal);
 
-  try {
-    return await new Promise<T>((resolve, reject) => {
-      const timeoutError = (): Error =>
-        new IchorError('deadline', `${what} did not finish within ${renderDuration(ms)}`);
-      deadline.signal.addEventListener('abort', () => reject(signal.aborted ? signal.reason : timeoutError()));
-      work(deadline.signal).then(resolve, reject);
-    });
-  } finally {
-    deadline.dispose();
-  }
+  return await new Promise<T>((resolve, reject) => {
+    const timeoutError = (): Error => new IchorError('deadline', `${what} did not finish within ${renderDuration(ms)}`);
+    deadline.signal.addEventListener('abort', () => reject(signal.aborted ? signal.reason : timeoutError()));
+    work(deadline.signal).then(resolve, reject);
+  });
 }
 
 /** An interruptible sleep. If `wake` is called while nobody waits, the next wait returns at once. */

@@ -75,9 +75,8 @@ export function scheduledBackups(): Actor {
       const withKeys = (valueOf(backups) ?? []).map((backup) => ({ ...backup, isMissingKey: false }));
       if (failedAt.has(spec) && !isDue(withKeys)) return false;
 
-      const deadline = withDeadline(environment.clock, DEADLINE_MS, host.signal);
+      using deadline = withDeadline(environment.clock, DEADLINE_MS, host.signal);
       const problem = await takeAndPrune({ ...turn, host: { ...host, signal: deadline.signal } }, isDaily);
-      deadline.dispose();
       if (host.signal.aborted) return false;
 
       report(problem === undefined ? [] : [problem]);

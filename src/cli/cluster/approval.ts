@@ -42,7 +42,7 @@ export async function askForText(
 ): Promise<string> {
   if (context.prompts !== undefined) return (await context.prompts.text(context.redactor.redact(question), '')).trim();
 
-  const ask = createInterface({ input: process.stdin, output: process.stderr });
+  using ask = createInterface({ input: process.stdin, output: process.stderr });
   // Depending on its version, Node reports Ctrl-D as a close or as an error. Both give an empty answer.
   const endOfInput = once(ask, 'close').then(() => '');
 
@@ -58,8 +58,6 @@ export async function askForText(
     throw new IchorError('interrupted', stopped, {
       hint: 'Run the same command again to continue.',
     });
-  } finally {
-    ask.close();
   }
 }
 

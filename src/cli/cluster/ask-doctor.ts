@@ -77,7 +77,7 @@ export class RunDoctor {
 
   /** A diagnosis that fails finds nothing, since the run prints its own message anyway. */
   async #diagnose(signal: AbortSignal): Promise<readonly Cause[]> {
-    const deadline = withDeadline(this.#target.environment.clock, DIAGNOSIS_TIMEOUT_MS, signal);
+    using deadline = withDeadline(this.#target.environment.clock, DIAGNOSIS_TIMEOUT_MS, signal);
     try {
       const { diagnose, examine } = await import('../../app/diagnosis/doctor.ts');
       const host = { ...this.#context, signal: deadline.signal, say() {} };
@@ -85,8 +85,6 @@ export class RunDoctor {
       return diagnose(await examine(host, { ...this.#target, isDuringRun: true })).filter(isObstacle);
     } catch {
       return [];
-    } finally {
-      deadline.dispose();
     }
   }
 }

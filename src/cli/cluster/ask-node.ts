@@ -34,16 +34,12 @@ export async function askNode<T>(
   const bundle = await openBundle(context, cluster);
   if (environment.simulated === undefined) await learnClusterSecrets(context, cluster);
   const { way, credentials } = await openAccess(context, { cluster, bundle, environment, at: flags.at });
-  const reach = new NodeSessions(way);
+  using reach = new NodeSessions(way);
 
-  try {
-    const { session } = await openNode(reach, cluster, node, context.signal);
-    const watchLog = () =>
-      watchFormerValues(context, { cluster, bundle, environment, credentials, reach, node, session });
-    return await task({ node, session, clock: environment.clock, watchLog });
-  } finally {
-    reach.close();
-  }
+  const { session } = await openNode(reach, cluster, node, context.signal);
+  const watchLog = () =>
+    watchFormerValues(context, { cluster, bundle, environment, credentials, reach, node, session });
+  return await task({ node, session, clock: environment.clock, watchLog });
 }
 
 /** Runs a streaming task, and treats a user interrupt as a normal end. */

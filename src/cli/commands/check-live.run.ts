@@ -37,7 +37,7 @@ export async function checkLive(context: IchorContext, cluster: Cluster, flags: 
   const environment = openEnvironment(context, flags);
   const hasSecrets = hasBundle(context, cluster);
   const bundle = await (hasSecrets ? openBundle(context, cluster) : throwawayBundle(context, cluster.talos));
-  const lifecycle = await openLifecycle(context, {
+  await using lifecycle = await openLifecycle(context, {
     cluster,
     bundle,
     isThrowaway: !hasSecrets,
@@ -46,33 +46,29 @@ export async function checkLive(context: IchorContext, cluster: Cluster, flags: 
     at: flags.at,
   });
 
-  try {
-    const { observation, plan } = await lifecycle.plan({}, context.signal);
-    // Without secrets, every configured machine seems to belong to another cluster, so drop that finding.
-    const found = hasSecrets ? plan.findings : plan.findings.filter(({ rule }) => rule !== 'foreign-node');
+  const { observation, plan } = await lifecycle.plan({}, context.signal);
+  // Without secrets, every configured machine seems to belong to another cluster, so drop that finding.
+  const found = hasSecrets ? plan.findings : plan.findings.filter(({ rule }) => rule !== 'foreign-node');
 
-    return {
-      nodes: observation.nodes.map(({ node, reached, facts }) => ({
-        node,
-        reached,
-        isToBeMade: valueOf(facts.virtualMachine)?.kind === 'absent' ? true : undefined,
+  return {
+    nodes: observation.nodes.map(({ node, reached, facts }) => ({
+      node,
+      reached,
+      isToBeMade: valueOf(facts.virtualMachine)?.kind === 'absent' ? true : undefined,
+    })),
+    findings: [
+      ...found,
+      ...(plan.accepted ?? []),
+      ...(await kubernetesFindings(context, cluster, { observation, environment })),
+      ...(await readAndCheckTalosconfig(context, {
+        cluster,
+        authority:
+          hasSecrets && !isOutdated(observation.bundle, 'talos-ca') ? decodePem(bundle.certs.os.crt) : undefined,
+        now: wallClock.date(),
       })),
-      findings: [
-        ...found,
-        ...(plan.accepted ?? []),
-        ...(await kubernetesFindings(context, cluster, { observation, environment })),
-        ...(await readAndCheckTalosconfig(context, {
-          cluster,
-          authority:
-            hasSecrets && !isOutdated(observation.bundle, 'talos-ca') ? decodePem(bundle.certs.os.crt) : undefined,
-          now: wallClock.date(),
-        })),
-      ],
-      hasSecrets,
-    };
-  } finally {
-    await lifecycle.close();
-  }
+    ],
+    hasSecrets,
+  };
 }
 
 export function renderLive({ nodes, hasSecrets }: LiveCheck, colours: Colours): string {

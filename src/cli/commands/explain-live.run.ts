@@ -27,30 +27,26 @@ export async function explainLive(context: IchorContext, flags: ExplainFlags, na
 
   const environment = openEnvironment(context, flags);
   const bundle = await openBundle(context, cluster);
-  const lifecycle = await openLifecycle(context, {
+  await using lifecycle = await openLifecycle(context, {
     cluster,
     bundle,
     environment,
     command: 'ichor explain',
   });
 
-  try {
-    const { plan, conditions } = await lifecycle.status(context.signal);
-    const own = conditions.filter((condition) => [`feature-${name}`, `hardware-${name}`].includes(condition.name));
-    const steps = plan.steps.filter(({ args }) => args['addon'] === name);
+  const { plan, conditions } = await lifecycle.status(context.signal);
+  const own = conditions.filter((condition) => [`feature-${name}`, `hardware-${name}`].includes(condition.name));
+  const steps = plan.steps.filter(({ args }) => args['addon'] === name);
 
-    if (flags.output === 'json') printJson(context, { term: name, conditions: own, steps });
-    else {
-      const colours = stdoutColours(context);
-      for (const condition of own) {
-        const evidence = renderEvidence(condition.evidence, cluster.nodes.length);
-        printProse(context, [renderCondition(condition, colours), ...evidence.map((line) => `    ${line}`)].join('\n'));
-      }
-      for (const { reason } of steps) print(context, `  Pending for \`ichor apply\`: ${reason.fact}`);
+  if (flags.output === 'json') printJson(context, { term: name, conditions: own, steps });
+  else {
+    const colours = stdoutColours(context);
+    for (const condition of own) {
+      const evidence = renderEvidence(condition.evidence, cluster.nodes.length);
+      printProse(context, [renderCondition(condition, colours), ...evidence.map((line) => `    ${line}`)].join('\n'));
     }
-
-    if (own.some(({ state }) => state === 'failed')) throw new Exit(3);
-  } finally {
-    await lifecycle.close();
+    for (const { reason } of steps) print(context, `  Pending for \`ichor apply\`: ${reason.fact}`);
   }
+
+  if (own.some(({ state }) => state === 'failed')) throw new Exit(3);
 }

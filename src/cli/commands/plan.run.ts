@@ -51,7 +51,7 @@ async function makePlan(context: IchorContext, flags: PlanFlags): Promise<void> 
 
   const bundle = await (isThrowaway ? throwawayBundle(context, cluster.talos) : openBundle(context, cluster));
   const early = new EarlyNodes(context, cluster, environment.clock);
-  const lifecycle = await openLifecycle(early.context, {
+  await using lifecycle = await openLifecycle(early.context, {
     cluster,
     bundle,
     isThrowaway,
@@ -66,20 +66,16 @@ async function makePlan(context: IchorContext, flags: PlanFlags): Promise<void> 
     silences: new Silences(environment.clock),
   });
 
-  try {
-    const { observation, plan } = await lifecycle
-      .plan(flags.node === undefined ? {} : { nodes }, context.signal)
-      .finally(() => early.end());
-    if (flags.out !== undefined) await writeJsonFile(context, flags.out, savedPlan(plan));
+  const { observation, plan } = await lifecycle
+    .plan(flags.node === undefined ? {} : { nodes }, context.signal)
+    .finally(() => early.end());
+  if (flags.out !== undefined) await writeJsonFile(context, flags.out, savedPlan(plan));
 
-    const remarks = isThrowaway ? [temporarySecretsText(cluster)] : [];
-    remarks.push(...(await concurrentRunLines(context, lifecycle)));
-    remarks.push(...(await firstCauseLines(context, lifecycle, { observation, plan })));
-    const secrets = isThrowaway ? 'throwaway' : 'bundle';
-    printPlan(context, flags, { cluster, selected, observation, plan, secrets, remarks });
-  } finally {
-    await lifecycle.close();
-  }
+  const remarks = isThrowaway ? [temporarySecretsText(cluster)] : [];
+  remarks.push(...(await concurrentRunLines(context, lifecycle)));
+  remarks.push(...(await firstCauseLines(context, lifecycle, { observation, plan })));
+  const secrets = isThrowaway ? 'throwaway' : 'bundle';
+  printPlan(context, flags, { cluster, selected, observation, plan, secrets, remarks });
 }
 
 export interface PlanReport {

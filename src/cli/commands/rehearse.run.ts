@@ -1,4 +1,4 @@
-import { mkdtemp, rm } from 'node:fs/promises';
+import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { throwawayBundle } from '../../app/credentials/secrets.ts';
@@ -55,8 +55,8 @@ export async function runRehearse(this: IchorContext, flags: RehearseFlags, argu
   const factories = createSimFactories(wallClock);
   registerPinnedSchematics(cluster, factories);
   const infrastructure = requireInfrastructure(cluster, flags, factories);
-  const folder = await mkdtemp(join(tmpdir(), 'ichor-rehearse-'));
-  const worldFile = join(folder, 'world.json');
+  await using folder = await mkdtempDisposable(join(tmpdir(), 'ichor-rehearse-'));
+  const worldFile = join(folder.path, 'world.json');
   printSimulationNotice(context, cluster, flags);
   const simulator = await runSimulator({
     ...infrastructure,
@@ -99,7 +99,6 @@ export async function runRehearse(this: IchorContext, flags: RehearseFlags, argu
     if (exit !== 0) throw new Exit(exit);
   } finally {
     await simulator.close();
-    await rm(folder, { recursive: true, force: true });
   }
 }
 

@@ -22,7 +22,7 @@ export async function runServeConfig(this: IchorContext, flags: ServeConfigFlags
   const listen = listenAddress(flags.listen);
   const advertised = advertisedHost(flags, listen.host);
   const clock = wallClock;
-  const running = await startConfigServer(host, {
+  using running = await startConfigServer(host, {
     source,
     cluster,
     clock,
@@ -33,23 +33,19 @@ export async function runServeConfig(this: IchorContext, flags: ServeConfigFlags
   });
   const { server, port, authority } = running;
 
-  try {
-    const url =
-      flags.url === undefined
-        ? `${flags.insecureHttp ? 'http' : 'https'}://${hostAndPort(listen.host, port)}`
-        : new URL(flags.url).origin;
-    printStartupInfo(this, flags, {
-      url,
-      listen: hostAndPort(listen.host, port),
-      authority,
-      time: Math.round(clock.now()),
-    });
-    await armAtStart(host, running, { nodes: armed, ms: flags.for }, clock.now());
-    listenToTerminal(this, configCommandHandler(server, source, flags.for));
-    if (!this.signal.aborted) await once(this.signal, 'abort');
-  } finally {
-    running.close();
-  }
+  const url =
+    flags.url === undefined
+      ? `${flags.insecureHttp ? 'http' : 'https'}://${hostAndPort(listen.host, port)}`
+      : new URL(flags.url).origin;
+  printStartupInfo(this, flags, {
+    url,
+    listen: hostAndPort(listen.host, port),
+    authority,
+    time: Math.round(clock.now()),
+  });
+  await armAtStart(host, running, { nodes: armed, ms: flags.for }, clock.now());
+  listenToTerminal(this, configCommandHandler(server, source, flags.for));
+  if (!this.signal.aborted) await once(this.signal, 'abort');
 }
 
 /** The host name or address that the server's certificate must cover. */

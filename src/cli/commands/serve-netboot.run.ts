@@ -32,7 +32,7 @@ export async function runServeNetboot(this: IchorContext, flags: ServeNetbootFla
   const cluster = await requireClusterAndWarn(this, source.file, '', source.read);
   const listen = flags.listen === undefined ? undefined : listenAddress(flags.listen);
   const isJson = flags.output === 'json';
-  const netboot = await startNetboot(host, {
+  using netboot = await startNetboot(host, {
     source,
     cluster,
     fetchImage: openImageFetcher(this, host.environment, flags.confirm),
@@ -50,12 +50,8 @@ export async function runServeNetboot(this: IchorContext, flags: ServeNetbootFla
     onConfigEvent: (event) => (isJson ? printJsonLine(this, event) : say(this, renderConfigServerEvent(event))),
   });
 
-  try {
-    if (isJson) printJsonLine(this, { time: wallClock.now(), kind: 'listening', ...netboot.summary });
-    for (const line of renderNetbootSummary(netboot.summary)) say(this, line);
-    listenToTerminal(this, bootCommandHandler(netboot, source, flags.for));
-    if (!this.signal.aborted) await once(this.signal, 'abort');
-  } finally {
-    netboot.close();
-  }
+  if (isJson) printJsonLine(this, { time: wallClock.now(), kind: 'listening', ...netboot.summary });
+  for (const line of renderNetbootSummary(netboot.summary)) say(this, line);
+  listenToTerminal(this, bootCommandHandler(netboot, source, flags.for));
+  if (!this.signal.aborted) await once(this.signal, 'abort');
 }

@@ -84,15 +84,13 @@ async function refuseIfInTryMode(
   { bundle, environment: { clock, dialer }, node, address }: NodeTarget,
 ): Promise<void> {
   const { talos } = await issueCredentials(bundle, context);
-  const session = createTalosConnector({ clock, dialer }).secure({ node, host: address, port: TALOS_API_PORT }, talos);
+  using session = createTalosConnector({ clock, dialer }).secure({ node, host: address, port: TALOS_API_PORT }, talos);
 
   try {
     await refuseDuringTry({ name: node, session, options: { signal: context.signal, timeoutMs: FIRST_ANSWER_MS } });
   } catch (reason) {
     if (reason instanceof IchorError && reason.code === 'refused') throw reason;
     context.signal.throwIfAborted();
-  } finally {
-    session.close();
   }
 }
 
@@ -103,13 +101,9 @@ async function findAddress(
   node: string,
 ): Promise<string> {
   const { way } = await openAccess(context, options);
-  const reach = new NodeSessions(way);
+  using reach = new NodeSessions(way);
 
-  try {
-    return (await openNode(reach, options.cluster, node, context.signal)).reached.address;
-  } finally {
-    reach.close();
-  }
+  return (await openNode(reach, options.cluster, node, context.signal)).reached.address;
 }
 
 /** Returns the cluster endpoint, or a reachable control plane if the VIP or load balancer is down. */

@@ -37,7 +37,7 @@ export const endpoint: HealthCheck = {
           evidence,
         );
 
-      const session = input.openEndpoint();
+      using session = input.openEndpoint();
       const holderClause = holders[0] === undefined ? '' : `, held by ${holders[0]},`;
 
       try {
@@ -60,8 +60,6 @@ export const endpoint: HealthCheck = {
         const isWrongPort = isVip && port !== own.target.port;
 
         return { ...(isWrongPort ? failed : waiting)(message, evidence), failure: classifyClientFailure(reason) };
-      } finally {
-        session.close();
       }
     }),
 };

@@ -23,7 +23,7 @@ export async function readLargestFolders(
   if (roots.size === 0) return {};
 
   const mounted = new Set(node.mounts?.map(({ mountedOn }) => mountedOn));
-  const deadline = withDeadline(clock, MEASURING_MS, signal);
+  using deadline = withDeadline(clock, MEASURING_MS, signal);
   const options = { signal: deadline.signal, timeoutMs: MEASURING_MS };
   const limit = pLimit(PARALLEL);
   const entriesOf = async (folder: string): Promise<readonly FileEntry[]> => {
@@ -50,7 +50,5 @@ export async function readLargestFolders(
   } catch (reason) {
     onUnread('the largest folders', reason);
     return {};
-  } finally {
-    deadline.dispose();
   }
 }

@@ -21,15 +21,11 @@ const HEAD_BYTES = 36_864;
 
 /** Returns undefined for a valid file. Otherwise describes the problem, as a phrase to put after the file's name. */
 export async function contentProblem(path: string, kind: AssetKind): Promise<string | undefined> {
-  const file = await open(path, 'r');
-  try {
-    const { size } = await file.stat();
-    const head = Buffer.alloc(Math.min(HEAD_BYTES, size));
-    await file.read(head, 0, head.length, 0);
-    return headProblem(head, size, kind);
-  } finally {
-    await file.close();
-  }
+  await using file = await open(path, 'r');
+  const { size } = await file.stat();
+  const head = Buffer.alloc(Math.min(HEAD_BYTES, size));
+  await file.read(head, 0, head.length, 0);
+  return headProblem(head, size, kind);
 }
 
 export function headProblem(head: Buffer, sizeBytes: number, kind: AssetKind): string | undefined {

@@ -5,7 +5,7 @@
 import { open, readFile, rm, stat, truncate, writeFile } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { IchorError, messageOf, ReplyError } from '../../base/errors.ts';
-import { sleep, withDeadline } from '../../base/system.ts';
+import { sleep, withDeadline, type Deadline } from '../../base/system.ts';
 import type { Clock } from '../../base/system.ts';
 import { responseError, request, transportError } from '../http.ts';
 import type { Fetch } from '../http.ts';
@@ -68,7 +68,7 @@ async function attempt(url: string, partial: PartialDownload, options: DownloadO
   const resumeOffset = await resumePoint(partial);
   const headers =
     resumeOffset === undefined ? {} : { range: `bytes=${resumeOffset.size}-`, 'if-range': resumeOffset.validator };
-  const watch = createResettableDeadline(options);
+  using watch = createResettableDeadline(options);
 
   try {
     const headersTimeoutMs = options.firstByteTimeoutMs ?? 30 * 60_000;
@@ -83,8 +83,6 @@ async function attempt(url: string, partial: PartialDownload, options: DownloadO
     return await receive(response, { url, partial, resumeOffset: resumeOffset?.size ?? 0, watch }, options);
   } catch (reason) {
     throw transportError(reason, url, watch.signal);
-  } finally {
-    watch.dispose();
   }
 }
 
@@ -168,12 +166,10 @@ function cacheWriteError(path: string, reason: unknown): IchorError {
 }
 
 /** A deadline that is reset before every step. */
-interface ResettableDeadline {
-  readonly signal: AbortSignal;
+interface ResettableDeadline extends Deadline {
   /** Rejects when the signal aborts. Used for reads that ignore signals. */
   readonly aborted: Promise<never>;
   expect(withinMs: number): void;
-  dispose(): void;
 }
 
 function createResettableDeadline({ clock, signal }: DownloadOptions): ResettableDeadline {
@@ -186,21 +182,20 @@ function createResettableDeadline({ clock, signal }: DownloadOptions): Resettabl
   );
   aborted.catch(() => undefined);
   let current = withDeadline(clock, 2 ** 30);
-  const dispose = (): void => {
-    current.dispose();
-    signal?.removeEventListener('abort', onParent);
-  };
 
   return {
     signal: controller.signal,
     aborted,
     expect(withinMs) {
-      current.dispose();
+      current[Symbol.dispose]();
       const deadline = withDeadline(clock, withinMs);
       deadline.signal.addEventListener('abort', () => controller.abort(deadline.signal.reason), { once: true });
       current = deadline;
     },
-    dispose,
+    [Symbol.dispose]() {
+      current[Symbol.dispose]();
+      signal?.removeEventListener('abort', onParent);
+    },
   };
 }
 

@@ -63,7 +63,7 @@ async function callOnce(
   signal?: AbortSignal,
 ): Promise<FactoryResponse> {
   const url = options.base + path;
-  const deadline = withDeadline(options.clock, options.timeoutMs ?? 100_000, signal);
+  using deadline = withDeadline(options.clock, options.timeoutMs ?? 100_000, signal);
 
   try {
     // A schematic is stored under its hash, so even the POST can be repeated.
@@ -71,8 +71,6 @@ async function callOnce(
     return { response, text: await response.text() };
   } catch (reason) {
     throw transportError(reason, url, deadline.signal);
-  } finally {
-    deadline.dispose();
   }
 }
 
@@ -91,7 +89,7 @@ const INDEX = 'application/vnd.oci.image.index.v1+json, application/vnd.docker.d
 async function buildInstaller(options: FactoryClientOptions, reference: string, signal?: AbortSignal): Promise<void> {
   const [, repository = '', tag = ''] = /^[^/]+\/(.+):([^:/]+)$/.exec(reference) ?? [];
   const url = `${options.base}/v2/${repository}/manifests/${tag}`;
-  const deadline = withDeadline(options.clock, NETWORK_LIMITS_MS.build, signal);
+  using deadline = withDeadline(options.clock, NETWORK_LIMITS_MS.build, signal);
   let subject = url;
 
   try {
@@ -116,8 +114,6 @@ async function buildInstaller(options: FactoryClientOptions, reference: string, 
     await response.body?.cancel();
   } catch (reason) {
     throw transportError(reason, subject, deadline.signal);
-  } finally {
-    deadline.dispose();
   }
 }
 

@@ -70,13 +70,11 @@ export async function refetchBeforeChecks({ parts: { tools, clock }, input, sign
   const server = hasTool ? tools.kubernetes?.()?.objects : undefined;
   if (server === undefined) return;
 
-  const limit = withDeadline(clock, RETRY_INTERVAL_MS, signal);
+  using limit = withDeadline(clock, RETRY_INTERVAL_MS, signal);
   try {
     const refused = (await readFailedSources(server, limit.signal)).filter(({ live }) => fetchFailureOf(live));
     await syncNow(server, refused, clock, limit.signal);
   } catch {
     signal.throwIfAborted();
-  } finally {
-    limit.dispose();
   }
 }

@@ -20,7 +20,7 @@ export async function keepDailyBackup({ parts, input, steps, progress, signal }:
   if (steps.some((step) => traitsOf(step).continuesRebuild)) return;
 
   const { isDue, save, warn } = snapshots.daily;
-  const deadline = withDeadline(parts.clock, DEADLINE_MS, signal);
+  using deadline = withDeadline(parts.clock, DEADLINE_MS, signal);
 
   try {
     if (!(await isDue())) return;
@@ -30,7 +30,5 @@ export async function keepDailyBackup({ parts, input, steps, progress, signal }:
   } catch (reason) {
     signal.throwIfAborted();
     warn(`the daily etcd backup failed: ${messageOf(reason)}. The run continues. \`ichor backup\` takes one by hand.`);
-  } finally {
-    deadline.dispose();
   }
 }

@@ -92,14 +92,12 @@ class Spans {
 }
 
 async function isSilent({ openApi, cluster }: NodeDrillDeps, signal: AbortSignal): Promise<boolean> {
-  const session = openApi(cluster.endpoint);
+  using session = openApi(cluster.endpoint);
   try {
     await session.ready({ signal, timeoutMs: PROBE_TIMEOUT_MS });
     return false;
   } catch {
     return true;
-  } finally {
-    session.close();
   }
 }
 

@@ -102,9 +102,8 @@ const RELEASE_MS = 2 * 60_000;
 
 /** Clears the boot override. Used as a step's `afterwards` hook. */
 export async function releaseBoot({ node }: { readonly node: string }, tools: StepTools): Promise<readonly string[]> {
-  const deadline = withDeadline(tools.clock, RELEASE_MS);
+  using deadline = withDeadline(tools.clock, RELEASE_MS);
   const problems = (await tools.powerOf?.(specOf(tools, node)).nextBoot.release(deadline.signal)) ?? [];
-  deadline.dispose();
   return problems.map(
     (problem) => `warning: ${problem}. \`ichor power status ${shellWord(node)}\` shows the next boot`,
   );

@@ -5,7 +5,7 @@
 import { sign } from 'node:crypto';
 import { KUBERNETES_API_PORT } from '../../base/kubernetes-port.ts';
 import { IchorError, messageOf } from '../../base/errors.ts';
-import type { KubernetesCredentials, KubernetesSession } from '../../kubernetes/port.ts';
+import type { KubernetesCredentials } from '../../kubernetes/port.ts';
 import { tokenClaimsOf } from '../../observe/machine-config/token-issuer.ts';
 import { issueKubernetesClientCertificate, issueTalosClientCertificate } from '../../pki/issue.ts';
 import { tokenSigningOf } from '../../pki/key-types.ts';
@@ -85,7 +85,7 @@ async function tryTalos(
     roles: ['os:reader'],
   });
   const credentials = { caPem: toPemPair(next).crt, certPem: crt, keyPem: key };
-  const session = rotation.talos.secure({ node: host, host, port: TALOS_API_PORT }, credentials);
+  using session = rotation.talos.secure({ node: host, host, port: TALOS_API_PORT }, credentials);
 
   try {
     await readOne(session, machineStatusKind, undefined, { signal: context.signal, timeoutMs: 10_000 });
@@ -95,22 +95,18 @@ async function tryTalos(
     // In TLS 1.3 the refusal follows the handshake, and a client may see only the closed connection.
     const isRefused = isTalosError(reason, 'wrong-ca', 'certificate-required', 'certificate-refused', 'unreachable');
     return isRefused ? { kind: 'refused' } : { kind: 'unknown', why: messageOf(reason) };
-  } finally {
-    session.close();
   }
 }
 
 async function tryTrustd(host: string, { key }: SecretValue, context: StepContext): Promise<Trial> {
   const { talos, talosCredentials } = rotationOf(context);
-  const session = talos.trustd({ node: host, host, port: TRUSTD_PORT }, talosCredentials);
+  using session = talos.trustd({ node: host, host, port: TRUSTD_PORT }, talosCredentials);
 
   try {
     return { kind: (await session.acceptsToken(key, { signal: context.signal })) ? 'accepted' : 'refused' };
   } catch (reason) {
     context.signal.throwIfAborted();
     return { kind: 'unknown', why: messageOf(reason) };
-  } finally {
-    session.close();
   }
 }
 
@@ -129,11 +125,11 @@ function bearer(token: string): Client {
 }
 
 /** Tests a credential by listing the API groups, which every authenticated user may do. */
-function tryApi(host: string, context: StepContext, client: Client): Promise<Trial> {
+async function tryApi(host: string, context: StepContext, client: Client): Promise<Trial> {
   const { kubernetes, caPem } = rotationOf(context);
-  const session = kubernetes.connect({ host, port: KUBERNETES_API_PORT }, { caPem, ...client });
+  using session = kubernetes.connect({ host, port: KUBERNETES_API_PORT }, { caPem, ...client });
   const isRefusal = (reason: unknown): boolean => reason instanceof IchorError && reason.code === 'permission-denied';
-  return classifyResponse(session, session.objects.apiVersions({ signal: context.signal }), isRefusal);
+  return await classifyResponse(session.objects.apiVersions({ signal: context.signal }), isRefusal);
 }
 
 /** Tests a credential against etcd. etcd rejects it with a TLS alert, which a client may see as a closed connection. */
@@ -148,26 +144,20 @@ async function tryEtcd(
   let trial: Trial = { kind: 'unknown', why: '' };
 
   for (const port of ETCD_HTTP_PORTS) {
-    const session = rotationOf(context).kubernetes.connect({ host, port }, credentials);
-    trial = await classifyResponse(session, session.ready({ signal: context.signal }), isRefusal);
+    using session = rotationOf(context).kubernetes.connect({ host, port }, credentials);
+    trial = await classifyResponse(session.ready({ signal: context.signal }), isRefusal);
     if (trial.kind !== 'unknown') break;
   }
 
   return trial;
 }
 
-async function classifyResponse(
-  session: KubernetesSession,
-  call: Promise<unknown>,
-  isRefusal: (reason: unknown) => boolean,
-): Promise<Trial> {
+async function classifyResponse(call: Promise<unknown>, isRefusal: (reason: unknown) => boolean): Promise<Trial> {
   try {
     await call;
     return { kind: 'accepted' };
   } catch (reason) {
     return isRefusal(reason) ? { kind: 'refused' } : { kind: 'unknown', why: messageOf(reason) };
-  } finally {
-    session.close();
   }
 }
 

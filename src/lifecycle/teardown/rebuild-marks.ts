@@ -65,12 +65,8 @@ export function rebuildMarkOn({ facts }: NodeObservation): RebuildScope | undefi
 export async function removeMarks(tools: Tools, nodes: readonly string[]): Promise<void> {
   if (nodes.length === 0) return;
 
-  const deadline = withDeadline(tools.clock, DEADLINE_MS);
-  try {
-    await Promise.all(nodes.map((node) => removeMark(tools, node, deadline.signal)));
-  } finally {
-    deadline.dispose();
-  }
+  using deadline = withDeadline(tools.clock, DEADLINE_MS);
+  await Promise.all(nodes.map((node) => removeMark(tools, node, deadline.signal)));
 }
 
 async function removeMark(tools: Tools, name: string, signal: AbortSignal): Promise<void> {

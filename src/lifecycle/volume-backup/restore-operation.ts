@@ -66,15 +66,11 @@ async function runRestore({ engine, steps, parts, input, signal }: Run): Promise
 export async function putBack({ engine, steps, parts, request }: Run): Promise<void> {
   const claims = fetchVolumes.among(steps).flatMap(({ args }) => args.claims);
   const last = startStopped.among(steps).map((step) => ({ ...step, waitsFor: [], args: { ...step.args, claims } }));
-  const deadline = withDeadline(parts.clock, PUT_BACK_MS);
+  using deadline = withDeadline(parts.clock, PUT_BACK_MS);
 
-  try {
-    const outcomes = await runSteps(engine, last, deadline.signal);
-    if (outcomes.some(({ kind }) => kind !== 'done'))
-      request.onNote?.('warning: workloads may still be stopped, and GitOps paused. `ichor apply` puts them back.');
-  } finally {
-    deadline.dispose();
-  }
+  const outcomes = await runSteps(engine, last, deadline.signal);
+  if (outcomes.some(({ kind }) => kind !== 'done'))
+    request.onNote?.('warning: workloads may still be stopped, and GitOps paused. `ichor apply` puts them back.');
 }
 
 async function end(run: Run): Promise<Ending> {

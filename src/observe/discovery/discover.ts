@@ -60,40 +60,37 @@ async function examine(request: DiscoverRequest, address: string, signal: AbortS
   if (connection.kind === 'closed')
     return { kind: connection.reached.kind === 'foreign' ? 'foreign' : 'silent', address, why: connection.reached.why };
 
-  const { session, mode, identity } = connection;
-  try {
-    const options = { signal };
-    const [own, talos, disks, links, hardware] = await Promise.all([
-      mode === 'secure' ? readOwnAddresses(session, signal) : noAddresses(),
-      readTalosVersion(session, options).catch(() => undefined),
-      readDisks(session, options).catch((): readonly ObservedDisk[] => []),
-      readLinks(session, options).catch((): readonly ObservedLink[] => []),
-      readFittingHardware(session, options).catch((): readonly string[] => []),
-    ]);
-    signal.throwIfAborted();
-    const node =
-      cluster?.nodes.find((candidate) => compareIdentity(candidate, identity).kind === 'same') ??
-      // A node without an identity, such as a container, is known by its address.
-      cluster?.nodes.find(
-        (candidate) => wantedIp(candidate) === address && compareIdentity(candidate, identity).kind === 'unknown',
-      );
-    const fingerprint = session.peerFingerprint();
+  using session = connection.session;
+  const { mode, identity } = connection;
+  const options = { signal };
+  const [own, talos, disks, links, hardware] = await Promise.all([
+    mode === 'secure' ? readOwnAddresses(session, signal) : noAddresses(),
+    readTalosVersion(session, options).catch(() => undefined),
+    readDisks(session, options).catch((): readonly ObservedDisk[] => []),
+    readLinks(session, options).catch((): readonly ObservedLink[] => []),
+    readFittingHardware(session, options).catch((): readonly string[] => []),
+  ]);
+  signal.throwIfAborted();
+  const node =
+    cluster?.nodes.find((candidate) => compareIdentity(candidate, identity).kind === 'same') ??
+    // A node without an identity, such as a container, is known by its address.
+    cluster?.nodes.find(
+      (candidate) => wantedIp(candidate) === address && compareIdentity(candidate, identity).kind === 'unknown',
+    );
+  const fingerprint = session.peerFingerprint();
 
-    return {
-      kind: mode,
-      address,
-      identity,
-      disks: disks.map((disk) => ({ ...disk, selector: diskIdentity(disk, disks) })),
-      links,
-      hardware,
-      isShared: address === cluster?.network.vip || (own.length > 0 && !own.includes(address)) ? true : undefined,
-      ...(node === undefined ? {} : { node: node.name }),
-      fingerprint,
-      talos,
-    };
-  } finally {
-    session.close();
-  }
+  return {
+    kind: mode,
+    address,
+    identity,
+    disks: disks.map((disk) => ({ ...disk, selector: diskIdentity(disk, disks) })),
+    links,
+    hardware,
+    isShared: address === cluster?.network.vip || (own.length > 0 && !own.includes(address)) ? true : undefined,
+    ...(node === undefined ? {} : { node: node.name }),
+    fingerprint,
+    talos,
+  };
 }
 
 async function noAddresses(): Promise<readonly string[]> {

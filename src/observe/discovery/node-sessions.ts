@@ -308,6 +308,10 @@ export class NodeSessions {
     this.#recentContacts.delete(name);
   }
 
+  [Symbol.dispose](): void {
+    this.close();
+  }
+
   close(): void {
     this.#isClosed = true;
     for (const name of this.#keptSessions.keys()) this.release(name);

@@ -17,12 +17,13 @@ export interface PortProbe {
 export function createTcpProbe(dialer: Dialer, clock: Clock): PortProbe {
   const routes = dialer.proxies ?? { connect: connectDirectly, usedFor: () => undefined };
   return {
-    look(host, port, signal, timeoutMs = NETWORK_LIMITS_MS.probe) {
+    async look(host, port, signal, timeoutMs = NETWORK_LIMITS_MS.probe) {
       const address = dialer.dial(host, port);
-      if (address === undefined || signal.aborted) return Promise.resolve('filtered');
+      if (address === undefined || signal.aborted) return 'filtered';
+
       // Triple the timeout behind a proxy, since opening a tunnel takes several round trips.
-      const deadline = withDeadline(clock, timeoutMs * (routes.usedFor(address) === undefined ? 1 : 3), signal);
-      return routedState(routes, address, deadline.signal).finally(() => deadline.dispose());
+      using deadline = withDeadline(clock, timeoutMs * (routes.usedFor(address) === undefined ? 1 : 3), signal);
+      return await routedState(routes, address, deadline.signal);
     },
   };
 }

@@ -59,15 +59,13 @@ function refusesAll({ nodes }: Observation): boolean {
 /** Undefined if no machine with this cluster's certificates answers. */
 async function askCluster(deps: EndpointDeps, signal: AbortSignal): Promise<KubernetesObservation | undefined> {
   const { host, port } = deps.cluster.endpoint;
-  const session = deps.kubernetes.connect({ host, port }, deps.kubernetesCredentials);
+  using session = deps.kubernetes.connect({ host, port }, deps.kubernetesCredentials);
 
   try {
     return await ask(session, signal);
   } catch {
     signal.throwIfAborted();
     return undefined;
-  } finally {
-    session.close();
   }
 }
 

@@ -45,7 +45,7 @@ async function readServedCluster(
   target: { readonly host: string; readonly port: number },
   signal: AbortSignal,
 ): Promise<ServedCluster | undefined> {
-  const session = kubernetes.connect(target, kubernetesCredentials);
+  using session = kubernetes.connect(target, kubernetesCredentials);
   try {
     const options = { signal, timeoutMs: ANSWER_MS };
     const [bornAt, nodes] = await Promise.all([session.bornAt(options), session.nodes(options)]);
@@ -53,7 +53,5 @@ async function readServedCluster(
   } catch {
     signal.throwIfAborted();
     return undefined;
-  } finally {
-    session.close();
   }
 }

@@ -52,7 +52,7 @@ export async function callWithDeadline<T>(
   signal: AbortSignal,
   call: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  const deadline = withDeadline(clock, ms, signal);
+  using deadline = withDeadline(clock, ms, signal);
   try {
     return await call(deadline.signal);
   } catch (cause) {
@@ -73,8 +73,6 @@ export async function callWithDeadline<T>(
     throw new IchorError('unreachable', `${label}: it does not answer (${why})`, {
       hint: 'Check the address of the device, and that this computer has a route to its network. BMCs are often on a separate VLAN.',
     });
-  } finally {
-    deadline.dispose();
   }
 }
 

@@ -95,14 +95,10 @@ async function broadcast(packet: Uint8Array, address: string | undefined): Promi
 }
 
 async function sendPacket(packet: Uint8Array, to: string, from?: string): Promise<void> {
-  const socket = createSocket(isIP(to) === 6 ? 'udp6' : 'udp4');
-  try {
-    await once(socket.bind(0, from), 'listening');
-    socket.setBroadcast(true);
-    await new Promise((resolve, reject) => {
-      socket.send(packet, WAKE_PORT, to, (failure) => (failure === null ? resolve(undefined) : reject(failure)));
-    });
-  } finally {
-    socket.close();
-  }
+  await using socket = createSocket(isIP(to) === 6 ? 'udp6' : 'udp4');
+  await once(socket.bind(0, from), 'listening');
+  socket.setBroadcast(true);
+  await new Promise((resolve, reject) => {
+    socket.send(packet, WAKE_PORT, to, (failure) => (failure === null ? resolve(undefined) : reject(failure)));
+  });
 }

@@ -270,13 +270,11 @@ class Caller {
   }
 
   async send(request: ProxmoxRequest, options: ProxmoxCallOptions = {}): Promise<ProxmoxReply> {
-    const deadline = withDeadline(this.#clock, options.timeoutMs ?? DEFAULT_TIMEOUT_MS, options.signal);
+    using deadline = withDeadline(this.#clock, options.timeoutMs ?? DEFAULT_TIMEOUT_MS, options.signal);
     try {
       return await this.#transport.send(request, deadline.signal);
     } catch (reason) {
       throw proxmoxErrorFrom(reason, this.#callOf(request, deadline.signal));
-    } finally {
-      deadline.dispose();
     }
   }
 

@@ -22,7 +22,7 @@ export interface TaskWait {
 /** Resolves when the task succeeds, and rejects with its error if it fails. On a timeout or abort it rejects too, but the task keeps running. */
 export async function followTask(following: TaskWait, task: TaskId, signal: AbortSignal): Promise<void> {
   const { clock, what, deadlineMs } = following;
-  const deadline = withDeadline(clock, deadlineMs, signal);
+  using deadline = withDeadline(clock, deadlineMs, signal);
 
   try {
     const state = await untilEnded(following, task, deadline.signal);
@@ -37,8 +37,6 @@ export async function followTask(following: TaskWait, task: TaskId, signal: Abor
       cause: reason,
       hint: 'The task continues in Proxmox; run the same command again to wait for it.',
     });
-  } finally {
-    deadline.dispose();
   }
 }
 

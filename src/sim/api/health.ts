@@ -18,16 +18,12 @@ export async function* healthMessages(
   timeoutMs: number,
   info: ClusterInfo | undefined,
 ): AsyncGenerator<{ message: string }> {
-  const deadline = withDeadline(call.simulation.clock, timeoutMs, call.signal);
-  try {
-    const nodes = [...(info?.controlPlaneNodes ?? []), ...(info?.workerNodes ?? [])];
-    yield {
-      message: `discovered nodes: ${JSON.stringify(nodes.length > 0 ? nodes : knownViews(call.view()).flatMap(ownIps))}`,
-    };
-    for (const check of CHECKS) yield* runCheck(call, check, { nodes, signal: deadline.signal });
-  } finally {
-    deadline.dispose();
-  }
+  using deadline = withDeadline(call.simulation.clock, timeoutMs, call.signal);
+  const nodes = [...(info?.controlPlaneNodes ?? []), ...(info?.workerNodes ?? [])];
+  yield {
+    message: `discovered nodes: ${JSON.stringify(nodes.length > 0 ? nodes : knownViews(call.view()).flatMap(ownIps))}`,
+  };
+  for (const check of CHECKS) yield* runCheck(call, check, { nodes, signal: deadline.signal });
 }
 
 interface CheckContext {

@@ -48,7 +48,7 @@ async function ask(port: number, clock: Clock, deadlineMs: number): Promise<stri
     const [answer] = await once(socket, 'data', { signal: deadline.signal });
     return String(answer);
   } finally {
-    deadline.dispose();
+    deadline[Symbol.dispose]();
     socket.destroy();
   }
 }

@@ -144,12 +144,8 @@ async function promptForDeviceName(context: IchorContext, device: BlockDevice): 
       hint: `Add --confirm ${shellWord(`erase:${device.name}`)}.`,
     });
 
-  const terminal = createInterface({ input: process.stdin, output: process.stderr });
-  try {
-    return (await terminal.question(`Type ${device.name} to write to it: `, { signal: context.signal })).trim();
-  } finally {
-    terminal.close();
-  }
+  using terminal = createInterface({ input: process.stdin, output: process.stderr });
+  return (await terminal.question(`Type ${device.name} to write to it: `, { signal: context.signal })).trim();
 }
 
 function progress(

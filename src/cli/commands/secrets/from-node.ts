@@ -27,14 +27,10 @@ export async function readNodeConfig(context: IchorContext, node: string, flags:
   const file = talosconfigPath(context.env, flags.talosconfig);
   const { ca, crt, key } = await readAs(context.cwd, file, TALOSCONFIG_KIND, () => openContext(context, flags, file));
   const credentials = { caPem: decodePem(ca), certPem: decodePem(crt), keyPem: decodePem(key) };
-  const session = talosNetwork(openEnvironment(context, flags)).connector.secure(parseTarget(node), credentials);
+  using session = talosNetwork(openEnvironment(context, flags)).connector.secure(parseTarget(node), credentials);
 
-  try {
-    const config = await readActiveMachineConfig(session, { signal: context.signal });
-    if (config !== undefined) return config.text;
-  } finally {
-    session.close();
-  }
+  const config = await readActiveMachineConfig(session, { signal: context.signal });
+  if (config !== undefined) return config.text;
 
   throw new IchorError('not-found', `${node} has no machine config: it is in maintenance`, {
     hint: 'Specify a running control plane.',

@@ -18,7 +18,7 @@ export async function runSave(this: IchorContext, flags: SaveFlags): Promise<voi
 
   const bundle = await openBundle(this, cluster);
   const environment = openEnvironment(this, flags);
-  const lifecycle = await openLifecycle(this, {
+  await using lifecycle = await openLifecycle(this, {
     cluster,
     bundle,
     environment,
@@ -26,18 +26,14 @@ export async function runSave(this: IchorContext, flags: SaveFlags): Promise<voi
     configs: 'samples',
   });
 
-  try {
-    const items = await lifecycle.keptSecrets(this.signal);
-    const file = await writeKeptSecrets(
-      this,
-      { cluster, simulated: environment.simulated, recipients: flags.age },
-      items,
-    );
-    const names = items.flatMap(({ kind, metadata }) =>
-      kind === 'Secret' ? [`${metadata.namespace ?? 'default'}/${metadata.name}`] : [],
-    );
-    say(this, `${file}: ${names.join(', ')}. A new cluster gets these Secrets before GitOps starts.`);
-  } finally {
-    await lifecycle.close();
-  }
+  const items = await lifecycle.keptSecrets(this.signal);
+  const file = await writeKeptSecrets(
+    this,
+    { cluster, simulated: environment.simulated, recipients: flags.age },
+    items,
+  );
+  const names = items.flatMap(({ kind, metadata }) =>
+    kind === 'Secret' ? [`${metadata.namespace ?? 'default'}/${metadata.name}`] : [],
+  );
+  say(this, `${file}: ${names.join(', ')}. A new cluster gets these Secrets before GitOps starts.`);
 }

@@ -390,7 +390,7 @@ export class NodeClearing {
     const { clock, observer, report } = this.#deps;
     if (this.#cordonedNode === undefined) return;
 
-    const deadline = withDeadline(clock, UNCORDON_RETRY_MS);
+    using deadline = withDeadline(clock, UNCORDON_RETRY_MS);
     const { signal } = deadline;
 
     try {
@@ -401,8 +401,6 @@ export class NodeClearing {
       }
     } catch {
       report(`${this.#cordonedNode} may still be cordoned: the next \`ichor apply\` uncordons it`);
-    } finally {
-      deadline.dispose();
     }
   }
 

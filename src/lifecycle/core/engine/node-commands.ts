@@ -68,10 +68,9 @@ export class NodeCommands {
   async end(mayBeDown: boolean): Promise<void> {
     const { clock, node, report } = this.#deps;
     if (!mayBeDown && this.#registeredAs !== undefined) {
-      const deadline = withDeadline(clock, AFTER_COMMANDS_TIMEOUT_MS);
+      using deadline = withDeadline(clock, AFTER_COMMANDS_TIMEOUT_MS);
       // A failure leaves the gate due, which is reported below.
       await this.finish(this.#registeredAs, deadline.signal).catch(() => undefined);
-      deadline.dispose();
     }
 
     for (const gate of this.#startedGates)

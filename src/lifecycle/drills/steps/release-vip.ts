@@ -65,12 +65,8 @@ async function release(deps: StepContext, node: OpenNode, address: string): Prom
   const before = { address, owner };
 
   if (hasKubeVip(deps.cluster)) {
-    const api = deps.openApi({ host: node.reached.address, port: KUBERNETES_API_PORT });
-    try {
-      return await awaitFailover(deps, before, () => deleteKubeVipPod(api, owner, signal));
-    } finally {
-      api.close();
-    }
+    using api = deps.openApi({ host: node.reached.address, port: KUBERNETES_API_PORT });
+    return await awaitFailover(deps, before, () => deleteKubeVipPod(api, owner, signal));
   }
 
   const configs = await readActiveAndStoredConfigs(node.session, node.options);
@@ -168,15 +164,13 @@ async function findVipHolders(
 
 /** Probes the API server over a new TLS connection. */
 async function apiServerAnswers({ openApi }: VipDrillDeps, host: string, signal: AbortSignal): Promise<boolean> {
-  const session = openApi({ host, port: KUBERNETES_API_PORT });
+  using session = openApi({ host, port: KUBERNETES_API_PORT });
   try {
     await session.ready({ signal, timeoutMs: PROBE_TIMEOUT_MS });
     return true;
   } catch {
     signal.throwIfAborted();
     return false;
-  } finally {
-    session.close();
   }
 }
 
@@ -228,7 +222,7 @@ async function restoreConfig(
   { name, session }: OpenNode,
   config: string,
 ): Promise<void> {
-  const deadline = withDeadline(clock, RETURN_MS);
+  using deadline = withDeadline(clock, RETURN_MS);
   try {
     await session.applyConfiguration({ config, mode: 'no-reboot' }, { signal: deadline.signal });
     report(`${name} has its config back`);
@@ -236,7 +230,5 @@ async function restoreConfig(
     report(
       `the config of ${name} could not be restored (${messageOf(reason)}): Talos reverts it automatically within ${TRY_MS / 60_000} minutes`,
     );
-  } finally {
-    deadline.dispose();
   }
 }

@@ -28,10 +28,10 @@ export const releaseAllVolumes = defineStep<ClusterStep<{ nodes: Texts }>>({
   judge: (step, _observation, _before, accepted = 0) => (accepted > 0 ? done : due)(step.waitingFor),
   action: {
     async run({ args }, context) {
-      const deadline = withDeadline(context.clock, RELEASE_MS + 2 * CALLS_MS, context.signal);
-      const warning = await release(args.nodes, { ...context, signal: deadline.signal })
-        .catch((reason: unknown) => `going on, although network volumes may still be in use: ${messageOf(reason)}`)
-        .finally(() => deadline.dispose());
+      using deadline = withDeadline(context.clock, RELEASE_MS + 2 * CALLS_MS, context.signal);
+      const warning = await release(args.nodes, { ...context, signal: deadline.signal }).catch(
+        (reason: unknown) => `going on, although network volumes may still be in use: ${messageOf(reason)}`,
+      );
       context.signal.throwIfAborted();
       if (warning !== undefined) context.report(warning, 'notice');
 
