@@ -1,5 +1,5 @@
 /** Runs a real etcd on loopback from a snapshot for a few seconds. The data folder is private, and is removed when etcd exits, or by the next command after a kill. */
-import { spawn } from 'node:child_process';
+import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, rm, statfs, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import * as z from 'zod';
 import { pollUntil } from '../base/poll.ts';
 import { IchorError } from '../base/errors.ts';
+import { endingText, runProgram } from '../base/program.ts';
 import { timeoutSignal, type Clock } from '../base/system.ts';
 import {
   createScratchFolder,
@@ -37,6 +38,7 @@ export interface EtcdTrialResult {
 
 /** The startup timeout is long, because etcd reads the whole database before it answers. */
 const START_TIMEOUT_MS = 5 * 60_000;
+const LOG_TAIL_LENGTH = 20_000;
 const INDEX = Buffer.from('consistent_index');
 
 export async function tryInEtcd(trial: EtcdTrialOptions): Promise<EtcdTrialResult> {
@@ -89,30 +91,32 @@ async function serve(folder: string, { program, keys, clock, signal }: EtcdTrial
   };
   const args = Object.entries(flags).map(([name, value]) => `--${name}=${value}`);
 
-  // The environment is empty, so that the user's ETCD_… variables cannot point etcd at a real cluster.
-  const etcd = spawn(program, args, { env: {}, stdio: ['ignore', 'ignore', 'pipe'] });
-  let log = '';
+  let etcd: ChildProcess | undefined;
   let hasEnded = false;
-  etcd.stderr.on('data', (text: Buffer) => (log = `${log}${text.toString()}`.slice(-20_000)));
-  const ended = once(etcd, 'close')
-    .catch((reason: unknown) => (log = String(reason)))
-    .then(() => (hasEnded = true));
+  const ended = runProgram(program, args, {
+    // The environment is empty, so that the user's ETCD_… variables cannot point etcd at a real cluster.
+    env: {},
+    stdio: ['ignore', 'ignore', 'pipe'],
+    tailLength: LOG_TAIL_LENGTH,
+    onStart: (child) => (etcd = child),
+  }).finally(() => (hasEnded = true));
 
   try {
-    if (etcd.pid !== undefined) noteProgram(folder, etcd.pid);
+    if (etcd?.pid !== undefined) noteProgram(folder, etcd.pid);
 
     const served = await pollUntil(
       () => queryEtcd(client, keys, signal).catch(() => undefined),
       (answer) => answer !== undefined || hasEnded,
       { clock, signal, withinMs: START_TIMEOUT_MS, pauseMs: 200 },
     );
-    if (served === undefined) throw notServedError(program, log);
-
-    return served;
+    if (served !== undefined) return served;
   } finally {
-    etcd.kill('SIGKILL');
+    etcd?.kill('SIGKILL');
     await ended;
   }
+
+  const { ending, stderr } = await ended;
+  throw notServedError(program, ending.kind === 'not-started' ? endingText(ending) : stderr);
 }
 
 const range = z.object({

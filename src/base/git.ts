@@ -1,66 +1,54 @@
 /** Starts `git`, and the SSH programs that it needs. */
-import { spawn, spawnSync, type ChildProcessWithoutNullStreams, type SpawnSyncReturns } from 'node:child_process';
+import {
+  endingText,
+  exitCodeOf,
+  isMissing,
+  runProgram,
+  runProgramSync,
+  type ProgramOptions,
+  type ProgramResult,
+} from './program.ts';
 import { visibleText } from './visible-text.ts';
 
 type Env = Readonly<Record<string, string | undefined>>;
 
-const SYNC_LIMITS = { timeout: 20_000, maxBuffer: 64 * 2 ** 20 };
+const SYNC_LIMITS = { timeoutMs: 20_000, maxOutputBytes: 64 * 2 ** 20 };
 
 /** Every start of Git. A repository's file monitor is a command that it would run, and callers read its English messages. */
-function gitCommand(args: readonly string[], env: Env): readonly [string, readonly string[], Env] {
-  return ['git', ['-c', 'core.fsmonitor=false', ...args], { ...env, LANGUAGE: 'en' }];
+function gitCommand(args: readonly string[], env: Env): readonly [readonly string[], Env] {
+  return [['-c', 'core.fsmonitor=false', ...args], { ...env, LANGUAGE: 'en' }];
 }
 
 /** Resolves with Git's output, or rejects with its last error message. */
-export function runGit(args: readonly string[], { env: given, signal }: ProcessOptions): Promise<string> {
-  const [program, words, env] = gitCommand(args, given);
-  return runProgram(program, words, { env, signal });
+export async function runGit(args: readonly string[], options: GitOptions): Promise<string> {
+  return gitToolOutput('git', await tryGit(args, options));
+}
+
+/** For callers that stream the output, or word a failure themselves. */
+export function tryGit(args: readonly string[], options: GitOptions): Promise<ProgramResult> {
+  const [words, env] = gitCommand(args, options.env);
+  return runProgram('git', words, { ...options, env });
 }
 
 /** For questions to a local clone, which take milliseconds. */
-export function runGitSync(args: readonly string[], given: Env): SpawnSyncReturns<string> {
-  const [program, words, env] = gitCommand(args, given);
-  return spawnSync(program, words, { env, encoding: 'utf8', ...SYNC_LIMITS });
+export function runGitSync(args: readonly string[], given: Env): ProgramResult {
+  const [words, env] = gitCommand(args, given);
+  return runProgramSync('git', words, { env, ...SYNC_LIMITS });
 }
 
-/** For output that may not fit in memory. */
-export function startGit(
-  args: readonly string[],
-  { env: given, signal }: ProcessOptions,
-): ChildProcessWithoutNullStreams {
-  const [program, words, env] = gitCommand(args, given);
-  return spawn(program, words, { env, signal });
-}
-
-interface ProcessOptions {
+interface GitOptions extends ProgramOptions {
   readonly env: Env;
   readonly signal: AbortSignal;
-  readonly input?: string;
 }
 
-/** Resolves with the program's output, or rejects with its last error message. */
-export function runProgram(
-  program: string,
-  args: readonly string[],
-  { env, signal, input = '' }: ProcessOptions,
-): Promise<string> {
-  return new Promise((resolve, reject) => {
-    const child = spawn(program, args, { env, signal, stdio: ['pipe', 'pipe', 'pipe'] });
-    let out = '';
-    let stderrOutput = '';
-    child.stdout.setEncoding('utf8').on('data', (text: string) => (out += text));
-    child.stderr.on('data', (chunk: Buffer) => (stderrOutput = (stderrOutput + chunk.toString()).slice(-1_000)));
+/** Returns the output of Git or of an SSH program. If the program failed, throws its last error message. */
+export function gitToolOutput(program: string, result: ProgramResult): string {
+  const { ending, stdout, stderr } = result;
+  if (exitCodeOf(result) === 0) return stdout;
+  if (isMissing(result)) throw new Error(`there is no \`${program}\` on the PATH`);
 
-    // If the program exits without reading its input, stderr has the reason.
-    child.stdin.on('error', () => undefined);
-    child.stdin.end(input);
-    child.on('error', (reason) => {
-      const isMissing = 'code' in reason && reason.code === 'ENOENT';
-      if (isMissing) reject(new Error(`there is no \`${program}\` on the PATH`));
-      else reject(signal.reason instanceof Error ? new Error('it timed out after a minute') : reason);
-    });
-    child.on('close', (code) => (code === 0 ? resolve(out) : reject(failureOf(stderrOutput, code))));
-  });
+  const said = ending.kind === 'exited' ? extractGitError(stderr.slice(-1_000)) : '';
+  throw new Error(said || endingText(ending));
 }
 
 /** Returns Git's last `fatal: …` line. Over SSH that line is always the same, so the preceding lines from ssh or the server are used. */
@@ -77,13 +65,4 @@ function extractGitError(text: string): string {
   // Only the server's own line tells whether a 403 is about the login.
   const said = last.endsWith('error: 403') ? lines.find((line) => line.startsWith('remote:')) : undefined;
   return visibleText(said === undefined ? last : `${last} (${said})`);
-}
-
-/** A program has failed without saying why. */
-export class SilentFailure extends Error {}
-
-function failureOf(stderr: string, code: number | null): Error {
-  const said = extractGitError(stderr);
-
-  return said ? new Error(said) : new SilentFailure(`exit code ${code}`);
 }

@@ -4,6 +4,7 @@ import { constants, homedir } from 'node:os';
 import { stripVTControlCharacters } from 'node:util';
 import { monotonic, systemRandom, wallClock } from '../base/system.ts';
 import { IchorError } from '../base/errors.ts';
+import { endingText, isMissing, runProgram } from '../base/program.ts';
 import { renderFailure } from './failure.ts';
 import { readTextStream } from '../base/text-file.ts';
 import type { IchorContext } from './context.ts';
@@ -76,35 +77,32 @@ export function createProcessContext(): IchorContext {
       say(this, text);
     },
     readStdin: (maxBytes) => readTextStream(process.stdin, 'standard input', maxBytes),
-    runProgram: (program, args, env) => runProgram(program, args, env, children),
+    runProgram: (program, args, env) => runOnTerminal(program, args, env, children),
   };
 }
 
-function runProgram(
+/** Resolves with the exit code. The program is in `children` while it runs. */
+async function runOnTerminal(
   program: string,
   args: readonly string[],
   env: Readonly<Record<string, string>>,
   children: Set<ChildProcess>,
 ): Promise<number> {
-  // Few commands start a program, and every command would pay for loading the module.
-  const { spawn } = process.getBuiltinModule('node:child_process');
-  const child = spawn(program, args, { stdio: 'inherit', env: { ...process.env, ...env } });
-  children.add(child);
+  const result = await runProgram(program, args, {
+    stdio: 'inherit',
+    env: { ...process.env, ...env },
+    onStart: (child) => children.add(child.once('close', () => children.delete(child))),
+  });
+  if (isMissing(result))
+    throw new IchorError('not-found', `there is no ${program} on your PATH`, { hint: `Install ${program} first.` });
 
-  return new Promise<number>((resolve, reject) => {
-    child.once('error', (cause: NodeJS.ErrnoException) =>
-      reject(
-        cause.code === 'ENOENT'
-          ? new IchorError('not-found', `there is no ${program} on your PATH`, {
-              hint: `Install ${program} first.`,
-              cause,
-            })
-          : new IchorError('failed', `${program} could not be started: ${cause.message}`, { cause }),
-      ),
-    );
-    // Like a shell, report death by signal as 128 plus the signal number.
-    child.once('close', (code, signal) => resolve(code ?? 128 + (signal === null ? 0 : constants.signals[signal])));
-  }).finally(() => children.delete(child));
+  const { ending } = result;
+  if (ending.kind === 'exited') return ending.code;
+
+  // Like a shell, report death by signal as 128 plus the signal number.
+  if (ending.kind === 'killed') return 128 + constants.signals[ending.signal];
+
+  throw new IchorError('failed', `${program} could not be started: ${endingText(ending)}`);
 }
 
 /** Drops the empty line that stricli prints for an `Exit`. stricli prints a line for every error, but an `Exit` has nothing left to print. */

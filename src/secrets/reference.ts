@@ -2,6 +2,7 @@
  * References to secrets outside of the cluster file: `env`, `file`, `sops`, `exec`. Each is resolved once a run; messages name the
  * reference, never its value.
  */
+import { DeadlineExceeded } from '../base/system.ts';
 import { onceFor } from '../base/once.ts';
 import { isAbsolute, join } from 'node:path';
 import { IchorError, messageOf } from '../base/errors.ts';
@@ -142,9 +143,10 @@ async function readReference(
     case 'exec': {
       try {
         return withoutLineEnd(await options.exec(reference.command));
-      } catch {
-        // Discard the error: it includes the command's output, which may be the secret.
-        throw unavailable('the command failed', 'Run that command by hand to see why; its output is not shown here.');
+      } catch (reason) {
+        // Any other error includes the command's output, which may be the secret.
+        const why = reason instanceof DeadlineExceeded ? `the command failed: ${reason.message}` : 'the command failed';
+        throw unavailable(why, 'Run that command by hand to see why; its output is not shown here.');
       }
     }
   }

@@ -1,11 +1,11 @@
 /** Starts the installed `sops`, on files in a private temporary folder that hold only public keys and ciphertext. */
-import { spawn, spawnSync } from 'node:child_process';
 import { mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { isatty } from 'node:tty';
-import { IchorError, messageOf } from '../base/errors.ts';
+import { IchorError } from '../base/errors.ts';
 import { memoizeByObject } from '../base/once.ts';
+import { endingText, exitCodeOf, isMissing, runProgram } from '../base/program.ts';
 import { fieldsOf } from '../base/record.ts';
 import { monotonic, wallClock } from '../base/system.ts';
 import type { RunSops } from './sops/program.ts';
@@ -47,35 +47,24 @@ function createSopsRunner(options: SopsProcessOptions): RunSops {
 }
 
 /** sops and its plugins ask for a PIN on the controlling terminal, which they inherit. */
-function runSops(args: readonly string[], file: string, { env, signal }: SopsProcessOptions): Promise<void> {
+async function runSops(args: readonly string[], file: string, { env, signal }: SopsProcessOptions): Promise<void> {
   const own = Object.fromEntries(Object.entries(env).filter(([name]) => !KEY_VARIABLES.test(name)));
-  const child = spawn('sops', args, {
-    env: { ...own, GPG_TTY: env['GPG_TTY'] || terminalName() },
+  const result = await runProgram('sops', args, {
+    env: { ...own, GPG_TTY: env['GPG_TTY'] || (await terminalName()) },
     stdio: ['ignore', 'ignore', 'pipe'],
     signal,
+    timeoutMs: TIMEOUT_MS,
   });
+  if (exitCodeOf(result) === 0) return;
 
-  // The option `timeout` would keep this process alive for that long if sops does not start.
-  const timer = setTimeout(() => child.kill(), TIMEOUT_MS);
-  let report = '';
-  child.stderr.setEncoding('utf8').on('data', (text: string) => void (report += text));
+  const { ending, stderr } = result;
+  const failure = (why: string, hint?: string): IchorError => new IchorError('secret-unavailable', why, { hint });
+  if (isMissing(result))
+    throw failure('sops is not installed', 'Install sops (https://getsops.io): Ichor itself uses only plain age keys.');
+  if (ending.kind === 'not-started') throw failure(`sops does not start: ${endingText(ending)}`);
+  if (ending.kind === 'timed-out') throw failure(`sops has not answered within ${TIMEOUT_MS / 60_000} minutes`);
 
-  return new Promise((resolve, reject) => {
-    const fail = (why: string, hint?: string): void =>
-      reject(new IchorError('secret-unavailable', why, hint === undefined ? {} : { hint }));
-    child.on('error', (error) => {
-      if (signal?.aborted) reject(signal.reason);
-      else if ('code' in error && error.code === 'ENOENT')
-        fail('sops is not installed', 'Install sops (https://getsops.io): Ichor itself uses only plain age keys.');
-      else fail(`sops does not start: ${messageOf(error)}`);
-    });
-    child.on('close', (code) => {
-      clearTimeout(timer);
-      if (code === 0) resolve();
-      else if (child.killed) fail(`sops has not answered within ${TIMEOUT_MS / 60_000} minutes`);
-      else fail(`sops says: ${reasonOf(report, file)}`);
-    });
-  });
+  throw failure(`sops says: ${reasonOf(stderr, file)}`);
 }
 
 /** One line, without the frame of sops' report and its closing explanation. */
@@ -97,8 +86,10 @@ function reasonOf(report: string, file: string): string {
 }
 
 /** GnuPG's agent has no controlling terminal, and asks on the one that GPG_TTY names. */
-function terminalName(): string | undefined {
+async function terminalName(): Promise<string | undefined> {
   const descriptor = [0, 2, 1].find((one) => isatty(one));
   if (descriptor === undefined) return undefined;
-  return spawnSync('tty', { stdio: [descriptor, 'pipe', 'ignore'], encoding: 'utf8' }).stdout?.trim() || undefined;
+
+  const { stdout } = await runProgram('tty', [], { stdio: [descriptor, 'pipe', 'ignore'] });
+  return stdout.trim() || undefined;
 }

@@ -1,6 +1,6 @@
 /** The real sources of secrets: files, commands and the environment. Only this file and `sops-process.ts` start processes. */
-import { promisify } from 'node:util';
 import { IchorError } from '../base/errors.ts';
+import { outputOf, runProgram } from '../base/program.ts';
 import { findIdentities, type Identities } from './identities.ts';
 import { readOptionalFile } from './private-file.ts';
 import type { SecretResolverOptions } from './reference.ts';
@@ -59,15 +59,13 @@ async function execute(
   const [program, ...args] = command;
   if (program === undefined) throw new IchorError('invalid-input', 'the command is empty');
 
-  // Imported lazily, because most runs execute no secret command.
-  const { execFile } = await import('node:child_process');
-  const { stdout } = await promisify(execFile)(program, args, {
+  const result = await runProgram(program, args, {
     cwd: options.folder,
     env: { ...options.env, ...extra },
-    timeout: options.timeoutMs ?? 60_000,
-    maxBuffer: MAX_OUTPUT_BYTES,
-    ...(options.signal === undefined ? {} : { signal: options.signal }),
+    signal: options.signal,
+    timeoutMs: options.timeoutMs ?? 60_000,
+    maxOutputBytes: MAX_OUTPUT_BYTES,
   });
 
-  return stdout;
+  return outputOf(result);
 }

@@ -7,7 +7,8 @@ import { afterAll, expect, test } from 'vitest';
 import { createGitServer } from '../../../test/support/git-server.ts';
 import { fetchRepository, readCheckout } from './repository.ts';
 import { hasPrograms } from '../../../test/support/needs.ts';
-import { runProgram } from '../../base/git.ts';
+import { gitToolOutput } from '../../base/git.ts';
+import { runProgram } from '../../base/program.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'ichor-test-git-'));
 afterAll(() => rmSync(folder, { recursive: true }));
@@ -161,7 +162,7 @@ test.each([
 test("a 403 comes with the server's reason", async () => {
   const input = 'remote: No access.\nfatal: The requested URL returned error: 403\n';
 
-  await expect(
-    runProgram('sh', ['-c', 'cat >&2; exit 128'], { env, input, signal: AbortSignal.any([]) }),
-  ).rejects.toThrow('error: 403 (remote: No access.)');
+  const result = await runProgram('sh', ['-c', 'cat >&2; exit 128'], { env, input });
+
+  expect(() => gitToolOutput('git', result)).toThrow('error: 403 (remote: No access.)');
 });

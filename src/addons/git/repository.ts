@@ -2,13 +2,14 @@
  * Reads the GitOps repository's text files from a local checkout or a temporary `git` fetch. Secrets never reach the disk or command
  * arguments: a password goes to a credential helper through the environment, and an SSH key to a temporary ssh-agent.
  */
-import { spawn } from 'node:child_process';
 import { lstatSync, readdirSync } from 'node:fs';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { PassThrough } from 'node:stream';
 import { IchorError, messageOf } from '../../base/errors.ts';
-import { runGit, runProgram } from '../../base/git.ts';
+import { gitToolOutput, runGit } from '../../base/git.ts';
+import { runProgram } from '../../base/program.ts';
 import { timeoutSignal, wallClock } from '../../base/system.ts';
 import { CodePageError, codePageText, decodeText, readFileBytes } from '../../base/text-file.ts';
 import { readOnDemand } from './deferred-files.ts';
@@ -112,8 +113,10 @@ export function readGitFiles(folder: string, paths: readonly string[]): GitFiles
 }
 
 export async function fetchRepository(options: GitFetchOptions, signal: AbortSignal): Promise<GitFiles> {
-  const folder = await mkdtemp(join(tmpdir(), 'ichor-git-'));
-  const agents: { end?: () => void } = {};
+  await using scratch = await mkdtempDisposable(join(tmpdir(), 'ichor-git-'));
+  using agents = new DisposableStack();
+  const folder = scratch.path;
+  const limit = timeoutSignal(FETCH_TIMEOUT_MS, signal);
 
   try {
     const env = {
@@ -122,7 +125,6 @@ export async function fetchRepository(options: GitFetchOptions, signal: AbortSig
       ...passwordHelper(options),
       ...(await sshSettings(options, { folder, agents, signal })),
     };
-    const limit = timeoutSignal(FETCH_TIMEOUT_MS, signal);
     const tree = join(folder, 'tree');
     const git = (...args: readonly string[]): Promise<string> => runGit(args, { env, signal: limit });
     await git('init', '--quiet', tree);
@@ -134,13 +136,11 @@ export async function fetchRepository(options: GitFetchOptions, signal: AbortSig
     return await readCheckout(tree, { isTemporary: true });
   } catch (reason) {
     signal.throwIfAborted();
-    const what = `git could not fetch ${options.repo} (${options.revision}): ${messageOf(reason)}`;
+    const why = limit.aborted ? 'it timed out after a minute' : messageOf(reason);
+    const what = `git could not fetch ${options.repo} (${options.revision}): ${why}`;
     throw new IchorError('unreachable', withoutPassword(what), {
       hint: 'With `checkout: FOLDER` Ichor reads a clone on this computer instead.',
     });
-  } finally {
-    agents.end?.();
-    await rm(folder, { recursive: true, force: true });
   }
 }
 
@@ -178,7 +178,8 @@ export function passwordHelper({
 
 interface SshContext {
   readonly folder: string;
-  readonly agents: { end?: () => void };
+  /** Ends the ssh-agent. */
+  readonly agents: DisposableStack;
   readonly signal: AbortSignal;
 }
 
@@ -195,17 +196,28 @@ async function sshSettings(
   if (sshKey === undefined) return command;
 
   const socket = join(folder, 'agent');
-  const agent = spawn('ssh-agent', ['-D', '-a', socket], { env: { ...env }, stdio: ['ignore', 'pipe', 'ignore'] });
-  agents.end = () => agent.kill();
+  await startAgent(socket, env, agents);
 
-  // ssh-agent prints its socket path once it is listening.
-  await new Promise<void>((resolve, reject) => {
-    agent.stdout.once('data', () => resolve());
-    agent.once('error', () => reject(new Error('there is no `ssh-agent` on the PATH, which `sshKey` needs')));
-    agent.once('exit', () => reject(new Error('ssh-agent exited right after it started')));
-  });
   const own = { SSH_AUTH_SOCK: socket };
-  await runProgram('ssh-add', ['-q', '-'], { env: { ...env, ...own }, signal, input: `${sshKey.trimEnd()}\n` });
+  const input = `${sshKey.trimEnd()}\n`;
+  gitToolOutput('ssh-add', await runProgram('ssh-add', ['-q', '-'], { env: { ...env, ...own }, signal, input }));
 
   return { ...command, ...own };
+}
+
+/** Resolves once an ssh-agent listens on the socket. The agent runs until `agents` is disposed. */
+function startAgent(socket: string, env: GitFetchOptions['env'], agents: DisposableStack): Promise<void> {
+  const { signal } = agents.adopt(new AbortController(), (controller) => controller.abort());
+
+  return new Promise((resolve, reject) => {
+    // ssh-agent prints its socket path once it is listening.
+    const output = new PassThrough().once('data', () => resolve());
+    runProgram('ssh-agent', ['-D', '-a', socket], { env, signal, output }).then(({ ending }) => {
+      const why =
+        ending.kind === 'not-started'
+          ? 'there is no `ssh-agent` on the PATH, which `sshKey` needs'
+          : 'ssh-agent exited right after it started';
+      reject(new Error(why));
+    }, reject);
+  });
 }

@@ -1,12 +1,10 @@
 /** Runs the Helm on the PATH. Values go through standard input and the client key through the environment, so neither reaches a file. */
-import { spawn } from 'node:child_process';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import type { ChildProcess } from 'node:child_process';
+import { mkdtempDisposable, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { text } from 'node:stream/consumers';
-import { renderDuration } from '../../base/duration.ts';
 import { IchorError } from '../../base/errors.ts';
-import { timeoutSignal } from '../../base/system.ts';
+import { endingText, exitCodeOf, runProgram } from '../../base/program.ts';
 import { socketKey } from '../../base/world.ts';
 import type { KubernetesCredentials, KubernetesTarget } from '../../kubernetes/port.ts';
 import { kubernetesYaml } from '../../kubernetes/yaml.ts';
@@ -19,7 +17,7 @@ import {
   type HelmCommand,
 } from './port.ts';
 import { FETCH_INDEX_SCRIPT } from './login.ts';
-import { writeCredentialsFile, type CredentialsFile } from '../../store/credentials-file.ts';
+import { writeCredentialsFile } from '../../store/credentials-file.ts';
 import { inOwnSurroundings, type Surroundings } from './surroundings.ts';
 
 type Environment = Readonly<Record<string, string | undefined>>;
@@ -68,26 +66,22 @@ type LocalHelm = (
 export function createHelm(options: HelmOptions): LocalHelm {
   return async (command, session, signal) => {
     const target = changesCluster(command) ? session?.target : undefined;
-    const folder = await mkdtemp(join(tmpdir(), 'ichor-helm-'));
-    let loginFile: CredentialsFile | undefined;
+    await using scratch = await mkdtempDisposable(join(tmpdir(), 'ichor-helm-'));
+    using cleanup = new DisposableStack();
 
-    try {
-      const access = target && options.accessTo(target);
-      const kubeconfig = join(folder, 'kubeconfig');
-      await writeFile(kubeconfig, target && access ? kubeconfigFor(target, access) : '', { mode: 0o600 });
-      const env = { ...environmentFor(options.env, access), KUBECONFIG: kubeconfig };
+    const access = target && options.accessTo(target);
+    const kubeconfig = join(scratch.path, 'kubeconfig');
+    await writeFile(kubeconfig, target && access ? kubeconfigFor(target, access) : '', { mode: 0o600 });
+    const env = { ...environmentFor(options.env, access), KUBECONFIG: kubeconfig };
 
-      if (command.login !== undefined) {
-        loginFile = writeCredentialsFile(command.login.text, options);
-        Object.assign(env, { [command.login.variable]: loginFile.path, HELM_REPOSITORY_CACHE: folder });
-      }
-
-      const users = { cwd: options.folder, env };
-      return await inOwnSurroundings(command, users, folder, (place) => run(command, place, signal));
-    } finally {
-      loginFile?.remove();
-      await rm(folder, { recursive: true, force: true });
+    if (command.login !== undefined) {
+      const loginFile = writeCredentialsFile(command.login.text, options);
+      cleanup.defer(() => loginFile.remove());
+      Object.assign(env, { [command.login.variable]: loginFile.path, HELM_REPOSITORY_CACHE: scratch.path });
     }
+
+    const users = { cwd: options.folder, env };
+    return await inOwnSurroundings(command, users, scratch.path, (place) => run(command, place, signal));
   };
 }
 
@@ -128,26 +122,22 @@ function environmentFor(env: Environment, access: ApiAccess | undefined): Enviro
 }
 
 async function run(command: HelmCommand, place: Surroundings, signal: AbortSignal): Promise<string> {
-  signal.throwIfAborted();
-  const limit = timeoutSignal(HELM_DEADLINE_MS, signal);
-  const child = spawn('/bin/sh', ['-c', SUPERVISOR, 'helm', ...command.args], {
+  const stop = (child: ChildProcess): void => void child.stdio[3]?.destroy();
+  const result = await runProgram('/bin/sh', ['-c', SUPERVISOR, 'helm', ...command.args], {
     ...place,
+    signal,
+    timeoutMs: HELM_DEADLINE_MS,
+    input: kubernetesYaml(command.source?.values ?? {}),
     stdio: ['pipe', 'pipe', 'pipe', 'pipe'],
+    stop,
+    // Helm must not outlive its wrapper.
+    onStart: (child) => child.once('exit', () => stop(child)),
   });
-  const stop = (): void => void child.stdio[3]?.destroy();
-  limit.addEventListener('abort', stop, { once: true });
 
-  // If Helm exits without reading its values, stderr has the reason.
-  child.stdin.on('error', () => undefined).end(kubernetesYaml(command.source?.values ?? {}));
-  const [output, errors, status] = await Promise.all([
-    text(child.stdout),
-    text(child.stderr),
-    new Promise((resolve, reject) => void child.on('error', reject).on('exit', resolve)),
-  ]).finally(stop);
-  signal.throwIfAborted();
-  if (status === 0) return output;
-  if (status !== NOT_FOUND)
-    throw helmFailure(command, limit.aborted ? `it timed out after ${renderDuration(HELM_DEADLINE_MS)}` : errors);
+  const { ending, stdout, stderr } = result;
+  if (exitCodeOf(result) === 0) return stdout;
+  if (exitCodeOf(result) !== NOT_FOUND)
+    throw helmFailure(command, ending.kind === 'exited' ? stderr : endingText(ending));
 
   throw new IchorError(
     'not-found',

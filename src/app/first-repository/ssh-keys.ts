@@ -1,9 +1,10 @@
 /** The keys with which Flux fetches over SSH: its own, and the server's. */
 import { createPrivateKey, createPublicKey } from 'node:crypto';
+import type { Random } from '../../base/system.ts';
 import type { IchorError } from '../../base/errors.ts';
 import { messageOf } from '../../base/errors.ts';
-import { runProgram, SilentFailure } from '../../base/git.ts';
-import { timeoutSignal, type Random } from '../../base/system.ts';
+import { gitToolOutput } from '../../base/git.ts';
+import { exitCodeOf, runProgram } from '../../base/program.ts';
 import type { Host } from '../environment/host.ts';
 import type { RepositoryUrl } from '../../spec/repository-url.ts';
 import { hostKeysIn, keyscanArguments, type HostKey } from '../../spec/known-hosts.ts';
@@ -65,12 +66,13 @@ export async function scanHostKeys({ env, signal }: Host, repository: Repository
       `the SSH host keys of ${host} could not be read: ${why}`,
       'Check the URL, pass the keys with --known-hosts FILE, or use the https:// URL.',
     );
-  const text = await runProgram('ssh-keyscan', args, { env, signal: timeoutSignal(SCAN_TIMEOUT_MS, signal) }).catch(
-    (reason: unknown) => {
-      signal.throwIfAborted();
-      throw unread(reason instanceof SilentFailure ? 'it does not answer' : messageOf(reason));
-    },
-  );
+  const scan = await runProgram('ssh-keyscan', args, { env, signal, timeoutMs: SCAN_TIMEOUT_MS });
+  if (exitCodeOf(scan) !== undefined && `${scan.stdout}${scan.stderr}`.trim() === '')
+    throw unread('it does not answer');
+
+  const text = await Promise.try(gitToolOutput, 'ssh-keyscan', scan).catch((reason: unknown) => {
+    throw unread(messageOf(reason));
+  });
   const keys = hostKeysIn(text, repository);
   if (keys.length === 0) throw unread('it does not answer');
 

@@ -1,6 +1,6 @@
 /** Probes the network boot setup from the boot server's host. Changes nothing. */
-import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
+import { exitCodeOf, runProgram } from '../../base/program.ts';
 import { messageOf } from '../../base/errors.ts';
 import { findDhcpServers } from '../../netboot/dhcp/probe.ts';
 import { findClosedPorts, type FetchResult, type NetbootEvidence, type TakenPort } from '../../netboot/doctor/judge.ts';
@@ -41,7 +41,7 @@ export async function gatherNetbootEvidence(host: ProbeHost, request: EvidenceRe
     besides: own.address,
   });
   const remote = remoteNetworks(cluster, own);
-  const closed = closedPorts([`UDP 67`, 'UDP 69', 'UDP 4011', `TCP ${port}`, `TCP ${CONFIG_PORT}`]);
+  const closed = await closedPorts([`UDP 67`, 'UDP 69', 'UDP 4011', `TCP ${port}`, `TCP ${CONFIG_PORT}`]);
 
   return {
     address: own.address,
@@ -110,13 +110,13 @@ function isContainerInterface(name: string): boolean {
 }
 
 /** The needed ports that the firewall blocks. Undefined if its rules cannot be read. */
-function closedPorts(needed: readonly string[]): readonly string[] | undefined {
+async function closedPorts(needed: readonly string[]): Promise<readonly string[] | undefined> {
   for (const [program, ...args] of [
     ['nft', 'list', 'ruleset'],
     ['iptables', '-S', 'INPUT'],
   ] as const) {
-    const { status, stdout } = spawnSync(program, args, { encoding: 'utf8', timeout: 30_000 });
-    if (status === 0) return findClosedPorts(stdout, needed);
+    const rules = await runProgram(program, args, { timeoutMs: 30_000 });
+    if (exitCodeOf(rules) === 0) return findClosedPorts(rules.stdout, needed);
   }
   return undefined;
 }

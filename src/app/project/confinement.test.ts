@@ -168,17 +168,20 @@ test('the confinement rules account for every module that starts a program', () 
   const root = fileURLToPath(new URL('../..', import.meta.url));
   const starting = readdirSync(root, { recursive: true, encoding: 'utf8' })
     .filter((name) => /^(?!cli|gen).*(?<!\.test)\.ts$/.test(name))
-    .filter((name) => readFileSync(join(root, name), 'utf8').includes('node:child_process'));
+    .filter((name) =>
+      /\b(runProgram|runProgramSync|spawn|execFile)\(|node:child_process/.test(readFileSync(join(root, name), 'utf8')),
+    );
 
   // A module added to this list needs a rule in confinement.ts, unless the cluster file cannot trigger it.
   expect(starting.toSorted()).toEqual([
     'addons/git/repository.ts',
     'addons/helm/program.ts',
+    'app/first-repository/ssh-keys.ts',
     'app/netboot/netboot-evidence.ts',
-    'app/project/git-blobs.ts',
     'app/runs/gates.ts',
     'backup/trial-etcd.ts',
     'base/git.ts',
+    'base/program.ts',
     'netboot/http/neighbours.ts',
     'providers/power/system-transport.ts',
     'secrets/sops-process.ts',

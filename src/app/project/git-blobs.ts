@@ -1,7 +1,7 @@
 /** Streams the contents of many files from Git through one process, in bounded memory. */
-import type { ChildProcess } from 'node:child_process';
-import { Readable } from 'node:stream';
-import { startGit } from '../../base/git.ts';
+import { PassThrough } from 'node:stream';
+import { tryGit } from '../../base/git.ts';
+import { endingText, exitCodeOf, type ProgramOptions, type ProgramResult } from '../../base/program.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import type { Host } from '../environment/host.ts';
 
@@ -30,15 +30,20 @@ const MAX_ERROR_LENGTH = 2000;
 /** Returns the number of listed objects that the clone lacks. Throws if Git fails. */
 export async function readBlobs({ cwd, env, signal }: GitPlace, request: BlobRequest): Promise<number> {
   const { list } = request;
-  const start = (args: readonly string[]) => startGit(['-C', cwd, '--no-replace-objects', ...args], { env, signal });
-  const reader = start(BATCH);
-  const lister = typeof list === 'string' ? undefined : start(list);
-  const failures = [reader, lister ?? []].flat().map(failureOf);
+  const done = new AbortController();
+  const options = { env, signal: AbortSignal.any([signal, done.signal]), tailLength: MAX_ERROR_LENGTH };
+  const git = (args: readonly string[], streams: Pick<ProgramOptions, 'input' | 'output'>) =>
+    tryGit(['-C', cwd, '--no-replace-objects', ...args], { ...options, ...streams }).then(failureOf, () => undefined);
 
-  // If the reader ends early, its exit code says why.
-  (lister?.stdout ?? Readable.from([list])).pipe(reader.stdin).on('error', () => undefined);
+  const listed = new PassThrough();
+  const blobs = new PassThrough();
+  const failures =
+    typeof list === 'string'
+      ? [git(BATCH, { input: list, output: blobs })]
+      : [git(BATCH, { input: listed, output: blobs }), git(list, { output: listed })];
+
   try {
-    const missing = await parseBatch(reader.stdout, request);
+    const missing = await parseBatch(blobs, request);
     for (const failure of failures) {
       const why = await failure;
       signal.throwIfAborted();
@@ -47,25 +52,16 @@ export async function readBlobs({ cwd, env, signal }: GitPlace, request: BlobReq
 
     return missing;
   } finally {
-    reader.kill();
-    lister?.kill();
+    done.abort();
   }
 }
 
-function failureOf(child: ChildProcess): Promise<string | undefined> {
-  let said = '';
-  child.stderr?.on('data', (chunk: Buffer) => (said = (said + chunk.toString()).slice(-MAX_ERROR_LENGTH)));
+function failureOf(result: ProgramResult): string | undefined {
+  const { ending, stderr } = result;
+  if (exitCodeOf(result) === 0) return undefined;
+  if (ending.kind === 'not-started') return `\`git\` cannot be run: ${endingText(ending)}`;
 
-  return new Promise((resolve) => {
-    child.on('error', (error) => resolve(`\`git\` cannot be run: ${error.message}`));
-    child.on('close', (code) =>
-      resolve(
-        code === 0
-          ? undefined
-          : `\`git\` failed: ${visibleText(/^fatal: (.*)/m.exec(said)?.[1] ?? `exit code ${code}`)}`,
-      ),
-    );
-  });
+  return `\`git\` failed: ${visibleText(/^fatal: (.*)/m.exec(stderr)?.[1] ?? endingText(ending))}`;
 }
 
 /** Git prints a header line, the content and a line break for each object, and `ID missing` for one that it lacks. */

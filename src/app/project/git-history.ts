@@ -3,6 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { hostname } from 'node:os';
 import { dirname, isAbsolute, relative, resolve, sep } from 'node:path';
+import { endingText, exitCodeOf, isMissing } from '../../base/program.ts';
 import { messageOf } from '../../base/errors.ts';
 import type {
   Ancestry,
@@ -245,17 +246,19 @@ class LocalHistory implements GitHistory {
     if (this.#outputs.has(key)) return this.#outputs.get(key);
 
     const place = this.#checkedOut && [`--git-dir=${this.#checkedOut.gitFolder}`, `--work-tree=${this.#root}`];
-    const { error, status, stdout, stderr } = runGitSync(['-C', this.#folder, ...OPTIONS, ...(place ?? []), ...args], {
+    const result = runGitSync(['-C', this.#folder, ...OPTIONS, ...(place ?? []), ...args], {
       ...this.#host.env,
       ...LOCAL_GIT_VARIABLES,
     });
-    if (error !== undefined && 'code' in error && error.code === 'ENOENT') throw new Error(NO_GIT);
+    if (isMissing(result)) throw new Error(NO_GIT);
+
+    const status = exitCodeOf(result);
     if (status !== 0 && status !== 1) {
-      const why = error?.message ?? /^fatal: (.*)/m.exec(stderr)?.[1] ?? `exit code ${status}`;
+      const why = /^fatal: (.*)/m.exec(result.stderr)?.[1] ?? endingText(result.ending);
       throw new Error(`\`git ${args[0]}\` failed: ${visibleText(why)}`);
     }
 
-    this.#outputs.set(key, status === 0 ? stdout.trim() : undefined);
+    this.#outputs.set(key, status === 0 ? result.stdout.trim() : undefined);
     return this.#outputs.get(key);
   }
 }

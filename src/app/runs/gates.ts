@@ -1,8 +1,8 @@
 /** Runs the checks and commands under `gates:`, before a node goes down and after it returns. */
-import { spawn } from 'node:child_process';
 import { dirname, resolve } from 'node:path';
 import { renderDuration } from '../../base/duration.ts';
 import { messageOf } from '../../base/errors.ts';
+import { endingText, exitCodeOf, runProgram, type ProgramEnding } from '../../base/program.ts';
 import { timeoutSignal } from '../../base/system.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import type { AskGates, GateCommands } from '../../lifecycle/core/index.ts';
@@ -106,37 +106,32 @@ interface CommandContext {
 }
 
 /** Resolves with undefined on exit code 0, otherwise with a failure message that includes the last line of output. */
-function runCommand(
+async function runCommand(
   [program = '', ...args]: readonly string[],
   { folder, env, signal, withinMs }: CommandContext,
 ): Promise<string | undefined> {
-  const timeout = timeoutSignal(withinMs);
-  return new Promise((done) => {
-    const options = { cwd: folder, env: { ...env }, signal: AbortSignal.any([signal, timeout]) };
-    const child = spawn(program, args, { ...options, stdio: ['ignore', 'pipe', 'pipe'] });
-    const output = { stdout: '', stderr: '' };
-
-    for (const stream of ['stdout', 'stderr'] as const)
-      child[stream].on(
-        'data',
-        (chunk: Buffer) => (output[stream] = (output[stream] + chunk.toString()).slice(-OUTPUT_TAIL_LENGTH)),
-      );
-
-    const fail = (how: string): void => {
-      const last = `${output.stdout}\n${output.stderr}`.trimEnd().split('\n').at(-1) ?? '';
-      const text = clipText(visibleText(last), MAX_QUOTED_OUTPUT_LENGTH);
-      done(`${program} ${how}${text === '' ? '' : `: ${text}`}`);
-    };
-    child.on('error', (reason) => {
-      // The program's child processes may keep the pipes open.
-      child.stdout.destroy();
-      child.stderr.destroy();
-      if (timeout.aborted) fail(`did not finish within ${renderDuration(withinMs)}`);
-      else fail(`did not run (${'code' in reason ? String(reason.code) : messageOf(reason)})`);
-    });
-    child.on('close', (code, killedBy) => {
-      if (code === 0) done(undefined);
-      else fail(killedBy === null ? `ended with ${code}` : `was killed by ${killedBy}`);
-    });
+  const limits = { signal, timeoutMs: withinMs, tailLength: OUTPUT_TAIL_LENGTH };
+  const result = await runProgram(program, args, {
+    cwd: folder,
+    env,
+    stdio: ['ignore', 'pipe', 'pipe'],
+    ...limits,
+  }).catch((reason: unknown) => {
+    if (!signal.aborted) throw reason;
   });
+  if (result === undefined) return `${program} was interrupted`;
+  if (exitCodeOf(result) === 0) return undefined;
+
+  const last = `${result.stdout}\n${result.stderr}`.trimEnd().split('\n').at(-1) ?? '';
+  const text = clipText(visibleText(last), MAX_QUOTED_OUTPUT_LENGTH);
+
+  return `${program} ${failureText(result.ending)}${text === '' ? '' : `: ${text}`}`;
+}
+
+function failureText(ending: ProgramEnding): string {
+  if (ending.kind === 'exited') return `ended with ${ending.code}`;
+  if (ending.kind === 'killed') return `was killed by ${ending.signal}`;
+  if (ending.kind === 'timed-out') return `did not finish within ${renderDuration(ending.timeoutMs)}`;
+
+  return `did not run (${(ending.kind === 'not-started' && ending.error.code) || endingText(ending)})`;
 }

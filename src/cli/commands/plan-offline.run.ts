@@ -1,6 +1,7 @@
 /** `ichor plan --offline`: plans without network or secrets, from a saved `ichor status` observation or an earlier revision of the file. */
 import { existsSync } from 'node:fs';
 import { relative, resolve } from 'node:path';
+import { exitCodeOf } from '../../base/program.ts';
 import { loadFile, selectNodes } from '../../app/project/cluster-file.ts';
 import { sampleFeatures } from '../../app/project/features.ts';
 import { verifyCluster } from '../../app/project/verify.ts';
@@ -118,7 +119,7 @@ function changedSopsFindings(context: IchorContext, { since, until }: PlanFlags,
     const after = until === undefined ? readFromWorkingCopy(context, file) : readAtRevision(context, until, file);
     if (![before, after].some((text) => text !== undefined && isSopsText(text))) return false;
     if (before === undefined)
-      return runGitSync(['-C', context.cwd, 'check-ignore', '--quiet', '--', file], process.env).status === 1;
+      return exitCodeOf(runGitSync(['-C', context.cwd, 'check-ignore', '--quiet', '--', file], process.env)) === 1;
 
     return before.replaceAll('\r', '').trim() !== after?.replaceAll('\r', '').trim();
   };
@@ -200,16 +201,16 @@ function readFromWorkingCopy({ cwd }: IchorContext, file: string): string | unde
 function readAtRevision({ cwd }: IchorContext, revision: string, path: string): string | undefined {
   const git = (...args: readonly string[]) => runGitSync(['-C', cwd, ...args], process.env);
   const known = git('rev-parse', '--verify', '--quiet', '--end-of-options', `${revision}^{commit}`);
-  if (known.error !== undefined)
+  if (known.ending.kind === 'not-started')
     throw new IchorError('not-found', 'git was not found; it is needed to read a revision of the cluster file', {
-      cause: known.error,
+      cause: known.ending.error,
     });
 
-  if (known.status !== 0)
+  if (exitCodeOf(known) !== 0)
     throw new IchorError('not-found', `Git cannot find the revision ${JSON.stringify(revision)} here`, {
       hint: 'In a shallow clone, fetch the revision first: `git fetch --depth 1 origin main`, then pass `FETCH_HEAD`.',
     });
 
   const shown = git('show', `${known.stdout.trim()}:./${relative(cwd, resolve(cwd, path))}`);
-  return shown.status === 0 ? shown.stdout : undefined;
+  return exitCodeOf(shown) === 0 ? shown.stdout : undefined;
 }

@@ -1,8 +1,7 @@
 /** Reads this computer's ARP table. */
-import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { isIPv4 } from 'node:net';
-import { promisify } from 'node:util';
+import { outputOf, runProgram } from '../../base/program.ts';
 
 const ARP_TIMEOUT_MS = 5_000;
 
@@ -19,8 +18,7 @@ export type Neighbours = ReadonlyMap<string, string>;
 export async function readNeighbours(): Promise<Neighbours> {
   if (process.platform === 'linux') return neighboursIn(await readFile('/proc/net/arp', 'utf8'));
   const [program, flags] = process.platform === 'win32' ? ['arp', '-a'] : ['/usr/sbin/arp', '-an'];
-  const { stdout } = await promisify(execFile)(program, [flags], { timeout: ARP_TIMEOUT_MS });
-  return neighboursInArpOutput(stdout);
+  return neighboursInArpOutput(outputOf(await runProgram(program, [flags], { timeoutMs: ARP_TIMEOUT_MS })));
 }
 
 /**

@@ -2,7 +2,6 @@
  * The `PowerTransport` that uses the real network and runs real programs. Requests contain a password, so a TLS server is verified before anything
  * is sent.
  */
-import { execFile } from 'node:child_process';
 import { constants } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
@@ -10,6 +9,7 @@ import { isIP, type Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { IchorError } from '../../base/errors.ts';
 import { HttpClient } from '../../base/http-client.ts';
+import { abandon, endingText, exitCodeOf, runProgram } from '../../base/program.ts';
 import { startTls } from '../../base/tls.ts';
 import { connectDirectly } from '../../base/tunnel.ts';
 import { socketKey } from '../../base/world.ts';
@@ -63,21 +63,25 @@ function refusal(shown: string, why = 'its certificate does not match the `finge
   });
 }
 
-function run(
+async function run(
   [program = '', ...args]: readonly string[],
   place: ProgramEnvironment,
   signal: AbortSignal,
 ): Promise<ProgramResult> {
-  return new Promise((resolve, reject) => {
-    const options = { ...place, signal, killSignal: 'SIGKILL', maxBuffer: MAX_RESPONSE_BYTES } as const;
-    const child = execFile(program, args, options, (failure, stdout, stderr) => {
-      if (signal.aborted) reject(signal.reason);
-      else if (typeof failure?.code === 'string')
-        reject(new IchorError('unsupported', `${program} did not run (${failure.code})`));
-      else resolve({ code: failure === null ? 0 : (failure.code ?? 1), stdout, stderr });
-    });
-    child.stdin?.end();
+  const result = await runProgram(program, args, {
+    ...place,
+    signal,
+    maxOutputBytes: MAX_RESPONSE_BYTES,
+    stop: (child) => abandon(child, 'SIGKILL'),
   });
+
+  const { ending, stdout, stderr } = result;
+  if (ending.kind === 'not-started')
+    throw new IchorError('unsupported', `${program} did not run (${ending.error.code})`);
+  if (ending.kind === 'too-much-output')
+    throw new IchorError('unsupported', `${program} failed: ${endingText(ending)}`);
+
+  return { code: exitCodeOf(result) ?? 1, stdout, stderr };
 }
 
 /** An unbound socket sends to 255.255.255.255 on one interface only, so each matching interface gets its own packet. */

@@ -1,8 +1,7 @@
-import { execFile } from 'node:child_process';
 import { stat } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { createInterface } from 'node:readline/promises';
-import { promisify } from 'node:util';
+import { outputOf, runProgram } from '../../../base/program.ts';
 import { realEnvironment } from '../../../app/environment/environment.ts';
 import type { FetchImage } from '../../../app/netboot/host.ts';
 import { IchorError } from '../../../base/errors.ts';
@@ -26,8 +25,6 @@ import { factoryHost } from '../../../images/node-image.ts';
 import { selectImage } from './select.ts';
 import { downloadCommand, sudoCommand, type UsbOrder } from './usb-commands.ts';
 
-const execute = promisify(execFile);
-
 /** What the command uses of this computer. */
 export interface UsbSystem {
   readonly run: RunProgram;
@@ -40,7 +37,7 @@ const ANY_IMAGE = { imageBytes: 0 };
 
 export function runUsb(this: IchorContext, flags: UsbFlags, name?: string): Promise<void> {
   return writeUsb(this, flags, name, {
-    run: async (command, args) => (await execute(command, [...args], { maxBuffer: 2 ** 24 })).stdout,
+    run: async (command, args) => outputOf(await runProgram(command, args, { maxOutputBytes: 2 ** 24 })),
     needsRoot,
     // A USB drive is real hardware: it never gets a simulated image.
     fetchImage: openImageFetcher(this, realEnvironment(this), flags.confirm),
