@@ -1,4 +1,4 @@
-import { describe, expect, test } from 'vitest';
+import { describe, expect, onTestFinished, test, vi } from 'vitest';
 import type { MaintenanceWindow } from '../../../spec/model.ts';
 import { windowStateAt, momentText } from './maintenance-window.ts';
 
@@ -34,6 +34,20 @@ describe('a maintenance window', () => {
       1,
       'open',
     ],
+    [
+      'a start that the clocks skip',
+      { ...DAILY, from: 150, to: 300 },
+      '2027-03-14T00:00:00Z',
+      1,
+      '2027-03-14T07:30:00.000Z',
+    ],
+    [
+      'a start that the clocks repeat',
+      { ...DAILY, from: 90, to: 300 },
+      '2026-11-01T00:00:00Z',
+      1,
+      '2026-11-01T05:30:00.000Z',
+    ],
     ['in summer', DAILY, '2026-07-01T12:00:00Z', 1, '2026-07-02T05:00:00.000Z'],
     ['in winter', DAILY, '2026-12-01T12:00:00Z', 1, '2026-12-02T06:00:00.000Z'],
   ])('%s', (...[, window, now, hours, expected]) => {
@@ -51,6 +65,14 @@ describe('a maintenance window', () => {
   });
 
   test('any time is allowed if there is no window', () => {
+    expect(windowStateAt([], 0, HOUR)).toEqual({ kind: 'open' });
+  });
+
+  test('a build of Node.js without Temporal is named as the problem', () => {
+    vi.stubGlobal('Temporal', undefined);
+    onTestFinished(() => void vi.unstubAllGlobals());
+
+    expect(() => windowStateAt([NIGHT], 0, HOUR)).toThrow('need Temporal, which this build of Node.js lacks');
     expect(windowStateAt([], 0, HOUR)).toEqual({ kind: 'open' });
   });
 

@@ -1,4 +1,5 @@
 /** Converts the file's maintenance windows to timestamps, respecting their time zone and daylight saving time. */
+import { IchorError } from '../../../base/errors.ts';
 import type { MaintenanceWindow } from '../../../spec/model.ts';
 
 export type WindowState =
@@ -8,9 +9,6 @@ export type WindowState =
    * none.
    */
   | { readonly kind: 'closed'; readonly opensAt?: number };
-
-const MINUTE_MS = 60_000;
-const DAY_MS = 24 * 60 * MINUTE_MS;
 
 /** Checks whether work lasting `takesMs` may begin now. Always open if there are no windows. */
 export function windowStateAt(windows: readonly MaintenanceWindow[], now: number, takesMs: number): WindowState {
@@ -30,8 +28,8 @@ interface Span {
 /** Returns the open intervals from yesterday until eight days ahead, sorted, with overlaps merged. */
 function spansAround(windows: readonly MaintenanceWindow[], now: number): readonly Span[] {
   const single = windows.flatMap((window) => {
-    const today = Math.floor(wallClock(now, window.timezone) / DAY_MS) * DAY_MS;
-    return Array.from({ length: 10 }, (_, index) => spanOn(window, today + (index - 1) * DAY_MS) ?? []).flat();
+    const today = localTime(now, window.timezone).toPlainDate();
+    return Array.from({ length: 10 }, (_, index) => spanOn(window, today.add({ days: index - 1 })) ?? []).flat();
   });
   const merged: Span[] = [];
 
@@ -44,58 +42,38 @@ function spansAround(windows: readonly MaintenanceWindow[], now: number): readon
   return merged;
 }
 
-/** Returns the window's interval on the day that starts at the local time `midnight`. */
-function spanOn({ days, from, to, timezone }: MaintenanceWindow, midnight: number): Span | undefined {
-  if (!days.includes(new Date(midnight).getUTCDay())) return undefined;
-  const end = to > from ? to : to + 24 * 60;
-  return {
-    opensAt: wallClockToTimestamp(midnight + from * MINUTE_MS, timezone),
-    closesAt: wallClockToTimestamp(midnight + end * MINUTE_MS, timezone),
-  };
+/**
+ * Returns the window's interval that starts on this date. When the clocks change, a skipped time moves forward by the
+ * gap, and a repeated time means its first occurrence.
+ */
+function spanOn({ days, from, to, timezone }: MaintenanceWindow, date: Temporal.PlainDate): Span | undefined {
+  if (!days.includes(weekdayOf(date))) return undefined;
+
+  const at = (minutes: number): number =>
+    date.toPlainDateTime().add({ minutes }).toZonedDateTime(timezone).epochMilliseconds;
+
+  return { opensAt: at(from), closesAt: at(to > from ? to : to + 24 * 60) };
 }
 
-/** Returns the time zone's local time, encoded as if it were UTC. */
-function wallClock(moment: number, timezone: string): number {
-  const parts = new Map(
-    dateFormatFor(timezone)
-      .formatToParts(moment)
-      .map(({ type, value }) => [type, Number(value)]),
-  );
-  const at = (name: Intl.DateTimeFormatPartTypes): number => parts.get(name) ?? 0;
-
-  return Date.UTC(at('year'), at('month') - 1, at('day'), at('hour'), at('minute'), at('second'));
-}
-
-/** Converts local time to a timestamp. Two passes are needed, since the UTC offset may change near that time. */
-function wallClockToTimestamp(wall: number, timezone: string): number {
-  const about = wall - (wallClock(wall, timezone) - wall);
-  return about + wall - wallClock(about, timezone);
-}
-
-const formats = new Map<string, Intl.DateTimeFormat>();
-
-function dateFormatFor(timezone: string): Intl.DateTimeFormat {
-  const format =
-    formats.get(timezone) ??
-    new Intl.DateTimeFormat('en-US', {
-      timeZone: timezone,
-      hourCycle: 'h23',
-      year: 'numeric',
-      month: 'numeric',
-      day: 'numeric',
-      hour: 'numeric',
-      minute: 'numeric',
-      second: 'numeric',
+function localTime(moment: number, timezone: string): Temporal.PlainDateTime {
+  // Temporal needs Rust to compile, and some distributors of Node.js leave it out.
+  if (typeof Temporal === 'undefined')
+    throw new IchorError('unsupported', 'maintenance windows need Temporal, which this build of Node.js lacks', {
+      hint: 'Use Node.js from nodejs.org, or the single executable of Ichor.',
     });
-  formats.set(timezone, format);
 
-  return format;
+  return Temporal.Instant.fromEpochMilliseconds(Math.floor(moment)).toZonedDateTimeISO(timezone).toPlainDateTime();
+}
+
+/** Sunday is 0, as in the model. */
+function weekdayOf({ dayOfWeek }: { readonly dayOfWeek: number }): number {
+  return dayOfWeek % 7;
 }
 
 const DAYS = ['Sun', 'Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat'];
 
 /** Formats a timestamp in the given time zone: `Sat 2026-12-26 22:00 Europe/Berlin` */
 export function momentText(moment: number, timezone: string): string {
-  const wall = new Date(wallClock(moment, timezone));
-  return `${DAYS[wall.getUTCDay()] ?? ''} ${wall.toISOString().slice(0, 16).replace('T', ' ')} ${timezone}`;
+  const local = localTime(moment, timezone);
+  return `${DAYS[weekdayOf(local)] ?? ''} ${local.toString({ smallestUnit: 'minute' }).replace('T', ' ')} ${timezone}`;
 }
