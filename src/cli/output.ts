@@ -1,5 +1,5 @@
 /** The exits of the command line. Each redacts what it writes, and lint forbids other ways out. Data goes to stdout, and messages go to stderr. */
-import pc from 'picocolors';
+import { createColours, type Colours } from './terminal/colours.ts';
 import { hasColour, type IchorContext, type OutputStream } from './context.ts';
 import { safeJson, safeText } from './terminal/safe-text.ts';
 import { wrapText } from './terminal/wrap.ts';
@@ -10,16 +10,14 @@ import { replaceFile } from '../base/written-file.ts';
 
 export type Output = Pick<IchorContext, 'process' | 'redactor'>;
 
-export type Colours = ReturnType<typeof pc.createColors>;
-
 /** Colours for text on stderr; plain text when it is not a terminal. */
 export function stderrColours(context: IchorContext): Colours {
-  return pc.createColors(hasColour(context, context.process.stderr));
+  return createColours(hasColour(context, context.process.stderr));
 }
 
 /** Colours for what is written to stdout. */
 export function stdoutColours(context: IchorContext): Colours {
-  return pc.createColors(hasColour(context, context.process.stdout));
+  return createColours(hasColour(context, context.process.stdout));
 }
 
 export function say(context: IchorContext, text: string): void {

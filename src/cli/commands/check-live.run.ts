@@ -15,7 +15,7 @@ import type { Finding } from '../../spec/finding.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { IchorContext } from '../context.ts';
 import type { WorldFlags } from '../flags.ts';
-import type { Colours } from '../output.ts';
+import type { Colours } from '../terminal/colours.ts';
 import { renderTable } from '../terminal/table.ts';
 import { openEnvironment, type Environment } from '../world.ts';
 

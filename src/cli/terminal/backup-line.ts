@@ -2,7 +2,7 @@
 import { ageText } from '../../backup/names.ts';
 import { counted } from '../../base/plural.ts';
 import { NO_BACKUP_RULE, type BackupSummary } from '../../health/gather/protection.ts';
-import type { Colours } from '../output.ts';
+import type { Colours } from './colours.ts';
 import { dailyBackupAdvice } from '../../app/views/backups.ts';
 import type { Cause } from '../../health/diagnose.ts';
 

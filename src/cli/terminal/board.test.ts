@@ -1,13 +1,13 @@
 import * as fc from 'fast-check';
-import pc from 'picocolors';
 import { describe, expect, it } from 'vitest';
+import { createColours } from './colours.ts';
 import type { EventBody, RunEvent } from '../../lifecycle/core/engine/event.ts';
 import { renderBoard } from './board.ts';
 import { EMPTY_PROGRESS, advance } from '../../app/views/progress.ts';
 import { RunLog } from './run-log.ts';
 import { mergeSimilarRows } from '../../app/views/run-rows.ts';
 
-const colours = pc.createColors(false);
+const colours = createColours(false);
 
 function event(time: number, body: EventBody, node?: string): RunEvent {
   return { v: 1, runId: 'r', seq: 1, time, ...(node === undefined ? {} : { node, step: `x/${node}` }), ...body };

@@ -1,6 +1,6 @@
 /** Renders the progress board: one row per node, with its activity and elapsed time. Long messages are wrapped, not truncated. */
 import { renderDuration, roughDuration } from '../../base/duration.ts';
-import type { Colours } from '../output.ts';
+import type { Colours } from './colours.ts';
 import { nodeNames } from '../../base/node-names.ts';
 import { mergeSimilarRows, boardRows, RANKS, type BoardRow } from '../../app/views/run-rows.ts';
 import type { Progress } from '../../app/views/progress.ts';

@@ -4,7 +4,7 @@ import { counted } from '../../base/plural.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import type { Condition } from '../../health/condition.ts';
 import type { Cause } from '../../health/diagnose.ts';
-import type { Colours } from '../output.ts';
+import type { Colours } from './colours.ts';
 import { conditionLabel } from '../../health/condition-labels.ts';
 import { shellWord } from '../../base/shell-word.ts';
 

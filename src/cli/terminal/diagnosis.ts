@@ -7,7 +7,7 @@ import type { Evidence } from '../../health/evidence.ts';
 import { quorumLine } from '../../health/lost-quorum.ts';
 import type { Rule } from '../../health/rule.ts';
 import { notExamined } from '../../health/sources.ts';
-import type { Colours } from '../output.ts';
+import type { Colours } from './colours.ts';
 import { remedyText } from '../../health/remedy.ts';
 import { importHint, withAccessFlags } from '../../health/without-file/commands.ts';
 import { ownerText } from '../../kubernetes/version-owners.ts';

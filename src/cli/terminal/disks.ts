@@ -16,7 +16,7 @@ import {
 } from '../../observe/facts/observation.ts';
 import type { NodeSpec } from '../../spec/model.ts';
 import { isVolumeOf } from '../../talos/volume-ids.ts';
-import type { Colours } from '../output.ts';
+import type { Colours } from './colours.ts';
 
 const WIDTH = 60;
 

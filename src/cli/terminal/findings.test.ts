@@ -1,6 +1,6 @@
 /** How findings are shown. */
 import { expect, test } from 'vitest';
-import { createColors } from 'picocolors';
+import { createColours } from './colours.ts';
 import type { Finding } from '../../spec/finding.ts';
 import { countFindings, renderFindings, renderShortFindings } from './findings.ts';
 
@@ -23,7 +23,7 @@ test.each<[string, (node: string, line: number) => Partial<Finding>, number]>([
       ...more(node, line),
     }));
 
-    expect(renderFindings(findings, createColors(false)).match(/\[x\]/g)).toHaveLength(count);
+    expect(renderFindings(findings, createColours(false)).match(/\[x\]/g)).toHaveLength(count);
     expect(countFindings(findings)).toBe(count === 1 ? `1 ${severity}` : `2 ${severity}s`);
   }
 });
@@ -36,7 +36,7 @@ test('a merged warning names each node once', () => {
     message: `\`${node}\` is slow`,
   }));
 
-  expect(renderFindings(findings, createColors(false))).toBe('warning: `a` is slow (also on b) [x]\n');
+  expect(renderFindings(findings, createColours(false))).toBe('warning: `a` is slow (also on b) [x]\n');
 });
 test('warnings of one rule give their hint and their stop once', () => {
   const closes = (port: number) =>
@@ -48,7 +48,7 @@ test('warnings of one rule give their hint and their stop once', () => {
       stops: ['a'],
     }) as const;
 
-  const text = renderShortFindings([2379, 6443, 10_250].map(closes), createColors(false));
+  const text = renderShortFindings([2379, 6443, 10_250].map(closes), createColours(false));
 
   expect(text.match(/firewall-closes-port]|Open it|This stops/g)?.slice(2)).toEqual([
     'firewall-closes-port]',

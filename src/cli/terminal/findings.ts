@@ -2,7 +2,7 @@
 import { groupBy, replaceNodeName } from '../../base/node-names.ts';
 import { counted, plural } from '../../base/plural.ts';
 import type { Finding } from '../../spec/finding.ts';
-import type { Colours } from '../output.ts';
+import type { Colours } from './colours.ts';
 import { acceptanceHint } from '../../spec/accept.ts';
 
 export function renderFindings(findings: readonly Finding[], colours: Colours): string {

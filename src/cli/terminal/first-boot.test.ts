@@ -1,9 +1,9 @@
-import pc from 'picocolors';
 import { expect, test } from 'vitest';
+import { createColours } from './colours.ts';
 import { loadSound, spoiled } from '../../../test/support/cluster-file.ts';
 import { renderFirstBoot } from './first-boot.ts';
 
-const COLOURS = pc.createColors(false);
+const COLOURS = createColours(false);
 
 test('a plan explains how to boot the machines it waits for, and groups machines that boot the same way', async () => {
   const { nodes } = await loadSound(

@@ -1,7 +1,7 @@
 /** Explains how to boot the machines that a plan is waiting for. */
 import { bootAdvice } from '../../catalog/boot.ts';
 import type { NodeSpec } from '../../spec/model.ts';
-import type { Colours } from '../output.ts';
+import type { Colours } from './colours.ts';
 import { nodeNames } from '../../base/node-names.ts';
 
 /** `awaited` holds the nodes that a step waits for. Returns undefined if none of them has boot advice. */

@@ -2,7 +2,7 @@
 import { planHeadline } from '../../app/views/plan-outcomes.ts';
 import { risksOf } from '../../app/views/plan-risks.ts';
 import type { PlanViewInput } from '../../app/views/plan-view-input.ts';
-import type { Colours } from '../output.ts';
+import type { Colours } from './colours.ts';
 import { erasureRows, gateRows, outageTexts, outcomeRows, type OutcomeRow, type RiskRow } from './plan-rows.ts';
 import { renderRows } from './rows.ts';
 

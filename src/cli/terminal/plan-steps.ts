@@ -1,7 +1,7 @@
 /** Formats a plan for `--verbose`: each step with its impact, what it waits for, and why. */
 import { chartRows } from '../../app/views/plan-outcomes.ts';
 import { kindOf, type Impact, type Plan } from '../../lifecycle/core/index.ts';
-import type { Colours } from '../output.ts';
+import type { Colours } from './colours.ts';
 import { chartText } from './plan-rows.ts';
 import type { PlanScreen } from './plan-screen.ts';
 import { renderRows } from './rows.ts';

@@ -1,5 +1,5 @@
-import pc from 'picocolors';
 import { expect, test } from 'vitest';
+import { createColours } from './colours.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
 import { nodeNames } from '../../base/node-names.ts';
 import { applyConfig } from '../../lifecycle/bring-up/steps/apply-config.ts';
@@ -14,7 +14,7 @@ import { renderSuggestedCommand } from './line-to-copy.ts';
 function render(plan: Plan, isVerbose = false): string {
   const observation = { v: 1, at: 0, nodes: [], kubernetes: { kind: 'unread', why: 'not asked' } } as const;
   const cluster = smallCluster({ controlPlanes: 1, workers: 1 });
-  return renderPlan({ plan, cluster, observation, isVerbose, colours: pc.createColors(false) });
+  return renderPlan({ plan, cluster, observation, isVerbose, colours: createColours(false) });
 }
 
 const DISK = '/dev/nvme0n1: WD Black, serial 2TB1, 2000.4 GB (1863.0 GiB); holds ntfs';

@@ -3,7 +3,7 @@ import { isPassedOrSkipped } from '../../app/views/conditions.ts';
 import { counted } from '../../base/plural.ts';
 import { outcomeOf, undoneText, type RunResult } from '../../lifecycle/core/index.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
-import type { Colours } from '../output.ts';
+import type { Colours } from './colours.ts';
 import { renderConditions } from './conditions.ts';
 import { worstOpenItem } from '../../health/open-item.ts';
 

@@ -5,7 +5,7 @@
 import { stripVTControlCharacters } from 'node:util';
 import { withEscapes } from '../../base/visible-text.ts';
 
-/** The codes that picocolors writes: bold, dim, underline, basic colours and their resets. */
+/** The codes that `styleText` writes: bold, dim, underline, basic colours and their resets. */
 const COLOUR = /^\[(?:0|1|2|4|22|24|3[0-79]|9[0-7])m/;
 
 export function safeText(text: string, hasColour: boolean): string {

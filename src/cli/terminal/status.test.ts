@@ -1,5 +1,5 @@
-import pc from 'picocolors';
 import { expect, test } from 'vitest';
+import { createColours } from './colours.ts';
 import { factsUnread } from '../../observe/observer/node-facts.ts';
 import type { Condition } from '../../health/condition.ts';
 import { isHealthy } from '../../health/health.ts';
@@ -30,7 +30,7 @@ test('identical evidence from every node is labelled "all nodes"', () => {
 });
 
 test('evidence is shown on request, below its condition', () => {
-  const colours = pc.createColors(false);
+  const colours = createColours(false);
   const conditions = [
     {
       name: 'feature-iscsi',
@@ -49,7 +49,7 @@ test('evidence is shown on request, below its condition', () => {
 });
 
 test('passed conditions are counted, dependent conditions share a line, and each failure gets its own line', () => {
-  const colours = pc.createColors(false);
+  const colours = createColours(false);
   const condition = (name: string, state: Condition['state'], message = 'fine'): Condition => {
     return { name, title: name, stage: 'ready', state, message, evidence: [] };
   };
@@ -77,7 +77,7 @@ test('facts that could not be read are shown as "unread"', () => {
   } as const;
   const observation = { v: 1, at: 0, nodes: [node], kubernetes: { kind: 'unread', why: 'not asked' } } as const;
 
-  expect(renderStatus({ cluster, causes: [], observation, conditions: [], colours: pc.createColors(false) })).toMatch(
+  expect(renderStatus({ cluster, causes: [], observation, conditions: [], colours: createColours(false) })).toMatch(
     /cp-1 +control plane +unread +unread +- +unread +10\.0\.4\.101 +unread/,
   );
 });
@@ -92,7 +92,7 @@ test.each([
   const node = secure('cp-1', RUNNING, { kubernetesNode: read({ ready: true }, 'test') } as never);
   const view = { cluster, observation: seen(node), conditions: [], causes };
 
-  const screen = renderStatus({ ...view, colours: pc.createColors(false) });
+  const screen = renderStatus({ ...view, colours: createColours(false) });
 
   expect(screen).toContain(`: ${word}, `);
   expect([screen.includes('✗'), !isHealthy(view)]).toEqual([word === 'degraded', word === 'degraded']);
@@ -112,5 +112,5 @@ test.each([
     evidence: [],
   };
 
-  expect(renderCondition(check, pc.createColors(false))).toBe(line);
+  expect(renderCondition(check, createColours(false))).toBe(line);
 });

@@ -2,7 +2,7 @@
 import { healthOf, nodeRows, type HealthViewInput, type Tone } from '../../app/views/health.ts';
 import { quorumLine } from '../../health/lost-quorum.ts';
 import type { NodeObservation } from '../../observe/facts/observation.ts';
-import type { Colours } from '../output.ts';
+import type { Colours } from './colours.ts';
 import { renderCauseLines, renderCondition, renderConditions } from './conditions.ts';
 import { textWidth } from './safe-text.ts';
 import { renderTable } from './table.ts';

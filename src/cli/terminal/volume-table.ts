@@ -3,7 +3,7 @@ import type { FullVolume } from '../../app/nodes/full-volumes.ts';
 import { decimalAndBinarySize, decimalSize } from '../../base/byte-size.ts';
 import { valueOf, type NodeObservation, type ObservedVolume } from '../../observe/facts/observation.ts';
 import { isVolumeOf } from '../../talos/volume-ids.ts';
-import type { Colours } from '../output.ts';
+import type { Colours } from './colours.ts';
 import { renderTable } from './table.ts';
 
 export interface VolumeView {

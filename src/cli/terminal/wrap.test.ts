@@ -1,6 +1,6 @@
 import * as fc from 'fast-check';
-import pc from 'picocolors';
 import { expect, test } from 'vitest';
+import { createColours } from './colours.ts';
 import { textWidth } from './safe-text.ts';
 import { wrapText } from './wrap.ts';
 
@@ -30,7 +30,7 @@ test('the last column of a table wraps within that column', () => {
 });
 
 test('wrapping loses no words, keeps lines of short words within the width, and does not count colour codes', async () => {
-  const { red } = pc.createColors(true);
+  const { red } = createColours(true);
   const words = fc.array(fc.stringMatching(/^[a-z]{1,12}$/), { minLength: 1, maxLength: 60 });
   await fc.assert(
     fc.property(words, fc.integer({ min: 40, max: 120 }), (list, columns) => {

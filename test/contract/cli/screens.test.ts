@@ -1,7 +1,7 @@
 /** The main screens on terminals of 80 and 120 columns, and in colour, against test/golden/screens/. `-u` rewrites these files; read them before you commit. */
 import { stripVTControlCharacters } from 'node:util';
-import pc from 'picocolors';
 import { describe, expect, test } from 'vitest';
+import { createColours } from '../../../src/cli/terminal/colours.ts';
 import { once } from '../../../src/base/once.ts';
 import { renderBoard } from '../../../src/cli/terminal/board.ts';
 import type { PlanScreen } from '../../../src/cli/terminal/plan-screen.ts';
@@ -28,7 +28,7 @@ import { facts, type Change } from '../../support/doctor-evidence.ts';
 
 type Colours = PlanScreen['colours'];
 
-const PLAIN = pc.createColors(false);
+const PLAIN = createColours(false);
 const { signal } = new AbortController();
 
 const FILE = homeCluster({ workers: 2 })
@@ -49,7 +49,7 @@ async function expectScreen(
     await expect(`${text}\n`).toMatchFileSnapshot(`../../golden/screens/${name}.${columns}.txt`);
   }
 
-  const coloured = shown(100, pc.createColors(true));
+  const coloured = shown(100, createColours(true));
   expect(stripVTControlCharacters(coloured)).toBe(shown(100));
   await expect(`${coloured.replaceAll('\u001B', '␛')}\n`).toMatchFileSnapshot(
     `../../golden/screens/${name}.colour.txt`,

@@ -1,8 +1,8 @@
 /** `status` and findings in untidy cases, against test/golden/screens/. `-u` rewrites these files; read them before you commit. */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import pc from 'picocolors';
 import { describe, expect, test } from 'vitest';
+import { createColours } from '../../../src/cli/terminal/colours.ts';
 import { findFullVolumes } from '../../../src/app/nodes/full-volumes.ts';
 import { once } from '../../../src/base/once.ts';
 import { sleep } from '../../../src/base/system.ts';
@@ -16,7 +16,7 @@ import { homeCluster } from '../../support/home-cluster.ts';
 import { operatorShell } from '../../support/operator-shell.ts';
 import { runOnSimulation } from '../../talos/lab/simulated-command.ts';
 
-const colours = pc.createColors(false);
+const colours = createColours(false);
 const { signal } = new AbortController();
 
 async function expectScreen(name: string, render: (columns: number) => string, maxLines: number): Promise<void> {

@@ -1,7 +1,7 @@
 /** Pending edits on a cluster whose record Ichor 0.6.0 has written: it lists the settings of the file, and none of their values. */
-import pc from 'picocolors';
 import { beforeAll, describe, expect, test } from 'vitest';
 import { parse, stringify } from 'yaml';
+import { createColours } from '../../../src/cli/terminal/colours.ts';
 import { healthOf } from '../../../src/app/views/health.ts';
 import { renderConditions } from '../../../src/cli/terminal/conditions.ts';
 import { getRecord, putRecord, RECORDS } from '../../../src/kubernetes/records.ts';
@@ -88,7 +88,7 @@ describe.each(['v1.13.9', 'v1.14.7'])('on Talos %s', (talos) => {
 
     expect(faults).not.toEqual([]);
     for (const { rule, remedy } of faults) expect(remedy, rule).toMatch(NOTE);
-    expect(renderConditions(conditions, pc.createColors(false), causes).join(' ')).toMatch(NOTE);
+    expect(renderConditions(conditions, createColours(false), causes).join(' ')).toMatch(NOTE);
   });
 
   test('a record that another key has made proves no edit', async () => {

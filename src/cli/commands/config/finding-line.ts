@@ -1,6 +1,6 @@
 /** Formats a machine config finding as a line, with its file position. */
 import { pathText, type ConfigFinding } from '../../../talos/documents/finding.ts';
-import type { Colours } from '../../output.ts';
+import type { Colours } from '../../terminal/colours.ts';
 
 export function renderConfigFinding(finding: ConfigFinding, file: string, colours: Colours): string {
   const { severity, document, path, message, hint, position } = finding;
