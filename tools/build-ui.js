@@ -1,21 +1,24 @@
 // Builds the web view: one script, one style sheet, the page and its icon.
+import { copyFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { build } from 'esbuild';
+import { build } from 'rolldown';
 import { root } from './install.js';
 
-/** Resolves with the paths of the sources that went into it. */
+/** Resolves with what Rolldown made of the script. */
 export async function buildUi(folder) {
-  const { metafile } = await build({
-    absWorkingDir: root,
-    entryPoints: ['app.tsx', 'app.css', 'index.html', 'icon.svg'].map((name) => join('ui', name)),
-    loader: { '.html': 'copy', '.svg': 'copy' },
-    outdir: folder,
-    bundle: true,
-    minify: true,
-    format: 'esm',
-    target: 'es2023',
-    metafile: true,
-    logLevel: 'warning',
+  const source = join(root, 'ui');
+  const script = await build({
+    cwd: source,
+    input: 'app.tsx',
+    transform: { target: 'es2023' },
+    output: { dir: folder, format: 'esm', minify: true, comments: false },
   });
-  return Object.keys(metafile.inputs);
+
+  // Rolldown does not bundle CSS, and app.css only imports the other style sheets.
+  const read = (name) => readFileSync(join(source, name), 'utf8');
+  const styles = read('app.css').replaceAll(/^@import '(.+)';$/gm, (_, name) => read(name));
+  writeFileSync(join(folder, 'app.css'), styles);
+  for (const name of ['index.html', 'icon.svg']) copyFileSync(join(source, name), join(folder, name));
+
+  return script;
 }

@@ -42,12 +42,12 @@ const bundles = await Promise.all([
   bundle({ program: 'src/cli/run.ts' }, { groups: [{ name: 'program', test: CACHED }, CIPHERS] }),
 ]);
 for (const { output } of bundles) output.forEach(checkBudget);
-const uiInputs = await buildUi(join(fresh, 'ui'));
+const ui = await buildUi(join(fresh, 'ui'));
 writeCodeCache();
-const inputs = bundles.flatMap(({ output }) =>
+const inputs = [...bundles, ui].flatMap(({ output }) =>
   output.flatMap(({ moduleIds = [] }) => moduleIds.map((id) => relative(root, id))),
 );
-writeFileSync(join(fresh, 'THIRD-PARTY-LICENSES.txt'), licencesOf([...inputs, ...uiInputs]));
+writeFileSync(join(fresh, 'THIRD-PARTY-LICENSES.txt'), licencesOf(inputs));
 rmSync(join(root, 'dist', out), { recursive: true, force: true });
 renameSync(fresh, join(root, 'dist', out));
 if (!only) {

@@ -2,11 +2,11 @@
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
-import { build } from 'esbuild';
 import { expect, it, onTestFinished } from 'vitest';
 import { Sandbox } from '../support/cli.ts';
 import { hasPrograms, needs } from '../support/needs.ts';
 
+const SLOW_LINE = `${import.meta.dirname}/../support/slow-line.ts`;
 const FACTORY = { name: 'factory.talos.dev', ipv4: '192.0.2.80', ipv6: '2001:db8::80' };
 const MACHINES = `ichor: 1
 name: home
@@ -40,13 +40,12 @@ it.runIf(canRun)('init --discover and apply create a cluster', { timeout: 420_00
   const site = await makeNamespace(sandbox.folder);
   writeFileSync(sandbox.path('machines.yaml'), MACHINES);
   writeFileSync(sandbox.path('hosts'), `${FACTORY.ipv4} ${FACTORY.name}\n${FACTORY.ipv6} ${FACTORY.name}\n`);
-  await build({ entryPoints: ['test/support/slow-line.ts'], outfile: sandbox.path('line.mjs') });
 
   // All of the subnet is local to the site. Without resets, its unused addresses are as silent as on a LAN.
   site.sh(`openssl req -x509 -newkey ed25519 -nodes -keyout tls.key -out tls.crt -subj /CN=${FACTORY.name} 2>&1
     ip address add 10.0.4.1/24 dev lo; ip address add ${FACTORY.ipv4} dev lo
     nft 'add table site; add chain site out { type filter hook output priority 0; }; add rule site out tcp sequence 0 drop'`);
-  const line = spawn('nsenter', [...site.enter, process.execPath, 'line.mjs', '300', FACTORY.ipv4], {
+  const line = spawn('nsenter', [...site.enter, process.execPath, SLOW_LINE, '300', FACTORY.ipv4], {
     stdio: ['pipe', 'pipe', 'inherit'],
   });
   onTestFinished(() => void line.stdin.end());

@@ -4,7 +4,6 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { build } from 'esbuild';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { stringify } from 'yaml';
 import { COMPONENT_ORDER } from '../../src/lifecycle/kubernetes-upgrade/upgrade-order.ts';
@@ -116,17 +115,6 @@ function suite(talosctl: string, talos: string): void {
   let space: Namespace;
 
   beforeAll(async () => {
-    mkdirSync(cache, { recursive: true });
-    const script = join(cache, 'namespace.mjs');
-    await build({
-      entryPoints: ['test/real/talosctl-namespace.ts'],
-      outfile: script,
-      bundle: true,
-      platform: 'node',
-      format: 'esm',
-      packages: 'external',
-      logLevel: 'error',
-    });
     cluster = await makeCluster(`https://${VIP}:6443`);
     const admin = await talosCredentials(cluster);
     const encode = (text: string): string => Buffer.from(text).toString('base64');
@@ -146,7 +134,7 @@ function suite(talosctl: string, talos: string): void {
     );
     for (const index of [1, 2, 3]) writeFileSync(join(folder, `cp-${index}.yaml`), config(index));
     const addresses = [1, 2, 3].flatMap((index) => [firstAddress(index), `10.0.4.10${index}`]);
-    space = new Namespace(script, {
+    space = new Namespace(join(import.meta.dirname, 'talosctl-namespace.ts'), {
       machines: [1, 2, 3].map((index) =>
         makeMachine(index, {
           talos,

@@ -1,7 +1,7 @@
 /** `npm run test:talos -- --file`, on simulated machines. */
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { dirname, join } from 'node:path';
-import { build } from 'esbuild';
+import { dirname, isAbsolute, join, relative } from 'node:path';
+import { build } from 'rolldown';
 import { expect, onTestFinished, test } from 'vitest';
 import { parse, stringify } from 'yaml';
 import type { Survey } from '../../../src/observe/discovery/survey.ts';
@@ -372,17 +372,17 @@ test.each(Object.entries({ ...JOBS, 'newest-talos': jobOnPublished(NEXT_CANDIDAT
 );
 
 test('the code imports nothing of the lab, not even indirectly', async () => {
-  const { metafile } = await build({
-    entryPoints: ['test/talos/given/main.ts'],
-    bundle: true,
-    write: false,
-    metafile: true,
+  const { output } = await build({
+    input: './test/talos/given/main.ts',
     platform: 'node',
-    format: 'esm',
-    packages: 'external',
+    external: /^[^./]/,
+    treeshake: false,
+    write: false,
   });
 
-  const folders = Object.keys(metafile.inputs).map((path) => (path.startsWith('src/') ? 'src' : dirname(path)));
+  const modules = output.flatMap((chunk) => (chunk.type === 'chunk' ? chunk.moduleIds : []));
+  const paths = modules.filter((id) => isAbsolute(id)).map((id) => relative('.', id));
+  const folders = paths.map((path) => (path.startsWith('src/') ? 'src' : dirname(path)));
   expect(new Set(folders)).toEqual(new Set(['src', 'test/talos/given', 'test/talos/shared']));
 });
 

@@ -1,12 +1,11 @@
 /** The client's contract against the simulated Image Factory: in process, over a socket, and as an older version of it. */
 import { spawn } from 'node:child_process';
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { mkdtemp, readFile, readdir, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:http';
 import type { Server } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { getRequestListener } from '@hono/node-server';
-import { build } from 'esbuild';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { createAssetCache } from '../../../src/images/cache/asset-cache.ts';
 import { createFactoryClient } from '../../../src/images/factory/client.ts';
@@ -89,17 +88,11 @@ test('two processes that want the same image download it once', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'ichor-cache-'));
   const url = `${base}/image/${VANILLA_SCHEMATIC_ID}/v1.14.1/metal-amd64.iso`;
   const program = join(folder, 'get.mjs');
-  const source = `import { createAssetCache } from './src/images/cache/asset-cache.ts'; import { createScaledClock, wallClock } from './src/base/system.ts';
+  const src = new URL('../../../src', import.meta.url).href;
+  const source = `import { createAssetCache } from '${src}/images/cache/asset-cache.ts'; import { wallClock } from '${src}/base/system.ts';
     const cache = createAssetCache({ folder: process.argv[2], clock: wallClock, fetch });
     const { wasCached, sha256 } = await cache.get({ url: process.argv[3] }); console.log(JSON.stringify({ wasCached, sha256 }));`;
-  await build({
-    stdin: { contents: source, resolveDir: process.cwd(), loader: 'ts' },
-    bundle: true,
-    platform: 'node',
-    format: 'esm',
-    outfile: program,
-    logLevel: 'silent',
-  });
+  await writeFile(program, source);
   served.faults.add({ path: 'metal-amd64.iso', fault: { kind: 'slow', ms: 700 } });
 
   const cacheFolder = join(folder, 'cache');
