@@ -23,7 +23,7 @@ const inProcess = { ...common, pool: 'threads' as const };
  * there are. Vitest wants a group of their own for projects with another number of workers.
  */
 const withProcesses = { ...common, maxWorkers: 3, sequence: { groupOrder: 1 } };
-const UNIT = ['src/**/*.test.ts', 'tools/**/*.test.{ts,js}'];
+const UNIT = ['src/**/*.test.ts', 'tools/**/*.test.ts'];
 /** Plain `npm test`. It is one project, so that all its files share the loaded modules. */
 const quick = {
   test: {
@@ -55,7 +55,7 @@ export default defineConfig({
         test: {
           name: 'e2e',
           include: isGate() ? gateList('e2e') : ['test/e2e/**/*.test.ts', 'test/talos/simulated.test.ts'],
-          globalSetup: ['test/support/build-cli.js'],
+          globalSetup: ['test/support/build-cli.ts'],
           ...withProcesses,
         },
       },

@@ -1,5 +1,7 @@
+// @ts-check
 // Makes node_modules match package-lock.json, and does nothing when it already does: so that both commands of the README work
-// on a bare clone, and offline from the second time on.
+// on a bare clone, and offline from the second time on. The files of the first install are JavaScript, so that a Node.js that is too old gets
+// as far as npm's check of `engines`.
 import { spawnSync } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
@@ -11,8 +13,12 @@ export function ensurePackages() {
   if (!arePackagesInstalled(root)) installPackages();
 }
 
-/** Whether node_modules has every package of the lock file in its version, whoever installed them. Optional packages are for some systems only. */
+/**
+ * Whether node_modules has every package of the lock file in its version, whoever installed them. Optional packages are for some systems only.
+ * @param {string} folder
+ */
 export function arePackagesInstalled(folder) {
+  /** @param {string[]} path */
   const read = (...path) => JSON.parse(readFileSync(join(folder, ...path), 'utf8'));
   // npm writes this file last: an install that was interrupted has none.
   if (!existsSync(join(folder, 'node_modules/.package-lock.json'))) return false;
@@ -28,7 +34,11 @@ export function installPackages() {
   runNpmIn(root, ['ci', '--include=dev']);
 }
 
-/** Ends this process when npm fails. */
+/**
+ * Ends this process when npm fails.
+ * @param {string} folder
+ * @param {readonly string[]} args
+ */
 function runNpmIn(folder, args) {
   // An npm that runs this script passes its own settings on in the environment, such as --global.
   const { npm_config_include: _, ...inherited } = process.env;
@@ -36,7 +46,7 @@ function runNpmIn(folder, args) {
 
   // On Windows npm is a batch file, which needs a shell. `npm run` names the script behind it.
   const script = process.env.npm_execpath;
-  const [npm, ...first] = process.platform === 'win32' && script ? [process.execPath, script] : ['npm'];
+  const [npm = 'npm', ...first] = process.platform === 'win32' && script ? [process.execPath, script] : [];
   const result = spawnSync(npm, [...first, ...args, ...here, '--no-audit', '--no-fund', '--loglevel=error'], {
     cwd: folder,
     stdio: ['ignore', 'ignore', 'inherit'],
@@ -49,9 +59,13 @@ function runNpmIn(folder, args) {
   process.exit(3);
 }
 
-/** Runs a command with its output shown; ends this process with its code when it fails. */
-export function run(command, args, env = {}) {
-  const result = spawnSync(command, args, { cwd: root, stdio: 'inherit', env: { ...process.env, ...env } });
+/**
+ * Runs a command with its output shown; ends this process with its code when it fails.
+ * @param {string} command
+ * @param {readonly string[]} args
+ */
+export function run(command, args) {
+  const result = spawnSync(command, args, { cwd: root, stdio: 'inherit' });
   if (result.error) {
     process.stderr.write(`${command}: ${result.error.message}\n`);
     process.exit(3);

@@ -2,8 +2,7 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-
-const { arePackagesInstalled } = await import(new URL('install.js', import.meta.url).href);
+import { arePackagesInstalled } from './install.js';
 
 const LOCK = {
   packages: {

@@ -1,3 +1,4 @@
+// @ts-check
 // Runs a TypeScript tool of this repository. It installs the packages first, since `npm run test:setup` or `npm run bench` may be the first command in a clone.
 import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -13,5 +14,5 @@ if (file === undefined) {
 if (!existsSync(new URL('../node_modules', import.meta.url))) ensurePackages();
 
 const source = resolve(file);
-process.argv = [process.argv[0], source, ...rest];
+process.argv = [process.execPath, source, ...rest];
 await import(pathToFileURL(source).href);

@@ -1,4 +1,4 @@
-/** Support for running as a single executable (tools/build-binary.js), which embeds the files of dist/cli. */
+/** Support for running as a single executable (tools/build-binary.ts), which embeds the files of dist/cli. */
 import { resolve } from 'node:path';
 
 function isSingleExecutable(): boolean {

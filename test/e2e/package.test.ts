@@ -11,7 +11,7 @@ import { homeCluster } from '../support/home-cluster.ts';
 const root = fileURLToPath(new URL('../../', import.meta.url));
 const NPM_FLAGS = ['--prefer-offline', '--no-audit', '--no-fund', '--loglevel=warn'];
 /** Everything that the build needs: the others would only be fetched and thrown away again. */
-const BUILD_TOOLS: ReadonlySet<string> = new Set(['rolldown', 'typescript', '@types/node',  'preact']);
+const BUILD_TOOLS: ReadonlySet<string> = new Set(['rolldown', 'typescript', '@types/node', 'preact']);
 
 describe('the installed package', () => {
   const sandbox = new Sandbox();

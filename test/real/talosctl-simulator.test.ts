@@ -1,6 +1,6 @@
 /** The real talosctl against simulated machines that have their own addresses in a network namespace. */
 import { spawn, spawnSync, type ChildProcess } from 'node:child_process';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -109,7 +109,6 @@ for (const [program, talos] of PAIRS) {
 
 function suite(talosctl: string, talos: string): void {
   const folder = mkdtempSync(join(tmpdir(), 'ichor-talosctl-'));
-  const cache = join('node_modules', '.cache', `ichor-sim-${process.pid}-${talos}`);
   const talosconfig = join(folder, 'talosconfig');
   let cluster: TestCluster;
   let space: Namespace;
@@ -153,7 +152,6 @@ function suite(talosctl: string, talos: string): void {
   afterAll(() => {
     space.close();
     rmSync(folder, { recursive: true, force: true });
-    rmSync(cache, { recursive: true, force: true });
   });
 
   /** The third keeps its lease for good, so that talosctl finds it again after a reset. */

@@ -5,6 +5,6 @@ import { promisify } from 'node:util';
 
 /** Builds it with the running Node.js, and returns its path. */
 export async function buildBinary(): Promise<string> {
-  const { stdout } = await promisify(execFile)(process.execPath, ['tools/build-binary.js']);
+  const { stdout } = await promisify(execFile)(process.execPath, ['tools/build-binary.ts']);
   return resolve(/^Wrote (dist\S+)\.$/m.exec(stdout)?.[1] ?? '');
 }

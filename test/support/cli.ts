@@ -10,7 +10,7 @@ import { systemRandom } from '../../src/base/system.ts';
 import { parseWorld, socketKey } from '../../src/base/world.ts';
 import { poll } from './poll.ts';
 
-/** Built by `build-cli.js`. */
+/** Built by `build-cli.ts`. */
 export const PROGRAM: string =
   process.env['ICHOR_E2E_CLI'] ?? fileURLToPath(new URL('../../bin/ichor.js', import.meta.url));
 

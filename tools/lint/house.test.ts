@@ -9,7 +9,7 @@ import { makeLintConfig, readHouse } from './make-config.ts';
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
 const PLUGIN_FILES = ['plugin', 'packed-declarations', 'paragraphs', 'setting-strings'].map(
-  (name) => `tools/lint/${name}.js`,
+  (name) => `tools/lint/${name}.ts`,
 );
 
 describe('the lint rules of the house', () => {

@@ -10,7 +10,7 @@ function lintAndFix(rule: string, source: string): { readonly fixed: string; rea
   onTestFinished(() => rmSync(folder, { recursive: true }));
 
   const config = {
-    jsPlugins: [resolve('tools/lint/plugin.js')],
+    jsPlugins: [resolve('tools/lint/plugin.ts')],
     categories: { correctness: 'off' },
     rules: { [`ichor/${rule}`]: 'error' },
   };

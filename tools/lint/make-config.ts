@@ -45,7 +45,7 @@ export function makeLintConfig(house: Readonly<Record<string, readonly string[]>
   const config = {
     $schema: './node_modules/oxlint/configuration_schema.json',
     plugins: ['typescript', 'import', 'unicorn', 'oxc'],
-    jsPlugins: ['./tools/lint/plugin.js'],
+    jsPlugins: ['./tools/lint/plugin.ts'],
     categories: { correctness: 'error' },
     ignorePatterns: ['src/gen/**', 'dist/**', 'test/fixtures/**', 'test/golden/**', 'tools/lint/fixtures/**'],
     rules: {

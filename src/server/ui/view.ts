@@ -12,7 +12,7 @@ import { guardRequests, requireToken, type Access } from './guard.ts';
 import { embeddedFile } from '../../base/executable.ts';
 import { inWorld, withClusterNamed, withWorldNamed } from '../../app/views/cluster-commands.ts';
 
-/** The only static files that are served. tools/build-ui.js puts them beside the program. */
+/** The only static files that are served. tools/build-ui.ts puts them beside the program. */
 const FILES = {
   '/': ['index.html', 'text/html'],
   '/app.js': ['app.js', 'text/javascript'],

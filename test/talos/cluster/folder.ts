@@ -70,7 +70,7 @@ export function builtIchor(): string {
   const builtAt = statSync(program, { throwIfNoEntry: false })?.mtimeMs ?? 0;
   const sources = readdirSync('src', { recursive: true, encoding: 'utf8' });
   if (sources.some((path) => statSync(join('src', path)).mtimeMs > builtAt))
-    execFileSync(process.execPath, ['tools/build.js', '--cli', '--out', 'talos']);
+    execFileSync(process.execPath, ['tools/build.ts', '--cli', '--out', 'talos']);
 
   return program;
 }

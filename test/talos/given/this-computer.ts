@@ -112,6 +112,6 @@ function clientFiles(folder: string): NodeJS.ProcessEnv {
 }
 
 function buildIchor(root: string): string {
-  execFileSync(process.execPath, ['tools/build.js', '--cli', '--out', 'given'], { cwd: root });
+  execFileSync(process.execPath, ['tools/build.ts', '--cli', '--out', 'given'], { cwd: root });
   return join(root, 'dist/given/main.cjs');
 }

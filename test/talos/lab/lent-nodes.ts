@@ -24,7 +24,7 @@ export async function lendNodes(cluster: RealCluster, flags: readonly string[]):
   }
 
   const variables = [`ICHOR_E2E_CLI=${builtIchor()}`, `ICHOR_GIVEN_RUNS=${RUNS}`];
-  const program = ['env', ...variables, process.execPath, resolve('tools/test-talos.js')];
+  const program = ['env', ...variables, process.execPath, resolve('tools/test-talos.ts')];
   const chores: Promise<void>[] = [];
   const run = commandOf(cluster.spawn([...program, '--file', given, ...flags]), (line) => {
     process.stdout.write(`${line}\n`);

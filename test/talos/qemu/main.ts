@@ -89,7 +89,7 @@ function runScenarios(job: Job): Promise<number> {
   writeFileSync(file, stringify(job.file));
 
   return run(process.execPath, [
-    'tools/test-talos.js',
+    'tools/test-talos.ts',
     `--file=${file}`,
     `--confirm=${consentsFor(job).join(',')}`,
     `--only=${job.only.join(',')}`,

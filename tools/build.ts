@@ -4,13 +4,14 @@
 import { chmodSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { spawnSync } from 'node:child_process';
 import { basename, join, relative } from 'node:path';
+import { parseArgs } from 'node:util';
 import { deflateRawSync } from 'node:zlib';
-import { build } from 'rolldown';
+import { build, type OutputChunk, type OutputOptions, type RolldownOutput } from 'rolldown';
 import { TABLE_TEXTS } from '../src/talos/documents/table-texts.ts';
-import { buildUi } from './build-ui.js';
+import { buildUi } from './build-ui.ts';
 import { root, run } from './install.js';
 
-const only = process.argv.includes('--cli');
+const { values: flags } = parseArgs({ options: { cli: { type: 'boolean' }, out: { type: 'string', default: 'cli' } } });
 /**
  * Two nodes without anything special. Code for more would take longer to load at each start than to compile for the few files that need it.
  */
@@ -27,36 +28,37 @@ nodes:
 patches: [{ machine: { sysctls: { vm.max_map_count: "262144" } } }]
 `;
 
-const out = process.argv.includes('--out') ? process.argv[process.argv.indexOf('--out') + 1] : 'cli';
 // Built beside and swapped in, so that a program that is starting never finds half of it.
 const fresh = join(root, `dist/.cli-${process.pid}`);
 process.once('exit', () => rmSync(fresh, { recursive: true, force: true }));
 /** People run these commands at every save: they go into program.cjs with all that they import. */
 const CACHED = /src.(?:cli.run|cli.commands.(?:check|render)(?:\.run)?|spec.lint.registry)\.ts$/;
 /** The largest size in bytes of the files that every command loads. One wrong import can pull the whole program into them. */
-const BUDGETS = { 'main.cjs': 20_000, 'program.cjs': 2_500_000 };
+const BUDGETS: Readonly<Record<string, number>> = { 'main.cjs': 20_000, 'program.cjs': 2_500_000 };
 /** Imports from another chunk go through getters, which make the inner loops of age five times slower. */
 const CIPHERS = { name: 'ciphers', test: /node_modules.@noble.ciphers./ };
 const bundles = await Promise.all([
   bundle({ main: 'src/cli/main.ts' }, false),
   bundle({ program: 'src/cli/run.ts' }, { groups: [{ name: 'program', test: CACHED }, CIPHERS] }),
 ]);
-for (const { output } of bundles) output.forEach(checkBudget);
+bundles.flatMap(chunksOf).forEach(checkBudget);
 const ui = await buildUi(join(fresh, 'ui'));
 writeCodeCache();
-const inputs = [...bundles, ui].flatMap(({ output }) =>
-  output.flatMap(({ moduleIds = [] }) => moduleIds.map((id) => relative(root, id))),
-);
+const inputs = [...bundles, ui].flatMap(chunksOf).flatMap(({ moduleIds }) => moduleIds.map((id) => relative(root, id)));
 writeFileSync(join(fresh, 'THIRD-PARTY-LICENSES.txt'), licencesOf(inputs));
-rmSync(join(root, 'dist', out), { recursive: true, force: true });
-renameSync(fresh, join(root, 'dist', out));
-if (!only) {
+rmSync(join(root, 'dist', flags.out), { recursive: true, force: true });
+renameSync(fresh, join(root, 'dist', flags.out));
+if (!flags.cli) {
   rmSync(join(root, 'dist/lib'), { recursive: true, force: true });
   // `npm run check` checks the types.
   run(process.execPath, ['node_modules/typescript/bin/tsc', '-p', 'tsconfig.build.json', '--noCheck']);
 }
 
-function bundle(input, codeSplitting) {
+function chunksOf({ output }: RolldownOutput): readonly OutputChunk[] {
+  return output.filter((file) => file.type === 'chunk');
+}
+
+function bundle(input: Record<string, string>, codeSplitting: OutputOptions['codeSplitting']): Promise<RolldownOutput> {
   return build({
     cwd: root,
     input,
@@ -83,7 +85,7 @@ function bundle(input, codeSplitting) {
 }
 
 /** Each minor of Talos adds a table of over 100 kB, and a command reads one or two. They are bundled compressed, and unpacked on demand. */
-function packedTables() {
+function packedTables(): string {
   const getters = Object.entries(TABLE_TEXTS).map(
     ([minor, json]) => `get '${minor}'() { return unpack('${deflateRawSync(json).toString('base64')}'); }`,
   );
@@ -93,7 +95,7 @@ const unpack = (packed) => inflateRawSync(Buffer.from(packed, 'base64')).toStrin
 export const TABLE_TEXTS = { ${getters.join(',\n')} };`;
 }
 
-function checkBudget({ fileName, code, modules }) {
+function checkBudget({ fileName, code, modules }: OutputChunk): void {
   const size = Buffer.byteLength(code);
   const budget = BUDGETS[fileName] ?? Infinity;
   if (size <= budget) return;
@@ -109,7 +111,7 @@ function checkBudget({ fileName, code, modules }) {
 }
 
 /** Made by a run of `ichor render`. Without it the program works as well. */
-function writeCodeCache() {
+function writeCodeCache(): void {
   const folder = join(fresh, 'made');
   mkdirSync(folder);
   writeFileSync(join(folder, 'cluster.yaml'), PLAIN_CLUSTER);
@@ -129,7 +131,9 @@ function writeCodeCache() {
     process.exit(1);
   }
 
-  for (const file of readdirSync(folder, { recursive: true }).filter((name) => name.endsWith('.cache'))) {
+  for (const file of readdirSync(folder, { recursive: true, encoding: 'utf8' }).filter((name) =>
+    name.endsWith('.cache'),
+  )) {
     renameSync(join(folder, file), join(fresh, basename(file)));
     chmodSync(join(fresh, basename(file)), 0o644);
   }
@@ -138,7 +142,7 @@ function writeCodeCache() {
 }
 
 /** A package without a file for it says it above the code. The Apache licence is the one of Ichor itself, in LICENSE. */
-function noticesIn(folder, inputs) {
+function noticesIn(folder: string, inputs: readonly string[]): string {
   const headers = inputs
     .filter((path) => path.startsWith(`${folder}/`))
     .flatMap((path) => readFileSync(join(root, path), 'utf8').match(/^(?:\/\/.*\n)+/gm) ?? [])
@@ -150,7 +154,7 @@ function noticesIn(folder, inputs) {
 }
 
 /** The licences of the packages whose code is in the bundles ask that their texts go with it. */
-function licencesOf(inputs) {
+function licencesOf(inputs: readonly string[]): string {
   const folders = inputs.flatMap((path) => /^(?:.*\/)?node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path)?.[0] ?? []);
   const texts = [...new Set(folders)].toSorted().map((folder) => {
     const { name, version, license } = JSON.parse(readFileSync(join(root, folder, 'package.json'), 'utf8'));

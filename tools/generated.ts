@@ -12,10 +12,10 @@ const QUICK_GENERATORS = {
 };
 /** The report of the public types takes longer than all others, so only the stage `package` asks for it. */
 const isApi = process.argv.includes('--api');
-const GENERATORS = isApi ? { 'gen:api': ['api'] } : QUICK_GENERATORS;
+const GENERATORS: Readonly<Record<string, readonly string[]>> = isApi ? { 'gen:api': ['api'] } : QUICK_GENERATORS;
 
 const { scripts } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-const state = (paths) =>
+const state = (paths: readonly string[]): string =>
   spawnSync('git', ['status', '--porcelain', '--', ...paths], { cwd: root, encoding: 'utf8' }).stdout +
   spawnSync('git', ['diff', '--', ...paths], { cwd: root, encoding: 'utf8' }).stdout;
 let failed = !isApi && !isProtoFresh();
@@ -38,8 +38,9 @@ for (const [script, paths] of Object.entries(GENERATORS)) {
 process.exit(failed ? 1 : 0);
 
 /** Generates into tmp/, because the type check reads src/ at the same time. */
-function isProtoFresh() {
-  const passes = (command, ...args) => spawnSync(command, args, { cwd: root, stdio: 'inherit' }).status === 0;
+function isProtoFresh(): boolean {
+  const passes = (command: string, ...args: readonly string[]): boolean =>
+    spawnSync(command, args, { cwd: root, stdio: 'inherit' }).status === 0;
   if (!passes('npm', 'run', '--silent', 'gen:proto', '--', '--output', 'tmp/proto')) return false;
   if (passes('git', 'diff', '--no-index', '--quiet', 'src/gen/proto', 'tmp/proto/src/gen/proto')) return true;
   process.stderr.write('src/gen/proto is stale. Run `npm run gen:proto`, and commit what it writes.\n');

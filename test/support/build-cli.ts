@@ -1,6 +1,6 @@
 /**
  * Builds the command line once before the end-to-end tests, into a folder of their own: they never run yesterday's program, and a
- * build for something else does not pull it from under them. `npm test` has just built it, and says where. This is JavaScript, because Vitest's main process has no module hooks.
+ * build for something else does not pull it from under them. `npm test` has just built it, and says where.
  */
 import { spawnSync } from 'node:child_process';
 import { rmSync } from 'node:fs';
@@ -9,11 +9,11 @@ import { fileURLToPath } from 'node:url';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
 
-export default function buildCli() {
+export default function buildCli(): () => void {
   if (process.env['ICHOR_E2E_CLI'] !== undefined) return () => undefined;
 
   const out = `e2e-${process.pid}`;
-  const result = spawnSync(process.execPath, ['tools/build.js', '--cli', '--out', out], {
+  const result = spawnSync(process.execPath, ['tools/build.ts', '--cli', '--out', out], {
     cwd: root,
     encoding: 'utf8',
   });

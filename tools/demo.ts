@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { ensurePackages, root, run } from './install.js';
 
 ensurePackages();
-run('node', ['tools/build.js', '--cli']);
+run('node', ['tools/build.ts', '--cli']);
 const args = process.argv.slice(2);
 const example = args.some((word) => /\.ya?ml$/.test(word)) ? [] : ['examples/demo/cluster.yaml'];
 // Ctrl-C is for the rehearsal, which cleans up first.

@@ -5,41 +5,28 @@ import { cpSync, existsSync, mkdirSync, mkdtempSync, realpathSync, rmSync, symli
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { root } from '../install.js';
-import { execute } from './commands.js';
+import { execute } from './commands.ts';
 
 /** What every Linux and macOS with Git has. */
 const PROGRAMS =
   `awk base64 basename bash cat chmod cp cut dirname env false git grep head ls mkdir mkfifo mktemp mv printf rm sed sh sleep sort
   tail tar touch tr true uname wc`.split(/\s+/);
 const NOBODY = '65534';
-const OFFLINE = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'];
+const OFFLINE = ['unshare', '--net', 'sh', '-c', 'ip link set lo up && exec "$@"', 'sh'] as const;
 const AS_NOBODY = ['setpriv', `--reuid=${NOBODY}`, `--regid=${NOBODY}`, '--clear-groups'];
 
-export async function testAsNewcomer(vitest, niceness) {
+export async function testAsNewcomer(vitest: readonly string[], niceness: number): Promise<void> {
   const home = realpathSync(mkdtempSync(join(tmpdir(), 'ichor-newcomer-')));
   const remove = () => rmSync(home, { recursive: true, force: true });
   process.once('exit', remove);
   copyCheckout(join(home, 'ichor'));
   providePrograms(home);
-  const isRoot = process.getuid() === 0;
+  const isRoot = process.getuid?.() === 0;
   if (isRoot) await execute(['chown', '-hR', `${NOBODY}:${NOBODY}`, home]);
   const env = [`HOME=${home}`, `PATH=${join(home, 'bin')}`, 'LANG=tr_TR.UTF-8', 'TZ=Asia/Kathmandu'];
-  const run = (...command) =>
-    execute(
-      [
-        ...(isRoot ? [...OFFLINE, ...AS_NOBODY] : []),
-        'env',
-        '-i',
-        ...env,
-        'sh',
-        '-c',
-        'cd ~/ichor && exec "$@"',
-        'sh',
-        ...command,
-      ],
-      {},
-      niceness,
-    );
+  const inCopy = ['env', '-i', ...env, 'sh', '-c', 'cd ~/ichor && exec "$@"', 'sh'] as const;
+  const run = (...command: readonly string[]): Promise<void> =>
+    execute(isRoot ? [...OFFLINE, ...AS_NOBODY, ...inCopy, ...command] : [...inCopy, ...command], {}, niceness);
 
   await run('npm', 'test');
   const tests = ['env', `ICHOR_E2E_CLI=${home}/ichor/dist/cli/main.cjs`, 'node', ...vitest];
@@ -51,8 +38,9 @@ export async function testAsNewcomer(vitest, niceness) {
 }
 
 /** With uncommitted changes and the packages, and without any cache or build. */
-function copyCheckout(to) {
-  const git = (cwd, ...args) => execFileSync('git', args, { cwd, encoding: 'utf8', maxBuffer: Infinity });
+function copyCheckout(to: string): void {
+  const git = (cwd: string, ...args: readonly string[]): string =>
+    execFileSync('git', args, { cwd, encoding: 'utf8', maxBuffer: Infinity });
   const files = git(root, 'ls-files', '-z', '--cached', '--others', '--exclude-standard').split('\0');
   for (const file of files.filter((name) => name !== '' && existsSync(join(root, name))))
     cpSync(join(root, file), join(to, file), { verbatimSymlinks: true });
@@ -62,9 +50,9 @@ function copyCheckout(to) {
   for (const cache of ['.vite', '.cache']) rmSync(join(to, 'node_modules', cache), { recursive: true, force: true });
 }
 
-function providePrograms(home) {
-  const find = (name) => {
-    const folder = process.env.PATH.split(delimiter).find((one) => existsSync(join(one, name)));
+function providePrograms(home: string): void {
+  const find = (name: string): string => {
+    const folder = process.env['PATH']?.split(delimiter).find((one) => existsSync(join(one, name)));
     if (folder === undefined) throw new Error(`The stage newcomer needs ${name} on the PATH.`);
     return realpathSync(join(folder, name));
   };

@@ -1,13 +1,14 @@
 // Lint rules of this repository that Oxlint does not have.
-import { noPackedDeclarations } from './packed-declarations.js';
-import { paragraphs } from './paragraphs.js';
-import { noSettingStrings } from './setting-strings.js';
+import { noPackedDeclarations } from './packed-declarations.ts';
+import { paragraphs } from './paragraphs.ts';
+import type { Node, Rule } from './rule.ts';
+import { noSettingStrings } from './setting-strings.ts';
 
 const message = 'Take a Clock as an argument, or use wallClock or timeoutSignal of src/base/system.ts.';
 
-const noBareClock = {
+const noBareClock: Rule = {
   create(context) {
-    const report = (node) => context.report({ node, message });
+    const report = (node: Node): void => context.report({ node, message });
     return {
       'MemberExpression[object.name="Date"][property.name="now"]': report,
       'MemberExpression[object.name="performance"][property.name="now"]': report,
@@ -36,9 +37,9 @@ const SERVER_EXITS = [
   'NewExpression[callee.name="Response"]',
 ];
 
-const noUnredactedOutput = {
+const noUnredactedOutput: Rule = {
   create(context) {
-    const report = (node) =>
+    const report = (node: Node): void =>
       context.report({
         node,
         message: 'Output must pass the redactor: use one of the exits in tools/lint/exits.json.',

@@ -1,24 +1,26 @@
 import { execFileSync } from 'node:child_process';
 import { relative } from 'node:path';
 import { expect, test } from 'vitest';
+import type { TestSpecification, Vitest } from 'vitest/node';
 import { root } from '../install.js';
-import { chooseStages } from './sequence.js';
-import { STAGES } from './stages.js';
+import { chooseStages } from './sequence.ts';
+import { STAGES } from './stages.ts';
 import { gateList } from '../../test/support/gate.ts';
 import { real } from '../../test/support/real.ts';
 import { LongestFirst } from '../test-order.ts';
 
-const output = (command, args, env = {}) =>
-  execFileSync(command, args, { cwd: root, encoding: 'utf8', env: { PATH: process.env.PATH, ...env } });
+const output = (command: string, args: readonly string[], env: NodeJS.ProcessEnv = {}): string =>
+  execFileSync(command, args, { cwd: root, encoding: 'utf8', env: { PATH: process.env['PATH'], ...env } });
 
 /** Asks Vitest which files it would run. */
-function filesOf(projects, env) {
+function filesOf(projects: readonly string[], env: NodeJS.ProcessEnv): readonly string[] {
   const args = ['node_modules/vitest/vitest.mjs', 'list', '--filesOnly', '--json'];
   const listed = output(process.execPath, [...args, ...projects.map((name) => `--project=${name}`)], env);
-  return JSON.parse(listed).map(({ file }) => relative(root, file));
+  return JSON.parse(listed).map(({ file }: { file: string }) => relative(root, file));
 }
 
-const projectsOf = (option) => chooseStages(STAGES, [option]).chosen.flatMap((stage) => stage.projects ?? []);
+const projectsOf = (option: string): readonly string[] =>
+  chooseStages(STAGES, [option])?.chosen.flatMap((stage) => stage.projects ?? []) ?? [];
 const ALL = output('git', ['ls-files', '*.test.*', '*.spec.*']).trim().split('\n');
 
 test('`npm test -- --all` has every test file of the repository', () => {
@@ -51,8 +53,9 @@ test('the gate uses no Go program that it does not build, even if it is there', 
 });
 
 test.each([2, 6, 8])('%i shards have each test file once', async (count) => {
-  const files = ALL.map((file) => ({ moduleId: `${root}/${file}` }));
-  const shard = (_, index) => new LongestFirst({ config: { root, shard: { index: index + 1, count } } }).shard(files);
+  const files = ALL.map((file) => ({ moduleId: `${root}/${file}` }) as TestSpecification);
+  const shard = (_: unknown, index: number) =>
+    new LongestFirst({ config: { root, shard: { index: index + 1, count } } } as Vitest).shard(files);
 
   const run = (await Promise.all(Array.from({ length: count }, shard))).flat();
 

@@ -2,51 +2,51 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../install.js';
-import { execute, inBackground } from './commands.js';
-import { testAsNewcomer } from './newcomer.js';
-import { REPORT_FILES } from './summary.js';
+import { execute, inBackground } from './commands.ts';
+import { testAsNewcomer } from './newcomer.ts';
+import type { Request, Stage, Task } from './sequence.ts';
+import { REPORT_FILES } from './summary.ts';
 
 /** Simulated runs make many short-lived objects, and a larger young generation collects them less often. */
 export const VITEST = ['--max-semi-space-size=64', 'node_modules/vitest/vitest.mjs', 'run'];
-const REPORTERS = ['--reporter=default', '--reporter=./tools/progress.js', '--reporter=./tools/file-times.js'];
-const SETUP = ['node', 'tools/run.js', 'tools/test-setup.ts'];
+const REPORTERS = ['--reporter=default', '--reporter=./tools/progress.ts', '--reporter=./tools/file-times.ts'];
+const SETUP = ['node', 'tools/run.js', 'tools/test-setup.ts'] as const;
 /** The niceness of what runs beside real Talos. Building and running that takes longest, so it goes first. */
 const BESIDE_TALOS = 5;
 /** A property that nobody awaits asserts nothing. The rule needs types, which would double the time of the other lint rules. */
 const FLOATING_PROMISES = ['--quiet', '--type-aware', '--allow=all', '--deny=typescript/no-floating-promises'];
 
-const GATE = JSON.parse(readFileSync(join(root, 'tools/stages/gate.json'), 'utf8'));
+const GATE: { readonly talosPrograms: readonly string[] } = JSON.parse(
+  readFileSync(join(root, 'tools/stages/gate.json'), 'utf8'),
+);
 const ORACLES = readdirSync(join(root, 'test/real/programs')).filter((name) => /^(oracle|talos-documents)-/.test(name));
 
 /** If so, the real programs are set up, and a test fails when its program is missing. */
-function isRealRequired({ isAll, isCi }) {
-  return isAll || isCi || process.env.CI === 'true' || process.env.ICHOR_TEST_REAL === '1';
+function isRealRequired({ isAll, isCi }: Request): boolean {
+  return isAll || isCi || process.env['CI'] === 'true' || process.env['ICHOR_TEST_REAL'] === '1';
 }
 
-const installPrograms = onlyOnce((request) => isRealRequired(request) && execute([...SETUP, '--packages']));
+const installPrograms = onlyOnce((request) =>
+  isRealRequired(request) ? execute([...SETUP, '--packages']) : undefined,
+);
 const buildTalos = building(() => GATE.talosPrograms, 0);
 const buildOracles = building(({ isCi }) => (isCi ? [] : ORACLES));
 const buildOthers = building(({ isCi }) => (isCi ? GATE.talosPrograms : ['--builds']));
-const buildCli = onlyOnce(() => execute(['node', 'tools/build.js', '--cli']));
+const buildCli = onlyOnce(() => execute(['node', 'tools/build.ts', '--cli']));
 /** Fifty schedules of each property, in the time in which other stages wait for processes and sockets. */
 const runSchedules = onlyOnce(() =>
-  inBackground(execute(['node', 'tools/fault-schedules.js', '300', '--from', '0'], {}, 19)),
+  inBackground(execute(['node', 'tools/fault-schedules.ts', '300', '--from', '0'], {}, 19)),
 );
 
-/**
- * Plain `npm test` runs the stages without `onRequest`, and prints that text of the others. `--all` and `--ci` leave out a stage that `isSample`, since the
- * others include it. `--ci` also leaves out one that `isOutsideGate`.
- * `startEarly` begins background work before the first stage. `projects` are those of Vitest that the stage runs whole with `--all`.
- */
-export const STAGES = [
-  { name: 'static', run: inOrder(() => execute(['node', 'tools/check.js']), buildCli) },
+export const STAGES: readonly Stage[] = [
+  { name: 'static', run: inOrder(() => execute(['node', 'tools/check.ts']), buildCli) },
   { name: 'quick', isSample: true, ...testing(['quick'], [installPrograms, buildCli]) },
   {
     name: 'package',
     onRequest:
       'the public types, unused files and exports (knip), forgotten awaits, and the package as npm packs it (publint, attw)',
     run: inOrder(
-      () => execute(['node', 'tools/generated.js', '--api']),
+      () => execute(['node', 'tools/generated.ts', '--api']),
       () => execute([bin('knip')]),
       () => execute([bin('oxlint'), ...FLOATING_PROMISES, 'src', 'ui', 'test', 'tools', 'bench']),
       () => execute(['node', 'tools/prepare.js']),
@@ -66,7 +66,7 @@ export const STAGES = [
     projects: ['talos'],
     run: inOrder(installPrograms, buildTalos, ({ isCi }) =>
       execute(
-        ['node', 'tools/test-talos.js', 'ci', ...(isCi ? [] : ['network-kept', 'kubernetes-upgrade'])],
+        ['node', 'tools/test-talos.ts', 'ci', ...(isCi ? [] : ['network-kept', 'kubernetes-upgrade'])],
         REPORT_FILES,
       ),
     ),
@@ -104,19 +104,23 @@ export const STAGES = [
 ];
 
 /** What the gate leaves out of the stages that it runs, beyond the suites that are skipped by name. */
-export function gateNotes({ isCi }) {
+export function gateNotes({ isCi }: Request): readonly string[] {
   if (!isCi) return [];
   return [
     'The gate runs a sixth of the mistaken-* tables, and of the stage e2e the files in tools/stages/gate.json. `npm test -- --all` runs the rest.',
   ];
 }
 
-function bin(name) {
+function bin(name: string): string {
   return join(root, 'node_modules/.bin', name);
 }
 
-function testing(projects, preparations, niceness) {
-  const run = (request) => {
+function testing(
+  projects: readonly string[],
+  preparations: readonly Task[],
+  niceness?: number,
+): Pick<Stage, 'projects' | 'run'> {
+  const run: Task = (request) => {
     const env = {
       ...REPORT_FILES,
       ICHOR_E2E_CLI: join(root, 'dist/cli/main.cjs'),
@@ -134,14 +138,14 @@ function testing(projects, preparations, niceness) {
 }
 
 /** The last build that was asked for. Builds run one after another in the background, and the last one removes Go's cache. */
-let lastBuild;
+let lastBuild: Promise<void> | undefined;
 
-function building(namesFor, niceness = 10) {
+function building(namesFor: (request: Request) => readonly string[], niceness = 10): Task {
   return onlyOnce((request) => {
     const names = isRealRequired(request) ? namesFor(request) : [];
     if (names.length === 0) return undefined;
 
-    const build = Promise.allSettled([lastBuild]).then(() =>
+    const build: Promise<void> = Promise.allSettled([lastBuild]).then(() =>
       execute([...SETUP, ...names], build === lastBuild ? {} : { ICHOR_KEEP_GOCACHE: '1' }, niceness),
     );
     lastBuild = build;
@@ -150,13 +154,13 @@ function building(namesFor, niceness = 10) {
   });
 }
 
-function inOrder(...tasks) {
+function inOrder(...tasks: readonly Task[]): Task {
   return async (request) => {
     for (const task of tasks) await task(request);
   };
 }
 
-function onlyOnce(task) {
-  let result;
+function onlyOnce(task: Task): Task {
+  let result: ReturnType<Task>;
   return (request) => (result ??= task(request));
 }

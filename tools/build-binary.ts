@@ -31,7 +31,7 @@ const work = join(root, 'dist', `.binary-${process.pid}`);
 const out = join(root, 'dist', 'binary');
 process.once('exit', () => rmSync(work, { recursive: true, force: true }));
 // The code cache fits only the Node.js that has made it.
-run(process.execPath, ['tools/build.js', '--cli', '--out', `.binary-${process.pid}`]);
+run(process.execPath, ['tools/build.ts', '--cli', '--out', `.binary-${process.pid}`]);
 buildExecutable(join(work, name));
 run(join(work, name), ['--version']);
 mkdirSync(out, { recursive: true });
@@ -39,9 +39,11 @@ renameSync(join(work, name), join(out, name));
 writeLicences();
 process.stdout.write(`Wrote dist/binary/${name}.\n`);
 
-function buildExecutable(output) {
+function buildExecutable(output: string): void {
   copyFileSync(join(root, 'package.json'), join(work, 'package.json'));
-  const files = readdirSync(work, { recursive: true }).filter((file) => statSync(join(work, file)).isFile());
+  const files = readdirSync(work, { recursive: true, encoding: 'utf8' }).filter((file) =>
+    statSync(join(work, file)).isFile(),
+  );
   const config = {
     main: join(work, 'main.cjs'),
     output,
@@ -55,14 +57,14 @@ function buildExecutable(output) {
   if (isMac) run('codesign', ['--sign', '-', output]);
 }
 
-function writeLicences() {
+function writeLicences(): void {
   if (!existsSync(nodeLicence))
     process.stderr.write('Add the licence of Node.js to LICENSES.txt before you publish the file.\n');
   const files = [join(root, 'LICENSE'), join(work, 'THIRD-PARTY-LICENSES.txt'), nodeLicence].filter(existsSync);
   writeFileSync(join(out, 'LICENSES.txt'), files.map((file) => readFileSync(file, 'utf8')).join('\n\n'));
 }
 
-function fail(message) {
+function fail(message: string): never {
   process.stderr.write(`${message}\n`);
   process.exit(1);
 }

@@ -1,11 +1,12 @@
 // Asks for a blank line between the steps of a function. It only adds blank lines, so an author may set more of them.
+import type { Context, Node, Rule } from './rule.ts';
 
 /** A shorter block is read at a glance. */
 const MIN_BLOCK_LINES = 7;
 const EXIT = /^(Return|Throw|Continue|Break)Statement$/;
 const COMPOUND = /^(For|ForIn|ForOf|While|DoWhile|Try|Switch|If)Statement$|^FunctionDeclaration$/;
 
-export const paragraphs = {
+export const paragraphs: Rule = {
   meta: { fixable: 'whitespace' },
   create(context) {
     return {
@@ -16,12 +17,14 @@ export const paragraphs = {
   },
 };
 
-function checkStatements(context, statements) {
+function checkStatements(context: Context, statements: readonly Node[]): void {
   const { text } = context.sourceCode;
-  let paragraphStart = statements[0].loc.start.line;
+  let paragraphStart = statements[0]?.loc.start.line ?? 0;
 
-  for (const [index, next] of statements.slice(1).entries()) {
-    const previous = statements[index];
+  for (const [index, previous] of statements.entries()) {
+    const next = statements[index + 1];
+    if (next === undefined) break;
+
     const gap = text.slice(previous.range[1], next.range[0]);
     if (!gap.includes('\n')) continue;
 
@@ -45,8 +48,16 @@ function checkStatements(context, statements) {
   }
 }
 
+interface Gap {
+  /** The length of the paragraph so far. */
+  readonly linesAbove: number;
+  readonly hasComment: boolean;
+  /** Whether the block's last statement follows. */
+  readonly isLast: boolean;
+}
+
 /** Names the reason for a blank line between two statements, if any. A single line stays with what follows it, to avoid double spacing. */
-function whereParagraphEnds(previous, next, { linesAbove, hasComment, isLast }) {
+function whereParagraphEnds(previous: Node, next: Node, { linesAbove, hasComment, isLast }: Gap): string | undefined {
   if (isBlock(previous)) return 'after a loop or a block';
   if (isGuard(previous) && !isGuard(next)) return 'after a group of guards';
   if (linesAbove < 2) return undefined;
@@ -60,22 +71,30 @@ function whereParagraphEnds(previous, next, { linesAbove, hasComment, isLast }) 
 }
 
 /** A guard is an `if` without `else` that leaves the function or the loop. */
-function isGuard({ type, consequent, alternate }) {
-  if (type !== 'IfStatement' || alternate) return false;
+function isGuard(statement: Node): boolean {
+  if (statement.type !== 'IfStatement' || statement.alternate) return false;
+
+  const { consequent } = statement;
   return EXIT.test((consequent.type === 'BlockStatement' ? consequent.body.at(-1) : consequent)?.type ?? '');
 }
 
-function isBlock(statement) {
+function isBlock(statement: Node): boolean {
   return COMPOUND.test(statement.type) && lineCount(statement) >= 3;
 }
 
-function isAssertion({ type, expression }) {
-  let node = type === 'ExpressionStatement' ? expression : undefined;
-  while (node && node.type !== 'Identifier') node = node.argument ?? node.callee ?? node.object;
-
-  return node?.name === 'expect';
+function isAssertion(statement: Node): boolean {
+  return statement.type === 'ExpressionStatement' && firstNameIn(statement.expression) === 'expect';
 }
 
-function lineCount({ loc }) {
+/** `expect` for `await expect(value).resolves.toBe(1)`. */
+function firstNameIn(node: Node): string | undefined {
+  if (node.type === 'Identifier') return node.name;
+  if (node.type === 'AwaitExpression' || node.type === 'UnaryExpression') return firstNameIn(node.argument);
+  if (node.type === 'CallExpression') return firstNameIn(node.callee);
+
+  return node.type === 'MemberExpression' ? firstNameIn(node.object) : undefined;
+}
+
+function lineCount({ loc }: Node): number {
   return loc.end.line - loc.start.line + 1;
 }

@@ -7,7 +7,16 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { ensurePackages, root } from './install.js';
 
-const PROPERTIES = [
+interface Share {
+  /** The test file, and a part of the test's title. */
+  readonly property: Property;
+  /** Seeds, such as `1-49`. */
+  readonly ranges: string[];
+}
+
+type Property = readonly [file: string, title: string];
+
+const PROPERTIES: readonly Property[] = [
   ['test/contract/lifecycle/apply/lifecycle-properties.test.ts', 'one etcd, created on the first control plane'],
   ['test/contract/lifecycle/config/config-change-properties.test.ts', 'quorum and limits hold'],
   ['test/contract/lifecycle/apply/lifecycle-properties.test.ts', 'a rebuild around workers'],
@@ -47,19 +56,21 @@ process.once('SIGTERM', () => {
 });
 
 /** A seed belongs to the same property in whatever range it is tried. */
-function sharesOf(start, end) {
-  const all = new Map();
+function sharesOf(start: number, end: number): Share[] {
+  const all = new Map<string, Share>();
   for (let block = Math.floor(start / BLOCK); block * BLOCK <= end; block += 1) {
-    const property = block % PROPERTIES.length;
-    const key = `${Math.floor(block / (PROPERTIES.length * BLOCKS_OF_PROCESS))} ${property}`;
-    if (!all.has(key)) all.set(key, { property, ranges: [] });
-    all.get(key).ranges.push(`${Math.max(start, block * BLOCK)}-${Math.min(end, (block + 1) * BLOCK - 1)}`);
+    const property = PROPERTIES[block % PROPERTIES.length];
+    if (property === undefined) continue;
+
+    const key = `${Math.floor(block / (PROPERTIES.length * BLOCKS_OF_PROCESS))} ${property.join()}`;
+    const { ranges } = all.getOrInsert(key, { property, ranges: [] });
+    ranges.push(`${Math.max(start, block * BLOCK)}-${Math.min(end, (block + 1) * BLOCK - 1)}`);
   }
 
   return [...all.values()];
 }
 
-async function work() {
+async function work(): Promise<void> {
   for (let share = shares.shift(); share !== undefined; share = shares.shift()) {
     const output = await run(share);
     if (output !== undefined) process.stdout.write(`${output}\n`);
@@ -67,8 +78,7 @@ async function work() {
 }
 
 /** Resolves with what was printed, if something failed. */
-function run({ property, ranges }) {
-  const [file, title] = PROPERTIES[property];
+function run({ property: [file, title], ranges }: Share): Promise<string | undefined> {
   const args = [
     'run',
     '--project',
@@ -100,7 +110,7 @@ function run({ property, ranges }) {
   });
 }
 
-function report() {
+function report(): { readonly tried: number; readonly failed: readonly number[] } {
   const lines = existsSync(results) ? readFileSync(results, 'utf8').split('\n').filter(Boolean) : [];
   const failed = lines.filter((line) => line.endsWith(' failed')).map((line) => Number.parseInt(line, 10));
   const seeds = failed.length === 0 ? '' : `: ${failed.join(', ')}`;
@@ -108,7 +118,7 @@ function report() {
   return { tried: lines.length, failed };
 }
 
-function finish() {
+function finish(): never {
   const { tried, failed } = report();
   for (const seed of failed)
     process.stdout.write(`FAILED seed ${seed}: \`npm run test:faults -- --seed ${seed}\` tries it again\n`);
