@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { buildBinary } from '../test/support/binary.ts';
 import { sparse } from './clusters.ts';
 import { median, type BenchResult } from './measure.ts';
-import { ichor, run } from './render.ts';
+import { ichor, run } from './process.ts';
 
 const ROUNDS = 41;
 

@@ -1,28 +1,55 @@
-/** The clusters that rendering is measured with, each said to Ichor and to talhelper so that both do the same work. */
+/** The clusters that rendering is measured with, each written for Ichor, topf and talhelper so that all do the same work. */
+import { migrateConfig } from '../src/talos/migrate/migrate.ts';
 
+/** The versions of a cluster. talhelper is archived, and does not know the config format of Talos 1.14 and later. */
+export interface Release {
+  readonly talos: string;
+  readonly kubernetes: string;
+  /** Rewrites a patch as the users of that release write it. */
+  patch(text: string): string;
+}
+
+export const NEWEST_RELEASE: Release = {
+  talos: 'v1.15.0',
+  kubernetes: 'v1.38.0',
+  patch: (text) => migrateConfig(text, { from: 'v1.13', to: 'v1.15' }).text,
+};
+
+export const TALHELPER_RELEASE: Release = { talos: 'v1.13.9', kubernetes: 'v1.36.3', patch: (text) => text };
+
+/** The contents of a project's files, by path. */
+export type ProjectFiles = Readonly<Record<string, string>>;
+
+/** Each method takes the number of nodes, of which the first three are control planes. */
 export interface BenchCluster {
   readonly name: string;
-  /** `cluster.yaml` and `talconfig.yaml` for so many nodes, the first three of them control planes. */
-  ichor(size: number): string;
-  talhelper(size: number): string;
+  /** `cluster.yaml`. */
+  ichor(size: number, release?: Release): string;
+  topf(size: number): ProjectFiles;
+  talhelper(size: number): ProjectFiles;
 }
+
+const SHARED_PATCH = `machine:
+  sysctls:
+    vm.max_map_count: "262144"
+`;
 
 /** Nothing but names, addresses, disks and one patch for all. */
 export const sparse: BenchCluster = {
   name: 'sparse',
-  ichor: (size) => `${ichorHead()}nodes:
+  ichor: (size, release = NEWEST_RELEASE) => `${ichorHead(release)}nodes:
 ${each(size, (index) => `  node-${index}: { role: ${roleOf(index, size)}, platform: metal, address: ${addressOf(index)}, mac: "${macOf(index)}", install: { disk: { serial: S${index} } } }`)}
 patches:
-  - machine: { sysctls: { vm.max_map_count: "262144" } }
+${ichorPatches([SHARED_PATCH], release, 2)}
 `,
-  talhelper: (size) => `${talhelperHead()}nodes:
+  topf: (size) => ({ ...topfProject(size), ...topfPatches('all', [SHARED_PATCH]) }),
+  talhelper: (size) => ({
+    'talconfig.yaml': `${talhelperHead()}nodes:
 ${each(size, (index) => talhelperNode(index, size))}
 patches:
-  - |-
-    machine:
-      sysctls:
-        vm.max_map_count: "262144"
+${textPatches([SHARED_PATCH], 2)}
 `,
+  }),
 };
 
 /**
@@ -31,16 +58,16 @@ patches:
  */
 export const patched: BenchCluster = {
   name: 'patched',
-  ichor: (size) => `${ichorHead()}image: { extensions: [${EXTENSIONS.join(', ')}] }
+  ichor: (size, release = NEWEST_RELEASE) => `${ichorHead(release)}image: { extensions: [${EXTENSIONS.join(', ')}] }
 classes:
   control-plane:
     role: controlplane
     patches:
-${CONTROL_PLANE_PATCHES.map((patch) => ichorPatch(patch, 6)).join('\n')}
+${ichorPatches(CONTROL_PLANE_PATCHES, release, 6)}
   worker:
     role: worker
     patches:
-${WORKER_PATCHES.map((patch) => ichorPatch(patch, 6)).join('\n')}
+${ichorPatches(WORKER_PATCHES, release, 6)}
 nodes:
 ${each(
   size,
@@ -49,32 +76,46 @@ ${each(
     address: ${addressOf(index)}
     mac: "${macOf(index)}"
     install: { disk: { serial: S${index} } }
-    labels: { topology.kubernetes.io/zone: rack-${index % 20} }
+    labels: { topology.kubernetes.io/zone: ${zoneOf(index)} }
     patches:
-${ichorPatch(ownPatch(index), 6)}`,
+${ichorPatches([ownPatch(index)], release, 6)}`,
 )}
 patches:
-${GLOBAL_PATCHES.map((patch) => ichorPatch(patch, 2)).join('\n')}
+${ichorPatches(GLOBAL_PATCHES, release, 2)}
 `,
-  talhelper: (size) => `${talhelperHead()}nodes:
+  topf: (size) => ({
+    ...topfProject(size, 'schematicId: "@schematic.yaml"\n'),
+    'schematic.yaml': schematic(),
+    'all/01-zone.yaml.tpl': TOPF_ZONE,
+    ...topfPatches('all', GLOBAL_PATCHES),
+    ...topfPatches('control-plane', CONTROL_PLANE_PATCHES),
+    ...topfPatches('worker', WORKER_PATCHES),
+    ...Object.assign(
+      {},
+      ...Array.from({ length: size }, (_, index) => topfPatches(`node/node-${index}`, [ownPatch(index)])),
+    ),
+  }),
+  talhelper: (size) => ({
+    'talconfig.yaml': `${talhelperHead()}nodes:
 ${each(
   size,
   (index) => `${talhelperNode(index, size)}
-    nodeLabels: { topology.kubernetes.io/zone: rack-${index % 20} }
+    nodeLabels: { topology.kubernetes.io/zone: ${zoneOf(index)} }
     patches:
-${talhelperPatch(ownPatch(index), 6)}`,
+${textPatches([ownPatch(index)], 6)}`,
 )}
 patches:
-${GLOBAL_PATCHES.map((patch) => talhelperPatch(patch, 2)).join('\n')}
+${textPatches(GLOBAL_PATCHES, 2)}
 controlPlane:
-  schematic: &image { customization: { systemExtensions: { officialExtensions: [${EXTENSIONS.map((name) => `siderolabs/${name}`).join(', ')}] } } }
+  schematic: &image ${schematic()}
   patches:
-${CONTROL_PLANE_PATCHES.map((patch) => talhelperPatch(patch, 4)).join('\n')}
+${textPatches(CONTROL_PLANE_PATCHES, 4)}
 worker:
   schematic: *image
   patches:
-${WORKER_PATCHES.map((patch) => talhelperPatch(patch, 4)).join('\n')}
+${textPatches(WORKER_PATCHES, 4)}
 `,
+  }),
 };
 
 const EXTENSIONS = ['i915', 'intel-ucode', 'iscsi-tools', 'util-linux-tools'];
@@ -173,14 +214,26 @@ function ownPatch(index: number): string {
 `;
 }
 
-/** Written as YAML in place. */
-function ichorPatch(patch: string, indent: number): string {
-  return listItem(patch.trimEnd().split('\n'), indent);
+function schematic(): string {
+  const extensions = EXTENSIONS.map((name) => `siderolabs/${name}`).join(', ');
+  return `{ customization: { systemExtensions: { officialExtensions: [${extensions}] } } }`;
+}
+
+/** Written as YAML in place, a document to each item. */
+function ichorPatches(patches: readonly string[], release: Release, indent: number): string {
+  const documents = patches.flatMap((patch) => release.patch(patch).split(/^---\n/m));
+  return documents.map((document) => listItem(document.trimEnd().split('\n'), indent)).join('\n');
 }
 
 /** talhelper takes patches as texts. */
-function talhelperPatch(patch: string, indent: number): string {
-  return listItem(['|-', ...patch.trimEnd().split('\n')], indent);
+function textPatches(patches: readonly string[], indent: number): string {
+  return patches.map((patch) => listItem(['|-', ...patch.trimEnd().split('\n')], indent)).join('\n');
+}
+
+function topfPatches(directory: string, patches: readonly string[]): ProjectFiles {
+  return Object.fromEntries(
+    patches.map((patch, index) => [`${directory}/1${index}.yaml`, NEWEST_RELEASE.patch(patch)]),
+  );
 }
 
 function listItem([first = '', ...rest]: readonly string[], indent: number): string {
@@ -188,22 +241,82 @@ function listItem([first = '', ...rest]: readonly string[], indent: number): str
   return [`${pad}- ${first}`, ...rest.map((line) => `${pad}  ${line}`)].join('\n');
 }
 
-function ichorHead(): string {
+function ichorHead({ talos, kubernetes }: Release): string {
   return `ichor: 1
 name: bench
 endpoint: https://${addressOf(0)}:6443
-talos: v1.13.9
-kubernetes: v1.36.3
+talos: ${talos}
+kubernetes: ${kubernetes}
 secrets: secrets.yaml
 network: { subnet: 10.20.0.0/16, gateway: 10.20.0.1, nameservers: [1.1.1.1], timeservers: [time.cloudflare.com], pods: 10.64.0.0/12 }
 `;
 }
 
+function topfProject(size: number, moreFields = ''): ProjectFiles {
+  const node = (index: number): string => `  - host: node-${index}
+    ip: ${addressOf(index)}
+    role: ${roleOf(index, size) === 'worker' ? 'worker' : 'control-plane'}
+    data: { mac: "${macOf(index)}", serial: S${index}, zone: ${zoneOf(index)} }`;
+
+  return {
+    'topf.yaml': `clusterName: bench
+clusterEndpoint: https://${addressOf(0)}:6443
+talosVersion: ${NEWEST_RELEASE.talos}
+kubernetesVersion: ${NEWEST_RELEASE.kubernetes}
+${moreFields}nodes:
+${each(size, node)}
+`,
+    'all/00-node.yaml.tpl': TOPF_NODE,
+  };
+}
+
+/** topf has no keys for what Ichor's file says of each node, so its users write a template. */
+const TOPF_NODE = `apiVersion: v1alpha1
+kind: HostnameConfig
+auto: "off"
+hostname: {{ .Node.Host }}
+---
+apiVersion: v1alpha1
+kind: UnattendedInstallConfig
+provisioning:
+  diskSelector:
+    match: disk.serial == "{{ .Node.Data.serial }}"
+---
+apiVersion: v1alpha1
+kind: LinkAliasConfig
+name: net0
+selector:
+  match: mac(link.permanent_addr) == "{{ .Node.Data.mac }}"
+---
+apiVersion: v1alpha1
+kind: LinkConfig
+name: net0
+addresses: [{ address: {{ .Node.IP }}/16 }]
+routes: [{ gateway: 10.20.0.1 }]
+---
+apiVersion: v1alpha1
+kind: ResolverConfig
+nameservers: [{ address: 1.1.1.1 }]
+---
+apiVersion: v1alpha1
+kind: TimeSyncConfig
+ntp: { servers: [time.cloudflare.com] }
+---
+apiVersion: v1alpha1
+kind: KubeNetworkConfig
+podSubnets: [10.64.0.0/12]
+`;
+
+const TOPF_ZONE = `apiVersion: v1alpha1
+kind: KubeNodeConfig
+labels: { topology.kubernetes.io/zone: {{ .Node.Data.zone }} }
+`;
+
 function talhelperHead(): string {
   return `clusterName: bench
 endpoint: https://${addressOf(0)}:6443
-talosVersion: v1.13.9
-kubernetesVersion: v1.36.3
+talosVersion: ${TALHELPER_RELEASE.talos}
+kubernetesVersion: ${TALHELPER_RELEASE.kubernetes}
 clusterPodNets: [10.64.0.0/12]
 `;
 }
@@ -227,6 +340,10 @@ function each(size: number, text: (index: number) => string): string {
 
 function roleOf(index: number, size: number): 'controlplane' | 'worker' {
   return index < 3 && (size > 2 || index < 1) ? 'controlplane' : 'worker';
+}
+
+function zoneOf(index: number): string {
+  return `rack-${index % 20}`;
 }
 
 function addressOf(index: number): string {

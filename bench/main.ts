@@ -4,10 +4,9 @@ import { benchBringUp } from './bring-up.ts';
 import { benchDeadNode } from './dead-node.ts';
 import { benchNetboot } from './netboot.ts';
 import { whyNoPlace } from './netboot/place.ts';
-import { benchRender } from './render.ts';
+import { benchRender, benchSmall, benchTalhelper } from './render.ts';
 import { benchRepository } from './repository.ts';
 import { benchRunning } from './running.ts';
-import { benchSmall } from './small.ts';
 import { benchTalos } from './talos.ts';
 import { benchWatch } from './watch.ts';
 import { keepsLimit, type BenchResult } from './measure.ts';
@@ -27,6 +26,7 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> =
   small: benchSmall,
   binary: benchBinary,
   render: benchRender,
+  talhelper: benchTalhelper,
   patches: benchPatches,
   'bring-up': benchBringUp,
   running: benchRunning,

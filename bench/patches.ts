@@ -3,7 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { median, type BenchResult } from './measure.ts';
-import { ichor, run } from './render.ts';
+import { ichor, run } from './process.ts';
 import { specOf } from './simulated-cluster.ts';
 
 const FEW = 300;

@@ -1,64 +1,104 @@
-/** `ichor render` of 1,000 nodes against `talhelper genconfig` of the same cluster, as whole processes in turn: without patches, and with. */
-import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+/**
+ * `ichor render` and `ichor check` against another tool that renders the same cluster, as whole processes in turn. The
+ * bounds are about wall time, in which every program may use a second processor. Processor time is printed too.
+ */
+import { mkdtempDisposableSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import { buildReal } from '../test/support/real.ts';
+import { join } from 'node:path';
 import { patched, sparse, type BenchCluster } from './clusters.ts';
-import { benchEnvironment, median, type BenchResult } from './measure.ts';
+import { median, type BenchResult } from './measure.ts';
+import { childrenMs, ichor, run } from './process.ts';
+import { buildTalhelper, givenTopf, writeProjects, type Rival } from './rivals.ts';
 
-const NODES = 1_000;
-const ROUNDS = 5;
-
-/** The command as people run it, but for the network. */
-export const GENCONFIG: readonly string[] =
-  'genconfig -c talconfig.yaml -s secrets.yaml -o clusterconfig --offline-mode'.split(' ');
-
-export interface Program {
-  readonly command: string;
-  readonly args: readonly string[];
+interface Scale {
+  readonly nodes: number;
+  readonly rounds: number;
 }
+
+const LARGE: Scale = { nodes: 1_000, rounds: 5 };
+/** What people wait for at every save. */
+const SMALL: Scale = { nodes: 5, rounds: 60 };
 
 export async function benchRender(): Promise<readonly BenchResult[]> {
+  return [sparse, patched].flatMap((cluster) => compare(cluster, LARGE, givenTopf(), { render: 1 / 2 }));
+}
+
+export async function benchSmall(): Promise<readonly BenchResult[]> {
+  return compare(sparse, SMALL, givenTopf(), { render: 2.5, check: 2.5 });
+}
+
+export async function benchTalhelper(): Promise<readonly BenchResult[]> {
   // talhelper reads its `.gitignore` again for every node. That would be most of its time, and says nothing about rendering.
-  const talhelper = { command: await buildReal('talhelper-3.1.16'), args: [...GENCONFIG, '--no-gitignore'] };
-  const folder = mkdtempSync(join(tmpdir(), 'ichor-bench-'));
+  const withoutGitignore = await buildTalhelper('--no-gitignore');
 
-  try {
-    run(ichor('secrets', 'generate', '--plaintext', '-o', 'secrets.yaml'), folder);
-    return [sparse, patched].map((cluster) => compare(cluster, talhelper, folder));
-  } finally {
-    rmSync(folder, { recursive: true, force: true });
-  }
+  return [
+    ...compare(sparse, SMALL, await buildTalhelper(), { render: 1.5, check: 1.5 }),
+    ...[sparse, patched].flatMap((cluster) => compare(cluster, LARGE, withoutGitignore, { render: 1 / 2.5 })),
+  ];
 }
 
-function compare(cluster: BenchCluster, talhelper: Program, folder: string): BenchResult {
-  writeFileSync(join(folder, 'cluster.yaml'), cluster.ichor(NODES));
-  writeFileSync(join(folder, 'talconfig.yaml'), cluster.talhelper(NODES));
-  const rounds = Array.from({ length: ROUNDS }, () => {
-    for (const output of ['out', 'clusterconfig']) rmSync(join(folder, output), { recursive: true, force: true });
-    return { ours: run(ichor('render', '--to', 'out'), folder), theirs: run(talhelper, folder) };
+/** The longest time of each command, as a multiple of the rival's. */
+interface Bounds {
+  readonly render: number;
+  readonly check?: number;
+}
+
+/** Without a rival, Ichor's times are only reported. */
+function compare(
+  cluster: BenchCluster,
+  scale: Scale,
+  rival: Rival | undefined,
+  bounds: Bounds,
+): readonly BenchResult[] {
+  const times = measure(cluster, scale, rival);
+  const theirs = rival && times.get(rival.name);
+  const all = [...times].map(
+    ([name, { wallMs, processorMs }]) => `${name} ${wallMs.toFixed(0)} (${processorMs.toFixed(0)}) ms`,
+  );
+  const detail = `${scale.rounds} rounds, median wall time (mean processor time): ${all.join(', ')}`;
+
+  return (['render', 'check'] as const).map((command) => {
+    const ours = times.get(command)?.wallMs ?? Number.NaN;
+    const name = `ichor ${command} of ${scale.nodes} ${cluster.name} nodes`;
+    if (theirs === undefined) return { name, value: ours, unit: 'ms', detail };
+
+    const atMost = bounds[command];
+    const limit = atMost === undefined ? undefined : { atMost };
+    return { name: `${name} over ${rival?.name}`, value: ours / theirs.wallMs, unit: 'ratio', limit, detail };
   });
-  const ms = (side: 'ours' | 'theirs'): string => median(rounds.map((round) => round[side])).toFixed(0);
+}
 
-  return {
-    name: `talhelper genconfig --no-gitignore over ichor render, ${NODES} ${cluster.name} nodes`,
-    value: median(rounds.map(({ ours, theirs }) => theirs / ours)),
-    unit: 'ratio',
-    limit: { atLeast: 2.5 },
-    detail: `medians of ${ROUNDS} rounds: talhelper ${ms('theirs')} ms, ichor ${ms('ours')} ms`,
+interface Times {
+  readonly wallMs: number;
+  readonly processorMs: number;
+}
+
+function measure(
+  cluster: BenchCluster,
+  { nodes, rounds }: Scale,
+  rival: Rival | undefined,
+): ReadonlyMap<string, Times> {
+  using folder = mkdtempDisposableSync(join(tmpdir(), 'ichor-bench-'));
+  writeProjects(folder.path, cluster, nodes, rival);
+
+  const programs = {
+    render: ichor('render', '--to', 'ours'),
+    check: ichor('check'),
+    ...(rival && { [rival.name]: rival.render }),
   };
-}
+  const samples = Array.from({ length: rounds }).flatMap(() => {
+    for (const output of ['ours', 'theirs']) rmSync(join(folder.path, output), { recursive: true, force: true });
 
-export function ichor(...words: readonly string[]): Program {
-  return { command: process.execPath, args: [resolve('bin/ichor.js'), ...words] };
-}
+    return Object.entries(programs).map(([name, program]) => {
+      const before = childrenMs();
+      return { name, wallMs: run(program, folder.path), processorMs: childrenMs() - before };
+    });
+  });
 
-/** How many milliseconds the program took; throws when it failed. */
-export function run({ command, args }: Program, cwd: string): number {
-  const start = performance.now();
-  const result = spawnSync(command, args, { cwd, env: benchEnvironment(), encoding: 'utf8' });
-  if (result.status !== 0)
-    throw new Error(`${command} ${args.join(' ')} ended with ${result.status}: ${result.stderr.slice(-2000)}`);
-  return performance.now() - start;
+  const summary = (own: readonly Times[]): Times => ({
+    wallMs: median(own.map(({ wallMs }) => wallMs)),
+    processorMs: own.reduce((sum, { processorMs }) => sum + processorMs, 0) / rounds,
+  });
+
+  return new Map([...Map.groupBy(samples, ({ name }) => name)].map(([name, own]) => [name, summary(own)]));
 }
