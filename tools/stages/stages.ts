@@ -50,6 +50,7 @@ export const STAGES: readonly Stage[] = [
       () => execute([bin('knip')]),
       () => execute([bin('oxlint'), ...FLOATING_PROMISES, 'src', 'ui', 'test', 'tools', 'bench']),
       () => execute(['node', 'tools/prepare.js']),
+      () => execute([bin('tsc'), '-p', 'test/fixtures/strict-user']),
       () => execute([bin('publint'), '--strict']),
       () => execute([bin('attw'), '--pack', '.', '--profile', 'esm-only']),
     ),

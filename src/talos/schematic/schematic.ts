@@ -13,25 +13,25 @@ import { optionsOf } from './options.ts';
 import { schematicError } from './refusal.ts';
 
 export interface Schematic {
-  readonly overlay?: SchematicOverlay;
-  readonly customization?: SchematicCustomization;
+  readonly overlay?: SchematicOverlay | undefined;
+  readonly customization?: SchematicCustomization | undefined;
 }
 
 export interface SchematicOverlay {
   readonly image: string;
   readonly name: string;
-  readonly options?: Readonly<Record<string, unknown>>;
+  readonly options?: Readonly<Record<string, unknown>> | undefined;
 }
 
 export interface SchematicCustomization {
   /** Talos 1.12 and later. */
-  readonly embeddedMachineConfiguration?: string;
-  readonly extraKernelArgs?: readonly string[];
-  readonly meta?: readonly SchematicMeta[];
-  readonly systemExtensions?: { readonly officialExtensions?: readonly string[] };
-  readonly bootloader?: 'none' | 'dual-boot' | 'grub' | 'sd-boot';
-  readonly secureboot?: SchematicSecureBoot;
-  readonly diskImage?: { readonly sectorSize?: number };
+  readonly embeddedMachineConfiguration?: string | undefined;
+  readonly extraKernelArgs?: readonly string[] | undefined;
+  readonly meta?: readonly SchematicMeta[] | undefined;
+  readonly systemExtensions?: { readonly officialExtensions?: readonly string[] | undefined } | undefined;
+  readonly bootloader?: 'none' | 'dual-boot' | 'grub' | 'sd-boot' | undefined;
+  readonly secureboot?: SchematicSecureBoot | undefined;
+  readonly diskImage?: { readonly sectorSize?: number | undefined } | undefined;
 }
 
 export interface SchematicMeta {
@@ -41,8 +41,8 @@ export interface SchematicMeta {
 
 export interface SchematicSecureBoot {
   /** The factory accepts any string here. An invalid value fails only when an image is built. */
-  readonly enrollKeys?: string;
-  readonly includeWellKnownCertificates?: boolean;
+  readonly enrollKeys?: string | undefined;
+  readonly includeWellKnownCertificates?: boolean | undefined;
 }
 
 export interface SchematicIdentity {
