@@ -137,12 +137,10 @@ const GLOBAL_PATCHES = [
       rotate-server-certificates: "true"
 `,
   `machine:
-  kubelet:
-    extraMounts:
-      - destination: /var/lib/longhorn
-        type: bind
-        source: /var/lib/longhorn
-        options: [bind, rshared, rw]
+  registries:
+    mirrors:
+      docker.io:
+        endpoints: [https://mirror.example.org]
 `,
   `machine:
   files:

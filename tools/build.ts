@@ -6,7 +6,8 @@ import { spawnSync } from 'node:child_process';
 import { basename, join, relative } from 'node:path';
 import { parseArgs } from 'node:util';
 import { deflateRawSync } from 'node:zlib';
-import { build, type OutputChunk, type OutputOptions, type RolldownOutput } from 'rolldown';
+import { build, type OutputChunk, type OutputOptions, type Plugin, type RolldownOutput } from 'rolldown';
+import { NEWEST } from '../src/catalog/versions.ts';
 import { TABLE_TEXTS } from '../src/talos/documents/table-texts.ts';
 import { buildUi } from './build-ui.ts';
 import { root, run } from './install.js';
@@ -18,8 +19,8 @@ const { values: flags } = parseArgs({ options: { cli: { type: 'boolean' }, out: 
 const PLAIN_CLUSTER = `ichor: 1
 name: plain
 endpoint: https://10.0.4.11:6443
-talos: v1.13.9
-kubernetes: v1.36.3
+talos: v${NEWEST.patch}
+kubernetes: v${NEWEST.kubernetesDefault}
 secrets: secrets.yaml
 network: { subnet: 10.0.4.0/24, gateway: 10.0.4.1, nameservers: [1.1.1.1], timeservers: [time.cloudflare.com] }
 nodes:
@@ -37,6 +38,14 @@ const CACHED = /src.(?:cli.run|cli.commands.(?:check|render)(?:\.run)?|spec.lint
 const BUDGETS: Readonly<Record<string, number>> = { 'main.cjs': 20_000, 'program.cjs': 2_500_000 };
 /** Imports from another chunk go through getters, which make the inner loops of age five times slower. */
 const CIPHERS = { name: 'ciphers', test: /node_modules.@noble.ciphers./ };
+/** The YAML library asks the environment at every token whether to print it. That is slow, and a token can be a secret. */
+const WITHOUT_YAML_LOGS: Plugin = {
+  name: 'without-yaml-logs',
+  transform: {
+    filter: { id: /node_modules.yaml./, code: 'env.LOG_' },
+    handler: (code) => code.replaceAll(/\w+\.env\.LOG_(?:TOKENS|STREAM)/g, 'false'),
+  },
+};
 const bundles = await Promise.all([
   bundle({ main: 'src/cli/main.ts' }, false),
   bundle({ program: 'src/cli/run.ts' }, { groups: [{ name: 'program', test: CACHED }, CIPHERS] }),
@@ -67,7 +76,10 @@ function bundle(input: Record<string, string>, codeSplitting: OutputOptions['cod
     // The ES form of packages that have one: CommonJS behind a dynamic import would only show its default export.
     resolve: { mainFields: ['module', 'main'] },
     transform: { target: 'node26' },
-    plugins: [{ name: 'packed-tables', load: (id) => (/documents.table-texts\.ts$/.test(id) ? packedTables() : null) }],
+    plugins: [
+      { name: 'packed-tables', load: (id) => (/documents.table-texts\.ts$/.test(id) ? packedTables() : null) },
+      WITHOUT_YAML_LOGS,
+    ],
     checks: { ineffectiveDynamicImport: false },
     output: {
       dir: fresh,

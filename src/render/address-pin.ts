@@ -13,17 +13,24 @@ import {
   type AddressPin,
   type AddressUser,
 } from '../spec/node-address.ts';
-import { mapDocuments, plainDocuments, typedDocuments } from '../talos/documents-text.ts';
+import { documentOf, isPlainObject, typedDocuments } from '../talos/documents-text.ts';
 import { effectiveConfig, type EffectiveConfig } from '../talos/effective/effective-config.ts';
 import { ipOf } from '../talos/effective/links.ts';
-import { contextFor, type ConfigDocument } from '../talos/values/document.ts';
+import type { ConfigDocument } from '../talos/values/document.ts';
+import { plainObjectOf } from '../talos/values/plain.ts';
+import type { ReadContext } from '../talos/values/read.ts';
+import type { WriteContext } from '../talos/values/write.ts';
 
 interface PinnedDocuments {
   readonly documents: readonly ConfigDocument[];
   readonly pin?: AddressPin;
 }
 
-export function withAddressPin(documents: readonly ConfigDocument[], node: NodeSpec): PinnedDocuments {
+export function withAddressPin(
+  documents: readonly ConfigDocument[],
+  node: NodeSpec,
+  context: ReadContext & WriteContext,
+): PinnedDocuments {
   const ip = wantedIp(node);
   const mayBeStatic =
     node.address.kind === 'static' ||
@@ -31,9 +38,8 @@ export function withAddressPin(documents: readonly ConfigDocument[], node: NodeS
     node.patches.some(({ text }) => /address|cidr/.test(text));
   if (ip === undefined || !mayBeStatic) return { documents };
 
-  const context = contextFor(node.talos);
-  const plain = plainDocuments(documents, context);
-  const config = effectiveConfig(plain.map(({ value }) => value));
+  const values = documents.map((document) => plainObjectOf(document, context));
+  const config = effectiveConfig(values);
   const filters: Partial<Record<AddressUser, readonly string[]>> = {};
   const replaced: typeof filters = {};
   const precautionary: AddressUser[] = [];
@@ -51,9 +57,11 @@ export function withAddressPin(documents: readonly ConfigDocument[], node: NodeS
   if (Object.keys(filters).length === 0) return { documents };
 
   // The other documents keep their identity, by which the renderer caches what nodes have in common.
-  const pinned = mapDocuments(plain, (values) => withAddressFilters(values, filters)).flatMap((document, index) =>
-    document.value === plain[index]?.value ? (documents[index] ?? []) : typedDocuments([document], context),
-  );
+  const pinned = withAddressFilters(values, filters)
+    .filter(isPlainObject)
+    .flatMap((value, index) =>
+      value === values[index] ? (documents[index] ?? []) : typedDocuments([documentOf(value)], context),
+    );
 
   return { documents: pinned, pin: { ip, replaced, precautionary } };
 }

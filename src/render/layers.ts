@@ -2,6 +2,7 @@
  * The layers of a node's machine config, in order: Talos' generated config, the spec's settings, and the user's patches from cluster level to
  * node level (docs/design/02). This is pure data; see `render.ts` for merging and `provenance.ts` for origins.
  */
+import { memoizeByObject } from '../base/once.ts';
 import { compareVersions, isAtLeastMinor, minorOf } from '../catalog/version.ts';
 import { releaseWithTables, type TalosMinor } from '../catalog/versions.ts';
 import { kubeletImage } from '../talos/generate/images.ts';
@@ -129,9 +130,9 @@ function generateOptions(cluster: Cluster, node: NodeSpec): GenerateOptions {
 }
 
 /** Before Talos 1.15, trustd's certificate lacks the key usage that a newer worker can check. */
-function hasOlderControlPlane({ nodes }: Cluster): boolean {
-  return nodes.some(({ role, talos }) => role === 'controlplane' && compareVersions(talos, '1.15.0') < 0);
-}
+const hasOlderControlPlane = memoizeByObject(({ nodes }: Cluster) =>
+  nodes.some(({ role, talos }) => role === 'controlplane' && compareVersions(talos, '1.15.0') < 0),
+);
 
 /**
  * The extra SANs for the Talos and Kubernetes APIs. The VIP and an external endpoint are not node addresses, so Talos would not add them

@@ -6,7 +6,7 @@
 import { isAtLeastMinor } from '../catalog/version.ts';
 import { IchorError } from '../base/errors.ts';
 import type { NodeSpec, Patch } from '../spec/model.ts';
-import { divideByRole } from '../talos/migrate/by-role.ts';
+import { divideByRole, type DividedPatch } from '../talos/migrate/by-role.ts';
 import { migrateConfig, type MigrationNotice } from '../talos/migrate/migrate.ts';
 import { excludesField } from '../talos/validate/rules/conflicts.ts';
 import type { ConfigDocument } from '../talos/values/document.ts';
@@ -65,6 +65,7 @@ export class OlderPatches {
   readonly #talos: string;
   readonly #context: WriteContext;
   readonly #known = new Map<string, MigratedPatch>();
+  readonly #divided = new Map<string, DividedPatch>();
 
   constructor(talos: string, context: WriteContext) {
     this.#context = context;
@@ -96,7 +97,9 @@ export class OlderPatches {
 
     // A worker ignores the legacy API server fields, but rejects the equivalent documents.
     const isDivided = role === 'worker' && (hasFields || patch.origin.layer.kind !== 'node');
-    const { all, controlPlanes } = isDivided ? divideByRole(text) : { all: text, controlPlanes: '' };
+    const { all, controlPlanes } = isDivided
+      ? this.#divided.getOrInsertComputed(text, divideByRole)
+      : { all: text, controlPlanes: '' };
     if (isEmptyYaml(all)) return undefined;
 
     return controlPlanes === '' ? text : all;

@@ -120,7 +120,7 @@ export function replay(input: RenderInput): Replay {
     });
   }
 
-  const { documents, pin } = withAddressPin(typed, node);
+  const { documents, pin } = withAddressPin(typed, node, patcher.context);
   const from = ['nodes', node.name, 'address'];
   if (pin !== undefined) recordLayer(specLayer(cluster, node, from), documents, { from });
 

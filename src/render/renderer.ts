@@ -19,6 +19,7 @@ import { effectiveConfig, type EffectiveConfig } from '../talos/effective/effect
 import { createPatcher, type Patcher } from '../talos/patch/patch.ts';
 import type { SecretsBundle } from '../talos/secrets-bundle.ts';
 import { toEmittable, encodeTyped, type ConfigDocument } from '../talos/values/document.ts';
+import { plainObjectOf } from '../talos/values/plain.ts';
 import { SharedValues } from '../talos/values/shared-values.ts';
 import type { WriteContext } from '../talos/values/write.ts';
 import { WrittenForms } from '../talos/values/written-forms.ts';
@@ -151,8 +152,8 @@ class TalosRenderer {
     }
 
     typed = withoutRepeatedNames(typed);
-    const { documents: all, pin } = withAddressPin(finalEtcdForm(typed, node), node);
     const writeContext = { ...context, forms: this.#forms };
+    const { documents: all, pin } = withAddressPin(finalEtcdForm(typed, node), node, writeContext);
     const config = encodeTyped(all, writeContext);
     const gates = gatesOf(this.#input.cluster, node).map(({ gate }) => gate);
 
@@ -249,7 +250,7 @@ function effectiveWithHistory(
   context: WriteContext,
 ): EffectiveConfig {
   const effectiveOf = (documents: readonly ConfigDocument[]): EffectiveConfig =>
-    effectiveConfig(plainDocuments(documents, context).map(({ value }) => value));
+    effectiveConfig(documents.map((document) => plainObjectOf(document, context)));
   const final = effectiveOf(all);
   if (steps.length === 1) return final;
 

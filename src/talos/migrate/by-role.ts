@@ -29,10 +29,13 @@ export function divideByRole(text: string): DividedPatch {
 
 /** The document's kind, if only control planes accept it. Undefined for a deletion, because deleting a missing document is harmless. */
 function controlPlaneKind(piece: string): string | undefined {
-  if (!piece.includes('Config')) return undefined;
+  // Saves parsing most documents. Only an escape could spell a kind in another way.
+  if (!piece.includes('\\') && !CONTROL_PLANE_KINDS.some((kind) => piece.includes(kind))) return undefined;
+
   const documents = parseAllDocuments(piece, { uniqueKeys: false });
   const [document] = 'empty' in documents ? [] : documents;
   const kind = document?.get('kind');
   if (typeof kind !== 'string' || !CONTROL_PLANE_KINDS.includes(kind)) return undefined;
+
   return document?.get('$patch') === 'delete' ? undefined : kind;
 }
