@@ -16,18 +16,20 @@ export function assemble(documents: readonly ConfigDocument[], minor: TalosMinor
   const others = documents.filter((document) => !isLegacy(document));
   const seen = new Set<string>();
   const links = new Map<string, string>();
+  const groups = [LINK_KINDS, VIP_KINDS, isAtLeastMinor(minor, '1.15') ? VOLUME_KINDS_SINCE_1_15 : VOLUME_KINDS];
+  const checksLinks = isAtLeastMinor(minor, '1.14');
 
   for (const document of others) {
     const id = `${document.documentKind}/${document.name}`;
     if (seen.has(id)) throw new IchorError('invalid-input', `the config holds the document ${id} twice`);
 
     seen.add(id);
-    for (const kind of excludedKinds(document.documentKind, minor)) {
+    for (const kind of excludedKinds(document.documentKind, groups)) {
       const other = `${kind}/${document.name}`;
       if (seen.has(other)) throw conflictError(other, id);
     }
 
-    if (isAtLeastMinor(minor, '1.14')) claimLinks(document, id, links);
+    if (checksLinks) claimLinks(document, id, links);
   }
 
   return [...legacy, ...others];
@@ -50,10 +52,8 @@ const VOLUME_KINDS = ['ExistingVolumeConfig', 'UserVolumeConfig'];
 const VOLUME_KINDS_SINCE_1_15 = [...VOLUME_KINDS, 'ExternalVolumeConfig', 'InlineDataVolumeConfig'];
 
 /** The kinds that may not share a document name with this one. */
-function excludedKinds(kind: string, minor: TalosMinor): readonly string[] {
-  const volumes = isAtLeastMinor(minor, '1.15') ? VOLUME_KINDS_SINCE_1_15 : VOLUME_KINDS;
-  const group = [LINK_KINDS, VIP_KINDS, volumes].find((kinds) => kinds.includes(kind)) ?? [];
-  return group.filter((other) => other !== kind);
+function excludedKinds(kind: string, groups: readonly (readonly string[])[]): readonly string[] {
+  return groups.find((kinds) => kinds.includes(kind))?.filter((other) => other !== kind) ?? [];
 }
 
 function isLegacy(document: ConfigDocument): boolean {
