@@ -175,9 +175,8 @@ export class NodeConnection {
 const dropReasons = new WeakMap<ClientHttp2Session, Error>();
 
 /**
- * Refuses new calls at once, and destroys the session later. Code that awaits an answer resumes inside nghttp2's read callback. If it destroys
- * the session there while other calls are open, early releases of Node.js 26 use freed memory, and the process aborts later. The library
- * can run on those, since only the command line refuses them.
+ * Refuses new calls at once, and destroys the session later. Node.js finishes the setup of a new session in later ticks,
+ * and throws uncaught errors there if the session is destroyed in between.
  */
 function dropSession(session: ClientHttp2Session, reason: Error): void {
   dropReasons.set(session, reason);

@@ -32,7 +32,7 @@ async function connectTo(answer: Answer): Promise<NodeConnection> {
   return connection;
 }
 
-// On Node.js 26.1, a session that is destroyed at once corrupts the heap. That seldom aborts, so the test checks the order.
+// A session that is destroyed at once can end the process with an uncaught error in Node.js, so the test checks the order.
 test.each<[string, Answer]>([
   ['fails', (streams) => streams.forEach((stream) => stream.respond({ 'grpc-status': 14 }, { endStream: true }))],
   ['refuses', ([first]) => first?.session?.goaway(0, 1)],
