@@ -10,11 +10,12 @@ import { lendNodes } from './lab/lent-nodes.ts';
 
 const USAGE = `usage: npm run talos -- VERB
 
-  up [--controlplanes 1] [--workers 1] [--vm] [--controllers] [--talos ${DEFAULT_TALOS}] [--kubernetes ${KUBERNETES_VERSIONS.newer}]
+  up [--controlplanes 1] [--workers 1] [--vm] [--controllers] [--cilium VERSION] [--talos ${DEFAULT_TALOS}] [--kubernetes ${KUBERNETES_VERSIONS.newer}]
                                start blank nodes, and stay until Ctrl-C or \`down\`; --vm adds vm-1, a worker on disks in QEMU;
                                with --controlplanes 0 --workers 0 that machine is the only control plane;
                                --member makes it one more control plane; --firmware is ${FIRMWARES.join(', ')};
-                               --controllers adds images of real flannel, Flux and Helm, and a Git server
+                               --controllers adds images of real flannel, Flux and Helm, and a Git server;
+                               --cilium puts that release of ICHOR_LAB_CILIUM into the file
   down                         end the cluster, and remove what a killed run left
   ichor | talosctl | kubectl … run it in the cluster's network and folder
   exec COMMAND …, shell        the same for any command, or a shell
@@ -59,6 +60,7 @@ async function up(args: string[]): Promise<void> {
     member: { type: 'boolean', default: false } as const,
     firmware: text('uefi'),
     controllers: { type: 'boolean', default: false } as const,
+    cilium: { type: 'string' } as const,
     talos: text(DEFAULT_TALOS),
     kubernetes: text(KUBERNETES_VERSIONS.newer),
   };
@@ -78,7 +80,8 @@ async function up(args: string[]): Promise<void> {
       `the registry has Kubernetes ${Object.values(KUBERNETES_VERSIONS).join(' and ')}; ICHOR_LAB_KUBERNETES chooses another pair (docs/talos-lab.md)`,
     );
 
-  const { cluster, ended } = await startCluster({ ...shape, ...versions, hasControllers: values.controllers });
+  const cilium = values.cilium === undefined ? undefined : { version: values.cilium };
+  const { cluster, ended } = await startCluster({ ...shape, ...versions, hasControllers: values.controllers, cilium });
 
   const nodes = nodeNames(shape).map((node) => `${node} (${addressOf(node)})`);
   process.stdout.write(

@@ -1,5 +1,6 @@
 /** The scenarios that `npm run test:talos` was asked for. No other command runs this file. */
 import { resolve } from 'node:path';
+import { CILIUM_DIRECTORY } from './cluster/given-cilium.ts';
 import { DEFAULT_TALOS, parseTalosVersion } from './cluster/versions.ts';
 import { attachRealBackend, openRealBackend } from './lab/real-backend.ts';
 import { testScenarios } from './lab/scenario.ts';
@@ -14,9 +15,12 @@ if (request.names.includes('ci'))
   for (const [name, fault] of Object.entries(KNOWN_FAILURES))
     process.stdout.write(`KNOWN TO FAIL, not run: ${name} (${fault})\n`);
 
-const scenarios = scenariosNamed(request.names).filter(
-  ({ name, isRealOnly }) => !(request.simulator && isRealOnly) || request.names.includes(name),
-);
+const leavesOutCilium = request.names.length === 0 && !request.simulator && CILIUM_DIRECTORY === undefined;
+if (leavesOutCilium) process.stdout.write('Not run: the scenarios of `cilium`, which need ICHOR_LAB_CILIUM.\n');
+
+const scenarios = scenariosNamed(request.names)
+  .filter(({ name, isRealOnly }) => !(request.simulator && isRealOnly) || request.names.includes(name))
+  .filter(({ on }) => !(leavesOutCilium && on.cilium));
 
 const { talos = DEFAULT_TALOS } = request;
 

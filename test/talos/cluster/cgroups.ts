@@ -1,10 +1,13 @@
-/** The cgroups (v1) that hold a cluster's processes. They are also how its processes are found and ended: never by name. */
+/** The cgroups that hold a cluster's processes. They are also how its processes are found and ended: never by name. */
 import { existsSync, mkdirSync, readFileSync, readdirSync, rmdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as wait } from 'node:timers/promises';
 
 const CONTROLLERS = ['cpu', 'cpuacct', 'cpuset', 'memory', 'devices', 'freezer', 'blkio', 'pids'];
 const ROOT = '/sys/fs/cgroup';
+
+/** The cgroup2 hierarchy beside those of v1. It has no controller, but BPF programs attach to its groups. */
+export const UNIFIED = 'unified';
 
 /** One group in every hierarchy: its folder, by the hierarchy's controllers (`cpu,cpuacct`). */
 export type Cgroup = Readonly<Record<string, string>>;
@@ -13,9 +16,12 @@ export type Cgroup = Readonly<Record<string, string>>;
 export function ownCgroup(): Cgroup {
   const lines = readFileSync('/proc/self/cgroup', 'utf8').trim().split('\n');
   const found = lines.flatMap((line): readonly [string, string][] => {
-    const [, controllers = '', path = ''] = /^\d+:([^:]*):(.*)$/.exec(line) ?? [];
-    const isWanted = controllers.split(',').some((name) => CONTROLLERS.includes(name));
-    return isWanted && existsSync(join(ROOT, controllers, path)) ? [[controllers, join(ROOT, controllers, path)]] : [];
+    const [, listed = '', path = ''] = /^\d+:([^:]*):(.*)$/.exec(line) ?? [];
+    const controllers = listed || UNIFIED;
+    const folder = join(ROOT, controllers, path);
+    const isWanted = controllers.split(',').some((name) => name === UNIFIED || CONTROLLERS.includes(name));
+
+    return isWanted && existsSync(join(folder, 'cgroup.procs')) ? [[controllers, folder]] : [];
   });
   const missing = CONTROLLERS.filter((name) => !found.some(([controllers]) => controllers.split(',').includes(name)));
   if (missing.length === 0) return Object.fromEntries(found);

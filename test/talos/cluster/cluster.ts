@@ -12,8 +12,9 @@ import { controllerImages } from '../controllers/images.ts';
 import { VirtualMachine, type Host, type Startup } from '../vm/machine.ts';
 import { prepareVm } from '../vm/prepare.ts';
 import { below, childrenOf, createCgroup, entering, initOf, ownCgroup, processesIn } from './cgroups.ts';
-import { removeCgroup, signal, type Cgroup } from './cgroups.ts';
+import { removeCgroup, signal, UNIFIED, type Cgroup } from './cgroups.ts';
 import { commandEnvironment, createFolder, FOLDER, readRecord, removeRecord, type ClusterRecord } from './folder.ts';
+import { CILIUM_DIRECTORY, publishCilium } from './given-cilium.ts';
 import { changedSettings, readHostSettings } from './host-settings.ts';
 import { imagesFor, publishImages } from './images.ts';
 import { writeFiles } from './parts.ts';
@@ -76,14 +77,24 @@ export async function startCluster(
   if (findCluster() !== undefined)
     throw new Error('a cluster of this checkout is running: end it with `npm run talos -- down`');
 
+  const cilium = options.cilium === undefined ? undefined : ciliumDirectory(cgroup);
+
   await takeDown();
   const vm = vmKindOf(options);
   if (options.controlPlanes > 0) await prepareCluster(talos);
   if (options.hasVm === true) await prepareVm(vm);
   await controllerImages(talos, hasControllers);
 
-  const record = { cgroup, talos, hasControllers, vm, hostSettings: readHostSettings() };
+  const record = {
+    cgroup,
+    talos,
+    hasControllers,
+    hasCilium: cilium !== undefined,
+    vm,
+    hostSettings: readHostSettings(),
+  };
   await createFolder(record, file);
+  if (cilium !== undefined) await provideCilium(cilium);
 
   try {
     createCgroup(cgroup, LIMITS);
@@ -98,6 +109,24 @@ export async function startCluster(
     await takeDown();
     throw reason;
   }
+}
+
+/**
+ * An agent attaches BPF programs to the root of the cgroup2 hierarchy that it sees. That must be its node's own group, or the programs
+ * would rewrite the connections of the whole computer. So without such groups the registry gets no image of Cilium.
+ */
+function ciliumDirectory(cgroup: Cgroup): string {
+  if (CILIUM_DIRECTORY === undefined)
+    throw new Error("set ICHOR_LAB_CILIUM to a directory with Cilium's charts and images (docs/talos-lab.md)");
+  if (!(UNIFIED in cgroup))
+    throw new Error('Cilium needs a cgroup2 group for each node, and this computer has no /sys/fs/cgroup/unified');
+
+  return CILIUM_DIRECTORY;
+}
+
+async function provideCilium(directory: string): Promise<void> {
+  publishCilium(join(FOLDER, 'registry'), directory);
+  writeFiles(FOLDER, { 'bin/helm': { link: await buildReal('helm') } });
 }
 
 /** The running cluster of this checkout. */
@@ -148,6 +177,10 @@ export class RealCluster {
 
   get hasControllers(): Controllers {
     return this.#record.hasControllers;
+  }
+
+  get hasCilium(): boolean {
+    return this.#record.hasCilium;
   }
 
   /** Serves the repositories in the folder `git` until the cluster ends. */
@@ -239,8 +272,9 @@ export class RealCluster {
     const images = [...(await imagesFor(talos)), ...(await controllerImages(talos, this.hasControllers))];
     publishImages(join(FOLDER, 'registry'), images);
     writeFileSync(join(FOLDER, 'nodes', `${node}.version`), talos);
-    const controllers = Object.keys(this.#group(node)).join(' ');
-    await this.#launch(node, ['sh', join(SCRIPTS, 'start-node.sh'), MEMORY, root, ...identity, controllers], {
+    const controllers = Object.keys(this.#group(node)).filter((name) => name !== UNIFIED);
+    const kernel = [controllers.join(' '), String(this.hasCilium)];
+    await this.#launch(node, ['sh', join(SCRIPTS, 'start-node.sh'), MEMORY, root, ...identity, ...kernel], {
       title: `power on, Talos ${talos}`,
       line: /service\[apid\]\(Running\): Health check successful|initialize sequence: done/,
       withinMs: 120_000,
@@ -338,7 +372,9 @@ export class RealCluster {
 async function startNetwork(group: Cgroup): Promise<{ ended: Promise<unknown> }> {
   createCgroup(group);
   const namespaces = ['unshare', '--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
-  const site = [SITE.gateway, SITE.registry.address, SITE.registry.name, SITE.nameservers.join(',')];
+  const { gateway, registry, nameservers, wildcardDomain, privateRegistry } = SITE;
+  const login = `${privateRegistry.username}:${privateRegistry.password}`;
+  const site = [gateway, registry.address, registry.name, nameservers.join(','), wildcardDomain, login];
   const [program = '', ...args] = [
     ...entering(group),
     ...namespaces,

@@ -19,6 +19,7 @@ export interface ClusterRecord {
   /** For nodes that have not run yet. */
   readonly talos: TalosVersion;
   readonly hasControllers: Controllers;
+  readonly hasCilium: boolean;
   readonly vm: VmKind;
   readonly hostSettings: HostSettings;
 }

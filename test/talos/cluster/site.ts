@@ -7,6 +7,10 @@ export const SITE = {
   /** These and the registry lie beyond the gateway. */
   nameservers: ['198.51.100.53', '198.51.100.54'],
   registry: { name: 'registry.test', address: '198.51.100.10' },
+  /** The same images, behind a login. */
+  privateRegistry: { host: 'registry.test:5002', username: 'lab', password: 'current-password' },
+  /** The name servers answer every name below it. */
+  wildcardDomain: 'home.test',
   /** Nothing listens there. */
   deadMirror: 'http://registry.test:5001',
   /** The Image Factory of the virtual machine, on the registry's host. */
@@ -15,6 +19,8 @@ export const SITE = {
   vlan: 40,
   /** The Git server of a cluster that `hasControllers`. */
   git: 'http://registry.test:8001',
+  /** The Helm repository of a cluster with Cilium. */
+  charts: 'http://198.51.100.10:5000/v2/charts',
 } as const;
 
 /** The node that runs in QEMU, on disks. Talos reports no serial number for them, and their device names can swap at a boot. */
@@ -42,6 +48,8 @@ export interface Shape {
   readonly vmFirmware?: Firmware;
   /** The registry has real flannel, Flux and Helm, and a Git server runs. */
   readonly hasControllers?: Controllers;
+  /** The registry has real Cilium. With a version, the file has that Cilium in place of flannel and kube-proxy. */
+  readonly cilium?: { readonly version?: string };
 }
 
 /** With `bios` Talos installs GRUB. `secure-boot` trusts only a key of the test's own, and comes with a TPM. */
@@ -121,6 +129,19 @@ export function mirrorPatch(endpoint = `http://${SITE.registry.name}:5000`): obj
   return { machine: { registries: { mirrors: { '*': mirror } } } };
 }
 
+/** The keys of `network` that put Cilium in place of flannel and kube-proxy. */
+export function ciliumNetwork(version: string, values: object = {}): ClusterFile['network'] {
+  const ofLab = {
+    // Envoy is not among the images.
+    envoy: { enabled: false },
+    l7Proxy: false,
+    // The nodes have cgroup v1 at /sys/fs/cgroup, so the agent mounts cgroup2 itself.
+    cgroup: { hostRoot: '/run/cilium/cgroupv2' },
+  };
+
+  return { kubeProxy: false, cni: { cilium: { version, repository: SITE.charts, values: { ...ofLab, ...values } } } };
+}
+
 export function clusterFile(options: Shape & { readonly talos: string; readonly kubernetes: string }): ClusterFile {
   const withoutDiscovery = options.talos.startsWith('1.13.')
     ? { cluster: { discovery: { enabled: false } } }
@@ -144,6 +165,7 @@ export function clusterFile(options: Shape & { readonly talos: string; readonly 
       nameservers: [...SITE.nameservers],
       vip: SITE.vip,
       ...(options.hasVm === true && { timeservers: [SITE.gateway] }),
+      ...(options.cilium?.version !== undefined && ciliumNetwork(options.cilium.version)),
     },
     nodes: Object.fromEntries(nodeNames(options).map((node) => [node, nodeEntry(node)])),
     patches: [mirrorPatch(), withoutDiscovery],

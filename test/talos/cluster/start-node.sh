@@ -1,7 +1,7 @@
 #!/bin/sh
 # Boots one node. It is started in the cluster's namespaces and in the node's cgroups, and ends when the node does.
 set -eu
-memory=$1 image=$2 name=$3 address=$4 mac=$5 gateway=$6 hierarchies=$7
+memory=$1 image=$2 name=$3 address=$4 mac=$5 gateway=$6 hierarchies=$7 has_cilium=$8
 root=$memory/$name/root disk=$memory/$name/disk
 
 prepare_files() {
@@ -61,6 +61,8 @@ mount_devices() {
 
 mount_kernel() {
   mount -t sysfs -o ro sysfs sys
+  # Talos mounts this on a machine. Each mount is a file system of its own, which ends with the node.
+  [ "$has_cilium" = false ] || mount -t bpf bpf sys/fs/bpf
   tmpfs sys/fs/cgroup 755
   for hierarchy in $hierarchies; do
     mkdir "sys/fs/cgroup/$hierarchy"
@@ -86,6 +88,8 @@ mount_kernel() {
 
 case ${STAGE:-outside} in
   outside)
+    # The node's cgroup namespace begins at this group, so a BPF program that Cilium attaches to its "root" reaches only this node.
+    [ "$has_cilium" = false ] || grep -q "^0::.*/$name\$" /proc/self/cgroup || { echo "$name has no cgroup2 group"; exit 1; }
     prepare_files
     STAGE=network exec unshare --net sh "$0" "$@"
     ;;

@@ -1,11 +1,12 @@
 /** What a scenario is, and how a list of them becomes tests. */
 import { appendFileSync, mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
 import { afterAll, expect, test } from 'vitest';
 import { VM } from '../cluster/site.ts';
 import { KUBERNETES_VERSIONS, type TalosVersion } from '../cluster/versions.ts';
 import type { Blueprint, OpenBackend } from './backend.ts';
-import { expectHealthy } from './facts.ts';
+import { at, expectHealthy } from './facts.ts';
 import { Lab } from './lab.ts';
 import { expectNoAlarm } from './false-alarms.ts';
 
@@ -42,7 +43,13 @@ export interface Setting {
   readonly logs: string;
 }
 
-const USUAL = { hasVm: false, isVmMember: false, vmFirmware: 'uefi', hasControllers: false } as const;
+const USUAL = {
+  hasVm: false,
+  isVmMember: false,
+  vmFirmware: 'uefi',
+  hasControllers: false,
+  cilium: undefined,
+} as const;
 
 /** Ends a scenario that hangs. */
 const TIMEOUT_MS = 25 * 60_000;
@@ -109,7 +116,9 @@ export function testScenarios(
 
 function fits({ file, nodes, controlPlanes, hasControllers, vmFirmware }: Lab, wanted: Partial<Blueprint>): boolean {
   const vm = file.nodes[VM.name];
+  const cilium = at(file.network, 'cni', 'cilium');
   const present = {
+    cilium: cilium === undefined ? undefined : { version: at(cilium, 'version') },
     hasVm: vm !== undefined,
     isVmMember: controlPlanes.length > 1 && controlPlanes.includes(VM.name),
     vmFirmware,
@@ -120,5 +129,5 @@ function fits({ file, nodes, controlPlanes, hasControllers, vmFirmware }: Lab, w
     kubernetes: file.kubernetes.slice(1),
   };
 
-  return Object.entries(wanted).every(([key, value]) => Reflect.get(present, key) === value);
+  return Object.entries(wanted).every(([key, value]) => isDeepStrictEqual(Reflect.get(present, key), value));
 }

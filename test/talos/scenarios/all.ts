@@ -3,7 +3,7 @@ import type { Scenario } from '../lab/scenario.ts';
 import { backupAndRestore, restoreLeast, restoreMajority } from './backups.ts';
 import { bootstrapChain } from './bootstrap-chain.ts';
 import { bringUp, grow } from './bring-up.ts';
-import { cniMigration } from './cni-migration.ts';
+import { ciliumMigration, cniMigration } from './cni-migration.ts';
 import { deadNode } from './dead-node.ts';
 import { etcdArgument } from './etcd-argument.ts';
 import { defaultClass } from './default-class.ts';
@@ -90,11 +90,15 @@ import { argoCd } from '../argocd/argocd.ts';
 import { revertBeforeUpgrade } from './revert-before-upgrade.ts';
 import { moreRevertsOfThree, revertsAlone, revertsOfThree } from './reverts.ts';
 import { copiedFolder, killedRestore, vipFirst } from './safe-defaults.ts';
-import { fatalMistakes, furtherMistakes, knownMistakes } from './silent-breaks.ts';
+import { fatalMistakes, furtherMistakes, knownMistakes, workloadMistakes } from './silent-breaks.ts';
 import { warnedEdits } from './warned-edits.ts';
 import { soundEdits, soundEtcdEdit } from './sound-edits.ts';
 import { loneControlPlane } from './lone-control-plane.ts';
 import { grubInterruptedUpgrade, vmInterruptedUpgrade } from './interrupted-upgrade.ts';
+import { ciliumLife } from './cilium.ts';
+import { ciliumBreaks } from './cilium-breaks.ts';
+import { outsideBreaks, refusedEdits } from './outside-breaks.ts';
+import { removedSettings } from './removed-settings.ts';
 import { takeOver } from './take-over.ts';
 
 export const SCENARIOS: readonly Scenario[] = [
@@ -187,6 +191,10 @@ export const SCENARIOS: readonly Scenario[] = [
   knownMistakes,
   fatalMistakes,
   warnedEdits,
+  refusedEdits,
+  outsideBreaks,
+  workloadMistakes,
+  removedSettings,
   furtherMistakes,
   soundEdits,
   loneControlPlane,
@@ -194,6 +202,10 @@ export const SCENARIOS: readonly Scenario[] = [
   revertBeforeUpgrade,
   kubernetesArguments,
   defaultClass,
+
+  ...ciliumLife,
+  ciliumBreaks,
+  ciliumMigration,
 
   givenStack,
   fluxBringUp,
@@ -271,7 +283,7 @@ const IN_CI: readonly Scenario[] = [bringUp, liveSettings, secretVariables];
 /** Scenarios that show a fault of Ichor, with the fault. `npm test` and CI leave them out and say so; `npm run test:talos` runs them. */
 export const KNOWN_FAILURES: Readonly<Record<string, string>> = {};
 
-/** Without names: all but the long run, which runs alone. `ci` stands for CI's part, `vm`, `firmware` and `single` for those on disks, and `controllers` for those with flannel and Flux. */
+/** Without names: all but the long run, which runs alone. `ci` stands for CI's part, `vm`, `firmware` and `single` for those on disks, `controllers` for those with flannel and Flux, and `cilium` for those with real Cilium. */
 export function scenariosNamed(words: readonly string[]): readonly Scenario[] {
   if (words.join() === longRun.name) return [longRun];
 
@@ -280,7 +292,11 @@ export function scenariosNamed(words: readonly string[]): readonly Scenario[] {
     ['vm', onWorker.filter(({ on }) => on.vmFirmware === undefined)],
     ['firmware', onWorker.filter(({ on }) => on.vmFirmware !== undefined)],
     ['single', SCENARIOS.filter(({ on }) => on.controlPlanes === 0)],
-    ['controllers', SCENARIOS.filter(({ name, on }) => Boolean(on.hasControllers) && name !== argoCd.name)],
+    ['cilium', SCENARIOS.filter(({ on }) => on.cilium !== undefined)],
+    [
+      'controllers',
+      SCENARIOS.filter(({ name, on }) => Boolean(on.hasControllers) && !on.cilium && name !== argoCd.name),
+    ],
   ]);
   const names = words.flatMap((word) => groups.get(word)?.map(({ name }) => name) ?? word);
   const known = SCENARIOS.map(({ name }) => name);

@@ -28,7 +28,7 @@ export function mirror(url: string): Edit {
 }
 
 /** `ICHOR_EDITS=label,metrics` tries only these. */
-export function chosenEdits(edits: Readonly<Record<string, Edit>>): readonly (readonly [string, Edit])[] {
+export function chosenEdits<T>(edits: Readonly<Record<string, T>>): readonly (readonly [string, T])[] {
   const chosen = process.env['ICHOR_EDITS']?.split(',');
 
   return Object.entries(edits).filter(([id]) => chosen?.includes(id) !== false);

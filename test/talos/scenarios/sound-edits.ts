@@ -64,7 +64,7 @@ export const soundEdits: Scenario = {
 
       const startedAt = Date.now();
       const { ended } = lab.start('apply --yes');
-      if (id === 'slowApprover') await approveSlowly(lab, ended);
+      if (id === 'slowApprover') await approveCertificates(lab, ended, 60_000);
       const { code } = await ended;
 
       lab.log(`RESULT: ${id} ended with ${code} after ${Math.round((Date.now() - startedAt) / 1000)} s`);
@@ -78,16 +78,14 @@ export const soundEdits: Scenario = {
   },
 };
 
-const APPROVAL_DELAY_MS = 60_000;
-
-/** Approves each request for a certificate a minute after it was made, until the run has ended. */
-async function approveSlowly(lab: Lab, ended: Promise<unknown>): Promise<void> {
+/** Approves each request for a certificate `delayMs` after it was made, until the run has ended. */
+export async function approveCertificates(lab: Lab, ended: Promise<unknown>, delayMs: number): Promise<void> {
   const pause = (): Promise<boolean> => Promise.race([ended.then(() => false), lab.wait(3_000).then(() => true)]);
 
   while (await pause()) {
     const { items } = JSON.parse(await kubectl(lab, 'get', 'csr', '--output=json'));
     for (const { metadata, status } of items)
-      if (status.conditions === undefined && Date.now() - Date.parse(metadata.creationTimestamp) >= APPROVAL_DELAY_MS)
+      if (status.conditions === undefined && Date.now() - Date.parse(metadata.creationTimestamp) >= delayMs)
         await kubectl(lab, 'certificate', 'approve', metadata.name);
   }
 }

@@ -17,7 +17,7 @@ const (
 )
 
 // File systems without a disk behind them.
-var harmless = []string{"tmpfs", "proc", "sysfs", "devpts", "cgroup"}
+var harmless = []string{"tmpfs", "proc", "sysfs", "devpts", "cgroup", "bpf"}
 
 // guard runs its arguments only where they cannot harm the computer. When machined ends it unmounts every disk that it sees, which can
 // make the computer's root read-only; and machined and the kubelet write kernel settings that all namespaces share.

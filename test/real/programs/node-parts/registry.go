@@ -12,11 +12,16 @@ import (
 
 // registry serves the images of a folder for pulling, under any host name: blobs/DIGEST, and REPOSITORY/manifests/TAG.
 func registry(args []string) error {
-	if len(args) != 2 {
-		return errors.New("usage: registry FOLDER ADDRESS:PORT")
+	if len(args) != 2 && len(args) != 3 {
+		return errors.New("usage: registry FOLDER ADDRESS:PORT [USER:PASSWORD]")
 	}
 	folder := args[0]
 	http.HandleFunc("GET /v2/{path...}", func(answer http.ResponseWriter, request *http.Request) {
+		if user, password, _ := request.BasicAuth(); len(args) == 3 && user+":"+password != args[2] {
+			answer.Header().Set("WWW-Authenticate", `Basic realm="lab"`)
+			answer.WriteHeader(http.StatusUnauthorized)
+			return
+		}
 		path := request.PathValue("path")
 		if path == "" {
 			return
