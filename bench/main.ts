@@ -19,6 +19,7 @@ import { benchVolumeRestore } from './volume-restore.ts';
 import { benchHistory } from './history.ts';
 import { benchPatches } from './patches.ts';
 import { benchTalosEdits } from './talos-edits.ts';
+import { benchLiveEdit } from './live-edit.ts';
 import { benchGrowth } from './growth.ts';
 import { benchVolumeStatus } from './volume-status.ts';
 
@@ -30,6 +31,7 @@ const BENCHES: Readonly<Record<string, () => Promise<readonly BenchResult[]>>> =
   patches: benchPatches,
   'bring-up': benchBringUp,
   running: benchRunning,
+  'live-edit': benchLiveEdit,
   growth: benchGrowth,
   repository: benchRepository,
   history: benchHistory,

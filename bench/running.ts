@@ -1,9 +1,7 @@
 /**
- * Running clusters of 100 and 1,000 simulated nodes: how long it takes to observe them, and a changed sysctl until it is in effect everywhere. The machines
+ * Running clusters of 100 and 1,000 simulated nodes: how long it takes to observe them. The machines
  * answer over TLS in real time, all from this one process, so the figures include their work.
  */
-import { appendFileSync } from 'node:fs';
-import { join } from 'node:path';
 import type { RunEvent } from '../src/lifecycle/core/engine/event.ts';
 import { ichor } from './command.ts';
 import { median, type BenchResult } from './measure.ts';
@@ -13,12 +11,8 @@ const FEW = 100;
 const MANY = 1_000;
 
 export async function benchRunning(): Promise<readonly BenchResult[]> {
-  const { few, many } = await withCluster(MANY, (large) =>
-    withCluster(FEW, async (small) => {
-      const looks = await lookInTurn(small, large);
-      return { few: { ...looks.few, changeMs: await changeMs(small) }, many: looks.many };
-    }),
-  );
+  const { few, many } = await withCluster(MANY, (large) => withCluster(FEW, (small) => lookInTurn(small, large)));
+
   return [
     {
       name: `observing ${MANY} nodes against ${FEW}`,
@@ -32,12 +26,6 @@ export async function benchRunning(): Promise<readonly BenchResult[]> {
       value: few.statusMs,
       unit: 'ms',
       detail: `with the start of the program, rendering, the plan and all conditions of health; ${MANY} nodes: ${many.statusMs.toFixed(0)} ms`,
-    },
-    {
-      name: `a changed sysctl in effect, ${FEW} nodes`,
-      value: few.changeMs,
-      unit: 'ms',
-      detail: 'ichor apply, with the looks before and after',
     },
   ];
 }
@@ -78,9 +66,4 @@ async function look(folder: string): Promise<Looks> {
   const timeOf = (wanted: RunEvent['kind']): number => events.find(({ kind }) => kind === wanted)?.time ?? Number.NaN;
 
   return { observeMs: timeOf('observed') - timeOf('run-started'), statusMs };
-}
-
-async function changeMs(folder: string): Promise<number> {
-  appendFileSync(join(folder, 'cluster.yaml'), 'patches: [{ machine: { sysctls: { vm.max_map_count: "262144" } } }]\n');
-  return (await ichor(folder, 'apply', '--yes', '--output', 'json')).totalMs;
 }

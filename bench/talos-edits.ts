@@ -1,13 +1,11 @@
-/** What comparing before and after costs: edits and daily commands on one real cluster, beside the release before the comparison. */
-import { execFileSync } from 'node:child_process';
-import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+/** Edits and daily commands on one real cluster, beside the previous release. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import type { RealCluster } from '../test/talos/cluster/cluster.ts';
+import { BASELINE, buildBaseline, withSameAddresses } from './baseline.ts';
 import { onLabCluster } from './lab-cluster.ts';
 import { median, type BenchResult } from './measure.ts';
-
-const BASELINE = { version: '0.8.0', commit: '3c5c0854' };
 
 /** The words that start a release of Ichor. */
 type Program = readonly string[];
@@ -18,10 +16,12 @@ interface Task {
   readonly words: readonly string[];
   /** Returns a patch that differs for each number. */
   readonly patch?: (number: number) => object;
+  /** The bound of the ratio, if the task must be faster than before. */
+  readonly atMost?: number;
 }
 
 const APPLY = ['apply', '--yes'];
-const SHORT_TASKS: readonly Task[] = [
+const TASKS: readonly Task[] = [
   { name: '`ichor status`', rounds: 9, words: ['status'] },
   { name: '`ichor doctor`', rounds: 9, words: ['doctor'] },
   {
@@ -31,59 +31,57 @@ const SHORT_TASKS: readonly Task[] = [
     patch: (number) => ({ machine: { nodeLabels: { rack: `r${number}` } } }),
   },
   {
+    name: 'a sysctl on two nodes',
+    rounds: 3,
+    words: APPLY,
+    patch: (number) => ({ machine: { sysctls: { 'net.ipv4.tcp_keepalive_time': String(600 + number) } } }),
+    atMost: 0.7,
+  },
+  {
     name: 'a kubelet edit on two nodes',
     rounds: 3,
     words: APPLY,
     patch: (number) => ({ machine: { kubelet: { extraConfig: { containerLogMaxSize: `${20 + number}Mi` } } } }),
   },
 ];
-const API_SERVER_EDITS: Task = {
-  name: 'four edits in a row of a lone API server',
-  rounds: 4,
-  words: APPLY,
-  patch: (number) => ({ cluster: { apiServer: { extraArgs: { 'event-ttl': `${2 + number}h` } } } }),
-};
 /** The spread of two runs of the same program. */
 const NO_SLOWER = 1.1;
 
 export function benchTalosEdits(): Promise<readonly BenchResult[]> {
   const baseline = buildBaseline();
 
-  return onLabCluster((cluster) => measure(new Timer(cluster), baseline), { controlPlanes: 1, workers: 1 });
+  return onLabCluster(
+    (cluster) => measure(new Timer(cluster), baseline),
+    { controlPlanes: 1, workers: 1 },
+    withSameAddresses,
+  );
 }
 
 async function measure(timer: Timer, baseline: Program): Promise<readonly BenchResult[]> {
   const results: BenchResult[] = [];
 
-  for (const task of SHORT_TASKS) {
+  for (const task of TASKS) {
     const own: number[] = [];
-    const former: number[] = [];
+    const previous: number[] = [];
 
     for (let round = 0; round < task.rounds; round += 1) {
-      former.push(await timer.time(baseline, task));
+      previous.push(await timer.time(baseline, task));
       own.push(await timer.time(['ichor'], task));
     }
 
-    results.push(compared(task, [median(own)], [median(former)], NO_SLOWER));
+    results.push(compared(task, median(own), median(previous)));
   }
 
-  // The baseline goes last, since it leaves the controllers in a long back-off.
-  const own = await timer.timeInARow(['ichor'], API_SERVER_EDITS);
-  const former = await timer.timeInARow(baseline, API_SERVER_EDITS);
-
-  return [...results, compared(API_SERVER_EDITS, own, former, 0.5)];
+  return results;
 }
 
-function compared({ name }: Task, own: readonly number[], former: readonly number[], atMost: number): BenchResult {
-  const sum = (times: readonly number[]): number => times.reduce((total, one) => total + one, 0);
-  const seconds = (times: readonly number[]): string => `${times.map((ms) => (ms / 1000).toFixed(1)).join(' + ')} s`;
-
+function compared({ name, atMost = NO_SLOWER }: Task, ownMs: number, previousMs: number): BenchResult {
   return {
     name: `${name}, against ${BASELINE.version}`,
-    value: sum(own) / sum(former),
+    value: ownMs / previousMs,
     unit: 'ratio',
     limit: { atMost },
-    detail: `${seconds(own)}, and ${seconds(former)}`,
+    detail: `${(ownMs / 1000).toFixed(1)} and ${(previousMs / 1000).toFixed(1)} s`,
   };
 }
 
@@ -100,22 +98,11 @@ class Timer {
     this.#file = parse(readFileSync(this.#path, 'utf8'));
   }
 
-  async timeInARow(program: Program, task: Task): Promise<readonly number[]> {
-    const times: number[] = [];
-    while (times.length < task.rounds) times.push(await this.time(program, task));
-
-    return times;
-  }
-
-  /** This checkout must succeed. The baseline may give up on a slow cluster, which only shortens its time. */
   async time(program: Program, task: Task): Promise<number> {
     this.#edit(task);
 
     const start = performance.now();
-    await this.#cluster.output(...program, ...task.words).catch((reason: unknown) => {
-      if (program[0] === 'ichor') throw reason;
-      process.stderr.write(`${BASELINE.version} failed: ${String(reason).slice(-400)}\n`);
-    });
+    await this.#cluster.output(...program, ...task.words);
 
     return performance.now() - start;
   }
@@ -130,19 +117,4 @@ class Timer {
       stringify({ ...this.#file, patches: [...this.#file.patches, ...this.#patches.values()] }),
     );
   }
-}
-
-/** Builds the baseline from this repository's history, once. */
-function buildBaseline(): Program {
-  const folder = resolve('tmp', `ichor-${BASELINE.version}`);
-  const program = join(folder, 'dist/cli/main.cjs');
-
-  if (!existsSync(program)) {
-    mkdirSync(folder, { recursive: true });
-    execFileSync('sh', ['-c', `git archive ${BASELINE.commit} | tar -x -C "$0"`, folder]);
-    execFileSync('npm', ['ci', '--ignore-scripts'], { cwd: folder });
-    execFileSync(process.execPath, ['tools/build.js', '--cli'], { cwd: folder });
-  }
-
-  return [process.execPath, program];
 }
