@@ -2,6 +2,7 @@
  * Stored objects, written by clients or by Talos from a control plane's manifests. Talos only creates missing objects; it never updates or
  * deletes one, even if it is removed from the config (siderolabs/talos k8s/manifest_apply.go).
  */
+import { memoizeByObject } from '../../base/once.ts';
 import { isRecord } from '../../base/record.ts';
 import type { Tree } from '../machine/tree.ts';
 import { textAt, textMapAt, treeAt } from '../machine/tree.ts';
@@ -84,7 +85,16 @@ function withInventoryAnnotation(object: Tree): Tree {
 
 /** The stored objects of a kind, sorted by namespace and name. */
 export function storedObjects(snapshot: ClusterSnapshot, kind: string): readonly KubernetesObject[] {
-  return Object.entries(snapshot.cluster.kubernetes.written)
+  const { written } = snapshot.cluster.kubernetes;
+
+  return listsOf(written).getOrInsertComputed(kind, () => objectsOfKind(written, kind));
+}
+
+/** Each test pod asks for the same lists, and a write replaces `written` as a whole. */
+const listsOf = memoizeByObject((_written: object) => new Map<string, readonly KubernetesObject[]>());
+
+function objectsOfKind(written: Readonly<Record<string, Tree>>, kind: string): readonly KubernetesObject[] {
+  return Object.entries(written)
     .filter(([, object]) => object['kind'] === kind)
     .toSorted(([left], [right]) => (left < right ? -1 : 1))
     .flatMap(([, object]) => {
