@@ -14,6 +14,12 @@ export const CONFIG_RULES = {
     'Correct or remove it.',
     { breaks: ['install', 'config', 'kubernetes'] },
   ],
+  'essential-part-disabled': [
+    'warning',
+    'An argument turns off a controller, an admission plugin or an API that workloads need. The control plane still starts.',
+    'Remove it from the argument.',
+    { breaks: ['install', 'config'] },
+  ],
   'feature-gate-unknown': [
     'warning or notice',
     'This Kubernetes does not know a feature gate, which fails `check`. Or Ichor lacks the list of that minor, and the gate is unchecked.',

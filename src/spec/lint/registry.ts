@@ -32,6 +32,7 @@ import { kernelArgumentRules } from './kernel-arguments.ts';
 import { kubeVipConfigRules, kubeVipRules } from './kube-vip.ts';
 import { kubeletFormRule } from './kubelet-form.ts';
 import { kubernetesImageRule } from './kubernetes-images.ts';
+import { essentialPartRules } from './essential-parts.ts';
 import { kubernetesComponentRules } from './kubernetes-components.ts';
 import { kubeSpanRule } from './kubespan.ts';
 import { machineFileRules } from './machine-files.ts';
@@ -130,6 +131,7 @@ const CONFIG_RULES: readonly ConfigRule[] = [
   gitOpsClusterRule,
   bootstrapRule,
   ...kubernetesComponentRules,
+  ...essentialPartRules,
   kubernetesImageRule,
   inlineManifestRule,
   ...registryRules,

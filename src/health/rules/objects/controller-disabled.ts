@@ -1,9 +1,7 @@
+import { isEssentialController } from '../../../catalog/essential-parts.ts';
 import { onCluster } from '../../search.ts';
 import type { Rule } from '../../rule.ts';
 import { thenApply } from '../../remedy.ts';
-
-const ESSENTIAL =
-  /^(deployment|replicaset|daemonset|statefulset|(cron)?job|endpointslice|namespace|garbagecollector|serviceaccount|nodelifecycle)(controller)?$/;
 
 export const controllerDisabled: Rule = {
   id: 'controller-disabled',
@@ -15,7 +13,7 @@ export const controllerDisabled: Rule = {
   remedy: ["Correct `controllers` in the controller manager's `extraArgs`", thenApply(), '.'],
   find: onCluster(({ kubernetes }) => ({
     evidence: (kubernetes?.disabledControllers ?? []).flatMap((name) =>
-      ESSENTIAL.test(name.replaceAll('-', '')) ? `kube-controller-manager has -${name} in --controllers` : [],
+      isEssentialController(name) ? `kube-controller-manager has -${name} in --controllers` : [],
     ),
   })),
 };
