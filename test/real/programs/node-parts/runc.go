@@ -51,6 +51,9 @@ func confine(spec object) {
 		if mount["type"] == "sysfs" || source == "/sys" {
 			// If it were shared, the cgroups below it would propagate back, and each start of the kubelet would double the node's mounts.
 			mount["options"] = append(without(options, "rw"), "ro", "rprivate")
+		} else if slices.Contains(sharedSettings(), source) {
+			// Cilium's agent mounts /proc/sys/kernel in order to write to it.
+			mount["options"] = append(without(options, "rw"), "ro")
 		} else if strings.TrimSuffix(source, "/") == "/sys/fs/cgroup" {
 			// With cgroup v1 each controller is a mount of its own.
 			mount["options"] = append(without(options, "bind"), "rbind")
