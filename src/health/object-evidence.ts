@@ -98,12 +98,14 @@ export type ProbeResult =
       readonly node: string;
       /** The Nodes whose server pods were called. */
       readonly peers: readonly string[];
-      /** The failed tests: `pod:NODE`, `large:NODE`, `service`, `api`, `dns`, `upstream`, `schedule`, `log` or `pull:REGISTRY`. */
+      /** The failed tests: `pod:NODE`, `large:NODE`, `service`, `api`, `dns`, `upstream`, `outside`, `schedule`, `log` or `pull:REGISTRY`. */
       readonly failed: readonly string[];
       /** The error of a failed test, where it has one. */
       readonly errors?: Readonly<Record<string, string>>;
       /** The registries through which an image was resolved. */
       readonly pulled?: readonly string[];
+      /** The servers that the test `outside` has asked. */
+      readonly nameServers?: readonly string[];
     }
   /** `stuck`: the Node did not run the pod. `untested`: the pod was refused, its image is unusable, or there is no verdict. */
   | {

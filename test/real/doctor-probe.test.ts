@@ -31,6 +31,12 @@ test.skipIf(!canRun).concurrent.each([
   ['a wildcard in a search domain', { WILDCARD: '--address=/lan.test/127.0.0.30' }, ['address']],
   ['a wrong record', { RECORD: '127.0.0.33' }, ['address']],
   ['only pods, if it gets no Service', { SERVICE: '', FILTER: 'ip daddr 127.0.0.2-127.0.0.10 drop' }, ['pod:w-1']],
+  [
+    'nothing if one name server answers',
+    { NAME_SERVERS: '127.0.0.2 127.0.0.10', FILTER: 'ip daddr 127.0.0.2 udp dport 53 drop' },
+    [],
+  ],
+  ['silent name servers', { NAME_SERVERS: '127.0.0.2', FILTER: 'ip daddr 127.0.0.2 udp dport 53 drop' }, ['outside']],
   ['no open port', { CLIENT_SCRIPT: PORTS_SCRIPT }, []],
   ['a filtered port', { CLIENT_SCRIPT: PORTS_SCRIPT, FILTER: 'ip daddr 127.0.0.2 drop' }, ['10250']],
 ])('the client reports %s', async (_, fault, failed) => {

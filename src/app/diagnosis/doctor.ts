@@ -1,4 +1,5 @@
 /** Collects the cluster data that `ichor doctor` diagnoses. Used by both the CLI and the library. */
+import { nameServersOf } from '../../health/pod-probe/probe.ts';
 import { podImages } from '../../addons/pod-images.ts';
 import { messageOf } from '../../base/errors.ts';
 import { withDeadline } from '../../base/system.ts';
@@ -56,6 +57,7 @@ export async function examine(
   const probe = {
     name: `ichor-probe-${Buffer.from(host.random.bytes(4)).toString('hex')}`,
     image: podImages(cluster).test,
+    nameServers: isProbing && hasFile ? nameServersOf(cluster) : [],
     onLeftover: (reason: unknown) =>
       host.say(`The probe's pods could not be removed (${messageOf(reason)}). They expire in five minutes.`),
   };

@@ -33,7 +33,7 @@ export interface GatherOptions {
   /** Receives the secrets in the nodes' configs, for the redactor. */
   readonly onSecrets: (values: readonly string[]) => void;
   /** The settings of the pod network probe. Absent if the probe should not run. */
-  readonly probe?: Pick<Probe, 'name' | 'image' | 'onLeftover'>;
+  readonly probe?: Pick<Probe, 'name' | 'image' | 'nameServers' | 'onLeftover'>;
 }
 
 const PARALLEL = 32;

@@ -3,6 +3,7 @@ import type { ProbeResult } from '../object-evidence.ts';
 import { probeFaults } from './comparison.ts';
 
 const on = (node: string, ...failed: string[]): ProbeResult => ({ kind: 'tested', node, peers: ['a', 'b'], failed });
+const asking = (server: string, ...failed: string[]) => ({ ...on('a', ...failed), nameServers: [server] });
 const notRun = (kind: 'stuck' | 'untested'): ProbeResult => ({ kind, node: 'a', why: 'some reason' });
 
 test.each<[string, ProbeResult[], ProbeResult, string[]]>([
@@ -23,6 +24,10 @@ test.each<[string, ProbeResult[], ProbeResult, string[]]>([
   ['a node that no longer starts pods', [on('a')], notRun('stuck'), ['broke']],
   ['a node that never started pods', [notRun('stuck')], notRun('stuck'), []],
   ['a node that no longer gets the image', [on('a')], notRun('untested'), ['broke']],
+  ['a lost way out of the cluster', [asking('10.0.0.1')], asking('10.0.0.1', 'outside'), ['broke']],
+  ['a way out that was closed before', [asking('10.0.0.1', 'outside')], asking('10.0.0.1', 'outside'), []],
+  ['a new name server that pods may not ask', [asking('10.0.0.1')], asking('10.0.0.2', 'outside'), []],
+  ['a way out that was not tested before', [on('a')], asking('10.0.0.1', 'outside'), []],
 ])('%s', (_, before, after, histories) => {
   expect(probeFaults(before, [after]).map(({ history }) => history)).toEqual(histories);
 });

@@ -1,4 +1,5 @@
 /** Compares the pod probes before and after a run. Pure. */
+import { isDeepStrictEqual } from 'node:util';
 import { groupBy, nodeNames } from '../../base/node-names.ts';
 import type { ProbeResult } from '../object-evidence.ts';
 import { condenseMessage } from '../../observe/symptoms/problem.ts';
@@ -23,6 +24,7 @@ const TESTS: Readonly<Record<string, string>> = {
   dns: 'resolve the names of Services',
   address: "resolve a Service's name to the right address",
   upstream: 'resolve external names',
+  outside: 'reach a host outside the cluster',
   schedule: 'be scheduled',
   log: 'have their logs read',
   pull: 'get images from',
@@ -42,18 +44,32 @@ export function probeFaults(before: readonly ProbeResult[], after: readonly Prob
   return after.flatMap((result): readonly ProbeFault[] => {
     const { node } = result;
     if (result.kind === 'tested')
-      return result.failed.map((test) => ({
-        node,
-        test,
-        history: historyOf(test, node, before),
-        what: describe(test),
-        why: result.errors?.[test],
-      }));
+      return result.failed
+        .filter((test) => test !== 'outside' || hasLostOutside(result, tested))
+        .map((test) => ({
+          node,
+          test,
+          history: historyOf(test, node, before),
+          what: describeTest(test),
+          why: result.errors?.[test],
+        }));
 
     // A node that ran the test before has failed, whatever keeps it from that now.
     const hasStopped = result.open === undefined && tested.some((earlier) => earlier.node === node);
     return hasStopped ? [{ node, test: 'start', history: 'broke', what: 'start', why: result.why }] : [];
   });
+}
+
+type Tested = Extract<ProbeResult, { kind: 'tested' }>;
+
+/** Pods may be kept from the name servers on purpose. So this test fails only on a node whose pods have reached the same servers before. */
+function hasLostOutside({ node, nameServers }: Tested, before: readonly Tested[]): boolean {
+  return before.some(
+    (earlier) =>
+      earlier.node === node &&
+      isDeepStrictEqual(earlier.nameServers, nameServers) &&
+      !earlier.failed.includes('outside'),
+  );
 }
 
 function historyOf(test: string, node: string, all: readonly ProbeResult[]): ProbeFault['history'] {
@@ -84,10 +100,11 @@ export function isTrafficTest(test: string): boolean {
 
 /** True for a failure between two pods, given as `what`. */
 export function isPathFault({ what }: Pick<ProbeFault, 'what'>): boolean {
-  return ['pod', 'large'].some((test) => what.startsWith(describe(test)));
+  return ['pod', 'large'].some((test) => what.startsWith(describeTest(test)));
 }
 
-function describe(test: string): string {
+/** Says what pods cannot do if this test fails. */
+export function describeTest(test: string): string {
   const [kind = '', ...peer] = test.split(':');
   return [TESTS[kind] ?? kind, peer.join(':')].join(' ').trim();
 }

@@ -7,7 +7,7 @@ import type { ObjectServer } from '../../kubernetes/port.ts';
 import { getRecord, putRecord, RECORDS, removeRecord } from '../../kubernetes/records.ts';
 import { textAt } from '../../talos/effective/accessors.ts';
 import type { ProbeResult } from '../object-evidence.ts';
-import { isPathFault, probeFaults, type ProbeFault } from './comparison.ts';
+import { describeTest, isPathFault, type ProbeFault } from './comparison.ts';
 
 /** What pods on a Node could not do. */
 export interface FailedTest {
@@ -96,7 +96,9 @@ export async function forgetPassedTests(
 
 export function stillFailing(recorded: readonly FailedTest[], results: readonly ProbeResult[]): readonly FailedTest[] {
   const tested = new Set(results.flatMap(({ kind, node }) => (kind === 'tested' ? node : [])));
-  const faults = probeFaults([], results);
+  const faults = results.flatMap((result) =>
+    result.kind === 'tested' ? result.failed.map((test) => ({ node: result.node, what: describeTest(test) })) : [],
+  );
 
   return recorded.filter((test) => !tested.has(test.node) || faults.some((fault) => isSameTest(fault, test)));
 }

@@ -46,6 +46,8 @@ export interface Targets {
   readonly peers: readonly { readonly node: string; readonly ip: string }[];
   /** Without it, only the peers are called. */
   readonly serviceIp: string | undefined;
+  /** The nodes' name servers, which the pod asks directly. */
+  readonly nameServers?: readonly string[];
   /** The pod is left to the scheduler, which may choose only its node. */
   readonly isScheduled?: boolean;
 }
@@ -54,13 +56,14 @@ export function clientPod(
   { name, image }: ProbeSpec,
   nodeName: string,
   index: number,
-  { peers, serviceIp, isScheduled = false }: Targets,
+  { peers, serviceIp, nameServers = [], isScheduled = false }: Targets,
 ): Manifest {
   const env = [
     { name: 'PEERS', value: peers.map(({ node, ip }) => `${node}=${urlOf(ip)}`).join(' ') },
     { name: 'SERVICE', value: serviceIp === undefined ? '' : urlOf(serviceIp) },
     { name: 'ADDRESS', value: serviceIp ?? '' },
     { name: 'NAME', value: `${name}.${RECORD_NAMESPACE}` },
+    { name: 'NAME_SERVERS', value: nameServers.join(' ') },
   ];
   const nodeSelectorTerms = [{ matchFields: [{ key: 'metadata.name', operator: 'In', values: [nodeName] }] }];
   const affinity = { nodeAffinity: { requiredDuringSchedulingIgnoredDuringExecution: { nodeSelectorTerms } } };
@@ -151,6 +154,9 @@ const SCRIPT_END = `wait
  *
  * `rightly` tries the search domains before the Service's full name, as an application's resolver does, and demands that the first answer has
  * the Service's address. A wildcard record in a search domain fails that. The script never connects to such an address.
+ *
+ * `outside` shows that a pod's own packets leave the cluster and are answered. Ordinary lookups do not, since the node's resolver forwards
+ * them. Any answer of any name server passes. A cluster may forbid this traffic, so the test gives up sooner than the others.
  */
 export const CLIENT_SCRIPT: string = `${SCRIPT_START}
 get() { timeout 4 wget -q -Y off -O /dev/null "$1"; }
@@ -166,6 +172,13 @@ rightly() {
   done
   return 0
 }
+outside() {
+  for server in $NAME_SERVERS $NAME_SERVERS; do
+    timeout 2 nslookup "$HOSTNAME.invalid." "$server" 2>&1 | grep -q "can't find\\|^Name:" && return
+  done
+  echo "failed outside" >> failures
+}
+[ -z "$NAME_SERVERS" ] || outside &
 for peer in $PEERS; do
   { try "pod:\${peer%%=*}" get "\${peer#*=}/small" && try "large:\${peer%%=*}" get "\${peer#*=}/large"; } &
 done

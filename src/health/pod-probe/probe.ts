@@ -2,6 +2,8 @@
  * The pod probe does what an application does. On each node a server pod starts, and the scheduler places a client, which calls its peers and
  * a new Service, and looks that Service up by name. The server's log is read through the API server.
  */
+import { configOf } from '../../render/configured.ts';
+import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import { listAt, textAt } from '../../talos/effective/accessors.ts';
 import type { ProbeResult } from '../object-evidence.ts';
 import { forgetPassedTests } from './failure-record.ts';
@@ -32,6 +34,17 @@ export interface Probe extends ProbeSetting {
   /** Reads a pod's log through the API server. Without it, that is not tested. */
   readonly podLog?: KubernetesSession['podLog'];
   readonly pulls?: readonly PullTest[];
+  /** Hosts outside the cluster that are known to answer the nodes. Without any, traffic that leaves the cluster is not tested. */
+  readonly nameServers?: readonly string[];
+}
+
+const MAX_NAME_SERVERS = 2;
+
+/** The first name servers in the machine config of a control plane. Those from DHCP are not among them. */
+export function nameServersOf(cluster: Cluster): readonly string[] {
+  const [plane] = controlPlanes(cluster);
+
+  return (plane && configOf(cluster, plane))?.nameservers.slice(0, MAX_NAME_SERVERS) ?? [];
 }
 
 /** Returns a result for each node, and forgets the recorded failures that have ended. Rejects only when aborted. */
@@ -56,8 +69,14 @@ async function runNetworkTests(probe: Probe, objects: ProbeObjects): Promise<rea
   );
   const serving = servers.filter(isServing).map((pod) => ({ node: nodeOf(pod), ip: ipOf(pod) }));
   const pullTests = (probe.pulls ?? []).filter(({ node }) => serving.some((server) => server.node === node));
+  const nameServers = probe.isOnlyForPods === true ? [] : (probe.nameServers ?? []);
   const clientOf = (index: number, isScheduled: boolean): Manifest =>
-    clientPod(probe, serving[index]?.node ?? '', index, { peers: peersOf(serving, index), serviceIp, isScheduled });
+    clientPod(probe, serving[index]?.node ?? '', index, {
+      peers: peersOf(serving, index),
+      serviceIp,
+      nameServers,
+      isScheduled,
+    });
 
   const running = [
     runClients(probe, objects, serving.length, clientOf),
@@ -91,6 +110,7 @@ async function runNetworkTests(probe: Probe, objects: ProbeObjects): Promise<rea
         failed: [...failuresOf(pod), ...(isIgnored ? ['schedule'] : []), ...Object.keys(errors)],
         errors: Object.keys(errors).length > 0 ? errors : undefined,
         pulled: pulled.length > 0 ? pulled : undefined,
+        nameServers: nameServers.length > 0 ? nameServers : undefined,
       };
     }),
   ];

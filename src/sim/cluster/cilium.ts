@@ -11,6 +11,7 @@ import { remoteManifests } from './remote-manifests.ts';
 const VERSION = 'simulated/cilium-version';
 const CRASHES = 'simulated/crashes';
 const LACKS_ROUTES = 'simulated/lacks-routes';
+const LACKS_MASQUERADING = 'simulated/lacks-masquerading';
 
 /** Helm's error for these values, if there is one. */
 export function ciliumChartError(turn: Turn, values: Tree): string | undefined {
@@ -69,7 +70,19 @@ export function ciliumAnnotations(version: string | undefined, values: Tree): Tr
     !isOn(values, 'autoDirectNodeRoutes') &&
     !isOn(values, 'bgpControlPlane.enabled');
 
-  return { [VERSION]: version, ...(crashes && { [CRASHES]: 'true' }), ...(lacksRoutes && { [LACKS_ROUTES]: 'true' }) };
+  const lacksMasquerading = !isOn(values, 'enableIPv4Masquerade', true) && !isOn(values, 'bgpControlPlane.enabled');
+
+  return {
+    [VERSION]: version,
+    ...(crashes && { [CRASHES]: 'true' }),
+    ...(lacksRoutes && { [LACKS_ROUTES]: 'true' }),
+    ...(lacksMasquerading && { [LACKS_MASQUERADING]: 'true' }),
+  };
+}
+
+/** True if packets leave the cluster with their pod's address, to which the simulated router has no route. */
+export function ciliumLacksMasquerading(daemonSet: Tree): boolean {
+  return textAt(daemonSet, 'metadata', 'annotations', LACKS_MASQUERADING) !== undefined;
 }
 
 /** True if the agents are ready, and no node has a route to the pods of another. */

@@ -8,12 +8,12 @@ import { storedObjects } from './manifests.ts';
 import { hasLostResolver } from './pod-resolver.ts';
 import type { ClusterSnapshot, KubernetesObject } from './objects.ts';
 import { pullProblem } from '../machine/pull-problem.ts';
-import { ciliumLacksRoutes } from './cilium.ts';
+import { ciliumLacksMasquerading, ciliumLacksRoutes } from './cilium.ts';
 
 /** Returns an empty status if the pod is not a probe or the probe passes. */
 export function probeStatus(snapshot: ClusterSnapshot, pod: KubernetesObject): Tree {
   if (pod.metadata.labels?.['ichor.dev/probe'] === undefined) return {};
-  const failed = [...failedPeers(snapshot, pod), ...failedServices(snapshot, pod), ...failedPorts(snapshot, pod)];
+  const failed = [failedPeers, failedServices, failedOutside, failedPorts].flatMap((test) => test(snapshot, pod));
   const message = failed.map((test) => `failed ${test}\n`).join('');
   return message === ''
     ? {}
@@ -66,6 +66,12 @@ function failedServices(snapshot: ClusterSnapshot, pod: KubernetesObject): reado
     ...(hasProxy ? [] : ['service']),
     ...(hasServer && isDnsAddressServed(snapshot, machine) ? upstream : ['dns']),
   ];
+}
+
+function failedOutside(snapshot: ClusterSnapshot, pod: KubernetesObject): readonly string[] {
+  const isAsked = wordsOf(pod, 'NAME_SERVERS').length > 0;
+
+  return isAsked && storedObjects(snapshot, 'DaemonSet').some(ciliumLacksMasquerading) ? ['outside'] : [];
 }
 
 /** A node sends from its Node's first address. A pod that calls its own node is not masqueraded, and sends from that Node's pod range. */

@@ -41,6 +41,15 @@ const NO_ROUTES = { values: NATIVE, more: '', cause: /cannot reach a pod on/, na
 test.each([
   ['missing routes', NO_ROUTES],
   ['missing routes before another add-on', { ...NO_ROUTES, more: 'features: { local-path: { install: true } }\n' }],
+  [
+    'a lost way out',
+    {
+      values: { enableIPv4Masquerade: false },
+      more: '',
+      cause: /a host outside the cluster/,
+      name: '`enableIPv4Masquerade`',
+    },
+  ],
   ['crashing agents', { values: CRASHING, more: ACCEPT, cause: /keeps crashing/, name: '`autoDirectNodeRoutes`' }],
 ])('values that cause %s are reverted', async (_, { values, more, cause, name }) => {
   const world = await worldWith(fileWith(values, { more }));

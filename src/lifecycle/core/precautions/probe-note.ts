@@ -13,7 +13,13 @@ import type { ProbeMemory } from '../step/step-context.ts';
 
 const NOTE = 'pod-probe.json';
 const texts = z.array(z.string());
-const TESTED = z.object({ kind: z.literal('tested'), node: z.string(), peers: texts, failed: texts });
+const TESTED = z.object({
+  kind: z.literal('tested'),
+  node: z.string(),
+  peers: texts,
+  failed: texts,
+  nameServers: texts.optional(),
+});
 const NOT_RUN = z.object({ kind: z.enum(['stuck', 'untested']), node: z.string(), why: z.string() });
 const NOTE_FORM = z.object({
   v: z.literal(1),

@@ -1,7 +1,7 @@
 /** Provides what a step needs to start the pods of a probe. */
 import { podImages } from '../../../addons/index.ts';
 import { messageOf } from '../../../base/errors.ts';
-import type { Probe } from '../../../health/pod-probe/probe.ts';
+import { nameServersOf, type Probe } from '../../../health/pod-probe/probe.ts';
 import { valueOf, type KubernetesNodeObservation, type Observation } from '../../../observe/facts/observation.ts';
 import type { StepContext } from './step-context.ts';
 
@@ -17,6 +17,7 @@ export function probeSetting(context: StepContext): Omit<Probe, 'nodes'> | undef
     server && {
       name,
       image: podImages(cluster).test,
+      nameServers: nameServersOf(cluster),
       server,
       podLog: context.kubernetes?.()?.podLog,
       clock,
