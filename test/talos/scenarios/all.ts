@@ -90,7 +90,7 @@ import { argoCd } from '../argocd/argocd.ts';
 import { revertBeforeUpgrade } from './revert-before-upgrade.ts';
 import { moreRevertsOfThree, revertsAlone, revertsOfThree } from './reverts.ts';
 import { copiedFolder, killedRestore, vipFirst } from './safe-defaults.ts';
-import { fatalMistakes, furtherMistakes, knownMistakes, workloadMistakes } from './silent-breaks.ts';
+import { fatalMistakes, furtherMistakes, knownMistakes } from './silent-breaks.ts';
 import { warnedEdits } from './warned-edits.ts';
 import { soundEdits, soundEtcdEdit } from './sound-edits.ts';
 import { loneControlPlane } from './lone-control-plane.ts';
@@ -193,7 +193,6 @@ export const SCENARIOS: readonly Scenario[] = [
   warnedEdits,
   refusedEdits,
   outsideBreaks,
-  workloadMistakes,
   removedSettings,
   furtherMistakes,
   soundEdits,
@@ -295,7 +294,7 @@ export function scenariosNamed(words: readonly string[]): readonly Scenario[] {
     ['cilium', SCENARIOS.filter(({ on }) => on.cilium !== undefined)],
     [
       'controllers',
-      SCENARIOS.filter(({ name, on }) => Boolean(on.hasControllers) && !on.cilium && name !== argoCd.name),
+      SCENARIOS.filter(({ name, on }) => Boolean(on.hasControllers) && name !== argoCd.name),
     ],
   ]);
   const names = words.flatMap((word) => groups.get(word)?.map(({ name }) => name) ?? word);

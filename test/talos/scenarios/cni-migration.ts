@@ -29,7 +29,7 @@ export const cniMigration: Scenario = {
 export const ciliumMigration: Scenario = {
   name: 'cilium-migration',
   title: 'the real Cilium replaces flannel and kube-proxy, also if the run is killed between two reboots',
-  on: { controlPlanes: 1, workers: 1, hasControllers: 'without-flux', cilium: {} },
+  on: { controlPlanes: 1, workers: 1, cilium: {} },
   isRealOnly: true,
   async run(lab) {
     await migrate(lab, ciliumNetwork(CILIUM_VERSIONS.newer));

@@ -57,19 +57,12 @@ const FATAL_MISTAKES: Readonly<Record<string, Edit>> = {
   removedPlugin: flag('apiServer', 'enable-admission-plugins', 'PodSecurityPolicy'),
 };
 
-/** Pods that are created directly still start, but those of an application do not, or cannot work. */
-const WORKLOAD_MISTAKES: Readonly<Record<string, Edit>> = {
-  noReplicaSets: flag('controllerManager', 'controllers', '*,tokencleaner,-replicaset'),
-  noTokens: flag('apiServer', 'disable-admission-plugins', 'ServiceAccount'),
-};
-
 /** These break nothing in the lab, so they may stay if the witness application agrees. */
 const HARMLESS: ReadonlySet<string> = new Set(['noForwarding', 'tooManyFiles']);
 
 export const knownMistakes = healingScenario('silent-breaks', KNOWN_MISTAKES);
 export const furtherMistakes = healingScenario('silent-breaks-more', FURTHER_MISTAKES);
 export const fatalMistakes = healingScenario('fatal-breaks', FATAL_MISTAKES);
-export const workloadMistakes = healingScenario('workload-breaks', WORKLOAD_MISTAKES);
 
 /** Goes on after an edit that did not heal, so that one run gives the result of each. */
 function healingScenario(name: string, edits: Readonly<Record<string, Edit>>): Scenario {

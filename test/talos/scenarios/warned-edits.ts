@@ -3,6 +3,7 @@ import { expect } from 'vitest';
 import type { ClusterFile } from '../cluster/site.ts';
 import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
+import { flag } from './config-edits.ts';
 import { kubectl } from './doctor.ts';
 
 function podSecurity(enforce: string, namespaces: readonly string[]): object {
@@ -43,6 +44,12 @@ export const warnedEdits: Scenario = {
       .toMatch(/no node takes a new pod of [^[]*shop\/web/);
     expect.soft(await planOf(kubelet({ extraArgs: { 'cloud-provider': 'external' } }))).toContain('cloud-controller-m');
     expect.soft(await planOf((file) => (file['certSANs'] = ['other.lab.test']))).toContain('loses k8s.lab.test');
+
+    for (const { patch } of [
+      flag('controllerManager', 'controllers', '*,tokencleaner,-replicaset'),
+      flag('apiServer', 'disable-admission-plugins', 'ServiceAccount'),
+    ])
+      expect.soft(await planOf((file) => file.patches.push(patch))).toContain('[essential-part-disabled]');
 
     // The namespace loses its exemption, and the level rises.
     lab.edit(({ patches }) => patches.splice(-1, 1, podSecurity('restricted', [])), base);
