@@ -1,5 +1,7 @@
 /** Removes a departed node's etcd member and its Kubernetes Node. */
 import { IchorError } from '../../../base/errors.ts';
+import type { ObjectServer } from '../../../kubernetes/port.ts';
+import { listAt, textAt } from '../../../talos/effective/accessors.ts';
 import { openNode } from '../../core/step/change-node.ts';
 import type { ActionOutcome, StepContext } from '../../core/step/step-context.ts';
 import { nodeIn, valueOf, type EtcdMember, type Observation } from '../../../observe/facts/observation.ts';
@@ -105,5 +107,22 @@ async function removeFromKubernetes(step: DeleteStep, { kubernetes, signal }: St
   if (uid === '') throw new IchorError('failed', `the Node ${place.name} has no UID`);
 
   await objects.remove(place, uid, { signal });
+
+  // Kubernetes deletes these pods itself within a minute or two, so a failure only delays that.
+  if (step.args.isRenewed !== true)
+    await deleteDaemonPods(objects, place.name, signal).catch(() => signal.throwIfAborted());
+
   return { kind: 'accepted' };
+}
+
+/** A DaemonSet counts a deleted Node until its pod there changes. Meanwhile `status` would call the CNI not ready. */
+async function deleteDaemonPods(objects: ObjectServer, node: string, signal: AbortSignal): Promise<void> {
+  const pods = { apiVersion: 'v1', plural: 'pods' };
+
+  for (const pod of await objects.list({ ...pods, fieldSelector: `spec.nodeName=${node}` }, { signal })) {
+    const { name, namespace, uid } = pod.metadata;
+    const isDaemon = listAt(pod, 'metadata', 'ownerReferences').some((owner) => textAt(owner, 'kind') === 'DaemonSet');
+
+    if (isDaemon) await objects.remove({ ...pods, name, namespace }, uid, { signal });
+  }
 }
