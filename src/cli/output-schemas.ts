@@ -76,6 +76,7 @@ const status = z.looseObject({
   conditions: z.array(condition),
   causes: z.array(cause).optional(),
   unread: texts.optional(),
+  notChecked: texts.optional(),
   applications: z.array(z.looseObject({ name: text, url: text.optional(), unready: text.optional() })).optional(),
   backups: z
     .looseObject({

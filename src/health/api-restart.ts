@@ -1,8 +1,9 @@
 /** Recognises the minutes after a change has replaced an API server, in which its clients reconnect and elect their leaders again. */
 import type { KubernetesSession } from '../kubernetes/port.ts';
-import { textAt } from '../talos/effective/accessors.ts';
 import type { NodeEvidence } from './evidence.ts';
 import { crashesOf, isUp } from './search.ts';
+import { listKind } from '../kubernetes/kinds/kind.ts';
+import { LEASES } from '../kubernetes/kinds/cluster.ts';
 
 /** On a single node, the controllers were seen to stay away for over two minutes. */
 export const RECOVERY_MS: number = 3 * 60_000;
@@ -29,9 +30,8 @@ export async function readLeaderless(
   at: number,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const place = { apiVersion: 'coordination.k8s.io/v1', plural: 'leases', namespace: 'kube-system' };
-  return (await objects.list(place, { signal }))
+  return (await listKind(objects, LEASES, { signal }, { namespace: 'kube-system' }))
     .filter(({ metadata }) => /^kube-(scheduler|controller-manager)$/.test(metadata.name))
-    .filter((lease) => at - Date.parse(textAt(lease, 'spec', 'renewTime') ?? '') > LEASE_MS)
+    .filter(({ spec: { renewTime } }) => renewTime > 0 && at - renewTime > LEASE_MS)
     .map(({ metadata }) => metadata.name);
 }

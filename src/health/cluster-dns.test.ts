@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
 import { evidenceWith, kube } from '../../test/support/doctor-evidence.ts';
-import { EMPTY_KUBERNETES } from '../../test/support/empty-kubernetes.ts';
 import { smallCluster } from '../../test/support/small-cluster.ts';
 import type { KubernetesSession } from '../kubernetes/port.ts';
 import { coreDns } from './conditions/coredns.ts';
 import { diagnose } from './diagnose.ts';
 import { readSystemWorkloads } from './gather/system-workloads.ts';
+import { sourceOf, sessionListing } from '../../test/support/kubernetes-source.ts';
 
 const dns = { addresses: ['10.96.0.53'], serviceRanges: ['10.96.0.0/12'], isOfTalos: false };
 const { signal } = new AbortController();
@@ -24,9 +24,8 @@ function sessionWith(clusterIP: string, ready: number, readyCoreDns: number): Ku
     services: [{ metadata: { namespace: 'net', name: 'resolver' }, spec: { clusterIP, selector: { app: 'unbound' } } }],
   };
   return {
-    ...EMPTY_KUBERNETES,
+    ...sessionListing(lists),
     deployments: async () => [{ name: 'coredns', labels: {}, desired: 1, ready: readyCoreDns }],
-    objects: { ...EMPTY_KUBERNETES.objects, list: async ({ plural }) => (lists[plural] ?? []) as never },
   };
 }
 
@@ -49,10 +48,7 @@ test.each([
     dns,
     signal,
   });
-  const read = await readSystemWorkloads(
-    { session, now: 0, signal, onUnread: (_, reason) => expect.fail(String(reason)) },
-    dns,
-  );
+  const read = await readSystemWorkloads(sourceOf(session), dns);
 
   expect(verdict.state).toBe(state);
   expect(diagnose(evidenceWith(kube(read))).flatMap((cause) => cause.evidence)).toEqual(evidence);

@@ -1,16 +1,16 @@
 /** Finds the workloads behind the cluster's DNS, which is the Service at the kubelet's `clusterDNS`, under any name. */
-import { isDnsServer, listWorkloads } from '../kubernetes/addons/observe.ts';
+import { isDnsServer } from '../kubernetes/addons/observe.ts';
 import { selects } from '../kubernetes/label-selector.ts';
-import type { LiveObject, ObjectServer } from '../kubernetes/port.ts';
+import type { ObjectServer } from '../kubernetes/port.ts';
 import { isInServiceRange, type ClusterDns } from '../spec/cluster-dns.ts';
-import { mapAt, textAt, textsAt } from '../talos/effective/accessors.ts';
+import { listingOnce, type ListOnce } from '../kubernetes/kinds/kind.ts';
+import { SERVICES, type Service } from '../kubernetes/kinds/services.ts';
+import { allWorkloads, type WorkloadObject } from '../kubernetes/kinds/workloads.ts';
 
 export interface DnsServers {
-  /** The workloads of all namespaces. */
-  readonly workloads: readonly LiveObject[];
-  readonly servers: readonly LiveObject[];
+  readonly servers: readonly WorkloadObject[];
   /** The Service that pods ask, unless it is Talos' own. */
-  readonly service?: LiveObject;
+  readonly service?: Service;
   /** The address that pods ask, if no Service has it. */
   readonly unserved?: string;
 }
@@ -20,36 +20,31 @@ export function isOwnService(dns: ClusterDns | undefined): dns is ClusterDns {
   return dns !== undefined && !dns.isOfTalos && dns.addresses.every((ip) => isInServiceRange(ip, dns));
 }
 
-export async function readDnsServers(
+export function readDnsServers(
   objects: ObjectServer,
   dns: ClusterDns | undefined,
   signal: AbortSignal,
 ): Promise<DnsServers> {
-  const [workloads, services] = await Promise.all([
-    listWorkloads(objects, { signal }),
-    isOwnService(dns) ? objects.list({ apiVersion: 'v1', plural: 'services' }, { signal }) : [],
-  ]);
-  if (!isOwnService(dns)) return { workloads, servers: workloads.filter(isDnsServer) };
-
-  const service = services.find(({ spec }) =>
-    [textAt(spec, 'clusterIP') ?? '', ...textsAt(spec, 'clusterIPs')].some((ip) => dns.addresses.includes(ip)),
-  );
-  if (service === undefined) return { workloads, servers: [], unserved: dns.addresses.join(', ') };
-
-  return { workloads, service, servers: workloads.filter((workload) => isBehind(service, workload)) };
+  return findDnsServers(listingOnce(objects, { signal }), dns);
 }
 
-function isBehind(service: LiveObject, workload: LiveObject): boolean {
-  const matchLabels = mapAt(service, 'spec', 'selector');
-  const labels = Object.entries(mapAt(workload, 'spec', 'template', 'metadata', 'labels'));
-  const metadata = {
-    ...workload.metadata,
-    labels: Object.fromEntries(labels.map(([key, value]) => [key, String(value)])),
-  };
+/** As `readDnsServers`, for a caller that shares its lists. */
+export async function findDnsServers(list: ListOnce, dns: ClusterDns | undefined): Promise<DnsServers> {
+  const [workloads, services] = await Promise.all([allWorkloads(list), isOwnService(dns) ? list(SERVICES) : []]);
+  if (!isOwnService(dns)) return { servers: workloads.filter(isDnsServer) };
 
+  const service = services.find(({ spec }) =>
+    [spec.clusterIP, ...spec.clusterIPs].some((ip) => dns.addresses.includes(ip)),
+  );
+  if (service === undefined) return { servers: [], unserved: dns.addresses.join(', ') };
+
+  return { service, servers: workloads.filter((workload) => isBehind(service, workload)) };
+}
+
+function isBehind({ metadata, spec: { selector } }: Service, workload: WorkloadObject): boolean {
   return (
-    Object.keys(matchLabels).length > 0 &&
-    workload.metadata.namespace === service.metadata.namespace &&
-    selects({ matchLabels }, { ...workload, metadata })
+    Object.keys(selector).length > 0 &&
+    workload.metadata.namespace === metadata.namespace &&
+    selects({ matchLabels: selector }, { metadata: { labels: workload.spec.template.metadata?.labels } })
   );
 }

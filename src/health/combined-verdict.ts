@@ -25,6 +25,7 @@ export function combineNodeAnswers(
     return {
       ...failed(withMore(first, lines.length), all),
       nodes: problems.map(({ node }) => node),
+      reasons: Object.fromEntries(problems.map(({ node, problem }) => [node, problem])),
       ...unreadNodesOf(answers),
     };
 

@@ -22,9 +22,11 @@ export interface Condition {
   readonly evidence: readonly string[];
   /** The nodes on which the condition is not met; empty if it does not judge single nodes. Absent if not recorded. */
   readonly nodes?: readonly string[];
+  /** Why the condition is not met on each of `nodes`. Where it is absent, `message` says why. */
+  readonly reasons?: Readonly<Record<string, string>>;
   /** Those of `nodes` that answer, and on which the check could not read what it needs. */
   readonly unreadNodes?: readonly string[];
-  /** The check has failed because a request to Kubernetes has. */
+  /** The check could not read what it needs from Kubernetes. A run keeps waiting for it, and its result is unknown. */
   readonly isUnread?: true;
   /** The nodes that have the very problem that `message` and `hint` describe. */
   readonly explainedNodes?: readonly string[];

@@ -1,14 +1,13 @@
 /** Turns evidence into causes: runs every rule, groups consequences under their cause, and ranks the causes. Pure. */
 import type { CureRequest, Evidence } from './evidence.ts';
 import {
-  matcherOf,
   COMPONENTS,
+  isError,
   type FailureScope,
   type Rule,
   type Severity,
   type Problem,
   type RuleDetection,
-  isError,
 } from './rule.ts';
 import { isMessageOf, withOtherCauses } from './messages/match.ts';
 import { RULES } from './rules/all.ts';
@@ -21,8 +20,8 @@ import { cureKey } from './origin/undo.ts';
 import { MAY_BE_EDIT, mayBeEdit } from './possible-edits.ts';
 import { isRepeatedFinding } from './rules/upkeep/plan-finding.ts';
 import { withAccess } from './without-file/commands.ts';
-import { rulesWithoutFile } from './without-file/rules.ts';
 import { crashLoopText } from '../observe/symptoms/problem.ts';
+import { applicableRules, detectionsOf } from './judge.ts';
 
 export interface Fault {
   readonly rule: string;
@@ -139,12 +138,8 @@ function problemsAmong(roots: Roots): readonly Problem[] {
 
 /** Maps each fault to its cause, or to itself. The faults are in boot order. */
 function findRoots(evidence: Evidence, rules: readonly Rule[]): Roots {
-  const read = new Set<string>(evidence.sources);
-  const all = (evidence.accessFlags === undefined ? rules : rulesWithoutFile(rules))
-    .filter(({ reads = [] }) => reads.every((source) => read.has(source)))
-    .flatMap((rule) =>
-      (rule.find?.(evidence, matcherOf(rule)) ?? []).map((detection): RuleDetection => ({ ...detection, rule })),
-    )
+  const all = applicableRules(evidence, rules)
+    .flatMap((rule) => detectionsOf(rule, evidence).map((detection): RuleDetection => ({ ...detection, rule })))
     .toSorted((left, right) => rankOf(left) - rankOf(right));
   const hidden = new Set(all.flatMap(({ hides = [] }) => hides));
   const found = all.filter(

@@ -2,8 +2,11 @@
 import { schedulingNode } from '../kubernetes/drain/load.ts';
 import { mayRunOn } from '../kubernetes/drain/placement.ts';
 import { placedPod } from '../kubernetes/drain/pods.ts';
-import type { KubernetesNode, LiveObject, ObjectServer } from '../kubernetes/port.ts';
-import { mapAt } from '../talos/effective/accessors.ts';
+import type { KubernetesNode, ObjectServer } from '../kubernetes/port.ts';
+import { PODS, isActive } from '../kubernetes/kinds/pods.ts';
+import { listKind } from '../kubernetes/kinds/kind.ts';
+import type { WorkloadObject } from '../kubernetes/kinds/workloads.ts';
+import { selectorText } from '../kubernetes/label-selector.ts';
 
 export interface DnsPod {
   readonly name: string;
@@ -24,29 +27,27 @@ export interface DnsPlacement {
 /** Undefined unless one Deployment among `servers` is clearly the cluster's DNS. */
 export async function readDnsPlacement(
   objects: ObjectServer,
-  servers: readonly LiveObject[],
+  servers: readonly WorkloadObject[],
   nodes: readonly KubernetesNode[],
   signal: AbortSignal,
 ): Promise<DnsPlacement | undefined> {
   const [server, second] = servers.filter(
     ({ kind, metadata }) =>
-      kind === 'Deployment' && (servers.length === 1 || metadata.labels?.['k8s-app'] === 'kube-dns'),
+      kind === 'Deployment' && (servers.length === 1 || metadata.labels['k8s-app'] === 'kube-dns'),
   );
   if (server === undefined || second !== undefined) return undefined;
 
   const { name: deployment, namespace = 'default' } = server.metadata;
-  const labelSelector = Object.entries(mapAt(server, 'spec', 'selector', 'matchLabels'))
-    .map(([key, value]) => `${key}=${String(value)}`)
-    .join(',');
-  const listed = await objects.list({ apiVersion: 'v1', plural: 'pods', namespace, labelSelector }, { signal });
-  const live = listed.filter((pod) => {
-    const { controller, endsBy, phase } = placedPod(pod);
-    return controller?.name === deployment && endsBy === undefined && phase !== 'Failed' && phase !== 'Succeeded';
-  });
-  const pods = live.map(placedPod).map(({ name, uid, node, isReady }) => ({ name, uid, node, isReady }));
+  const labelSelector = selectorText(server.spec.selector.matchLabels);
+  const listed = await listKind(objects, PODS, { signal }, { namespace, labelSelector });
+  const live = listed
+    .filter(isActive)
+    .map(placedPod)
+    .filter(({ controller }) => controller?.name === deployment);
+  const pods = live.map(({ name, uid, node, isReady }) => ({ name, uid, node, isReady }));
   const free = nodes
     .map(schedulingNode)
-    .filter((one) => one.isOpen && live.map(placedPod).every((pod) => pod.node !== one.name && mayRunOn(pod, one)));
+    .filter((one) => one.isOpen && live.every((pod) => pod.node !== one.name && mayRunOn(pod, one)));
 
   return { namespace, pods, freeNodes: free.map(({ name }) => name) };
 }

@@ -22,7 +22,7 @@ import type { PendingEdits } from './pending-edits.ts';
 import type { SecondArgoCd } from '../kubernetes/addons/second-argocd.ts';
 import type { BackupSummary, NodeLocalClaim } from './gather/protection.ts';
 
-export interface Evidence {
+export interface Evidence extends Partial<ClusterFacts> {
   readonly v: 1;
   readonly cluster: string;
   /** Milliseconds since the epoch, by this computer's clock. */
@@ -39,22 +39,8 @@ export interface Evidence {
   readonly pending?: PendingEdits;
   /** The nodes that got all of the file's settings from this computer, by its own record. Read only while Kubernetes does not answer. */
   readonly sentFromHere?: readonly string[];
-  /** Descriptions of the work that earlier runs left unfinished. */
-  readonly leftovers?: readonly string[];
-  /** The workloads that a restore has stopped, and not started again. */
-  readonly stoppedWorkloads?: readonly string[];
-  /** The nodes that still have pods on flannel. Present only during a migration. */
-  readonly nodesOnFlannel?: readonly string[];
   /** When `ichor apply` would upgrade Kubernetes: now, or in a maintenance window. Absent if it would not upgrade. */
-  readonly kubernetesUpgrade?: 'now' | 'window';
-  /** The controllers in the cluster that also upgrade it. */
-  readonly versionOwners?: readonly VersionOwner[];
-  /** Present only if the cluster file has `backup`. */
-  readonly backups?: BackupEvidence;
-  /** Present only if the cluster file has the feature `volume-backup`. */
-  readonly volumeBackups?: VolumeBackupEvidence;
-  /** Read only for the summary, or while a node does not answer. */
-  readonly localClaims?: readonly NodeLocalClaim[];
+  readonly kubernetesUpgrade?: 'now' | 'window' | undefined;
   readonly backupSummary?: BackupSummary;
   /** A listing of backups has run out of time. */
   readonly isStoreSlow?: boolean;
@@ -65,20 +51,15 @@ export interface Evidence {
   /** Absent while no API server answers. */
   readonly kubernetes?: KubernetesEvidence;
   /** Why no API server answers. */
-  readonly whyNoKubernetes?: string;
-  /** The objects of Talos' built-in manifests that the cluster lacks. */
-  readonly missingObjects?: readonly MissingObject[];
+  readonly whyNoKubernetes?: string | undefined;
   /** The objects of add-ons that somebody has deleted or edited, and the edited ones of Talos' manifests if they may cause a fault. */
   readonly changedObjects?: readonly ChangedObject[];
   /** The nodes whose maintenance window is closed. */
   readonly closedWindows?: readonly string[];
   /** The unreachable nodes whose STATE volume opens only with a TPM or a KMS. Talos starts no API while it is locked. */
-  readonly sealedNodes?: readonly string[];
-  /** The CNI agents that run, in any namespace. */
-  readonly networkAgents?: readonly { readonly product: string; readonly object: string; readonly isIchors: boolean }[];
+  readonly sealedNodes?: readonly string[] | undefined;
   /** What the CNI that Ichor installs sends between the nodes, such as `UDP 8472`. Empty if it routes without a tunnel. */
-  readonly cniTunnels?: readonly string[];
-  readonly secondArgoCds?: readonly SecondArgoCd[];
+  readonly cniTunnels?: readonly string[] | undefined;
   /** The items of the bootstrap chain that name nothing in Git. Only `ichor doctor` looks for them. */
   readonly missingChainItems?: readonly MissingChainItem[];
   /** What the plans of the advised runs show, by `cureKey`. Advice without an entry promises nothing. */
@@ -88,12 +69,36 @@ export interface Evidence {
   readonly podImage?: string;
   /** Findings of `ichor plan`, and about the local talosconfig. */
   readonly findings: readonly Finding[];
-  /** Those of the plan's findings that are about the running cluster. */
-  readonly clusterFindings?: readonly Finding[];
   /** The conditions that `ichor status` shows. */
   readonly conditions: readonly Condition[];
   /** Failed reads, each with its reason. */
   readonly unread: readonly string[];
+  /** Why a fact or a kind could not be read, by the key that `needs.ts` gives it. */
+  readonly unreadFacts?: Readonly<Record<string, string>>;
+}
+
+/** A rule sees one of these facts only if it declares it. The evidence may omit a fact that is empty or unread. */
+export interface ClusterFacts {
+  /** Descriptions of the work that earlier runs left unfinished. */
+  readonly leftovers: readonly string[];
+  /** The workloads that a restore has stopped, and not started again. */
+  readonly stoppedWorkloads: readonly string[];
+  /** The nodes that still have pods on flannel. Undefined except during a migration. */
+  readonly nodesOnFlannel: readonly string[] | undefined;
+  /** The controllers in the cluster that also upgrade it. */
+  readonly versionOwners: readonly VersionOwner[];
+  /** Undefined unless the cluster file has `backup`. */
+  readonly backups: BackupEvidence | undefined;
+  readonly volumeBackups: VolumeBackupEvidence;
+  /** Read only for the summary, or while a node does not answer. */
+  readonly localClaims: readonly NodeLocalClaim[];
+  /** The objects of Talos' built-in manifests that the cluster lacks. */
+  readonly missingObjects: readonly MissingObject[];
+  /** The CNI agents that run, in any namespace. */
+  readonly networkAgents: readonly { readonly product: string; readonly object: string; readonly isIchors: boolean }[];
+  readonly secondArgoCds: readonly SecondArgoCd[];
+  /** Those of the plan's findings that are about the running cluster. */
+  readonly clusterFindings: readonly Finding[];
 }
 
 /** The values of `--prune`, `--node` and `--confirm`. */
@@ -322,46 +327,47 @@ export interface RunningConfig {
   readonly changedAt?: number;
 }
 
-export interface KubernetesEvidence extends Partial<ObjectReadings> {
+export interface KubernetesEvidence extends Partial<KubernetesFacts> {
+  /** The objects of the kinds that rules need directly, with only their declared fields. */
+  readonly objects?: Readonly<Record<string, readonly unknown[]>>;
+}
+
+/** As with `ClusterFacts`, a rule must declare these. */
+export interface KubernetesFacts extends ObjectReadings {
   readonly nodes: readonly (Pick<KubernetesNode, 'name' | 'conditions' | 'allocatable' | 'kubeletVersion'> &
     Partial<Pick<KubernetesNode, 'internalIps'>>)[];
   /** Pods that are neither ready nor completed. */
   readonly pods: readonly TroubledPod[];
   /** The pod tests that failed after a change, and have not passed since. */
-  readonly failedTests?: readonly FailedTest[];
+  readonly failedTests: readonly FailedTest[];
   /** The tests that failed at the end of the last run, and had failed before it too. */
-  readonly olderFailedTests?: readonly FailedTest[];
+  readonly olderFailedTests: readonly FailedTest[];
   /** Recent warning events. */
   readonly events: readonly WarningEvent[];
   /** The unapproved requests of kubelets that lack their serving certificate. */
   readonly pendingCertificates: readonly { readonly name: string; readonly signer: string; readonly node: string }[];
-  /** PodDisruptionBudgets that have pods and allow no eviction. */
-  readonly tightBudgets: readonly string[];
-  /** The workloads in kube-system. */
+  /** The Deployments and DaemonSets in kube-system. */
   readonly workloads: readonly Omit<Workload, 'labels'>[];
-  /** The DaemonSets could not be listed, so their absence from `workloads` proves nothing. */
-  readonly areDaemonSetsUnread?: true;
   readonly ciliumReplacesKubeProxy: boolean;
   /** Cilium masquerades and routes in BPF, past the host's network stack. */
-  readonly ciliumBypassesHost?: true;
+  readonly ciliumBypassesHost: boolean;
   /** The pods of StatefulSets, and those with claims, on Nodes whose machine is down. */
-  readonly heldPods?: readonly { readonly node: string; readonly name: string; readonly claims?: readonly string[] }[];
+  readonly heldPods: readonly { readonly node: string; readonly name: string; readonly claims?: readonly string[] }[];
   /** The Nodes that have the out-of-service taint. */
-  readonly outOfService?: readonly string[];
-  /** Absent if it could not be read. */
-  readonly storage?: StorageState;
-  readonly unavailableApis?: readonly UnavailableApi[];
+  readonly outOfService: readonly string[];
+  readonly storage: StorageState;
+  readonly unavailableApis: readonly UnavailableApi[];
   /** The workloads of all namespaces that lack ready pods. */
-  readonly unreadyWorkloads?: readonly UnreadyWorkload[];
-  /** The Service at the kubelet's `clusterDNS` and its workloads, each as `NAMESPACE/NAME`. Absent for Talos' own CoreDNS. */
-  readonly ownDns?: { readonly service: string; readonly servers: readonly string[] };
+  readonly unreadyWorkloads: readonly UnreadyWorkload[];
+  /** The Service at the kubelet's `clusterDNS` and its workloads, each as `NAMESPACE/NAME`. Undefined for Talos' own CoreDNS. */
+  readonly ownDns: { readonly service: string; readonly servers: readonly string[] } | undefined;
   /** Why nothing answers the DNS queries of pods. */
-  readonly whyNoDns?: string;
-  readonly dnsPlacement?: DnsPlacement;
+  readonly whyNoDns: string | undefined;
+  readonly dnsPlacement: DnsPlacement | undefined;
   /** Of the scheduler and the controller manager, those without a leader. Read only just after an API server has restarted. */
-  readonly leaderless?: readonly string[];
-  /** Present if somebody has edited the Corefile of Talos' CoreDNS. */
-  readonly corefileEdit?: CorefileEdit;
+  readonly leaderless: readonly string[];
+  /** Undefined unless somebody has edited the Corefile of Talos' CoreDNS. */
+  readonly corefileEdit: CorefileEdit | undefined;
 }
 
 export interface CorefileEdit {

@@ -4,17 +4,18 @@ import { majorityOf } from '../base/majority.ts';
 import type { EtcdMember } from '../observe/facts/observation.ts';
 import { METHOD_TITLES, powerStateOf, type PowerState } from '../providers/power/port.ts';
 import type { EtcdAlarmName } from '../talos-api/etcd-alarms.ts';
-import type { Evidence, NodeEvidence } from './evidence.ts';
+import type { NodeEvidence } from './evidence.ts';
 import { ipsOf, isUp, logOf, namesOf, nodeAt, controlPlaneEvidence } from './search.ts';
 import { provesQuorum } from '../observe/facts/node-state.ts';
 import { isNewer } from './newer-versions.ts';
 import { EVICTION_THRESHOLD_PERCENT } from '../catalog/image-space.ts';
+import type { RuleEvidence } from './needs.ts';
 
-export function vipHolders(evidence: Evidence): readonly string[] {
+export function vipHolders(evidence: RuleEvidence): readonly string[] {
   return namesOf(evidence.nodes.filter((node) => ipsOf(node).includes(evidence.vip ?? '')));
 }
 
-export function membersOf(evidence: Evidence): readonly EtcdMember[] {
+export function membersOf(evidence: Pick<RuleEvidence, 'nodes'>): readonly EtcdMember[] {
   return (
     controlPlaneEvidence(evidence).flatMap(({ facts }) =>
       facts.etcd?.kind === 'member' ? [facts.etcd.members] : [],
@@ -23,7 +24,7 @@ export function membersOf(evidence: Evidence): readonly EtcdMember[] {
 }
 
 /** The voters that have a leader. Empty if etcd has no quorum. */
-export function quorumHolders({ nodes }: Evidence): readonly string[] {
+export function quorumHolders({ nodes }: RuleEvidence): readonly string[] {
   return namesOf(nodes.filter(({ facts }) => provesQuorum(facts.etcd)));
 }
 
@@ -31,7 +32,7 @@ export function lacksLeader({ problems = [] }: NodeEvidence): boolean {
   return problems.some(({ kind }) => kind === 'etcd-majority');
 }
 
-export function hasAlarm(evidence: Evidence, alarm: EtcdAlarmName): boolean {
+export function hasAlarm(evidence: RuleEvidence, alarm: EtcdAlarmName): boolean {
   return controlPlaneEvidence(evidence).some(({ problems = [] }) =>
     problems.some(({ kind, id }) => kind === 'etcd-alarm' && id === alarm),
   );
@@ -61,7 +62,7 @@ export function describeService(port: number): string {
 const MIN_LOSS_EVENTS = 3;
 
 export function lossyPairs(
-  evidence: Evidence,
+  evidence: RuleEvidence,
 ): readonly { readonly from: string; readonly to: string; readonly setbacks: number }[] {
   return evidence.nodes.flatMap(({ name: from, losses = [] }) =>
     losses.flatMap(({ peer, setbacks }) => {
@@ -72,7 +73,7 @@ export function lossyPairs(
 }
 
 /** True if either node loses packets, so that a connection between them may stall by chance. */
-export function isLossy(one: NodeEvidence, other: NodeEvidence, evidence: Evidence): boolean {
+export function isLossy(one: NodeEvidence, other: NodeEvidence, evidence: RuleEvidence): boolean {
   return lossyPairs(evidence).some(({ from, to }) =>
     [one.name, other.name].some((name) => name === from || name === to),
   );
@@ -84,7 +85,7 @@ const DIAL_LOG_WINDOW_MS = 20_000;
 /** The node's cluster ports that other nodes fail to connect to. */
 export function blockedInboundPorts(
   node: NodeEvidence,
-  evidence: Evidence,
+  evidence: RuleEvidence,
 ): readonly { readonly from: string; readonly port: number }[] {
   const ips = ipsOf(node);
   return evidence.nodes
@@ -115,7 +116,7 @@ export function powerOf({
 }
 
 /** A sentence, with a leading space, on how this node's outage affects etcd quorum. Empty unless etcd has exactly the voters that it needs. */
-export function quorumNote({ name }: NodeEvidence, evidence: Evidence): string {
+export function quorumNote({ name }: NodeEvidence, evidence: RuleEvidence): string {
   const voters = membersOf(evidence).filter(({ learner }) => !learner);
   if (!voters.some(({ hostname }) => hostname === name)) return '';
 
@@ -129,12 +130,12 @@ export function quorumNote({ name }: NodeEvidence, evidence: Evidence): string {
 }
 
 /** True if the active Ichor run is known to disrupt this node. Only then does the run explain why the node is unreachable. */
-export function isDisruptedByRun({ name }: NodeEvidence, { run }: Evidence): boolean {
+export function isDisruptedByRun({ name }: NodeEvidence, { run }: RuleEvidence): boolean {
   return run !== undefined && run.nodes !== 'any' && run.nodes.includes(name);
 }
 
 /** Compares the running Kubernetes components with the cluster file. `behind` lists those that are not at the desired version. */
-export function kubernetesVersions({ nodes }: Evidence): {
+export function kubernetesVersions({ nodes }: RuleEvidence): {
   readonly behind: readonly string[];
   readonly isMixed: boolean;
   /** A running version that is newer than the file's. */

@@ -1,5 +1,6 @@
 /** Tells a controller of Talos that keeps failing from one that fails for a while on every healthy node. */
-import type { Evidence, FailingController, NodeEvidence } from './evidence.ts';
+import type { FailingController, NodeEvidence } from './evidence.ts';
+import type { RuleEvidence } from './needs.ts';
 
 const MIN_FAILURES = 5;
 /** Talos' back-off fits six or seven attempts into this time. */
@@ -12,7 +13,11 @@ const OF_OTHERS =
   /connection re(fused|set)|timeout|timed out|deadline exceeded|\bEOF\b|no route to host|network is (unreachable|down)|no such host|Authorization error|Unauthorized|forbidden|nodes? .* not found|etcdserver|apiserver not ready|unable to handle|could not find the requested|tls: |x509: /i;
 
 /** A controller that waits for its next attempt has not seen a later config, which may have cured it. */
-function goesOn({ lastAt, retriedAt, attemptMs }: FailingController, node: NodeEvidence, { at }: Evidence): boolean {
+function goesOn(
+  { lastAt, retriedAt, attemptMs }: FailingController,
+  node: NodeEvidence,
+  { at }: Pick<RuleEvidence, 'at'>,
+): boolean {
   // The log is read to the second.
   if (lastAt + 1_000 <= (node.config?.changedAt ?? 0)) return false;
   return retriedAt === undefined || (node.now ?? at) - retriedAt <= 2 * attemptMs;
@@ -27,7 +32,7 @@ function isJudgedSoon(controller: FailingController, { facts }: NodeEvidence): b
   return facts.stage?.stage === 'running' && !waitsForOthers(controller);
 }
 
-export function lastingFailures(node: NodeEvidence, evidence: Evidence): readonly FailingController[] {
+export function lastingFailures(node: NodeEvidence, evidence: Pick<RuleEvidence, 'at'>): readonly FailingController[] {
   return (node.controllers ?? []).filter(
     (one) =>
       goesOn(one, node, evidence) &&
@@ -37,7 +42,7 @@ export function lastingFailures(node: NodeEvidence, evidence: Evidence): readonl
 }
 
 /** True if a controller has just begun to fail, so that a few more seconds show whether that lasts. */
-export function hasUndecidedFailure(evidence: Evidence): boolean {
+export function hasUndecidedFailure(evidence: Pick<RuleEvidence, 'at' | 'nodes'>): boolean {
   return evidence.nodes.some((node) =>
     (node.controllers ?? []).some(
       (one) =>

@@ -198,7 +198,7 @@ test('a CNI is not missing because its DaemonSet could not be read', () => {
   const waits = all(inside('facts.kubernetesNode', { ready: false, waitsForCni: true }), kube({ workloads: [] }));
 
   expect(causeOf('cni-missing', waits)).toBeDefined();
-  expect(causeOf('cni-missing', waits, kube({ areDaemonSetsUnread: true }))).toBeUndefined();
+  expect(causeOf('cni-missing', waits, cluster({ unreadFacts: { workloads: 'answered 500' } }))).toBeUndefined();
 });
 
 test("static pods that Talos cannot see without the kubelet's certificate are no second problem", () => {

@@ -29,7 +29,6 @@ import { versionSkew } from './conditions/version-skew.ts';
 import { volumesReady } from './conditions/volumes-ready.ts';
 import { capabilityChecks } from './conditions/capabilities.ts';
 import { controlPlaneNodes } from './every-node.ts';
-import type { Cause } from './diagnose.ts';
 
 const HEALTH_CHECKS: readonly HealthCheck[] = [
   talosApi,
@@ -113,17 +112,6 @@ function isBlocking(
 /** True if no condition has failed or is still unchecked. Waiting for a CNI is not a failure. */
 export function isSettled(conditions: readonly Condition[]): boolean {
   return conditions.every((condition) => condition.state !== 'failed' && condition.state !== 'running');
-}
-
-/** Decides the exit code of `status` and the `ichor_cluster_healthy` metric. */
-export function isHealthy({
-  conditions,
-  causes,
-}: {
-  readonly conditions: readonly Condition[];
-  readonly causes: readonly Cause[];
-}): boolean {
-  return conditions.every(({ state }) => state !== 'failed') && causes.every(({ severity }) => severity !== 'error');
 }
 
 /** True if waiting longer would change nothing, since any remaining failure needs a person. */

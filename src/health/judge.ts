@@ -1,51 +1,110 @@
-/** The one list of a cluster's results. Each check and each rule is good, failed, or unknown with its reason. Pure. */
+/** Runs the rules, and makes the one list of a cluster's results. Only this module decides that a rule's result is unknown. Pure. */
+import { memoizeByObject } from '../base/once.ts';
+import type { Condition } from './condition.ts';
 import type { Cause } from './diagnose.ts';
 import type { Evidence, NodeEvidence } from './evidence.ts';
-import { resultsOfChecks, type HealthResult } from './results.ts';
-import type { Rule } from './rule.ts';
+import { API_DOWN, commonEvidence, isExamined, titleOfNeed, valuesOf, whyUnread, type Need } from './needs.ts';
+import { NODE_DOWN, resultsOfChecks, type HealthResult } from './results.ts';
+import { matcherOf, type Detection, type Rule } from './rule.ts';
 import { RULES } from './rules/all.ts';
-import { whyOutOfReach } from './search.ts';
+import { isUp } from './search.ts';
+import { rulesWithoutFile } from './without-file/rules.ts';
 
 export interface Judged {
   readonly evidence: Evidence;
   readonly causes: readonly Cause[];
 }
 
-/** A node that is yet to be installed has no result, and neither has a rule whose sources were not read. */
-export function resultsOf({ evidence, causes }: Judged): readonly HealthResult[] {
-  const { conditions, sources, pending } = evidence;
-  const nodes = evidence.nodes.filter(({ name }) => pending?.newNodes.includes(name) !== true);
-  const named = nodes.map(({ name, isControlPlane, facts }) => ({
-    name,
-    isControlPlane,
-    registeredAs: facts.kubernetesNode?.name,
-  }));
-  const rules = RULES.filter(({ reads }) => reads?.every((source) => sources.includes(source)));
+/** The rules whose sources this view has read. */
+export function applicableRules(evidence: Evidence, rules: readonly Rule[]): readonly Rule[] {
+  return (evidence.accessFlags === undefined ? rules : rulesWithoutFile(rules)).filter(
+    ({ reads, needs = [] }) =>
+      reads?.every((source) => evidence.sources.includes(source)) && needs.every((need) => isExamined(need, evidence)),
+  );
+}
+
+const commonEvidenceOf = memoizeByObject(commonEvidence);
+
+/** The faults that the rule finds. It does not run if one of its `needs` is unread, and it sees no fact that it has not declared. */
+export function detectionsOf(rule: Rule, evidence: Evidence): readonly Detection[] {
+  const { needs = [], uses = [], find } = rule;
+  if (find === undefined || needs.some((need) => whyUnread(need, evidence) !== undefined)) return [];
+
+  return find({ ...commonEvidenceOf(evidence), ...valuesOf([...needs, ...uses], evidence) }, matcherOf(rule));
+}
+
+/** A node that is yet to be installed has no result, and neither has a rule whose sources this view leaves out. */
+export function resultsOf({ evidence, causes }: Judged, rules: readonly Rule[] = RULES): readonly HealthResult[] {
+  const nodes = evidence.nodes.filter(({ name }) => evidence.pending?.newNodes.includes(name) !== true);
+  const failures = Map.groupBy(causes.flatMap(failuresOf), ({ id }) => id);
 
   return [
-    ...resultsOfChecks(conditions, named),
-    ...rules.flatMap((rule) => {
-      const others = [...failuresOf(rule, causes), ...unknownsOf(rule, evidence, nodes)];
+    ...checkResults(evidence.conditions, nodes),
+    ...applicableRules(evidence, rules).flatMap((rule) => {
+      const others = [...(failures.get(rule.id) ?? []), ...unknownsOf(rule, evidence, nodes)];
+
       return others.length > 0 ? others : { id: rule.id, state: 'good' as const };
     }),
   ];
 }
 
-/** A fault that another one explains has failed all the same. */
-function failuresOf({ id }: Rule, causes: readonly Cause[]): readonly HealthResult[] {
-  return causes
-    .flatMap((cause) => [cause, ...cause.consequences])
-    .filter(({ rule }) => rule === id)
-    .flatMap(({ nodes, subject, message }) =>
-      (nodes.length === 0 ? [undefined] : nodes).map((node) => ({ id, node, subject, state: 'failed', why: message })),
-    );
+/** A check that has failed without naming one of these nodes has failed for the cluster. */
+function checkResults(conditions: readonly Condition[], nodes: readonly NodeEvidence[]): readonly HealthResult[] {
+  const named = nodes.map(({ name, isControlPlane, facts }) => ({
+    name,
+    isControlPlane,
+    registeredAs: facts.kubernetesNode?.name,
+  }));
+  const results = resultsOfChecks(conditions, named);
+  const failed = new Set(results.filter(({ state }) => state === 'failed').map(({ id }) => id));
+  const unplaced = conditions.filter(
+    ({ name, state, isUnread }) => state === 'failed' && !isUnread && !failed.has(name),
+  );
+
+  return [...results, ...unplaced.map(({ name: id, message: why }) => ({ id, state: 'failed' as const, why }))];
+}
+
+/** A fault that another one explains is still a fault, and has the severity of its cause. */
+function failuresOf(cause: Cause): readonly HealthResult[] {
+  const state = cause.severity === 'error' ? 'failed' : 'warning';
+
+  return [cause, ...cause.consequences].flatMap(({ rule: id, nodes, subject, message: why }) =>
+    (nodes.length === 0 ? [undefined] : nodes).map((node) => ({ id, node, subject, state, why })),
+  );
+}
+
+interface Gap {
+  readonly node?: string;
+  readonly what?: string;
+  readonly why: string;
 }
 
 function unknownsOf(rule: Rule, evidence: Evidence, nodes: readonly NodeEvidence[]): readonly HealthResult[] {
-  const { id, whyUnknown = whyOutOfReach } = rule;
+  const { id, reads = [], needs = [], uses = [], severity, fails } = rule;
+  const isAdvisory = severity === 'warning' && fails === undefined;
 
-  return [undefined, ...nodes].flatMap((node) => {
-    const why = whyUnknown(evidence, node);
-    return why === false ? [] : { id, node: node?.name, state: 'unknown', why };
-  });
+  // Backups are read outside the cluster. Any other rule may look at each node, and at its Node.
+  const looksAtNodes = reads.some((source) => source !== 'upkeep');
+  const gaps = [
+    ...[...needs, ...uses].flatMap((need) => gapOf(need, evidence) ?? []),
+    ...(looksAtNodes ? [gapOf('nodeObjects', evidence), ...nodes.map((node) => gapOn(node, rule))] : []),
+  ];
+
+  return gaps.flatMap((gap) => (gap === undefined ? [] : { id, state: 'unknown', isAdvisory, ...gap }));
+}
+
+/** While the whole API is down, a check reports that, so the single reads are not named. */
+function gapOf(need: Need, evidence: Evidence): Gap | undefined {
+  const why = whyUnread(need, evidence);
+  if (why === undefined) return undefined;
+
+  return evidence.kubernetes === undefined ? { why: API_DOWN } : { what: titleOfNeed(need), why };
+}
+
+function gapOn(node: NodeEvidence, { needsEtcdSize }: Rule): Gap | undefined {
+  if (!isUp(node)) return { node: node.name, why: NODE_DOWN };
+
+  const lacksSize = needsEtcdSize === true && node.isControlPlane && node.etcd === undefined;
+
+  return lacksSize ? { node: node.name, why: `etcd on ${node.name} does not report its size` } : undefined;
 }

@@ -2,9 +2,9 @@
 import { majorityOf } from '../base/majority.ts';
 import { counted } from '../base/plural.ts';
 import { canElectLeader } from '../observe/symptoms/quorum.ts';
-import type { Evidence } from './evidence.ts';
 import { lacksLeader, quorumHolders } from './facts.ts';
 import { controlPlaneEvidence, isUp } from './search.ts';
+import type { RuleEvidence } from './needs.ts';
 
 export interface LostQuorum {
   readonly message: string;
@@ -14,7 +14,7 @@ export interface LostQuorum {
 }
 
 /** Undefined unless a running member shows the loss: control planes that do not answer may only be out of this computer's reach. */
-export function lostQuorum(evidence: Evidence): LostQuorum | undefined {
+export function lostQuorum(evidence: RuleEvidence): LostQuorum | undefined {
   if (quorumHolders(evidence).length > 0) return undefined;
 
   const planes = controlPlaneEvidence(evidence);
@@ -24,7 +24,7 @@ export function lostQuorum(evidence: Evidence): LostQuorum | undefined {
   if (running.filter((node) => !lacksLeader(node)).length >= majorityOf(planes.length)) return undefined;
 
   // A member that starts without a quorum, as after a power cut, answers no client at all.
-  const silent = isMajorityAway(evidence) && evidence.kubernetes === undefined ? running : [];
+  const silent = isMajorityAway(evidence) && !evidence.isApiUp ? running : [];
   const lines = planes
     .filter((node) => lacksLeader(node) || silent.includes(node))
     .map((node) => `${node.name}: its member ${lacksLeader(node) ? 'has no leader' : 'does not answer'}`);
@@ -41,7 +41,7 @@ export function lostQuorum(evidence: Evidence): LostQuorum | undefined {
 }
 
 /** True if too few control planes answer for a quorum, and none of them shows that there is one. */
-export function isMajorityAway(evidence: Evidence): boolean {
+export function isMajorityAway(evidence: RuleEvidence): boolean {
   const planes = controlPlaneEvidence(evidence);
   const away = planes.filter(({ reached }) => reached.kind === 'unreachable');
   return planes.length - away.length < majorityOf(planes.length) && quorumHolders(evidence).length === 0;

@@ -1,8 +1,8 @@
 /** Describes a cluster that somebody has upgraded past its file. `ichor apply` is no cure for that, since it would downgrade. */
 import { compareVersions, tryParseVersion } from '../catalog/version.ts';
 import { ownerText, type VersionOwner } from '../kubernetes/version-owners.ts';
-import type { Evidence } from './evidence.ts';
 import type { Detection } from './rule.ts';
+import type { With } from './needs.ts';
 
 /** False if either text is no version. */
 export function isNewer(version: string, than: string): boolean {
@@ -12,7 +12,7 @@ export function isNewer(version: string, than: string): boolean {
 }
 
 export function aheadOfFile(
-  { versionOwners = [] }: Evidence,
+  { versionOwners }: With<'versionOwners'>,
   product: VersionOwner['product'],
   running: string,
   lines: readonly string[],

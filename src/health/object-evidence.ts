@@ -1,7 +1,6 @@
 /** The evidence about the Kubernetes objects that every workload depends on. Names of namespaced objects are `NAMESPACE/NAME`. */
 import type { LogLine } from './evidence.ts';
 
-/** A field is absent if it could not be read. */
 export interface ObjectReadings {
   /** The Services of kube-system, of webhooks and of APIServices, those with port 53, and `default/kubernetes`. */
   readonly services: readonly ServiceEvidence[];
@@ -9,7 +8,7 @@ export interface ObjectReadings {
   readonly webhooks: readonly { readonly name: string; readonly configuration: string; readonly service: string }[];
   readonly refusals: readonly Refusal[];
   /** The refusals that a workload's controller still reports, although their webhook no longer exists. */
-  readonly endedRefusals?: readonly Refusal[];
+  readonly endedRefusals: readonly Refusal[];
   /** Permissions that system components need but lack. */
   readonly denials: readonly string[];
   /** How long the control plane's pods have run without a restart. Leases and logs are unreliable right after a restart. */
@@ -26,15 +25,15 @@ export interface ObjectReadings {
   /** The NetworkPolicies that together cut CoreDNS off. */
   readonly dnsPolicies: readonly string[];
   /** The NetworkPolicies of a cluster on flannel in which nothing enforces them. */
-  readonly ignoredPolicies?: readonly string[];
+  readonly ignoredPolicies: readonly string[];
   /** The last error of each pod behind an unavailable APIService. */
-  readonly apiErrors?: readonly { readonly service: string; readonly pod: string; readonly text: string }[];
-  /** The zones of CoreDNS' `kubernetes` plugin. Absent if they cannot be determined from the Corefile. */
-  readonly dnsZones: readonly string[];
+  readonly apiErrors: readonly { readonly service: string; readonly pod: string; readonly text: string }[];
+  /** The zones of CoreDNS' `kubernetes` plugin. Undefined if they cannot be determined from the Corefile. */
+  readonly dnsZones: readonly string[] | undefined;
   /** The last errors of kube-proxy, CoreDNS and the CNI's agents. */
   readonly podLogs: readonly { readonly pod: string; readonly node: string; readonly lines: readonly LogLine[] }[];
   /** The last lines of error level of the pods in kube-system and of the CNI's agents, except those that healthy pods log too. */
-  readonly podErrors?: ObjectReadings['podLogs'];
+  readonly podErrors: ObjectReadings['podLogs'];
   /** Each API server's last failure to reach an OIDC issuer. */
   readonly issuerErrors: readonly (LogLine & { readonly node: string })[];
 }

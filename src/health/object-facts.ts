@@ -1,9 +1,10 @@
 /** Facts about Kubernetes objects that several rules derive from the evidence. */
-import type { Evidence, NodeEvidence, TroubledPod } from './evidence.ts';
+import type { NodeEvidence, TroubledPod } from './evidence.ts';
 import type { Placement, ServiceEvidence } from './object-evidence.ts';
 import { nodeNamed } from './search.ts';
 import { fatalLine } from '../observe/symptoms/fatal-line.ts';
 import { clipText } from '../base/clip-text.ts';
+import type { RuleEvidence, With } from './needs.ts';
 
 /** How long a new pod may take to become ready. */
 export const STARTING_MS = 120_000;
@@ -23,45 +24,43 @@ export function isSystem(name: string): boolean {
   return name.includes('-system/');
 }
 
-export function isControlPlaneSettled({ kubernetes }: Evidence): boolean {
-  return (kubernetes?.settledMs ?? 0) > SETTLING_MS;
+export function isControlPlaneSettled({ settledMs }: With<'settledMs'>): boolean {
+  return settledMs > SETTLING_MS;
 }
 
 export function formatSeconds(ms: number): string {
   return `${Math.round(ms / 1_000)} s`;
 }
 
-export function hasActiveWorkload({ kubernetes }: Evidence, workload: string): boolean {
-  return kubernetes?.workloads.some(({ name, desired }) => name === workload && desired > 0) === true;
+export function hasActiveWorkload({ workloads }: With<'workloads'>, workload: string): boolean {
+  return workloads.some(({ name, desired }) => name === workload && desired > 0);
 }
 
-export function placementOf({ facts }: NodeEvidence, { kubernetes }: Evidence): Placement | undefined {
-  return kubernetes?.placements?.find(({ node }) => node === facts.kubernetesNode?.name);
+export function placementOf({ facts }: NodeEvidence, { placements }: With<'placements'>): Placement | undefined {
+  return placements.find(({ node }) => node === facts.kubernetesNode?.name);
 }
 
-export function serviceNamed({ kubernetes }: Evidence, name: string): ServiceEvidence | undefined {
-  return kubernetes?.services?.find((service) => service.name === name);
+export function serviceNamed({ services }: With<'services'>, name: string): ServiceEvidence | undefined {
+  return services.find((service) => service.name === name);
 }
 
 /** The name of the Service that pods ask for names. */
-export function dnsServiceName({ kubernetes }: Evidence): string {
-  return kubernetes?.ownDns?.service ?? DNS_SERVICE;
+export function dnsServiceName({ ownDns }: With<'ownDns'>): string {
+  return ownDns?.service ?? DNS_SERVICE;
 }
 
 /** False if another server is the cluster's DNS, so that a Deployment called coredns does not matter. */
-export function isServedByCoreDns({ kubernetes }: Evidence): boolean {
-  return kubernetes?.ownDns?.servers.includes(COREDNS) !== false;
+export function isServedByCoreDns({ ownDns }: With<'ownDns'>): boolean {
+  return ownDns?.servers.includes(COREDNS) !== false;
 }
 
 /** The nodes that run the Service's pods. */
-export function nodesBehind(evidence: Evidence, name: string): readonly string[] {
+export function nodesBehind(evidence: With<'services'>, name: string): readonly string[] {
   return serviceNamed(evidence, name)?.podNodes.map((node) => nodeNamed(evidence, node)) ?? [];
 }
 
-/** Explains why a Service has no endpoint. Undefined if it has a ready endpoint, is about to get one, or was not read. */
-export function whyNoEndpoint(evidence: Evidence, name: string): string | undefined {
-  if (evidence.kubernetes?.services === undefined) return undefined;
-
+/** Explains why a Service has no endpoint. Undefined if it has a ready endpoint or is about to get one. */
+export function whyNoEndpoint(evidence: With<'services'>, name: string): string | undefined {
   const service = serviceNamed(evidence, name);
   if (service === undefined) return `the Service ${name} does not exist`;
 
@@ -101,7 +100,7 @@ const HOST_RESOLVER = /^(169\.254\.116\.108|fd54:616c:6f73:.*)$/;
 /** Reads CoreDNS' line about a query that it could not forward. Undefined for the nodes' own resolvers, which the doctor tests itself. */
 export function failedForward(
   line: string,
-  { nodes }: Evidence,
+  { nodes }: RuleEvidence,
 ): { readonly name: string; readonly resolver: string } | undefined {
   const [, name, resolver] =
     /plugin\/errors: \d+ (\S+) .*(?:->|dial \w+ )\[?([\da-f.:]+)\]?:\d+: .*(?:timeout|refused|unreachable|no route)/.exec(

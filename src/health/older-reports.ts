@@ -7,15 +7,38 @@ import type { NodeProblem } from '../observe/symptoms/problem.ts';
 import { withFatalLine } from '../observe/symptoms/services.ts';
 import type { Finding } from '../spec/finding.ts';
 import type { ClientFailure, Condition } from './condition.ts';
-import type { Evidence, NodeEvidence } from './evidence.ts';
+import type { Evidence, KubernetesEvidence, NodeEvidence } from './evidence.ts';
+import { keyOf, type Need } from './needs.ts';
 import { CHEAP_SOURCES, type Source } from './sources.ts';
+import { DISRUPTION_BUDGETS } from '../kubernetes/kinds/workloads.ts';
 
 /** What the releases read whose reports list no sources. */
 const UNLISTED_SOURCES: readonly Source[] = [...CHEAP_SOURCES, 'logs', 'connections', 'pods'];
 
 const UNRECORDED_CONFIG = { vips: [], nameServers: [] };
 
-export type StoredEvidence = Omit<Evidence, 'sources'> & Partial<Pick<Evidence, 'sources'>>;
+/** Up to 0.9, a report had only the names of the PodDisruptionBudgets that allow no eviction. */
+type StoredKubernetes = KubernetesEvidence & { readonly tightBudgets?: readonly string[] };
+
+export interface StoredEvidence extends Omit<Evidence, 'sources'>, Partial<Pick<Evidence, 'sources'>> {
+  readonly kubernetes?: StoredKubernetes;
+}
+
+/** Up to 0.9, only a line of `unread` showed that a fact was missing. These are the words that began it. */
+const UNREAD_LINES: Readonly<Record<string, readonly Need[]>> = {
+  "Talos' manifests": ['missingObjects'],
+  'Kubernetes: Nodes': ['nodeObjects', 'outOfService', 'heldPods', 'failedTests', 'olderFailedTests'],
+  'Kubernetes: deployments': ['workloads'],
+  'Kubernetes: daemonsets': ['workloads', 'ciliumReplacesKubeProxy', 'ciliumBypassesHost'],
+  'Kubernetes: workloads': ['unreadyWorkloads', 'ownDns', 'whyNoDns'],
+  'Kubernetes: storage': ['storage'],
+  'Kubernetes: the last pod test': ['failedTests', 'olderFailedTests'],
+  'Kubernetes: pods': ['pods'],
+  'Kubernetes: events': ['events'],
+  'Kubernetes: Services and webhooks': ['services', 'webhooks'],
+  'Kubernetes: admission': ['refusals'],
+  'Kubernetes: Leases': ['leases', 'settledMs'],
+};
 
 export function upgradeEvidence(evidence: StoredEvidence): Evidence {
   const { nodes, conditions, findings, unread, kubernetes } = evidence;
@@ -24,7 +47,9 @@ export function upgradeEvidence(evidence: StoredEvidence): Evidence {
   return {
     whyNoKubernetes: why?.replace('Kubernetes: ', ''),
     sources: UNLISTED_SOURCES,
+    unreadFacts: unreadFactsOf(evidence),
     ...evidence,
+    kubernetes: kubernetes && withBudgets(kubernetes),
     nodes: nodes.map((node) => ({
       ...node,
       config: node.config && { ...UNRECORDED_CONFIG, ...node.config },
@@ -33,6 +58,31 @@ export function upgradeEvidence(evidence: StoredEvidence): Evidence {
     conditions: conditions.map(upgradeCondition).map(withUnsyncedObjects),
     findings: findings.map(upgradeFinding),
   };
+}
+
+function unreadFactsOf({ unread, kubernetes }: StoredEvidence): Evidence['unreadFacts'] {
+  if (kubernetes?.tightBudgets === undefined) return undefined;
+
+  const entries = Object.entries(UNREAD_LINES).flatMap(([start, needs]) => {
+    const why = unread.find((line) => line.startsWith(`${start}: `))?.slice(start.length + 2);
+
+    return why === undefined ? [] : needs.map((need) => [keyOf(need), why] as const);
+  });
+
+  return Object.fromEntries(entries);
+}
+
+function withBudgets({ tightBudgets, ...kubernetes }: StoredKubernetes): KubernetesEvidence {
+  if (tightBudgets === undefined) return kubernetes;
+
+  const budgets = tightBudgets.map((title) => {
+    const [namespace, name = ''] = title.split('/');
+    const identity = { apiVersion: 'policy/v1', kind: 'PodDisruptionBudget', metadata: { namespace, name } };
+
+    return DISRUPTION_BUDGETS.parse({ ...identity, status: { expectedPods: 1, disruptionsAllowed: 0 } });
+  });
+
+  return { ...kubernetes, objects: { [keyOf(DISRUPTION_BUDGETS)]: budgets } };
 }
 
 function upgradeCondition(condition: Condition): Condition {

@@ -1,10 +1,12 @@
 /** Picks the worst of what is open in a cluster. The headline of `status` and of the web view, a run's last line and "Next:" all say this. Pure. */
 import { shellWord } from '../base/shell-word.ts';
-import { unmetText, type Condition } from './condition.ts';
 import type { Cause } from './diagnose.ts';
+import { whyHealthUnknown } from './overall.ts';
+import type { HealthResult } from './results.ts';
+import { capitalised } from '../base/capitalised.ts';
 
 export interface OpenItem {
-  /** An `error` makes the cluster unhealthy. A `warning` changes no exit code, and yet the cluster cannot be called healthy. */
+  /** An `error` makes the cluster unhealthy. With a `warning` nothing has failed, and yet the cluster cannot be called healthy. */
   readonly severity: Cause['severity'];
   /** The cluster's state in a headline. */
   readonly word: string;
@@ -23,18 +25,22 @@ const HEADLINES: Readonly<Record<string, string>> = {
 /** The rules whose first command is due whatever the details are. */
 const LEADING_RULES: ReadonlySet<string> = new Set([...Object.keys(HEADLINES), 'pod-test-failed', 'run-unfinished']);
 
+/** A run passes only its causes, since it has judged its checks itself. */
 export function worstOpenItem({
-  conditions,
+  results = [],
   causes = [],
 }: {
-  readonly conditions: readonly Condition[];
+  readonly results?: readonly HealthResult[];
   readonly causes?: readonly Cause[];
 }): OpenItem | undefined {
   const error = causes.find(({ severity }) => severity === 'error');
   if (error !== undefined) return itemOf(error, HEADLINES[error.rule] ?? 'degraded');
 
-  const check = conditions.find(({ state }) => state === 'failed');
-  if (check !== undefined) return { severity: 'error', word: 'degraded', summary: unmetText(check) };
+  const failure = results.find(({ state }) => state === 'failed');
+  if (failure?.state === 'failed') return { severity: 'error', word: 'degraded', summary: failure.why };
+
+  const why = whyHealthUnknown(results);
+  if (why !== undefined) return { severity: 'warning', word: 'health unknown', summary: capitalised(why) };
 
   return Object.entries(HEADLINES).flatMap(([id, word]) =>
     causes.filter(({ rule }) => rule === id).map((cause) => itemOf(cause, word)),

@@ -4,9 +4,9 @@ import { EMPTY_KUBERNETES } from '../../test/support/empty-kubernetes.ts';
 import type { LiveObject } from '../kubernetes/port.ts';
 import { diagnose } from './diagnose.ts';
 import { readDeletions } from './gather/controllers.ts';
-import { readKubernetes } from './gather/kubernetes.ts';
-import { createLists } from './gather/lists.ts';
+import { readTroubledPods, readWarnings } from './gather/kubernetes.ts';
 import { readAwaitedCertificates } from './orphans.ts';
+import { sourceOf } from '../../test/support/kubernetes-source.ts';
 
 const ago = (seconds: number): string => new Date(NOW - seconds * 1_000).toISOString();
 
@@ -24,19 +24,13 @@ async function alarmsFor(all: readonly LiveObject[], kubeletError?: string): Pro
   const objects = { ...EMPTY_KUBERNETES.objects, list };
   const kubeletHealthy = () => (kubeletError ? Promise.reject(new Error(kubeletError)) : Promise.resolve());
   const session = { ...EMPTY_KUBERNETES, objects, kubeletHealthy };
-  const { signal } = new AbortController();
-  const source = {
-    session,
-    signal,
-    now: NOW,
-    list: createLists(objects, {}),
-    podLog: async () => [],
-    onUnread: (what: string) => expect.fail(what),
-  };
+  const source = sourceOf(session);
   const read = {
-    ...(await readKubernetes(source)),
-    ...(await readDeletions(source)),
-    pendingCertificates: await readAwaitedCertificates(session, signal),
+    unreadyWorkloads: [{ name: 'apps/agent' }],
+    pods: await readTroubledPods(source),
+    events: await readWarnings(source),
+    deletions: await readDeletions(source),
+    pendingCertificates: await readAwaitedCertificates(session, source.signal),
   };
 
   return diagnose(evidenceWith(kube(read))).map(({ rule }) => rule);

@@ -3,30 +3,39 @@
  * for a day. They describe the past, so checks and rules get these kinds only through this module.
  */
 import { messageOf } from '../base/errors.ts';
-import type { KubernetesSession, LiveObject } from '../kubernetes/port.ts';
-import { listAt, textAt } from '../talos/effective/accessors.ts';
-import type { KubernetesEvidence } from './evidence.ts';
-import { lacksPods, timeAt } from './gather/object-fields.ts';
+import type { KubernetesSession } from '../kubernetes/port.ts';
+import type { KubernetesFacts } from './evidence.ts';
+import type { ObjectEvent, Pod } from '../kubernetes/kinds/pods.ts';
+import { listKind } from '../kubernetes/kinds/kind.ts';
+import type { Claim } from '../kubernetes/kinds/storage.ts';
+import { CERTIFICATE_REQUESTS } from '../kubernetes/kinds/cluster.ts';
+import { isBeingDeleted } from '../kubernetes/kinds/fields.ts';
+import { lacksPods, type WorkloadObject } from '../kubernetes/kinds/workloads.ts';
 
 /** True if the pod is bound to a Node that no longer exists. Nothing updates its status. */
 export function isOrphanedPod(nodeName: string | undefined, nodes: readonly { readonly name: string }[]): boolean {
   return Boolean(nodeName) && !nodes.some(({ name }) => name === nodeName);
 }
 
+export type EventSubject = Pod | WorkloadObject | Claim;
+
 /** True if the event's object is gone or replaced, or now has the pods or the volume that it failed to create. `subjects` are all objects of its kind. */
-export function isPastEvent(event: LiveObject, subjects: readonly LiveObject[]): boolean {
-  const about = (key: string): string | undefined => textAt(event, 'involvedObject', key);
-  const subject = subjects.find(
-    ({ metadata }) => metadata.name === about('name') && metadata.namespace === about('namespace'),
-  );
-  if (subject === undefined || subject.metadata['deletionTimestamp'] !== undefined) return true;
+export function isPastEvent({ reason, involvedObject }: ObjectEvent, subjects: readonly EventSubject[]): boolean {
+  const { namespace, name, uid } = involvedObject;
+  const subject = subjects.find(({ metadata }) => metadata.name === name && metadata.namespace === namespace);
+  if (subject === undefined || isBeingDeleted(subject)) return true;
 
   // The kubelet reports a static pod under the hash of its manifest, not under the UID of its mirror pod.
-  const ids = [subject.metadata.uid, subject.metadata.annotations?.['kubernetes.io/config.mirror']];
-  if (about('uid') !== undefined && !ids.includes(about('uid'))) return true;
-  if (textAt(event, 'reason') === 'ProvisioningFailed') return textAt(subject, 'status', 'phase') === 'Bound';
+  const ids = [subject.metadata.uid, subject.metadata.annotations['kubernetes.io/config.mirror']];
+  if (uid !== undefined && !ids.includes(uid)) return true;
 
-  return textAt(event, 'reason') === 'FailedCreate' && !lacksPods(subject);
+  if (isWorkload(subject)) return reason === 'FailedCreate' && !lacksPods(subject);
+
+  return reason === 'ProvisioningFailed' && subject.status.phase === 'Bound';
+}
+
+function isWorkload(subject: EventSubject): subject is WorkloadObject {
+  return 'template' in subject.spec;
 }
 
 const SERVING_SIGNER = 'kubernetes.io/kubelet-serving';
@@ -40,18 +49,17 @@ export async function readAwaitedCertificates(
   session: KubernetesSession,
   signal: AbortSignal,
   silentNodes: readonly string[] = [],
-): Promise<KubernetesEvidence['pendingCertificates']> {
-  const requests = await session.objects.list(
-    { apiVersion: 'certificates.k8s.io/v1', plural: 'certificatesigningrequests' },
-    { signal },
+): Promise<KubernetesFacts['pendingCertificates']> {
+  const requests = await listKind(session.objects, CERTIFICATE_REQUESTS, { signal });
+  const oldestFirst = requests.toSorted(
+    (left, right) => left.metadata.creationTimestamp - right.metadata.creationTimestamp,
   );
-  const createdAt = ({ metadata }: LiveObject): number => timeAt(metadata, 'creationTimestamp');
   const newest = new Map<string, string>();
 
-  for (const request of requests.toSorted((left, right) => createdAt(left) - createdAt(right))) {
-    const [, node] = /^system:node:(.*)/.exec(textAt(request, 'spec', 'username') ?? '') ?? [];
-    if (node === undefined || textAt(request, 'spec', 'signerName') !== SERVING_SIGNER) continue;
-    if (listAt(request, 'status', 'conditions').length === 0) newest.set(node, request.metadata.name);
+  for (const { metadata, spec, status } of oldestFirst) {
+    const [, node] = /^system:node:(.*)/.exec(spec.username) ?? [];
+    if (node === undefined || spec.signerName !== SERVING_SIGNER) continue;
+    if (status.conditions.length === 0) newest.set(node, metadata.name);
     else newest.delete(node);
   }
 

@@ -1,5 +1,6 @@
-/** Turns what was read of a cluster into results that can be compared: each is good, failed or unknown. Pure. */
+/** Turns the health checks into results that can be compared: each is good, failed or unknown. Pure. */
 import type { Condition } from './condition.ts';
+import { conditionLabel } from './condition-labels.ts';
 
 export type HealthResult = {
   /** The name of the check, or the id of the rule. */
@@ -7,8 +8,22 @@ export type HealthResult = {
   /** The node's name in the cluster file. Absent for a result of the whole cluster. */
   readonly node?: string;
   /** What it is about, if a rule judges several things: a certificate, or an object. */
-  readonly subject?: string;
-} & ({ readonly state: 'good' } | { readonly state: 'failed' | 'unknown'; readonly why: string });
+  readonly subject?: string | undefined;
+} & (
+  | { readonly state: 'good' }
+  /** Only a rule gives a `warning`: it has found a risk, or a fault that is normal during a boot or a run. */
+  | { readonly state: 'failed' | 'warning'; readonly why: string }
+  | {
+      readonly state: 'unknown';
+      readonly why: string;
+      /** The data that a failed request should have returned. Absent if a node or the whole API is down. */
+      readonly what?: string;
+      /** The result could not fail `ichor status`. */
+      readonly isAdvisory?: boolean;
+    }
+);
+
+export const NODE_DOWN = 'the node does not answer';
 
 /** A node by its name in the cluster file, and by that of its Node. */
 export interface ResultNode {
@@ -39,7 +54,7 @@ export function resultsOfChecks(
 
   return conditions.flatMap((condition) => {
     const scope = NODE_CHECKS[condition.name];
-    if (scope === undefined) return resultOfCluster(condition);
+    if (scope === undefined) return condition.isUnread ? unreadResult(condition) : resultOfCluster(condition);
 
     return nodes
       .filter(({ isControlPlane }) => isControlPlane || scope === 'all')
@@ -51,21 +66,28 @@ export function resultKey({ id, node = '' }: Pick<HealthResult, 'id' | 'node'>):
   return `${id}/${node}`;
 }
 
-function resultOfCluster({ name: id, state, message: why, isUnread }: Condition): readonly HealthResult[] {
+function unreadResult(condition: Condition): HealthResult {
+  const what = `the objects for the check "${conditionLabel(condition)}"`;
+
+  return { id: condition.name, state: 'unknown', what, why: condition.message };
+}
+
+function resultOfCluster(condition: Condition): readonly HealthResult[] {
+  const { name: id, state, message: why } = condition;
   if (state === 'succeeded') return [{ id, state: 'good' }];
-  if (state === 'running' || isUnread === true) return [{ id, state: 'unknown', why }];
+  if (state === 'running') return [{ id, state: 'unknown', why }];
 
   return state === 'failed' ? [{ id, state: 'failed', why }] : [];
 }
 
 function resultOfNode(condition: Condition, node: ResultNode, isSilent: boolean): readonly HealthResult[] {
-  const { name: id, state, message, evidence, nodes: failing = [], unreadNodes = [] } = condition;
+  const { name: id, state, message, reasons = {}, nodes: failing = [], unreadNodes = [] } = condition;
   const about = { id, node: node.name };
-  const line = evidence.find((text) => [node.name, node.registeredAs].some((name) => text.startsWith(`${name}: `)));
-  const why = line?.slice(line.indexOf(': ') + 2) ?? message;
+  const why = reasons[node.name] ?? reasons[node.registeredAs ?? ''] ?? message;
 
   if (id === 'talos-api') return [isSilent ? { ...about, state: 'failed', why } : { ...about, state: 'good' }];
-  if (isSilent) return [{ ...about, state: 'unknown', why: 'the node does not answer' }];
+  if (isSilent) return [{ ...about, state: 'unknown', why: NODE_DOWN }];
+  if (condition.isUnread) return [{ ...unreadResult(condition), ...about }];
   if (state === 'skipped') return [];
 
   const isUnjudged = condition.isNotChecked === true || (state === 'failed' && failing.length === 0);

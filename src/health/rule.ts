@@ -1,7 +1,8 @@
 /** A health rule describes one fault: how it is recognised, why it happens and what fixes it. */
-import type { Evidence, NodeEvidence } from './evidence.ts';
+import type { NodeEvidence } from './evidence.ts';
 import type { Source } from './sources.ts';
 import type { Remedy } from './remedy.ts';
+import type { Need, RuleEvidence, With } from './needs.ts';
 
 /** The cluster's components in start-up order. The cause of a fault is always in an earlier component. */
 export const COMPONENTS = [
@@ -138,11 +139,15 @@ export interface Rule {
   readonly renews?: string;
   /** Parts of error messages; `…` stands for anything. Case does not matter. A phrase that others print too needs a sign in `messages/signs.ts`. */
   readonly texts?: Readonly<Partial<Record<MessageSource, readonly string[]>>>;
+  /** The facts and kinds without which the rule does not run. Its result is unknown if one of them is unread. Set by `defineRule`. */
+  readonly needs?: readonly Need[];
   /**
-   * Says why finding nothing proves nothing, for the cluster or for a node. Default: the node does not answer, or the Kubernetes API does
-   * not.
+   * The facts that only add to what the rule finds. The rule also runs without them, and then sees them as empty. If one is unread, the rule's
+   * findings stand, but its result is never good.
    */
-  readonly whyUnknown?: (evidence: Evidence, node: NodeEvidence | undefined) => string | false;
+  readonly uses?: readonly Need[];
+  /** The result is unknown for a control plane whose etcd has not reported its size. */
+  readonly needsEtcdSize?: true;
   /** Absent if the fault shows only in a command's error message. */
   readonly find?: Finder;
 }
@@ -150,7 +155,19 @@ export interface Rule {
 /** Tests whether a message matches one of the patterns in the rule's `texts`. */
 export type TextMatcher = (text: string) => boolean;
 
-export type Finder = (evidence: Evidence, matches: TextMatcher) => readonly Detection[];
+export type Finder<Seen = RuleEvidence> = (evidence: Seen, matches: TextMatcher) => readonly Detection[];
+
+/** Defines a rule that declares facts or kinds. Its `find` sees exactly these, beside the evidence that every rule sees. */
+export function defineRule<const Needed extends Need = never, const Used extends Need = never>(
+  rule: Omit<Rule, 'needs' | 'uses' | 'find'> & {
+    readonly needs?: readonly Needed[];
+    readonly uses?: readonly Used[];
+    readonly find: Finder<With<Needed | Used>>;
+  },
+): Rule {
+  // The judge passes what `needs` and `uses` list.
+  return rule as Rule;
+}
 
 export interface Detection {
   /** Absent for a fault of the whole cluster. */

@@ -1,24 +1,25 @@
 /** Helpers with which rules search the evidence. */
 import { condenseMessage, removeEscapes, type NodeProblem } from '../observe/symptoms/problem.ts';
 import type { ServiceObservation } from '../observe/facts/observation.ts';
-import type { Evidence, NodeEvidence, TroubledPod } from './evidence.ts';
+import type { NodeEvidence, TroubledPod } from './evidence.ts';
 import type { Component, Finder, TextMatcher, Detection } from './rule.ts';
 import type { Remedy } from './remedy.ts';
 import { withoutEndedErrors } from './ended-errors.ts';
 import { asKubernetesName, kubernetesNameOfHost, type KubernetesName } from '../base/kubernetes-name.ts';
+import type { RuleEvidence, With } from './needs.ts';
 
 /** The name of a CNI's DaemonSet, or of one of its pods. */
 export const CNI_AGENT: RegExp = /(^|\/)(kube-flannel|cilium|calico-node|kube-router|antrea-agent)(-\w{5})?$/;
 
 /** A rule's result for one node. False, undefined or empty evidence means no fault. */
 type FinderResult = Omit<Detection, 'node'> | false | undefined;
-type NodeFinder = (node: NodeEvidence, evidence: Evidence, matches: TextMatcher) => FinderResult;
+type NodeFinder<Seen> = (node: NodeEvidence, evidence: Seen, matches: TextMatcher) => FinderResult;
 
 /** For a fault that is a value in a config or an object. No other fault, boot or run produces that. */
 export const OWN_FAULT: Pick<Detection, 'follows' | 'normalDuring'> = { follows: [], normalDuring: [] };
 
 /** Runs `find` on every node in the cluster file. */
-export function onAnyNode(find: NodeFinder): Finder {
+export function onAnyNode<Seen extends RuleEvidence>(find: NodeFinder<Seen>): Finder<Seen> {
   return (evidence, matches) =>
     evidence.nodes.flatMap((node) => {
       const seen = find(node, evidence, matches);
@@ -27,12 +28,14 @@ export function onAnyNode(find: NodeFinder): Finder {
 }
 
 /** Runs `find` on every configured node that is reachable. */
-export function onNodes(find: NodeFinder): Finder {
+export function onNodes<Seen extends RuleEvidence>(find: NodeFinder<Seen>): Finder<Seen> {
   return onAnyNode((node, ...rest) => isUp(node) && find(node, ...rest));
 }
 
 /** Runs `find` once, for a cluster-wide fault. */
-export function onCluster(find: (evidence: Evidence, matches: TextMatcher) => FinderResult): Finder {
+export function onCluster<Seen extends RuleEvidence>(
+  find: (evidence: Seen, matches: TextMatcher) => FinderResult,
+): Finder<Seen> {
   return (evidence, matches) => {
     const seen = find(evidence, matches);
     return seen && seen.evidence.length > 0 ? [seen] : [];
@@ -43,7 +46,7 @@ export function isUp({ reached }: NodeEvidence): boolean {
   return reached.kind === 'secure';
 }
 
-export function controlPlaneEvidence({ nodes }: Evidence): readonly NodeEvidence[] {
+export function controlPlaneEvidence({ nodes }: Pick<RuleEvidence, 'nodes'>): readonly NodeEvidence[] {
   return nodes.filter(({ isControlPlane }) => isControlPlane);
 }
 
@@ -60,12 +63,12 @@ export function ipsOf({ addresses = [] }: NodeEvidence): readonly string[] {
 }
 
 /** The reachable node with this address. */
-export function nodeAt({ nodes }: Evidence, ip: string): NodeEvidence | undefined {
+export function nodeAt({ nodes }: RuleEvidence, ip: string): NodeEvidence | undefined {
   return nodes.find((node) => isUp(node) && ipsOf(node).includes(ip));
 }
 
 /** Maps a Kubernetes Node name to the node's name in the cluster file. */
-export function nodeNamed({ nodes }: Evidence, name: string): string {
+export function nodeNamed({ nodes }: RuleEvidence, name: string): string {
   return nodes.find(({ facts }) => facts.kubernetesNode?.name === name)?.name ?? name;
 }
 
@@ -147,9 +150,9 @@ export function inCrashes(service: RegExp): Finder {
 }
 
 /** Skips pods on nodes that are down, since their status is stale. */
-function podsOf(evidence: Evidence): readonly TroubledPod[] {
+function podsOf(evidence: With<'pods'>): readonly TroubledPod[] {
   const down = new Set(namesOf(evidence.nodes.filter((node) => !isUp(node))));
-  return (evidence.kubernetes?.pods ?? []).filter(({ node = '' }) => !down.has(nodeNamed(evidence, node)));
+  return evidence.pods.filter(({ node = '' }) => !down.has(nodeNamed(evidence, node)));
 }
 
 /** The agents and static pods on which every other pod depends. */
@@ -166,7 +169,7 @@ export function confinedTo(names: readonly string[]): Pick<Detection, 'workloads
 type PodFinder = (pod: TroubledPod, matches: TextMatcher) => readonly string[];
 
 /** Reports each pod for which `find` returns evidence. */
-export function onPods(find: PodFinder, more?: (pod: TroubledPod) => Partial<Detection>): Finder {
+export function onPods(find: PodFinder, more?: (pod: TroubledPod) => Partial<Detection>): Finder<With<'pods'>> {
   return (evidence, matches) =>
     podsOf(evidence).flatMap((pod) => {
       const lines = lastQuotedLines(find(pod, matches), 1).map((line) => `pod ${pod.name}: ${line}`);
@@ -182,11 +185,14 @@ export function onPods(find: PodFinder, more?: (pod: TroubledPod) => Partial<Det
 }
 
 /** As `onPods`, with a remedy that names the pod. */
-export function onPodsWith(remedyFor: (namespace: string, pod: string) => Remedy, find: PodFinder): Finder {
+export function onPodsWith(
+  remedyFor: (namespace: string, pod: string) => Remedy,
+  find: PodFinder,
+): Finder<With<'pods'>> {
   return onPods(find, ({ name }) => ({ remedy: remedyFor(name.replace(/\/.*/, ''), name.replace(/.*\//, '')) }));
 }
 
-export const inPods: Finder = onPods(({ messages }, matches) => messages.filter(matches));
+export const inPods: Finder<With<'pods'>> = onPods(({ messages }, matches) => messages.filter(matches));
 
 export const inVolumes: Finder = onNodes(({ facts }, _, matches) =>
   ofVolumes((facts.volumes ?? []).filter(({ phase, error = '' }) => phase !== 'ready' && matches(error))),
@@ -208,7 +214,7 @@ export function ofVolumes(
 /** The failed pulls that match: of the installer, of services, of static pods and of other pods. */
 export function failedPulls(
   node: NodeEvidence,
-  evidence: Evidence,
+  evidence: With<'pods'>,
   matches: TextMatcher,
   count = 2,
 ): Omit<Detection, 'node'> {
@@ -229,7 +235,7 @@ export function failedPulls(
 /** Each `name` is `NAMESPACE/POD`. */
 export function podsWithFailedPull(
   node: NodeEvidence,
-  evidence: Evidence,
+  evidence: With<'pods'>,
   matches: TextMatcher,
 ): readonly { readonly name: string; readonly message: string }[] {
   return podsOf(evidence).flatMap(({ name, node: own = '', messages }) => {
@@ -238,7 +244,9 @@ export function podsWithFailedPull(
   });
 }
 
-export const inPulls: Finder = onAnyNode((node, evidence, matches) => failedPulls(node, evidence, matches));
+export const inPulls: Finder<With<'pods'>> = onAnyNode((node, evidence, matches) =>
+  failedPulls(node, evidence, matches),
+);
 
 /** What can make a node's call to a server fail with this error. A server that answers or refuses was found and reached. */
 export function possibleCausesOfDial(error: string): readonly Component[] {
@@ -281,14 +289,14 @@ export function inDiagnostics(id: string): Finder {
   }));
 }
 
-export function combineFinders(...finders: readonly Finder[]): Finder {
+export function combineFinders<Seen extends RuleEvidence>(...finders: readonly Finder<NoInfer<Seen>>[]): Finder<Seen> {
   return (evidence, matches) => finders.flatMap((find) => find(evidence, matches));
 }
 
 /** The nodes, other than this one, for which `read` gives the same value. */
 export function nodesWithSameValue(
   node: NodeEvidence,
-  { nodes }: Evidence,
+  { nodes }: RuleEvidence,
   read: (one: NodeEvidence) => string | undefined,
 ): readonly string[] {
   return read(node)
@@ -299,13 +307,6 @@ export function nodesWithSameValue(
 /** Restricts `find` to nodes that pass the test. A log line is a fault only while the node still shows its effect. */
 export function onNodesWhere(test: (node: NodeEvidence) => boolean, find: Finder): Finder {
   return (evidence, matches) => find({ ...evidence, nodes: evidence.nodes.filter(test) }, matches);
-}
-
-/** The default of a rule's `whyUnknown`. */
-export function whyOutOfReach({ kubernetes }: Evidence, node: NodeEvidence | undefined): string | false {
-  if (node !== undefined) return !isUp(node) && 'the node does not answer';
-
-  return kubernetes === undefined && 'the Kubernetes API does not answer';
 }
 
 /** The name of a node's Node. */

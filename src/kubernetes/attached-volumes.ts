@@ -1,7 +1,8 @@
 /** Lists the volumes that Kubernetes has attached to nodes. Such a volume looks like any other disk to the node. */
-import { map, text, texts } from './objects.ts';
 import { volumeOf } from './persistent-volumes.ts';
 import type { KubernetesCallOptions, ObjectServer } from './port.ts';
+import { listKind } from './kinds/kind.ts';
+import { VOLUMES, VOLUME_ATTACHMENTS } from './kinds/storage.ts';
 
 export interface AttachedVolume {
   /** The name of the Node. */
@@ -19,17 +20,15 @@ export async function readAttachedVolumes(
   options: KubernetesCallOptions,
 ): Promise<readonly AttachedVolume[]> {
   const [volumes, attachments] = await Promise.all([
-    server.list({ apiVersion: 'v1', plural: 'persistentvolumes' }, options),
-    server.list({ apiVersion: 'storage.k8s.io/v1', plural: 'volumeattachments' }, options),
+    listKind(server, VOLUMES, options),
+    listKind(server, VOLUME_ATTACHMENTS, options),
   ]);
   const byName = new Map(volumes.map((volume) => [volume.metadata.name, volumeOf(volume)]));
 
-  return attachments.map((attachment) => {
-    const spec = map(attachment, 'spec');
-    const node = text(spec, 'nodeName') ?? '';
-    const name = text(map(spec, 'source'), 'persistentVolumeName') ?? attachment.metadata.name;
+  return attachments.map(({ metadata, spec: { nodeName: node, source }, status }) => {
+    const name = source.persistentVolumeName ?? metadata.name;
     const { claim = name, handle = '' } = byName.get(name) ?? {};
-    const disk = findDisk(node, [handle, ...Object.values(texts(map(attachment, 'status'), 'attachmentMetadata'))]);
-    return { node, claim, disk };
+
+    return { node, claim, disk: findDisk(node, [handle, ...Object.values(status.attachmentMetadata)]) };
   });
 }

@@ -1,8 +1,11 @@
 /** Reads how a cluster gives NVIDIA GPUs to its pods. */
-import { listWorkloads } from './addons/observe.ts';
+import * as z from 'zod';
 import { ownerOf, ownerText } from './addons/owner.ts';
-import { map, objects, text } from './objects.ts';
-import type { KubernetesCallOptions, LiveObject, ObjectServer } from './port.ts';
+import { fields, flag, metadata, withDefault, titleOf } from './kinds/fields.ts';
+import type { KubernetesCallOptions, ObjectServer } from './port.ts';
+import { defineKind, listingOnce, type ObjectOf } from './kinds/kind.ts';
+import { RUNTIME_CLASSES } from './kinds/cluster.ts';
+import { allWorkloads, type WorkloadObject } from './kinds/workloads.ts';
 
 export interface GpuSoftware {
   /** Absent if the cluster has no ClusterPolicy. */
@@ -18,55 +21,55 @@ export interface GpuSoftware {
   readonly runtimeUsers: readonly string[];
 }
 
+/** An absent field has the operator's default. */
+const CLUSTER_POLICIES = defineKind('nvidia.com/v1', 'clusterPolicies', () => ({
+  metadata: metadata(),
+  spec: fields({
+    toolkit: fields({
+      enabled: withDefault(z.boolean(), true),
+      installDir: withDefault(z.string(), '/usr/local/nvidia'),
+    }),
+    cdi: fields({ enabled: withDefault(z.boolean(), true), nriPluginEnabled: flag }),
+  }),
+}));
+
 export async function readGpuSoftware(server: ObjectServer, options: KubernetesCallOptions): Promise<GpuSoftware> {
+  const list = listingOnce(server, options);
   const [[policy], classes, workloads] = await Promise.all([
-    server.list({ apiVersion: 'nvidia.com/v1', plural: 'clusterpolicies' }, options),
-    server.list({ apiVersion: 'node.k8s.io/v1', plural: 'runtimeclasses' }, options),
-    listWorkloads(server, options),
+    list(CLUSTER_POLICIES),
+    list(RUNTIME_CLASSES),
+    allWorkloads(list),
   ]);
 
-  const nvidiaClasses = classes.filter((one) => one['handler'] === 'nvidia').map(({ metadata }) => metadata.name);
-  const running = workloads.filter((one) => !isOfOperator(one) && map(one, 'spec')['replicas'] !== 0);
+  const nvidiaClasses = classes.filter(({ handler }) => handler === 'nvidia').map((one) => one.metadata.name);
+  const running = workloads.filter((one) => !isOfOperator(one) && one.spec.replicas !== 0);
   const runtimeUsers = running.filter(
-    (one) => !isDevicePlugin(one) && nvidiaClasses.includes(text(podSpecOf(one), 'runtimeClassName') ?? ''),
+    (one) => !isDevicePlugin(one) && nvidiaClasses.includes(one.spec.template.spec?.runtimeClassName ?? ''),
   );
 
   return {
     operator: policy && { owner: ownerText(ownerOf(policy)), lacks: lackedValues(policy) },
-    plugins: running.filter(isDevicePlugin).map(workloadText),
-    runtimeUsers: runtimeUsers.map(workloadText),
+    plugins: running.filter(isDevicePlugin).map(titleOf),
+    runtimeUsers: runtimeUsers.map(titleOf),
   };
 }
 
-/** An absent field has the operator's default: the toolkit and CDI are on, NRI is off, and the directory is in /usr. */
-function lackedValues(policy: LiveObject): readonly string[] {
-  const toolkit = map(map(policy, 'spec'), 'toolkit');
-  const cdi = map(map(policy, 'spec'), 'cdi');
-  const isReadOnly = (text(toolkit, 'installDir') ?? '/usr/local/nvidia').startsWith('/usr/');
-
+function lackedValues({ spec: { toolkit, cdi } }: ObjectOf<typeof CLUSTER_POLICIES>): readonly string[] {
   return [
-    ...(toolkit['enabled'] === false ? ['toolkit.enabled: true'] : []),
-    ...(isReadOnly ? ['toolkit.installDir: /var/lib/nvidia'] : []),
-    ...(cdi['enabled'] === false ? ['cdi.enabled: true'] : []),
-    ...(cdi['nriPluginEnabled'] === true ? [] : ['cdi.nriPluginEnabled: true']),
+    ...(toolkit.enabled ? [] : ['toolkit.enabled: true']),
+    ...(toolkit.installDir.startsWith('/usr/') ? ['toolkit.installDir: /var/lib/nvidia'] : []),
+    ...(cdi.enabled ? [] : ['cdi.enabled: true']),
+    ...(cdi.nriPluginEnabled ? [] : ['cdi.nriPluginEnabled: true']),
   ];
 }
 
 /** The operator rewrites its own workloads when its values change. */
-function isOfOperator({ metadata }: LiveObject): boolean {
-  return objects(metadata['ownerReferences']).some((owner) => text(owner, 'kind') === 'ClusterPolicy');
+function isOfOperator(workload: WorkloadObject): boolean {
+  return workload.metadata.ownerReferences.some(({ kind }) => kind === 'ClusterPolicy');
 }
 
-function isDevicePlugin(workload: LiveObject): boolean {
-  const images = objects(podSpecOf(workload)['containers']).map((container) => text(container, 'image') ?? '');
+function isDevicePlugin({ kind, spec }: WorkloadObject): boolean {
+  const containers = spec.template.spec?.containers ?? [];
 
-  return workload.kind === 'DaemonSet' && images.some((image) => /nvidia[-/](k8s-)?device-plugin/.test(image));
-}
-
-function podSpecOf(workload: LiveObject) {
-  return map(map(map(workload, 'spec'), 'template'), 'spec');
-}
-
-function workloadText({ kind, metadata: { namespace, name } }: LiveObject): string {
-  return `${kind} ${namespace}/${name}`;
+  return kind === 'DaemonSet' && containers.some(({ image = '' }) => /nvidia[-/](k8s-)?device-plugin/.test(image));
 }

@@ -19,3 +19,10 @@ export function selects(selector: unknown, { metadata: { labels = {} } }: Labell
     })
   );
 }
+
+/** `app=web,tier=front` */
+export function selectorText(labels: Readonly<Record<string, string>>): string {
+  return Object.entries(labels)
+    .map((label) => label.join('='))
+    .join(',');
+}

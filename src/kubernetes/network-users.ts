@@ -1,7 +1,10 @@
 /** Lists what a new pod network, and the outage before it, affects most. */
 import { placedPod } from './drain/pods.ts';
-import { map, objects, text } from './objects.ts';
-import type { KubernetesCallOptions, LiveObject, ObjectServer } from './port.ts';
+import type { KubernetesCallOptions, ObjectServer } from './port.ts';
+import { PODS, type Pod } from './kinds/pods.ts';
+import { listingOnce, type ObjectOf } from './kinds/kind.ts';
+import { namespacedName, conditionOf } from './kinds/fields.ts';
+import { NETWORK_POLICIES, WEBHOOK_KINDS } from './kinds/services.ts';
 
 export interface NetworkUsers {
   /** NetworkPolicies, as `NAMESPACE/NAME`. */
@@ -18,39 +21,44 @@ export interface NetworkUsers {
 const LIST_TIMEOUT_MS = 30_000;
 
 export async function readNetworkUsers(server: ObjectServer, options: KubernetesCallOptions): Promise<NetworkUsers> {
-  const list = (apiVersion: string, plural: string): Promise<readonly LiveObject[]> =>
-    server.list({ apiVersion, plural }, { timeoutMs: LIST_TIMEOUT_MS, ...options });
-  const [policies, pods, validating, mutating] = await Promise.all([
-    list('networking.k8s.io/v1', 'networkpolicies'),
-    list('v1', 'pods'),
-    list('admissionregistration.k8s.io/v1', 'validatingwebhookconfigurations'),
-    list('admissionregistration.k8s.io/v1', 'mutatingwebhookconfigurations'),
+  const list = listingOnce(server, { timeoutMs: LIST_TIMEOUT_MS, ...options });
+  const [policies, pods, ...configurations] = await Promise.all([
+    list(NETWORK_POLICIES),
+    list(PODS),
+    ...WEBHOOK_KINDS.map((kind) => list(kind)),
   ]);
 
   return {
-    policies: policies.map(({ metadata }) => `${metadata.namespace}/${metadata.name}`).toSorted(),
+    policies: policies.map(namespacedName).toSorted(),
     stateful: [...new Set(pods.flatMap((pod) => statefulWorkloadOf(pod) ?? []))].toSorted(),
-    webhooks: [...new Set([...validating, ...mutating].filter(guardsPods).map(({ metadata }) => metadata.name))],
+    webhooks: [
+      ...new Set(
+        configurations
+          .flat()
+          .filter(guardsPods)
+          .map(({ metadata }) => metadata.name),
+      ),
+    ],
     hosts: [...new Set(pods.flatMap((pod) => podNetworkHostOf(pod) ?? []))].toSorted(),
   };
 }
 
-function podNetworkHostOf(live: LiveObject): string | undefined {
-  const { node, isReady } = placedPod(live);
-  return isReady && map(live, 'spec')['hostNetwork'] !== true ? node : undefined;
+function podNetworkHostOf(pod: Pod): string | undefined {
+  return conditionOf(pod, 'Ready')?.status === 'True' && !pod.spec.hostNetwork ? pod.spec.nodeName : undefined;
 }
 
-function statefulWorkloadOf(live: LiveObject): string | undefined {
-  const { namespace, name, phase, claims, controller } = placedPod(live);
+function statefulWorkloadOf(pod: Pod): string | undefined {
+  const { namespace, name, phase, claims, controller } = placedPod(pod);
   if (phase !== 'Running' || (claims.length === 0 && controller?.kind !== 'StatefulSet')) return undefined;
   return `${controller?.kind ?? 'Pod'} ${namespace}/${controller?.name ?? name}`;
 }
 
-function guardsPods(configuration: LiveObject): boolean {
-  const has = (list: unknown, ...wanted: readonly string[]): boolean =>
-    Array.isArray(list) && wanted.some((one) => list.includes(one));
-  return objects(configuration['webhooks'])
-    .filter((hook) => text(hook, 'failurePolicy') !== 'Ignore' && 'service' in map(hook, 'clientConfig'))
-    .flatMap((hook) => objects(hook['rules']))
+function guardsPods({ webhooks }: ObjectOf<(typeof WEBHOOK_KINDS)[number]>): boolean {
+  const has = (names: readonly string[], ...wanted: readonly string[]): boolean =>
+    wanted.some((one) => names.includes(one));
+
+  return webhooks
+    .filter(({ failurePolicy, clientConfig }) => failurePolicy !== 'Ignore' && clientConfig.service !== undefined)
+    .flatMap(({ rules }) => rules)
     .some(({ apiGroups, resources }) => has(apiGroups, '', '*') && has(resources, 'pods', '*', '*/*'));
 }

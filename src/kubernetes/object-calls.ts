@@ -27,18 +27,27 @@ export function objectCalls(exchange: Exchange): ObjectServer {
 type Reads = Pick<ObjectServer, 'apiVersions' | 'kinds' | 'get' | 'list'>;
 
 function readCalls(exchange: Exchange, send: Send): Reads {
+  const apiVersions: Reads['apiVersions'] = (options) =>
+    send({ method: 'GET', path: '/apis' }, parseApiVersions, options);
+  const kinds: Reads['kinds'] = (apiVersion, options) =>
+    send({ method: 'GET', path: groupPath(apiVersion) }, parseKinds, options);
+  const isServed = async ({ apiVersion, plural }: ObjectSelection, options?: KubernetesCallOptions): Promise<boolean> =>
+    (await apiVersions(options)).includes(apiVersion) &&
+    (await kinds(apiVersion, options)).some((kind) => kind.plural === plural);
+
   return {
-    apiVersions: (options) => send({ method: 'GET', path: '/apis' }, parseApiVersions, options),
-    kinds: (apiVersion, options) =>
-      catchCodes(['not-found'], send({ method: 'GET', path: groupPath(apiVersion) }, parseKinds, options), []),
+    apiVersions,
+    kinds: (apiVersion, options) => catchCodes(['not-found'], kinds(apiVersion, options), []),
     get: (place, options) =>
       catchCodes(['not-found'], send({ method: 'GET', path: objectPath(place) }, parseObject, options), undefined),
     async list(of, options) {
-      const list = await catchCodes(
-        ['not-found'],
-        readList(exchange, `${listPath(of)}${selectorOf(of)}`, options),
-        undefined,
-      );
+      const read = () => readList(exchange, `${listPath(of)}${selectorOf(of)}`, options);
+
+      // A 404 proves nothing by itself: a proxy may send it, or an API server that has not loaded a CRD yet.
+      const list =
+        (await catchCodes(['not-found'], read(), undefined)) ??
+        ((await isServed(of, options)) ? await read() : undefined);
+
       return list?.items.map((item) => liveObject({ apiVersion: of.apiVersion, kind: list.kind, ...item })) ?? [];
     },
   };

@@ -1,7 +1,8 @@
 /** Lists a cluster's PersistentVolumes with their identifiers in the storage backend. */
-import { isPinned } from './drain/load.ts';
-import { map, text } from './objects.ts';
-import type { KubernetesCallOptions, LiveObject, ObjectServer } from './port.ts';
+import { localClaim } from './drain/load.ts';
+import type { KubernetesCallOptions, ObjectServer } from './port.ts';
+import { listKind } from './kinds/kind.ts';
+import { VOLUMES, claimOfVolume, type VolumeObject } from './kinds/storage.ts';
 
 export interface PersistentVolume {
   /** The claim's NAMESPACE/NAME, or the volume's name if it is unclaimed. */
@@ -17,22 +18,17 @@ export async function listPersistentVolumes(
   objects: ObjectServer,
   options: KubernetesCallOptions,
 ): Promise<readonly PersistentVolume[]> {
-  return (await objects.list({ apiVersion: 'v1', plural: 'persistentvolumes' }, options)).map(volumeOf);
+  return (await listKind(objects, VOLUMES, options)).map(volumeOf);
 }
 
-export function volumeOf(volume: LiveObject): PersistentVolume {
-  const spec = map(volume, 'spec');
-  const claim = map(spec, 'claimRef');
-  const csi = map(spec, 'csi');
-  const nfs = map(spec, 'nfs');
-  const iscsi = map(spec, 'iscsi');
-  const { name } = volume.metadata;
-  const share = text(nfs, 'server') && `${text(nfs, 'server')}:${text(nfs, 'path')}`;
+export function volumeOf(volume: VolumeObject): PersistentVolume {
+  const { metadata, spec } = volume;
+  const { csi, nfs, iscsi } = spec;
 
   return {
-    claim: text(claim, 'name') === undefined ? name : `${text(claim, 'namespace')}/${text(claim, 'name')}`,
-    driver: text(csi, 'driver') ?? ['nfs', 'iscsi', 'fc'].find((kind) => kind in spec) ?? 'unknown',
-    handle: text(csi, 'volumeHandle') ?? share ?? text(iscsi, 'iqn') ?? name,
-    isLocal: isPinned(volume) || 'hostPath' in spec || 'local' in spec,
+    claim: claimOfVolume(volume) ?? metadata.name,
+    driver: csi?.driver ?? (['nfs', 'iscsi', 'fc'] as const).find((source) => spec[source] !== undefined) ?? 'unknown',
+    handle: csi?.volumeHandle ?? (nfs && `${nfs.server}:${nfs.path}`) ?? iscsi?.iqn ?? metadata.name,
+    isLocal: (localClaim(volume) ?? spec.hostPath ?? spec.local) !== undefined,
   };
 }

@@ -1,6 +1,6 @@
 /** Reads how a pod that runs once has fared. */
-import { map, objects, text } from './objects.ts';
-import type { LiveObject } from './port.ts';
+import type { Pod } from './kinds/pods.ts';
+import { conditionOf } from './kinds/fields.ts';
 
 export type PodState =
   | { readonly kind: 'succeeded' }
@@ -10,25 +10,24 @@ export type PodState =
   /** `why` is the pod's own last message, if it has left one. */
   | { readonly kind: 'failed'; readonly why: string | undefined };
 
-export function podStateOf(pod: LiveObject): PodState {
-  const status = map(pod, 'status');
-  const phase = text(status, 'phase');
-  const containers = objects(status['containerStatuses']).map((container) => map(container, 'state'));
+export function podStateOf(pod: Pod): PodState {
+  const { phase, containerStatuses } = pod.status;
   if (phase === 'Succeeded') return { kind: 'succeeded' };
 
   if (phase === 'Failed') {
-    const ended = containers.map((state) => map(state, 'terminated'));
-    const message = ended.map((state) => text(state, 'message')?.trim()).find(Boolean);
-    const isOutOfMemory = ended.some((state) => text(state, 'reason') === 'OOMKilled');
+    const ended = containerStatuses.flatMap(({ state }) => state.terminated ?? []);
+    const message = ended.map((state) => state.message?.trim()).find(Boolean) ?? (pod.status.message || undefined);
 
-    return { kind: 'failed', why: isOutOfMemory ? 'it ran out of memory' : (message ?? text(status, 'message')) };
+    return {
+      kind: 'failed',
+      why: ended.some(({ reason }) => reason === 'OOMKilled') ? 'it ran out of memory' : message,
+    };
   }
 
-  const waiting = containers.map((state) => map(state, 'waiting')).find((state) => text(state, 'reason') !== undefined);
-  const unscheduled = objects(status['conditions']).find(
-    ({ type, status: is }) => type === 'PodScheduled' && is === 'False',
-  );
-  const why = text(waiting ?? {}, 'message') ?? text(waiting ?? {}, 'reason') ?? text(unscheduled ?? {}, 'message');
+  const waiting = containerStatuses.map(({ state }) => state.waiting).find((state) => state?.reason !== undefined);
+  const scheduled = conditionOf(pod, 'PodScheduled');
+  const why =
+    waiting?.message ?? waiting?.reason ?? ((scheduled?.status === 'False' && scheduled.message) || undefined);
 
   return phase === 'Running' && why === undefined ? { kind: 'running' } : { kind: 'pending', why };
 }

@@ -214,7 +214,7 @@ export interface ObjectServer {
   /** The kinds served under an API version such as `apps/v1`. Empty if the server does not know that version (yet). */
   kinds(apiVersion: string, options?: KubernetesCallOptions): Promise<readonly ObjectKind[]>;
   get(place: ObjectAddress, options?: KubernetesCallOptions): Promise<LiveObject | undefined>;
-  /** Lists objects in one or all namespaces. Empty for a kind that is not served. */
+  /** Lists objects in one or all namespaces. Empty if discovery has succeeded, and lacks the kind. */
   list(of: ObjectSelection, options?: KubernetesCallOptions): Promise<readonly LiveObject[]>;
   /**
    * Server-side apply; creates the object if needed. The field manager then owns the fields in `object`. Fields that it applied earlier and now

@@ -2,34 +2,15 @@
 import type { Clock } from '../base/system.ts';
 import { socketKey } from '../base/world.ts';
 import { catchCodes } from './errors.ts';
-import { createExchange, readList, type Exchange } from './exchange.ts';
-import { leaseCalls, type LeaseServer } from './leases.ts';
+import { createExchange, type Exchange } from './exchange.ts';
+import { leaseCalls } from './leases.ts';
 import { objectCalls } from './object-calls.ts';
-import {
-  daemonSetOf,
-  deploymentOf,
-  eventOf,
-  longhornNodeOf,
-  nodeOf,
-  parseAllowed,
-  parseConfigMap,
-  parseCreationTimestamp,
-  parseVersion,
-  podOf,
-  runtimeClassOf,
-  storageClassOf,
-} from './objects.ts';
-import type {
-  EventQuery,
-  KubernetesCallOptions,
-  KubernetesConnector,
-  KubernetesSession,
-  KubernetesTarget,
-  ObjectQuery,
-} from './port.ts';
+import { parseAllowed, parseConfigMap, parseCreationTimestamp, parseVersion } from './objects.ts';
+import type { KubernetesCallOptions, KubernetesConnector, KubernetesSession, KubernetesTarget } from './port.ts';
 import type { KubernetesRequest, KubernetesTransport, OpenTransport } from './transport.ts';
 import { IchorError, messageOf } from '../base/errors.ts';
 import type { ReadCache } from './read-cache.ts';
+import { typedLists } from './typed-lists.ts';
 
 /** Rebuilds each session over a cache. Kept beside the sessions, so that the port says nothing of requests. */
 const cachingForms = new WeakMap<KubernetesSession, (cache: ReadCache) => KubernetesSession>();
@@ -66,14 +47,14 @@ function createSession(
     options?: KubernetesCallOptions,
   ): Promise<T> => exchange(request, { statuses: [200, 201], read: ({ body }) => parse(body) }, options);
 
-  const list: List = async (path, read, options) => (await readList(exchange, path, options)).items.map(read);
+  const objects = objectCalls(exchange);
 
   return {
     target,
     version: (options) => get('/version', parseVersion, options),
     ready: (options) => get('/readyz', () => undefined, options),
     bornAt: (options) => get('/api/v1/namespaces/kube-system', parseCreationTimestamp, options),
-    nodes: (options) => list('/api/v1/nodes', nodeOf, options),
+
     isAllowed: (spec, options) =>
       send(
         {
@@ -85,9 +66,10 @@ function createSession(
         options,
       ),
     dialKubelet: (node, options) => dialKubelet(exchange, node, options),
-    ...reads(get, list),
+    ...singleReads(get),
+    ...typedLists(objects),
     ...leaseCalls(send),
-    objects: objectCalls(exchange),
+    objects,
     close: () => transport.close(),
     [Symbol.dispose]() {
       this.close();
@@ -113,37 +95,8 @@ async function dialKubelet(exchange: Exchange, node: string, options?: Kubernete
 
 type Get = <T>(path: string, parse: (body: string) => T, options?: KubernetesCallOptions) => Promise<T>;
 
-type List = <T>(
-  path: string,
-  read: (item: Readonly<Record<string, unknown>>) => T,
-  options?: KubernetesCallOptions,
-) => Promise<readonly T[]>;
-
-/** The session's read calls for workloads and other objects. They return the types of `port.ts`. */
-function reads(
-  get: Get,
-  list: List,
-): Omit<
-  KubernetesSession,
-  | keyof LeaseServer
-  | keyof Disposable
-  | 'target'
-  | 'version'
-  | 'ready'
-  | 'bornAt'
-  | 'nodes'
-  | 'isAllowed'
-  | 'objects'
-  | 'close'
-> {
+function singleReads(get: Get): Pick<KubernetesSession, 'kubeletHealthy' | 'podLog' | 'configMap'> {
   return {
-    pods: (query, options) => list(`/api/v1/namespaces/${query.namespace}/pods${selectorOf(query)}`, podOf, options),
-    deployments: (query, options) =>
-      list(`/apis/apps/v1/namespaces/${query.namespace}/deployments${selectorOf(query)}`, deploymentOf, options),
-    daemonSets: (query, options) =>
-      list(`/apis/apps/v1/namespaces/${query.namespace}/daemonsets${selectorOf(query)}`, daemonSetOf, options),
-    runtimeClasses: (options) => list('/apis/node.k8s.io/v1/runtimeclasses', runtimeClassOf, options),
-    storageClasses: (options) => list('/apis/storage.k8s.io/v1/storageclasses', storageClassOf, options),
     kubeletHealthy(node, options) {
       const ask = (): Promise<undefined> => get(`/api/v1/nodes/${node}/proxy/healthz`, () => undefined, options);
       // After a kubelet's restart, the API server's first call can fail on its old connection.
@@ -155,25 +108,10 @@ function reads(
     podLog: ({ namespace, name }, options) =>
       get(`/api/v1/namespaces/${namespace}/pods/${name}/log`, (body) => body, options),
     configMap: ({ namespace, name }, options) =>
-      unlessAbsent(get(`/api/v1/namespaces/${namespace}/configmaps/${name}`, parseConfigMap, options), undefined),
-    events: (query, options) => list(`/api/v1/events${fieldsOf(query)}`, eventOf, options),
-    longhornNodes: (options) => unlessAbsent(list('/apis/longhorn.io/v1beta2/nodes', longhornNodeOf, options), []),
+      catchCodes(
+        ['not-found'],
+        get(`/api/v1/namespaces/${namespace}/configmaps/${name}`, parseConfigMap, options),
+        undefined,
+      ),
   };
-}
-
-/** Returns `otherwise` if the object does not exist or its kind is not served. */
-function unlessAbsent<T, U>(answer: Promise<T>, otherwise: U): Promise<T | U> {
-  return catchCodes(['not-found'], answer, otherwise);
-}
-
-function fieldsOf({ kind, reason }: EventQuery): string {
-  const fields = [
-    ...(kind === undefined ? [] : [`involvedObject.kind=${kind}`]),
-    ...(reason === undefined ? [] : [`reason=${reason}`]),
-  ];
-  return fields.length === 0 ? '' : `?fieldSelector=${encodeURIComponent(fields.join(','))}`;
-}
-
-function selectorOf(query: ObjectQuery): string {
-  return query.labelSelector === undefined ? '' : `?labelSelector=${encodeURIComponent(query.labelSelector)}`;
 }

@@ -1,9 +1,14 @@
 import { expect, test } from 'vitest';
-import type { LiveObject } from './port.ts';
 import { worstPod } from './unready-pod.ts';
+import { PODS, type Pod } from './kinds/pods.ts';
 
-function pod(status: object, more = {}): LiveObject {
-  return { apiVersion: 'v1', kind: 'Pod', metadata: { name: 'a', uid: '1', resourceVersion: '1', ...more }, status };
+function pod(status: object, more = {}): Pod {
+  return PODS.parse({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { name: 'a', uid: '1', resourceVersion: '1', ...more },
+    status,
+  });
 }
 
 const waiting = (reason: string, restartCount = 0, message?: string) => [
@@ -44,5 +49,7 @@ test.each([
 test('ready, evicted and terminating pods explain no wait', () => {
   const ready = pod({ conditions: [{ type: 'Ready', status: 'True' }] });
 
-  expect(worstPod([ready, pod({ phase: 'Failed' }), pod({}, { deletionTimestamp: 'now' })])).toBeUndefined();
+  expect(
+    worstPod([ready, pod({ phase: 'Failed' }), pod({}, { deletionTimestamp: '2030-01-01T00:00:00Z' })]),
+  ).toBeUndefined();
 });

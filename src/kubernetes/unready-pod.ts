@@ -1,7 +1,10 @@
 /** Finds the pod that tells best why a workload is not ready. */
 import { selects } from './label-selector.ts';
-import { map, number, objects, text } from './objects.ts';
-import type { KubernetesCallOptions, LiveObject, NamespacedName, ObjectServer } from './port.ts';
+import { map } from './objects.ts';
+import type { KubernetesCallOptions, NamespacedName, ObjectServer } from './port.ts';
+import { PODS, isActive, type Pod } from './kinds/pods.ts';
+import { listKind } from './kinds/kind.ts';
+import { conditionOf } from './kinds/fields.ts';
 
 export interface UnreadyPod extends NamespacedName {
   readonly node: string | undefined;
@@ -23,14 +26,14 @@ export async function unreadyPodOf(
 ): Promise<UnreadyPod | undefined> {
   const [workload, pods] = await Promise.all([
     server.get({ apiVersion: 'apps/v1', plural: `${kind.toLowerCase()}s`, namespace, name }, options),
-    server.list({ apiVersion: 'v1', plural: 'pods', namespace }, options),
+    listKind(server, PODS, options, { namespace }),
   ]);
   const selector = map(workload ?? {}, 'spec')['selector'];
   return selector === undefined ? undefined : worstPod(pods.filter((pod) => selects(selector, pod)));
 }
 
 /** Prefers a pod that restarts, then one with a message, to one that is only starting. */
-export function worstPod(pods: readonly LiveObject[]): UnreadyPod | undefined {
+export function worstPod(pods: readonly Pod[]): UnreadyPod | undefined {
   const weight = ({ restarts, message }: UnreadyPod): number => (restarts > 0 ? 2 : Number(message !== undefined));
   return pods
     .flatMap((pod) => unreadyPod(pod) ?? [])
@@ -38,34 +41,30 @@ export function worstPod(pods: readonly LiveObject[]): UnreadyPod | undefined {
     .at(0);
 }
 
-function unreadyPod(pod: LiveObject): UnreadyPod | undefined {
-  const { name, namespace = 'default', deletionTimestamp } = pod.metadata;
-  const status = map(pod, 'status');
-  const conditionOf = (wanted: string) => objects(status['conditions']).find(({ type }) => type === wanted) ?? {};
-  const phase = text(status, 'phase') ?? 'Pending';
-  const isGone = deletionTimestamp !== undefined || phase === 'Succeeded' || phase === 'Failed';
-  if (isGone || conditionOf('Ready')['status'] === 'True') return undefined;
+function unreadyPod(pod: Pod): UnreadyPod | undefined {
+  const { metadata, spec, status } = pod;
+  if (!isActive(pod) || conditionOf(pod, 'Ready')?.status === 'True') return undefined;
 
   // The other containers wait for the first init container that has not finished.
-  const container =
-    [...objects(status['initContainerStatuses']), ...objects(status['containerStatuses'])].find(
-      (one) => one['ready'] !== true && map(map(one, 'state'), 'terminated')['exitCode'] !== 0,
-    ) ?? {};
-  const state = map(container, 'state');
-  const cause = objects([state['waiting'], state['terminated']])[0] ?? conditionOf('PodScheduled');
-  const restarts = number(container, 'restartCount') ?? 0;
-  const hasRun = 'running' in state || 'terminated' in state || restarts > 0;
-  const isOutOfMemory = map(map(container, 'lastState'), 'terminated')['reason'] === 'OOMKilled';
-  const shown = 'running' in state ? 'running, but not ready' : `in state ${text(cause, 'reason') ?? phase}`;
+  const container = [...status.initContainerStatuses, ...status.containerStatuses].find(
+    ({ ready, state }) => !ready && state.terminated?.exitCode !== 0,
+  );
+  const { running, waiting, terminated } = container?.state ?? {};
+  const cause = waiting ?? terminated ?? conditionOf(pod, 'PodScheduled');
+  const restarts = container?.restartCount ?? 0;
+  const hasRun = (running ?? terminated) !== undefined || restarts > 0;
+
+  const isOutOfMemory = container?.lastState.terminated?.reason === 'OOMKilled';
+  const shown = running ? 'running, but not ready' : `in state ${cause?.reason || status.phase || 'Pending'}`;
 
   return {
-    name,
-    namespace,
-    node: text(map(pod, 'spec'), 'nodeName'),
+    name: metadata.name,
+    namespace: metadata.namespace ?? 'default',
+    node: spec.nodeName,
     state: `${shown}${isOutOfMemory ? ' (last exit: OOMKilled)' : ''}`,
-    message: text(cause, 'message') || undefined,
-    container: hasRun ? text(container, 'name') : undefined,
+    message: cause?.message || undefined,
+    container: hasRun ? container?.name : undefined,
     restarts,
-    hasCrashed: 'terminated' in state || text(cause, 'reason') === 'CrashLoopBackOff' ? true : undefined,
+    hasCrashed: terminated !== undefined || cause?.reason === 'CrashLoopBackOff' || undefined,
   };
 }

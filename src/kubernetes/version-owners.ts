@@ -1,8 +1,20 @@
 /** Finds the controllers that upgrade Talos or Kubernetes from inside the cluster. What they do was read in their sources; only tuppr's Kubernetes upgrade was also run. */
-import { listField } from '../base/record.ts';
 import { selects } from './label-selector.ts';
-import { map, number, objects, text } from './objects.ts';
-import type { KubernetesCallOptions, LiveObject, ObjectServer } from './port.ts';
+import * as z from 'zod';
+import {
+  fields,
+  metadata,
+  optionalText,
+  text,
+  texts,
+  withDefault,
+  labelSelector,
+  type KubernetesObject,
+} from './kinds/fields.ts';
+import type { KubernetesCallOptions, ObjectServer } from './port.ts';
+import { defineKind, listingOnce, type ObjectOf } from './kinds/kind.ts';
+import { NODES } from './kinds/cluster.ts';
+import { DEPLOYMENTS, type WorkloadObject } from './kinds/workloads.ts';
 
 export const VERSION_CONTROLLERS = ['tuppr', 'system-upgrade-controller'] as const;
 
@@ -22,20 +34,41 @@ export interface VersionOwner {
 const TUPPR = 'tuppr.home-operations.com';
 const TUPPR_ACTIVE_PHASES = new Set(['HealthChecking', 'PreHook', 'Draining', 'Upgrading', 'Rebooting', 'PostHook']);
 
+function tupprUpgrade() {
+  const target = fields({ version: optionalText });
+
+  return {
+    metadata: metadata(),
+    spec: fields({ talos: target, kubernetes: target, nodeSelector: labelSelector() }),
+    status: fields({ phase: text, currentNode: text, completedNodes: withDefault(z.array(z.unknown()), []) }),
+  };
+}
+
+const TALOS_UPGRADES = defineKind(`${TUPPR}/v1alpha1`, 'talosUpgrades', tupprUpgrade);
+const KUBERNETES_UPGRADES = defineKind(`${TUPPR}/v1alpha1`, 'kubernetesUpgrades', tupprUpgrade);
+
+const PLANS = defineKind('upgrade.cattle.io/v1', 'plans', () => ({
+  spec: fields({
+    version: optionalText,
+    nodeSelector: labelSelector(),
+    upgrade: fields({ image: text, command: texts, args: texts }),
+  }),
+  status: fields({ latestVersion: optionalText, latestHash: optionalText, applying: texts }),
+}));
+
 export async function readVersionOwners(
   server: ObjectServer,
   options: KubernetesCallOptions,
 ): Promise<readonly VersionOwner[]> {
-  const list = (apiVersion: string, plural: string): Promise<readonly LiveObject[]> =>
-    server.list({ apiVersion, plural }, options);
+  const listOnce = listingOnce(server, options);
   const [talos, kubernetes, plans] = await Promise.all([
-    list(`${TUPPR}/v1alpha1`, 'talosupgrades'),
-    list(`${TUPPR}/v1alpha1`, 'kubernetesupgrades'),
-    list('upgrade.cattle.io/v1', 'plans'),
+    listOnce(TALOS_UPGRADES),
+    listOnce(KUBERNETES_UPGRADES),
+    listOnce(PLANS),
   ]);
   if (talos.length + kubernetes.length + plans.length === 0) return [];
 
-  const [nodes, deployments] = await Promise.all([list('v1', 'nodes'), list('apps/v1', 'deployments')]);
+  const [nodes, deployments] = await Promise.all([listOnce(NODES), listOnce(DEPLOYMENTS)]);
   const owners = [
     ...talos.map((upgrade) => tupprOwner(upgrade, 'Talos', nodes)),
     ...kubernetes.map((upgrade) => tupprOwner(upgrade, 'Kubernetes', nodes)),
@@ -55,26 +88,26 @@ export function activityText({ controller, product, object, activity }: VersionO
   return `${controller} to finish its ${product} upgrade (${object}: ${activity})`;
 }
 
-function runsController(deployment: LiveObject, controller: string): boolean {
-  const spec = map(deployment, 'spec');
-  const images = objects(map(map(spec, 'template'), 'spec')['containers']).map((one) => text(one, 'image') ?? '');
-  return (
-    number(spec, 'replicas') !== 0 && [deployment.metadata.name, ...images].some((name) => name.includes(controller))
-  );
+function runsController({ metadata: { name }, spec }: WorkloadObject, controller: string): boolean {
+  const images = (spec.template.spec?.containers ?? []).map(({ image = '' }) => image);
+
+  return spec.replicas !== 0 && [name, ...images].some((one) => one.includes(controller));
 }
 
 /** tuppr starts again on any other version, unless it has failed. Suspending it only delays that. */
-function tupprOwner(upgrade: LiveObject, product: VersionOwner['product'], nodes: readonly LiveObject[]): VersionOwner {
-  const spec = map(upgrade, 'spec');
-  const status = map(upgrade, 'status');
-  const version = text(map(spec, product.toLowerCase()), 'version') ?? 'no version';
-  const phase = text(status, 'phase') ?? '';
-  const isSuspended = upgrade.metadata.annotations?.[`${TUPPR}/suspend`] !== undefined;
-  const isBetweenNodes = phase === 'Pending' && !isSuspended && listField(status, 'completedNodes').length > 0;
-  const selected = phase === 'Failed' ? [] : nodes.filter((node) => selects(spec['nodeSelector'], node));
-  const versionOf = ({ metadata }: LiveObject): string =>
-    (product === 'Talos' && metadata.annotations?.[`${TUPPR}/version`]) || version;
-  const activity = `${phase} ${text(status, 'currentNode') ?? ''}`.trim();
+function tupprOwner(
+  upgrade: ObjectOf<typeof TALOS_UPGRADES>,
+  product: VersionOwner['product'],
+  nodes: readonly KubernetesObject[],
+): VersionOwner {
+  const { phase, currentNode, completedNodes } = upgrade.status;
+  const { version = 'no version' } = upgrade.spec[product === 'Talos' ? 'talos' : 'kubernetes'];
+  const isSuspended = `${TUPPR}/suspend` in upgrade.metadata.annotations;
+  const isBetweenNodes = phase === 'Pending' && !isSuspended && completedNodes.length > 0;
+  const selected = phase === 'Failed' ? [] : nodes.filter((node) => selects(upgrade.spec.nodeSelector, node));
+  const versionOf = (node: KubernetesObject): string =>
+    (product === 'Talos' && node.metadata.annotations[`${TUPPR}/version`]) || version;
+  const activity = `${phase} ${currentNode}`.trim();
 
   return {
     controller: 'tuppr',
@@ -87,27 +120,26 @@ function tupprOwner(upgrade: LiveObject, product: VersionOwner['product'], nodes
 }
 
 /** A Plan runs once on each selected Node, whatever its version, and then labels the Node with its hash. */
-function planOwner(plan: LiveObject, nodes: readonly LiveObject[]): VersionOwner | undefined {
+function planOwner(plan: ObjectOf<typeof PLANS>, nodes: readonly KubernetesObject[]): VersionOwner | undefined {
   const product = productOf(plan);
   if (product === undefined) return undefined;
 
   const { name, namespace } = plan.metadata;
-  const spec = map(plan, 'spec');
-  const status = map(plan, 'status');
-  const version = text(spec, 'version') ?? text(status, 'latestVersion') ?? 'the version of its channel';
-  const selector = map(spec, 'nodeSelector');
+  const { spec, status } = plan;
+  const version = spec.version ?? status.latestVersion ?? 'the version of its channel';
+  const selector = spec.nodeSelector;
   const matchExpressions = [
     // Many Plans select the Nodes whose version label differs, and so select a Node as soon as somebody else upgrades it.
-    ...objects(selector['matchExpressions']).filter(
-      (term) => term['operator'] !== 'NotIn' || !listField(term, 'values').includes(version),
+    ...(selector?.matchExpressions ?? []).filter(
+      ({ operator, values }) => operator !== 'NotIn' || !values.includes(version),
     ),
-    { key: `plan.upgrade.cattle.io/${name}`, operator: 'NotIn', values: ['disabled', status['latestHash']] },
+    { key: `plan.upgrade.cattle.io/${name}`, operator: 'NotIn', values: ['disabled', status.latestHash] },
   ];
-  const due = nodes.filter((node) => 'nodeSelector' in spec && selects({ ...selector, matchExpressions }, node));
+  const due = nodes.filter((node) => selector !== undefined && selects({ ...selector, matchExpressions }, node));
 
   // `talosctl upgrade-k8s` changes all nodes from one.
   const affected = product === 'Kubernetes' && due.length > 0 ? nodes : due;
-  const applying = listField(status, 'applying').join(', ');
+  const applying = status.applying.join(', ');
 
   return {
     controller: 'system-upgrade-controller',
@@ -120,9 +152,9 @@ function planOwner(plan: LiveObject, nodes: readonly LiveObject[]): VersionOwner
 }
 
 /** A Plan can run anything, so its container decides: talosctl, or the Talos node updater. */
-function productOf(plan: LiveObject): VersionOwner['product'] | undefined {
-  const container = map(map(plan, 'spec'), 'upgrade');
-  const line = [container['image'], ...listField(container, 'command'), ...listField(container, 'args')].join(' ');
+function productOf(plan: ObjectOf<typeof PLANS>): VersionOwner['product'] | undefined {
+  const { image, command, args } = plan.spec.upgrade;
+  const line = [image, ...command, ...args].join(' ');
   if (line.includes('upgrade-k8s')) return 'Kubernetes';
   return /talosctl.*\supgrade\b|\/tnu\b|talos-node-updater/s.test(line) ? 'Talos' : undefined;
 }

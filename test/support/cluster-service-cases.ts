@@ -110,7 +110,7 @@ export const CLUSTER_SERVICE_CASES: Readonly<Record<string, readonly Change[]>> 
     all(proxyOff, agent('kube-router')),
     all(proxyOff, agent('Cilium'), kube({ ...running('cilium'), ciliumReplacesKubeProxy: true })),
     all(proxyOff, kube(running('own-kube-proxy'))),
-    all(proxyOff, cluster({ networkAgents: undefined })),
+    all(proxyOff, cluster({ unreadFacts: { networkAgents: 'answered 500' } })),
     all(proxyOff, facts({ config: { differences: [] } }, 'cp-1')),
     all(proxyOff, inside('config', { hasKubeProxy: true }, 'cp-1')),
   ],
@@ -131,7 +131,7 @@ export const CLUSTER_SERVICE_CASES: Readonly<Record<string, readonly Change[]>> 
     service('a/b', READY),
     service('a/b', { isStarting: true }),
     service('a/b', { isExternal: true }),
-    all(),
+    cluster({ unreadFacts: { services: 'answered 500' } }),
   ),
   'pods-refused': each(
     ([by, message]) => kube({ refusals: [{ object: 'Deployment a/b', by, message }] }),

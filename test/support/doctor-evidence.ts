@@ -1,5 +1,7 @@
 /** The doctor's evidence of a healthy cluster, and short ways to break it. */
+import { keyOf } from '../../src/health/needs.ts';
 import { SOURCE_TITLES } from '../../src/health/sources.ts';
+import type { Kind } from '../../src/kubernetes/kinds/kind.ts';
 
 // oxlint-disable typescript/no-explicit-any
 export type Draft = any;
@@ -83,7 +85,7 @@ export function evidenceWith(...changes: readonly Change[]): Draft {
       pods: [],
       events: [],
       pendingCertificates: [],
-      tightBudgets: [],
+
       workloads: ['coredns', 'kube-flannel', 'kube-proxy'].map((name) => ({ name, desired: 4, ready: 4 })),
       ciliumReplacesKubeProxy: false,
     },
@@ -110,6 +112,13 @@ export const kube =
   (part: object): Change =>
   (evidence) =>
     Object.assign(evidence.kubernetes, part);
+/** Gives the cluster these objects of a kind that a rule needs. Each is `default/one` unless it has metadata. */
+export const objectsOf =
+  (kind: Kind, ...bodies: readonly object[]): Change =>
+  (evidence) => {
+    const identity = { apiVersion: kind.apiVersion, kind: 'Object', metadata: { namespace: 'default', name: 'one' } };
+    (evidence.kubernetes.objects ??= {})[keyOf(kind)] = bodies.map((body) => kind.parse({ ...identity, ...body }));
+  };
 export const node =
   (part: object, name = 'w-1'): Change =>
   (evidence) =>
@@ -198,7 +207,7 @@ const NODE_KEYS = {
 const KUBERNETES_KEYS = {
   'system-workloads': ['nodes', 'pendingCertificates', 'workloads', 'unavailableApis'],
   objects: ['services', 'webhooks', 'refusals', 'denials', 'leases', 'deletions', 'placements', 'podLogs'],
-  pods: ['pods', 'events', 'tightBudgets'],
+  pods: ['pods', 'events'],
 };
 
 /** Removes what other sources than these, and than the observation, have read. */

@@ -2,15 +2,17 @@
 import { loadOf } from '../../kubernetes/drain/load.ts';
 import { podName } from '../../kubernetes/drain/pods.ts';
 import type { ClusterLoad } from '../../kubernetes/drain/preview.ts';
-import { map, text } from '../../kubernetes/objects.ts';
 import { volumeOf } from '../../kubernetes/persistent-volumes.ts';
-import type { LiveObject } from '../../kubernetes/port.ts';
 import { volumeAt } from '../../lifecycle/core/index.ts';
 import { nodeIn, valueOf, type Observation } from '../../observe/facts/observation.ts';
 import type { Host } from '../environment/host.ts';
 import type { AccessRequest } from './access.ts';
 import { withKubernetes } from './node-usage.ts';
 import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
+import { PODS } from '../../kubernetes/kinds/pods.ts';
+import { listKind, listingOnce } from '../../kubernetes/kinds/kind.ts';
+import { VOLUMES, type VolumeObject } from '../../kubernetes/kinds/storage.ts';
+import { listLonghorn } from '../../kubernetes/kinds/replicated-storage.ts';
 
 export interface NodeClaim {
   /** NAMESPACE/NAME */
@@ -31,21 +33,17 @@ export function readNodeClaims(
 ): Promise<readonly NodeClaim[]> {
   return withKubernetes(host, request, observation, async (session) => {
     const options = { signal: host.signal };
-    const volumes = await session.objects.list({ apiVersion: 'v1', plural: 'persistentvolumes' }, options);
+    const volumes = await listKind(session.objects, VOLUMES, options);
     if (volumes.length === 0) return [];
 
     const hasLonghorn = volumes.some((volume) => volumeOf(volume).driver === 'driver.longhorn.io');
-    const ofLonghorn = (plural: string) =>
-      hasLonghorn ? session.objects.list({ apiVersion: 'longhorn.io/v1beta2', plural }, options) : [];
     const fieldSelector = `spec.nodeName=${nodeObjectName(node, observation)}`;
-    const [nodes, pods, longhorn, replicas, longhornNodes] = await Promise.all([
+    const [nodes, pods, longhorn] = await Promise.all([
       session.nodes(options),
-      session.objects.list({ apiVersion: 'v1', plural: 'pods', fieldSelector }, options),
-      ofLonghorn('volumes'),
-      ofLonghorn('replicas'),
-      ofLonghorn('nodes'),
+      listKind(session.objects, PODS, options, { fieldSelector }),
+      hasLonghorn ? listLonghorn(listingOnce(session.objects, options)) : { volumes: [], replicas: [], nodes: [] },
     ]);
-    const load = loadOf(nodes, { pods, budgets: [], volumes, longhorn, replicas, longhornNodes });
+    const load = loadOf(nodes, { pods, budgets: [], volumes, longhorn });
 
     return volumes
       .flatMap((volume) => claimOn(node, volume, load, observation) ?? [])
@@ -53,7 +51,12 @@ export function readNodeClaims(
   });
 }
 
-function claimOn(name: string, volume: LiveObject, load: ClusterLoad, observation: Observation): NodeClaim | undefined {
+function claimOn(
+  name: string,
+  volume: VolumeObject,
+  load: ClusterLoad,
+  observation: Observation,
+): NodeClaim | undefined {
   const { claim, driver, handle } = volumeOf(volume);
   const node = nodeObjectName(name, observation);
   const facts = nodeIn(observation, name)?.facts;
@@ -64,11 +67,11 @@ function claimOn(name: string, volume: LiveObject, load: ClusterLoad, observatio
   const path = replica?.path ?? load.claimPaths?.get(claim);
   // A node that is off reports no volumes.
   const holder = path && (volumeAt(path, (facts && valueOf(facts.volumes)) ?? [])?.id ?? path);
-  const isReleased = text(map(volume, 'status'), 'phase') === 'Released';
+  const isReleased = volume.status.phase === 'Released';
 
   return {
     name: isReleased ? `${claim} (deleted, its data stays)` : claim,
-    size: text(map(map(volume, 'spec'), 'capacity'), 'storage') ?? '-',
+    size: volume.spec.capacity.storage ?? '-',
     place: holder ? `${replica === undefined ? '' : 'a replica on '}${holder}` : driver,
     pods: isReleased ? [] : pods.map(podName),
   };

@@ -1,5 +1,6 @@
 import { expect, test } from 'vitest';
 import { unreadyPod } from './node-usage.ts';
+import { PODS } from '../../kubernetes/kinds/pods.ts';
 
 const waiting = [{ ready: false, state: { waiting: { reason: 'ImagePullBackOff' } } }];
 
@@ -17,5 +18,5 @@ test.each([
     status,
   };
 
-  expect(unreadyPod(pod, [], Date.parse('2030-01-02'))?.reason).toBe(reason);
+  expect(unreadyPod(PODS.parse(pod), [], Date.parse('2030-01-02'))?.reason).toBe(reason);
 });

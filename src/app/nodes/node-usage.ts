@@ -11,11 +11,11 @@ import type { Mount } from '../../talos-api/port-node.ts';
 import type { Host } from '../environment/host.ts';
 import { issueCredentials } from '../credentials/secrets.ts';
 import { talosNetwork, withDnsNames, type AccessRequest } from './access.ts';
-import { nameOf, timeAt } from '../../health/gather/object-fields.ts';
-import { map, objects, text } from '../../kubernetes/objects.ts';
-import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
-import { textAt } from '../../talos/effective/accessors.ts';
+import type { KubernetesSession } from '../../kubernetes/port.ts';
 import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
+import { PODS, EVENTS, type Pod } from '../../kubernetes/kinds/pods.ts';
+import { listKind, type Kind } from '../../kubernetes/kinds/kind.ts';
+import { namespacedName, conditionOf } from '../../kubernetes/kinds/fields.ts';
 
 export interface NodeLoad {
   /** The 1, 5 and 15-minute load averages. */
@@ -86,12 +86,12 @@ export function readNodePods(
   node: string,
 ): Promise<NodePods> {
   return withKubernetes(host, request, observation, async (session) => {
-    const list = (plural: string, fieldSelector: string) =>
-      session.objects.list({ apiVersion: 'v1', plural, fieldSelector }, { signal: host.signal });
+    const list = <T>(kind: Kind<T>, fieldSelector: string) =>
+      listKind(session.objects, kind, { signal: host.signal }, { fieldSelector });
     const now = request.environment.clock.now();
-    const pods = await list('pods', `spec.nodeName=${nodeObjectName(node, observation)}`);
+    const pods = await list(PODS, `spec.nodeName=${nodeObjectName(node, observation)}`);
     const troubled = pods.filter((pod) => unreadyPod(pod, [], now) !== undefined);
-    const events = troubled.length === 0 ? [] : await list('events', 'type=Warning,involvedObject.kind=Pod');
+    const events = troubled.length === 0 ? [] : await list(EVENTS, 'type=Warning,involvedObject.kind=Pod');
     const warnings = events.flatMap((event) => warningOf(event, now) ?? []);
 
     return {
@@ -99,26 +99,19 @@ export function readNodePods(
         const found = unreadyPod(pod, warnings, now);
         if (found === undefined || found.messages.some(Boolean)) return found ?? [];
 
-        const ready = readyCondition(pod);
-        return {
-          ...found,
-          messages: [text(ready, 'message') ?? text(ready, 'reason') ?? 'Kubernetes gives no reason.'],
-        };
+        const ready = conditionOf(pod, 'Ready');
+        return { ...found, messages: [ready?.message || ready?.reason || 'Kubernetes gives no reason.'] };
       }),
       others: pods.filter((pod) => !troubled.includes(pod)).map(untroubledPod),
     };
   });
 }
 
-function readyCondition(pod: LiveObject) {
-  return objects(map(pod, 'status')['conditions']).find(({ type }) => type === 'Ready') ?? {};
-}
+function untroubledPod(pod: Pod): NodePods['others'][number] {
+  const ready = conditionOf(pod, 'Ready');
+  const state = ready?.status === 'True' ? 'ready' : pod.status.phase === 'Succeeded' ? 'completed' : 'starting';
 
-function untroubledPod(pod: LiveObject): NodePods['others'][number] {
-  const ready = readyCondition(pod);
-  const phase = textAt(pod, 'status', 'phase');
-  const state = ready['status'] === 'True' ? 'ready' : phase === 'Succeeded' ? 'completed' : 'starting';
-  return { name: nameOf(pod), state, since: Date.parse(text(ready, 'lastTransitionTime') ?? '') || undefined };
+  return { name: namespacedName(pod), state, since: ready?.lastTransitionTime || undefined };
 }
 
 /** Runs `read` on the API server that answered the observation. */
@@ -143,15 +136,11 @@ export async function withKubernetes<T>(
 }
 
 /** Also reports failed and terminating pods, which the doctor skips. Most pods on a dead node end up in these states. */
-export function unreadyPod(pod: LiveObject, warnings: readonly WarningEvent[], now: number): TroubledPod | undefined {
-  const deletedAt = timeAt(pod.metadata, 'deletionTimestamp');
-  const name = nameOf(pod);
+export function unreadyPod(pod: Pod, warnings: readonly WarningEvent[], now: number): TroubledPod | undefined {
+  const { deletionTimestamp: deletedAt } = pod.metadata;
+  const { phase, reason = 'Failed', message } = pod.status;
+  const name = namespacedName(pod);
   if (deletedAt > 0) return { name, reason: 'Terminating', unreadyMs: Math.max(0, now - deletedAt), messages: [] };
-  if (textAt(pod, 'status', 'phase') !== 'Failed') return toTroubledPod(pod, warnings, now);
 
-  return {
-    name,
-    reason: textAt(pod, 'status', 'reason') ?? 'Failed',
-    messages: [textAt(pod, 'status', 'message') ?? ''],
-  };
+  return phase === 'Failed' ? { name, reason, messages: [message] } : toTroubledPod(pod, warnings, now);
 }

@@ -8,6 +8,7 @@ import { etcdAlarms, provesQuorum } from '../../observe/facts/node-state.ts';
 import { valueOf, type Fact, type NodeObservation, type Observation } from '../../observe/facts/observation.ts';
 import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import { withEffectiveNetwork } from '../../render/configured.ts';
+import type { HealthResult } from '../../health/results.ts';
 
 export type Tone = 'good' | 'warning' | 'bad';
 
@@ -17,7 +18,8 @@ export interface HealthViewInput {
   readonly observation: Observation;
   readonly conditions: readonly Condition[];
   readonly causes: readonly Cause[];
-  readonly run?: ActiveRun;
+  readonly results: readonly HealthResult[];
+  readonly run?: ActiveRun | undefined;
 }
 
 export interface Health {
@@ -28,7 +30,9 @@ export interface Health {
   readonly count: string;
 }
 
-export function healthOf({ observation: { nodes, kubernetes }, conditions, causes, run }: HealthViewInput): Health {
+export function healthOf({ observation, conditions, causes, results, run }: HealthViewInput): Health {
+  const { nodes, kubernetes } = observation;
+
   // The checks run after the observation, so they may know of a node that has just gone.
   const gone = conditions.find(({ name, state }) => name === 'talos-api' && state === 'failed')?.nodes ?? [];
   const ready = nodes.filter((seen) => isReady(seen) && !gone.includes(seen.node)).length;
@@ -42,7 +46,7 @@ export function healthOf({ observation: { nodes, kubernetes }, conditions, cause
     return { word: 'not installed', tone: 'warning', count };
   if (nodes.every(({ reached }) => reached.kind !== 'secure')) return { word: 'unreachable', tone: 'bad', count };
 
-  const open = worstOpenItem({ conditions, causes });
+  const open = worstOpenItem({ results, causes });
   if (open !== undefined) return { word: open.word, tone: open.severity === 'error' ? 'bad' : 'warning', count };
 
   // A member of the cluster that is away has failed a check, so any other absent node is yet to be installed.

@@ -1,4 +1,4 @@
-/** Maps a cluster's causes, checks and drift to alerts. Metrics, alert rules, the log and webhooks all use this list. */
+/** Maps a cluster's results and drift to alerts. Metrics, alert rules, the log and webhooks all use this list. */
 import { withClusterNamed } from '../views/cluster-commands.ts';
 import { shellWord } from '../../base/shell-word.ts';
 import { nodeIn, valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
@@ -9,6 +9,8 @@ import type { Cause, Fault } from '../../health/diagnose.ts';
 import { listedCauses } from '../views/conditions.ts';
 import { remedyText } from '../../health/remedy.ts';
 import { gitopsNotInSync, syncFaults } from '../../health/rules/kubernetes/gitops-not-in-sync.ts';
+import { whyHealthUnknown } from '../../health/overall.ts';
+import { capitalised } from '../../base/capitalised.ts';
 
 /** The alerts that a poll can raise. Actors add their own. */
 export const PROBLEMS = {
@@ -17,6 +19,7 @@ export const PROBLEMS = {
   NodeDown: 'A node is unreachable, or does not run its config.',
   NodeNotReady: 'A node answers, but its Kubernetes Node is not Ready.',
   CheckFailed: 'A health check of `ichor status` fails.',
+  HealthUnknown: 'Nothing has failed, but Ichor cannot read all that it needs.',
   EtcdNearlyFull: 'The database of an etcd member is near its quota.',
   StorageUnhealthy: 'Replicated storage is unavailable or full, or lacks redundancy.',
   GitOpsNotInSync: 'Argo CD or Flux cannot sync.',
@@ -91,6 +94,7 @@ function problemsIn(result: PollResult, file: string, hasRollout: boolean): read
     : [
         ...observation.nodes.flatMap((seen) => nodeProblems(result, seen, fix)),
         ...checkProblems(result, fix),
+        ...unknownProblems(result, fix),
         ...driftProblems(result, file, hasRollout),
       ];
   const visible = ofMachines.filter((problem) => !isHiddenByBundle(result, problem));
@@ -215,10 +219,19 @@ function nodeProblems(
   return [{ ...about, cause: reason?.rule, name: 'NodeNotReady', summary: `${node} is not Ready: ${why}` }];
 }
 
-function checkProblems({ conditions, causes, run }: PollResult, fix: string): readonly PollProblem[] {
+function unknownProblems({ results, run }: PollResult, fix: string): readonly PollProblem[] {
+  const why = whyHealthUnknown(results);
+  if (why === undefined) return [];
+
+  return [{ name: 'HealthUnknown', severity: 'warning', summary: capitalised(why), fix, isPlanned: run !== undefined }];
+}
+
+function checkProblems({ conditions, causes, results, run }: PollResult, fix: string): readonly PollProblem[] {
+  const failed = new Set(results.filter(({ state }) => state === 'failed').map(({ id }) => id));
   const isDisrupted = run !== undefined && run.nodes.length > 0;
+
   return conditions
-    .filter(({ name, state }) => state === 'failed' && !CHECKS_OF_NODES.has(name))
+    .filter(({ name }) => failed.has(name) && !CHECKS_OF_NODES.has(name))
     .map(({ name, title, stage, message, hint, isLasting }) => ({
       name: 'CheckFailed',
       subject: name,
@@ -236,7 +249,7 @@ function driftProblems(result: PollResult, file: string, hasRollout: boolean): r
 
   return [...driftOf(plan)]
     .filter((node) =>
-      node === undefined ? observation.kubernetes.kind === 'read' : up.has(node) || isNewNode(result, node),
+      node === undefined ? observation.platform?.kind === 'read' : up.has(node) || isNewNode(result, node),
     )
     .map((node) => ({ node, difference: driftText(result, node) }))
     .map(({ node, difference }) => ({

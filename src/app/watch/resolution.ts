@@ -1,11 +1,12 @@
 /** Says when an alert ends: when its result is good, or its subject is gone. */
 import { memoizeByObject } from '../../base/once.ts';
-import { resultsOf } from '../../health/judge.ts';
 import type { HealthResult } from '../../health/results.ts';
 import { outdatedSecrets } from '../../observe/facts/bundle-state.ts';
 import { unsyncedIn } from '../views/gitops.ts';
 import { isUnreachable } from './problems.ts';
 import type { ClusterState, PollResult, Problem } from './state.ts';
+import { failedReadsOf } from '../../health/overall.ts';
+import { whyIncomplete } from '../../observe/facts/failed-reads.ts';
 
 const DRIFT = 'matches-file';
 const SYNCED = 'object-synced';
@@ -25,6 +26,10 @@ export function canResolveProblem({ poll, reports, polledAt }: ClusterState, pro
   if (name === 'FileInvalid') return polledAt !== undefined;
   if (poll === undefined) return false;
   if (name === 'ClusterUnreachable') return !isUnreachable(poll);
+  if (name === 'HealthUnknown') return failedReadsOf(poll.results).every(({ isAdvisory }) => isAdvisory);
+
+  // A run may take replicas down, and bring them back for a moment.
+  if (name === 'StorageUnhealthy' && poll.run !== undefined) return false;
   if (node !== undefined && !poll.spec.nodes.some((spec) => spec.name === node)) return true;
 
   const isOwn = (result: HealthResult): boolean =>
@@ -44,20 +49,21 @@ function isAbout(result: HealthResult, { node, subject = '', cause }: Problem): 
 }
 
 const resultsOfPoll = memoizeByObject((poll: PollResult): readonly HealthResult[] => [
-  ...resultsOf(poll),
+  ...poll.results,
   ...driftResults(poll),
   ...syncResults(poll),
 ]);
 
 /** Lists what could not be compared with the file. */
-function driftResults({ observation: { nodes, kubernetes, bundle } }: PollResult): readonly HealthResult[] {
+function driftResults({ observation }: PollResult): readonly HealthResult[] {
+  const { nodes, bundle } = observation;
   const why = 'it was not compared with the file';
   if (outdatedSecrets(bundle).length > 0) return [{ id: DRIFT, state: 'unknown', why }];
 
   const unread = nodes.filter(({ facts }) => facts.config.kind !== 'read');
   return [
     ...unread.map(({ node }): HealthResult => ({ id: DRIFT, node, state: 'unknown', why })),
-    ...(kubernetes.kind === 'read' ? [] : [{ id: DRIFT, state: 'unknown' as const, why }]),
+    ...(whyIncomplete(observation) === undefined ? [] : [{ id: DRIFT, state: 'unknown' as const, why }]),
   ];
 }
 

@@ -11,6 +11,7 @@ import type { Fact, Observation } from '../../observe/facts/observation.ts';
 import type { Inventory } from '../../observe/inventory/inventory.ts';
 import type { Cluster } from '../../spec/model.ts';
 import type { Application } from '../../kubernetes/addons/applications.ts';
+import type { HealthResult } from '../../health/results.ts';
 
 export interface ClusterState {
   /** The cluster's name, or the file's path if the file has never loaded. */
@@ -66,6 +67,7 @@ export interface PollResult {
   readonly conditions: readonly Condition[];
   readonly evidence: Evidence;
   readonly causes: readonly Cause[];
+  readonly results: readonly HealthResult[];
   readonly certificates: readonly Expiry[];
   readonly applications?: readonly Application[];
   /** The cluster's backups, newest first. */

@@ -19,6 +19,8 @@ import type { DoctorFlags } from './doctor.ts';
 import { notExamined } from '../../health/sources.ts';
 import { remedyText } from '../../health/remedy.ts';
 import { EarlyNodes } from '../terminal/early-nodes.ts';
+import { overallState } from '../../health/overall.ts';
+import { resultsOf } from '../../health/judge.ts';
 
 export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words: string[]): Promise<void> {
   if (flags.probe === true && (words.length > 0 || flags.from !== undefined))
@@ -56,6 +58,7 @@ export async function runDoctor(this: IchorContext, flags: DoctorFlags, ...words
   }
 
   if (causes.some(({ severity }) => severity === 'error')) throw new Exit(3);
+  if (overallState(resultsOf({ evidence, causes })) === 'unknown') throw new Exit(5);
 }
 
 async function gatherEvidence(given: IchorContext, flags: DoctorFlags): Promise<Evidence> {

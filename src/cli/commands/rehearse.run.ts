@@ -220,13 +220,13 @@ async function printStatus(
   cluster: Cluster,
   lifecycle: Lifecycle,
 ): Promise<readonly Condition[]> {
-  const { observation, causes, conditions: reported } = await lifecycle.status(context.signal);
+  const { observation, causes, results, conditions: reported } = await lifecycle.status(context.signal);
   const conditions = withUncheckedSync(reported);
   const screen = { colours: stdoutColours(context), columns: columnsOf(context.process.stdout) };
 
   // Print a single JSON line, like the preceding events.
   if (flags.output === 'json') printJsonLine(context, { kind: 'status', observation, conditions });
-  else printProse(context, renderStatus({ causes, cluster, observation, conditions, ...screen }));
+  else printProse(context, renderStatus({ causes, results, cluster, observation, conditions, ...screen }));
 
   return conditions;
 }

@@ -20,11 +20,12 @@ import type { StatusFlags } from './status.ts';
 import { selectNodes } from '../../app/project/cluster-file.ts';
 import type { Cause } from '../../health/diagnose.ts';
 import type { Evidence } from '../../health/evidence.ts';
-import { isHealthy } from '../../health/health.ts';
+
 import { findFullVolumes } from '../../app/nodes/full-volumes.ts';
 import { EarlyNodes } from '../terminal/early-nodes.ts';
 import { listApplications } from '../../lifecycle/add-ons/index.ts';
 import type { UpkeepRequest } from '../../health/gather/basic.ts';
+import { overallState, failedReadsOf, type OverallState } from '../../health/overall.ts';
 
 export async function runStatus(this: IchorContext, flags: StatusFlags): Promise<void> {
   if (flags.talosconfig !== undefined && flags.out !== undefined)
@@ -115,12 +116,14 @@ async function showStatus(context: IchorContext, flags: StatusFlags, sources: St
   const { nodes } = report.ofSelected;
   if (nodes.length > 0 && nodes.every(({ reached }) => reached.kind === 'unreachable')) return 5;
 
-  return isHealthy(report) ? 0 : 3;
+  return EXIT_CODES[overallState(report.results)];
 }
+
+const EXIT_CODES: Readonly<Record<OverallState, number>> = { good: 0, failed: 3, unknown: 5 };
 
 interface StatusReport extends Pick<
   Awaited<ReturnType<Lifecycle['status']>>,
-  'observation' | 'plan' | 'conditions' | 'causes'
+  'observation' | 'plan' | 'conditions' | 'causes' | 'results'
 > {
   readonly unreadyWorkloads: NonNullable<NonNullable<Evidence['kubernetes']>['unreadyWorkloads']>;
   readonly applications: Awaited<ReturnType<typeof listApplications>>;
@@ -139,7 +142,7 @@ async function readStatusReport(
   { lifecycle, nodes, early, boots, upkeep, diagnoseWithPlans }: StatusSources,
 ): Promise<StatusReport> {
   const status = await lifecycle.status(signal, { isPatient: !flags.watch, checksFileSystems: true, upkeep });
-  const { observation, plan, conditions, evidence } = status;
+  const { observation, plan, conditions, evidence, results } = status;
 
   // Planning the fixes would hold up each refresh of --watch.
   const causes = flags.watch || status.causes.length === 0 ? status.causes : await diagnoseWithPlans(evidence);
@@ -154,6 +157,7 @@ async function readStatusReport(
     plan,
     conditions,
     causes,
+    results,
     unreadyWorkloads: evidence.kubernetes?.unreadyWorkloads ?? [],
     applications,
     backups: evidence.backupSummary,
@@ -181,17 +185,21 @@ async function saveObservation(
 
 function statusJson(
   cluster: Cluster,
-  { ofSelected, conditions, causes, unreadyWorkloads, applications, backups, boots }: StatusReport,
+  { ofSelected, conditions, causes, results, unreadyWorkloads, applications, backups, boots }: StatusReport,
 ) {
+  const failedReads = failedReadsOf(results);
+  const unread = [...(cluster.running?.unread ?? []), ...failedReads.map(({ text }) => text)];
+
   return {
     observation: ofSelected,
     conditions,
     causes,
-    unread: cluster.running?.unread,
-    unreadyWorkloads: unreadyWorkloads.length > 0 ? unreadyWorkloads : undefined,
-    applications: applications.length > 0 ? applications : undefined,
-    backups,
-    boots: boots.size > 0 ? [...boots.values()] : undefined,
+    ...((cluster.running !== undefined || unread.length > 0) && { unread }),
+    ...(failedReads.length > 0 && { notChecked: [...new Set(failedReads.flatMap(({ notChecked }) => notChecked))] }),
+    ...(unreadyWorkloads.length > 0 && { unreadyWorkloads }),
+    ...(applications.length > 0 && { applications }),
+    ...(backups && { backups }),
+    ...(boots.size > 0 && { boots: [...boots.values()] }),
   };
 }
 
@@ -202,7 +210,7 @@ async function printStatusScreen(
   report: StatusReport,
 ): Promise<void> {
   const { signal } = context;
-  const { ofSelected, plan, conditions, causes, unreadyWorkloads, applications } = report;
+  const { ofSelected, plan, conditions, causes, results, unreadyWorkloads, applications } = report;
   const fullVolumes = await findFullVolumes(ofSelected.nodes, async (node) =>
     (await lifecycle.sessions.talos(node, signal, true))?.mounts({ signal, timeoutMs: MOUNTS_TIMEOUT_MS }),
   );
@@ -213,7 +221,7 @@ async function printStatusScreen(
     cluster,
     observation: report.observation,
     // Redact before the layout, which may wrap a line within a secret.
-    ...context.redactor.redactJson({ conditions, causes, unreadyWorkloads, applications }),
+    ...context.redactor.redactJson({ conditions, causes, results, unreadyWorkloads, applications }),
     selected: report.selected,
     backupSummary: report.backups,
     fullVolumes,

@@ -64,10 +64,10 @@ export function renderCondition(condition: Condition, colours: Colours): string 
   );
 }
 
-function renderLine({ state, hint, isInProgress }: Condition, text: string, colours: Colours): string {
+function renderLine({ state, hint, isInProgress, isUnread }: Condition, text: string, colours: Colours): string {
   const mark = {
     succeeded: colours.green('✓'),
-    failed: colours.red('✗'),
+    failed: isUnread ? colours.yellow('?') : colours.red('✗'),
     waiting: isInProgress ? colours.cyan('●') : colours.yellow('!'),
     running: colours.cyan('●'),
     skipped: colours.dim('-'),

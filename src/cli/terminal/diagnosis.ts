@@ -13,6 +13,9 @@ import { importHint, withAccessFlags } from '../../health/without-file/commands.
 import { ownerText } from '../../kubernetes/version-owners.ts';
 import { procedureOf } from './conditions.ts';
 import { renderBackupLine } from './backup-line.ts';
+import { whyHealthUnknown } from '../../health/overall.ts';
+import { resultsOf } from '../../health/judge.ts';
+import { capitalised } from '../../base/capitalised.ts';
 
 const MAX_NAMES = 6;
 
@@ -21,7 +24,9 @@ export function renderDiagnosis(evidence: Evidence, causes: readonly Cause[], co
   const errors = causes.filter(({ severity }) => severity === 'error').length;
   const counts = [countedIfAny(errors, 'problem'), countedIfAny(causes.length - errors, 'warning')].flat();
   const found = [quorumLine(causes) ?? [], counts.join(', ')].flat().join('; ');
-  const head = `${cluster}: ${found || `no problem found on ${countedIfAny(nodes.length, 'node').join('')}`}`;
+  const whyUnknown = whyHealthUnknown(resultsOf({ evidence, causes }));
+  const verdict = [whyUnknown === undefined ? [] : 'health unknown', found || []].flat().join(', ');
+  const head = `${cluster}: ${verdict || `no problem found on ${countedIfAny(nodes.length, 'node').join('')}`}`;
   const gaps = [
     'Not examined:',
     ...[...truncateNames(unread), ...notExamined(sources, accessFlags === undefined)].map(
@@ -34,6 +39,7 @@ export function renderDiagnosis(evidence: Evidence, causes: readonly Cause[], co
       : [];
   const summary = [
     colours.bold(head),
+    ...(whyUnknown === undefined ? [] : [`  ${visibleText(capitalised(whyUnknown))}`]),
     ...versionOwners.map((owner) => `  ${visibleText(ownerText(owner))}`),
     ...untried.map((line) => visibleText(withAccessFlags(line, accessFlags))),
     ...(backupSummary === undefined

@@ -2,12 +2,14 @@ import { expect, test } from 'vitest';
 import { createColours } from './colours.ts';
 import { factsUnread } from '../../observe/observer/node-facts.ts';
 import type { Condition } from '../../health/condition.ts';
-import { isHealthy } from '../../health/health.ts';
+import { isHealthy } from '../../health/overall.ts';
 import { read } from '../../observe/facts/observation.ts';
 import { RUNNING, secure, seen } from '../../../test/support/step-table.ts';
 import { renderCondition, renderConditions } from './conditions.ts';
 import { renderEvidence, renderStatus } from './status.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
+import { resultsOf } from '../../health/judge.ts';
+import { evidenceWith } from '../../../test/support/doctor-evidence.ts';
 
 const cluster = smallCluster({ controlPlanes: 1, workers: 1 });
 
@@ -43,9 +45,9 @@ test('evidence is shown on request, below its condition', () => {
   ] as const;
   const observation = { v: 1, at: 0, nodes: [], kubernetes: { kind: 'unread', why: 'not asked' } } as const;
 
-  expect(renderStatus({ cluster, causes: [], observation, conditions, colours, hasEvidence: true })).toMatch(
-    /✓ feature iscsi: 1 of 1 nodes\n    w-1: ext-iscsid is Running$/,
-  );
+  expect(
+    renderStatus({ cluster, causes: [], results: [], observation, conditions, colours, hasEvidence: true }),
+  ).toMatch(/✓ feature iscsi: 1 of 1 nodes\n    w-1: ext-iscsid is Running$/);
 });
 
 test('passed conditions are counted, dependent conditions share a line, and each failure gets its own line', () => {
@@ -77,9 +79,9 @@ test('facts that could not be read are shown as "unread"', () => {
   } as const;
   const observation = { v: 1, at: 0, nodes: [node], kubernetes: { kind: 'unread', why: 'not asked' } } as const;
 
-  expect(renderStatus({ cluster, causes: [], observation, conditions: [], colours: createColours(false) })).toMatch(
-    /cp-1 +control plane +unread +unread +- +unread +10\.0\.4\.101 +unread/,
-  );
+  expect(
+    renderStatus({ cluster, causes: [], results: [], observation, conditions: [], colours: createColours(false) }),
+  ).toMatch(/cp-1 +control plane +unread +unread +- +unread +10\.0\.4\.101 +unread/);
 });
 
 test.each([
@@ -90,7 +92,13 @@ test.each([
   const cause = { rule: 'api-server-down', nodes: [], message: '', summary: 'It is down.', why: '', remedy: '' };
   const causes = [{ ...cause, severity, ...(fails && { fails }), evidence: [], consequences: [] }];
   const node = secure('cp-1', RUNNING, { kubernetesNode: read({ ready: true }, 'test') } as never);
-  const view = { cluster, observation: seen(node), conditions: [], causes };
+  const view = {
+    cluster,
+    observation: seen(node),
+    conditions: [],
+    causes,
+    results: resultsOf({ evidence: evidenceWith(), causes }),
+  };
 
   const screen = renderStatus({ ...view, colours: createColours(false) });
 

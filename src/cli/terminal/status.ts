@@ -9,6 +9,10 @@ import { renderTable } from './table.ts';
 import { renderVolumes, type VolumeView } from './volume-table.ts';
 import { wrapText } from './wrap.ts';
 import { worstOpenItem } from '../../health/open-item.ts';
+import { whyHealthUnknown, failedReadsOf } from '../../health/overall.ts';
+import { capitalised } from '../../base/capitalised.ts';
+import { visibleText } from '../../base/visible-text.ts';
+import { withMore } from '../../health/combined-verdict.ts';
 
 export interface StatusView extends HealthViewInput, VolumeView {
   /** The nodes to list in the tables. Default: all. */
@@ -22,6 +26,8 @@ export interface StatusView extends HealthViewInput, VolumeView {
 const HEADER = ['NODE', 'ROLE', 'STATE', 'TALOS', 'KUBERNETES', 'ETCD', 'ADDRESS', 'DISK'];
 /** The number of table columns that even a narrow terminal shows. */
 const MIN_COLUMNS = 6;
+/** The number of checks and rules that are listed for a failed read. */
+const MAX_NAMED = 5;
 
 export function renderStatus(view: StatusView): string {
   const { observation, selected, columns } = view;
@@ -83,10 +89,26 @@ function renderCauses(view: StatusView): string {
       renderCondition(condition, colours),
       ...renderEvidence(condition.evidence, observation.nodes.length).map((line) => colours.dim(`    ${line}`)),
     ]);
-    return [...renderCauseLines(causes, colours), ...all].join('\n');
+    return [...renderFailedReads(view), ...renderCauseLines(causes, colours), ...all].join('\n');
   }
 
-  return renderConditions(conditions, colours, causes).join('\n');
+  const judged = conditions.filter(({ isUnread }) => isUnread !== true);
+
+  return [...renderFailedReads(view), ...renderConditions(judged, colours, causes)].join('\n');
+}
+
+/** Shows each failed request once, with the checks and rules that it has kept from running. */
+function renderFailedReads({ results, colours }: StatusView): readonly string[] {
+  const reads = failedReadsOf(results);
+  const why = whyHealthUnknown(results);
+  if (reads.length === 0 && why !== undefined) return [`${colours.yellow('?')} ${visibleText(capitalised(why))}`];
+
+  return reads.flatMap(({ text, notChecked, isAdvisory }) => [
+    `${isAdvisory ? colours.dim('-') : colours.yellow('?')} ${visibleText(capitalised(text))}`,
+    colours.dim(
+      `    Not checked: ${withMore(notChecked.slice(0, MAX_NAMED).join(', '), Math.max(notChecked.length - MAX_NAMED + 1, 1))}`,
+    ),
+  ]);
 }
 
 /** Merges `node: text` lines that have the same text. */

@@ -1,15 +1,16 @@
 /** Explains why Cilium gives a LoadBalancer Service no address, or announces none. */
 import { visibleText } from '../../base/visible-text.ts';
-import { map, objects, text } from '../../kubernetes/objects.ts';
 import type { LiveObject, ObjectServer } from '../../kubernetes/port.ts';
 import { readLinks } from '../../observe/facts/identity.ts';
 import { cniWants } from '../../spec/bootstrap/roles.ts';
 import { textsAt, valueAt } from '../../talos/effective/accessors.ts';
 import type { HealthInput } from '../check.ts';
+import { conditionOf, type ObjectCondition } from '../../kubernetes/kinds/fields.ts';
+import type { Service } from '../../kubernetes/kinds/services.ts';
 
 /** Cilium sets this condition on each Service that a pool could serve. Without any pool, it sets none. */
-function allocationOf(service: LiveObject) {
-  return objects(map(service, 'status')['conditions']).find(({ type }) => type === 'cilium.io/IPAMRequestSatisfied');
+function allocationOf(service: Service): ObjectCondition | undefined {
+  return conditionOf(service, 'cilium.io/IPAMRequestSatisfied');
 }
 
 /** Cilium serves each kind in one or both of these versions, and a kind that is not served is an empty list. */
@@ -21,17 +22,17 @@ async function listOfCilium(plural: string, server: ObjectServer, signal: AbortS
 
 /** Undefined if the cause is not known, as with another load balancer. */
 export async function whyNoAddress(
-  service: LiveObject,
+  service: Service,
   { cluster, signal }: HealthInput,
   server: ObjectServer,
 ): Promise<string | undefined> {
   const allocation = allocationOf(service);
-  if (allocation?.['status'] === 'False')
-    return allocation['reason'] === 'out_of_ips'
+  if (allocation?.status === 'False')
+    return allocation.reason === 'out_of_ips'
       ? 'its CiliumLoadBalancerIPPool is used up. Add addresses to the pool'
-      : visibleText(text(allocation, 'message') ?? text(allocation, 'reason') ?? '');
+      : visibleText(allocation.message || allocation.reason);
 
-  const isCiliums = cniWants(cluster.network.cni)?.product === 'cilium' && !map(service, 'spec')['loadBalancerClass'];
+  const isCiliums = cniWants(cluster.network.cni)?.product === 'cilium' && !service.spec.loadBalancerClass;
   if (!isCiliums || (await listOfCilium('ciliumloadbalancerippools', server, signal)).length > 0) return undefined;
 
   const ofMetalLb = await server.list({ apiVersion: 'metallb.io/v1beta1', plural: 'ipaddresspools' }, { signal });
@@ -42,11 +43,11 @@ export async function whyNoAddress(
 
 /** Neither the Service nor the policy shows this fault, so the policies are compared with the nodes' links. */
 export async function whyUnannounced(
-  services: readonly LiveObject[],
+  services: readonly Service[],
   { cluster, nodes, signal }: HealthInput,
   server: ObjectServer,
 ): Promise<string | undefined> {
-  if (!services.some((service) => allocationOf(service)?.['status'] === 'True')) return undefined;
+  if (!services.some((service) => allocationOf(service)?.status === 'True')) return undefined;
 
   const fault = 'no node announces the addresses of the LoadBalancer Services';
   const policies = await listOfCilium('ciliuml2announcementpolicies', server, signal);

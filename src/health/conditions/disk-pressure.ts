@@ -56,8 +56,11 @@ export const diskPressure: HealthCheck = {
       const message = withMore(first, worst.length);
 
       const pressed = worst.flatMap(({ node }) => (hasDiskPressure(node) ? node.name : []));
+      const reasons = Object.fromEntries(pressed.map((name) => [name, 'its Node has DiskPressure']));
 
-      return pressed.length > 0 ? { ...failed(message, evidence), nodes: pressed } : waiting(message, evidence);
+      return pressed.length > 0
+        ? { ...failed(message, evidence), nodes: pressed, reasons }
+        : waiting(message, evidence);
     }),
 };
 

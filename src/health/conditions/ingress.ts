@@ -1,10 +1,13 @@
 /** LoadBalancer Services have their requested addresses, and Gateways are programmed. */
 import { stateOf } from '../../kubernetes/addons/state.ts';
-import { map, objects as objectsIn, text } from '../../kubernetes/objects.ts';
+import { map, objects as objectsIn } from '../../kubernetes/objects.ts';
 import type { LiveObject } from '../../kubernetes/port.ts';
 import { skipped, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
 import { whyNoAddress, whyUnannounced } from './cilium-addresses.ts';
+import { listKind } from '../../kubernetes/kinds/kind.ts';
+import { namespacedName } from '../../kubernetes/kinds/fields.ts';
+import { SERVICES, type Service } from '../../kubernetes/kinds/services.ts';
 
 /** The Cilium and MetalLB annotations that pin a Service's address, like the deprecated `loadBalancerIP` field. */
 const ADDRESS_PIN_ANNOTATIONS = [
@@ -22,10 +25,10 @@ export const ingress: HealthCheck = {
     askKubernetes(input, async ({ objects }) => {
       const { signal } = input;
       const [services, gateways] = await Promise.all([
-        objects.list({ apiVersion: 'v1', plural: 'services' }, { signal }),
+        listKind(objects, SERVICES, { signal }),
         objects.list({ apiVersion: 'gateway.networking.k8s.io/v1', plural: 'gateways' }, { signal }),
       ]);
-      const balanced = services.filter((service) => text(map(service, 'spec'), 'type') === 'LoadBalancer');
+      const balanced = services.filter(({ spec }) => spec.type === 'LoadBalancer');
       if (balanced.length + gateways.length === 0) return skipped('no LoadBalancer service and no Gateway');
 
       const seen = [...balanced.map(serviceState), ...gateways.map(gatewayState)];
@@ -50,19 +53,16 @@ interface AddressReport {
   readonly line: string;
   readonly isPending: boolean;
   /** The Service, if it has no address at all. */
-  readonly unassigned?: LiveObject;
+  readonly unassigned?: Service;
 }
 
-function serviceState(service: LiveObject): AddressReport {
+function serviceState(service: Service): AddressReport {
   const name = `Service ${namespacedName(service)}`;
-  const addresses = objectsIn(map(map(service, 'status'), 'loadBalancer')['ingress']).flatMap(
-    (entry) => text(entry, 'ip') ?? text(entry, 'hostname') ?? [],
+  const addresses = service.status.loadBalancer.ingress.flatMap(({ ip, hostname }) => ip ?? hostname ?? []);
+  const { annotations } = service.metadata;
+  const pinned = [service.spec.loadBalancerIP, ...ADDRESS_PIN_ANNOTATIONS.map((key) => annotations[key])].flatMap(
+    (value) => value?.split(',').map((part) => part.trim()) ?? [],
   );
-  const { annotations = {} } = service.metadata;
-  const pinned = [
-    text(map(service, 'spec'), 'loadBalancerIP'),
-    ...ADDRESS_PIN_ANNOTATIONS.map((key) => annotations[key]),
-  ].flatMap((value) => value?.split(',').map((part) => part.trim()) ?? []);
   if (addresses.length === 0) return { line: `${name} has no address`, isPending: true, unassigned: service };
 
   const missing = pinned.filter((address) => !addresses.includes(address));
@@ -78,8 +78,4 @@ function gatewayState(gateway: LiveObject): AddressReport {
   const state = stateOf(gateway);
   const why = state.kind === 'current' ? 'not programmed yet' : state.why;
   return { line: `Gateway ${namespacedName(gateway)}: ${isProgrammed ? 'programmed' : why}`, isPending: !isProgrammed };
-}
-
-function namespacedName({ metadata: { namespace, name } }: LiveObject): string {
-  return `${namespace ?? 'default'}/${name}`;
 }

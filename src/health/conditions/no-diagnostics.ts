@@ -46,7 +46,7 @@ export const noDiagnostics: HealthCheck = {
           `${answers.length} of ${answers.length} nodes`,
           answers.map(({ node }) => `${node.spec.name}: OK`),
         )
-      : { ...verdictOf(first, found, evidence), nodes, ...unreadNodesOf(answers) };
+      : { ...verdictOf(first, found, evidence), nodes, reasons: firstProblems(found), ...unreadNodesOf(answers) };
   },
 };
 
@@ -67,6 +67,10 @@ async function problemsOf({ session }: OpenNode, input: HealthInput): Promise<re
 interface ReportedProblem {
   readonly node: string;
   readonly problem: NodeProblem;
+}
+
+function firstProblems(found: readonly ReportedProblem[]): Readonly<Record<string, string>> {
+  return Object.fromEntries(found.toReversed().map(({ node, problem }) => [node, problem.message]));
 }
 
 /** Reports each cause once, with all affected nodes. A label problem does not fail a run, and runs do not wait for an etcd alarm to clear. */

@@ -26,7 +26,8 @@ export const nodesReady: HealthCheck = {
           : succeeded(`${nodes.length} of ${nodes.length} Ready`, evidence);
 
       const { cni } = input.cluster.network;
-      const details = { evidence, nodes: all.map(({ name }) => name) };
+      const reasons = Object.fromEntries(all.map((node) => [node.name, notReadyReason(node)]));
+      const details = { evidence, nodes: all.map(({ name }) => name), reasons };
       if (cni.kind !== 'none' || !unready.every(waitsForCni))
         return { ...failed(`${first.name}: ${notReadyReason(first)}`), ...details };
 

@@ -169,7 +169,9 @@ function verdictOf(answers: readonly LocatedAnswer[], nodeCount: number, silent:
     return failedPermanently(withMore(`${lasting.place}: ${lasting.answer.text}`, failures.length), evidence);
 
   const [first] = failures;
-  if (first !== undefined) return failed(withMore(first, failures.length), evidence);
+  const isUnread = answers.every(({ answer }) => answer.kind !== 'fails' || answer.isUnread);
+  if (first !== undefined)
+    return { ...failed(withMore(first, failures.length), evidence), ...(isUnread && { isUnread }) };
   if (silent.length > 0) return undecided(silent, nodeCount, evidence);
 
   const [later] = pending;

@@ -1,9 +1,10 @@
 /** Reports storage classes, their owners, and unbound claims. */
 import { ownerOf, ownerText } from '../../kubernetes/addons/owner.ts';
-import { map, text } from '../../kubernetes/objects.ts';
-import type { LiveObject } from '../../kubernetes/port.ts';
 import { skipped, succeeded, waiting, type HealthCheck } from '../check.ts';
 import { askKubernetes } from '../ask-kubernetes.ts';
+import { listKind } from '../../kubernetes/kinds/kind.ts';
+import { CLAIMS, STORAGE_CLASSES, type Claim, type StorageClassObject } from '../../kubernetes/kinds/storage.ts';
+import { namespacedName } from '../../kubernetes/kinds/fields.ts';
 
 const DEFAULT = 'storageclass.kubernetes.io/is-default-class';
 
@@ -18,18 +19,18 @@ export const storage: HealthCheck = {
     askKubernetes(input, async ({ objects }) => {
       const { signal } = input;
       const [classes, claims] = await Promise.all([
-        objects.list({ apiVersion: 'storage.k8s.io/v1', plural: 'storageclasses' }, { signal }),
-        objects.list({ apiVersion: 'v1', plural: 'persistentvolumeclaims' }, { signal }),
+        listKind(objects, STORAGE_CLASSES, { signal }),
+        listKind(objects, CLAIMS, { signal }),
       ]);
       if (classes.length === 0 && claims.length === 0) return skipped('the cluster has no StorageClass');
 
-      const defaults = classes.filter(({ metadata }) => metadata.annotations?.[DEFAULT] === 'true').map(nameOf);
-      const open = claims.filter((claim) => text(map(claim, 'status'), 'phase') !== 'Bound');
+      const defaults = classes.filter(({ metadata }) => metadata.annotations[DEFAULT] === 'true').map(nameOf);
+      const open = claims.filter(({ status }) => status.phase !== 'Bound');
       const unbound = open.filter((claim) => !awaitsPod(claim, classes));
       const evidence = [
         ...classes.map(
           (live) =>
-            `StorageClass ${nameOf(live)}: ${text(live, 'provisioner') ?? 'no provisioner'}${defaults.includes(nameOf(live)) ? ', the default' : ''}; it belongs to ${ownerText(ownerOf(live))}`,
+            `StorageClass ${nameOf(live)}: ${live.provisioner ?? 'no provisioner'}${defaults.includes(nameOf(live)) ? ', the default' : ''}; it belongs to ${ownerText(ownerOf(live))}`,
         ),
         ...unbound.map((claim) => `PersistentVolumeClaim ${namespacedName(claim)} is not bound`),
       ];
@@ -65,13 +66,12 @@ export const storage: HealthCheck = {
 
 /** Undefined if the claim has a class, or asks for a volume that somebody creates by hand. */
 function whyNoClass(
-  claim: LiveObject,
-  classes: readonly LiveObject[],
+  claim: Claim,
+  classes: readonly StorageClassObject[],
   defaults: readonly string[],
 ): string | undefined {
-  const spec = map(claim, 'spec');
-  const wanted = text(spec, 'storageClassName');
-  if (spec['storageClassName'] === '' || text(spec, 'volumeName') !== undefined) return undefined;
+  const { storageClassName: wanted, volumeName } = claim.spec;
+  if (wanted === '' || volumeName !== undefined) return undefined;
 
   const name = namespacedName(claim);
   if (classes.length === 0) return `${name} needs a StorageClass, and the cluster has none`;
@@ -82,17 +82,12 @@ function whyNoClass(
 }
 
 /** True if the claim's StorageClass waits for a first consumer, and the scheduler has not yet selected a node for the claim. */
-function awaitsPod(claim: LiveObject, classes: readonly LiveObject[]): boolean {
-  if (claim.metadata.annotations?.['volume.kubernetes.io/selected-node'] !== undefined) return false;
-  const wanted = text(map(claim, 'spec'), 'storageClassName');
-  const own = classes.find((live) => nameOf(live) === wanted);
-  return own !== undefined && text(own, 'volumeBindingMode') === 'WaitForFirstConsumer';
+function awaitsPod({ metadata, spec }: Claim, classes: readonly StorageClassObject[]): boolean {
+  if ('volume.kubernetes.io/selected-node' in metadata.annotations) return false;
+
+  return classes.find((live) => nameOf(live) === spec.storageClassName)?.volumeBindingMode === 'WaitForFirstConsumer';
 }
 
-function nameOf({ metadata }: LiveObject): string {
+function nameOf({ metadata }: StorageClassObject): string {
   return metadata.name;
-}
-
-function namespacedName({ metadata: { namespace, name } }: LiveObject): string {
-  return `${namespace ?? 'default'}/${name}`;
 }

@@ -15,11 +15,12 @@ export const talosApi: HealthCheck = {
     const answers = await askEach(input, input.nodes, ({ session }) =>
       readOne(session, machineStatusKind, undefined, { signal: input.signal }),
     );
-    const problems = answers.flatMap((answer) =>
-      answer.kind === 'unasked' ? `${answer.node.spec.name}: ${answer.why}` : [],
+    const silent = answers.flatMap((answer) =>
+      answer.kind === 'unasked' ? [[answer.node.spec.name, answer.why] as const] : [],
     );
-    const nodes = answers.filter(({ kind }) => kind === 'unasked').map(({ node }) => node.spec.name);
-    if (problems[0] !== undefined) return { ...failed(withMore(problems[0], problems.length), problems), nodes };
+    const problems = silent.map(([node, why]) => `${node}: ${why}`);
+    const details = { nodes: silent.map(([node]) => node), reasons: Object.fromEntries(silent) };
+    if (problems[0] !== undefined) return { ...failed(withMore(problems[0], problems.length), problems), ...details };
 
     return succeeded(
       `${answers.length} of ${answers.length} nodes`,

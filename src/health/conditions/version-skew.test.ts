@@ -1,8 +1,9 @@
 import { expect, test } from 'vitest';
 import { EMPTY_KUBERNETES } from '../../../test/support/empty-kubernetes.ts';
 import { smallCluster } from '../../../test/support/small-cluster.ts';
-import { nodeOf } from '../../kubernetes/objects.ts';
 import { versionSkew } from './version-skew.ts';
+import { typedLists } from '../../kubernetes/typed-lists.ts';
+import { sessionListing } from '../../../test/support/kubernetes-source.ts';
 
 test.each([
   [['v1.36.3', 'v1.33.0', 'v1.13.9'], 'succeeded', 'the API server runs v1.36.3'],
@@ -17,7 +18,7 @@ test.each([
     const session = {
       ...EMPTY_KUBERNETES,
       version: async () => gitVersion,
-      nodes: async () => [nodeOf({ metadata: { name: 'w-1' }, status: { nodeInfo } })],
+      ...typedLists(sessionListing({ nodes: [{ metadata: { name: 'w-1' }, status: { nodeInfo } }] }).objects),
     };
 
     const verdict = await versionSkew.check({

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
 import { evidenceWith, kube } from '../../../test/support/doctor-evidence.ts';
 import { diagnose } from '../diagnose.ts';
-import { readRefusals } from './admission.ts';
-import type { KubernetesSource } from './kubernetes.ts';
+import { readEndedRefusals, readRefusals } from './admission.ts';
+import { sourceOf, sessionListing } from '../../../test/support/kubernetes-source.ts';
 
 const message = 'Internal error occurred: failed calling webhook "a.test": no endpoints available';
 const deployment = {
@@ -20,9 +20,13 @@ test.each([
     deployments: [deployment],
     validatingwebhookconfigurations: [{ webhooks: [{ name }] }],
   };
-  const source = { list: async (plural: string) => lists[plural] ?? [], session: { objects: { async apply() {} } } };
+  const session = sessionListing(lists);
+  const source = sourceOf({
+    ...session,
+    objects: { ...session.objects, apply: async () => ({ kind: 'conflict', fields: [] }) },
+  });
 
-  const readings = await readRefusals(source as unknown as KubernetesSource);
+  const readings = { refusals: await readRefusals(source), endedRefusals: await readEndedRefusals(source) };
 
   expect(diagnose(evidenceWith(kube(readings)))).toMatchObject([
     { rule: 'webhook-down', severity, message: expect.stringContaining(words) },

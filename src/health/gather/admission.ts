@@ -1,13 +1,14 @@
 /** Asks the API server what it would refuse. Dry runs and access reviews store nothing. */
-import { messageOf, ReplyError } from '../../base/errors.ts';
+import { messageOf, ReplyError, IchorError } from '../../base/errors.ts';
 import { groupBy } from '../../base/node-names.ts';
-import type { AccessQuery, LiveObject, Manifest } from '../../kubernetes/port.ts';
-import { listAt, mapAt, textAt } from '../../talos/effective/accessors.ts';
-import type { ObjectReadings, Refusal } from '../object-evidence.ts';
+import type { AccessQuery, KubernetesSession, Manifest } from '../../kubernetes/port.ts';
+import type { Refusal } from '../object-evidence.ts';
 import { isSystem } from '../object-facts.ts';
-import { warningOf, type KubernetesSource } from './kubernetes.ts';
-import { conditionOf, nameOf, titleOf, lacksPods, wantedPods } from './object-fields.ts';
-import type { KubernetesReading } from './system-workloads.ts';
+import { readWarnings, type KubernetesSource } from './kubernetes.ts';
+import { listingOnce, type ListOnce } from '../../kubernetes/kinds/kind.ts';
+import { namespacedName, titleOf, conditionOf } from '../../kubernetes/kinds/fields.ts';
+import { WEBHOOK_KINDS } from '../../kubernetes/kinds/services.ts';
+import { allWorkloads, wantedPods, lacksPods, type WorkloadObject } from '../../kubernetes/kinds/workloads.ts';
 
 const MAX_DRY_RUNS = 30;
 /** The dry-run timeout. It outlasts a webhook's 30 s timeout, after which the API server's error names the webhook. */
@@ -18,71 +19,88 @@ const SAMPLES: readonly Manifest[] = [
   { apiVersion: 'v1', kind: 'Pod', metadata: SAMPLE, spec: { containers: [{ name: 'test', image: 'busybox' }] } },
 ];
 
-/** Dry-runs a pod for every workload in kube-system, and for one workload in each other namespace. */
-export async function readRefusals(source: KubernetesSource): Promise<Partial<ObjectReadings>> {
-  const [all, events] = await Promise.all([
-    source.list('deployments', 'daemonsets', 'statefulsets'),
-    source.list('events'),
-  ]);
-  const workloads = all.filter((workload) => wantedPods(workload) > 0);
-  const failures = events
-    .flatMap((event) => warningOf(event, source.now) ?? [])
-    .filter(({ reason }) => reason === 'FailedCreate');
-  const reported = workloads.filter(lacksPods).flatMap((workload): readonly Refusal[] => {
-    const object = titleOf(workload);
-    const message =
-      textAt(conditionOf(workload, 'ReplicaFailure'), 'message') ??
-      failures.findLast((event) => event.object === object)?.message;
-    return message === undefined ? [] : [{ object, message, by: 'controller' }];
-  });
+/** A dry run that fails for another reason than admission goes to `onUnread`. */
+interface DryRunner {
+  readonly session: KubernetesSession;
+  readonly signal: AbortSignal;
+  readonly onUnread: (what: string, reason: unknown) => void;
+}
 
+/** Dry-runs a pod for every workload in kube-system, and for one workload in each other namespace. */
+export async function readRefusals(source: KubernetesSource): Promise<readonly Refusal[]> {
+  const { session, signal, log } = source;
+  const [workloads, reported, ended] = await Promise.all([
+    workloadsWithPods(source.list),
+    readReportedRefusals(source),
+    readEndedRefusals(source),
+  ]);
+
+  // The API server may find a template invalid as a pod. That is an answer, and leaves nothing unknown.
+  function onUnread(what: string, reason: unknown): void {
+    const isAnswer = reason instanceof IchorError && reason.code === 'failed';
+    log.notesFor('Kubernetes')(what, reason);
+    if (!isAnswer) log.mark('refusals', messageOf(reason));
+  }
+
+  const runner = { session, signal, onUnread };
   const candidates = workloads.filter((one) => !reported.some(({ object }) => object === titleOf(one)));
   const tried = [...groupBy(candidates, ({ metadata }) => metadata.namespace)]
     .flatMap(([namespace, own]) => (namespace === 'kube-system' ? own : own[0]))
-    .toSorted((left, right) => Number(isSystem(nameOf(right))) - Number(isSystem(nameOf(left))))
+    .toSorted((left, right) => Number(isSystem(namespacedName(right))) - Number(isSystem(namespacedName(left))))
     .slice(0, MAX_DRY_RUNS);
   const answers = await Promise.all([
-    ...tried.map((workload) => dryRun(source, dryRunPodFor(workload), { object: titleOf(workload), by: 'dry-run' })),
-    ...SAMPLES.map((sample) => dryRun(source, sample, { object: `a new ${sample.kind}`, by: 'sample' })),
+    ...tried.map((workload) => dryRunWorkload(runner, workload)),
+    ...SAMPLES.map((sample) => dryRun(runner, sample, { object: `a new ${sample.kind}`, by: 'sample' })),
   ]);
-  const ended = await ofDeletedWebhooks(source, reported);
 
-  return {
-    refusals: [...reported.filter((one) => !ended.includes(one)), ...answers.flat()],
-    ...(ended.length > 0 && { endedRefusals: ended }),
-  };
+  return [...reported.filter((one) => !ended.some(({ object }) => object === one.object)), ...answers.flat()];
+}
+
+async function workloadsWithPods(list: ListOnce): Promise<readonly WorkloadObject[]> {
+  return (await allWorkloads(list)).filter((workload) => wantedPods(workload) > 0);
+}
+
+/** The refusals that the workloads' controllers report. */
+async function readReportedRefusals(source: KubernetesSource): Promise<readonly Refusal[]> {
+  const [workloads, warnings] = await Promise.all([workloadsWithPods(source.list), readWarnings(source)]);
+  const failures = warnings.filter(({ reason }) => reason === 'FailedCreate');
+
+  return workloads.filter(lacksPods).flatMap((workload) => {
+    const object = titleOf(workload);
+    const { message } =
+      conditionOf(workload, 'ReplicaFailure') ?? failures.findLast((event) => event.object === object) ?? {};
+
+    return message === undefined ? [] : { object, message, by: 'controller' };
+  });
 }
 
 /** Dry-runs a pod for every workload that wants one, and resolves with those that admission refuses. */
-export async function dryRunWorkloads(reading: KubernetesReading): Promise<readonly Refusal[]> {
-  const { session, signal } = reading;
-  const lists = ['deployments', 'daemonsets', 'statefulsets'].map((plural) =>
-    session.objects.list({ apiVersion: 'apps/v1', plural }, { signal }),
-  );
-  const workloads = (await Promise.all(lists)).flat().filter((workload) => wantedPods(workload) > 0);
+export async function dryRunWorkloads(runner: DryRunner): Promise<readonly Refusal[]> {
+  const workloads = await workloadsWithPods(listingOnce(runner.session.objects, { signal: runner.signal }));
   const refusals: Refusal[] = [];
 
   for (let start = 0; start < workloads.length; start += MAX_DRY_RUNS) {
-    const answers = workloads
-      .slice(start, start + MAX_DRY_RUNS)
-      .map((workload) => dryRun(reading, dryRunPodFor(workload), { object: titleOf(workload), by: 'dry-run' }));
+    const answers = workloads.slice(start, start + MAX_DRY_RUNS).map((workload) => dryRunWorkload(runner, workload));
     refusals.push(...(await Promise.all(answers)).flat());
   }
 
   return refusals;
 }
 
-/** A controller keeps its last error until it tries again, which may take a quarter of an hour. */
-async function ofDeletedWebhooks(
-  { list }: KubernetesSource,
-  refusals: readonly Refusal[],
-): Promise<readonly Refusal[]> {
+/** The refusals by webhooks that no longer exist. A controller keeps its last error until it tries again, which may take a quarter of an hour. */
+export async function readEndedRefusals(source: KubernetesSource): Promise<readonly Refusal[]> {
   const webhookOf = ({ message }: Refusal): string | undefined => /\bwebhook "([^"]+)"/.exec(message)?.[1];
-  const named = refusals.filter((one) => webhookOf(one) !== undefined);
+  const named = (await readReportedRefusals(source)).filter((one) => webhookOf(one) !== undefined);
   if (named.length === 0) return [];
-  const all = await list('validatingwebhookconfigurations', 'mutatingwebhookconfigurations').catch(() => undefined);
-  const present = all?.flatMap((one) => listAt(one, 'webhooks')).map((webhook) => textAt(webhook, 'name'));
-  return named.filter((one) => present?.includes(webhookOf(one)) === false);
+
+  const configurations = (await Promise.all(WEBHOOK_KINDS.map((kind) => source.list(kind)))).flat();
+  const present = configurations.flatMap(({ webhooks }) => webhooks);
+
+  return named.filter((one) => !present.some(({ name }) => name === webhookOf(one)));
+}
+
+function dryRunWorkload(runner: DryRunner, workload: WorkloadObject): Promise<readonly Refusal[]> {
+  return dryRun(runner, dryRunPodFor(workload), { object: titleOf(workload), by: 'dry-run' });
 }
 
 /** Builds a pod from the workload's template, for a dry run. The pod gets an owner reference, since some policies refuse pods without one. */
@@ -90,32 +108,27 @@ function dryRunPodFor({
   apiVersion,
   kind,
   metadata: { name, namespace = 'default', uid },
-  spec,
-}: LiveObject): Manifest {
+  spec: { template, volumeClaimTemplates },
+}: WorkloadObject): Manifest {
   const ownerReferences = [
     { apiVersion, kind: kind === 'Deployment' ? 'ReplicaSet' : kind, name, uid, controller: true },
   ];
-  const metadata = {
-    ...mapAt(spec, 'template', 'metadata'),
-    name: `${name}-${SAMPLE.name}`,
-    namespace,
-    ownerReferences,
-  };
+  const metadata = { ...template.metadata, name: `${name}-${SAMPLE.name}`, namespace, ownerReferences };
 
   // A StatefulSet adds a volume for each of its claims, without which its template is invalid.
-  const template = mapAt(spec, 'template', 'spec');
-  const claimed = listAt(spec, 'volumeClaimTemplates')
-    .flatMap((claim) => textAt(claim, 'metadata', 'name') ?? [])
-    .map((claimName) => ({ name: claimName, persistentVolumeClaim: { claimName } }));
-  const volumes = [...listAt(template, 'volumes'), ...claimed];
+  const claimed = volumeClaimTemplates.map(({ metadata: { name: claimName } }) => ({
+    name: claimName,
+    persistentVolumeClaim: { claimName },
+  }));
+  const volumes = claimed.length > 0 && { volumes: [...(template.spec?.volumes ?? []), ...claimed] };
 
-  return { apiVersion: 'v1', kind: 'Pod', metadata, spec: claimed.length === 0 ? template : { ...template, volumes } };
+  return { apiVersion: 'v1', kind: 'Pod', metadata, spec: { ...template.spec, ...volumes } };
 }
 
 const BY_ADMISSION = /failed calling webhook|is forbidden|denied (the )?request/;
 
 async function dryRun(
-  { session, signal, onUnread }: KubernetesReading,
+  { session, signal, onUnread }: DryRunner,
   manifest: Manifest,
   about: Omit<Refusal, 'message'>,
 ): Promise<readonly Refusal[]> {
@@ -168,10 +181,10 @@ const WORKLOAD_NEEDS: Readonly<Record<string, readonly string[]>> = {
  * Checks system components' permissions with access reviews. Logs can lag by minutes, because an open watch keeps working after its permission
  * is revoked.
  */
-export async function readDenials({ list, session, signal }: KubernetesSource): Promise<Partial<ObjectReadings>> {
-  const ofWorkloads = (await list('deployments', 'daemonsets')).map((workload) => {
-    const account = textAt(workload, 'spec', 'template', 'spec', 'serviceAccountName') ?? 'default';
-    return [`${ACCOUNT}${account}`, WORKLOAD_NEEDS[nameOf(workload)] ?? []] as const;
+export async function readDenials({ list, session, signal }: KubernetesSource): Promise<readonly string[]> {
+  const ofWorkloads = (await allWorkloads(list)).map((workload) => {
+    const account = workload.spec.template.spec?.serviceAccountName ?? 'default';
+    return [`${ACCOUNT}${account}`, WORKLOAD_NEEDS[namespacedName(workload)] ?? []] as const;
   });
   const answers = [...Object.entries(CONTROL_PLANE_NEEDS), ...ofWorkloads].map(async ([user, needs]) => {
     const denied: string[] = [];
@@ -179,7 +192,7 @@ export async function readDenials({ list, session, signal }: KubernetesSource): 
     return denied.length === 0 ? [] : [`${user} may not ${denied.join(', ')}`];
   });
 
-  return { denials: (await Promise.all(answers)).flat() };
+  return (await Promise.all(answers)).flat();
 }
 
 function accessQueryFor(user: string, need: string): AccessQuery {

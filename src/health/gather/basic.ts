@@ -1,6 +1,5 @@
 /** Gathers the evidence of the cheap sources, mostly from answers that the observation and the health checks already have. */
 import type { VolumeBackup } from '../../backup/volumes/port.ts';
-import { messageOf } from '../../base/errors.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { visibleText } from '../../base/visible-text.ts';
 import { addonInstallOptions } from '../../catalog/features/addon.ts';
@@ -34,6 +33,12 @@ import type { SecretResolver } from '../../secrets/reference.ts';
 import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
 import { titleParts } from '../../kubernetes/addons/inventory.ts';
 import { tunnelsOf } from '../../spec/lint/cni-ports.ts';
+import { listingOnce } from '../../kubernetes/kinds/kind.ts';
+import type { FactName } from '../needs.ts';
+import { UnreadLog } from './unread-log.ts';
+import { neededKinds, readKinds } from './needed-kinds.ts';
+import { whyFactUnread, whyIncomplete } from '../../observe/facts/failed-reads.ts';
+import { RULES } from '../rules/all.ts';
 
 /** Backup and certificate data, read outside the nodes. */
 export interface Upkeep {
@@ -83,20 +88,18 @@ export interface ObservedState extends Pick<
 
 type Reading = Omit<NodeReading, 'session'> & { readonly now: number };
 
-/** Continues past failed reads, and lists them under `unread`. */
+/** Continues past failed reads, and lists them under `unread` and `unreadFacts`. */
 export async function gatherBasics(
   input: HealthInput,
   { observation, upkeep, checksFileSystems = false, ...observed }: ObservedState,
 ): Promise<Evidence> {
   const { cluster, signal } = input;
-  const unread = [...(cluster.running?.unread ?? [])];
-  const onUnread =
-    (place: string) =>
-    (what: string, reason: unknown): void => {
-      signal.throwIfAborted();
-      unread.push(`${place}: ${what}: ${messageOf(reason)}`);
-    };
-  const readingOf = (name: string): Reading => ({ options: { signal }, onUnread: onUnread(name), now: observation.at });
+  const log = new UnreadLog(signal, { unread: cluster.running?.unread ?? [] });
+  const readingOf = (name: string): Reading => ({
+    options: { signal },
+    onUnread: log.notesFor(name),
+    now: observation.at,
+  });
   const bindings = new Map(identify(cluster, observation).bindings.map((one) => [one.spec.name, one]));
   const sampled: readonly HealthNode[] = spotCheckedNodes(input);
   const nodes = input.nodes.map(async (node): Promise<readonly NodeEvidence[]> => {
@@ -118,10 +121,11 @@ export async function gatherBasics(
       },
     ];
   });
-  if (input.kubernetes.kind === 'closed') unread.push(`Kubernetes: ${input.kubernetes.why}`);
-  if (observation.missingObjects?.kind === 'unread') unread.push(`Talos' manifests: ${observation.missingObjects.why}`);
   const reading = Promise.all(nodes).then((read) => withOtherNameServers(input, read.flat(), readingOf));
-  const kubernetes = await readKubernetes(input, observation, reading, onUnread('Kubernetes'));
+  const kubernetes = await readKubernetes(input, observation, reading, log);
+  const protection = await readProtection(input, observation, upkeep, log);
+  logObservedGaps(input, observation, log);
+  log.mark('backups', whyFactUnread(upkeep?.backups));
 
   return {
     v: 1,
@@ -142,9 +146,9 @@ export async function gatherBasics(
     changedObjects: changedAddonObjects(observation),
     ...unfinishedWork(observation),
     backups: backupsOf(cluster, upkeep?.backups),
-    ...(await readProtection(input, observation, upkeep, onUnread('Kubernetes'))),
+    ...protection,
     certificates: upkeep?.certificates ?? [],
-    unread,
+    ...log.evidence,
   };
 }
 
@@ -166,37 +170,57 @@ async function readNode(
   return { ...state, ...(await readSpotChecks({ ...source, mirrors: state.config?.mirrors ?? [] })) };
 }
 
-async function readCluster(
+async function readKubernetes(
   { kubernetes, dns, signal }: HealthInput,
   observation: Observation,
-  onUnread: NodeReading['onUnread'],
+  reading: Promise<readonly NodeEvidence[]>,
+  log: UnreadLog,
 ): Promise<Evidence['kubernetes']> {
   if (kubernetes.kind !== 'open') return undefined;
 
-  const { nodes, at } = observation;
-  const silentNodes = nodes.flatMap(({ node, reached }) =>
+  const { session } = kubernetes;
+  const { at: now } = observation;
+  const silentNodes = observation.nodes.flatMap(({ node, reached }) =>
     isSilentMachine(reached) ? nodeObjectName(node, observation) : [],
   );
+  const list = listingOnce(session.objects, { signal });
+  const [nodes, facts, objects] = await Promise.all([
+    reading,
+    readSystemWorkloads({ session, list, signal, log, silentNodes, now }, dns),
+    readKinds(neededKinds(RULES, CHEAP_SOURCES), list, log),
+  ]);
 
-  return readSystemWorkloads({ session: kubernetes.session, signal, onUnread, silentNodes, now: at }, dns);
+  // The Leases matter only just after an API server has restarted.
+  const hasRestarted = nodes.some((node) => sinceApiRestart(node, now) !== undefined);
+  const leaders = hasRestarted && (await log.read({ leaderless: readLeaderless(session, now, signal) }));
+
+  return { ...facts, ...leaders, objects };
 }
 
-/** Reads the Leases only if the nodes show that an API server has just restarted. */
-async function readKubernetes(
-  input: HealthInput,
-  observation: Observation,
-  reading: Promise<readonly NodeEvidence[]>,
-  onUnread: NodeReading['onUnread'],
-): Promise<Evidence['kubernetes']> {
-  const { kubernetes, signal } = input;
-  const { at } = observation;
-  const [nodes, found] = await Promise.all([reading, readCluster(input, observation, onUnread)]);
-  if (kubernetes.kind !== 'open' || nodes.every((node) => sinceApiRestart(node, at) === undefined)) return found;
+/** Logs the facts that the observation should have provided. */
+function logObservedGaps({ kubernetes }: HealthInput, observation: Observation, log: UnreadLog): void {
+  const { platform, flannel, missingObjects, failedReads = {} } = observation;
+  const whyNoAddons = whyFactUnread(platform);
+  const reasons: readonly (readonly [FactName, string | undefined])[] = [
+    ['nodeObjects', whyFactUnread(observation.kubernetes)],
+    ['missingObjects', whyFactUnread(missingObjects)],
+    ['networkAgents', whyNoAddons],
+    ['secondArgoCds', whyNoAddons],
+    ['nodesOnFlannel', whyFactUnread(flannel) ?? whyNoAddons],
+    ['versionOwners', failedReads.versionOwners],
+    ['leftovers', failedReads.leftovers ?? failedReads.manifestsDue],
+    ['stoppedWorkloads', failedReads.stoppedWork],
+    ['clusterFindings', whyIncomplete(observation)],
+  ];
 
-  const leaderless = await readLeaderless(kubernetes.session, at, signal).catch(
-    (reason: unknown) => void onUnread('Leases', reason),
-  );
-  return found && { ...found, ...(leaderless !== undefined && { leaderless }) };
+  if (kubernetes.kind === 'closed') log.note(`Kubernetes: ${kubernetes.why}`);
+  for (const [name, why] of reasons) {
+    if (kubernetes.kind === 'closed') log.mark(name, why);
+    else if (why !== undefined) log.add(name, why);
+  }
+
+  // The observations of a waiting run leave the add-ons out.
+  if (platform === undefined) log.mark('networkAgents', 'they were not observed');
 }
 
 function baseNodeEvidence(

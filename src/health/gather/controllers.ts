@@ -1,134 +1,166 @@
 /** Checks that the scheduler, the controllers and the kubelets are actually working. A ready pod does not prove that. */
 import pLimit from 'p-limit';
 import { messageOf } from '../../base/errors.ts';
-import { groupBy } from '../../base/node-names.ts';
-import type { LiveObject } from '../../kubernetes/port.ts';
-import { listAt, textAt, textsAt, valueAt } from '../../talos/effective/accessors.ts';
 import type { Deletion, ObjectReadings } from '../object-evidence.ts';
 import type { KubernetesSource } from './kubernetes.ts';
-import { conditionOf, isActive, nameOf, startedAt, timeAt, titleOf, writtenAt } from './object-fields.ts';
+import { isActive, startedAt, type Pod } from '../../kubernetes/kinds/pods.ts';
+import type { ObjectOf } from '../../kubernetes/kinds/kind.ts';
+import { NODES, NAMESPACES, LEASES } from '../../kubernetes/kinds/cluster.ts';
+import {
+  namespacedName,
+  titleOf,
+  conditionOf,
+  isBeingDeleted,
+  writtenAt,
+  type KubernetesObject,
+} from '../../kubernetes/kinds/fields.ts';
+import { SERVICES } from '../../kubernetes/kinds/services.ts';
+import { allWorkloads } from '../../kubernetes/kinds/workloads.ts';
 
 const MAX_OBJECTS = 50;
 
-export async function readLeases({ list, now }: KubernetesSource): Promise<Partial<ObjectReadings>> {
-  const [all, pods] = await Promise.all([list('leases'), list('pods')]);
-  const planes = pods.filter(
-    ({ metadata }) => metadata.namespace === 'kube-system' && metadata.labels?.['tier'] === 'control-plane',
+async function controlPlanePods({ listPods }: KubernetesSource): Promise<readonly Pod[]> {
+  return (await listPods()).filter(
+    ({ metadata }) => metadata.namespace === 'kube-system' && metadata.labels['tier'] === 'control-plane',
   );
-  const argumentsOf = (component: string): readonly string[] =>
-    planes
-      .filter((pod) => nameOf(pod).startsWith(component))
-      .flatMap((pod) => listAt(pod, 'spec', 'containers'))
-      .flatMap((one) => [...textsAt(one, 'command'), ...textsAt(one, 'args')]);
-  const renewedAt = (lease: LiveObject): number => writtenAt(lease) || timeAt(lease, 'spec', 'renewTime');
-
-  // Measure ages against the newest Lease, renewed every few seconds, so that a wrong local clock does not make Leases look stale.
-  const newest = Math.min(now, Math.max(0, ...all.map(renewedAt)));
-  return {
-    settledMs: newest - Math.max(0, ...planes.map(startedAt)),
-    leases: all
-      .map((lease) => ({
-        name: nameOf(lease),
-        holder: textAt(lease, 'spec', 'holderIdentity') ?? '',
-        ageMs: newest - renewedAt(lease),
-      }))
-      .filter(({ name }) => /^kube-node-lease\/|^kube-system\/kube-(scheduler|controller-manager)$/.test(name))
-      .filter(({ name }) => !argumentsOf(name).includes('--leader-elect=false')),
-    disabledControllers: argumentsOf('kube-system/kube-controller-manager')
-      .flatMap((word) => /^--controllers=(.*)/.exec(word)?.[1]?.split(',') ?? [])
-      .flatMap((name) => (name.startsWith('-') ? name.slice(1) : [])),
-  };
 }
 
-export async function readBacklog({ list, now }: KubernetesSource): Promise<Partial<ObjectReadings>> {
-  const [pods, workloads] = await Promise.all([list('pods'), list('deployments', 'daemonsets', 'statefulsets')]);
-  const waiting = (component: string, objects: readonly LiveObject[]): ObjectReadings['backlog'] =>
+/** `component` is the start of its pods' `NAMESPACE/NAME`. */
+function argumentsOf(component: string, pods: readonly Pod[]): readonly string[] {
+  return pods
+    .filter((pod) => namespacedName(pod).startsWith(component))
+    .flatMap(({ spec }) => spec.containers)
+    .flatMap(({ command, args }) => [...command, ...args]);
+}
+
+function renewedAt(lease: ObjectOf<typeof LEASES>): number {
+  return writtenAt(lease) || lease.spec.renewTime;
+}
+
+/** The time of the newest Lease, which is renewed every few seconds. A wrong local clock would make all Leases look stale. */
+async function clusterTime({ list, now }: KubernetesSource): Promise<number> {
+  return Math.min(now, Math.max(0, ...(await list(LEASES)).map(renewedAt)));
+}
+
+export async function readSettledMs(source: KubernetesSource): Promise<number> {
+  const [now, planes] = await Promise.all([clusterTime(source), controlPlanePods(source)]);
+
+  return now - Math.max(0, ...planes.map(startedAt));
+}
+
+export async function readLeases(source: KubernetesSource): Promise<ObjectReadings['leases']> {
+  const [leases, now, planes] = await Promise.all([source.list(LEASES), clusterTime(source), controlPlanePods(source)]);
+
+  return leases
+    .map((lease) => ({ name: namespacedName(lease), holder: lease.spec.holderIdentity, ageMs: now - renewedAt(lease) }))
+    .filter(({ name }) => /^kube-node-lease\/|^kube-system\/kube-(scheduler|controller-manager)$/.test(name))
+    .filter(({ name }) => !argumentsOf(name, planes).includes('--leader-elect=false'));
+}
+
+export async function readDisabledControllers(source: KubernetesSource): Promise<readonly string[]> {
+  return argumentsOf('kube-system/kube-controller-manager', await controlPlanePods(source))
+    .flatMap((word) => /^--controllers=(.*)/.exec(word)?.[1]?.split(',') ?? [])
+    .flatMap((name) => (name.startsWith('-') ? name.slice(1) : []));
+}
+
+export async function readBacklog({ list, listPods, now }: KubernetesSource): Promise<ObjectReadings['backlog']> {
+  const [pods, workloads] = await Promise.all([listPods(), allWorkloads(list)]);
+  const waiting = (component: string, objects: readonly KubernetesObject[]): ObjectReadings['backlog'] =>
     objects
       .slice(0, MAX_OBJECTS)
       .map((object) => ({ component, object: titleOf(object), ageMs: now - writtenAt(object) }));
-  const unscheduled = pods.filter(
-    (pod) =>
-      isActive(pod) &&
-      textAt(pod, 'spec', 'schedulerName') === 'default-scheduler' &&
-      !textAt(pod, 'spec', 'nodeName') &&
-      // The scheduler leaves no mark on a pod while it waits for its volume.
-      !listAt(pod, 'spec', 'volumes').some((volume) =>
-        ['persistentVolumeClaim', 'ephemeral'].some((key) => valueAt(volume, key) !== undefined),
-      ) &&
-      (textAt(conditionOf(pod, 'PodScheduled'), 'reason') ?? 'SchedulerError') === 'SchedulerError',
-  );
   const unseen = workloads.filter(
-    ({ metadata, status }) =>
-      metadata['deletionTimestamp'] === undefined &&
-      Number(metadata['generation']) > Number(valueAt(status, 'observedGeneration') ?? 0),
+    (workload) => !isBeingDeleted(workload) && workload.metadata.generation > workload.status.observedGeneration,
   );
 
-  return { backlog: [...waiting('kube-scheduler', unscheduled), ...waiting('kube-controller-manager', unseen)] };
+  return [...waiting('kube-scheduler', pods.filter(awaitsScheduler)), ...waiting('kube-controller-manager', unseen)];
 }
 
-export async function readDeletions({ list, now }: KubernetesSource): Promise<Partial<ObjectReadings>> {
-  const objects = await list('namespaces', 'nodes', 'services', 'deployments', 'daemonsets', 'statefulsets', 'pods');
-  const dueAt = ({ metadata }: LiveObject): number => timeAt(metadata, 'deletionTimestamp');
+function awaitsScheduler(pod: Pod): boolean {
+  const { schedulerName, nodeName, volumes } = pod.spec;
+  if (!isActive(pod) || schedulerName !== 'default-scheduler' || nodeName) return false;
 
-  // Ignore other deletions in a namespace while a pod there is in its grace period, since owners and namespaces wait for their pods.
-  const waitsForPods = new Set(objects.filter((one) => dueAt(one) > now).map(({ metadata }) => metadata.namespace));
-  const deletions = objects
-    .filter(
-      (one) => dueAt(one) > 0 && (one.kind === 'Pod' || !waitsForPods.has(one.metadata.namespace ?? one.metadata.name)),
-    )
-    .map((one): Deletion => ({
-      object: titleOf(one),
-      overdueMs: now - dueAt(one),
-      why: whyStillTerminating(one),
-      node: textAt(one, 'spec', 'nodeName'),
-    }));
+  // The scheduler leaves no mark on a pod while it waits for its volume.
+  const hasClaim = volumes.some(({ persistentVolumeClaim, ephemeral }) => persistentVolumeClaim ?? ephemeral);
 
-  return { deletions: deletions.slice(0, MAX_OBJECTS) };
+  return !hasClaim && (conditionOf(pod, 'PodScheduled')?.reason || 'SchedulerError') === 'SchedulerError';
 }
 
-function whyStillTerminating(object: LiveObject): string {
-  const conditions = object.kind === 'Namespace' ? listAt(object, 'status', 'conditions') : [];
-  const reasons = [
-    ...conditions.flatMap((one) => (textAt(one, 'status') === 'True' ? (textAt(one, 'message') ?? []) : [])),
-    ...[...textsAt(object.metadata, 'finalizers'), ...textsAt(object, 'spec', 'finalizers')].flatMap((name) =>
-      name === 'kubernetes' ? [] : `it has the finalizer ${name}`,
-    ),
-  ];
+export async function readDeletions({ list, listPods, now }: KubernetesSource): Promise<readonly Deletion[]> {
+  const [namespaces, nodes, services, workloads, pods] = await Promise.all([
+    list(NAMESPACES),
+    list(NODES),
+    list(SERVICES),
+    allWorkloads(list),
+    listPods(),
+  ]);
+  const others = [...nodes, ...services, ...workloads];
 
-  return reasons.join('; ') || `its ${object.kind === 'Pod' ? 'kubelet' : 'controller'} has not removed it`;
+  // Owners and namespaces wait for their pods, so a namespace's deletions do not count while one there is in its grace period.
+  const inGrace = new Set(
+    [...others, ...pods].flatMap(({ metadata }) => (metadata.deletionTimestamp > now ? [metadata.namespace] : [])),
+  );
+  const isDue = (object: KubernetesObject): boolean =>
+    isBeingDeleted(object) && !inGrace.has(object.metadata.namespace ?? object.metadata.name);
+
+  return [
+    ...namespaces.filter(isDue).map((namespace) => deletionOf(namespace, now, whyNamespaceStays(namespace))),
+    ...others.filter(isDue).map((object) => deletionOf(object, now)),
+    ...pods.filter(isBeingDeleted).map((pod) => ({ ...deletionOf(pod, now), node: pod.spec.nodeName })),
+  ].slice(0, MAX_OBJECTS);
 }
 
-export async function readPlacements({ list, now }: KubernetesSource): Promise<Partial<ObjectReadings>> {
-  const [nodes, pods] = await Promise.all([list('nodes'), list('pods')]);
-  const byNode = groupBy(pods.filter(isActive), (pod) => textAt(pod, 'spec', 'nodeName'));
+function deletionOf(object: KubernetesObject, now: number, known: readonly string[] = []): Deletion {
+  const { deletionTimestamp, finalizers } = object.metadata;
+  const reasons = [...known, ...finalizerTexts(finalizers)];
 
   return {
-    placements: nodes.map(({ metadata, spec }) => {
-      const own = byNode.get(metadata.name) ?? [];
-      return {
-        node: metadata.name,
-        ageMs: now - timeAt(metadata, 'creationTimestamp'),
-        podRanges: textsAt(spec, 'podCIDRs'),
-        taints: listAt(spec, 'taints').flatMap((taint) => textAt(taint, 'key') ?? []),
-        pods: own.length,
-        daemonSets: own
-          .flatMap((pod) => listAt(pod.metadata, 'ownerReferences'))
-          .flatMap((owner) => (textAt(owner, 'kind') === 'DaemonSet' ? (textAt(owner, 'name') ?? []) : [])),
-      };
-    }),
+    object: titleOf(object),
+    overdueMs: now - deletionTimestamp,
+    why: reasons.join('; ') || `its ${object.kind === 'Pod' ? 'kubelet' : 'controller'} has not removed it`,
   };
+}
+
+function whyNamespaceStays({ spec, status }: ObjectOf<typeof NAMESPACES>): readonly string[] {
+  const held = status.conditions.filter((condition) => condition.status === 'True');
+
+  return [...held.flatMap(({ message }) => message || []), ...finalizerTexts(spec.finalizers)];
+}
+
+function finalizerTexts(names: readonly string[]): readonly string[] {
+  return names.filter((name) => name !== 'kubernetes').map((name) => `it has the finalizer ${name}`);
+}
+
+export async function readPlacements({ list, listPods, now }: KubernetesSource): Promise<ObjectReadings['placements']> {
+  const [nodes, pods] = await Promise.all([list(NODES), listPods()]);
+  const byNode = Map.groupBy(pods.filter(isActive), ({ spec }) => spec.nodeName);
+
+  return nodes.map(({ metadata, spec }) => {
+    const own = byNode.get(metadata.name) ?? [];
+
+    return {
+      node: metadata.name,
+      ageMs: now - metadata.creationTimestamp,
+      podRanges: spec.podCIDRs,
+      taints: spec.taints.map(({ key }) => key),
+      pods: own.length,
+      daemonSets: own
+        .flatMap((pod) => pod.metadata.ownerReferences)
+        .flatMap(({ kind, name }) => (kind === 'DaemonSet' ? name : [])),
+    };
+  });
 }
 
 const KUBELET_MS = 10_000;
 const PARALLEL = 64;
 
-export async function readKubelets({
+export async function readKubeletErrors({
   list,
   session,
   signal,
   silentNodes = [],
-}: KubernetesSource): Promise<Partial<ObjectReadings>> {
-  const ready = (await list('nodes')).filter((node) => textAt(conditionOf(node, 'Ready'), 'status') === 'True');
+}: KubernetesSource): Promise<ObjectReadings['kubeletErrors']> {
+  const ready = (await list(NODES)).filter((node) => conditionOf(node, 'Ready')?.status === 'True');
   const limit = pLimit(PARALLEL);
   const asked = ready.filter(({ metadata }) => !silentNodes.includes(metadata.name));
   const options = { signal, timeoutMs: KUBELET_MS };
@@ -141,9 +173,9 @@ export async function readKubelets({
       (reason: unknown) => [{ node, error: messageOf(reason) }],
     ),
   );
-  const kubeletErrors = (await Promise.all(answers)).flat();
+  const errors = (await Promise.all(answers)).flat();
 
   // If the API server has gone down meanwhile, the errors say nothing about the kubelets.
-  if (kubeletErrors.length > 0) await session.ready({ signal });
-  return { kubeletErrors };
+  if (errors.length > 0) await session.ready({ signal });
+  return errors;
 }

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { toTroubledPod } from './kubernetes.ts';
 import { notableLines, withTimestamps, withoutRecovered } from './log-lines.ts';
 import { lossesIn, silentNeighbours, findStuckConnections, tcpCounter } from './proc-net.ts';
+import { PODS } from '../../kubernetes/kinds/pods.ts';
 
 test('connections with retransmits are read from both TCP tables', () => {
   const table = `sl local_address rem_address st tx_queue rx_queue tr tm->when retrnsmt
@@ -71,7 +72,9 @@ test.each([
 ])('a pod that %s is judged by its age and status', (_what, seconds, status, reason) => {
   const metadata = { name: 'a', uid: '1', resourceVersion: '1', creationTimestamp: new Date(0).toISOString() };
 
-  expect(toTroubledPod({ apiVersion: 'v1', kind: 'Pod', metadata, status }, [], seconds * 1000)?.reason).toBe(reason);
+  expect(
+    toTroubledPod(PODS.parse({ apiVersion: 'v1', kind: 'Pod', metadata, status }), [], seconds * 1000)?.reason,
+  ).toBe(reason);
 });
 
 test.each([

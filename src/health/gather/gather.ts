@@ -6,10 +6,11 @@ import { withReadCache } from '../../observe/observer/cached-session.ts';
 import type { Finding } from '../../spec/finding.ts';
 import type { TalosNodeSession } from '../../talos-api/port.ts';
 import type { Evidence, KubernetesEvidence, NodeEvidence } from '../evidence.ts';
-import { readKubernetes, type KubernetesSource } from './kubernetes.ts';
+import type { KubernetesSource } from './kubernetes.ts';
 import { readNode } from './node.ts';
 import type { KubernetesSession } from '../../kubernetes/port.ts';
-import { messageOf } from '../../base/errors.ts';
+import { keyOf } from '../needs.ts';
+import type { Rule } from '../rule.ts';
 import { DOCTOR_SOURCES } from '../sources.ts';
 import { runProbe, type Probe } from '../pod-probe/probe.ts';
 import { nodeObjectOf, ipsOf, isUp, serviceOf } from '../search.ts';
@@ -21,6 +22,9 @@ import { isSilentMachine } from '../../observe/discovery/silences.ts';
 import { readLargestFolders } from './largest-folders.ts';
 import { probeFaults } from '../pod-probe/comparison.ts';
 import { recordOtherFaults } from '../pod-probe/failure-record.ts';
+import { UnreadLog } from './unread-log.ts';
+import { neededKinds, readKinds } from './needed-kinds.ts';
+import { RULES } from '../rules/all.ts';
 
 export interface GatherOptions {
   readonly sessions: {
@@ -28,6 +32,8 @@ export interface GatherOptions {
     kubernetes(): KubernetesSession | undefined;
   };
   readonly clock: Clock;
+  /** The rules whose kinds are listed. Default: all. */
+  readonly rules?: readonly Rule[];
   /** Findings about local files. */
   readonly findings: readonly Finding[];
   /** Receives the secrets in the nodes' configs, for the redactor. */
@@ -46,7 +52,7 @@ interface GatherContext extends GatherOptions {
   /** All readers of a node share one session with its answers. */
   readonly sessionOf: (node: string) => Promise<TalosNodeSession | undefined>;
   readonly signal: AbortSignal;
-  readonly onUnread: (place: string) => (what: string, reason: unknown) => void;
+  readonly log: UnreadLog;
 }
 
 /** The result is not redacted, since rules compare addresses and names that may be secret. */
@@ -55,7 +61,7 @@ export async function gatherEvidence(
   gatherOptions: GatherOptions,
   signal: AbortSignal,
 ): Promise<Evidence> {
-  const unread = [...basics.unread];
+  const log = new UnreadLog(signal, basics);
   const opened = new Map<string, Promise<TalosNodeSession | undefined>>();
   const gathering: GatherContext = {
     ...gatherOptions,
@@ -68,10 +74,7 @@ export async function gatherEvidence(
         return session && withReadCache(session);
       }),
     signal,
-    onUnread: (place) => (what, reason) => {
-      signal.throwIfAborted();
-      unread.push(`${place}: ${what}: ${messageOf(reason)}`);
-    },
+    log,
   };
   const limit = pLimit(PARALLEL);
 
@@ -91,7 +94,7 @@ export async function gatherEvidence(
     ...(kubernetes !== undefined && { kubernetes }),
     ...(probe !== undefined && { probe }),
     findings,
-    unread,
+    ...log.evidence,
   };
 }
 
@@ -107,7 +110,7 @@ function silentIpsOf({ nodes }: Evidence): ReadonlySet<string> {
 
 async function gatherNode(
   known: NodeEvidence,
-  { sessionOf, clusterIps, silentIps, signal, clock, onSecrets, onUnread }: GatherContext,
+  { sessionOf, clusterIps, silentIps, signal, clock, onSecrets, log }: GatherContext,
 ): Promise<NodeEvidence> {
   const isInMaintenance = known.reached.kind === 'maintenance';
   const session = isUp(known) || isInMaintenance ? await sessionOf(known.name) : undefined;
@@ -116,7 +119,7 @@ async function gatherNode(
   const options = { signal, timeoutMs: CALL_MS };
   const { isContainer, name, config } = known;
   const source = { session, options, clock, isInMaintenance, isContainer, mirrors: config?.mirrors ?? [] };
-  const reading = { ...source, clusterIps, silentIps, onSecrets, onUnread: onUnread(name) };
+  const reading = { ...source, clusterIps, silentIps, onSecrets, onUnread: log.notesFor(name) };
   const node = { ...known, ...(await readNode(reading)) };
 
   return isInMaintenance ? node : { ...node, ...(await readLargestFolders(node, reading, signal)) };
@@ -128,7 +131,8 @@ async function gatherKubernetes({
   sessionOf,
   signal,
   clock,
-  onUnread,
+  log,
+  rules = RULES,
 }: GatherContext): Promise<KubernetesEvidence | undefined> {
   const session = sessions.kubernetes();
   if (basics.kubernetes === undefined || session === undefined) return undefined;
@@ -143,35 +147,28 @@ async function gatherKubernetes({
     silentNodes: basics.nodes.flatMap(({ name, reached, facts }) =>
       isSilentMachine(reached) ? nodeObjectOf({ name, facts }) : [],
     ),
-    list: createLists(session.objects, options),
+    ...createLists(session.objects, options),
     podLog(name, pod) {
       const node = basics.nodes.find((one) => isUp(one) && nodeObjectOf(one) === name);
       return onceFor(logs, pod, () =>
         limit(async () => readPodLog(node && (await sessionOf(node.name)), pod, options)),
       );
     },
-    onUnread: onUnread('Kubernetes'),
+    log,
   };
   const plane = basics.nodes.find((node) => node.isControlPlane && isUp(node));
-  const [pods, objects, edit] = await Promise.all([
-    readKubernetes(source),
+  const known = basics.kubernetes.objects ?? {};
+  const kinds = neededKinds(rules, DOCTOR_SOURCES).filter((kind) => !(keyOf(kind) in known));
+  const [facts, edit, objects] = await Promise.all([
     readObjects(source),
-    readCorefileEdit(session.objects, async () => plane && sessionOf(plane.name), options).catch(
-      (reason: unknown) => void source.onUnread('edits of the Corefile', reason),
-    ),
+    log.read({ corefileEdit: readCorefileEdit(session.objects, async () => plane && sessionOf(plane.name), options) }),
+    readKinds(kinds, source.list, log),
   ]);
 
-  return { ...basics.kubernetes, ...pods, ...objects, ...(edit !== undefined && { corefileEdit: edit }) };
+  return { ...basics.kubernetes, ...facts, ...edit, objects: { ...known, ...objects } };
 }
 
-async function gatherProbe({
-  probe,
-  basics,
-  sessions,
-  clock,
-  signal,
-  onUnread,
-}: GatherContext): Promise<Evidence['probe']> {
+async function gatherProbe({ probe, basics, sessions, clock, signal, log }: GatherContext): Promise<Evidence['probe']> {
   const server = sessions.kubernetes()?.objects;
   if (probe === undefined || server === undefined) return undefined;
 
@@ -179,7 +176,7 @@ async function gatherProbe({
     // Check the kubelet too, since a Node stays Ready for a while after its kubelet stops.
     const hasKubelet = serviceOf(node, 'kubelet')?.health === 'healthy';
     if (hasKubelet && node.facts.kubernetesNode?.ready === true) return node.facts.kubernetesNode.name;
-    onUnread(node.name)('probe', 'the node is not ready');
+    log.notesFor(node.name)('probe', 'the node is not ready');
     return [];
   });
 

@@ -1,72 +1,60 @@
 /** The cluster-wide lists that the doctor reads, each at most once. */
-import type { KubernetesCallOptions, LiveObject, ObjectServer } from '../../kubernetes/port.ts';
+import { once } from '../../base/once.ts';
+import { NODES } from '../../kubernetes/kinds/cluster.ts';
+import type { KubernetesObject } from '../../kubernetes/kinds/fields.ts';
+import { listingOnce, type Kind, type ListOnce } from '../../kubernetes/kinds/kind.ts';
+import { EVENTS, PODS, type ObjectEvent, type Pod } from '../../kubernetes/kinds/pods.ts';
+import { CLAIMS } from '../../kubernetes/kinds/storage.ts';
+import { DAEMON_SETS, JOBS, REPLICA_SETS, STATEFUL_SETS } from '../../kubernetes/kinds/workloads.ts';
+import type { KubernetesCallOptions, ObjectServer } from '../../kubernetes/port.ts';
 import { RECORDS } from '../../kubernetes/records.ts';
-import { textAt } from '../../talos/effective/accessors.ts';
-import { isOrphanedPod, isPastEvent } from '../orphans.ts';
+import { isOrphanedPod, isPastEvent, type EventSubject } from '../orphans.ts';
 
-const API_VERSIONS = {
-  pods: 'v1',
-  events: 'v1',
-  nodes: 'v1',
-  namespaces: 'v1',
-  services: 'v1',
-  persistentvolumeclaims: 'v1',
-  deployments: 'apps/v1',
-  daemonsets: 'apps/v1',
-  statefulsets: 'apps/v1',
-  replicasets: 'apps/v1',
-  jobs: 'batch/v1',
-  poddisruptionbudgets: 'policy/v1',
-  leases: 'coordination.k8s.io/v1',
-  endpointslices: 'discovery.k8s.io/v1',
-  networkpolicies: 'networking.k8s.io/v1',
-  apiservices: 'apiregistration.k8s.io/v1',
-  validatingwebhookconfigurations: 'admissionregistration.k8s.io/v1',
-  mutatingwebhookconfigurations: 'admissionregistration.k8s.io/v1',
-} as const;
-
-export type Plural = keyof typeof API_VERSIONS;
-
-/** Lists the objects of these kinds, except orphans and the objects of the doctor's own probes. Events are only warnings. */
-export type List = (...plurals: readonly Plural[]) => Promise<readonly LiveObject[]>;
-
-/** The kinds whose events the rules read. */
-const EVENT_SUBJECTS: ReadonlyMap<string | undefined, Plural> = new Map([
-  ['Pod', 'pods'],
-  ['DaemonSet', 'daemonsets'],
-  ['StatefulSet', 'statefulsets'],
-  ['ReplicaSet', 'replicasets'],
-  ['Job', 'jobs'],
-  ['PersistentVolumeClaim', 'persistentvolumeclaims'],
-]);
-
-export function createLists(objects: ObjectServer, options: KubernetesCallOptions): List {
-  const known = new Map<Plural, Promise<readonly LiveObject[]>>();
-  const read = async (plural: Plural): Promise<readonly LiveObject[]> => {
-    const all = await objects.list({ apiVersion: API_VERSIONS[plural], plural }, options);
-    if (plural === 'events') return currentWarnings(all, listOne);
-    if (plural !== 'pods') return all;
-    const nodes = (await listOne('nodes')).map(({ metadata }) => metadata);
-    return all.filter((pod) => !isOrphanedPod(textAt(pod, 'spec', 'nodeName'), nodes));
-  };
-  const listOne = (plural: Plural): Promise<readonly LiveObject[]> => {
-    const list = known.get(plural) ?? read(plural);
-    known.set(plural, list);
-    return list;
-  };
-
-  return async (...plurals) =>
-    (await Promise.all(plurals.map(listOne))).flat().filter(({ metadata }) => !metadata.labels?.[RECORDS.probe.name]);
+export interface Lists {
+  /** Leaves out the objects of Ichor's own pod tests. */
+  readonly list: ListOnce;
+  /** Also leaves out the pods of deleted Nodes. */
+  readonly listPods: () => Promise<readonly Pod[]>;
+  /** The warning events whose object still exists, and still has the problem. */
+  readonly listWarnings: () => Promise<readonly ObjectEvent[]>;
 }
 
-async function currentWarnings(
-  events: readonly LiveObject[],
-  list: (plural: Plural) => Promise<readonly LiveObject[]>,
-): Promise<readonly LiveObject[]> {
-  const current: LiveObject[] = [];
-  for (const event of events.filter((one) => textAt(one, 'type') === 'Warning')) {
-    const plural = EVENT_SUBJECTS.get(textAt(event, 'involvedObject', 'kind'));
-    if (plural === undefined || !isPastEvent(event, await list(plural))) current.push(event);
-  }
-  return current;
+/** The kinds whose events the rules read. */
+const EVENT_SUBJECTS: Readonly<Record<string, Kind<EventSubject>>> = {
+  Pod: PODS,
+  DaemonSet: DAEMON_SETS,
+  StatefulSet: STATEFUL_SETS,
+  ReplicaSet: REPLICA_SETS,
+  Job: JOBS,
+  PersistentVolumeClaim: CLAIMS,
+};
+
+export function createLists(objects: Pick<ObjectServer, 'list'>, options: KubernetesCallOptions): Lists {
+  const list = listingOnce(withoutPodTests(objects), options);
+  const listPods = once(async () => {
+    const [pods, nodes] = await Promise.all([list(PODS), list(NODES)]);
+    const names = nodes.map(({ metadata }: KubernetesObject) => metadata);
+
+    return pods.filter(({ spec }) => !isOrphanedPod(spec.nodeName, names));
+  });
+  const listWarnings = once(async () => {
+    const current: ObjectEvent[] = [];
+
+    for (const event of (await list(EVENTS)).filter(({ type }) => type === 'Warning')) {
+      const kind = EVENT_SUBJECTS[event.involvedObject.kind];
+      if (kind === undefined || !isPastEvent(event, await (kind === PODS ? listPods() : list(kind))))
+        current.push(event);
+    }
+
+    return current;
+  });
+
+  return { list, listPods, listWarnings };
+}
+
+function withoutPodTests(objects: Pick<ObjectServer, 'list'>): Pick<ObjectServer, 'list'> {
+  return {
+    list: async (...request) =>
+      (await objects.list(...request)).filter(({ metadata }) => !metadata.labels?.[RECORDS.probe.name]),
+  };
 }

@@ -1,17 +1,18 @@
 /** Reads pod logs from the nodes, which works even if the API server cannot reach a kubelet. */
 import { readLog } from '../../observe/symptoms/problem.ts';
 import type { CallOptions, TalosNodeSession } from '../../talos-api/port.ts';
-import { textAt } from '../../talos/effective/accessors.ts';
 import type { LogLine } from '../evidence.ts';
 import type { ObjectReadings } from '../object-evidence.ts';
 import type { KubernetesSource } from './kubernetes.ts';
 import { withTimestamps } from './log-lines.ts';
-import { isActive, nameOf, startedAt } from './object-fields.ts';
 import { podsBehind } from './services.ts';
 import { toUnavailableApi } from './system-workloads.ts';
 import { CNI_AGENT } from '../search.ts';
 import { OIDC_FAILURE, SETTLING_MS } from '../object-facts.ts';
 import { isPodError } from '../repeated-errors.ts';
+import { isActive, startedAt } from '../../kubernetes/kinds/pods.ts';
+import { namespacedName } from '../../kubernetes/kinds/fields.ts';
+import { SERVICES, API_SERVICES } from '../../kubernetes/kinds/services.ts';
 
 const TAIL_LINES = 30;
 const FAILURE = /error|fatal|panic:|fail/i;
@@ -51,61 +52,71 @@ export async function readContainerLogs(
 }
 
 /** Reads the errors of CoreDNS, kube-proxy and CNI pods, which stay ready even when they fail. */
-export async function readPodLogs({ list, podLog }: KubernetesSource): Promise<Partial<ObjectReadings>> {
-  const logs = (await list('pods'))
+export async function readPodLogs({ listPods, podLog }: KubernetesSource): Promise<ObjectReadings['podLogs']> {
+  const logs = (await listPods())
     .filter(isActive)
-    .map((pod) => ({ pod: nameOf(pod), node: textAt(pod, 'spec', 'nodeName') ?? '' }))
+    .map((pod) => ({ pod: namespacedName(pod), node: pod.spec.nodeName ?? '' }))
     .filter(({ pod }) => isNetworkPod(pod))
     .map(async ({ pod, node }) => ({
       pod,
       node,
       lines: (await podLog(node, pod)).filter(({ text }) => /error|fail|Reloading complete/i.test(text)),
     }));
-  return { podLogs: (await Promise.all(logs)).filter(({ lines }) => lines.length > 0) };
+  return (await Promise.all(logs)).filter(({ lines }) => lines.length > 0);
 }
 
 /** Reads the API servers' failures to reach an OIDC issuer. The lines of a replaced container are left out. */
-export async function readIssuerErrors({ list, podLog }: KubernetesSource): Promise<Partial<ObjectReadings>> {
-  const logs = (await list('pods'))
-    .filter((pod) => isActive(pod) && nameOf(pod).startsWith('kube-system/kube-apiserver-'))
+export async function readIssuerErrors({
+  listPods,
+  podLog,
+}: KubernetesSource): Promise<ObjectReadings['issuerErrors']> {
+  const logs = (await listPods())
+    .filter((pod) => isActive(pod) && namespacedName(pod).startsWith('kube-system/kube-apiserver-'))
     .map(async (pod) => {
-      const node = textAt(pod, 'spec', 'nodeName') ?? '';
-      const lines = await podLog(node, nameOf(pod));
+      const node = pod.spec.nodeName ?? '';
+      const lines = await podLog(node, namespacedName(pod));
       const last = lines.findLast(({ at, text }) => at >= startedAt(pod) && text.includes(OIDC_FAILURE));
       return last === undefined ? [] : [{ node, ...last }];
     });
-  return { issuerErrors: (await Promise.all(logs)).flat() };
+  return (await Promise.all(logs)).flat();
 }
 
 /** Reads the last error of each pod behind an unavailable APIService, in any namespace. */
-export async function readApiErrors({ list, podLog }: KubernetesSource): Promise<Partial<ObjectReadings>> {
-  const [apis, services, pods] = await Promise.all([list('apiservices'), list('services'), list('pods')]);
+export async function readApiErrors({
+  list,
+  listPods,
+  podLog,
+}: KubernetesSource): Promise<ObjectReadings['apiErrors']> {
+  const [apis, services, pods] = await Promise.all([list(API_SERVICES), list(SERVICES), listPods()]);
   const unavailable = new Set(apis.map((api) => toUnavailableApi(api)?.service));
 
   const logs = services
-    .filter((service) => unavailable.has(nameOf(service)))
+    .filter((service) => unavailable.has(namespacedName(service)))
     .flatMap((service) =>
       podsBehind(service, pods).map(async (pod) => {
-        const lines = await podLog(textAt(pod, 'spec', 'nodeName') ?? '', nameOf(pod));
+        const lines = await podLog(pod.spec.nodeName ?? '', namespacedName(pod));
         const last = lines.findLast(({ text }) => isPodError(text)) ?? lines.findLast(({ text }) => FAILURE.test(text));
 
-        return last === undefined ? [] : [{ service: nameOf(service), pod: nameOf(pod), text: last.text }];
+        return last === undefined
+          ? []
+          : [{ service: namespacedName(service), pod: namespacedName(pod), text: last.text }];
       }),
     );
-  const apiErrors = (await Promise.all(logs)).flat();
 
-  return apiErrors.length === 0 ? {} : { apiErrors };
+  return (await Promise.all(logs)).flat();
 }
 
 /** Leaves out a pod's first minute, in which it waits for others. */
-export async function readPodErrors({ list, podLog }: KubernetesSource): Promise<Partial<ObjectReadings>> {
-  const logs = (await list('pods'))
-    .filter((pod) => isActive(pod) && (nameOf(pod).startsWith('kube-system/') || isNetworkPod(nameOf(pod))))
+export async function readPodErrors({ listPods, podLog }: KubernetesSource): Promise<ObjectReadings['podErrors']> {
+  const logs = (await listPods())
+    .filter(
+      (pod) => isActive(pod) && (namespacedName(pod).startsWith('kube-system/') || isNetworkPod(namespacedName(pod))),
+    )
     .map(async (pod) => {
-      const node = textAt(pod, 'spec', 'nodeName') ?? '';
+      const node = pod.spec.nodeName ?? '';
       const since = startedAt(pod) + SETTLING_MS;
-      const lines = await podLog(node, nameOf(pod));
-      return { pod: nameOf(pod), node, lines: lines.filter(({ at, text }) => at >= since && isPodError(text)) };
+      const lines = await podLog(node, namespacedName(pod));
+      return { pod: namespacedName(pod), node, lines: lines.filter(({ at, text }) => at >= since && isPodError(text)) };
     });
-  return { podErrors: (await Promise.all(logs)).filter(({ lines }) => lines.length > 0) };
+  return (await Promise.all(logs)).filter(({ lines }) => lines.length > 0);
 }

@@ -1,14 +1,16 @@
 /** Reads which PVCs lie on a node's own disk, and sums up what Ichor knows of the backups. */
 import { newestGoodBackup, type ListedBackup } from '../../backup/names.ts';
 import { localClaim } from '../../kubernetes/drain/load.ts';
-import { map, text } from '../../kubernetes/objects.ts';
 import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
 import type { Fact, Observation } from '../../observe/facts/observation.ts';
 import type { HealthInput } from '../check.ts';
 import type { Evidence } from '../evidence.ts';
 import type { Upkeep } from './basic.ts';
-import type { NodeReading } from './node-state.ts';
 import { readVolumeBackups, type VolumeBackupEvidence } from './volume-backups.ts';
+import { API_DOWN } from '../needs.ts';
+import type { UnreadLog } from './unread-log.ts';
+import { listKind } from '../../kubernetes/kinds/kind.ts';
+import { VOLUMES, isReleased } from '../../kubernetes/kinds/storage.ts';
 
 export interface NodeLocalClaim {
   /** NAMESPACE/NAME */
@@ -40,7 +42,7 @@ export async function readProtection(
   input: HealthInput,
   observation: Observation,
   upkeep: Upkeep | undefined,
-  onUnread: NodeReading['onUnread'],
+  log: UnreadLog,
 ): Promise<Pick<Evidence, 'volumeBackups' | 'localClaims' | 'backupSummary' | 'isStoreSlow'>> {
   if (upkeep === undefined) return {};
 
@@ -48,13 +50,13 @@ export async function readProtection(
   const needsClaims = etcd !== undefined || observation.nodes.some(({ reached }) => reached.kind === 'unreachable');
   const [volumeBackups, localClaims] = await Promise.all([
     listed &&
-      readVolumeBackups(input, observation, listed).catch(
-        (reason: unknown) => void onUnread('the backups of PVCs', reason),
-      ),
+      readVolumeBackups(input, observation, listed).catch((reason: unknown) => log.add('volumeBackups', reason)),
     needsClaims
-      ? readLocalClaims(input, observation).catch((reason: unknown) => void onUnread('PersistentVolumes', reason))
+      ? readLocalClaims(input, observation).catch((reason: unknown) => log.add('localClaims', reason))
       : undefined,
   ]);
+
+  if (listed !== undefined) log.mark('volumeBackups', volumeBackups === undefined ? API_DOWN : volumeBackups.whyUnread);
 
   const isListed = listed === undefined || (volumeBackups !== undefined && volumeBackups.whyUnread === undefined);
   const volumes = { localClaims, volumeBackups, isListed };
@@ -74,11 +76,11 @@ async function readLocalClaims(
 ): Promise<readonly NodeLocalClaim[] | undefined> {
   if (kubernetes.kind !== 'open') return undefined;
 
-  const volumes = await kubernetes.session.objects.list({ apiVersion: 'v1', plural: 'persistentvolumes' }, { signal });
+  const volumes = await listKind(kubernetes.session.objects, VOLUMES, { signal });
   const names = new Map<string, string>(cluster.nodes.map(({ name }) => [nodeObjectName(name, observation), name]));
 
   return volumes
-    .filter((volume) => !['Released', 'Failed'].includes(text(map(volume, 'status'), 'phase') ?? ''))
+    .filter((volume) => !isReleased(volume))
     .flatMap((volume) => localClaim(volume) ?? [])
     .map(({ claim, host }) => ({ claim, node: names.get(host) ?? host }));
 }

@@ -3,9 +3,7 @@ import { evidenceWith, kube, NOW } from '../../../test/support/doctor-evidence.t
 import { diagnose } from '../diagnose.ts';
 import { readApiErrors } from './pod-logs.ts';
 import { readIgnoredPolicies } from './services.ts';
-
-const listOf = (objects: Readonly<Record<string, readonly object[]>>) => async (plural: string) =>
-  objects[plural] ?? [];
+import { sourceOf, sessionListing } from '../../../test/support/kubernetes-source.ts';
 
 const agent = (name: string, ...containers: readonly string[]) => ({
   metadata: { namespace: 'kube-system', name },
@@ -19,9 +17,11 @@ test.each([
   ['Cilium', 'shop', [agent('cilium')], false],
   ['flannel alone', 'flux-system', [agent('kube-flannel')], false],
 ])('whether, under %s, a policy in %s is reported', async (...[, namespace, daemonsets, isReported]) => {
-  const list = listOf({ daemonsets, networkpolicies: [{ metadata: { namespace, name: 'closed' } }] });
+  const source = sourceOf(
+    sessionListing({ daemonsets, networkpolicies: [{ metadata: { namespace, name: 'closed' } }] }),
+  );
 
-  const causes = diagnose(evidenceWith(kube(await readIgnoredPolicies({ list } as never))));
+  const causes = diagnose(evidenceWith(kube({ ignoredPolicies: await readIgnoredPolicies(source) })));
 
   const expected = { rule: 'network-policies-ignored', evidence: ['flannel ignores NetworkPolicy shop/closed'] };
   expect(causes).toMatchObject(isReported ? [expected] : []);
@@ -36,7 +36,7 @@ test.each([
 ])('an unavailable APIService is shown with the line %s of its pod', async (text, quoted, namesFeature) => {
   const metadata = { namespace: 'watch', name: 'metrics' };
   const labels = { app: 'metrics' };
-  const list = listOf({
+  const session = sessionListing({
     apiservices: [
       {
         metadata: { name: 'v1.a.test' },
@@ -56,7 +56,7 @@ test.each([
   ];
 
   const [cause] = diagnose(
-    evidenceWith(kube({ unavailableApis, ...(await readApiErrors({ list, podLog } as never)) })),
+    evidenceWith(kube({ unavailableApis, apiErrors: await readApiErrors(sourceOf(session, { podLog })) })),
   );
 
   expect(cause?.evidence.at(-1)).toMatch(new RegExp(`^pod watch/one: .*${quoted}`));

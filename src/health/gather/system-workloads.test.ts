@@ -1,22 +1,16 @@
 import { expect, test } from 'vitest';
 import { readSystemWorkloads } from './system-workloads.ts';
-
-const none = () => Promise.resolve([]);
+import { sourceOf, sessionListing } from '../../../test/support/kubernetes-source.ts';
 
 test.each([
   [{ 'enable-bpf-masquerade': 'true' }, true],
-  [{ 'enable-bpf-masquerade': 'true', 'enable-host-legacy-routing': 'true' }, undefined],
-  [{}, undefined],
+  [{ 'enable-bpf-masquerade': 'true', 'enable-host-legacy-routing': 'true' }, false],
+  [{}, false],
 ])("with the settings %j, whether Cilium bypasses the host's network stack is %s", async (data, expected) => {
-  const session = {
-    nodes: none,
-    deployments: none,
-    daemonSets: () => Promise.resolve([{ name: 'cilium' }]),
-    configMap: () => Promise.resolve({ data }),
-    objects: { list: none },
-  };
+  const daemonsets = [{ kind: 'DaemonSet', metadata: { namespace: 'kube-system', name: 'cilium' } }];
+  const session = { ...sessionListing({ daemonsets }), configMap: async () => ({ data }) };
 
-  const { ciliumBypassesHost } = await readSystemWorkloads({ session, now: 0, onUnread: () => undefined } as never);
+  const { ciliumBypassesHost } = await readSystemWorkloads(sourceOf(session));
 
   expect(ciliumBypassesHost).toBe(expected);
 });

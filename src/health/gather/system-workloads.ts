@@ -1,115 +1,95 @@
-/** Reads the cheap Kubernetes evidence: a fixed number of lists. */
+/** Reads the cheap Kubernetes facts: a fixed number of lists. Each fact has one reader, which rejects if a request fails. */
 import { readStorage } from '../../kubernetes/gates/storage.ts';
-import type { KubernetesSession, LiveObject } from '../../kubernetes/port.ts';
-import { textAt } from '../../talos/effective/accessors.ts';
-import { readDnsPlacement } from '../dns-placement.ts';
-import type { KubernetesEvidence } from '../evidence.ts';
-import type { UnavailableApi } from '../object-evidence.ts';
-import { readFailedTests } from '../pod-probe/failure-record.ts';
-import { readHeldPods } from './held-pods.ts';
-import { conditionOf, timeAt } from './object-fields.ts';
-import { readWorkloads } from './workloads.ts';
-import { readAwaitedCertificates } from '../orphans.ts';
+import type { KubernetesNode, KubernetesSession } from '../../kubernetes/port.ts';
 import type { ClusterDns } from '../../spec/cluster-dns.ts';
+import { findDnsServers } from '../cluster-dns.ts';
+import { readDnsPlacement } from '../dns-placement.ts';
+import type { KubernetesFacts } from '../evidence.ts';
+import type { UnavailableApi } from '../object-evidence.ts';
+import { readAwaitedCertificates } from '../orphans.ts';
+import { readFailedTests, type FailedTest } from '../pod-probe/failure-record.ts';
+import { outOfServiceNodes, readHeldPods } from './held-pods.ts';
+import { ownDnsOf, readWhyNoDns, systemWorkloadsOf, unreadyWorkloadsOf } from './workloads.ts';
+import type { ListOnce } from '../../kubernetes/kinds/kind.ts';
+import { namespacedName, conditionOf } from '../../kubernetes/kinds/fields.ts';
+import { API_SERVICES, type ApiService } from '../../kubernetes/kinds/services.ts';
+import { DAEMON_SETS, allWorkloads } from '../../kubernetes/kinds/workloads.ts';
+import type { UnreadLog } from './unread-log.ts';
 
 export interface KubernetesReading {
   /** The Nodes of silent machines. A call to their kubelets would only wait for them again. */
   readonly silentNodes?: readonly string[];
   readonly session: KubernetesSession;
+  readonly list: ListOnce;
+  readonly now: number;
   readonly signal: AbortSignal;
-  /** Reports a failed read. Throws if the command was stopped. */
-  readonly onUnread: (what: string, reason: unknown) => void;
+  readonly log: UnreadLog;
 }
 
-/** A list that cannot be read is reported, and counts as empty. */
-export function emptyOnFailure<T>(
-  { onUnread }: KubernetesReading,
-  what: string,
-  reading: Promise<readonly T[]>,
-): Promise<readonly T[]> {
-  return reading.catch((reason: unknown) => {
-    onUnread(what, reason);
-    return [];
+export function readSystemWorkloads(source: KubernetesReading, dns?: ClusterDns): Promise<Partial<KubernetesFacts>> {
+  const { session, list, signal, now, log } = source;
+  const nodes = session.nodes({ signal });
+  const workloads = allWorkloads(list);
+  const dnsServers = findDnsServers(list, dns);
+  const cilium = readCiliumConfig(source);
+  const tests = readRecordedTests(source, nodes);
+
+  return log.read({
+    nodes: nodes.then((all) => all.map(summaryOfNode)),
+    outOfService: nodes.then(outOfServiceNodes),
+    heldPods: nodes.then((all) => readHeldPods(source, all)),
+    workloads: workloads.then(systemWorkloadsOf),
+    unreadyWorkloads: workloads.then(unreadyWorkloadsOf),
+    ownDns: dnsServers.then(ownDnsOf),
+    whyNoDns: readWhyNoDns(source, dnsServers),
+    dnsPlacement: Promise.all([dnsServers, nodes]).then(([{ servers }, all]) =>
+      readDnsPlacement(session.objects, servers, all, signal),
+    ),
+    ciliumReplacesKubeProxy: cilium.then((config) => /^(true|strict)$/.test(config['kube-proxy-replacement'] ?? '')),
+    ciliumBypassesHost: cilium.then(
+      (config) => config['enable-bpf-masquerade'] === 'true' && config['enable-host-legacy-routing'] !== 'true',
+    ),
+    pendingCertificates: readAwaitedCertificates(session, signal, source.silentNodes),
+    unavailableApis: list(API_SERVICES).then((apis) => apis.flatMap((api) => toUnavailableApi(api) ?? [])),
+    storage: readStorage(session.objects, { now, signal }),
+    failedTests: tests.then((all) =>
+      all.filter(({ isOld }) => isOld !== true).map(({ node, what, suspects }) => ({ node, what, suspects })),
+    ),
+    olderFailedTests: tests.then((all) => all.filter(({ isOld }) => isOld === true)),
   });
 }
 
-function listAll(source: KubernetesReading, apiVersion: string, plural: string): Promise<readonly LiveObject[]> {
-  return emptyOnFailure(source, plural, source.session.objects.list({ apiVersion, plural }, { signal: source.signal }));
+function summaryOfNode({ name, internalIps, conditions, allocatable, kubeletVersion }: KubernetesNode) {
+  return { name, internalIps, conditions, allocatable, kubeletVersion };
 }
 
-const namespace = 'kube-system';
+/** Empty unless Cilium runs in kube-system. */
+async function readCiliumConfig({
+  session,
+  list,
+  signal,
+}: KubernetesReading): Promise<Readonly<Record<string, string>>> {
+  const hasCilium = (await list(DAEMON_SETS)).some((agent) => namespacedName(agent) === 'kube-system/cilium');
+  if (!hasCilium) return {};
 
-/** Leaves pods, events and budgets empty, since they belong to a separate source. */
-export async function readSystemWorkloads(
-  source: KubernetesReading & { readonly now: number },
-  dns?: ClusterDns,
-): Promise<KubernetesEvidence> {
-  const { session, signal, now } = source;
-  const [nodes, requests, deployments, daemonSets, apis, found, storage, recorded] = await Promise.all([
-    emptyOnFailure(source, 'Nodes', session.nodes({ signal })),
-    emptyOnFailure(source, 'certificatesigningrequests', readAwaitedCertificates(session, signal, source.silentNodes)),
-    emptyOnFailure(source, 'deployments', session.deployments({ namespace }, { signal })),
-    session
-      .daemonSets({ namespace }, { signal })
-      .catch((reason: unknown) => void source.onUnread('daemonsets', reason)),
-    listAll(source, 'apiregistration.k8s.io/v1', 'apiservices'),
-    readWorkloads(session.objects, signal, dns).catch((reason: unknown) => void source.onUnread('workloads', reason)),
-    readStorage(session.objects, { now, signal }).catch((reason: unknown) => void source.onUnread('storage', reason)),
-    emptyOnFailure(source, 'the last pod test', readFailedTests(session.objects, signal)),
-  ]);
-  const tests = recorded.filter(({ node }) => nodes.some(({ name }) => name === node));
-  const failedTests = tests
-    .filter(({ isOld }) => isOld !== true)
-    .map(({ node, what, suspects }) => ({ node, what, suspects }));
-  const olderFailedTests = tests.filter(({ isOld }) => isOld === true);
-  const { servers, ...workloads } = found ?? { servers: [] };
-  const dnsPlacement = await readDnsPlacement(session.objects, servers, nodes, signal).catch(
-    (reason: unknown) => void source.onUnread('DNS pods', reason),
-  );
-  const cilium = daemonSets?.some(({ name }) => name === 'cilium')
-    ? await session.configMap({ namespace, name: 'cilium-config' }, { signal }).catch(() => undefined)
-    : undefined;
-
-  return {
-    nodes: nodes.map(({ name, internalIps, conditions, allocatable, kubeletVersion }) => ({
-      name,
-      internalIps,
-      conditions,
-      allocatable,
-      kubeletVersion,
-    })),
-    ...workloads,
-    dnsPlacement,
-    storage,
-    failedTests: failedTests.length > 0 ? failedTests : undefined,
-    olderFailedTests: olderFailedTests.length > 0 ? olderFailedTests : undefined,
-    ...(await readHeldPods(source, nodes)),
-    pods: [],
-    events: [],
-    tightBudgets: [],
-    pendingCertificates: requests,
-    areDaemonSetsUnread: daemonSets === undefined ? true : undefined,
-    workloads: [...deployments, ...(daemonSets ?? [])].map(({ name, desired, ready }) => ({ name, desired, ready })),
-    ciliumReplacesKubeProxy: /^(true|strict)$/.test(cilium?.data['kube-proxy-replacement'] ?? ''),
-    ciliumBypassesHost:
-      cilium?.data['enable-bpf-masquerade'] === 'true' && cilium.data['enable-host-legacy-routing'] !== 'true'
-        ? true
-        : undefined,
-    unavailableApis: apis.flatMap((api) => toUnavailableApi(api) ?? []),
-  };
+  return (await session.configMap({ namespace: 'kube-system', name: 'cilium-config' }, { signal }))?.data ?? {};
 }
 
-/** The Service that a webhook's `clientConfig` or an APIService's `spec` names. */
-export function serviceIn(holder: unknown): string | undefined {
-  const name = textAt(holder, 'service', 'name');
-  return name && `${textAt(holder, 'service', 'namespace')}/${name}`;
+/** The failed pod tests of the Nodes that still exist. */
+async function readRecordedTests(
+  { session, signal }: KubernetesReading,
+  listing: Promise<readonly KubernetesNode[]>,
+): Promise<readonly FailedTest[]> {
+  const [tests, nodes] = await Promise.all([readFailedTests(session.objects, signal), listing]);
+
+  return tests.filter(({ node }) => nodes.some(({ name }) => name === node));
 }
 
-export function toUnavailableApi(api: LiveObject): UnavailableApi | undefined {
+export function toUnavailableApi(api: ApiService): UnavailableApi | undefined {
+  const { service } = api.spec;
   const condition = conditionOf(api, 'Available');
-  const service = serviceIn(api['spec']);
-  if (service === undefined || textAt(condition, 'status') !== 'False') return undefined;
-  const reason = textAt(condition, 'reason') ?? '';
-  const message = textAt(condition, 'message') ?? '';
-  return { name: api.metadata.name, service, reason, message, since: timeAt(condition, 'lastTransitionTime') };
+  if (service === undefined || condition?.status !== 'False') return undefined;
+
+  const { reason, message, lastTransitionTime: since } = condition;
+  return { name: api.metadata.name, service, reason, message, since };
 }

@@ -1,22 +1,21 @@
 /** Reads how each local-path PVC stands to its backups, and how each node's last backup job has ended. */
 import { posix } from 'node:path';
 import {
-  type History,
-  type HistoryMark,
   withoutAccepted,
   historiesOf,
   parseHistoryMark,
   presentBackup,
   unclearHistory,
   unrestoredHistory,
+  type History,
+  type HistoryMark,
 } from '../../backup/volumes/histories.ts';
 import type { VolumeBackup } from '../../backup/volumes/port.ts';
 import { groupBy } from '../../base/node-names.ts';
 import { isExcludedClaim } from '../../catalog/features/volume-backup-options.ts';
 import { backupJobName, VOLUME_BACKUP_PLACES } from '../../catalog/features/volume-backup.ts';
-import { map, text } from '../../kubernetes/objects.ts';
 import { podStateOf, type PodState } from '../../kubernetes/pod-state.ts';
-import type { KubernetesSession, LiveObject, ObjectServer } from '../../kubernetes/port.ts';
+import type { KubernetesSession, ObjectServer } from '../../kubernetes/port.ts';
 import { listLocalPathClaims, type LocalPathClaim } from '../../kubernetes/volumes/local-path-claims.ts';
 import { readClaimFolder, type ClaimFolder } from '../../observe/facts/claim-folder.ts';
 import { nodeObjectName } from '../../observe/facts/kubernetes-nodes.ts';
@@ -27,8 +26,15 @@ import { overdueAfterMs } from './overdue-backup.ts';
 import { listRefilledClaims } from '../../kubernetes/volumes/stopped-workloads.ts';
 import { readVolumeLosses, type LostFiles } from '../../kubernetes/volumes/volume-losses.ts';
 import { deadVolumeAt } from '../../observe/facts/working-volumes.ts';
+import { PODS } from '../../kubernetes/kinds/pods.ts';
+import { listKind } from '../../kubernetes/kinds/kind.ts';
+import { CLAIMS } from '../../kubernetes/kinds/storage.ts';
+import { namespacedName, type KubernetesObject } from '../../kubernetes/kinds/fields.ts';
+import { CRON_JOBS } from '../../kubernetes/kinds/workloads.ts';
 
 export interface VolumeBackupEvidence {
+  /** The cluster file does not have the feature `volume-backup`. */
+  readonly isOff?: true;
   /** Why the backups cannot be listed. `claims` is empty then. */
   readonly whyUnread?: string;
   readonly claims: readonly ClaimEvidence[];
@@ -114,13 +120,13 @@ async function readWithoutFolder(
   const { signal } = known.input;
   if (others.length === 0) return { lost: [], unclaimed: [] };
 
-  const objects = await session.objects.list({ apiVersion: 'v1', plural: 'persistentvolumeclaims' }, { signal });
-  const claims = new Map(objects.map((one) => [`${one.metadata.namespace}/${one.metadata.name}`, one]));
+  const objects = await listKind(session.objects, CLAIMS, { signal });
+  const claims = new Map(objects.map((one) => [namespacedName(one), one]));
   const names = [...new Set(others.map(({ claim }) => claim))].toSorted();
   const unclaimed = names.filter((claim) => !claims.has(claim));
   const unbound = names.filter((name) => {
     const claim = claims.get(name);
-    return claim !== undefined && text(map(claim, 'spec'), 'volumeName') === undefined;
+    return claim !== undefined && claim.spec.volumeName === undefined;
   });
 
   const elsewhere = others.filter(({ claim }) => claims.has(claim) && !unbound.includes(claim));
@@ -155,8 +161,8 @@ function unboundClaim(claim: string, known: Known): readonly ClaimEvidence[] {
 
 async function readJobs({ cluster, signal }: HealthInput, server: ObjectServer): Promise<readonly JobEvidence[]> {
   const [cronJobs, pods] = await Promise.all([
-    server.list({ apiVersion: 'batch/v1', plural: 'cronjobs', namespace }, { signal }),
-    server.list({ apiVersion: 'v1', plural: 'pods', namespace }, { signal }),
+    listKind(server, CRON_JOBS, { signal }, { namespace }),
+    listKind(server, PODS, { signal }, { namespace }),
   ]);
 
   return cluster.nodes.flatMap(({ name: node }) => {
@@ -165,7 +171,7 @@ async function readJobs({ cluster, signal }: HealthInput, server: ObjectServer):
     if (cronJob === undefined) return [];
 
     // While a job tries again, its last failure still stands.
-    const own = pods.filter(({ metadata }) => metadata.labels?.[jobLabel] === name);
+    const own = pods.filter(({ metadata }) => metadata.labels[jobLabel] === name);
     const newestFirst = own.toSorted((one, other) => createdAt(other) - createdAt(one));
     const pod = newestFirst.find((one) => ['succeeded', 'failed'].includes(podStateOf(one).kind)) ?? newestFirst[0];
     const stuck = newestFirst.slice(0, 1).find((one) => podStateOf(one).kind === 'pending');
@@ -175,14 +181,14 @@ async function readJobs({ cluster, signal }: HealthInput, server: ObjectServer):
       node,
       name,
       installedAt: createdAt(cronJob),
-      isSuspended: map(cronJob, 'spec')['suspend'] === true,
+      isSuspended: cronJob.spec.suspend,
       ...(shown && { startedAt: createdAt(shown), state: podStateOf(shown) }),
     };
   });
 }
 
-function createdAt({ metadata }: LiveObject): number {
-  return Date.parse(text(metadata, 'creationTimestamp') ?? '');
+function createdAt({ metadata }: KubernetesObject): number {
+  return metadata.creationTimestamp;
 }
 
 interface Known {

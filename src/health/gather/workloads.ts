@@ -1,61 +1,55 @@
-/** Reads which workloads lack ready pods, and whether anything serves the cluster's DNS. */
-import type { ClusterDns } from '../../spec/cluster-dns.ts';
-import { readDnsServers, type DnsServers } from '../cluster-dns.ts';
-import type { LiveObject, ObjectServer } from '../../kubernetes/port.ts';
-import { listAt, textAt, valueAt } from '../../talos/effective/accessors.ts';
-import type { KubernetesEvidence, UnreadyWorkload } from '../evidence.ts';
-import { DNS_SERVICE, refusalText } from '../object-facts.ts';
-import { conditionOf, nameOf } from './object-fields.ts';
+/** Finds which workloads lack ready pods, and whether anything serves the cluster's DNS. */
+import type { DnsServers } from '../cluster-dns.ts';
+import type { KubernetesFacts, UnreadyWorkload } from '../evidence.ts';
+import { COREDNS, DNS_SERVICE, refusalText } from '../object-facts.ts';
+import type { KubernetesReading } from './system-workloads.ts';
+import { listKind } from '../../kubernetes/kinds/kind.ts';
+import { namespacedName, conditionOf } from '../../kubernetes/kinds/fields.ts';
+import { ENDPOINT_SLICES, readyEndpoints, type EndpointSlice } from '../../kubernetes/kinds/services.ts';
+import { podCounts, type WorkloadObject } from '../../kubernetes/kinds/workloads.ts';
 
-const DNS_SLICES = {
-  apiVersion: 'discovery.k8s.io/v1',
-  plural: 'endpointslices',
-  namespace: 'kube-system',
-  labelSelector: 'kubernetes.io/service-name=kube-dns',
-};
+const DNS_SLICES = { namespace: 'kube-system', labelSelector: 'kubernetes.io/service-name=kube-dns' };
 
-export async function readWorkloads(
-  objects: ObjectServer,
-  signal: AbortSignal,
-  dns?: ClusterDns,
-): Promise<Pick<KubernetesEvidence, 'unreadyWorkloads' | 'whyNoDns' | 'ownDns'> & Pick<DnsServers, 'servers'>> {
-  const [found, slices] = await Promise.all([
-    readDnsServers(objects, dns, signal),
-    objects.list(DNS_SLICES, { signal }),
-  ]);
-  const { workloads, servers, service } = found;
-
-  return {
-    servers,
-    unreadyWorkloads: workloads
-      .map(stateOf)
-      .filter(({ ready, desired }) => ready < desired)
-      .toSorted((left, right) => left.name.localeCompare(right.name, 'en')),
-    whyNoDns: whyNoDns(found, slices),
-    ownDns: service && { service: nameOf(service), servers: servers.map(nameOf) },
-  };
+export function systemWorkloadsOf(workloads: readonly WorkloadObject[]): KubernetesFacts['workloads'] {
+  return workloads
+    .filter(({ kind, metadata }) => metadata.namespace === 'kube-system' && kind !== 'StatefulSet')
+    .map((workload) => ({ name: workload.metadata.name, ...podCounts(workload) }));
 }
 
-function stateOf(workload: LiveObject): UnreadyWorkload {
-  const { kind, spec, status } = workload;
-  const isDaemon = kind === 'DaemonSet';
-  const desired = isDaemon ? (valueAt(status, 'desiredNumberScheduled') ?? 0) : (valueAt(spec, 'replicas') ?? 1);
-  const ready = valueAt(status, isDaemon ? 'numberReady' : 'readyReplicas') ?? 0;
-  const refusal = textAt(conditionOf(workload, 'ReplicaFailure'), 'message');
+export function unreadyWorkloadsOf(workloads: readonly WorkloadObject[]): readonly UnreadyWorkload[] {
+  return workloads
+    .map(stateOf)
+    .filter(({ ready, desired }) => ready < desired)
+    .toSorted((left, right) => left.name.localeCompare(right.name, 'en'));
+}
 
-  return {
-    kind,
-    name: nameOf(workload),
-    desired: Number(desired),
-    ready: Number(ready),
-    why: refusal && refusalText(refusal),
-  };
+function stateOf(workload: WorkloadObject): UnreadyWorkload {
+  const refusal = conditionOf(workload, 'ReplicaFailure')?.message;
+  const why = refusal ? refusalText(refusal) : undefined;
+
+  return { kind: workload.kind, name: namespacedName(workload), ...podCounts(workload), why };
+}
+
+export function ownDnsOf({ service, servers }: DnsServers): KubernetesFacts['ownDns'] {
+  return service && { service: namespacedName(service), servers: servers.map(namespacedName) };
+}
+
+export async function readWhyNoDns(
+  { session, signal }: KubernetesReading,
+  finding: Promise<DnsServers>,
+): Promise<string | undefined> {
+  const [found, slices] = await Promise.all([
+    finding,
+    listKind(session.objects, ENDPOINT_SLICES, { signal }, DNS_SLICES),
+  ]);
+
+  return whyNoDns(found, slices);
 }
 
 /** `talosSlices` are the endpoints of the Service kube-dns. */
 function whyNoDns(
   { servers: all, service, unserved }: DnsServers,
-  talosSlices: readonly LiveObject[],
+  talosSlices: readonly EndpointSlice[],
 ): string | undefined {
   if (unserved !== undefined) return `no DNS server has a Service at ${unserved}, the kubelet's \`clusterDNS\``;
 
@@ -63,15 +57,14 @@ function whyNoDns(
   // The endpoints of a Service may be written by hand, or be pods without a workload.
   if (service !== undefined && servers.length === 0) return undefined;
 
-  const slices = service === undefined || nameOf(service) === DNS_SERVICE ? talosSlices : [];
-  const endpoints = slices.flatMap((slice) => listAt(slice, 'endpoints'));
-  if (endpoints.some((endpoint) => valueAt(endpoint, 'conditions', 'ready') !== false)) return undefined;
+  const slices = service === undefined || namespacedName(service) === DNS_SERVICE ? talosSlices : [];
+  if (readyEndpoints(slices).length > 0) return undefined;
   if (servers.length === 0) return 'no DNS server is installed';
 
   const serving = servers.filter(({ ready }) => ready > 0);
   if (serving.length === 0) return `${servers[0]?.name} has no ready pod`;
 
   // The user's own server may have another Service.
-  const needsService = slices.length > 0 && serving.every(({ name }) => name === 'kube-system/coredns');
+  const needsService = slices.length > 0 && serving.every(({ name }) => name === COREDNS);
   return needsService ? `the Service ${DNS_SERVICE} has no ready endpoint` : undefined;
 }

@@ -11,11 +11,12 @@ import {
   stepsText,
   type LonghornCure,
 } from '../../kubernetes/gates/longhorn-cures.ts';
-import { areAllBroken, LONGHORN_API, readLonghorn, whyWipeWaits } from '../../kubernetes/gates/longhorn-disks.ts';
+import { areAllBroken, readLonghorn, whyWipeWaits } from '../../kubernetes/gates/longhorn-disks.ts';
 import type { ObjectServer } from '../../kubernetes/port.ts';
 
 import { byRule } from '../../reference/rules/rules.ts';
 import type { Finding } from '../../spec/finding.ts';
+import { LONGHORN_API } from '../../kubernetes/kinds/replicated-storage.ts';
 
 const PRINTED_LATER =
   'Longhorn uses a wiped disk only after you register it again. The run waits for that, and prints the commands.';

@@ -1,8 +1,7 @@
 /** Creates, finds and removes the objects of one probe. */
 import pLimit from 'p-limit';
-import type { LiveObject, Manifest, ObjectSelection, ObjectServer } from '../../kubernetes/port.ts';
+import type { LiveObject, Manifest, ObjectSelection, ObjectServer, ManifestMetadata } from '../../kubernetes/port.ts';
 import { RECORD_NAMESPACE as namespace, RECORDS } from '../../kubernetes/records.ts';
-import { timeAt } from '../gather/object-fields.ts';
 import { LIFETIME_MS } from './manifests.ts';
 
 const LABEL = RECORDS.probe.name;
@@ -67,19 +66,20 @@ export class ProbeObjects {
 
   /** Removes this probe's objects, even after Ctrl-C. Also removes expired probes, but keeps other probes, which may still be running. */
   async remove(): Promise<void> {
-    const expired = timeAt(this.#owner?.metadata, 'creationTimestamp') - LIFETIME_MS;
+    const expired = createdAt(this.#owner?.metadata) - LIFETIME_MS;
     for (const kind of Object.values(KINDS)) {
       const found = await this.#server.list({ ...kind, labelSelector: LABEL }, { timeoutMs });
       await Promise.all(
         found
-          .filter(
-            ({ metadata }) =>
-              metadata.labels?.[LABEL] === this.#name || timeAt(metadata, 'creationTimestamp') < expired,
-          )
+          .filter(({ metadata }) => metadata.labels?.[LABEL] === this.#name || createdAt(metadata) < expired)
           .map(({ metadata: { name, uid } }) =>
             this.#limit(() => this.#server.remove({ ...kind, name }, uid, { timeoutMs })),
           ),
       );
     }
   }
+}
+
+function createdAt(metadata: ManifestMetadata | undefined): number {
+  return Date.parse(String(metadata?.['creationTimestamp'])) || 0;
 }

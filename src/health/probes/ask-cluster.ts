@@ -3,7 +3,7 @@ import { messageOf } from '../../base/errors.ts';
 import { describeProbe, type ClusterProbe } from '../../catalog/probes/probe.ts';
 import { isTrue, type KubernetesPod, type KubernetesSession, type LonghornNode } from '../../kubernetes/port.ts';
 import type { HealthInput } from '../check.ts';
-import { fails, holds, waits, type ProbeAnswer } from '../../observe/probes/answer.ts';
+import { fails, holds, waits, unreadInKubernetes, type ProbeAnswer } from '../../observe/probes/answer.ts';
 import { counted } from '../../base/plural.ts';
 
 export async function askCluster(probe: ClusterProbe, input: HealthInput): Promise<ProbeAnswer> {
@@ -14,7 +14,7 @@ export async function askCluster(probe: ClusterProbe, input: HealthInput): Promi
     return await askClusterProbe(probe, kubernetes.session, signal);
   } catch (reason) {
     signal.throwIfAborted();
-    return fails(`${describeProbe(probe)}: could not be checked: ${messageOf(reason)}`);
+    return unreadInKubernetes(`${describeProbe(probe)}: could not be checked: ${messageOf(reason)}`);
   }
 }
 

@@ -1,8 +1,8 @@
 /** Helpers for the rules about traffic between two nodes. */
 import { groupBy } from '../../base/node-names.ts';
-import type { Evidence } from '../evidence.ts';
 import type { Finder, Detection } from '../rule.ts';
 import { namesOf, nodeNamed } from '../search.ts';
+import type { RuleEvidence } from '../needs.ts';
 
 interface Path {
   readonly from: string;
@@ -28,7 +28,7 @@ export function blameNodes<T extends Path>(paths: readonly T[], describe: (path:
 }
 
 /** The paths on which this test of the probe has failed. */
-export function failedPaths(evidence: Evidence, test: 'pod' | 'large'): readonly Path[] {
+export function failedPaths(evidence: RuleEvidence, test: 'pod' | 'large'): readonly Path[] {
   return (evidence.probe ?? [])
     .filter((result) => result.kind === 'tested')
     .flatMap(({ node, peers, failed }) =>

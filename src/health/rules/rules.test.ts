@@ -23,16 +23,20 @@ import {
   unreached,
   volume,
   onlyFrom,
+  objectsOf,
   type Draft,
   type Change,
 } from '../../../test/support/doctor-evidence.ts';
 import { diagnose } from '../diagnose.ts';
 import { toTroubledPod } from '../gather/kubernetes.ts';
-import { matcherOf, COMPONENTS } from '../rule.ts';
+import { COMPONENTS } from '../rule.ts';
 import { RULES } from './all.ts';
 import { CLUSTER_SERVICE_CASES } from '../../../test/support/cluster-service-cases.ts';
 import { upgradeEvidence } from '../older-reports.ts';
 import { inspect, resolveRemedies, type Remedy } from '../remedy.ts';
+import { PODS } from '../../kubernetes/kinds/pods.ts';
+import { DISRUPTION_BUDGETS } from '../../kubernetes/kinds/workloads.ts';
+import { detectionsOf } from '../judge.ts';
 
 const HOUR = 3_600_000;
 type Pair = readonly [fires: Change, quiet: Change];
@@ -94,6 +98,9 @@ const link = (part: object): Change =>
   inside('config', { links: [{ dhcp: false, addresses: ['10.0.4.21/24'], ...part }] });
 const check = (state: string, name = 'gitops', message = 'no'): Change =>
   cluster({ conditions: [{ name, title: name, state, message, evidence: [] }] });
+
+const budgetAllowing = (disruptionsAllowed: number): Change =>
+  objectsOf(DISRUPTION_BUDGETS, { status: { expectedPods: 1, disruptionsAllowed } });
 
 const CASES: Readonly<Record<string, readonly Change[]>> = {
   ...CLUSTER_SERVICE_CASES,
@@ -267,7 +274,7 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
   'plan-finding': [cluster({ clusterFindings: [{ rule: 'vm-snapshot', message: 'a' }] }), finding('file-behind')],
   'node-left-over': found('node-unnamed'),
   'node-cordoned': [cordoned, theNode({ ready: false })],
-  'drain-blocked': [all(cordoned, kube({ tightBudgets: ['db/one'] })), kube({ tightBudgets: ['db/one'] })],
+  'drain-blocked': [all(cordoned, budgetAllowing(0)), budgetAllowing(0), all(cordoned, budgetAllowing(1))],
   'label-refused': both((kind) => problem(kind, 'refused'), 'label', 'time'),
   'kubelets-differ': both(
     (kubeletVersion) => (evidence) => Object.assign(evidence.kubernetes.nodes[0], { kubeletVersion }),
@@ -279,7 +286,7 @@ const CASES: Readonly<Record<string, readonly Change[]>> = {
     'controller failed {"controller": "k8s.ExtraManifestController", "error": "error downloading \\"https://a.test\\""}',
   ),
   'pod-security': both(
-    (message) => kube({ events: [{ object: 'DaemonSet a/b', message }] }),
+    (message) => kube({ events: [{ object: 'DaemonSet a/b', message }], unreadyWorkloads: [{ name: 'a/b' }] }),
     'is forbidden: violates PodSecurity "baseline:latest"',
     'exceeded quota',
   ),
@@ -516,7 +523,7 @@ test('reading a log or an object is the whole fix of no rule', () => {
 describe.each(RULES.filter(({ find }) => find !== undefined))('the rule $id', (rule) => {
   const [fires = all(), ...quiet] = CASES[rule.id] ?? [];
 
-  const find = (evidence: Draft) => rule.find?.(upgradeEvidence(evidence), matcherOf(rule));
+  const find = (evidence: Draft) => detectionsOf(rule, upgradeEvidence(evidence));
 
   test('detects its fault using only the sources that it declares', () => {
     expect(rule.reads).not.toHaveLength(0);
@@ -524,13 +531,13 @@ describe.each(RULES.filter(({ find }) => find !== undefined))('the rule $id', (r
   });
 
   test('has no fix that ends at reading a log or an object', () => {
-    const remedies = (find(evidenceWith(fires)) ?? []).map(({ remedy = rule.remedy }) => remedy);
+    const remedies = find(evidenceWith(fires)).map(({ remedy = rule.remedy }) => remedy);
 
     expect(remedies.filter(onlyReads)).toEqual([]);
   });
 
   test('does not fire on similar cases', () => {
-    expect(new Set(quiet.map((change) => find(evidenceWith(change))?.length))).toEqual(new Set([0]));
+    expect(new Set(quiet.map((change) => find(evidenceWith(change)).length))).toEqual(new Set([0]));
   });
 });
 
@@ -560,7 +567,7 @@ test.each([
   const live = { apiVersion: 'v1', kind: 'Pod', metadata, spec, status: { phase: 'Pending', conditions } };
   const nodes = [{ name: 'cp-1', conditions: [], allocatable: {} }];
 
-  const problems = diagnose(evidenceWith(kube({ nodes, pods: [toTroubledPod(live, [], NOW)] })));
+  const problems = diagnose(evidenceWith(kube({ nodes, pods: [toTroubledPod(PODS.parse(live), [], NOW)] })));
 
   expect(problems).toMatchObject([{ rule: 'pod-unschedulable', message }]);
 });

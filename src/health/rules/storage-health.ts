@@ -4,11 +4,11 @@ import { groupBy } from '../../base/node-names.ts';
 import { longhornCures, type CureStep, type LonghornCure } from '../../kubernetes/gates/longhorn-cures.ts';
 import type { StorageTrouble } from '../../kubernetes/gates/storage.ts';
 import { withMore } from '../combined-verdict.ts';
-import type { Evidence } from '../evidence.ts';
 import { conditional, inspect, type Remedy } from '../remedy.ts';
-import type { Detection } from '../rule.ts';
+import type { Detection, Finder } from '../rule.ts';
 import { namesOf, nodeNamed } from '../search.ts';
 import { capitalised } from '../../base/capitalised.ts';
+import type { With } from '../needs.ts';
 
 const RESOURCES: Readonly<Record<string, string>> = {
   longhorn: 'volumes.longhorn.io',
@@ -19,12 +19,11 @@ const RESOURCES: Readonly<Record<string, string>> = {
 /** One fault for each storage system. `advice` is keyed by its gate. */
 export function byStorage(
   troubles: readonly StorageTrouble[],
-  { kubernetes, nodes }: Evidence,
+  { storage, nodes }: With<'storage'>,
   advice: Readonly<Record<string, Remedy>>,
 ): readonly Detection[] {
   const lineOf = ({ gate, name, text, quotes }: StorageTrouble): string => {
-    const volume =
-      gate === 'longhorn' ? kubernetes?.storage?.longhorn?.volumes.find(({ id }) => id === name) : undefined;
+    const volume = gate === 'longhorn' ? storage.longhorn?.volumes.find(({ id }) => id === name) : undefined;
     const said = quotes.slice(0, 3).map((quote) => `"${clipText(quote.replaceAll(/\s+/g, ' ').trim(), 200)}"`);
     const named = text.replace(name, () => volume?.name ?? name);
     return said.length === 0 ? named : `${named}: ${said.join(', ')}`;
@@ -44,13 +43,13 @@ export function byStorage(
   });
 }
 
-export function curesOfKind({ kubernetes }: Evidence, kind: LonghornCure['kind']): readonly LonghornCure[] {
-  const longhorn = kubernetes?.storage?.longhorn;
+export function curesOfKind({ storage }: With<'storage'>, kind: LonghornCure['kind']): readonly LonghornCure[] {
+  const longhorn = storage.longhorn;
   return longhorn === undefined ? [] : longhornCures(longhorn).filter((cure) => cure.kind === kind);
 }
 
 /** Each fault has its own subject, so that each shows its own commands. */
-export function inCures(kind: LonghornCure['kind']): (evidence: Evidence) => readonly Detection[] {
+export function inCures(kind: LonghornCure['kind']): Finder<With<'storage'>> {
   return (evidence) =>
     curesOfKind(evidence, kind).map(({ node = '', why, steps }, index, all) => {
       const name = nodeNamed(evidence, node);

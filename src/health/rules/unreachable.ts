@@ -1,10 +1,11 @@
 /** Helpers for the rules about unreachable nodes. */
 import { LOCKED_VOLUME } from '../../catalog/locked-volume.ts';
 import { describePort, mayLackPermission, portHint, LOCAL_NETWORK_HINT } from '../../observe/facts/port-state.ts';
-import type { Evidence, NodeEvidence } from '../evidence.ts';
+import type { NodeEvidence } from '../evidence.ts';
 import { isDisruptedByRun, powerOf, quorumNote } from '../facts.ts';
 import type { Detection } from '../rule.ts';
 import { conditional, type Remedy } from '../remedy.ts';
+import type { RuleEvidence } from '../needs.ts';
 
 const SEALED: Remedy = [
   ` If the console shows "${LOCKED_VOLUME.text}", its STATE volume is locked, as after a firmware update: do not reinstall, and run `,
@@ -14,7 +15,7 @@ const SEALED: Remedy = [
 
 export function asUnreachable(
   node: NodeEvidence,
-  evidence: Evidence,
+  evidence: RuleEvidence,
   usual: Remedy,
 ): Pick<Detection, 'summary' | 'subject' | 'remedy' | 'normalDuring'> {
   if (node.reached.kind !== 'unreachable') return {};

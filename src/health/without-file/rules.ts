@@ -2,9 +2,11 @@
 import { isTrue } from '../../kubernetes/port.ts';
 import { hostOfUrl } from '../../spec/ip.ts';
 import { membersOf } from '../facts.ts';
+import { hostnameChanged } from '../rules/machines/hostname-changed.ts';
 import { conditional, inspect } from '../remedy.ts';
-import type { Finder, Rule } from '../rule.ts';
+import { defineRule, type Finder, type Rule } from '../rule.ts';
 import { ipsOf, onNodes } from '../search.ts';
+import type { With } from '../needs.ts';
 
 /** Only a cluster file reveals these faults, or makes them faults. */
 export const RULES_OF_FILE: ReadonlySet<string> = new Set([
@@ -33,10 +35,9 @@ export const RULES_OF_FILE: ReadonlySet<string> = new Set([
 const EDIT = conditional('ichor talosctl NODE -- edit machineconfig');
 
 /** A Node that is not Ready has the address of a machine that is registered under another name. */
-const findFormerNode: Finder = onNodes((node, { kubernetes }) => {
+const findFormerNode: Finder<With<'nodeObjects'>> = onNodes((node, { nodeObjects }) => {
   const label = node.facts.identity?.hostname?.split('.')[0];
-  const here =
-    kubernetes?.nodes.filter(({ internalIps = [] }) => internalIps.some((ip) => ipsOf(node).includes(ip))) ?? [];
+  const here = nodeObjects.filter(({ internalIps = [] }) => internalIps.some((ip) => ipsOf(node).includes(ip)));
   const running = here.find(({ name }) => name.split('.')[0] === label)?.name;
   const left = here.find(({ name, conditions }) => name !== running && !isTrue(conditions, 'Ready'));
   if (running === undefined || left === undefined) return false;
@@ -70,7 +71,13 @@ const findFormerAddress: Finder = onNodes((node, evidence) => {
 });
 
 export const WITHOUT_FILE: Readonly<Record<string, Partial<Rule>>> = {
-  'hostname-changed': { title: 'The node has another hostname than the Node at its address', find: findFormerNode },
+  'hostname-changed': defineRule({
+    ...hostnameChanged,
+    title: 'The node has another hostname than the Node at its address',
+    needs: ['nodeObjects'],
+    uses: [],
+    find: findFormerNode,
+  }),
   'address-changed': {
     title: "The node's address has changed",
     remedy: [

@@ -3,7 +3,7 @@
  * on manually applied objects.
  */
 import { objects, text } from '../objects.ts';
-import type { LiveObject } from '../port.ts';
+import type { Manifest } from '../port.ts';
 import { RECORDS } from '../records.ts';
 
 export type Owner =
@@ -24,7 +24,7 @@ export const ADDON_ANNOTATION = RECORDS.addon.name;
  * Determines the object's owner. With `isMarkEnough`, an ownership label or annotation counts even without the matching field manager. Use that
  * option only where a stale label does no harm.
  */
-export function ownerOf({ metadata }: Pick<LiveObject, 'metadata'>, { isMarkEnough = false } = {}): Owner {
+export function ownerOf({ metadata }: Pick<Manifest, 'metadata'>, { isMarkEnough = false } = {}): Owner {
   const { labels = {}, annotations = {} } = metadata;
   const managers = [...new Set(objects(metadata['managedFields']).flatMap((entry) => text(entry, 'manager') ?? []))];
   const marks: Marks = { labels, annotations, managers, isMarkEnough };

@@ -10,6 +10,7 @@ import { KindResolver } from './kinds.ts';
 import { map, text } from '../objects.ts';
 import type { LiveObject, Manifest, ObjectAddress, ObjectServer } from '../port.ts';
 import { RECORD_FIELDS, RECORDS } from '../records.ts';
+import { PODS } from '../kinds/pods.ts';
 
 export interface Proof {
   /** The label value on the test's objects, such as `cni`. */
@@ -142,7 +143,7 @@ function testObjectState(object: LiveObject): TestObjectState {
   if (object.kind !== 'Pod') return { kind: 'done' };
 
   const name = `Pod ${object.metadata.name}`;
-  const state = podStateOf(object);
+  const state = podStateOf(PODS.parse(object));
   if (state.kind === 'succeeded') return { kind: 'done' };
   if (state.kind === 'failed') return { kind: 'failed', why: state.why ?? `${name} has failed without a message` };
 

@@ -1,12 +1,13 @@
 /** Parses PodDisruptionBudgets for a drain: which pods they cover, and how many evictions they allow. */
-import { map, number, objects, text } from '../objects.ts';
-import type { LiveObject } from '../port.ts';
 import { podName, type PlacedPod } from './pods.ts';
+import { conditionOf, type LabelSelector } from '../kinds/fields.ts';
+import type { DisruptionBudget } from '../kinds/workloads.ts';
+import { selects } from '../label-selector.ts';
 
 export interface Budget {
   readonly namespace: string;
   readonly name: string;
-  readonly selector: Selector | undefined;
+  readonly selector: LabelSelector;
   /** Pods that are not ready may always be evicted. */
   readonly sparesUnready: boolean;
   /** Why Kubernetes cannot evaluate the budget, which then allows no evictions. */
@@ -19,69 +20,36 @@ export interface Budget {
   readonly allowed: number;
 }
 
-interface Selector {
-  readonly labels: Readonly<Record<string, unknown>>;
-  readonly expressions: readonly Readonly<Record<string, unknown>>[];
-}
-
-export function budgetOf(object: LiveObject): Budget {
-  const spec = map(object, 'spec');
-  const status = map(object, 'status');
-  const selector = map(spec, 'selector');
-  const condition = objects(status['conditions']).find(({ type }) => type === 'DisruptionAllowed');
-  const isStale = (number(status, 'observedGeneration') ?? 0) < (number(object.metadata, 'generation') ?? 0);
-  const unknown = isStale
-    ? 'its controller has not processed it yet'
-    : condition?.['reason'] === 'SyncFailed'
-      ? (text(condition, 'message') ?? 'its controller cannot count its pods')
-      : undefined;
+export function budgetOf(budget: DisruptionBudget): Budget {
+  const { metadata, spec, status } = budget;
 
   return {
-    namespace: object.metadata.namespace ?? 'default',
-    name: object.metadata.name,
-    // A missing selector matches no pod; an empty one matches all.
-    selector:
-      spec['selector'] === undefined
-        ? undefined
-        : { labels: map(selector, 'matchLabels'), expressions: objects(selector['matchExpressions']) },
-    sparesUnready: text(spec, 'unhealthyPodEvictionPolicy') === 'AlwaysAllow',
-    unknown,
-    isOwned: objects(map(object, 'metadata')['ownerReferences']).length > 0 ? true : undefined,
-    expected: number(status, 'expectedPods') ?? 0,
-    desired: number(status, 'desiredHealthy') ?? 0,
-    healthy: number(status, 'currentHealthy') ?? 0,
-    allowed: number(status, 'disruptionsAllowed') ?? 0,
+    namespace: metadata.namespace ?? 'default',
+    name: metadata.name,
+    selector: spec.selector,
+    sparesUnready: spec.unhealthyPodEvictionPolicy === 'AlwaysAllow',
+    unknown: whyNotEvaluated(budget),
+    isOwned: metadata.ownerReferences.length > 0 || undefined,
+    expected: status.expectedPods,
+    desired: status.desiredHealthy,
+    healthy: status.currentHealthy,
+    allowed: status.disruptionsAllowed,
   };
 }
 
+function whyNotEvaluated(budget: DisruptionBudget): string | undefined {
+  if (budget.status.observedGeneration < budget.metadata.generation) return 'its controller has not processed it yet';
+
+  const condition = conditionOf(budget, 'DisruptionAllowed');
+  return condition?.reason === 'SyncFailed' ? condition.message || 'its controller cannot count its pods' : undefined;
+}
+
+/** A missing selector matches no pod, and an empty one matches all. */
 export function budgetSelectsPod(
   { namespace, selector }: Budget,
   pod: Pick<PlacedPod, 'namespace' | 'labels'>,
 ): boolean {
-  if (selector === undefined || namespace !== pod.namespace) return false;
-  return (
-    Object.entries(selector.labels).every(([key, value]) => pod.labels[key] === value) &&
-    selector.expressions.every((expression) => isMet(expression, pod.labels))
-  );
-}
-
-function isMet(expression: Readonly<Record<string, unknown>>, labels: Readonly<Record<string, string>>): boolean {
-  const value = labels[text(expression, 'key') ?? ''];
-  const { values } = expression;
-  const isListed = value !== undefined && Array.isArray(values) && values.includes(value);
-
-  switch (text(expression, 'operator')) {
-    case 'In':
-      return isListed;
-    case 'NotIn':
-      return !isListed;
-    case 'Exists':
-      return value !== undefined;
-    case 'DoesNotExist':
-      return value === undefined;
-    default:
-      return false;
-  }
+  return selector !== undefined && namespace === pod.namespace && selects(selector, { metadata: pod });
 }
 
 /** Whether the budget applies to this pod's eviction. */

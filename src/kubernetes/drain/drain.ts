@@ -7,7 +7,7 @@ import { counted } from '../../base/plural.ts';
 import { monotonic, sleep, type Clock } from '../../base/system.ts';
 import type { ObjectServer } from '../port.ts';
 import { operatorOf } from './operator-budgets.ts';
-import { needsEviction, placedPod, podName, type PlacedPod } from './pods.ts';
+import { needsEviction, podName, listPlacedPods, type PlacedPod } from './pods.ts';
 import type { Report } from '../../base/report.ts';
 
 export interface DrainContext {
@@ -86,9 +86,13 @@ async function podsOn(node: string, { objects, only, signal }: DrainContext): Pr
   if (server === undefined) return { kind: 'unread', why: 'no API server answers' };
 
   try {
-    const selection = { apiVersion: 'v1', plural: 'pods', fieldSelector: `spec.nodeName=${node}` };
-    const pods = await server.list(selection, { signal, timeoutMs: 30_000 });
-    const leaving = pods.map(placedPod).filter((pod) => needsEviction(pod) && only?.has(pod.uid) !== false);
+    const pods = await listPlacedPods(
+      server,
+      { signal, timeoutMs: 30_000 },
+      { fieldSelector: `spec.nodeName=${node}` },
+    );
+    const leaving = pods.filter((pod) => needsEviction(pod) && only?.has(pod.uid) !== false);
+
     return { kind: 'read', leaving };
   } catch (reason) {
     signal.throwIfAborted();

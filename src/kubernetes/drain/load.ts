@@ -1,18 +1,16 @@
 /** Reads the input for a drain preview: all pods, budgets, Nodes and node-local volumes. */
-import { map, objects, text } from '../objects.ts';
-import {
-  isTrue,
-  type KubernetesCallOptions,
-  type KubernetesNode,
-  type KubernetesSession,
-  type LiveObject,
-} from '../port.ts';
+import { isTrue, type KubernetesCallOptions, type KubernetesNode, type KubernetesSession } from '../port.ts';
 import { budgetOf } from './budgets.ts';
-import { longhornDisks, replicaPlaces, replicatedVolumes } from './longhorn.ts';
+import { longhornOf, replicaPlaces } from './longhorn.ts';
 import { drainScope, hasPeer, type DrainScope, type SchedulingNode } from './placement.ts';
 import { cleanPath, placedPod } from './pods.ts';
 import type { ClusterLoad } from './preview.ts';
 import { quantity } from './requests.ts';
+import { PODS, type Pod } from '../kinds/pods.ts';
+import { listingOnce } from '../kinds/kind.ts';
+import { VOLUMES, claimOfVolume, type VolumeObject } from '../kinds/storage.ts';
+import { DISRUPTION_BUDGETS, type DisruptionBudget } from '../kinds/workloads.ts';
+import { listLonghorn, type LonghornObjects } from '../kinds/replicated-storage.ts';
 
 /** The list timeout. It is long because a large cluster has thousands of pods. */
 const LIST_TIMEOUT_MS = 30_000;
@@ -21,19 +19,16 @@ export async function readLoad(
   session: Pick<KubernetesSession, 'nodes' | 'objects'>,
   options: KubernetesCallOptions,
 ): Promise<ClusterLoad> {
-  const list = (apiVersion: string, plural: string): Promise<readonly LiveObject[]> =>
-    session.objects.list({ apiVersion, plural }, { timeoutMs: LIST_TIMEOUT_MS, ...options });
-  const [nodes, pods, budgets, volumes, longhorn, replicas, longhornNodes] = await Promise.all([
+  const list = listingOnce(session.objects, { timeoutMs: LIST_TIMEOUT_MS, ...options });
+  const [nodes, pods, budgets, volumes, longhorn] = await Promise.all([
     session.nodes(options),
-    list('v1', 'pods'),
-    list('policy/v1', 'poddisruptionbudgets'),
-    list('v1', 'persistentvolumes'),
-    list('longhorn.io/v1beta2', 'volumes'),
-    list('longhorn.io/v1beta2', 'replicas'),
-    list('longhorn.io/v1beta2', 'nodes'),
+    list(PODS),
+    list(DISRUPTION_BUDGETS),
+    list(VOLUMES),
+    listLonghorn(list),
   ]);
 
-  return loadOf(nodes, { pods, budgets, volumes, longhorn, replicas, longhornNodes });
+  return loadOf(nodes, { pods, budgets, volumes, longhorn });
 }
 
 /** Reads which pods a drain of the node evicts now. A whole drain finds its pods by itself, so the cluster's pods are not read for it. */
@@ -60,28 +55,30 @@ export function schedulingNode(node: KubernetesNode): SchedulingNode {
   };
 }
 
-type LoadObjects = Readonly<
-  Record<'pods' | 'budgets' | 'volumes' | 'longhorn' | 'replicas' | 'longhornNodes', readonly LiveObject[]>
->;
+interface LoadObjects {
+  readonly pods: readonly Pod[];
+  readonly budgets: readonly DisruptionBudget[];
+  readonly volumes: readonly VolumeObject[];
+  readonly longhorn: LonghornObjects;
+}
 
 export function loadOf(
   nodes: readonly KubernetesNode[],
-  { pods, budgets, volumes, longhorn, replicas, longhornNodes }: LoadObjects,
+  { pods, budgets, volumes, longhorn }: LoadObjects,
 ): ClusterLoad {
   const nodeOf = ({ label, host }: LocalClaim): string =>
     nodes.find(({ labels }) => labels[label] === host)?.name ?? host;
   const local = volumes.flatMap((volume) => localClaim(volume) ?? []);
-  const disks = longhornDisks(longhornNodes, replicas);
-  const replicated = replicatedVolumes(longhorn, replicas, disks);
+  const storage = longhornOf(longhorn);
 
   return {
     pods: pods.map(placedPod),
     budgets: budgets.map(budgetOf),
     nodes: nodes.map(schedulingNode),
     localClaims: new Map(local.map((one) => [one.claim, nodeOf(one)])),
-    replicated,
-    longhornDisks: disks,
-    replicaPlaces: replicaPlaces(longhornNodes, replicated),
+    replicated: storage.volumes,
+    longhornDisks: storage.disks,
+    replicaPlaces: replicaPlaces(storage),
     claimPaths: claimPaths(volumes),
   };
 }
@@ -95,42 +92,26 @@ interface LocalClaim {
 /** Matches `kubernetes.io/hostname` and its equivalents in local-disk CSI drivers: `topology.topolvm.io/node`, `openebs.io/nodeid`. */
 const NODE_LABEL = /\/(hostname|node|nodename|nodeid)$/;
 
-export function localClaim(volume: LiveObject): LocalClaim | undefined {
-  const spec = map(volume, 'spec');
-  const claim = map(spec, 'claimRef');
-  const [pin, ...others] = objects(map(map(spec, 'nodeAffinity'), 'required')['nodeSelectorTerms'])
-    .flatMap((term) => objects(term['matchExpressions']))
-    .filter((expression) => NODE_LABEL.test(text(expression, 'key') ?? ''))
-    .flatMap(({ key, values }) =>
-      Array.isArray(values) ? values.map((value) => ({ label: String(key), host: String(value) })) : [],
-    );
-  const namespace = text(claim, 'namespace');
-  const name = text(claim, 'name');
-  if (
-    pin === undefined ||
-    others.some(({ host }) => host !== pin.host) ||
-    namespace === undefined ||
-    name === undefined
-  )
-    return undefined;
+export function localClaim(volume: VolumeObject): LocalClaim | undefined {
+  const claim = claimOfVolume(volume);
+  const [pin, ...others] = volume.spec.nodeAffinity.required.nodeSelectorTerms
+    .flatMap(({ matchExpressions }) => matchExpressions)
+    .filter(({ key }) => NODE_LABEL.test(key))
+    .flatMap(({ key, values }) => values.map((host) => ({ label: key, host })));
+  if (!claim || pin === undefined || others.some(({ host }) => host !== pin.host)) return undefined;
 
-  return { claim: `${namespace}/${name}`, ...pin };
+  return { claim, ...pin };
 }
 
 /** Includes hostPath volumes that are bound to no node: their data is wherever their pod runs. */
-export function claimPaths(volumes: readonly LiveObject[]): ReadonlyMap<string, string> {
+export function claimPaths(volumes: readonly VolumeObject[]): ReadonlyMap<string, string> {
   const paths = new Map<string, string>();
-  for (const spec of volumes.map((volume) => map(volume, 'spec'))) {
-    const claim = map(spec, 'claimRef');
-    const name = text(claim, 'name');
-    const path = text(map(spec, 'local'), 'path') ?? text(map(spec, 'hostPath'), 'path');
-    if (name !== undefined && path !== undefined) paths.set(`${text(claim, 'namespace')}/${name}`, cleanPath(path));
+
+  for (const volume of volumes) {
+    const claim = claimOfVolume(volume);
+    const path = volume.spec.local?.path ?? volume.spec.hostPath?.path;
+    if (claim && path !== undefined) paths.set(claim, cleanPath(path));
   }
 
   return paths;
-}
-
-/** Whether the volume is claimed, and bound to one node. */
-export function isPinned(volume: LiveObject): boolean {
-  return localClaim(volume) !== undefined;
 }

@@ -1,8 +1,8 @@
-/** The replica locations of Longhorn volumes (longhorn/longhorn-manager k8s/pkg/apis/longhorn/v1beta2: Volume, Replica, Node). */
+/** The replica locations of Longhorn volumes . */
 import { cleanPath } from './pods.ts';
 import type { Fields } from '../../base/record.ts';
-import { map, number, objects, text } from '../objects.ts';
-import type { LiveObject } from '../port.ts';
+import type { ObjectCondition } from '../kinds/fields.ts';
+import type { LonghornObjects } from '../kinds/replicated-storage.ts';
 
 /** A disk of Longhorn: a folder or device on a node. */
 export interface ReplicaPlace {
@@ -50,84 +50,83 @@ export interface Longhorn {
   readonly volumes: readonly ReplicatedVolume[];
 }
 
-export function replicatedVolumes(
-  volumes: readonly LiveObject[],
-  replicas: readonly LiveObject[],
+export function longhornOf(objects: LonghornObjects): Longhorn {
+  const disks = longhornDisks(objects);
+
+  return { disks, volumes: replicatedVolumes(objects, disks) };
+}
+
+function replicatedVolumes(
+  { volumes, replicas }: LonghornObjects,
   disks: readonly LonghornDisk[],
 ): readonly ReplicatedVolume[] {
   // A replica that is still rebuilding has no `healthyAt`.
   const complete = replicas
-    .map((replica) => map(replica, 'spec'))
-    .filter((spec) => (text(spec, 'healthyAt') ?? '') !== '' && (text(spec, 'failedAt') ?? '') === '');
-  return volumes.map((volume) => {
-    const { name } = volume.metadata;
-    const user = map(map(volume, 'status'), 'kubernetesStatus');
-    const claim = text(user, 'pvcName') ?? '';
+    .map(({ spec }) => spec)
+    .filter(({ healthyAt, failedAt }) => healthyAt !== '' && failedAt === '');
+
+  return volumes.map(({ metadata: { name }, spec, status }) => {
+    const { namespace, pvcName } = status.kubernetesStatus;
 
     return {
-      name: claim === '' ? name : `${name} (claim ${text(user, 'namespace') ?? ''}/${claim})`,
+      name: pvcName === '' ? name : `${name} (claim ${namespace}/${pvcName})`,
       id: name,
-      wanted: number(map(volume, 'spec'), 'numberOfReplicas'),
-      isIdle:
-        text(map(volume, 'status'), 'state') !== 'attached' &&
-        text(map(volume, 'spec'), 'offlineRebuilding') !== 'enabled',
+      wanted: spec.numberOfReplicas,
+      isIdle: status.state !== 'attached' && spec.offlineRebuilding !== 'enabled',
       replicas: complete
-        .filter((spec) => text(spec, 'volumeName') === name)
-        .map((spec) => ({
-          node: text(spec, 'nodeID') ?? '',
-          path: cleanPath(text(spec, 'diskPath') ?? ''),
-          isRunning: spec['desireState'] === 'running',
-          isInDoubt: isInDoubt(spec, disks),
+        .filter(({ volumeName }) => volumeName === name)
+        .map((replica) => ({
+          node: replica.nodeID,
+          path: cleanPath(replica.diskPath),
+          isRunning: replica.desireState === 'running',
+          isInDoubt: isInDoubt(replica, disks),
         })),
     };
   });
 }
 
-function isInDoubt(replica: Fields, disks: readonly LonghornDisk[]): boolean {
+type ReplicaSpec = LonghornObjects['replicas'][number]['spec'];
+
+function isInDoubt(replica: ReplicaSpec, disks: readonly LonghornDisk[]): boolean {
   const disk = disks.find((one) => liesOn(replica, one));
-  return disk === undefined ? Boolean(replica['diskID']) : disk.notReady !== undefined || disk.isNodeGone;
+  return disk === undefined ? replica.diskID !== '' : disk.notReady !== undefined || disk.isNodeGone;
 }
 
-function liesOn(replica: Fields, { node, path, uuid }: Pick<LonghornDisk, 'node' | 'path' | 'uuid'>): boolean {
-  if (replica['nodeID'] !== node) return false;
-  return replica['diskID'] ? replica['diskID'] === uuid : cleanPath(text(replica, 'diskPath') ?? '') === path;
+function liesOn(
+  { nodeID, diskID, diskPath }: ReplicaSpec,
+  { node, path, uuid }: Pick<LonghornDisk, 'node' | 'path' | 'uuid'>,
+): boolean {
+  return nodeID === node && (diskID === '' ? cleanPath(diskPath) === path : diskID === uuid);
 }
 
-/** `nodes` are Longhorn's own Node objects. */
-export function longhornDisks(nodes: readonly LiveObject[], replicas: readonly LiveObject[]): readonly LonghornDisk[] {
-  return nodes.flatMap((object) => {
-    const { name: node, namespace = 'longhorn-system' } = object.metadata;
-    const specs = map(map(object, 'spec'), 'disks');
-    const status = map(object, 'status');
-    const isNodeGone = whyNotReady(status)?.reason === 'KubernetesNodeGone';
+function longhornDisks({ nodes, replicas }: LonghornObjects): readonly LonghornDisk[] {
+  return nodes.flatMap(({ metadata: { name: node, namespace = 'longhorn-system' }, spec: { disks }, status }) => {
+    const isNodeGone = whyNotReady(status.conditions)?.reason === 'KubernetesNodeGone';
 
-    return Object.keys(specs).map((name) => {
-      const spec = map(specs, name);
-      const own = map(map(status, 'diskStatus'), name);
-      const place = { node, path: cleanPath(text(spec, 'path') ?? ''), uuid: text(own, 'diskUUID') ?? '' };
-      const notReady = whyNotReady(own);
+    return Object.entries(disks).map(([name, spec]) => {
+      const { diskUUID: uuid = '', conditions = [] } = status.diskStatus[name] ?? {};
+      const place = { node, path: cleanPath(spec.path ?? ''), uuid };
       const held = replicas
-        .filter((replica) => liesOn(map(replica, 'spec'), place))
-        .map((replica) => ({ name: replica.metadata.name, volume: text(map(replica, 'spec'), 'volumeName') ?? '' }));
-      const state = { isNodeGone, notReady, whyFull: whyFull(own) };
+        .filter((replica) => liesOn(replica.spec, place))
+        .map((replica) => ({ name: replica.metadata.name, volume: replica.spec.volumeName }));
+      const state = { isNodeGone, notReady: whyNotReady(conditions), whyFull: whyFull(conditions) };
 
       return { ...place, name, namespace, spec, replicas: held, ...state };
     });
   });
 }
 
-function whyNotReady(status: Fields): LonghornDisk['notReady'] {
-  const ready = objects(status['conditions']).find(({ type }) => type === 'Ready') ?? {};
-  if (ready['status'] === 'True') return undefined;
-  const reason = text(ready, 'reason') ?? '';
-  return { reason, message: text(ready, 'message')?.trim() || reason || 'it has no status yet' };
+function whyNotReady(conditions: readonly ObjectCondition[]): LonghornDisk['notReady'] {
+  const { status, reason = '', message = '' } = conditions.find(({ type }) => type === 'Ready') ?? {};
+
+  return status === 'True' ? undefined : { reason, message: message.trim() || reason || 'it has no status yet' };
 }
 
-function whyFull(status: Fields): string | undefined {
-  const full = objects(status['conditions']).find(
-    ({ type, status: state, reason }) => type === 'Schedulable' && state === 'False' && reason === 'DiskPressure',
+function whyFull(conditions: readonly ObjectCondition[]): string | undefined {
+  const full = conditions.find(
+    ({ type, status, reason }) => type === 'Schedulable' && status === 'False' && reason === 'DiskPressure',
   );
-  return full && (text(full, 'message')?.trim() || 'DiskPressure');
+  return full && (full.message.trim() || 'DiskPressure');
 }
 
 /** The disk itself is wiped or unreadable. One that is not Ready only because of its node may hold sound data. */
@@ -149,20 +148,11 @@ export function losingLastReplica(
   });
 }
 
-/** The disks that have replicas, or may get one before a wipe. `nodes` are Longhorn's own Node objects. */
-export function replicaPlaces(
-  nodes: readonly LiveObject[],
-  volumes: readonly ReplicatedVolume[],
-): readonly ReplicaPlace[] {
-  const open = nodes.flatMap((node) => {
-    const disks = map(map(node, 'spec'), 'disks');
-    return Object.keys(disks)
-      .map((name) => map(disks, name))
-      .filter((disk) => disk['allowScheduling'] !== false)
-      .map((disk) => ({ node: node.metadata.name, path: text(disk, 'path') ?? '' }));
-  });
+/** The disks that have replicas, or may get one before a wipe. */
+export function replicaPlaces({ disks, volumes }: Longhorn): readonly ReplicaPlace[] {
+  const open = disks.filter(({ spec }) => spec['allowScheduling'] !== false);
   const places = [...open, ...volumes.flatMap(({ replicas }) => replicas)]
-    .map(({ node, path }) => ({ node, path: cleanPath(path) }))
+    .map(({ node, path }) => ({ node, path }))
     .filter(({ path }) => path !== '');
 
   return [...new Map(places.map((place) => [`${place.node} ${place.path}`, place])).values()];

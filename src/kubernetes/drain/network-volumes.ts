@@ -5,11 +5,13 @@
 import { renderDuration } from '../../base/duration.ts';
 import { messageOf } from '../../base/errors.ts';
 import { monotonic, sleep } from '../../base/system.ts';
-import { map, objects as records, text } from '../objects.ts';
 import { volumeOf } from '../persistent-volumes.ts';
-import type { KubernetesCallOptions, LiveObject, ObjectServer } from '../port.ts';
+import type { KubernetesCallOptions, ObjectServer } from '../port.ts';
 import type { DrainContext } from './drain.ts';
 import { needsEviction, placedPod, podName, type PlacedPod } from './pods.ts';
+import { PODS, type Pod } from '../kinds/pods.ts';
+import { listKind } from '../kinds/kind.ts';
+import { VOLUMES, VOLUME_ATTACHMENTS } from '../kinds/storage.ts';
 
 /** What holds network volumes on some nodes, and can let them go. */
 export interface VolumeUse {
@@ -30,14 +32,12 @@ export async function readVolumeUse(
   leaves: (pod: PlacedPod) => boolean = canBeStopped,
 ): Promise<VolumeUse> {
   const [volumes, allAttachments] = await Promise.all([
-    server.list({ apiVersion: 'v1', plural: 'persistentvolumes' }, options),
-    server.list({ apiVersion: 'storage.k8s.io/v1', plural: 'volumeattachments' }, options),
+    listKind(server, VOLUMES, options),
+    listKind(server, VOLUME_ATTACHMENTS, options),
   ]);
   const byName = new Map(volumes.map((volume) => [volume.metadata.name, volumeOf(volume)]));
-  const attachments = allAttachments.flatMap((attachment) => {
-    const spec = map(attachment, 'spec');
-    const node = text(spec, 'nodeName') ?? '';
-    const name = text(map(spec, 'source'), 'persistentVolumeName');
+  const attachments = allAttachments.flatMap(({ spec: { nodeName: node, source } }) => {
+    const name = source.persistentVolumeName;
     return name !== undefined && nodes.includes(node) ? { node, claim: byName.get(name)?.claim ?? name } : [];
   });
 
@@ -47,7 +47,7 @@ export async function readVolumeUse(
   if (claims.size === 0) return { pods: [], attached: [] };
 
   const selection = nodes.length === 1 ? { fieldSelector: `spec.nodeName=${nodes[0]}` } : {};
-  const users = (await server.list({ apiVersion: 'v1', plural: 'pods', ...selection }, options))
+  const users = (await listKind(server, PODS, options, selection))
     .map(withFullClaims)
     .filter(({ node = '', phase }) => nodes.includes(node) && phase !== 'Succeeded' && phase !== 'Failed')
     .filter((pod) => pod.claims.some((claim) => claims.has(claim)));
@@ -67,11 +67,9 @@ function canBeStopped(pod: PlacedPod): boolean {
 }
 
 /** The pod with its claims as NAMESPACE/NAME, including those that Kubernetes creates for its ephemeral volumes. */
-function withFullClaims(object: LiveObject): PlacedPod {
+function withFullClaims(object: Pod): PlacedPod {
   const pod = placedPod(object);
-  const ephemeral = records(map(object, 'spec')['volumes'])
-    .filter((volume) => 'ephemeral' in volume)
-    .map((volume) => `${pod.name}-${text(volume, 'name')}`);
+  const ephemeral = object.spec.volumes.filter((volume) => volume.ephemeral).map(({ name }) => `${pod.name}-${name}`);
   return { ...pod, claims: [...pod.claims, ...ephemeral].map((name) => `${pod.namespace}/${name}`) };
 }
 

@@ -76,7 +76,7 @@ export function operatorOf(labels: Readonly<Record<string, unknown>> = {}): Budg
 
 /** False if the pod may end by itself, as that of a Job does, or if an operator may free it after the cordon. */
 export function holdsForGood({ isOwned, selector }: Budget, { controller }: PlacedPod): boolean {
-  const labels = selector?.labels ?? {};
+  const labels = selector?.matchLabels ?? {};
   // Assumed: Zalando's Postgres operator moves a primary off a cordoned node, and sets no owner on its budget.
   const hasOperator = isOwned === true || operatorOf(labels) !== undefined || 'spilo-role' in labels;
   return !hasOperator && ['Deployment', 'ReplicaSet', 'StatefulSet'].includes(controller?.kind ?? '');

@@ -1,9 +1,12 @@
 /** Parses pods for a drain: which must be evicted, and what data they lose. */
 import { posix } from 'node:path';
-import { map, number, objects, text } from '../objects.ts';
-import type { LiveObject } from '../port.ts';
+import type { Fields } from '../../base/record.ts';
+import type { ObjectServer, KubernetesCallOptions } from '../port.ts';
 import { pinnedNodes } from './pinned-nodes.ts';
 import { requestsOf, type Requests } from './requests.ts';
+import { PODS, claimNamesOf, type Pod } from '../kinds/pods.ts';
+import { listKind, type Selector } from '../kinds/kind.ts';
+import { conditionOf } from '../kinds/fields.ts';
 
 export interface PlacedPod {
   readonly namespace: string;
@@ -13,7 +16,7 @@ export interface PlacedPod {
   /** Absent while the pod is unscheduled. */
   readonly node?: string;
   /** The controller that would recreate the pod. */
-  readonly controller?: { readonly kind: string; readonly name: string; readonly uid: string };
+  readonly controller?: Controller;
   readonly phase: string;
   readonly isReady: boolean;
   /** True for the mirror of a static pod, which stops only when its file on the node is removed. */
@@ -41,6 +44,12 @@ export interface PlacedPod {
   readonly tolerations: readonly Toleration[];
 }
 
+interface Controller {
+  readonly kind: string;
+  readonly name: string;
+  readonly uid: string;
+}
+
 export interface Toleration {
   readonly key?: string;
   readonly operator?: string;
@@ -51,80 +60,71 @@ export interface Toleration {
 const DEFAULT_GRACE_S = 30;
 const OWN_FINALIZERS = ['batch.kubernetes.io/job-tracking', 'foregroundDeletion', 'orphan'];
 
-export function placedPod(pod: LiveObject): PlacedPod {
-  const { metadata } = pod;
-  const spec = map(pod, 'spec');
-  const status = map(pod, 'status');
-  const node = text(spec, 'nodeName');
-  const owner = objects(metadata['ownerReferences']).find((reference) => reference['controller'] === true);
-  const endsBy = Date.parse(text(metadata, 'deletionTimestamp') ?? '');
-  const grace = number(metadata, 'deletionGracePeriodSeconds') ?? number(spec, 'terminationGracePeriodSeconds');
-  const volumes = objects(spec['volumes']);
-  const foldersOf = (volume: Fields): readonly string[] => mountedFolders(spec, text(volume, 'name'));
-  const claimFolders = volumes.flatMap((volume) => {
-    const claim = text(map(volume, 'persistentVolumeClaim'), 'claimName');
-    const folders = foldersOf(volume);
-    return claim === undefined || folders.includes('') ? [] : [[claim, folders] as const];
-  });
+/** Lists pods as a drain sees them. */
+export async function listPlacedPods(
+  server: ObjectServer,
+  options: KubernetesCallOptions,
+  selector?: Selector,
+): Promise<readonly PlacedPod[]> {
+  return (await listKind(server, PODS, options, selector)).map(placedPod);
+}
+
+export function placedPod(pod: Pod): PlacedPod {
+  const { metadata, spec, status } = pod;
+  const owner = metadata.ownerReferences.find(({ controller }) => controller);
+  const grace = metadata.deletionGracePeriodSeconds ?? spec.terminationGracePeriodSeconds ?? DEFAULT_GRACE_S;
+  const nodeTerms = spec.affinity.nodeAffinity.requiredDuringSchedulingIgnoredDuringExecution.nodeSelectorTerms;
+  const podTerms = spec.affinity.podAntiAffinity.requiredDuringSchedulingIgnoredDuringExecution;
 
   return {
     namespace: metadata.namespace ?? 'default',
     name: metadata.name,
     uid: metadata.uid,
-    labels: metadata.labels ?? {},
-    node,
-    controller: owner && controllerOf(owner, metadata.labels ?? {}),
-    phase: text(status, 'phase') ?? 'Unknown',
-    isReady: objects(status['conditions']).some(({ type, status: state }) => type === 'Ready' && state === 'True'),
-    isMirror: metadata.annotations?.['kubernetes.io/config.mirror'] !== undefined,
-    endsBy: Number.isNaN(endsBy) ? undefined : endsBy,
-    graceMs: (grace ?? DEFAULT_GRACE_S) * 1_000,
-    finalizers: textsIn(metadata['finalizers']).filter((name) => !OWN_FINALIZERS.includes(name)),
-    hasScratchData: volumes.some(
-      (volume) => 'emptyDir' in volume && text(map(volume, 'emptyDir'), 'medium') !== 'Memory',
-    ),
-    hostPaths: volumes
-      .flatMap((volume) => {
-        const path = text(map(volume, 'hostPath'), 'path');
-        return path === undefined ? [] : foldersOf(volume).map((folder) => cleanPath(path, folder));
-      })
-      .filter(isDataPath),
-    claims: volumes.flatMap((volume) => text(map(volume, 'persistentVolumeClaim'), 'claimName') ?? []),
-    claimFolders: claimFolders.length > 0 ? Object.fromEntries(claimFolders) : undefined,
+    labels: metadata.labels,
+    node: spec.nodeName,
+    controller: owner && controllerOf(owner, metadata.labels),
+    phase: status.phase || 'Unknown',
+    isReady: conditionOf(pod, 'Ready')?.status === 'True',
+    isMirror: 'kubernetes.io/config.mirror' in metadata.annotations,
+    endsBy: metadata.deletionTimestamp || undefined,
+    graceMs: grace * 1_000,
+    finalizers: metadata.finalizers.filter((name) => !OWN_FINALIZERS.includes(name)),
+    ...dataOf(pod),
     requests: requestsOf(spec),
-    nodeSelector: Object.fromEntries(
-      Object.entries(map(spec, 'nodeSelector')).flatMap(([key, value]) =>
-        typeof value === 'string' ? [[key, value]] : [],
-      ),
-    ),
-    pinnedTo: pinnedNodes(pod, owner && text(owner, 'kind')),
-    ...affinityOf(spec),
-    tolerations: objects(spec['tolerations']),
+    nodeSelector: spec.nodeSelector,
+    pinnedTo: pinnedNodes(pod, owner?.kind),
+    nodeAffinityTerms: nodeTerms.length > 0 ? nodeTerms : undefined,
+    antiAffinityTerms: podTerms.length > 0 ? podTerms : undefined,
+    tolerations: spec.tolerations,
   };
 }
 
-type Fields = ReturnType<typeof map>;
+function dataOf(pod: Pod): Pick<PlacedPod, 'hasScratchData' | 'hostPaths' | 'claims' | 'claimFolders'> {
+  const { volumes } = pod.spec;
+  const hostPaths = volumes.flatMap(({ name, hostPath }) =>
+    hostPath === undefined ? [] : mountedFolders(pod, name).map((folder) => cleanPath(hostPath.path, folder)),
+  );
+  const claimFolders = volumes.flatMap(({ name, persistentVolumeClaim: claim }) => {
+    const folders = mountedFolders(pod, name);
 
-const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
-
-function affinityOf(spec: Fields): Pick<PlacedPod, 'nodeAffinityTerms' | 'antiAffinityTerms'> {
-  const affinity = map(spec, 'affinity');
-  const nodeAffinityTerms = objects(map(map(affinity, 'nodeAffinity'), REQUIRED)['nodeSelectorTerms']);
-  const antiAffinityTerms = objects(map(affinity, 'podAntiAffinity')[REQUIRED]);
+    return claim === undefined || folders.includes('') ? [] : [[claim.claimName, folders] as const];
+  });
 
   return {
-    nodeAffinityTerms: nodeAffinityTerms.length > 0 ? nodeAffinityTerms : undefined,
-    antiAffinityTerms: antiAffinityTerms.length > 0 ? antiAffinityTerms : undefined,
+    hasScratchData: volumes.some(({ emptyDir }) => emptyDir !== undefined && emptyDir.medium !== 'Memory'),
+    hostPaths: hostPaths.filter(isDataPath),
+    claims: claimNamesOf(pod),
+    claimFolders: claimFolders.length > 0 ? Object.fromEntries(claimFolders) : undefined,
   };
 }
 
 /** The sub-paths by which the containers mount a volume, or only the empty one if they may reach all of it. */
-function mountedFolders(spec: Fields, volume: string | undefined): readonly string[] {
-  const folders = [...objects(spec['initContainers']), ...objects(spec['containers'])]
-    .flatMap((container) => objects(container['volumeMounts']))
+function mountedFolders({ spec }: Pod, volume: string): readonly string[] {
+  const folders = [...spec.initContainers, ...spec.containers]
+    .flatMap(({ volumeMounts }) => volumeMounts)
     .filter(({ name }) => name === volume)
     // An expression is known up to the folder in which its first variable stands.
-    .map((mount) => text(mount, 'subPath') || (text(mount, 'subPathExpr') ?? '').replace(/[^/]*\$\(.*/s, ''));
+    .map(({ subPath, subPathExpr }) => subPath || subPathExpr.replace(/[^/]*\$\(.*/s, ''));
   return folders.length === 0 || folders.includes('') ? [''] : [...new Set(folders)];
 }
 
@@ -146,22 +146,12 @@ export function isDataPath(path: string): boolean {
 }
 
 /** The pod's controller. A Deployment's ReplicaSet is reported as the Deployment, by stripping the template hash from its name. */
-function controllerOf(
-  owner: Readonly<Record<string, unknown>>,
-  labels: Readonly<Record<string, string>>,
-): NonNullable<PlacedPod['controller']> {
-  const kind = text(owner, 'kind') ?? '';
-  const name = text(owner, 'name') ?? '';
-  const uid = text(owner, 'uid') ?? '';
+function controllerOf({ kind, name, uid }: Controller, labels: Readonly<Record<string, string>>): Controller {
   const hash = `-${labels['pod-template-hash'] ?? ''}`;
 
   return kind === 'ReplicaSet' && hash !== '-' && name.endsWith(hash)
     ? { kind: 'Deployment', name: name.slice(0, -hash.length), uid }
     : { kind, name, uid };
-}
-
-function textsIn(value: unknown): readonly string[] {
-  return Array.isArray(value) ? value.filter((item) => typeof item === 'string') : [];
 }
 
 /** True if taking the node down interrupts this workload. Excludes static, DaemonSet and finished pods. */

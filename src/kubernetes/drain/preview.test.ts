@@ -4,6 +4,8 @@ import { budgetOf, type Budget } from './budgets.ts';
 import { placedPod, type PlacedPod } from './pods.ts';
 import { previewDrain, type ClusterLoad } from './preview.ts';
 import { quantity } from './requests.ts';
+import { PODS } from '../kinds/pods.ts';
+import { DISRUPTION_BUDGETS } from '../kinds/workloads.ts';
 
 interface PodWish {
   readonly node?: string;
@@ -20,21 +22,23 @@ function pod(
   { node = 'a', ready = true, phase = 'Running', memory = '1Gi', spec, finalizers, owner = 'web' }: PodWish = {},
 ): PlacedPod {
   const ownerReferences = [{ kind: 'ReplicaSet', name: `${owner}-h1`, uid: owner, controller: true }];
-  return placedPod({
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: {
-      name,
-      namespace: 'n',
-      uid: name,
-      resourceVersion: '1',
-      labels: { app: owner, 'pod-template-hash': 'h1' },
-      ...(owner === '' ? {} : { ownerReferences }),
-      ...(finalizers === undefined ? {} : { finalizers }),
-    },
-    spec: { nodeName: node, containers: [{ resources: { requests: { memory } } }], ...spec },
-    status: { phase, conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }] },
-  });
+  return placedPod(
+    PODS.parse({
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: {
+        name,
+        namespace: 'n',
+        uid: name,
+        resourceVersion: '1',
+        labels: { app: owner, 'pod-template-hash': 'h1' },
+        ...(owner === '' ? {} : { ownerReferences }),
+        ...(finalizers === undefined ? {} : { finalizers }),
+      },
+      spec: { nodeName: node, containers: [{ resources: { requests: { memory } } }], ...spec },
+      status: { phase, conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }] },
+    }),
+  );
 }
 
 function budget(
@@ -49,7 +53,7 @@ function budget(
     spec: { selector: { matchLabels: { app: 'web' } }, ...spec },
     status: { observedGeneration: 1, ...status },
   };
-  return budgetOf(object);
+  return budgetOf(DISRUPTION_BUDGETS.parse(object));
 }
 
 const node = (name: string, gib = 8) => ({

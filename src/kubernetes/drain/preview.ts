@@ -137,7 +137,7 @@ function budgetRemark(budget: Budget, leaving: readonly PlacedPod[], scope: Evic
   if (covered.length === 0) return undefined;
 
   const name = budgetName(budget);
-  const operator = operatorOf(budget.selector?.labels);
+  const operator = operatorOf(budget.selector?.matchLabels);
   if (operator !== undefined)
     return covered.length <= budget.allowed ? undefined : operatorRemark(name, operator, covered, scope);
 
@@ -199,7 +199,7 @@ function suspendedOperatorBudgetRemarks(
 ): readonly DrainRemark[] {
   return budgets.flatMap((budget) => {
     const name = budgetName(budget);
-    const operator = operatorOf(budget.selector?.labels);
+    const operator = operatorOf(budget.selector?.matchLabels);
     if (operator === undefined || !without.has(name) || !leaving.some((pod) => budgetSelectsPod(budget, pod)))
       return [];
 

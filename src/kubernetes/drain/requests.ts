@@ -1,5 +1,5 @@
 /** Resource requests of pods, as Kubernetes writes them: `250m`, `1.5`, `512Mi`, `1G`. */
-import { map, objects, text } from '../objects.ts';
+import type { Pod } from '../kinds/pods.ts';
 
 export interface Requests {
   /** Cores. */
@@ -32,18 +32,14 @@ export function quantity(written: string | undefined): number {
 }
 
 /** The pod's effective requests: the sum over containers and sidecars, or the largest init container if that is more. */
-export function requestsOf(podSpec: Readonly<Record<string, unknown>>): Requests {
+export function requestsOf({ containers, initContainers, overhead }: Pod['spec']): Requests {
+  const sidecars = initContainers.filter(({ restartPolicy }) => restartPolicy === 'Always');
   const sumOf = (resource: string): number => {
-    const asked = (container: Readonly<Record<string, unknown>>): number =>
-      quantity(text(map(map(container, 'resources'), 'requests'), resource));
-    const inits = objects(podSpec['initContainers']);
-    const lasting = inits.filter((container) => container['restartPolicy'] === 'Always');
-    const running = [...objects(podSpec['containers']), ...lasting].reduce(
-      (sum, container) => sum + asked(container),
-      0,
-    );
+    const asked = ({ resources }: (typeof containers)[number]): number => quantity(resources.requests[resource]);
+    const running = [...containers, ...sidecars].reduce((sum, container) => sum + asked(container), 0);
 
-    return Math.max(running, ...inits.map(asked)) + quantity(text(map(podSpec, 'overhead'), resource));
+    return Math.max(running, ...initContainers.map(asked)) + quantity(overhead[resource]);
   };
+
   return { cpu: sumOf('cpu'), memory: sumOf('memory') };
 }

@@ -1,6 +1,6 @@
 /** Removes the pods that a kubelet has ended at a shutdown. Their Deployments replace them, but leave them listed as Completed or Error. */
 import type { KubernetesCallOptions, ObjectServer } from '../port.ts';
-import { placedPod, stopsWithNode, type PlacedPod } from './pods.ts';
+import { stopsWithNode, listPlacedPods, type PlacedPod } from './pods.ts';
 
 /** The uids of the Deployments' pods that run on the node. */
 export async function runningReplicas(
@@ -30,6 +30,6 @@ async function replicasOn(
   node: string,
   options: KubernetesCallOptions,
 ): Promise<readonly PlacedPod[]> {
-  const pods = await server.list({ apiVersion: 'v1', plural: 'pods', fieldSelector: `spec.nodeName=${node}` }, options);
-  return pods.map(placedPod).filter(({ controller }) => controller?.kind === 'Deployment');
+  const pods = await listPlacedPods(server, options, { fieldSelector: `spec.nodeName=${node}` });
+  return pods.filter(({ controller }) => controller?.kind === 'Deployment');
 }

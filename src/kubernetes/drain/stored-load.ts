@@ -4,9 +4,12 @@
  */
 import { BinaryReader } from '@bufbuild/protobuf/wire';
 import { fieldsOf, type Fields } from '../../base/record.ts';
-import type { LiveObject } from '../port.ts';
 import { loadOf } from './load.ts';
 import type { ClusterLoad } from './preview.ts';
+import { PODS } from '../kinds/pods.ts';
+import { VOLUMES } from '../kinds/storage.ts';
+import type { Kind } from '../kinds/kind.ts';
+import { LONGHORN_VOLUMES, LONGHORN_REPLICAS, LONGHORN_NODES } from '../kinds/replicated-storage.ts';
 
 /** The fields to read, by number. A field without a message is a string. One without a name is inlined in JSON. */
 interface Message {
@@ -67,16 +70,18 @@ export const STORED_LOAD = {
 export function storedLoad(entries: ReadonlyMap<string, string | undefined>): ClusterLoad | undefined {
   if ([...entries.values()].includes(undefined)) return undefined;
 
-  const under = (prefix: string): readonly LiveObject[] =>
-    [...entries].filter(([key]) => key.startsWith(prefix)).map(([, json = '']) => JSON.parse(json));
+  const under = <T>(prefix: string, { parse }: Kind<T>): readonly T[] =>
+    [...entries].filter(([key]) => key.startsWith(prefix)).map(([, json = '']) => parse(JSON.parse(json)));
 
   return loadOf([], {
-    pods: under(PREFIXES.pods),
+    pods: under(PREFIXES.pods, PODS),
     budgets: [],
-    volumes: under(PREFIXES.volumes),
-    longhorn: under(PREFIXES.longhorn),
-    replicas: under(PREFIXES.replicas),
-    longhornNodes: under(PREFIXES.longhornNodes),
+    volumes: under(PREFIXES.volumes, VOLUMES),
+    longhorn: {
+      volumes: under(PREFIXES.longhorn, LONGHORN_VOLUMES),
+      replicas: under(PREFIXES.replicas, LONGHORN_REPLICAS),
+      nodes: under(PREFIXES.longhornNodes, LONGHORN_NODES),
+    },
   });
 }
 

@@ -1,9 +1,12 @@
 /** Snapshots devices, attached volumes and ready workloads before a node goes down, to check that all of them come back. */
-import { needsEviction, placedPod, type PlacedPod } from '../drain/pods.ts';
+import { needsEviction, listPlacedPods, type PlacedPod } from '../drain/pods.ts';
 import { barrierFor, barriersOf, type Taint } from '../drain/taints.ts';
-import { map, number, text } from '../objects.ts';
-import type { KubernetesCallOptions, KubernetesSession, LiveObject, ObjectServer } from '../port.ts';
+import type { KubernetesCallOptions, KubernetesSession, ObjectServer } from '../port.ts';
 import { quantity } from '../drain/requests.ts';
+import { listingOnce, type ObjectOf } from '../kinds/kind.ts';
+import { VOLUME_ATTACHMENTS } from '../kinds/storage.ts';
+import { titleOf } from '../kinds/fields.ts';
+import { allWorkloads, podCounts, type WorkloadObject } from '../kinds/workloads.ts';
 
 export interface WorkloadSnapshot {
   /** GPUs and other devices of the node, by resource. */
@@ -26,8 +29,6 @@ interface BarredPods {
   readonly by: Taint;
 }
 
-const KINDS = ['deployments', 'statefulsets', 'daemonsets'] as const;
-
 export interface WorkloadSnapshotQuery extends KubernetesCallOptions {
   readonly node: string;
   /** The snapshot from before the disruption. Its pods are looked up wherever they run now. */
@@ -41,12 +42,15 @@ export async function readWorkloadSnapshot(
   { node, before, erasedClaims = [], ...options }: WorkloadSnapshotQuery,
 ): Promise<WorkloadSnapshot> {
   const own =
-    before === undefined ? await listPods(session.objects, { fieldSelector: `spec.nodeName=${node}` }, options) : [];
-  const [others, attachments, nodes, ...lists] = await Promise.all([
+    before === undefined
+      ? await listPlacedPods(session.objects, options, { fieldSelector: `spec.nodeName=${node}` })
+      : [];
+  const list = listingOnce(session.objects, options);
+  const [others, attachments, nodes, workloads] = await Promise.all([
     otherPodsOf(session.objects, before?.others ?? otherPods(own), options),
-    session.objects.list({ apiVersion: 'storage.k8s.io/v1', plural: 'volumeattachments' }, options),
+    list(VOLUME_ATTACHMENTS),
     session.nodes(options),
-    ...KINDS.map((plural) => session.objects.list({ apiVersion: 'apps/v1', plural }, options)),
+    allWorkloads(list),
   ]);
   const { allocatable = {}, unschedulable = false, taints = [] } = nodes.find(({ name }) => name === node) ?? {};
   const barriers = barriersOf({ unschedulable, taints });
@@ -62,12 +66,7 @@ export async function readWorkloadSnapshot(
     devices: new Map(
       Object.entries(allocatable).flatMap(([name, value]) => (name.includes('/') ? [[name, quantity(value)]] : [])),
     ),
-    workloads: new Map(
-      lists
-        .flat()
-        .map((workload) => [nameOf(workload), countOf(workload)] as const)
-        .filter(isExpected),
-    ),
+    workloads: new Map(workloads.map(countOf).filter(isExpected)),
     others: new Map([...others].filter(isExpected)),
     attachments: new Map(attachments.map(attachmentOf)),
   };
@@ -82,14 +81,6 @@ const EXCLUDED_OWNER_KINDS: ReadonlySet<string> = new Set([
   'Job',
   'Node',
 ]);
-
-async function listPods(
-  objects: ObjectServer,
-  of: { readonly fieldSelector?: string; readonly namespace?: string },
-  options: KubernetesCallOptions,
-): Promise<readonly PlacedPod[]> {
-  return (await objects.list({ apiVersion: 'v1', plural: 'pods', ...of }, options)).map(placedPod);
-}
 
 function barredPods(pods: readonly PlacedPod[], barriers: readonly Taint[]): ReadonlyMap<string, BarredPods> {
   const barred = new Map<string, BarredPods>();
@@ -111,7 +102,8 @@ async function stillBarred(
   options: KubernetesCallOptions,
 ): Promise<ReadonlyMap<string, BarredPods>> {
   const lasting = [...barred].filter(([, { by }]) => barriers.some(({ key }) => key === by.key));
-  const unplaced = lasting.length === 0 ? [] : await listPods(objects, { fieldSelector: 'spec.nodeName=' }, options);
+  const unplaced =
+    lasting.length === 0 ? [] : await listPlacedPods(objects, options, { fieldSelector: 'spec.nodeName=' });
 
   return new Map(
     lasting.flatMap(([name, { count, by }]) => {
@@ -145,7 +137,7 @@ async function otherPodsOf(
 ): Promise<ReadonlyMap<string, number>> {
   const namespaces = [...new Set([...makers.keys()].map((name) => name.replace(/^\S+ |\/.*$/g, '')))];
   const found = await Promise.all(
-    namespaces.map(async (namespace) => otherPods(await listPods(objects, { namespace }, options))),
+    namespaces.map(async (namespace) => otherPods(await listPlacedPods(objects, options, { namespace }))),
   );
   return new Map(found.flatMap((ready) => [...ready].filter(([name]) => makers.has(name))));
 }
@@ -154,25 +146,21 @@ function podOwnerName({ namespace, name, controller }: PlacedPod): string {
   return controller === undefined ? `Pod ${namespace}/${name}` : `${controller.kind} ${namespace}/${controller.name}`;
 }
 
-function attachmentOf(attachment: LiveObject): readonly [string, string | undefined] {
-  const spec = map(attachment, 'spec');
-  const status = map(attachment, 'status');
-  const name = text(map(spec, 'source'), 'persistentVolumeName') ?? attachment.metadata.name;
-  const problem = text(map(status, 'attachError'), 'message');
-  const why = `not attached to ${text(spec, 'nodeName') ?? '?'}${problem === undefined ? '' : `: ${problem}`}`;
-  return [name, status['attached'] === true ? undefined : why];
+function attachmentOf({
+  metadata,
+  spec,
+  status,
+}: ObjectOf<typeof VOLUME_ATTACHMENTS>): readonly [string, string | undefined] {
+  const problem = status.attachError.message;
+  const why = `not attached to ${spec.nodeName}${problem === undefined ? '' : `: ${problem}`}`;
+
+  return [spec.source.persistentVolumeName ?? metadata.name, status.attached ? undefined : why];
 }
 
-function nameOf({ kind, metadata }: LiveObject): string {
-  return `${kind} ${metadata.namespace ?? 'default'}/${metadata.name}`;
-}
+function countOf(workload: WorkloadObject): readonly [string, readonly [number, number]] {
+  const { ready, desired } = podCounts(workload);
 
-function countOf(workload: LiveObject): readonly [number, number] {
-  const spec = map(workload, 'spec');
-  const status = map(workload, 'status');
-  return workload.kind === 'DaemonSet'
-    ? [number(status, 'numberReady') ?? 0, number(status, 'desiredNumberScheduled') ?? 0]
-    : [number(status, 'readyReplicas') ?? 0, number(spec, 'replicas') ?? 1];
+  return [titleOf(workload), [ready, desired]];
 }
 
 /** Describes anything that was healthy before and is unhealthy now. A missing workload is assumed to have been removed on purpose. */

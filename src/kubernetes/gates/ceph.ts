@@ -1,7 +1,7 @@
 /** Judges the status that Rook keeps of a Ceph cluster, by the codes of `ceph health detail`. */
-import { map, text } from '../objects.ts';
-import type { LiveObject } from '../port.ts';
 import type { Verdict } from './storage.ts';
+import type { ObjectOf } from '../kinds/kind.ts';
+import type { CEPH_CLUSTERS } from '../kinds/replicated-storage.ts';
 
 /** Codes that forbid taking another host down. Others, such as a recent crash, can remain for weeks. */
 const AT_RISK =
@@ -22,21 +22,15 @@ const BLOCKING_FLAG = /\b(pauserd|pausewr|full)\b/;
 export const MAX_STATUS_AGE_MS: number = 10 * 60_000;
 
 /** A status from before `freshSince` counts as not reported. */
-export function judgeCeph(cluster: LiveObject, freshSince: number): Verdict | undefined {
-  const { name } = cluster.metadata;
-  const status = map(cluster, 'status');
-  const ceph = map(status, 'ceph');
-  const health = text(ceph, 'health');
-  const lastChecked = text(ceph, 'lastChecked');
+export function judgeCeph(
+  { metadata: { name }, status }: ObjectOf<typeof CEPH_CLUSTERS>,
+  freshSince: number,
+): Verdict | undefined {
+  const { health, lastChecked, details } = status.ceph;
+  if (health === undefined) return notReported(name, status.message);
+  if (Date.parse(lastChecked) < freshSince) return notReported(name, `${health}, last checked at ${lastChecked}`);
 
-  if (health === undefined) return notReported(name, text(status, 'message'));
-  if (Date.parse(lastChecked ?? '') < freshSince) return notReported(name, `${health}, last checked at ${lastChecked}`);
-
-  const checks = Object.keys(map(ceph, 'details')).map((code) => {
-    const detail = map(map(ceph, 'details'), code);
-    return { code, message: text(detail, 'message') ?? '', severity: text(detail, 'severity') };
-  });
-
+  const checks = Object.entries(details).map(([code, detail]) => ({ code, ...detail }));
   const risks = checks.filter(isRisk);
   if (health === 'HEALTH_OK' || (health === 'HEALTH_WARN' && risks.length === 0)) return undefined;
 
@@ -66,7 +60,7 @@ function isOutage({ code, message }: Check): boolean {
   return OUTAGE.test(code) || (code === 'OSDMAP_FLAGS' && BLOCKING_FLAG.test(message));
 }
 
-function notReported(name: string, quote: string | undefined): Verdict {
+function notReported(name: string, quote: string): Verdict {
   return {
     text: `Rook does not report the health of the Ceph cluster ${name}`,
     quotes: quote ? [quote] : [],

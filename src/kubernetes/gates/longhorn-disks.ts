@@ -4,17 +4,16 @@
  */
 import {
   isBroken,
-  longhornDisks,
   losingLastReplica,
-  replicatedVolumes,
+  longhornOf,
   type Longhorn,
   type LonghornDisk,
   type ReplicaPlace,
 } from '../drain/longhorn.ts';
 import type { KubernetesCallOptions, ObjectServer } from '../port.ts';
 import { rebuildHint, registerSteps, stepsText, whyNotUsed } from './longhorn-cures.ts';
-
-export const LONGHORN_API = 'longhorn.io/v1beta2';
+import { listingOnce } from '../kinds/kind.ts';
+import { listLonghorn } from '../kinds/replicated-storage.ts';
 
 export interface LonghornWait {
   readonly why: string;
@@ -22,10 +21,7 @@ export interface LonghornWait {
 }
 
 export async function readLonghorn(server: ObjectServer, options: KubernetesCallOptions): Promise<Longhorn> {
-  const list = (plural: string) => server.list({ apiVersion: LONGHORN_API, plural }, options);
-  const [nodes, volumes, replicas] = await Promise.all([list('nodes'), list('volumes'), list('replicas')]);
-  const disks = longhornDisks(nodes, replicas);
-  return { disks, volumes: replicatedVolumes(volumes, replicas, disks) };
+  return longhornOf(await listLonghorn(listingOnce(server, options)));
 }
 
 /** True if there is such a disk, and each is broken, so that losing them costs no replica. */

@@ -2,11 +2,20 @@
  * Reads the status objects of replicated storage and databases. The gate around a disruption waits for every trouble, and the health rules report
  * the same ones.
  */
-import type { Longhorn } from '../drain/longhorn.ts';
-import { map, number, objects as records, text } from '../objects.ts';
-import type { KubernetesCallOptions, LiveObject, ObjectServer } from '../port.ts';
+import { longhornOf, type Longhorn } from '../drain/longhorn.ts';
+import type { KubernetesCallOptions, ObjectServer, Manifest } from '../port.ts';
 import { judgeCeph, MAX_STATUS_AGE_MS } from './ceph.ts';
-import { LONGHORN_API, readLonghorn, whyDiskNotReady } from './longhorn-disks.ts';
+import { whyDiskNotReady } from './longhorn-disks.ts';
+import { listingOnce, type Kind, type ObjectOf, type ListOnce } from '../kinds/kind.ts';
+import { NODES } from '../kinds/cluster.ts';
+import { conditionOf, namespacedName, type ObjectCondition } from '../kinds/fields.ts';
+import {
+  LONGHORN_API,
+  LONGHORN_VOLUMES,
+  listLonghorn,
+  CEPH_CLUSTERS,
+  POSTGRES_CLUSTERS,
+} from '../kinds/replicated-storage.ts';
 
 export interface Verdict {
   /** Stays the same while the trouble lasts. */
@@ -34,15 +43,36 @@ export interface StorageState {
 interface StorageGate {
   readonly name: string;
   readonly apiVersion: string;
-  readonly plural: string;
-  /** Undefined when all is well. */
-  judge(object: LiveObject, freshSince: number): Verdict | undefined;
+  readTroubles(list: ListOnce, now: number): Promise<readonly StorageTrouble[]>;
+}
+
+/** `judge` returns undefined when all is well. */
+function gateOf<T extends Pick<Manifest, 'metadata'>>(
+  gate: string,
+  kind: Kind<T>,
+  judge: (object: T, list: ListOnce, now: number) => Verdict | undefined | Promise<Verdict | undefined>,
+): StorageGate {
+  async function readTroubles(list: ListOnce, now: number): Promise<readonly StorageTrouble[]> {
+    const troubles = (await list(kind)).map(async (object) => {
+      const { name, namespace = 'default' } = object.metadata;
+      const verdict = await judge(object, list, now);
+
+      return verdict === undefined ? [] : [{ ...verdict, gate, namespace, name }];
+    });
+
+    return (await Promise.all(troubles)).flat();
+  }
+
+  return { name: gate, apiVersion: kind.apiVersion, readTroubles };
 }
 
 export const STORAGE_GATES: readonly StorageGate[] = [
-  { name: 'longhorn', apiVersion: LONGHORN_API, plural: 'volumes', judge: judgeLonghorn },
-  { name: 'ceph', apiVersion: 'ceph.rook.io/v1', plural: 'cephclusters', judge: judgeCeph },
-  { name: 'cnpg', apiVersion: 'postgresql.cnpg.io/v1', plural: 'clusters', judge: judgePostgres },
+  gateOf('longhorn', LONGHORN_VOLUMES, judgeLonghorn),
+  // Only Rook dates its status.
+  gateOf('ceph', CEPH_CLUSTERS, async (cluster, list, now) =>
+    judgeCeph(cluster, Math.max(now - MAX_STATUS_AGE_MS, await lastReturnOfNode(list))),
+  ),
+  gateOf('cnpg', POSTGRES_CLUSTERS, judgePostgres),
 ];
 
 type StorageOptions = KubernetesCallOptions & { readonly now: number };
@@ -54,52 +84,40 @@ export async function readGatedStorage(
   { skips = () => false, now, ...options }: GateOptions,
 ): Promise<StorageState> {
   const gates = STORAGE_GATES.filter(({ name }) => !skips(name));
-  const troubles = await readTroubles(server, gates, { now, ...options });
+  const list = listingOnce(server, options);
+  const troubles = await troublesBehind(gates, list, now);
   if (troubles.every(({ gate }) => gate !== 'longhorn')) return { troubles };
-  return { troubles, longhorn: await readLonghorn(server, options) };
+
+  return { troubles, longhorn: longhornOf(await listLonghorn(list)) };
 }
 
 /** For the views of health. A cluster without such storage answers one request. */
 export async function readStorage(server: ObjectServer, { now, ...options }: StorageOptions): Promise<StorageState> {
   const served = await server.apiVersions(options);
   const gates = STORAGE_GATES.filter(({ apiVersion }) => served.includes(apiVersion));
+  const list = listingOnce(server, options);
   const [troubles, longhorn] = await Promise.all([
-    readTroubles(server, gates, { now, ...options }),
-    served.includes(LONGHORN_API) ? readLonghorn(server, options) : undefined,
+    troublesBehind(gates, list, now),
+    served.includes(LONGHORN_API) ? listLonghorn(list).then(longhornOf) : undefined,
   ]);
 
   return { troubles, longhorn };
 }
 
-async function readTroubles(
-  server: ObjectServer,
+async function troublesBehind(
   gates: readonly StorageGate[],
-  { now, ...options }: StorageOptions,
+  list: ListOnce,
+  now: number,
 ): Promise<readonly StorageTrouble[]> {
-  const read = async ({ name: gate, apiVersion, plural, judge }: StorageGate): Promise<readonly StorageTrouble[]> => {
-    const found = await server.list({ apiVersion, plural }, options);
-
-    // Only Rook dates its status.
-    const isDated = gate === 'ceph' && found.length > 0;
-    const freshSince = Math.max(now - MAX_STATUS_AGE_MS, isDated ? await lastReturnOfNode(server, options) : 0);
-
-    return found.flatMap((object) => {
-      const { name, namespace = 'default' } = object.metadata;
-      const verdict = judge(object, freshSince);
-      return verdict === undefined ? [] : { ...verdict, gate, namespace, name };
-    });
-  };
-
-  return (await Promise.all(gates.map(read))).flat();
+  return (await Promise.all(gates.map((gate) => gate.readTroubles(list, now)))).flat();
 }
 
 /** When the last Node has become Ready. A status from before that says nothing of the daemons on it. */
-async function lastReturnOfNode(server: ObjectServer, options: KubernetesCallOptions): Promise<number> {
-  const nodes = await server.list({ apiVersion: 'v1', plural: 'nodes' }, options);
-  const times = nodes
-    .flatMap((node) => records(map(node, 'status')['conditions']))
-    .filter(({ type, status }) => type === 'Ready' && status === 'True')
-    .map((condition) => Date.parse(text(condition, 'lastTransitionTime') ?? '') || 0);
+async function lastReturnOfNode(list: ListOnce): Promise<number> {
+  const times = (await list(NODES))
+    .flatMap((node) => conditionOf(node, 'Ready') ?? [])
+    .filter(({ status }) => status === 'True')
+    .map(({ lastTransitionTime }) => lastTransitionTime);
 
   return Math.max(0, ...times);
 }
@@ -119,12 +137,11 @@ export function whyGateIsClosed({ troubles, longhorn }: StorageState): string | 
 }
 
 /** The robustness `unknown` is normal for an unused volume, which is detached. */
-function judgeLonghorn(volume: LiveObject): Verdict | undefined {
-  const status = map(volume, 'status');
+function judgeLonghorn(volume: ObjectOf<typeof LONGHORN_VOLUMES>): Verdict | undefined {
   const { name } = volume.metadata;
-  const robustness = text(status, 'robustness');
-  const quotes = messagesOfUnmet(volume, 'Scheduled');
-  if (robustness === 'unknown' && text(status, 'state') === 'attached')
+  const { robustness, state } = volume.status;
+  const quotes = messagesOfUnmet(conditionOf(volume, 'Scheduled'));
+  if (robustness === 'unknown' && state === 'attached')
     return {
       text: `Longhorn does not report the health of the volume ${name}, which is in use`,
       quotes,
@@ -136,25 +153,20 @@ function judgeLonghorn(volume: LiveObject): Verdict | undefined {
     : undefined;
 }
 
-function judgePostgres(cluster: LiveObject): Verdict | undefined {
-  const spec = map(cluster, 'spec');
-  const status = map(cluster, 'status');
+function judgePostgres(cluster: ObjectOf<typeof POSTGRES_CLUSTERS>): Verdict | undefined {
+  const { instances: wanted } = cluster.spec;
+  const { readyInstances: ready, currentPrimary: current, targetPrimary: target, phase } = cluster.status;
 
   // A hibernated cluster is down on purpose.
-  const isHibernated = cluster.metadata.annotations?.['cnpg.io/hibernation'] === 'on';
-  const wanted = number(spec, 'instances') ?? 1;
-  const ready = number(status, 'readyInstances') ?? 0;
-  if (isHibernated) return undefined;
+  if (cluster.metadata.annotations['cnpg.io/hibernation'] === 'on') return undefined;
 
-  const name = `the PostgreSQL cluster ${cluster.metadata.namespace ?? ''}/${cluster.metadata.name}`;
-  const current = text(status, 'currentPrimary');
-  const target = text(status, 'targetPrimary');
+  const name = `the PostgreSQL cluster ${namespacedName(cluster)}`;
+
   if (ready >= wanted)
     return current === target ? undefined : { text: `${name} is switching its primary`, quotes: [], isOutage: false };
 
-  const [message] = messagesOfUnmet(cluster, 'Ready');
-  const phase = text(status, 'phase') ?? '';
-  const isNew = Object.keys(status).length === 0 || phase === 'Setting up primary';
+  const [message] = messagesOfUnmet(conditionOf(cluster, 'Ready'));
+  const isNew = (phase === '' && message === undefined) || phase === 'Setting up primary';
 
   return {
     text: `${ready} of ${wanted} instances of ${name} are ready${message === undefined ? '' : ` (${message})`}`,
@@ -163,8 +175,6 @@ function judgePostgres(cluster: LiveObject): Verdict | undefined {
   };
 }
 
-function messagesOfUnmet(object: LiveObject, wanted: string): readonly string[] {
-  return records(map(object, 'status')['conditions'])
-    .filter(({ type, status }) => type === wanted && status === 'False')
-    .flatMap((condition) => text(condition, 'message') || []);
+function messagesOfUnmet(condition: ObjectCondition | undefined): readonly string[] {
+  return condition?.status === 'False' && condition.message !== '' ? [condition.message] : [];
 }

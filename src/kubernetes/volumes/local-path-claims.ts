@@ -1,9 +1,10 @@
 /** Lists the PVCs that local-path has given a folder. */
 import { claimPaths, localClaim } from '../drain/load.ts';
-import { placedPod, type PlacedPod } from '../drain/pods.ts';
-import { map, text } from '../objects.ts';
-import type { KubernetesCallOptions, LiveObject, ObjectAddress, ObjectServer } from '../port.ts';
+import { listPlacedPods, type PlacedPod } from '../drain/pods.ts';
+import type { KubernetesCallOptions, ObjectAddress, ObjectServer } from '../port.ts';
 import { asKubernetesName, type KubernetesName } from '../../base/kubernetes-name.ts';
+import { listKind } from '../kinds/kind.ts';
+import { VOLUMES, isReleased, CLAIMS, type VolumeObject } from '../kinds/storage.ts';
 
 export interface LocalPathClaim {
   /** NAMESPACE/NAME */
@@ -15,33 +16,36 @@ export interface LocalPathClaim {
   readonly createdAt: number;
 }
 
-const CLAIMS = { apiVersion: 'v1', plural: 'persistentvolumeclaims' } as const;
-
 export async function listLocalPathClaims(
   server: ObjectServer,
   options: KubernetesCallOptions,
 ): Promise<readonly LocalPathClaim[]> {
-  const volumes = await server.list({ apiVersion: 'v1', plural: 'persistentvolumes' }, options);
+  const volumes = await listKind(server, VOLUMES, options);
 
   return volumes.flatMap((volume) => localPathClaimOf(volume) ?? []);
 }
 
 /** Undefined for another provisioner's volume, and for one whose PVC was deleted. */
-function localPathClaimOf(volume: LiveObject): LocalPathClaim | undefined {
-  const provisioner = volume.metadata.annotations?.['pv.kubernetes.io/provisioned-by'] ?? '';
-  const isReleased = ['Released', 'Failed'].includes(text(map(volume, 'status'), 'phase') ?? '');
+function localPathClaimOf(volume: VolumeObject): LocalPathClaim | undefined {
+  const provisioner = volume.metadata.annotations['pv.kubernetes.io/provisioned-by'] ?? '';
+
   const pinned = localClaim(volume);
   const [path] = claimPaths([volume]).values();
-  if (!provisioner.includes('local-path') || isReleased || pinned === undefined || path === undefined) return undefined;
+  if (!provisioner.includes('local-path') || isReleased(volume) || pinned === undefined || path === undefined)
+    return undefined;
 
-  const createdAt = Date.parse(text(volume.metadata, 'creationTimestamp') ?? '');
-  return { claim: pinned.claim, host: asKubernetesName(pinned.host), path, createdAt };
+  return {
+    claim: pinned.claim,
+    host: asKubernetesName(pinned.host),
+    path,
+    createdAt: volume.metadata.creationTimestamp,
+  };
 }
 
 export function claimAddress(claim: string): ObjectAddress {
   const [namespace = '', name = ''] = claim.split('/');
 
-  return { ...CLAIMS, namespace, name };
+  return { apiVersion: CLAIMS.apiVersion, plural: CLAIMS.plural, namespace, name };
 }
 
 /** The pods that mount one of these PVCs and have not ended. */
@@ -51,13 +55,10 @@ export async function listClaimUsers(
   options: KubernetesCallOptions,
 ): Promise<readonly PlacedPod[]> {
   const namespaces = new Set(claims.map((claim) => claimAddress(claim).namespace ?? ''));
-  const lists = [...namespaces].map((namespace) =>
-    server.list({ apiVersion: 'v1', plural: 'pods', namespace }, options),
-  );
+  const lists = [...namespaces].map((namespace) => listPlacedPods(server, options, { namespace }));
 
   return (await Promise.all(lists))
     .flat()
-    .map(placedPod)
     .filter(({ phase }) => phase !== 'Succeeded' && phase !== 'Failed')
     .filter((pod) => pod.claims.some((name) => claims.includes(`${pod.namespace}/${name}`)));
 }

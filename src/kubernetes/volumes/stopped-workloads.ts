@@ -3,13 +3,14 @@
  * later run can put it back.
  */
 import { fieldsOf, listField } from '../../base/record.ts';
-import { placedPod, podName, type PlacedPod } from '../drain/pods.ts';
-import { deploymentOf, map, objects, text } from '../objects.ts';
+import { podName, listPlacedPods, type PlacedPod } from '../drain/pods.ts';
+import { map, objects, text } from '../objects.ts';
 import { pauseGitOps, resumeGitOps } from '../pause-gitops.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectAddress, ObjectServer } from '../port.ts';
 import { getRecord, putRecord, RECORDS, removeRecord } from '../records.ts';
 import { claimAddress, listClaimUsers } from './local-path-claims.ts';
 import { isPlacementPod } from './placement-pods.ts';
+import { DEPLOYMENTS, podCounts } from '../kinds/workloads.ts';
 
 /** The field of `spec` that stops each kind, and its value then. */
 const STOPPABLE = {
@@ -179,13 +180,10 @@ export async function listLiveReplicas(
 ): Promise<readonly { readonly title: string; readonly pod: PlacedPod }[]> {
   const titles = stoppableTitles(uses);
   const namespaces = new Set(titles.map((title) => addressOf(title)?.namespace ?? ''));
-  const lists = [...namespaces].map((namespace) =>
-    server.list({ apiVersion: 'v1', plural: 'pods', namespace }, options),
-  );
+  const lists = [...namespaces].map((namespace) => listPlacedPods(server, options, { namespace }));
 
   return (await Promise.all(lists))
     .flat()
-    .map(placedPod)
     .map((pod) => ({ title: titleOf(pod), pod }))
     .filter(({ title, pod }) => titles.includes(title) && pod.isReady && pod.endsBy === undefined);
 }
@@ -221,8 +219,7 @@ export async function listLingeringPods(
   const lists = (await findWorkloads(server, titles, options))
     .filter(({ object }) => map(object, 'spec')['replicas'] === 0)
     .map(async ({ title, address: { namespace = '' } }) =>
-      (await server.list({ apiVersion: 'v1', plural: 'pods', namespace }, options))
-        .map(placedPod)
+      (await listPlacedPods(server, options, { namespace }))
         .filter((pod) => titleOf(pod) === title && hosts.includes(pod.node ?? ''))
         .filter(({ phase }) => phase !== 'Succeeded' && phase !== 'Failed'),
     );
@@ -270,7 +267,7 @@ export async function listUnreadyWorkloads(
   options: KubernetesCallOptions,
 ): Promise<readonly string[]> {
   return (await findWorkloads(server, titles, options)).flatMap(({ title, field, object }) => {
-    const { desired, ready } = deploymentOf(object);
+    const { desired, ready } = podCounts(DEPLOYMENTS.parse(object));
     return field === 'replicas' && ready < desired ? title : [];
   });
 }

@@ -347,7 +347,7 @@ function successfulEnding(
   if (faultText !== undefined)
     return withChanged(run, { exit: 0, message: `${cluster.name} is degraded: ${faultText}` });
 
-  const open = worstOpenItem({ conditions: [], causes: causes.filter((cause) => !isFault(cause)) });
+  const open = worstOpenItem({ causes: causes.filter((cause) => !isFault(cause)) });
   if (open !== undefined)
     return {
       exit: 0,

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import type { AwayPhase } from '../../observe/facts/observation.ts';
 import { factsUnread } from '../../observe/observer/node-facts.ts';
 import { pendingFirstAnswer, pendingReturn } from './whereabouts.ts';
+import type { AwayPhase } from '../../observe/facts/port-state.ts';
 
 const UP = true;
 const SILENT = false;

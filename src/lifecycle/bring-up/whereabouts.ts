@@ -2,8 +2,8 @@
  * Infers what a configured but unreachable machine is doing. Up to Talos 1.12 its API is closed until the first boot from disk; the install
  * can take 20 minutes, and server firmware another 10.
  */
-import { describeBarrier, portHint } from '../../observe/facts/port-state.ts';
-import type { AwayPhase, NodeObservation } from '../../observe/facts/observation.ts';
+import { describeBarrier, portHint, type AwayPhase } from '../../observe/facts/port-state.ts';
+import type { NodeObservation } from '../../observe/facts/observation.ts';
 import { WIPE_OLD_TALOS } from '../../reference/start-over.ts';
 import type { Judgement } from '../core/step/step-kind.ts';
 

@@ -1,6 +1,6 @@
 /** Measures the impact on the cluster's users while a node reboots without a drain. Polls once a second and changes nothing. */
 import { monotonic, sleep } from '../../base/system.ts';
-import { placedPod, podName, stopsWithNode } from '../../kubernetes/drain/pods.ts';
+import { podName, stopsWithNode, listPlacedPods } from '../../kubernetes/drain/pods.ts';
 import { isTrue } from '../../kubernetes/port.ts';
 import type { StepTools } from '../core/step/step-context.ts';
 import type { NodeDrill } from '../core/engine/event.ts';
@@ -115,9 +115,8 @@ async function unreadyNode(
 
 /** Lists Pending pods; undefined while no API server answers. */
 async function pendingPods({ kubernetes }: NodeDrillDeps, signal: AbortSignal): Promise<readonly string[] | undefined> {
-  const query = { apiVersion: 'v1', plural: 'pods', fieldSelector: 'status.phase=Pending' };
-  const pods = await kubernetes?.()
-    ?.objects.list(query, { signal })
-    .catch(() => undefined);
-  return pods?.map(placedPod).filter(stopsWithNode).map(podName);
+  const server = kubernetes?.()?.objects;
+  const listing = server && listPlacedPods(server, { signal }, { fieldSelector: 'status.phase=Pending' });
+
+  return (await listing?.catch(() => undefined))?.filter(stopsWithNode).map(podName);
 }

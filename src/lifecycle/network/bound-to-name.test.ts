@@ -1,15 +1,18 @@
 import { expect, test } from 'vitest';
 import { placedPod, type PlacedPod } from '../../kubernetes/drain/pods.ts';
 import { boundToName } from './bound-to-name.ts';
+import { PODS } from '../../kubernetes/kinds/pods.ts';
 
 function pod(spec: object, kind = 'StatefulSet', metadata: object = {}): PlacedPod {
   const ownerReferences = [{ kind, name: 'db', uid: '1', controller: true }];
-  return placedPod({
-    apiVersion: 'v1',
-    kind: 'Pod',
-    metadata: { name: 'db-0', namespace: 'app', uid: '2', resourceVersion: '1', ownerReferences, ...metadata },
-    spec: { nodeName: 'old', ...spec },
-  });
+  return placedPod(
+    PODS.parse({
+      apiVersion: 'v1',
+      kind: 'Pod',
+      metadata: { name: 'db-0', namespace: 'app', uid: '2', resourceVersion: '1', ownerReferences, ...metadata },
+      spec: { nodeName: 'old', ...spec },
+    }),
+  );
 }
 
 const selector = (name: string) => ({ nodeSelector: { 'kubernetes.io/hostname': name } });

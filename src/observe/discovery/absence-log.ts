@@ -2,8 +2,7 @@
  * Tracks whether an unreachable machine is up with the Talos port closed, or does not respond at all. Up to Talos 1.12, nothing else is
  * visible between applying the config and the first boot from disk.
  */
-import type { AwayPhase } from '../facts/observation.ts';
-import type { Barrier, PortState } from '../facts/port-state.ts';
+import type { Barrier, PortState, AwayPhase } from '../facts/port-state.ts';
 
 export class AbsenceLog {
   readonly #phases = new Map<string, readonly AwayPhase[]>();

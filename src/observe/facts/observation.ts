@@ -16,7 +16,7 @@ import type { ManifestStatus, MissingObject } from '../../kubernetes/bootstrap-m
 import type { IchorErrorCode } from '../../base/errors.ts';
 import type { VolumeBackupFacts } from './volume-backup.ts';
 import type { ConfigDifference } from '../machine-config/diff.ts';
-import type { Barrier, PortProbeResult } from './port-state.ts';
+import type { AwayPhase, PortProbeResult } from './port-state.ts';
 import type { NodeDrift } from './node-keys.ts';
 import type { Remnants } from '../machine-config/remnants.ts';
 import type { Leftover } from '../machine-config/extension-leftovers.ts';
@@ -42,6 +42,7 @@ import type { PciDevice } from '../../catalog/hardware/hardware.ts';
 import type { SecondArgoCd } from '../../kubernetes/addons/second-argocd.ts';
 import type { RemovedObjects } from './removed-objects.ts';
 import type { GpuSoftware } from '../../kubernetes/gpu-software.ts';
+import type { FailedReads } from './failed-reads.ts';
 
 export type Fact<T> =
   | { readonly kind: 'read'; readonly value: T; readonly source: string }
@@ -103,6 +104,8 @@ export interface Observation extends VolumeBackupFacts {
   readonly versionOwners?: readonly VersionOwner[];
   /** Present only if the cluster file names an API load balancer that answers. */
   readonly balancer?: BalancerReport;
+  /** The Kubernetes reads that failed, if any. The fields that they fill are then absent or out of date. */
+  readonly failedReads?: FailedReads;
   /** The VIP, if a machine outside the cluster already has it. */
   readonly vipTaken?: string;
 }
@@ -131,15 +134,6 @@ export type Reached =
       /** The phases of the machine's absence since it last answered in this run. */
       readonly away?: readonly AwayPhase[];
     };
-
-/** Describes one phase of a machine's absence: it is either up with the Talos port closed, or not responding at all. */
-export interface AwayPhase {
-  readonly isUp: boolean;
-  /** Set if no packet for the machine leaves this computer. */
-  readonly barrier?: Barrier;
-  /** The time is in milliseconds since the epoch, by the run's clock. */
-  readonly since: number;
-}
 
 /** The reason given for a worker's unread `etcd` fact. */
 export const NO_ETCD_HERE = 'workers carry no etcd';

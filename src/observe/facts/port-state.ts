@@ -62,3 +62,12 @@ const HINTS: Readonly<Record<PortState, string>> = {
   'no-route': 'Check the route or VPN to its network on this computer, and `network.subnet`.',
   barred: 'Allow outgoing TCP port 50000 in the firewall of this computer.',
 };
+
+/** Describes one phase of a machine's absence: it is either up with the Talos port closed, or not responding at all. */
+export interface AwayPhase {
+  readonly isUp: boolean;
+  /** Set if no packet for the machine leaves this computer. */
+  readonly barrier?: Barrier;
+  /** The time is in milliseconds since the epoch, by the run's clock. */
+  readonly since: number;
+}

@@ -10,8 +10,8 @@ import { readBootstrapManifests, readBuiltInManifests } from '../facts/bootstrap
 import { read, unread, valueOf, type Fact, type Observation } from '../facts/observation.ts';
 import type { LiveObserver } from './cluster-observer.ts';
 import { isFullObservation, type ObservationPass } from './passes.ts';
-import { rethrowIfNewerFormat } from '../../base/format-version.ts';
 import { ownerOf } from '../../kubernetes/addons/owner.ts';
+import { TolerantReads } from '../facts/failed-reads.ts';
 
 export function manifestsObservationPass(cluster: Cluster, isSyncConfirmed: () => boolean): ObservationPass {
   return async (seen, { observer, request, signal }) => {
@@ -19,15 +19,15 @@ export function manifestsObservationPass(cluster: Cluster, isSyncConfirmed: () =
     if (session === undefined || seen.kubernetes.kind === 'unread') return seen;
     if (request.manifests !== true && !isFullObservation(request)) return seen;
 
-    const isDue = await areManifestsDue(session.objects, { signal }).catch(rethrowIfNewerFormat);
-    signal.throwIfAborted();
+    const reads = new TolerantReads(signal);
+    const isDue = await reads.read('manifestsDue', areManifestsDue(session.objects, { signal }));
     const isAsked = request.manifests === true || isSyncConfirmed() || isDue === true;
-    const behind = isAsked ? 'all' : await whatIsBehind(session, seen, cluster, signal);
-    if (behind === undefined) return seen;
+    const behind = isAsked ? 'all' : await reads.read('kubeProxy', whatIsBehind(session, seen, cluster, signal));
+    if (behind === undefined) return reads.addTo(seen);
 
     const manifests = await readManifestStatus(observer, cluster, session, signal);
     return {
-      ...seen,
+      ...reads.addTo(seen),
       manifests: behind === 'all' ? manifests : onlyProxy(manifests),
       ...(isDue && { areManifestsDue: true }),
     };
@@ -83,8 +83,7 @@ async function whatIsBehind(
 ): Promise<'all' | 'kube-proxy' | undefined> {
   if (compareVersions(valueOf(seen.kubernetes)?.version ?? kubernetes, kubernetes) !== 0) return 'all';
 
-  const proxy = await session.objects.get(KUBE_PROXY, { signal }).catch(() => undefined);
-  signal.throwIfAborted();
+  const proxy = await session.objects.get(KUBE_PROXY, { signal });
   const spec = JSON.stringify(proxy?.['spec'] ?? {});
   const image = /"image":"([^"]*kube-proxy[^"]*)"/.exec(spec)?.[1] ?? '';
   const running = imageVersion(image);

@@ -12,8 +12,8 @@ import { replacedEntries } from '../machine-config/replaced-entries.ts';
 import type { ObservationPass } from './passes.ts';
 import { readSentSettings, sentSettingKey } from './sent-settings.ts';
 import { getRecord, RECORDS } from '../../kubernetes/records.ts';
-import { rethrowIfNewerFormat } from '../../base/format-version.ts';
 import { map } from '../../kubernetes/objects.ts';
+import { TolerantReads } from '../facts/failed-reads.ts';
 
 /** Marks each setting that the cluster file lacks with its origin. If the record is unreadable, settings of unknown origin are not removed yet. */
 export function formerSettingsPass(prunes: boolean, notes?: Notes): ObservationPass {
@@ -22,8 +22,13 @@ export function formerSettingsPass(prunes: boolean, notes?: Notes): ObservationP
     if (!seen.nodes.some(hasExtraSettings)) return seen;
 
     const session = observer.kubernetes.session();
-    const known = await (session && readRecord(session, signal).then((record) => ({ record }), rethrowIfNewerFormat));
-    signal.throwIfAborted();
+    const reads = new TolerantReads(signal);
+    const known =
+      session &&
+      (await reads.read(
+        'appliedRecord',
+        readRecord(session, signal).then((record) => ({ record })),
+      ));
     const isRecorded = (node: NodeObservation): boolean =>
       known?.record?.applied.has(recordedName(node, known.record)) === true;
     const sent = seen.nodes.every(isRecorded) ? new Set<string>() : await readSentSettings(notes);
@@ -38,7 +43,7 @@ export function formerSettingsPass(prunes: boolean, notes?: Notes): ObservationP
       return withMarks(node, prunes ? (difference) => (history(difference) === FOUND ? PRUNED : REMOVABLE) : history);
     });
 
-    return { ...seen, nodes };
+    return { ...reads.addTo(seen), nodes };
   };
 }
 

@@ -27,7 +27,13 @@ export function together(...passes: readonly ObservationPass[]): ObservationPass
   return async (seen, call) => {
     const results = await Promise.all(passes.map((pass) => pass(seen, call)));
     const added = results.flatMap(Object.entries).filter(([key, value]) => value !== Reflect.get(seen, key));
-    return { ...seen, ...Object.fromEntries(added) };
+    const failures = results.flatMap(({ failedReads = {} }) => Object.entries(failedReads));
+
+    return {
+      ...seen,
+      ...Object.fromEntries(added),
+      ...(failures.length > 0 && { failedReads: Object.fromEntries(failures) }),
+    };
   };
 }
 

@@ -3,6 +3,7 @@ import { suspendedBudgets, type SuspendedBudget } from '../../kubernetes/drain/s
 import { pausedGitOps, type PausedGitOps } from '../../kubernetes/pause-gitops.ts';
 import type { Observation } from '../facts/observation.ts';
 import { isFullObservation, type ObservationPass } from './passes.ts';
+import { withFailedRead } from '../facts/failed-reads.ts';
 
 type Leftovers = Pick<Observation, 'suspendedBudgets' | 'pausedGitOps'>;
 
@@ -21,18 +22,21 @@ export function suspendedBudgetsPass(): ObservationPass {
     const shouldRead = isReadDue || Object.keys(lastLeftovers).length > 0;
     if (seen.kubernetes.kind === 'unread' || session === undefined || !shouldRead) return seen;
 
-    const found = await Promise.all([
-      suspendedBudgets(session.objects, { signal }),
-      pausedGitOps(session.objects, { signal }),
-    ]).catch(() => undefined);
-    signal.throwIfAborted();
-
-    if (found !== undefined) {
-      lastLeftovers = leftoversOf(...found);
+    try {
+      lastLeftovers = leftoversOf(
+        ...(await Promise.all([
+          suspendedBudgets(session.objects, { signal }),
+          pausedGitOps(session.objects, { signal }),
+        ])),
+      );
       isReadDue = false;
-    }
 
-    return { ...seen, ...lastLeftovers };
+      return { ...seen, ...lastLeftovers };
+    } catch (reason) {
+      signal.throwIfAborted();
+
+      return withFailedRead({ ...seen, ...lastLeftovers }, 'leftovers', reason);
+    }
   };
 }
 

@@ -14,6 +14,7 @@ import type { Cluster } from '../../spec/model.ts';
 import { hasVolumeBackup } from '../../spec/volume-backup.ts';
 import { valueOf, type Observation } from '../facts/observation.ts';
 import { isFullObservation, type ObservationPass } from './passes.ts';
+import { TolerantReads } from '../facts/failed-reads.ts';
 
 /** Reads only in a full observation of a cluster that has the feature, or had it until this edit. */
 export function volumeBackupPass(cluster: Cluster, hasPassword: (() => boolean) | undefined): ObservationPass {
@@ -24,14 +25,14 @@ export function volumeBackupPass(cluster: Cluster, hasPassword: (() => boolean) 
     if (!isFullObservation(request) || !(hasVolumeBackup(cluster) || isInstalled === true)) return seen;
 
     const server = seen.kubernetes.kind === 'read' ? observer.kubernetes.session()?.objects : undefined;
-    const stoppedWork = server && (await readStoppedWork(server, { signal }).catch(() => void signal.throwIfAborted()));
-    const repository =
-      server && (await readNewRepository(cluster, server, signal).catch(() => void signal.throwIfAborted()));
+    const reads = new TolerantReads(signal);
+    const stoppedWork = server && (await reads.read('stoppedWork', readStoppedWork(server, { signal })));
+    const repository = server && (await reads.read('volumeJobs', readNewRepository(cluster, server, signal)));
 
     return {
-      ...seen,
-      ...(repository !== undefined && { newVolumeRepository: repository }),
-      ...(stoppedWork !== undefined && { stoppedWork }),
+      ...reads.addTo(seen),
+      newVolumeRepository: repository,
+      stoppedWork,
       ...(hasPassword?.() === false && { lacksVolumePassword: true }),
     };
   };

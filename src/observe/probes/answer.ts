@@ -2,8 +2,8 @@
 
 export type ProbeAnswer =
   | { readonly kind: 'holds'; readonly text: string }
-  /** The condition is not met, or could not be checked. `isLasting`: only other hardware would meet it. */
-  | { readonly kind: 'fails'; readonly text: string; readonly isLasting?: true }
+  /** The condition is not met, or could not be checked. `isLasting`: only other hardware would meet it. `isUnread`: a request to Kubernetes failed. */
+  | { readonly kind: 'fails'; readonly text: string; readonly isLasting?: true; readonly isUnread?: true }
   /** The condition is not met yet, because something that others install is still missing. Not a failure. */
   | { readonly kind: 'waits'; readonly text: string }
   /** No API exposes the condition, so a person must check it. */
@@ -15,6 +15,10 @@ export function holds(text: string): ProbeAnswer {
 
 export function fails(text: string): ProbeAnswer {
   return { kind: 'fails', text };
+}
+
+export function unreadInKubernetes(text: string): ProbeAnswer {
+  return { kind: 'fails', text, isUnread: true };
 }
 
 export function waits(text: string): ProbeAnswer {

@@ -6,7 +6,7 @@ import { isInside } from '../../spec/ip.ts';
 import { parseDuration } from '../../talos/values/sizes.ts';
 import { volumeStatusKind } from '../../talos-api/resources/volumes.ts';
 import { readOne } from '../../talos-api/resources/kind.ts';
-import { fails, holds, unseen, waits, type ProbeAnswer } from './answer.ts';
+import { fails, holds, unseen, waits, unreadInKubernetes, type ProbeAnswer } from './answer.ts';
 import type { NodeReader } from './node-reader.ts';
 import { askGate } from './gate.ts';
 import { judgeProvisionerPath } from './provisioner-path.ts';
@@ -221,8 +221,14 @@ async function askResource(probe: ProbeOfKind<'resource' | 'volume'>, reader: No
 async function askProvisioner(probe: ProbeOfKind<'provisioner-path'>, node: ProbeTarget): Promise<ProbeAnswer> {
   const object = await node.kubernetesNode();
   if (typeof object === 'string') return fails(`${describeProbe(probe)}: could not be checked: ${object}`);
+
   const { namespace, configMap: name, volume } = probe;
-  const [config, mounts] = await Promise.all([node.configMap({ namespace, name }), node.reader.mounts()]);
+  const [config, mounts] = await Promise.all([
+    node.configMap({ namespace, name }).catch(messageOf),
+    node.reader.mounts(),
+  ]);
+  if (typeof config === 'string') return unreadInKubernetes(`${describeProbe(probe)}: could not be checked: ${config}`);
+
   const mountedAt = mounts.find((mount) => mount.volume === volume)?.target;
   return judgeProvisionerPath(probe, { nodeName: object.name, config, mountedAt });
 }

@@ -5,7 +5,7 @@ import { backupPeriodMs } from '../../app/watch/scheduled-backups.ts';
 import type { ClusterState, PollResult } from '../../app/watch/state.ts';
 import { valueOf, type NodeObservation } from '../../observe/facts/observation.ts';
 import { diagnosedChecks } from '../../health/check-subjects.ts';
-import { isHealthy } from '../../health/health.ts';
+import { isHealthy } from '../../health/overall.ts';
 import { goodBackups } from '../../backup/names.ts';
 
 /** A metric value with its labels. An undefined value omits the series instead of reporting zero. */
@@ -79,8 +79,10 @@ export const CLUSTER_METRICS: Readonly<Record<string, ClusterMetric>> = {
     ['check'],
     ({ conditions, causes }) => {
       const faulty = diagnosedChecks(causes, conditions);
-      return conditions.map(({ name, state }) => [
-        ['running', 'skipped'].includes(state) ? undefined : state !== 'failed' && !faulty.has(name),
+      return conditions.map(({ name, state, isUnread }) => [
+        isUnread === true || ['running', 'skipped'].includes(state)
+          ? undefined
+          : state !== 'failed' && !faulty.has(name),
         { check: name },
       ]);
     },

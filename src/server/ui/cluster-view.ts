@@ -37,8 +37,8 @@ import { isNewer } from '../../health/newer-versions.ts';
 import { worstOpenItem } from '../../health/open-item.ts';
 import { hasVolumeBackup } from '../../spec/volume-backup.ts';
 
-function healthViewInput({ spec, observation, conditions, causes, run }: PollResult): HealthViewInput {
-  return { cluster: spec, observation, conditions, causes, run };
+function healthViewInput({ spec, observation, conditions, causes, results, run }: PollResult): HealthViewInput {
+  return { cluster: spec, observation, conditions, causes, results, run };
 }
 
 const observedNodes = memoizeByObject((result: PollResult): readonly NodeSummary[] => {
@@ -216,7 +216,7 @@ function headlineCause(state: ClusterState): string | undefined {
   const notes = notesOf(state);
   const open = state.poll && worstOpenItem(state.poll);
 
-  return (notes.find(({ tone, text }) => tone === 'bad' || text === open?.summary) ?? notes[0])?.text;
+  return (notes.find(({ tone, text }) => tone === 'bad' || text === open?.summary) ?? notes[0])?.text ?? open?.summary;
 }
 
 /** Overrides the health badge after an error, so that a stale observation does not look current. */

@@ -30,7 +30,7 @@ export function usageView(result: PollResult, loads: ReadonlyMap<string, NodeLoa
 
 export function nodeUsage({ evidence, observation }: PollResult, name: string, load: NodeLoad | undefined): NodeUsage {
   const { memory, etcd, config, facts } = evidence.nodes.find((node) => node.name === name) ?? {};
-  const cpu = evidence.kubernetes?.nodes.find((node) => node.name === facts?.kubernetesNode?.name)?.allocatable['cpu'];
+  const cpu = evidence.kubernetes?.nodes?.find((node) => node.name === facts?.kubernetesNode?.name)?.allocatable['cpu'];
 
   return {
     name,

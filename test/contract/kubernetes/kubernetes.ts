@@ -97,6 +97,7 @@ export function describeKubernetes(name: string, kubernetes: KubernetesUnderTest
           [
             '/apis/apps/v1/namespaces/kube-system/daemonsets',
             ok({
+              kind: 'DaemonSetList',
               items: [{ metadata: { name: 'kube-proxy' }, status: { desiredNumberScheduled: 3, numberReady: 2 } }],
             }),
           ],
@@ -107,9 +108,7 @@ export function describeKubernetes(name: string, kubernetes: KubernetesUnderTest
       expect(await session.pods(query)).toMatchObject([
         { name: 'p', nodeName: 'cp-1', hostIp: '10.0.4.101', phase: 'Running', labels: { 'k8s-app': 'a' } },
       ]);
-      expect(await session.deployments(query)).toEqual([
-        { name: 'coredns', labels: {}, annotations: {}, desired: 2, ready: 0 },
-      ]);
+      expect(await session.deployments(query)).toEqual([{ name: 'coredns', labels: {}, desired: 2, ready: 0 }]);
       expect(await session.daemonSets({ namespace: 'kube-system' })).toMatchObject([
         { name: 'kube-proxy', desired: 3, ready: 2 },
       ]);
@@ -158,7 +157,12 @@ export function describeKubernetes(name: string, kubernetes: KubernetesUnderTest
 
     test('events of nodes and of one reason, by recorders of the old kind and of the new', async () => {
       const fields = encodeURIComponent('involvedObject.kind=Node,reason=EvictionThresholdMet');
-      const common = { involvedObject: { kind: 'Node', name: 'w-1' }, reason: 'EvictionThresholdMet', message: 'm' };
+      const common = {
+        metadata: { name: 'w-1.1' },
+        involvedObject: { kind: 'Node', name: 'w-1' },
+        reason: 'EvictionThresholdMet',
+        message: 'm',
+      };
       const old = { ...common, source: { host: 'w-1' }, count: 3, lastTimestamp: '2026-01-01T00:00:10Z' };
       const series = { count: 4, lastObservedTime: '2026-01-01T00:00:20.000000Z' };
       const session = await kubernetes.session(
@@ -200,7 +204,12 @@ export function describeKubernetes(name: string, kubernetes: KubernetesUnderTest
       const session = await kubernetes.session(
         new Map([[path, ok({ items: [{ metadata: { name: 'w-1' }, status: { conditions, diskStatus } }] })]]),
       );
-      const without = await kubernetes.session(new Map([[path, { status: 404, body: '404 page not found' }]]));
+      const without = await kubernetes.session(
+        new Map([
+          [path, { status: 404, body: '404 page not found' }],
+          ['/apis', ok({ groups: [] })],
+        ]),
+      );
 
       expect(await session.longhornNodes()).toEqual([
         { name: 'w-1', conditions, disks: [{ path: '/var/mnt/longhorn', conditions }] },
@@ -315,7 +324,12 @@ export function describeKubernetes(name: string, kubernetes: KubernetesUnderTest
       [503, 'unreachable'],
     ])("status %d is %s, with the server's own words", async (status, code) => {
       const body = JSON.stringify({ kind: 'Status', message: 'etcdserver: no leader' });
-      const session = await kubernetes.session(new Map([['/api/v1/nodes', { status, body }]]));
+      const session = await kubernetes.session(
+        new Map([
+          ['/api/v1/nodes', { status, body }],
+          ['/apis', { status, body }],
+        ]),
+      );
 
       await expect(session.nodes()).rejects.toMatchObject({
         code,

@@ -2,7 +2,6 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { wallClock } from '../../../src/base/system.ts';
 import { diagnose } from '../../../src/health/diagnose.ts';
-import { createLists } from '../../../src/health/gather/lists.ts';
 import { readObjects } from '../../../src/health/gather/objects.ts';
 import { readSystemWorkloads } from '../../../src/health/gather/system-workloads.ts';
 import { clientPod, openPolicy, ownerJob, serverPod, serverService } from '../../../src/health/pod-probe/manifests.ts';
@@ -13,6 +12,7 @@ import { DEAD_API_SERVICE, DEAD_WEBHOOK } from '../../support/broken-objects.ts'
 import { evidenceWith, kube } from '../../support/doctor-evidence.ts';
 import { poll } from '../../support/poll.ts';
 import { registerNode } from './node.ts';
+import { sourceOf } from '../../support/kubernetes-source.ts';
 
 const { signal } = new AbortController();
 const PATIENCE = { interval: 500, timeout: 90_000 };
@@ -84,15 +84,11 @@ export function describeDoctor(session: KubernetesSession): void {
 }
 
 async function evidenceOf(session: KubernetesSession, rule: string): Promise<string> {
-  const source = {
-    // There are no kubelets.
-    session: { ...session, kubeletHealthy: async () => {}, dialKubelet: async () => {} },
-    signal,
-    now: wallClock.now(),
-    list: createLists(session.objects, {}),
-    podLog: async () => [],
-    onUnread: (what: string, reason: unknown) => expect.fail(`${what}: ${String(reason)}`),
-  };
+  // There are no kubelets.
+  const source = sourceOf(
+    { ...session, kubeletHealthy: async () => {}, dialKubelet: async () => {} },
+    { now: wallClock.now() },
+  );
   const evidence = evidenceWith(kube(await readSystemWorkloads(source)), kube(await readObjects(source)));
 
   return diagnose(

@@ -13,12 +13,12 @@ export const etcdNearlyFull: Rule = {
   component: 'upkeep',
   severity: 'warning',
   reads: ['node-state'],
+  needsEtcdSize: true,
   fails: 'status',
   title: 'etcd is near its quota',
   why: 'Once etcd reaches its quota, the cluster rejects writes.',
   settings: [],
   remedy: ['Run ', cure('ichor etcd defrag'), '.'],
-  whyUnknown: (_, node) => node?.isControlPlane === true && node.etcd === undefined && 'its etcd does not answer',
   find: onNodes((node, evidence) => {
     const size = node.etcd?.sizeBytes ?? 0;
     const quota = node.config?.etcdQuotaBytes ?? Infinity;

@@ -1,12 +1,13 @@
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { inPods } from '../../search.ts';
 import { thenApply } from '../../remedy.ts';
 
-export const iscsiMissing: Rule = {
+export const iscsiMissing = defineRule({
   id: 'iscsi-missing',
   component: 'workloads',
   follows: ['extensions'],
   reads: ['pods'],
+  needs: ['pods'],
   title: 'A storage driver needs iSCSI tools that the node lacks',
   why: 'On Talos, the iSCSI tools require the extensions iscsi-tools and util-linux-tools.',
   settings: [],
@@ -17,4 +18,4 @@ export const iscsiMissing: Rule = {
   ],
   texts: { other: ['make sure you have iscsiadm'], assumed: ['iscsiadm: No such file', 'iscsiadm: not found'] },
   find: inPods,
-};
+});

@@ -1,13 +1,14 @@
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { failedPulls, onAnyNode, podsWithFailedPull } from '../../search.ts';
 import { thenApply } from '../../remedy.ts';
 import { MIRRORS, IMAGES, WORKLOAD_OBJECTS } from '../settings.ts';
 import { THE_FILE } from '../../file-terms.ts';
 
-export const imageNotFound: Rule = {
+export const imageNotFound = defineRule({
   id: 'image-not-found',
   component: 'images',
   reads: ['symptoms'],
+  uses: ['pods'],
   title: 'The registry does not have the image',
   why: 'Its name or tag is wrong, or a mirror lacks it. A mirror whose URL has a path needs `overridePath`, and then `/v2` in that path.',
   settings: [...MIRRORS, ...IMAGES],
@@ -39,4 +40,4 @@ export const imageNotFound: Rule = {
     const remedy = `Correct the image of ${named} in the pod's manifest or chart; with GitOps, in Git. If its name and tag are right, a mirror may lack it.`;
     return { ...pulls, settings: [], remedy };
   }),
-};
+});

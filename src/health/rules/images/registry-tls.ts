@@ -1,12 +1,13 @@
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { inPulls } from '../../search.ts';
 import { MIRRORS } from '../settings.ts';
 
-export const registryTls: Rule = {
+export const registryTls = defineRule({
   id: 'registry-tls',
   component: 'images',
   follows: ['time'],
   reads: ['symptoms'],
+  uses: ['pods'],
   title: 'The node does not trust the registry, or uses HTTPS for an HTTP registry',
   why: "The mirror's scheme is wrong, or its CA is not in the config.",
   settings: [...MIRRORS, 'machine.registries.config', 'RegistryTLSConfig', 'TrustedRootsConfig'],
@@ -20,4 +21,4 @@ export const registryTls: Rule = {
     ],
   },
   find: inPulls,
-};
+});

@@ -1,14 +1,15 @@
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { onAnyNode, failedPulls, possibleCausesOfDial } from '../../search.ts';
 import { thenApply } from '../../remedy.ts';
 import { ifQuoted, MIRRORS, HOST_ENTRIES, IMAGES, WORKLOAD_OBJECTS } from '../settings.ts';
 import { THE_FILE } from '../../file-terms.ts';
 
-export const registryUnreachable: Rule = {
+export const registryUnreachable = defineRule({
   id: 'registry-unreachable',
   component: 'images',
   follows: ['link', 'gateway', 'dns'],
   reads: ['symptoms'],
+  uses: ['pods'],
   title: 'The registry or its mirror does not answer',
   why: 'The registry is down, a firewall blocks this node, or the configured address or port is wrong. With `skipFallback` the node does not try the original registry.',
   settings: [...MIRRORS, ...ifQuoted(...HOST_ENTRIES), ...IMAGES],
@@ -35,4 +36,4 @@ export const registryUnreachable: Rule = {
       }
     );
   }),
-};
+});

@@ -1,15 +1,16 @@
 import { comparableVersion } from '../../../catalog/builds.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 import { cure } from '../../remedy.ts';
 import { olderBootOf } from './booted-older-talos.ts';
 import { aheadOfFile, isNewer } from '../../newer-versions.ts';
 
-export const talosVersionDiffers: Rule = {
+export const talosVersionDiffers = defineRule({
   id: 'talos-version-differs',
   component: 'install',
   severity: 'warning',
   reads: ['observation'],
+  uses: ['versionOwners'],
   normalDuring: ['run'],
   title: 'The Talos version differs from the cluster file',
   why: 'A config never changes the version: only an upgrade does. If a node is older after its upgrade, it rolled back because its first boot failed, or it booted from the network or a USB drive.',
@@ -29,4 +30,4 @@ export const talosVersionDiffers: Rule = {
     const evidence = [`it runs ${talos}, but the cluster file specifies ${wanted.talos}`];
     return isNewer(talos, comparableVersion(wanted.talos)) ? aheadOfFile(all, 'Talos', talos, evidence) : { evidence };
   }),
-};
+});

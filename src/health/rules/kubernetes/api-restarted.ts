@@ -1,30 +1,30 @@
 import { nodeNames } from '../../../base/node-names.ts';
 import { RECOVERY_MS, sinceApiRestart } from '../../api-restart.ts';
 import { formatSeconds } from '../../object-facts.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { namesOf, onCluster } from '../../search.ts';
 
-export const apiRestarted: Rule = {
+export const apiRestarted = defineRule({
   id: 'api-restarted',
   component: 'api',
   reads: ['observation', 'node-state'],
+  uses: ['leaderless'],
   severity: 'warning',
   title: 'The API server has just restarted',
   why: 'The kubelets reconnect, and the scheduler and the controller manager start again and elect a leader. Until then, nothing new is scheduled, and `kubectl exec` may fail.',
   remedy: `Wait. That ends by itself within ${RECOVERY_MS / 60_000} minutes of the restart.`,
-  find: onCluster(({ nodes, at, kubernetes }) => {
+  find: onCluster(({ nodes, at, leaderless }) => {
     const restarted = nodes.filter((node) => sinceApiRestart(node, at) !== undefined);
-    const leaderless = (kubernetes?.leaderless ?? []).map((name) => `${name} has no leader yet`);
+    const waiting = leaderless.map((name) => `${name} has no leader yet`);
 
     return (
       restarted.length > 0 && {
-        summary: () =>
-          [`The API server has just restarted on ${nodeNames(namesOf(restarted))}`, ...leaderless].join('; '),
+        summary: () => [`The API server has just restarted on ${nodeNames(namesOf(restarted))}`, ...waiting].join('; '),
         evidence: [
           ...restarted.map((node) => `it started on ${node.name} ${formatSeconds(sinceApiRestart(node, at) ?? 0)} ago`),
-          ...leaderless,
+          ...waiting,
         ],
       }
     );
   }),
-};
+});

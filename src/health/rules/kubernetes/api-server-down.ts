@@ -54,11 +54,11 @@ export const apiServerDown: Rule = {
     ),
     onCluster(
       (evidence) =>
-        evidence.kubernetes === undefined &&
+        !evidence.isApiUp &&
         !evidence.nodes.some(({ facts }) => hasStuckKubelet(facts.notInEffect)) &&
         evidence.whyNoKubernetes !== undefined && {
           message: 'The Kubernetes API does not answer',
-          mayPass: evidence.unread.some(quotesTimeout),
+          mayPass: quotesTimeout(evidence.whyNoKubernetes),
           involves: namesOf(controlPlaneEvidence(evidence)),
           remedy: [
             'Wait two minutes after a start. ',
@@ -70,8 +70,8 @@ export const apiServerDown: Rule = {
         },
     ),
     onNodes(
-      (node, { kubernetes }) =>
-        kubernetes !== undefined &&
+      (node, { isApiUp }) =>
+        isApiUp &&
         node.facts.apiServer?.isReady === false && {
           evidence: [node.facts.apiServer.why],
           mayPass: true,

@@ -19,7 +19,7 @@ export const checkFails: Rule = {
   remedy: [inspect('ichor status --evidence'), ' shows what the check saw.'],
   find: ({ conditions, nodes }) =>
     conditions
-      .filter(({ state }) => state === 'failed')
+      .filter(({ state, isUnread }) => state === 'failed' && isUnread !== true)
       .map(({ name, title, stage, message, evidence, hint, isLasting }) => ({
         subject: name,
         follows: possibleCauses(name, stage),

@@ -1,10 +1,11 @@
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { inPods } from '../../search.ts';
 
-export const ciliumCapabilities: Rule = {
+export const ciliumCapabilities = defineRule({
   id: 'cilium-capabilities',
   component: 'cni',
   reads: ['pods'],
+  needs: ['pods'],
   title: 'Cilium requests capabilities that Talos does not grant',
   why: 'Talos refuses the capability SYS_MODULE, and mounts the cgroup file system itself.',
   objects: { kinds: ['DaemonSet'], of: 'cni' },
@@ -14,4 +15,4 @@ export const ciliumCapabilities: Rule = {
     other: ['unable to apply caps: operation not permitted', "can't apply capabilities: operation not permitted"],
   },
   find: inPods,
-};
+});

@@ -1,10 +1,10 @@
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { combineFinders, onPodsWith, CNI_AGENT } from '../../search.ts';
 import { whyTroubled } from '../../object-facts.ts';
 import { conditional, inspect, type Remedy } from '../../remedy.ts';
 import { POD_OBJECTS } from '../settings.ts';
 
-export const cniFails: Rule = {
+export const cniFails = defineRule({
   id: 'cni-fails',
   component: 'cni',
   follows: [
@@ -21,6 +21,7 @@ export const cniFails: Rule = {
     'cni',
   ],
   reads: ['pods'],
+  needs: ['pods'],
   normalDuring: ['boot'],
   title: 'The pod network does not work on the node',
   why: "The CNI's agent there is not ready, or its plugin fails, so new pods get no network. Existing pods may keep working.",
@@ -31,7 +32,7 @@ export const cniFails: Rule = {
     onPodsWith(remedyFor, (pod) => (CNI_AGENT.test(pod.name) ? [whyTroubled(pod)] : [])),
     onPodsWith(remedyFor, ({ messages }, matches) => messages.filter(matches)),
   ),
-};
+});
 
 function remedyFor(namespace: string, pod: string): Remedy {
   if (!CNI_AGENT.test(pod) && pod !== 'POD')

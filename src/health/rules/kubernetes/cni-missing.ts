@@ -1,23 +1,22 @@
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { onNodes, CNI_AGENT } from '../../search.ts';
 import { conditional } from '../../remedy.ts';
 
-export const cniMissing: Rule = {
+export const cniMissing = defineRule({
   id: 'cni-missing',
   component: 'cni',
   follows: ['images', 'api', 'manifests', 'endpoint'],
   reads: ['system-workloads'],
+  needs: ['workloads'],
   title: 'No pod network is installed',
   why: 'A Node is not Ready until a CNI has written its configuration. With `cni: none`, Talos does not install a CNI.',
   objects: { kinds: ['DaemonSet'], of: 'cni' },
   remedy: [conditional('ichor apply'), ' installs the CNI that `network.cni` names. With `none`, install your own.'],
   texts: { containerd: ['cni plugin not initialized'] },
   find: onNodes(
-    ({ facts, config, isControlPlane }, { kubernetes }) =>
+    ({ facts, config, isControlPlane }, { workloads }) =>
       facts.kubernetesNode?.waitsForCni === true &&
-      kubernetes !== undefined &&
-      kubernetes.areDaemonSetsUnread !== true &&
-      !kubernetes.workloads.some(({ name }) => CNI_AGENT.test(name)) && {
+      !workloads.some(({ name }) => CNI_AGENT.test(name)) && {
         evidence: [
           'the kubelet reports: cni plugin not initialized',
           // A worker's config does not name the CNI.
@@ -25,4 +24,4 @@ export const cniMissing: Rule = {
         ],
       },
   ),
-};
+});

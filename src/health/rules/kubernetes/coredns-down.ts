@@ -1,10 +1,10 @@
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { namesOf, onCluster, OWN_FAULT } from '../../search.ts';
 import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import { whyTroubled, COREDNS, isDecidedRefusal, isServedByCoreDns } from '../../object-facts.ts';
 import { conditional, cure, inspect } from '../../remedy.ts';
 
-export const corednsDown: Rule = {
+export const corednsDown = defineRule({
   id: 'coredns-down',
   component: 'workloads',
   follows: [
@@ -21,6 +21,8 @@ export const corednsDown: Rule = {
     'admission',
   ],
   reads: ['system-workloads'],
+  needs: ['workloads', 'ownDns'],
+  uses: ['pods', 'unreadyWorkloads'],
   normalDuring: ['boot', 'run'],
   title: 'No CoreDNS pod is ready',
   why: 'Pods cannot resolve any name, not even those of services.',
@@ -32,13 +34,13 @@ export const corednsDown: Rule = {
     '.',
   ],
   find: onCluster((evidence) => {
-    const { kubernetes, nodes } = evidence;
-    const dns = kubernetes?.workloads.find(({ name }) => name === 'coredns');
+    const { workloads, unreadyWorkloads, nodes } = evidence;
+    const dns = workloads.find(({ name }) => name === 'coredns');
     if (dns?.ready !== 0 || !isServedByCoreDns(evidence)) return false;
 
-    const pods = (kubernetes?.pods ?? []).filter(({ name }) => name.startsWith('kube-system/coredns-'));
+    const pods = evidence.pods.filter(({ name }) => name.startsWith('kube-system/coredns-'));
     const reasons = pods.map((pod) => `pod ${pod.name}: ${condenseMessage(whyTroubled(pod))}`);
-    const refusal = kubernetes?.unreadyWorkloads?.find(({ name }) => name === COREDNS)?.why;
+    const refusal = unreadyWorkloads.find(({ name }) => name === COREDNS)?.why;
     const found = {
       involves: namesOf(nodes),
       workloads: [COREDNS],
@@ -64,4 +66,4 @@ export const corednsDown: Rule = {
       ? { ...found, follows: ['admission'], normalDuring: [] }
       : found;
   }),
-};
+});

@@ -1,20 +1,21 @@
 import { cure } from '../../remedy.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { nodeObjectOf, onCluster } from '../../search.ts';
 
 /** It follows nothing, because its cure does not need the node back, and the fix of a consequence is not shown. */
-export const dnsOnDeadNode: Rule = {
+export const dnsOnDeadNode = defineRule({
   id: 'dns-on-dead-node',
   component: 'lookups',
   produces: [],
   reads: ['observation', 'system-workloads'],
+  needs: ['dnsPlacement'],
   title: 'All DNS pods are on a node that is down',
   why: 'Pods resolve no names until Kubernetes replaces the DNS pods, which it does after about five minutes.',
   remedy: 'Delete the pods. Their replacements start on other nodes at once.',
-  find: onCluster(({ kubernetes, nodes }) => {
-    if (kubernetes?.dnsPlacement === undefined) return false;
+  find: onCluster(({ dnsPlacement, nodes }) => {
+    if (dnsPlacement === undefined) return false;
 
-    const { namespace, pods, freeNodes } = kubernetes.dnsPlacement;
+    const { namespace, pods, freeNodes } = dnsPlacement;
     const down: readonly string[] = nodes.filter(({ reached }) => reached.kind === 'unreachable').map(nodeObjectOf);
     if (freeNodes.length === 0 || pods.some(({ node = '', isReady }) => isReady || !down.includes(node))) return false;
 
@@ -26,4 +27,4 @@ export const dnsOnDeadNode: Rule = {
       remedy: ['To move them now, run ', command, '.'],
     };
   }),
-};
+});

@@ -1,18 +1,18 @@
 import { podToMove } from '../../dns-placement.ts';
 import { cure } from '../../remedy.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
 
-export const dnsOnOneNode: Rule = {
+export const dnsOnOneNode = defineRule({
   id: 'dns-on-one-node',
   component: 'upkeep',
   reads: ['system-workloads'],
+  needs: ['dnsPlacement'],
   severity: 'warning',
   title: 'All DNS pods run on one node',
   why: 'If that node fails, pods resolve no names for about five minutes. Kubernetes does not move running pods to a node that comes later.',
   remedy: 'Delete one of the pods. Its replacement starts on another node.',
-  find: onCluster(({ kubernetes, run }) => {
-    const placement = kubernetes?.dnsPlacement;
+  find: onCluster(({ dnsPlacement: placement, run }) => {
     const pod = placement && podToMove(placement);
 
     // The drains of a run are still moving pods.
@@ -28,4 +28,4 @@ export const dnsOnOneNode: Rule = {
       ],
     };
   }),
-};
+});

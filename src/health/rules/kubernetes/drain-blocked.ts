@@ -1,12 +1,15 @@
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
 import { inspect } from '../../remedy.ts';
+import { namespacedName } from '../../../kubernetes/kinds/fields.ts';
+import { DISRUPTION_BUDGETS } from '../../../kubernetes/kinds/workloads.ts';
 
-export const drainBlocked: Rule = {
+export const drainBlocked = defineRule({
   id: 'drain-blocked',
   component: 'node',
   severity: 'warning',
   reads: ['pods'],
+  needs: [DISRUPTION_BUDGETS],
   title: 'A PodDisruptionBudget allows no eviction while a node is cordoned',
   why: 'A drain waits until another replica is ready. With a single replica it waits forever.',
   remedy: [
@@ -16,9 +19,11 @@ export const drainBlocked: Rule = {
   ],
   texts: { apiserver: ["Cannot evict pod as it would violate the pod's disruption budget"] },
   find: onCluster(
-    ({ nodes, kubernetes }) =>
+    ({ nodes, podDisruptionBudgets }) =>
       nodes.some(({ facts }) => facts.kubernetesNode?.schedulable === false) && {
-        evidence: (kubernetes?.tightBudgets ?? []).map((name) => `${name} allows 0 disruptions`),
+        evidence: podDisruptionBudgets
+          .filter(({ status }) => status.expectedPods > 0 && status.disruptionsAllowed === 0)
+          .map((budget) => `${namespacedName(budget)} allows 0 disruptions`),
       },
   ),
-};
+});

@@ -1,19 +1,19 @@
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { namesOf, onCluster } from '../../search.ts';
 import { cure } from '../../remedy.ts';
 
-export const kubeletsDiffer: Rule = {
+export const kubeletsDiffer = defineRule({
   id: 'kubelets-differ',
   component: 'node',
   severity: 'warning',
   reads: ['system-workloads'],
+  needs: ['nodeObjects'],
   normalDuring: ['run'],
   title: 'The kubelets run different versions',
   why: 'An upgrade of Kubernetes is under way, or was interrupted.',
   remedy: ['Run ', cure('ichor apply'), ': it resumes where the upgrade stopped.'],
   texts: { talosctl: ['config version mismatch'] },
-  find: onCluster(({ kubernetes, kubernetesUpgrade }) => {
-    const nodes = kubernetes?.nodes ?? [];
+  find: onCluster(({ nodeObjects: nodes, kubernetesUpgrade }) => {
     const versions = [...new Set(nodes.map(({ kubeletVersion }) => kubeletVersion))].filter(Boolean);
 
     return (
@@ -26,4 +26,4 @@ export const kubeletsDiffer: Rule = {
       }
     );
   }),
-};
+});

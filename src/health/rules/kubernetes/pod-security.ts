@@ -1,22 +1,24 @@
 import { condenseMessage } from '../../../observe/symptoms/problem.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { conditional, type Remedy } from '../../remedy.ts';
 import { confinedTo } from '../../search.ts';
 import { ifQuoted } from '../settings.ts';
-import type { KubernetesEvidence } from '../../evidence.ts';
+import type { With } from '../../needs.ts';
 
-export const podSecurity: Rule = {
+export const podSecurity = defineRule({
   id: 'pod-security',
   component: 'workloads',
   reads: ['pods'],
+  needs: ['events', 'unreadyWorkloads'],
+  uses: ['refusals'],
   title: 'Pod Security rejects pods',
   why: 'Outside kube-system, Talos enforces the baseline level, which forbids host paths and privileged pods.',
   settings: ifQuoted('cluster.apiServer.admissionControl', 'KubeAdmissionControlConfig'),
   remedy: remedyFor('NAME'),
   texts: { apiserver: ['violates PodSecurity'] },
-  find: ({ kubernetes }, matches) =>
-    (kubernetes?.events ?? [])
-      .filter(({ object, message }) => matches(message) && !hasRecovered(object, kubernetes))
+  find: (evidence, matches) =>
+    evidence.events
+      .filter(({ object, message }) => matches(message) && !hasRecovered(object, evidence))
       .map(({ object, message, provisionerNamespace = 'NAME' }) => ({
         evidence: [`${object}: ${condenseMessage(message.replace(/.*(?=violates)/, ''))}`],
         ...confinedTo([object.replace(/^\S+ /, '')]),
@@ -25,17 +27,19 @@ export const podSecurity: Rule = {
           object.startsWith('PersistentVolumeClaim ') ? provisionerNamespace : (object.split(/[ /]/)[1] ?? 'NAME'),
         ),
       })),
-};
+});
 
 /** An event outlives its cause. Nothing tells whether a Job has got its pod since, so its event always counts. */
-function hasRecovered(object: string, kubernetes: KubernetesEvidence | undefined): boolean {
+function hasRecovered(
+  object: string,
+  { unreadyWorkloads, refusals, sources }: With<'unreadyWorkloads' | 'refusals'>,
+): boolean {
   const [, name] = /^(?:ReplicaSet|DaemonSet|StatefulSet) (.*)/.exec(object) ?? [];
-  if (name === undefined || kubernetes?.unreadyWorkloads === undefined || kubernetes.refusals === undefined)
-    return false;
+  if (name === undefined || !sources.includes('objects')) return false;
 
   const lacking = [
-    ...kubernetes.unreadyWorkloads.map((one) => one.name),
-    ...kubernetes.refusals.map((one) => one.object.replace(/^\S+ /, '')),
+    ...unreadyWorkloads.map((one) => one.name),
+    ...refusals.map((one) => one.object.replace(/^\S+ /, '')),
   ];
 
   return !lacking.some((owner) => name.startsWith(owner));

@@ -1,18 +1,20 @@
-import type { Rule, Detection } from '../../rule.ts';
+import { defineRule, type Detection } from '../../rule.ts';
 import { namesOf, onPods, OWN_FAULT } from '../../search.ts';
-import type { Evidence, TroubledPod } from '../../evidence.ts';
+import type { TroubledPod } from '../../evidence.ts';
 import { conditional, inspect, thenApply } from '../../remedy.ts';
 import { taintSettings, WORKLOAD_OBJECTS } from '../settings.ts';
 import { isFaultTaint } from '../../object-facts.ts';
 import { THE_FILE } from '../../file-terms.ts';
+import type { RuleEvidence, With } from '../../needs.ts';
 
 const CONTROL_PLANE_TAINT = 'node-role.kubernetes.io/control-plane';
 
-export const podUnschedulable: Rule = {
+export const podUnschedulable = defineRule({
   id: 'pod-unschedulable',
   component: 'workloads',
   follows: ['machine', 'disk', 'kubelet', 'extensions', 'cni', 'node', 'workloads'],
   reads: ['pods'],
+  needs: ['pods', 'nodeObjects'],
   normalDuring: ['run'],
   title: 'A pod cannot be scheduled on any node',
   why: 'The scheduler says why: taints, too little CPU or memory, or a volume on another node. Control planes run no workloads by default.',
@@ -36,17 +38,13 @@ export const podUnschedulable: Rule = {
       ...(seen.remedy === undefined && { ...withCause(seen), ...withTaints(seen, evidence) }),
     }));
   },
-};
+});
 
 /** Without a cluster file, such a pod may be the only trace of a machine whose Node was deleted. */
-function withMissingNode({ selectedNode }: TroubledPod, { kubernetes }: Evidence): Partial<Detection> {
+function withMissingNode({ selectedNode }: TroubledPod, { nodeObjects }: With<'nodeObjects'>): Partial<Detection> {
   // The label has the short host name, also where the Node is registered under the full one.
   const hostOf = (name: string): string => name.replace(/\..*/, '');
-  if (
-    selectedNode === undefined ||
-    kubernetes?.nodes.some(({ name }) => hostOf(name) === hostOf(selectedNode)) !== false
-  )
-    return {};
+  if (selectedNode === undefined || nodeObjects.some(({ name }) => hostOf(name) === hostOf(selectedNode))) return {};
 
   return {
     message: `A pod selects the Node ${selectedNode}, which does not exist`,
@@ -78,7 +76,7 @@ function withCause({ evidence }: Detection): Partial<Detection> {
 }
 
 /** Adds the taints' names to the evidence, since the scheduler's message gives only a count. */
-function withTaints(seen: Detection, { nodes }: Evidence): Partial<Detection> {
+function withTaints(seen: Detection, { nodes }: RuleEvidence): Partial<Detection> {
   const tainted = nodes.flatMap(({ name, facts: { kubernetesNode } }) =>
     (kubernetesNode?.taints ?? []).flatMap((key) =>
       key === CONTROL_PLANE_TAINT ? [] : { name, node: kubernetesNode?.name ?? name, key },

@@ -1,13 +1,14 @@
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { combineFinders, inDiagnostics, onNodes } from '../../search.ts';
 import { conditional, inspect, thenApply, type Remedy } from '../../remedy.ts';
 import { kubeletArgs, kubeletConfig } from '../settings.ts';
 
-export const servingCertificatePending: Rule = {
+export const servingCertificatePending = defineRule({
   id: 'serving-certificate-pending',
   component: 'node',
   produces: ['kubelet-unreachable'],
   reads: ['symptoms', 'system-workloads'],
+  uses: ['pendingCertificates'],
   // Talos gets the status of its static pods from the kubelet, which serves nothing without that certificate.
   title: "The kubelet's serving certificate has not been approved",
   why: 'With `rotate-server-certificates` the kubelet waits for an approver. Until then `kubectl logs`, `kubectl exec` and metrics fail.',
@@ -18,8 +19,8 @@ export const servingCertificatePending: Rule = {
     talos: ['kubelet server certificate rotation is enabled, but CSR is not approved'],
   },
   find: combineFinders(
-    onNodes(({ facts }, { kubernetes }) => {
-      const request = kubernetes?.pendingCertificates.findLast(
+    onNodes(({ facts }, { pendingCertificates }) => {
+      const request = pendingCertificates.findLast(
         ({ node, signer }) => node === facts.kubernetesNode?.name && signer.endsWith('kubelet-serving'),
       );
       return request && { evidence: [`the request ${request.name} is pending`], remedy: remedyFor(request.name) };
@@ -30,7 +31,7 @@ export const servingCertificatePending: Rule = {
         remedy: ['Install kubelet-serving-cert-approver. ', inspect('kubectl get csr'), ' lists the requests.'],
       })),
   ),
-};
+});
 
 function remedyFor(request: string): Remedy {
   return [

@@ -1,4 +1,4 @@
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { onPodsWith } from '../../search.ts';
 import { whyTroubled } from '../../object-facts.ts';
 import { conditional, inspect, type Remedy } from '../../remedy.ts';
@@ -7,7 +7,7 @@ import { POD_OBJECTS } from '../settings.ts';
 /** Matches pods in `*-system` namespaces, except the control plane's static pods, which have their own rules. */
 const SYSTEM_POD = /^[\w-]+-system\/(?!kube-(apiserver|controller-manager|scheduler)-)/;
 
-export const systemPodCrashes: Rule = {
+export const systemPodCrashes = defineRule({
   id: 'system-pod-crashes',
   component: 'workloads',
   follows: [
@@ -28,6 +28,7 @@ export const systemPodCrashes: Rule = {
     'workloads',
   ],
   reads: ['pods'],
+  needs: ['pods'],
   title: 'A system pod keeps crashing',
   why: 'The end of its log usually names the reason.',
   objects: { kinds: POD_OBJECTS },
@@ -35,7 +36,7 @@ export const systemPodCrashes: Rule = {
   find: onPodsWith(remedyFor, (pod) =>
     SYSTEM_POD.test(pod.name) && /^(CrashLoopBackOff|Error)$/.test(pod.reason) ? [whyTroubled(pod)] : [],
   ),
-};
+});
 
 function remedyFor(namespace: string, pod: string): Remedy {
   return [

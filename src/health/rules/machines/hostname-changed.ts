@@ -1,24 +1,25 @@
 import { isTrue } from '../../../kubernetes/port.ts';
 import { conditional } from '../../remedy.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
 import { HOSTNAME } from '../../../talos/settings/rows/network.ts';
 import { THE_FILE } from '../../file-terms.ts';
 
-export const hostnameChanged: Rule = {
+export const hostnameChanged = defineRule({
   id: 'hostname-changed',
   component: 'kubelet',
   reads: ['observation', 'system-workloads'],
+  needs: ['nodeObjects'],
   title: 'The node runs under another hostname than the cluster file gives it',
   why: 'Its kubelet registers a second Node under that name. The first Node becomes NotReady, and its pods with it.',
   settings: [],
   remedy: [conditional('ichor apply'), ' renames the node back once you consent to that.'],
-  find: onNodes(({ name, facts }, { kubernetes }) => {
+  find: onNodes(({ name, facts }, { nodeObjects }) => {
     const change = facts.config?.differences.find(HOSTNAME.is);
     const [running, wanted] = [change?.from, change?.to].map((hostname) => hostname?.split('.')[0]);
 
     // After an edit of the file, no Node has the new name yet.
-    const left = kubernetes?.nodes.find((node) => node.name === wanted);
+    const left = nodeObjects.find((node) => node.name === wanted);
     if (running === undefined || running === wanted || left === undefined || isTrue(left.conditions, 'Ready'))
       return false;
 
@@ -37,4 +38,4 @@ export const hostnameChanged: Rule = {
       ],
     };
   }),
-};
+});

@@ -1,8 +1,8 @@
 import { binarySize } from '../../../base/byte-size.ts';
 import { MEMORY_HINT, memoryShortage } from '../../../catalog/memory.ts';
-import type { Evidence } from '../../evidence.ts';
 import type { Detection, Rule } from '../../rule.ts';
 import { onNodes } from '../../search.ts';
+import type { RuleEvidence } from '../../needs.ts';
 
 const nearlyFull = onNodes(
   ({ memory }) =>
@@ -29,7 +29,7 @@ export const memoryLow: Rule = {
 };
 
 /** Follows the health check, which leaves containers out. A small node may work, so this explains no other fault. */
-function belowMinimum({ conditions, nodes }: Evidence): readonly Detection[] {
+function belowMinimum({ conditions, nodes }: RuleEvidence): readonly Detection[] {
   const failing = conditions.find(({ name, state }) => name === 'memory-sizes' && state === 'failed')?.nodes ?? [];
 
   return nodes.flatMap(({ name, isControlPlane, memory }): readonly Detection[] => {

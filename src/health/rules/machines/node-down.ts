@@ -1,5 +1,5 @@
 import { describePort } from '../../../observe/facts/port-state.ts';
-import type { Evidence, NodeEvidence } from '../../evidence.ts';
+import type { NodeEvidence } from '../../evidence.ts';
 import { isMajorityAway, lostQuorum } from '../../lost-quorum.ts';
 import type { Rule } from '../../rule.ts';
 import { controlPlaneEvidence, onAnyNode } from '../../search.ts';
@@ -7,6 +7,7 @@ import { failedDials } from '../../messages/failed-dials.ts';
 import { asUnreachable } from '../unreachable.ts';
 import { conditional, inspect, thenApply, type Remedy } from '../../remedy.ts';
 import { THE_FILE } from '../../file-terms.ts';
+import type { RuleEvidence } from '../../needs.ts';
 
 const CHECKS = ['Check power, cable and console: ', inspect('ichor runbook NODE'), '.'];
 
@@ -63,7 +64,7 @@ export const nodeDown: Rule = {
 };
 
 /** No new machine can join without a quorum. */
-function remedyFor({ isControlPlane }: NodeEvidence, evidence: Evidence): Remedy {
+function remedyFor({ isControlPlane }: NodeEvidence, evidence: RuleEvidence): Remedy {
   const usual = evidence.accessFlags === undefined ? USUAL : WITHOUT_FILE;
   if (isControlPlane && controlPlaneEvidence(evidence).length === 1) return WITH_ONLY_ETCD;
   const isLost = lostQuorum(evidence) !== undefined;

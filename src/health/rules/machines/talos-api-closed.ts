@@ -1,10 +1,11 @@
 import { describePort } from '../../../observe/facts/port-state.ts';
 import { isTrue } from '../../../kubernetes/port.ts';
 import { WIPE_OLD_TALOS } from '../../../reference/start-over.ts';
-import type { Evidence, NodeEvidence } from '../../evidence.ts';
-import type { Rule } from '../../rule.ts';
+import type { NodeEvidence } from '../../evidence.ts';
+import { defineRule } from '../../rule.ts';
 import { namesOf, onAnyNode, controlPlaneEvidence } from '../../search.ts';
 import { asUnreachable } from '../unreachable.ts';
+import type { With } from '../../needs.ts';
 
 const WAIT = 'Wait for the machine to boot. If its USB drive or ISO is still attached, remove it and reboot.';
 const REMEDY = `${WAIT} A worker must reach port 50001 of a control plane. If that port is reachable, read the node's console.`;
@@ -16,21 +17,21 @@ const WITHOUT_CERTIFICATE =
 const START_OVER = `If its disk has a Talos that you no longer need, wipe it, which destroys that cluster. ${WIPE_OLD_TALOS}`;
 
 /** A wipe is named last, and only where no machine is known to run this cluster. In a run, the machine may just be installing. */
-function remedyFor(evidence: Evidence): string {
+function remedyFor(evidence: With<'nodeObjects'>): string {
   const isInRun = evidence.run !== undefined || evidence.pending === undefined;
   const hasCluster =
     evidence.accessFlags !== undefined ||
-    evidence.kubernetes !== undefined ||
+    evidence.isApiUp ||
     evidence.nodes.some(({ reached }) => reached.kind === 'secure');
 
   return isInRun || hasCluster ? harmlessRemedy(evidence) : `${harmlessRemedy(evidence)} ${START_OVER}`;
 }
 
 /** Nodes with this fault share one remedy, so it mentions workers if any of them is unreachable. */
-function harmlessRemedy({ nodes, kubernetes }: Evidence): string {
+function harmlessRemedy({ nodes, nodeObjects }: With<'nodeObjects'>): string {
   const silent = nodes.filter(({ reached }) => reached.kind === 'unreachable');
   const isReadyWorker = ({ name, isControlPlane }: NodeEvidence): boolean =>
-    !isControlPlane && kubernetes?.nodes.some((one) => one.name === name && isTrue(one.conditions, 'Ready')) === true;
+    !isControlPlane && nodeObjects.some((one) => one.name === name && isTrue(one.conditions, 'Ready'));
   if (silent.every(isReadyWorker)) return WITHOUT_CERTIFICATE;
 
   return silent.some(({ isControlPlane }) => !isControlPlane)
@@ -38,11 +39,12 @@ function harmlessRemedy({ nodes, kubernetes }: Evidence): string {
     : `${WAIT} If the port stays closed, check the node's power and console: another host may answer at its address.`;
 }
 
-export const talosApiClosed: Rule = {
+export const talosApiClosed = defineRule({
   id: 'talos-api-closed',
   component: 'talos-api',
   follows: ['machine', 'link', 'time', 'peers'],
   reads: ['observation'],
+  uses: ['nodeObjects'],
   title: 'The machine is up, but its Talos API is not listening',
   why: 'A worker starts its API only after a control plane has signed its certificate (port 50001), and only if its clock is correct. A machine that is still booting looks the same, and so does one that has booted the Talos ISO again and halted.',
   remedy: REMEDY,
@@ -54,4 +56,4 @@ export const talosApiClosed: Rule = {
         involves: node.isControlPlane ? [] : namesOf(controlPlaneEvidence(evidence)),
       },
   ),
-};
+});

@@ -1,9 +1,10 @@
 import { hostOfUrl } from '../../../spec/ip.ts';
-import type { Evidence, NodeEvidence } from '../../evidence.ts';
+import type { NodeEvidence } from '../../evidence.ts';
 import { membersOf } from '../../facts.ts';
 import { conditional } from '../../remedy.ts';
 import type { Rule } from '../../rule.ts';
 import { ipsOf, onNodes } from '../../search.ts';
+import type { RuleEvidence } from '../../needs.ts';
 
 export const addressChanged: Rule = {
   id: 'address-changed',
@@ -35,7 +36,7 @@ export const addressChanged: Rule = {
 };
 
 /** Who still has the file's address for a node whose config has lost it. After an edit of the file, nobody has that address yet. */
-export function staleAddressLines(node: NodeEvidence, evidence: Evidence): readonly string[] {
+export function staleAddressLines(node: NodeEvidence, evidence: RuleEvidence): readonly string[] {
   const { name, wanted, facts } = node;
   const { address } = wanted;
   const isMoved = evidence.findings.some((one) => one.rule === 'renumbered' && one.node === name);

@@ -1,6 +1,7 @@
 import { ipsOf, logOf, nodeAt, onNodes, controlPlaneEvidence } from '../../search.ts';
-import type { Evidence, NodeEvidence } from '../../evidence.ts';
+import type { NodeEvidence } from '../../evidence.ts';
 import type { Rule } from '../../rule.ts';
+import type { RuleEvidence } from '../../needs.ts';
 
 export const addressTaken: Rule = {
   id: 'address-taken',
@@ -40,7 +41,7 @@ export const addressTaken: Rule = {
  * True if another machine uses this IP. An unexpected MAC alone proves nothing: the ARP entry may be stale, and with proxy ARP a router answers
  * for every node.
  */
-function isTaken(viewer: NodeEvidence, ip: string, mac: string, evidence: Evidence): boolean {
+function isTaken(viewer: NodeEvidence, ip: string, mac: string, evidence: RuleEvidence): boolean {
   const isProxied = Object.entries(viewer.neighbours ?? {}).some(
     ([other, its]) => other !== ip && its === mac && nodeAt(evidence, other) !== undefined,
   );

@@ -1,10 +1,11 @@
 import { ipsOf, namesOf, onNodes } from '../../search.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 
-export const routeDiscards: Rule = {
+export const routeDiscards = defineRule({
   id: 'route-discards',
   component: 'link',
   reads: ['connections', 'node-state'],
+  uses: ['services'],
   title: 'A route discards cluster traffic',
   why: 'The node has a blackhole, unreachable or prohibit route for another node or for a system Service.',
   settings: ['BlackholeRouteConfig'],
@@ -16,13 +17,11 @@ export const routeDiscards: Rule = {
     const others = evidence.nodes
       .filter((node) => node.name !== name)
       .map((node) => ({ name: node.name, clusterIps: ipsOf(node) }));
-    const hit = [...others, ...(evidence.kubernetes?.services ?? [])].filter(
-      ({ clusterIps }) => discarded(clusterIps).length > 0,
-    );
+    const hit = [...others, ...evidence.services].filter(({ clusterIps }) => discarded(clusterIps).length > 0);
 
     return {
       involves: namesOf(hit),
       evidence: hit.map((one) => `the route to ${discarded(one.clusterIps).join(', ')} (${one.name}) discards packets`),
     };
   }),
-};
+});

@@ -1,9 +1,9 @@
 import type { Rule } from '../../rule.ts';
 import { vipHolders } from '../../facts.ts';
 import { isUp, namesOf, onCluster, controlPlaneEvidence } from '../../search.ts';
-import type { Evidence } from '../../evidence.ts';
 import { conditional } from '../../remedy.ts';
 import { VIP } from '../settings.ts';
+import type { RuleEvidence } from '../../needs.ts';
 
 const NOT_APPLIED = [
   'No running config has the VIP: ',
@@ -35,6 +35,6 @@ export const vipNotHeld: Rule = {
 };
 
 /** False if the VIP is not applied yet, or belongs to kube-vip, which the user may install later. */
-function isConfigured({ nodes, vip = '' }: Evidence): boolean {
+function isConfigured({ nodes, vip = '' }: RuleEvidence): boolean {
   return nodes.some(({ config }) => config?.vips.includes(vip));
 }

@@ -1,12 +1,14 @@
 import { namesOf, CNI_AGENT } from '../../search.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { conditional } from '../../remedy.ts';
 
-export const agentSkipsNodes: Rule = {
+export const agentSkipsNodes = defineRule({
   id: 'agent-skips-nodes',
   component: 'cni',
   follows: ['machine', 'kubelet', 'controllers'],
   reads: ['system-workloads'],
+  needs: ['workloads', 'ciliumReplacesKubeProxy'],
+  uses: ['placements'],
   normalDuring: ['boot', 'run'],
   isOfObject: true,
   title: "kube-proxy or the CNI's agent is not scheduled on every node",
@@ -14,8 +16,7 @@ export const agentSkipsNodes: Rule = {
   objects: { kinds: ['DaemonSet'] },
   remedy: ['Remove the restriction with ', conditional('kubectl -n kube-system edit daemonset NAME'), '.'],
   fails: 'status',
-  find: ({ kubernetes, nodes }) => {
-    const { workloads = [], placements = [], ciliumReplacesKubeProxy } = kubernetes ?? {};
+  find: ({ workloads, placements, ciliumReplacesKubeProxy, nodes }) => {
     const ready = nodes.filter(({ facts }) => facts.kubernetesNode?.ready === true).length;
 
     // Add up all matching DaemonSets, because two CNIs share the nodes during a migration.
@@ -40,4 +41,4 @@ export const agentSkipsNodes: Rule = {
       };
     });
   },
-};
+});

@@ -2,16 +2,17 @@ import ipaddr from 'ipaddr.js';
 import type { NodeEvidence } from '../../evidence.ts';
 import { serviceNamed } from '../../object-facts.ts';
 import { nodeObjectOf, ipsOf, namesOf, nodeAt, onCluster, controlPlaneEvidence } from '../../search.ts';
-import { POD_COMPONENTS, type Rule } from '../../rule.ts';
+import { POD_COMPONENTS, defineRule } from '../../rule.ts';
 import { conditional, thenApply, type Remedy } from '../../remedy.ts';
 import { apiServerArgs } from '../settings.ts';
 
-export const apiAdvertisedWrongly: Rule = {
+export const apiAdvertisedWrongly = defineRule({
   id: 'api-advertised-wrongly',
   component: 'endpoint',
   follows: ['machine', 'link'],
   produces: ['cni', ...POD_COMPONENTS],
   reads: ['objects', 'node-state'],
+  needs: ['services'],
   normalDuring: ['boot'],
   title: 'An API server advertises an address that no node has',
   why: 'Pods reach the API through the Service `kubernetes`, which sends a share of their connections to that address.',
@@ -38,7 +39,7 @@ export const apiAdvertisedWrongly: Rule = {
       }
     );
   }),
-};
+});
 
 /**
  * Talos passes `--advertise-address=$(POD_IP)` (k8s/control_plane.go), which the kubelet fills in when the container starts. A node that returns to

@@ -1,22 +1,24 @@
 import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import { isControlPlaneSettled, nodesBehind, serviceNamed, STARTING_MS } from '../../object-facts.ts';
-import type { Evidence } from '../../evidence.ts';
-import { matcherOf, type Rule } from '../../rule.ts';
+import { matcherOf, defineRule } from '../../rule.ts';
 import { INSTALL_METRICS_SERVER, metricsUnavailable } from '../kubernetes/metrics-unavailable.ts';
 import { conditional, type Remedy } from '../../remedy.ts';
+import type { With } from '../../needs.ts';
 
-export const apiServiceDown: Rule = {
+export const apiServiceDown = defineRule({
   id: 'api-service-down',
   component: 'aggregation',
   follows: ['machine', 'link', 'peers', 'images', 'kubelet', 'cni'],
   reads: ['system-workloads'],
+  needs: ['unavailableApis'],
+  uses: ['services', 'settledMs', 'podErrors', 'apiErrors'],
   normalDuring: ['boot', 'run'],
   title: 'An APIService is not available',
   why: 'The API server forwards this API group to a Service. While that fails, discovery is incomplete, and no namespace can be deleted.',
   remedy: remedyFor('NAME'),
   texts: { other: ['unable to retrieve the complete list of server APIs', 'stale GroupVersion discovery'] },
   find: (evidence) =>
-    (evidence.kubernetes?.unavailableApis ?? []).flatMap(({ name, service, reason, message, since }) => {
+    evidence.unavailableApis.flatMap(({ name, service, reason, message, since }) => {
       const isLasting =
         reason.startsWith('Service') ||
         evidence.at - since > STARTING_MS ||
@@ -36,18 +38,18 @@ export const apiServiceDown: Rule = {
           }
         : [];
     }),
-};
+});
 
 /** Without an error of the Service's own pods, takes that of a system pod, which is usually named after its Service. */
 function lastErrorBehind(
-  { kubernetes }: Evidence,
+  { podErrors, apiErrors }: With<'podErrors' | 'apiErrors'>,
   service: string,
 ): { readonly pod: string; readonly text: string } | undefined {
-  const named = kubernetes?.podErrors?.find(({ pod }) => pod.startsWith(`${service}-`));
+  const named = podErrors.find(({ pod }) => pod.startsWith(`${service}-`));
   const text = named?.lines.at(-1)?.text;
 
   return (
-    kubernetes?.apiErrors?.find((error) => error.service === service) ??
+    apiErrors.find((error) => error.service === service) ??
     (named === undefined || text === undefined ? undefined : { pod: named.pod, text })
   );
 }

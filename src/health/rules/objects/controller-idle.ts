@@ -1,14 +1,15 @@
 import { isControlPlaneSettled, OVERDUE_MS, formatSeconds } from '../../object-facts.ts';
 import { namesOf, controlPlaneEvidence } from '../../search.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { inspect } from '../../remedy.ts';
 import { CONTROLLER_MANAGER, SCHEDULER, staticPodSettings } from '../settings.ts';
 
-export const controllerIdle: Rule = {
+export const controllerIdle = defineRule({
   id: 'controller-idle',
   component: 'controllers',
   follows: ['machine', 'peers', 'etcd', 'control-plane', 'api', 'permissions', 'controllers'],
   reads: ['objects'],
+  needs: ['leases', 'backlog', 'settledMs'],
   normalDuring: ['boot', 'run', 'restart'],
   title: 'The scheduler or the controller manager is inactive',
   why: 'Only the instance that holds the Lease is active. Without a holder, existing pods keep running, but nothing new is created, scheduled or cleaned up.',
@@ -20,7 +21,7 @@ export const controllerIdle: Rule = {
   ],
   find: (evidence) =>
     ['kube-controller-manager', 'kube-scheduler'].flatMap((subject) => {
-      const { leases = [], backlog = [] } = evidence.kubernetes ?? {};
+      const { leases, backlog } = evidence;
       const lines = [
         ...leases
           .filter(({ name, ageMs }) => name === `kube-system/${subject}` && ageMs > OVERDUE_MS)
@@ -43,4 +44,4 @@ export const controllerIdle: Rule = {
           }
         : [];
     }),
-};
+});

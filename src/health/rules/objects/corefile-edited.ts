@@ -1,5 +1,5 @@
 import { conditional, inspect } from '../../remedy.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
 
 /** As many as a cause shows. */
@@ -7,19 +7,19 @@ const MAX_LINES = 6;
 const EDIT = conditional('kubectl -n kube-system edit configmap coredns');
 const RESTART = conditional('kubectl -n kube-system rollout restart deployment coredns');
 
-export const corefileEdited: Rule = {
+export const corefileEdited = defineRule({
   id: 'corefile-edited',
   component: 'services',
   produces: ['pod-dns-fails', 'upstream-dns-fails'],
   reads: ['objects'],
+  needs: ['corefileEdit'],
   severity: 'warning',
   isOfObject: true,
   title: "Talos' Corefile was edited by hand",
   why: 'CoreDNS stays Ready with a Corefile that answers wrongly, so only a lookup from a pod shows a mistake.',
   objects: { kinds: ['ConfigMap'], of: 'coredns' },
   remedy: [inspect('ichor doctor --probe'), ' tests the lookups. If they fail, correct the Corefile with ', EDIT, '.'],
-  find: onCluster(({ kubernetes }) => {
-    const edit = kubernetes?.corefileEdit;
+  find: onCluster(({ corefileEdit: edit }) => {
     if (edit === undefined) return false;
 
     const { lines, hidesServices } = edit;
@@ -35,4 +35,4 @@ export const corefileEdited: Rule = {
       }),
     };
   }),
-};
+});

@@ -1,13 +1,14 @@
 import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import { onCluster } from '../../search.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { conditional } from '../../remedy.ts';
 
-export const corefileInvalid: Rule = {
+export const corefileInvalid = defineRule({
   id: 'corefile-invalid',
   component: 'services',
   produces: ['pod-dns-fails', 'upstream-dns-fails'],
   reads: ['objects'],
+  needs: ['podLogs', 'pods'],
   isOfObject: true,
   title: 'CoreDNS rejects its changed Corefile',
   why: 'Running pods keep the previous Corefile. Each new pod crashes.',
@@ -21,12 +22,12 @@ export const corefileInvalid: Rule = {
       'Corefile: … Syntax error',
     ],
   },
-  find: onCluster(({ kubernetes }, matches) => ({
-    evidence: (kubernetes?.podLogs ?? []).flatMap(({ pod, lines }) => {
+  find: onCluster(({ podLogs, pods }, matches) => ({
+    evidence: podLogs.flatMap(({ pod, lines }) => {
       // Skip unready pods, because the crash rules already report this log line.
-      if (kubernetes?.pods.some(({ name }) => name === pod) === true) return [];
+      if (pods.some(({ name }) => name === pod)) return [];
       const last = lines.findLast(({ text }) => matches(text) || text.includes('Reloading complete'));
       return last !== undefined && matches(last.text) ? `pod ${pod}: ${condenseMessage(last.text)}` : [];
     }),
   })),
-};
+});

@@ -2,7 +2,7 @@ import { groupBy } from '../../../base/node-names.ts';
 import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import { failedForward } from '../../object-facts.ts';
 import { conditional } from '../../remedy.ts';
-import type { Detection, Rule } from '../../rule.ts';
+import { defineRule, type Detection } from '../../rule.ts';
 import { nodeNamed } from '../../search.ts';
 
 /** CoreDNS logs only when a pod asks, which is rare on a quiet cluster. */
@@ -13,12 +13,13 @@ const MIN_FAILURES = 3;
 /** A working resolver also times out for a domain whose own servers are dead. */
 const MIN_DOMAINS = 3;
 
-export const dnsForwardFails: Rule = {
+export const dnsForwardFails = defineRule({
   id: 'dns-forward-fails',
   component: 'services',
   follows: ['link', 'gateway', 'cni', 'pod-traffic'],
   produces: ['upstream-dns-fails'],
   reads: ['objects'],
+  needs: ['podLogs'],
   normalDuring: ['boot'],
   title: 'CoreDNS forwards to a resolver that does not answer',
   why: "Pods cannot resolve the names that go there. It is not one of the nodes' name servers, so the nodes notice nothing.",
@@ -30,7 +31,7 @@ export const dnsForwardFails: Rule = {
   ],
   afterwards: [' Then run ', conditional('kubectl -n kube-system rollout restart deployment coredns'), '.'],
   find(evidence) {
-    const failures = (evidence.kubernetes?.podLogs ?? []).flatMap(({ pod, node: name, lines }) => {
+    const failures = evidence.podLogs.flatMap(({ pod, node: name, lines }) => {
       const node = nodeNamed(evidence, name);
       const now = evidence.nodes.find((one) => one.name === node)?.now ?? evidence.at;
       const reload = lines.findLastIndex(({ text }) => text.includes('Reloading complete'));
@@ -58,4 +59,4 @@ export const dnsForwardFails: Rule = {
         };
       });
   },
-};
+});

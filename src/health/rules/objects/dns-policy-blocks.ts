@@ -1,5 +1,5 @@
 import { onCluster } from '../../search.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { inspect, deleteCommand } from '../../remedy.ts';
 
 const ALLOW = [
@@ -8,16 +8,17 @@ const ALLOW = [
   ' shows whether lookups fail.',
 ];
 
-export const dnsPolicyBlocks: Rule = {
+export const dnsPolicyBlocks = defineRule({
   id: 'dns-policy-blocks',
   component: 'services',
   reads: ['objects'],
+  needs: ['dnsPolicies'],
   title: 'A NetworkPolicy blocks CoreDNS traffic',
   why: 'The policy isolates CoreDNS, and no other NetworkPolicy allows its incoming queries or its egress. That has no effect if the CNI enforces no policies, or if a CNI-specific policy allows the traffic.',
   remedy: ALLOW,
   severity: 'warning',
-  find: onCluster(({ kubernetes }) => {
-    const culprits = (kubernetes?.dnsPolicies ?? []).map((name) => `NetworkPolicy ${name}`);
+  find: onCluster(({ dnsPolicies }) => {
+    const culprits = dnsPolicies.map((name) => `NetworkPolicy ${name}`);
     const deletions = culprits.flatMap((object, index) => [
       index === 0 ? ' Or remove the policy with ' : ' and ',
       deleteCommand(object),
@@ -29,4 +30,4 @@ export const dnsPolicyBlocks: Rule = {
       evidence: culprits.map((object) => `${object} selects its pods`),
     };
   }),
-};
+});

@@ -1,13 +1,14 @@
 import { dnsServiceName, DNS_SERVICE, nodesBehind, serviceNamed, whyNoEndpoint, COREDNS } from '../../object-facts.ts';
 import { onCluster, OWN_FAULT } from '../../search.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { conditional } from '../../remedy.ts';
 
-export const dnsServiceBroken: Rule = {
+export const dnsServiceBroken = defineRule({
   id: 'dns-service-broken',
   component: 'services',
   follows: ['machine', 'images', 'kubelet', 'manifests', 'permissions', 'controllers', 'cni', 'workloads'],
   reads: ['objects'],
+  needs: ['services', 'workloads', 'ownDns'],
   normalDuring: ['boot', 'run'],
   isOfObject: true,
   title: 'The Service kube-dns does not route to CoreDNS',
@@ -24,12 +25,12 @@ export const dnsServiceBroken: Rule = {
     if (service === undefined) return false;
 
     const udp = service.ports.find(({ port }) => port === '53/UDP');
-    const hasPods = evidence.kubernetes?.workloads.some((one) => one.name === 'coredns' && one.ready > 0) === true;
+    const hasPods = evidence.workloads.some((one) => one.name === 'coredns' && one.ready > 0);
     const isMiswired = udp?.isDeclared !== true || (hasPods && service.podNodes.length === 0);
 
     return {
       ...(isMiswired && OWN_FAULT),
-      workloads: evidence.kubernetes?.ownDns?.servers ?? [COREDNS],
+      workloads: evidence.ownDns?.servers ?? [COREDNS],
       ...(name !== DNS_SERVICE && {
         message: `The DNS Service ${name} does not route to its pods`,
         objects: { kinds: [] },
@@ -47,4 +48,4 @@ export const dnsServiceBroken: Rule = {
       ].flat(),
     };
   }),
-};
+});

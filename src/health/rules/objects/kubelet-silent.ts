@@ -1,14 +1,15 @@
 import { isControlPlaneSettled, OVERDUE_MS, formatSeconds } from '../../object-facts.ts';
 import { lastQuotedLines, logOf, onNodes } from '../../search.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { conditional, inspect } from '../../remedy.ts';
 import { KUBELET_OPTIONS } from '../settings.ts';
 
-export const kubeletSilent: Rule = {
+export const kubeletSilent = defineRule({
   id: 'kubelet-silent',
   component: 'node',
   follows: ['machine', 'link', 'time', 'peers', 'runtime', 'etcd', 'kubelet', 'control-plane', 'api', 'endpoint'],
   reads: ['objects'],
+  needs: ['leases', 'settledMs'],
   normalDuring: ['boot', 'run', 'restart'],
   title: 'The kubelet has stopped reporting',
   why: 'The kubelet hangs, or the API server does not accept its requests. Its Node still shows as Ready, and will soon be NotReady.',
@@ -23,7 +24,7 @@ export const kubeletSilent: Rule = {
   ],
   find: onNodes((node, evidence) => {
     const { name, ready } = node.facts.kubernetesNode ?? {};
-    const { ageMs = 0 } = evidence.kubernetes?.leases?.find((lease) => lease.name === `kube-node-lease/${name}`) ?? {};
+    const { ageMs = 0 } = evidence.leases.find((lease) => lease.name === `kube-node-lease/${name}`) ?? {};
 
     return (
       ready === true &&
@@ -36,4 +37,4 @@ export const kubeletSilent: Rule = {
       }
     );
   }),
-};
+});

@@ -1,14 +1,15 @@
 import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import { onNodes } from '../../search.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { ifQuoted, KUBELET_OPTIONS, NODE_IP, FIREWALL } from '../settings.ts';
 
-export const kubeletUnreachable: Rule = {
+export const kubeletUnreachable = defineRule({
   id: 'kubelet-unreachable',
   component: 'node',
   follows: ['machine', 'link', 'peers', 'runtime', 'kubelet', 'node'],
   produces: [],
   reads: ['objects'],
+  needs: ['kubeletErrors'],
   normalDuring: ['boot', 'run', 'restart'],
   title: 'The API server cannot call the kubelet',
   why: "`kubectl logs`, `exec` and `port-forward` fail for the node's pods, although its Node is Ready.",
@@ -20,9 +21,9 @@ export const kubeletUnreachable: Rule = {
   ],
   remedy:
     "Allow port 10250 from the control planes, and check the Node's address and the kubelet's certificate and authentication settings.",
-  find: onNodes(({ facts }, { kubernetes }) => ({
-    evidence: (kubernetes?.kubeletErrors ?? []).flatMap(({ node, error }) =>
+  find: onNodes(({ facts }, { kubeletErrors }) => ({
+    evidence: kubeletErrors.flatMap(({ node, error }) =>
       node === facts.kubernetesNode?.name ? condenseMessage(error) : [],
     ),
   })),
-};
+});

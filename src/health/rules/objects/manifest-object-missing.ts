@@ -1,14 +1,15 @@
+import type { With } from '../../needs.ts';
 import { hasActiveWorkload } from '../../object-facts.ts';
 import { onCluster } from '../../search.ts';
-import type { Evidence } from '../../evidence.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { cure } from '../../remedy.ts';
 import { THE_FILE } from '../../file-terms.ts';
 
-export const manifestObjectMissing: Rule = {
+export const manifestObjectMissing = defineRule({
   id: 'manifest-object-missing',
   component: 'manifests',
   reads: ['observation', 'system-workloads'],
+  needs: ['missingObjects', 'networkAgents', 'workloads', 'ciliumReplacesKubeProxy'],
   normalDuring: ['boot', 'run'],
   isOfObject: true,
   title: "An object of Talos' own manifests is missing",
@@ -21,7 +22,7 @@ export const manifestObjectMissing: Rule = {
   ],
   fails: 'status',
   find: onCluster((evidence) => {
-    const missing = (evidence.missingObjects ?? []).filter(({ manifest }) => !isReplaced(manifest, evidence));
+    const missing = evidence.missingObjects.filter(({ manifest }) => !isReplaced(manifest, evidence));
     const notRestored = evidence.findings.find(
       ({ rule, subject }) => rule === 'manifest-deleted' && missing.some(({ object }) => object === subject),
     );
@@ -31,19 +32,21 @@ export const manifestObjectMissing: Rule = {
       remedy: notRestored?.hint,
     };
   }),
-};
+});
+
+export type ProxyEvidence = With<'networkAgents' | 'workloads' | 'ciliumReplacesKubeProxy'>;
 
 /**
  * True if another CNI replaces this Talos manifest. Any CNI except flannel may replace kube-proxy, but only Cilium's config is read to confirm
  * that.
  */
-export function isReplaced(manifest: string, evidence: Evidence): boolean {
-  const { kubernetes, networkAgents = [] } = evidence;
+export function isReplaced(manifest: string, evidence: ProxyEvidence): boolean {
+  const { ciliumReplacesKubeProxy, networkAgents } = evidence;
   if (manifest === '05-flannel')
     return networkAgents.some(({ object }) => object !== 'DaemonSet kube-system/kube-flannel');
   if (manifest !== '10-kube-proxy') return false;
 
   return hasActiveWorkload(evidence, 'cilium')
-    ? kubernetes?.ciliumReplacesKubeProxy === true
+    ? ciliumReplacesKubeProxy
     : networkAgents.some(({ product, isIchors }) => product !== 'flannel' && !isIchors);
 }

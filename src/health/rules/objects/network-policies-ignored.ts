@@ -1,14 +1,15 @@
 import { conditional } from '../../remedy.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
 
 const MAX_NAMED = 5;
 
-export const networkPoliciesIgnored: Rule = {
+export const networkPoliciesIgnored = defineRule({
   id: 'network-policies-ignored',
   component: 'upkeep',
   severity: 'warning',
   reads: ['objects'],
+  needs: ['ignoredPolicies'],
   title: 'NetworkPolicies have no effect',
   why: 'Kubernetes accepts them, but flannel enforces none by default. Every pod can reach every other.',
   settings: [],
@@ -17,10 +18,9 @@ export const networkPoliciesIgnored: Rule = {
     { ...conditional('ichor apply'), confirm: ['sync:manifests'] },
     '. The policies then block what they do not allow, so review them first.',
   ],
-  find: onCluster(({ kubernetes }) => {
-    const policies = kubernetes?.ignoredPolicies ?? [];
+  find: onCluster(({ ignoredPolicies: policies }) => {
     const named = policies.slice(0, MAX_NAMED).map((name) => `flannel ignores NetworkPolicy ${name}`);
 
     return { evidence: policies.length > MAX_NAMED ? [...named, `and ${policies.length - MAX_NAMED} more`] : named };
   }),
-};
+});

@@ -1,13 +1,14 @@
 import { inspect, thenApply } from '../../remedy.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { namesOf, onCluster } from '../../search.ts';
 import { THE_FILE } from '../../file-terms.ts';
 
-export const noClusterDns: Rule = {
+export const noClusterDns = defineRule({
   id: 'no-cluster-dns',
   component: 'lookups',
   follows: ['machine', 'kubelet', 'manifests', 'controllers', 'cni', 'node', 'workloads', 'services'],
   reads: ['system-workloads'],
+  needs: ['whyNoDns', 'ownDns'],
   fails: 'status',
   normalDuring: ['boot', 'run'],
   title: 'The cluster has no working DNS',
@@ -20,11 +21,11 @@ export const noClusterDns: Rule = {
     inspect('kubectl -n kube-system describe service kube-dns'),
     ' shows which pods it selects.',
   ],
-  find: onCluster(({ kubernetes, nodes }) => {
+  find: onCluster(({ whyNoDns: why, ownDns, nodes }) => {
     // A new cluster that waits for its CNI cannot have DNS yet.
     const runsPods = nodes.some(({ facts }) => facts.kubernetesNode?.ready === true);
-    const why = kubernetes?.whyNoDns;
-    const { service, servers = [] } = kubernetes?.ownDns ?? {};
+
+    const { service, servers = [] } = ownDns ?? {};
 
     return (
       runsPods &&
@@ -42,4 +43,4 @@ export const noClusterDns: Rule = {
       }
     );
   }),
-};
+});

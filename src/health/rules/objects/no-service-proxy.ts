@@ -1,16 +1,17 @@
 import { conditional } from '../../remedy.ts';
-import type { Evidence } from '../../evidence.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { namesOf, onCluster } from '../../search.ts';
-import { isReplaced } from './manifest-object-missing.ts';
+import { isReplaced, type ProxyEvidence } from './manifest-object-missing.ts';
 import { nameOfSpelling, overlapsSetting } from '../../../talos/settings/setting.ts';
+import type { RuleEvidence } from '../../needs.ts';
 
 const SWITCHES = ['cluster.proxy.disabled', 'KubeProxyConfig.enabled'];
 
-export const noServiceProxy: Rule = {
+export const noServiceProxy = defineRule({
   id: 'no-service-proxy',
   component: 'manifests',
   reads: ['observation', 'node-state', 'system-workloads'],
+  needs: ['networkAgents', 'workloads', 'ciliumReplacesKubeProxy'],
   fails: 'status',
   normalDuring: ['boot', 'run'],
   title: 'Nothing routes the traffic of Services',
@@ -29,10 +30,10 @@ export const noServiceProxy: Rule = {
         evidence: ['kube-proxy is off in the running config, its DaemonSet does not exist, and no CNI replaces it'],
       },
   ),
-};
+});
 
 /** True if a control plane has kube-proxy off against the file. A file that turns it off may rely on a proxy that Ichor does not know. */
-function isSwitchedOff({ nodes }: Evidence): boolean {
+function isSwitchedOff({ nodes }: RuleEvidence): boolean {
   return nodes.some(
     ({ isControlPlane, config, facts }) =>
       isControlPlane &&
@@ -41,13 +42,11 @@ function isSwitchedOff({ nodes }: Evidence): boolean {
   );
 }
 
-/** False if the workloads or the CNI could not be read. */
-function hasNoProxy(evidence: Evidence): boolean {
-  const { conditions, kubernetes, networkAgents } = evidence;
+function hasNoProxy(evidence: ProxyEvidence): boolean {
+  const { conditions, workloads } = evidence;
   return (
     conditions.some(({ name, state }) => name === 'kube-proxy' && state === 'skipped') &&
-    kubernetes?.workloads.every(({ name }) => !name.includes('kube-proxy')) === true &&
-    networkAgents !== undefined &&
+    workloads.every(({ name }) => !name.includes('kube-proxy')) &&
     !isReplaced('10-kube-proxy', evidence)
   );
 }

@@ -1,14 +1,16 @@
 import { placementOf, hasActiveWorkload, isFaultTaint, STARTING_MS } from '../../object-facts.ts';
 import { confinedTo, namesOf, onNodes } from '../../search.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { inspect } from '../../remedy.ts';
 import { kubeletArgs, kubeletConfig } from '../settings.ts';
 
-export const nodeTakesNoPods: Rule = {
+export const nodeTakesNoPods = defineRule({
   id: 'node-takes-no-pods',
   component: 'node',
   follows: ['machine', 'disk', 'controllers', 'cni'],
   reads: ['objects', 'system-workloads'],
+  needs: ['placements', 'nodeObjects', 'workloads'],
+  uses: ['pods'],
   normalDuring: ['boot', 'run'],
   title: 'The Node is Ready, but cannot accept new pods',
   why: 'The node is short of memory or process ids, has reached `maxPods`, has no pod range, or waits for a cloud controller or a CNI.',
@@ -26,7 +28,7 @@ export const nodeTakesNoPods: Rule = {
     if (placement === undefined || node.facts.kubernetesNode?.ready !== true) return false;
 
     const { conditions = [], allocatable = {} } =
-      evidence.kubernetes?.nodes.find(({ name }) => name === placement.node) ?? {};
+      evidence.nodeObjects.find(({ name }) => name === placement.node) ?? {};
     const faults = [
       ...conditions.flatMap(({ type, status, message }) =>
         /^(MemoryPressure|PIDPressure|NetworkUnavailable)$/.test(type) && status === 'True'
@@ -40,7 +42,7 @@ export const nodeTakesNoPods: Rule = {
     ];
     if (faults.length > 0) return placement.ageMs > STARTING_MS && { evidence: faults };
 
-    const waiting = (evidence.kubernetes?.pods ?? []).filter(
+    const waiting = evidence.pods.filter(
       ({ reason, messages }) => reason === 'Unschedulable' && messages.some((text) => text.includes('Too many pods')),
     );
 
@@ -52,4 +54,4 @@ export const nodeTakesNoPods: Rule = {
       }
     );
   }),
-};
+});

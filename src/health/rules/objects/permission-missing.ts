@@ -1,12 +1,14 @@
 import { onCluster } from '../../search.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { conditional, inspect } from '../../remedy.ts';
 
-export const permissionMissing: Rule = {
+export const permissionMissing = defineRule({
   id: 'permission-missing',
   component: 'permissions',
   follows: ['manifests'],
   reads: ['objects'],
+  needs: ['denials'],
+  uses: ['missingObjects'],
   normalDuring: ['boot', 'run'],
   title: 'A system component lacks a permission that it needs',
   why: 'A ClusterRole or its binding was changed or deleted. The component may keep running on stale data, but fails at its next start.',
@@ -18,8 +20,8 @@ export const permissionMissing: Rule = {
     inspect('ichor talosctl CONTROL_PLANE -- get manifests -o yaml'),
     " shows the original. An API server restores Kubernetes' default roles when it restarts.",
   ],
-  find: onCluster(({ kubernetes, missingObjects = [] }) => ({
-    evidence: kubernetes?.denials ?? [],
-    follows: !missingObjects.some(({ object }) => /^(Cluster)?Role/.test(object)) ? [] : undefined,
+  find: onCluster(({ denials, missingObjects }) => ({
+    evidence: denials,
+    ...(!missingObjects.some(({ object }) => /^(Cluster)?Role/.test(object)) && { follows: [] }),
   })),
-};
+});

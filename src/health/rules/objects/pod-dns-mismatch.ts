@@ -1,14 +1,16 @@
 import { dnsServiceName, isServedByCoreDns, hasActiveWorkload, serviceNamed } from '../../object-facts.ts';
 import { nodeAt, onNodes } from '../../search.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { conditional, thenApply } from '../../remedy.ts';
 import { kubeletArgs, kubeletConfig } from '../settings.ts';
 
-export const podDnsMismatch: Rule = {
+export const podDnsMismatch = defineRule({
   id: 'pod-dns-mismatch',
   component: 'services',
   produces: ['pod-dns-fails', 'upstream-dns-fails', 'no-cluster-dns'],
   reads: ['objects', 'connections', 'system-workloads'],
+  needs: ['services', 'ownDns'],
+  uses: ['workloads', 'dnsZones'],
   title: "The kubelet's DNS settings do not match the cluster's DNS",
   why: 'The kubelet writes a name server and a domain into each new pod. Names of Services resolve only if CoreDNS serves that domain at that address.',
   settings: [
@@ -28,7 +30,7 @@ export const podDnsMismatch: Rule = {
   find: onNodes(({ podDns }, evidence) => {
     if (podDns === undefined) return false;
 
-    const { services = [], dnsZones } = evidence.kubernetes ?? {};
+    const { services, dnsZones } = evidence;
     const name = dnsServiceName(evidence);
     const [address] = serviceNamed(evidence, name)?.clusterIps ?? [];
 
@@ -66,4 +68,4 @@ export const podDnsMismatch: Rule = {
       }
     );
   }),
-};
+});

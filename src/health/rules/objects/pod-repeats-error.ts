@@ -1,7 +1,7 @@
 import { OIDC_FAILURE, SETTLING_MS } from '../../object-facts.ts';
 import { conditional, inspect, type Remedy } from '../../remedy.ts';
 import { describeRepeats } from '../../repeated-errors.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { controlPlaneEvidence, namesOf, nodeNamed } from '../../search.ts';
 import { NETWORK_POD_FAILURE } from './system-pod-errors.ts';
 
@@ -9,7 +9,7 @@ const RECENT_MS = 10 * 60_000;
 /** Other rules judge these lines. */
 const JUDGED = new RegExp(`plugin/errors|Corefile|${OIDC_FAILURE}`);
 
-export const podRepeatsError: Rule = {
+export const podRepeatsError = defineRule({
   id: 'pod-repeats-error',
   component: 'upkeep',
   follows: [
@@ -27,20 +27,21 @@ export const podRepeatsError: Rule = {
   ],
   severity: 'warning',
   reads: ['objects'],
+  needs: ['podErrors', 'podLogs', 'pods', 'settledMs'],
   normalDuring: ['boot', 'run'],
   title: 'A system pod keeps logging an error',
   why: 'The doctor has no rule for this message. The pod is ready, but some of its work may fail.',
   remedy: remedyFor('NAMESPACE/POD', false),
   find(evidence) {
-    const { kubernetes } = evidence;
-    const withinMs = Math.min(RECENT_MS, (kubernetes?.settledMs ?? 0) - SETTLING_MS);
+    const { podErrors, podLogs, pods, settledMs } = evidence;
+    const withinMs = Math.min(RECENT_MS, settledMs - SETTLING_MS);
 
-    return (kubernetes?.podErrors ?? []).flatMap(({ pod, node: name, lines }) => {
-      if (kubernetes?.pods.some((troubled) => troubled.name === pod) === true) return [];
+    return podErrors.flatMap(({ pod, node: name, lines }) => {
+      if (pods.some((troubled) => troubled.name === pod)) return [];
 
       const node = nodeNamed(evidence, name);
       const now = evidence.nodes.find((one) => one.name === node)?.now ?? evidence.at;
-      const isNetworkPod = kubernetes?.podLogs?.some((one) => one.pod === pod) === true;
+      const isNetworkPod = podLogs.some((one) => one.pod === pod);
       const unknown = lines.filter(
         ({ at, text }) =>
           now - at < withinMs && !JUDGED.test(text) && !(isNetworkPod && NETWORK_POD_FAILURE.test(text)),
@@ -56,7 +57,7 @@ export const podRepeatsError: Rule = {
       };
     });
   },
-};
+});
 
 /** Deleting a static pod's object does not restart it. */
 function remedyFor(title: string, isStatic: boolean): Remedy {

@@ -1,6 +1,6 @@
 import { isSystem, OVERDUE_MS, STARTING_MS, whyTroubled } from '../../object-facts.ts';
 import { onPodsWith } from '../../search.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { conditional, inspect, type Remedy } from '../../remedy.ts';
 import { POD_OBJECTS } from '../settings.ts';
 
@@ -12,7 +12,7 @@ const TRANSIENT_EVENT =
 /** Matches the control plane's static pods, which other rules report. */
 const STATIC_POD = /^kube-system\/kube-(apiserver|controller-manager|scheduler)-/;
 
-export const podStuck: Rule = {
+export const podStuck = defineRule({
   id: 'pod-stuck',
   component: 'workloads',
   follows: [
@@ -33,6 +33,7 @@ export const podStuck: Rule = {
     'workloads',
   ],
   reads: ['pods'],
+  needs: ['pods'],
   normalDuring: ['boot', 'run'],
   title: 'A pod does not start, or a system pod does not become ready',
   why: 'The pod is missing a volume, a ConfigMap, a sandbox or the like, or its readiness probe fails.',
@@ -50,7 +51,7 @@ export const podStuck: Rule = {
       ? [whyTroubled(pod)]
       : [];
   }),
-};
+});
 
 function remedyFor(namespace: string, pod: string): Remedy {
   return [

@@ -1,13 +1,15 @@
 import { isSystem, refusalText, isDecidedRefusal } from '../../object-facts.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { deleteCommand, conditional } from '../../remedy.ts';
 import { confinedTo } from '../../search.ts';
 
-export const podsRefused: Rule = {
+export const podsRefused = defineRule({
   id: 'pods-refused',
   component: 'admission',
   follows: ['manifests', 'permissions'],
   reads: ['objects'],
+  needs: ['events'],
+  uses: ['refusals'],
   normalDuring: ['boot', 'run'],
   title: "The API server rejects a workload's pods",
   why: 'A quota, a LimitRange or an admission policy forbids them, or their ServiceAccount or class is missing. Existing pods keep running, but cannot be replaced.',
@@ -21,12 +23,12 @@ export const podsRefused: Rule = {
       'denied request',
     ],
   },
-  find: ({ kubernetes }) =>
-    (kubernetes?.refusals ?? []).flatMap(({ object, message, by }) => {
+  find: ({ refusals, events }) =>
+    refusals.flatMap(({ object, message, by }) => {
       const hasOwnRule =
         message.includes('failed calling webhook') ||
         (message.includes('violates PodSecurity') &&
-          kubernetes?.events.some((event) => event.message.includes('violates PodSecurity')));
+          events.some((event) => event.message.includes('violates PodSecurity')));
 
       // Ignore two harmless refusals: a policy may rightly reject the sample pod, and a full quota frees up when an existing pod is replaced.
       const isIntended = by === 'sample' || (by === 'dry-run' && /exceeded quota(?!.*limited: \S*=0\b)/.test(message));
@@ -53,4 +55,4 @@ export const podsRefused: Rule = {
         evidence: [`${object}${by === 'dry-run' ? ' (dry run)' : ''}: ${refusalText(message)}`],
       };
     }),
-};
+});

@@ -1,11 +1,12 @@
 import { dnsServiceName, nodesBehind, whyNoEndpoint } from '../../object-facts.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 
-export const serviceWithoutEndpoints: Rule = {
+export const serviceWithoutEndpoints = defineRule({
   id: 'service-without-endpoints',
   component: 'services',
   follows: ['machine', 'images', 'kubelet', 'api', 'controllers', 'cni', 'admission', 'aggregation', 'workloads'],
   reads: ['objects'],
+  needs: ['services', 'ownDns'],
   normalDuring: ['boot', 'run'],
   title: 'A system Service has no endpoint',
   why: 'Connections to the Service are refused.',
@@ -13,7 +14,7 @@ export const serviceWithoutEndpoints: Rule = {
   remedy: "Compare the Service's selector with the pod labels. Delete the Service if its software was removed.",
   severity: 'warning',
   find: (evidence) =>
-    (evidence.kubernetes?.services ?? []).flatMap(({ name, clusterIps, selector }) => {
+    evidence.services.flatMap(({ name, clusterIps, selector }) => {
       // Skip headless Services: monitoring charts add them for components that a cluster may not have.
       const isChecked =
         name.startsWith('kube-system/') &&
@@ -24,4 +25,4 @@ export const serviceWithoutEndpoints: Rule = {
 
       return why === undefined ? [] : { involves: nodesBehind(evidence, name), evidence: [why] };
     }),
-};
+});

@@ -1,9 +1,9 @@
+import type { With } from '../../needs.ts';
 import { condenseMessage } from '../../../observe/symptoms/problem.ts';
 import { SETTLING_MS, OIDC_FAILURE, failedForward } from '../../object-facts.ts';
 import { namesOf, nodeNamed, controlPlaneEvidence, combineFinders, possibleCausesOfDial } from '../../search.ts';
-import type { Detection, Rule } from '../../rule.ts';
+import { defineRule, type Detection } from '../../rule.ts';
 import { POD_OBJECTS, apiServerArgs } from '../settings.ts';
-import type { Evidence } from '../../evidence.ts';
 import { thenApply } from '../../remedy.ts';
 
 export const NETWORK_POD_FAILURE: RegExp =
@@ -12,7 +12,7 @@ const RECENT_MS = 45_000;
 /** Errors must span this long to count as repeated, since one broken connection makes all its watches fail at once. */
 const REPEATED_MS = 5_000;
 
-export const systemPodErrors: Rule = {
+export const systemPodErrors = defineRule({
   id: 'system-pod-errors',
   component: 'services',
   follows: [
@@ -31,6 +31,7 @@ export const systemPodErrors: Rule = {
   ],
   produces: ['pod-dns-fails', 'upstream-dns-fails', 'health'],
   reads: ['objects'],
+  needs: ['podLogs', 'issuerErrors', 'settledMs'],
   normalDuring: ['boot', 'run'],
   title: 'A system pod is running, but keeps logging errors',
   why: "kube-proxy, CoreDNS and a CNI's agent stay ready when they lose the API server or their upstream resolver, or cannot program the kernel. So does an API server without its OIDC issuer.",
@@ -39,13 +40,15 @@ export const systemPodErrors: Rule = {
     "The log line names what fails. Undo recent changes to the pod's ConfigMap and arguments. If there were none, delete the pod, and its controller starts a new one.",
   texts: { apiserver: [OIDC_FAILURE] },
   find: combineFinders(inNetworkPods, inApiServers),
-};
+});
 
-function inNetworkPods(evidence: Evidence): readonly Detection[] {
-  return (evidence.kubernetes?.podLogs ?? []).flatMap(({ pod, node: name, lines }) => {
+type Logs = With<'podLogs' | 'issuerErrors' | 'settledMs'>;
+
+function inNetworkPods(evidence: Logs): readonly Detection[] {
+  return evidence.podLogs.flatMap(({ pod, node: name, lines }) => {
     const node = nodeNamed(evidence, name);
     const now = evidence.nodes.find((one) => one.name === node)?.now ?? evidence.at;
-    const withinMs = Math.min(RECENT_MS, (evidence.kubernetes?.settledMs ?? 0) - SETTLING_MS);
+    const withinMs = Math.min(RECENT_MS, evidence.settledMs - SETTLING_MS);
     const recent = lines.filter(
       ({ at, text }) =>
         now - at < withinMs && NETWORK_POD_FAILURE.test(text) && failedForward(text, evidence) === undefined,
@@ -67,8 +70,8 @@ function inNetworkPods(evidence: Evidence): readonly Detection[] {
 /** An attempt may take its whole timeout of 30 seconds, and the next one starts ten seconds later. */
 const ISSUER_RETRY_MS = 45_000;
 
-function inApiServers(evidence: Evidence): readonly Detection[] {
-  return (evidence.kubernetes?.issuerErrors ?? []).flatMap(({ node: name, at, text }): readonly Detection[] => {
+function inApiServers(evidence: Logs): readonly Detection[] {
+  return evidence.issuerErrors.flatMap(({ node: name, at, text }): readonly Detection[] => {
     const node = nodeNamed(evidence, name);
     const now = evidence.nodes.find((one) => one.name === node)?.now ?? evidence.at;
     if (now - at > ISSUER_RETRY_MS) return [];

@@ -1,13 +1,15 @@
 import { nodesBehind, refusalText, serviceNamed, whyNoEndpoint } from '../../object-facts.ts';
 import { onCluster } from '../../search.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { conditional } from '../../remedy.ts';
 
-export const webhookDown: Rule = {
+export const webhookDown = defineRule({
   id: 'webhook-down',
   component: 'admission',
   follows: ['machine', 'link', 'peers', 'images', 'kubelet', 'cni'],
   reads: ['objects'],
+  needs: ['webhooks', 'services'],
+  uses: ['refusals', 'endedRefusals'],
   normalDuring: ['boot', 'run'],
   isOfObject: true,
   title: 'An admission webhook does not answer',
@@ -16,7 +18,7 @@ export const webhookDown: Rule = {
     "Restore the webhook's pods, or correct its address and `caBundle`. If its software was removed, delete the webhook configuration with kubectl.",
   texts: { apiserver: ['failed calling webhook'] },
   find: onCluster((evidence, matches) => {
-    const { webhooks = [], refusals = [] } = evidence.kubernetes ?? {};
+    const { webhooks, refusals, endedRefusals: ended } = evidence;
     const down = webhooks.filter(({ service }) => whyNoEndpoint(evidence, service) !== undefined);
     const starting = webhooks.filter(
       ({ service }) =>
@@ -25,7 +27,7 @@ export const webhookDown: Rule = {
     const failures = refusals.filter(
       ({ message }) => matches(message) && !starting.some(({ name }) => message.includes(`"${name}"`)),
     );
-    const ended = evidence.kubernetes?.endedRefusals ?? [];
+
     if (down.length + failures.length === 0)
       return {
         severity: 'warning',
@@ -56,4 +58,4 @@ export const webhookDown: Rule = {
       ],
     };
   }),
-};
+});

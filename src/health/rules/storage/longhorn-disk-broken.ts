@@ -1,13 +1,13 @@
 import { inspect } from '../../remedy.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { inCures } from '../storage-health.ts';
-import { whyStorageUnknown } from '../unread.ts';
 
-export const longhornDiskBroken: Rule = {
+export const longhornDiskBroken = defineRule({
   id: 'longhorn-disk-broken',
   component: 'services',
   severity: 'warning',
   reads: ['system-workloads'],
+  needs: ['storage'],
   normalDuring: ['boot'],
   title: 'Longhorn cannot use a disk',
   why: 'The disk was wiped or replaced, or is not mounted. Longhorn remembers its old UUID, and never takes an empty disk in its place by itself.',
@@ -17,6 +17,5 @@ export const longhornDiskBroken: Rule = {
     ' prints the commands, unless they would delete a last replica.',
   ],
   texts: { other: ["record diskUUID doesn't match the one on the disk"] },
-  whyUnknown: whyStorageUnknown,
   find: inCures('broken-disk'),
-};
+});

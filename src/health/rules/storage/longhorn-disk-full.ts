@@ -1,21 +1,20 @@
 import { withMore } from '../../combined-verdict.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
-import { whyStorageUnknown } from '../unread.ts';
 
-export const longhornDiskFull: Rule = {
+export const longhornDiskFull = defineRule({
   id: 'longhorn-disk-full',
   component: 'services',
   produces: [],
   reads: ['system-workloads'],
+  needs: ['storage'],
   fails: 'status',
   title: 'Longhorn has no room on a disk',
   why: 'Its free space is below the minimum, or all of it is promised to replicas. It is an error if no disk is left for a new volume or a rebuild.',
   remedy: 'Delete snapshots or volumes that you no longer need, or enlarge the disk, or add one.',
   texts: { other: ['is not schedulable for more replica'] },
-  whyUnknown: whyStorageUnknown,
-  find: onCluster(({ kubernetes }) => {
-    const ready = (kubernetes?.storage?.longhorn?.disks ?? []).filter(({ notReady }) => notReady === undefined);
+  find: onCluster(({ storage }) => {
+    const ready = (storage.longhorn?.disks ?? []).filter(({ notReady }) => notReady === undefined);
     const lines = ready.flatMap(({ path, node, whyFull }) =>
       whyFull === undefined ? [] : `Longhorn has no room in ${path} of ${node}: "${whyFull}"`,
     );
@@ -27,4 +26,4 @@ export const longhornDiskFull: Rule = {
       summary: () => withMore(lines[0] ?? '', lines.length),
     };
   }),
-};
+});

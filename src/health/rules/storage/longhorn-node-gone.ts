@@ -1,12 +1,13 @@
 import { inspect } from '../../remedy.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { inCures } from '../storage-health.ts';
 
-export const longhornNodeGone: Rule = {
+export const longhornNodeGone = defineRule({
   id: 'longhorn-node-gone',
   component: 'services',
   severity: 'warning',
   reads: ['system-workloads'],
+  needs: ['storage'],
   normalDuring: ['run'],
   title: 'Longhorn keeps a node that was removed',
   why: 'Longhorn keeps its own Node while that allows scheduling or has a replica.',
@@ -17,4 +18,4 @@ export const longhornNodeGone: Rule = {
   ],
   texts: { other: ['KubernetesNodeGone'] },
   find: inCures('gone-node'),
-};
+});

@@ -1,22 +1,21 @@
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { byStorage, curesOfKind, remedyOf } from '../storage-health.ts';
-import { whyStorageUnknown } from '../unread.ts';
 
 const WAIT = 'Bring back or replace any node or disk that is missing, and let it recover.';
 
-export const storageDegraded: Rule = {
+export const storageDegraded = defineRule({
   id: 'storage-degraded',
   component: 'services',
   severity: 'warning',
   reads: ['system-workloads'],
+  needs: ['storage'],
   normalDuring: ['run'],
   title: 'Replicated storage cannot lose another node',
   why: 'Longhorn, Ceph or CloudNativePG lacks a copy, is recovering, is nearly full, or does not report its health. No run takes a node down meanwhile.',
   remedy: WAIT,
   texts: { assumed: ['PG_DEGRADED', 'Degraded data redundancy'] },
-  whyUnknown: whyStorageUnknown,
   find(evidence) {
-    const troubles = (evidence.kubernetes?.storage?.troubles ?? []).filter(
+    const troubles = evidence.storage.troubles.filter(
       ({ isOutage, isOtherError }) => !isOutage && isOtherError !== true,
     );
     const [count] = curesOfKind(evidence, 'too-few-nodes');
@@ -30,4 +29,4 @@ export const storageDegraded: Rule = {
       cnpg: WAIT,
     });
   },
-};
+});

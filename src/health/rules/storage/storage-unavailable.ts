@@ -1,8 +1,7 @@
 import type { StorageTrouble } from '../../../kubernetes/gates/storage.ts';
-import type { Evidence } from '../../evidence.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { byStorage } from '../storage-health.ts';
-import { whyStorageUnknown } from '../unread.ts';
+import type { With } from '../../needs.ts';
 
 const ADVICE = {
   longhorn:
@@ -16,19 +15,19 @@ const OTHER_ADVICE = {
 };
 
 /** It follows nothing, so that the storage's own reason is shown beside a node that is down. */
-export const storageUnavailable: Rule = {
+export const storageUnavailable = defineRule({
   id: 'storage-unavailable',
   component: 'services',
   produces: [],
   reads: ['system-workloads'],
+  needs: ['storage'],
   fails: 'status',
   title: 'Replicated storage is unavailable or full',
   why: 'Longhorn, Ceph or CloudNativePG reports an error, or data that pods cannot read or write. No run takes a node down meanwhile.',
   remedy: 'If it is full, add a disk or delete data. Otherwise bring back its nodes and disks, and delete no replica.',
   texts: { assumed: ['OSD_FULL', 'full osd(s)', 'PG_AVAILABILITY'] },
-  whyUnknown: whyStorageUnknown,
   find(evidence) {
-    const troubles = evidence.kubernetes?.storage?.troubles ?? [];
+    const { troubles } = evidence.storage;
     const reported = troubles.filter(({ isOutage }) => isOutage);
     const unnoticed = strandedVolumes(evidence).filter(({ name }) => reported.every((one) => one.name !== name));
     const otherErrors = troubles.filter(({ isOtherError }) => isOtherError);
@@ -41,11 +40,11 @@ export const storageUnavailable: Rule = {
       })),
     ];
   },
-};
+});
 
 /** Longhorn finds out only when it attaches such a volume. */
-function strandedVolumes({ kubernetes }: Evidence): readonly StorageTrouble[] {
-  const { disks = [], volumes = [] } = kubernetes?.storage?.longhorn ?? {};
+function strandedVolumes({ storage }: With<'storage'>): readonly StorageTrouble[] {
+  const { disks = [], volumes = [] } = storage.longhorn ?? {};
   return volumes.flatMap(({ name: shown, id: name = shown, replicas, isIdle }) => {
     if (isIdle !== true || replicas.length === 0 || !replicas.every(({ isInDoubt }) => isInDoubt)) return [];
 

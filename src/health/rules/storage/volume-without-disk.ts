@@ -1,18 +1,20 @@
 import { ageText } from '../../../backup/names.ts';
 import { withMore } from '../../combined-verdict.ts';
-import type { Evidence, NodeEvidence } from '../../evidence.ts';
-import type { Detection, Rule } from '../../rule.ts';
+import type { NodeEvidence } from '../../evidence.ts';
+import { defineRule, type Detection } from '../../rule.ts';
 import { inVolumes } from '../../search.ts';
 import { inspect, thenApply, type Remedy } from '../../remedy.ts';
 import { THE_FILE } from '../../file-terms.ts';
+import type { With } from '../../needs.ts';
 
 /** The paths that a node's list of disks is certain to have. */
 const WHOLE_DISK = /^\/dev\/((sd|vd|xvd)[a-z]+|nvme\d+n\d+|disk\/by-id\/(?!.*-part\d+$).+)$/;
 
-export const volumeWithoutDisk: Rule = {
+export const volumeWithoutDisk = defineRule({
   id: 'volume-without-disk',
   component: 'disk',
   reads: ['observation'],
+  uses: ['volumeBackups'],
   title: 'No disk matches a volume',
   why: 'The disk is missing, or the selector is too strict.',
   settings: ['UserVolumeConfig', 'VolumeConfig'],
@@ -22,7 +24,7 @@ export const volumeWithoutDisk: Rule = {
     ...inVolumes(evidence, matches).map((found) => withClaims(found, evidence)),
     ...evidence.nodes.flatMap(missingUserDisks),
   ],
-};
+});
 
 function remedyEndingIn(end: string): Remedy {
   return [
@@ -34,8 +36,8 @@ function remedyEndingIn(end: string): Remedy {
 }
 
 /** The disk may only be loose, and then still has the newest files. So the PVCs are named, and no restore is advised. */
-function withClaims(found: Detection, { volumeBackups, at }: Evidence): Detection {
-  const claims = volumeBackups?.claims.filter(({ node, deadVolume }) => node === found.node && deadVolume) ?? [];
+function withClaims(found: Detection, { volumeBackups, at }: With<'volumeBackups'>): Detection {
+  const claims = volumeBackups.claims.filter(({ node, deadVolume }) => node === found.node && deadVolume);
   if (claims.length === 0) return found;
 
   const texts = claims.map(

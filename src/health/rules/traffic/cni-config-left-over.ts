@@ -1,17 +1,19 @@
 import type { Remedy } from '../../remedy.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { nodeObjectOf, lastQuotedLines, onNodes } from '../../search.ts';
 import { removeHostFile } from '../host-files.ts';
 
-export const cniConfigLeftOver: Rule = {
+export const cniConfigLeftOver = defineRule({
   id: 'cni-config-left-over',
   component: 'cni',
   reads: ['connections', 'pods'],
+  needs: ['networkAgents'],
+  uses: ['pods'],
   title: 'The config of another CNI hides that of the running one',
   why: 'containerd uses the first file in /etc/cni/net.d. A removed CNI leaves its file there, so new pods get no network.',
   settings: [{ quoted: 'machine.files' }],
   remedy: remedyFor('NAME', '/etc/cni/net.d/FILE'),
-  find: onNodes(({ name, facts, cniConfigs = [] }, { networkAgents = [], kubernetes, podImage }) => {
+  find: onNodes(({ name, facts, cniConfigs = [] }, { networkAgents, pods, podImage }) => {
     const [first, ...others] = cniConfigs.filter((path) => /\.(conf|conflist|json)$/.test(path)).toSorted();
     const isOfAgent = (path: string): boolean =>
       networkAgents.some(({ product }) => path.includes(product.toLowerCase()));
@@ -22,7 +24,7 @@ export const cniConfigLeftOver: Rule = {
     if (!/cilium|flannel|calico|canal|weave|antrea/.test(first)) return false;
 
     const nodeObject = nodeObjectOf({ name, facts });
-    const failures = (kubernetes?.pods ?? [])
+    const failures = pods
       .filter(({ node }) => node === nodeObject)
       .flatMap(({ messages }) => messages.filter((line) => line.includes('network for sandbox')));
 
@@ -32,7 +34,7 @@ export const cniConfigLeftOver: Rule = {
       remedy: remedyFor(nodeObject, first, podImage),
     };
   }),
-};
+});
 
 function remedyFor(nodeObject: string, path: string, image?: string): Remedy {
   return [

@@ -1,14 +1,15 @@
 import { hasActiveWorkload } from '../../object-facts.ts';
 import { onNodes } from '../../search.ts';
-import { POD_COMPONENTS, type Rule } from '../../rule.ts';
+import { POD_COMPONENTS, defineRule } from '../../rule.ts';
 import { conditional, thenApply } from '../../remedy.ts';
 import { sysctls } from '../settings.ts';
 
-export const forwardingOff: Rule = {
+export const forwardingOff = defineRule({
   id: 'forwarding-off',
   component: 'cni',
   produces: POD_COMPONENTS,
   reads: ['connections', 'system-workloads'],
+  uses: ['workloads'],
   title: 'A kernel setting that pod traffic needs is off',
   why: 'Without `ip_forward`, pod traffic cannot leave the node. Without `bridge-nf-call-iptables`, a Service fails whenever it picks a pod on the same node.',
   settings: sysctls('net.ipv4.ip_forward', 'net.ipv4.conf.all.forwarding', 'net.bridge.bridge-nf-call-iptables'),
@@ -24,4 +25,4 @@ export const forwardingOff: Rule = {
       ...(hasActiveWorkload(evidence, 'kube-flannel') ? ['net.bridge.bridge-nf-call-iptables'] : []),
     ].flatMap((name) => (sysctls[name] === 0 ? `${name} is 0` : [])),
   })),
-};
+});

@@ -1,14 +1,15 @@
 import { placementOf, hasActiveWorkload, STARTING_MS } from '../../object-facts.ts';
 import { ipsOf, isUp, namesOf, onNodes } from '../../search.ts';
-import { POD_COMPONENTS, type Rule } from '../../rule.ts';
+import { POD_COMPONENTS, defineRule } from '../../rule.ts';
 import { ifQuoted, linkSettings } from '../settings.ts';
 
-export const podRouteMissing: Rule = {
+export const podRouteMissing = defineRule({
   id: 'pod-route-missing',
   component: 'cni',
   follows: ['machine', 'link', 'kubelet', 'manifests', 'permissions'],
   produces: POD_COMPONENTS,
   reads: ['connections', 'node-state', 'objects', 'system-workloads'],
+  needs: ['placements', 'workloads'],
   normalDuring: ['boot', 'run'],
   title: "The node has no working route to another node's pods",
   why: "flannel sets one route for each node's pod range. Without it, pods on the two nodes cannot reach each other.",
@@ -50,4 +51,4 @@ export const podRouteMissing: Rule = {
       return { involves: namesOf(broken), evidence: broken.map(({ line }) => line) };
     })(evidence, matches);
   },
-};
+});

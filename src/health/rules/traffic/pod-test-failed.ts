@@ -1,21 +1,20 @@
 import { faultsText } from '../../pod-probe/comparison.ts';
 import { conditional, inspect } from '../../remedy.ts';
-import { COMPONENTS, type Rule } from '../../rule.ts';
+import { COMPONENTS, defineRule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
 
-export const podTestFailed: Rule = {
+export const podTestFailed = defineRule({
   id: 'pod-test-failed',
   component: 'lookups',
   follows: COMPONENTS.slice(COMPONENTS.indexOf('machine'), COMPONENTS.indexOf('lookups') + 1),
   reads: ['system-workloads'],
+  needs: ['failedTests'],
   fails: 'status',
   normalDuring: ['run'],
   title: 'The pod test after a change has failed',
   why: 'Pods that were started before the change may still work, so the other checks can pass. No test has passed since.',
   remedy: [inspect('ichor doctor --probe'), ' repeats the test and looks for the cause. A test that passes ends this.'],
-  find: onCluster(({ kubernetes, probe, sources }) => {
-    const failed = kubernetes?.failedTests ?? [];
-
+  find: onCluster(({ failedTests: failed, probe, sources }) => {
     // The rules of a fresh test know more.
     if (probe !== undefined || failed.length === 0) return false;
 
@@ -34,4 +33,4 @@ export const podTestFailed: Rule = {
       remedy: suspects === undefined ? undefined : undo,
     };
   }),
-};
+});

@@ -1,14 +1,15 @@
 import { capitalised } from '../../../base/capitalised.ts';
-import type { Evidence } from '../../evidence.ts';
 import { blameNodes, failedPaths } from '../paths.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { FIREWALL, POD_OBJECTS } from '../settings.ts';
+import type { With } from '../../needs.ts';
 
-export const podTrafficFails: Rule = {
+export const podTrafficFails = defineRule({
   id: 'pod-traffic-fails',
   component: 'pod-traffic',
   follows: ['link', 'peers', 'cni'],
   reads: ['probe'],
+  uses: ['networkAgents'],
   title: 'Pods cannot reach each other',
   why: "Something drops the CNI's traffic: a firewall on the node or between the nodes, a cluster-wide network policy, or a broken tunnel.",
   settings: FIREWALL,
@@ -22,7 +23,7 @@ export const podTrafficFails: Rule = {
       remedy === undefined ? found : { ...found, remedy },
     );
   },
-};
+});
 
 const DEFAULT_TUNNELS: Readonly<Record<string, string>> = {
   flannel: 'UDP 4789',
@@ -31,7 +32,7 @@ const DEFAULT_TUNNELS: Readonly<Record<string, string>> = {
 };
 
 /** Undefined unless the CNI is known. */
-function remedyFor({ networkAgents = [], cniTunnels }: Evidence): string | undefined {
+function remedyFor({ networkAgents, cniTunnels }: With<'networkAgents'>): string | undefined {
   const [{ product = '', isIchors = false } = {}] = networkAgents;
   const standard = DEFAULT_TUNNELS[product];
   if (standard === undefined) return undefined;

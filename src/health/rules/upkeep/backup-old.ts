@@ -1,17 +1,17 @@
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
 import { ageText, backupDefect, newestGoodBackup, type ListedBackup } from '../../../backup/names.ts';
 import { cure } from '../../remedy.ts';
 
-export const backupOld: Rule = {
+export const backupOld = defineRule({
   id: 'backup-old',
   component: 'upkeep',
   reads: ['upkeep'],
+  needs: ['backups'],
   title: 'The newest backup is older than `backup.maxAge`',
   why: 'A restore loses everything written since the backup.',
   remedy: ['Run ', cure('ichor backup'), '.'],
   severity: 'warning',
-  whyUnknown: ({ backups }) => backups?.listed.kind === 'unread' && backups.listed.why,
   find: onCluster(({ backups, at }) => {
     if (backups?.maxAgeMs === undefined || backups.listed.kind === 'unread') return false;
 
@@ -29,7 +29,7 @@ export const backupOld: Rule = {
 
     return { evidence, summary: () => evidence.join(' ') };
   }),
-};
+});
 
 function whyNotCounted(backup: ListedBackup): readonly string[] {
   const defect = backupDefect(backup);

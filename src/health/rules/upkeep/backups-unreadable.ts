@@ -1,4 +1,4 @@
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
 
 const VOLUME_REMEDY =
@@ -6,21 +6,21 @@ const VOLUME_REMEDY =
 
 const SLOW_REMEDY = 'The store is slow or out of reach. Run this again, which goes on where it has stopped.';
 
-export const backupsUnreadable: Rule = {
+export const backupsUnreadable = defineRule({
   id: 'backups-unreadable',
   component: 'upkeep',
   reads: ['upkeep'],
+  uses: ['volumeBackups', 'backups'],
   title: 'The backups cannot be listed',
   why: 'Their age is unknown, and a restore could not read them from this computer.',
   remedy: 'Check `backup.to` and its credentials.',
   severity: 'warning',
-  whyUnknown: () => false,
   find: onCluster(({ backups, volumeBackups, isStoreSlow }) => {
-    const why = backups?.listed.kind === 'unread' ? backups.listed.why : volumeBackups?.whyUnread;
+    const why = backups?.listed.kind === 'unread' ? backups.listed.why : volumeBackups.whyUnread;
 
     if (why === undefined) return false;
     if (isStoreSlow === true) return { evidence: [why], remedy: SLOW_REMEDY };
 
     return { evidence: [why], remedy: backups?.listed.kind !== 'unread' ? VOLUME_REMEDY : undefined };
   }),
-};
+});

@@ -1,17 +1,15 @@
 import type { Rule } from '../../rule.ts';
 import { expiryText } from '../../expiry.ts';
 import { cure, inspect } from '../../remedy.ts';
-import { isUp } from '../../search.ts';
 
 export const certificateExpires: Rule = {
   id: 'certificate-expires',
   component: 'upkeep',
-  reads: ['upkeep'],
+  reads: ['observation', 'upkeep'],
   title: 'A certificate has expired, or will soon',
   why: 'TLS connections that use an expired certificate fail.',
   remedy: [inspect('ichor certificates'), ' lists all certificates.'],
   severity: 'warning',
-  whyUnknown: ({ nodes }, node) => !(node === undefined ? nodes : [node]).some(isUp) && 'the node does not answer',
   find: ({ certificates = [] }) =>
     certificates
       // The talosconfig has a rule of its own.

@@ -1,14 +1,15 @@
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
 import { kubernetesVersions } from '../../facts.ts';
 import { cure, thenApply } from '../../remedy.ts';
 import { activityText } from '../../../kubernetes/version-owners.ts';
 import { THE_FILE } from '../../file-terms.ts';
 
-export const kubernetesUpgradeUnfinished: Rule = {
+export const kubernetesUpgradeUnfinished = defineRule({
   id: 'kubernetes-upgrade-unfinished',
   component: 'upkeep',
   reads: ['observation'],
+  uses: ['versionOwners'],
   title: 'The Kubernetes upgrade is incomplete',
   why: 'The components run different versions.',
   remedy: ['Run ', cure('ichor apply'), '.'],
@@ -20,7 +21,7 @@ export const kubernetesUpgradeUnfinished: Rule = {
     const { behind, isMixed, newer } = kubernetesVersions(evidence);
     if (!isMixed) return false;
 
-    const owner = evidence.versionOwners?.find((one) => one.product === 'Kubernetes' && one.activity !== undefined);
+    const owner = evidence.versionOwners.find((one) => one.product === 'Kubernetes' && one.activity !== undefined);
     if (owner !== undefined)
       return { severity: 'warning', evidence: behind, remedy: `Wait for ${activityText(owner)}.` };
 
@@ -36,4 +37,4 @@ export const kubernetesUpgradeUnfinished: Rule = {
       }),
     };
   }),
-};
+});

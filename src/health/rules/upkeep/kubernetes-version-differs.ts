@@ -1,13 +1,14 @@
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
 import { kubernetesVersions } from '../../facts.ts';
 import { inspect } from '../../remedy.ts';
 import { aheadOfFile } from '../../newer-versions.ts';
 
-export const kubernetesVersionDiffers: Rule = {
+export const kubernetesVersionDiffers = defineRule({
   id: 'kubernetes-version-differs',
   component: 'upkeep',
   reads: ['observation'],
+  uses: ['versionOwners'],
   title: 'The Kubernetes version differs from the cluster file',
   why: 'The upgrade has not begun, or somebody has upgraded the cluster without the file.',
   remedy: [inspect('ichor plan'), ' shows the upgrade.'],
@@ -19,4 +20,4 @@ export const kubernetesVersionDiffers: Rule = {
     if (newer !== undefined) return aheadOfFile(evidence, 'Kubernetes', newer, behind);
     return evidence.kubernetesUpgrade !== undefined && { evidence: behind };
   }),
-};
+});

@@ -1,18 +1,19 @@
 import { inspect } from '../../remedy.ts';
-import type { Rule, RuleDetection } from '../../rule.ts';
+import { defineRule, type RuleDetection } from '../../rule.ts';
 
 /** A fallback, so that no view misses what a plan knows about the cluster. */
-export const planFinding: Rule = {
+export const planFinding = defineRule({
   id: 'plan-finding',
   component: 'upkeep',
   severity: 'warning',
   reads: ['observation'],
+  uses: ['clusterFindings'],
   normalDuring: ['boot', 'run'],
   title: 'The plan reports a problem of the running cluster',
   why: 'The planner has found it while it compared the cluster with the cluster file.',
   settings: [],
   remedy: [inspect('ichor plan'), ' shows it in full.'],
-  find: ({ clusterFindings = [] }) =>
+  find: ({ clusterFindings }) =>
     clusterFindings.map(({ rule, node, message, hint }) => ({
       ...(node !== undefined && { node }),
       subject: rule,
@@ -21,7 +22,7 @@ export const planFinding: Rule = {
       summary: (nodes: string, isPlural: boolean) => `${message} (${rule}${isPlural ? `, affects ${nodes}` : ''})`,
       remedy: hint,
     })),
-};
+});
 
 /** The rules, components and checks that describe the fault of a finding in their own words. */
 const SAME_FAULT: Readonly<Record<string, readonly string[]>> = {

@@ -1,20 +1,22 @@
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { combineFinders, controlPlaneEvidence, isUp, onCluster } from '../../search.ts';
 import { cure } from '../../remedy.ts';
 
-export const runUnfinished: Rule = {
+export const runUnfinished = defineRule({
   id: 'run-unfinished',
   component: 'upkeep',
   reads: ['observation'],
+  uses: ['stoppedWorkloads', 'leftovers'],
   title: 'An Ichor run has not finished',
   why: 'The run was stopped or failed before it could revert its temporary changes.',
   remedy: ['Run ', cure('ichor apply'), '.'],
   severity: 'warning',
+  fails: 'status',
   find: combineFinders(
-    onCluster(({ stoppedWorkloads = [], leftovers = [] }) => ({
+    onCluster(({ stoppedWorkloads, leftovers }) => ({
       evidence: [...stoppedWorkloads.map((title) => `${title} is stopped for a restore`), ...leftovers],
       normalDuring: ['run'],
-      ...(stoppedWorkloads.length > 0 && { severity: 'error', fails: 'status' }),
+      ...(stoppedWorkloads.length > 0 && { severity: 'error' }),
     })),
     onCluster((evidence) => {
       const { findings, nodes } = evidence;
@@ -48,4 +50,4 @@ export const runUnfinished: Rule = {
         },
     ),
   ),
-};
+});

@@ -1,21 +1,22 @@
 import { ownerText } from '../../../kubernetes/version-owners.ts';
 import { isNewer } from '../../newer-versions.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { nodeObjectOf, onNodes } from '../../search.ts';
 
-export const versionOwnerBehind: Rule = {
+export const versionOwnerBehind = defineRule({
   id: 'version-owner-behind',
   component: 'upkeep',
   reads: ['observation'],
+  needs: ['versionOwners'],
   title: 'An upgrade controller may downgrade the node',
   why: 'tuppr and the system-upgrade-controller install the version of their own object, even over a newer one.',
   remedy: 'Set the running version in that object, or delete it. If it comes from Git, do so there.',
   severity: 'warning',
-  find: onNodes(({ name, facts }, { versionOwners = [] }) => ({
+  find: onNodes(({ name, facts }, { versionOwners }) => ({
     evidence: versionOwners.flatMap((owner) => {
       const runs = (owner.product === 'Talos' ? facts.talos : facts.kubernetesNode?.kubelet) ?? '';
       const version = owner.enforced[nodeObjectOf({ name, facts })] ?? '';
       return isNewer(runs, version) ? `it runs ${runs}, but ${ownerText({ ...owner, version })}` : [];
     }),
   })),
-};
+});

@@ -2,13 +2,13 @@ import { ageText, timeText } from '../../../backup/names.ts';
 import { visibleText } from '../../../base/visible-text.ts';
 import type { ClaimEvidence, JobEvidence } from '../../gather/volume-backups.ts';
 import { conditional } from '../../remedy.ts';
-import type { Rule } from '../../rule.ts';
-import { whyVolumesUnknown } from '../unread.ts';
+import { defineRule } from '../../rule.ts';
 
-export const volumeBackupFailed: Rule = {
+export const volumeBackupFailed = defineRule({
   id: 'volume-backup-failed',
   component: 'upkeep',
-  reads: ['upkeep'],
+  reads: ['observation', 'upkeep'],
+  uses: ['volumeBackups'],
   title: 'The backup of PVCs has failed or is overdue',
   why: 'A dead disk would take everything that was written since the last backup.',
   remedy: [
@@ -17,11 +17,10 @@ export const volumeBackupFailed: Rule = {
     '.',
   ],
   severity: 'warning',
-  whyUnknown: whyVolumesUnknown,
   find: ({ volumeBackups, at }) =>
-    (volumeBackups?.jobs ?? []).flatMap((job) => {
-      const claims = volumeBackups?.claims.filter(({ node, coverage }) => node === job.node && coverage === 'covered');
-      const evidence = [...failureOf(job), ...(claims ?? []).flatMap((claim) => lapseOf(claim, at))];
+    volumeBackups.jobs.flatMap((job) => {
+      const claims = volumeBackups.claims.filter(({ node, coverage }) => node === job.node && coverage === 'covered');
+      const evidence = [...failureOf(job), ...claims.flatMap((claim) => lapseOf(claim, at))];
       if (evidence.length === 0) return [];
 
       const lines = [...evidence, ...stallOf(job)];
@@ -32,7 +31,7 @@ export const volumeBackupFailed: Rule = {
         summary: () => lines.join(' '),
       };
     }),
-};
+});
 
 function failureOf({ node, state, startedAt = 0 }: JobEvidence): readonly string[] {
   if (state?.kind !== 'failed') return [];

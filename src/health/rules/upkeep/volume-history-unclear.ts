@@ -1,19 +1,18 @@
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
-import { whyVolumesUnknown } from '../unread.ts';
 
-export const volumeHistoryUnclear: Rule = {
+export const volumeHistoryUnclear = defineRule({
   id: 'volume-history-unclear',
   component: 'upkeep',
-  reads: ['upkeep'],
+  reads: ['observation', 'upkeep'],
+  needs: ['volumeBackups'],
   title: 'A PVC has two histories of backups, and may have lost files',
   why: 'Ichor 0.8.0 began a new history after a lost disk, and also when an application cleaned its folder.',
   remedy:
     'Look at the application’s data. Restore the former history if files are missing, or else delete it (docs/guide/volume-restore.md).',
   severity: 'warning',
-  whyUnknown: whyVolumesUnknown,
   find: onCluster(({ volumeBackups }) => {
-    const evidence = (volumeBackups?.claims ?? []).flatMap(({ claim, unclear }) =>
+    const evidence = volumeBackups.claims.flatMap(({ claim, unclear }) =>
       unclear === undefined ? [] : `${claim} (now ${unclear[0]}, before that ${unclear[1]})`,
     );
     const summary = () =>
@@ -21,4 +20,4 @@ export const volumeHistoryUnclear: Rule = {
 
     return evidence.length > 0 && { evidence, summary };
   }),
-};
+});

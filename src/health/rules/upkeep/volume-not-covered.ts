@@ -1,12 +1,12 @@
 import { conditional } from '../../remedy.ts';
-import type { Rule } from '../../rule.ts';
+import { defineRule } from '../../rule.ts';
 import { onCluster } from '../../search.ts';
-import { whyVolumesUnknown } from '../unread.ts';
 
-export const volumeNotCovered: Rule = {
+export const volumeNotCovered = defineRule({
   id: 'volume-not-covered',
   component: 'upkeep',
-  reads: ['upkeep'],
+  reads: ['observation', 'upkeep'],
+  needs: ['volumeBackups'],
   settings: [],
   title: 'A local-path PVC lies where volume-backup does not look',
   why: "The job saves only the folders with local-path's default names, on the nodes that have both features.",
@@ -16,12 +16,11 @@ export const volumeNotCovered: Rule = {
     '.',
   ],
   severity: 'warning',
-  whyUnknown: whyVolumesUnknown,
   find: onCluster(({ volumeBackups, nodes }) => {
-    const evidence = (volumeBackups?.claims ?? [])
+    const evidence = volumeBackups.claims
       .filter(({ coverage, node }) => coverage === 'elsewhere' && nodes.some(({ name }) => name === node))
       .map(({ claim, node }) => `${claim} on ${node} is not backed up.`);
 
     return evidence.length > 0 && { evidence, summary: () => evidence.join(' ') };
   }),
-};
+});

@@ -3,23 +3,22 @@ import { restoreArguments } from '../../../backup/volumes/histories.ts';
 import { withMore } from '../../combined-verdict.ts';
 import type { ClaimEvidence } from '../../gather/volume-backups.ts';
 import { conditional, type Remedy, type RemedyCommand } from '../../remedy.ts';
-import type { Detection, Rule } from '../../rule.ts';
-import { whyVolumesUnknown } from '../unread.ts';
+import { defineRule, type Detection } from '../../rule.ts';
 
 const RESTORE_ALL = conditional('ichor restore --volumes all');
 
-export const volumeNotRestored: Rule = {
+export const volumeNotRestored = defineRule({
   id: 'volume-not-restored',
   component: 'upkeep',
-  reads: ['upkeep'],
+  reads: ['observation', 'upkeep'],
+  needs: ['volumeBackups'],
   fails: 'status',
   normalDuring: ['run'],
   title: 'A PVC has a backup, and was not restored',
   why: 'Its directory is new or empty, as after a rebuild or on a new disk, so the application lacks its former files.',
   settings: [],
   remedy: remedyWith(RESTORE_ALL),
-  whyUnknown: whyVolumesUnknown,
-  find({ volumeBackups: { claims = [], hasAcceptedLoss } = {} }) {
+  find({ volumeBackups: { claims, hasAcceptedLoss } }) {
     const lost = claims.filter(({ unrestored, excuse }) => unrestored !== undefined && excuse === undefined);
     const refilled = claims.filter(({ excuse }) => excuse === 'refilled');
 
@@ -39,7 +38,7 @@ export const volumeNotRestored: Rule = {
 
     return detections.filter(({ evidence }) => evidence.length > 0);
   },
-};
+});
 
 function remedyWith(restore: RemedyCommand): Remedy {
   return [

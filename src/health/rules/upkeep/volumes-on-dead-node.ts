@@ -1,16 +1,16 @@
 import { ageText } from '../../../backup/names.ts';
 import { conditional } from '../../remedy.ts';
-import type { Rule } from '../../rule.ts';
-import type { Evidence } from '../../evidence.ts';
-import { whyOutOfReach } from '../../search.ts';
+import { defineRule } from '../../rule.ts';
+import type { With } from '../../needs.ts';
 
 const WITHOUT_FEATURE = 'Bring the machine or its disk back. Unless another tool has a backup, that is the only copy.';
 
 /** It follows nothing, so that it is shown beside the node's fault. */
-export const volumesOnDeadNode: Rule = {
+export const volumesOnDeadNode = defineRule({
   id: 'volumes-on-dead-node',
   component: 'upkeep',
-  reads: ['upkeep'],
+  reads: ['observation', 'upkeep'],
+  uses: ['localClaims', 'volumeBackups'],
   normalDuring: ['run'],
   title: 'A node that does not answer holds node-local PVCs',
   why: 'Their files are on its disk, so their pods can start on no other node.',
@@ -23,13 +23,12 @@ export const volumesOnDeadNode: Rule = {
   ],
   settings: [],
   severity: 'warning',
-  whyUnknown: whyOutOfReach,
   find: (evidence) =>
     evidence.nodes
       .filter(({ reached }) => reached.kind === 'unreachable')
       .flatMap(({ name }) => {
-        const { volumeBackups, localClaims = volumeBackups?.claims ?? [] } = evidence;
-        const lines = localClaims
+        const { volumeBackups, localClaims } = evidence;
+        const lines = (localClaims.length > 0 ? localClaims : volumeBackups.claims)
           .filter(({ node }) => node === name)
           .map(({ claim }) => `${claim} (${backupText(claim, evidence)})`);
         if (lines.length === 0) return [];
@@ -39,14 +38,14 @@ export const volumesOnDeadNode: Rule = {
           subject: name,
           evidence: lines,
           summary: () => `${name} does not answer, and holds ${lines.join(', ')}`,
-          remedy: volumeBackups === undefined ? WITHOUT_FEATURE : undefined,
+          ...(volumeBackups.isOff && { remedy: WITHOUT_FEATURE }),
         };
       }),
-};
+});
 
-function backupText(claim: string, { volumeBackups, at }: Evidence): string {
-  if (volumeBackups?.whyUnread !== undefined) return 'backups not listed';
+function backupText(claim: string, { volumeBackups, at }: With<'volumeBackups'>): string {
+  if (volumeBackups.whyUnread !== undefined) return 'backups not listed';
 
-  const time = volumeBackups?.claims.find((known) => known.claim === claim)?.backedUpAt;
+  const time = volumeBackups.claims.find((known) => known.claim === claim)?.backedUpAt;
   return time === undefined ? 'no known backup' : `backup ${ageText(at - time)} old`;
 }

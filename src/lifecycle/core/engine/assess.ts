@@ -7,12 +7,11 @@ import type { Condition } from '../../../health/condition.ts';
 import { diagnose, type Cause } from '../../../health/diagnose.ts';
 import type { ActiveRun, Evidence } from '../../../health/evidence.ts';
 import { gatherBasics, type Upkeep } from '../../../health/gather/basic.ts';
-import type { Observation } from '../../../observe/facts/observation.ts';
+import { valueOf, type Observation } from '../../../observe/facts/observation.ts';
 import type { Plan } from '../plan/plan.ts';
 import { traitsOf } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { VerifyResult } from './wait-until-healthy.ts';
-import { valueOf } from '../../../observe/facts/observation.ts';
 import { windowsOf } from '../../../observe/facts/waves.ts';
 import { configOf } from '../../../render/configured.ts';
 import type { Cluster } from '../../../spec/model.ts';
@@ -21,6 +20,8 @@ import { ESTIMATES_MS } from '../step/estimates.ts';
 import type { PendingEdits } from '../../../health/pending-edits.ts';
 import { notePossibleEdits } from '../../../health/possible-edits.ts';
 import { clusterFindings } from '../plan/cluster-findings.ts';
+import { resultsOf } from '../../../health/judge.ts';
+import type { HealthResult } from '../../../health/results.ts';
 
 export interface Planned {
   readonly observation: Observation;
@@ -31,6 +32,8 @@ export interface Assessment extends Planned {
   readonly conditions: readonly Condition[];
   readonly evidence: Evidence;
   readonly causes: readonly Cause[];
+  /** The one list from which exit codes, headlines and alerts follow. */
+  readonly results: readonly HealthResult[];
   /** Absent unless the backups of etcd were listed. */
   readonly backups?: Upkeep['backups'];
 }
@@ -105,12 +108,15 @@ export async function assessOnce(deps: AssessDeps, checksMs: number, known?: Pla
     sealedNodes: sealedNodes(input.cluster, observation),
   });
 
+  const causes = diagnose(evidence);
+
   return {
     observation,
     plan,
     conditions,
     evidence,
-    causes: diagnose(evidence),
+    causes,
+    results: resultsOf({ evidence, causes }),
     backups: upkeep?.backups,
   };
 }

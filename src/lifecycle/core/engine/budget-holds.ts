@@ -2,9 +2,10 @@
 import pLimit from 'p-limit';
 import { pauseGitOps, resumeGitOps } from '../../../kubernetes/pause-gitops.ts';
 import { budgetOf, budgetSelectsPod } from '../../../kubernetes/drain/budgets.ts';
-import { placedPod } from '../../../kubernetes/drain/pods.ts';
+import { listPlacedPods } from '../../../kubernetes/drain/pods.ts';
 import { findBudget, resumeBudget, suspendBudget } from '../../../kubernetes/drain/suspend.ts';
 import type { NamespacedName, ObjectServer } from '../../../kubernetes/port.ts';
+import { DISRUPTION_BUDGETS } from '../../../kubernetes/kinds/workloads.ts';
 
 /** Lists the budgets that the user named with `--confirm suspend:budget/NAMESPACE/NAME`. */
 export function confirmedBudgets(confirmed: ReadonlySet<string>): readonly NamespacedName[] {
@@ -32,14 +33,9 @@ export class BudgetHolds {
         const budget = await findBudget(objects, place, { signal });
         if (budget === undefined) continue;
 
-        const query = {
-          apiVersion: 'v1',
-          plural: 'pods',
-          namespace: place.namespace,
-          fieldSelector: `spec.nodeName=${node}`,
-        };
-        const pods = (await objects.list(query, { signal })).map(placedPod);
-        if (!pods.some((pod) => budgetSelectsPod(budgetOf(budget), pod))) continue;
+        const selector = { namespace: place.namespace, fieldSelector: `spec.nodeName=${node}` };
+        const pods = await listPlacedPods(objects, { signal }, selector);
+        if (!pods.some((pod) => budgetSelectsPod(budgetOf(DISRUPTION_BUDGETS.parse(budget)), pod))) continue;
 
         // Record the node before the calls, since a response may be lost.
         this.#nodes.add(node);

@@ -31,6 +31,7 @@ import { SECRET } from '../../../talos/settings/shown.ts';
 import { resultsOfChecks, type HealthResult } from '../../../health/results.ts';
 import { registeredNode } from '../../../observe/facts/kubernetes-nodes.ts';
 import { describeRevert } from '../plan/reverted-edits.ts';
+import { overallState } from '../../../health/overall.ts';
 
 export interface StatusDeps extends ObserverDeps, Pick<VerifyDeps, 'images' | 'minPauseMs'> {
   /** Finds which API server answers at an address. It is absent if load balancers are not checked. */
@@ -43,7 +44,7 @@ export interface StatusDeps extends ObserverDeps, Pick<VerifyDeps, 'images' | 'm
 /** A caller that polls can pass `findRun`, since it sees a run's heartbeats come. */
 export interface StatusOptions extends Partial<Pick<AssessDeps, 'findRun' | 'checksFileSystems'>> {
   readonly upkeep?: UpkeepRequest;
-  /** Recheck transient faults for a few seconds. It is meant for one-off status checks. */
+  /** Recheck transient faults and failed reads for a few seconds. It is meant for one-off status checks. */
   readonly isPatient?: boolean;
   /** A run is applying the file, so no edit counts as pending. */
   readonly isDuringRun?: boolean;
@@ -80,7 +81,8 @@ export class StatusReader {
     const patience = {
       checksMs: 0,
       causesMs: isPatient === true ? STATUS_TIMEOUT_MS : 0,
-      isOpen: ({ causes }: Assessment) => causes.some(({ mayPass }) => mayPass),
+      isOpen: ({ causes, results }: Assessment) =>
+        causes.some(({ mayPass }) => mayPass) || overallState(results) === 'unknown',
     };
     const pending = isDuringRun !== true &&
       this.#deps.cluster.running === undefined && {

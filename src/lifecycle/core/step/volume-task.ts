@@ -11,9 +11,10 @@ import { podStateOf } from '../../../kubernetes/pod-state.ts';
 import type { LiveObject, ObjectServer } from '../../../kubernetes/port.ts';
 import { cronJobPodSpec } from '../../../kubernetes/volumes/backup-jobs.ts';
 import type { StepContext } from './step-context.ts';
+import { PODS } from '../../../kubernetes/kinds/pods.ts';
 
 const { namespace } = VOLUME_BACKUP_PLACES;
-const PODS = { apiVersion: 'v1', plural: 'pods', namespace } as const;
+const TASK_PODS = { apiVersion: 'v1', plural: 'pods', namespace } as const;
 const POLL_MS = 1_000;
 /**
  * This says how long a pod may stay pending, an earlier one take to end, or the API be away. A running task has no
@@ -45,7 +46,7 @@ export async function runVolumeTask<Task extends keyof VolumeTasks>(
 
   const spec = taskPodSpec(template, volumeTaskCommand(task, items));
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata: { name, namespace }, spec };
-  await serverOf(tools).apply({ ...PODS, name }, pod, { manager: 'ichor', force: true }, { signal });
+  await serverOf(tools).apply({ ...TASK_PODS, name }, pod, { manager: 'ichor', force: true }, { signal });
 
   const why = await awaitEnd(name, tools);
   await removePod(name, tools);
@@ -80,7 +81,7 @@ export async function runBackupJob(
   const variables = { ...WAITS[isAwaited ? 'attended' : 'unattended'], RETENTION: '' };
   const spec = taskPodSpec(cronJobPodSpec(job), volumeTaskCommand('nightly'), variables);
   const pod = { apiVersion: 'v1', kind: 'Pod', metadata, spec };
-  await serverOf(tools).apply({ ...PODS, name }, pod, { manager: 'ichor', force: true }, { signal });
+  await serverOf(tools).apply({ ...TASK_PODS, name }, pod, { manager: 'ichor', force: true }, { signal });
 
   return isAwaited ? awaitEnd(name, tools) : undefined;
 }
@@ -92,7 +93,8 @@ function notInstalledText(node: string): string {
 /** Resolves with the reason if the pod fails. */
 async function awaitEnd(name: string, tools: TaskTools): Promise<string | undefined> {
   const why = await awaitPod(name, tools, (live) => {
-    const state = live === undefined ? ({ kind: 'failed', why: 'its pod was deleted' } as const) : podStateOf(live);
+    const state =
+      live === undefined ? ({ kind: 'failed', why: 'its pod was deleted' } as const) : podStateOf(PODS.parse(live));
     if (state.kind === 'succeeded') return { result: undefined };
     if (state.kind === 'failed') return { result: state.why ?? 'its pod has failed without a message' };
 
@@ -161,8 +163,8 @@ async function awaitPod(
 
 /** A pod on a node that has died stays Running until Kubernetes evicts it, which these pods tolerate. */
 async function readPod(name: string, tools: TaskTools): Promise<LiveObject | undefined> {
-  const pod = await serverOf(tools).get({ ...PODS, name }, { signal: tools.signal });
-  const placed = pod && placedPod(pod);
+  const pod = await serverOf(tools).get({ ...TASK_PODS, name }, { signal: tools.signal });
+  const placed = pod && placedPod(PODS.parse(pod));
   if (placed?.phase === 'Running' && !placed.isReady && placed.endsBy === undefined)
     throw new IchorError('unreachable', `${placed.node} no longer reports its pod as running`);
 
@@ -171,9 +173,9 @@ async function readPod(name: string, tools: TaskTools): Promise<LiveObject | und
 
 async function removePod(name: string, tools: TaskTools): Promise<void> {
   const { signal } = tools;
-  const pod = await serverOf(tools).get({ ...PODS, name }, { signal });
+  const pod = await serverOf(tools).get({ ...TASK_PODS, name }, { signal });
 
-  if (pod !== undefined) await serverOf(tools).remove({ ...PODS, name }, pod.metadata.uid, { signal });
+  if (pod !== undefined) await serverOf(tools).remove({ ...TASK_PODS, name }, pod.metadata.uid, { signal });
 }
 
 export function serverOf({ kubernetes }: Pick<StepContext, 'kubernetes'>): ObjectServer {

@@ -9,8 +9,9 @@ import {
   testAdmit,
   testJudge,
 } from '../../../../test/support/step-table.ts';
-import type { AwayPhase, Observation } from '../../../observe/facts/observation.ts';
+import type { Observation } from '../../../observe/facts/observation.ts';
 import { shutDown } from './shut-down.ts';
+import type { AwayPhase } from '../../../observe/facts/port-state.ts';
 
 const before = seen(secure('cp-1', RUNNING));
 

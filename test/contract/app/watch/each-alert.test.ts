@@ -10,6 +10,7 @@ import { BREAKING_EDITS } from '../../../support/breaking-edits.ts';
 import { putObject } from '../../../support/put-object.ts';
 import type { CommandOptions } from '../../../support/simulated-fleet.ts';
 import { watchedFleet } from '../../../support/watched-fleet.ts';
+import { SERVER_ERROR } from '../../../support/kubernetes-requests.ts';
 
 type Fleet = Awaited<ReturnType<typeof watchedFleet>>;
 
@@ -66,6 +67,9 @@ const ALERTS: Readonly<Record<string, Row>> = {
     make: faults('node-3', { kind: 'boot-fails', talos: 'v1.14.1', message: 'read-only' }, { kind: 'restart' }),
   },
   CheckFailed: { nodes: 4, make: faults('node-1', { kind: 'etcd-corrupt' }) },
+  HealthUnknown: {
+    make: (fleet) => fleet.simulation('home').faults.add({ method: 'GET /api/v1/services', fault: SERVER_ERROR }),
+  },
   EtcdNearlyFull: { make: faults('node-0', { kind: 'etcd-size', fileBytes: 1.9e9, usedBytes: 9e8 }) },
   StorageUnhealthy: {
     async make(fleet) {

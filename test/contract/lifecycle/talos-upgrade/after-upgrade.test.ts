@@ -1,6 +1,6 @@
 /** An upgrade leaves no node that cannot open its disks, and none that silently returns to the former Talos. */
 import { describe, expect, test } from 'vitest';
-import { isHealthy } from '../../../../src/health/health.ts';
+import { isHealthy } from '../../../../src/health/overall.ts';
 import type { OperatorWorld } from '../../../support/example-world.ts';
 import { homeLab, type HomeLab } from '../../../support/home-lab.ts';
 

@@ -2,7 +2,7 @@
 import { expect, test } from 'vitest';
 import { sleep } from '../../../../src/base/system.ts';
 import { HISTORY_MARKS } from '../../../../src/catalog/features/volume-backup-script.ts';
-import { placedPod } from '../../../../src/kubernetes/drain/pods.ts';
+import { listPlacedPods } from '../../../../src/kubernetes/drain/pods.ts';
 import { listClaimUsers } from '../../../../src/kubernetes/volumes/local-path-claims.ts';
 import { operations } from '../../../../src/lifecycle/subjects.ts';
 import { runConsenting } from '../../../support/any-operation.ts';
@@ -23,7 +23,7 @@ import { unboundManifest } from '../../../../src/lifecycle/volume-backup/steps/b
 const { signal } = new AbortController();
 const NODE = 'w-1';
 const CLAIMS = { apiVersion: 'v1', plural: 'persistentvolumeclaims', namespace: 'default' };
-const PODS = { ...CLAIMS, plural: 'pods' };
+
 const VOLUMES = { apiVersion: 'v1', plural: 'persistentvolumes' };
 const DEPLOYMENTS = { apiVersion: 'apps/v1', plural: 'deployments', namespace: 'default' };
 
@@ -78,7 +78,7 @@ function restoreProvisioning(world: OperatorWorld, volumes: string) {
   return world.withKubernetes(async ({ objects }) => {
     const provision = async () => {
       await sleep(world.clock, 30_000);
-      const pod = (await objects.list(PODS)).map(placedPod).find(({ claims }) => claims.includes('notes'));
+      const pod = (await listPlacedPods(objects, {})).find(({ claims }) => claims.includes('notes'));
       if (pod?.node !== undefined) putVolume(world, 'notes', pod.node, 'pvc-new');
     };
     const [result] = await Promise.all([runConsenting(world, restore(volumes), signal), provision()]);
@@ -212,7 +212,7 @@ test.each([
   expect((await causesOf(world)).some(({ rule }) => rule === 'volume-not-restored')).toBe(exit !== 0);
   await world.withKubernetes(async ({ objects }) => {
     expect(await objects.get({ ...CLAIMS, name: 'notes' })).toHaveProperty('spec', {});
-    expect((await objects.list(PODS)).flatMap((pod) => placedPod(pod).claims)).not.toContain('notes');
+    expect((await listPlacedPods(objects, {})).flatMap(({ claims }) => claims)).not.toContain('notes');
   });
 });
 
