@@ -14,7 +14,7 @@ import {
   type AddressUser,
 } from '../spec/node-address.ts';
 import { documentOf, isPlainObject, typedDocuments } from '../talos/documents-text.ts';
-import { effectiveConfig, type EffectiveConfig } from '../talos/effective/effective-config.ts';
+import { effectiveAddressing, type Addressing } from '../talos/effective/effective-config.ts';
 import { ipOf } from '../talos/effective/links.ts';
 import type { ConfigDocument } from '../talos/values/document.ts';
 import { plainObjectOf } from '../talos/values/plain.ts';
@@ -39,7 +39,7 @@ export function withAddressPin(
   if (ip === undefined || !mayBeStatic) return { documents };
 
   const values = documents.map((document) => plainObjectOf(document, context));
-  const config = effectiveConfig(values);
+  const config = effectiveAddressing(values);
   const filters: Partial<Record<AddressUser, readonly string[]>> = {};
   const replaced: typeof filters = {};
   const precautionary: AddressUser[] = [];
@@ -70,7 +70,7 @@ export function withAddressPin(
  * True if nothing chooses the component's address, and the config itself puts `ip` on a card, bond, bridge or VLAN. A reserved address is not
  * certain: behind NAT, or until the DHCP server knows it, the node lacks it, and a pin would keep the kubelet from starting.
  */
-function takesPrecaution(user: AddressUser, ip: string, config: EffectiveConfig): boolean {
+function takesPrecaution(user: AddressUser, ip: string, config: Addressing): boolean {
   const hasOwnUrls = Object.keys(config.etcdValues).some((name) => /-(peer|client)-urls$/.test(name));
   if (filterOf(user, config).length > 0 || (user === 'etcd' && hasOwnUrls)) return false;
 
@@ -82,7 +82,7 @@ function takesPrecaution(user: AddressUser, ip: string, config: EffectiveConfig)
 }
 
 /** Leaves out a component whose address a patch has chosen by other means than its filter. */
-function usersOf({ role }: NodeSpec, ip: string, config: EffectiveConfig): readonly AddressUser[] {
+function usersOf({ role }: NodeSpec, ip: string, config: Addressing): readonly AddressUser[] {
   const { etcdListenSubnets = [], kubernetes } = config;
   const users: AddressUser[] = [];
 

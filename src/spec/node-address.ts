@@ -2,7 +2,7 @@
  * If a node has several addresses in one family, Talos gives the kubelet and etcd the lowest in the first subnet of their filters
  * (`NodeIPController`, etcd's `SpecController`). This predicts that choice, and gives the filters that force another.
  */
-import type { EffectiveConfig } from '../talos/effective/effective-config.ts';
+import type { Addressing } from '../talos/effective/effective-config.ts';
 import { ipOf } from '../talos/effective/links.ts';
 import { canonicalIp, filterBySubnets, parseIp, passesSubnetFilter } from './ip.ts';
 
@@ -20,11 +20,11 @@ export interface AddressPin {
   readonly precautionary: readonly AddressUser[];
 }
 
-export function staticAddresses({ links }: EffectiveConfig): readonly string[] {
+export function staticAddresses({ links }: Addressing): readonly string[] {
   return links.flatMap(({ addresses }) => addresses.map(ipOf));
 }
 
-export function filterOf(user: AddressUser, config: EffectiveConfig): readonly string[] {
+export function filterOf(user: AddressUser, config: Addressing): readonly string[] {
   return user === 'kubelet' ? config.nodeSubnets : config.etcdSubnets;
 }
 
@@ -51,7 +51,7 @@ export function lowerWinner(own: string, others: readonly string[], filter: read
 export function pinnedFilter(
   ip: string,
   filter: readonly string[],
-  { user, config }: { readonly user: AddressUser; readonly config: EffectiveConfig },
+  { user, config }: { readonly user: AddressUser; readonly config: Addressing },
 ): readonly string[] | undefined {
   const winner = lowerWinner(ip, staticAddresses(config), filter);
   if (winner === undefined) return undefined;
@@ -65,7 +65,7 @@ export function pinnedFilter(
 }
 
 /** The filter that gives a component `ip` whatever other addresses appear. Undefined if the Services lack that IP family. */
-export function plainPin(ip: string, user: AddressUser, config: EffectiveConfig): readonly string[] | undefined {
+export function plainPin(ip: string, user: AddressUser, config: Addressing): readonly string[] | undefined {
   if (user === 'etcd') return [hostSubnet(ip)];
 
   // Without a filter, the Node gets one address for each family of the Services.
@@ -87,7 +87,7 @@ export function hostSubnet(ip: string): string {
   return `${ip}/${isIpv6(ip) ? 128 : 32}`;
 }
 
-function serviceFamilies({ kubernetes: { services } }: EffectiveConfig): readonly string[] {
+function serviceFamilies({ kubernetes: { services } }: Addressing): readonly string[] {
   return services.length === 0 ? ['0.0.0.0/0'] : services.map((range) => (isIpv6(range) ? '::/0' : '0.0.0.0/0'));
 }
 

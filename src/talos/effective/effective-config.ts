@@ -74,22 +74,15 @@ export interface ConfigHistory {
 export function effectiveConfig(documents: readonly unknown[]): EffectiveConfig {
   const config = documentsOf(documents);
   const { legacy, one, has } = config;
-  const defaultDhcp = !documents.some((document) => disablesDefaultDhcp(textAt(document, 'kind') ?? ''));
-  const links = linksOf(config, documents.filter(isRecord)).map((link) =>
-    defaultDhcp && !link.isConfigured && !link.isVirtual
-      ? { ...link, dhcp: true, leases: ['ipv4' as const], isRouteLeased: true }
-      : link,
-  );
-  const installer = installerOf(config);
+  const addressing = addressingOf(config, documents);
 
   return {
+    ...addressing,
     hasUnknownKind: () =>
       documents
         .flatMap((document) => textAt(document, 'kind') ?? [])
         .some((kind) => !documentTable(NEWEST.minor).kinds.has(kind)),
-    links,
-    defaultDhcp,
-    vips: [...new Set(links.flatMap(({ vips }) => vips))],
+    vips: [...new Set(addressing.links.flatMap(({ vips }) => vips))],
     nameservers: [
       ...textsAt(legacy, 'machine', 'network', 'nameservers'),
       ...listAt(one('ResolverConfig'), 'nameservers').flatMap((entry) => textAt(entry, 'address') ?? []),
@@ -98,6 +91,47 @@ export function effectiveConfig(documents: readonly unknown[]): EffectiveConfig 
       ...textsAt(legacy, 'machine', 'time', 'servers'),
       ...textsAt(one('TimeSyncConfig'), 'ntp', 'servers'),
     ],
+    etcd: etcdOf(config),
+    hasRoutingDaemon: has('BGPInstanceConfig'),
+    discovery: valueAt(legacy, 'cluster', 'discovery', 'enabled') === true || has('DiscoveryServiceConfig'),
+    kubeSpan: hasKubeSpan(config),
+    mesh: effectiveMesh(config),
+    firewall: effectiveFirewall(config),
+    installer: installerOf(config),
+    install: installTarget(config),
+    volumes: effectiveVolumes(config),
+    userDisks: listAt(legacy, 'machine', 'disks').flatMap((disk) => textAt(disk, 'device') ?? []),
+    host: effectiveHost(config),
+    registries: effectiveRegistries(config),
+    documents: () => documents.filter(isRecord),
+    uniqueLists: () => uniqueLists(config, effectiveKubernetes(config).parts),
+    mentions: (text) => mentions(documents, text),
+  };
+}
+
+/** The settings that decide which address the kubelet and etcd take. */
+export type Addressing = Pick<
+  EffectiveConfig,
+  'links' | 'defaultDhcp' | 'nodeSubnets' | 'etcdSubnets' | 'etcdListenSubnets' | 'etcdValues' | 'kubernetes'
+>;
+
+/** Reads only this part of `effectiveConfig`, since a render needs it for every node. */
+export function effectiveAddressing(documents: readonly unknown[]): Addressing {
+  return addressingOf(documentsOf(documents), documents);
+}
+
+function addressingOf(config: ConfigDocuments, documents: readonly unknown[]): Addressing {
+  const { legacy, one } = config;
+  const defaultDhcp = !documents.some((document) => disablesDefaultDhcp(textAt(document, 'kind') ?? ''));
+  const links = linksOf(config, documents.filter(isRecord)).map((link) =>
+    defaultDhcp && !link.isConfigured && !link.isVirtual
+      ? { ...link, dhcp: true, leases: ['ipv4' as const], isRouteLeased: true }
+      : link,
+  );
+
+  return {
+    links,
+    defaultDhcp,
     nodeSubnets: [
       ...textsAt(legacy, 'machine', 'kubelet', 'nodeIP', 'validSubnets'),
       ...textsAt(one('KubeNodeConfig'), 'nodeIP', 'validSubnets'),
@@ -107,25 +141,10 @@ export function effectiveConfig(documents: readonly unknown[]): EffectiveConfig 
       ...[textAt(legacy, 'cluster', 'etcd', 'subnet') ?? ''].filter((text) => text !== ''),
     ],
     etcdListenSubnets: textsAt(legacy, 'cluster', 'etcd', 'listenSubnets'),
-    etcd: etcdOf(config),
     etcdValues: Object.fromEntries(
       Object.entries(mapAt(legacy, 'cluster', 'etcd', 'extraArgs')).map(([name, value]) => [name, String(value)]),
     ),
-    hasRoutingDaemon: has('BGPInstanceConfig'),
-    discovery: valueAt(legacy, 'cluster', 'discovery', 'enabled') === true || has('DiscoveryServiceConfig'),
-    kubeSpan: hasKubeSpan(config),
-    mesh: effectiveMesh(config),
-    firewall: effectiveFirewall(config),
-    installer,
-    install: installTarget(config),
-    volumes: effectiveVolumes(config),
-    userDisks: listAt(legacy, 'machine', 'disks').flatMap((disk) => textAt(disk, 'device') ?? []),
-    host: effectiveHost(config),
     kubernetes: effectiveKubernetes(config),
-    registries: effectiveRegistries(config),
-    documents: () => documents.filter(isRecord),
-    uniqueLists: () => uniqueLists(config, effectiveKubernetes(config).parts),
-    mentions: (text) => mentions(documents, text),
   };
 }
 
