@@ -38,6 +38,18 @@ export function failedPaths(evidence: RuleEvidence, test: 'pod' | 'large'): read
     );
 }
 
+/** True if a test pod on `to` has received a large response from one on `from`. A connection that stalls there has another cause, such as a policy. */
+export function carriesLargePackets(from: string, to: string, evidence: RuleEvidence): boolean {
+  return (evidence.probe ?? []).some(
+    (result) =>
+      result.kind === 'tested' &&
+      nodeNamed(evidence, result.node) === to &&
+      result.peers.some(
+        (peer) => nodeNamed(evidence, peer) === from && !result.failed.some((test) => test.endsWith(`:${peer}`)),
+      ),
+  );
+}
+
 /**
  * Reports failed probe tests; `lines` maps a test's name to its evidence line. A fault on any node may explain a failure, since the Service's
  * pods can run anywhere.

@@ -572,6 +572,17 @@ test.each([
   expect(problems).toMatchObject([{ rule: 'pod-unschedulable', message }]);
 });
 
+test.each([
+  [['dns'], false],
+  [['large:w-1'], true],
+])('a stalled connection beside a pod test that failed %j blames the MTU: %s', (failed, isBlamed) => {
+  const probe = [{ kind: 'tested', node: 'cp-1', peers: ['cp-1', 'w-1'], failed }];
+
+  const problems = diagnose(evidenceWith(all(stuck({}), cluster({ probe }))));
+
+  expect(JSON.stringify(problems).includes('mtu-too-large')).toBe(isBlamed);
+});
+
 test('no rule fires on a healthy cluster', () => {
   expect(diagnose(evidenceWith())).toEqual([]);
 });
