@@ -195,3 +195,10 @@ export const NO_SECRETS: SecretsBundle = {
     os: DUMMY_KEY_PAIR,
   },
 };
+
+/** The name servers in the machine config of the first control plane. Those from DHCP are not among them. */
+export function nameServersOf(cluster: Cluster): readonly string[] {
+  const [plane] = controlPlanes(cluster);
+
+  return (plane && configOf(cluster, plane))?.nameservers ?? [];
+}

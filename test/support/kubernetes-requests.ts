@@ -6,7 +6,7 @@ import { isGate } from './gate.ts';
 export const SERVER_ERROR: CallFault = { kind: 'refused', code: 'Internal', message: 'etcdserver: leader changed' };
 
 /** The first attempt of a read, and its three retries. */
-export const WHOLE_READ = 4;
+const WHOLE_READ = 4;
 
 /** The requests that the task makes, in order and without their queries: `GET /api/v1/nodes`. */
 export async function requestsDuring({ faults }: Simulation, task: () => Promise<unknown>): Promise<readonly string[]> {

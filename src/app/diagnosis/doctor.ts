@@ -1,5 +1,5 @@
 /** Collects the cluster data that `ichor doctor` diagnoses. Used by both the CLI and the library. */
-import { nameServersOf } from '../../health/pod-probe/probe.ts';
+import { nameServersOf } from '../../render/configured.ts';
 import { podImages } from '../../addons/pod-images.ts';
 import { messageOf } from '../../base/errors.ts';
 import { withDeadline } from '../../base/system.ts';

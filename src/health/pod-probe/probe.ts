@@ -2,8 +2,6 @@
  * The pod probe does what an application does. On each node a server pod starts, and the scheduler places a client, which calls its peers and
  * a new Service, and looks that Service up by name. The server's log is read through the API server.
  */
-import { configOf } from '../../render/configured.ts';
-import { controlPlanes, type Cluster } from '../../spec/model.ts';
 import { listAt, textAt } from '../../talos/effective/accessors.ts';
 import type { ProbeResult } from '../object-evidence.ts';
 import { forgetPassedTests } from './failure-record.ts';
@@ -38,15 +36,6 @@ export interface Probe extends ProbeSetting {
   readonly nameServers?: readonly string[];
 }
 
-const MAX_NAME_SERVERS = 2;
-
-/** The first name servers in the machine config of a control plane. Those from DHCP are not among them. */
-export function nameServersOf(cluster: Cluster): readonly string[] {
-  const [plane] = controlPlanes(cluster);
-
-  return (plane && configOf(cluster, plane))?.nameservers.slice(0, MAX_NAME_SERVERS) ?? [];
-}
-
 /** Returns a result for each node, and forgets the recorded failures that have ended. Rejects only when aborted. */
 export async function runProbe(probe: Probe): Promise<readonly ProbeResult[]> {
   const { server, signal } = probe;
@@ -57,6 +46,8 @@ export async function runProbe(probe: Probe): Promise<readonly ProbeResult[]> {
 
   return results;
 }
+
+const MAX_NAME_SERVERS = 2;
 
 async function runNetworkTests(probe: Probe, objects: ProbeObjects): Promise<readonly ProbeResult[]> {
   const service = probe.isOnlyForPods === true ? undefined : await objects.create(serverService(probe));
@@ -69,7 +60,7 @@ async function runNetworkTests(probe: Probe, objects: ProbeObjects): Promise<rea
   );
   const serving = servers.filter(isServing).map((pod) => ({ node: nodeOf(pod), ip: ipOf(pod) }));
   const pullTests = (probe.pulls ?? []).filter(({ node }) => serving.some((server) => server.node === node));
-  const nameServers = probe.isOnlyForPods === true ? [] : (probe.nameServers ?? []);
+  const nameServers = probe.isOnlyForPods === true ? [] : (probe.nameServers ?? []).slice(0, MAX_NAME_SERVERS);
   const clientOf = (index: number, isScheduled: boolean): Manifest =>
     clientPod(probe, serving[index]?.node ?? '', index, {
       peers: peersOf(serving, index),

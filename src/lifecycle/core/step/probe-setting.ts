@@ -1,8 +1,9 @@
 /** Provides what a step needs to start the pods of a probe. */
 import { podImages } from '../../../addons/index.ts';
 import { messageOf } from '../../../base/errors.ts';
-import { nameServersOf, type Probe } from '../../../health/pod-probe/probe.ts';
+import type { Probe } from '../../../health/pod-probe/probe.ts';
 import { valueOf, type KubernetesNodeObservation, type Observation } from '../../../observe/facts/observation.ts';
+import { nameServersOf } from '../../../render/configured.ts';
 import type { StepContext } from './step-context.ts';
 
 /** Returns undefined while no API server answers. */
