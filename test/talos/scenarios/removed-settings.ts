@@ -1,26 +1,26 @@
-/** Edits that take something away from a working cluster. What is gone afterwards was meant to go, so each edit must stay. */
+/** An edit that takes several things away from a working cluster. What is gone afterwards was meant to go, so nothing may be reverted. */
 import { expect } from 'vitest';
-import { SITE, type ClusterFile } from '../cluster/site.ts';
+import { SITE } from '../cluster/site.ts';
+import { configOf } from '../lab/facts.ts';
 import type { Scenario } from '../lab/scenario.ts';
-import { chosenEdits, document, kubelet } from './config-edits.ts';
+import { document, kubelet } from './config-edits.ts';
 import { approveCertificates } from './sound-edits.ts';
 
 const servingPod = {
   apiVersion: 'v1',
   kind: 'Pod',
-  metadata: { name: 'page', namespace: 'kube-system' },
+  metadata: { name: 'static-page', namespace: 'kube-system' },
   spec: {
     terminationGracePeriodSeconds: 1,
     containers: [{ name: 'page', image: 'busybox', command: ['httpd', '-f', '-p', '8080'] }],
   },
 };
 
-/** The cluster starts with these patches, and loses one after another. */
-const EARLIER = {
-  unusedMirror: { machine: { registries: { mirrors: { 'unused.test': { endpoints: [SITE.deadMirror] } } } } },
-  signedCertificates: kubelet('serverTLSBootstrap', true).patch,
-  staticPod: { machine: { pods: [servingPod] } },
-};
+const EARLIER = [
+  { machine: { registries: { mirrors: { 'unused.test': { endpoints: [SITE.deadMirror] } } } } },
+  kubelet('serverTLSBootstrap', true).patch,
+  { machine: { pods: [servingPod] } },
+];
 
 const nodePorts = {
   name: 'nodeports',
@@ -28,29 +28,13 @@ const nodePorts = {
   ingress: [{ subnet: `${SITE.gateway}/32` }],
 };
 
-type Change = (file: ClusterFile) => unknown;
+const LATER = [
+  document('KubeAdmissionControlConfig', { name: 'PodSecurity', $patch: 'delete' }, '').patch,
+  { machine: { kubelet: { defaultRuntimeSeccompProfileEnabled: false } } },
+  document('NetworkRuleConfig', nodePorts, '').patch,
+];
 
-const adding =
-  (patch: object): Change =>
-  (file) =>
-    file.patches.push(patch);
-const removing =
-  (patch: object): Change =>
-  (file) =>
-    (file.patches = file.patches.filter((one) => JSON.stringify(one) !== JSON.stringify(patch)));
-
-const NO_DISCOVERY = { apiVersion: 'v1alpha1', kind: 'DiscoveryServiceConfig', name: 'default', $patch: 'delete' };
-
-const REMOVALS: Readonly<Record<string, Change>> = {
-  podSecurity: adding(document('KubeAdmissionControlConfig', { name: 'PodSecurity', $patch: 'delete' }, '').patch),
-  discovery: adding(NO_DISCOVERY),
-  unusedMirror: removing(EARLIER.unusedMirror),
-  signedCertificates: removing(EARLIER.signedCertificates),
-  defaultSeccomp: adding({ machine: { kubelet: { defaultRuntimeSeccompProfileEnabled: false } } }),
-  staticPod: removing(EARLIER.staticPod),
-  openNodePorts: adding(document('NetworkRuleConfig', nodePorts, '').patch),
-};
-
+const GONE = ['DiscoveryServiceConfig', 'unused.test', 'serverTLSBootstrap', 'static-page', 'PodSecurity'];
 const APPLY = 'apply --yes --confirm interrupt:cp-1';
 
 export const removedSettings: Scenario = {
@@ -59,27 +43,24 @@ export const removedSettings: Scenario = {
   on: { controlPlanes: 1, workers: 1 },
   isRealOnly: true,
   makesFaults: true,
-  minutes: 45,
+  rearranges: true,
   async run(lab) {
     const base = lab.file;
-    lab.edit((file) => file.patches.push(...Object.values(EARLIER)));
-    lab.edit(removing(NO_DISCOVERY));
-    const preparation = lab.start(APPLY);
-    await approveCertificates(lab, preparation.ended, 0);
-    expect((await preparation.ended).code).toBe(0);
+    const withDiscovery = base.patches.filter((patch) => !JSON.stringify(patch).includes('DiscoveryServiceConfig'));
+    lab.edit((file) => (file.patches = [...withDiscovery, ...EARLIER]));
+    const { ended } = lab.start(APPLY);
+    await approveCertificates(lab, ended, 0);
+    expect((await ended).code).toBe(0);
+    for (const text of GONE) expect(await configOf(lab, 'cp-1')).toContain(text);
 
-    for (const [id, change] of chosenEdits(REMOVALS)) {
-      lab.edit(change);
-      lab.application.allow('outage');
-
-      const startedAt = Date.now();
-      const { code } = await lab.start(APPLY).ended;
-      lab.log(`RESULT: ${id} ended with ${code} after ${Math.round((Date.now() - startedAt) / 1000)} s`);
-
-      expect.soft(code, id).toBe(0);
-    }
-
-    lab.write(base);
+    lab.edit((file) => file.patches.push(...LATER), base);
     await lab.ichor(APPLY);
+
+    for (const node of lab.nodes) {
+      const config = await configOf(lab, node);
+
+      expect(config).toContain('30000-32767');
+      for (const text of GONE) expect(config).not.toContain(text);
+    }
   },
 };
