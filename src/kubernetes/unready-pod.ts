@@ -68,3 +68,6 @@ function unreadyPod(pod: Pod): UnreadyPod | undefined {
     hasCrashed: terminated !== undefined || cause?.reason === 'CrashLoopBackOff' || undefined,
   };
 }
+
+/** Why a DaemonSet is not ready although none of its pods is unready. */
+export const RUNS_NOWHERE = 'no node can run its pods';

@@ -1,4 +1,5 @@
 /** Defines the observation of add-ons, and detects the running network plugin and GitOps tool. */
+import { RUNS_NOWHERE } from '../unready-pod.ts';
 import { map, number, objects, text } from '../objects.ts';
 import type { KubernetesCallOptions, LiveObject, ObjectServer, Manifest } from '../port.ts';
 import { objectText, type ObjectReference } from './manifests.ts';
@@ -197,7 +198,7 @@ export function runningProducts(
 
 function runningProduct(product: string, live: LiveObject, owner: Owner): RunningProduct {
   const isNowhere = number(map(live, 'status'), 'desiredNumberScheduled') === 0;
-  const state = isNowhere ? ({ kind: 'progressing', why: 'no node can run its pods' } as const) : stateOf(live);
+  const state = isNowhere ? ({ kind: 'progressing', why: RUNS_NOWHERE } as const) : stateOf(live);
   const { name, namespace } = live.metadata;
 
   return {

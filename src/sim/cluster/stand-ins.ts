@@ -233,7 +233,7 @@ function cilium(namespace: string, values: Tree, version: string): readonly unkn
 
   return [
     { apiVersion: 'v1', kind: 'ConfigMap', metadata, data },
-    agent('cilium', namespace, [volume], { containers }),
+    agent('cilium', namespace, [volume], { containers, nodeSelector: values['nodeSelector'] }),
   ];
 }
 

@@ -50,6 +50,10 @@ test.each([
       name: '`enableIPv4Masquerade`',
     },
   ],
+  [
+    'agents on no node',
+    { values: { nodeSelector: { cni: 'cilium' } }, more: '', cause: /left every node/, name: '`nodeSelector' },
+  ],
   ['crashing agents', { values: CRASHING, more: ACCEPT, cause: /keeps crashing/, name: '`autoDirectNodeRoutes`' }],
 ])('values that cause %s are reverted', async (_, { values, more, cause, name }) => {
   const world = await worldWith(fileWith(values, { more }));

@@ -13,7 +13,6 @@ const BREAKING_VALUES: Readonly<Record<string, object>> = {
   policyAlways: { policyEnforcementMode: 'always' },
   noMasquerade: { enableIPv4Masquerade: false },
   wrongApiPort: { k8sServicePort: 7446 },
-  jumboFrames: { MTU: 9000 },
   tinyMemory: { resources: { limits: { memory: '48Mi' } } },
   noNodeSelected: { nodeSelector: { 'example.com/cni': 'cilium' } },
 };

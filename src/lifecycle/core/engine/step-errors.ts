@@ -1,5 +1,6 @@
 /** Defines the errors with which a step's loop ends, and those that do not end it. */
 import { DownloadError, IchorError, type IchorErrorCode } from '../../../base/errors.ts';
+import { RUNS_NOWHERE } from '../../../kubernetes/unready-pod.ts';
 import { traitsOf, type Judgement, type StepDefinition } from '../step/step-kind.ts';
 import type { Step } from '../step/step.ts';
 import type { Engine } from './engine.ts';
@@ -47,14 +48,25 @@ export function createError(code: IchorErrorCode, message: string, hint: string 
   return new IchorError(code, message, hint === undefined ? {} : { hint });
 }
 
-/** Returns the error for a CNI whose agents keep crashing. If this round has changed its values, the error starts their revert. */
-export function agentCrashError(step: Step, wait: Wait, changes: ChangeLog | undefined): IchorError | undefined {
+/**
+ * Returns the error for a CNI whose agents cannot recover. If this round has changed its values, the error starts their revert. Only then
+ * is an agent that runs nowhere a failure, since a first install may still be waiting for its nodes.
+ */
+export function failedAgentError(
+  step: Step,
+  wait: Wait,
+  { keepsCrashing, changes }: { readonly keepsCrashing: boolean; readonly changes: ChangeLog | undefined },
+): IchorError | undefined {
   const { cni, restartsCni } = traitsOf(step);
   if (cni !== 'install' && restartsCni !== true) return undefined;
 
-  const message = [`the agent of the CNI keeps crashing: ${wait.what}`, wait.note].filter(Boolean).join('; ');
   const isOfValues = changes?.changes.some((change) => changesCniValues(change.step)) === true;
-  const options = wait.hint === undefined ? {} : { hint: wait.hint };
+  if (isOfValues && wait.what.includes(RUNS_NOWHERE))
+    return new BrokenError(`the agent of the CNI has left every node: ${wait.what}`);
+  if (!keepsCrashing) return undefined;
+
+  const message = [`the agent of the CNI keeps crashing: ${wait.what}`, wait.note].filter(Boolean).join('; ');
+  const options = { hint: wait.hint };
 
   return isOfValues ? new BrokenError(message, options) : new IchorError('failed', message, options);
 }

@@ -32,7 +32,7 @@ import { isTestedNext, SteadinessWatch } from './steadiness.ts';
 import { OwnerWait } from './owner-wait.ts';
 import { breakError, BreakWatch } from './break-watch.ts';
 import { BrokenError, revertsOnFailure, wayBackOf } from '../step/way-back.ts';
-import { agentCrashError, deadlineError, isLostReply, judgedError } from './step-errors.ts';
+import { failedAgentError, deadlineError, isLostReply, judgedError } from './step-errors.ts';
 import { vacateVip } from '../step/move-vip.ts';
 import { endBackOff } from '../step/end-back-off.ts';
 import { BootNews } from './boot-news.ts';
@@ -174,8 +174,9 @@ export class StepRun {
       const wait = { ...known, note: known.note ?? this.#causes.bootNote(this.#latestObservation) ?? podNote };
       if (cause?.isFinal === true) return this.#report.fail(deadEndError(cause));
 
-      const crash = this.#awaitedPod.keepsCrashing ? agentCrashError(this.#deps.step, wait, engine.changes) : undefined;
-      if (crash !== undefined) return this.#report.fail(crash);
+      const { keepsCrashing } = this.#awaitedPod;
+      const agentError = failedAgentError(this.#deps.step, wait, { keepsCrashing, changes: engine.changes });
+      if (agentError !== undefined) return this.#report.fail(agentError);
 
       const broke = this.#isDue ? undefined : await this.#breaks.follow(this.#latestObservation, signal);
       if (broke !== undefined) return this.#report.fail(await breakError(engine, this.#deps.step, broke, signal));
