@@ -43,10 +43,10 @@ export function suspectedSettings(
     );
 
   return listed([
-    ...values,
     ...firsts.map((setting) => {
       const lines = linesOfSetting({ cluster, bundle: NO_SECRETS }, setting.node, setting);
       return `\`${settingName(setting)}\`${lines.length === 0 ? '' : ` (${lines.join(', ')})`}`;
     }),
+    ...values,
   ]);
 }
