@@ -11,6 +11,8 @@ test.each([
   ['apiServer', 'disable-admission-plugins', 'PodSecurity,ServiceAccount', WARNING],
   ['apiServer', 'disable-admission-plugins', 'PodSecurity', []],
   ['apiServer', 'runtime-config', 'apps/v1=false', WARNING],
+  ['apiServer', 'runtime-config', 'coordination.k8s.io/v1=False', WARNING],
+  ['apiServer', 'runtime-config', 'batch/v1=0', WARNING],
   ['apiServer', 'runtime-config', 'api/all=false', WARNING],
   ['apiServer', 'runtime-config', 'api/alpha=false,apps/v1=true', []],
 ])('%s with %s: %s', async (component, argument, value, expected) => {

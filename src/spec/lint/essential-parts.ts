@@ -17,8 +17,7 @@ interface Switch {
   readonly harmOf: (entry: string) => string | undefined;
 }
 
-const WORKLOAD_API =
-  /^\/?(api\/(all|ga|v1)|v1|(apps|batch|policy|(discovery|networking|storage)\.k8s\.io)\/v1)(\/\w+)?=false$/;
+const WORKLOAD_API = /^\/?(api\/(all|ga|v1)|v1|(apps|batch|policy|[a-z.]+\.k8s\.io)\/v1)(\/\w+)?=(false|f|0)$/i;
 
 const SWITCHES: readonly Switch[] = [
   {
