@@ -80,3 +80,12 @@ describe('a maintenance window', () => {
     expect(momentText(at('2026-12-26T21:00:00Z'), 'Europe/Berlin')).toBe('Sat 2026-12-26 22:00 Europe/Berlin');
   });
 });
+
+test('a window that the clocks skip opens a week later', () => {
+  const window = { days: [0], from: 120, to: 180, timezone: 'Europe/Berlin' };
+
+  expect(windowStateAt([window], Date.parse('2027-03-22T12:00Z'), 300_000)).toEqual({
+    kind: 'closed',
+    opensAt: Date.parse('2027-04-04T00:00Z'),
+  });
+});

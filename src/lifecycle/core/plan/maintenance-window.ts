@@ -25,11 +25,11 @@ interface Span {
   readonly closesAt: number;
 }
 
-/** Returns the open intervals from yesterday until eight days ahead, sorted, with overlaps merged. */
+/** Returns the open intervals from yesterday on, sorted, with overlaps merged. They cover two weeks, since a clock change can skip a weekly window. */
 function spansAround(windows: readonly MaintenanceWindow[], now: number): readonly Span[] {
   const single = windows.flatMap((window) => {
     const today = localTime(now, window.timezone).toPlainDate();
-    return Array.from({ length: 10 }, (_, index) => spanOn(window, today.add({ days: index - 1 })) ?? []).flat();
+    return Array.from({ length: 17 }, (_, index) => spanOn(window, today.add({ days: index - 1 })) ?? []).flat();
   });
   const merged: Span[] = [];
 
