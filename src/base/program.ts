@@ -60,6 +60,8 @@ export async function runProgram(
     stoppedBecause ??= why;
     if (options.stop !== undefined) return options.stop(child);
 
+    // Ichor must be able to exit even if the program ignores the signal.
+    child.unref();
     abandon(child, 'SIGTERM');
     ended.resolve(why);
   };
