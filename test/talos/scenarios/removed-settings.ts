@@ -51,6 +51,7 @@ export const removedSettings: Scenario = {
     const { ended } = lab.start(APPLY);
     await approveCertificates(lab, ended, 0);
     expect((await ended).code).toBe(0);
+
     for (const text of GONE) expect(await configOf(lab, 'cp-1')).toContain(text);
 
     lab.edit((file) => file.patches.push(...LATER), base);
