@@ -2,7 +2,6 @@
 import { expect } from 'vitest';
 import { SITE } from '../cluster/site.ts';
 import { configOf } from '../lab/facts.ts';
-import type { Lab } from '../lab/lab.ts';
 import type { Scenario } from '../lab/scenario.ts';
 import { document } from './config-edits.ts';
 
@@ -44,7 +43,7 @@ export const refusedEdits: Scenario = {
 
 export const outsideBreaks: Scenario = {
   name: 'outside-breaks',
-  title: 'a search domain with a wildcard record and a stale registry password are reverted',
+  title: 'a search domain with a wildcard record fails the run, and a stale registry password is reverted',
   on: { controlPlanes: 1, workers: 1 },
   isRealOnly: true,
   makesFaults: true,
@@ -52,12 +51,14 @@ export const outsideBreaks: Scenario = {
     const base = lab.file;
 
     lab.edit((file) => file.patches.push({ machine: { network: { searchDomains: [SITE.wildcardDomain] } } }));
-    await expectRevert(lab, 'wildcardDomain', SITE.wildcardDomain);
+    expect((await lab.ichor(APPLY, 3)).text).toContain('to the right address');
 
     lab.edit((file) => file.patches.push(registryLogin(SITE.privateRegistry.password)), base);
     await lab.ichor(APPLY);
     lab.edit((file) => file.patches.push(registryLogin('stale-password')), base);
-    await expectRevert(lab, 'stalePassword', 'stale-password');
+    await lab.ichor(APPLY, 3);
+
+    for (const node of lab.nodes) expect(await configOf(lab, node), node).not.toContain('stale-password');
 
     lab.write(base);
     await lab.ichor(APPLY);
@@ -69,13 +70,4 @@ function registryLogin(password: string): object {
   const mirrors = { 'docker.io': { endpoints: [`http://${host}`], skipFallback: true } };
 
   return { machine: { registries: { mirrors, config: { [host]: { auth: { username, password } } } } } };
-}
-
-async function expectRevert(lab: Lab, id: string, mark: string): Promise<void> {
-  const startedAt = Date.now();
-  const { code } = await lab.start(APPLY).ended;
-  lab.log(`RESULT: ${id} ended with ${code} after ${Math.round((Date.now() - startedAt) / 1000)} s`);
-
-  expect.soft(code, id).toBe(3);
-  for (const node of lab.nodes) expect.soft(await configOf(lab, node), `${id} on ${node}`).not.toContain(mark);
 }

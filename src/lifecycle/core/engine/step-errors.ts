@@ -61,12 +61,13 @@ export function failedAgentError(
   if (cni !== 'install' && restartsCni !== true) return undefined;
 
   const isOfValues = changes?.changes.some((change) => changesCniValues(change.step)) === true;
+  const options = { hint: wait.hint };
+
   if (isOfValues && wait.what.includes(RUNS_NOWHERE))
-    return new BrokenError(`the agent of the CNI has left every node: ${wait.what}`);
+    return new BrokenError(`the agent of the CNI has left every node: ${wait.what}`, options);
   if (!keepsCrashing) return undefined;
 
   const message = [`the agent of the CNI keeps crashing: ${wait.what}`, wait.note].filter(Boolean).join('; ');
-  const options = { hint: wait.hint };
 
   return isOfValues ? new BrokenError(message, options) : new IchorError('failed', message, options);
 }
