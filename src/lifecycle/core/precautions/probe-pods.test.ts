@@ -12,7 +12,7 @@ const NOT_CHECKED = { isUnproven: true, kind: 'accepted', evidence: expect.strin
 function runWith(session: object | undefined) {
   const kubernetesNode = { kind: 'read', value: { name: 'a', ready: true } };
   const context = {
-    cluster: {},
+    cluster: { nodes: [] },
     clock: { now: () => 0, setTimer: (_: number, callback: () => void) => (queueMicrotask(callback), () => {}) },
     signal: new AbortController().signal,
     observation: { nodes: [{ node: 'a', reached: { kind: 'secure' }, facts: { kubernetesNode } }] },
