@@ -292,7 +292,10 @@ export function scenariosNamed(words: readonly string[]): readonly Scenario[] {
     ['firmware', onWorker.filter(({ on }) => on.vmFirmware !== undefined)],
     ['single', SCENARIOS.filter(({ on }) => on.controlPlanes === 0)],
     ['cilium', SCENARIOS.filter(({ on }) => on.cilium !== undefined)],
-    ['controllers', SCENARIOS.filter(({ name, on }) => Boolean(on.hasControllers) && name !== argoCd.name)],
+    [
+      'controllers',
+      SCENARIOS.filter(({ name, on }) => Boolean(on.hasControllers) && !on.cilium && name !== argoCd.name),
+    ],
   ]);
   const names = words.flatMap((word) => groups.get(word)?.map(({ name }) => name) ?? word);
   const known = SCENARIOS.map(({ name }) => name);

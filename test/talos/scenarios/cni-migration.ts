@@ -29,7 +29,8 @@ export const cniMigration: Scenario = {
 export const ciliumMigration: Scenario = {
   name: 'cilium-migration',
   title: 'the real Cilium replaces flannel and kube-proxy, also if the run is killed between two reboots',
-  on: { controlPlanes: 1, workers: 1, cilium: {} },
+  // Ichor recognises a node on flannel by its tunnel, which the lab's mock of flannel does not create.
+  on: { controlPlanes: 1, workers: 1, hasControllers: 'without-flux', cilium: {} },
   isRealOnly: true,
   async run(lab) {
     await migrate(lab, ciliumNetwork(CILIUM_VERSIONS.newer));
