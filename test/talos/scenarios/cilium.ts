@@ -90,8 +90,12 @@ const ciliumWorker: Scenario = {
 
 export const ciliumLife = [ciliumBringUp, ciliumMinor, ciliumKubernetes, ciliumRestart, ciliumWorker];
 
+/** Asks the control plane itself, since the VIP may come back later than its node. */
 async function agentsOf({ witness }: Lab): Promise<readonly unknown[]> {
-  return listAt(await witness.get('/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3Dcilium'), 'items');
+  return listAt(
+    await witness.get('/api/v1/namespaces/kube-system/pods?labelSelector=k8s-app%3Dcilium', 'cp-1'),
+    'items',
+  );
 }
 
 /** Each node has one agent, and it is ready. */

@@ -21,6 +21,7 @@ export const refusedEdits: Scenario = {
   name: 'refused-edits',
   title: "a firewall that closes the tunnel or the kubelet's port is refused, and so is the loss of KubePrism",
   on: { controlPlanes: 1, workers: 1 },
+  isRealOnly: true,
   async run(lab) {
     const base = lab.file;
     const before = await configOf(lab, 'w-1');
