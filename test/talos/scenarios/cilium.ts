@@ -66,6 +66,9 @@ const ciliumRestart: Scenario = {
 
       await expectAgents(lab);
     }
+
+    // The run does not wait for the VIP, whose election can take a minute.
+    await lab.eventually(() => lab.witness.get('/version'));
   },
 };
 
