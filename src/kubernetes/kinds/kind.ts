@@ -2,7 +2,7 @@
 import * as z from 'zod';
 import { IchorError } from '../../base/errors.ts';
 import { once } from '../../base/once.ts';
-import type { KubernetesCallOptions, Manifest, ObjectSelection, ObjectServer } from '../port.ts';
+import type { KubernetesCallOptions, Manifest, ObjectAddress, ObjectSelection, ObjectServer } from '../port.ts';
 import { namespacedName, text } from './fields.ts';
 
 export interface Kind<T = unknown, Name extends string = string> {
@@ -69,6 +69,18 @@ export async function listKind<T>(
   const objects = await server.list({ apiVersion, plural, ...selector }, options);
 
   return objects.map((object) => parse(object));
+}
+
+/** Undefined if the object does not exist. Rejects if the request fails, or if the object does not parse. */
+export async function getKind<T>(
+  server: Pick<ObjectServer, 'get'>,
+  { apiVersion, plural, parse }: Kind<T>,
+  place: Pick<ObjectAddress, 'namespace' | 'name'>,
+  options: KubernetesCallOptions,
+): Promise<T | undefined> {
+  const object = await server.get({ apiVersion, plural, namespace: place.namespace, name: place.name }, options);
+
+  return object && parse(object);
 }
 
 /** Lists a kind in all namespaces. */
