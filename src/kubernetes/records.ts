@@ -1,6 +1,8 @@
 /** The records that Ichor stores in a cluster for its own later use. `docs/reference/records.md` is generated from this list. */
 import { refuseNewerFormat } from '../base/format-version.ts';
-import type { KubernetesCallOptions, LiveObject, ObjectAddress, ObjectServer } from './port.ts';
+import { CONFIG_MAPS, type ConfigMapObject } from './kinds/config.ts';
+import { getKind } from './kinds/kind.ts';
+import type { KubernetesCallOptions, ObjectAddress, ObjectServer } from './port.ts';
 
 interface ClusterRecord {
   /** The name of an object in `kube-system`, or the key of an annotation or label. */
@@ -301,11 +303,13 @@ export async function getRecord(
   objects: ObjectServer,
   record: ClusterRecord,
   { suffix, ...options }: RecordOptions = {},
-): Promise<LiveObject | undefined> {
+): Promise<ConfigMapObject | undefined> {
   const address = recordAddress(record, suffix);
-  const found = await objects.get(address, options);
-  const v = Number(found?.metadata.annotations?.[RECORD_FIELDS.format] ?? 1);
+  const found = await getKind(objects, CONFIG_MAPS, address, options);
+
+  const v = Number(found?.metadata.annotations[RECORD_FIELDS.format] ?? 1);
   refuseNewerFormat({ v }, `the ConfigMap ${RECORD_NAMESPACE}/${address.name}`, record.version);
+
   return found;
 }
 

@@ -5,7 +5,6 @@
 import * as z from 'zod';
 import type { ObjectServer } from '../../kubernetes/port.ts';
 import { getRecord, putRecord, RECORDS, removeRecord } from '../../kubernetes/records.ts';
-import { textAt } from '../../talos/effective/accessors.ts';
 import type { ProbeResult } from '../object-evidence.ts';
 import { describeTest, isPathFault, type ProbeFault } from './comparison.ts';
 
@@ -44,8 +43,8 @@ export function isSameTest(one: FailedTest, other: FailedTest): boolean {
 
 export async function readFailedTests(objects: ObjectServer, signal?: AbortSignal): Promise<readonly FailedTest[]> {
   const record = await getRecord(objects, RECORDS.probeFailure, { signal, timeoutMs: TIMEOUT_MS });
-  const tests = FAILED_TESTS.parse(JSON.parse(textAt(record, 'data', KEY) ?? '[]'));
-  const edits = z.array(z.string()).parse(JSON.parse(textAt(record, 'data', EDITS_KEY) ?? '[]'));
+  const tests = FAILED_TESTS.parse(JSON.parse(record?.data[KEY] ?? '[]'));
+  const edits = z.array(z.string()).parse(JSON.parse(record?.data[EDITS_KEY] ?? '[]'));
 
   return tests.map((test) => (edits.length === 0 || test.isOld === true ? test : { ...test, edits }));
 }

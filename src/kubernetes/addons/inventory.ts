@@ -2,7 +2,8 @@
  * The inventory: one ConfigMap per add-on that lists the objects Ichor has installed. An entry is added before its object is created, and dropped
  * after the object is deleted, so a killed run never loses track of an object.
  */
-import type { KubernetesCallOptions, LiveObject, NamespacedName, ObjectServer } from '../port.ts';
+import type { ConfigMapObject } from '../kinds/config.ts';
+import type { KubernetesCallOptions, NamespacedName, ObjectServer } from '../port.ts';
 import { objectKey, type ObjectReference } from './manifests.ts';
 import { getRecord, putRecord, RECORD_FIELDS, recordAddress, RECORDS, removeRecord } from '../records.ts';
 import type { Baseline } from './stale-pods.ts';
@@ -100,7 +101,7 @@ export async function deleteInventory(
   await removeRecord(server, RECORDS.inventory, { ...options, suffix: addon });
 }
 
-function inventoryOf({ metadata, data }: LiveObject): Inventory {
+function inventoryOf({ metadata, data }: ConfigMapObject): Inventory {
   const { annotations = {} } = metadata;
   const { [DIGEST]: digest, [PROVED]: proved } = annotations;
   const lines = typeof data === 'object' && data !== null ? Object.values(data) : [];

@@ -1,6 +1,6 @@
 /** The cluster's record of PVCs that have lost their files: the restores that are pending, and the losses that somebody has accepted. */
-import { fieldsOf } from '../../base/record.ts';
-import { map, objects, text } from '../objects.ts';
+import * as z from 'zod';
+import { count, flag, list, text } from '../kinds/fields.ts';
 import type { KubernetesCallOptions, ObjectServer } from '../port.ts';
 import { getRecord, putRecord, RECORDS, removeRecord } from '../records.ts';
 
@@ -25,26 +25,17 @@ export interface VolumeLosses {
 
 export const NO_LOSSES: VolumeLosses = { due: [], accepted: [] };
 
-/** Undefined if the cluster has no such record. */
+const LOST_FILES = { claim: text, history: text, after: count };
+const LOSSES = z.object({ due: list({ ...LOST_FILES, isMoved: flag }), accepted: list(LOST_FILES) });
+
+/** Undefined if the cluster has no such record. Rejects if it is damaged, since a pending restore must not be forgotten. */
 export async function readVolumeLosses(
   server: ObjectServer,
   options: KubernetesCallOptions,
 ): Promise<VolumeLosses | undefined> {
   const record = await getRecord(server, RECORDS.volumeLosses, options);
-  if (record === undefined) return undefined;
 
-  const stored = fieldsOf(JSON.parse(text(map(record, 'data'), 'losses') ?? '{}'));
-  const due = objects(stored['due']).map((entry) => ({ ...lostFilesOf(entry), isMoved: entry['isMoved'] === true }));
-
-  return { due, accepted: objects(stored['accepted']).map(lostFilesOf) };
-}
-
-function lostFilesOf(entry: Readonly<Record<string, unknown>>): LostFiles {
-  return {
-    claim: text(entry, 'claim') ?? '',
-    history: text(entry, 'history') ?? '',
-    after: Number(entry['after'] ?? 0),
-  };
+  return record && LOSSES.parse(JSON.parse(record.data['losses'] ?? '{}'));
 }
 
 export async function writeVolumeLosses(

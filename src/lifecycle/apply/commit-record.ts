@@ -1,7 +1,6 @@
 /** Reads and writes the record of the checkouts from which the cluster was changed. */
 import * as z from 'zod';
 import { shortCommit } from '../../base/git-history.ts';
-import { texts } from '../../kubernetes/objects.ts';
 import type { ObjectServer } from '../../kubernetes/port.ts';
 import { getRecord, putRecord, RECORDS } from '../../kubernetes/records.ts';
 
@@ -41,11 +40,14 @@ const MAX_ENTRIES = 20;
 export const MAX_MARKS = 1_000;
 const TIMEOUT_MS = 10_000;
 
-/** Oldest first. A damaged record counts as empty. Rejects if a newer Ichor wrote it, so that it is not overwritten. */
+/**
+ * Oldest first. A damaged record counts as empty: no later read could do better, so it would stop every run, and only a run replaces it.
+ * Rejects if a newer Ichor wrote it, so that it is not overwritten.
+ */
 export async function readEntries(server: ObjectServer, signal: AbortSignal): Promise<readonly Entry[]> {
   const found = await getRecord(server, RECORDS.commits, { signal, timeoutMs: TIMEOUT_MS });
   try {
-    return z.array(ENTRY).parse(JSON.parse(texts(found ?? {}, 'data')[KEY] ?? '[]'), { jitless: true });
+    return z.array(ENTRY).parse(JSON.parse(found?.data[KEY] ?? '[]'), { jitless: true });
   } catch {
     return [];
   }

@@ -1,5 +1,4 @@
 /** Tells the warnings that an edit introduces from those that the cluster file already had. A plan shows the former, and only counts the latter. */
-import { map, text } from '../../kubernetes/objects.ts';
 import type { ObjectServer } from '../../kubernetes/port.ts';
 import { getRecord, putRecord, RECORDS, removeRecord } from '../../kubernetes/records.ts';
 import { memoizeByObject } from '../../base/once.ts';
@@ -57,7 +56,7 @@ export async function findNewWarnings(deps: RunDeps, plan: Plan, signal: AbortSi
 async function readMarks(server: ObjectServer, signal: AbortSignal): Promise<string> {
   const record = await getRecord(server, RECORDS.warnings, { signal });
 
-  return text(map(record ?? {}, 'data'), 'marks') ?? '';
+  return record?.data['marks'] ?? '';
 }
 
 /** Call it when the cluster matches the file. A failure is ignored: the next plan then shows these warnings once more. */

@@ -12,7 +12,6 @@ import { replacedEntries } from '../machine-config/replaced-entries.ts';
 import type { ObservationPass } from './passes.ts';
 import { readSentSettings, sentSettingKey } from './sent-settings.ts';
 import { getRecord, RECORDS } from '../../kubernetes/records.ts';
-import { map } from '../../kubernetes/objects.ts';
 import { TolerantReads } from '../facts/failed-reads.ts';
 
 /** Marks each setting that the cluster file lacks with its origin. If the record is unreadable, settings of unknown origin are not removed yet. */
@@ -119,8 +118,8 @@ export async function readRecord(
   signal: AbortSignal,
 ): Promise<AppliedRecord | undefined> {
   const found = await getRecord(session.objects, RECORDS.applied, { signal });
-  const entries = Object.entries(map(found ?? {}, 'data')).map(([key, text]) => [key, String(text)]);
-  return found === undefined ? undefined : readApplied(Object.fromEntries(entries));
+
+  return found && readApplied(found.data);
 }
 
 function hasExtraSettings({ facts }: NodeObservation): boolean {

@@ -3,7 +3,6 @@
  * notes it first, since Kubernetes may be down, or not there yet.
  */
 import * as z from 'zod';
-import { texts } from '../../kubernetes/objects.ts';
 import type { ObjectServer } from '../../kubernetes/port.ts';
 import { getRecord, putRecord, RECORDS } from '../../kubernetes/records.ts';
 import type { Redactor } from '../../secrets/redact.ts';
@@ -60,7 +59,7 @@ function updatedMarks(
 
 export async function readMarks(objects: ObjectServer, signal: AbortSignal): Promise<readonly string[]> {
   const found = await getRecord(objects, RECORDS.variables, { signal });
-  return texts(found ?? {}, 'data')['marks']?.match(/\d+:\w+/g) ?? [];
+  return found?.data['marks']?.match(/\d+:\w+/g) ?? [];
 }
 
 /** Empty if there is no note, or a newer Ichor wrote it. */

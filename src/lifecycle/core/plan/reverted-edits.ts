@@ -2,7 +2,6 @@
 import * as z from 'zod';
 import type { ObjectServer } from '../../../kubernetes/port.ts';
 import { getRecord, putRecord, RECORDS, removeRecord } from '../../../kubernetes/records.ts';
-import { textAt } from '../../../talos/effective/accessors.ts';
 import { isEditPending, unchangedEdits, upgradeTargetOf, type EditInput, type HeldEdit } from './held-edits.ts';
 import type { Plan } from './plan.ts';
 
@@ -23,7 +22,7 @@ const REVERTS = z.array(z.object({ at: z.number(), why: z.string(), edits: z.arr
 export async function readReverts(objects: ObjectServer, signal: AbortSignal): Promise<readonly RevertedEdit[]> {
   const record = await getRecord(objects, RECORDS.reverts, { signal, timeoutMs: TIMEOUT_MS });
 
-  return REVERTS.parse(JSON.parse(textAt(record, 'data', KEY) ?? '[]'));
+  return REVERTS.parse(JSON.parse(record?.data[KEY] ?? '[]'));
 }
 
 export async function writeReverts(

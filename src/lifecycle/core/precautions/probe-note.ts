@@ -8,7 +8,6 @@ import { readFailedTests } from '../../../health/pod-probe/failure-record.ts';
 import type { ObjectServer } from '../../../kubernetes/port.ts';
 import { getRecord, putRecord, RECORDS, removeRecord } from '../../../kubernetes/records.ts';
 import type { Notes } from '../../../store/notes.ts';
-import { textAt } from '../../../talos/effective/accessors.ts';
 import type { ProbeMemory } from '../step/step-context.ts';
 
 const NOTE = 'pod-probe.json';
@@ -98,7 +97,10 @@ export function openProbeMemory({ notes, tools, clock }: Stores, finishesEarlier
   return memory;
 }
 
-/** The record of a failed test has its edits too, since it outlives the baseline. */
+/**
+ * The record of a failed test has its edits too, since it outlives the baseline. If it cannot be read, the last answer stands, since this
+ * run may be the repair of the API.
+ */
 async function recallEdits(memory: ProbeMemory, note: Note | undefined, objects?: ObjectServer): Promise<void> {
   const recorded = objects && (await readFailedTests(objects).catch(() => memory.earlierFailures));
   const failures = recorded?.filter(({ isOld }) => isOld !== true) ?? [];
@@ -116,7 +118,7 @@ export async function keepBaseline(memory: ProbeMemory): Promise<void> {
 async function readRecord(objects: ObjectServer | undefined): Promise<string | undefined> {
   if (objects === undefined) return undefined;
   return getRecord(objects, RECORDS.probeBaseline, CALL).then(
-    (found) => textAt(found, 'data', NOTE) ?? '',
+    (found) => found?.data[NOTE] ?? '',
     () => undefined,
   );
 }
